@@ -50,7 +50,7 @@ class Output {
 ClientResult<> know_partitions(TopicClient& topic, const std::vector<std::int32_t>& partitions) {
   const std::int32_t last = partitions.empty() ? -1 : *std::ranges::max_element(partitions);
   if (last < topic.partition_count()) return {};
-  const auto refreshed = topic.refresh();
+  auto refreshed = topic.refresh();
   if (!refreshed) return refreshed;
   if (last < topic.partition_count()) return {};
   return client_error(fmt::format("topic {} has no partition {}, which the group assigned", topic.topic(), last));
@@ -66,7 +66,7 @@ ClientResult<> follow_group(GroupMember& member, TopicClient& topic, TopicReader
   const auto assigned = member.poll();
   if (!assigned) return assigned.error();
   if (!*assigned) return {};
-  const auto known = know_partitions(topic, **assigned);
+  auto known = know_partitions(topic, **assigned);
   if (!known) return known;
   auto offsets = member.committed(**assigned);
   if (!offsets) return offsets.error();
@@ -77,7 +77,7 @@ ClientResult<> follow_group(GroupMember& member, TopicClient& topic, TopicReader
   const auto found = reader.find_offsets(others, choice);
   if (!found) return found.error();
   offsets->insert(found->begin(), found->end());
-  reader.assign(std::move(*offsets));
+  reader.assign(*offsets);
   return {};
 }
 
@@ -180,7 +180,7 @@ ClientResult<> ConsumeCommand::Options::read(TopicClient& client, const Dialer& 
     if (!partitions) return partitions.error();
     auto offsets = reader.find_offsets(*partitions, choice);
     if (!offsets) return offsets.error();
-    reader.assign(std::move(*offsets));
+    reader.assign(*offsets);
   } else {
     member.emplace(bootstrap_server, dialer, group, topic);
   }
@@ -193,10 +193,10 @@ ClientResult<> ConsumeCommand::Options::read(TopicClient& client, const Dialer& 
   };
   auto last_commit = std::chrono::steady_clock::now();
   while (!is_interrupted) {
-    const auto followed = member ? follow_group(*member, client, reader, choice) : ClientResult<>();
+    auto followed = member ? follow_group(*member, client, reader, choice) : ClientResult<>();
     if (!followed) return followed;
     const auto wants_more = reader.poll(print);
-    const auto written = output.flush();
+    auto written = output.flush();
     if (!written) return written;
     if (!wants_more) return wants_more.error();
     if (!*wants_more) break;

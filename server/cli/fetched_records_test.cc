@@ -9,7 +9,7 @@ namespace {
 
 using ::testing::ElementsAre;
 
-OwnedBytes batch(std::int64_t offset, std::vector<std::string> values, std::int64_t transaction_of = -1,
+OwnedBytes batch(std::int64_t offset, const std::vector<std::string>& values, std::int64_t transaction_of = -1,
                  bool is_marker = false) {
   wire::BatchOptions options;
   options.base_offset = Offset{offset};

@@ -20,7 +20,7 @@ ClientResult<OffsetChoice> OffsetChoice::parse(std::string_view text) {
     digits.remove_prefix(1);
   }
   const char* const last = digits.data() + digits.size();
-  const auto read = std::from_chars(digits.data(), last, choice.value);
+  const auto read = std::from_chars(digits.begin(), last, choice.value);
   if (digits.empty() || read.ptr != last || read.ec != std::errc() || choice.value < 0) {
     return client_error("invalid offset \"" + std::string(text) +
                         "\": use beginning, end, stored, OFFSET, -COUNT or s@MILLISECONDS");

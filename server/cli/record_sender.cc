@@ -127,7 +127,7 @@ ClientResult<> RecordSender::build_batches() {
 }
 
 ClientResult<> RecordSender::flush() {
-  const auto built = build_batches();
+  auto built = build_batches();
   if (!built) return built;
   const auto began = steady_clock::now();
   for (;;) {

@@ -35,7 +35,7 @@ bool is_retriable(ErrorCode error) {
 
 }  // namespace
 
-void TopicReader::assign(std::map<std::int32_t, std::int64_t> offsets) {
+void TopicReader::assign(const std::map<std::int32_t, std::int64_t>& offsets) {
   partitions_.clear();
   ends_.reset();
   for (const auto& [index, offset] : offsets) partitions_[index].position = offset;
@@ -53,6 +53,7 @@ ClientResult<bool> TopicReader::has_read_all() {
   if (!ends_) {
     if (!std::ranges::all_of(partitions_, [](const auto& entry) { return entry.second.is_at_end; })) return false;
     std::vector<std::int32_t> indexes;
+    indexes.reserve(partitions_.size());
     for (const auto& [index, partition] : partitions_) indexes.push_back(index);
     auto ends = list_offsets(indexes, kLatest);
     if (!ends) return ends.error();
@@ -213,7 +214,7 @@ ClientResult<bool> TopicReader::take(const wire::FetchResponse::PartitionData& d
   if (data.aborted_transactions)
     for (const auto& one : *data.aborted_transactions) aborted.push_back({one.producer_id, one.first_offset});
   Partition& partition = found->second;
-  const auto wants_more =
+  auto wants_more =
       partition.records.read(data.records.bytes, std::move(aborted), partition.position,
                              [&](const wire::RecordView& record) { return consume(found->first, record); });
   if (!wants_more) return failed(wants_more.error().message);

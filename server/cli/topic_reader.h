@@ -25,7 +25,7 @@ class TopicReader {
   explicit TopicReader(TopicClient& topic) : topic_(topic) {}
 
   // Replaces the partitions to read.  Each is read from its offset.
-  void assign(std::map<std::int32_t, std::int64_t> offsets);
+  void assign(const std::map<std::int32_t, std::int64_t>& offsets);
 
   // Returns the offset that `choice` selects in each of `partitions`.  `choice` must not be `stored`.
   ClientResult<std::map<std::int32_t, std::int64_t>> find_offsets(const std::vector<std::int32_t>& partitions,

@@ -1,6 +1,6 @@
 #include "server/cli/bench/fetch_lane.h"
 
-#include "server/cli/bench/answer_check.h"
+#include "server/cli/bench/response_check.h"
 
 namespace muir::server {
 
@@ -39,9 +39,9 @@ ByteView FetchLane::next_request(std::int32_t correlation_id) {
   return frame_.stamp(correlation_id, partition.id, partition.next);
 }
 
-ClientResult<LaneProgress> FetchLane::answered(ByteView body) {
+ClientResult<LaneProgress> FetchLane::take_response(ByteView body) {
   PartitionState& partition = partitions_[asked_];
-  const auto fetched = check_fetch_answer(body, version_, partition.id, partition.next);
+  const auto fetched = check_fetch_response(body, version_, partition.id, partition.next);
   if (!fetched) return fetched.error();
   partition.next = fetched->next_offset;
   if (is_draining_ && fetched->records == 0) partition.is_drained = true;

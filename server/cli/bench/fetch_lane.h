@@ -24,7 +24,7 @@ class FetchLane final : public Lane {
   wire::ApiKey api_key() const override { return wire::ApiKey::FETCH; }
   std::int16_t version() const override { return version_; }
   ByteView next_request(std::int32_t correlation_id) override;
-  ClientResult<LaneProgress> answered(ByteView body) override;
+  ClientResult<LaneProgress> take_response(ByteView body) override;
   // With Path::tail the lane continues until every partition has returned an empty response.
   void begin_drain() override;
 

@@ -33,7 +33,7 @@ class Lane {
   virtual ByteView next_request(std::int32_t correlation_id) = 0;
 
   // Verifies the body of the response to the oldest request in flight.
-  virtual ClientResult<LaneProgress> answered(ByteView body) = 0;
+  virtual ClientResult<LaneProgress> take_response(ByteView body) = 0;
 
   // Ends the load: next_request() then returns only what is needed to complete work that has begun.
   virtual void begin_drain() = 0;

@@ -101,16 +101,16 @@ ClientResult<std::optional<ByteView>> LoadConnection::next_frame() {
   }
 }
 
-ClientResult<LoadConnection::Answered> LoadConnection::judge(ByteView frame) {
+ClientResult<LoadConnection::Completed> LoadConnection::check_response(ByteView frame) {
   if (in_flight_.empty()) return client_error("received a response without a request");
   const auto body = read_response_header(frame, lane_->api_key(), lane_->version(), oldest_correlation_id_);
   if (!body) return client_error(body.error().message);
   ++oldest_correlation_id_;
-  const auto progress = lane_->answered(*body);
+  const auto progress = lane_->take_response(*body);
   if (!progress) return progress.error();
   const Instant due = in_flight_.front();
   in_flight_.pop_front();
-  return Answered{due, *progress};
+  return Completed{due, *progress};
 }
 
 }  // namespace muir::server

@@ -22,7 +22,7 @@ class LoadConnection {
       : transport_(std::move(transport)), lane_(std::move(lane)), in_flight_max_(in_flight_max), scratch_(scratch) {}
 
   // A verified response, and when its request was due.
-  struct Answered {
+  struct Completed {
     Instant due;
     LaneProgress progress;
   };
@@ -42,9 +42,9 @@ class LoadConnection {
       const auto frame = next_frame();
       if (!frame) return frame.error();
       if (!frame->has_value()) return {};
-      const auto answered = judge(**frame);
-      if (!answered) return answered.error();
-      counted(*answered);
+      const auto completed = check_response(**frame);
+      if (!completed) return completed.error();
+      counted(*completed);
     }
   }
 
@@ -59,7 +59,7 @@ class LoadConnection {
   ClientResult<std::optional<ByteView>> next_frame();
   ClientResult<bool> read_more();
   ClientResult<std::size_t> read_into(MutableByteView into);
-  ClientResult<Answered> judge(ByteView frame);
+  ClientResult<Completed> check_response(ByteView frame);
 
   std::unique_ptr<Transport> transport_;
   std::unique_ptr<Lane> lane_;

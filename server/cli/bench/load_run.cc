@@ -155,22 +155,22 @@ void LoadRun::call_by_timetable(Instant now) {
   }
 }
 
-void LoadRun::count(const Member& member, const LoadConnection::Answered& answered) {
+void LoadRun::count(const Member& member, const LoadConnection::Completed& completed) {
   const Instant now = system_clock().now();
-  if (member.is_scheduled) records_seen_ += answered.progress.records;
-  if (answered.due < window_begin_ || answered.due >= window_end_) return;
+  if (member.is_scheduled) records_seen_ += completed.progress.records;
+  if (completed.due < window_begin_ || completed.due >= window_end_) return;
   LoadCounts& counts = member.counts;
   ++counts.requests;
-  counts.records += answered.progress.records;
-  counts.bytes += static_cast<std::int64_t>(answered.progress.bytes);
-  const nanoseconds latency = answered.progress.latency.value_or(now - answered.due);
+  counts.records += completed.progress.records;
+  counts.bytes += static_cast<std::int64_t>(completed.progress.bytes);
+  const nanoseconds latency = completed.progress.latency.value_or(now - completed.due);
   if (latency.count() >= 0) counts.latency.record(latency);
   last_counted_ = now;
 }
 
 ClientResult<> LoadRun::serve(Member& member, bool is_draining) {
   const auto received =
-      member.connection.receive([&](const LoadConnection::Answered& answered) { count(member, answered); });
+      member.connection.receive([&](const LoadConnection::Completed& completed) { count(member, completed); });
   if (!received) return received.error();
   const bool by_timetable = member.is_scheduled && workload_.is_open_loop();
   const auto sent = member.connection.send_due(!by_timetable || is_draining);

@@ -40,7 +40,7 @@ class LoadRun {
   ClientResult<> drain(std::span<const std::unique_ptr<Member>> members);
   ClientResult<> verify(LoadReport& report);
   void call_by_timetable(Instant now);
-  void count(const Member& member, const LoadConnection::Answered& answered);
+  void count(const Member& member, const LoadConnection::Completed& completed);
   ClientResult<> watch(Member& member, bool for_writing);
   bool has_enough() const;
 

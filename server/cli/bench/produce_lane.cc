@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "server/cli/bench/answer_check.h"
+#include "server/cli/bench/response_check.h"
 #include "wire/record/batch.h"
 
 namespace muir::server {
@@ -24,15 +24,15 @@ ByteView ProduceLane::next_request(std::int32_t correlation_id) {
     stamp.base_sequence = partition.next_sequence;
     partition.next_sequence = wire::increment_sequence(partition.next_sequence, workload_.records_per_request);
   }
-  unanswered_.push_back(next_);
+  in_flight_.push_back(next_);
   next_ = (next_ + 1) % partitions_.size();
   return frame_.stamp(stamp);
 }
 
-ClientResult<LaneProgress> ProduceLane::answered(ByteView body) {
-  PartitionState& partition = partitions_[unanswered_.front()];
-  unanswered_.pop_front();
-  const auto base_offset = check_produce_answer(body, version_, partition.id);
+ClientResult<LaneProgress> ProduceLane::take_response(ByteView body) {
+  PartitionState& partition = partitions_[in_flight_.front()];
+  in_flight_.pop_front();
+  const auto base_offset = check_produce_response(body, version_, partition.id);
   if (!base_offset) return base_offset.error();
   if (*base_offset < partition.next_offset) {
     return client_error(

@@ -20,7 +20,7 @@ class ProduceLane final : public Lane {
   wire::ApiKey api_key() const override { return wire::ApiKey::PRODUCE; }
   std::int16_t version() const override { return version_; }
   ByteView next_request(std::int32_t correlation_id) override;
-  ClientResult<LaneProgress> answered(ByteView body) override;
+  ClientResult<LaneProgress> take_response(ByteView body) override;
   void begin_drain() override { is_draining_ = true; }
 
  private:
@@ -37,7 +37,7 @@ class ProduceLane final : public Lane {
   std::vector<PartitionState> partitions_;
   std::vector<std::int64_t>& acknowledged_;
   std::size_t next_ = 0;
-  std::deque<std::size_t> unanswered_;  // Into partitions_, oldest first.
+  std::deque<std::size_t> in_flight_;  // Into partitions_, oldest first.
   bool is_draining_ = false;
 };
 

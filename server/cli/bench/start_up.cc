@@ -6,8 +6,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "server/cli/bench/answer_check.h"
 #include "server/cli/bench/load_run.h"
+#include "server/cli/bench/response_check.h"
 #include "server/cli/bench/target_topic.h"
 #include "server/cli/client/broker_client.h"
 #include "server/cli/client/socket.h"

@@ -1,4 +1,4 @@
-#include "server/cli/bench/answer_check.h"
+#include "server/cli/bench/response_check.h"
 
 #include <gtest/gtest.h>
 
@@ -64,11 +64,13 @@ OwnedBytes joined(OwnedBytes first, const OwnedBytes& second) {
 }
 
 TEST(ProduceResponseCheck, ReturnsTheBaseOffset) {
-  EXPECT_EQ(*check_produce_answer(produce_response(3, ErrorCode::NONE, 17), kProduceVersion, kPartition), Offset{17});
+  EXPECT_EQ(*check_produce_response(produce_response(3, ErrorCode::NONE, 17), kProduceVersion, kPartition), Offset{17});
 }
 
 TEST(ProduceResponseCheck, RejectsAWrongResponse) {
-  const auto refused = [](const OwnedBytes& body) { return !check_produce_answer(body, kProduceVersion, kPartition); };
+  const auto refused = [](const OwnedBytes& body) {
+    return !check_produce_response(body, kProduceVersion, kPartition);
+  };
   EXPECT_TRUE(refused(produce_response(3, ErrorCode::NOT_LEADER_OR_FOLLOWER, 17)));
   EXPECT_TRUE(refused(produce_response(4, ErrorCode::NONE, 17)));
   EXPECT_TRUE(refused(produce_response(3, ErrorCode::NONE, -1)));
@@ -82,7 +84,7 @@ TEST(FetchResponseCheck, ReadsUpToTheLastCompleteBatch) {
   records.resize(records.size() + 30);  // A Fetch response truncates its last batch like this.
   std::copy_n(batch_at(16).begin(), 30, records.end() - 30);
 
-  const auto fetched = check_fetch_answer(fetch_response(records), kFetchVersion, kPartition, Offset{9});
+  const auto fetched = check_fetch_response(fetch_response(records), kFetchVersion, kPartition, Offset{9});
 
   ASSERT_TRUE(fetched) << fetched.error().message;
   EXPECT_EQ(fetched->next_offset, Offset{16});
@@ -91,14 +93,14 @@ TEST(FetchResponseCheck, ReadsUpToTheLastCompleteBatch) {
 }
 
 TEST(FetchResponseCheck, AcceptsAnEmptyResponse) {
-  const auto fetched = check_fetch_answer(fetch_response({}), kFetchVersion, kPartition, Offset{9});
+  const auto fetched = check_fetch_response(fetch_response({}), kFetchVersion, kPartition, Offset{9});
   ASSERT_TRUE(fetched) << fetched.error().message;
   EXPECT_EQ(fetched->next_offset, Offset{9});
 }
 
 TEST(FetchResponseCheck, RejectsEachKindOfWrongBatches) {
   const auto refused = [](const OwnedBytes& records) {
-    return !check_fetch_answer(fetch_response(records), kFetchVersion, kPartition, Offset{8});
+    return !check_fetch_response(fetch_response(records), kFetchVersion, kPartition, Offset{8});
   };
   EXPECT_TRUE(refused(joined(batch_at(8), batch_at(13)))) << "a gap";
   EXPECT_TRUE(refused(joined(batch_at(8), batch_at(11)))) << "a duplicate record";

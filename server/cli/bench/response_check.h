@@ -12,7 +12,7 @@ namespace muir::server {
 
 // Returns the base offset in the body of a ProduceResponse to a request of one batch.  Fails unless the response is for
 // that partition only and has no error.
-ClientResult<Offset> check_produce_answer(ByteView body, std::int16_t version, PartitionId partition);
+ClientResult<Offset> check_produce_response(ByteView body, std::int16_t version, PartitionId partition);
 
 // The verified content of a FetchResponse.
 struct Fetched {
@@ -24,6 +24,6 @@ struct Fetched {
 
 // Fails unless the body is for that partition only, has no error, and every complete batch has a valid CRC and begins
 // where the previous one ended; the first contains `asked`.  Only for topics without compaction and transactions.
-ClientResult<Fetched> check_fetch_answer(ByteView body, std::int16_t version, PartitionId partition, Offset asked);
+ClientResult<Fetched> check_fetch_response(ByteView body, std::int16_t version, PartitionId partition, Offset asked);
 
 }  // namespace muir::server

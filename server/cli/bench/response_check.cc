@@ -1,4 +1,4 @@
-#include "server/cli/bench/answer_check.h"
+#include "server/cli/bench/response_check.h"
 
 #include <fmt/format.h>
 
@@ -44,7 +44,7 @@ ClientResult<Fetched> check_batches(ByteView bytes, PartitionId partition, Offse
 
 }  // namespace
 
-ClientResult<Offset> check_produce_answer(ByteView body, std::int16_t version, PartitionId partition) {
+ClientResult<Offset> check_produce_response(ByteView body, std::int16_t version, PartitionId partition) {
   wire::Reader reader(body);
   wire::ProduceResponse response;
   const auto decoded = decode(reader, version, response);
@@ -65,7 +65,7 @@ ClientResult<Offset> check_produce_answer(ByteView body, std::int16_t version, P
   return Offset{result.base_offset};
 }
 
-ClientResult<Fetched> check_fetch_answer(ByteView body, std::int16_t version, PartitionId partition, Offset asked) {
+ClientResult<Fetched> check_fetch_response(ByteView body, std::int16_t version, PartitionId partition, Offset asked) {
   wire::Reader reader(body);
   wire::FetchResponse response;
   const auto decoded = decode(reader, version, response);
