@@ -207,6 +207,7 @@ class Log {
 
  private:
   friend class LogLoader;
+  friend class SegmentRepair;
   struct Batches;  // What an append is about to write (log_append.cc).
 
   Log(Disk& disk, LogOpenParams params, const Clock& clock);
