@@ -20,7 +20,7 @@ std::optional<unsigned> take_number(std::string_view& text, std::size_t digits_m
   const std::size_t digits = std::min(text.find_first_not_of("0123456789"), text.size());
   if (digits == 0 || digits > digits_max) return std::nullopt;
   unsigned value = 0;
-  std::from_chars(text.data(), text.data() + digits, value);
+  std::from_chars(text.begin(), text.begin() + digits, value);
   text.remove_prefix(digits);
   return value;
 }

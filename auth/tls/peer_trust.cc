@@ -43,6 +43,7 @@ int check_host(X509_VERIFY_PARAM* expected, X509* certificate) {
 int verify_peer(X509_STORE_CTX* context, void* trust) {
   const STACK_OF(X509)* const sent = ::X509_STORE_CTX_get0_untrusted(context);
   std::vector<X509*> chain;
+  chain.reserve(static_cast<std::size_t>(std::max(sk_X509_num(sent), 0)));
   for (int i = 0; i < sk_X509_num(sent); ++i) chain.push_back(sk_X509_value(sent, i));
   int error = chain.empty() ? X509_V_ERR_UNSPECIFIED : static_cast<const PeerTrust*>(trust)->verify(chain);
   if (error == X509_V_OK) error = check_host(::X509_STORE_CTX_get0_param(context), chain.front());

@@ -22,8 +22,10 @@ Options authority_with(Extensions more) {
 int verify(const std::vector<const TestCertificate*>& trusted, const std::vector<const TestCertificate*>& sent,
            Strength strength = Strength::java) {
   std::vector<CertificatePtr> anchors;
+  anchors.reserve(trusted.size());
   for (const TestCertificate* one : trusted) anchors.push_back(share(one->certificate.get()));
   std::vector<X509*> chain;
+  chain.reserve(sent.size());
   for (const TestCertificate* one : sent) chain.push_back(one->certificate.get());
   return PeerTrust(std::move(anchors), strength).verify(chain);
 }

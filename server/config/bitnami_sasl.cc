@@ -22,7 +22,7 @@ struct User {
 };
 
 // The parts between commas, semicolons and blanks.
-std::vector<std::string> words(std::string text) {
+std::vector<std::string> words(const std::string& text) {
   constexpr std::string_view kSeparators = ",; \t\n";
   std::vector<std::string> found;
   for (std::size_t begin = 0; (begin = text.find_first_not_of(kSeparators, begin)) != std::string::npos;) {
@@ -41,6 +41,7 @@ ConfigResult<std::vector<User>> client_users(const Environment& environment) {
     return invalid_config(fmt::format("{} has {} users, and {} has {} passwords: each user needs one", kUsers,
                                       names.size(), kPasswords, passwords.size()));
   std::vector<User> users;
+  users.reserve(names.size());
   for (std::size_t i = 0; i < names.size(); ++i) users.push_back({names[i], passwords[i]});
   return users;
 }

@@ -16,7 +16,7 @@ constexpr const char* kTrustStore = "KAFKA_TLS_TRUSTSTORE_FILE";
 
 // The path of a mounted certificate file: in the image's own folder, or beside the mounted server.properties.
 std::string certificate_file(const Environment& environment, const ContainerFiles& files, const std::string& name) {
-  const std::string own = "/opt/bitnami/kafka/config/certs/" + name;
+  std::string own = "/opt/bitnami/kafka/config/certs/" + name;
   if (files.exists(own)) return own;
   return value_of(environment, "KAFKA_MOUNTED_CONF_DIR", "/bitnami/kafka/config") + "/certs/" + name;
 }
@@ -24,7 +24,7 @@ std::string certificate_file(const Environment& environment, const ContainerFile
 // A store and its password; `variable` is named if it cannot be used.
 ConfigResult<> add_store(const std::string& kind, const std::string& variable, const std::string& path,
                          const Environment& environment, VariableLines& lines) {
-  const auto added = lines.add(variable, fmt::format("ssl.{}.location", kind), path);
+  auto added = lines.add(variable, fmt::format("ssl.{}.location", kind), path);
   const std::string password = value_of(environment, kPassword);
   if (!added || password.empty()) return added;
   return lines.add_literal(kPassword, fmt::format("ssl.{}.password", kind), password);

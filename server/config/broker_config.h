@@ -141,6 +141,7 @@ struct BrokerConfig {
   Milliseconds replica_fetch_wait_max_ms{};
   Milliseconds replica_fetch_backoff_ms{};
   Milliseconds replica_socket_timeout_ms{};
+  std::int32_t replica_socket_receive_buffer_bytes = 0;
   std::int32_t replica_fetch_min_bytes = 0;
   std::int32_t replica_fetch_max_bytes = 0;
   std::int32_t replica_fetch_response_max_bytes = 0;

@@ -171,6 +171,7 @@ void read_replication(const KeyValues& values, BrokerConfig& config) {
   config.replica_fetch_wait_max_ms = values.milliseconds("replica.fetch.wait.max.ms");
   config.replica_fetch_backoff_ms = values.milliseconds("replica.fetch.backoff.ms");
   config.replica_socket_timeout_ms = values.milliseconds("replica.socket.timeout.ms");
+  config.replica_socket_receive_buffer_bytes = values.int32("replica.socket.receive.buffer.bytes");
   config.replica_fetch_min_bytes = values.int32("replica.fetch.min.bytes");
   config.replica_fetch_max_bytes = values.int32("replica.fetch.max.bytes");
   config.replica_fetch_response_max_bytes = values.int32("replica.fetch.response.max.bytes");

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <fstream>
 
+#include <fmt/format.h>
+
 #include "server/config/config_text.h"
 
 namespace muir::server {
@@ -54,7 +56,7 @@ std::optional<std::int64_t> least_in_groups(const std::string& root, std::string
   std::optional<std::int64_t> least;
   for (const std::string& directory : control_groups(root, controller)) {
     for (const std::string& name : {file, file_of_version_1}) {
-      const auto number = number_in(directory + "/" + name);
+      const auto number = number_in(fmt::format("{}/{}", directory, name));
       if (number) least = std::min(*number, least.value_or(*number));
     }
   }

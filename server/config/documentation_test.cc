@@ -1,5 +1,6 @@
 #include "server/config/documentation.h"
 
+#include <algorithm>
 #include <set>
 
 #include <gtest/gtest.h>

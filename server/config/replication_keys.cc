@@ -32,7 +32,7 @@ constexpr ConfigKey kReplicationKeys[] = {
     {"replica.high.watermark.checkpoint.interval.ms", LONG, "5000", any_value(), HIGH, read_only, honoured},
     {"replica.lag.time.max.ms", LONG, "30000", any_value(), HIGH, read_only, honoured},
     {"replica.selector.class", STRING, kNull, any_value(), MEDIUM, read_only, honoured},
-    {"replica.socket.receive.buffer.bytes", INT, "65536", any_value(), HIGH, read_only, waiting},
+    {"replica.socket.receive.buffer.bytes", INT, "65536", any_value(), HIGH, read_only, honoured},
     {"replica.socket.timeout.ms", INT, "30000", any_value(), HIGH, read_only, honoured},
     {"security.inter.broker.protocol", STRING, "PLAINTEXT", one_of("PLAINTEXT,SSL,SASL_PLAINTEXT,SASL_SSL"), MEDIUM,
      read_only, honoured},

@@ -47,6 +47,7 @@ Decision<wire::BrokerHeartbeatResponse> decide_broker_heartbeat(const DecideCont
   auto records = RecordBatch::unlimited();
   if (current != next) write_transition(context, id, request.broker_epoch, next, records);
   heartbeats.touch(id, is_fenced_in(next), request.current_metadata_offset);
+  if (next == BrokerControlState::SHUTDOWN_NOW) heartbeats.end_session(id);  // Its next process may register at once.
   take_directories_offline(context, id, request.broker_epoch, request.offline_log_dirs, records);
   cordon_directories(context, id, request.broker_epoch, request.cordoned_log_dirs, records);
   decision.response.is_caught_up = request.current_metadata_offset >= register_offset->value;

@@ -289,6 +289,21 @@ TEST_F(BrokerLifecycle, UnregistersABrokerForGood) {
   EXPECT_EQ(refused.error_message, "Broker ID 77 is not currently registered");
 }
 
+TEST_F(BrokerLifecycle, UnregistersAControllerButNotTheActiveOne) {
+  const auto unregister = [this](std::int32_t id) {
+    wire::UnregisterControllerRequest request;
+    request.controller_id = id;
+    return world.run(world.controller.unregister_controller(world.context(), request)).error_code;
+  };
+  wire::ControllerRegistrationRequest registration;
+  registration.controller_id = 2;
+  world.run(world.controller.register_controller(world.context(), registration));
+
+  EXPECT_EQ(unregister(1), ErrorCode::INVALID_REQUEST);
+  EXPECT_EQ(unregister(2), ErrorCode::NONE);
+  EXPECT_EQ(unregister(2), ErrorCode::CONTROLLER_ID_NOT_REGISTERED);
+}
+
 TEST_F(BrokerLifecycle, ElectsUncleanlyOnlyWhereTheTopicAllowsIt) {
   start(2);
   world.create("safe", {{1, 2}});

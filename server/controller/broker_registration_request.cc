@@ -184,4 +184,29 @@ Decision<wire::ControllerRegistrationResponse> decide_controller_registration(
   return decision;
 }
 
+Decision<wire::UnregisterControllerResponse> decide_unregister_controller(
+    const DecideContext& context, const wire::UnregisterControllerRequest& request) {
+  Decision<wire::UnregisterControllerResponse> decision;
+  auto& response = decision.response;
+  const NodeId id{request.controller_id};
+  if (id == context.settings.node_id) {
+    response.error_code = ErrorCode::INVALID_REQUEST;
+    response.error_message = "Controller cannot unregister itself while it is active.";
+  } else if (context.metadata_version() < kControllerUnregistrationLevel) {
+    response.error_code = ErrorCode::UNSUPPORTED_VERSION;
+    response.error_message = "The current MetadataVersion is too old to support controller unregistration.";
+  } else if (context.image().cluster.controller(id) == nullptr) {
+    response.error_code = ErrorCode::CONTROLLER_ID_NOT_REGISTERED;
+    response.error_message =
+        decision.texts.keep(fmt::format("Controller ID {} is not currently registered.", id.value));
+  } else {
+    wire::UnregisterControllerRecord record;
+    record.controller_id = id.value;
+    RecordBatch records;
+    records.add(record);
+    decision.records = records.take();
+  }
+  return decision;
+}
+
 }  // namespace muir::server

@@ -8,6 +8,8 @@
 #include "wire/schema/controller_registration_response.h"
 #include "wire/schema/unregister_broker_request.h"
 #include "wire/schema/unregister_broker_response.h"
+#include "wire/schema/unregister_controller_request.h"
+#include "wire/schema/unregister_controller_response.h"
 
 namespace muir::server {
 
@@ -24,5 +26,9 @@ Decision<wire::UnregisterBrokerResponse> decide_unregister_broker(const DecideCo
 // ControllerRegistration (API key 70): the same for a controller's process (KIP-919).  Version 0.
 Decision<wire::ControllerRegistrationResponse> decide_controller_registration(
     const DecideContext& context, const wire::ControllerRegistrationRequest& request);
+
+// UnregisterController (API key 94): removes the registration of a controller.  Version 0.
+Decision<wire::UnregisterControllerResponse> decide_unregister_controller(
+    const DecideContext& context, const wire::UnregisterControllerRequest& request);
 
 }  // namespace muir::server

@@ -190,6 +190,11 @@ Decision<wire::UnregisterBrokerResponse> Controller::unregister_broker(const Con
   return decide_unregister_broker(context_for(context), request);
 }
 
+Decision<wire::UnregisterControllerResponse> Controller::unregister_controller(
+    const ControllerRequest& context, const wire::UnregisterControllerRequest& request) {
+  return decide_unregister_controller(context_for(context), request);
+}
+
 Decision<wire::ControllerRegistrationResponse> Controller::register_controller(
     const ControllerRequest& context, const wire::ControllerRegistrationRequest& request) {
   return decide_controller_registration(context_for(context), request);

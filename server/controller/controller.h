@@ -66,6 +66,8 @@
 #include "wire/schema/renew_delegation_token_response.h"
 #include "wire/schema/unregister_broker_request.h"
 #include "wire/schema/unregister_broker_response.h"
+#include "wire/schema/unregister_controller_request.h"
+#include "wire/schema/unregister_controller_response.h"
 #include "wire/schema/update_features_request.h"
 #include "wire/schema/update_features_response.h"
 
@@ -143,6 +145,8 @@ class Controller {
                                                            const wire::BrokerHeartbeatRequest&);
   Decision<wire::UnregisterBrokerResponse> unregister_broker(const ControllerRequest&,
                                                              const wire::UnregisterBrokerRequest&);
+  Decision<wire::UnregisterControllerResponse> unregister_controller(const ControllerRequest&,
+                                                                     const wire::UnregisterControllerRequest&);
   Decision<wire::ControllerRegistrationResponse> register_controller(const ControllerRequest&,
                                                                      const wire::ControllerRegistrationRequest&);
   Decision<wire::AllocateProducerIdsResponse> allocate_producer_ids(const ControllerRequest&,

@@ -49,6 +49,8 @@ struct ControllerApi<wire::BrokerHeartbeatRequest> : DecidedBy<&Controller::brok
 template <>
 struct ControllerApi<wire::UnregisterBrokerRequest> : DecidedBy<&Controller::unregister_broker> {};
 template <>
+struct ControllerApi<wire::UnregisterControllerRequest> : DecidedBy<&Controller::unregister_controller> {};
+template <>
 struct ControllerApi<wire::ControllerRegistrationRequest> : DecidedBy<&Controller::register_controller> {};
 template <>
 struct ControllerApi<wire::AllocateProducerIdsRequest> : DecidedBy<&Controller::allocate_producer_ids> {};

@@ -13,9 +13,6 @@ namespace {
 // The longest sleep of run_housekeeping().
 constexpr std::chrono::seconds kIdleSleep{1};
 
-// The pause after a failed attempt to write a snapshot, for example on a full disk.
-constexpr std::chrono::seconds kSnapshotPause{10};
-
 std::vector<ByteView> views_of(const std::vector<OwnedBytes>& frames) { return {frames.begin(), frames.end()}; }
 
 }  // namespace
@@ -117,6 +114,7 @@ void ControllerService::on_leader(Epoch epoch) {
   log_info("Became the active controller", field("epoch", epoch.value), field("records", activation->records.size()));
   if (!activation->records.empty()) CHECK(append(activation->records, activation->is_atomic));
   for (Completion<bool>* waiting : std::exchange(waiting_until_active_, {})) waiting->complete(true);
+  if (on_active) on_active();
   if (sleeping_ != nullptr) sleeping_->wake();
 }
 
@@ -162,19 +160,6 @@ void ControllerService::do_due_chores(Instant now) {
   }
 }
 
-Task<void> ControllerService::write_snapshot_if_due() {
-  if (!quorum_.snapshot_is_due() || shard_.clock().now() < next_snapshot_at_) co_return;
-  const auto id = committed_end_;
-  const auto written =
-      co_await quorum_.write_snapshot(id, committed_timestamp_ms_, controller_.committed_image().to_records());
-  if (written) {
-    log_info("Wrote a snapshot of the metadata", field("end_offset", id.offset.value), field("epoch", id.epoch.value));
-  } else {
-    log_error("Failed to write a snapshot of the metadata", field("error", written.error().message()));
-    next_snapshot_at_ = shard_.clock().now() + kSnapshotPause;
-  }
-}
-
 Task<void> ControllerService::run_housekeeping() {
   Instant expected = shard_.clock().now();
   while (!is_stopping_) {
@@ -182,7 +167,8 @@ Task<void> ControllerService::run_housekeeping() {
     // This thread waited for a processor or the disk.  Heartbeats that arrived meanwhile are not processed yet.
     if (now > expected) controller_.extend_sessions(now - expected, now);
     do_due_chores(now);
-    co_await write_snapshot_if_due();
+    if (snapshots_.is_due())
+      co_await snapshots_.write(controller_.committed_image(), committed_end_, committed_timestamp_ms_);
     Instant next = now + kIdleSleep;
     for (const Due& due : chores_) {
       if (is_active()) next = std::min(next, due.at);

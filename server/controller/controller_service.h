@@ -2,6 +2,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <vector>
 
@@ -9,6 +10,7 @@
 #include "server/metadata/metadata_listener.h"
 #include "server/quorum/errc.h"
 #include "server/quorum/metadata_quorum.h"
+#include "server/quorum/snapshot_writer.h"
 #include "server/runtime/shard.h"
 #include "wire/base/result.h"
 #include "wire/base/task.h"
@@ -89,6 +91,9 @@ class ControllerService final : public MetadataListener {
   // Returns when this node has become the active controller, or when stop() is called.
   Task<void> until_active();
 
+  // Called each time this node becomes the active controller.  May be empty.
+  std::function<void()> on_active;
+
   void on_load_snapshot(const LoadedSnapshot& snapshot) override;
   void on_committed(const CommittedBatch& batch) override;
   void on_leader(Epoch epoch) override;
@@ -109,7 +114,6 @@ class ControllerService final : public MetadataListener {
   Task<QuorumDescription> describe_at_home();
   void apply(std::span<const ByteView> frames, Offset base_offset);
   void do_due_chores(Instant now);
-  Task<void> write_snapshot_if_due();
 
   Shard& shard_;
   MetadataQuorum& quorum_;
@@ -120,7 +124,7 @@ class ControllerService final : public MetadataListener {
   storage::OffsetAndEpoch committed_end_;
   std::int64_t committed_timestamp_ms_ = 0;
   std::vector<Due> chores_;
-  Instant next_snapshot_at_{};
+  SnapshotWriter snapshots_{quorum_, shard_.clock()};
   Sleep* sleeping_ = nullptr;
   bool is_stopping_ = false;
   std::vector<Completion<bool>*> waiting_until_active_;

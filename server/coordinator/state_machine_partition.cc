@@ -98,7 +98,11 @@ Task<Result<void>> StateMachinePartition::replay_log() {
 Task<Result<OwnedBytes>> StateMachinePartition::read(Offset from, Offset end) {
   const auto log = partition_->shared_log();
   const auto slice = co_await log->read(from, kLoadBytes, true, end);
-  if (!slice) co_return partition_->read_failed(*log, slice.error());
+  if (!slice) {
+    const auto recovered = co_await partition_->recover_from_read(*log, slice.error());
+    if (!recovered) co_return recovered.error();
+    co_return co_await read(from, end);
+  }
   OwnedBytes bytes(slice->bytes.size_bytes);
   if (bytes.empty()) co_return bytes;
   const auto size = co_await slice->bytes.file->read(slice->bytes.position, bytes);

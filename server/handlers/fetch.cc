@@ -22,7 +22,6 @@ using wire::ErrorCode;
 using Request = wire::FetchRequest;
 using Response = wire::FetchResponse;
 
-constexpr std::int32_t kDebuggingConsumer = -2;
 constexpr std::int8_t kReadCommitted = 1;
 constexpr std::int16_t kFirstVersionWithTopicIds = 13;
 constexpr std::int16_t kFirstVersionWithReplicaState = 15;
@@ -47,14 +46,12 @@ FetchReader reader_of(RequestContext& ctx, const Request& request) {
     reader.isolation = FetchIsolation::log_end;
     reader.follower = NodeId{replica};
     reader.follower_epoch = ctx.api_version < kFirstVersionWithReplicaState ? -1 : request.replica_state.replica_epoch;
-  } else if (replica == kDebuggingConsumer) {
-    reader.isolation = FetchIsolation::log_end;
-    reader.leader_only = false;
   } else {
     reader.isolation =
         request.isolation_level == kReadCommitted ? FetchIsolation::txn_committed : FetchIsolation::high_watermark;
     reader.leader_only = ctx.api_version < 11;  // Fetching from followers came with rack_id (KIP-392).
     reader.near = brokers_near(ctx, request.rack_id);
+    reader.waits_for_repair = replica != kDebuggingConsumer;
   }
   return reader;
 }
@@ -203,7 +200,7 @@ Task<bool> ask_quota(RequestContext& ctx, const std::vector<const FetchedPartiti
   wire::Writer writer;
   const auto encoded = wire::encode(writer, ctx.api_version, response);
   constexpr std::size_t kSizeBytes = 4;
-  co_return co_await may_answer_fetch(ctx, encoded ? writer.size() + kSizeBytes : 0);
+  co_return co_await may_respond_to_fetch(ctx, encoded ? writer.size() + kSizeBytes : 0);
 }
 
 // Calls ask_quota() on the shard of the connection, which has the quotas.  The fetch session may be on another shard.

@@ -19,7 +19,6 @@ using Request = wire::ListOffsetsRequest;
 using Response = wire::ListOffsetsResponse;
 
 constexpr std::int32_t kConsumer = -1;
-constexpr std::int32_t kDebuggingConsumer = -2;
 
 // Options that apply to the whole request.
 struct Reading {

@@ -28,6 +28,7 @@ inline constexpr FeatureLevel kDirectoryAssignmentLevel = 17;           // 3.7-I
 inline constexpr FeatureLevel kElrLevel = 23;                           // 4.0-IV1, KIP-966.
 inline constexpr FeatureLevel kCordonedLogDirsLevel = 30;               // 4.3-IV0, KIP-1066.
 inline constexpr FeatureLevel kAclNetworkLevel = 32;                    // 4.4-IV1.
+inline constexpr FeatureLevel kControllerUnregistrationLevel = 33;      // 4.4-IV2.
 
 constexpr std::int16_t partition_record_version(FeatureLevel level) {
   return level >= kElrLevel ? 2 : level >= kDirectoryAssignmentLevel ? 1 : 0;

@@ -35,13 +35,13 @@ Task<void> ResponseQueue::finish_in_order() {
   is_finishing_ = false;
 }
 
-void ResponseQueue::finished(Result<EncodedResponse> answer) {
-  if (answer && !answer->is_silent && !ending_) {
+void ResponseQueue::finished(Result<EncodedResponse> response) {
+  if (response && !response->is_silent && !ending_) {
     if (outbox_.is_empty()) ++writes_;
-    outbox_.push(std::move(*answer));
+    outbox_.push(std::move(*response));
     return shard_->at_turn_end(*this);
   }
-  if (!answer && !ending_) ending_ = answer.error();
+  if (!response && !ending_) ending_ = response.error();
   have_left(1);
 }
 
@@ -99,7 +99,7 @@ Task<Result<>> ResponseQueue::until_sendable() {
   co_return resident;
 }
 
-void ResponseQueue::give_up() { fail(NetErrc::slow); }
+void ResponseQueue::drop_responses() { fail(NetErrc::slow); }
 
 // Records the memory held by unsent responses.  Called only before a wait for the peer or the disk.
 void ResponseQueue::note_held() { held_.hold(*this, static_cast<std::int64_t>(outbox_.memory_bytes())); }

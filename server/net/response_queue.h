@@ -54,9 +54,9 @@ class ResponseQueue final : private TurnEnd, private UnsentResponses::Holder {
 
  private:
   Task<void> finish_in_order();
-  void finished(Result<EncodedResponse> answer);
+  void finished(Result<EncodedResponse> response);
   void turn_ended() override;
-  void give_up() override;
+  void drop_responses() override;
   void note_held();
   std::size_t send();
   Task<void> send_rest(std::size_t left);

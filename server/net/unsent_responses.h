@@ -18,7 +18,7 @@ class UnsentResponses {
   // A connection that may hold unsent responses.
   class Holder : public boost::intrusive::list_base_hook<> {
    public:
-    virtual void give_up() = 0;  // Drops the responses of this connection.  May destroy the connection.
+    virtual void drop_responses() = 0;  // Drops the responses of this connection.  May destroy the connection.
 
    protected:
     ~Holder() = default;
@@ -39,7 +39,7 @@ class UnsentResponses {
       holders_.pop_front();
       bytes_ -= oldest.bytes_;
       oldest.bytes_ = 0;
-      oldest.give_up();
+      oldest.drop_responses();
     }
   }
 

@@ -11,7 +11,7 @@ struct Client : UnsentResponses::Holder {
   Client(UnsentResponses& held, std::string& log, char name) : held_(held), log_(log), name_(name) {}
   ~Client() { held_.hold(*this, 0); }
   void holds(std::int64_t bytes) { held_.hold(*this, bytes); }
-  void give_up() override { log_ += name_; }
+  void drop_responses() override { log_ += name_; }
 
   UnsentResponses& held_;
   std::string& log_;
@@ -34,7 +34,7 @@ TEST_F(UnsentResponsesTest, HoldsResponsesUpToTheLimit) {
   EXPECT_EQ(held.bytes(), 41);
 }
 
-TEST_F(UnsentResponsesTest, GivesUpTheLongestHolderFirst) {
+TEST_F(UnsentResponsesTest, DropsTheOldestResponsesFirst) {
   b.holds(1);
   a.holds(60);
   c.holds(60);
@@ -51,13 +51,13 @@ TEST_F(UnsentResponsesTest, DoesNotCountSentBytes) {
   EXPECT_EQ(held.bytes(), 100);
 }
 
-TEST_F(UnsentResponsesTest, GivesUpASingleHolderAboveTheLimit) {
+TEST_F(UnsentResponsesTest, DropsTheResponsesOfASingleConnectionAboveTheLimit) {
   a.holds(101);
   EXPECT_EQ(given_up, "a");
   EXPECT_EQ(held.bytes(), 0);
 }
 
-TEST_F(UnsentResponsesTest, GivesUpNoHolderWithoutALimit) {
+TEST_F(UnsentResponsesTest, DropsNothingWithoutALimit) {
   UnsentResponses unbounded(0);
   Client much(unbounded, given_up, 'm');
   much.holds(std::int64_t{1} << 40);

@@ -135,8 +135,15 @@ Task<void> BrokerLifecycle::tell_assignments() {
     if (reply) accepted = accepted_in(response);
     // Before metadata.version 17, the cluster does not record directories.
     const bool is_untracked = reply && response.error_code == wire::ErrorCode::UNSUPPORTED_VERSION;
-    for (const auto& [key, assignment] : telling)
-      if (assignment.waiting != nullptr) assignment.waiting->complete(is_untracked || accepted.contains(key));
+    const bool must_repeat = !reply && !is_stopping_;
+    for (const auto& [key, assignment] : telling) {
+      if (assignment.waiting != nullptr) {
+        assignment.waiting->complete(is_untracked || accepted.contains(key));
+      } else if (must_repeat) {
+        assignments_.emplace(key, assignment);  // Unless there is a newer report.
+      }
+    }
+    if (must_repeat) co_await sleep_until(Shard::current()->clock().now() + kRegistrationRetry);
   }
   is_telling_assignments_ = false;
 }

@@ -149,7 +149,7 @@ Task<void> BrokerServer::reconfigure(std::shared_ptr<const BrokerConfig> config)
 
 Task<void> BrokerServer::hand_over() {
   if (!has_loaded_) co_return;
-  if (shared_.config->controlled_shutdown_enable) {
+  if (shared_.config->controlled_shutdown_enable && !shared_.has_lost_controller) {
     co_await lifecycle_.controlled_shutdown();
   } else {
     lifecycle_.stop();

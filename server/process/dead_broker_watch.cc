@@ -11,35 +11,60 @@ namespace {
 using std::chrono::milliseconds;
 
 // A process that ends closes its listener perhaps a moment after its connections.
-constexpr std::array kPauses{milliseconds{0}, milliseconds{20}, milliseconds{100}, milliseconds{400}};
+constexpr std::array kPauses{milliseconds{0},   milliseconds{20},  milliseconds{100}, milliseconds{400},
+                             milliseconds{500}, milliseconds{500}, milliseconds{500}};
 constexpr milliseconds kProbeTimeout{1000};
+
+// Returns whether there are endpoints, and each refuses connections.
+template <class Endpoints>
+Task<bool> all_refuse(const Endpoints& endpoints, Pool& pool) {
+  for (const auto& endpoint : endpoints) {
+    const NodeAddress address{endpoint.host, endpoint.port};
+    const bool may_live = co_await may_listen(address, &pool, kProbeTimeout);
+    if (may_live) co_return false;
+  }
+  co_return !endpoints.empty();
+}
 
 }  // namespace
 
 void DeadBrokerWatch::heartbeats_ended(NodeId broker, std::int64_t epoch) {
-  Shard::current()->tasks().spawn("check whether a broker has ended", check(broker, epoch));
+  const auto check_there = [this, broker, epoch] { return check(broker, epoch); };
+  Shard::current()->tasks().spawn("check whether a broker has ended", call(shared_.controller_shard, check_there));
 }
 
-Task<void> DeadBrokerWatch::check(NodeId broker, std::int64_t epoch) {
+void DeadBrokerWatch::became_active() {
+  for (const auto& [id, voter] : shared_.quorum->voters().by_id())
+    if (id != shared_.config->node_id)
+      shared_.controller_shard.tasks().spawn("check whether a controller has ended", check_voter(voter));
+}
+
+Task<void> DeadBrokerWatch::check_voter(storage::Voter voter) {
+  const auto image = co_await shared_.publisher.latest();
+  const BrokerRegistration* const broker = image->cluster.broker(voter.key.id);
+  if (broker == nullptr || broker->is_fenced) co_return;
   for (const milliseconds pause : kPauses) {
-    co_await sleep_until(Shard::current()->clock().now() + pause);
-    const auto image = metadata_.image();
-    const BrokerRegistration* const registration = image->cluster.broker(broker);
-    if (registration == nullptr || registration->epoch != epoch || registration->is_fenced) co_return;
-    if (registration->listeners.empty()) co_return;
-    const NodeEndpoint& listener = registration->listeners.front();
-    const NodeAddress address{listener.host, listener.port};
-    const bool may_live = co_await may_listen(address, &pool_, kProbeTimeout);
-    if (may_live) continue;
-    log_info("Fencing a broker whose process has ended", field("broker", broker.value));
-    co_await call(controller_shard_, [&] { return report(broker, epoch); });
-    co_return;
+    co_await sleep_until(shared_.clock.now() + pause);
+    if (!controller_.is_active()) co_return;
+    const bool has_ended = co_await all_refuse(voter.endpoints, shared_.pool);
+    if (has_ended) co_return co_await check(broker->id, broker->epoch);
   }
 }
 
-Task<void> DeadBrokerWatch::report(NodeId broker, std::int64_t epoch) {
-  controller_.broker_lost(broker, epoch);
-  co_return;
+// On the controller's shard.
+Task<void> DeadBrokerWatch::check(NodeId broker, std::int64_t epoch) {
+  for (const milliseconds pause : kPauses) {
+    co_await sleep_until(shared_.clock.now() + pause);
+    const auto image = co_await shared_.publisher.latest();
+    const BrokerRegistration* const registration = image->cluster.broker(broker);
+    if (!controller_.is_active() || registration == nullptr) co_return;
+    if (registration->epoch != epoch || registration->is_fenced) co_return;
+    const bool has_ended = co_await all_refuse(registration->listeners, shared_.pool);
+    if (!has_ended) continue;
+    log_info("Fencing a broker whose process has ended", field("broker", broker.value));
+    controller_.broker_lost(broker, epoch);
+    co_return;
+  }
 }
 
 }  // namespace muir::server

@@ -3,31 +3,32 @@
 #include <cstdint>
 
 #include "server/controller/controller_service.h"
-#include "server/metadata/metadata_cache.h"
-#include "server/runtime/pool.h"
+#include "server/process/shared_server.h"
 
 namespace muir::server {
 
-// Finds brokers whose processes have ended, without waiting for their sessions to expire.  A broker is dead if the
-// connection with its heartbeats has ended and its machine refuses connections to its listener.  Silence is no
-// evidence. Owner: the Node; called on every data shard.
+// Finds brokers whose processes have ended, without waiting for their sessions to expire.  A broker is dead if its
+// heartbeats have lost their connection and its machine refuses connections to all its listeners.  Silence is no
+// evidence.
+// Owner: the Node.
 class DeadBrokerWatch {
  public:
-  // Everything passed outlives this object.
-  DeadBrokerWatch(Shard& controller_shard, ControllerService& controller, const MetadataCache& metadata, Pool& pool)
-      : controller_shard_(controller_shard), controller_(controller), metadata_(metadata), pool_(pool) {}
+  // Both outlive this object.
+  DeadBrokerWatch(SharedServer& shared, ControllerService& controller) : shared_(shared), controller_(controller) {}
 
-  // The connection with the heartbeats of a broker has ended.
+  // The connection with the heartbeats of a broker has ended.  On any data shard.
   void heartbeats_ended(NodeId broker, std::int64_t epoch);
 
- private:
-  Task<void> check(NodeId broker, std::int64_t epoch);
-  Task<void> report(NodeId broker, std::int64_t epoch);
+  // This node has become the active controller.  A broker may have ended together with the former one, and its
+  // heartbeats never came here.  On the controller's shard.
+  void became_active();
 
-  Shard& controller_shard_;
+ private:
+  Task<void> check_voter(storage::Voter voter);
+  Task<void> check(NodeId broker, std::int64_t epoch);
+
+  SharedServer& shared_;
   ControllerService& controller_;
-  const MetadataCache& metadata_;
-  Pool& pool_;
 };
 
 }  // namespace muir::server

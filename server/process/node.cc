@@ -5,6 +5,7 @@
 
 #include "server/config/delegation_token_config.h"
 #include "server/process/version.h"
+#include "server/quorum/snapshot_writer.h"
 #include "server/runtime/log.h"
 
 namespace muir::server {
@@ -15,6 +16,7 @@ namespace {
 
 constexpr std::chrono::milliseconds kResignationMax{300};
 constexpr std::chrono::milliseconds kResignationInterval{2};
+constexpr std::chrono::seconds kSnapshotCheckInterval{1};
 
 }  // namespace
 
@@ -70,7 +72,8 @@ ConfigResult<> Node::open() {
   shared_.publisher.subscribe(dynamic_config_);
   make_services();
   if (controller_ && config.muir_fast_failure_detection) {
-    dead_brokers_.emplace(shared_.controller_shard, controller_->service(), shared_.metadata, shared_.pool);
+    dead_brokers_.emplace(shared_, controller_->service());
+    controller_->service().on_active = [this] { dead_brokers_->became_active(); };
     listeners_.on_heartbeats_ended(
         [this](NodeId broker, std::int64_t epoch) { dead_brokers_->heartbeats_ended(broker, epoch); });
   }
@@ -112,8 +115,7 @@ ConfigResult<> Node::start_roles() {
   ConfigResult<> outcome;
   SharedServer::run_on(first, [this, &outcome] { return join_cluster(outcome); });
   if (!needs_others) SharedServer::run_on(first, [this] { return start_listeners(Kind::controller); });
-  if (outcome && controller_ && shared_.config->controller_quorum_auto_join_enable)
-    SharedServer::run_on(first, [this] { return join_quorum(); });
+  if (outcome && controller_) SharedServer::run_on(first, [this] { return join_quorum(); });
   return outcome;
 }
 
@@ -124,8 +126,22 @@ Task<void> Node::start_quorum(bool& has_quorum) {
     if (controller_) controller_->stop();  // Ends the wait for an active controller.
   };
   shared_.controller_shard.tasks().spawn("metadata quorum", shared_.run_quorum(ended));
+  if (!controller_) shared_.controller_shard.tasks().spawn("metadata snapshots", write_snapshots());
   if (controller_ && shared_.quorum->is_only_voter()) has_quorum = co_await controller_->until_active();
   services_->kraft_version = shared_.quorum->kraft_version();
+}
+
+// Does for the metadata log of a broker what the controller does on a node that has one.
+Task<void> Node::write_snapshots() {
+  SnapshotWriter snapshots(*shared_.quorum, shared_.clock);
+  for (;;) {
+    const bool is_running = co_await snapshot_pauses_.sleep(kSnapshotCheckInterval);
+    if (!is_running) co_return;
+    const auto image = co_await shared_.publisher.latest();
+    if (!snapshots.is_due() || image->last_offset == kNoOffset) continue;
+    const storage::OffsetAndEpoch end{image->last_offset + 1, image->last_epoch};
+    co_await snapshots.write(*image, end, image->last_timestamp_ms);
+  }
 }
 
 Task<void> Node::join_cluster(ConfigResult<>& outcome) {
@@ -145,7 +161,8 @@ Task<void> Node::join_cluster(ConfigResult<>& outcome) {
 }
 
 Task<void> Node::join_quorum() {
-  Shard::current()->tasks().spawn("join the quorum", membership_.keep());
+  auto endpoints = listeners_.advertised(shared_.config->advertised_controller_listeners);
+  Shard::current()->tasks().spawn("membership in the quorum", membership_.keep(std::move(endpoints)));
   co_return;
 }
 
@@ -179,6 +196,7 @@ Task<void> Node::stop_roles() {
 // A leader tells the other voters that it resigns, so that they elect another one at once.
 Task<void> Node::stop_quorum() {
   if (controller_) controller_->stop();
+  snapshot_pauses_.stop();
   shared_.quorum->stop();
   const Instant deadline = shared_.clock.now() + kResignationMax;
   while (shared_.network->is_busy() && shared_.clock.now() < deadline)

@@ -15,6 +15,7 @@
 #include "server/process/quorum_membership.h"
 #include "server/process/shared_server.h"
 #include "server/quota/client_quota_manager.h"
+#include "server/replica/periodic.h"
 #include "server/request/controller_channel.h"
 #include "server/request/services.h"
 
@@ -49,6 +50,7 @@ class Node {
   ConfigResult<> start_roles();
   void make_services();
   Task<void> start_quorum(bool& has_quorum);
+  Task<void> write_snapshots();
   Task<void> join_cluster(ConfigResult<>& outcome);
   Task<void> join_quorum();
   Task<void> start_listeners(NetServer::Kind kind);
@@ -63,6 +65,7 @@ class Node {
   std::unique_ptr<BrokerServer> broker_;         // Null if the node is only a controller.
   std::optional<DeadBrokerWatch> dead_brokers_;  // If this node is a controller.
   QuorumMembership membership_{shared_};
+  Periodic snapshot_pauses_{shared_.controller_shard};
   NodeListeners listeners_;
   ClientQuotaManager quotas_;
   TokenCredentials token_credentials_;

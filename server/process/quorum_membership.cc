@@ -6,6 +6,8 @@
 #include "wire/schema/add_raft_voter_response.h"
 #include "wire/schema/remove_raft_voter_request.h"
 #include "wire/schema/remove_raft_voter_response.h"
+#include "wire/schema/update_raft_voter_request.h"
+#include "wire/schema/update_raft_voter_response.h"
 
 namespace muir::server {
 namespace {
@@ -19,15 +21,10 @@ void log_result(std::string_view what, const Result<ResponseFrame>& reply, wire:
 
 }  // namespace
 
-Task<void> QuorumMembership::keep() {
-  const Uuid& directory = shared_.directories.metadata_directory_id;
+Task<void> QuorumMembership::keep(std::vector<Endpoint> endpoints) {
+  endpoints_ = std::move(endpoints);
   while (!is_stopping_) {
-    const auto voter = co_await known_voter();
-    if (!voter) {
-      co_await add();
-    } else if (voter->directory_id != directory) {
-      co_await remove(*voter);  // The disk that it had before.
-    }
+    co_await check();
     if (is_stopping_) co_return;
     Sleep sleep(Shard::current()->timers(), shared_.clock.now() + shared_.config->controller_quorum_fetch_timeout_ms);
     sleeping_ = &sleep;
@@ -41,14 +38,47 @@ void QuorumMembership::stop() {
   if (sleeping_ != nullptr) sleeping_->wake();
 }
 
-Task<std::optional<storage::ReplicaKey>> QuorumMembership::known_voter() {
-  co_return co_await call(shared_.controller_shard, [this] { return known_voter_at_home(); });
+Task<void> QuorumMembership::check() {
+  if (shared_.active_controller.id() == shared_.config->node_id) co_return;
+  const auto voter = co_await call(shared_.controller_shard, [this] { return known_voter(); });
+  if (voter && voter->key.directory_id.is_zero()) co_return;  // Only controller.quorum.voters changes a static quorum.
+  if (voter && voter->key.directory_id == shared_.directories.metadata_directory_id) {
+    if (!has_own_endpoints(*voter)) co_await update(voter->kraft_versions);
+    co_return;
+  }
+  if (!shared_.config->controller_quorum_auto_join_enable) co_return;
+  if (voter) {
+    co_await remove(voter->key);  // The disk that this node had before.
+  } else {
+    co_await add();
+  }
 }
 
-Task<std::optional<storage::ReplicaKey>> QuorumMembership::known_voter_at_home() {
+Task<std::optional<storage::Voter>> QuorumMembership::known_voter() {
   const storage::Voter* const voter = shared_.quorum->voters().find(shared_.config->node_id);
   if (voter == nullptr) co_return std::nullopt;
-  co_return voter->key;
+  co_return *voter;
+}
+
+bool QuorumMembership::has_own_endpoints(const storage::Voter& voter) const {
+  const auto is_known = [&voter](const Endpoint& own) {
+    return std::ranges::count(voter.endpoints, storage::Endpoint{own.listener_name, own.host, own.port}) > 0;
+  };
+  return voter.endpoints.size() == endpoints_.size() && std::ranges::all_of(endpoints_, is_known);
+}
+
+Task<void> QuorumMembership::update(storage::KRaftVersionRange versions) {
+  wire::UpdateRaftVoterRequest request;
+  request.cluster_id = shared_.directories.cluster_id;
+  request.current_leader_epoch = shared_.active_controller.get().epoch.value;
+  request.voter_id = shared_.config->node_id.value;
+  request.voter_directory_id = shared_.directories.metadata_directory_id;
+  request.k_raft_version_feature.min_supported_version = versions.min;
+  request.k_raft_version_feature.max_supported_version = versions.max;
+  add_listeners(request, endpoints_);
+  wire::UpdateRaftVoterResponse response;
+  const auto reply = co_await shared_.remote_controller->send(MessagePair(request, response));
+  log_result("Reported new endpoints to the quorum of controllers", reply, response.error_code);
 }
 
 Task<void> QuorumMembership::add() {
@@ -57,7 +87,7 @@ Task<void> QuorumMembership::add() {
   request.timeout_ms = static_cast<std::int32_t>(shared_.config->controller_quorum_request_timeout_ms.count());
   request.voter_id = shared_.config->node_id.value;
   request.voter_directory_id = shared_.directories.metadata_directory_id;
-  add_listeners(request, shared_.config->advertised_controller_listeners);
+  add_listeners(request, endpoints_);
   wire::AddRaftVoterResponse response;
   const auto reply = co_await shared_.remote_controller->send(MessagePair(request, response));
   log_result("Joined the quorum of controllers", reply, response.error_code);

@@ -6,24 +6,28 @@
 
 namespace muir::server {
 
-// Makes this controller a voter of the metadata log, whenever it is none: controller.quorum.auto.join.enable (KIP-853).
+// Keeps this controller's entry among the voters of the metadata log up to date (KIP-853).  Reports new endpoints, and
+// with controller.quorum.auto.join.enable makes the controller a voter whenever it is none.
 // Owner: the Node; used on the first shard.
 class QuorumMembership {
  public:
   explicit QuorumMembership(SharedServer& shared) : shared_(shared) {}
 
-  // Returns after stop().  One task.
-  Task<void> keep();
+  // Returns after stop().  One task.  `endpoints` are the advertised listeners of the controller.
+  Task<void> keep(std::vector<Endpoint> endpoints);
   void stop();
 
  private:
-  // The voter with this node's id, if there is one.
-  Task<std::optional<storage::ReplicaKey>> known_voter();
-  Task<std::optional<storage::ReplicaKey>> known_voter_at_home();  // On the controller's shard.
+  // Returns the voter with this node's id, if there is one.  On the controller's shard.
+  Task<std::optional<storage::Voter>> known_voter();
+  bool has_own_endpoints(const storage::Voter& voter) const;
+  Task<void> check();
   Task<void> add();
   Task<void> remove(storage::ReplicaKey voter);
+  Task<void> update(storage::KRaftVersionRange versions);
 
   SharedServer& shared_;
+  std::vector<Endpoint> endpoints_;
   Sleep* sleeping_ = nullptr;
   bool is_stopping_ = false;
 };

@@ -95,7 +95,7 @@ ConfigResult<> SharedServer::open_quorum() {
     return invalid_config(fmt::format("Cannot read bootstrap.checkpoint: {}", bootstrap.error().message()));
   }
   bootstrap_records = std::move(*bootstrap);
-  const auto can_begin = check_bootstrap(disk, config->metadata_log_dir, bootstrap_records);
+  auto can_begin = check_bootstrap(disk, config->metadata_log_dir, bootstrap_records);
   if (!can_begin) return can_begin;
   auto opened =
       MetadataQuorum::open(disk, MetadataQuorum::Params::from(*config, directories.metadata_directory_id), clock);
@@ -107,13 +107,23 @@ ConfigResult<> SharedServer::open_quorum() {
     log_warn("Truncated the metadata log at an incomplete batch", field("file", recovery.cut_file),
              field("position", recovery.cut_position), field("bytes", recovery.bytes_cut));
   }
-  quorum->set_room_listener([dir = config->metadata_log_dir](bool has_room) {
-    if (has_room)
-      log_info("The metadata log has disk space again", field("dir", dir));
-    else
-      log_error("No space left for the metadata log: metadata changes are rejected until there is", field("dir", dir));
-  });
+  quorum->set_room_listener([this](bool has_room) { note_disk_space(has_room); });
   return check_cluster(quorum->log());
+}
+
+// Beside other controllers, a node that cannot store metadata would act on outdated metadata, or block all changes.
+void SharedServer::note_disk_space(bool has_room) {
+  const std::string& dir = config->metadata_log_dir;
+  if (has_room) {
+    log_info("The metadata log has disk space again", field("dir", dir));
+  } else if (quorum->is_only_voter()) {
+    log_error("No space left for the metadata log: metadata changes are rejected until there is", field("dir", dir));
+  } else {
+    log_error("No space left for the metadata log", field("dir", dir));
+    if (quorum->is_leader()) has_lost_controller = true;
+    quorum->resign();
+    give_up("Shutting down so that other nodes take over: free disk space, and start this node again");
+  }
 }
 
 // A node that needs no other starts even if it could not reach one.
@@ -128,10 +138,9 @@ ConfigResult<> SharedServer::open_network() {
   };
   const std::string controller_listener =
       config->controller_listener_names.empty() ? "" : config->controller_listener_names.front();
-  const auto of_controllers = load(controller_listener, "sasl.mechanism.controller.protocol", controller_security);
+  auto of_controllers = load(controller_listener, "sasl.mechanism.controller.protocol", controller_security);
   if (!of_controllers) return of_controllers;
-  const auto of_brokers =
-      load(config->inter_broker_listener_name, "sasl.mechanism.inter.broker.protocol", broker_security);
+  auto of_brokers = load(config->inter_broker_listener_name, "sasl.mechanism.inter.broker.protocol", broker_security);
   if (!of_brokers) return of_brokers;
 
   NodeDialer::Settings settings;
@@ -174,6 +183,7 @@ Task<void> SharedServer::run_quorum(std::function<void()> ended) {
   const auto result = co_await quorum->run();
   if (!result) {
     log_error("Stopping because the metadata log has failed", field("error", result.error().message()));
+    has_lost_controller = true;
     ended();
     if (on_fatal) on_fatal();
   }

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <atomic>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -76,6 +77,7 @@ struct SharedServer {
   std::unique_ptr<QuorumDriver> quorum_driver;               // Owner: the controller's shard.
   std::unique_ptr<NodeQuorumNetwork> network;                // Owner: the controller's shard.
   ActiveController active_controller;
+  std::atomic<bool> has_lost_controller{false};  // The metadata log has failed, so this node cannot follow an election.
   std::unique_ptr<RemoteController> remote_controller;
   MetadataCache metadata;
   MetadataPublisher publisher;
@@ -87,6 +89,7 @@ struct SharedServer {
   ConfigResult<> open_quorum();
   ConfigResult<> open_network();
   void note_leader();
+  void note_disk_space(bool has_room);
 };
 
 }  // namespace muir::server

@@ -4,6 +4,7 @@
 
 #include "server/config/broker_config.h"
 #include "server/quorum/metadata_quorum.h"
+#include "server/runtime/host_lookup.h"
 
 namespace muir::server {
 namespace {
@@ -35,7 +36,8 @@ MetadataQuorum::Params MetadataQuorum::Params::from(const BrokerConfig& config, 
   auto& quorum = params.quorum;
   quorum.local = {config.node_id, metadata_directory_id};
   for (const Endpoint& endpoint : config.advertised_controller_listeners) {
-    quorum.local_endpoints.push_back({endpoint.listener_name, endpoint.host, endpoint.port});
+    const std::string host = endpoint.host.empty() ? canonical_host_name() : endpoint.host;
+    quorum.local_endpoints.push_back({endpoint.listener_name, host, endpoint.port});
   }
   quorum.election_timeout = config.controller_quorum_election_timeout_ms;
   quorum.fetch_timeout = config.controller_quorum_fetch_timeout_ms;

@@ -23,7 +23,7 @@ QuotaSensor& QuotaShare::sensor(std::int64_t now_ms) {
 
 std::int64_t QuotaShare::record_at_home(Report report) {
   const std::int64_t now = now_ms();
-  if (report.asks) return sensor(now).record(report.value, report.bound, now);
+  if (report.needs_throttle_time) return sensor(now).record(report.value, report.bound, now);
   sensor(now).record_only(report.value, report.bound, now);
   return 0;
 }

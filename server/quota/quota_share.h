@@ -38,7 +38,7 @@ class QuotaShare {
   struct Report {
     double value = 0;
     double bound = 0;
-    bool asks = true;  // False: only record the value.
+    bool needs_throttle_time = true;  // False: only record the value.
   };
 
   bool is_at_home() const { return Shard::current() == &home_; }

@@ -4,15 +4,18 @@
 
 namespace muir::server {
 
+NodeDialer FollowerFetchers::make_dialer(std::string_view purpose) const {
+  NodeDialer::Settings settings;
+  settings.client_id = fmt::format("broker-{}-{}-{}", settings_.self.value, purpose, shard_.id().value);
+  settings.setup_timeout = settings_.setup_timeout;
+  settings.receive_buffer_bytes = settings_.receive_buffer_bytes;
+  return {shard_, &pool_, security_, std::move(settings)};
+}
+
 void FollowerFetchers::follow(const std::shared_ptr<Partition>& partition) {
   const auto position = partition->follow_position();
   if (!position || is_closed_) return;
-  if (!clients_) {
-    NodeDialer::Settings settings;
-    settings.client_id = fmt::format("broker-{}-fetcher-{}", settings_.self.value, shard_.id().value);
-    settings.setup_timeout = settings_.setup_timeout;
-    clients_ = std::make_unique<NodeClients>(NodeDialer(shard_, &pool_, security_, std::move(settings)));
-  }
+  if (!clients_) clients_ = std::make_unique<NodeClients>(make_dialer("fetcher"));
   auto& fetcher = by_leader_[position->leader];
   if (!fetcher) {
     fetcher = std::make_unique<LeaderFetcher>(position->leader, cluster_, *clients_, settings_);
@@ -21,10 +24,17 @@ void FollowerFetchers::follow(const std::shared_ptr<Partition>& partition) {
   fetcher->add(partition);
 }
 
+Task<bool> FollowerFetchers::repair(std::shared_ptr<Partition> partition) {
+  if (is_closed_) co_return false;
+  if (!repairs_) repairs_ = std::make_unique<DamageRepairs>(make_dialer("repair"), cluster_, settings_);
+  co_return co_await repairs_->repair(std::move(partition));
+}
+
 Task<void> FollowerFetchers::close() {
   is_closed_ = true;
   for (const auto& [leader, fetcher] : by_leader_) fetcher->close();
   if (clients_) clients_->close();
+  if (repairs_) co_await repairs_->close();
   co_await fetching_.close();
 }
 

@@ -3,6 +3,7 @@
 #include <map>
 #include <memory>
 
+#include "server/replica/damage_repairs.h"
 #include "server/replica/leader_fetcher.h"
 #include "server/runtime/pool.h"
 #include "wire/base/task_group.h"
@@ -21,16 +22,22 @@ class FollowerFetchers {
   // Copies the partition from its present leader, if it follows one.
   void follow(const std::shared_ptr<Partition>& partition);
 
+  // As DamageRepairs::repair().
+  Task<bool> repair(std::shared_ptr<Partition> partition);
+
   // Returns when nothing is copied any more.
   Task<void> close();
 
  private:
+  NodeDialer make_dialer(std::string_view purpose) const;
+
   Shard& shard_;
   Pool& pool_;
   const ImageLiveness& cluster_;
   const LeaderFetcher::Settings& settings_;
   const std::shared_ptr<const NodeSecurity> security_;
-  std::unique_ptr<NodeClients> clients_;  // Null before the first partition follows.
+  std::unique_ptr<NodeClients> clients_;    // Null before the first partition follows.
+  std::unique_ptr<DamageRepairs> repairs_;  // Null before the first repair.
   std::map<NodeId, std::unique_ptr<LeaderFetcher>> by_leader_;
   TaskGroup fetching_;
   bool is_closed_ = false;

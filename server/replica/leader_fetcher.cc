@@ -15,6 +15,12 @@ using wire::ErrorCode;
 constexpr std::int64_t kLatest = -1, kEarliestLocal = -4;  // Special timestamps of ListOffsets.
 constexpr std::chrono::hours kUntilWoken{1};
 
+// A new leader refuses until it has read the same metadata, which usually takes milliseconds.
+constexpr std::chrono::milliseconds kFirstDelay{5};
+
+// How long a partition with a new leader waits for the response to a request that does not contain it.
+constexpr std::chrono::milliseconds kInterruptAfter{20};
+
 }  // namespace
 
 LeaderFetcher::Settings LeaderFetcher::Settings::from(const BrokerConfig& config) {
@@ -28,14 +34,25 @@ LeaderFetcher::Settings LeaderFetcher::Settings::from(const BrokerConfig& config
   settings.bytes_min = config.replica_fetch_min_bytes;
   settings.partition_bytes_max = config.replica_fetch_max_bytes;
   settings.response_bytes_max = config.replica_fetch_response_max_bytes;
+  if (config.effective().contains("replica.socket.receive.buffer.bytes"))
+    settings.receive_buffer_bytes = config.replica_socket_receive_buffer_bytes;
   return settings;
 }
 
 void LeaderFetcher::add(std::shared_ptr<Partition> partition) {
   const PartitionKey key = partition->id().key;
   delayed_.erase(key);
+  const bool delays_producers = contains(partition->state().registration().isr, settings_.self);
   partitions_[key] = std::move(partition);
+  if (delays_producers && waiting_at_ != nullptr && session_.sent(key) == nullptr && !is_armed())
+    Shard::current()->timers().arm(*this, Shard::current()->clock().now() + kInterruptAfter);
   if (sleeping_ != nullptr) sleeping_->wake();
+}
+
+// The protocol has no other way to end a waiting fetch than to close its connection.
+void LeaderFetcher::fired() {
+  was_interrupted_ = true;
+  waiting_at_->disconnect();
 }
 
 void LeaderFetcher::close() {
@@ -54,28 +71,25 @@ FollowerSession::Partitions LeaderFetcher::positions(Instant now) {
       one = partitions_.erase(one);
       continue;
     }
-    if (partition->must_wait_to_follow()) delayed_[key] = now + settings_.backoff;
+    if (partition->must_wait_to_follow()) delay(key, settings_.backoff);
     const auto delayed = delayed_.find(key);
-    if (delayed == delayed_.end() || delayed->second <= now) wanted[key] = {*position, partition->id().topic.view()};
+    if (delayed == delayed_.end() || delayed->second.until <= now)
+      wanted[key] = {*position, partition->id().topic.view()};
     ++one;
   }
   return wanted;
 }
 
-Task<void> LeaderFetcher::pause() {
-  Shard& shard = *Shard::current();
-  Sleep sleep(shard.timers(), shard.clock().now() + settings_.backoff);
-  sleeping_ = &sleep;
-  co_await sleep;
-  sleeping_ = nullptr;
+Instant LeaderFetcher::end_of_next_delay(Instant now, std::chrono::milliseconds wait_max) const {
+  Instant end = now + wait_max;
+  for (const auto& [key, delay] : delayed_)
+    if (now < delay.until) end = std::min(end, delay.until);
+  return end;
 }
 
-// Waits for a new partition, or for the end of a delay.
-Task<void> LeaderFetcher::wait_for_work() {
-  Shard& shard = *Shard::current();
-  Instant until = shard.clock().now() + kUntilWoken;
-  for (const auto& [key, time] : delayed_) until = std::min(until, time);
-  Sleep sleep(shard.timers(), until);
+// Returns earlier if a partition is added.
+Task<void> LeaderFetcher::wait_until(Instant time) {
+  Sleep sleep(Shard::current()->timers(), time);
   sleeping_ = &sleep;
   co_await sleep;
   sleeping_ = nullptr;
@@ -85,20 +99,35 @@ Task<void> LeaderFetcher::run() {
   while (!is_closed_) co_await fetch();
 }
 
-Task<void> LeaderFetcher::fetch() {
-  const auto wanted = positions(Shard::current()->clock().now());
-  if (wanted.empty()) co_return co_await wait_for_work();
-  const auto address = cluster_.address_of(leader_, settings_.listener);
-  if (!address) co_return co_await pause();
-
+// The request after an interrupted one does not wait and is not interrupted, so that replication always advances.
+Task<NodeResult<Received<wire::FetchResponse>>> LeaderFetcher::request(NodeClient& client,
+                                                                       const FollowerSession::Partitions& wanted,
+                                                                       Instant now) {
+  const bool may_wait = !std::exchange(was_interrupted_, false);
+  const auto wait = std::chrono::ceil<std::chrono::milliseconds>(end_of_next_delay(now, settings_.wait_max) - now);
   wire::FetchRequest request;
   request.replica_state.replica_id = settings_.self.value;
   request.replica_state.replica_epoch = cluster_.epoch_of(settings_.self);
-  request.max_wait_ms = static_cast<std::int32_t>(settings_.wait_max.count());
+  request.max_wait_ms = may_wait ? static_cast<std::int32_t>(wait.count()) : 0;
   request.min_bytes = settings_.bytes_min;
   request.max_bytes = settings_.response_bytes_max;
   session_.write(wanted, settings_.partition_bytes_max, request);
-  const auto received = co_await clients_.of(*address).call<Response>(request, settings_.timeout);
+  if (may_wait) waiting_at_ = &client;
+  auto received = co_await client.call<Response>(request, settings_.timeout);
+  waiting_at_ = nullptr;
+  Timer::cancel();
+  co_return std::move(received);
+}
+
+Task<void> LeaderFetcher::fetch() {
+  const Clock& clock = Shard::current()->clock();
+  const Instant now = clock.now();
+  const auto wanted = positions(now);
+  if (wanted.empty()) co_return co_await wait_until(end_of_next_delay(now, kUntilWoken));
+  const auto address = cluster_.address_of(leader_, settings_.listener);
+  if (!address) co_return co_await wait_until(now + settings_.backoff);
+
+  const auto received = co_await request(clients_.of(*address), wanted, now);
   if (is_closed_) co_return;
   if (received && received->message.error_code == ErrorCode::NONE) {
     session_.accepted(received->message.session_id);
@@ -107,11 +136,11 @@ Task<void> LeaderFetcher::fetch() {
   const bool has_no_session = received && (received->message.error_code == ErrorCode::FETCH_SESSION_ID_NOT_FOUND ||
                                            received->message.error_code == ErrorCode::INVALID_FETCH_SESSION_EPOCH);
   session_.reset();
-  if (has_no_session) co_return;
+  if (has_no_session || was_interrupted_) co_return;
   log_info("Failed to fetch from the leader of partitions: trying again", field("leader", leader_.value),
            field("partitions", wanted.size()),
            field("error", received ? std::string(wire::name(received->message.error_code)) : received.error().message));
-  co_await pause();
+  co_await wait_until(clock.now() + settings_.backoff);
 }
 
 Task<void> LeaderFetcher::take(const Response& response) {
@@ -126,8 +155,11 @@ Task<void> LeaderFetcher::take(const Response& response) {
   }
 }
 
-void LeaderFetcher::delay(const PartitionKey& key) {
-  delayed_[key] = Shard::current()->clock().now() + settings_.backoff;
+// Each delay in a row is twice as long as the one before, up to replica.fetch.backoff.ms.
+void LeaderFetcher::delay(const PartitionKey& key, std::chrono::milliseconds length_min) {
+  Delay& delay = delayed_[key];
+  delay.length = std::min(std::max(2 * delay.length, length_min), settings_.backoff);
+  delay.until = Shard::current()->clock().now() + delay.length;
 }
 
 Task<void> LeaderFetcher::take(std::shared_ptr<Partition> partition, const Response::PartitionData& data,
@@ -139,7 +171,7 @@ Task<void> LeaderFetcher::take(std::shared_ptr<Partition> partition, const Respo
   } else if (data.error_code != ErrorCode::NONE) {
     log_debug("The leader refused to send records", field("partition", partition->id().to_string()),
               field("error", wire::name(data.error_code)));
-    delay(partition->id().key);  // The metadata will say who leads, or the topic is gone.
+    co_return delay(partition->id().key, kFirstDelay);
   } else if (diverging.epoch >= 0 || diverging.end_offset >= 0) {
     const Offset before = partition->log().log_end_offset();
     taken = co_await partition->truncate_diverged({Epoch{diverging.epoch}, Offset{diverging.end_offset}}, leader_epoch);
@@ -149,10 +181,11 @@ Task<void> LeaderFetcher::take(std::shared_ptr<Partition> partition, const Respo
     taken = co_await partition->append_fetched(data.records.bytes, leader_epoch, Offset{data.high_watermark},
                                                Offset{data.log_start_offset});
   }
+  if (taken) delayed_.erase(partition->id().key);
   if (taken || taken.error() == ReplicaErrc::not_leader_or_follower) co_return;
   log_error("Failed to copy records of the leader", field("partition", partition->id().to_string()),
             field("error", taken.error().message()));
-  delay(partition->id().key);
+  delay(partition->id().key, settings_.backoff);
 }
 
 // The leader does not have the offset that this replica needs next: it lost records, or has deleted old ones.

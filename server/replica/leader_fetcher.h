@@ -16,7 +16,7 @@ namespace muir::server {
 
 // Copies the partitions of one shard that follow the same leader, with one request at a time for all of them.
 // Owner: the FollowerFetchers of the shard.
-class LeaderFetcher {
+class LeaderFetcher final : private Timer {
  public:
   struct Settings {
     NodeId self;
@@ -28,6 +28,7 @@ class LeaderFetcher {
     std::int32_t bytes_min = 1;                 // replica.fetch.min.bytes
     std::int32_t partition_bytes_max = 0;       // replica.fetch.max.bytes
     std::int32_t response_bytes_max = 0;        // replica.fetch.response.max.bytes
+    std::int32_t receive_buffer_bytes = -1;     // replica.socket.receive.buffer.bytes, if it is set
 
     static Settings from(const BrokerConfig& config);
   };
@@ -46,15 +47,24 @@ class LeaderFetcher {
  private:
   using Response = wire::FetchResponse;
 
+  // A partition that is not fetched for a while, after an error or because of a throttle.
+  struct Delay {
+    Instant until{};
+    std::chrono::milliseconds length{0};
+  };
+
+  void fired() override;
   FollowerSession::Partitions positions(Instant now);
-  Task<void> wait_for_work();
-  Task<void> pause();
+  Instant end_of_next_delay(Instant now, std::chrono::milliseconds wait_max) const;
+  Task<void> wait_until(Instant time);
+  Task<NodeResult<Received<Response>>> request(NodeClient& client, const FollowerSession::Partitions& wanted,
+                                               Instant now);
   Task<void> fetch();
   Task<void> take(const Response& response);
   Task<void> take(std::shared_ptr<Partition> partition, const Response::PartitionData& data, Epoch leader_epoch);
   Task<Result<void>> find_range(Partition& partition, Epoch leader_epoch);
   Task<Result<Offset>> leader_offset(const Partition& partition, Epoch leader_epoch, std::int64_t which);
-  void delay(const PartitionKey& key);
+  void delay(const PartitionKey& key, std::chrono::milliseconds length_min);
 
   const NodeId leader_;
   const ImageLiveness& cluster_;
@@ -62,7 +72,9 @@ class LeaderFetcher {
   const Settings& settings_;
   FollowerSession session_;
   std::map<PartitionKey, std::shared_ptr<Partition>> partitions_;
-  std::map<PartitionKey, Instant> delayed_;  // Not fetched before this time, after an error.
+  std::map<PartitionKey, Delay> delayed_;
+  NodeClient* waiting_at_ = nullptr;  // Set while a request may wait for records at the leader.
+  bool was_interrupted_ = false;
   Sleep* sleeping_ = nullptr;
   bool is_closed_ = false;
 };

@@ -9,6 +9,20 @@
 #include "wire/base/check.h"
 
 namespace muir::server {
+namespace {
+
+// If the disks of all replicas are full, leadership must not move with each retry of a producer.
+constexpr std::chrono::seconds kHandOverInterval{30};
+
+void log_damage(const TopicIdPartition& id, const storage::CorruptBatch& where, Instant now) {
+  std::uint64_t left_out = 0;
+  thread_local LogRateLimiter limiter;
+  if (!limiter.admits(now, &left_out)) return;
+  log_error("Refused to return damaged records", field("partition", id.to_string()), field("file", where.file),
+            field("position", where.position), field("offset", where.offset.value), field("left_out", left_out));
+}
+
+}  // namespace
 
 Partition::Partition(TopicIdPartition id, PartitionHost host, std::unique_ptr<storage::Log> log,
                      std::int32_t min_insync_replicas, Offset high_watermark)
@@ -129,6 +143,7 @@ Error Partition::failed(const Error& error) {
     log_error("No space left in the log directory: records are rejected until there is space",
               field("partition", id_.to_string()), field("dir", log_->directory()), field("left_out", left_out));
   }
+  if (error == storage::Errc::disk_full) hand_over_to_others();
   if (log_->is_offline() && !std::exchange(has_failed_, true)) host_.log_failed(shared_from_this(), error);
   return log_->is_offline() ? make_error_code(ReplicaErrc::kafka_storage_error) : error;
 }
@@ -138,15 +153,31 @@ Error Partition::failed(const storage::Log& log, const Error& error) {
   return failed(error);
 }
 
-Error Partition::read_failed(const storage::Log& log, const Error& error) {
-  std::uint64_t left_out = 0;
-  thread_local LogRateLimiter limiter;
-  if (storage::is_damage(error) && limiter.admits(host_.shard.clock().now(), &left_out)) {
-    const storage::CorruptBatch& where = log.corruption();
-    log_error("Refused to return damaged records", field("partition", id_.to_string()), field("file", where.file),
-              field("position", where.position), field("offset", where.offset.value), field("left_out", left_out));
+// A follower stays if acks=all would fail without it too.
+void Partition::hand_over_to_others() {
+  if (!host_.leave_isr || stopped_) return;
+  if (state_.is_leader()) {
+    const Instant now = host_.shard.clock().now();
+    if (state_.isr().committed().size() < 2 || now < next_hand_over_) return;
+    next_hand_over_ = now + kHandOverInterval;
+  } else {
+    const auto& isr = state_.registration().isr;
+    if (std::ranges::count(isr, host_.replication.self) == 0 || std::ssize(isr) <= min_insync_replicas_) return;
+    if (std::exchange(left_isr_in_, state_.partition_epoch()) == state_.partition_epoch()) return;
   }
-  return failed(log, error);
+  host_.leave_isr(id_);
+}
+
+Task<Result<void>> Partition::recover_from_read(const storage::Log& log, Error error, bool may_repair) {
+  if (!storage::is_damage(error)) co_return failed(log, error);
+  const auto self = shared_from_this();
+  const storage::CorruptBatch where = log.corruption();
+  if (may_repair && host_.repair && &log == log_.get() && state_.registration().replicas.size() > 1) {
+    const bool is_repaired = co_await host_.repair(self);
+    if (is_repaired) co_return ok();
+  }
+  log_damage(id_, where, host_.shard.clock().now());
+  co_return failed(log, error);
 }
 
 void Partition::moved() {

@@ -38,6 +38,10 @@ struct PartitionHost {
   // Copies a partition from the leader that it now follows.  May be empty.
   std::function<void(const std::shared_ptr<Partition>&)> follow;
   ReplicationQuotas* quotas = nullptr;  // Null: replication is not throttled.
+  // Repairs the damage that the log found last from other replicas.  Returns whether to read again.  May be empty.
+  std::function<Task<bool>(std::shared_ptr<Partition>)> repair;
+  // Asks the controller to take this replica out of the ISR.  May be empty.
+  std::function<void(const TopicIdPartition&)> leave_isr;
 };
 
 // One replica of one partition, open on this broker: its log, who replicates it, and who waits for it.
@@ -173,17 +177,19 @@ class Partition final : public std::enable_shared_from_this<Partition>, private 
   std::shared_ptr<storage::Log> shared_log() const { return log_; }
   std::size_t waiters() const { return commit_waits_.size() + flush_waits_.size() + low_watermark_waits_.size(); }
 
-  // Tells the ReplicaManager's shard about an error of the log, if it is one of the disk; yields it.  A full disk is
-  // told to the operator only.
+  // Tells the ReplicaManager's shard about an error of the log, if it is one of the disk; yields it.  On a full disk
+  // the replica leaves the ISR if others can take over.
   Error failed(const Error& error);
   // The same for an error of a log that may have been replaced since.
   Error failed(const storage::Log& log, const Error& error);
-  // The same for an error of reading `log`: damage is told with its place.
-  Error read_failed(const storage::Log& log, const Error& error);
+  // Handles an error of reading `log`.  Succeeds if that was damage which is repaired now: the caller reads again.
+  // Otherwise logs damage with its place, and fails as failed().
+  Task<Result<void>> recover_from_read(const storage::Log& log, Error error, bool may_repair = true);
 
  private:
   void turn_ended() override;
   void moved();
+  void hand_over_to_others();
   void carry_out(const storage::ReplicationEffects& effects);
   Result<void> check(std::optional<Epoch> current_leader_epoch, bool leader_only) const;
   Result<void> check_follower(const PartitionFetch& fetch, const FetchReader& reader) const;
@@ -205,6 +211,8 @@ class Partition final : public std::enable_shared_from_this<Partition>, private 
   std::int32_t min_insync_replicas_;
   ThrottledRoles throttled_;
   std::optional<ReplicaErrc> stopped_;
+  Instant next_hand_over_{};       // A leader on a full disk keeps its leadership until then.
+  std::int32_t left_isr_in_ = -1;  // The partition epoch in which a follower last asked to leave the ISR.
   bool is_doing_chores_ = false;
   bool has_failed_ = false;
   bool owes_flush_ = false;   // What the log has and state_ does not know of waits for a sync,

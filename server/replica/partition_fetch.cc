@@ -62,7 +62,9 @@ Task<Result<PartitionRead>> Partition::read(PartitionFetch fetch, FetchReader re
                                     upper_bound(reader.isolation));
     if (!slice) {
       if (slice.error() == storage::Errc::offset_out_of_range) co_return ReplicaErrc::offset_out_of_range;
-      co_return read_failed(*log, slice.error());
+      const auto recovered = co_await recover_from_read(*log, slice.error(), reader.waits_for_repair);
+      if (!recovered) co_return recovered.error();
+      co_return co_await read(fetch, reader);
     }
     if (reader.isolation == FetchIsolation::txn_committed) {
       auto aborted = co_await aborted_transactions(log_.get(), *slice, fetch.fetch_offset, fetch.bytes_max,

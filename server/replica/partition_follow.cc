@@ -5,6 +5,19 @@
 #include "server/replica/partition.h"
 
 namespace muir::server {
+namespace {
+
+// DeleteRecords can put the start of the leader's log into a batch.  An empty replica then has to begin where that
+// batch does: returns this offset.
+std::optional<Offset> start_of_split_batch(const storage::Log& log, ByteView records) {
+  const Offset start = log.log_start_offset();
+  if (start != log.log_end_offset()) return std::nullopt;
+  const auto first = wire::BatchView::parse(records);
+  if (!first || start <= first->base_offset() || first->last_offset() < start) return std::nullopt;
+  return first->base_offset();
+}
+
+}  // namespace
 
 bool Partition::follows_in(Epoch leader_epoch) const {
   return !stopped_ && state_.role() == storage::ReplicaRole::follower && state_.leader_epoch() == leader_epoch;
@@ -26,6 +39,10 @@ bool Partition::must_wait_to_follow() const {
 Task<Result<void>> Partition::append_fetched(ByteView records, Epoch leader_epoch, Offset leader_high_watermark,
                                              Offset leader_log_start) {
   const auto self = shared_from_this();
+  if (const auto start = start_of_split_batch(*log_, records)) {
+    const auto restarted = co_await restart_at(*start, leader_epoch);
+    if (!restarted) co_return restarted.error();
+  }
   const auto turn = co_await changes_.turn();
   if (!follows_in(leader_epoch)) co_return ReplicaErrc::not_leader_or_follower;
   if (!records.empty()) {

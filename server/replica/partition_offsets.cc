@@ -40,7 +40,11 @@ Task<Result<std::optional<storage::TimestampedOffset>>> Partition::offset_for(st
   } else {
     found = co_await log->offset_for_timestamp(timestamp);
   }
-  if (!found) co_return read_failed(*log, found.error());
+  if (!found) {
+    const auto recovered = co_await recover_from_read(*log, found.error());
+    if (!recovered) co_return recovered.error();
+    co_return co_await offset_for(timestamp, isolation, current_leader_epoch, leader_only);
+  }
   if (*found && (*found)->offset < last_fetchable) co_return *found;
   if (is_lagging) co_return ReplicaErrc::offset_not_available;
   co_return Found{};

@@ -12,9 +12,12 @@
 
 namespace muir::server {
 
+// The replica id of tools that inspect replicas, and of brokers that fetch for a repair.
+inline constexpr std::int32_t kDebuggingConsumer = -2;
+
 // How far a reader may see.
 enum class FetchIsolation {
-  log_end,         // A follower, and a debugging consumer (replica id -2).
+  log_end,         // A follower.
   high_watermark,  // read_uncommitted.
   txn_committed,   // read_committed: up to the last stable offset.
 };
@@ -22,11 +25,13 @@ enum class FetchIsolation {
 // Who fetches, and how: what holds for all partitions of one request.
 struct FetchReader {
   FetchIsolation isolation = FetchIsolation::high_watermark;
-  bool leader_only = true;           // False: a follower may answer too (KIP-392), or a debugging consumer asks.
+  bool leader_only = true;           // False: a follower may respond too (KIP-392).
   NodeId follower = kNoNode;         // The replica that fetches; none: a consumer.
   std::int64_t follower_epoch = -1;  // Its broker epoch, since version 15.
   // The brokers in the consumer's rack (KIP-392).  Null: it has no preference.
   std::shared_ptr<const std::vector<NodeId>> near;
+  // False for the fetch of a repair: two replicas with the same damage would wait for each other.
+  bool waits_for_repair = true;
 };
 
 // What one fetch wants of one partition.

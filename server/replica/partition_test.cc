@@ -62,6 +62,57 @@ TEST_F(PartitionTest, AcksAllIsRefusedBelowMinIsrAndAcksOneIsNot) {
   EXPECT_EQ(partition->state().high_watermark(), Offset{0});
 }
 
+TEST_F(PartitionTest, ALeaderOnAFullDiskHandsOverButNotWithEachRetry) {
+  const auto partition = open(0);
+  lead(partition, kBoth, kAlone);
+  disk.set_capacity(0);
+  EXPECT_EQ(append(partition).error, storage::Errc::disk_full);
+  EXPECT_EQ(withdrawals, 0) << "no other replica is in sync";
+
+  lead(partition, kBoth, kBoth, 1);
+  append(partition);
+  append(partition);
+  EXPECT_EQ(withdrawals, 1);
+  pass(std::chrono::seconds{30});
+  append(partition);
+  EXPECT_EQ(withdrawals, 2);
+}
+
+TEST_F(PartitionTest, AFollowerOnAFullDiskLeavesOnlyAnIsrThatCommitsWithoutIt) {
+  const auto needed = open(0, {}, 2);
+  const auto spare = open(1, {}, 1);
+  const OwnedBytes batch = storage::testing::make_batch({.leader_epoch = 0});
+  disk.set_capacity(0);
+  for (const auto& partition : {needed, spare, spare}) {
+    follow(partition, 0);
+    EXPECT_FALSE(run(home(partition), partition->append_fetched(batch, Epoch{0}, Offset{0}, Offset{0})));
+    EXPECT_EQ(withdrawals, partition == needed ? 0 : 1);
+  }
+}
+
+TEST_F(PartitionTest, AFollowerCopiesALogThatStartsWithinABatch) {
+  const auto partition = open(0);
+  follow(partition, 0);
+  ASSERT_TRUE(run(home(partition), partition->restart_at(Offset{7}, Epoch{0})));
+  const OwnedBytes batch = storage::testing::make_batch({.records = 5, .base_offset = 5, .leader_epoch = 0});
+
+  ASSERT_TRUE(run(home(partition), partition->append_fetched(batch, Epoch{0}, Offset{10}, Offset{7})));
+
+  EXPECT_EQ(partition->log().log_start_offset(), Offset{7});
+  EXPECT_EQ(partition->log().log_end_offset(), Offset{10});
+}
+
+TEST_F(PartitionTest, ACommitDoesNotWaitForAFollowerThatTheControllerHasRemoved) {
+  const auto partition = open(0);
+  lead(partition, kBoth, kBoth);
+  ASSERT_TRUE(read(partition, 0, follower()));
+  append(partition);
+
+  ASSERT_TRUE(run(home(partition), partition->become_leader({NodeId{1}, Epoch{0}, 1, kBoth, kAlone, {}, {}})));
+
+  EXPECT_EQ(partition->state().high_watermark(), Offset{1});
+}
+
 TEST_F(PartitionTest, ACommitWaitsForTheFollower) {
   const auto partition = open(0);
   lead(partition, kBoth, kBoth);

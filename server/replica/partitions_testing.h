@@ -110,15 +110,12 @@ struct TestBroker : TestShards {
     const TopicIdPartition id{{topic_id, PartitionId{index}}, StoredTopic{"t"}};
     auto log = storage::Log::open(*log_disk, {"/data/" + id.to_string(), config, topic_id}, clock);
     EXPECT_TRUE(log) << log.error().message();
-    auto partition = std::make_shared<Partition>(
-        id,
-        PartitionHost{replicas.home_of(id.key),
-                      {NodeId{1}},
-                      brokers,
-                      [this](const auto&, const storage::IsrProposal& proposal) { proposals.push_back(proposal); },
-                      [this](const auto&, const Error& error) { failures.push_back(error); },
-                      [this](const Partition& moved) { replicas.at_home_of(moved.id().key).partition_moved(moved); }},
-        std::move(*log), min_isr, Offset{0});
+    PartitionHost host{replicas.home_of(id.key), {NodeId{1}}, brokers};
+    host.propose_isr = [this](const auto&, const storage::IsrProposal& proposal) { proposals.push_back(proposal); };
+    host.log_failed = [this](const auto&, const Error& error) { failures.push_back(error); };
+    host.moved = [this](const Partition& moved) { replicas.at_home_of(moved.id().key).partition_moved(moved); };
+    host.leave_isr = [this](const TopicIdPartition&) { ++withdrawals; };
+    auto partition = std::make_shared<Partition>(id, std::move(host), std::move(*log), min_isr, Offset{0});
     replicas.at_home_of(id.key).host(partition);
     return partition;
   }
@@ -167,6 +164,7 @@ struct TestBroker : TestShards {
   FakeBrokers brokers;
   std::vector<storage::IsrProposal> proposals;
   std::vector<Error> failures;
+  int withdrawals = 0;  // How often a replica has asked to leave its ISR.
   HostedReplicas replicas{{&a, &b}};
 };
 

@@ -18,6 +18,8 @@ using std::chrono::milliseconds;
 // flush.ms every log.flush.scheduler.interval.ms, by default never; that can make it sooner here, not later.
 constexpr milliseconds kChoresInterval{1000};
 
+constexpr milliseconds kCreationRetry{5000};
+
 constexpr std::size_t kLogsClosedAtOnce = 64;
 
 struct PartitionOffsets {
@@ -168,6 +170,8 @@ void ReplicaManager::start() {
                            std::min(config_->log_flush_offset_checkpoint_interval_ms,
                                     config_->log_flush_start_offset_checkpoint_interval_ms),
                            [this] { return write_log_offsets_if_moved(); }));
+  tasks.spawn("logs that a full disk refused",
+              periodic.run(kCreationRetry, kCreationRetry, [this] { return create_missing_logs(); }));
   tasks.spawn("removal of deleted partitions",
               periodic.run(kChoresInterval, kChoresInterval, [this] { return logs_.remove_deleted(pool_); }));
 }
@@ -249,6 +253,8 @@ Task<void> ReplicaManager::write_log_offsets() {
 Task<void> ReplicaManager::stop() {
   const auto turn = co_await changes_.turn();  // An image that is being applied has not hosted all partitions yet.
   periodic_.back()->stop();
+  withdrawals_.stop();
+  topics_without_space_.clear();
   co_await cleaner_->stop();
   for (std::size_t shard = 0; shard < replicas_.shards().size(); ++shard) {
     co_await call(*replicas_.shards()[shard], [&] { return fetchers_[shard]->close(); });

@@ -27,6 +27,10 @@ const TopicConfig& defaults_of(const BrokerConfigPtr& broker) {
   return defaults;
 }
 
+bool is_lack_of_space(const Error& error) {
+  return storage::is_out_of_space(error) || error == storage::Errc::disk_full;
+}
+
 ThrottledRoles throttled_roles(const TopicConfig& topic, PartitionId partition, NodeId self) {
   return {names_replica(topic.leader_replication_throttled_replicas, partition, self),
           names_replica(topic.follower_replication_throttled_replicas, partition, self)};
@@ -44,6 +48,7 @@ ReplicaManager::ReplicaManager(Shard& shard, HostedReplicas& replicas, LogManage
       config_(std::move(config)),
       events_(std::move(events)),
       moves_(shard_, replicas_, logs_, pool_, moves_host()),
+      withdrawals_(shard_, replicas_, logs_, events_.assign_to_dir),
       image_(std::make_shared<const MetadataImage>()),
       cleaner_(std::make_unique<LogCleaner>(shard, replicas, logs, pool, config_)),
       fetcher_settings_(LeaderFetcher::Settings::from(*config_)) {
@@ -128,6 +133,7 @@ Task<void> ReplicaManager::apply(MetadataImagePtr image, const MetadataChanges& 
   co_await open_logs(plan);
   co_await carry_out(plan);
   co_await resume_moves(plan);
+  report_lost_directories(plan);
   co_await reconfigure(*image, &changes);
 }
 
@@ -185,6 +191,7 @@ Task<void> ReplicaManager::open_log(ReplicaChange& change) {
     else
       change.open_error = created.error();
   }
+  if (is_lack_of_space(change.open_error)) topics_without_space_.insert(change.id.key.topic_id);
   if (!change.log) co_return;
   change.future = logs_.take_future(change.id.key);
   hosted_.insert(change.id.key);
@@ -247,6 +254,33 @@ Task<void> ReplicaManager::resume_moves(Changes& plan) {
       if (change.future) co_await moves_.resume(change.id, std::move(*change.future));
 }
 
+// A replica whose log could not be created must not stay in the ISR.  One whose log is open is not lost.
+void ReplicaManager::report_lost_directories(const Changes& plan) {
+  for (const auto& changes : plan) {
+    for (const ReplicaChange& change : changes) {
+      const auto& isr = change.registration.isr;
+      if (change.directory == kLostDirectory) {
+        shard_.tasks().spawn("report a directory", withdrawals_.restore_directory(change.id.key));
+      } else if (is_lack_of_space(change.open_error) && isr.size() > 1 && contains(isr, config_->node_id)) {
+        shard_.tasks().spawn("leave an ISR", withdrawals_.withdraw(change.id));
+      }
+    }
+  }
+}
+
+Task<void> ReplicaManager::create_missing_logs() {
+  if (topics_without_space_.empty()) co_return;
+  const auto turn = co_await changes_.turn();
+  Changes plan(replicas_.shards().size());
+  for (const Uuid& id : std::exchange(topics_without_space_, {}))
+    if (const TopicImage* topic = image_->topics.find(id)) plan_topic(MetadataImage(), *image_, *topic, plan);
+  for (auto& changes : plan)
+    std::erase_if(changes, [this](const ReplicaChange& change) { return hosted_.contains(change.id.key); });
+  co_await open_logs(plan);
+  co_await carry_out(plan);
+  report_lost_directories(plan);
+}
+
 PartitionHost ReplicaManager::host_on(std::size_t shard) {
   return {*replicas_.shards()[shard],
           {config_->node_id, config_->replica_lag_time_max_ms},
@@ -256,7 +290,12 @@ PartitionHost ReplicaManager::host_on(std::size_t shard) {
           [&replicas = replicas_.on(shard)](const Partition& partition) { replicas.partition_moved(partition); },
           [this] { return call(shard_, [this] { return write_log_offsets(); }); },
           [&fetchers = *fetchers_[shard]](const auto& partition) { fetchers.follow(partition); },
-          &quotas_};
+          &quotas_,
+          [&fetchers = *fetchers_[shard]](auto partition) { return fetchers.repair(std::move(partition)); },
+          [this](const TopicIdPartition& id) {
+            Shard::current()->tasks().spawn("leave an ISR",
+                                            call(shard_, [this, id] { return withdrawals_.withdraw(id); }));
+          }};
 }
 
 Task<void> ReplicaManager::set_broker_config(BrokerConfigPtr config) {

@@ -14,6 +14,7 @@
 #include "server/metadata/metadata_subscriber.h"
 #include "server/replica/hosted_replicas.h"
 #include "server/replica/image_liveness.h"
+#include "server/replica/isr_withdrawals.h"
 #include "server/replica/leader_fetcher.h"
 #include "server/replica/log_dir_moves.h"
 #include "server/replica/log_manager.h"
@@ -103,6 +104,8 @@ class ReplicaManager final : public MetadataSubscriber {
   Task<void> open_logs(Changes& plan);
   Task<void> carry_out(Changes& plan);
   Task<void> resume_moves(Changes& plan);
+  void report_lost_directories(const Changes& plan);
+  Task<void> create_missing_logs();
   Task<void> carry_out_on(std::size_t shard, std::vector<ReplicaChange>& changes);
   Task<void> reconfigure(const MetadataImage& image, const MetadataChanges* changes);
 
@@ -121,14 +124,16 @@ class ReplicaManager final : public MetadataSubscriber {
   BrokerConfigPtr config_;
   ReplicaManagerEvents events_;
   LogDirMoves moves_;
+  IsrWithdrawals withdrawals_;
   storage::AppendQueue changes_;  // New metadata, or a move: one at a time, so that no partition goes amid the other.
   ImageLiveness liveness_;
   ReplicationQuotas quotas_;
   MetadataImagePtr image_;          // As applied last; never null.
   std::vector<std::string> dirty_;  // The directories with a log that could not be closed.
   std::unordered_set<PartitionKey> hosted_;
-  storage::AppendQueue checkpoints_;              // Who writes them: an older one must not replace a newer.
-  std::uint64_t high_watermarks_written_at_ = 0;  // After so many moves of all partitions.
+  std::unordered_set<Uuid> topics_without_space_;  // A full disk has refused the log of one of their partitions.
+  storage::AppendQueue checkpoints_;               // Who writes them: an older one must not replace a newer.
+  std::uint64_t high_watermarks_written_at_ = 0;   // After so many moves of all partitions.
   std::uint64_t log_offsets_written_at_ = 0;
   std::unique_ptr<LogCleaner> cleaner_;
   const LeaderFetcher::Settings fetcher_settings_;

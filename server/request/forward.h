@@ -4,12 +4,14 @@
 #include <string>
 #include <utility>
 
+#include "server/controller/api_error.h"
 #include "server/metadata/metadata_cache.h"
 #include "server/metadata/metadata_publisher.h"
 #include "server/request/controller_channel.h"
 #include "server/request/request_context.h"
 #include "server/request/request_mutations.h"
 #include "server/request/services.h"
+#include "server/to_wire.h"
 
 namespace muir::server {
 
@@ -55,6 +57,22 @@ Task<Result<ControllerResponse<Request>>> forward(RequestContext& ctx, const Req
   const auto forwarded = co_await forward(ctx, ControllerMessages(request, response), unknown_hosts, mutations);
   if (!forwarded) co_return forwarded.error();
   co_return std::move(response);
+}
+
+// Forwards a request if the client may do `operation` on the cluster.  For responses with one error code and message.
+template <class Request>
+Task<ControllerResponse<Request>> forward_if_allowed(RequestContext& ctx, auth::Operation operation,
+                                                     const Request& request) {
+  ControllerResponse<Request> refusal;
+  refusal.error_code = wire::ErrorCode::CLUSTER_AUTHORIZATION_FAILED;
+  if (ctx.may_cluster(operation)) {
+    auto response = co_await forward(ctx, request);
+    if (response) co_return std::move(*response);
+    refusal.error_code = to_wire(response.error());
+  }
+  const auto message = ApiError::with_default_message(refusal.error_code).message;
+  refusal.error_message = message ? std::optional(ctx.keep(*message)) : std::nullopt;
+  co_return refusal;
 }
 
 }  // namespace muir::server

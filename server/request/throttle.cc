@@ -54,7 +54,7 @@ Task<std::int32_t> throttle_produce(RequestContext& ctx, bool has_response) {
   co_return co_await hold_up(ctx, time_ms, part, bytes_ms);
 }
 
-Task<bool> may_answer_fetch(RequestContext& ctx, std::uint64_t response_bytes) {
+Task<bool> may_respond_to_fetch(RequestContext& ctx, std::uint64_t response_bytes) {
   ctx.is_counted = true;
   const Part part = ctx.throttle->fetch();
   const auto bytes = static_cast<double>(response_bytes);

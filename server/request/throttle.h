@@ -21,7 +21,7 @@ Task<std::int32_t> throttle_produce(RequestContext& ctx, bool has_response);
 
 // Counts a consumer's Fetch with a response of this size.  Returns false if the client must get an empty response
 // instead, which counts nothing.  In both cases ctx has throttle_time_ms.
-Task<bool> may_answer_fetch(RequestContext& ctx, std::uint64_t response_bytes);
+Task<bool> may_respond_to_fetch(RequestContext& ctx, std::uint64_t response_bytes);
 
 // Returns the largest response to a Fetch that is not throttled after a long pause.  A larger one would be throttled
 // forever.

@@ -56,7 +56,9 @@ bool is_numeric_host(const std::string& host) { return look_up(host, AI_NUMERICH
 
 bool is_known_host(const std::string& host) { return look_up(host, 0) != nullptr; }
 
-std::string canonical_host_name() {
+namespace {
+
+std::string look_up_canonical_host_name() {
   char host[256] = {};
   if (::gethostname(host, sizeof host - 1) != 0) return "localhost";
   const auto addresses = addresses_of(host);
@@ -68,6 +70,13 @@ std::string canonical_host_name() {
   const bool leads_back =
       std::ranges::any_of(back, [&](const auto& other) { return printed_address(other) == address; });
   return leads_back ? name : address;
+}
+
+}  // namespace
+
+std::string canonical_host_name() {
+  static const std::string kName = look_up_canonical_host_name();  // Once: a resolver may take seconds.
+  return kName;
 }
 
 }  // namespace muir::server

@@ -13,7 +13,7 @@ Task<std::vector<sockaddr_storage>> resolve_host(std::string host, Pool* pool) {
   co_return co_await pool->run([&host] { return addresses_of(host); });
 }
 
-Result<int> begin_to_connect(sockaddr_storage where, std::uint16_t port) {
+Result<int> begin_to_connect(sockaddr_storage where, std::uint16_t port, int receive_buffer_bytes) {
   const bool is_ipv6 = where.ss_family == AF_INET6;
   if (is_ipv6) {
     reinterpret_cast<sockaddr_in6&>(where).sin6_port = htons(port);
@@ -25,6 +25,7 @@ Result<int> begin_to_connect(sockaddr_storage where, std::uint16_t port) {
   const int on = 1;
   ::setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
   ::setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof on);
+  if (receive_buffer_bytes > 0) ::setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &receive_buffer_bytes, sizeof(int));
   const socklen_t size = is_ipv6 ? sizeof(sockaddr_in6) : sizeof(sockaddr_in);
   if (::connect(fd, reinterpret_cast<const sockaddr*>(&where), size) == 0 || errno == EINPROGRESS) return fd;
   const Error error = last_system_error();

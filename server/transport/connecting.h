@@ -19,7 +19,8 @@ namespace muir::server {
 Task<std::vector<sockaddr_storage>> resolve_host(std::string host, Pool* pool);
 
 // Returns a socket whose connect() is in progress; see connecting_transport().
-Result<int> begin_to_connect(sockaddr_storage where, std::uint16_t port);
+// Unless `receive_buffer_bytes` is positive, the kernel adapts the size of the buffer.
+Result<int> begin_to_connect(sockaddr_storage where, std::uint16_t port, int receive_buffer_bytes = -1);
 
 // Closes a transport whose peer does not respond.
 class SetupDeadline final : public Timer {

@@ -28,7 +28,7 @@ class FakeNode {
 
   // Sets how requests of this type get a response.  Until then the node does not support them.
   template <class Request, class Response>
-  void on(std::function<Response(const Request&)> respond) {
+  void on(const std::function<Response(const Request&)>& respond) {
     handlers_[static_cast<std::int16_t>(Request::kApiKey)] = [respond](std::int16_t version, ByteView body,
                                                                        wire::Writer& writer) {
       Request request;

@@ -40,8 +40,8 @@ Task<NodeClient::Connected> NodeClient::connect() {
 
 Task<NodeClient::Connected> NodeClient::dial() {
   connection_.reset();
-  if (pause_.count() > 0 && !attempt_.is_cancelled()) {
-    Sleep sleep(dialer_.shard().timers(), dialer_.shard().clock().now() + pause_);
+  if (dialer_.shard().clock().now() < next_attempt_ && !attempt_.is_cancelled()) {
+    Sleep sleep(dialer_.shard().timers(), next_attempt_);
     pausing_ = &sleep;
     co_await sleep;
     pausing_ = nullptr;
@@ -51,6 +51,7 @@ Task<NodeClient::Connected> NodeClient::dial() {
   auto connected = co_await dialer_.connect(address_, attempt_);
   if (!connected) {
     pause_ = std::clamp(2 * pause_, kPauseMin, kPauseMax);
+    next_attempt_ = dialer_.shard().clock().now() + pause_;
     co_return connected;
   }
   pause_ = std::chrono::milliseconds{0};

@@ -64,6 +64,7 @@ class NodeClient {
   bool is_connecting_ = false;
   std::vector<Completion<Connected>*> waiting_;  // Requests that arrived during an attempt to connect.
   std::chrono::milliseconds pause_{0};           // Before the next attempt; zero after a success.
+  Instant next_attempt_{};
   Sleep* pausing_ = nullptr;
   ConnectAttempt attempt_;  // Cancelled by close(), for good.
 };

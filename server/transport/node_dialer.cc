@@ -34,7 +34,7 @@ void ConnectAttempt::abort() {
 
 Task<NodeResult<std::unique_ptr<Transport>>> NodeDialer::establish(const NodeAddress& address, sockaddr_storage where,
                                                                    ConnectAttempt& attempt) {
-  const auto fd = begin_to_connect(where, address.port);
+  const auto fd = begin_to_connect(where, address.port, settings_.receive_buffer_bytes);
   if (!fd)
     co_return node_error(NodeErrc::unreachable,
                          "cannot connect to " + address.to_string() + ": " + fd.error().message());

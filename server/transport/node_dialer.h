@@ -38,6 +38,7 @@ class NodeDialer {
     std::string client_id = "muir";
     std::chrono::milliseconds setup_timeout{10'000};  // For connect() and the TLS handshake, for each address.
     std::chrono::milliseconds login_timeout{30'000};  // For each request of the login.
+    int receive_buffer_bytes = -1;                    // -1: the kernel adapts it.
   };
 
   // Host names are resolved and keys derived on `pool`.  If it is null, they block the shard, which is right for a

@@ -20,7 +20,7 @@ Result<> ResponseReader::take(ByteView received) {
     if (size < 0 || static_cast<std::size_t>(size) > kResponseBytesMax) return NetErrc::frame_size_invalid;
     frame_ = ResponseFrame(static_cast<std::size_t>(size));
   }
-  const std::size_t count = std::min(frame_.size() - frame_bytes_, received.size());
+  std::size_t count = std::min(frame_.size() - frame_bytes_, received.size());
   if (count > 0) std::memcpy(frame_.bytes().data() + frame_bytes_, received.data(), count);
   frame_bytes_ += count;
   rest_.assign(received.begin() + static_cast<std::ptrdiff_t>(count), received.end());
@@ -30,7 +30,7 @@ Result<> ResponseReader::take(ByteView received) {
 Result<std::size_t> ResponseReader::read(Transport& transport, MutableByteView scratch) {
   const bool is_large = size_bytes_ == kSizeBytes && frame_.size() - frame_bytes_ >= scratch.size();
   const MutableByteView into = is_large ? frame_.bytes().subspan(frame_bytes_) : scratch;
-  const auto count = transport.try_read(into);
+  auto count = transport.try_read(into);
   if (!count) return count;
   has_read_all_ = *count < into.size();
   if (is_large) {

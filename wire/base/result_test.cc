@@ -62,6 +62,7 @@ TEST(Result, DestroysEachValueOnce) {
 
 TEST(Result, MovesValuesThatCannotBeCopied) {
   std::vector<Result<std::unique_ptr<int>>> results;
+  results.reserve(10);
   for (int i = 0; i < 10; ++i) results.push_back(std::make_unique<int>(i));
   EXPECT_EQ(**results.front(), 0);
   const std::unique_ptr<int> taken = *std::move(results.back());

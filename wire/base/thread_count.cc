@@ -18,6 +18,7 @@ bool may_start_threads(std::size_t count) {
   bool is_over = false;
   std::vector<std::thread> threads;
   threads.reserve(count);
+  bool was_refused = false;
   try {
     while (threads.size() < count) {
       threads.emplace_back([&] {
@@ -25,7 +26,8 @@ bool may_start_threads(std::size_t count) {
         changed.wait(lock, [&] { return is_over; });
       });
     }
-  } catch (const std::system_error&) {  // The one that is missing is the result.
+  } catch (const std::system_error&) {
+    was_refused = true;
   }
   {
     const std::lock_guard lock(mutex);
@@ -33,7 +35,7 @@ bool may_start_threads(std::size_t count) {
   }
   changed.notify_all();
   for (std::thread& thread : threads) thread.join();
-  return threads.size() == count;
+  return !was_refused;
 }
 
 std::size_t pool_threads(std::size_t wanted) {

@@ -37,7 +37,7 @@ class Walk {
       const std::size_t element_size = field.array ? field.array->element_size : 0;
       for (std::size_t i = 0; i < count && result_; ++i, element += element_size) {
         if (is_text)
-          text(*static_cast<std::string_view*>(static_cast<void*>(element)));
+          text(*reinterpret_cast<std::string_view*>(element));
         else
           structure(*field.structure, element);
       }

@@ -47,7 +47,8 @@ constexpr KeyText kReplicationTexts[] = {
      "Which replica a consumer reads from. `org.apache.kafka.common.replica.RackAwareReplicaSelector` chooses one in "
      "the consumer's rack. Without a value, or with any other class, it is the leader."},
     {"replica.socket.receive.buffer.bytes",
-     "The size of the receive buffer of the connections on which followers fetch records."},
+     "The size of the receive buffer of the connections on which followers fetch records. If it is not set, or -1, "
+     "the kernel adapts the size."},
     {"replica.socket.timeout.ms",
      "How long a follower waits for the response to a fetch request. It must be at least "
      "`replica.fetch.wait.max.ms`."},
