@@ -5,6 +5,8 @@ add_test(NAME tidy/self COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR
 set_tests_properties(tidy tidy/self PROPERTIES TIMEOUT 60 LABELS tidy)
 add_test(NAME lint/python COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/tidy/lint.py python)
 set_tests_properties(lint/python PROPERTIES TIMEOUT 300 LABELS tidy SKIP_RETURN_CODE 77)
+add_test(NAME lint/cpp COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/tidy/lint.py changed-cpp)
+set_tests_properties(lint/cpp PROPERTIES TIMEOUT 1200 LABELS "compat;tidy" PROCESSORS 2 SKIP_RETURN_CODE 77)
 add_test(NAME suites/verdicts COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/suites/verdicts_test.py)
 set_tests_properties(suites/verdicts PROPERTIES TIMEOUT 60 LABELS compat)
 add_test(NAME format COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/tidy/format-check)
@@ -124,12 +126,18 @@ foreach(fault kill-9=kill_test power-cut=power_cut_test injected-errors=injected
 endforeach()
 # A cluster under load meets every fault, and so does one of both kinds of nodes.  A fixed seed chooses the same each time.
 set(FAULTS_TEST ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/cluster/faults_test.py $<TARGET_FILE:compat_load>)
-muir_compat_test(cluster 600 ${CMAKE_COMMAND} -E env SEED=4 ${FAULTS_TEST} 60)
+muir_compat_test(cluster 900 ${CMAKE_COMMAND} -E env SEED=4 ${FAULTS_TEST} 300)
 muir_compat_test(cluster/mixed 600 ${CMAKE_COMMAND} -E env SEED=1 "KINDS=kafka kafka muir"
                  "FAULTS=kill_leader kill_controller restart_in_turn" ${FAULTS_TEST} 30)
 set_tests_properties(compat/cluster compat/cluster/mixed PROPERTIES SKIP_RETURN_CODE 77 RUN_SERIAL ON)
-muir_compat_test(cluster/tools 600 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/cluster/tools_test.py
-                 $<TARGET_FILE:compat_load>)
+foreach(name tools roles disk_faults)
+  muir_compat_test(cluster/${name} 600 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/cluster/${name}_test.py
+                   $<TARGET_FILE:compat_load>)
+endforeach()
+foreach(name growth recovery examples)
+  muir_compat_test(cluster/${name} 600 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/cluster/${name}_test.py)
+endforeach()
+set_tests_properties(compat/cluster/examples PROPERTIES SKIP_RETURN_CODE 77)
 muir_compat_test(cluster/security 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/cluster/secure_cluster_test.py)
 # Whole nodes on a simulated clock, network and disk.  `cluster_simulation 0 99999` is the long form.
 file(GLOB simulation CONFIGURE_DEPENDS simulation/*.cc)

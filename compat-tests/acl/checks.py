@@ -134,6 +134,8 @@ OPERATORS = [
     check("DeleteAcls", CLUSTER, ALTER, "DeleteAcls v3 {filters: [{resourceTypeFilter: 1, resourceNameFilter: null, hostFilter: null, patternTypeFilter: 1, principalFilter: \"User:doomed-@g\", operation: 1, permissionType: 1}]}"),
     check("AlterReplicaLogDirs", CLUSTER, ALTER, "AlterReplicaLogDirs v2 {dirs: [{path: \"/nowhere\", topics: [{name: @t, partitions: [0]}]}]}"),
     check("DescribeLogDirs", CLUSTER, DESCRIBE, "DescribeLogDirs v4 {topics: [{topic: @t, partitions: [0]}]}"),
+    check("UnregisterBroker", CLUSTER, ALTER, "UnregisterBroker v0 {brokerId: 7}"),
+    check("UnregisterController", CLUSTER, ALTER, "UnregisterController v0 {controllerId: 7}"),
     check("ElectLeaders", CLUSTER, ALTER, "ElectLeaders v2 {electionType: 0, timeoutMs: 5000, topicPartitions: [{topic: @t, partitions: [0]}]}"),
     check("AlterPartitionReassignments", CLUSTER, ALTER, "AlterPartitionReassignments v0 {timeoutMs: 5000, topics: [{name: @t, partitions: [{partitionIndex: 0, replicas: null}]}]}"),
     check("ListPartitionReassignments", CLUSTER, DESCRIBE, "ListPartitionReassignments v0 {timeoutMs: 5000, topics: null}"),

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""./dev bench cluster [--pairs N]: three nodes of Muir beside three of Apache Kafka, all on this machine.
+"""./dev bench cluster [--pairs N] [--only cpu|pauses]: three nodes of Muir beside three of Apache Kafka, all on this machine.
 
 Processor time for records with three replicas and acks=all, in interleaved pairs.  Then how long clients wait when a
 leader is killed or stopped, and when the active controller is killed, with the time-outs that each has by default.
@@ -7,6 +7,8 @@ leader is killed or stopped, and when the active controller is killed, with the 
 
 import argparse
 import contextlib
+import itertools
+import json
 import os
 import pathlib
 import subprocess
@@ -19,9 +21,8 @@ from subjects import kafka_sizing
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "cluster"))
 
-import check_history  # noqa: E402
 from broker_process import muir_program  # noqa: E402
-from cluster import Cluster  # noqa: E402
+from cluster import Cluster, wait_until  # noqa: E402
 from cluster_load import PARTITIONS, TOPIC, Load  # noqa: E402
 from cluster_state import active_controller, partitions_of  # noqa: E402
 from kafka_messages import create_topic  # noqa: E402
@@ -29,8 +30,11 @@ from raw_connection import RawConnection  # noqa: E402
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
 KINDS = ("muir", "kafka")
-RECORD_BYTES, RECORDS = 1000, 1_000_000
-LIMITS = {"processor time": 0.5, "a leader is killed": 1.5, "a leader is stopped": 0.3, "the controller is killed": 2.0}
+RECORD_BYTES, RECORDS = 1000, 500_000
+CPU_RATIO_MAX, CHANGES_PAUSE_MAX = 0.5, 2.0
+PAUSE_MAX = {"kill": 1.5, "stop": 0.3}
+WARM_UP_RUNS = {"muir": 1, "kafka": 4}  # So that a JIT has seen the load.
+QUICK_DELETION = {"log.segment.delete.delay.ms": "100", "log.initial.task.delay.ms": "100"}
 
 
 def cpu_seconds(cluster: Cluster) -> float:
@@ -45,6 +49,7 @@ def produce(cluster: Cluster, topic: str) -> float:
     """Returns the processor time of all nodes for a GB."""
     before = cpu_seconds(cluster)
     subprocess.run([muir_program(), "bench", "--json", "-b", cluster.bootstrap, "-t", topic, "--create-topic", "12",
+                    "--replication-factor", "3",
                     "--mode", "produce", "-a", "all", "-c", "12", "--in-flight", "4", "-s", str(RECORD_BYTES),
                     "--records-per-request", "64", "-n", str(RECORDS), "-d", "120", "-w", "0", "--delete-topic"],
                    check=True, stdout=subprocess.DEVNULL)
@@ -52,24 +57,32 @@ def produce(cluster: Cluster, topic: str) -> float:
 
 
 def longest_gap(load: Load, since_ns: int) -> float:
-    """Returns the longest time in which a partition acknowledged nothing."""
+    """Returns the longest time in which a partition acknowledged nothing, up to now."""
+    now = time.monotonic_ns()
+    lines = load.history.read_text(encoding="utf-8").splitlines()[:-1]  # The last one may be incomplete.
+    acknowledged = [event for event in map(json.loads, lines) if event["op"] == "ok" and event["at"] >= since_ns]
     longest = 0
     for partition in range(PARTITIONS):
-        times = sorted(event["at"] for event in check_history.events(load.history)
-                       if event["op"] == "ok" and event["partition"] == partition and event["at"] >= since_ns)
-        longest = max([longest, *(later - earlier for earlier, later in zip([since_ns, *times], times, strict=False))])
+        times = sorted([since_ns, now, *(event["at"] for event in acknowledged if event["partition"] == partition)])
+        longest = max(longest, *(later - earlier for earlier, later in itertools.pairwise(times)))
     return longest / 1e9
 
 
-def pause_of(cluster: Cluster, load: Load, lose: str) -> float:
-    """Returns how long producers wait when the first partition loses its leader."""
+def pause_of(cluster: Cluster, load: Load, lose: str, is_controller: bool) -> float:
+    """Returns how long producers wait when a node that leads partitions is killed or stopped."""
     cluster.wait_until_whole(TOPIC, PARTITIONS)
-    leader = cluster.node(partitions_of(cluster.nodes[0].address, TOPIC)[0].leader)
+    active = active_controller(cluster.nodes[0].address)
+    leader = next(node for node in cluster.nodes if (node.node_id == active) == is_controller)
+    other = next(node for node in cluster.nodes if node is not leader)
+    cluster.lead_by_preference(TOPIC, leader)
+    time.sleep(2)  # The clients find the leaders.
     since = time.monotonic_ns()
     getattr(leader, lose)()
-    time.sleep(12)  # Longer than the session of a broker.
+    wait_until("others lead", lambda: all(leader.node_id not in one.in_sync for one in partitions_of(other.address, TOPIC)))
+    time.sleep(3)
+    gap = longest_gap(load, since)
     leader.start()
-    return longest_gap(load, since)
+    return gap
 
 
 def pause_of_changes(cluster: Cluster) -> float:
@@ -88,9 +101,10 @@ def pause_of_changes(cluster: Cluster) -> float:
 
 def measure_processor_time(pairs: int, folder: pathlib.Path) -> list[float]:
     with contextlib.ExitStack() as stack:
-        clusters = {kind: stack.enter_context(Cluster(folder / kind, kinds=[kind] * 3)) for kind in KINDS}
+        clusters = {kind: stack.enter_context(Cluster(folder / kind, QUICK_DELETION, kinds=[kind] * 3)) for kind in KINDS}
         for kind, cluster in clusters.items():
-            produce(cluster, f"warm-{kind}")  # So that a JIT has seen it.
+            for run in range(WARM_UP_RUNS[kind]):
+                produce(cluster, f"warm-{run}")
         figures: dict[str, list[float]] = {kind: [] for kind in KINDS}
         for pair, turn in enumerate(ratios.order(KINDS, pairs)):
             for kind in turn:
@@ -100,31 +114,42 @@ def measure_processor_time(pairs: int, folder: pathlib.Path) -> list[float]:
     return ratios.median_interval(ratios.pairwise(figures["muir"], figures["kafka"]))
 
 
-def measure_pauses(kind: str, program: pathlib.Path, folder: pathlib.Path) -> dict[str, float]:
+def measure_pauses(kind: str, program: pathlib.Path, folder: pathlib.Path) -> dict[tuple[str, float], float]:
+    """Returns seconds, by what happened and its limit."""
     with Cluster(folder, kinds=[kind] * 3) as cluster:
         load = Load(str(program), folder, cluster, 200)
         load.wait_for_records(300)
-        pauses = {"a leader is killed": pause_of(cluster, load, "kill"),
-                  "a leader is stopped": pause_of(cluster, load, "stop"),
-                  "the controller is killed": pause_of_changes(cluster)}
+        pauses = {(f"{lose} a leader{' that is the active controller' * is_controller}", limit):
+                  pause_of(cluster, load, lose, is_controller)
+                  for lose, limit in PAUSE_MAX.items() for is_controller in (False, True)}
+        pauses["kill the active controller, then create a topic", CHANGES_PAUSE_MAX] = pause_of_changes(cluster)
         load.process.kill()
     return pauses
+
+
+def print_processor_time(pairs: int, folder: pathlib.Path) -> None:
+    median, low, high = measure_processor_time(pairs, folder)
+    print(f"{'met   ' if high <= CPU_RATIO_MAX else 'MISSED'} processor time for a GB, muir/kafka: {median:.2f} "
+          f"[{low:.2f}, {high:.2f}], limit {CPU_RATIO_MAX}", flush=True)
+
+
+def print_pauses(folder: pathlib.Path) -> None:
+    pauses = {kind: measure_pauses(kind, ROOT / "build" / "compat_load", folder / f"pauses-{kind}") for kind in KINDS}
+    for (what, limit), seconds in pauses["muir"].items():
+        print(f"{'met   ' if seconds <= limit else 'MISSED'} {what}: {seconds:.2f} s, limit {limit}; "
+              f"kafka {pauses['kafka'][what, limit]:.2f} s", flush=True)
 
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--pairs", type=int, default=5)
+    parser.add_argument("--only", choices=("cpu", "pauses"))
     options = parser.parse_args()
     with kafka_sizing(), tempfile.TemporaryDirectory(prefix="bench-", dir=os.environ.get("BENCH_DIRECTORY")) as name:
-        folder = pathlib.Path(name)
-        median, low, high = measure_processor_time(options.pairs, folder)
-        limit = LIMITS["processor time"]
-        print(f"{'met   ' if high <= limit else 'MISSED'} processor time for a GB, muir/kafka: {median:.2f} "
-              f"[{low:.2f}, {high:.2f}], limit {limit}", flush=True)
-        pauses = {kind: measure_pauses(kind, ROOT / "build" / "compat_load", folder / f"pauses-{kind}") for kind in KINDS}
-    for what, seconds in pauses["muir"].items():
-        print(f"{'met   ' if seconds <= LIMITS[what] else 'MISSED'} {what}: {seconds:.2f} s, limit {LIMITS[what]}; "
-              f"kafka {pauses['kafka'][what]:.2f} s", flush=True)
+        if options.only != "pauses":
+            print_processor_time(options.pairs, pathlib.Path(name))
+        if options.only != "cpu":
+            print_pauses(pathlib.Path(name))
     return 0
 
 

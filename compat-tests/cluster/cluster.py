@@ -1,4 +1,4 @@
-"""Several nodes that are one cluster.  Each is a controller and a broker."""
+"""Several nodes that are one cluster.  By default each is a controller and a broker."""
 
 import base64
 import pathlib
@@ -12,18 +12,18 @@ from collections.abc import Callable, Sequence
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
 
 from broker_process import START_SECONDS_MAX, Broker, command_of, new_cluster_id  # noqa: E402
-from cluster_state import partitions_of  # noqa: E402
+from cluster_state import elect_preferred_leaders, partitions_of  # noqa: E402
 from free_ports import free_ports  # noqa: E402
 from machines import LOOPBACK, Machine  # noqa: E402
 
 # The feature levels of a cluster that has nodes of both Muir and Apache Kafka.
 COMMON_FEATURES = ("transaction.version=0", "group.version=0", "share.version=0", "streams.version=0")
+BOTH_ROLES = "broker,controller"
 
 SETTINGS = """\
-process.roles=broker,controller
+process.roles={roles}
 node.id={node_id}
-listeners=PLAINTEXT://{host}:{port},CONTROLLER://{host}:{controller_port}
-advertised.listeners=PLAINTEXT://{host}:{port}
+{listeners}
 controller.listener.names=CONTROLLER
 controller.quorum.bootstrap.servers={controllers}
 log.dirs={data}
@@ -42,19 +42,26 @@ class Node(Broker):
     """A node whose directories the cluster formats."""
 
     def __init__(self, folder: pathlib.Path, machine: Machine, node_id: int, kind: str | None,
-                 settings: dict[str, str] | None, ports: Sequence[int]) -> None:
+                 settings: dict[str, str] | None, ports: Sequence[int], roles: str = BOTH_ROLES) -> None:
         super().__init__(folder / f"node-{node_id}", kind=kind, settings=settings, node_id=node_id)
         self.machine, self.runner = machine, machine.runner
         disk = machine.disk or self.directory
-        self.data, self.metadata = disk / "data", disk / "metadata"
+        self.data = disk / "data"
+        self.metadata = (disk if machine.has_metadata_on_disk else self.directory) / "metadata"
+        self.roles = roles
         self.port, self.controller_port = ports
         self.controller = f"{machine.host}:{self.controller_port}"
 
     def write_settings(self, controllers: Sequence[str]) -> None:
         self.directory.mkdir(parents=True)
-        self.file.write_text(SETTINGS.format(
-            node_id=self.node_id, host=self.machine.host, port=self.port, controller_port=self.controller_port,
-            controllers=",".join(controllers), data=self.data, metadata=self.metadata))
+        by_role = {"broker": f"PLAINTEXT://{self.address}", "controller": f"CONTROLLER://{self.controller}"}
+        listeners = "listeners=" + ",".join(by_role[role] for role in self.roles.split(","))
+        self.file.write_text(SETTINGS.format(roles=self.roles, node_id=self.node_id, listeners=listeners,
+                                             controllers=",".join(controllers), data=self.data, metadata=self.metadata))
+
+    @property
+    def address(self) -> str:
+        return f"{self.machine.host}:{self.port}" if "broker" in self.roles else self.controller
 
     def format(self) -> None:
         raise RuntimeError("the cluster formats its nodes")
@@ -77,39 +84,51 @@ class Node(Broker):
 
 
 class Cluster:
-    """One node of each of `kinds`, in folders below `folder`.  Each runs on its own of `machines`, or all on this one."""
+    """One node of each of `kinds`, in folders below `folder`.  Each runs on its own of `machines`, or all on this one.
+
+    `nodes` are those with the role of a broker, `pure_controllers` the others.
+    """
 
     def __init__(self, folder: pathlib.Path, settings: dict[str, str] | None = None,
-                 kinds: Sequence[str | None] = (None,) * 3, machines: Sequence[Machine] = ()) -> None:
+                 kinds: Sequence[str | None] = (None,) * 3, machines: Sequence[Machine] = (),
+                 roles: Sequence[str] = (), format_options: Sequence[str] = ()) -> None:
         self.folder, self.settings, self.cluster_id = folder, settings, new_cluster_id()
         machines = machines or [LOOPBACK] * len(kinds)
         ports = free_ports(2 * len(kinds))
-        self.nodes = [Node(folder, machine, i + 1, kind, settings, ports[2 * i:2 * i + 2])
-                      for i, (kind, machine) in enumerate(zip(kinds, machines, strict=True))]
-        self.controllers = [node.controller for node in self.nodes]
-        voters = ",".join(f"{node.node_id}@{node.controller}:{new_directory_id()}" for node in self.nodes)
-        options = ["--initial-controllers", voters]
-        if any(node.kind != "muir" for node in self.nodes):
+        roles = roles or [BOTH_ROLES] * len(kinds)
+        nodes = [Node(folder, machines[i], i + 1, kind, settings, ports[2 * i:2 * i + 2], roles[i])
+                 for i, kind in enumerate(kinds)]
+        self.nodes = [node for node in nodes if "broker" in node.roles]
+        self.pure_controllers = [node for node in nodes if node not in self.nodes]
+        voters = [node for node in nodes if "controller" in node.roles]
+        self.controllers = [node.controller for node in voters]
+        initial = ",".join(f"{node.node_id}@{node.controller}:{new_directory_id()}" for node in voters)
+        options = list(format_options)
+        if any(node.kind != "muir" for node in nodes):
             options += [part for feature in COMMON_FEATURES for part in ("--feature", feature)]
-        for node in self.nodes:
+        for node in nodes:
             node.write_settings(self.controllers)
-            node.format_for(self.cluster_id, options)
+            node.format_for(self.cluster_id, [*options, "--initial-controllers", initial] if node in voters else options)
+
+    @property
+    def all_nodes(self) -> list[Node]:
+        return self.pure_controllers + self.nodes
 
     def __enter__(self) -> "Cluster":
         self.start()
         return self
 
     def __exit__(self, failure: object, *_: object) -> None:
-        for node in self.nodes:
+        for node in self.all_nodes:
             if failure:
                 print(f"-- the end of the log of node {node.node_id}\n{node.log_tail()}")
             node.kill()
 
     def start(self) -> None:
         """Starts all nodes at once: none is ready before most of them run."""
-        for node in self.nodes:
+        for node in self.all_nodes:
             node.launch()
-        for node in self.nodes:
+        for node in self.all_nodes:
             node.wait_until_ready()
 
     def join(self) -> Node:
@@ -123,7 +142,7 @@ class Cluster:
         return node
 
     def node(self, node_id: int) -> Node:
-        return next(node for node in self.nodes if node.node_id == node_id)
+        return next(node for node in self.all_nodes if node.node_id == node_id)
 
     def is_whole(self, topic: str, partitions: int) -> bool:
         """Every node says that every partition has a leader, and all three replicas in sync."""
@@ -136,6 +155,13 @@ class Cluster:
 
     def wait_until_whole(self, topic: str, partitions: int) -> None:
         wait_until("all replicas are in sync", lambda: self.is_whole(topic, partitions), 90)
+
+    def lead_by_preference(self, topic: str, node: Node) -> None:
+        """Elects the preferred leaders, and returns when `node` knows that it leads a partition of the topic."""
+        def leads() -> bool:
+            elect_preferred_leaders(node.address)
+            return any(one.leader == node.node_id for one in partitions_of(node.address, topic))
+        wait_until(f"node {node.node_id} leads", leads)
 
     @property
     def bootstrap(self) -> str:

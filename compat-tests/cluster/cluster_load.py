@@ -74,7 +74,7 @@ class Load:
         assert status == 0, f"the load generator ended with {status}"
         self.note_ends()
         time.sleep(2)  # The last high watermarks travel with the next fetches.
-        for node in self.cluster.nodes:
+        for node in reversed(self.cluster.nodes):  # The first may be the only controller.
             node.stop()
         history = check_history.events(self.history) + check_history.events(self.ends)
         acknowledged = sum(event["op"] == "ok" for event in history)

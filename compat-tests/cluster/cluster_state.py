@@ -6,7 +6,7 @@ import typing
 from kafka_messages import METADATA, Cursor, string
 from raw_connection import RawConnection, request_header
 
-DELETE_TOPICS, DESCRIBE_QUORUM = 20, 55
+DELETE_TOPICS, ELECT_LEADERS, DESCRIBE_QUORUM = 20, 43, 55
 SECONDS_MAX = 5.0
 
 
@@ -53,6 +53,11 @@ def active_controller(address: str) -> int:
     cursor.compact_string(), cursor.uvarint()
     _, error, leader = cursor.take("ihi")
     return leader if error == 0 else -1
+
+
+def elect_preferred_leaders(address: str) -> None:
+    with RawConnection(address, SECONDS_MAX) as connection:
+        connection.call(request_header(ELECT_LEADERS, 0, 1) + struct.pack(">ii", -1, 4000))
 
 
 def delete_topic(address: str, topic: str) -> int:

@@ -2,20 +2,24 @@
 """A single node becomes the first of three, and keeps its records and group offsets."""
 
 import pathlib
-import subprocess
+import re
 import sys
+import tarfile
 import tempfile
 import unittest
 
 from cluster import Cluster
 from cluster_load import SESSION
 from kafka_tools import KafkaTools
+from kept_records import muir
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
+DISK_TESTS = pathlib.Path(__file__).resolve().parent.parent / "disk"
+sys.path.append(str(DISK_TESTS))
 
-from broker_process import muir_program  # noqa: E402
 from kafka_messages import create_topic  # noqa: E402
 from raw_connection import RawConnection  # noqa: E402
+from remote import Remote  # noqa: E402
+from swap_test import compare  # noqa: E402
 
 SINGLE = {**SESSION, "offsets.topic.replication.factor": "1", "offsets.topic.num.partitions": "3",
           "default.replication.factor": "1", "min.insync.replicas": "1", "group.initial.rebalance.delay.ms": "0"}
@@ -24,10 +28,7 @@ VALUES = [str(i) for i in range(3000)]
 
 class Growth(unittest.TestCase):
     def muir(self, *arguments: str, given: str = "") -> list[str]:
-        done = subprocess.run([muir_program(), *arguments, "-b", self.cluster.bootstrap, "-t", "kept"], input=given,
-                              capture_output=True, text=True, timeout=60, check=False)
-        self.assertEqual(done.returncode, 0, done.stderr)
-        return done.stdout.splitlines()
+        return muir(*arguments, "-b", self.cluster.bootstrap, "-t", "kept", given=given).splitlines()
 
     def test_a_single_node_becomes_a_cluster(self) -> None:
         folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="growth-")))
@@ -48,6 +49,26 @@ class Growth(unittest.TestCase):
         self.assertEqual(sorted(self.muir("consume", "-e"), key=int), VALUES)
         rest = self.muir("consume", "--group", "readers", "-c", "2000")
         self.assertEqual(sorted(read + rest, key=int), VALUES)
+
+    def test_a_directory_of_the_first_release_becomes_a_cluster(self) -> None:
+        folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="growth-")))
+        with tarfile.open(DISK_TESTS / "released" / "c225ea9.tar.xz") as files:
+            files.extractall(folder, filter="data")
+        unchanging = {**SINGLE, "log.cleaner.enable": "false", "offsets.retention.minutes": "2000000000"}
+        cluster = Cluster(folder, unchanging, [None])
+        cluster.cluster_id = re.findall(r"cluster\.id=(\S+)", (folder / "first" / "meta.properties").read_text())[0]
+        cluster.nodes[0].settings = {**unchanging, "log.dirs": f"{folder / 'first'},{folder / 'second'}",
+                                     "metadata.log.dir": str(folder / "first")}
+        served = folder / "served.txt"
+        topics = {name: int(count) for name, count in re.findall(r"(?m)^topic (\S+) \S+ partitions=(\d+)", served.read_text())}
+        with cluster, Remote() as remote:
+            tools = KafkaTools(cluster)
+            for _ in range(2):
+                tools.add_controller(cluster.join())
+            tools.reassign({**topics, "__consumer_offsets": 3}, [1, 2, 3])
+            cluster.nodes.pop(0).stop()
+            remote.ask("dump", cluster.bootstrap, folder / "now.txt")
+        compare(served, folder / "now.txt", "the two new nodes")
 
 
 if __name__ == "__main__":

@@ -21,6 +21,7 @@ class Machine:
     host = "127.0.0.1"
     runner: tuple[str, ...] = ()        # The command that runs another command there.
     disk: pathlib.Path | None = None  # Where data lies; None: in the folder of the node.
+    has_metadata_on_disk = True  # Otherwise the metadata log is in the folder of the node.
 
 
 LOOPBACK = Machine()

@@ -3,7 +3,6 @@
 
 import pathlib
 import shutil
-import subprocess
 import sys
 import tempfile
 import time
@@ -12,10 +11,10 @@ import unittest
 from cluster import Cluster, Node, wait_until
 from cluster_load import SESSION
 from kafka_tools import KafkaTools
+from kept_records import KeptRecords, muir
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
 
-from broker_process import muir_program  # noqa: E402
 from kafka_messages import create_topic  # noqa: E402
 from raw_connection import RawConnection  # noqa: E402
 
@@ -27,23 +26,10 @@ class Recovery(unittest.TestCase):
         folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="recovery-")))
         self.cluster = self.enterContext(Cluster(folder, SESSION))
         self.tools = KafkaTools(self.cluster)
-        self.written: list[str] = []
+        self.records = KeptRecords(self.cluster, TOPIC)
         with RawConnection(self.cluster.nodes[0].address, timeout=30) as connection:
             self.assertEqual(create_topic(connection, TOPIC, PARTITIONS, replicas=3), 0)
-        self.write()
-
-    def muir(self, *arguments: str, given: str = "") -> str:
-        done = subprocess.run([muir_program(), *arguments], input=given, capture_output=True, text=True, timeout=90, check=False)
-        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
-        return done.stdout
-
-    def write(self) -> None:
-        """Writes some more records.  All that were written are still there."""
-        more = [str(len(self.written) + i) for i in range(500)]
-        self.muir("produce", "-b", self.cluster.bootstrap, "-t", TOPIC, given="\n".join(more) + "\n")
-        self.written += more
-        self.assertEqual(sorted(self.muir("consume", "-b", self.cluster.bootstrap, "-t", TOPIC, "-e").split(), key=int),
-                         self.written)
+        self.records.write()
 
     def wait_until_whole(self) -> None:
         self.cluster.wait_until_whole(TOPIC, PARTITIONS)
@@ -66,7 +52,7 @@ class Recovery(unittest.TestCase):
         self.tools.remove_controller(node.node_id, directory_id, [one for one in self.cluster.nodes if one is not node])
         self.rejoin(node)
         self.wait_until_whole()
-        self.write()
+        self.records.write()
 
     def test_a_node_that_joins_by_itself(self) -> None:
         node = self.cluster.nodes[0]
@@ -82,7 +68,7 @@ class Recovery(unittest.TestCase):
             return directory_id != before and state in ("Leader", "Follower")
         wait_until("the controller has joined", is_voter)
         self.wait_until_whole()
-        self.write()
+        self.records.write()
 
     def test_a_node_with_an_old_disk(self) -> None:
         node = self.cluster.nodes[1]
@@ -90,7 +76,7 @@ class Recovery(unittest.TestCase):
         for folder in node.data, node.metadata:
             shutil.copytree(folder, folder.with_suffix(".old"))
         node.start()
-        self.write()
+        self.records.write()
         self.wait_until_whole()
         node.kill()
         for folder in node.data, node.metadata:
@@ -98,7 +84,7 @@ class Recovery(unittest.TestCase):
             folder.with_suffix(".old").rename(folder)
         node.start()
         self.wait_until_whole()
-        self.write()
+        self.records.write()
 
     def test_a_node_that_waits_for_the_others(self) -> None:
         first, *others = self.cluster.nodes
@@ -111,7 +97,7 @@ class Recovery(unittest.TestCase):
         for node in self.cluster.nodes:
             node.wait_until_ready()
         self.wait_until_whole()
-        self.write()
+        self.records.write()
 
     def test_most_controllers_are_lost(self) -> None:
         left, *lost = self.cluster.nodes
@@ -120,8 +106,8 @@ class Recovery(unittest.TestCase):
             node.kill()
         for node in lost:
             self.wipe(node)
-        self.assertIn("Its controllers are 1, 2, 3", self.muir("recover-quorum", str(left.file)))
-        self.assertIn("is the only controller", self.muir("recover-quorum", str(left.file), "--execute"))
+        self.assertIn("Its controllers are 1, 2, 3", muir("recover-quorum", str(left.file)))
+        self.assertIn("is the only controller", muir("recover-quorum", str(left.file), "--execute"))
         left.start()
         for node in lost:
             self.tools.run("ClusterTool", "unregister", "--bootstrap-server", left.address, "--id", str(node.node_id))
@@ -129,7 +115,7 @@ class Recovery(unittest.TestCase):
         for node in lost:
             self.rejoin(node)
         self.wait_until_whole()
-        self.write()
+        self.records.write()
 
 
 if __name__ == "__main__":

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Nodes that reach each other only by TLS and SASL replicate, and outlive their leader."""
+"""Nodes that reach each other only by TLS, and log in by each mechanism, replicate and outlive a leader."""
 
 import os
 import pathlib
@@ -7,27 +7,24 @@ import subprocess
 import sys
 import tempfile
 import unittest
+import unittest.mock
 
-from cluster import Cluster, wait_until
+from cluster import Cluster
+from kept_records import KeptRecords
 
-MUIR = os.environ.get("MUIR", str(pathlib.Path(__file__).resolve().parent.parent.parent / "build" / "muir"))
+sys.path.append(str(pathlib.Path(__file__).resolve().parent.parent / "security"))
+
+from kdc import Kdc  # noqa: E402
+from logins import keytab_login  # noqa: E402
+
 PLAIN = "org.apache.kafka.common.security.plain.PlainLoginModule required"
+SCRAM = "org.apache.kafka.common.security.scram.ScramLoginModule required"
 
 
-def settings(certificates: pathlib.Path) -> dict[str, str]:
-    users = f'{PLAIN} username="node" password="node-secret" user_node="node-secret" user_alice="alice-secret";'
-    return {
-        "listener.security.protocol.map": "PLAINTEXT:SASL_SSL,CONTROLLER:SASL_SSL",
-        "sasl.enabled.mechanisms": "PLAIN",
-        "sasl.mechanism.inter.broker.protocol": "PLAIN",
-        "sasl.mechanism.controller.protocol": "PLAIN",
-        "listener.name.plaintext.plain.sasl.jaas.config": users,
-        "listener.name.controller.plain.sasl.jaas.config": users,
-        "ssl.keystore.type": "PEM", "ssl.keystore.location": str(certificates / "node.pem"),
-        "ssl.truststore.type": "PEM", "ssl.truststore.location": str(certificates / "node.crt"),
-        "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
-        "super.users": "User:node;User:alice",
-    }
+def sasl_settings(mechanism: str, login: str) -> dict[str, str]:
+    return {"sasl.enabled.mechanisms": mechanism, "sasl.mechanism.inter.broker.protocol": mechanism,
+            "sasl.mechanism.controller.protocol": mechanism, "sasl.kerberos.service.name": "node",
+            **{f"listener.name.{name}.{mechanism.lower()}.sasl.jaas.config": login for name in ("plaintext", "controller")}}
 
 
 def make_certificate(folder: pathlib.Path) -> None:
@@ -39,24 +36,48 @@ def make_certificate(folder: pathlib.Path) -> None:
 
 
 class SecureCluster(unittest.TestCase):
-    def test_replicates_and_outlives_its_leader(self) -> None:
-        with tempfile.TemporaryDirectory(prefix="secure-cluster-") as name:
-            folder = pathlib.Path(name)
-            make_certificate(folder)
-            client = folder / "client.properties"
-            client.write_text(f"security.protocol=SASL_SSL\nsasl.mechanism=PLAIN\nssl.truststore.type=PEM\n"
-                              f'sasl.jaas.config={PLAIN} username="alice" password="alice-secret";\n'
-                              f"ssl.truststore.location={folder / 'node.crt'}\n")
-            with Cluster(folder, settings=settings(folder)) as cluster:
-                def muir(*arguments: str, given: str = "") -> str:
-                    done = subprocess.run([MUIR, *arguments, "-b", cluster.bootstrap, "-t", "secrets", "--command-config",
-                                           str(client)], input=given, capture_output=True, text=True, timeout=60, check=False)
-                    return done.stdout + done.stderr
+    def setUp(self) -> None:
+        self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="secure-cluster-")))
+        make_certificate(self.folder)
 
-                self.assertEqual(muir("produce", given="one\n"), "")
-                cluster.nodes[0].kill()
-                wait_until("a second record is accepted", lambda: muir("produce", given="two\n") == "", 90)
-                self.assertEqual(muir("consume", "-e").splitlines()[:2], ["one", "two"])
+    def check(self, protocol: str, of_nodes: dict[str, str], of_client: dict[str, str], **layout: list[str]) -> None:
+        stores = {"ssl.keystore.type": "PEM", "ssl.keystore.location": str(self.folder / "node.pem"),
+                  "ssl.truststore.type": "PEM", "ssl.truststore.location": str(self.folder / "node.crt")}
+        settings = {**stores, **of_nodes, "listener.security.protocol.map": f"PLAINTEXT:{protocol},CONTROLLER:{protocol}",
+                    "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+                    "super.users": "User:node;User:CN=node;User:alice", "num.partitions": "3"}
+        client = self.folder / "client.properties"
+        client.write_text("".join(f"{key}={value}\n"
+                                  for key, value in {**stores, **of_client, "security.protocol": protocol}.items()))
+        with Cluster(self.folder, settings, **layout) as cluster:
+            records = KeptRecords(cluster, "secrets", ["--command-config", str(client)])
+            records.write()
+            cluster.nodes[-1].kill()
+            records.write()
+
+    def test_certificates(self) -> None:
+        self.check("SSL", {"ssl.client.auth": "required"}, {})
+
+    def test_plain(self) -> None:
+        users = f'{PLAIN} username="node" password="node-secret" user_node="node-secret" user_alice="alice-secret";'
+        self.check("SASL_SSL", sasl_settings("PLAIN", users),
+                   {"sasl.mechanism": "PLAIN", "sasl.jaas.config": f'{PLAIN} username="alice" password="alice-secret";'})
+
+    def test_scram(self) -> None:
+        """With one controller: the users are in the metadata log, which several can read only after an election."""
+        login = f'{SCRAM} username="node" password="node-secret";'
+        self.check("SASL_SSL", sasl_settings("SCRAM-SHA-512", login),
+                   {"sasl.mechanism": "SCRAM-SHA-512", "sasl.jaas.config": login},
+                   roles=["broker,controller", "broker", "broker"],
+                   format_options=["--add-scram", "SCRAM-SHA-512=[name=node,password=node-secret]"])
+
+    def test_kerberos(self) -> None:
+        kdc = Kdc(self.folder / "kdc")
+        login = keytab_login(kdc.keytab("node", "node/127.0.0.1"), f"node/127.0.0.1@{kdc.realm}")
+        self.addCleanup(kdc.stop)
+        kdc.start()
+        self.enterContext(unittest.mock.patch.dict(os.environ, kdc.environment()))
+        self.check("SASL_SSL", sasl_settings("GSSAPI", login), {"sasl.kerberos.service.name": "node", "sasl.jaas.config": login})
 
 
 if __name__ == "__main__":

@@ -85,6 +85,9 @@ class Tools(unittest.TestCase):
         first.stop()
         self.cluster.nodes.remove(first)
         self.tools.run("ClusterTool", "unregister", "--bootstrap-server", self.cluster.bootstrap, "--id", "1")
+        self.tools.run("ClusterTool", "unregister-controller", "--bootstrap-server", self.cluster.bootstrap, "--id", "1")
+        endpoints = self.tools.run("ClusterTool", "list-endpoints", "--bootstrap-controller", added.controller)
+        self.assertEqual(sorted(re.findall(r"(?m)^(\d+)\s", endpoints)), ["2", "3", "4"])
         self.load.wait_for_records(300)
         self.assertEqual(self.load.finish(), [])
 

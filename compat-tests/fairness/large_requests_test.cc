@@ -90,6 +90,7 @@ const std::string kQuietTopic = "quiet";
 
 std::vector<std::string> names(std::string_view prefix, std::size_t count) {
   std::vector<std::string> names;
+  names.reserve(count);
   for (std::size_t i = 0; i < count; ++i) names.push_back(fmt::format("{}-{:05}", prefix, i));
   return names;
 }

@@ -6,10 +6,8 @@ fails.  Its partitions go offline and no others; after a restart with a healthy 
 that was acknowledged.  Skipped (status 77) where nobody may mount.
 """
 
-import fcntl
 import os
 import pathlib
-import struct
 import subprocess
 import sys
 import tempfile
@@ -19,11 +17,11 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
 
 from kafka_messages import EARLIEST, LATEST, create_topic, offset_at, produce  # noqa: E402
 from log_dirs import alter, describe, leader_of, make_broker  # noqa: E402
+from loop_disk import shut_down  # noqa: E402
 from raw_connection import RawConnection  # noqa: E402
 from record_batch import record_batch  # noqa: E402
 
 SKIPPED = 77
-EXT4_SHUTDOWN, NO_LOG_FLUSH = 0x8004587D, 2
 TOPIC, PARTITIONS = "lies-in-two", 6
 KAFKA_STORAGE_ERROR, NONE = 56, 0
 OFFLINE = {5, 6, KAFKA_STORAGE_ERROR}  # No leader, not the leader any more, or the directory has failed.
@@ -43,13 +41,6 @@ class Image:
     def mount(self):
         done = subprocess.run(["mount", "-o", "loop", self.file, self.at], capture_output=True, text=True, check=False)
         return done.returncode == 0
-
-    def shut_down(self):
-        descriptor = os.open(self.at, os.O_RDONLY)
-        try:
-            fcntl.ioctl(descriptor, EXT4_SHUTDOWN, struct.pack("I", NO_LOG_FLUSH))
-        finally:
-            os.close(descriptor)
 
     def unmount(self):
         subprocess.run(["umount", self.at], capture_output=True, check=False)
@@ -77,7 +68,7 @@ def check_failure(connection, image, healthy):
     for partition in range(PARTITIONS):
         assert write(connection, partition) == NONE
     os.sync()
-    image.shut_down()
+    shut_down(image.at)
     until("every partition there refuses", lambda: all(write(connection, p) in OFFLINE for p in there))
     until("the controller knows", lambda: all(leader_of(connection, TOPIC, p) == -1 for p in there))
     for partition in set(range(PARTITIONS)) - there:

@@ -13,7 +13,7 @@ import time
 
 from loaded_broker import NOT_READY, PARTITIONS, TOPIC, LoadedBroker  # First: it knows where the others are.
 from kafka_messages import create_topic, produce
-from loop_disk import MIB, LoopDisk, is_possible
+from loop_disk import LoopDisk, fill, is_possible
 from raw_connection import RawConnection
 from record_batch import record_batch
 from record_reader import read_partition
@@ -23,17 +23,6 @@ DISK_MIB = 64
 RECORDS = 300
 KAFKA_STORAGE_ERROR = 56
 FULL_SECONDS_MAX = 60
-
-
-def fill(path):
-    """Takes all the space that there is, and goes on taking it while the broker frees some."""
-    with open(path, "ab", buffering=0) as file:
-        for size in (MIB, 4096, 512, 1):
-            try:
-                while file.write(b"\0" * size) == size:
-                    pass
-            except OSError:
-                pass
 
 
 def wait_until_refused(loaded, ballast, number):

@@ -1,12 +1,15 @@
 """A small ext4 of its own in a file: what a test may fill up, and whose power it may cut.  Needs root and loop devices."""
 
+import fcntl
 import os
 import pathlib
 import shutil
+import struct
 import subprocess
 import time
 
 MIB = 1 << 20
+EXT4_SHUTDOWN, NO_LOG_FLUSH = 0x8004587D, 2
 
 
 def _run(*command):
@@ -17,6 +20,26 @@ def _run(*command):
 
 def is_possible():
     return os.geteuid() == 0 and pathlib.Path("/dev/loop-control").exists() and shutil.which("mkfs.ext4") is not None
+
+
+def fill(path):
+    """Takes all the space that there is, and goes on taking it while the broker frees some."""
+    with open(path, "ab", buffering=0) as file:
+        for size in (MIB, 4096, 512, 1):
+            try:
+                while file.write(b"\0" * size) == size:
+                    pass
+            except OSError:
+                pass
+
+
+def shut_down(mount_point):
+    """From now on every write to the file system fails."""
+    descriptor = os.open(mount_point, os.O_RDONLY)
+    try:
+        fcntl.ioctl(descriptor, EXT4_SHUTDOWN, struct.pack("I", NO_LOG_FLUSH))
+    finally:
+        os.close(descriptor)
 
 
 class LoopDisk:

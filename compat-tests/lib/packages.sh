@@ -1,14 +1,14 @@
 # What a new machine with Debian 12 or 13, or Ubuntu 24.04, needs.  Sourced by ./dev.
 # Installs only what is missing, so that a machine that has it all needs neither root nor a network.
-boost=  # The default Boost of Debian 12 is too old.
-! grep -qs '^VERSION_CODENAME=bookworm' /etc/os-release || boost=1.81
+boost= clang_tidy=19  # The default Boost of Debian 12 is too old.  Its newest clang-tidy is much faster.
+! grep -qs '^VERSION_CODENAME=bookworm' /etc/os-release || boost=1.81 clang_tidy=22
 packages_build=(g++ cmake ninja-build mold ccache pkg-config python3 "libboost$boost-dev" "libboost-json$boost-dev"
   "libboost-url$boost-dev" libfmt-dev libspdlog-dev libcli11-dev libre2-dev zlib1g-dev liblz4-dev libsnappy-dev libzstd-dev
   libssl-dev libkrb5-dev libsasl2-dev libbenchmark-dev)
 packages_test=(libgtest-dev libgmock-dev clang-19 libclang-rt-19-dev clang-format-19 universal-ctags git librdkafka-dev kcat
   openjdk-17-jdk-headless maven openssl python3-venv strace e2fsprogs
   krb5-kdc krb5-admin-server krb5-user libsasl2-modules libsasl2-modules-gssapi-mit)
-packages_lint=(clang-tidy-19)
+packages_lint=("clang-tidy-$clang_tidy")
 packages_package=(dpkg-dev file debootstrap systemd-container)
 packages_arm64=(g++-aarch64-linux-gnu qemu-user)
 packages_suites=(make rapidjson-dev libcurl4-openssl-dev)

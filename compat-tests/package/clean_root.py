@@ -14,6 +14,7 @@ from test_cache import made_once, step  # noqa: E402
 
 RELEASE = "bookworm"
 SECONDS_MAX = 60
+ENVIRONMENT = {**os.environ, "PATH": "/usr/sbin:/usr/bin:/sbin:/bin", "DEBIAN_FRONTEND": "noninteractive", "LC_ALL": "C"}
 NOTIFY_SOCKET = "/run/notify"
 # In a network of its own, so that neither ports nor clients meet those of this machine.
 ENTER = """
@@ -36,8 +37,7 @@ class CleanRoot:
 
     def run(self, *command: str) -> str:
         """Runs a command as root; its output is in the exception if it fails."""
-        environment = {**os.environ, "PATH": "/usr/sbin:/usr/bin:/sbin:/bin", "DEBIAN_FRONTEND": "noninteractive", "LC_ALL": "C"}
-        return str(step("chroot", self.path, *command, env=environment))
+        return str(step("chroot", self.path, *command, env=ENVIRONMENT))
 
     def install(self, package: pathlib.Path, *others: str) -> None:
         """Installs a package file, what it depends on, and `others` by name."""

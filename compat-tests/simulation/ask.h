@@ -18,10 +18,11 @@ Task<void> Cluster::respond(Cluster& cluster, std::size_t from, std::size_t to,
 }
 
 template <class Response>
-void Cluster::ask(Sender from, std::size_t to, std::function<Task<std::optional<Response>>(Process&)> serve,
+void Cluster::ask(Sender from, std::size_t to, const std::function<Task<std::optional<Response>>(Process&)>& serve,
                   std::function<void(const std::optional<Response>&)> take) {
   const auto waiting = std::make_shared<std::function<void(const std::optional<Response>&)>>(std::move(take));
-  const std::function<void(std::optional<Response>)> hear = [this, from, waiting](std::optional<Response> response) {
+  const std::function<void(std::optional<Response>)> hear = [this, from,
+                                                             waiting](const std::optional<Response>& response) {
     const auto taker = std::exchange(*waiting, nullptr);  // Later responses are ignored.
     if (taker) run_at(from, [taker, response] { taker(response); });
   };

@@ -45,7 +45,8 @@ void Broker::beat() {
   request.broker_id = process_.id().value;
   request.broker_epoch = epoch_;
   request.current_metadata_offset = image_->last_offset.value;
-  request.want_shut_down = is_shutting_down_;
+  // As a real broker, it opens its logs first: a clean stop also syncs what a killed process has left.
+  request.want_shut_down = is_shutting_down_ && followed_ != nullptr;
   process_.ask_controller(request, [this](const wire::BrokerHeartbeatResponse* response) {
     is_beating_ = false;
     const bool is_settled = response != nullptr && !response->is_fenced && !is_shutting_down_;
@@ -139,7 +140,7 @@ std::shared_ptr<server::Partition> Broker::open(server::PartitionKey key, const 
   return std::make_shared<server::Partition>(id, std::move(host), std::move(*log), kMinInSync, Offset{0});
 }
 
-void Broker::propose(std::shared_ptr<server::Partition> partition, const storage::IsrProposal& proposal) {
+void Broker::propose(const std::shared_ptr<server::Partition>& partition, const storage::IsrProposal& proposal) {
   wire::AlterPartitionRequest request;
   request.broker_id = process_.id().value;
   request.broker_epoch = epoch_;

@@ -65,7 +65,7 @@ class Broker {
   Task<void> host(server::PartitionKey key, const server::TopicImage& topic,
                   const server::PartitionRegistration& registration);
   std::shared_ptr<server::Partition> open(server::PartitionKey key, const server::TopicImage& topic);
-  void propose(std::shared_ptr<server::Partition> partition, const storage::IsrProposal& proposal);
+  void propose(const std::shared_ptr<server::Partition>& partition, const storage::IsrProposal& proposal);
   void fetch(server::PartitionKey key, Hosted& hosted);
   Task<void> take(server::PartitionKey key, Epoch leader_epoch, std::optional<Fetched> fetched);
 

@@ -59,7 +59,7 @@ class Cluster {
   // Sends a request.  `serve` runs on the other process; `take` runs on the sender's, once: with the response, or with
   // nothing if none came in time.
   template <class Response>
-  void ask(Sender from, std::size_t to, std::function<Task<std::optional<Response>>(Process&)> serve,
+  void ask(Sender from, std::size_t to, const std::function<Task<std::optional<Response>>(Process&)>& serve,
            std::function<void(const std::optional<Response>&)> take);
 
  private:

@@ -34,22 +34,23 @@ std::string CommittedRecords::look_at(server::Partition& leader, NodeId node) {
   auto& committed = committed_[key];
   const Offset known{static_cast<std::int64_t>(committed.size())};
   const auto [reign, is_new] =
-      reigns_.emplace(std::pair{key, leader.state().leader_epoch()}, Reign{node, high_watermark});
-  const std::string where =
-      fmt::format("partition {} in leader epoch {}: ", key.partition.value, leader.state().leader_epoch().value);
+      reigns_.try_emplace(std::pair{key, leader.state().leader_epoch()}, Reign{node, high_watermark});
+  const auto where = [&] {
+    return fmt::format("partition {} in leader epoch {}: ", key.partition.value, leader.state().leader_epoch().value);
+  };
   if (reign->second.leader != node)
-    return where + fmt::format("nodes {} and {} lead", reign->second.leader.value, node.value);
+    return where() + fmt::format("nodes {} and {} lead", reign->second.leader.value, node.value);
   if (high_watermark < reign->second.high_watermark)
-    return where + fmt::format("the high watermark moved back to {}", high_watermark.value);
+    return where() + fmt::format("the high watermark moved back to {}", high_watermark.value);
   reign->second.high_watermark = high_watermark;
   const auto next = std::next(reign);
   const bool is_newest = next == reigns_.end() || next->first.first != key;
   if (is_new && is_newest) {  // A paused node may believe in an old reign when it wakes.
     if (leader.log().log_end_offset() < known)
-      return where + fmt::format("node {} has records up to {} of {} committed ones", node.value,
-                                 leader.log().log_end_offset().value, known.value);
+      return where() + fmt::format("node {} has records up to {} of {} committed ones", node.value,
+                                   leader.log().log_end_offset().value, known.value);
     if (checksums(leader.log(), Offset{0}, known) != committed)
-      return where + fmt::format("node {} has other records than the committed ones", node.value);
+      return where() + fmt::format("node {} has other records than the committed ones", node.value);
   }
   if (known < high_watermark) {
     const auto more = checksums(leader.log(), known, high_watermark);

@@ -32,6 +32,7 @@ server::MetadataQuorum::Params quorum_params(std::size_t machine, std::uint64_t 
 std::unique_ptr<storage::FaultyDisk> formatted_disk(std::size_t nodes, std::uint64_t seed, const Clock& clock) {
   auto disk = std::make_unique<storage::FaultyDisk>(seed, clock);
   std::vector<storage::Voter> voters;
+  voters.reserve(nodes);
   for (std::size_t i = 0; i < nodes; ++i) voters.push_back(voter_of(i));
   const server::Snapshot snapshot{clock.wall_ms(), std::int16_t{1}, storage::VoterSet(std::move(voters)), {}};
   OwnedBytes bytes;

@@ -43,9 +43,10 @@ int run_all(std::uint64_t first, std::uint64_t last) {
     }
   };
   std::vector<std::thread> threads;
+  threads.reserve(std::thread::hardware_concurrency());
   for (unsigned i = 0; i < std::thread::hardware_concurrency(); ++i) threads.emplace_back(work);
   for (std::thread& thread : threads) thread.join();
-  std::printf("%d of %llu seeds are wrong\n", wrong.load(), static_cast<unsigned long long>(last - first + 1));
+  std::printf("%d of %llu seeds are wrong\n", wrong.load(), static_cast<unsigned long long>(last) - first + 1);
   return wrong == 0 ? 0 : 1;
 }
 

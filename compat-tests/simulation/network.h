@@ -27,7 +27,8 @@ class Network {
   std::size_t below(std::size_t end) { return random_() % end; }
   bool chance(std::size_t percent) { return below(100) < percent; }
   milliseconds between(int min_ms, int max_ms) {
-    return milliseconds{min_ms + static_cast<int>(below(static_cast<std::size_t>(max_ms - min_ms + 1)))};
+    const int choices = max_ms - min_ms + 1;
+    return milliseconds{min_ms + static_cast<int>(below(static_cast<std::size_t>(choices)))};
   }
 
   // Calls `work` after this time.

@@ -101,7 +101,9 @@ void Process::run(std::function<void()> work) {
 
 void Process::run() {
   is_sent_ = false;
-  for (const auto& work : std::exchange(waiting_, {})) work();
+  running_.swap(waiting_);
+  for (const auto& work : running_) work();
+  running_.clear();
 }
 
 void Process::later(milliseconds time, std::function<void()> work) {

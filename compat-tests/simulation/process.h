@@ -44,7 +44,7 @@ class Process final : private server::MetadataListener, private server::QuorumNe
 
   // Sends a request to the active controller.  `take` gets its response, or null if none came.
   template <class Request, class Take>
-  void ask_controller(const Request& request, Take take) {
+  void ask_controller(const Request& request, const Take& take) {
     using Response = server::ControllerResponse<Request>;
     const auto leader = quorum_->leader_id();
     if (!leader) return take(static_cast<const Response*>(nullptr));
@@ -105,6 +105,7 @@ class Process final : private server::MetadataListener, private server::QuorumNe
   std::unique_ptr<server::ControllerService> service_;
   std::unique_ptr<Broker> broker_;
   std::vector<std::function<void()>> waiting_;
+  std::vector<std::function<void()>> running_;
   bool is_sent_ = false;
   bool has_news_ = true;  // The broker has not seen the newest metadata.
   bool is_quorum_closed_ = false;

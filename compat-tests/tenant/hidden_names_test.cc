@@ -65,7 +65,7 @@ class HiddenNames : public EveryVersion {
  protected:
   void send_all(const wire::MessageTable& table, std::int16_t version) {
     // Topic and group for ACLs; topic and group for configurations.
-    for (const std::int8_t resource_type : {2, 3, 32}) {
+    for (const std::int8_t resource_type : std::initializer_list<std::int8_t>{2, 3, 32}) {
       wire::AnyMessage message(table);
       Filler(version, topic_id, resource_type).fill(*table.body, message.get());
       const auto key = static_cast<wire::ApiKey>(table.api_key);

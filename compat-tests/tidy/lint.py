@@ -1,12 +1,14 @@
 #!/usr/bin/env python3
-"""lint.py python | cpp: runs the linters on the files that are new since the first release.
+"""lint.py python | cpp | changed-cpp: runs the linters on the files that are new since the first release.
 
-Moved files are not new.  Exits with 77, which skips the test, where the history of the tree is missing.
+Moved files are not new.  `changed-cpp` leaves out the files that have not changed since CHECKED_COMMIT, because all of
+them take several minutes.  Exits with 77, which skips the test, where the history of the tree is missing.
 """
 
 import concurrent.futures
 import os
 import pathlib
+import shutil
 import subprocess
 import sys
 
@@ -17,19 +19,24 @@ sys.path.insert(0, str(HERE.parent / "lib"))
 from test_cache import python_environment  # noqa: E402
 
 FIRST_RELEASE = "c225ea9"
+CHECKED_COMMIT = "ae58dea"  # `./dev lint` passed here.  Move it forward when `changed-cpp` gets slow.
 SKIPPED = 77
 TESTS = ("compat-tests/", "_test.py")
 
 
-def new_files(pattern: str) -> list[str]:
-    known = subprocess.run(["git", "cat-file", "-e", f"{FIRST_RELEASE}^{{commit}}"], cwd=ROOT, stderr=subprocess.DEVNULL,
-                           check=False)
+def files_since(commit: str, pattern: str, changes: str) -> list[str]:
+    """`changes` is a filter of `git diff`."""
+    known = subprocess.run(["git", "cat-file", "-e", f"{commit}^{{commit}}"], cwd=ROOT, stderr=subprocess.DEVNULL, check=False)
     if known.returncode != 0:
-        print(f"the history of this clone does not reach {FIRST_RELEASE}: nothing was checked")
+        print(f"the history of this clone does not reach {commit}: nothing was checked")
         sys.exit(SKIPPED)
-    command = ["git", "diff", "--name-only", "--diff-filter=A", "--find-renames=40%", FIRST_RELEASE, "--", pattern]
+    command = ["git", "diff", "--name-only", f"--diff-filter={changes}", "--find-renames=40%", commit, "--", pattern]
     listed = subprocess.run(command, cwd=ROOT, check=True, capture_output=True, text=True).stdout
     return [name for name in listed.splitlines() if (ROOT / name).exists()]
+
+
+def new_files(pattern: str) -> list[str]:
+    return files_since(FIRST_RELEASE, pattern, "A")
 
 
 def run(*command: str | pathlib.Path) -> bool:
@@ -48,12 +55,32 @@ def lint_python() -> bool:
     return run(programs / "mypy", "--strict", "--cache-dir", os.devnull, *sources) and is_clean
 
 
-def lint_cpp() -> bool:
-    """By the compilation database of the sanitized build, which is clang's, and has every unit test."""
-    files = new_files("*.cc")
+def clang_tidy(files: list[str]) -> bool:
+    """Also reports on the new headers that the files include.  Needs the generated headers of the release build."""
+    program = shutil.which("clang-tidy-22") or "clang-tidy-19"  # 22 skips system headers, and takes a third of the time.
+    kerberos = subprocess.run(["pkg-config", "--cflags", "mit-krb5-gssapi"], check=True, capture_output=True, text=True)
+    flags = ["-xc++", "-std=c++20", "-w", "-I.", "-isystem", "build/generated", "-DSPDLOG_FMT_EXTERNAL",
+             "-DSPDLOG_COMPILED_LIB", "-DBOOST_ASIO_NO_DEPRECATED", *kerberos.stdout.split()]
+    headers = f"--header-filter=({'|'.join(new_files('*.h'))})$"
+    is_clean = True
     with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as threads:
-        return all(list(threads.map(lambda name: run("clang-tidy-19", "--quiet", "-p", "build/asan", name), files)))
+        for count, passed in enumerate(threads.map(lambda name: run(program, "--quiet", headers, name, "--", *flags), files), 1):
+            is_clean &= passed
+            if count % 20 == 0 or count == len(files):
+                print(f"clang-tidy: {count} of {len(files)} files", flush=True)
+    return is_clean
+
+
+def lint_cpp() -> bool:
+    sources = new_files("*.cc")
+    included = "".join((ROOT / name).read_text(encoding="utf-8") for name in sources)
+    return clang_tidy(sources + [name for name in new_files("*.h") if name not in included])
+
+
+def lint_changed_cpp() -> bool:
+    changed = files_since(CHECKED_COMMIT, "*", "AMR")
+    return clang_tidy([name for name in new_files("*.cc") + new_files("*.h") if name in changed])
 
 
 if __name__ == "__main__":
-    sys.exit(0 if {"python": lint_python, "cpp": lint_cpp}[sys.argv[1]]() else 1)
+    sys.exit(0 if {"python": lint_python, "cpp": lint_cpp, "changed-cpp": lint_changed_cpp}[sys.argv[1]]() else 1)

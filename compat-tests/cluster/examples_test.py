@@ -1,0 +1,62 @@
+#!/usr/bin/env python3
+"""Clusters start from the examples of docs/clusters.md, and with usual listeners.  Runs in a network of its own."""
+
+import contextlib
+import os
+import pathlib
+import re
+import signal
+import subprocess
+import tempfile
+import unittest
+
+from cluster import Cluster, wait_until
+from cluster_state import partitions_of
+from kept_records import KeptRecords, muir, muir_program
+from private_machine import be, enter
+
+ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
+ADDRESSES = [f"127.0.0.1:{port}" for port in (9092, 9093, 9094)]
+
+
+def is_serving(address: str) -> bool:
+    with contextlib.suppress(OSError):
+        return len(partitions_of(address, "greetings")) == 1
+    return False
+
+
+class Examples(unittest.TestCase):
+    def check_cluster_of(self, script: str) -> None:
+        folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="examples-")))
+        (folder / "docs").symlink_to(ROOT / "docs")
+        (folder / "muir").symlink_to(muir_program())
+        with subprocess.Popen(["bash", "-ec", script], cwd=folder, start_new_session=True, stdout=subprocess.PIPE,
+                              env={**os.environ, "PATH": f"{folder}:{ROOT / 'docker'}:{os.environ['PATH']}"}) as shell:
+            try:
+                wait_until("all nodes serve", lambda: all(map(is_serving, ADDRESSES)))
+                muir("produce", "-t", "greetings", given="hello\n")
+                self.assertEqual(muir("consume", "-b", ADDRESSES[2], "-t", "greetings", "-e"), "hello\n")
+                wait_until("three replicas", lambda: len(partitions_of(ADDRESSES[0], "greetings")[0].in_sync) == 3)
+            finally:
+                os.killpg(shell.pid, signal.SIGKILL)
+                shell.communicate()
+
+    def test_the_script_of_dev_run(self) -> None:
+        self.check_cluster_of("run-nodes muir 3")
+
+    def test_the_three_files(self) -> None:
+        blocks = re.findall(r"```\n(.*?)```", (ROOT / "docs" / "clusters.md").read_text(), re.DOTALL)
+        self.check_cluster_of(next(block for block in blocks if "docs/cluster/" in block) + "wait")
+
+    def test_controllers_that_listen_on_every_interface_advertise_the_host_name(self) -> None:
+        be("machine", ["127.0.0.1 machine localhost"])
+        cluster = Cluster(pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="examples-"))))
+        for node in cluster.nodes:
+            node.file.write_text(node.file.read_text().replace("CONTROLLER://127.0.0.1:", "CONTROLLER://:"))
+        with cluster:
+            KeptRecords(cluster, "greetings").write()
+
+
+if __name__ == "__main__":
+    enter()
+    unittest.main()

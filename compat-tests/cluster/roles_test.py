@@ -1,0 +1,94 @@
+#!/usr/bin/env python3
+"""roles_test.py LOAD: brokers and controllers in processes of their own and together, of Muir and of Apache Kafka."""
+
+import pathlib
+import sys
+import tempfile
+import unittest
+
+from cluster import Cluster, Node, wait_until
+from cluster_load import PARTITIONS, TOPIC, Load
+from cluster_state import active_controller, partitions_of
+from free_ports import free_ports
+from kafka_tools import KafkaTools
+from kept_records import KeptRecords
+
+QUICK_STOPS = {"broker.heartbeat.interval.ms": "200", "broker.session.timeout.ms": "3000"}
+NO_EXPIRY = {**QUICK_STOPS, "broker.session.timeout.ms": "600000"}
+
+
+def snapshots_of(node: Node) -> list[pathlib.Path]:
+    return list(node.metadata.glob("__cluster_metadata-0/*.checkpoint"))
+
+
+class Roles(unittest.TestCase):
+    def setUp(self) -> None:
+        self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="roles-")))
+
+    def move_leadership_back_and_forth(self, cluster: Cluster) -> None:
+        """Under load.  In the end the history is right, and all replicas have the same bytes."""
+        load = Load(sys.argv[1], self.folder, cluster, 200)
+        self.addCleanup(load.process.kill)
+        for node in cluster.nodes[:2]:
+            load.wait_for_records(300)
+            node.stop()
+            load.wait_for_records(300)
+            node.start()
+            cluster.wait_until_whole(TOPIC, PARTITIONS)
+            cluster.lead_by_preference(TOPIC, node)
+        load.wait_for_records(300)
+        self.assertEqual(load.finish(), [])
+
+    def test_brokers_of_both_kinds_under_a_controller_of_kafka(self) -> None:
+        self.move_leadership_back_and_forth(self.enterContext(Cluster(
+            self.folder, QUICK_STOPS, ["kafka", "kafka", "muir", "muir"], roles=["controller"] + ["broker"] * 3)))
+
+    def test_brokers_of_both_kinds_under_a_controller_of_muir(self) -> None:
+        self.move_leadership_back_and_forth(self.enterContext(Cluster(
+            self.folder, QUICK_STOPS, ["muir", "kafka", "muir", "muir"], roles=["controller"] + ["broker"] * 3)))
+
+    def test_a_broker_writes_snapshots_and_starts_from_them(self) -> None:
+        settings = {**QUICK_STOPS, "metadata.log.max.record.bytes.between.snapshots": "100"}
+        cluster = self.enterContext(Cluster(self.folder, settings, [None] * 6, roles=["controller"] * 3 + ["broker"] * 3))
+        records = KeptRecords(cluster, "kept")
+        records.write()
+        broker = cluster.nodes[0]
+        before = len(snapshots_of(broker))
+        wait_until("the broker has written a snapshot", lambda: len(snapshots_of(broker)) > before)
+        cluster.node(active_controller(broker.address)).kill()
+        broker.stop()
+        broker.start()
+        cluster.wait_until_whole("kept", 1)
+        records.write()
+
+    def test_a_broker_that_ends_with_the_active_controller_is_fenced_before_its_session_expires(self) -> None:
+        cluster = self.enterContext(Cluster(self.folder, {**NO_EXPIRY, "num.partitions": "3"}))
+        records = KeptRecords(cluster, "kept")
+        records.write()
+        node = cluster.node(active_controller(cluster.nodes[0].address))
+        node.kill()
+        cluster.nodes.remove(node)
+        wait_until("the broker is fenced",
+                   lambda: all(node.node_id not in one.in_sync for one in partitions_of(cluster.nodes[0].address, "kept")))
+        records.write()
+
+    def test_a_follower_does_not_wait_for_its_fetch_before_it_follows_a_new_partition(self) -> None:
+        never = {key: "600000" for key in ("replica.fetch.wait.max.ms", "replica.fetch.backoff.ms",
+                                           "replica.socket.timeout.ms", "replica.lag.time.max.ms")}
+        cluster = self.enterContext(Cluster(self.folder, {**never, "num.partitions": "3"}))
+        for topic in "first", "second", "third":
+            KeptRecords(cluster, topic).write()
+
+    def test_a_controller_reports_its_new_port(self) -> None:
+        cluster = self.enterContext(Cluster(self.folder, QUICK_STOPS))
+        node = cluster.nodes[0]
+        node.stop()
+        moved = f"127.0.0.1:{free_ports(1)[0]}"
+        node.file.write_text(node.file.read_text().replace(node.controller, moved))
+        node.start()
+        wait_until("the quorum knows the port",
+                   lambda: moved in KafkaTools(cluster).ask("MetadataQuorumCommand", "describe", "--status"))
+
+
+if __name__ == "__main__":
+    unittest.main(argv=[sys.argv[0], *sys.argv[2:]])
