@@ -75,7 +75,10 @@ class Load:
         self.note_ends()
         time.sleep(2)  # The last high watermarks travel with the next fetches.
         for node in reversed(self.cluster.nodes):  # The first may be the only controller.
-            node.stop()
+            if node.kind == "muir":
+                node.stop()
+        for node in self.cluster.nodes:
+            node.kill()  # Without a majority of controllers, Apache Kafka takes minutes to stop.
         history = check_history.events(self.history) + check_history.events(self.ends)
         acknowledged = sum(event["op"] == "ok" for event in history)
         print(f"{acknowledged} records acknowledged, {len(history)} events", flush=True)

@@ -75,12 +75,23 @@ Answer failed(std::int32_t index, ErrorCode code) {
   return answer;
 }
 
+// After INELIGIBLE_REPLICA the leader commits without the refused replica.  A delayed copy of the same request must
+// therefore never be accepted: this record changes nothing but the partition epoch.
+wire::PartitionChangeRecord next_partition_epoch(const TopicImage& topic, PartitionId index) {
+  wire::PartitionChangeRecord record;
+  record.topic_id = topic.id;
+  record.partition_id = index.value;
+  return record;
+}
+
 Answer alter(const DecideContext& context, const TopicImage& topic, NodeId sender, const Proposal& proposal,
              RecordBatch& records) {
   const PartitionId index{proposal.partition_index};
   const auto* found = topic.partition(index);
   const auto members = members_of(proposal, context.request.api_version);
   const auto problem = problem_with(context, sender, found, proposal, members);
+  const auto record_version = partition_change_record_version(context.metadata_version());
+  if (problem == ErrorCode::INELIGIBLE_REPLICA) records.add(next_partition_epoch(topic, index), record_version);
   if (problem != ErrorCode::NONE) return failed(index.value, problem);
   PartitionChange change(*found, topic.id, index, context.cluster_for(topic, *found));
   if (context.is_unclean_election_enabled(topic.name)) change.election(Election::unclean);
@@ -89,7 +100,7 @@ Answer alter(const DecideContext& context, const TopicImage& topic, NodeId sende
   const auto record = change.build();
   auto partition = *found;
   if (record) {
-    records.add(*record, partition_change_record_version(context.metadata_version()));
+    records.add(*record, record_version);
     const auto merged = found->merge(*record);
     if (!merged) return failed(index.value, ErrorCode::UNKNOWN_SERVER_ERROR);  // The epochs are used up.
     partition = *merged;

@@ -95,6 +95,17 @@ TEST_F(PartitionRequests, RefuseABrokerThatIsFencedIntoTheIsr) {
   EXPECT_EQ(send(proposal({1, 2, 3})).error_code, ErrorCode::INELIGIBLE_REPLICA);
 }
 
+TEST_F(PartitionRequests, RefuseADelayedCopyOfARefusedIsr) {
+  ASSERT_EQ(send(proposal({1, 2})).error_code, ErrorCode::NONE);
+  ASSERT_TRUE(world.heartbeat(3, true).is_fenced);
+  const auto request = proposal({1, 2, 3});
+  ASSERT_EQ(send(request).error_code, ErrorCode::INELIGIBLE_REPLICA);
+  ASSERT_FALSE(world.heartbeat(3, false).is_fenced);
+
+  EXPECT_EQ(send(request).error_code, ErrorCode::INVALID_UPDATE_VERSION);
+  EXPECT_EQ(send(proposal({1, 2, 3})).error_code, ErrorCode::NONE);
+}
+
 TEST_F(PartitionRequests, EndAReassignmentWhenTheNewReplicasAreInSync) {
   wire::PartitionChangeRecord change;
   change.topic_id = topic_id;

@@ -113,6 +113,19 @@ TEST_F(PartitionTest, ACommitDoesNotWaitForAFollowerThatTheControllerHasRemoved)
   EXPECT_EQ(partition->state().high_watermark(), Offset{1});
 }
 
+TEST_F(PartitionTest, ACommitWaitsForAProposedFollowerAlsoAfterLateMetadata) {
+  const auto partition = open(0);
+  lead(partition, kBoth, kAlone);
+  ASSERT_TRUE(read(partition, 0, follower()));
+  ASSERT_EQ(proposals.size(), 1u);
+
+  lead(partition, kBoth, kAlone);
+  pass(std::chrono::minutes{1});
+  append(partition);
+
+  EXPECT_EQ(partition->state().high_watermark(), Offset{0});
+}
+
 TEST_F(PartitionTest, ACommitWaitsForTheFollower) {
   const auto partition = open(0);
   lead(partition, kBoth, kBoth);

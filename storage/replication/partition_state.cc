@@ -28,13 +28,15 @@ ReplicationEffects PartitionState::become_leader(const PartitionRegistration& re
   if (registration.partition_epoch < partition_epoch_) return effects;
 
   const bool new_leader = !is_leader();
+  // The response to AlterPartition came first.  The controller may still accept a proposal that was made since.
+  const bool is_known = !new_leader && registration.partition_epoch == partition_epoch_;
   registration_ = registration;
   partition_epoch_ = registration.partition_epoch;
   min_insync_replicas_ = min_insync_replicas;
   // The controller removes a follower whose disk is full or has failed.  It must not count as about to join.
   for (const NodeId broker : isr_.committed())
     if (!contains(registration.isr, broker)) followers_.erase(broker);
-  isr_ = Isr(registration.isr);
+  if (!is_known) isr_ = Isr(registration.isr);
   set_followers(registration.replicas);
 
   if (leader_epoch_ < registration.leader_epoch) {
