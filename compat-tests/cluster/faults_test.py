@@ -6,7 +6,8 @@ fault all replicas are in sync again.  In the end the checker looks at all that 
 are compared byte by byte.
 
 KINDS names the kind of each node, "muir muir muir" if not given.  With "kafka" among them, Apache Kafka judges both
-halves of the protocols between nodes.  FAULTS chooses among those of faults.py.
+halves of the protocols between nodes.  FAULTS chooses among those of faults.py.  PAUSE is how many seconds the whole
+cluster works between two faults; without it, the next one follows at once.
 """
 
 import contextlib
@@ -39,6 +40,7 @@ def suffer(scene: Scene, seconds: float) -> None:
             scene.load.wait_for_records(RECORDS)
             scene.wait_until_whole()
             print(f" over after {time.monotonic() - began:.1f} s", flush=True)
+            time.sleep(float(os.environ.get("PAUSE", "0")))
             if time.monotonic() > end:
                 break
 

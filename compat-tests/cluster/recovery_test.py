@@ -12,6 +12,7 @@ from cluster import Cluster, Node, wait_until
 from cluster_load import SESSION
 from kafka_tools import KafkaTools
 from kept_records import KeptRecords, muir
+from replicas import differences
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
 
@@ -84,6 +85,16 @@ class Recovery(unittest.TestCase):
             folder.with_suffix(".old").rename(folder)
         node.start()
         self.wait_until_whole()
+        self.records.write()
+
+    def test_a_node_copies_a_partition_that_was_removed(self) -> None:
+        node = self.cluster.nodes[1]
+        node.stop()
+        shutil.rmtree(node.data / f"{TOPIC}-0")
+        (node.data / ".kafka_cleanshutdown").unlink()
+        node.start()
+        self.wait_until_whole()
+        self.assertEqual(differences([one.data for one in self.cluster.nodes], TOPIC, PARTITIONS), [])
         self.records.write()
 
     def test_a_node_that_waits_for_the_others(self) -> None:

@@ -102,13 +102,14 @@ TEST_F(PartitionTest, AFollowerCopiesALogThatStartsWithinABatch) {
   EXPECT_EQ(partition->log().log_end_offset(), Offset{10});
 }
 
-TEST_F(PartitionTest, ACommitDoesNotWaitForAFollowerThatTheControllerHasRemoved) {
+TEST_F(PartitionTest, ACommitDoesNotWaitForAFollowerWhoseDiskIsOffline) {
   const auto partition = open(0);
   lead(partition, kBoth, kBoth);
   ASSERT_TRUE(read(partition, 0, follower()));
   append(partition);
 
-  ASSERT_TRUE(run(home(partition), partition->become_leader({NodeId{1}, Epoch{0}, 1, kBoth, kAlone, {}, {}})));
+  ASSERT_TRUE(
+      run(home(partition), partition->become_leader({NodeId{1}, Epoch{0}, 1, kBoth, kAlone, {}, {}, {NodeId{2}}})));
 
   EXPECT_EQ(partition->state().high_watermark(), Offset{1});
 }

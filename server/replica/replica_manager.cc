@@ -31,6 +31,15 @@ bool is_lack_of_space(const Error& error) {
   return storage::is_out_of_space(error) || error == storage::Errc::disk_full;
 }
 
+Replicas replicas_on_offline_dirs(const ClusterImage& cluster, const PartitionRegistration& partition) {
+  Replicas offline;
+  for (const NodeId id : partition.replicas) {
+    const BrokerRegistration* const broker = cluster.broker(id);
+    if (broker != nullptr && !broker->has_online_dir(partition.directory_of(id))) offline.push_back(id);
+  }
+  return offline;
+}
+
 ThrottledRoles throttled_roles(const TopicConfig& topic, PartitionId partition, NodeId self) {
   return {names_replica(topic.leader_replication_throttled_replicas, partition, self),
           names_replica(topic.follower_replication_throttled_replicas, partition, self)};
@@ -166,6 +175,7 @@ void ReplicaManager::plan_topic(const MetadataImage& before, const MetadataImage
 
     ReplicaChange change{ReplicaChange::Kind::host, {key, topic.name}, replication_of(*now)};
     if (contains(now->replicas, config_->node_id)) {
+      change.registration.offline_replicas = replicas_on_offline_dirs(after.cluster, *now);
       change.config = log_config_of(config, *config_);
       change.min_insync_replicas = config.min_insync_replicas;
       change.throttled = throttled_roles(config, partition, config_->node_id);

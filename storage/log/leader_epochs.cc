@@ -76,12 +76,9 @@ std::optional<Epoch> LeaderEpochs::previous_epoch() const {
 }
 
 std::optional<Epoch> LeaderEpochs::epoch_for_offset(Offset offset) const {
-  std::optional<Epoch> found;
-  for (const EpochEntry& entry : entries_) {
-    if (entry.start_offset > offset) break;
-    found = entry.epoch;
-  }
-  return found;
+  const auto next = std::ranges::upper_bound(entries_, offset, {}, &EpochEntry::start_offset);
+  if (next == entries_.begin()) return std::nullopt;
+  return std::prev(next)->epoch;
 }
 
 EpochEndOffset LeaderEpochs::end_offset_for(Epoch requested, Offset log_end_offset) const {

@@ -159,6 +159,24 @@ TEST(LogDamage, LostEpochsAreReadOutOfTheBatches) {
   EXPECT_EQ(bench.log->recovery().mended, "leader-epoch-checkpoint");
 }
 
+TEST(LogDamage, AnEpochWithoutRecordsDoesNotClaimThoseThatAFollowerGetsLater) {
+  for (const bool stops_cleanly : {true, false}) {
+    LogBench bench;
+    bench.open();
+    ASSERT_TRUE(bench.replicate(testing::make_batch({.base_offset = 0, .leader_epoch = 1})));
+    ASSERT_TRUE(bench.log->assign_epoch_start_offset(Epoch{2}, Offset{1}).run_inline());
+    bench.close();
+    bench.open(true);
+    ASSERT_TRUE(bench.replicate(testing::make_batch({.base_offset = 1, .leader_epoch = 1})));
+    stops_cleanly ? bench.close() : bench.log.reset();
+
+    bench.open(stops_cleanly);
+
+    EXPECT_EQ(bench.log->log_end_offset(), Offset{2});
+    EXPECT_EQ(bench.log->leader_epochs().entries(), (std::vector<EpochEntry>{{Epoch{1}, Offset{0}}})) << stops_cleanly;
+  }
+}
+
 TEST(LogDamage, AWrongLogStartCheckpointDeletesNothingAfterACleanStop) {
   LogBench bench;
   write(bench);

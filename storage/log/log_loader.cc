@@ -395,15 +395,16 @@ Result<void> LogLoader::store_rebuilt_indexes() {
   return ok();
 }
 
-// What the file has too much of needs no writing: it is left out again the next time.
+// Epochs beyond the end of the log leave the file with the next sync: a follower may get older epochs at their offsets.
 Result<void> LogLoader::make_epochs_consistent(Offset log_start_offset) {
   const bool has_more_than_file = epochs_.entries() != stored_epochs_;  // Recovery has found some.
-  epochs_.truncate_from_end(log_.log_end_offset_);
+  const bool file_has_too_many = epochs_.truncate_from_end(log_.log_end_offset_);
   epochs_.truncate_from_start(log_start_offset);
   if (begins_ && params_.first_epoch) epochs_.assign(*params_.first_epoch, log_.log_end_offset_);
   const bool has_less = begins_ && params_.first_epoch && epochs_.entries() != stored_epochs_;
-  log_.epochs_.set_loaded(std::move(epochs_), has_more_than_file || has_less);
-  return log_.epochs_.write().run_inline();
+  const bool must_write_now = has_more_than_file || has_less;
+  log_.epochs_.set_loaded(std::move(epochs_), must_write_now || file_has_too_many);
+  return must_write_now ? log_.epochs_.write().run_inline() : ok();
 }
 
 Result<void> LogLoader::load_producers() {

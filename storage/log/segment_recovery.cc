@@ -17,6 +17,13 @@ void note_epoch(const BatchHeader& header, LeaderEpochs& epochs) {
     epochs.assign(header.leader_epoch, header.base_offset);
 }
 
+// After a crash the file may still have epochs that the log had removed before it got this batch.
+void remove_contradicted_epochs(const BatchHeader& header, LeaderEpochs& epochs) {
+  const auto stored = epochs.epoch_for_offset(header.last_offset());
+  if (header.leader_epoch.value >= 0 && stored && *stored != header.leader_epoch)
+    epochs.truncate_from_end(header.base_offset);
+}
+
 // The marker of a control batch; nothing for any other.
 Task<Result<std::optional<EndTxnMarker>>> marker_of(BatchScanner& scanner, const BatchHeader& header) {
   if (!header.is_control()) co_return std::optional<EndTxnMarker>{};
@@ -64,6 +71,7 @@ Task<Result<std::uint32_t>> recover_segment(Segment& segment, LeaderEpochs& epoc
     if (!intact && intact.error() != Errc::corrupt_batch) co_return intact.error();
     if (!intact || !is_in_order(header, end_offset)) break;
     if (!segment.index_batch(header, (*batch)->position)) break;
+    if (may_cut) remove_contradicted_epochs(header, epochs);
     note_epoch(header, epochs);
     const auto marker = co_await marker_of(scanner, header);
     if (!marker) co_return marker.error();

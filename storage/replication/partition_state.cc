@@ -33,9 +33,9 @@ ReplicationEffects PartitionState::become_leader(const PartitionRegistration& re
   registration_ = registration;
   partition_epoch_ = registration.partition_epoch;
   min_insync_replicas_ = min_insync_replicas;
-  // The controller removes a follower whose disk is full or has failed.  It must not count as about to join.
-  for (const NodeId broker : isr_.committed())
-    if (!contains(registration.isr, broker)) followers_.erase(broker);
+  // A follower that leaves because of its disk was caught up until now, but must not count as about to join.
+  for (const NodeId broker : registration.offline_replicas)
+    if (isr_.contains(broker) && !contains(registration.isr, broker)) followers_.erase(broker);
   if (!is_known) isr_ = Isr(registration.isr);
   set_followers(registration.replicas);
 

@@ -17,6 +17,7 @@ struct PartitionRegistration {
   std::vector<NodeId> isr;
   std::vector<NodeId> adding_replicas;  // Both empty unless a reassignment is going on.
   std::vector<NodeId> removing_replicas;
+  std::vector<NodeId> offline_replicas;  // Their log directories are full or have failed.
 };
 
 // What the newest metadata says about brokers.  A follower may join the ISR only while the controller would agree.
