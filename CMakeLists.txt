@@ -76,7 +76,8 @@ muir_library(server/process DEPENDS wire/base wire/schema storage/disk storage/l
 muir_library(server/cli/client DEPENDS wire/base auth/tls server/runtime server/transport server/config)
 muir_library(server/cli/command_line DEPENDS wire/base wire/record PRIVATE_LINK CLI11::CLI11)
 # It runs once, and takes half as long again to compile with -O2.
-set_source_files_properties(server/cli/command_line/command_line.cc PROPERTIES COMPILE_OPTIONS -O1)
+set_source_files_properties(server/cli/command_line/command_line.cc PROPERTIES
+                            COMPILE_OPTIONS $<$<NOT:$<CONFIG:Debug>>:-O1>)
 muir_library(server/cli/bench DEPENDS wire/base wire/codec wire/schema wire/record server/transport server/cli/client
              server/cli/command_line LINK Boost::json)
 muir_library(server/cli DEPENDS wire/base wire/codec wire/schema wire/record storage/disk storage/log auth/acl server/config
