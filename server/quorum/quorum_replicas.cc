@@ -156,6 +156,13 @@ Task<Result<void>> MetadataQuorum::truncate(Offset end) {
 
 Task<Result<void>> MetadataQuorum::install_snapshot() {
   const QuorumInbox::Snapshot snapshot = std::move(*std::exchange(arrived_, std::nullopt));
+  // During the download there may have been an election, and records of a new leader that must not be removed.
+  const storage::OffsetAndEpoch end = quorum_.log().end();
+  const bool is_outdated = snapshot.id.offset < end.offset && snapshot.id.epoch <= end.epoch;
+  if (is_outdated || quorum_.state_name() != "follower") {
+    quorum_.snapshot_failed();
+    co_return ok();
+  }
   auto voters = co_await log_->install_snapshot(snapshot.id, *snapshot.bytes);
   if (!voters && voters.error() == QuorumErrc::malformed_snapshot) {
     quorum_.snapshot_failed();  // It is fetched again.
