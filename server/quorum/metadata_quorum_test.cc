@@ -262,6 +262,25 @@ TEST(MetadataSnapshots, ReplaceTheLogBelowThem) {
   EXPECT_FALSE(world.disk().exists(std::string(QuorumWorld::kDirectory) + "/00000000000000000000.log"));
 }
 
+TEST(MetadataSnapshots, AreDroppedIfTheirDownloadEndsAfterAnElection) {
+  QuorumWorld world{0, 1000};
+  world.format();
+  ASSERT_TRUE(world.start());
+  ASSERT_NO_FATAL_FAILURE(append_with_snapshots(world));
+  ASSERT_TRUE(world.append());
+  world.settle();
+  const Offset end = world.quorum().log().end_offset();
+
+  for (const std::string& path : world.disk().paths()) {
+    const auto name = parse_snapshot_name(path.substr(path.rfind('/') + 1));
+    if (name) world.quorum().snapshot_arrived(name->id, world.disk().content(path));
+  }
+  world.settle();
+
+  EXPECT_EQ(world.quorum().log().end_offset(), end);
+  EXPECT_EQ(world.problem(), "");
+}
+
 // The first segment has records from below the oldest snapshot.  Their epochs are forgotten.
 TEST(MetadataSnapshots, AreWhereTheLogBeginsAfterARestart) {
   QuorumWorld world{0, 1000};
