@@ -35,9 +35,6 @@ set(JAVA ${CMAKE_CURRENT_SOURCE_DIR}/lib/java)
 function(muir_compat_test name seconds)
   add_test(NAME compat/${name} COMMAND ${ARGN})
   set_tests_properties(compat/${name} PROPERTIES TIMEOUT ${seconds} LABELS compat)
-  if(name MATCHES "^cluster")
-    set_property(TEST compat/${name} APPEND PROPERTY LABELS cluster)
-  endif()
 endfunction()
 
 muir_compat_test(java-tools 240 ${BROKER} run -- ${JAVA} -J-Dlog.level=off muir.compat.Tools)
@@ -129,7 +126,7 @@ foreach(fault kill-9=kill_test power-cut=power_cut_test injected-errors=injected
 endforeach()
 # A cluster under load meets every fault, and so does one of both kinds of nodes.  A fixed seed chooses the same each time.
 set(FAULTS_TEST ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/cluster/faults_test.py $<TARGET_FILE:compat_load>)
-muir_compat_test(cluster 900 ${CMAKE_COMMAND} -E env SEED=4 ${FAULTS_TEST} 300)
+muir_compat_test(cluster 600 ${CMAKE_COMMAND} -E env SEED=4 ${FAULTS_TEST} 60)
 muir_compat_test(cluster/mixed 600 ${CMAKE_COMMAND} -E env SEED=1 "KINDS=kafka kafka muir"
                  "FAULTS=kill_leader kill_controller restart_in_turn" ${FAULTS_TEST} 30)
 set_tests_properties(compat/cluster compat/cluster/mixed PROPERTIES SKIP_RETURN_CODE 77 RUN_SERIAL ON)

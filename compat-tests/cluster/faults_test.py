@@ -14,6 +14,7 @@ import contextlib
 import os
 import pathlib
 import random
+import shutil
 import sys
 import tempfile
 import time
@@ -45,6 +46,13 @@ def suffer(scene: Scene, seconds: float) -> None:
                 break
 
 
+def keep_evidence(folder: pathlib.Path) -> None:
+    """Copies the history, the logs of the nodes and their data, without the images of the disks."""
+    kept = tempfile.mkdtemp(prefix="faults-evidence-")
+    shutil.copytree(folder, kept, ignore=shutil.ignore_patterns("image-*"), dirs_exist_ok=True)
+    print(f"history, logs and data are in {kept}", flush=True)
+
+
 def main() -> int:
     if not is_possible():
         print("skipped: needs root, loop devices and mkfs.ext4")
@@ -66,6 +74,8 @@ def main() -> int:
         load.wait_for_records(RECORDS)
         suffer(Scene(cluster, load, random.Random(seed)), seconds)
         complaints = load.finish()
+        if complaints:
+            keep_evidence(folder)
     print("\n".join(complaints[:20]) if complaints else "no complaints", flush=True)
     return 1 if complaints else 0
 
