@@ -6,7 +6,7 @@ namespace muir::server {
 // UnregisterBroker (API key 64): removes the registration of a broker that will not come back (KIP-631).  Version 0.
 // Forwarded to the controller.
 Task<wire::UnregisterBrokerResponse> handle(RequestContext& ctx, const wire::UnregisterBrokerRequest& request) {
-  return forward_if_allowed(ctx, auth::Operation::ALTER, request);
+  return forward_cluster_change(ctx, request);
 }
 
 Api unregister_broker_api() { return make_api<handle>(Listeners::all); }

@@ -6,7 +6,7 @@ namespace muir::server {
 // UnregisterController (API key 94): removes the registration of a controller that will not come back.  Version 0.
 // Forwarded to the controller.
 Task<wire::UnregisterControllerResponse> handle(RequestContext& ctx, const wire::UnregisterControllerRequest& request) {
-  return forward_if_allowed(ctx, auth::Operation::ALTER, request);
+  return forward_cluster_change(ctx, request);
 }
 
 Api unregister_controller_api() { return make_api<handle>(Listeners::all); }

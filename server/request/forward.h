@@ -59,17 +59,18 @@ Task<Result<ControllerResponse<Request>>> forward(RequestContext& ctx, const Req
   co_return std::move(response);
 }
 
-// Forwards a request if the client may do `operation` on the cluster.  For responses with one error code and message.
+// Forwards a request if the client may alter the cluster.  For responses with one error code and message.
 template <class Request>
-Task<ControllerResponse<Request>> forward_if_allowed(RequestContext& ctx, auth::Operation operation,
-                                                     const Request& request) {
+Task<ControllerResponse<Request>> forward_cluster_change(RequestContext& ctx, const Request& request) {
   ControllerResponse<Request> refusal;
-  refusal.error_code = wire::ErrorCode::CLUSTER_AUTHORIZATION_FAILED;
-  if (ctx.may_cluster(operation)) {
-    auto response = co_await forward(ctx, request);
-    if (response) co_return std::move(*response);
-    refusal.error_code = to_wire(response.error());
+  if (!ctx.may_cluster(auth::Operation::ALTER)) {
+    refusal.error_code = wire::ErrorCode::CLUSTER_AUTHORIZATION_FAILED;
+    refusal.error_message = "Request needs ALTER permission.";
+    co_return refusal;
   }
+  auto response = co_await forward(ctx, request);
+  if (response) co_return std::move(*response);
+  refusal.error_code = to_wire(response.error());
   const auto message = ApiError::with_default_message(refusal.error_code).message;
   refusal.error_message = message ? std::optional(ctx.keep(*message)) : std::nullopt;
   co_return refusal;
