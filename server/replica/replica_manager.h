@@ -132,7 +132,7 @@ class ReplicaManager final : public MetadataSubscriber {
   std::vector<std::string> dirty_;  // The directories with a log that could not be closed.
   std::unordered_set<PartitionKey> hosted_;
   std::unordered_set<Uuid> topics_without_space_;  // A full disk has refused the log of one of their partitions.
-  storage::AppendQueue checkpoints_;               // Who writes them: an older one must not replace a newer.
+  storage::AppendQueue checkpoints_;               // Orders writes: an older checkpoint must not replace a newer.
   std::uint64_t high_watermarks_written_at_ = 0;   // After so many moves of all partitions.
   std::uint64_t log_offsets_written_at_ = 0;
   std::unique_ptr<LogCleaner> cleaner_;

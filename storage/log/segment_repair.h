@@ -54,7 +54,7 @@ class SegmentRepair {
   Log& log_;
   const std::vector<Source> sources_;
   const std::size_t patch_bytes_max_;
-  const std::uint64_t truncations_;   // Of the log, when the repair began.
+  const std::uint64_t truncations_;   // How often the log had been truncated when the repair began.
   std::shared_ptr<Segment> segment_;  // Null if the log has no such segment.
   FilePtr file_;
   std::uint32_t size_bytes_ = 0;  // Both as they were when the repair began: later appends are not checked.
