@@ -18,6 +18,8 @@ class HeldDisk final : public Disk {
   void hold() { is_holding_ = true; }
   // Holds the opening of files, too.
   void hold_opens() { is_holding_opens_ = true; }
+  // Lets later calls pass.  What is held already stays held.
+  void stop_holding() { is_holding_ = is_holding_opens_ = false; }
   void release_one() {
     Held& held = *held_.front();
     held_.pop_front();
@@ -25,7 +27,7 @@ class HeldDisk final : public Disk {
   }
   // Completes everything held, and holds nothing from now on.
   void release_all() {
-    is_holding_ = is_holding_opens_ = false;
+    stop_holding();
     while (!held_.empty()) release_one();
   }
   std::size_t held() const { return held_.size(); }
@@ -33,9 +35,7 @@ class HeldDisk final : public Disk {
 
   Io<FilePtr> open(const std::string& path, OpenMode mode) override {
     if (is_holding_opens_) return open_later(this, path, mode);
-    auto file = disk_.open(path, mode).get();
-    if (!file) return file.error();
-    return FilePtr{std::make_shared<OpenFile>(*this, std::move(*file))};
+    return open_now(path, mode);
   }
   Io<std::optional<FileStatus>> status(const std::string& path) override { return disk_.status(path); }
   Io<std::vector<std::string>> list(const std::string& directory) override { return disk_.list(directory); }
@@ -74,12 +74,16 @@ class HeldDisk final : public Disk {
     FilePtr file_;
   };
 
+  Result<FilePtr> open_now(const std::string& path, OpenMode mode) {
+    auto file = disk_.open(path, mode).get();
+    if (!file) return file.error();
+    return FilePtr{std::make_shared<OpenFile>(*this, std::move(*file))};
+  }
   static Task<Result<FilePtr>> open_later(HeldDisk* disk, std::string path, OpenMode mode) {
     Held held;
     disk->held_.push_back(&held);
     co_await held.answer;
-    auto file = disk->open(path, mode).get();
-    co_return file;
+    co_return disk->open_now(path, mode);
   }
 
   Io<> answer_later(Result<void> outcome) {

@@ -77,9 +77,9 @@ struct TimestampedOffset {
 // files that Apache Kafka reads and writes too (docs/formats/log-directory.md).
 //
 // Owner: one shard.  It is opened (and recovered) off it, on a pool thread, then handed over.  Every call that changes
-// the log waits its turn, so that appends keep their order however long the disk takes; reads do not wait, they see
-// what has been appended completely.  After a failed write that could not be undone, or a failed sync, every further
-// change fails with Errc::log_offline.  Destroyed only when no call is under way.
+// the log waits its turn, so that appends keep their order however long the disk takes; reads see what has been
+// appended completely, and wait only for a truncation.  After a failed write that could not be undone, or a failed
+// sync, every further change fails with Errc::log_offline.  Destroyed only when no call is under way.
 class Log {
  public:
   // Loads the segments.  After an unclean stop walks the batches' CRCs from the recovery point on, cuts the log at the
@@ -236,6 +236,9 @@ class Log {
   Task<Result<void>> prepare_roll(std::shared_ptr<Segment> old, std::shared_ptr<Segment> created);
 
   std::optional<LogSlice> read_from_memory(Offset from, std::uint64_t bytes_max, Offset upper_bound) const;
+  Task<Result<void>> await_truncation();
+  Task<Result<LogSlice>> read_between_truncations(Offset from, std::uint64_t bytes_max, bool at_least_one_batch,
+                                                  Offset upper_bound);
   Task<Result<LogSlice>> read_from_disk(Offset from, std::uint64_t bytes_max, bool at_least_one_batch,
                                         Offset upper_bound);
   Task<Result<std::vector<AbortedTxn>>> collect_aborted_in(LogSlice slice, Offset from);
@@ -252,7 +255,8 @@ class Log {
   Task<Result<std::size_t>> delete_oldest(std::size_t count);
   Task<Result<void>> discard(std::shared_ptr<Segment> segment);
   void raise_log_start_offset(Offset offset);
-  void note_truncation(Offset offset);
+  void begin_truncation(Offset offset);
+  void end_truncation();
   bool has_replaced(const SegmentSwap& swap) const;
   Task<Result<void>> swap_in(SegmentSwap swap);
   Task<Result<void>> remove_replaced(SegmentSwap swap);
@@ -283,7 +287,8 @@ class Log {
   Offset high_watermark_;
   Offset log_end_offset_;
   FlushProgress flushed_;
-  std::uint64_t truncations_ = 0;
+  std::uint64_t truncations_ = 0;  // Grows when a truncation begins, and again when it ends.
+  bool is_truncating_ = false;     // The files do not match the offsets.  Stays set if the truncation fails.
   std::optional<Offset> lowest_truncation_;
 
   AppendQueue changes_;  // Lets one coroutine at a time change the log.

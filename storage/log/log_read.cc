@@ -13,9 +13,40 @@ Io<LogSlice> Log::read(Offset from, std::uint64_t bytes_max, bool at_least_one_b
     const std::size_t index = segments_.floor(from);
     const auto position = static_cast<std::uint32_t>(slice->bytes.position);
     if (segments_[index]->is_fresh(position, clock_.wall_ms())) return std::move(*slice);
-    return hand_out(segments_[index], end_offset_of(index), std::move(*slice), from);
   }
-  return read_from_disk(from, bytes_max, at_least_one_batch, upper_bound);
+  return read_between_truncations(from, bytes_max, at_least_one_batch, upper_bound);
+}
+
+Task<Result<void>> Log::await_truncation() {
+  while (is_truncating_) {
+    if (offline_) co_return Errc::log_offline;
+    const auto turn = co_await changes_.turn();
+  }
+  co_return ok();
+}
+
+// A read that a truncation overtakes returns no records: the reader tries again and finds what is there then.  After
+// a compaction it is repeated here, because a coordinator that loads its log takes an empty result for the end.
+Task<Result<LogSlice>> Log::read_between_truncations(Offset from, std::uint64_t bytes_max, bool at_least_one_batch,
+                                                     Offset upper_bound) {
+  if (is_truncating_) {
+    const auto ended = co_await await_truncation();
+    if (!ended) co_return ended.error();
+    co_return co_await read(from, bytes_max, at_least_one_batch, upper_bound);
+  }
+  const std::uint64_t truncations = truncations_;
+  const std::uint32_t clearings = positions_.clearings();
+  Result<LogSlice> slice = LogSlice{};
+  if (auto known = read_from_memory(from, bytes_max, upper_bound)) {
+    const std::size_t index = segments_.floor(from);
+    slice = co_await hand_out(segments_[index], end_offset_of(index), std::move(*known), from);
+  } else {
+    slice = co_await read_from_disk(from, bytes_max, at_least_one_batch, upper_bound);
+  }
+  if (truncations_ != truncations) co_return LogSlice{{}, from};
+  const bool was_compacted = positions_.clearings() != clearings;
+  if (was_compacted) co_return co_await read(from, bytes_max, at_least_one_batch, upper_bound);
+  co_return slice;
 }
 
 Offset Log::end_offset_of(std::size_t index) const {
@@ -26,7 +57,8 @@ Offset Log::end_offset_of(std::size_t index) const {
 Error Log::read_failed(const Segment& segment, Offset asked, Error error) {
   if (error == Errc::invalid_record) return error;  // Of a look-up by time: the batch is above a limit.
   const bool is_deleted = std::ranges::find(segments_, &segment, &std::shared_ptr<Segment>::get) == segments_.end();
-  if (is_deleted) return Errc::offset_out_of_range;  // Its files may be gone, which says nothing of the disk.
+  // Its files may be gone or cut, which says nothing about the disk.
+  if (is_deleted || is_truncating_) return Errc::offset_out_of_range;
   if (!is_damage(error)) return failed(error);
   corruption_ = {segment.file_path(), segment.damaged_at(), asked};
   return error;
@@ -47,7 +79,7 @@ Task<Result<LogSlice>> Log::hand_out(std::shared_ptr<Segment> segment, Offset se
 // A batch begins at `from` and another at `upper_bound`, or the log ends there, and all between is wanted.
 std::optional<LogSlice> Log::read_from_memory(Offset from, std::uint64_t bytes_max, Offset upper_bound) const {
   const std::size_t index = segments_.floor(from);
-  if (index == SegmentList::kNone) return std::nullopt;
+  if (is_truncating_ || index == SegmentList::kNone) return std::nullopt;
   Segment& segment = *segments_[index];
   const auto start = positions_.find(from, segment.base_offset());
   if (!start) return std::nullopt;
@@ -75,7 +107,12 @@ Task<Result<LogSlice>> Log::read_from_disk(Offset from, std::uint64_t bytes_max,
     std::uint64_t limit = segment->size_bytes();
     const auto first = co_await segment->locate(from);
     if (!first) co_return read_failed(*segment, from, first.error());
-    if (!*first) continue;  // Compaction left nothing from here to the end of the segment.
+    if (!*first) {
+      // Compaction left nothing from here to the end of the segment.  Retention may have shifted the list meanwhile.
+      index = segments_.floor(segment->base_offset());
+      if (index == SegmentList::kNone) co_return Errc::offset_out_of_range;
+      continue;
+    }
     if (upper_bound < end_offset) {
       const auto beyond = co_await segment->locate(upper_bound);
       if (!beyond) co_return read_failed(*segment, upper_bound, beyond.error());
@@ -95,7 +132,7 @@ Task<Result<LogSlice>> Log::read_from_disk(Offset from, std::uint64_t bytes_max,
     } else if (upper_bound < end_offset && positions_.clearings() == clearings) {
       positions_.remember(upper_bound, segment->base_offset(), static_cast<std::uint32_t>(limit));
     }
-    // Truncated while the disk was looked at: who asks again finds what is there now.
+    // The segment was truncated or compacted meanwhile, so these positions are out of date.
     if (positions_.clearings() != clearings) co_return LogSlice{{}, from};
     if (end == start) co_return LogSlice{{nullptr, start, 0}, from, segment->base_offset()};
     const auto file = co_await segment->file();
@@ -117,6 +154,8 @@ Task<Result<void>> Log::check_max_timestamps() {
 }
 
 Task<Result<std::optional<TimestampedOffset>>> Log::offset_for_timestamp(std::int64_t timestamp) {
+  const auto ended = co_await await_truncation();
+  if (!ended) co_return ended.error();
   const auto checked = co_await check_max_timestamps();
   if (!checked) co_return checked.error();
   for (std::size_t i = 0; i < segments_.size(); ++i) {
@@ -134,6 +173,8 @@ Task<Result<std::optional<TimestampedOffset>>> Log::offset_for_timestamp(std::in
 }
 
 Task<Result<std::optional<TimestampedOffset>>> Log::offset_of_max_timestamp() {
+  const auto ended = co_await await_truncation();
+  if (!ended) co_return ended.error();
   const auto checked = co_await check_max_timestamps();
   if (!checked) co_return checked.error();
   std::size_t index = 0;

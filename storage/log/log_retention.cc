@@ -15,10 +15,12 @@ Task<Result<std::int64_t>> Log::truncate_to(Offset offset) {
   if (!may) co_return may.error();
   if (offset.value < 0) co_return Errc::offset_out_of_range;
   const auto truncated = co_await truncate_in_turn(offset);
-  if (truncated) co_return truncated;
-  // Half a truncation: what is behind the end must not be appended to, for want of space neither.
-  offline_ = true;
-  co_return Errc::log_offline;
+  if (!truncated) {
+    offline_ = true;  // Also on a full disk: a half-truncated log must not be appended to.
+    co_return Errc::log_offline;
+  }
+  end_truncation();
+  co_return truncated;
 }
 
 Task<Result<std::int64_t>> Log::truncate_in_turn(Offset offset) {
@@ -34,8 +36,7 @@ Task<Result<std::int64_t>> Log::truncate_in_turn(Offset offset) {
     if (!emptied) co_return emptied.error();
     co_return removed;
   }
-  positions_.clear();
-  note_truncation(offset);
+  begin_truncation(offset);
   while (segments_.active()->base_offset() > offset) {
     const auto dropped = segments_.remove(segments_.size() - 1);
     const auto discarded = co_await discard(dropped);
@@ -63,22 +64,32 @@ Task<Result<std::int64_t>> Log::truncate_in_turn(Offset offset) {
   co_return removed;
 }
 
-void Log::note_truncation(Offset offset) {
+void Log::begin_truncation(Offset offset) {
+  is_truncating_ = true;
   ++truncations_;
+  positions_.clear();
   lowest_truncation_ = std::min(lowest_truncation_.value_or(offset), offset);
 }
 
+void Log::end_truncation() {
+  if (std::exchange(is_truncating_, false)) ++truncations_;
+}
+
+// Works on a copy: a half-replayed state would let the last stable offset pass an open transaction.
 Task<Result<void>> Log::rebuild_producers() {
+  ProducerState rebuilt = producers_;
   ProducerReplay replay{segments_,
-                        producers_,
+                        rebuilt,
                         snapshots_,
                         log_start_offset_,
                         log_end_offset_,
                         clock_.wall_ms(),
                         config_.producer_id_expiration_ms};
   const auto done = co_await replay.run();
+  if (!done) co_return done;
+  producers_ = std::move(rebuilt);
   producers_.high_watermark_moved(high_watermark_);  // Replaying takes every marker for one that is not replicated yet.
-  co_return done;
+  co_return ok();
 }
 
 Task<Result<void>> Log::truncate_fully_and_start_at(Offset offset, std::optional<Offset> log_start_offset) {
@@ -88,28 +99,28 @@ Task<Result<void>> Log::truncate_fully_and_start_at(Offset offset, std::optional
   if (!may) co_return may;
   if (offset.value < 0) co_return Errc::offset_out_of_range;
   const auto emptied = co_await truncate_fully_in_turn(offset, log_start_offset.value_or(offset));
+  if (!offline_) end_truncation();
   if (!emptied) co_return failed(emptied.error());
   co_return ok();
 }
 
 Task<Result<void>> Log::truncate_fully_in_turn(Offset offset, Offset log_start_offset) {
-  positions_.clear();
-  note_truncation(offset);
+  begin_truncation(offset);
   log_end_offset_ = offset;
   log_start_offset_ = log_start_offset;
   high_watermark_ = std::clamp(high_watermark_, log_start_offset, offset);
   flushed_.truncated_to(offset);
-  while (!segments_.empty()) {
-    const auto last = segments_.remove(segments_.size() - 1);
-    const auto discarded = co_await discard(last);
+  // A Log always has a segment, so the old ones stay in the list until the new one exists.
+  for (std::size_t i = segments_.size(); i-- > 0;) {
+    const auto discarded = co_await discard(segments_[i]);
     if (!discarded) {
-      segments_.add(last);  // A Log always has a segment.
       offline_ = true;
       co_return discarded;
     }
   }
   const Segment::Place place(disk_, directory_, offset);
   auto segment = co_await Segment::create(place, config_, clock_.wall_ms());
+  segments_ = {};
   if (!segment) {
     offline_ = true;
     segments_.add(std::make_shared<Segment>(place, config_, clock_.wall_ms()));

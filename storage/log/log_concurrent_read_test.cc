@@ -1,0 +1,129 @@
+// What readers see when a truncation or a compaction changes the files at the same time.
+#include <functional>
+
+#include <gtest/gtest.h>
+
+#include "storage/disk/held_disk_testing.h"
+#include "storage/log/cleaning_testing.h"
+#include "wire/base/task_group.h"
+
+namespace muir::storage::testing {
+namespace {
+
+constexpr Offset kCommitted{2};
+
+std::unique_ptr<Log> open_on(Disk& disk, const LogBench& bench) {
+  LogOpenParams params;
+  params.directory = "/data/t-0";
+  params.config = bench.config;
+  return Log::open(disk, std::move(params), bench.clock).value();
+}
+
+struct LogTruncation : ::testing::Test, LogBench {
+  ~LogTruncation() override { held.release_all(); }
+
+  void SetUp() override { log = open_on(held, *this); }
+
+  // Appends four batches, and commits the first two.
+  void fill(const BatchSpec& first = {}) {
+    ASSERT_TRUE(append(first));
+    for (int i = 0; i < 3; ++i) ASSERT_TRUE(append({}));
+    log->set_high_watermark(kCommitted);
+  }
+
+  template <class T>
+  static Task<void> expect_success(Task<Result<T>> task) {
+    const auto result = co_await task;
+    EXPECT_TRUE(result) << error_text(result.error());
+  }
+
+  // Calls `look` each time that `truncation` waits for the disk.
+  template <class T>
+  void during(Task<Result<T>> truncation, const std::function<void()>& look) {
+    held.hold();
+    held.hold_opens();
+    tasks.spawn("truncation", expect_success(std::move(truncation)));
+    ASSERT_GT(held.held(), 0u);
+    while (held.held() > 0) {
+      look();
+      held.release_one();
+    }
+    held.release_all();
+  }
+
+  Task<void> read_committed_records() {
+    const auto slice = co_await log->read(Offset{0}, 1 << 20, true, kCommitted);
+    sizes_read.push_back(slice ? slice->bytes.size_bytes : 0);
+  }
+
+  HeldDisk held{disk};
+  TaskGroup tasks;
+  std::vector<std::uint64_t> sizes_read;
+};
+
+TEST_F(LogTruncation, GivesNoReaderTheRecordsThatItRemoves) {
+  fill();
+  std::size_t readers = 0;
+
+  during(log->truncate_to(kCommitted), [&] {
+    ++readers;
+    tasks.spawn("read", read_committed_records());
+  });
+
+  EXPECT_EQ(sizes_read, std::vector<std::uint64_t>(readers, 2 * make_batch({}).size()));
+}
+
+TEST_F(LogTruncation, KeepsAnOpenTransactionUnstableWhileProducersAreReplayed) {
+  ASSERT_TRUE(append({}));
+  ASSERT_TRUE(log->roll().run_inline());
+  ASSERT_TRUE(disk.remove("/data/t-0/00000000000000000001.snapshot").get());  // The replay waits to write it again.
+  fill({.producer_id = 7, .producer_epoch = 0, .base_sequence = 0, .is_transactional = true});
+
+  during(log->truncate_to(kCommitted), [&] { EXPECT_EQ(log->last_stable_offset(), Offset{1}); });
+
+  EXPECT_EQ(log->last_stable_offset(), Offset{1});
+}
+
+TEST_F(LogTruncation, LeavesTheLogASegmentWhileEverythingIsRemoved) {
+  fill();
+
+  during(log->truncate_fully_and_start_at(Offset{10}), [&] {
+    ASSERT_GT(log->segment_count(), 0u);
+    tasks.spawn("newest", expect_success(log->offset_of_max_timestamp()));
+    tasks.spawn("by time", expect_success(log->offset_for_timestamp(0)));
+  });
+
+  EXPECT_EQ(log->log_start_offset(), Offset{10});
+}
+
+Task<void> read_from_start(Log* log, std::optional<Result<LogSlice>>* into) {
+  auto slice = co_await log->read(Offset{0}, 1 << 20, true, log->log_end_offset());
+  into->emplace(std::move(slice));
+}
+
+TEST(LogCompaction, GivesAReadThatItOvertakesTheCleanedRecords) {
+  CleaningBench bench;
+  bench.open();
+  for (const char* value : {"old", "new"}) ASSERT_TRUE(bench.put("key", value));
+  ASSERT_TRUE(bench.log->roll().run_inline());
+  bench.close();
+  HeldDisk held(bench.disk);
+  bench.log = open_on(held, bench);
+  bench.log->set_high_watermark(bench.log->log_end_offset());
+  TaskGroup tasks;
+  std::optional<Result<LogSlice>> slice;
+  held.hold_opens();
+  tasks.spawn("read", read_from_start(bench.log.get(), &slice));
+  ASSERT_EQ(held.held(), 1u);
+  held.stop_holding();
+
+  EXPECT_TRUE(bench.clean());
+  held.release_all();
+
+  ASSERT_TRUE(slice && *slice);
+  EXPECT_EQ((*slice)->base_offset, Offset{1});
+  EXPECT_GT((*slice)->bytes.size_bytes, 0u);
+}
+
+}  // namespace
+}  // namespace muir::storage::testing
