@@ -159,7 +159,7 @@ Task<std::optional<Offset>> Broker::produce(server::PartitionKey key, OwnedBytes
   const auto appended = co_await partition->append(batch, true, storage::AppendOrigin::client);
   if (appended.error) co_return std::nullopt;
   const Instant deadline = process_.shard().clock().now() + kRequestTimeout;
-  const auto committed = co_await partition->await_committed(appended.end_offset(), deadline);
+  const auto committed = co_await partition->await_committed(appended.end_offset(), appended.leader_epoch, deadline);
   if (!committed) co_return std::nullopt;
   co_return appended.info.first_offset;
 }

@@ -190,8 +190,8 @@ Task<ErrorCode> StateMachinePartition::settle(Effects effects, ErrorCode failure
   for (bool is_first = true;; is_first = false) {
     for (auto& reply : effects.answers) reply();
     if (failure == ErrorCode::NONE) {
-      const auto committed =
-          co_await partition_->await_committed(appended_end_, shard_.clock().now() + writes_.commit_timeout);
+      const auto committed = co_await partition_->await_committed(appended_end_, partition_->state().leader_epoch(),
+                                                                  shard_.clock().now() + writes_.commit_timeout);
       if (!committed) failure = coordinator_to_wire(committed.error());
     }
     if (is_first) result = failure;

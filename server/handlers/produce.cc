@@ -177,7 +177,8 @@ Task<void> await_one(Result<std::shared_ptr<Partition>> partition, Write& write,
     write.error = to_wire(partition.error());
     co_return;
   }
-  const auto committed = co_await (*partition)->await_committed(write.appended.end_offset(), deadline);
+  const auto committed =
+      co_await (*partition)->await_committed(write.appended.end_offset(), write.appended.leader_epoch, deadline);
   if (!committed) write.error = to_wire(committed.error());
 }
 

@@ -43,6 +43,7 @@ Task<Result<void>> Partition::become_leader(storage::PartitionRegistration regis
   if (stopped_) co_return *stopped_;
   const auto settled = co_await settle_appended();
   if (!settled) co_return settled.error();
+  if (!state_.is_leader()) became_leader_in_ = registration.leader_epoch;
   const auto effects = state_.become_leader(registration, min_insync_replicas_, host_.shard.clock().now());
   if (effects.epoch_start) {
     const auto written =

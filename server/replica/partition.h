@@ -73,6 +73,7 @@ class Partition final : public std::enable_shared_from_this<Partition>, private 
     storage::RecordRejection rejection;
     // What await_committed() and await_flushed() are to be asked; a duplicate's is that of the original.
     Offset end_offset() const { return info.last_offset + 1; }
+    Epoch leader_epoch = kNoEpoch;  // In which the records were appended.
     // flush.messages asks for a sync before this may be answered or become visible (ADR 067).
     bool awaits_flush = false;
   };
@@ -81,8 +82,9 @@ class Partition final : public std::enable_shared_from_this<Partition>, private 
   // Fails with not_leader_or_follower, not_enough_replicas, or what the log said.
   Task<Append> append(MutableByteView records, bool all_in_sync, storage::AppendOrigin origin);
   // Waits until every in-sync replica has everything below `end`.  Fails with request_timed_out,
-  // not_enough_replicas_after_append, and not_leader_or_follower when leadership was lost: then nobody here can tell.
-  Task<Result<void>> await_committed(Offset end, Instant deadline);
+  // not_enough_replicas_after_append, and not_leader_or_follower if leadership was lost at any time since the epoch
+  // `appended_in`: other records may have these offsets now.
+  Task<Result<void>> await_committed(Offset end, Epoch appended_in, Instant deadline);
   // Waits until flush.messages has no objection to what lies below `end` any more: what acks=1 waits for.  As long as
   // the disk takes.  Fails with kafka_storage_error, and with not_leader_or_follower when the records are gone.
   Task<Result<void>> await_flushed(Offset end);
@@ -198,6 +200,7 @@ class Partition final : public std::enable_shared_from_this<Partition>, private 
   Result<std::optional<storage::EpochEnd>> find_divergence(const PartitionFetch& fetch) const;
   Offset upper_bound(FetchIsolation isolation) const;
   bool follows_in(Epoch leader_epoch) const;
+  bool has_led_since(Epoch leader_epoch) const { return state_.is_leader() && became_leader_in_ <= leader_epoch; }
   void count_appended();
   Task<void> flush_appended();
   Task<Result<void>> settle_appended();
@@ -211,6 +214,7 @@ class Partition final : public std::enable_shared_from_this<Partition>, private 
   std::int32_t min_insync_replicas_;
   ThrottledRoles throttled_;
   std::optional<ReplicaErrc> stopped_;
+  Epoch became_leader_in_ = kNoEpoch;
   Instant next_hand_over_{};       // A leader on a full disk keeps its leadership until then.
   std::int32_t left_isr_in_ = -1;  // The partition epoch in which a follower last asked to leave the ISR.
   bool is_doing_chores_ = false;

@@ -31,6 +31,7 @@ Task<Partition::Append> Partition::append(MutableByteView records, bool all_in_s
     const auto appended = co_await log_->append_as_leader(records, state_.leader_epoch(), origin, &answer.rejection);
     if (appended) {
       answer.info = *appended;
+      answer.leader_epoch = state_.leader_epoch();
       count_appended();
       answer.awaits_flush = state_.log_end_offset() < answer.end_offset();
     } else {
@@ -42,10 +43,11 @@ Task<Partition::Append> Partition::append(MutableByteView records, bool all_in_s
   co_return answer;
 }
 
-Task<Result<void>> Partition::await_committed(Offset end, Instant deadline) {
+Task<Result<void>> Partition::await_committed(Offset end, Epoch appended_in, Instant deadline) {
   const auto self = shared_from_this();
   for (;;) {
     if (stopped_) co_return *stopped_;
+    if (!has_led_since(appended_in)) co_return ReplicaErrc::not_leader_or_follower;
     switch (state_.commitment(end)) {
       case storage::Commitment::committed:
         co_return ok();

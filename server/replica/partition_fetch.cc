@@ -45,6 +45,7 @@ Task<Result<PartitionRead>> Partition::read(PartitionFetch fetch, FetchReader re
   answer.last_stable_offset = log_->last_stable_offset();
   answer.log_start_offset = log_->log_start_offset();
   const Offset end_offset = log_->log_end_offset();
+  const Epoch leader_epoch = state_.leader_epoch();
   if (reader.near) answer.preferred_read_replica = state_.nearest_replica(*reader.near, fetch.fetch_offset);
   if (answer.preferred_read_replica != kNoNode) co_return answer;
 
@@ -74,6 +75,7 @@ Task<Result<PartitionRead>> Partition::read(PartitionFetch fetch, FetchReader re
     }
     answer.records = std::move(slice->bytes);
     if (reader.follower != kNoNode && fetch.counts_as_fetch) {
+      if (!has_led_since(leader_epoch)) co_return ReplicaErrc::not_leader_or_follower;  // The logs may differ now.
       const auto recorded = record_follower(fetch, reader, end_offset);
       if (!recorded) co_return recorded.error();
     }

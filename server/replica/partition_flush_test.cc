@@ -25,7 +25,8 @@ struct PartitionFlush : ::testing::Test, TestBroker {
     return start(home(partition), partition->await_flushed(Offset{end}));
   }
   Pending<Result<void>> await_committed(const std::shared_ptr<Partition>& partition, std::int64_t end) {
-    return start(home(partition), partition->await_committed(Offset{end}, after(60'000)));
+    return start(home(partition),
+                 partition->await_committed(Offset{end}, partition->state().leader_epoch(), after(60'000)));
   }
   void release_one() {
     held.release_one();

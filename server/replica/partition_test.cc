@@ -20,7 +20,8 @@ FetchReader follower(int id = 2, std::int64_t epoch = 102) {
 
 struct PartitionTest : ::testing::Test, testing::TestBroker {
   Pending<Result<void>> await_committed(const std::shared_ptr<Partition>& partition, std::int64_t end, int ms) {
-    return start(home(partition), partition->await_committed(Offset{end}, after(ms)));
+    return start(home(partition),
+                 partition->await_committed(Offset{end}, partition->state().leader_epoch(), after(ms)));
   }
 };
 
@@ -125,6 +126,34 @@ TEST_F(PartitionTest, ACommitWaitsForAProposedFollowerAlsoAfterLateMetadata) {
   append(partition);
 
   EXPECT_EQ(partition->state().high_watermark(), Offset{0});
+}
+
+// A Produce waits for its partitions one after the other, so it may look at one long after the append.
+TEST_F(PartitionTest, ARecordThatWasReplacedBeforeTheWaitBeganIsNotAcknowledged) {
+  const auto partition = open(0);
+  lead(partition, kBoth, kBoth);
+  const auto replaced = append(partition);
+  follow(partition, 1);
+  ASSERT_TRUE(run(home(partition), partition->truncate_to(Offset{0}, Epoch{1})));
+  lead(partition, kBoth, kAlone, 2);
+  append(partition);
+  ASSERT_EQ(partition->state().high_watermark(), replaced.end_offset());
+
+  const auto committed =
+      run(home(partition), partition->await_committed(replaced.end_offset(), replaced.leader_epoch, after(0)));
+
+  ASSERT_FALSE(committed);
+  EXPECT_EQ(committed.error(), ReplicaErrc::not_leader_or_follower);
+}
+
+TEST_F(PartitionTest, ANewEpochOfTheSameLeaderAcknowledgesRecordsOfTheOneBefore) {
+  const auto partition = open(0);
+  lead(partition, kBoth, kBoth);
+  const auto appended = append(partition);
+
+  lead(partition, kBoth, kAlone, 1);
+
+  EXPECT_TRUE(run(home(partition), partition->await_committed(appended.end_offset(), appended.leader_epoch, after(0))));
 }
 
 TEST_F(PartitionTest, ACommitWaitsForTheFollower) {
