@@ -159,7 +159,7 @@ Task<Result<void>> MetadataQuorum::install_snapshot() {
   // During the download there may have been an election, and records of a new leader that must not be removed.
   const storage::OffsetAndEpoch end = quorum_.log().end();
   const bool is_outdated = snapshot.id.offset < end.offset && snapshot.id.epoch <= end.epoch;
-  if (is_outdated || quorum_.state_name() != "follower") {
+  if (is_outdated || !quorum_.is_follower()) {
     quorum_.snapshot_failed();
     co_return ok();
   }

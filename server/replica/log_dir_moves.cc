@@ -236,8 +236,8 @@ Task<bool> LogDirMoves::blame(PartitionPtr partition, FuturePtr future, Error er
     co_return true;
   }
   const bool is_system_error = error.category() == boost::system::system_category();
-  const bool is_disk_full = storage::is_out_of_space(error) || error == storage::Errc::disk_full;
-  const bool is_broken = future->log().is_offline() || future->is_finished() || (is_system_error && !is_disk_full);
+  const bool is_broken =
+      future->log().is_offline() || future->is_finished() || (is_system_error && !storage::is_disk_full(error));
   if (!is_broken) co_return false;
   const std::string dir = LogManager::dir_of(future->log().directory());
   co_await call(shard_, [&] { return host_.dir_failed(dir); });

@@ -27,10 +27,6 @@ const TopicConfig& defaults_of(const BrokerConfigPtr& broker) {
   return defaults;
 }
 
-bool is_lack_of_space(const Error& error) {
-  return storage::is_out_of_space(error) || error == storage::Errc::disk_full;
-}
-
 Replicas replicas_on_offline_dirs(const ClusterImage& cluster, const PartitionRegistration& partition) {
   Replicas offline;
   for (const NodeId id : partition.replicas) {
@@ -201,7 +197,7 @@ Task<void> ReplicaManager::open_log(ReplicaChange& change) {
     else
       change.open_error = created.error();
   }
-  if (is_lack_of_space(change.open_error)) topics_without_space_.insert(change.id.key.topic_id);
+  if (storage::is_disk_full(change.open_error)) topics_without_space_.insert(change.id.key.topic_id);
   if (!change.log) co_return;
   change.future = logs_.take_future(change.id.key);
   hosted_.insert(change.id.key);
@@ -271,7 +267,7 @@ void ReplicaManager::report_lost_directories(const Changes& plan) {
       const auto& isr = change.registration.isr;
       if (change.directory == kLostDirectory) {
         shard_.tasks().spawn("report a directory", withdrawals_.restore_directory(change.id.key));
-      } else if (is_lack_of_space(change.open_error) && isr.size() > 1 && contains(isr, config_->node_id)) {
+      } else if (storage::is_disk_full(change.open_error) && isr.size() > 1 && contains(isr, config_->node_id)) {
         shard_.tasks().spawn("leave an ISR", withdrawals_.withdraw(change.id));
       }
     }

@@ -2,6 +2,8 @@
 
 #include <string>
 
+#include "storage/disk/disk.h"
+
 namespace muir::storage {
 namespace {
 
@@ -73,6 +75,10 @@ class LogCategory final : public boost::system::error_category {
 
 bool is_damage(const boost::system::error_code& error) noexcept {
   return error == Errc::corrupt_segment || error == Errc::corrupt_batch;
+}
+
+bool is_disk_full(const boost::system::error_code& error) noexcept {
+  return is_out_of_space(error) || error == Errc::disk_full;
 }
 
 const boost::system::error_category& log_category() noexcept {

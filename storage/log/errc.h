@@ -48,6 +48,9 @@ inline boost::system::error_code make_error_code(Errc errc) noexcept {
 // Is it said of bytes that were read, which can be no batch, or not the one that was written?
 bool is_damage(const boost::system::error_code& error) noexcept;
 
+// Returns whether the disk is full, by the error of a system call or of a Log.
+bool is_disk_full(const boost::system::error_code& error) noexcept;
+
 }  // namespace muir::storage
 
 template <>

@@ -123,6 +123,7 @@ class QuorumState {
   std::optional<Offset> high_watermark() const;
   ElectionState election() const;
   std::string_view state_name() const;
+  bool is_follower() const { return std::holds_alternative<FollowerState>(state_); }
   bool is_leader() const { return std::holds_alternative<LeaderState>(state_); }
   bool is_voter() const { return voters_.voters().is_voter(config_.local); }
   LeaderState* leader() { return std::get_if<LeaderState>(&state_); }
