@@ -123,7 +123,7 @@ def measure_pauses(kind: str, program: pathlib.Path, folder: pathlib.Path) -> di
                   pause_of(cluster, load, lose, is_controller)
                   for lose, limit in PAUSE_MAX.items() for is_controller in (False, True)}
         pauses["kill the active controller, then create a topic", CHANGES_PAUSE_MAX] = pause_of_changes(cluster)
-        load.process.kill()
+        load.kill()
     return pauses
 
 

@@ -3,12 +3,12 @@
 import json
 import os
 import pathlib
-import signal
 import subprocess
 import sys
 import time
 
 from cluster import Cluster, wait_until
+from kafka_tools import JAVA
 from replicas import differences
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "fault"))
@@ -20,16 +20,18 @@ from loaded_broker import Progress  # noqa: E402
 from raw_connection import RawConnection  # noqa: E402
 
 TOPIC, PARTITIONS, PRODUCERS = "under-load", 4, 3
-# librdkafka 2.0 loses count of its sequence numbers when one of several requests in flight is lost with its leader, and
-# then sends nothing more, also to Apache Kafka.
-IN_FLIGHT = "1"
 # For the cluster: short, so that a test does not wait for them.
 SESSION = {"broker.session.timeout.ms": "1000", "broker.heartbeat.interval.ms": "200",
            "replica.lag.time.max.ms": "3000"}
 
 
 class Load:
-    """Producers and a consumer.  `program` is the load generator; each producer sends `records_per_second`."""
+    """Java producers, each of which sends `records_per_second`, and the librdkafka consumer of `program`.
+
+    The producers of librdkafka cannot be checked for duplicates here: when leaders change they may start a new producer
+    epoch, and then send a stored batch again under new sequence numbers (docs/clusters.md).  Its consumer is the harder
+    test, because it keeps reading from a former leader.
+    """
 
     def __init__(self, program: str, folder: pathlib.Path, cluster: Cluster, records_per_second: int) -> None:
         self.cluster = cluster
@@ -39,9 +41,17 @@ class Load:
         with RawConnection(cluster.nodes[0].address, timeout=30) as connection:
             error = create_topic(connection, TOPIC, PARTITIONS, replicas=3)
             assert error == 0, f"CreateTopics: error {error}"
-        self.process = subprocess.Popen(
-            [program, self.history, TOPIC, str(PARTITIONS), str(PRODUCERS), str(records_per_second)],
-            env={"IN_FLIGHT": IN_FLIGHT, **os.environ, "MUIR_BOOTSTRAP": cluster.bootstrap}, preexec_fn=die_with_parent)
+        where = [str(self.history), TOPIC, str(PARTITIONS)]
+        commands = ([JAVA, "-J-XX:+UseSerialGC", "muir.compat.Producers", *where, str(PRODUCERS), str(records_per_second)],
+                    [program, *where, "0"])
+        self.producers, self.consumer = (
+            subprocess.Popen(command, stdin=subprocess.PIPE, env={**os.environ, "MUIR_BOOTSTRAP": cluster.bootstrap},
+                             preexec_fn=die_with_parent) for command in commands)
+
+    def kill(self) -> None:
+        for client in self.producers, self.consumer:
+            with client:
+                client.kill()
 
     def wait_for_records(self, more: int) -> float:
         goal = self.progress.update() + more
@@ -69,9 +79,11 @@ class Load:
 
     def finish(self) -> list[str]:
         """Ends the load and stops the nodes.  Returns what is wrong with the history and with the replicas."""
-        self.process.send_signal(signal.SIGTERM)
-        status = self.process.wait(timeout=240)
-        assert status == 0, f"the load generator ended with {status}"
+        self.producers.communicate(timeout=240)
+        self.consumer.terminate()
+        self.consumer.communicate(timeout=240)
+        statuses = self.producers.returncode, self.consumer.returncode
+        assert statuses == (0, 0), f"the producers and the consumer ended with {statuses}"
         self.note_ends()
         time.sleep(2)  # The last high watermarks travel with the next fetches.
         for node in reversed(self.cluster.nodes):  # The first may be the only controller.

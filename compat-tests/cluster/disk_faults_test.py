@@ -50,7 +50,7 @@ class DiskFaults(unittest.TestCase):
 
     def start_load(self) -> Load:
         load = Load(sys.argv[1], self.folder, self.cluster, 200)
-        self.addCleanup(load.process.kill)
+        self.addCleanup(load.kill)
         load.wait_for_records(100)
         return load
 

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """faults_test.py LOAD [SECONDS]: three nodes under load, and one fault after the other for a minute or SECONDS.
 
-LOAD is the load generator of the fault tests.  Each node has a network interface and a disk of its own.  After each
+LOAD is the program compat_load, the consumer.  Each node has a network interface and a disk of its own.  After each
 fault all replicas are in sync again.  In the end the checker looks at all that clients did and saw, and the replicas
 are compared byte by byte.
 

@@ -28,7 +28,7 @@ class Roles(unittest.TestCase):
     def move_leadership_back_and_forth(self, cluster: Cluster) -> None:
         """Under load.  In the end the history is right, and all replicas have the same bytes."""
         load = Load(sys.argv[1], self.folder, cluster, 200)
-        self.addCleanup(load.process.kill)
+        self.addCleanup(load.kill)
         for node in cluster.nodes[:2]:
             load.wait_for_records(300)
             node.stop()

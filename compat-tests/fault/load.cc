@@ -1,8 +1,7 @@
 // load HISTORY TOPIC PARTITIONS PRODUCERS [RECORDS]: idempotent producers with acks=all, and a consumer that follows,
 // until SIGTERM; then waits for what is under way, reads every partition once more from its beginning, and ends.
 // RECORDS is how many each producer sends a second; without it, as many as it can.
-// The broker at MUIR_BOOTSTRAP may come and go meanwhile.  IN_FLIGHT is how many requests a producer sends before it
-// has their responses; without it, 5.
+// The broker at MUIR_BOOTSTRAP may come and go meanwhile.
 #include <atomic>
 #include <chrono>
 #include <csignal>
@@ -37,11 +36,9 @@ std::string environment(const char* name) {
 }
 
 std::unique_ptr<RdKafka::Conf> configuration(const std::map<std::string, std::string>& settings) {
-  const char* const in_flight = std::getenv("IN_FLIGHT");
   std::unique_ptr<RdKafka::Conf> conf{RdKafka::Conf::create(RdKafka::Conf::CONF_GLOBAL)};
   std::map<std::string, std::string> all = settings;
   all["bootstrap.servers"] = environment("MUIR_BOOTSTRAP");
-  all["max.in.flight.requests.per.connection"] = in_flight == nullptr ? "5" : in_flight;
   all["log_level"] = "0";
   all["reconnect.backoff.ms"] = "20";
   all["reconnect.backoff.max.ms"] = "200";
