@@ -115,7 +115,11 @@ class Cluster:
         return self.pure_controllers + self.nodes
 
     def __enter__(self) -> "Cluster":
-        self.start()
+        try:
+            self.start()
+        except BaseException as failure:
+            self.__exit__(failure)
+            raise
         return self
 
     def __exit__(self, failure: object, *_: object) -> None:

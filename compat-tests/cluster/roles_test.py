@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """roles_test.py LOAD: brokers and controllers in processes of their own and together, of Muir and of Apache Kafka."""
 
+import collections
 import pathlib
 import sys
 import tempfile
@@ -12,9 +13,13 @@ from cluster_state import active_controller, partitions_of
 from free_ports import free_ports
 from kafka_tools import KafkaTools
 from kept_records import KeptRecords
+from relay import relay
 
 QUICK_STOPS = {"broker.heartbeat.interval.ms": "200", "broker.session.timeout.ms": "3000"}
 NO_EXPIRY = {**QUICK_STOPS, "broker.session.timeout.ms": "600000"}
+BROKER_REGISTRATION, BROKER_HEARTBEAT = 62, 63
+REQUEST_TIMED_OUT = 7
+ERROR_CODE_AT = 9  # In the responses of both APIs: after the header and the throttle time.
 
 
 def snapshots_of(node: Node) -> list[pathlib.Path]:
@@ -78,6 +83,26 @@ class Roles(unittest.TestCase):
         cluster = self.enterContext(Cluster(self.folder, {**never, "num.partitions": "3"}))
         for topic in "first", "second", "third":
             KeptRecords(cluster, topic).write()
+
+    def test_a_broker_starts_although_the_controller_times_out(self) -> None:
+        cluster = Cluster(self.folder, QUICK_STOPS, [None] * 2, roles=["controller", "broker"])
+        controller, broker = cluster.all_nodes
+        hidden_port = free_ports(1)[0]
+        controller.settings = {**QUICK_STOPS, "listeners": f"CONTROLLER://127.0.0.1:{hidden_port}",
+                               "advertised.listeners": f"CONTROLLER://{controller.controller}"}
+        timed_out: collections.Counter[int] = collections.Counter()
+
+        def time_out(api: int, response: bytes) -> bytes:
+            is_first_registration = api == BROKER_REGISTRATION and timed_out[api] == 0
+            is_early_heartbeat = api == BROKER_HEARTBEAT and "Waiting for a controller" not in broker.log.read_text()
+            if not is_first_registration and not is_early_heartbeat:
+                return response
+            timed_out[api] += 1
+            return response[:ERROR_CODE_AT] + REQUEST_TIMED_OUT.to_bytes(2) + response[ERROR_CODE_AT + 2:]
+
+        with relay(controller.controller_port, hidden_port, time_out), cluster:
+            self.assertIn("Kafka Server started", broker.log.read_text())
+        self.assertEqual(set(timed_out), {BROKER_REGISTRATION, BROKER_HEARTBEAT})
 
     def test_a_controller_reports_its_new_port(self) -> None:
         cluster = self.enterContext(Cluster(self.folder, QUICK_STOPS))

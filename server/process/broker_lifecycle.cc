@@ -187,9 +187,10 @@ Task<Result<void>> BrokerLifecycle::unfence() {
     // The controller unfences only a broker that has read its own registration.
     co_await metadata_.until_published(Offset{epoch_ + 1}, kPublishTimeout);
     const auto response = co_await beat(false, false);
-    if (!response) co_return response.error();
-    if (!response->is_fenced) co_return ok();
-    co_await sleep_until(Shard::current()->clock().now() + kRetryInterval);
+    if (response && !response->is_fenced) co_return ok();
+    if (!response && (!is_controller_missing(response.error()) || is_stop_requested())) co_return response.error();
+    if (!response) log_info("Waiting for a controller to unfence this broker");
+    co_await sleep_until(Shard::current()->clock().now() + (response ? kRetryInterval : kRegistrationRetry));
   }
 }
 

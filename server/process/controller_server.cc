@@ -7,8 +7,6 @@
 #include "server/process/registration_fields.h"
 #include "server/process/stop_signals.h"
 #include "server/quorum/bootstrap_checkpoint.h"
-#include "server/quorum/errc.h"
-#include "server/replica/errc.h"
 #include "server/runtime/log.h"
 #include "wire/schema/controller_registration_request.h"
 #include "wire/schema/controller_registration_response.h"
@@ -23,10 +21,6 @@ ControllerService::Settings settings_of(const SharedServer& shared) {
                            ? *shared.bootstrap_records
                            : feature_level_records({{std::string(kMetadataVersionFeature), kMetadataVersionMax}});
   return settings;
-}
-
-bool is_controller_missing(const Error& error) {
-  return error == ReplicaErrc::request_timed_out || error == QuorumErrc::not_leader;
 }
 
 }  // namespace

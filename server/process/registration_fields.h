@@ -5,6 +5,9 @@
 #include <vector>
 
 #include "server/config/endpoint.h"
+#include "server/quorum/errc.h"
+#include "server/replica/errc.h"
+#include "wire/base/result.h"
 
 namespace muir::server {
 
@@ -21,6 +24,11 @@ void add_listeners(Request& request, const std::vector<Endpoint>& advertised) {
     if constexpr (requires { listener.security_protocol; })
       listener.security_protocol = static_cast<std::int16_t>(endpoint.security_protocol);
   }
+}
+
+// Returns whether a request failed only because no active controller responded.
+inline bool is_controller_missing(const Error& error) {
+  return error == ReplicaErrc::request_timed_out || error == QuorumErrc::not_leader;
 }
 
 }  // namespace muir::server

@@ -36,6 +36,11 @@ OwnedBytes address_bytes(const std::string& host) {
   return bytes;
 }
 
+// A busy controller of Apache Kafka lets requests time out in its queue.
+bool is_worth_repeating(wire::ErrorCode error) {
+  return error == wire::ErrorCode::NOT_CONTROLLER || error == wire::ErrorCode::REQUEST_TIMED_OUT;
+}
+
 }  // namespace
 
 RemoteController::RemoteController(NodeId self, const ActiveController& active, const std::vector<Shard*>& shards,
@@ -71,7 +76,7 @@ Task<Result<ResponseFrame>> RemoteController::send(MessagePair messages) {
     NodeClient* const client = active_client();
     if (client != nullptr) {
       auto frame = co_await client->exchange(messages, settings_.request_timeout);
-      if (frame && messages.error_code() != wire::ErrorCode::NOT_CONTROLLER) co_return std::move(*frame);
+      if (frame && !is_worth_repeating(messages.error_code())) co_return std::move(*frame);
       if (!frame && frame.error().code == NodeErrc::unsupported_request) co_return frame.error().code;
     }
     const auto again = co_await pause(deadline);
