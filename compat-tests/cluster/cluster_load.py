@@ -20,6 +20,7 @@ from loaded_broker import Progress  # noqa: E402
 from raw_connection import RawConnection  # noqa: E402
 
 TOPIC, PARTITIONS, PRODUCERS = "under-load", 4, 3
+JAVA_SIZING = "-Xmx256m -XX:+UseSerialGC -XX:TieredStopAtLevel=1"  # Not that of the brokers in a benchmark.
 # For the cluster: short, so that a test does not wait for them.
 SESSION = {"broker.session.timeout.ms": "1000", "broker.heartbeat.interval.ms": "200",
            "replica.lag.time.max.ms": "3000"}
@@ -42,11 +43,12 @@ class Load:
             error = create_topic(connection, TOPIC, PARTITIONS, replicas=3)
             assert error == 0, f"CreateTopics: error {error}"
         where = [str(self.history), TOPIC, str(PARTITIONS)]
-        commands = ([JAVA, "-J-XX:+UseSerialGC", "muir.compat.Producers", *where, str(PRODUCERS), str(records_per_second)],
+        commands = ([JAVA, "muir.compat.Producers", *where, str(PRODUCERS), str(records_per_second)],
                     [program, *where, "0"])
+        environment = {**os.environ, "MUIR_BOOTSTRAP": cluster.bootstrap, "MUIR_JAVA_SIZING": JAVA_SIZING}
         self.producers, self.consumer = (
-            subprocess.Popen(command, stdin=subprocess.PIPE, env={**os.environ, "MUIR_BOOTSTRAP": cluster.bootstrap},
-                             preexec_fn=die_with_parent) for command in commands)
+            subprocess.Popen(command, stdin=subprocess.PIPE, env=environment, preexec_fn=die_with_parent)
+            for command in commands)
 
     def kill(self) -> None:
         for client in self.producers, self.consumer:
