@@ -50,6 +50,7 @@ class Broker {
 
   // Asks the controller to move leadership away.  The broker may end once it is released.
   void begin_shutdown() { is_shutting_down_ = true; }
+  bool is_shutting_down() const { return is_shutting_down_; }
   bool is_released() const { return is_released_; }
   Task<void> close();
   // Called after close(), once the metadata log is closed too.

@@ -286,10 +286,10 @@ void Cluster::check_leaders() {
   }
 }
 
-// All nodes run, know the same metadata, and have all replicas in sync.
+// All nodes run and are not about to stop, know the same metadata, and have all replicas in sync.
 bool Cluster::is_whole() {
   for (std::size_t i = 0; i < size(); ++i) {
-    if (!is_running(i)) return false;
+    if (!is_running(i) || machines_[i].process->broker().is_shutting_down()) return false;
     const auto& image = machines_[i].process->image();
     const auto& first = machines_[0].process->image();
     if (image.topics.size() == 0 || !image.is_same_cluster(first)) return false;
