@@ -21,7 +21,7 @@ from record_batch import record_batch
 from record_reader import read_partition
 
 OTHERS = os.environ.get("OTHERS", "muir")
-CORRUPT_MESSAGE = 2
+CORRUPT_MESSAGE, KAFKA_STORAGE_ERROR = 2, 56
 DISK_MIB = 64
 # Among nodes of Muir, no time-out may do the work.
 TIMEOUT_MS = "600000" if OTHERS == "muir" else "5000"
@@ -41,10 +41,10 @@ class DiskFaults(unittest.TestCase):
         machine.has_metadata_on_disk = has_metadata_there
         return machine
 
-    def start(self, machine: Machine) -> Node:
+    def start(self, machine: Machine, settings: dict[str, str] = PATIENT) -> Node:
         """Returns the node on `machine`."""
         self.cluster = self.enterContext(Cluster(
-            self.folder, PATIENT, [OTHERS, OTHERS, "muir"], [LOOPBACK, LOOPBACK, machine],
+            self.folder, settings, [OTHERS, OTHERS, "muir"], [LOOPBACK, LOOPBACK, machine],
             roles=["broker,controller", "broker", "broker"]))
         return self.cluster.nodes[2]
 
@@ -78,6 +78,23 @@ class DiskFaults(unittest.TestCase):
         self.cluster.lead_by_preference(TOPIC, node)
         load.wait_for_records(300)
         self.assertEqual(load.finish(), [])
+
+    def test_a_former_leader_truncates_on_a_full_disk(self) -> None:
+        only_large_records = {"replica.fetch.min.bytes": "100000", "replica.fetch.wait.max.ms": "15000",
+                              "replica.lag.time.max.ms": "600000"}
+        node = self.start(self.small_machine("small"), {**PATIENT, **only_large_records})
+        with RawConnection(node.address, 30) as connection:
+            self.assertEqual(create_topic(connection, TOPIC, 3, replicas=3), 0)
+            self.cluster.wait_until_whole(TOPIC, 3)
+            partition = [one.leader for one in partitions_of(node.address, TOPIC)].index(node.node_id)
+            large, small = record_batch([bytes(200_000)], 0), record_batch([b"not replicated"], 0)
+            self.assertEqual(produce(connection, TOPIC, partition, large).error, 0)
+            self.assertEqual(produce(connection, TOPIC, partition, small, acks=1).error, 0)
+            fill(node.machine.disk / "ballast")
+            self.assertEqual(produce(connection, TOPIC, partition, large).error, KAFKA_STORAGE_ERROR)
+        wait_until("the replica is truncated", lambda: "Truncated a replica" in node.log.read_text())
+        self.assertNotIn("went offline", node.log.read_text())
+        self.assertEqual(segment_of(node, partition).stat().st_size, len(large))
 
     def test_all_disks_are_full_for_a_while(self) -> None:
         machines = [self.small_machine(f"small-{i}") for i in range(3)]

@@ -96,6 +96,21 @@ TEST_F(LogTruncation, LeavesTheLogASegmentWhileEverythingIsRemoved) {
   EXPECT_EQ(log->log_start_offset(), Offset{10});
 }
 
+// A leader on a full disk hands over, and then has to remove what it did not commit.
+TEST_F(LogTruncation, NeedsNoSpaceWithOrWithoutAReader) {
+  fill();
+  disk.set_capacity(0);
+
+  ASSERT_TRUE(log->truncate_to(Offset{3}).run_inline());
+  const auto being_sent = log->read(Offset{0}, 1 << 20, true, kCommitted).get();
+  ASSERT_TRUE(being_sent);
+  ASSERT_TRUE(log->truncate_to(kCommitted).run_inline());
+
+  EXPECT_FALSE(log->is_offline());
+  EXPECT_EQ(read(Offset{0}).value().size(), 2 * make_batch({}).size());
+  for (const std::string& path : disk.paths()) EXPECT_FALSE(path.ends_with(".cleaned")) << path;
+}
+
 Task<void> read_from_start(Log* log, std::optional<Result<LogSlice>>* into) {
   auto slice = co_await log->read(Offset{0}, 1 << 20, true, log->log_end_offset());
   into->emplace(std::move(slice));

@@ -3,6 +3,16 @@
 #include <algorithm>
 
 namespace muir::storage {
+namespace {
+
+// A snapshot only shortens the next replay, so a full disk is no reason to fail.
+Task<Result<void>> take_if_there_is_room(ProducerSnapshots& snapshots, const ProducerState& state) {
+  const auto taken = co_await snapshots.take(state);
+  if (!taken && !is_out_of_space(taken.error())) co_return taken.error();
+  co_return ok();
+}
+
+}  // namespace
 
 Task<Result<void>> ProducerReplay::run() {
   if (snapshots.offsets().empty() && after_clean_shutdown) {
@@ -28,7 +38,7 @@ Task<Result<void>> ProducerReplay::run() {
       state.set_end_offset(std::max({segment->base_offset(), state.end_offset(), log_start_offset}));
       const bool is_one_of_the_last_two = i + 2 >= segments.size();
       if (is_one_of_the_last_two && state.end_offset() == segment->base_offset()) {
-        const auto taken = co_await snapshots.take(state);
+        const auto taken = co_await take_if_there_is_room(snapshots, state);
         if (!taken) co_return taken.error();
       }
       const auto replayed = co_await replay_segment(segment, state, end_offset);
@@ -36,7 +46,7 @@ Task<Result<void>> ProducerReplay::run() {
     }
   }
   state.set_end_offset(end_offset);
-  const auto taken = co_await snapshots.take(state);
+  const auto taken = co_await take_if_there_is_room(snapshots, state);
   co_return taken;
 }
 

@@ -10,6 +10,11 @@ namespace {
 constexpr std::size_t kCopyChunkBytes = 1 << 20;
 constexpr std::uint32_t kVerifiedAtOnceBytes = 1 << 20;  // A reader of old records is given no more at a time.
 
+// Named like a file that compaction left unfinished, so Muir and Apache Kafka remove it after a crash.
+std::string prefix_path(const std::string& segment_path) {
+  return segment_path + ".truncated" + std::string(kCleanedSuffix);
+}
+
 }  // namespace
 
 Error Segment::damaged(std::uint32_t position, Error error) {
@@ -306,10 +311,19 @@ Task<Result<void>> Segment::cut_file(std::uint32_t size_bytes) {
   const FilePtr file = *opened;
   // Held by file_, by `opened` and by `file`: anybody else is a slice.
   const bool pinned = file.use_count() > 3;
+  bool is_replaced = false;
   if (pinned) {
     const auto replaced = co_await replace_by_prefix(file, size_bytes);
-    if (!replaced) co_return replaced.error();
-  } else {
+    is_replaced = replaced.has_value();
+    if (!replaced && !is_out_of_space(replaced.error())) co_return replaced.error();
+  }
+  // Without room for the copy the file is cut in place, as Kafka always does it.
+  if (pinned && !is_replaced) {
+    const std::string unfinished = prefix_path(file_.path());
+    const auto removed = co_await disk_.remove(unfinished);
+    if (!removed) co_return removed.error();
+  }
+  if (!is_replaced) {
     const auto cut = co_await file->truncate(size_bytes);
     if (!cut) co_return cut.error();
     // Durable before anything is written there: a crash must not mix what was cut with what came after.
@@ -320,9 +334,8 @@ Task<Result<void>> Segment::cut_file(std::uint32_t size_bytes) {
   co_return ok();
 }
 
-// Named like a file that compaction left unfinished: whoever finds it after a crash, Apache Kafka too, removes it.
 Task<Result<void>> Segment::replace_by_prefix(FilePtr old, std::uint32_t size_bytes) {
-  const std::string temporary = file_.path() + ".truncated" + std::string(kCleanedSuffix);
+  const std::string temporary = prefix_path(file_.path());
   const auto copy = co_await disk_.open(temporary, OpenMode::replace);
   if (!copy) co_return copy.error();
   OwnedBytes chunk;
@@ -341,7 +354,8 @@ Task<Result<void>> Segment::replace_by_prefix(FilePtr old, std::uint32_t size_by
   if (!renamed) co_return renamed.error();
   file_.adopt(*copy);
   const auto named = co_await disk_.sync_directory(directory_);
-  co_return named;
+  if (!named) co_return Errc::log_offline;  // Whatever the cause: it is too late to cut the old file instead.
+  co_return ok();
 }
 
 }  // namespace muir::storage
