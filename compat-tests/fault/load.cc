@@ -1,6 +1,5 @@
-// load HISTORY TOPIC PARTITIONS PRODUCERS [RECORDS]: idempotent producers with acks=all, and a consumer that follows,
+// load HISTORY TOPIC PARTITIONS PRODUCERS: idempotent producers with acks=all, and a consumer that follows,
 // until SIGTERM; then waits for what is under way, reads every partition once more from its beginning, and ends.
-// RECORDS is how many each producer sends a second; without it, as many as it can.
 // The broker at MUIR_BOOTSTRAP may come and go meanwhile.
 #include <atomic>
 #include <chrono>
@@ -53,12 +52,8 @@ std::unique_ptr<RdKafka::Conf> configuration(const std::map<std::string, std::st
 // Sends numbered values, "PRODUCER:NUMBER", round the partitions; the value is also what a delivery is known by.
 class Producer : private RdKafka::DeliveryReportCb {
  public:
-  Producer(History& history, std::string topic, int partitions, int number, int records_per_second)
-      : history_{history},
-        topic_{std::move(topic)},
-        partitions_{partitions},
-        number_{number},
-        records_per_second_{records_per_second} {
+  Producer(History& history, std::string topic, int partitions, int number)
+      : history_{history}, topic_{std::move(topic)}, partitions_{partitions}, number_{number} {
     auto conf = configuration({{"enable.idempotence", "true"},
                                {"acks", "all"},
                                {"linger.ms", "1"},
@@ -73,7 +68,7 @@ class Producer : private RdKafka::DeliveryReportCb {
 
   void run() {
     while (!stopping) {
-      const bool may_send = producer_->outq_len() < kOutstandingMax && is_due();
+      const bool may_send = producer_->outq_len() < kOutstandingMax;
       if (may_send) send();
       producer_->poll(may_send ? 0 : 5);
       std::string why;
@@ -83,12 +78,6 @@ class Producer : private RdKafka::DeliveryReportCb {
   }
 
  private:
-  bool is_due() const {
-    if (records_per_second_ == 0) return true;
-    const std::chrono::duration<double> elapsed = std::chrono::steady_clock::now() - began_;
-    return static_cast<double>(next_) < elapsed.count() * records_per_second_;
-  }
-
   void send() {
     const auto partition = static_cast<std::int32_t>(next_ % partitions_);
     const auto value = std::to_string(number_) + ":" + std::to_string(next_++);
@@ -113,8 +102,6 @@ class Producer : private RdKafka::DeliveryReportCb {
   const std::string topic_;
   const int partitions_;
   const int number_;
-  const int records_per_second_;  // 0: no limit.
-  const std::chrono::steady_clock::time_point began_ = std::chrono::steady_clock::now();
   std::int64_t next_ = 0;
   std::unique_ptr<RdKafka::Producer> producer_;
 };
@@ -172,11 +159,11 @@ void read_to_the_end(History& history, const std::string& topic, int partitions)
   if (static_cast<int>(ended.size()) < partitions) history.broken("consumer", "did not reach every end in time");
 }
 
-void run(const std::string& path, const std::string& topic, int partitions, int producers, int records_per_second) {
+void run(const std::string& path, const std::string& topic, int partitions, int producers) {
   History history{path};
   std::vector<std::thread> threads;
   for (int number = 0; number < producers; ++number) {
-    threads.emplace_back([&, number] { Producer(history, topic, partitions, number, records_per_second).run(); });
+    threads.emplace_back([&, number] { Producer(history, topic, partitions, number).run(); });
   }
   std::thread follower{
       [&] { read(history, topic, partitions, kFollower, [](const auto&) { return stopping.load(); }); }};
@@ -189,8 +176,7 @@ void run(const std::string& path, const std::string& topic, int partitions, int 
 }  // namespace muir::compat
 
 int main(int argc, char** argv) {
-  if (argc != 5 && argc != 6)
-    return std::fprintf(stderr, "usage: load HISTORY TOPIC PARTITIONS PRODUCERS [RECORDS]\n"), 2;
+  if (argc != 5) return std::fprintf(stderr, "usage: load HISTORY TOPIC PARTITIONS PRODUCERS\n"), 2;
   std::signal(SIGTERM, [](int) { muir::compat::stopping = true; });
-  muir::compat::run(argv[1], argv[2], std::atoi(argv[3]), std::atoi(argv[4]), argc == 6 ? std::atoi(argv[5]) : 0);
+  muir::compat::run(argv[1], argv[2], std::atoi(argv[3]), std::atoi(argv[4]));
 }

@@ -1,4 +1,4 @@
-// What readers see when a truncation or a compaction changes the files at the same time.
+// Tests reads that run while the log is being truncated or compacted.
 #include <functional>
 
 #include <gtest/gtest.h>
