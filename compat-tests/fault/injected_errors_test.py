@@ -63,6 +63,7 @@ class Injection:
 
     def __init__(self, pid, calls, files, report):
         self.report = report
+        report.touch()
         command = ["strace", "-f", "-qq", "-o", str(report), "-p", str(pid)]
         command += ["-e", "trace=" + ",".join(call.split(":")[0] for call in calls)]
         for call in calls:
@@ -74,8 +75,9 @@ class Injection:
 
     def __enter__(self):
         deadline = time.monotonic() + 30
-        while self._untraced():
-            assert self.process.poll() is None, f"strace ended with {self.process.returncode}"
+        # The first fault may end the broker, and strace with it, before all threads were seen to be traced.
+        while self._untraced() and self.count() == 0:
+            assert self.process.poll() is None or self.count() > 0, f"strace ended with {self.process.returncode}"
             assert time.monotonic() < deadline, "strace did not attach in 30 s"
             time.sleep(0.01)
         return self
@@ -86,7 +88,10 @@ class Injection:
 
     def _untraced(self):
         threads = pathlib.Path(f"/proc/{self.pid}/task").glob("*/status")
-        return any("TracerPid:\t0" in thread.read_text() for thread in threads)
+        try:
+            return any("TracerPid:\t0" in thread.read_text() for thread in threads)
+        except (FileNotFoundError, ProcessLookupError):  # A thread has just ended.
+            return True
 
     def count(self):
         return len(re.findall(r"\(INJECTED\)", self.report.read_text()))
