@@ -37,8 +37,8 @@ Task<void> host_replica(ShardReplicas& replicas, const PartitionHost& host, Repl
   } else if (const auto hosted = replicas.get(change.id.key)) {
     partition = *hosted;
   } else {
-    log_error("Took partition offline", field("partition", change.id.to_string()),
-              field("error", change.open_error.message()));
+    const Error cause = change.open_error ? change.open_error : hosted.error();
+    log_error("Took partition offline", field("partition", change.id.to_string()), field("error", cause.message()));
     replicas.mark_offline(change.id.key);
     co_return;
   }
