@@ -3,9 +3,13 @@
 
 import collections
 import pathlib
+import signal
 import sys
 import tempfile
+import threading
+import time
 import unittest
+from collections.abc import Callable
 
 from cluster import Cluster, Node, wait_until
 from cluster_load import PARTITIONS, TOPIC, Load
@@ -16,10 +20,22 @@ from kept_records import KeptRecords
 from relay import relay
 
 QUICK_STOPS = {"broker.heartbeat.interval.ms": "200", "broker.session.timeout.ms": "3000"}
-NO_EXPIRY = {**QUICK_STOPS, "broker.session.timeout.ms": "600000"}
+NO_EXPIRY = {**QUICK_STOPS, "broker.session.timeout.ms": "600000", "replica.lag.time.max.ms": "600000"}
 BROKER_REGISTRATION, BROKER_HEARTBEAT = 62, 63
 REQUEST_TIMED_OUT = 7
 ERROR_CODE_AT = 9  # In the responses of both APIs: after the header and the throttle time.
+BROKER_EPOCH_AT, IS_FENCED_AT = 11, 12
+
+
+def overwritten(response: bytes, position: int, value: bytes) -> bytes:
+    return response[:position] + value + response[position + len(value):]
+
+
+def is_replaced(controller: Node, asked: Node) -> bool:
+    try:
+        return active_controller(asked.address) not in (-1, controller.node_id)
+    except TimeoutError:  # The request was forwarded to the controller that hangs.
+        return False
 
 
 def snapshots_of(node: Node) -> list[pathlib.Path]:
@@ -66,16 +82,28 @@ class Roles(unittest.TestCase):
         cluster.wait_until_whole("kept", 1)
         records.write()
 
-    def test_a_broker_that_ends_with_the_active_controller_is_fenced_before_its_session_expires(self) -> None:
+    def end_the_active_controller(self, hangs_first: bool) -> None:
         cluster = self.enterContext(Cluster(self.folder, {**NO_EXPIRY, "num.partitions": "3"}))
         records = KeptRecords(cluster, "kept")
         records.write()
         node = cluster.node(active_controller(cluster.nodes[0].address))
-        node.kill()
         cluster.nodes.remove(node)
+        self.addCleanup(node.kill)
+        if hangs_first:
+            node.process.send_signal(signal.SIGSTOP)
+            wait_until("another controller is active", lambda: is_replaced(node, cluster.nodes[0]))
+            time.sleep(3)
+            self.assertIn(node.node_id, partitions_of(cluster.nodes[0].address, "kept")[0].in_sync)
+        node.kill()
         wait_until("the broker is fenced",
                    lambda: all(node.node_id not in one.in_sync for one in partitions_of(cluster.nodes[0].address, "kept")))
         records.write()
+
+    def test_a_broker_that_ends_with_the_active_controller_is_fenced_before_its_session_expires(self) -> None:
+        self.end_the_active_controller(hangs_first=False)
+
+    def test_a_broker_that_ends_long_after_its_controller_was_replaced_is_fenced_too(self) -> None:
+        self.end_the_active_controller(hangs_first=True)
 
     def test_a_follower_does_not_wait_for_its_fetch_before_it_follows_a_new_partition(self) -> None:
         never = {key: "600000" for key in ("replica.fetch.wait.max.ms", "replica.fetch.backoff.ms",
@@ -84,12 +112,17 @@ class Roles(unittest.TestCase):
         for topic in "first", "second", "third":
             KeptRecords(cluster, topic).write()
 
-    def test_a_broker_starts_although_the_controller_times_out(self) -> None:
+    def relayed_cluster(self, change: Callable[[int, bytes], bytes]) -> Cluster:
+        """Returns a controller and a broker, not yet started.  The controller's responses pass through `change`."""
         cluster = Cluster(self.folder, QUICK_STOPS, [None] * 2, roles=["controller", "broker"])
-        controller, broker = cluster.all_nodes
+        controller, _ = cluster.all_nodes
         hidden_port = free_ports(1)[0]
         controller.settings = {**QUICK_STOPS, "listeners": f"CONTROLLER://127.0.0.1:{hidden_port}",
                                "advertised.listeners": f"CONTROLLER://{controller.controller}"}
+        self.enterContext(relay(controller.controller_port, hidden_port, change))
+        return cluster
+
+    def test_a_broker_starts_although_the_controller_times_out(self) -> None:
         timed_out: collections.Counter[int] = collections.Counter()
 
         def time_out(api: int, response: bytes) -> bytes:
@@ -98,11 +131,37 @@ class Roles(unittest.TestCase):
             if not is_first_registration and not is_early_heartbeat:
                 return response
             timed_out[api] += 1
-            return response[:ERROR_CODE_AT] + REQUEST_TIMED_OUT.to_bytes(2) + response[ERROR_CODE_AT + 2:]
+            return overwritten(response, ERROR_CODE_AT, REQUEST_TIMED_OUT.to_bytes(2))
 
-        with relay(controller.controller_port, hidden_port, time_out), cluster:
+        cluster = self.relayed_cluster(time_out)
+        broker = cluster.nodes[0]
+        with cluster:
             self.assertIn("Kafka Server started", broker.log.read_text())
         self.assertEqual(set(timed_out), {BROKER_REGISTRATION, BROKER_HEARTBEAT})
+
+    def stop_a_start_that_never_ends(self, changed_api: int, position: int, value: bytes) -> None:
+        is_held = threading.Event()
+
+        def hold(api: int, response: bytes) -> bytes:
+            if api != changed_api or not is_restarting:
+                return response
+            is_held.set()
+            return overwritten(response, position, value)
+
+        is_restarting = False
+        broker = self.enterContext(self.relayed_cluster(hold)).nodes[0]
+        broker.stop()
+        is_restarting = True
+        broker.launch()
+        self.assertTrue(is_held.wait(60))
+        broker.stop()
+        self.assertEqual(broker.log.read_text().count("Kafka Server started"), 1)
+
+    def test_sigterm_stops_a_broker_that_waits_for_metadata(self) -> None:
+        self.stop_a_start_that_never_ends(BROKER_REGISTRATION, BROKER_EPOCH_AT, (10**9).to_bytes(8))
+
+    def test_sigterm_stops_a_broker_that_stays_fenced(self) -> None:
+        self.stop_a_start_that_never_ends(BROKER_HEARTBEAT, IS_FENCED_AT, b"\1")
 
     def test_a_controller_reports_its_new_port(self) -> None:
         cluster = self.enterContext(Cluster(self.folder, QUICK_STOPS))

@@ -188,7 +188,8 @@ Task<Result<void>> BrokerLifecycle::unfence() {
     co_await metadata_.until_published(Offset{epoch_ + 1}, kPublishTimeout);
     const auto response = co_await beat(false, false);
     if (response && !response->is_fenced) co_return ok();
-    if (!response && (!is_controller_missing(response.error()) || is_stop_requested())) co_return response.error();
+    if (!response && !is_controller_missing(response.error())) co_return response.error();
+    if (is_stop_requested()) co_return make_error_code(boost::system::errc::operation_canceled);
     if (!response) log_info("Waiting for a controller to unfence this broker");
     co_await sleep_until(Shard::current()->clock().now() + (response ? kRetryInterval : kRegistrationRetry));
   }

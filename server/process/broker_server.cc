@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 #include <sys/resource.h>
 
+#include "server/process/stop_signals.h"
 #include "server/runtime/log.h"
 
 namespace muir::server {
@@ -128,6 +129,7 @@ Task<ConfigResult<>> BrokerServer::load() {
   // to this broker's own registration.
   MetadataImagePtr image = co_await call(shared_.controller_shard, [&publisher] { return publisher.latest(); });
   while (image->last_offset.value < lifecycle_.epoch()) {
+    if (is_stop_requested()) co_return invalid_config("Stopped before the metadata was read");
     co_await sleep_until(shared_.clock.now() + kCatchUpInterval);
     image = co_await call(shared_.controller_shard, [&publisher] { return publisher.latest(); });
   }

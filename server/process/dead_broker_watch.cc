@@ -1,5 +1,6 @@
 #include "server/process/dead_broker_watch.h"
 
+#include <algorithm>
 #include <array>
 
 #include "server/runtime/log.h"
@@ -39,12 +40,14 @@ void DeadBrokerWatch::became_active() {
       shared_.controller_shard.tasks().spawn("check whether a controller has ended", check_voter(voter));
 }
 
+// A process may end long after its controller has stopped working, so this goes on for the length of a session.
 Task<void> DeadBrokerWatch::check_voter(storage::Voter voter) {
   const auto image = co_await shared_.publisher.latest();
   const BrokerRegistration* const broker = image->cluster.broker(voter.key.id);
   if (broker == nullptr || broker->is_fenced) co_return;
-  for (const milliseconds pause : kPauses) {
-    co_await sleep_until(shared_.clock.now() + pause);
+  const Instant session_end = shared_.clock.now() + shared_.config->broker_session_timeout_ms;
+  for (std::size_t probe = 0; shared_.clock.now() < session_end; ++probe) {
+    co_await sleep_until(shared_.clock.now() + kPauses[std::min(probe, kPauses.size() - 1)]);
     if (!controller_.is_active()) co_return;
     const bool has_ended = co_await all_refuse(voter.endpoints, shared_.pool);
     if (has_ended) co_return co_await check(broker->id, broker->epoch);

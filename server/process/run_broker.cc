@@ -91,7 +91,7 @@ int start_and_serve(const BrokerArguments& arguments) {
   const auto started = node.start();
   if (!started) {
     node.stop();
-    return is_stop_requested() ? 0 : fail(started.error().message);
+    return is_stop_requested() && !has_failed ? 0 : fail(started.error().message);
   }
   if (arguments.source.is_embedded()) print_welcome(node, shown);
   notify("READY=1\nSTATUS=Serving clients at " + node.address());
