@@ -1,0 +1,116 @@
+#!/usr/bin/env python3
+"""./dev bench --against PROGRAM: the processor time of this build as a multiple of another build's (docs/bench.md).
+
+Two runs of ./dev bench cannot show that, because the speed of a machine drifts.  Here both builds take turns in one run.
+"""
+
+import argparse
+import contextlib
+import functools
+import os
+import pathlib
+import tempfile
+from collections.abc import Callable, Iterator
+
+import bench
+import compaction
+import compare
+import ratios
+import tls
+from rows import FILLING, ROWS, Row
+from subjects import MUIR, BrokerSubject, Subject
+
+Cost = Callable[[Subject], float]  # Measures one block.
+COMPACTED_MB = 128
+
+
+@contextlib.contextmanager
+def both(make: Callable[[pathlib.Path], Subject], other: pathlib.Path) -> Iterator[list[Subject]]:
+    """Starts this build and the other one.  Each is paused until it is measured."""
+    with contextlib.ExitStack() as stack:
+        builds = []
+        for name, program in ("this", MUIR), ("other", other):
+            folder = stack.enter_context(tempfile.TemporaryDirectory(prefix="bench-", dir=os.environ.get("BENCH_DIRECTORY")))
+            bench.touch_page_cache(folder, bench.QUICK["touched"])
+            os.environ["MUIR"] = str(program)
+            build = make(pathlib.Path(folder))
+            build.name = name
+            build.start()
+            stack.callback(build.stop)
+            build.pause()
+            builds.append(build)
+        yield builds
+
+
+def plain_broker(folder: pathlib.Path) -> Subject:
+    return BrokerSubject("muir", folder)
+
+
+def tls_broker(folder: pathlib.Path) -> Subject:
+    return tls.subjects(folder)["muir"]
+
+
+def compacting_broker(folder: pathlib.Path) -> Subject:
+    return BrokerSubject("muir", folder, settings=compaction.SETTINGS)
+
+
+@functools.cache
+def filled_topic(build: Subject, partitions: int) -> str:
+    topic = build.new_topic()
+    build.resume()
+    build.drive(*FILLING, "--topic", topic, "--create-topic", partitions)
+    return topic
+
+
+def load_cost(row: Row, seconds: float, build: Subject) -> float:
+    topic = filled_topic(build, row.partitions) if row.fetches else build.new_topic()
+    return compare.per_unit(row, compare.block(row, build, topic, seconds))
+
+
+def handshake_cost(name: str, seconds: float, build: tls.TlsSubject) -> float:
+    listener, resumed, _ = tls.HANDSHAKES[name]
+    return build.shake_hands(listener, resumed, seconds)[0]
+
+
+def compaction_cost(load: str, build: Subject) -> float:
+    build.resume()
+    speed = compaction.clean_once(build, build.new_topic(), compaction.LOADS[load], COMPACTED_MB)
+    build.pause()
+    return 1 / speed
+
+
+def print_ratio(name: str, cost: Cost, builds: list[Subject], pairs: int) -> None:
+    costs: dict[str, list[float]] = {build.name: [] for build in builds}
+    for turn in ratios.order(builds, pairs):
+        for build in turn:
+            costs[build.name].append(cost(build))
+    median, low, high = ratios.median_interval(ratios.pairwise(costs["this"], costs["other"]))
+    verdict = "WORSE" if low > 1 else "better" if high < 1 else ""
+    bench.tell(f"{verdict:6} {median:.2f} [{low:.2f}, {high:.2f}] {name}")
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("program", type=pathlib.Path, help="the other build of muir")
+    parser.add_argument("rows", nargs="*", help="only the rows whose names contain one of these words")
+    parser.add_argument("--pairs", type=int, default=8)
+    parser.add_argument("--seconds", type=float, default=1)
+    options = parser.parse_intermixed_args()
+    if not options.program.is_file():
+        parser.error(f"{options.program} is not a file")
+    costs = {
+        plain_broker: {row.name: functools.partial(load_cost, row, options.seconds) for row in ROWS},
+        tls_broker: {row.name: functools.partial(load_cost, row, options.seconds) for row in tls.ROWS}
+        | {name: functools.partial(handshake_cost, name, options.seconds) for name in tls.HANDSHAKES},
+        compacting_broker: {f"compaction, {load}": functools.partial(compaction_cost, load) for load in compaction.LOADS},
+    }
+    bench.tell(f"processor time of {MUIR} as a multiple of that of {options.program}")
+    for make, rows in costs.items():
+        if names := [name for name in rows if not options.rows or any(word in name for word in options.rows)]:
+            with both(make, options.program.resolve()) as builds:
+                for name in names:
+                    print_ratio(name, rows[name], builds, options.pairs)
+
+
+if __name__ == "__main__":
+    main()
