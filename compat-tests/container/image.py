@@ -35,21 +35,22 @@ def make_base() -> None:
         buildah("commit", "--quiet", "--rm", container, BASE)
 
 
-def build(program: str) -> None:
-    """`program` is `compiled`, in the image, or `given`: build/muir.  The compiler's cache of this machine is used there."""
+def build(program: str, name: str = NAME, tree: pathlib.Path = ROOT) -> None:
+    """`program` is `compiled`, in the image, or `given`: build/muir of `tree`.  Uses the compiler cache of this machine."""
     cache = step("ccache", "--get-config", "cache_dir").strip()
     docker = ROOT / "docker"
     buildah("build", "--format", "docker", "--isolation", "chroot", "--pull-never", "--layers",
             "--volume", f"{cache}:/root/.cache/ccache", "--build-arg", f"PROGRAM={program}", "--file", docker / "Dockerfile",
-            "--ignorefile", docker / "Dockerfile.dockerignore", "--tag", NAME, ROOT, seconds=BUILD_SECONDS_MAX)
+            "--ignorefile", docker / "Dockerfile.dockerignore", "--tag", name, tree, seconds=BUILD_SECONDS_MAX)
 
 
 class Image:
     """What `docker run` would know of the image."""
 
-    def __init__(self) -> None:
-        settings = json.loads(buildah("inspect", "--type", "image", NAME))["OCIv1"]["config"]
-        health = json.loads(buildah("inspect", "--type", "image", NAME))["Docker"]["config"].get("Healthcheck") or {}
+    def __init__(self, name: str = NAME) -> None:
+        self.name = name
+        settings = json.loads(buildah("inspect", "--type", "image", name))["OCIv1"]["config"]
+        health = json.loads(buildah("inspect", "--type", "image", name))["Docker"]["config"].get("Healthcheck") or {}
         self.user: str = settings["User"]
         self.command: list[str] = settings["Entrypoint"] + settings["Cmd"]
         self.health: list[str] = health.get("Test", [])[1:]
@@ -60,7 +61,7 @@ class Image:
 
     def new_root(self) -> pathlib.Path:
         """The files of a new container."""
-        self.containers.append(buildah("from", "--pull-never", NAME))
+        self.containers.append(buildah("from", "--pull-never", self.name))
         return pathlib.Path(buildah("mount", self.containers[-1]))
 
     def remove_containers(self) -> None:

@@ -12,8 +12,9 @@ import tempfile
 import unittest
 
 from clean_root import ENVIRONMENT, CleanRoot
-from package_test import TREE, timed
+from package_test import TREE
 from test_cache import step
+from timed_step import timed
 
 WITH_PROC = 'mount -t proc proc "$0/proc" && exec chroot "$0" sh -ec "cd /muir; exec $1"'
 

@@ -1,37 +1,30 @@
 #!/usr/bin/env python3
-"""Installs, runs, upgrades and removes Muir in a new Debian, from its package and by `cmake --install`.
+"""Installs, runs, upgrades and removes Muir in a new Debian, from its package, by `cmake --install` and as an image.
 
 package_test.py [PACKAGE.deb]: the upgrade is from that package, or from one of the commit before HEAD, which is built first.
 `./dev package --test [PACKAGE.deb]` ends up here.  Needs root.
 """
 
-import contextlib
 import pathlib
 import subprocess
 import sys
 import tempfile
-import time
 import unittest
-from collections.abc import Iterator
 
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE))
+CONTAINER = HERE.parent / "container"
+sys.path[:0] = [str(HERE), str(CONTAINER)]
 
+import image  # noqa: E402
 from clean_root import CleanRoot, Service  # noqa: E402
 from test_cache import step  # noqa: E402
+from timed_step import timed  # noqa: E402
 
 TREE = HERE.parent.parent
 BUILD = TREE / "build"
 PREFIX = "/opt/muir"
 UNIT = "lib/systemd/system/muir.service"
 SETTINGS, DATA = "/etc/muir/server.properties", "/var/lib/muir"
-
-
-@contextlib.contextmanager
-def timed(what: str) -> Iterator[None]:
-    began = time.monotonic()
-    yield
-    print(f"{time.monotonic() - began:7.1f} s  {what}", flush=True)
 
 
 def build_package(tree: pathlib.Path) -> pathlib.Path:
@@ -104,6 +97,7 @@ class Package(unittest.TestCase):
         self.assertFalse(settings.parent.exists())
         self.assertFalse(self.root.inside(DATA).exists())
         self.install_by_cmake()
+        self.upgrade_an_image({"muir-previous": previous, "muir-current": package})
 
     def install_by_cmake(self) -> None:
         """Where the libraries and the user are already: the package has left them."""
@@ -115,6 +109,19 @@ class Package(unittest.TestCase):
                                stdout=subprocess.DEVNULL)
             self.root.run("install", "-d", "-o", "muir", "-g", "muir", f"{PREFIX}{DATA}")
             self.run_service(f"{PREFIX}/{UNIT}", records)
+
+    def upgrade_an_image(self, packages: dict[str, pathlib.Path]) -> None:
+        """Builds an image of each name with the program from its package."""
+        image.make_base()
+        for name, package in packages.items():
+            tree = self.folder / name
+            step("dpkg-deb", "--extract", package, tree)
+            (tree / "usr/bin").rename(tree / "build")
+            with timed(f"build the image {name}"):
+                image.build("given", name, tree)
+        subprocess.run([sys.executable, CONTAINER / "image_upgrade_test.py", *packages], check=True)
+        with timed("remove the images"):
+            image.buildah("rmi", *packages)
 
 
 if __name__ == "__main__":
