@@ -127,6 +127,14 @@ class Refusals(unittest.TestCase):
         shutil.copy(self.data / "meta.properties", self.other / "meta.properties")
         self.refuses("same directory.id", settings=[both])
 
+    @unittest.skipUnless(OURS, "this check is Muir's own")
+    def test_the_only_voter_has_another_directory_id(self):
+        self.broker.start()
+        self.broker.stop()
+        known = re.search("directory.id=(.*)", (self.data / "meta.properties").read_text())[1]
+        set_property(self.data, "directory.id", new_cluster_id())
+        self.refuses("meta.properties", "only voter", known)
+
     def test_a_directory_of_the_zookeeper_days(self):
         (self.data / "meta.properties").write_text("version=0\nbroker.id=1\n")
         self.refuses("meta.properties", "cluster id", str(self.data))

@@ -108,6 +108,8 @@ ConfigResult<> SharedServer::open_quorum() {
              field("position", recovery.cut_position), field("bytes", recovery.bytes_cut));
   }
   quorum->set_room_listener([this](bool has_room) { note_disk_space(has_room); });
+  auto has_voter = check_only_voter(quorum->voters(), *config, directories.metadata_directory_id);
+  if (!has_voter) return has_voter;
   return check_cluster(quorum->log());
 }
 

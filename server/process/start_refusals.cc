@@ -52,6 +52,21 @@ ConfigResult<> check_cluster(MetadataLog& log) {
                   fmt::join(tiered, ", ")));
 }
 
+ConfigResult<> check_only_voter(const storage::VoterSet& voters, const BrokerConfig& config, const Uuid& directory_id) {
+  const storage::Voter* const voter = voters.find(config.node_id);
+  if (voter == nullptr || voters.size() > 1 || voters.is_voter({config.node_id, directory_id})) return {};
+  for (const QuorumAddress& server : config.controller_quorum_bootstrap_servers) {
+    const auto is_server = [&](const storage::Endpoint& own) {
+      return own.host == server.host && own.port == server.port;
+    };
+    if (std::ranges::none_of(voter->endpoints, is_server)) return {};
+  }
+  return invalid_config(
+      fmt::format("{}/meta.properties has directory.id {}, but this node is the only voter of the metadata log with "
+                  "directory.id {}: restore that id",
+                  config.metadata_log_dir, directory_id.to_string(), voter->key.directory_id.to_string()));
+}
+
 ConfigResult<> check_bootstrap(storage::Disk& disk, const std::string& metadata_log_dir,
                                const std::optional<std::vector<OwnedBytes>>& bootstrap) {
   if (!bootstrap || has_segments(disk, metadata_log_dir + "/__cluster_metadata-0")) return {};

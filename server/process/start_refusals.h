@@ -4,9 +4,11 @@
 #include <string>
 #include <vector>
 
+#include "server/config/broker_config.h"
 #include "server/config/config_error.h"
 #include "server/quorum/metadata_log.h"
 #include "storage/disk/disk.h"
+#include "storage/raft/voter_set.h"
 #include "wire/base/bytes.h"
 
 namespace muir::server {
@@ -15,6 +17,10 @@ namespace muir::server {
 
 // Rejects a newer metadata.version, records that cannot be applied, and topics with tiered storage.  Blocking.
 ConfigResult<> check_cluster(MetadataLog& log);
+
+// Rejects a controller that would wait for itself: the only voter has its node id but another directory id, and it
+// knows no other controller to ask.
+ConfigResult<> check_only_voter(const storage::VoterSet& voters, const BrokerConfig& config, const Uuid& directory_id);
 
 // Rejects a new cluster that would start at a newer metadata.version.  `bootstrap` applies only if `metadata_log_dir`
 // has no metadata log yet.  To be called before that log is opened, which creates it.
