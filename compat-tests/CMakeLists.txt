@@ -117,7 +117,7 @@ add_executable(compat_load fault/history.cc fault/load.cc)
 target_link_libraries(compat_load PRIVATE PkgConfig::RDKAFKA fmt::fmt Threads::Threads)
 # Each in its short form; `./dev suites faults` runs the long ones.
 foreach(fault kill-9=kill_test power-cut=power_cut_test injected-errors=injected_errors_test full-disk=full_disk_test
-              move-log-dirs=move_test failed-log-dir=failed_dir_test)
+              no-inodes=no_inodes_test move-log-dirs=move_test failed-log-dir=failed_dir_test)
   string(REPLACE "=" ";" fault ${fault})
   list(GET fault 0 name)
   list(GET fault 1 script)

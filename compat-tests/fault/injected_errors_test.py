@@ -6,6 +6,9 @@ strace lets chosen calls on chosen files fail.  After an error that says that no
 on, and producers try again; after one that leaves unknown what is on the disk it gives the directory up, and, as it is the
 only one, stops.  Started again it has every record that it had acknowledged.  A round in which no call was made to fail
 has shown nothing, and is a failure.
+
+No room for a new file is the subject of no_inodes_test.py: strace cannot tell the calls that create a file from those that
+open one, and the kernel refuses only the former for lack of space.
 """
 
 import os
@@ -45,7 +48,6 @@ class Fault(typing.NamedTuple):
 FAULTS = (
     Fault("no room for an append", ("pwritev:error=ENOSPC:when={}..{last}",), GOES_ON),
     Fault("quota exceeded by an append", ("pwritev:error=EDQUOT:when={}..{last}",), GOES_ON),
-    Fault("no room for whatever opens a file", ("openat:error=ENOSPC:when={}..{last}",), GOES_ON, "", SMALL_SEGMENTS),
     Fault("no room for a new name", ("rename:error=ENOSPC:when={}..{last}",), GOES_ON, "", SMALL_SEGMENTS),
     Fault("no room in the metadata log", ("pwritev:error=ENOSPC:when=1..8",), GOES_ON, "__cluster_metadata-0/*.log"),
     Fault("an append fails", ("pwritev:error=EIO:when={}",), STOPS),

@@ -45,13 +45,13 @@ def shut_down(mount_point):
 class LoopDisk:
     """The image lies in `folder`, the file system is mounted at `folder`/disk."""
 
-    def __init__(self, folder, size_mib):
+    def __init__(self, folder, size_mib, inodes=None):
         self.folder, self.mount_point = folder, folder / "disk"
         self.image, self.generation = folder / "image-0", 0
         self.mount_point.mkdir(parents=True)
         with open(self.image, "wb") as file:
             file.truncate(size_mib * MIB)
-        _run("mkfs.ext4", "-q", "-F", "-m", "0", self.image)
+        _run("mkfs.ext4", "-q", "-F", "-m", "0", *(["-N", str(inodes)] if inodes else []), self.image)
         self._mount()
 
     def __enter__(self):
