@@ -7,8 +7,8 @@
 #include "server/config/broker_config.h"
 #include "server/config/config_error.h"
 #include "server/quorum/metadata_log.h"
+#include "server/quorum/metadata_quorum.h"
 #include "storage/disk/disk.h"
-#include "storage/raft/voter_set.h"
 #include "wire/base/bytes.h"
 
 namespace muir::server {
