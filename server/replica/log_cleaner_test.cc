@@ -170,6 +170,7 @@ TEST_F(LogCleanerTest, CleansInTheBackgroundUntilItIsStopped) {
 // Kafka stops its cleaner threads and starts them anew.
 TEST_F(LogCleanerTest, LooksAtOnceWhenItsSettingsChange) {
   const auto partition = open_compacted(0);
+  ASSERT_FALSE(clean());  // Reads the checkpoints on the pool now: the simulated disk is for one thread at a time.
   (void)start(a, started());
   turns();  // Nothing is there to be cleaned: it sleeps, and nobody turns the clock.
   put(partition, 40, 5), roll(partition);
