@@ -228,3 +228,7 @@ muir_compat_test(delegation-tokens 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOU
 muir_compat_test(secrets 240 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/security/secrets_test.py)
 muir_compat_test(oauth 240 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/security/oauth_test.py)
 muir_compat_test(oauth-keys 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/security/oauth_keys_test.py)
+
+add_subdirectory(hazard)
+add_subdirectory(exactly_once)
+add_subdirectory(transactions)

@@ -1,0 +1,1 @@
+# Applications that rely on exactly-once delivery.

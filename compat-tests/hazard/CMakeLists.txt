@@ -1,0 +1,1 @@
+# Requests of one transaction that are delayed until the next has begun.

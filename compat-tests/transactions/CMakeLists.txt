@@ -1,0 +1,1 @@
+# Transactions under faults, and the checker of their histories.
