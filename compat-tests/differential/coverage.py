@@ -24,7 +24,8 @@ class Coverage:
 
     def add(self, kafka, muir):
         for theirs, ours in zip(kafka, muir):
-            self.seen |= {(theirs.get("api"), error) for error in theirs["errors"] if theirs["errors"] == ours["errors"]}
+            if set(theirs["errors"]) == set(ours["errors"]):
+                self.seen |= {(theirs.get("api"), error) for error in theirs["errors"]}
 
     def add_waiting(self, kafka):
         self.waiting |= {(step.get("api"), error) for step in kafka for error in step["errors"]}

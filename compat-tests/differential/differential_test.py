@@ -31,6 +31,17 @@ SETTINGS = {
     "group.min.session.timeout.ms": "500",
     "group.max.session.timeout.ms": "60000",
     "group.max.size": "3",
+    "transaction.state.log.num.partitions": "2",
+    "transaction.abort.timed.out.transaction.cleanup.interval.ms": "200",
+}
+# The stages that begin with a restart, and the settings that each adds to those before.
+RESTARTS = {
+    "restarted": {"unstable.api.versions.enable": "true"},
+    "reconfigured": {
+        "transaction.two.phase.commit.enable": "true",
+        "transactional.id.expiration.ms": "10000",
+        "transaction.remove.expired.transaction.cleanup.interval.ms": "200",
+    },
 }
 
 
@@ -57,11 +68,13 @@ class Brokers:
         for broker in self.own:
             setattr(self, broker.kind, broker.address)
 
-    def restart(self):
-        """False if somebody else started one of them."""
+    def restart(self, settings):
+        """Starts both again with more settings.  False if somebody else started one of them."""
         if len(self.own) < 2:
             return False
         list(self.pool.map(Broker.stop, self.own))
+        for broker in self.own:
+            broker.settings = {**broker.settings, **settings}
         self.start()
         return True
 
@@ -102,8 +115,14 @@ class Run:
     def __init__(self, player, brokers_):
         self.player, self.brokers = player, brokers_
         self.coverage, self.known, self.complaints, self.played = Coverage(), KnownDifferences(), [], []
+        self.waiting = {}  # {trace: the APIs of it that Muir does not serve}
 
-    def play(self, trace, is_pending):
+    def find_waiting(self, traces):
+        served = advertised(self.player, self.brokers.muir)
+        self.waiting |= {name: missing for name, apis in self.player.apis_of(traces).items() if (missing := not_served(apis, served))}
+
+    def play(self, trace):
+        is_pending = trace.stem in self.waiting
         try:
             theirs = self.player.play(self.brokers.kafka, trace)
             ours = None if is_pending else self.player.play(self.brokers.muir, trace)
@@ -119,22 +138,23 @@ class Run:
         self.complaints += [str(found) for found in differences(trace.stem, theirs, ours) if not self.known.covers(found)]
 
 
-STAGES = ("first", "", "last", "restarted")
+STAGES = ("first", "", "last", *RESTARTS)
 
 
 def stage_of(trace):
-    """`first-*` is played before all others, alone; `last-*` after them, alone; `restarted-*` when both have restarted."""
+    """`first-*` is played before all others, alone; `last-*` after them, alone; the rest after a restart each."""
     return next((stage for stage in STAGES if stage and trace.stem.startswith(stage + "-")), "")
 
 
-def play_all(run, traces, waiting):
+def play_all(run, traces):
     by_stage = {stage: [trace for trace in traces if stage_of(trace) == stage] for stage in STAGES}
     with concurrent.futures.ThreadPoolExecutor(TRACES_AT_ONCE) as players:
         for stage in STAGES:
-            if stage == "restarted" and not (by_stage[stage] and run.brokers.restart()):
+            if not by_stage[stage] or stage in RESTARTS and not run.brokers.restart(RESTARTS[stage]):
                 continue
+            run.find_waiting(by_stage[stage])
             together = players.map if stage == "" else map
-            list(together(lambda trace: run.play(trace, trace.stem in waiting), by_stage[stage]))
+            list(together(run.play, by_stage[stage]))
 
 
 def selected(names):
@@ -146,21 +166,19 @@ def main():
     options = arguments()
     player, traces = Player(options.player), selected(options.traces)
     began = time.monotonic()
-    apis = player.apis_of(traces)
+    player.apis_of(traces)  # Reports a trace that cannot be read before the brokers start.
     with concurrent.futures.ThreadPoolExecutor(TRACES_AT_ONCE + 2) as pool, brokers(options, pool) as both:
         pairs = pool.submit(handled_pairs)
-        served = advertised(player, both.muir)
-        waiting = {trace: missing for trace in apis if (missing := not_served(apis[trace], served))}
         run = Run(player, both)
         started = time.monotonic()
-        play_all(run, traces, waiting)
+        play_all(run, traces)
         ended = time.monotonic()
         line, uncovered = run.coverage.judge(pairs.result())
     if not options.traces:
-        run.complaints += run.known.complaints(run.played) + pending_complaints(waiting) + uncovered
+        run.complaints += run.known.complaints(run.played) + pending_complaints(run.waiting) + uncovered
         run.complaints += lesson_complaints(traces)
     print("\n".join(run.complaints))
-    print(f"{len(run.played)} traces played to both, {len(waiting)} to Kafka only; {line}; "
+    print(f"{len(run.played)} traces played to both, {len(run.waiting)} to Kafka only; {line}; "
           f"{started - began:.1f} s to start, {ended - started:.1f} s to play; {len(run.complaints)} complaints")
     return 1 if run.complaints else 0
 
