@@ -36,6 +36,9 @@ SETTINGS = {
     "offsets.topic.num.partitions": "2",
     "group.initial.rebalance.delay.ms": "0",
     "group.min.session.timeout.ms": "500",
+    "transaction.state.log.num.partitions": "2",
+    "transaction.two.phase.commit.enable": "true",
+    "unstable.api.versions.enable": "true",  # For InitProducerId v6.
 }
 
 
@@ -63,7 +66,7 @@ class Case:
         return "kafka-cluster" if type_ == CLUSTER else f"c{self.number:04}-{suffix[type_]}"
 
     def needs(self, word):
-        return any(word in request for request in self.check.requests)
+        return any(word in request for request in (*self.check.prepared, *self.check.requests))
 
     def text(self, request):
         words = {"@t": self.name(TOPIC), "@gone": f"c{self.number:04}-gone", "@new": f"c{self.number:04}-new",
@@ -116,7 +119,7 @@ def acl_text(acl, host):
 
 def administration(cases):
     """The trace that a super user plays: topics, and everybody's ACLs."""
-    lines = ["FindCoordinator v1 {key: g, keyType: 0} quiet until .errorCode = NONE"]
+    lines = [f"FindCoordinator v1 {{key: g, keyType: {key_type}}} quiet until .errorCode = NONE" for key_type in (0, 1)]
     topics = [case.name(TOPIC) for case in cases if case.needs("@t") or case.needs("@id") or case.check in LISTS]
     for first in range(0, len(topics), 100):
         wanted = ", ".join(f"{{name: {name}, numPartitions: 1, replicationFactor: 1}}" for name in topics[first:first + 100])
@@ -134,8 +137,11 @@ def administration(cases):
 
 
 def loading(cases):
-    """After a start a broker lists no group until it has read it."""
+    """After a start a broker lists no group and no transaction until it has read it."""
     lines = [f'admin: from "{ADMIN_HOST}"']
+    for key in ("a", "b"):  # One in each partition of the internal topics.
+        lines.append(f"admin: OffsetFetch v5 {{groupId: {key}, topics: null}} quiet until ok")
+        lines.append(f"admin: InitProducerId v4 {{transactionalId: {key}, transactionTimeoutMs: 1000}} quiet until ok")
     lines += [f"admin: OffsetFetch v5 {{groupId: {case.name(GROUP)}, topics: null}} quiet until .errorCode = NONE"
               for case in cases if case.check in LISTS]
     return "\n".join(lines) + "\n"
@@ -151,6 +157,7 @@ def cases_trace(cases):
             name = case.name(TOPIC)
             lines.append(f"admin: Metadata v12 {{topics: [{{name: {name}}}], allowAutoTopicCreation: false}} quiet "
                          f"until .topics[0].errorCode = NONE -> $id{case.number} = .topics[0].topicId")
+        lines += [f"admin: {case.text(request)} quiet until ok" for request in case.check.prepared]
         peer = f"c{case.number:04}"
         lines.append(f'{peer}: from "{case.host}"')
         lines += [f"@{peer} {peer}: {case.text(request)} {patience_with(case)}" for request in case.check.requests]

@@ -2,16 +2,16 @@
 
 In a request `@t` is a topic that exists and `@id` its id, `@gone` and `@new` topics that do not, `@g` a group, `@x` a
 transactional id, `@host` where the request comes from; all are the case's own.  `given` are permissions that the case has
-besides, so that the one in question decides.
+besides, so that the one in question decides.  `prepared` are requests that an administrator sends first.
 """
 
 import dataclasses
 
 TOPIC, GROUP, CLUSTER, TRANSACTIONAL_ID = 2, 3, 4, 5
 ALL, READ, WRITE, CREATE, DELETE, ALTER, DESCRIBE, CLUSTER_ACTION = 2, 3, 4, 5, 6, 7, 8, 9
-DESCRIBE_CONFIGS, ALTER_CONFIGS, IDEMPOTENT_WRITE = 10, 11, 12
+DESCRIBE_CONFIGS, ALTER_CONFIGS, IDEMPOTENT_WRITE, TWO_PHASE_COMMIT = 10, 11, 12, 15
 OPERATIONS = {3: "Read", 4: "Write", 5: "Create", 6: "Delete", 7: "Alter", 8: "Describe", 9: "ClusterAction",
-              10: "DescribeConfigs", 11: "AlterConfigs", 12: "IdempotentWrite"}
+              10: "DescribeConfigs", 11: "AlterConfigs", 12: "IdempotentWrite", 15: "TwoPhaseCommit"}
 
 
 @dataclasses.dataclass
@@ -21,6 +21,7 @@ class Check:
     operation: int
     requests: list
     given: list = dataclasses.field(default_factory=list)  # (type, operation), on the case's own resources.
+    prepared: tuple[str, ...] = ()
     refusals_only: str = ""  # Why only a refusal is compared: what Muir cannot do yet when it is allowed.
     same_anyhow: str = ""    # Why the answer is the same, allowed and denied.
 
@@ -29,7 +30,6 @@ def check(name, type_, operation, *requests, given=(), **more):
     return Check(name, type_, operation, list(requests), list(given), **more)
 
 
-NO_TRANSACTIONS = "there is no transaction coordinator yet"
 RECORDS = "{records: [{key: k, value: v}]}"
 TRANSACTIONAL = "{producerId: 7, producerEpoch: 0, baseSequence: 0, transactional: true, records: [{key: k, value: v}]}"
 PARTITION = "{partitionIndex: 0, committedOffset: 3, committedLeaderEpoch: -1, committedMetadata: m}"
@@ -54,7 +54,7 @@ RECORDS_OF_TOPICS = [
     check("Produce by id", TOPIC, WRITE, f"Produce v13 {{acks: 1, timeoutMs: 5000, topicData: [{{topicId: @id, partitionData: [{{index: 0, records: {RECORDS}}}]}}, {{topicId: AAAAAAAAAAAAAAAAAAAAEQ, partitionData: [{{index: 0, records: {RECORDS}}}]}}]}}"),
     check("Produce without an answer", TOPIC, WRITE, f"Produce v9 {{acks: 0, timeoutMs: 5000, topicData: [{{name: @t, partitionData: [{{index: 0, records: {RECORDS}}}]}}]}}"),
     check("Produce in a transaction without an id", TRANSACTIONAL_ID, WRITE, f"Produce v9 {{acks: 1, timeoutMs: 5000, topicData: [{{name: @t, partitionData: [{{index: 0, records: {TRANSACTIONAL}}}]}}]}}", given=[(TOPIC, WRITE)], same_anyhow="no transactional id is named"),
-    check("Produce in a transaction", TRANSACTIONAL_ID, WRITE, f"Produce v9 {{transactionalId: @x, acks: 1, timeoutMs: 5000, topicData: [{{name: @t, partitionData: [{{index: 0, records: {TRANSACTIONAL}}}]}}, {{name: @gone, partitionData: [{{index: 0, records: {TRANSACTIONAL}}}]}}]}}", given=[(TOPIC, WRITE)], refusals_only=NO_TRANSACTIONS),
+    check("Produce in a transaction", TRANSACTIONAL_ID, WRITE, f"Produce v9 {{transactionalId: @x, acks: 1, timeoutMs: 5000, topicData: [{{name: @t, partitionData: [{{index: 0, records: {TRANSACTIONAL}}}]}}, {{name: @gone, partitionData: [{{index: 0, records: {TRANSACTIONAL}}}]}}]}}", given=[(TOPIC, WRITE)]),
     check("Fetch", TOPIC, READ, "Fetch v12 {replicaId: -1, maxWaitMs: 0, minBytes: 0, maxBytes: 100000, topics: [{topic: @t, partitions: [{partition: 0, currentLeaderEpoch: -1, fetchOffset: 0, lastFetchedEpoch: -1, logStartOffset: -1, partitionMaxBytes: 1000}]}, {topic: @gone, partitions: [{partition: 0, currentLeaderEpoch: -1, fetchOffset: 0, lastFetchedEpoch: -1, logStartOffset: -1, partitionMaxBytes: 1000}]}], forgottenTopicsData: []}"),
     check("Fetch by id", TOPIC, READ, "Fetch v13 {replicaId: -1, maxWaitMs: 0, minBytes: 0, maxBytes: 100000, topics: [{topicId: @id, partitions: [{partition: 0, currentLeaderEpoch: -1, fetchOffset: 0, lastFetchedEpoch: -1, logStartOffset: -1, partitionMaxBytes: 1000}]}], forgottenTopicsData: []}", "Fetch v13 {replicaId: -1, maxWaitMs: 0, minBytes: 0, maxBytes: 100000, topics: [{topicId: AAAAAAAAAAAAAAAAAAAAEQ, partitions: [{partition: 0, currentLeaderEpoch: -1, fetchOffset: 0, lastFetchedEpoch: -1, logStartOffset: -1, partitionMaxBytes: 1000}]}], forgottenTopicsData: []}"),
     # CVE-2018-1288: who says that he is a replica.
@@ -89,7 +89,7 @@ TOPICS = [
 
 GROUPS = [
     check("FindCoordinator", GROUP, DESCRIBE, "FindCoordinator v4 {keyType: 0, coordinatorKeys: [@g]}", "FindCoordinator v3 {keyType: 0, key: @g}"),
-    check("FindCoordinator of a transaction", TRANSACTIONAL_ID, DESCRIBE, "FindCoordinator v4 {keyType: 1, coordinatorKeys: [@x]}", refusals_only=NO_TRANSACTIONS),
+    check("FindCoordinator of a transaction", TRANSACTIONAL_ID, DESCRIBE, "FindCoordinator v4 {keyType: 1, coordinatorKeys: [@x]}", "FindCoordinator v3 {keyType: 1, key: @x}"),
     check("FindCoordinator of a share partition", CLUSTER, CLUSTER_ACTION, "FindCoordinator v6 {keyType: 2, coordinatorKeys: [\"@g:@id:0\"]}", refusals_only="there are no share groups yet"),
     check("JoinGroup", GROUP, READ, "JoinGroup v5 {groupId: @g, sessionTimeoutMs: 6000, rebalanceTimeoutMs: 6000, memberId: \"\", protocolType: consumer, protocols: [{name: range, metadata: 0x00}]}"),
     check("SyncGroup", GROUP, READ, "SyncGroup v5 {groupId: @g, generationId: 1, memberId: nobody, protocolType: consumer, protocolName: range, assignments: []}"),
@@ -105,7 +105,49 @@ GROUPS = [
     check("OffsetDelete, the group", GROUP, DELETE, "OffsetDelete v0 {groupId: @g, topics: [{name: @t, partitions: [{partitionIndex: 0}]}]}", given=[(TOPIC, READ)]),
     check("OffsetDelete, the topic", TOPIC, READ, f"OffsetCommit v8 {{groupId: @g, generationIdOrMemberEpoch: -1, memberId: \"\", topics: [{{name: @t, partitions: [{PARTITION}]}}]}}", "OffsetDelete v0 {groupId: @g, topics: [{name: @t, partitions: [{partitionIndex: 0}]}, {name: @gone, partitions: [{partitionIndex: 0}]}]}", given=[(GROUP, DELETE), (GROUP, READ)]),
     check("DeleteGroups", GROUP, DELETE, "DeleteGroups v2 {groupsNames: [@g]}"),
-    check("InitProducerId of a transaction", TRANSACTIONAL_ID, WRITE, "InitProducerId v4 {transactionalId: \"\", transactionTimeoutMs: 1000}"),
+]
+
+# `$p` is the producer id of `@x`.
+INITIALIZED = ("InitProducerId v5 {transactionalId: @x, transactionTimeoutMs: 900000} -> $p = .producerId",)
+PRODUCER = "transactionalId: @x, producerId: $p, producerEpoch: 0"
+ONGOING = (*INITIALIZED, f"AddPartitionsToTxn v5 {{transactions: [{{{PRODUCER}, topics: [{{name: @t, partitions: [0]}}]}}]}}")
+DESCRIBE_TRANSACTION = "DescribeTransactions v0 {transactionalIds: [@x, @gone]}"
+TWO_PHASE = "InitProducerId v6 {transactionalId: @x, transactionTimeoutMs: 1000, enable2Pc: true}"
+ADD_OFFSETS = f"AddOffsetsToTxn v4 {{{PRODUCER}, groupId: @g}}"
+OF_PRODUCER = "{producerId: $p, producerEpoch: 0, baseSequence: 0, transactional: true, records: [{key: k, value: v}]}"
+PRODUCE_AND_ADD = f"Produce v12 {{transactionalId: @x, acks: -1, timeoutMs: 5000, topicData: [{{name: @t, partitionData: [{{index: 0, records: {OF_PRODUCER}}}]}}]}}"
+COMMIT_BY_NAME = f"TxnOffsetCommit v5 {{{PRODUCER}, groupId: @g, topics: [{{name: @t, partitions: [{PARTITION}]}}, {{name: @gone, partitions: [{PARTITION}]}}]}}"
+COMMIT_BY_ID = f"TxnOffsetCommit v6 {{{PRODUCER}, groupId: @g, topics: [{{topicId: @id, partitions: [{PARTITION}]}}, {{topicId: AAAAAAAAAAAAAAAAAAAAEQ, partitions: [{PARTITION}]}}]}}"
+MARKER = "WriteTxnMarkers v1 {markers: [{producerId: $p, producerEpoch: 0, transactionResult: false, topics: [{name: @t, partitionIndexes: [0]}]}]}"
+EITHER_SUFFICES = "Alter or ClusterAction suffices, and a case that is denied one has the other"
+
+
+def add_partitions(*topics: str) -> str:
+    named = ", ".join(f"{{name: {topic}, partitions: [0]}}" for topic in topics)
+    return f"AddPartitionsToTxn v3 {{v3AndBelowTransactionalId: @x, v3AndBelowProducerId: $p, v3AndBelowProducerEpoch: 0, v3AndBelowTopics: [{named}]}}"
+
+
+# Where the case may describe the transaction, the last request shows that a refused one has changed nothing.
+TRANSACTIONS = [
+    check("InitProducerId of a transaction", TRANSACTIONAL_ID, WRITE, "InitProducerId v4 {transactionalId: \"\", transactionTimeoutMs: 1000}", "InitProducerId v4 {transactionalId: @x, transactionTimeoutMs: 0}", "InitProducerId v4 {transactionalId: @x, transactionTimeoutMs: 1000}", DESCRIBE_TRANSACTION, given=[(TRANSACTIONAL_ID, DESCRIBE)], prepared=INITIALIZED),
+    check("InitProducerId with two-phase commit", TRANSACTIONAL_ID, TWO_PHASE_COMMIT, TWO_PHASE, DESCRIBE_TRANSACTION, given=[(TRANSACTIONAL_ID, WRITE)], prepared=INITIALIZED),
+    check("InitProducerId with two-phase commit, the write", TRANSACTIONAL_ID, WRITE, TWO_PHASE, DESCRIBE_TRANSACTION, given=[(TRANSACTIONAL_ID, TWO_PHASE_COMMIT)], prepared=INITIALIZED),
+    check("AddPartitionsToTxn, the transaction", TRANSACTIONAL_ID, WRITE, add_partitions("@t", "@gone"), add_partitions("@t"), DESCRIBE_TRANSACTION, given=[(TOPIC, WRITE), (TRANSACTIONAL_ID, DESCRIBE)], prepared=INITIALIZED),
+    check("AddPartitionsToTxn, the topic", TOPIC, WRITE, add_partitions("@t", "@gone"), add_partitions("@t", "__consumer_offsets"), add_partitions("@t"), DESCRIBE_TRANSACTION, given=[(TRANSACTIONAL_ID, WRITE)], prepared=INITIALIZED),
+    check("AddPartitionsToTxn, as a broker", CLUSTER, CLUSTER_ACTION, ONGOING[-1], f"AddPartitionsToTxn v4 {{transactions: [{{{PRODUCER}, verifyOnly: true, topics: [{{name: @t, partitions: [0]}}]}}]}}", DESCRIBE_TRANSACTION, given=[(TRANSACTIONAL_ID, DESCRIBE)], prepared=INITIALIZED),
+    check("Produce that adds to a transaction", TRANSACTIONAL_ID, WRITE, PRODUCE_AND_ADD, DESCRIBE_TRANSACTION, given=[(TOPIC, WRITE), (TRANSACTIONAL_ID, DESCRIBE)], prepared=INITIALIZED),
+    check("Produce that adds to a transaction, the topic", TOPIC, WRITE, PRODUCE_AND_ADD, DESCRIBE_TRANSACTION, given=[(TRANSACTIONAL_ID, WRITE)], prepared=INITIALIZED),
+    check("AddOffsetsToTxn, the transaction", TRANSACTIONAL_ID, WRITE, ADD_OFFSETS, f"AddOffsetsToTxn v0 {{{PRODUCER}, groupId: foreign}}", DESCRIBE_TRANSACTION, given=[(GROUP, READ), (TRANSACTIONAL_ID, DESCRIBE)], prepared=INITIALIZED),
+    check("AddOffsetsToTxn, the group", GROUP, READ, ADD_OFFSETS, DESCRIBE_TRANSACTION, given=[(TRANSACTIONAL_ID, WRITE)], prepared=INITIALIZED),
+    check("TxnOffsetCommit, the transaction", TRANSACTIONAL_ID, WRITE, COMMIT_BY_NAME, COMMIT_BY_ID, COMMIT_BY_NAME.replace("@g,", "foreign,"), DESCRIBE_TRANSACTION, given=[(GROUP, READ), (TOPIC, READ), (TRANSACTIONAL_ID, DESCRIBE)], prepared=INITIALIZED),
+    check("TxnOffsetCommit, the group", GROUP, READ, COMMIT_BY_NAME, COMMIT_BY_ID, DESCRIBE_TRANSACTION, given=[(TRANSACTIONAL_ID, WRITE), (TOPIC, READ)], prepared=INITIALIZED),
+    check("TxnOffsetCommit, the topic", TOPIC, READ, COMMIT_BY_NAME, COMMIT_BY_ID, DESCRIBE_TRANSACTION, given=[(TRANSACTIONAL_ID, WRITE), (GROUP, READ)], prepared=INITIALIZED),
+    check("EndTxn", TRANSACTIONAL_ID, WRITE, "EndTxn v0 {transactionalId: @x, producerId: $p, producerEpoch: 7, committed: true}", f"EndTxn v5 {{{PRODUCER}, committed: true}}", prepared=ONGOING),
+    check("WriteTxnMarkers, as a broker", CLUSTER, CLUSTER_ACTION, MARKER, prepared=INITIALIZED, same_anyhow=EITHER_SUFFICES),
+    check("WriteTxnMarkers, as an operator", CLUSTER, ALTER, MARKER, prepared=INITIALIZED, same_anyhow=EITHER_SUFFICES),
+    check("DescribeTransactions", TRANSACTIONAL_ID, DESCRIBE, DESCRIBE_TRANSACTION, given=[(TOPIC, DESCRIBE)], prepared=ONGOING),
+    check("DescribeTransactions, the topic", TOPIC, DESCRIBE, DESCRIBE_TRANSACTION, given=[(TRANSACTIONAL_ID, DESCRIBE)], prepared=ONGOING),
+    check("ListTransactions", TRANSACTIONAL_ID, DESCRIBE, "ListTransactions v0 {producerIdFilters: [$p]}", "ListTransactions v2 {transactionalIdPattern: @x}", prepared=ONGOING),
 ]
 
 CONFIGS = [
@@ -157,4 +199,4 @@ def operations_shown():
     return rows
 
 
-CHECKS = LISTS + RECORDS_OF_TOPICS + GROUPS + CONFIGS + OPERATORS + operations_shown() + TOPICS
+CHECKS = LISTS + RECORDS_OF_TOPICS + GROUPS + TRANSACTIONS + CONFIGS + OPERATORS + operations_shown() + TOPICS
