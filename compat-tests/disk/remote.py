@@ -7,8 +7,11 @@ JAVA = pathlib.Path(__file__).resolve().parent.parent / "lib" / "java"
 
 
 class Remote:
+    def __init__(self, main_class: str = "muir.compat.Remote") -> None:
+        self.main_class = main_class
+
     def __enter__(self):
-        self.process = subprocess.Popen([JAVA, "-J-Dlog.level=off", "muir.compat.Remote"], stdin=subprocess.PIPE,
+        self.process = subprocess.Popen([JAVA, "-J-Dlog.level=off", self.main_class], stdin=subprocess.PIPE,
                                         stdout=subprocess.PIPE, text=True)
         return self
 

@@ -1,0 +1,54 @@
+#!/usr/bin/env python3
+"""The broker under test and Apache Kafka take turns on one directory, and each ends the transactions that the other began.
+
+The Java producers keep running (muir.compat.TransactionTurns).  A turn leaves transactional ids that are empty, complete,
+and ongoing with records and pending group offsets.  The next broker must describe them in the same way.  Then it commits,
+aborts, fences and expires them.  Each broker takes over once with each transaction.version, and once after kill -9.
+"""
+
+import pathlib
+import sys
+import tempfile
+import time
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
+
+from broker_process import Broker, default_kind  # noqa: E402
+from remote import Remote  # noqa: E402
+
+OURS, THEIRS = default_kind(), "kafka"
+# The broker, the transaction.version with which it begins transactions, and how its turn ends.
+TURNS = [(OURS, 2, "kill"), (THEIRS, 2, "kill"), (OURS, 1, "stop"), (THEIRS, 1, "stop"), (OURS, None, "stop")]
+SETTINGS = {"offsets.topic.num.partitions": "2", "transaction.state.log.num.partitions": "2",
+            "transaction.abort.timed.out.transaction.cleanup.interval.ms": "200",
+            # Apache Kafka waits until the session of a killed broker has expired.
+            "broker.session.timeout.ms": "2000", "broker.heartbeat.interval.ms": "200"}
+
+
+def take_turn(remote: Remote, folder: pathlib.Path, turn: int) -> None:
+    kind, version, end = TURNS[turn]
+    broker, began, done = Broker(folder, kind, SETTINGS), time.monotonic(), []
+    try:
+        address = broker.start()
+        if turn > 0:
+            remote.ask("finish")
+            done.append(f"ended the transactions of {TURNS[turn - 1][0]}")
+        if version is not None:
+            remote.ask("begin", address, version)
+            done.append(f"began transactions of version {version}")
+        broker.stop() if end == "stop" else broker.kill()
+    except BaseException:
+        print(f"-- {kind}, turn {turn}: the end of its log\n{broker.log_tail()}")
+        broker.kill()
+        raise
+    print(f"ok      turn {turn}: {kind} {', '.join(done)}; {end} ({time.monotonic() - began:.1f} s)", flush=True)
+
+
+def main() -> None:
+    with tempfile.TemporaryDirectory(prefix="open-transactions-") as folder, Remote("muir.compat.TransactionTurns") as remote:
+        for turn in range(len(TURNS)):
+            take_turn(remote, pathlib.Path(folder), turn)
+
+
+if __name__ == "__main__":
+    main()
