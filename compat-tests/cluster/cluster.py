@@ -105,7 +105,8 @@ class Cluster:
         initial = ",".join(f"{node.node_id}@{node.controller}:{new_directory_id()}" for node in voters)
         options = list(format_options)
         if any(node.kind != "muir" for node in nodes):
-            options += [part for feature in COMMON_FEATURES for part in ("--feature", feature)]
+            chosen = {option.split("=")[0] for option in options}
+            options += [part for feature in COMMON_FEATURES if feature.split("=")[0] not in chosen for part in ("--feature", feature)]
         for node in nodes:
             node.write_settings(self.controllers)
             node.format_for(self.cluster_id, [*options, "--initial-controllers", initial] if node in voters else options)
@@ -148,17 +149,17 @@ class Cluster:
     def node(self, node_id: int) -> Node:
         return next(node for node in self.all_nodes if node.node_id == node_id)
 
-    def is_whole(self, topic: str, partitions: int) -> bool:
-        """Every node says that every partition has a leader, and all three replicas in sync."""
+    def is_whole(self, topic: str, partitions: int, replicas: int = 3) -> bool:
+        """Every node says that every partition has a leader, and all its replicas in sync."""
         try:
             states = [partitions_of(node.address, topic) for node in self.nodes]
         except OSError:
             return False
-        return all(len(state) == partitions and all(len(one.in_sync) == 3 and one.leader >= 0 for one in state)
+        return all(len(state) == partitions and all(len(one.in_sync) == replicas and one.leader >= 0 for one in state)
                    for state in states)
 
-    def wait_until_whole(self, topic: str, partitions: int) -> None:
-        wait_until("all replicas are in sync", lambda: self.is_whole(topic, partitions), 90)
+    def wait_until_whole(self, topic: str, partitions: int, replicas: int = 3) -> None:
+        wait_until("all replicas are in sync", lambda: self.is_whole(topic, partitions, replicas), 90)
 
     def lead_by_preference(self, topic: str, node: Node) -> None:
         """Elects the preferred leaders, and returns when `node` knows that it leads a partition of the topic."""

@@ -25,6 +25,8 @@ class Machine:
 
 
 LOOPBACK = Machine()
+CLIENTS = Machine()  # This machine, as separate machines reach it.
+CLIENTS.host = f"{NETWORK}.254"
 
 
 def run(*command: str) -> None:
@@ -34,7 +36,7 @@ def run(*command: str) -> None:
 def make_bridge() -> None:
     """Connects the machines with each other and with this process, which runs in a network namespace of the test."""
     run("ip", "link", "add", BRIDGE, "type", "bridge")
-    run("ip", "address", "add", f"{NETWORK}.254/24", "dev", BRIDGE)
+    run("ip", "address", "add", f"{CLIENTS.host}/24", "dev", BRIDGE)
     run("ip", "link", "set", BRIDGE, "up")
 
 

@@ -27,10 +27,10 @@ NOT_READY = {3, 5, 6}  # Unknown topic or partition, leader not available, not l
 
 
 class Progress:
-    """How many records were acknowledged, by the history as it grows."""
+    """How many events of a growing history contain `text`: by default, how many records were acknowledged."""
 
-    def __init__(self, path):
-        self.path, self.at, self.count = path, 0, 0
+    def __init__(self, path, text=b'"op":"ok"'):
+        self.path, self.text, self.at, self.count = path, text, 0, 0
         path.touch()
 
     def update(self):
@@ -38,7 +38,7 @@ class Progress:
             file.seek(self.at)
             data = file.read()
         self.at += len(data)
-        self.count += data.count(b'"op":"ok"')
+        self.count += data.count(self.text)
         return self.count
 
 

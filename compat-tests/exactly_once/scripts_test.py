@@ -1,0 +1,177 @@
+#!/usr/bin/env python3
+"""scripts_test.py [SCRIPT ...]: short transactional workloads, each on a new cluster.  The checker must find nothing.
+
+scripts_test.py --mutant NAME PROGRAM: runs the script for a deliberate bug of simulation/mutants.py on a broker that has
+it.  The checker must flag it.
+"""
+
+import os
+import pathlib
+import signal
+import sys
+import tempfile
+import time
+from collections.abc import Callable
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "cluster"))
+
+from check_transactions import Complaint, complaints, report  # noqa: E402
+from cluster import Cluster, wait_until  # noqa: E402
+from cluster_state import partitions_of  # noqa: E402
+from history import History  # noqa: E402
+from kafka_messages import create_topic  # noqa: E402
+from raw_connection import RawConnection  # noqa: E402
+from scripted_client import TOPIC, Producer, Session  # noqa: E402
+from transactional_load import TRANSACTIONS, cluster_settings  # noqa: E402
+
+FETCH_WAIT_SECONDS = 0.1
+# A node that is frozen for the time of a script stays in sync.
+THREE_NODES = {"replica.fetch.wait.max.ms": str(int(FETCH_WAIT_SECONDS * 1000)), "replica.lag.time.max.ms": "30000",
+               "broker.session.timeout.ms": "4000"}
+
+
+def crash(cluster: Cluster) -> None:
+    cluster.nodes[0].kill()
+    cluster.start()
+
+
+def retry(_: Cluster, session: Session) -> None:
+    producer = Producer(session, "one")
+    producer.begin()
+    send_again = producer.send()
+    producer.send()
+    send_again()
+    producer.commit()
+
+
+def retry_after_restart(cluster: Cluster, session: Session) -> None:
+    """The producer's state comes from the log after a crash, and from a snapshot after a clean stop."""
+    producer = Producer(session, "one")
+    producer.begin()
+    send_again = producer.send()
+    crash(cluster)
+    send_again()
+    cluster.nodes[0].stop()
+    cluster.start()
+    send_again()
+    producer.commit()
+
+
+def read_while_open(_: Cluster, session: Session) -> None:
+    producer = Producer(session, "one")
+    for number, end in enumerate((producer.commit, producer.abort)):
+        producer.begin()
+        producer.send()
+        session.read(f"reader-{number}")
+        end()
+
+
+def commit_after_abort(_: Cluster, session: Session) -> None:
+    producer = Producer(session, "one")
+    for end in producer.abort, producer.commit:
+        producer.begin()
+        producer.send()
+        end()
+
+
+def late_marker(_: Cluster, session: Session) -> None:
+    """The marker of an aborted transaction arrives once more, during a transaction of the next epoch."""
+    former = Producer(session, "one")
+    former.begin()
+    former.send()
+    former.abort()
+    successor = Producer(session, "one")
+    successor.begin()
+    successor.send()
+    former.deliver_abort_marker(coordinator_epoch=0)
+    successor.send()
+    successor.commit()
+
+
+def offsets_across_restart(cluster: Cluster, session: Session) -> None:
+    producer = Producer(session, "one")
+    for start, end in (0, producer.commit), (5, producer.abort):
+        producer.begin()
+        producer.send()
+        producer.send_offset(start, start + 5)
+        crash(cluster)
+        end()
+        session.fetch_offset()
+
+
+def abort_before_restart(cluster: Cluster, session: Session) -> None:
+    """The index of aborted transactions is rebuilt after a crash, and loaded after a clean stop."""
+    commit_after_abort(cluster, session)
+    session.wait_until_stable()
+    crash(cluster)
+    session.read("after-crash")
+    cluster.nodes[0].stop()
+    cluster.start()
+
+
+def commit_without_followers(cluster: Cluster, session: Session) -> None:
+    """The coordinator gets EndTxn while its followers are frozen, and then fails.  A successor ends what is open."""
+    producer = Producer(session, "one")
+    producer.begin()
+    producer.send()
+    cluster.wait_until_whole(TRANSACTIONS, len(partitions_of(session.addresses[0], TRANSACTIONS)))
+    coordinator = cluster.node(session.find_coordinator("one", is_transactional=True))
+    followers = [node for node in cluster.nodes if node is not coordinator]
+    for node in followers:
+        os.kill(node.process.pid, signal.SIGSTOP)
+    time.sleep(5 * FETCH_WAIT_SECONDS)  # A fetch that still waits would carry the record to a follower.
+    producer.try_to_commit(coordinator.address, seconds=1)
+    coordinator.kill()
+    for node in followers:
+        os.kill(node.process.pid, signal.SIGCONT)
+    session.addresses = [node.address for node in followers]
+    successor = Producer(session, "one")
+    successor.begin()
+    successor.send()
+    successor.commit()
+
+
+Script = Callable[[Cluster, Session], None]
+NODES: dict[Script, int] = {retry: 1, retry_after_restart: 1, read_while_open: 1, commit_after_abort: 1, late_marker: 1,
+                            offsets_across_restart: 1, abort_before_restart: 1, commit_without_followers: 3}
+# The script that shows each bug, and the check that has to flag it.
+MUTANTS: dict[str, tuple[Script, str]] = {
+    "forgets_producers_at_restart": (retry_after_restart, "C3"),
+    "reads_beyond_the_stable_offset": (read_while_open, "C8"),
+    "skips_abort_markers": (commit_after_abort, "C1"),
+    "applies_markers_to_newer_epochs": (late_marker, "C9"),
+    "misplaces_duplicates": (retry, "C11"),
+    "responds_before_the_append": (commit_without_followers, "C4"),
+    "drops_pending_offsets_on_replay": (offsets_across_restart, "C12"),
+    "loses_the_aborted_index": (abort_before_restart, "C1"),
+}
+
+
+def run(script: Script) -> list[Complaint]:
+    began, nodes = time.monotonic(), NODES[script]
+    settings = {**cluster_settings(nodes), **(THREE_NODES if nodes > 1 else {})}
+    with tempfile.TemporaryDirectory(prefix="scripts-") as folder, Cluster(
+            pathlib.Path(folder), settings, [None] * nodes, format_options=["--feature", "transaction.version=2"]) as cluster:
+        with RawConnection(cluster.nodes[0].address, timeout=60) as connection:
+            wait_until("the topic is created", lambda: create_topic(connection, TOPIC, replicas=nodes) == 0)
+        session = Session([node.address for node in cluster.nodes])
+        script(cluster, session)
+        session.read_finally()
+    found = complaints(History(session.events))
+    print(f"{script.__name__}, {time.monotonic() - began:.1f} s: {report(found)}", flush=True)
+    return found
+
+
+def main() -> int:
+    match sys.argv[1:]:
+        case ["--mutant", name, program]:
+            os.environ.update(MUIR=program, BROKER_KIND="muir")
+            script, check = MUTANTS[name]
+            return 0 if any(complaint.check == check for complaint in run(script)) else 1
+        case names:
+            scripts = {script.__name__: script for script in NODES}
+            return 1 if [name for name in names or scripts if run(scripts[name])] else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
