@@ -80,7 +80,11 @@ class Partition final : public std::enable_shared_from_this<Partition>, private 
   // Appends to the log of the leader, in the order of the calls.  `all_in_sync` (acks=-1): refuses at once what
   // min.insync.replicas would not let commit.  `records` stays alive and untouched until the task has ended.
   // Fails with not_leader_or_follower, not_enough_replicas, or what the log said.
-  Task<Append> append(MutableByteView records, bool all_in_sync, storage::AppendOrigin origin);
+  Task<Append> append(MutableByteView records, bool all_in_sync, storage::AppendOrigin origin,
+                      storage::TransactionChecks checks = {});
+  // Called before the coordinator is asked whether this partition belongs to a transaction (KIP-890).  Returns what
+  // append() has to check afterwards.  Fails with not_leader_or_follower or invalid_producer_epoch.
+  Result<storage::TransactionChecks> begin_verification(const storage::UnverifiedBatch& batch);
   // Waits until every in-sync replica has everything below `end`.  Fails with request_timed_out,
   // not_enough_replicas_after_append, and not_leader_or_follower if leadership was lost at any time since the epoch
   // `appended_in`: other records may have these offsets now.

@@ -16,7 +16,8 @@ bool hides_log_start(const Error& error) {
 
 }  // namespace
 
-Task<Partition::Append> Partition::append(MutableByteView records, bool all_in_sync, storage::AppendOrigin origin) {
+Task<Partition::Append> Partition::append(MutableByteView records, bool all_in_sync, storage::AppendOrigin origin,
+                                          storage::TransactionChecks checks) {
   const auto self = shared_from_this();
   const SamePayer payer;
   const auto turn = co_await changes_.turn();
@@ -25,10 +26,13 @@ Task<Partition::Append> Partition::append(MutableByteView records, bool all_in_s
   Append answer;
   if (const auto checked = check(std::nullopt, true); !checked) {
     answer.error = checked.error();
+  } else if (checks.guard && !has_led_since(checks.verified_in)) {
+    answer.error = ReplicaErrc::not_leader_or_follower;  // Another leader may have ended the transaction.
   } else if (all_in_sync && state_.is_under_min_isr()) {
     answer.error = ReplicaErrc::not_enough_replicas;
   } else {
-    const auto appended = co_await log_->append_as_leader(records, state_.leader_epoch(), origin, &answer.rejection);
+    const auto appended =
+        co_await log_->append_as_leader(records, state_.leader_epoch(), origin, &answer.rejection, checks);
     if (appended) {
       answer.info = *appended;
       answer.leader_epoch = state_.leader_epoch();
@@ -41,6 +45,13 @@ Task<Partition::Append> Partition::append(MutableByteView records, bool all_in_s
   if (answer.error)
     answer.info.log_start_offset = hides_log_start(answer.error) ? kNoOffset : state_.log_start_offset();
   co_return answer;
+}
+
+Result<storage::TransactionChecks> Partition::begin_verification(const storage::UnverifiedBatch& batch) {
+  if (const auto checked = check(std::nullopt, true); !checked) return checked.error();
+  const auto guard = log_->begin_verification(batch);
+  if (!guard) return guard.error();
+  return storage::TransactionChecks{.guard = *guard, .verified_in = state_.leader_epoch()};
 }
 
 Task<Result<void>> Partition::await_committed(Offset end, Epoch appended_in, Instant deadline) {

@@ -43,6 +43,24 @@ TEST_F(PartitionTest, OneReplicaCommitsWhatItsLogHasAccepted) {
   EXPECT_FALSE(answer->aborted_transactions);
 }
 
+TEST_F(PartitionTest, AVerificationDoesNotOutlastTheLeadership) {
+  const auto partition = open_leader(0);
+  const storage::UnverifiedBatch unverified{ProducerId{7}, 0, 0};
+  OwnedBytes batch = storage::testing::make_batch(
+      {.producer_id = 7, .producer_epoch = 0, .base_sequence = 0, .is_transactional = true});
+  const auto append_with = [&](storage::TransactionChecks checks) {
+    return run(home(partition), partition->append(batch, true, storage::AppendOrigin::client, checks)).error;
+  };
+  const storage::TransactionChecks before = *partition->begin_verification(unverified);
+
+  follow(partition, 1);
+  EXPECT_EQ(partition->begin_verification(unverified).error(), ReplicaErrc::not_leader_or_follower);
+  lead(partition, kAlone, kAlone, 2);
+
+  EXPECT_EQ(append_with(before), ReplicaErrc::not_leader_or_follower);
+  EXPECT_FALSE(append_with(*partition->begin_verification(unverified)));
+}
+
 TEST_F(PartitionTest, OnlyTheLeaderAppends) {
   const auto partition = open(0);
 

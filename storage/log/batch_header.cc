@@ -1,5 +1,9 @@
 #include "storage/log/batch_header.h"
 
+#include <array>
+
+#include "wire/base/check.h"
+#include "wire/record/batch_builder.h"
 #include "wire/record/record.h"
 
 namespace muir::storage {
@@ -21,6 +25,17 @@ std::optional<EndTxnMarker> EndTxnMarker::of(const wire::BatchView& batch) {
   const auto type = load_big_endian<std::int16_t>(record.key->data() + 2);
   if (type != kAbort && type != kCommit) return std::nullopt;
   return EndTxnMarker{type == kAbort, load_big_endian<std::int32_t>(record.value->data() + 2), record.timestamp};
+}
+
+OwnedBytes EndTxnMarker::to_batch(ProducerId producer_id, std::int16_t producer_epoch) const {
+  std::array<std::byte, 4> key{};
+  std::array<std::byte, 6> value{};
+  store_big_endian<std::int16_t>(key.data() + 2, is_abort ? kAbort : kCommit);
+  store_big_endian<std::int32_t>(value.data() + 2, coordinator_epoch);
+  wire::BatchBuilder builder(
+      {.producer_id = producer_id, .producer_epoch = producer_epoch, .is_transactional = true, .is_control = true});
+  CHECK(builder.append({timestamp, ByteView(key), ByteView(value), {}}));
+  return builder.build().value();
 }
 
 }  // namespace muir::storage

@@ -68,6 +68,9 @@ struct EndTxnMarker {
 
   // Of a whole control batch; nothing when its first record is no commit or abort, or cannot be read.
   static std::optional<EndTxnMarker> of(const wire::BatchView& batch);
+
+  // Returns the control batch that ends this producer's transaction.
+  OwnedBytes to_batch(ProducerId producer_id, std::int16_t producer_epoch) const;
 };
 
 }  // namespace muir::storage

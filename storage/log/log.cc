@@ -149,7 +149,10 @@ bool Log::has_timed_chores() const {
   return trash_.size() > 0 || has_chores() || (flushes_by_time && recovery_point() < log_end_offset_);
 }
 
-void Log::forget_expired_producers() { producers_.remove_expired(clock_.wall_ms(), config_.producer_id_expiration_ms); }
+void Log::forget_expired_producers() {
+  producers_.remove_expired(clock_.wall_ms(), config_.producer_id_expiration_ms);
+  guards_.remove_expired(clock_.wall_ms(), config_.producer_id_expiration_ms);
+}
 
 Task<Result<void>> Log::do_chores() {
   const auto may = usable();

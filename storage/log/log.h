@@ -23,6 +23,7 @@
 #include "storage/log/record_rejection.h"
 #include "storage/log/segment_list.h"
 #include "storage/log/segment_trash.h"
+#include "storage/log/transaction_guards.h"
 #include "wire/base/clock.h"
 #include "wire/base/uuid.h"
 
@@ -121,7 +122,12 @@ class Log {
   // their offsets and epoch already and are taken as they are.
   Task<Result<AppendInfo>> append_as_leader(MutableByteView records, Epoch leader_epoch,
                                             AppendOrigin origin = AppendOrigin::client,
-                                            RecordRejection* rejection = nullptr);
+                                            RecordRejection* rejection = nullptr, TransactionChecks checks = {});
+
+  // As TransactionGuards::begin().
+  Result<VerificationGuard> begin_verification(const UnverifiedBatch& batch) {
+    return guards_.begin(batch, producers_, clock_.wall_ms());
+  }
 
   // Appends a leader's batches as they are: offsets, epochs and timestamps are theirs.  Batches of a later epoch than
   // `leader_epoch` are left out, with all that follow.  Fails with unexpected_append_offset and offsets_out_of_order.
@@ -275,6 +281,7 @@ class Log {
   SegmentList segments_;  // Never empty once open.
   LeaderEpochFile epochs_;
   ProducerState producers_;
+  TransactionGuards guards_;
   ProducerSnapshots snapshots_;
   SegmentTrash trash_;
   bool needs_space_ = false;  // Something was refused because the disk is full.

@@ -14,6 +14,7 @@ namespace muir::storage {
 // Each of `headers` describes the batch at the same place of the bytes, which stand in `parts` one behind the other.
 struct Log::Batches {
   AppendOrigin origin = AppendOrigin::client;
+  TransactionChecks checks;
   // A producer's append is one batch.
   boost::container::small_vector<BatchHeader, 1> headers;
   boost::container::small_vector<std::optional<EndTxnMarker>, 1> markers;
@@ -71,6 +72,11 @@ std::optional<std::size_t> unfolded_here_max(ByteView records, const LogConfig& 
   return max;
 }
 
+bool is_control_batch(ByteView records) {
+  const auto batch = wire::BatchView::parse(records);
+  return batch && batch->is_control();
+}
+
 // Its buffers are large and outlive no call: one serves all logs of a thread, be it a shard's or one of the pool.
 RecordValidator& validator_of_this_thread() {
   thread_local RecordValidator validator;
@@ -80,7 +86,7 @@ RecordValidator& validator_of_this_thread() {
 }  // namespace
 
 Task<Result<AppendInfo>> Log::append_as_leader(MutableByteView records, Epoch leader_epoch, AppendOrigin origin,
-                                               RecordRejection* rejection) {
+                                               RecordRejection* rejection, TransactionChecks checks) {
   if (origin == AppendOrigin::replication || origin == AppendOrigin::raft_leader) {
     auto given = co_await append_given(records, leader_epoch, origin);
     co_return given;
@@ -88,10 +94,12 @@ Task<Result<AppendInfo>> Log::append_as_leader(MutableByteView records, Epoch le
   const auto turn = co_await changes_.turn();
   Batches batches;
   batches.origin = origin;
+  batches.checks = checks;
   AppendTarget target{.topic = name_.topic, .partition = name_.partition, .next_offset = log_end_offset_};
   target.leader_epoch = leader_epoch;
   target.now_ms = clock_.wall_ms();
   target.from_client = origin == AppendOrigin::client;
+  target.ignores_batch_size = !target.from_client && is_control_batch(records);  // Or its transaction never ends.
   RecordRejection refusal;
   Result<void> validated = Errc::record_too_large;
   const auto here_max = unfolded_here_max(records, config_);
@@ -226,6 +234,10 @@ Task<Result<AppendInfo>> Log::append_in_turn(Batches& batches) {
       info.is_duplicate = true;
       co_return info;
     }
+    if (batches.origin != AppendOrigin::replication) {
+      const auto guarded = guards_.check(header, batches.origin, batches.checks, producers_);
+      if (!guarded) co_return guarded.error();
+    }
     const auto added = changes.add(header, batches.markers[i]);
     if (!added) co_return added.error();
   }
@@ -234,6 +246,7 @@ Task<Result<AppendInfo>> Log::append_in_turn(Batches& batches) {
   std::vector<AbortedTxn> aborted;
   producers_.apply(changes, &aborted);
   for (const AbortedTxn& txn : aborted) CHECK(segments_.active()->transaction_index().append(txn));
+  for (const BatchHeader& header : batches.headers) guards_.appended(header);
   producers_.set_end_offset(log_end_offset_);
   co_return info;
 }
