@@ -58,18 +58,23 @@ muir_library(server DEPENDS wire/base wire/codec wire/record storage/log server/
              server/replica)
 muir_library(server/coordinator/state_machine DEPENDS wire/base wire/codec)
 muir_library(server/coordinator/group DEPENDS wire/base wire/codec wire/schema server/coordinator/state_machine)
-muir_library(server/coordinator DEPENDS wire/base wire/codec wire/record storage/log server/runtime server/config
-             server/metadata server/replica server server/coordinator/state_machine server/coordinator/group)
+muir_library(server/coordinator/transaction DEPENDS wire/base wire/codec wire/schema server/coordinator/state_machine)
+muir_library(server/coordinator DEPENDS wire/base wire/codec wire/schema wire/record storage/log server/runtime server/config
+             server/transport server/metadata server/replica server server/coordinator/state_machine server/coordinator/group
+             server/coordinator/transaction)
 muir_library(server/request DEPENDS wire/base wire/codec wire/schema storage/disk auth/acl server/runtime server/transport
              server/config server/metadata server/audit server/tenant server/quota server/quorum server/controller
              server/replica server)
+muir_library(server/coordinator/requests DEPENDS wire/base wire/codec storage/log server/runtime server/metadata server/replica
+             server server/coordinator server/coordinator/transaction server/request)
 muir_library(server/login DEPENDS wire/base wire/codec wire/schema auth/acl auth/sasl server/runtime server/config
              server/metadata server/request)
 muir_library(server/net DEPENDS wire/base wire/codec wire/schema auth/tls server/runtime server/transport server/config
              server/quota server/controller server/fetching server server/request server/login TEST_DEPENDS storage/disk)
 muir_handlers(server/handlers DEPENDS wire/codec wire/schema wire/record storage/disk storage/log server/runtime server/config
               server/metadata server/quota server/quorum server/controller server/replica server/fetching server server/coordinator
-              server/request server/login server/net TEST_DEPENDS auth/acl server/transport server/audit)
+              server/coordinator/transaction server/coordinator/requests server/tenant server/request server/login server/net
+              TEST_DEPENDS auth/acl server/transport server/audit)
 muir_library(server/process DEPENDS wire/base wire/schema storage/disk storage/log auth/acl server/runtime server/transport
              server/config server/metadata server/audit server/quota server/quorum server/controller server/replica server/fetching
              server/coordinator server/request server/login server/net server/handlers)

@@ -146,8 +146,9 @@ wire::ErrorCode move_to_wire(const Error& error) {
   return code == ErrorCode::NOT_LEADER_OR_FOLLOWER ? ErrorCode::REPLICA_NOT_AVAILABLE : code;
 }
 
-wire::ErrorCode coordinator_to_wire(const Error& error) {
-  const ErrorCode code = to_wire(error);
+wire::ErrorCode coordinator_to_wire(const Error& error) { return as_coordinator_error(to_wire(error)); }
+
+wire::ErrorCode as_coordinator_error(ErrorCode code) {
   switch (code) {
     case ErrorCode::UNKNOWN_TOPIC_OR_PARTITION:
     case ErrorCode::NOT_ENOUGH_REPLICAS:

@@ -15,5 +15,6 @@ wire::ErrorCode move_to_wire(const Error& error);
 
 // The same for a coordinator that could not write to its log: what a client of the coordinator understands.
 wire::ErrorCode coordinator_to_wire(const Error& error);
+wire::ErrorCode as_coordinator_error(wire::ErrorCode code);
 
 }  // namespace muir::server

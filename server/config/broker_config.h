@@ -197,6 +197,10 @@ struct BrokerConfig {
   Milliseconds transactional_id_expiration_ms{};
   bool transaction_partition_verification_enable = true;
   bool transaction_two_phase_commit_enable = false;
+  Milliseconds transaction_abort_timed_out_transaction_cleanup_interval_ms{};
+  Milliseconds transaction_remove_expired_transaction_cleanup_interval_ms{};
+  Milliseconds add_partitions_to_txn_retry_backoff_ms{};
+  Milliseconds add_partitions_to_txn_retry_backoff_max_ms{};
   std::int32_t share_coordinator_state_topic_num_partitions = 0;
   std::int16_t share_coordinator_state_topic_replication_factor = 0;
   std::int32_t share_coordinator_state_topic_segment_bytes = 0;

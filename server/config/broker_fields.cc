@@ -127,6 +127,12 @@ void read_topics(const KeyValues& values, BrokerConfig& config) {
   config.transactional_id_expiration_ms = values.milliseconds("transactional.id.expiration.ms");
   config.transaction_partition_verification_enable = values.boolean("transaction.partition.verification.enable");
   config.transaction_two_phase_commit_enable = values.boolean("transaction.two.phase.commit.enable");
+  config.transaction_abort_timed_out_transaction_cleanup_interval_ms =
+      values.milliseconds("transaction.abort.timed.out.transaction.cleanup.interval.ms");
+  config.transaction_remove_expired_transaction_cleanup_interval_ms =
+      values.milliseconds("transaction.remove.expired.transaction.cleanup.interval.ms");
+  config.add_partitions_to_txn_retry_backoff_ms = values.milliseconds("add.partitions.to.txn.retry.backoff.ms");
+  config.add_partitions_to_txn_retry_backoff_max_ms = values.milliseconds("add.partitions.to.txn.retry.backoff.max.ms");
   config.share_coordinator_state_topic_num_partitions = values.int32("share.coordinator.state.topic.num.partitions");
   config.share_coordinator_state_topic_replication_factor =
       values.int16("share.coordinator.state.topic.replication.factor");

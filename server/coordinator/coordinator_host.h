@@ -39,14 +39,17 @@ class CoordinatorHost : public MetadataSubscriber {
   PartitionId partition_of(const MetadataImage& image, std::string_view key) const {
     return partitions_.partition_of(image, key);
   }
+  NodeId coordinator_of(const MetadataImage& image, std::string_view key) const {
+    return partitions_.coordinator_of(image, key);
+  }
 
   // Calls `decide(Machine&, Moment, Effects&) -> R` on the shard of the coordinator for `key`, and returns when its
   // records are committed.  Fails with NOT_COORDINATOR, COORDINATOR_LOAD_IN_PROGRESS, or the error of the log.
   template <class F, class R = std::invoke_result_t<F&, Machine&, Moment, Effects&>>
-  Task<Outcome<R>> execute(MetadataImagePtr image, std::string_view key, F decide) {
+  Task<Outcome<R>> execute(MetadataImagePtr image, std::string_view key, F decide, InTransaction transaction = {}) {
     const auto home = partitions_.find_home(*image, key);
     if (!home) co_return Outcome<R>{wire::ErrorCode::NOT_COORDINATOR, {}};
-    auto there = [this, &home, &decide] { return execute_at_home<F, R>(*home, decide); };
+    auto there = [this, &home, &decide, &transaction] { return execute_at_home<F, R>(*home, decide, transaction); };
     co_return co_await call(partitions_.shard_of(*home), std::move(there));
   }
 
@@ -90,14 +93,15 @@ class CoordinatorHost : public MetadataSubscriber {
   }
 
   template <class F, class R>
-  Task<Outcome<R>> execute_at_home(const CoordinatorPartitions::Home& home, F& decide) {
+  Task<Outcome<R>> execute_at_home(const CoordinatorPartitions::Home& home, F& decide,
+                                   const InTransaction& transaction) {
     const auto hosted = partitions_.find_hosted(home.key);
     if (!hosted) co_return Outcome<R>{wire::ErrorCode::NOT_COORDINATOR, {}};
     Outcome<R> outcome;
     StateMachinePartition::Decide run = [&](Moment now, Effects& effects) {
       outcome.value = decide(machine_of(*hosted), now, effects);
     };
-    outcome.error = co_await hosted->execute(std::move(run));
+    outcome.error = co_await hosted->execute(std::move(run), transaction);
     co_return outcome;
   }
 

@@ -23,6 +23,12 @@ PartitionId CoordinatorPartitions::partition_of(const MetadataImage& image, std:
   return PartitionId{wire::coordinator_partition(key, count)};
 }
 
+NodeId CoordinatorPartitions::coordinator_of(const MetadataImage& image, std::string_view key) const {
+  const TopicImage* topic = image.topics.find(settings_.topic.view());
+  const PartitionRegistration* registration = topic ? topic->partition(partition_of(image, key)) : nullptr;
+  return registration ? registration->leader : kNoNode;
+}
+
 std::optional<CoordinatorPartitions::Home> CoordinatorPartitions::find_home(const MetadataImage& image,
                                                                             std::string_view key) const {
   const PartitionId partition = partition_of(image, key);
@@ -86,7 +92,8 @@ void CoordinatorPartitions::load(PartitionKey key, Epoch leader_epoch) {
     return;
   }
   Shard& shard = *Shard::current();
-  auto loaded = std::make_shared<StateMachinePartition>(shard, *partition, make_machine_(), settings_.writes);
+  auto loaded = std::make_shared<StateMachinePartition>(shard, *partition, make_machine_(), settings_.writes,
+                                                        settings_.on_change);
   hosted_[replicas_.shard_index(key)].emplace(key, Loaded{leader_epoch, loaded});
   shard.tasks().spawn("load a coordinator", load_and_keep(std::move(loaded)));
 }

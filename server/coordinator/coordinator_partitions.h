@@ -27,6 +27,7 @@ class CoordinatorPartitions {
     StoredTopic topic;                 // For example __consumer_offsets.
     std::int32_t num_partitions = 50;  // Assumed while the topic does not exist.
     LogWrites writes;
+    StateMachinePartition::OnChange on_change;  // May be empty.
   };
   using MakeMachine = std::function<std::unique_ptr<StateMachine>()>;
 
@@ -41,6 +42,9 @@ class CoordinatorPartitions {
 
   // Returns the partition whose coordinator is responsible for `key`, a group id or a transactional id.
   PartitionId partition_of(const MetadataImage& image, std::string_view key) const;
+
+  // Returns the broker that leads the partition of `key`, or kNoNode.
+  NodeId coordinator_of(const MetadataImage& image, std::string_view key) const;
 
   // Returns the partition of `key` if this broker leads it, else nullopt.
   std::optional<Home> find_home(const MetadataImage& image, std::string_view key) const;

@@ -42,6 +42,12 @@ GroupCoordinator::GroupCoordinator(HostedReplicas& replicas, NodeId node_id, Set
                       [groups = settings.groups] { return std::make_unique<GroupMachine>(groups, Uuid::random); }),
       settings_(settings.groups) {}
 
+Task<wire::ErrorCode> GroupCoordinator::end_transaction(PartitionKey key, TransactionMarker marker) {
+  const auto hosted = partitions().find_hosted(key);
+  if (!hosted) co_return wire::ErrorCode::NOT_COORDINATOR;
+  co_return co_await hosted->end_transaction(marker);
+}
+
 Task<void> GroupCoordinator::apply(MetadataImagePtr image, const MetadataChanges& changes) {
   co_await CoordinatorHost::apply(std::move(image), changes);
   constexpr std::size_t kTopicMicroseconds = 8;

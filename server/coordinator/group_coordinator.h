@@ -22,6 +22,10 @@ class GroupCoordinator final : public CoordinatorHost<GroupMachine> {
 
   const GroupSettings& settings() const { return settings_; }
 
+  // Commits or drops the pending offsets of a transaction in one partition of __consumer_offsets.  Called on the shard
+  // of that partition.  Fails as execute().
+  Task<wire::ErrorCode> end_transaction(PartitionKey key, TransactionMarker marker);
+
   // Also deletes the offsets of deleted topics.
   Task<void> apply(MetadataImagePtr image, const MetadataChanges& changes) override;
 

@@ -41,8 +41,14 @@ Result<std::size_t> replay_old(StateMachine& machine, const wire::LegacyBatchVie
 }  // namespace
 
 StateMachinePartition::StateMachinePartition(Shard& shard, std::shared_ptr<Partition> partition,
-                                             std::unique_ptr<StateMachine> machine, LogWrites writes)
-    : shard_(shard), partition_(std::move(partition)), machine_(std::move(machine)), writes_(writes) {}
+                                             std::unique_ptr<StateMachine> machine, LogWrites writes,
+                                             OnChange on_change)
+    : shard_(shard),
+      partition_(std::move(partition)),
+      machine_(std::move(machine)),
+      writes_(writes),
+      on_change_(std::move(on_change)),
+      leader_epoch_(partition_->state().leader_epoch()) {}
 
 StateMachinePartition::~StateMachinePartition() = default;
 
@@ -75,6 +81,7 @@ Task<void> StateMachinePartition::load() {
   log_debug("Loaded coordinator", field("partition", name), field("took_ms", took.count()));
   for (auto& reply : effects.answers) reply();
   rearm();
+  if (on_change_) on_change_(*this);
 }
 
 Task<Result<void>> StateMachinePartition::replay_log() {
@@ -160,26 +167,53 @@ Result<void> StateMachinePartition::replay_batch(const wire::BatchView& batch) {
 
 // --- commands
 
-Task<ErrorCode> StateMachinePartition::execute(Decide decide) {
+Task<ErrorCode> StateMachinePartition::execute(Decide decide, InTransaction transaction) {
   ++executing_;
   Effects effects;
   const ErrorCode refused = refusal();
   ErrorCode result = refused;
   if (refused == ErrorCode::NONE) {
-    const ErrorCode decided = co_await decide_in_turn(decide, effects);
+    const ErrorCode decided = co_await decide_in_turn(decide, effects, transaction);
+    if (on_change_ && decided == ErrorCode::NONE && !effects.records.empty()) on_change_(*this);
     result = co_await settle(std::move(effects), decided);
   }
-  if (--executing_ == 0 && all_settled_ != nullptr) std::exchange(all_settled_, nullptr)->complete(true);
+  end_execution();
   co_return result;
 }
 
-Task<ErrorCode> StateMachinePartition::decide_in_turn(const Decide& decide, Effects& effects) {
+Task<ErrorCode> StateMachinePartition::end_transaction(TransactionMarker marker) {
+  ++executing_;
+  const ErrorCode appended = co_await mark_in_turn(marker);
+  Effects none;
+  const ErrorCode result = co_await settle(std::move(none), appended);
+  end_execution();
+  co_return result;
+}
+
+void StateMachinePartition::end_execution() {
+  if (--executing_ == 0 && all_settled_ != nullptr) std::exchange(all_settled_, nullptr)->complete(true);
+}
+
+Task<ErrorCode> StateMachinePartition::mark_in_turn(TransactionMarker marker) {
+  const SamePayer payer;
+  const auto turn = co_await turns_.turn();
+  payer.enter();
+  if (const ErrorCode refused = refusal(); refused != ErrorCode::NONE) co_return refused;
+  const auto appended = co_await append_marker(*partition_, marker, shard_.clock().wall_ms());
+  if (appended.error) co_return coordinator_to_wire(appended.error);
+  appended_end_ = appended.end_offset();
+  machine_->replay_end_of_transaction(marker.producer.id, marker.is_commit);
+  co_return ErrorCode::NONE;
+}
+
+Task<ErrorCode> StateMachinePartition::decide_in_turn(const Decide& decide, Effects& effects,
+                                                      InTransaction transaction) {
   const SamePayer payer;
   const auto turn = co_await turns_.turn();
   payer.enter();
   if (const ErrorCode refused = refusal(); refused != ErrorCode::NONE) co_return refused;
   decide(now(), effects);
-  const auto appended = co_await append(effects);
+  const auto appended = co_await append(effects, transaction);
   if (state_ == State::active) rearm();
   co_return appended ? ErrorCode::NONE : coordinator_to_wire(appended.error());
 }
@@ -200,26 +234,34 @@ Task<ErrorCode> StateMachinePartition::settle(Effects effects, ErrorCode failure
     const std::optional<ErrorCode> told = failure == ErrorCode::NONE ? std::nullopt : std::optional(failure);
     Effects then;
     const Decide tell = [&stored, told](Moment at, Effects& wanted) { stored(told, at, wanted); };
-    failure = co_await decide_in_turn(tell, then);
+    failure = co_await decide_in_turn(tell, then, InTransaction{});
     effects = std::move(then);
   }
 }
 
-Task<Result<void>> StateMachinePartition::append(const Effects& effects) {
+Task<Result<void>> StateMachinePartition::append(const Effects& effects, const InTransaction& transaction) {
   const std::span<const CoordinatorRecord> records = effects.records;
   if (records.empty()) co_return ok();
-  if (effects.is_atomic) co_return co_await append_batch(records);
+  if (effects.is_atomic) co_return co_await append_batch(records, transaction);
   constexpr std::size_t kRecordsAtOnce = 500;
   for (std::size_t at = 0; at < records.size(); at += kRecordsAtOnce) {
-    const auto appended = co_await append_batch(records.subspan(at, std::min(kRecordsAtOnce, records.size() - at)));
+    const auto appended =
+        co_await append_batch(records.subspan(at, std::min(kRecordsAtOnce, records.size() - at)), transaction);
     if (!appended) co_return appended.error();
   }
   co_return ok();
 }
 
-Task<Result<void>> StateMachinePartition::append_batch(std::span<const CoordinatorRecord> records) {
+Task<Result<void>> StateMachinePartition::append_batch(std::span<const CoordinatorRecord> records,
+                                                       const InTransaction& transaction) {
   wire::BatchOptions options;
   options.compression = writes_.compression;
+  if (transaction.producer.id > kNoProducerId) {
+    options.producer_id = transaction.producer.id;
+    options.producer_epoch = transaction.producer.epoch;
+    options.base_sequence = 0;
+    options.is_transactional = true;
+  }
   wire::BatchBuilder builder(options);
   const std::int64_t timestamp = shard_.clock().wall_ms();
   TurnBudget budget;
@@ -232,13 +274,14 @@ Task<Result<void>> StateMachinePartition::append_batch(std::span<const Coordinat
   }
   auto batch = builder.build();
   if (!batch) co_return batch.error();
-  const auto appended = co_await partition_->append(*batch, true, storage::AppendOrigin::coordinator);
+  const auto appended =
+      co_await partition_->append(*batch, true, storage::AppendOrigin::coordinator, transaction.checks);
   if (appended.error) co_return appended.error;
   appended_end_ = appended.end_offset();
   Offset offset = appended.info.first_offset;
   for (const CoordinatorRecord& record : records) {
     if (budget.is_spent(1)) co_await budget.next();
-    ReplayedRecord replayed{offset, kNoProducerId, record.key, std::nullopt};
+    ReplayedRecord replayed{offset, options.producer_id, record.key, std::nullopt};
     if (record.value) replayed.value = ByteView(*record.value);
     CHECK(machine_->replay(replayed, true));
     ++offset;

@@ -7,6 +7,7 @@
 #include <span>
 
 #include "server/coordinator/state_machine/state_machine.h"
+#include "server/coordinator/transaction_marker.h"
 #include "server/replica/partition.h"
 #include "server/runtime/shard.h"
 #include "storage/log/append_queue.h"
@@ -23,6 +24,12 @@ struct LogWrites {
   wire::Compression compression;                    // offsets.topic.compression.codec
 };
 
+// The transaction in which a command writes its records.  They are pending until its marker arrives.
+struct InTransaction {
+  ProducerIdAndEpoch producer;  // Without an id the records belong to no transaction.
+  storage::TransactionChecks checks;
+};
+
 // Runs a StateMachine on one partition of an internal topic that this broker leads.  Loads it by replaying the log,
 // then carries out commands one at a time:
 //
@@ -35,12 +42,15 @@ struct LogWrites {
 //
 // Owner: its coordinator, on the partition's shard.  Limit: one command may write max.message.bytes of the topic, or
 // several times that if its records need not be atomic.
-class StateMachinePartition final : private Timer {
+class StateMachinePartition final : public std::enable_shared_from_this<StateMachinePartition>, private Timer {
  public:
   using Decide = std::function<void(Moment now, Effects& effects)>;
+  // Called after loading, and after each command whose records were appended.  It may start work that reaches other
+  // partitions or nodes.
+  using OnChange = std::function<void(StateMachinePartition&)>;
 
   StateMachinePartition(Shard& shard, std::shared_ptr<Partition> partition, std::unique_ptr<StateMachine> machine,
-                        LogWrites writes);
+                        LogWrites writes, OnChange on_change = nullptr);
   ~StateMachinePartition() override;
 
   // Replays the whole log.  Commands fail with COORDINATOR_LOAD_IN_PROGRESS until it ends.  If the log cannot be read,
@@ -49,13 +59,17 @@ class StateMachinePartition final : private Timer {
 
   // Calls `decide`, writes its records and waits until they are committed.  Returns NONE or the error code for the
   // client, which is COORDINATOR_LOAD_IN_PROGRESS or NOT_COORDINATOR if `decide` was not called.
-  Task<wire::ErrorCode> execute(Decide decide);
+  Task<wire::ErrorCode> execute(Decide decide, InTransaction transaction = {});
+
+  // Writes the marker of a transaction, tells the machine, and waits until it is committed.  Fails as execute().
+  Task<wire::ErrorCode> end_transaction(TransactionMarker marker);
 
   // Fails all waiting requests, and returns when no task of this object runs any more.
   Task<void> unload();
 
   bool is_active() const { return state_ == State::active; }
   bool is_loading() const { return state_ == State::loading; }
+  Epoch leader_epoch() const { return leader_epoch_; }
   StateMachine& machine() { return *machine_; }
 
  private:
@@ -69,9 +83,11 @@ class StateMachinePartition final : private Timer {
   Task<Result<OwnedBytes>> read(Offset from, Offset end);
   Result<Offset> replay_batches(ByteView bytes);
   Result<void> replay_batch(const wire::BatchView& batch);
-  Task<wire::ErrorCode> decide_in_turn(const Decide& decide, Effects& effects);
-  Task<Result<void>> append(const Effects& effects);
-  Task<Result<void>> append_batch(std::span<const CoordinatorRecord> records);
+  Task<wire::ErrorCode> decide_in_turn(const Decide& decide, Effects& effects, InTransaction transaction);
+  Task<wire::ErrorCode> mark_in_turn(TransactionMarker marker);
+  Task<Result<void>> append(const Effects& effects, const InTransaction& transaction);
+  Task<Result<void>> append_batch(std::span<const CoordinatorRecord> records, const InTransaction& transaction);
+  void end_execution();
   Task<wire::ErrorCode> settle(Effects effects, wire::ErrorCode failure);
   Task<void> run_timers();
 
@@ -79,6 +95,8 @@ class StateMachinePartition final : private Timer {
   std::shared_ptr<Partition> partition_;
   std::unique_ptr<StateMachine> machine_;
   const LogWrites writes_;
+  const OnChange on_change_;
+  const Epoch leader_epoch_;  // In which this object was created.
   State state_ = State::loading;
   Offset appended_end_{0};
   std::size_t unreadable_ = 0;  // Records that the machine could not read.

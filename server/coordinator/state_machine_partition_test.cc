@@ -25,9 +25,12 @@ struct Notes final : StateMachine {
     if (as_text(record.key) == "unreadable") return false;
     keys.emplace_back(as_text(record.key));
     live += is_live;
+    if (record.producer_id != kNoProducerId) keys.back() += " of " + std::to_string(record.producer_id.value);
     return true;
   }
-  void replay_end_of_transaction(ProducerId, bool) override {}
+  void replay_end_of_transaction(ProducerId, bool is_commit) override {
+    keys.emplace_back(is_commit ? "commit" : "abort");
+  }
   void loaded(Moment, Effects&) override { is_loaded = true; }
   void unloaded(Effects& effects) override {
     effects.answers.push_back([this] { ++unload_replies; });
@@ -110,6 +113,27 @@ TEST_F(StateMachinePartitionTest, LoadsTheSameStateFromTheLog) {
   EXPECT_TRUE(notes->is_loaded);
   EXPECT_EQ(notes->keys, known);
   EXPECT_EQ(notes->live, 0);
+  unload(*second);
+}
+
+TEST_F(StateMachinePartitionTest, ReplaysTransactionsAsItHasWrittenThem) {
+  lead(partition);
+  const auto first = make(partition);
+  load(*first);
+  const ProducerIdAndEpoch producer{ProducerId{7}, 0};
+  const auto note = [](Moment, Effects& effects) { effects.records.push_back({bytes_of("one"), bytes_of("value")}); };
+
+  EXPECT_EQ(run(home(partition), first->execute(note, {producer})), ErrorCode::NONE);
+  EXPECT_EQ(partition->log().last_stable_offset(), Offset{0});
+  EXPECT_EQ(run(home(partition), first->end_transaction({{producer.id, 1}, false, Epoch{0}})), ErrorCode::NONE);
+  EXPECT_EQ(run(home(partition), first->execute(note, {producer})), ErrorCode::INVALID_PRODUCER_EPOCH);
+
+  const std::vector<std::string> expected{"one of 7", "abort"};
+  EXPECT_EQ(notes->keys, expected);
+  unload(*first);
+  const auto second = make(partition);
+  load(*second);
+  EXPECT_EQ(notes->keys, expected);
   unload(*second);
 }
 

@@ -1,4 +1,5 @@
 #include "server/coordinator/group_coordinator.h"
+#include "server/coordinator/transaction_coordinator.h"
 #include "server/metadata/listener_view.h"
 #include "server/request/auto_topic_creation.h"
 #include "server/request/serve.h"
@@ -49,31 +50,33 @@ struct Found {
   std::int32_t port = -1;
 };
 
-Task<Found> find_group(RequestContext& ctx, std::string_view key) {
-  const StoredGroupView group(key);
-  if (!ctx.may_group(Operation::DESCRIBE, group)) co_return Found{ErrorCode::GROUP_AUTHORIZATION_FAILED};
+// Returns the endpoint of `coordinator`, the leader of a partition of the internal topic.
+Task<Found> locate(RequestContext& ctx, const StoredTopic& topic, NodeId coordinator) {
   const MetadataImage& image = ctx.image();
-  const TopicImage* topic = image.topics.find(kOffsetsTopic.view());
-  if (!topic) {
+  if (!image.topics.find(topic.view())) {
     AutoTopicCreation& creation = ctx.services().broker().topic_creation;
-    std::vector<StoredTopic> topics{kOffsetsTopic};
+    std::vector<StoredTopic> topics{topic};
     auto begin = [&creation, &topics] { return creation.begin(topics, std::nullopt); };
     co_await call(*ctx.services().shards.front(), std::move(begin));
     co_return Found{ErrorCode::COORDINATOR_NOT_AVAILABLE};
   }
-  const auto* partition = topic->partition(ctx.services().broker().groups.partition_of(image, group.id));
   const ListenerView view(image, ctx.session().listener_name);
-  const NodeEndpoint* endpoint = partition ? view.alive_endpoint(partition->leader) : nullptr;
+  const NodeEndpoint* endpoint = view.alive_endpoint(coordinator);
   if (!endpoint) co_return Found{ErrorCode::COORDINATOR_NOT_AVAILABLE};
-  co_return Found{ErrorCode::NONE, partition->leader.value, endpoint->host, endpoint->port};
+  co_return Found{ErrorCode::NONE, coordinator.value, endpoint->host, endpoint->port};
 }
 
 Task<Found> find(RequestContext& ctx, std::int8_t type, std::string_view key) {
-  if (type == kGroup) co_return co_await find_group(ctx, key);
+  const BrokerServices& broker = ctx.services().broker();
+  if (type == kGroup) {
+    if (!ctx.may_group(Operation::DESCRIBE, StoredGroupView(key)))
+      co_return Found{ErrorCode::GROUP_AUTHORIZATION_FAILED};
+    co_return co_await locate(ctx, kOffsetsTopic, broker.groups.coordinator_of(ctx.image(), key));
+  }
   if (type == kTransaction) {
-    const bool may = ctx.may(Operation::DESCRIBE, {auth::ResourceType::TRANSACTIONAL_ID, key});
-    // There is no transaction coordinator yet: docs/deviations.md.
-    co_return Found{may ? ErrorCode::COORDINATOR_NOT_AVAILABLE : ErrorCode::TRANSACTIONAL_ID_AUTHORIZATION_FAILED};
+    if (!ctx.may(Operation::DESCRIBE, {auth::ResourceType::TRANSACTIONAL_ID, key}))
+      co_return Found{ErrorCode::TRANSACTIONAL_ID_AUTHORIZATION_FAILED};
+    co_return co_await locate(ctx, kTransactionStateTopic, broker.transactions.coordinator_of(ctx.image(), key));
   }
   if (type == kShare && ctx.api_version >= kFirstWithShare) {
     const bool may = ctx.may_cluster(Operation::CLUSTER_ACTION);
@@ -84,8 +87,8 @@ Task<Found> find(RequestContext& ctx, std::int8_t type, std::string_view key) {
 
 }  // namespace
 
-// FindCoordinator (API key 10): returns the broker that coordinates a group.  Versions 0-6; several keys at once
-// since 4 (KIP-699).  The first request for a group creates the offsets topic.
+// FindCoordinator (API key 10): returns the broker that coordinates a group or a transactional id.  Versions 0-6;
+// several keys at once since 4 (KIP-699).  The first request of each kind creates its internal topic.
 Task<Response> handle(RequestContext& ctx, const wire::FindCoordinatorRequest& request) {
   Response response;
   if (ctx.api_version < kFirstBatched) {

@@ -1,3 +1,5 @@
+#include "server/coordinator/requests/verification.h"
+#include "server/coordinator/transaction_coordinator.h"
 #include "server/request/producer_ids.h"
 #include "server/request/serve.h"
 #include "server/request/services.h"
@@ -8,44 +10,59 @@
 namespace muir::server {
 namespace {
 
+using auth::Operation;
 using wire::ErrorCode;
+using Request = wire::InitProducerIdRequest;
 using Response = wire::InitProducerIdResponse;
 
-Response refuse(ErrorCode error) {
-  Response response;
-  response.error_code = error;
-  response.producer_epoch = -1;
-  return response;
+constexpr std::int16_t kFirstWithFenced = 4;
+
+ErrorCode authorize(const RequestContext& ctx, const Request& request) {
+  if (!request.transactional_id) {
+    const bool may = ctx.may_see(Operation::IDEMPOTENT_WRITE, auth::kCluster) || ctx.may_any_topic(Operation::WRITE);
+    return may ? ErrorCode::NONE : ErrorCode::CLUSTER_AUTHORIZATION_FAILED;
+  }
+  const auth::Resource resource{auth::ResourceType::TRANSACTIONAL_ID, *request.transactional_id};
+  const bool may =
+      ctx.may(Operation::WRITE, resource) && (!request.enable2_pc || ctx.may(Operation::TWO_PHASE_COMMIT, resource));
+  return may ? ErrorCode::NONE : ErrorCode::TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
+}
+
+Task<ProducerGrant> grant(RequestContext& ctx, const Request& request) {
+  if (const ErrorCode error = authorize(ctx, request); error != ErrorCode::NONE) co_return ProducerGrant{error};
+  if ((request.producer_id == -1) != (request.producer_epoch == -1))
+    co_return ProducerGrant{ErrorCode::INVALID_REQUEST};
+  if (request.transactional_id) {
+    InitCommand command{.transactional_id = *request.transactional_id,
+                        .timeout_ms = request.transaction_timeout_ms,
+                        .is_two_phase = request.enable2_pc,
+                        .keeps_prepared = request.keep_prepared_txn};
+    if (request.producer_id != -1) command.expected = {ProducerId{request.producer_id}, request.producer_epoch};
+    co_return co_await ctx.services().broker().transactions.init_producer_id(command);
+  }
+  ProducerIds& ids = ctx.services().broker().producer_ids;
+  const auto id = co_await call(*ctx.services().shards.front(), [&ids] { return ids.next(); });
+  if (!id) co_return ProducerGrant{to_wire(id.error())};
+  co_return ProducerGrant{ErrorCode::NONE, {*id, 0}};
 }
 
 }  // namespace
 
-// InitProducerId (API key 22): returns a new id for an idempotent producer (KIP-98).  Versions 0-5.  Transactional
-// producers need a transaction coordinator, which this version does not have: docs/deviations.md.
-Task<Response> handle(RequestContext& ctx, const wire::InitProducerIdRequest& request) {
-  if (request.transactional_id) {
-    const auth::Resource resource{auth::ResourceType::TRANSACTIONAL_ID, *request.transactional_id};
-    if (!ctx.may(auth::Operation::WRITE, resource)) co_return refuse(ErrorCode::TRANSACTIONAL_ID_AUTHORIZATION_FAILED);
-  } else if (!ctx.may_see(auth::Operation::IDEMPOTENT_WRITE, auth::kCluster) &&
-             !ctx.may_any_topic(auth::Operation::WRITE)) {
-    co_return refuse(ErrorCode::CLUSTER_AUTHORIZATION_FAILED);
-  }
-  if ((request.producer_id < 0) != (request.producer_epoch < 0)) co_return refuse(ErrorCode::INVALID_REQUEST);
-  if (request.transactional_id) {
-    co_return refuse(request.transactional_id->empty() ? ErrorCode::INVALID_REQUEST
-                                                       : ErrorCode::COORDINATOR_NOT_AVAILABLE);
-  }
-  ProducerIds& ids = ctx.services().broker().producer_ids;
-  const auto id = co_await call(*ctx.services().shards.front(), [&ids] { return ids.next(); });
-  if (!id) co_return refuse(to_wire(id.error()));
+// InitProducerId (API key 22): returns a new id for an idempotent producer, or the next epoch of a transactional id,
+// which fences its earlier producers (KIP-98).  Versions 0-5; a producer names its last epoch since 3 (KIP-360).
+Task<Response> handle(RequestContext& ctx, const Request& request) {
+  const ProducerGrant granted = co_await grant(ctx, request);
   Response response;
-  response.producer_id = id->value;
+  response.error_code = for_client(granted.error, ctx.api_version >= kFirstWithFenced);
+  response.producer_id = granted.producer.id.value;
+  response.producer_epoch = granted.producer.epoch;
   co_return response;
 }
 
 Api init_producer_id_api() {
   Api api = make_api<handle>(Listeners::broker);
-  api.version_max = 5;  // Version 6 is not stable yet (KIP-939).
+  api.version_max = 5;
+  api.has_unstable_version = true;  // Two-phase commit (KIP-939).
   return api;
 }
 

@@ -1,6 +1,7 @@
 #include <map>
 #include <memory>
 
+#include "server/coordinator/requests/verification.h"
 #include "server/errc.h"
 #include "server/metadata/internal_topics.h"
 #include "server/metadata/metadata_cache.h"
@@ -31,6 +32,8 @@ using Response = wire::ProduceResponse;
 constexpr std::int16_t kAllInSync = -1;
 constexpr std::int16_t kNoResponse = 0;
 constexpr std::int16_t kLeaderOnly = 1;
+constexpr std::int16_t kFirstVersionWithAbortable = 11;
+constexpr std::int16_t kFirstVersionOfTransactionsV2 = 12;
 constexpr std::int16_t kFirstVersionWithTopicIds = 13;
 
 // One partition of the request: its records, and then the result of appending them.
@@ -40,6 +43,7 @@ struct Write {
   std::int32_t index = 0;
   MutableByteView records;
   ErrorCode error = ErrorCode::NONE;
+  storage::TransactionChecks checks;
   Partition::Append appended;
 };
 
@@ -77,8 +81,7 @@ bool is_transactional(const Request& request) {
 // Returns whether the request has a transactional id that the client may use.  Transactional records require one
 // (CVE-2018-17196).
 bool may_transact(const RequestContext& ctx, const Request& request) {
-  return request.transactional_id &&
-         ctx.may(auth::Operation::WRITE, {auth::ResourceType::TRANSACTIONAL_ID, *request.transactional_id});
+  return request.transactional_id && ctx.may_transact(*request.transactional_id);
 }
 
 // The checks are in Kafka's order: topic id, permission to write, existence of the partition, records, acks.
@@ -118,6 +121,7 @@ struct Refusal {
 };
 
 void refuse_all(Produce& produce, const Refusal& why) {
+  produce.topics.clear();
   // Nothing is appended, so there is no replication to wait for.
   if (produce.request.acks != kNoResponse) produce.request.acks = kLeaderOnly;
   for (const auto& request_topic : produce.request.topic_data) {
@@ -163,12 +167,52 @@ std::vector<Write*> without_error(Produce& produce) {
   return writes;
 }
 
+// Old producers would not retry after the error of a coordinator, so it becomes NOT_ENOUGH_REPLICAS, as in Kafka.
+void refuse_unverified(Write& write, ErrorCode error, TransactionVersion version) {
+  const bool is_transient = error == ErrorCode::NETWORK_EXCEPTION || error == ErrorCode::COORDINATOR_LOAD_IN_PROGRESS ||
+                            error == ErrorCode::COORDINATOR_NOT_AVAILABLE || error == ErrorCode::NOT_COORDINATOR ||
+                            (error == ErrorCode::CONCURRENT_TRANSACTIONS && version != TransactionVersion::v2);
+  write.error = is_transient ? ErrorCode::NOT_ENOUGH_REPLICAS : error;
+  auto& message = write.appended.rejection.client_message;
+  if (error == ErrorCode::INVALID_TXN_STATE) message = "Partition was not added to the transaction";
+  if (is_transient)
+    message = fmt::format("Unable to verify the partition has been added to the transaction. Underlying error: {}",
+                          name(error));
+}
+
+// The next request of the connection does not begin meanwhile, so the batches of a producer keep their order.
+Task<void> verify_transaction(RequestContext& ctx, Produce& produce) {
+  TransactionalProducer who{.transactional_id = *produce.request.transactional_id};
+  if (ctx.api_version >= kFirstVersionOfTransactionsV2) who.version = TransactionVersion::v2;
+  std::vector<std::pair<Write*, TransactionalWrite>> writes;
+  for (Write* write : without_error(produce)) {
+    const auto batch = wire::BatchView::parse(write->records);
+    if (!batch || !batch->is_transactional() || batch->producer_id() <= kNoProducerId) continue;
+    const ProducerIdAndEpoch producer{batch->producer_id(), batch->producer_epoch()};
+    if (!writes.empty() && producer != who.producer) {
+      refuse_all(produce,
+                 {ErrorCode::INVALID_PRODUCER_ID_MAPPING, "Transactional records contained more than one producer ID"});
+      co_return;
+    }
+    who.producer = producer;
+    writes.emplace_back(write, TransactionalWrite{write->key, write->topic->name.name, batch->base_sequence()});
+  }
+  std::vector<TransactionalWrite*> unverified;
+  for (auto& [write, verified] : writes) unverified.push_back(&verified);
+  co_await verify_writes(ctx, who, ctx.api_version >= kFirstVersionWithAbortable, std::move(unverified));
+  for (const auto& [write, verified] : writes) {
+    write->checks = verified.checks;
+    if (verified.error != ErrorCode::NONE) refuse_unverified(*write, verified.error, who.version);
+  }
+}
+
 Task<void> append_one(Result<std::shared_ptr<Partition>> partition, Write& write, bool all_in_sync) {
   if (!partition) {
     write.error = to_wire(partition.error());
     co_return;
   }
-  write.appended = co_await (*partition)->append(write.records, all_in_sync, storage::AppendOrigin::client);
+  write.appended =
+      co_await (*partition)->append(write.records, all_in_sync, storage::AppendOrigin::client, write.checks);
   write.error = to_wire(write.appended.error);
 }
 
@@ -293,10 +337,7 @@ Task<Result<PendingResponse>> begin_produce(RequestContext& ctx, ByteView body) 
     co_return finish(ctx, std::move(produce));
   }
   co_await admit_all(ctx, *produce);
-  if (is_in_transaction) {
-    // Without a transaction coordinator the transaction would never end, and consumers would wait forever.
-    for (Write* write : without_error(*produce)) write->error = ErrorCode::INVALID_TXN_STATE;
-  }
+  if (is_in_transaction) co_await verify_transaction(ctx, *produce);
   const bool all_in_sync = request.acks == kAllInSync;
   co_await fan_out(
       ctx.services().broker().replicas, without_error(*produce),

@@ -51,8 +51,9 @@ BrokerServer::BrokerServer(SharedServer& shared, ControllerChannel& controller, 
                std::hash<Uuid>{}(Uuid::random())),
       groups_(hosted_, shared.config->node_id, GroupCoordinator::Settings::from(*shared.config)),
       producer_ids_(shared.config->node_id, shared.metadata, controller),
+      transactions_(*shared.config, transaction_dependencies()),
       topic_creation_(*shared.config, controller),
-      services_{hosted_, fetcher_, groups_, producer_ids_, topic_creation_, *logs_, replicas_} {
+      services_{hosted_, fetcher_, groups_, transactions_, producer_ids_, topic_creation_, *logs_, replicas_} {
   for (Shard* const shard : shared.shards)
     isr_changes_.push_back(std::make_unique<IsrChanges>(*shard, shared.config->node_id, controller, lifecycle_));
   lifecycle_.on_untold = [&shared] {
@@ -61,6 +62,7 @@ BrokerServer::BrokerServer(SharedServer& shared, ControllerChannel& controller, 
   // The coordinators need the partitions of an image.
   shared.publisher.subscribe(replicas_);
   shared.publisher.subscribe(groups_);
+  shared.publisher.subscribe(transactions_);
 }
 
 BrokerServer::~BrokerServer() = default;
@@ -76,6 +78,16 @@ ReplicaManagerEvents BrokerServer::replica_events() {
   events.assign_to_dir = [this](PartitionKey key, Uuid directory) { return lifecycle_.assign_to_dir(key, directory); };
   events.dir_failed = [this](const Uuid& directory, bool is_last) { dir_failed(directory, is_last); };
   return events;
+}
+
+TransactionCoordinator::Dependencies BrokerServer::transaction_dependencies() {
+  const auto make_dialer = [this](Shard& shard) {
+    NodeDialer::Settings settings;
+    settings.client_id = fmt::format("broker-{}-transactions-{}", shared_.config->node_id.value, shard.id().value);
+    settings.setup_timeout = shared_.config->socket_connection_setup_timeout_ms;
+    return NodeDialer(shard, &shared_.pool, shared_.broker_security, std::move(settings));
+  };
+  return {hosted_, shared_.metadata, groups_, [this] { return producer_ids_.next(); }, make_dialer};
 }
 
 void BrokerServer::dir_failed(const Uuid& directory, bool is_last) {
@@ -145,6 +157,7 @@ Task<ConfigResult<>> BrokerServer::load() {
 }
 
 Task<void> BrokerServer::reconfigure(std::shared_ptr<const BrokerConfig> config) {
+  transactions_.reconfigure(*config);
   co_await replicas_.set_broker_config(std::move(config));
   lifecycle_.set_cordoned_dirs(logs_->cordoned_dirs());
 }
@@ -158,10 +171,16 @@ Task<void> BrokerServer::hand_over() {
   }
 }
 
+Task<void> BrokerServer::stop_coordinators() {
+  co_await transactions_.stop();
+  co_await groups_.stop();
+}
+
 Task<void> BrokerServer::stop() {
   co_await topic_creation_.close();
   shared_.publisher.stop();
   if (has_loaded_) co_await replicas_.stop();
+  co_await transactions_.close();
 }
 
 Task<void> BrokerServer::mark_clean() {

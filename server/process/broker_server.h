@@ -6,6 +6,7 @@
 
 #include "server/config/endpoint.h"
 #include "server/coordinator/group_coordinator.h"
+#include "server/coordinator/transaction_coordinator.h"
 #include "server/fetching/fetcher.h"
 #include "server/process/broker_lifecycle.h"
 #include "server/process/isr_changes.h"
@@ -45,8 +46,8 @@ class BrokerServer {
   // Hands leadership to other brokers.  Clients are still served.
   Task<void> hand_over();
 
-  // Completes the waiting requests of group members, which keep their connections open.
-  Task<void> stop_coordinators() { return groups_.stop(); }
+  // Completes the waiting requests of group members and producers, which keep their connections open.
+  Task<void> stop_coordinators();
 
   // Writes checkpoints and closes the logs.  Called after the last request.
   Task<void> stop();
@@ -59,6 +60,7 @@ class BrokerServer {
                std::unique_ptr<LogManager> logs);
 
   ReplicaManagerEvents replica_events();
+  TransactionCoordinator::Dependencies transaction_dependencies();
   void dir_failed(const Uuid& directory, bool is_last);
   Task<Result<void>> register_with_cluster(std::vector<Endpoint> advertised);
   Task<ConfigResult<>> load();
@@ -74,6 +76,7 @@ class BrokerServer {
   Fetcher fetcher_;
   GroupCoordinator groups_;
   ProducerIds producer_ids_;
+  TransactionCoordinator transactions_;
   AutoTopicCreation topic_creation_;
   BrokerServices services_;
   bool has_loaded_ = false;  // True once the logs are loaded.

@@ -70,7 +70,7 @@ class Node {
   ClientQuotaManager quotas_;
   TokenCredentials token_credentials_;
   DynamicBrokerConfig dynamic_config_;
-  const ApiTable apis_{all_apis()};
+  const ApiTable apis_{all_apis(), shared_.config->unstable_api_versions_enable};
   std::unique_ptr<Services> services_;
   bool has_started_ = false;
 };

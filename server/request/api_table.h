@@ -24,6 +24,7 @@ struct Api {
   std::int16_t version_max;
   Listeners listeners;
   bool before_authentication = false;  // Served before the client has authenticated.
+  bool has_unstable_version = false;  // The version after version_max is served if unstable.api.versions.enable is set.
 
   // Decodes the body and does the part that must not overlap with later requests of the connection.  The request's
   // frame and context outlive the PendingResponse.
@@ -39,7 +40,7 @@ struct Api {
 // All APIs of a process, in the order of their keys.
 class ApiTable {
  public:
-  explicit ApiTable(std::vector<Api> apis);
+  explicit ApiTable(std::vector<Api> apis, bool with_unstable_versions = false);
 
   std::span<const Api> all() const { return apis_; }
 

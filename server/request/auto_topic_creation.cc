@@ -1,5 +1,7 @@
 #include "server/request/auto_topic_creation.h"
 
+#include <forward_list>
+
 #include "server/metadata/internal_topics.h"
 #include "server/request/controller_channel.h"
 #include "server/runtime/log.h"
@@ -15,19 +17,33 @@ Int explicit_or(const BrokerConfig& config, std::string_view key, Int value, Int
   return config.given().contains(key) ? value : otherwise;
 }
 
-// Sets the configuration that Kafka uses, with compaction and small segments, regardless of the broker's defaults.
-void describe_offsets_topic(const BrokerConfig& config, std::string_view segment_bytes,
-                            wire::CreateTopicsRequest::CreatableTopic& topic) {
+using CreatableTopic = wire::CreateTopicsRequest::CreatableTopic;
+using ConfigValues = std::forward_list<std::string>;  // The values that a request refers to.
+
+void set(CreatableTopic& topic, std::string_view name, std::string_view value) {
+  auto& config = topic.configs.emplace_back();
+  config.name = name;
+  config.value = value;
+}
+
+// Internal topics get the configuration that Kafka uses, with compaction and small segments, regardless of the broker's
+// defaults.
+void describe_offsets_topic(const BrokerConfig& config, ConfigValues& values, CreatableTopic& topic) {
   topic.num_partitions = config.offsets_topic_num_partitions;
   topic.replication_factor = config.offsets_topic_replication_factor;
-  const auto set = [&topic](std::string_view name, std::string_view value) {
-    auto& config = topic.configs.emplace_back();
-    config.name = name;
-    config.value = value;
-  };
-  set("compression.type", "producer");
-  set("cleanup.policy", "compact");
-  set("segment.bytes", segment_bytes);
+  set(topic, "compression.type", "producer");
+  set(topic, "cleanup.policy", "compact");
+  set(topic, "segment.bytes", values.emplace_front(std::to_string(config.offsets_topic_segment_bytes)));
+}
+
+void describe_transaction_state_topic(const BrokerConfig& config, ConfigValues& values, CreatableTopic& topic) {
+  topic.num_partitions = config.transaction_state_log_num_partitions;
+  topic.replication_factor = config.transaction_state_log_replication_factor;
+  set(topic, "compression.type", "uncompressed");
+  set(topic, "cleanup.policy", "compact");
+  set(topic, "min.insync.replicas", values.emplace_front(std::to_string(config.transaction_state_log_min_isr)));
+  set(topic, "segment.bytes", values.emplace_front(std::to_string(config.transaction_state_log_segment_bytes)));
+  set(topic, "unclean.leader.election.enable", "false");
 }
 
 }  // namespace
@@ -40,14 +56,18 @@ Task<void> AutoTopicCreation::begin(std::vector<StoredTopic> topics, std::option
 
 Task<void> AutoTopicCreation::create(std::vector<StoredTopic> topics, std::optional<RequestMutations> mutations) {
   const BrokerConfig& config = config_;
-  const std::string segment_bytes = std::to_string(config.offsets_topic_segment_bytes);
+  ConfigValues values;
   wire::CreateTopicsRequest request;
   request.timeout_ms = static_cast<std::int32_t>(config.request_timeout_ms.count());
   for (const StoredTopic& name : topics) {
     auto& topic = request.topics.emplace_back();
     topic.name = name.name;
     if (name == kOffsetsTopic) {
-      describe_offsets_topic(config, segment_bytes, topic);
+      describe_offsets_topic(config, values, topic);
+      continue;
+    }
+    if (name == kTransactionStateTopic) {
+      describe_transaction_state_topic(config, values, topic);
       continue;
     }
     topic.num_partitions = explicit_or(config, "num.partitions", config.num_partitions, -1);

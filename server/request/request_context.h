@@ -79,6 +79,9 @@ class RequestContext {
   bool may_group(auth::Operation operation, StoredGroupView group) const {
     return may(operation, {auth::ResourceType::GROUP, group.id});
   }
+  bool may_transact(std::string_view transactional_id) const {
+    return may(auth::Operation::WRITE, {auth::ResourceType::TRANSACTIONAL_ID, transactional_id});
+  }
   bool may_see_topic(auth::Operation operation, StoredTopicView topic) const {
     return may_see(operation, {auth::ResourceType::TOPIC, topic.name});
   }

@@ -31,6 +31,7 @@ class Pool;
 class ProducerIds;
 class ReplicaManager;
 class TokenCredentials;
+class TransactionCoordinator;
 
 // The parts of a broker that its handlers call.  They outlive every connection; each says on which shard it may be
 // used.
@@ -38,6 +39,7 @@ struct BrokerServices {
   HostedReplicas& replicas;
   Fetcher& fetcher;
   GroupCoordinator& groups;
+  TransactionCoordinator& transactions;
   ProducerIds& producer_ids;          // Owner: the first shard.
   AutoTopicCreation& topic_creation;  // Owner: the first shard.
   LogManager& logs;                   // Owner: the first shard.

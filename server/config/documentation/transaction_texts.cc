@@ -7,7 +7,8 @@ namespace {
 constexpr KeyText kTransactionTexts[] = {
     {"add.partitions.to.txn.retry.backoff.max.ms",
      "How long the broker tries again to add a partition to a transaction before it lets the client do so."},
-    {"add.partitions.to.txn.retry.backoff.ms", "How long the broker waits between those attempts."},
+    {"add.partitions.to.txn.retry.backoff.ms",
+     "The longest pause between those attempts. The first pauses are shorter."},
     {"producer.id.expiration.check.interval.ms", "How often the broker looks for producer ids that have expired."},
     {"producer.id.expiration.ms",
      "How long a partition remembers an idempotent producer that no longer writes to it. Afterwards duplicates of "

@@ -14,7 +14,7 @@
 
 namespace muir::server {
 
-// A decoded OffsetCommit request.  Names are stored names.
+// A decoded OffsetCommit or TxnOffsetCommit request.  Names are stored names.
 struct CommitCommand {
   struct Partition {
     std::int32_t index = 0;
@@ -31,7 +31,8 @@ struct CommitCommand {
   std::string group_id;
   MemberIdentity member;  // Views the request.
   std::int32_t generation_id = -1;
-  std::int16_t api_version = 0;
+  bool knows_missing_groups = false;  // The version of the request has the error GROUP_ID_NOT_FOUND.
+  bool is_transactional = false;
   std::optional<std::int64_t> retention_ms;  // Sent until version 4.
   std::vector<Topic> topics;
 };

@@ -27,9 +27,10 @@ ErrorCode GroupMachine::validate_commit_of(const ClassicGroup& group, const Comm
     const ErrorCode error = group.validate_member(command.member.member_id, command.member.group_instance_id);
     if (error != ErrorCode::NONE) return error;
     if (command.generation_id != group.generation_id()) return ErrorCode::ILLEGAL_GENERATION;
-  } else if (!is_empty) {
-    return ErrorCode::UNKNOWN_MEMBER_ID;
+  } else if (!is_empty && !command.is_transactional) {
+    return ErrorCode::UNKNOWN_MEMBER_ID;  // Producers before KIP-447 do not name the member.
   }
+  if (command.is_transactional) return ErrorCode::NONE;
   // The member has joined this generation and does not have its assignment yet.
   return group.is(ClassicState::completing_rebalance) ? ErrorCode::REBALANCE_IN_PROGRESS : ErrorCode::NONE;
 }
@@ -38,11 +39,11 @@ ErrorCode GroupMachine::validate_commit(const CommitCommand& command, Moment now
   ClassicGroup* group = groups_.find(command.group_id);
   if (!group) {
     if (command.generation_id < 0) return ErrorCode::NONE;
-    return command.api_version >= 9 ? ErrorCode::GROUP_ID_NOT_FOUND : ErrorCode::ILLEGAL_GENERATION;
+    return command.knows_missing_groups ? ErrorCode::GROUP_ID_NOT_FOUND : ErrorCode::ILLEGAL_GENERATION;
   }
   const ErrorCode error = validate_commit_of(*group, command);
-  if (error != ErrorCode::NONE) return error;
-  // A commit also counts as a heartbeat.
+  if (error != ErrorCode::NONE || command.is_transactional) return error;
+  // A consumer's own commit also counts as a heartbeat.
   ClassicMember* member = group->find(command.member.member_id);
   if (member && !group->is(ClassicState::completing_rebalance)) groups_.restart_session(*group, *member, now);
   return ErrorCode::NONE;

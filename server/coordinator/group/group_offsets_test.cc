@@ -26,7 +26,7 @@ CommitCommand commit_as(std::string_view member, std::int32_t generation, std::i
   CommitCommand command = commit_of(5);
   command.member.member_id = member;
   command.generation_id = generation;
-  command.api_version = version;
+  command.knows_missing_groups = version >= 9;
   return command;
 }
 
@@ -166,6 +166,21 @@ TEST(OffsetFetch, ReturnsAllCommittedOffsetsWithoutATopicList) {
   EXPECT_EQ(fetched.topics[1].partitions[0].error, ErrorCode::UNSTABLE_OFFSET_COMMIT);
   command.group_id = "another";
   EXPECT_TRUE(harness.machine().fetch_offsets(command).topics.empty());
+}
+
+TEST(TransactionalOffset, NeedsNoMemberButAValidOneIfItNamesOne) {
+  Harness harness;
+  const auto commit = [&harness](std::string_view member, std::int32_t generation) {
+    CommitCommand command = commit_as(member, generation);
+    command.is_transactional = true;
+    return harness.commit(command).error;
+  };
+  const auto id = harness.come().first;
+  harness.advance(milliseconds(3'000));
+  EXPECT_EQ(commit(id, 1), ErrorCode::NONE) << "also while the leader assigns";
+  EXPECT_EQ(commit("", -1), ErrorCode::NONE);
+  EXPECT_EQ(commit(id, 0), ErrorCode::ILLEGAL_GENERATION);
+  EXPECT_EQ(commit("unknown", 1), ErrorCode::UNKNOWN_MEMBER_ID);
 }
 
 TEST(TransactionalOffset, IsVisibleWhenItsTransactionCommits) {

@@ -1,8 +1,6 @@
 #include "server/coordinator/group/group_record.h"
 
-#include "wire/base/check.h"
-#include "wire/codec/errc.h"
-#include "wire/codec/reader.h"
+#include "server/coordinator/state_machine/record_coding.h"
 #include "wire/schema/group_metadata_key.h"
 #include "wire/schema/offset_commit_key.h"
 
@@ -16,42 +14,6 @@ constexpr std::int16_t kOffsetCommitVersionWithExpiry = 1;
 
 // The type of the key of an offset before version 1.
 constexpr std::int16_t kLegacyOffsetCommit = 0;
-
-template <wire::Message Message>
-Result<Message> decode_body(wire::Reader& reader, std::int16_t version) {
-  if (!Message::kVersions.contains(version)) return make_error_code(wire::Errc::unsupported_version);
-  Message message;
-  const auto decoded = wire::decode(Message::table(), reader, version, &message);
-  if (!decoded) return decoded.error();
-  return message;
-}
-
-template <wire::Message Value>
-Result<std::optional<Value>> decode_value(std::optional<ByteView> bytes) {
-  if (!bytes) return std::optional<Value>();
-  wire::Reader reader(*bytes);
-  const std::int16_t version = reader.read_int16();
-  if (!reader.ok()) return reader.error();
-  auto value = decode_body<Value>(reader, version);
-  if (!value) return value.error();
-  return std::optional<Value>(std::move(*value));
-}
-
-// Encoding cannot fail: the names came in requests, in fields of the same sizes.
-template <wire::Message Message>
-OwnedBytes encode_versioned(std::int16_t prefix, std::int16_t version, const Message& message) {
-  wire::Writer writer;
-  writer.write_int16(prefix);
-  const auto encoded = wire::encode(Message::table(), writer, version, &message);
-  CHECK(encoded);
-  const auto bytes = writer.bytes();
-  return OwnedBytes(bytes.begin(), bytes.end());
-}
-
-template <wire::Message Key>
-OwnedBytes encode_key(const Key& key) {
-  return encode_versioned(Key::kApiKey, 0, key);
-}
 
 }  // namespace
 
@@ -79,7 +41,7 @@ Result<GroupRecord> parse_group_record(ByteView key, std::optional<ByteView> val
 CoordinatorRecord group_metadata_record(std::string_view group, const wire::GroupMetadataValue& value) {
   wire::GroupMetadataKey key;
   key.group = group;
-  return {encode_key(key), encode_versioned(kGroupMetadataVersion, kGroupMetadataVersion, value)};
+  return {encode_key(key), encode_value(kGroupMetadataVersion, value)};
 }
 
 CoordinatorRecord group_metadata_tombstone(std::string_view group) {
@@ -92,7 +54,7 @@ CoordinatorRecord offset_commit_record(std::string_view group, std::string_view 
                                        const wire::OffsetCommitValue& value) {
   auto record = offset_commit_tombstone(group, topic, partition);
   const auto version = value.expire_timestamp == -1 ? kOffsetCommitVersion : kOffsetCommitVersionWithExpiry;
-  record.value = encode_versioned(version, version, value);
+  record.value = encode_value(version, value);
   return record;
 }
 

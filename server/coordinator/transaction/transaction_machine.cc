@@ -1,0 +1,118 @@
+#include "server/coordinator/transaction/transaction_machine.h"
+
+#include <algorithm>
+
+#include "server/coordinator/transaction/transaction_record.h"
+
+// The state of the transaction coordinator: replay, time-outs and expiration.
+namespace muir::server {
+namespace {
+
+// One tick writes about this much, so that its batch fits into the topic and other requests are served in between.
+constexpr std::size_t kTickBytesMax = 32 << 10;
+constexpr std::chrono::milliseconds kTickPause{1};
+
+}  // namespace
+
+const TransactionMachine::Entry* TransactionMachine::find(std::string_view transactional_id) const {
+  const auto found = entries_.find(transactional_id);
+  return found == entries_.end() ? nullptr : &found->second;
+}
+
+void TransactionMachine::set_unmarked(const PreparedTransaction& prepared, PartitionSet partitions) {
+  const auto found = entries_.find(prepared.transactional_id);
+  if (found != entries_.end() && found->second.record_offset == prepared.record_offset)
+    found->second.unmarked = std::move(partitions);
+}
+
+void TransactionMachine::write(std::string_view transactional_id, const TransactionMetadata& next,
+                               Effects& effects) const {
+  effects.records.push_back(transaction_record(transactional_id, next, cluster_version_()));
+}
+
+std::int16_t TransactionMachine::last_epoch_after(const Entry& entry, const TransactionMetadata& next) const {
+  if (next.state == TransactionState::empty) return last_epoch_of_init_;
+  if (!next.is_prepared()) return entry.last_epoch;
+  if (next.client_version == TransactionVersion::v2) return entry.metadata.producer.epoch;
+  const bool is_fenced = next.producer.epoch != entry.metadata.producer.epoch;
+  return is_fenced ? std::int16_t{-1} : entry.last_epoch;
+}
+
+bool TransactionMachine::replay(const ReplayedRecord& record, bool is_live) {
+  auto parsed = parse_transaction_record(record.key, record.value);
+  if (!parsed) return false;
+  const std::string id(parsed->transactional_id);
+  if (parsed->value && parsed->value->state == TransactionState::ongoing) {
+    ongoing_.insert(id);
+  } else {
+    ongoing_.erase(id);
+  }
+  if (!parsed->value) {
+    entries_.erase(id);
+    return true;
+  }
+  Entry& entry = entries_[id];
+  if (is_live) entry.last_epoch = last_epoch_after(entry, *parsed->value);
+  entry.metadata = std::move(*parsed->value);
+  entry.record_offset = record.offset;
+  entry.unmarked.reset();
+  if (is_live && entry.metadata.is_prepared()) prepared_.push_back({id, entry.metadata, record.offset});
+  return true;
+}
+
+void TransactionMachine::loaded(Moment now, Effects&) {
+  for (const auto& [id, entry] : entries_) {
+    if (entry.metadata.is_prepared()) prepared_.push_back({id, entry.metadata, entry.record_offset});
+  }
+  next_timeout_check_ = now.instant + settings_.timeout_check_interval;
+  next_expiration_check_ = now.instant + settings_.expiration_check_interval;
+  next_tick_ = std::min(next_timeout_check_, next_expiration_check_);
+}
+
+void TransactionMachine::unloaded(Effects&) {
+  entries_.clear();
+  ongoing_.clear();
+  prepared_.clear();
+  overdue_.clear();
+  next_tick_.reset();
+}
+
+std::optional<Instant> TransactionMachine::next_deadline() const { return next_tick_; }
+
+void TransactionMachine::collect_overdue(Moment now) {
+  if (next_expiration_check_ <= now.instant) {
+    next_expiration_check_ = now.instant + settings_.expiration_check_interval;
+    for (const auto& [id, entry] : entries_) {
+      if (entry.metadata.has_expired(now.wall_ms, settings_.id_expiration.count())) overdue_.push_back(id);
+    }
+  }
+  if (next_timeout_check_ <= now.instant) {
+    next_timeout_check_ = now.instant + settings_.timeout_check_interval;
+    for (const std::string& id : ongoing_) {
+      if (find(id)->metadata.has_timed_out(now.wall_ms)) overdue_.push_back(id);
+    }
+  }
+}
+
+// A producer may have used an id since it was collected, so each is checked again.  If the log refuses the records, the
+// next check finds their ids again.
+void TransactionMachine::tick(Moment now, Effects& effects) {
+  if (overdue_.empty()) collect_overdue(now);
+  for (std::size_t bytes = 0; !overdue_.empty() && bytes < kTickBytesMax; overdue_.pop_back()) {
+    const std::string& id = overdue_.back();
+    const Entry* const entry = find(id);
+    if (entry == nullptr) continue;
+    if (entry->metadata.has_timed_out(now.wall_ms)) {
+      write(id, entry->metadata.fenced(cluster_version_(), now.wall_ms), effects);
+    } else if (entry->metadata.has_expired(now.wall_ms, settings_.id_expiration.count())) {
+      effects.records.push_back(transaction_tombstone(id));
+    } else {
+      continue;
+    }
+    const CoordinatorRecord& written = effects.records.back();
+    bytes += written.key.size() + (written.value ? written.value->size() : 0);
+  }
+  next_tick_ = overdue_.empty() ? std::min(next_timeout_check_, next_expiration_check_) : now.instant + kTickPause;
+}
+
+}  // namespace muir::server

@@ -1,0 +1,68 @@
+#include "server/coordinator/transaction_coordinator.h"
+#include "server/request/serve.h"
+#include "server/request/services.h"
+#include "wire/schema/describe_transactions_request.h"
+#include "wire/schema/describe_transactions_response.h"
+
+namespace muir::server {
+namespace {
+
+using wire::ErrorCode;
+using Response = wire::DescribeTransactionsResponse;
+
+// A prepared transaction shows the partitions that still wait for their markers.
+std::optional<TransactionMetadata> read(const TransactionMachine& machine, std::string_view id) {
+  const TransactionMachine::Entry* const entry = machine.find(id);
+  if (entry == nullptr) return std::nullopt;
+  TransactionMetadata metadata = entry->metadata;
+  if (entry->unmarked) metadata.partitions = *entry->unmarked;
+  return metadata;
+}
+
+void list_partitions(RequestContext& ctx, const PartitionSet& partitions, Response::TransactionState& result) {
+  for (const TopicPartition& partition : partitions) {
+    if (result.topics.empty() || result.topics.back().topic != partition.topic)
+      result.topics.push_back({.topic = ctx.keep(partition.topic)});
+    result.topics.back().partitions.push_back(partition.index);
+  }
+  std::erase_if(result.topics, [&ctx](const auto& topic) {
+    return !ctx.may_topic(auth::Operation::DESCRIBE, StoredTopicView(topic.topic));
+  });
+}
+
+Task<ErrorCode> describe(RequestContext& ctx, std::string_view id, Response::TransactionState& result) {
+  if (!ctx.may(auth::Operation::DESCRIBE, {auth::ResourceType::TRANSACTIONAL_ID, id}))
+    co_return ErrorCode::TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
+  if (!is_valid_transactional_id(id)) co_return ErrorCode::INVALID_REQUEST;
+  const auto read_id = [id](TransactionMachine& machine, Moment, Effects&) { return read(machine, id); };
+  const auto found =
+      co_await ctx.services().broker().transactions.execute(ctx.services().metadata.image(), id, read_id);
+  if (found.error != ErrorCode::NONE) co_return found.error;
+  if (!found.value) co_return ErrorCode::TRANSACTIONAL_ID_NOT_FOUND;
+  const TransactionMetadata& metadata = *found.value;
+  result.transaction_state = name_of(metadata.state);
+  result.transaction_timeout_ms = metadata.timeout_ms;
+  result.transaction_start_time_ms = metadata.start_ms;
+  result.producer_id = metadata.producer.id.value;
+  result.producer_epoch = metadata.producer.epoch;
+  list_partitions(ctx, metadata.partitions, result);
+  co_return ErrorCode::NONE;
+}
+
+}  // namespace
+
+// DescribeTransactions (API key 65): returns the state of transactional ids (KIP-664).  Version 0.
+Task<Response> handle(RequestContext& ctx, const wire::DescribeTransactionsRequest& request) {
+  Response response;
+  for (const std::string_view id : request.transactional_ids) {
+    if (ctx.budget.is_spent(1)) co_await ctx.budget.next();
+    auto& result = response.transaction_states.emplace_back();
+    result.transactional_id = id;
+    result.error_code = co_await describe(ctx, id, result);
+  }
+  co_return response;
+}
+
+Api describe_transactions_api() { return make_api<handle>(Listeners::broker); }
+
+}  // namespace muir::server

@@ -1,0 +1,65 @@
+#include "server/coordinator/requests/offset_committer.h"
+#include "server/coordinator/requests/verification.h"
+#include "server/request/serve.h"
+#include "server/request/topic_lookup.h"
+#include "server/to_wire.h"
+#include "wire/schema/txn_offset_commit_request.h"
+#include "wire/schema/txn_offset_commit_response.h"
+
+namespace muir::server {
+namespace {
+
+using wire::ErrorCode;
+using Request = wire::TxnOffsetCommitRequest;
+using Response = wire::TxnOffsetCommitResponse;
+using Committer = OffsetCommitter<Request, Response>;
+
+constexpr std::int16_t kFirstWithLoadInProgress = 2;
+constexpr std::int16_t kFirstWithAbortable = 4;
+constexpr std::int16_t kFirstOfTransactionsV2 = 5;
+constexpr std::int16_t kFirstWithTopicIds = 6;  // KIP-1319, which also adds GROUP_ID_NOT_FOUND.
+
+// Verifies the group's partition of __consumer_offsets, then commits.
+Task<PartitionCodes> commit(RequestContext& ctx, const Request& request, Committer& committer) {
+  if (request.group_id.empty()) co_return PartitionCodes{ErrorCode::INVALID_GROUP_ID};
+  const PartitionId index = ctx.services().broker().groups.partition_of(ctx.image(), request.group_id);
+  const auto key = find_partition(ctx.image().topics.find(kOffsetsTopic.view()), index.value);
+  if (!key) co_return PartitionCodes{ErrorCode::COORDINATOR_NOT_AVAILABLE};
+
+  const TransactionalProducer who{
+      request.transactional_id,
+      {ProducerId{request.producer_id}, request.producer_epoch},
+      ctx.api_version >= kFirstOfTransactionsV2 ? TransactionVersion::v2 : TransactionVersion::v0};
+  TransactionalWrite write{*key, kOffsetsTopic.name};
+  std::vector<TransactionalWrite*> writes{&write};
+  co_await verify_writes(ctx, who, ctx.api_version >= kFirstWithAbortable, std::move(writes));
+  // Clients would take NETWORK_EXCEPTION for a failure of their own connection.
+  if (write.error == ErrorCode::NETWORK_EXCEPTION) co_return PartitionCodes{ErrorCode::COORDINATOR_LOAD_IN_PROGRESS};
+  if (write.error != ErrorCode::NONE) co_return PartitionCodes{as_coordinator_error(write.error)};
+  const InTransaction transaction{who.producer, write.checks};
+  co_return co_await committer.commit(transaction);
+}
+
+}  // namespace
+
+// TxnOffsetCommit (API key 28): stores offsets of a group that count only when the transaction commits.  Versions 0-6;
+// members since 3 (KIP-447), without AddOffsetsToTxn since 5 (KIP-890), topic ids since 6.
+Task<Response> handle(RequestContext& ctx, const Request& request) {
+  Committer committer(ctx, request, ctx.api_version >= kFirstWithTopicIds);
+  if (!ctx.may_transact(request.transactional_id))
+    co_return committer.refuse(ErrorCode::TRANSACTIONAL_ID_AUTHORIZATION_FAILED);
+  if (!ctx.may_group(auth::Operation::READ, StoredGroupView(request.group_id)))
+    co_return committer.refuse(ErrorCode::GROUP_AUTHORIZATION_FAILED);
+  committer.command().is_transactional = true;
+  committer.command().knows_missing_groups = ctx.api_version >= kFirstWithTopicIds;
+  co_await committer.admit_partitions();
+  PartitionCodes codes;
+  if (!committer.command().topics.empty()) codes = co_await commit(ctx, request, committer);
+  if (codes.error == ErrorCode::COORDINATOR_LOAD_IN_PROGRESS && ctx.api_version < kFirstWithLoadInProgress)
+    codes.error = ErrorCode::COORDINATOR_NOT_AVAILABLE;
+  co_return co_await committer.respond(codes);
+}
+
+Api txn_offset_commit_api() { return make_api<handle>(Listeners::broker); }
+
+}  // namespace muir::server
