@@ -65,15 +65,15 @@ muir_library(server/coordinator DEPENDS wire/base wire/codec wire/schema wire/re
 muir_library(server/request DEPENDS wire/base wire/codec wire/schema storage/disk auth/acl server/runtime server/transport
              server/config server/metadata server/audit server/tenant server/quota server/quorum server/controller
              server/replica server)
-muir_library(server/coordinator/requests DEPENDS wire/base wire/codec storage/log server/runtime server/metadata server/replica
-             server server/coordinator server/coordinator/transaction server/request)
+muir_library(server/coordinator/requests DEPENDS wire/base storage/log server/metadata server/replica server
+             server/coordinator server/coordinator/transaction server/request)
 muir_library(server/login DEPENDS wire/base wire/codec wire/schema auth/acl auth/sasl server/runtime server/config
              server/metadata server/request)
 muir_library(server/net DEPENDS wire/base wire/codec wire/schema auth/tls server/runtime server/transport server/config
              server/quota server/controller server/fetching server server/request server/login TEST_DEPENDS storage/disk)
 muir_handlers(server/handlers DEPENDS wire/codec wire/schema wire/record storage/disk storage/log server/runtime server/config
               server/metadata server/quota server/quorum server/controller server/replica server/fetching server server/coordinator
-              server/coordinator/transaction server/coordinator/requests server/tenant server/request server/login server/net
+              server/coordinator/requests server/tenant server/request server/login server/net
               TEST_DEPENDS auth/acl server/transport server/audit)
 muir_library(server/process DEPENDS wire/base wire/schema storage/disk storage/log auth/acl server/runtime server/transport
              server/config server/metadata server/audit server/quota server/quorum server/controller server/replica server/fetching
