@@ -8,6 +8,7 @@ it.  The checker must flag it.
 import os
 import pathlib
 import signal
+import string
 import sys
 import tempfile
 import time
@@ -25,9 +26,9 @@ from scripted_client import TOPIC, Producer, Session  # noqa: E402
 from transactional_load import TRANSACTIONS, cluster_settings  # noqa: E402
 
 FETCH_WAIT_SECONDS = 0.1
-# A node that is frozen for the time of a script stays in sync.
+# A node that is frozen for the time of a script stays in sync.  Each node is a transaction coordinator.
 THREE_NODES = {"replica.fetch.wait.max.ms": str(int(FETCH_WAIT_SECONDS * 1000)), "replica.lag.time.max.ms": "30000",
-               "broker.session.timeout.ms": "4000"}
+               "broker.session.timeout.ms": "4000", "transaction.state.log.num.partitions": "3"}
 
 
 def crash(cluster: Cluster) -> None:
@@ -110,12 +111,18 @@ def abort_before_restart(cluster: Cluster, session: Session) -> None:
 
 
 def commit_without_followers(cluster: Cluster, session: Session) -> None:
-    """The coordinator gets EndTxn while its followers are frozen, and then fails.  A successor ends what is open."""
-    producer = Producer(session, "one")
+    """The coordinator gets EndTxn while its followers are frozen, and then fails.  A successor ends what is open.
+
+    The coordinator also leads the partition, so no marker leaves its node.
+    """
+    cluster.wait_until_whole(TOPIC, 1)
+    coordinator = cluster.node(partitions_of(session.addresses[0], TOPIC)[0].leader)
+    transactional_id = next(name for name in string.ascii_lowercase
+                            if session.find_coordinator(name, is_transactional=True) == coordinator.node_id)
+    producer = Producer(session, transactional_id)
     producer.begin()
     producer.send()
-    cluster.wait_until_whole(TRANSACTIONS, len(partitions_of(session.addresses[0], TRANSACTIONS)))
-    coordinator = cluster.node(session.find_coordinator("one", is_transactional=True))
+    cluster.wait_until_whole(TRANSACTIONS, len(cluster.nodes))
     followers = [node for node in cluster.nodes if node is not coordinator]
     for node in followers:
         os.kill(node.process.pid, signal.SIGSTOP)
@@ -125,7 +132,7 @@ def commit_without_followers(cluster: Cluster, session: Session) -> None:
     for node in followers:
         os.kill(node.process.pid, signal.SIGCONT)
     session.addresses = [node.address for node in followers]
-    successor = Producer(session, "one")
+    successor = Producer(session, transactional_id)
     successor.begin()
     successor.send()
     successor.commit()

@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
-"""Deliberate bugs, each of which the simulation has to notice.  None is in the program.
+"""Deliberate bugs, each of which the simulation or the history checker has to notice.  None is in the program.
 
-mutants.py list                 prints NAME=SOURCE of each
+mutants.py list                 prints NAME=SOURCE of each for the simulation
+mutants.py list-transactions    the same of each for a broker, which exactly_once/scripts_test.py runs
 mutants.py write NAME OUTPUT    writes the source with the bug
 mutants.py run PROGRAM SEEDS    runs a simulation that has a bug: fails unless it finds something wrong
 """
@@ -47,9 +48,33 @@ MUTANTS = {
         "const Offset held_by_majority = ends[ends.size() / 2];": "const Offset held_by_majority = ends.front();"}),
 }
 
+TRANSACTION_MUTANTS = {
+    "forgets_producers_at_restart": Mutant("storage/log/log_loader.cc", {
+        "return replay.run().run_inline();":
+            "const auto replayed = replay.run().run_inline();\n  log_.producers_.clear(log_.log_end_offset_);\n  return replayed;"}),
+    "reads_beyond_the_stable_offset": Mutant("server/replica/partition_fetch.cc", {
+        "return log_->last_stable_offset();": "return state_.high_watermark();"}),
+    "skips_abort_markers": Mutant("server/coordinator/marker_writer.cc", {
+        "if (write.is_offsets_topic) {": "if (!write.marker.is_commit) co_return ErrorCode::NONE;\n  if (write.is_offsets_topic) {"}),
+    "applies_markers_to_newer_epochs": Mutant("server/coordinator/transaction_marker.cc", {
+        "OwnedBytes batch = record.to_batch(":
+            "if (const auto* const known = partition.log().producers().find(marker.producer.id))\n"
+            "    marker.producer.epoch = std::max(marker.producer.epoch, known->producer_epoch);\n"
+            "  OwnedBytes batch = record.to_batch("}),
+    "misplaces_duplicates": Mutant("storage/log/log_append.cc", {"info.first_offset = original->first_offset();": ""}),
+    # A coordinator responds while its record is only in its own log.
+    "responds_before_the_append": Mutant("server/coordinator/state_machine_partition.cc", {
+        "partition_->await_committed(appended_end_,": "partition_->await_committed(Offset{0},"}),
+    "drops_pending_offsets_on_replay": Mutant("server/coordinator/state_machine_partition.cc", {
+        "const ProducerId producer = batch.is_transactional() ?":
+            "if (batch.is_transactional()) continue;\n    const ProducerId producer = batch.is_transactional() ?"}),
+    "loses_the_aborted_index": Mutant("storage/log/segment_recovery.cc", {
+        "producers.apply(changes, &aborted);": "producers.apply(changes);"}),
+}
+
 
 def mutated(name: str) -> str:
-    mutant = MUTANTS[name]
+    mutant = (MUTANTS | TRANSACTION_MUTANTS)[name]
     text = (ROOT / mutant.source).read_text()
     for before, after in mutant.changes.items():
         assert text.count(before) == 1, f"{mutant.source} does not contain this once, so the mutant {name} needs a change: {before}"
@@ -70,8 +95,9 @@ def is_noticed(program: str, seeds: str) -> bool:
 
 def main() -> int:
     match sys.argv[1:]:
-        case ["list"]:
-            print(";".join(f"{name}={mutant.source}" for name, mutant in MUTANTS.items()), end="")
+        case ["list" | "list-transactions" as which]:
+            listed = MUTANTS if which == "list" else TRANSACTION_MUTANTS
+            print(";".join(f"{name}={mutant.source}" for name, mutant in listed.items()), end="")
         case ["write", name, output]:
             pathlib.Path(output).parent.mkdir(exist_ok=True)
             pathlib.Path(output).write_text(mutated(name))
