@@ -37,6 +37,8 @@ def run(suite, kind, excluded, selected, log):
     with tempfile.TemporaryDirectory(prefix="suite-") as directory:
         with Broker(directory, kind, suite.settings(kind), node_id=suite.node_id) as broker:
             for verdict in suite.run(broker.address, excluded, selected, log):
+                if selected and verdict.state == verdicts.SKIP and verdict.test not in selected:
+                    continue  # librdkafka reports the tests that were not selected.
                 found.append(verdict)
                 if verdict.state == verdicts.FAIL:
                     print(f"   FAIL  {verdict.test}  {verdict.why[:160]}", flush=True)
