@@ -30,9 +30,7 @@ std::string_view message_of(ErrorCode error) {
     case ErrorCode::GROUP_AUTHORIZATION_FAILED:
       return "Group authorization failed.";
     case ErrorCode::TRANSACTIONAL_ID_AUTHORIZATION_FAILED:
-      return "The transactional id used by producer is not authorized to produce messages. Explicitly grant "
-             "permissions "
-             "for this operation.";
+      return "Transactional Id authorization failed.";
     case ErrorCode::COORDINATOR_NOT_AVAILABLE:
       return "The coordinator is not available.";
     case ErrorCode::INVALID_REQUEST:

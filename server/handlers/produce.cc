@@ -84,17 +84,19 @@ bool may_transact(const RequestContext& ctx, const Request& request) {
   return request.transactional_id && ctx.may_transact(*request.transactional_id);
 }
 
-// The checks are in Kafka's order: topic id, permission to write, existence of the partition, records, acks.
+// The checks are in Kafka's order: topic id, permission to write, existence of the partition, records, the
+// transaction, acks.
 ErrorCode admit_topic(const RequestContext& ctx, const TopicImage* topic, StoredTopicView name) {
   if (topic == nullptr && ctx.api_version >= kFirstVersionWithTopicIds) return ErrorCode::UNKNOWN_TOPIC_ID;
   return ctx.may_topic(auth::Operation::WRITE, name) ? ErrorCode::NONE : ErrorCode::TOPIC_AUTHORIZATION_FAILED;
 }
 
-ErrorCode admit(RequestContext& ctx, const Request& request, const TopicImage* topic, StoredTopicView name,
-                const Request::PartitionProduceData& partition) {
+ErrorCode admit(const RequestContext& ctx, const TopicImage* topic, const Request::PartitionProduceData& partition) {
   if (!find_partition(topic, partition.index)) return ErrorCode::UNKNOWN_TOPIC_OR_PARTITION;
-  const ErrorCode records = check_records(ctx.api_version, partition.records);
-  if (records != ErrorCode::NONE) return records;
+  return check_records(ctx.api_version, partition.records);
+}
+
+ErrorCode admit_append(const RequestContext& ctx, const Request& request, StoredTopicView name) {
   const bool acks_are_valid = request.acks == kAllInSync || request.acks == kNoResponse || request.acks == kLeaderOnly;
   if (!acks_are_valid) return ErrorCode::INVALID_REQUIRED_ACKS;
   // Only Kafka's own admin tools may write to internal topics.
@@ -148,7 +150,7 @@ Task<void> admit_all(RequestContext& ctx, Produce& produce) {
       Write& write = of_topic.writes.emplace_back();
       write.topic = topic;
       write.index = partition.index;
-      write.error = of_whole != ErrorCode::NONE ? of_whole : admit(ctx, produce.request, topic, name, partition);
+      write.error = of_whole != ErrorCode::NONE ? of_whole : admit(ctx, topic, partition);
       if (write.error != ErrorCode::NONE) continue;
       write.key = {topic->id, PartitionId{partition.index}};
       // No other request uses the frame, so the offsets are assigned in place.
@@ -338,10 +340,13 @@ Task<Result<PendingResponse>> begin_produce(RequestContext& ctx, ByteView body) 
   }
   co_await admit_all(ctx, *produce);
   if (is_in_transaction) co_await verify_transaction(ctx, *produce);
+  std::vector<Write*> writes = without_error(*produce);
+  for (Write* write : writes) write->error = admit_append(ctx, request, write->topic->name);
+  std::erase_if(writes, [](const Write* write) { return write->error != ErrorCode::NONE; });
   const bool all_in_sync = request.acks == kAllInSync;
-  co_await fan_out(
-      ctx.services().broker().replicas, without_error(*produce),
-      [all_in_sync](auto partition, Write& write) { return append_one(std::move(partition), write, all_in_sync); });
+  co_await fan_out(ctx.services().broker().replicas, std::move(writes), [all_in_sync](auto partition, Write& write) {
+    return append_one(std::move(partition), write, all_in_sync);
+  });
   co_return finish(ctx, std::move(produce));
 }
 

@@ -22,14 +22,15 @@ constexpr std::int16_t kFirstWithTopicIds = 6;  // KIP-1319, which also adds GRO
 // Verifies the group's partition of __consumer_offsets, then commits.
 Task<PartitionCodes> commit(RequestContext& ctx, const Request& request, Committer& committer) {
   if (request.group_id.empty()) co_return PartitionCodes{ErrorCode::INVALID_GROUP_ID};
-  const PartitionId index = ctx.services().broker().groups.partition_of(ctx.image(), request.group_id);
-  const auto key = find_partition(ctx.image().topics.find(kOffsetsTopic.view()), index.value);
-  if (!key) co_return PartitionCodes{ErrorCode::COORDINATOR_NOT_AVAILABLE};
-
   const TransactionalProducer who{
       request.transactional_id,
       {ProducerId{request.producer_id}, request.producer_epoch},
       ctx.api_version >= kFirstOfTransactionsV2 ? TransactionVersion::v2 : TransactionVersion::v0};
+  if (!is_verified(ctx, who.version)) co_return co_await committer.commit(InTransaction{who.producer});
+
+  const PartitionId index = ctx.services().broker().groups.partition_of(ctx.image(), request.group_id);
+  const auto key = find_partition(ctx.image().topics.find(kOffsetsTopic.view()), index.value);
+  if (!key) co_return PartitionCodes{ErrorCode::COORDINATOR_NOT_AVAILABLE};
   TransactionalWrite write{*key, kOffsetsTopic.name};
   std::vector<TransactionalWrite*> writes{&write};
   co_await verify_writes(ctx, who, ctx.api_version >= kFirstWithAbortable, std::move(writes));

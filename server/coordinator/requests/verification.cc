@@ -57,11 +57,15 @@ ErrorCode as_write_error(ErrorCode error, bool knows_abortable) {
 
 }  // namespace
 
+bool is_verified(RequestContext& ctx, TransactionVersion version) {
+  return version == TransactionVersion::v2 || ctx.services().broker().transactions.verifies_partitions();
+}
+
 Task<void> verify_writes(RequestContext& ctx, TransactionalProducer who, bool knows_abortable,
                          std::vector<TransactionalWrite*> writes) {
+  if (!is_verified(ctx, who.version)) co_return;
   Services& services = ctx.services();
   const bool adds_partitions = who.version == TransactionVersion::v2;
-  if (!adds_partitions && !services.broker().transactions.verifies_partitions()) co_return;
   const Instant deadline = services.clock.now() + services.config.add_partitions_to_txn_retry_backoff_max_ms;
   const auto pause_max = services.config.add_partitions_to_txn_retry_backoff_ms;
   for (auto pause = kFirstPause;; pause = std::min(2 * pause, pause_max)) {

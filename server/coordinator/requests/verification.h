@@ -21,6 +21,9 @@ struct TransactionalWrite {
   storage::TransactionChecks checks;  // For the append, which notices what has changed since the verification began.
 };
 
+// Returns whether the writes of this version are verified.  Only version 1 can do without.
+bool is_verified(RequestContext& ctx, TransactionVersion version);
+
 // Makes sure that the coordinator will write a marker to each partition before a batch opens a transaction there
 // (KIP-890).  In version 2 this adds the partition to the transaction.  Partitions in which the transaction is open
 // already cost no request.  `knows_abortable` says whether the client knows the error TRANSACTION_ABORTABLE.

@@ -30,14 +30,14 @@ ErrorCode check_writer(const TransactionMachine::Entry* entry, ProducerIdAndEpoc
 
 // The response to an EndTxn that repeats the end of the last transaction.
 ErrorCode repeated_end(const TransactionMetadata& metadata, bool commits) {
-  if (metadata.state == TransactionState::empty || metadata.is_commit() != commits) return ErrorCode::INVALID_TXN_STATE;
-  return metadata.is_prepared() ? ErrorCode::CONCURRENT_TRANSACTIONS : ErrorCode::NONE;
+  return metadata.is_complete() && metadata.is_commit() == commits ? ErrorCode::NONE : ErrorCode::INVALID_TXN_STATE;
 }
 
 // These two return the response to an EndTxn that changes nothing, or nullopt if it ends a transaction.
 std::optional<ErrorCode> check_end(const TransactionMetadata& metadata, ProducerIdAndEpoch producer, bool commits) {
   if (metadata.producer.id != producer.id) return ErrorCode::INVALID_PRODUCER_ID_MAPPING;
   if (metadata.producer.epoch != producer.epoch) return ErrorCode::PRODUCER_FENCED;
+  if (metadata.is_prepared()) return ErrorCode::CONCURRENT_TRANSACTIONS;
   if (metadata.state == TransactionState::ongoing) return std::nullopt;
   return repeated_end(metadata, commits);
 }
@@ -45,14 +45,14 @@ std::optional<ErrorCode> check_end(const TransactionMetadata& metadata, Producer
 // In version 2 a retry has the epoch before the bump, and a request with the current epoch belongs to a new
 // transaction.
 std::optional<ErrorCode> check_end_v2(const TransactionMetadata& metadata, ProducerIdAndEpoch producer, bool commits) {
+  if (metadata.is_prepared()) return ErrorCode::CONCURRENT_TRANSACTIONS;
   const bool retries_with_old_id = metadata.previous_producer_id == producer.id &&
                                    producer.epoch == TransactionMetadata::kFencingEpoch - 1 &&
                                    metadata.producer.epoch == 0;
   const bool retries_with_old_epoch = metadata.producer.epoch == producer.epoch + 1;
   if (metadata.producer.id != producer.id && !retries_with_old_id) return ErrorCode::INVALID_PRODUCER_ID_MAPPING;
-  if (retries_with_old_epoch && metadata.is_prepared()) return repeated_end(metadata, commits);
   if ((retries_with_old_epoch || retries_with_old_id) && metadata.is_complete()) return repeated_end(metadata, commits);
-  if (metadata.is_prepared() || metadata.producer.epoch != producer.epoch) return ErrorCode::PRODUCER_FENCED;
+  if (metadata.producer.epoch != producer.epoch) return ErrorCode::PRODUCER_FENCED;
   // A producer may abort without partitions: it does not know whether its failed Produce has added one.
   if (metadata.state != TransactionState::ongoing && commits) return ErrorCode::INVALID_TXN_STATE;
   return std::nullopt;
@@ -80,6 +80,7 @@ ProducerGrant TransactionMachine::init_producer_id(const InitCommand& command, F
     return bump_epoch(created, command, std::nullopt, now, effects);
   }
   const TransactionMetadata& metadata = entry->metadata;
+  if (metadata.is_prepared()) return {ErrorCode::CONCURRENT_TRANSACTIONS};
   const auto& expected = command.expected;
   if (expected && expected->id != metadata.producer.id && !missed_new_id(metadata, *expected))
     return {ErrorCode::PRODUCER_FENCED};
@@ -88,7 +89,6 @@ ProducerGrant TransactionMachine::init_producer_id(const InitCommand& command, F
     write(command.transactional_id, metadata.fenced(cluster_version_(), now.wall_ms), effects);
     return {ErrorCode::CONCURRENT_TRANSACTIONS};
   }
-  if (metadata.is_prepared()) return {ErrorCode::CONCURRENT_TRANSACTIONS};
   return bump_epoch(*entry, command, fresh_id, now, effects);
 }
 
@@ -116,6 +116,7 @@ ProducerGrant TransactionMachine::bump_epoch(const Entry& entry, const InitComma
 ErrorCode TransactionMachine::add_partitions(const TransactionalProducer& who, const PartitionSet& partitions,
                                              Moment now, Effects& effects) {
   const Entry* const entry = find(who.transactional_id);
+  if (entry != nullptr && entry->metadata.is_prepared()) return ErrorCode::CONCURRENT_TRANSACTIONS;
   if (const ErrorCode error = check_writer(entry, who.producer); error != ErrorCode::NONE) return error;
   const TransactionMetadata& metadata = entry->metadata;
   if (metadata.state != TransactionState::ongoing || !std::ranges::includes(metadata.partitions, partitions))

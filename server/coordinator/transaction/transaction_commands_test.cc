@@ -111,8 +111,6 @@ TEST_F(TransactionCommands, EndOfVersion1KeepsTheEpochAndMayBeRepeated) {
   add(v1(0));
   EXPECT_EQ(end(v1(0), kCommit).producer, at(0));
   EXPECT_EQ(end(v1(0), kCommit).error, CONCURRENT_TRANSACTIONS);
-  EXPECT_EQ(end(v1(0), kAbort).error, INVALID_TXN_STATE);
-  EXPECT_EQ(add(v1(0)), CONCURRENT_TRANSACTIONS);
 
   complete_all();
   EXPECT_EQ(metadata().state, complete_commit);
@@ -125,12 +123,23 @@ TEST_F(TransactionCommands, EndOfVersion2BumpsTheEpochAndARetryGetsTheSame) {
   add(v2(0));
   EXPECT_EQ(end(v2(0), kCommit).producer, at(1));
   EXPECT_EQ(end(v2(0), kCommit).error, CONCURRENT_TRANSACTIONS);
-  EXPECT_EQ(end(v2(1), kCommit).error, PRODUCER_FENCED);
 
   complete_all();
   EXPECT_EQ(end(v2(0), kCommit).producer, at(1));
   EXPECT_EQ(end(v2(0), kAbort).error, INVALID_TXN_STATE);
   EXPECT_EQ(end(v2(1), kCommit).error, INVALID_TXN_STATE);
+}
+
+TEST_F(TransactionCommands, AnUnfinishedTransactionComesBeforeMostOtherErrors) {
+  init();
+  add(v2(0));
+  end(v2(0), kCommit);
+
+  EXPECT_EQ(init(at(5, 99)).error, CONCURRENT_TRANSACTIONS);
+  EXPECT_EQ(add(v2(5, 99)), CONCURRENT_TRANSACTIONS);
+  EXPECT_EQ(end(v2(5, 99), kAbort).error, CONCURRENT_TRANSACTIONS);
+  EXPECT_EQ(end(v1(1), kAbort).error, CONCURRENT_TRANSACTIONS);
+  EXPECT_EQ(end(v1(0), kAbort).error, PRODUCER_FENCED);
 }
 
 TEST_F(TransactionCommands, ALateEndOfVersion2DoesNotEndTheNextTransaction) {
