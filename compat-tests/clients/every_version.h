@@ -113,27 +113,32 @@ struct EveryVersion : ::testing::Test {
   Uuid topic_id;
 
   void SetUp() override {
-    wire::CreateTopicsRequest create;
-    auto& topic = create.topics.emplace_back();
-    topic.name = kTopic;
-    topic.num_partitions = 1;
-    topic.replication_factor = 1;
-    create.timeout_ms = 10'000;
-    wire::CreateTopicsResponse created;
-    connection.exchange(7, create, created);
-    wire::MetadataRequest ask;
-    ask.topics.emplace().emplace_back().name = kTopic;
-    for (int tries = 0; tries < 100 && topic_id.is_zero(); ++tries) {
-      wire::MetadataResponse answer;
-      connection.exchange(12, ask, answer);
-      if (answer.topics.at(0).error_code == ErrorCode::NONE) topic_id = answer.topics.at(0).topic_id;
-      if (topic_id.is_zero()) ::usleep(50'000);
-    }
+    topic_id = create_topic(kTopic);
     wire::ApiVersionsResponse versions;
     wire::ApiVersionsRequest request;
     request.client_software_name = request.client_software_version = "1";
     connection.exchange(4, request, versions);
     advertised = versions;
+  }
+
+  // Creates a topic of one partition unless it exists, and returns its id.
+  Uuid create_topic(std::string_view name) {
+    wire::CreateTopicsRequest create;
+    auto& topic = create.topics.emplace_back();
+    topic.name = name;
+    topic.num_partitions = 1;
+    topic.replication_factor = 1;
+    create.timeout_ms = 10'000;
+    wire::CreateTopicsResponse created;
+    connection.exchange(7, create, created);
+    wire::MetadataRequest request;
+    request.topics.emplace().emplace_back().name = name;
+    for (int tries = 0; tries < 100; ++tries, ::usleep(50'000)) {
+      wire::MetadataResponse response;
+      connection.exchange(12, request, response);
+      if (response.topics.at(0).error_code == ErrorCode::NONE) return response.topics.at(0).topic_id;
+    }
+    return {};
   }
 
   // Calls `check(version)` for each that the broker advertises and the schema has; it has to be one at least.
