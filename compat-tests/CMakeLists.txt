@@ -47,10 +47,10 @@ muir_compat_test(kcat 120 ${BROKER} run -- ${CMAKE_CURRENT_SOURCE_DIR}/clients/k
 pkg_check_modules(RDKAFKA REQUIRED IMPORTED_TARGET rdkafka++ rdkafka)
 add_executable(librdkafka_test clients/rdkafka_cluster.cc clients/rdkafka_admin_call.cc clients/rdkafka_admin.cc
                clients/rdkafka_groups.cc clients/round_trip_test.cc clients/consumer_test.cc clients/errors_test.cc
-               clients/groups_test.cc)
+               clients/groups_test.cc clients/transactions_test.cc)
 target_link_libraries(librdkafka_test PRIVATE PkgConfig::RDKAFKA GTest::gmock GTest::gtest_main Threads::Threads)
 muir_compat_test(librdkafka 180 ${BROKER} run --set auto.create.topics.enable=false --set group.initial.rebalance.delay.ms=0
-                 -- $<TARGET_FILE:librdkafka_test>)
+                 --set transaction.abort.timed.out.transaction.cleanup.interval.ms=500 -- $<TARGET_FILE:librdkafka_test>)
 
 # Our serializers against Kafka's, and our schemas against those in its artifacts: no broker runs.
 set(AGAINST_KAFKA ${CMAKE_CURRENT_SOURCE_DIR}/golden/against-kafka)
@@ -66,8 +66,8 @@ muir_compat_test(config-keys 60 ${JAVA} muir.compat.ConfigKeys ${CMAKE_SOURCE_DI
 muir_compat_test(drift/self 60 ${AGAINST_KAFKA} muir.compat.Drift --self-test -- $<TARGET_FILE:golden_schemas>)
 
 add_executable(every_version_test clients/every_version_test.cc clients/group_versions_test.cc
-               clients/operator_versions_test.cc)
-target_link_libraries(every_version_test PRIVATE wire_schema wire_codec wire_record GTest::gtest_main)
+               clients/operator_versions_test.cc clients/transaction_versions_test.cc)
+target_link_libraries(every_version_test PRIVATE wire_schema wire_codec wire_record GTest::gmock GTest::gtest_main)
 muir_compat_test(every-version 60 ${BROKER} run --set group.initial.rebalance.delay.ms=0 -- $<TARGET_FILE:every_version_test>)
 
 # The same with a tenant whose names are stored with a prefix, and every request with names in all places: no response
@@ -189,6 +189,11 @@ muir_compat_test(tls-reload 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR
 muir_compat_test(produce-consume 120 ${BROKER} run --set group.initial.rebalance.delay.ms=0
                  -- ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/cli/produce_consume_test.py)
 muir_compat_test(bench-driver 120 ${BROKER} run -- ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/bench/driver_test.py)
+add_executable(transaction_load bench/transaction_load/committed_records.cc bench/transaction_load/main.cc
+               bench/transaction_load/transaction_lane.cc)
+target_link_libraries(transaction_load PRIVATE server_cli_bench)
+muir_compat_test(bench-transactions 240 ${BROKER} run -- ${Python3_EXECUTABLE}
+                 ${CMAKE_CURRENT_SOURCE_DIR}/bench/transaction_load_test.py $<TARGET_FILE:transaction_load>)
 muir_compat_test(negotiation 60 ${BROKER} run -- ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/input/negotiation_test.py)
 
 # Suites that nobody here wrote, as far as they take no minutes; `./dev suites` runs all.

@@ -1,0 +1,48 @@
+#!/usr/bin/env python3
+"""transaction_load_test.py PROGRAM: the load of `./dev bench transactions` against a running broker."""
+
+import json
+import os
+import pathlib
+import subprocess
+import sys
+import time
+import unittest
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
+
+from kafka_messages import create_topic, produce  # noqa: E402
+from raw_connection import RawConnection  # noqa: E402
+from record_batch import record_batch  # noqa: E402
+
+PROGRAM = sys.argv.pop(1)
+ADDRESS = os.environ["MUIR_BOOTSTRAP"]
+PRODUCERS = 5
+
+
+def load(topic: str) -> subprocess.CompletedProcess[str]:
+    return subprocess.run([PROGRAM, ADDRESS, topic, str(PRODUCERS), "0", "500", "/proc/self/stat"], capture_output=True,
+                          text=True, timeout=100, check=False)
+
+
+class TransactionLoad(unittest.TestCase):
+    def test_reads_three_records_for_each_commit(self) -> None:
+        done = load(f"verified-{os.getpid()}")
+        self.assertEqual(done.returncode, 0, done.stderr)
+        measured = json.loads(done.stdout)
+        self.assertGreaterEqual(measured["verified_records"], 3 * PRODUCERS)
+        # Each producer can end one transaction after the measured time.
+        self.assertIn(measured["verified_records"] / 3 - measured["commits"], range(PRODUCERS + 1))
+
+    def test_fails_if_the_log_has_a_record_of_another_producer(self) -> None:
+        topic = f"foreign-{os.getpid()}"
+        with RawConnection(ADDRESS, timeout=30.0) as connection:
+            self.assertEqual(create_topic(connection, topic, 3), 0)
+            while produce(connection, topic, 2, record_batch([b"foreign"], int(time.time() * 1000)))[0] != 0:
+                time.sleep(0.05)  # The partition has no leader yet.
+        done = load(topic)
+        self.assertEqual((done.returncode, done.stderr), (1, "partition 2 at offset 0: the batch is not one transactional record\n"))
+
+
+if __name__ == "__main__":
+    unittest.main()
