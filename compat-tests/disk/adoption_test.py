@@ -61,6 +61,7 @@ class Directory:
 
     def write_more(self, address, name):
         """What changes metadata of every kind that a topic needs, and adds records to what was there."""
+        self.remote.ask("transactions", address, "transactions", 2, 2, 9)  # The same ids: the open transaction is aborted.
         self.remote.ask("topic", address, name, 3, "retention.ms=123456789")
         self.remote.ask("write", address, name, 3, 60, 10)
         self.remote.ask("grow", address, name, 4)

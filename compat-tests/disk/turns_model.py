@@ -119,12 +119,13 @@ class Model:
         log = log or self.log(f"{name}")
         log.is_compacted |= name.startswith(INTERNAL)
         check_batches(log, partition)
-        check_epochs(log, partition, partition.end if is_clean else recovery_point_of(partition))
+        synced = partition.end if is_clean else recovery_point_of(partition)
+        check_epochs(log, partition, synced)
         log.batches.update({batch.base: batch for batch in partition.batches if log.batches.get(batch.base) is None})
         log.markers.update(partition.markers)
         if not log.loses_batches_unseen:
             check_snapshots(log, partition, is_clean)
-            check_aborted(log, partition)
+            check_aborted(log, partition, synced)
         if name.startswith(INTERNAL):
             log.start = partition.start
             log.records = {}
@@ -196,7 +197,8 @@ def check_snapshots(log, partition, is_clean):
         assert producers == wanted, f"snapshot {end}: {different(producers, wanted)}"
 
 
-def check_aborted(log, partition):
+def check_aborted(log, partition, synced):
+    """The last entries may be missing if their markers are at or above `synced`: recovery writes them again."""
     if log.is_compacted:  # An index entry goes with the last record that it hides.
         for producer_id, first, last, stable in partition.aborted:
             begun, ended = log.records.get(first, ("internal",))[0], log.records.get(last)
@@ -207,6 +209,7 @@ def check_aborted(log, partition):
         return
     wanted = replayed(log, partition.end).aborted
     seen, wanted = dict(enumerate(partition.aborted)), dict(enumerate(entry for entry in wanted if entry[2] >= partition.start))
+    wanted = {number: entry for number, entry in wanted.items() if number in seen or entry[2] < synced}
     # Apache Kafka that moves a log appends many batches at once, and looks for open transactions at the end of them all.
     for number, entry in seen.items():
         if number in wanted and wanted[number][3] < entry[3] <= partition.end:

@@ -2,7 +2,7 @@
 """turns_test.py [TURNS [RECORDS]]: the broker under test and Apache Kafka take turns on two log directories, ten times.
 
 In every turn the broker must first serve what the model says; then it is given more of everything: records of every
-codec, transactions that commit, abort and stay open (by Apache Kafka: the other keeps and serves them), compaction,
+codec, transactions that commit, abort and stay open (until the next turn aborts them), compaction,
 retention, deleted records, a topic deleted and made again, partitions moved between the directories, group offsets, an
 idempotent producer.  Afterwards every file is read by kafka-dump-log and compared with the model: each batch with its
 offsets, times, epochs and CRC, producer snapshots, transaction indexes, leader epochs, checkpoints.  Turns end in a clean stop or in kill -9.
@@ -67,7 +67,7 @@ class Turns:
             served = self.look(f"{turn}-before")
             if turn == 0:
                 self.create()
-            self.write(turn, kind, end)
+            self.write(turn, end)
             self.look(f"{turn}-after")
             self.broker.stop() if end == "stop" else self.broker.kill()
             batches = self.look_at_files(f"{turn}.state", end == "stop")
@@ -107,17 +107,16 @@ class Turns:
                 log.loses_batches_unseen = topic in ("shrunk", "aged")
         del self.model.logs["idempotent-0"]  # Its producer knows better.
 
-    def write(self, turn, kind, end):
+    def write(self, turn, end):
         ask, address = self.remote.ask, self.broker.address
         self.make_again(turn)
         for topic, partitions in (("plain", 2), ("cleaned", 2), ("trimmed", 1), ("shrunk", 1), ("reborn", 2)):
             ask("record", address, self.acknowledged, topic, partitions, self.records, 10 * turn, KEYS, 0)
         ask("record", address, self.acknowledged, "aged", 1, self.records, turn, KEYS, 2 * HOUR_MS)
-        if kind == THEIRS:
-            self.model.take(self.acknowledged)
-            self.model.abort_open()
-            ask("transact", address, self.acknowledged, "transactional", 2, 4, turn, KEYS, 100 + turn, "open")
-            ask("transact", address, self.acknowledged, "cleaned", 2, 3, turn, KEYS, 200 + turn)
+        self.model.take(self.acknowledged)
+        self.model.abort_open()
+        ask("transact", address, self.acknowledged, "transactional", 2, 4, turn, KEYS, 100 + turn, "open")
+        ask("transact", address, self.acknowledged, "cleaned", 2, 3, turn, KEYS, 200 + turn)
         self.producer.check(address)
         for group in ("readers", f"group-{turn}"):
             ask("commit", address, group, "plain", 2, 10 * turn)
