@@ -19,6 +19,8 @@ class CleanerCheckpoints {
   // Below it the log was clean.  An entry of a topic that has since been created anew under its old name is nobody's.
   std::optional<Offset> find(const std::string& dir, const storage::PartitionName& name, const Uuid& topic_id);
 
+  bool contains(const std::string& dir, const storage::PartitionName& name) { return by_dir_[dir].contains(name); }
+
   void set(const std::string& dir, const storage::PartitionName& name, const Uuid& topic_id, Offset offset);
   // The log was cut at `offset`: nothing at or above it is clean.
   void truncate(const std::string& dir, const storage::PartitionName& name, Offset offset);

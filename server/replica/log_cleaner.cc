@@ -289,6 +289,13 @@ Task<void> LogCleaner::load_checkpoints() {
   }
 }
 
+Task<void> LogCleaner::drop_checkpoint(std::string dir, storage::PartitionName name) {
+  const auto turn = co_await choosing_.turn();
+  co_await load_checkpoints();
+  hosted_[dir].erase(name);
+  if (checkpoints_.contains(dir, name)) co_await write_checkpoints();
+}
+
 Task<void> LogCleaner::write_checkpoints() {
   const auto turn = co_await writing_.turn();
   co_await logs_.write_checkpoint(storage::kCleanerCheckpoint, checkpoints_.to_write(hosted_));

@@ -42,6 +42,8 @@ class LogCleaner {
   Task<bool> clean_filthiest();
   // Removes old segments of compacted logs: those that cleanup.policy=compact,delete lets go, or DeleteRecords.
   Task<void> delete_old_segments();
+  // Removes a log from the checkpoint of `dir`.  It is then cleaned from its start again.
+  Task<void> drop_checkpoint(std::string dir, storage::PartitionName name);
 
  private:
   struct Candidate {

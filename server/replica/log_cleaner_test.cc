@@ -34,6 +34,12 @@ struct LogCleanerTest : ::testing::Test, testing::TestBroker {
     co_return true;
   }
 
+  Task<bool> dropped(int index) {
+    const storage::PartitionName name{"t", PartitionId{index}};
+    co_await cleaner->drop_checkpoint("/data", name);
+    co_return true;
+  }
+
   Task<bool> reconfigured() {
     cleaner->set_broker_config(config_with({{"log.cleaner.backoff.ms", "100"}}));
     co_return true;
@@ -87,6 +93,17 @@ TEST_F(LogCleanerTest, CleansTheFilthiestLogFirstAndNotesHowFarItCame) {
   ASSERT_TRUE(clean());
   EXPECT_EQ(checkpoint(), "0\n2\nt 0 32\nt 1 52\n");
   EXPECT_FALSE(clean());
+}
+
+TEST_F(LogCleanerTest, DropsTheCheckpointOfALogThatLeavesItsDirectory) {
+  for (const auto& partition : {open_compacted(0), open_compacted(1)}) {
+    put(partition, 12), roll(partition);
+    ASSERT_TRUE(clean());
+  }
+
+  run(a, dropped(0));
+
+  EXPECT_EQ(checkpoint(), "0\n1\nt 1 12\n");
 }
 
 TEST_F(LogCleanerTest, LeavesALogAloneThatIsCleanEnough) {

@@ -203,6 +203,8 @@ Task<Result<void>> LogDirMoves::swap(PartitionPtr partition, FuturePtr future) {
   // If we crash right after the swap, the next start must know where the log starts.
   co_await call(shard_, [this] { return host_.write_log_offsets(); });
   const TopicIdPartition id = partition->id();
+  const std::string directory = partition->log().directory();
+  co_await drop_cleaner_checkpoint(id, directory);
   const auto config = partition->log().config();
   const Partition::Promote promote = [this, &id, &config, future](std::string from) {
     const storage::Log& log = future->log();
@@ -213,7 +215,6 @@ Task<Result<void>> LogDirMoves::swap(PartitionPtr partition, FuturePtr future) {
   log_info("Moved replica to another log directory", field("partition", id.to_string()),
            field("from", (*old)->directory()), field("to", partition->log().directory()));
 
-  const std::string directory = (*old)->directory();
   const auto delay = milliseconds((*old)->config().file_delete_delay_ms);
   const auto renamed = co_await (*old)->mark_deleted();
   const std::string target = renamed ? *renamed : "";
@@ -222,11 +223,21 @@ Task<Result<void>> LogDirMoves::swap(PartitionPtr partition, FuturePtr future) {
     return host_.write_log_offsets();
   };
   co_await call(shard_, finish);
+  co_await drop_cleaner_checkpoint(id, directory);  // A round of cleaning may have ended during the swap.
   if (!renamed) {
     const std::string dir = LogManager::dir_of(directory);
     co_await call(shard_, [&] { return host_.dir_failed(dir); });
   }
   co_return ok();
+}
+
+// Kafka's cleaner stops if the checkpoints of two directories name the same log.
+Task<void> LogDirMoves::drop_cleaner_checkpoint(const TopicIdPartition& id, const std::string& directory) {
+  if (!host_.drop_cleaner_checkpoint) co_return;
+  const auto drop = [this, &id, &directory] {
+    return host_.drop_cleaner_checkpoint(LogManager::dir_of(directory), {id.topic.name, id.key.partition});
+  };
+  co_await call(shard_, drop);
 }
 
 // Whose fault it was.  True if the move is over.

@@ -18,6 +18,8 @@ struct LogDirMovesHost {
   std::function<Task<bool>(PartitionKey, Uuid directory)> assign;
   // Writes recovery points and log starts, those of future replicas too.
   std::function<Task<void>()> write_log_offsets;
+  // Removes a log from the cleaner's checkpoint in the directory that it leaves.  May be empty.
+  std::function<Task<void>(std::string dir, storage::PartitionName)> drop_cleaner_checkpoint;
   std::function<Task<void>(std::string dir)> dir_failed;
 };
 
@@ -57,6 +59,7 @@ class LogDirMoves {
   Task<Result<void>> fill(PartitionPtr partition, FuturePtr future);
   Task<Result<void>> assign(PartitionPtr partition, FuturePtr future);
   Task<Result<void>> swap(PartitionPtr partition, FuturePtr future);
+  Task<void> drop_cleaner_checkpoint(const TopicIdPartition& id, const std::string& directory);
   Task<bool> blame(PartitionPtr partition, FuturePtr future, Error error);
   Task<Instant> budget(std::uint64_t size_bytes);
 

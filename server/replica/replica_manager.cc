@@ -74,6 +74,9 @@ LogDirMovesHost ReplicaManager::moves_host() {
   LogDirMovesHost host;
   host.assign = [this](PartitionKey key, Uuid directory) { return events_.assign_to_dir(key, directory); };
   host.write_log_offsets = [this] { return write_log_offsets(); };
+  host.drop_cleaner_checkpoint = [this](std::string dir, storage::PartitionName name) {
+    return cleaner_->drop_checkpoint(std::move(dir), std::move(name));
+  };
   host.dir_failed = [this](std::string dir) { return handle_dir_failure(std::move(dir)); };
   return host;
 }
