@@ -95,6 +95,7 @@ add_executable(large_requests_test fairness/bystander.cc fairness/large_requests
 target_link_libraries(large_requests_test PRIVATE wire_schema wire_codec wire_record fmt::fmt GTest::gtest_main)
 muir_compat_test(large-requests 600 ${BROKER} run --set muir.shards=1 --set message.max.bytes=200000000
                  --set socket.request.max.bytes=200000000 --set muir.queued.principal.request.max.bytes=400000000
+                 --set muir.decoded.request.max.bytes=300000000
                  --set authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer
                  --set super.users=User:ANONYMOUS -- $<TARGET_FILE:large_requests_test>)
 

@@ -2,6 +2,7 @@
 // waited, and how much processor time the broker's shard spent meanwhile.
 #include <chrono>
 #include <cstdio>
+#include <cstdlib>
 #include <string>
 #include <vector>
 
@@ -9,6 +10,7 @@
 #include <gtest/gtest.h>
 
 #include "compat-tests/clients/every_version.h"
+#include "compat-tests/clients/raw_transaction.h"
 #include "compat-tests/fairness/bystander.h"
 #include "wire/record/batch_builder.h"
 #include "wire/schema/alter_client_quotas_request.h"
@@ -309,6 +311,32 @@ TEST_F(LargeRequests, OffsetsOfOneGroup) {
   const auto forgotten = measure<wire::OffsetDeleteResponse>(0, forget);
   ASSERT_EQ(forgotten.topics.size(), kTopics);
   EXPECT_EQ(forgotten.topics.back().partitions.at(0).error_code, ErrorCode::NONE);
+}
+
+TEST_F(LargeRequests, OneTransactionOfManyPartitions) {
+  RawTransaction transaction(connection, "large");
+  ASSERT_EQ(transaction.init(), ErrorCode::NONE);
+  wire::AddPartitionsToTxnRequest add;
+  add.v3_and_below_transactional_id = transaction.id;
+  add.v3_and_below_producer_id = transaction.producer_id;
+  add.v3_and_below_producer_epoch = transaction.epoch;
+  for (const std::string& topic : topics) add.v3_and_below_topics.push_back({.name = topic, .partitions = {0}});
+  const auto added = measure<wire::AddPartitionsToTxnResponse>(3, add).results_by_topic_v3_and_below;
+  ASSERT_EQ(added.size(), kTopics);
+  EXPECT_EQ(added.back().results_by_partition.at(0).partition_error_code, ErrorCode::NONE);
+
+  wire::DescribeTransactionsRequest describe;
+  describe.transactional_ids.assign(100, transaction.id);
+  const auto described = measure<wire::DescribeTransactionsResponse>(0, describe).transaction_states;
+  ASSERT_EQ(described.size(), 100U);
+  EXPECT_EQ(described.front().topics.size(), kTopics);
+  if (std::string_view(std::getenv("BROKER_KIND")) == "muir") {
+    EXPECT_EQ(described.back().error_code, ErrorCode::INVALID_REQUEST) << "the response has a limit";
+  }
+
+  const auto abort = transaction.identified<wire::EndTxnRequest>();
+  EXPECT_EQ(measure<wire::EndTxnResponse>(3, abort).error_code, ErrorCode::NONE);
+  EXPECT_EQ(transaction.describe().transaction_state, "CompleteAbort");
 }
 
 TEST_F(LargeRequests, ManyGroups) {
