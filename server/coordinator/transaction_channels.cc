@@ -2,6 +2,7 @@
 
 #include "server/metadata/internal_topics.h"
 #include "server/metadata/listener_view.h"
+#include "server/runtime/yield_to_loop.h"
 
 namespace muir::server {
 
@@ -25,7 +26,9 @@ Task<PartitionErrors> TransactionChannels::write_markers(MetadataImagePtr image,
   PartitionErrors errors;
   std::map<TopicPartition, MarkerWrite> local;
   std::map<NodeId, MarkerCall> remote;
+  TurnBudget budget;
   for (const TopicPartition& partition : partitions) {
+    if (budget.is_spent(1)) co_await budget.next();
     const TopicImage* const topic = image->topics.find(StoredTopicView(partition.topic));
     const PartitionId index{partition.index};
     const PartitionRegistration* const registration = topic != nullptr ? topic->partition(index) : nullptr;

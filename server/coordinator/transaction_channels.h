@@ -29,8 +29,8 @@ class TransactionChannels {
   // `local` outlives this object.
   TransactionChannels(Shard& shard, const MarkerWriter& local, const Settings& settings);
 
-  // Sends the marker to the leader of each partition, once.  A partition that `image` does not contain gets
-  // UNKNOWN_TOPIC_OR_PARTITION.
+  // Sends the marker to the leader of each partition, once, and returns a result for each.  A partition that `image`
+  // does not contain gets UNKNOWN_TOPIC_OR_PARTITION.
   Task<PartitionErrors> write_markers(MetadataImagePtr image, TransactionMarker marker, const PartitionSet& partitions);
 
   // Asks the coordinator on another broker, once.  Fails with COORDINATOR_NOT_AVAILABLE if that broker is not alive.

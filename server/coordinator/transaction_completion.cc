@@ -85,9 +85,11 @@ Task<void> TransactionCoordinator::write_markers(StateMachinePartition& hosted, 
   const TransactionMarker marker{metadata.producer, metadata.is_commit(), hosted.leader_epoch(),
                                  metadata.client_version};
   const auto errors = co_await here().channels.write_markers(dependencies_.metadata.image(), marker, unmarked);
+  unmarked.clear();
   for (const auto& [partition, error] : errors) {
-    if (error == ErrorCode::NONE) unmarked.erase(partition);
-    if (error != ErrorCode::NONE) log_failure(prepared, partition, error);
+    if (error == ErrorCode::NONE) continue;
+    unmarked.insert(unmarked.end(), partition);
+    log_failure(prepared, partition, error);
   }
   if (unmarked.empty()) co_return;
   // The image of this shard may be older than the transaction, so it cannot show that a topic was deleted.

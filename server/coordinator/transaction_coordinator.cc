@@ -151,8 +151,8 @@ Task<void> TransactionCoordinator::apply(MetadataImagePtr image, const MetadataC
   co_await on_each_shard(follow);
 }
 
-Task<void> TransactionCoordinator::stop() {
-  co_await CoordinatorHost::stop();
+Task<void> TransactionCoordinator::stop_serving() {
+  co_await stop();
   const auto stop_shard = [](OnShard& shard) { return stop_waiting(shard.channels, shard.pauses); };
   co_await on_each_shard(stop_shard);
 }

@@ -21,7 +21,7 @@ namespace muir::server {
 //   wait until the decision is committed -> write a marker to every partition -> record that it is complete
 //
 // Each step is repeated until it succeeds or the partition is unloaded.  The next coordinator then starts again.
-// Commands may be called on any shard.  apply(), stop() and close() are called on the first shard.
+// Commands may be called on any shard.  apply(), stop_serving() and close() are called on the first shard.
 class TransactionCoordinator final : public CoordinatorHost<TransactionMachine> {
  public:
   // All of these outlive the coordinator.
@@ -52,8 +52,8 @@ class TransactionCoordinator final : public CoordinatorHost<TransactionMachine> 
   Task<void> apply(MetadataImagePtr image, const MetadataChanges& changes) override;
 
   // Ends every wait, except those for the replicas of markers.  Later commands fail with NOT_COORDINATOR.
-  Task<void> stop();
-  // Waits for the background tasks.  Called after stop(), once the partitions are stopped.
+  Task<void> stop_serving();
+  // Waits for the background tasks.  Called after stop_serving(), once the partitions are stopped.
   Task<void> close();
 
  private:

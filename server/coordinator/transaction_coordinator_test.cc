@@ -32,7 +32,8 @@ Task<bool> publish_here(MetadataCache& cache, MetadataImagePtr image) {
 // One partition of __transaction_state, and two partitions of a topic on different shards.
 struct TransactionCoordinatorTest : ::testing::Test, testing::TestBroker {
   ~TransactionCoordinatorTest() override {
-    run(a, ended(coordinator.stop()));
+    start(a, ended(coordinator.stop_serving()));
+    pass(6s);  // A record may still wait for a replica.
     run(a, ended(coordinator.close()));
   }
 
@@ -185,7 +186,7 @@ TEST_F(TransactionCoordinatorTest, StopsWhileMarkersAreMissing) {
   follow(second, 1);
   commit();
 
-  run(a, ended(coordinator.stop()));
+  run(a, ended(coordinator.stop_serving()));
 
   EXPECT_TRUE(*start(a, ended(coordinator.close())));
   EXPECT_EQ((*commit())->error, ErrorCode::NOT_COORDINATOR);

@@ -172,7 +172,7 @@ Task<void> BrokerServer::hand_over() {
 }
 
 Task<void> BrokerServer::stop_coordinators() {
-  co_await transactions_.stop();
+  co_await transactions_.stop_serving();
   co_await groups_.stop();
 }
 

@@ -27,7 +27,8 @@ TransactionMetadata metadata_of(const Value& value) {
                                .client_version = static_cast<TransactionVersion>(value.client_transaction_version)};
   if (metadata.state == TransactionState::empty || !value.transaction_partitions) return metadata;
   for (const auto& topic : *value.transaction_partitions) {
-    for (const std::int32_t index : topic.partition_ids) metadata.partitions.insert({std::string(topic.topic), index});
+    for (const std::int32_t index : topic.partition_ids)
+      metadata.partitions.insert(metadata.partitions.end(), {std::string(topic.topic), index});
   }
   return metadata;
 }
