@@ -17,7 +17,7 @@ from free_ports import free_ports  # noqa: E402
 from machines import LOOPBACK, Machine  # noqa: E402
 
 # The feature levels of a cluster that has nodes of both Muir and Apache Kafka.
-COMMON_FEATURES = ("transaction.version=0", "group.version=0", "share.version=0", "streams.version=0")
+COMMON_FEATURES = ("group.version=0", "share.version=0", "streams.version=0")
 BOTH_ROLES = "broker,controller"
 
 SETTINGS = """\
@@ -105,8 +105,7 @@ class Cluster:
         initial = ",".join(f"{node.node_id}@{node.controller}:{new_directory_id()}" for node in voters)
         options = list(format_options)
         if any(node.kind != "muir" for node in nodes):
-            chosen = {option.split("=")[0] for option in options}
-            options += [part for feature in COMMON_FEATURES if feature.split("=")[0] not in chosen for part in ("--feature", feature)]
+            options += [part for feature in COMMON_FEATURES for part in ("--feature", feature)]
         for node in nodes:
             node.write_settings(self.controllers)
             node.format_for(self.cluster_id, [*options, "--initial-controllers", initial] if node in voters else options)
