@@ -47,8 +47,8 @@ ApiTable table_that_allows_logins() {
   for (std::int16_t key = 0; key < 100; ++key) {
     const Api* const api = served.find(key);
     const bool is_of_login = api != nullptr && api->before_authentication;
-    apis.push_back(is_of_login ? *api
-                               : Api{static_cast<wire::ApiKey>(key), 0, 20, Listeners::all, false, fail_if_called});
+    apis.push_back(
+        is_of_login ? *api : Api{static_cast<wire::ApiKey>(key), 0, 20, Listeners::all, false, false, fail_if_called});
   }
   return ApiTable(std::move(apis));
 }
