@@ -31,9 +31,10 @@ COMMITS_PER_SECOND_MIN = 1  # A twentieth of the rate without faults.
 
 
 def cluster_settings(nodes: int) -> dict[str, str]:
-    """Short intervals, and small segments so that the logs of the coordinators are compacted."""
+    """Short intervals, and small segments so that the logs of the coordinators are compacted.  Three shards, so
+    that coordinators and partitions are on different threads also on a small machine."""
     replicas, in_sync, small_segment = str(nodes), str(min(nodes, 2)), str(1 << 20)
-    return {**SESSION, "min.insync.replicas": in_sync, "default.replication.factor": replicas,
+    return {**SESSION, "muir.shards": "3", "min.insync.replicas": in_sync, "default.replication.factor": replicas,
             "offsets.topic.replication.factor": replicas, "offsets.topic.num.partitions": str(TOPICS[OFFSETS]),
             "offsets.topic.segment.bytes": small_segment, "transaction.state.log.segment.bytes": small_segment,
             "transaction.state.log.replication.factor": replicas, "transaction.state.log.min.isr": in_sync,
