@@ -20,7 +20,8 @@ import org.apache.kafka.common.errors.ProducerFencedException;
  * Reads commands and responds as Remote does.
  *
  *   begin BOOTSTRAP VERSION   leaves transactional ids in every lasting state, with this transaction.version
- *   finish                    expects the same states, ends the transactions, and checks records and group offsets
+ *   finish expire|fence       expects the same states, ends the transactions, and checks records and group offsets; the
+ *                             word says how the transaction with the short time-out ends
  */
 public final class TransactionTurns {
     private static final int SHORT_TIMEOUT_MS = 3000;
@@ -59,7 +60,7 @@ public final class TransactionTurns {
             try {
                 switch (words[0]) {
                     case "begin" -> turn = new TransactionTurns(words[1], Integer.parseInt(words[2]));
-                    case "finish" -> turn.finish();
+                    case "finish" -> turn.finish(words[1].equals("expire"));
                     default -> throw new IllegalArgumentException(words[0]);
                 }
                 System.out.println("done");
@@ -95,7 +96,7 @@ public final class TransactionTurns {
             seen.transactionStartTimeMs(), partitions, id.producerStates(), id.end(READ_COMMITTED)).toString();
     }
 
-    private void finish() throws Exception {
+    private void finish(boolean expires) throws Exception {
         for (Begun begun : all) {
             target.awaitLeaders(begun.id.name, begun.id.partitions.size());
             expectEqual(state(begun.id), begun.state, "state of " + begun.id.name);
@@ -124,7 +125,11 @@ public final class TransactionTurns {
         complete.id.begin(complete.producer, "next", 3);
         commit(complete.id, complete.producer, 3, "first", "next");
 
-        expiring.awaitState(COMPLETE_ABORT);
+        if (expires) {
+            expiring.awaitState(COMPLETE_ABORT);
+        } else {
+            expiring.producer();
+        }
         TransactionalId.awaitEqual(() -> expiring.end(READ_COMMITTED) > 1, true, "the expired transaction has a marker");
         expiring.expectValues(READ_COMMITTED);
 
