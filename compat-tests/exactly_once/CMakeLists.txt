@@ -13,16 +13,9 @@ set_tests_properties(compat/exactly-once/one-node compat/exactly-once/three-node
                      PROPERTIES SKIP_RETURN_CODE 77 RUN_SERIAL ON LABELS "compat;schedule")
 
 # The broker with a deliberate bug in one source, whose object is linked instead of that in the library.
-set(MUTANTS ${CMAKE_SOURCE_DIR}/compat-tests/simulation/mutants.py)
-execute_process(COMMAND ${Python3_EXECUTABLE} ${MUTANTS} list-transactions OUTPUT_VARIABLE mutants COMMAND_ERROR_IS_FATAL ANY)
-foreach(mutant ${mutants})
-  string(REPLACE "=" ";" mutant ${mutant})
-  list(GET mutant 0 name)
-  list(GET mutant 1 source)
-  set(output ${CMAKE_BINARY_DIR}/mutants/${name}.cc)
-  add_custom_command(OUTPUT ${output} COMMAND ${Python3_EXECUTABLE} ${MUTANTS} write ${name} ${output}
-                     DEPENDS ${MUTANTS} ${CMAKE_SOURCE_DIR}/${source} VERBATIM)
-  add_executable(mutant_${name} ${output} $<TARGET_OBJECTS:muir>)
+muir_mutants(list-transactions mutants)
+foreach(name ${mutants})
+  target_sources(mutant_${name} PRIVATE $<TARGET_OBJECTS:muir>)
   target_link_libraries(mutant_${name} PRIVATE server_cli)
   target_link_options(mutant_${name} PRIVATE LINKER:--strip-debug)
   muir_compat_test(exactly-once/mutants/${name} 300 ${Python3_EXECUTABLE} ${HERE}/scripts_test.py --mutant ${name}

@@ -16,7 +16,7 @@ from collections.abc import Callable, Iterator
 from dependency_cycles import dependency_cycles
 from history import FINAL, FINAL_UNCOMMITTED, Event, History, Record, read_events
 
-SHOWN_MAX = 5  # Of each check.
+SHOWN_MAX = 5  # The report shows this many complaints of each check.
 
 
 class Complaint(typing.NamedTuple):

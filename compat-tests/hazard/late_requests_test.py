@@ -50,7 +50,7 @@ class Progress(enum.Enum):
 @dataclasses.dataclass(frozen=True)
 class Case:
     late: Api
-    commit: bool  # What the first transaction is meant to do.  The next does the opposite of a late EndTxn, else it commits.
+    commit: bool  # Whether the first transaction commits.  The next does the opposite of a late EndTxn, else it commits.
     reaction: Reaction
     progress: Progress
 
@@ -81,14 +81,14 @@ def all_cases() -> Iterator[Case]:
 class Visible(typing.NamedTuple):
     """What a read_committed consumer sees in the end."""
     records: list[str]
-    offsets: list[int]  # Of the groups.
+    offsets: list[int]  # The committed offset of each group.
 
 
 @dataclasses.dataclass
 class Outcome:
     late_error: Error
     has_changed: bool  # Whether the late request changed the transaction's state, a partition or an offset.
-    errors: list[Error]  # Of the requests of the next transaction after the late one.
+    errors: list[Error]  # The errors that the next transaction gets after the late request.
     visible: Visible
 
     def __str__(self) -> str:
