@@ -14,10 +14,6 @@ using wire::ErrorCode;
 constexpr std::chrono::milliseconds kPauseMin{5};
 constexpr std::chrono::milliseconds kPauseMax{500};
 
-TransactionMachine& machine_in(StateMachinePartition& hosted) {
-  return static_cast<TransactionMachine&>(hosted.machine());
-}
-
 // Returns whether the error is expected while leaders change.
 bool is_transient(ErrorCode error) {
   return error == ErrorCode::NOT_LEADER_OR_FOLLOWER || error == ErrorCode::LEADER_NOT_AVAILABLE ||
@@ -44,11 +40,11 @@ Task<bool> await_decision(StateMachinePartition& hosted) {
   co_return error == ErrorCode::NONE;
 }
 
-Task<ProducerGrant> record_completion(StateMachinePartition& hosted, const PreparedTransaction& prepared,
-                                      TransactionMachine::FreshId fresh_id) {
+Task<ProducerGrant> record_completion(StateMachinePartition& hosted, TransactionMachine& machine,
+                                      const PreparedTransaction& prepared, TransactionMachine::FreshId fresh_id) {
   ProducerGrant grant;
   StateMachinePartition::Decide decide = [&](Moment now, Effects& effects) {
-    grant = machine_in(hosted).complete(prepared, fresh_id, now, effects);
+    grant = machine.complete(prepared, fresh_id, now, effects);
   };
   const ErrorCode error = co_await hosted.execute(std::move(decide));
   co_return error == ErrorCode::NONE ? grant : ProducerGrant{error};
@@ -57,13 +53,15 @@ Task<ProducerGrant> record_completion(StateMachinePartition& hosted, const Prepa
 }  // namespace
 
 void TransactionCoordinator::start_completions(StateMachinePartition& hosted) {
-  for (PreparedTransaction& prepared : machine_in(hosted).take_prepared())
+  for (PreparedTransaction& prepared : machine_of(hosted).take_prepared())
     here().completing.spawn("complete", complete(hosted.shared_from_this(), std::move(prepared)));
 }
 
 // No marker is written before the decision is committed: a coordinator without it could decide otherwise.
 Task<void> TransactionCoordinator::complete(HostedPtr hosted, PreparedTransaction prepared) {
-  const Grant record = [&](TransactionMachine::FreshId id) { return record_completion(*hosted, prepared, id); };
+  const Grant record = [&](TransactionMachine::FreshId id) {
+    return record_completion(*hosted, machine_of(*hosted), prepared, id);
+  };
   PartitionSet unmarked = prepared.metadata.partitions;
   bool is_decided = false;
   for (auto pause = kPauseMin; hosted->is_active(); pause = std::min(2 * pause, kPauseMax)) {
@@ -96,7 +94,7 @@ Task<void> TransactionCoordinator::write_markers(StateMachinePartition& hosted, 
   const auto read_newest = [this] { return newest_image(); };
   const MetadataImagePtr newest = co_await call(*dependencies_.replicas.shards().front(), read_newest);
   std::erase_if(unmarked, [&](const TopicPartition& partition) { return !exists_in(*newest, partition); });
-  machine_in(hosted).set_unmarked(prepared, unmarked);
+  machine_of(hosted).set_unmarked(prepared, unmarked);
 }
 
 }  // namespace muir::server

@@ -60,7 +60,7 @@ class TransactionCoordinator final : public CoordinatorHost<TransactionMachine> 
   using HostedPtr = std::shared_ptr<StateMachinePartition>;
   using Grant = std::function<Task<ProducerGrant>(TransactionMachine::FreshId)>;
 
-  // What one data shard needs to complete transactions.  Used only on that shard.
+  // The connections and completion tasks of one data shard.  Used only on that shard.
   struct OnShard {
     OnShard(Shard& shard, const MarkerWriter& local, const TransactionChannels::Settings& settings)
         : channels(shard, local, settings), pauses(shard) {}

@@ -23,7 +23,7 @@ struct UnverifiedBatch {
   bool bumps_epoch = false;  // Transaction version 2: each transaction has an epoch of its own.
 };
 
-// What an append within a transaction has to pass, in addition to the checks of epoch and sequence.
+// The checks of an append within a transaction, in addition to those of epoch and sequence.
 struct TransactionChecks {
   std::optional<VerificationGuard> guard;  // From TransactionGuards::begin().  Empty if verification is off.
   Epoch verified_in = kNoEpoch;            // The leader epoch in which the verification began.
@@ -49,7 +49,6 @@ class TransactionGuards {
   void appended(const BatchHeader& batch);
 
   void remove_expired(std::int64_t now_ms, std::int64_t expiration_ms);
-  bool is_empty() const { return pending_.empty(); }
 
  private:
   struct Pending {

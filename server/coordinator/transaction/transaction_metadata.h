@@ -54,7 +54,7 @@ struct ProducerIdAndEpoch {
   bool operator==(const ProducerIdAndEpoch&) const = default;
 };
 
-// What the coordinator stores for one transactional id.
+// The stored state of one transactional id.
 struct TransactionMetadata {
   // No producer gets this epoch, so that there is always one left to fence it with.
   static constexpr std::int16_t kFencingEpoch = std::numeric_limits<std::int16_t>::max();
