@@ -44,8 +44,9 @@ muir_library(server/transport DEPENDS wire/base wire/codec wire/schema auth/acl 
              server/config)
 muir_library(server/metadata DEPENDS wire/base wire/codec wire/schema storage/raft auth/acl auth/sasl server/runtime
              server/config)
+muir_library(server/tenant DEPENDS wire/base wire/codec wire/schema auth/acl auth/sasl server/runtime server/config
+             server/metadata PRIVATE_LINK OpenSSL::Crypto RE2)
 muir_library(server/audit DEPENDS wire/base wire/schema auth/acl server/runtime)
-muir_library(server/tenant DEPENDS wire/codec)
 muir_library(server/quota DEPENDS wire/base server/runtime server/config server/metadata)
 muir_library(server/quorum DEPENDS wire/base wire/codec wire/schema wire/record storage/disk storage/log storage/raft
              auth/sasl server/runtime server/transport server/config server/metadata LINK Boost::json)
@@ -68,7 +69,7 @@ muir_library(server/request DEPENDS wire/base wire/codec wire/schema storage/dis
 muir_library(server/coordinator/requests DEPENDS wire/base storage/log server/metadata server/replica server
              server/coordinator server/coordinator/transaction server/request)
 muir_library(server/login DEPENDS wire/base wire/codec wire/schema auth/acl auth/sasl server/runtime server/config
-             server/metadata server/request)
+             server/metadata server/tenant server/request)
 muir_library(server/net DEPENDS wire/base wire/codec wire/schema auth/tls server/runtime server/transport server/config
              server/quota server/controller server/fetching server server/request server/login TEST_DEPENDS storage/disk)
 muir_handlers(server/handlers DEPENDS wire/codec wire/schema wire/record storage/disk storage/log server/runtime server/config

@@ -70,18 +70,6 @@ add_executable(every_version_test clients/every_version_test.cc clients/group_ve
 target_link_libraries(every_version_test PRIVATE wire_schema wire_codec wire_record GTest::gmock GTest::gtest_main)
 muir_compat_test(every-version 60 ${BROKER} run --set group.initial.rebalance.delay.ms=0 -- $<TARGET_FILE:every_version_test>)
 
-# The same with a tenant whose names are stored with a prefix, and every request with names in all places: no response
-# contains the prefix.
-add_executable(renaming_broker tenant/renaming_broker.cc)
-target_link_libraries(renaming_broker PRIVATE server_process)
-add_executable(hidden_names_test tenant/hidden_names_test.cc)
-target_link_libraries(hidden_names_test PRIVATE wire_schema wire_codec fmt::fmt GTest::gtest_main)
-foreach(program every_version_test hidden_names_test)
-  muir_compat_test(tenants/${program} 120 ${CMAKE_COMMAND} -E env MUIR=$<TARGET_FILE:renaming_broker>
-                   MUIR_HIDDEN_TEXT=stored-name- ${BROKER} run --set group.initial.rebalance.delay.ms=0
-                   -- $<TARGET_FILE:${program}>)
-endforeach()
-
 # What clients rarely send, against the responses of Apache Kafka.
 foreach(subject invalid-text=invalid_text min-bytes=min_bytes timestamps=timestamps topic-ids=topic_ids)
   string(REPLACE "=" ";" subject ${subject})

@@ -39,7 +39,7 @@ std::string type_name(auth::ResourceType type) {
 }
 
 std::string line(const AuditLog::Question& question, const auth::Decision& decision) {
-  const auto& [subject, operation, resource, api] = question;
+  const auto& [subject, operation, resource, api, tenant] = question;
   return fmt::format(
       "Principal = {} is {} operation = {} from host = {} on resource = {}:LITERAL:{} for request = {} based on rule "
       "{}",

@@ -12,6 +12,8 @@
 
 namespace muir::server {
 
+class Tenant;
+
 // Logs authorization decisions in the format of Kafka's authorizer log, with the logger `server.audit`: denied access
 // at INFO, allowed access at DEBUG, and decisions that only filter a list at TRACE.  Writes at most kLinesPerSecondMax
 // denials per second, because an attacker chooses how many there are; another line contains the number of dropped ones.
@@ -25,6 +27,7 @@ class AuditLog {
     auth::Operation operation;
     auth::Resource resource;
     wire::ApiKey api;
+    const Tenant* tenant = nullptr;  // The client's tenant, whose names the resource has; may be null.
   };
   explicit AuditLog(const Clock& clock) : clock_(clock) {}
 

@@ -48,9 +48,10 @@ void adopt_released_batch_limit(ConfigMap& given, std::vector<std::string>& warn
 }
 
 // Keys that begin with `muir.` are ours.  Of the others the operator may have some that another version knows.
+// The keys of a tenant have its name in them, and server/tenant checks them.
 ConfigResult<> check_own_names(const ConfigMap& given) {
   for (const auto& [name, value] : given)
-    if (name.starts_with("muir.") && find_broker_key(name) == nullptr)
+    if (name.starts_with("muir.") && !name.starts_with("muir.tenant.") && find_broker_key(name) == nullptr)
       return invalid_config(
           fmt::format("Unknown configuration {}{}: Muir has no such key", name, suggest_broker_key(name)));
   return {};

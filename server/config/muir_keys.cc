@@ -50,6 +50,9 @@ constexpr ConfigKey kMuirKeys[] = {
     {"muir.ssl.files.check.interval.ms", LONG, "30000", at_least(0), MEDIUM, read_only, honoured,
      "How often the broker checks whether the files of `ssl.keystore.location` and `ssl.truststore.location` have "
      "changed, and reads them again if so. 0 reads them only when settings are altered, as Kafka does."},
+    {"muir.tenants.listeners", LIST, "", any_value(), MEDIUM, read_only, honoured,
+     "The listeners whose clients belong to tenants. A client there that no tenant admits is refused. All other "
+     "listeners are the operator's. Without a value there are no tenants."},
     {"muir.unauthenticated.request.max.bytes", INT, "524288", at_least(1), MEDIUM, read_only, honoured,
      "The largest request that a connection may send before its client has logged in."},
 };

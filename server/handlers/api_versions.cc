@@ -6,6 +6,8 @@
 #include "server/metadata/supported_features.h"
 #include "server/request/serve.h"
 #include "server/request/services.h"
+#include "server/request/tenancy.h"
+#include "server/tenant/tenant.h"
 #include "wire/schema/api_versions_request.h"
 #include "wire/schema/api_versions_response.h"
 
@@ -34,7 +36,9 @@ bool is_valid(std::int16_t version, const wire::ApiVersionsRequest& request) {
 bool is_misdirected(RequestContext& ctx, const wire::ApiVersionsRequest& request) {
   if (!request.cluster_id || ctx.session().is_controller_listener) return false;
   if (ctx.session().sasl != nullptr && !ctx.session().sasl->principal()) return false;
-  return *request.cluster_id != ctx.services().cluster_id || request.node_id != ctx.services().config.node_id.value;
+  const Tenant* const tenant = ctx.session().tenant;
+  const std::string& cluster_id = tenant == nullptr ? ctx.services().cluster_id : tenant->cluster_id();
+  return *request.cluster_id != cluster_id || request.node_id != ctx.services().config.node_id.value;
 }
 
 // Produce 0 to 2 are advertised but not served, as in Kafka: otherwise older versions of librdkafka disable features.
@@ -66,7 +70,8 @@ void describe_features(RequestContext& ctx, Response& response) {
   add(kMetadataVersionFeature, image.features.metadata_version().value_or(0));
   for (const auto& [name, level] : image.features.finalized()) add(name, level);
   add(kKRaftVersionFeature, ctx.services().kraft_version.load(std::memory_order_relaxed));
-  response.finalized_features_epoch = image.last_offset.value;
+  // The offset would show a tenant how active the others are.
+  response.finalized_features_epoch = ctx.session().tenancy == nullptr ? image.last_offset.value : 0;
 }
 
 }  // namespace
@@ -100,7 +105,7 @@ Task<Response> handle(RequestContext& ctx, const wire::ApiVersionsRequest& reque
     response.error_code = wire::ErrorCode::REBOOTSTRAP_REQUIRED;
     co_return response;
   }
-  for (const Api& api : ctx.services().apis.all()) {
+  for (const Api& api : apis_of(ctx.services(), ctx.session()).all()) {
     if (api.is_served_on(ctx.session())) response.api_keys.push_back(describe(api));
   }
   describe_features(ctx, response);

@@ -55,7 +55,7 @@ void describe_controllers(RequestContext& ctx, Response& response) {
     const auto found = std::ranges::find(listeners, ctx.session().listener_name, &NodeEndpoint::name);
     if (found != listeners.end()) add_node(response, id, *found, nullptr);
   }
-  response.controller_id = ctx.services().active_controller.id().value;
+  response.controller_id = ctx.services().node().active_controller.id().value;
 }
 
 }  // namespace

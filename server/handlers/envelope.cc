@@ -60,7 +60,7 @@ std::shared_ptr<Session> session_of(const Session& broker, auth::Principal princ
 Task<Response> handle(RequestContext& ctx, const wire::EnvelopeRequest& request) {
   if (!ctx.may_cluster(auth::Operation::CLUSTER_ACTION)) co_return refuse(ErrorCode::CLUSTER_AUTHORIZATION_FAILED);
   Services& services = ctx.services();
-  if (services.active_controller.id() != services.config.node_id) co_return refuse(ErrorCode::NOT_CONTROLLER);
+  if (services.node().active_controller.id() != services.config.node_id) co_return refuse(ErrorCode::NOT_CONTROLLER);
   auto principal = read_principal(request.request_principal);
   if (!principal) co_return refuse(ErrorCode::PRINCIPAL_DESERIALIZATION_FAILURE);
   const auto session = session_of(ctx.session(), std::move(*principal), read_address(request.client_host_address));

@@ -5,7 +5,6 @@
 #include "server/coordinator/transaction_coordinator.h"
 #include "server/request/serve.h"
 #include "server/request/services.h"
-#include "server/tenant/tenant.h"
 #include "wire/schema/list_transactions_request.h"
 #include "wire/schema/list_transactions_response.h"
 
@@ -53,17 +52,13 @@ Task<Filter> filter_of(RequestContext& ctx, const Request& request, std::set<std
   co_return filter;
 }
 
-// Keeps the listings whose ids match, in the names that the client knows.  Returns false if the pattern is invalid.
+// Keeps the listings whose ids match.  Returns false if the pattern is invalid.
 // It runs on a thread of the pool, because the client chooses how much work the pattern is.
-bool keep_matching(std::string_view pattern, const Tenant* tenant, std::vector<Listing>& listings) {
+bool keep_matching(std::string_view pattern, std::vector<Listing>& listings) {
   const RE2 expression({pattern.data(), pattern.size()}, RE2::Quiet);
   if (!expression.ok()) return false;
-  std::erase_if(listings, [&](const Listing& listing) {
-    const std::string& id = listing.transactional_id;
-    if (tenant == nullptr) return !RE2::FullMatch(id, expression);
-    return !tenant->owns(TenantName::transactional_id, id) ||
-           !RE2::FullMatch(tenant->to_client(TenantName::transactional_id, id), expression);
-  });
+  std::erase_if(listings,
+                [&](const Listing& listing) { return !RE2::FullMatch(listing.transactional_id, expression); });
   return true;
 }
 
@@ -78,9 +73,8 @@ Task<ErrorCode> list(RequestContext& ctx, const Request& request, const Filter& 
   if (!all_loaded) co_return ErrorCode::COORDINATOR_LOAD_IN_PROGRESS;
   const std::string_view pattern = request.transactional_id_pattern.value_or("");
   if (pattern.empty()) co_return ErrorCode::NONE;
-  const Tenant* const tenant = ctx.session().tenant;
   bool is_valid = false;
-  const auto match = [&] { is_valid = keep_matching(pattern, tenant, listings); };
+  const auto match = [&] { is_valid = keep_matching(pattern, listings); };
   co_await ctx.services().request_pool.run_paid(match);
   co_return is_valid ? ErrorCode::NONE : ErrorCode::INVALID_REGULAR_EXPRESSION;
 }

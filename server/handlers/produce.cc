@@ -14,6 +14,7 @@
 #include "server/request/throttle.h"
 #include "server/request/topic_lookup.h"
 #include "server/runtime/log.h"
+#include "server/tenant/tenant.h"
 #include "server/to_wire.h"
 #include "storage/log/record_analysis.h"
 #include "wire/codec/reader.h"
@@ -57,6 +58,7 @@ struct TopicWrites {
 struct Produce {
   Request request;
   wire::ReplacedTexts replaced;  // Referenced by `request`.
+  Translation names;             // Referenced by `request` and the response.
   std::vector<TopicWrites> topics;
   Instant deadline{};
 };
@@ -311,7 +313,7 @@ Task<Result<EncodedResponse>> finish(RequestContext& ctx, std::unique_ptr<Produc
   if (ctx.throttle != nullptr) throttle_time_ms = co_await throttle_produce(ctx, has_response);
   if (!has_response) co_return finish_silently(ctx, *produce);
   Response response = co_await respond(ctx, *produce);
-  use_client_names(ctx, response);
+  produce->names.to_client(response);
   response.throttle_time_ms = throttle_time_ms;
   if (!is_large(ctx)) co_return encode_response(ctx, response);
   co_return co_await encode_and_free(ctx, response);
@@ -326,11 +328,17 @@ Task<Result<PendingResponse>> begin_produce(RequestContext& ctx, ByteView body) 
   if (decoded) decoded = wire::replace_invalid_text(produce->request, produce->replaced, ctx.decoded_bytes_max());
   if (!decoded) co_return decoded.error();
   ctx.decoded(reader.memory_taken() + produce->replaced.memory_taken);
-  use_stored_names(ctx, produce->request);
+  produce->names = translation_for(ctx);
+  produce->names.to_stored(produce->request);
   const Request& request = produce->request;
   produce->deadline = ctx.services().clock.now() + std::chrono::milliseconds(std::max(request.timeout_ms, 0));
   if (const auto refused = check_first_batches(request)) {
     refuse_all(*produce, {to_wire(refused->error), refused->client_message});
+    co_return finish(ctx, std::move(produce));
+  }
+  if (const auto why = ctx.session().tenant == nullptr ? "" : ctx.session().tenant->refusal_of_records();
+      !why.empty()) {
+    refuse_all(*produce, {ErrorCode::POLICY_VIOLATION, std::string(why)});
     co_return finish(ctx, std::move(produce));
   }
   const bool is_in_transaction = is_transactional(request);

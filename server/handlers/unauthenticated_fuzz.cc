@@ -19,7 +19,6 @@
 #include "server/metadata/metadata_cache.h"
 #include "server/net/connection.h"
 #include "server/net/pipeline.h"
-#include "server/quorum/active_controller.h"
 #include "server/quota/client_quota_manager.h"
 #include "server/request/services.h"
 #include "server/runtime/loggers.h"
@@ -87,7 +86,6 @@ struct FakeBroker {
   const std::vector<Shard*> shards{&shard};
   ClientQuotaManager quotas{shards, threads, {}, nullptr};
   TokenCredentials token_credentials{std::nullopt, shard, threads};
-  const ActiveController active_controller;
   const ApiTable apis = table_that_allows_logins();
   Services services{.apis = apis,
                     .config = config,
@@ -97,18 +95,12 @@ struct FakeBroker {
                     .audit = audit,
                     .shards = shards,
                     .metadata = metadata,
-                    .publisher = unused<MetadataPublisher>(),
-                    .controller = unused<ControllerChannel>(),
-                    .controller_shard = shard,
-                    .quorum = unused<MetadataQuorum>(),
-                    .active_controller = active_controller,
                     .quotas = quotas,
                     .token_credentials = token_credentials,
                     .tls = unused<CurrentTls>(),
                     .pool = threads,
                     .request_pool = threads,
-                    .login_pool = threads,
-                    .broker_or_null = nullptr};
+                    .login_pool = threads};
   std::shared_ptr<const SaslListenerConfig> sasl = listener();
   BufferPool pool;
   RequestMemory requests{{.bytes_max = 1 << 20, .principal_bytes_max = 1 << 18}};

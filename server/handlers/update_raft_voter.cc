@@ -16,11 +16,11 @@ Task<wire::UpdateRaftVoterResponse> handle(RequestContext& ctx, const wire::Upda
       {NodeId{request.voter_id}, request.voter_directory_id},
       voter_endpoints(request),
       {request.k_raft_version_feature.min_supported_version, request.k_raft_version_feature.max_supported_version}};
-  MetadataQuorum& quorum = ctx.services().quorum;
+  MetadataQuorum& quorum = ctx.services().node().quorum;
   const auto update = [&quorum, &voter] { return update_voter(quorum, voter); };
-  const auto changed = co_await call(ctx.services().controller_shard, update);
+  const auto changed = co_await call(ctx.services().node().controller_shard, update);
   response.error_code = changed.error;
-  const ActiveController::Leader leader = ctx.services().active_controller.get();
+  const ActiveController::Leader leader = ctx.services().node().active_controller.get();
   response.current_leader.leader_id = leader.id.value;
   response.current_leader.leader_epoch = leader.epoch.value;
   response.current_leader.host = ctx.keep(leader.host);

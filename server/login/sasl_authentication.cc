@@ -12,6 +12,7 @@
 #include "server/login/sasl_session.h"
 #include "server/login/scram_lookup.h"
 #include "server/request/services.h"
+#include "server/request/tenancy.h"
 #include "server/runtime/log.h"
 #include "server/runtime/pool.h"
 #include "wire/base/check.h"
@@ -29,12 +30,20 @@ auth::OAuthBearerExchange::Verify verify_token(Services& services, Session& sess
   };
 }
 
+// The message is the same for every cause, so that a client cannot find out which users exist.
+std::string wrong_credentials(std::string_view what, std::string_view mechanism) {
+  return fmt::format("Authentication failed during {} due to invalid credentials with SASL mechanism {}", what,
+                     mechanism);
+}
+
+// Returns the message that a client gets for a wrong password or token.
+std::string wrong_password(std::string_view what, std::string_view mechanism) {
+  return mechanism == "PLAIN" ? "Authentication failed: Invalid username or password"
+                              : wrong_credentials(what, mechanism);
+}
+
 Task<SaslOutcome> refuse(Session& session, std::string message, std::string reason) {
-  if (message.empty()) {
-    // The message is the same for every cause, so that a client cannot find out which users exist.
-    message = fmt::format("Authentication failed during {} due to invalid credentials with SASL mechanism {}",
-                          session.sasl->what(), session.sasl->mechanism());
-  }
+  if (message.empty()) message = wrong_credentials(session.sasl->what(), session.sasl->mechanism());
   co_await fail_authentication(session, std::move(reason));
   SaslOutcome outcome;
   outcome.has_failed = true;
@@ -85,6 +94,7 @@ Task<SaslOutcome> authenticate(Services& services, Session& session, ByteView to
   if (step.verdict == auth::SaslStep::Verdict::challenge) co_return outcome;
 
   const auth::Principal principal{"User", session.sasl->exchange().identity().authorization_id};
+  const std::string_view what = session.sasl->what();
   const auto lifetime = session.sasl->complete(principal, services.clock);
   if (!lifetime) {
     const auth::Principal& before = *session.sasl->principal();
@@ -92,6 +102,12 @@ Task<SaslOutcome> authenticate(Services& services, Session& session, ByteView to
                                       before.type, before.name, principal.type, principal.name);
     std::string reason = message;
     co_return co_await refuse(session, std::move(message), std::move(reason));
+  }
+  const bool is_by_scram = auth::parse_scram_mechanism(session.sasl->mechanism()).has_value();
+  if (const std::string_view why = admit_to_tenant(services, session, principal, is_by_scram); !why.empty()) {
+    // A principal of another tenant gets the response to a wrong password.
+    std::string message = why == kNotOfThisTenant ? wrong_password(what, session.sasl->mechanism()) : std::string(why);
+    co_return co_await refuse(session, std::move(message), std::string(why));
   }
   session.become(principal);
   session.is_authenticated = true;

@@ -9,6 +9,8 @@
 #include "server/login/token_requests.h"
 #include "server/metadata/metadata_cache.h"
 #include "server/request/services.h"
+#include "server/request/tenancy.h"
+#include "server/tenant/tenant.h"
 
 namespace muir::server {
 namespace {
@@ -19,7 +21,8 @@ using auth::ScramMechanism;
 // be the same on all brokers, so that the salt of a user who does not exist never changes.  It is derived from the
 // operator's delegation token key if that is set, otherwise from the credentials of two users, so that no single user
 // knows it.  Without users nobody can authenticate, and any secret will do.
-OwnedBytes made_up_secret(const Services& services, const ScramImage& scram) {
+OwnedBytes made_up_secret(const Services& services, const Session& session, const ScramImage& scram) {
+  if (session.tenant != nullptr) return session.tenant->derive_key("made-up credentials");
   if (services.token_credentials.are_enabled()) return services.token_credentials.hmac_of("made-up credentials");
   const auto& credentials = scram.all();
   if (credentials.empty()) {
@@ -32,13 +35,18 @@ OwnedBytes made_up_secret(const Services& services, const ScramImage& scram) {
   return auth::hash(auth::Digest::sha_256, keys);
 }
 
+// A client that has chosen a tenant by its address logs in as a user of that tenant.
+MetadataImagePtr image_with_users(const Services& services, const Session& session) {
+  return has_tenant_by_address(session) ? session.tenant->access() : services.metadata.image();
+}
+
 }  // namespace
 
 auth::ScramLookup scram_lookup(Services& services, const Session& session, ScramMechanism mechanism) {
   const auto number = static_cast<std::int8_t>(mechanism);
   auth::ScramLookup lookup;
-  lookup.user = [&services, number](std::string_view user) {
-    const auto image = services.metadata.image();
+  lookup.user = [&services, &session, number](std::string_view user) {
+    const auto image = image_with_users(services, session);
     const auto& all = image->scram.all();
     const ScramKey key{number, std::string(user)};
     auto at = all.lower_bound(key);
@@ -48,9 +56,9 @@ auth::ScramLookup scram_lookup(Services& services, const Session& session, Scram
     return auth::ScramFound{{stored.salt, stored.stored_key, stored.server_key, stored.iterations}, at->first == key};
   };
   lookup.token = [&session](std::string_view id) { return session.sasl->token(id); };
-  lookup.made_up = [&services, mechanism, number](std::string_view user) {
-    const auto image = services.metadata.image();
-    const OwnedBytes secret = made_up_secret(services, image->scram);
+  lookup.made_up = [&services, &session, mechanism, number](std::string_view user) {
+    const auto image = image_with_users(services, session);
+    const OwnedBytes secret = made_up_secret(services, session, image->scram);
     const auth::ScramShape shape = image->scram.shapes().choose(number, auth::chance_of(mechanism, secret, user));
     return auth::made_up_credential(mechanism, secret, user, shape);
   };
@@ -60,6 +68,7 @@ auth::ScramLookup scram_lookup(Services& services, const Session& session, Scram
 Task<void> find_token(Services& services, Session& session, ByteView message) {
   const auto mechanism = auth::parse_scram_mechanism(session.sasl->mechanism());
   if (!mechanism || !services.token_credentials.are_enabled()) co_return;
+  if (session.tenancy != nullptr) co_return;  // Delegation tokens belong to the operator's cluster.
   const auto first = auth::parse_scram_client_first(as_text(message));
   if (!first || !first->is_token_authenticated) co_return;
   const auto image = services.metadata.image();

@@ -8,7 +8,9 @@
 #include "server/login/sasl_session.h"
 #include "server/quota/client_quota_manager.h"
 #include "server/request/services.h"
+#include "server/request/tenancy.h"
 #include "server/runtime/log.h"
+#include "server/runtime/log_rate_limiter.h"
 #include "server/transport/errc.h"
 #include "wire/codec/reader.h"
 #include "wire/codec/valid_text.h"
@@ -44,6 +46,18 @@ Error refuse(const Session& session, std::string_view why, std::optional<Target>
            field("api_key", target ? target->api_key : -1), field("api_version", target ? target->api_version : -1),
            field("client", session.client()), field("listener", session.listener_name));
   return NetErrc::request_malformed;
+}
+
+// The clients of a suspended tenant come again and again, so the log has only some of them.
+Error refuse_client(const Session& session, std::string_view why) {
+  static thread_local LogRateLimiter limiter;
+  std::uint64_t left_out = 0;
+  if (limiter.admits(Shard::current()->clock().now(), &left_out)) {
+    log_info("Closing connection: no tenant admits it", field("why", why), field("client", session.client()),
+             field("listener", session.listener_name), field("server_name", session.server_name),
+             field("principal", session.principal.to_string()), field("not_logged_before", left_out));
+  }
+  return NetErrc::unauthenticated;
 }
 
 bool accepts_version(const Api& api, std::int16_t version) {
@@ -116,10 +130,14 @@ Admission admit(const ApiTable& apis, const Session& session, ByteView frame) {
 }
 
 Task<Result<PendingResponse>> begin_request(Services& services, Session& session, Frame frame) {
+  if (services.tenants != nullptr) {
+    if (const std::string_view why = attend_tenant(services, session); !why.empty())
+      co_return refuse_client(session, why);
+  }
   if (session.sasl != nullptr && session.sasl->expects_raw_token())
     co_return respond_to_raw_token(std::make_unique<Request>(services, session, std::move(frame)));
   const auto target = target_of(frame.bytes);
-  const auto [api, refusal] = admit(services.apis, session, frame.bytes);
+  const auto [api, refusal] = admit(apis_of(services, session), session, frame.bytes);
   if (api == nullptr) co_return refuse(session, refusal, target);
   if (session.sasl != nullptr) {
     const std::string_view not_now = session.sasl->refusal(api->key, services.clock.now());

@@ -283,7 +283,6 @@ Task<void> NetServer::deal(ListeningSocket::Accepted accepted, const Listener& l
   // On a PLAINTEXT listener every client is ANONYMOUS from the first byte.
   session.is_authenticated = session.security_protocol == SecurityProtocol::PLAINTEXT;
   if (listener.sasl != nullptr) session.sasl = std::make_shared<SaslSession>(listener.sasl);
-  if (options_.tenant_of) session.tenant = options_.tenant_of(session);
 
   ShardConnections& home = *homes_[session.connection_id % homes_.size()];
   const int fd = accepted.fd;

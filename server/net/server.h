@@ -38,7 +38,6 @@ class NetServer {
     std::int32_t backlog = 50;                 // The maximum number of connections that wait to be accepted.
     std::int32_t send_buffer_bytes = -1;       // socket.send.buffer.bytes; -1: the system's default.
     std::int32_t receive_buffer_bytes = -1;    // socket.receive.buffer.bytes
-    ChooseTenant tenant_of;                    // Null: there are no tenants.
     // Told, on the shard of the connection, that one with a broker's heartbeats has ended.  Null: nobody is told.
     std::function<void(NodeId broker, std::int64_t epoch)> heartbeats_ended;
 

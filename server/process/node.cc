@@ -81,6 +81,8 @@ ConfigResult<> Node::open() {
 }
 
 void Node::make_services() {
+  node_services_.emplace(
+      NodeServices{shared_.publisher, *channel_, shared_.controller_shard, *shared_.quorum, shared_.active_controller});
   services_.reset(new Services{.apis = apis_,
                                .config = *shared_.config,
                                .cluster_id = shared_.directories.cluster_id,
@@ -89,17 +91,13 @@ void Node::make_services() {
                                .audit = shared_.audit,
                                .shards = shared_.shards,
                                .metadata = shared_.metadata,
-                               .publisher = shared_.publisher,
-                               .controller = *channel_,
-                               .controller_shard = shared_.controller_shard,
-                               .quorum = *shared_.quorum,
-                               .active_controller = shared_.active_controller,
                                .quotas = quotas_,
                                .token_credentials = token_credentials_,
                                .tls = shared_.tls,
                                .pool = shared_.pool,
                                .request_pool = shared_.request_pool,
                                .login_pool = shared_.login_pool,
+                               .node_or_null = &*node_services_,
                                .broker_or_null = broker_ ? &broker_->services() : nullptr});
 }
 

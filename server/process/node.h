@@ -42,9 +42,6 @@ class Node {
   // Called before start().
   void on_fatal(std::function<void()> handler) { shared_.on_fatal = std::move(handler); }
 
-  // `tenant_of` chooses the tenant of each new connection.  Before start().
-  void choose_tenants(ChooseTenant tenant_of) { listeners_.choose_tenants(std::move(tenant_of)); }
-
  private:
   ConfigResult<> open();
   ConfigResult<> start_roles();
@@ -71,6 +68,7 @@ class Node {
   TokenCredentials token_credentials_;
   DynamicBrokerConfig dynamic_config_;
   const ApiTable apis_{all_apis(), shared_.config->unstable_api_versions_enable};
+  std::optional<NodeServices> node_services_;
   std::unique_ptr<Services> services_;
   bool has_started_ = false;
 };

@@ -43,7 +43,6 @@ ConfigResult<> NodeListeners::open(Services& services) {
                                       fmt::join(limits_.unknown_hosts(), ", ")));
   }
   auto options = NetServer::Options::from(config, std::move(limits));
-  options.tenant_of = tenant_of_;
   options.heartbeats_ended = heartbeats_ended_;
   net_ = std::make_unique<NetServer>(services, shared_.shards, std::move(options));
   for (const Endpoint& endpoint : config.listeners) {

@@ -21,9 +21,6 @@ class NodeListeners {
  public:
   explicit NodeListeners(SharedServer& shared);
 
-  // `tenant_of` chooses the tenant of each new connection.  Before open().
-  void choose_tenants(ChooseTenant tenant_of) { tenant_of_ = std::move(tenant_of); }
-
   // Before open().  See NetServer::Options.
   void on_heartbeats_ended(std::function<void(NodeId, std::int64_t)> handler) {
     heartbeats_ended_ = std::move(handler);
@@ -49,7 +46,6 @@ class NodeListeners {
  private:
   SharedServer& shared_;
   TlsReload tls_reload_;
-  ChooseTenant tenant_of_;
   std::function<void(NodeId, std::int64_t)> heartbeats_ended_;
   ConnectionLimitsReader limits_;
   std::unique_ptr<NetServer> net_;

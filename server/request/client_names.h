@@ -1,29 +1,18 @@
 #pragma once
 
-#include <cstdint>
-#include <string>
-#include <string_view>
-#include <utility>
-
 #include "server/request/request_context.h"
-#include "server/tenant/name_translation.h"
+#include "server/tenant/translation.h"
+#include "wire/base/task.h"
 
 namespace muir::server {
 
-// Handlers use only stored names.  These two functions translate a request before its handler, and a response after it.
-
-template <class Request>
-void use_stored_names(RequestContext& ctx, Request& request) {
-  if (ctx.session().tenant == nullptr) return;
-  const auto keep = [&ctx](std::string text) { return ctx.keep(std::move(text)); };
-  to_stored_names(*ctx.session().tenant, request, ctx.api_version, keep);
+// Returns the translation for a request and its response.  It changes nothing if the client has no tenant.
+inline Translation translation_for(RequestContext& ctx) {
+  Session& session = ctx.session();
+  return session.tenant == nullptr ? Translation() : Translation(*session.tenancy, ctx.api_key, ctx.api_version);
 }
 
-template <class Response>
-void use_client_names(RequestContext& ctx, Response& response) {
-  if (ctx.session().tenant == nullptr) return;
-  const auto keep = [&ctx](std::string text) { return ctx.keep(std::move(text)); };
-  to_client_names(*ctx.session().tenant, response, ctx.api_version, keep);
-}
+// Calls names.to_client(), on the thread pool if the request is large.
+Task<void> to_client_names(RequestContext& ctx, Translation& names, const wire::MessageTable& table, void* response);
 
 }  // namespace muir::server

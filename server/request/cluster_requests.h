@@ -29,7 +29,7 @@ Task<ControllerResponse<Request>> decide_for_node(RequestContext& ctx, const Req
 // `here`, which returns a Task of the response.
 template <class Response, class Request, class F>
 Task<Response> ask_quorum_leader(RequestContext& ctx, const Request& request, F here) {
-  ControllerChannel& controller = ctx.services().controller;
+  ControllerChannel& controller = ctx.services().node().controller;
   if (ctx.session().is_controller_listener || !controller.is_leader_elsewhere()) co_return co_await here();
   const RemoteController::Client client{ctx.session().principal, ctx.session().client_host, ctx.client_id};
   Response response;
@@ -62,10 +62,10 @@ Task<Response> serve_replica(RequestContext& ctx, const Request& request) {
     refusal.error_code = wire::ErrorCode::INVALID_REQUEST;
     co_return refusal;
   }
-  MetadataQuorum& quorum = ctx.services().quorum;
+  MetadataQuorum& quorum = ctx.services().node().quorum;
   const auto receive = [&quorum, &read] { return quorum.receive(*read); };
   const auto answer =
-      std::make_shared<const storage::QuorumResponse>(co_await call(ctx.services().controller_shard, receive));
+      std::make_shared<const storage::QuorumResponse>(co_await call(ctx.services().node().controller_shard, receive));
   ctx.keep_alive(answer);
   co_return to_message(std::get<Answer>(*answer), ctx.session().listener_name);
 }

@@ -62,7 +62,7 @@ Task<Result<void>> forward(RequestContext& ctx, ControllerMessages messages,
   surroundings.principal = &ctx.session().principal;
   const RemoteController::Client client{ctx.session().principal, ctx.session().client_host, ctx.client_id};
   // A controller that is not active refuses: the broker or the tool then asks the active one.
-  ControllerChannel& controller = ctx.services().controller;
+  ControllerChannel& controller = ctx.services().node().controller;
   auto deciding = ctx.session().is_controller_listener ? controller.decide(messages, surroundings)
                                                        : controller.forward(messages, surroundings, client);
   auto reply = co_await deciding;
@@ -72,7 +72,7 @@ Task<Result<void>> forward(RequestContext& ctx, ControllerMessages messages,
   }
   if (!reply) co_return reply.error();
   if (reply->end) {
-    MetadataPublisher& publisher = ctx.services().publisher;
+    MetadataPublisher& publisher = ctx.services().node().publisher;
     const Offset end = *reply->end;
     co_await call(*ctx.services().shards.front(),
                   [&publisher, end] { return publisher.until_published(end, kPublishPatience); });

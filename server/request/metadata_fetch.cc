@@ -24,10 +24,10 @@ Task<wire::FetchResponse> fetch_metadata(RequestContext& ctx, const wire::FetchR
   const auto wait = std::clamp(std::chrono::milliseconds(request.max_wait_ms), std::chrono::milliseconds(0), kWaitMax);
   const Instant deadline = ctx.services().clock.now() + wait;
   const Offset known{request.topics[0].partitions[0].high_watermark};
-  MetadataQuorum& quorum = ctx.services().quorum;
+  MetadataQuorum& quorum = ctx.services().node().quorum;
   const auto fetch = [&quorum, &read, known, deadline] { return quorum.fetch(*read, known, deadline); };
   const auto fetched =
-      std::make_shared<const MetadataQuorum::Fetched>(co_await call(ctx.services().controller_shard, fetch));
+      std::make_shared<const MetadataQuorum::Fetched>(co_await call(ctx.services().node().controller_shard, fetch));
   ctx.keep_alive(fetched);
   co_return to_message(fetched->response, ctx.session().listener_name, fetched->records, fetched->log_start_offset);
 }

@@ -1,6 +1,7 @@
 #include "server/request/request_context.h"
 
 #include "server/audit/audit_log.h"
+#include "server/metadata/internal_topics.h"
 #include "server/metadata/metadata_cache.h"
 #include "server/metadata/metadata_image.h"
 #include "server/request/services.h"
@@ -11,30 +12,36 @@
 namespace muir::server {
 namespace {
 
-bool owned_by(const Tenant* tenant, const auth::Resource& resource) {
-  if (tenant == nullptr) return true;
-  switch (resource.type) {
-    case auth::ResourceType::TOPIC:
-      return tenant->owns(TenantName::topic, resource.name);
-    case auth::ResourceType::GROUP:
-      return tenant->owns(TenantName::group, resource.name);
-    case auth::ResourceType::TRANSACTIONAL_ID:
-      return tenant->owns(TenantName::transactional_id, resource.name);
-    default:
-      return true;
-  }
+using auth::Operation;
+
+bool only_describes(Operation operation) {
+  return operation == Operation::DESCRIBE || operation == Operation::DESCRIBE_CONFIGS;
+}
+
+// Returns whether the ACLs of a tenant can allow this at all.
+bool is_within(const Tenant& tenant, Operation operation, const auth::Resource& resource) {
+  if (!tenant.is_active() && !only_describes(operation)) return false;
+  if (resource.type == auth::ResourceType::CLUSTER) return operation != Operation::CLUSTER_ACTION;
+  return tenant.owns(resource.name) || is_invalid_name(resource.name);
+}
+
+// The topic of the tenants has their credentials and decides who is confined to which names.  ACLs for all topics must
+// not open it.
+bool is_for_brokers_only(Operation operation, const auth::Resource& resource) {
+  return resource.type == auth::ResourceType::TOPIC && resource.name == kTenantsTopic.name &&
+         !only_describes(operation);
 }
 
 }  // namespace
 
 bool RequestContext::may(auth::Operation operation, const auth::Resource& resource) const {
   const MetadataImage& image = *services_.metadata.image();
-  const std::uint64_t version = image.acls.index().version();
+  const std::uint64_t version = acls_in(image).version();
   auth::RecentlyAllowed& recently = session_.recently_allowed;
   const bool is_to_be_written = services_.audit.wants_allowed();
   if (!is_to_be_written && recently.knows(version, operation, resource)) return true;
   const bool may = may_in(image, operation, resource);
-  if (may && services_.authorizer.is_configured()) recently.remember(version, operation, resource);
+  if (may && authorizer().is_configured()) recently.remember(version, operation, resource);
   return may;
 }
 
@@ -44,12 +51,34 @@ bool RequestContext::may_see(auth::Operation operation, const auth::Resource& re
 
 bool RequestContext::may_in(const MetadataImage& image, auth::Operation operation, const auth::Resource& resource,
                             AuditPurpose purpose) const {
-  if (!owned_by(session_.tenant, resource)) return false;
-  const auth::Authorizer& authorizer = services_.authorizer;
-  if (!authorizer.is_configured()) return true;
-  const auth::Decision decision = authorizer.decide(image.acls.index(), subject(), operation, resource);
-  services_.audit.decided({subject(), operation, resource, api_key}, decision, purpose);
+  if (session_.tenant != nullptr && !is_within(*session_.tenant, operation, resource)) return false;
+  if (!authorizer().is_configured()) return true;
+  if (is_for_brokers_only(operation, resource))
+    return may_in(image, Operation::CLUSTER_ACTION, auth::kCluster, purpose);
+  const auth::Resource named = as_in_acls(resource);
+  const auth::Decision decision = authorizer().decide(acls_in(image), subject(), operation, named);
+  services_.audit.decided({subject(), operation, named, api_key, session_.tenant}, decision, purpose);
   return decision.is_allowed;
+}
+
+const auth::Authorizer& RequestContext::authorizer() const {
+  return session_.tenant == nullptr ? services_.authorizer : session_.tenant->authorizer();
+}
+
+const auth::AclIndex& RequestContext::acls_in(const MetadataImage& image) const {
+  return (session_.tenant == nullptr ? image : *session_.tenant->access()).acls.index();
+}
+
+// The ACLs of a tenant have the names that its clients use.
+auth::Resource RequestContext::as_in_acls(const auth::Resource& resource) const {
+  const bool is_stored_name = session_.tenant != nullptr && resource.type != auth::ResourceType::CLUSTER;
+  return is_stored_name ? auth::Resource{resource.type, session_.tenant->to_client(resource.name)} : resource;
+}
+
+const MetadataImage& RequestContext::access_image() {
+  if (session_.tenant == nullptr) return image();
+  if (kept_.empty() || kept_.back() != session_.tenant->access()) keep_alive(session_.tenant->access());
+  return *session_.tenant->access();
 }
 
 bool RequestContext::may_topic(auth::Operation operation, StoredTopicView topic) const {
@@ -57,12 +86,12 @@ bool RequestContext::may_topic(auth::Operation operation, StoredTopicView topic)
 }
 
 bool RequestContext::may_any_topic(auth::Operation operation) const {
-  return services_.authorizer.may_on_any(services_.metadata.image()->acls.index(), subject(), operation,
-                                         auth::ResourceType::TOPIC);
+  if (session_.tenant != nullptr && !session_.tenant->is_active()) return false;
+  return authorizer().may_on_any(acls_in(*services_.metadata.image()), subject(), operation, auth::ResourceType::TOPIC);
 }
 
 std::int32_t RequestContext::authorized_operations(const auth::Resource& resource) const {
-  return services_.authorizer.authorized_operations(services_.metadata.image()->acls.index(), subject(), resource);
+  return authorizer().authorized_operations(acls_in(*services_.metadata.image()), subject(), as_in_acls(resource));
 }
 
 const MetadataImage& RequestContext::image() {
@@ -71,11 +100,11 @@ const MetadataImage& RequestContext::image() {
 }
 
 bool RequestContext::owns(StoredTopicView topic) const {
-  return owned_by(session_.tenant, {auth::ResourceType::TOPIC, topic.name});
+  return session_.tenant == nullptr || session_.tenant->owns(topic.name);
 }
 
 bool RequestContext::owns(StoredGroupView group) const {
-  return owned_by(session_.tenant, {auth::ResourceType::GROUP, group.id});
+  return session_.tenant == nullptr || session_.tenant->owns(group.id);
 }
 
 const TopicImage* RequestContext::find_topic(const Uuid& id) {

@@ -99,6 +99,12 @@ class RequestContext {
   // Returns the newest metadata image of this shard at the first call, and the same one for the rest of the request.
   const MetadataImage& image();
 
+  // Returns the image that has the client's ACLs, SCRAM users and quotas: that of its tenant, or else image().
+  const MetadataImage& access_image();
+
+  // Returns the authorizer of the client's tenant, or else that of the process.
+  const auth::Authorizer& authorizer() const;
+
   // Returns the topic with this id, or null if there is none or it belongs to another tenant.
   const TopicImage* find_topic(const Uuid& id);
 
@@ -125,6 +131,8 @@ class RequestContext {
   std::vector<storage::FileSlice> take_slices() { return std::move(slices_); }
 
  private:
+  const auth::AclIndex& acls_in(const MetadataImage& image) const;
+  auth::Resource as_in_acls(const auth::Resource& resource) const;
   auth::Subject subject() const { return {session_.principal, session_.client_host}; }
 
   Services& services_;

@@ -30,9 +30,11 @@ Task<Result<EncodedResponse>> serve(RequestContext& ctx, ByteView body) {
   wire::Reader reader(body, ctx.decoded_bytes_max());
   Result<> decoded = ok();
   wire::ReplacedTexts replaced;
+  Translation names = translation_for(ctx);
   const auto decode_it = [&] {
     decoded = decode(reader, ctx.api_version, request);  // Declared in wire/schema.
     if (decoded) decoded = replace_invalid_text(request, replaced, ctx.decoded_bytes_max());
+    if (decoded) names.to_stored(request);
   };
   if (body.size() > kSmallBodyBytesMax) {
     co_await ctx.services().request_pool.run_paid(decode_it);
@@ -45,9 +47,8 @@ Task<Result<EncodedResponse>> serve(RequestContext& ctx, ByteView body) {
     const auto checked = kCheck(request);
     if (!checked) co_return checked.error();
   }
-  use_stored_names(ctx, request);
   typename HandlerTypes<kHandle>::Response response = co_await kHandle(ctx, request);
-  use_client_names(ctx, response);
+  if (names.is_needed()) co_await to_client_names(ctx, names, response.table(), &response);
   if (ctx.throttle != nullptr) {
     const std::int32_t throttle_time_ms = co_await throttle_request(ctx);
     if constexpr (requires { response.throttle_time_ms; }) response.throttle_time_ms = throttle_time_ms;

@@ -1,7 +1,6 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <memory>
 #include <string>
 #include <utility>
@@ -16,8 +15,10 @@ namespace muir::server {
 
 class ClientThrottle;
 class FetchCancellation;
+class ProxySession;
 class SaslSession;
 class Tenant;
+class TenantSession;
 
 // The state of one connection that its requests use.  Owner: the connection, on its shard.
 struct Session {
@@ -25,7 +26,11 @@ struct Session {
   std::string listener_name;
   SecurityProtocol security_protocol = SecurityProtocol::PLAINTEXT;
   bool is_controller_listener = false;
-  const Tenant* tenant = nullptr;  // The tenant whose names its requests use; null: stored names.
+  std::uint16_t local_port = 0;  // The port that the client has connected to.
+  std::string server_name;       // The host name that the client has asked for by SNI, in lower case; may be empty.
+  std::shared_ptr<TenantSession> tenancy;  // Null before the first request, and on a listener of the operator.
+  const Tenant* tenant = nullptr;          // Owned by `tenancy`, replaced between requests.  Null: stored names.
+  std::shared_ptr<ProxySession> proxied;   // The connections to upstream brokers; null except in a proxy.
   std::string client_host;
   std::uint16_t client_port = 0;
   auth::Principal principal;
@@ -49,8 +54,5 @@ struct Session {
   // Set when the connection ends while a request still waits, and by a request whose response is the last one.
   bool is_closed = false;
 };
-
-// Chooses the tenant of a new connection.  Returns null if it uses stored names.
-using ChooseTenant = std::function<const Tenant*(const Session&)>;
 
 }  // namespace muir::server

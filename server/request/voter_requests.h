@@ -39,9 +39,9 @@ Task<Response> change_voters(RequestContext& ctx, const Request& request, const 
     response.error_code = wire::ErrorCode::INCONSISTENT_CLUSTER_ID;
     co_return response;
   }
-  MetadataQuorum& quorum = services.quorum;
+  MetadataQuorum& quorum = services.node().quorum;
   const auto on_its_shard = [&quorum, &change] { return change(quorum); };
-  auto changed = co_await call(services.controller_shard, on_its_shard);
+  auto changed = co_await call(services.node().controller_shard, on_its_shard);
   response.error_code = changed.error;
   if (!changed.message.empty()) response.error_message = ctx.keep(std::move(changed.message));
   co_return response;

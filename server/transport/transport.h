@@ -29,6 +29,9 @@ class Transport {
   // Returns details about why the handshake or the connection failed, for the log; may be empty.
   virtual std::string failure() const { return {}; }
 
+  // Returns the host name that the client has asked for in its TLS handshake (SNI), in lower case; may be empty.
+  virtual std::string server_name() const { return {}; }
+
   // Returns how many bytes were read, more than 0.  Fails with NetErrc::would_block if there are none, and with
   // NetErrc::closed_by_peer at the end.
   virtual Result<std::size_t> try_read(MutableByteView into) = 0;

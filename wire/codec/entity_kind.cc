@@ -68,6 +68,12 @@ std::string_view name(EntityKind kind) {
       return "embedded_response";
     case EntityKind::embedded_principal:
       return "embedded_principal";
+    case EntityKind::rack:
+      return "rack";
+    case EntityKind::fetch_session:
+      return "fetch_session";
+    case EntityKind::config_value:
+      return "config_value";
   }
   return "unknown";
 }

@@ -41,6 +41,9 @@ enum class EntityKind : std::uint8_t {
   embedded_request,      // A whole request, header and body (KIP-590).
   embedded_response,
   embedded_principal,  // int16 version and DefaultPrincipalData, unless a principal builder says otherwise.
+  rack,                // The rack of a broker.
+  fetch_session,       // The id of a fetch session (KIP-227), which any client of the broker can name.
+  config_value,        // Selector: the configuration key.  The values of a few keys contain topic names or node ids.
 };
 
 // As in the schema files.

@@ -40,6 +40,8 @@ struct ArrayOps {
   std::size_t (*count)(const void* array);
   void* (*elements)(void* array);                   // They lie side by side.
   void* (*resize)(void* array, std::size_t count);  // All elements afresh, with default values; returns elements().
+  void (*move)(void* array, std::size_t from, std::size_t to);  // Moves one element over another.
+  void (*truncate)(void* array, std::size_t count);             // Keeps the first `count` elements.
 };
 
 // How to handle a std::optional<T> without knowing T.
@@ -126,6 +128,13 @@ inline constexpr ArrayOps kArrayOps{
       auto& vector = *static_cast<std::vector<T>*>(array);
       vector = std::vector<T>(count);
       return vector.data();
+    },
+    [](void* array, std::size_t from, std::size_t to) {
+      T* const elements = static_cast<std::vector<T>*>(array)->data();
+      elements[to] = std::move(elements[from]);
+    },
+    [](void* array, std::size_t count) {
+      for (auto& vector = *static_cast<std::vector<T>*>(array); vector.size() > count;) vector.pop_back();
     },
 };
 

@@ -1,6 +1,7 @@
 #include "wire/codec/visit_entities.h"
 
 #include <cstring>
+#include <utility>
 
 #include "wire/base/check.h"
 
@@ -66,34 +67,54 @@ class Walk {
  public:
   Walk(std::int16_t version, EntityVisitor& visitor) : version_(version), visitor_(visitor) {}
 
-  void structure(const Scope& scope) {
+  // Returns whether the visitor has dropped the struct.
+  bool structure(const Scope& scope) {
+    bool is_dropped = false;
     for (const FieldTable& field : scope.table->fields) {
       if (!field.versions.contains(version_)) continue;
       if (field.kind != EntityKind::opaque || (field.structure && field.structure->names_entities))
-        visit_field(scope, field, at(scope.object, field.offset));
+        is_dropped |= visit_field(scope, field, at(scope.object, field.offset));
     }
+    return is_dropped;
   }
 
  private:
-  void visit_field(const Scope& scope, const FieldTable& field, void* place) {
+  // Returns whether the visitor has dropped the struct that has the field.
+  bool visit_field(const Scope& scope, const FieldTable& field, void* place) {
     void* value = field.optional ? field.optional->find(place) : place;
-    const Entity entity{field.kind, scope.table, &field, selector_of(scope, field)};
+    bool is_dropped = false;
+    const Entity entity{field.kind, scope.table, &field, selector_of(scope, field), scope.object, &is_dropped};
     if (value == nullptr) {
       if (field.kind != EntityKind::opaque) visitor_.null(entity);
     } else if (field.array) {
-      auto* element = static_cast<std::byte*>(field.array->elements(value));
-      const std::size_t count = field.array->count(value);
-      for (std::size_t i = 0; i < count; ++i, element += field.array->element_size)
-        visit_element(scope, entity, element);
+      visit_array(scope, entity, value);
     } else {
       visit_element(scope, entity, value);
     }
+    if (!is_dropped || field.structure == nullptr || field.optional == nullptr) return is_dropped;
+    field.optional->reset(place);
+    return false;
+  }
+
+  void visit_array(const Scope& scope, const Entity& entity, void* array) {
+    const ArrayOps& ops = *entity.field->array;
+    auto* element = static_cast<std::byte*>(ops.elements(array));
+    const std::size_t count = ops.count(array);
+    std::size_t kept = 0;
+    for (std::size_t i = 0; i < count; ++i, element += ops.element_size) {
+      visit_element(scope, entity, element);
+      if (std::exchange(*entity.is_dropped, false)) continue;
+      if (kept != i) ops.move(array, i, kept);
+      ++kept;
+    }
+    if (kept != count) ops.truncate(array, kept);
   }
 
   void visit_element(const Scope& scope, const Entity& entity, void* value) {
     switch (entity.field->type) {
       case FieldType::structure:
-        return structure(Scope{entity.field->structure, value, &scope});
+        if (structure(Scope{entity.field->structure, value, &scope})) entity.drop();
+        return;
       case FieldType::string:
         return visitor_.text(entity, *static_cast<std::string_view*>(value));
       case FieldType::bytes:

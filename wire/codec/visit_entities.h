@@ -23,6 +23,14 @@ struct Entity {
   const StructTable* structure;  // In which struct,
   const FieldTable* field;       // in which field, once for each element of an array.
   Selector selector;             // Empty unless the kind depends on another field.
+  void* object = nullptr;        // The struct that has the field.
+  bool* is_dropped = nullptr;    // Set by drop().
+
+  // Removes the innermost array element or nullable struct that contains this place.  Does nothing if there is none.
+  void drop() const { *is_dropped = true; }
+
+  // Makes the field null.  It must be nullable and not an array.
+  void set_null() const { field->optional->reset(static_cast<std::byte*>(object) + field->offset); }
 };
 
 // Sees, and may replace, every entity of a message, in the order of its fields.  Views that it puts in must live until

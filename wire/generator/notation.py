@@ -19,6 +19,7 @@ KINDS = {
     "client_port": False, "acl_host": False, "error_message": False, "acl_resource_name": True,
     "config_resource_name": True, "quota_entity_name": True, "coordinator_key": True, "member_subscription": True,
     "member_assignment": True, "embedded_request": False, "embedded_response": False, "embedded_principal": False,
+    "rack": False, "fetch_session": False, "config_value": True,
 }
 
 # Integers that name a node without saying `id`.

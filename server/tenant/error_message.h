@@ -1,0 +1,13 @@
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "server/tenant/translation_state.h"
+
+namespace muir::server {
+
+// Returns an error message of a broker with the names, patterns, topic ids and node ids that the client knows.
+std::string to_client_message(TranslationState& state, std::string_view message);
+
+}  // namespace muir::server

@@ -1,0 +1,45 @@
+#include "server/tenant/member_metadata.h"
+
+#include <algorithm>
+
+#include "wire/codec/any_message.h"
+#include "wire/codec/interpreter.h"
+#include "wire/codec/reader.h"
+#include "wire/codec/writer.h"
+#include "wire/schema/consumer_protocol_assignment.h"
+#include "wire/schema/consumer_protocol_subscription.h"
+
+namespace muir::server {
+namespace {
+
+constexpr std::size_t kVersionBytes = 2;
+
+// A name of one letter takes three bytes, and sixteen as a view.
+constexpr std::size_t kMemoryPerByte = 16;
+
+}  // namespace
+
+std::optional<std::string> translate_member_metadata(wire::EntityKind kind, ByteView bytes,
+                                                     wire::EntityVisitor& visitor) {
+  if (bytes.size() < kVersionBytes) return std::nullopt;
+  const wire::MessageTable& table = kind == wire::EntityKind::member_subscription
+                                        ? wire::ConsumerProtocolSubscription::table()
+                                        : wire::ConsumerProtocolAssignment::table();
+  const auto declared = load_big_endian<std::int16_t>(bytes.data());
+  // Coordinators read the topics by version 0 whatever the declared version is, so a broken rest must not hide them.
+  for (auto version = std::clamp(declared, table.versions.min, table.versions.max); version >= 0; --version) {
+    wire::AnyMessage message(table);
+    wire::Reader reader(bytes.subspan(kVersionBytes), bytes.size() * kMemoryPerByte);
+    if (!wire::decode(table, reader, version, message.get())) continue;
+    wire::visit_entities(table, version, message.get(), visitor);
+    wire::Writer writer;
+    writer.write_int16(declared);
+    // Encoding fails only if a name is too long with its prefix.  No names at all are safe then.
+    if (!wire::encode(table, writer, version, message.get())) return std::string();
+    writer.write_view(bytes.last(reader.remaining()));
+    return std::string(as_text(writer.bytes()));
+  }
+  return std::nullopt;
+}
+
+}  // namespace muir::server

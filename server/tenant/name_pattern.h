@@ -1,0 +1,15 @@
+#pragma once
+
+#include <string>
+#include <string_view>
+
+namespace muir::server {
+
+// Returns a regular expression that matches a stored name if the name has `prefix` and `pattern` matches all of the
+// rest.  If `pattern` is not valid in RE2's syntax, the result is not valid either.
+std::string to_stored_pattern(std::string_view prefix, std::string_view pattern);
+
+// Returns the pattern of which to_stored_pattern() has made `stored`, or an empty text if there is none.
+std::string to_client_pattern(std::string_view prefix, std::string_view stored);
+
+}  // namespace muir::server

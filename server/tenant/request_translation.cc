@@ -1,0 +1,143 @@
+#include <algorithm>
+
+#include "server/tenant/member_metadata.h"
+#include "server/tenant/name_pattern.h"
+#include "server/tenant/translation_state.h"
+#include "wire/schema/describe_topic_partitions_request.h"
+#include "wire/schema/join_group_request.h"
+
+namespace muir::server {
+namespace {
+
+using wire::ApiKey;
+using wire::Entity;
+using wire::EntityKind;
+
+constexpr std::string_view kConsumerProtocol = "consumer";
+
+// Returns whether the API refuses the empty group id before it looks for the group.  The others treat it as the id of a
+// group, which each tenant then has for itself.
+bool refuses_empty_group(ApiKey api) {
+  return api == ApiKey::JOIN_GROUP || api == ApiKey::SYNC_GROUP || api == ApiKey::HEARTBEAT ||
+         api == ApiKey::LEAVE_GROUP || api == ApiKey::CONSUMER_GROUP_HEARTBEAT ||
+         api == ApiKey::SHARE_GROUP_HEARTBEAT || api == ApiKey::STREAMS_GROUP_HEARTBEAT;
+}
+
+class RequestTranslation final : public wire::EntityVisitor {
+ public:
+  explicit RequestTranslation(TranslationState& state) : state_(state) {}
+
+  void text(const Entity& entity, std::string_view& value) override {
+    switch (entity.kind) {
+      case EntityKind::topic_name:
+        return topic(value);
+      case EntityKind::group:
+        group_ = value;
+        return add_prefix_if(!value.empty() || !refuses_empty_group(state_.api), value);
+      case EntityKind::transactional_id:
+        return add_prefix_if(!value.empty(), value);
+      case EntityKind::coordinator_key:
+        return add_prefix_if(true, value);
+      case EntityKind::topic_regex:
+      case EntityKind::transactional_id_regex:
+        return pattern(value);
+      case EntityKind::config_resource_name:
+        return config_resource(entity.selector, value);
+      case EntityKind::config_value:
+        if (entity.selector.text == kDeadLetterTopicKey) topic(value);
+        return;
+      default:
+        return;
+    }
+  }
+
+  void uuid(const Entity& entity, Uuid& value) override {
+    if (entity.kind != EntityKind::topic_id) return;
+    value = state_.session.topic_ids().to_stored(value);
+    // The responses of these two quote no ids, and they are the frequent requests.
+    if (state_.api == ApiKey::PRODUCE || state_.api == ApiKey::FETCH) return;
+    if (state_.topic_ids.size() < TranslationState::kRememberedMax) state_.topic_ids.push_back(value);
+  }
+
+  void bytes(const Entity& entity, ByteView& value) override {
+    const auto& protocol = entity.selector.text;
+    const bool is_of_consumers =
+        protocol ? *protocol == kConsumerProtocol : state_.session.group_of_other_protocol != group_;
+    if (!is_of_consumers) return;
+    if (auto translated = translate_member_metadata(entity.kind, value, *this))
+      value = as_bytes(state_.keep(std::move(*translated)));
+  }
+
+  void number(const Entity& entity, std::int64_t& value) override {
+    const auto number = static_cast<std::int32_t>(value);
+    if (entity.kind == EntityKind::node_id) value = node_id(number);
+    // No session has the id 0, so the broker responds as it does for a session that has expired.
+    if (entity.kind == EntityKind::fetch_session && !state_.session.has_fetch_session(number)) value = 0;
+  }
+
+  void null(const Entity&) override {}
+
+ private:
+  void add_prefix_if(bool is_needed, std::string_view& name) {
+    if (!is_needed) return;
+    const std::string& prefix = state_.tenant().prefix();
+    std::string stored;
+    stored.reserve(prefix.size() + name.size());
+    name = state_.keep(std::move(stored.append(prefix).append(name)));
+  }
+
+  void topic(std::string_view& name) { add_prefix_if(!is_invalid_name(name), name); }
+
+  // An empty pattern means that there is none.
+  void pattern(std::string_view& value) {
+    if (value.empty()) return;
+    const std::string_view stored = state_.keep(to_stored_pattern(state_.tenant().prefix(), value));
+    if (state_.patterns.size() < TranslationState::kRememberedMax) state_.patterns.emplace_back(stored, value);
+    value = stored;
+  }
+
+  void config_resource(const wire::Selector& type, std::string_view& name) {
+    if (!names_a_node(type)) return add_prefix_if(!name.empty(), name);
+    if (const auto number = parse_node_id(name)) name = state_.keep(std::to_string(node_id(*number)));
+  }
+
+  // A number without a node must not reach the broker as it is: the response would show whether a node has that id.
+  std::int32_t node_id(std::int32_t number) {
+    if (number < 0) return number;
+    if (const auto id = state_.tenant().nodes().node_id_of(number)) return *id;
+    std::vector<std::int32_t>& unknown = state_.unknown_nodes;
+    const auto index = static_cast<std::size_t>(std::ranges::find(unknown, number) - unknown.begin());
+    if (index == unknown.size() && index < TranslationState::kRememberedMax) unknown.push_back(number);
+    return TranslationState::stand_in_for(index);
+  }
+
+  TranslationState& state_;
+  std::string_view group_;  // The last group that the request has named, as the client calls it.
+};
+
+void note_protocol(TenantSession& session, const wire::JoinGroupRequest& request) {
+  if (request.protocol_type != kConsumerProtocol) {
+    session.group_of_other_protocol = request.group_id;
+  } else if (session.group_of_other_protocol == request.group_id) {
+    session.group_of_other_protocol.reset();
+  }
+}
+
+// Pages of all topics begin at the tenant's prefix.  Otherwise the topics of others would fill them.
+void skip_other_topics(TranslationState& state, wire::DescribeTopicPartitionsRequest& request) {
+  if (!request.topics.empty() || (request.cursor && state.tenant().owns(request.cursor->topic_name))) return;
+  if (!request.cursor) request.cursor.emplace(wire::DescribeTopicPartitionsRequest::Cursor{});
+  request.cursor->topic_name = state.keep(state.tenant().prefix());
+}
+
+}  // namespace
+
+void translate_request(TranslationState& state, const wire::MessageTable& table, std::int16_t version, void* message) {
+  if (state.api == ApiKey::JOIN_GROUP) note_protocol(state.session, *static_cast<wire::JoinGroupRequest*>(message));
+  RequestTranslation translation(state);
+  wire::visit_entities(table, version, message, translation);
+  if (state.api == ApiKey::DESCRIBE_TOPIC_PARTITIONS)
+    skip_other_topics(state, *static_cast<wire::DescribeTopicPartitionsRequest*>(message));
+}
+
+}  // namespace muir::server

@@ -1,0 +1,78 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "auth/acl/principal.h"
+#include "server/config/config_error.h"
+
+namespace muir::server {
+
+enum class TenantState : std::uint8_t {
+  active,
+  suspended,  // Its clients can only describe; its data stays.
+  deleting,   // Its clients are refused, and the brokers remove its data.
+};
+
+// The limits of a tenant.  One without a value does not apply.
+struct TenantLimits {
+  std::optional<std::int64_t> topics;        // In the whole cluster.
+  std::optional<std::int64_t> partitions;    // In the whole cluster.
+  std::optional<std::int64_t> stored_bytes;  // All replicas on all brokers together.
+  std::optional<std::int64_t> connections;   // On each broker or proxy, like the following ones.
+  std::optional<std::int64_t> produce_bytes_per_second;
+  std::optional<std::int64_t> fetch_bytes_per_second;
+  std::optional<std::int64_t> cpu_percent;  // 100 is one thread.
+  std::int64_t weight = 1;                  // Its share, relative to the others, when the machine is full.
+
+  bool operator==(const TenantLimits&) const = default;
+};
+
+// The settings of one tenant, parsed and checked.  docs/tenants.md explains each key.
+struct TenantSettings {
+  static constexpr std::size_t kNameBytesMax = 40;
+  static constexpr std::string_view kNodeInHost = "{node}";
+
+  // Fails with a message that names the key, the value and what is allowed.
+  static ConfigResult<TenantSettings> parse(std::string_view name, const ConfigMap& keys);
+
+  std::string name;
+  TenantState state = TenantState::active;
+  std::string secret;  // The cluster id and the key for topic ids are derived from it.  Never logged.
+  bool is_encrypted = false;
+
+  std::vector<std::string> listeners;     // Upper case.  Every client of these belongs to the tenant.
+  std::vector<std::string> server_names;  // Lower case.
+  std::string advertised_host;            // Lower case, with kNodeInHost for the node id.  Empty: the listener's.
+  std::vector<auth::Principal> principals;
+  bool shows_racks = false;
+
+  std::vector<auth::Principal> super_users;  // Empty: the tenant has no authorizer.
+  bool allow_everyone_if_no_acl_found = false;
+
+  std::optional<std::int64_t> num_partitions;
+  std::optional<std::int64_t> default_replication_factor;
+  bool auto_create_topics_enable = true;  // Can only turn off what the broker allows.
+  ConfigMap topic_defaults;               // Stored with each new topic that does not set the key itself.
+
+  TenantLimits limits;
+};
+
+// Checks that a name has only lower-case letters, digits and dashes, and begins with a letter.
+ConfigResult<> check_tenant_name(std::string_view name);
+
+// Returns the beginning of all stored names of a tenant: `acme__`, or `acme_aes_` if its records are encrypted.  No
+// prefix begins with another one, because the name of a tenant has no underscore.
+std::string tenant_prefix(std::string_view name, bool is_encrypted);
+
+// Returns the tenant of a stored name that has the prefix of an encrypted tenant, or else an empty text.
+std::string_view encrypted_tenant_of(std::string_view stored);
+
+// Returns the keys `muir.tenant.NAME.KEY` of a configuration file, by tenant and without that beginning.
+std::map<std::string, ConfigMap, std::less<>> tenant_keys_in(const ConfigMap& file);
+
+}  // namespace muir::server
