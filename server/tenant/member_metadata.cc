@@ -17,6 +17,13 @@ constexpr std::size_t kVersionBytes = 2;
 // A name of one letter takes three bytes, and sixteen as a view.
 constexpr std::size_t kMemoryPerByte = 16;
 
+std::optional<std::string> encoded(const wire::AnyMessage& message, std::int16_t declared, std::int16_t version) {
+  wire::Writer writer;
+  writer.write_int16(declared);
+  if (!wire::encode(message.table(), writer, version, message.get())) return std::nullopt;
+  return std::string(as_text(writer.bytes()));
+}
+
 }  // namespace
 
 std::optional<std::string> translate_member_metadata(wire::EntityKind kind, ByteView bytes,
@@ -30,14 +37,17 @@ std::optional<std::string> translate_member_metadata(wire::EntityKind kind, Byte
   for (auto version = std::clamp(declared, table.versions.min, table.versions.max); version >= 0; --version) {
     wire::AnyMessage message(table);
     wire::Reader reader(bytes.subspan(kVersionBytes), bytes.size() * kMemoryPerByte);
-    if (!wire::decode(table, reader, version, message.get())) continue;
+    if (const auto decoded = wire::decode(table, reader, version, message.get()); !decoded) {
+      // Older releases of Kafka do not limit the length of a list, and would find the names.
+      if (decoded.error() == wire::Errc::length_out_of_range) return std::string();
+      continue;
+    }
+    const auto before = encoded(message, declared, version);
     wire::visit_entities(table, version, message.get(), visitor);
-    wire::Writer writer;
-    writer.write_int16(declared);
+    auto after = encoded(message, declared, version);
+    if (after == before) return std::nullopt;
     // Encoding fails only if a name is too long with its prefix.  No names at all are safe then.
-    if (!wire::encode(table, writer, version, message.get())) return std::string();
-    writer.write_view(bytes.last(reader.remaining()));
-    return std::string(as_text(writer.bytes()));
+    return after ? after->append(as_text(bytes.last(reader.remaining()))) : std::string();
   }
   return std::nullopt;
 }

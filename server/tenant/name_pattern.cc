@@ -46,23 +46,32 @@ std::string_view first_element(std::string_view rest) {
   return rest.substr(0, rest.starts_with('\\') ? 2 : 1);
 }
 
-}  // namespace
-
-std::string to_stored_pattern(std::string_view prefix, std::string_view pattern) {
-  std::string stored = fmt::format("{}(?:", prefix);
-  // The pattern is checked alone, because one like `.*)|(.*` would be valid between the parentheses, and escape them.
-  if (!is_valid(pattern)) return stored;
+// Also closes a quotation at the end, which would otherwise include the closing parenthesis.
+std::string with_optional_anchors(std::string_view pattern) {
+  std::string result;
   while (!pattern.empty()) {
     const std::string_view element = first_element(pattern);
     pattern.remove_prefix(element.size());
     if (element == kCaret || element == kTextBegin) {
-      stored += element == kCaret ? kOptionalCaret : kOptionalTextBegin;
+      result += element == kCaret ? kOptionalCaret : kOptionalTextBegin;
       continue;
     }
-    stored += element;
-    if (element.starts_with("\\Q") && !element.substr(2).ends_with("\\E")) stored += "\\E";
+    result += element;
+    if (element.starts_with("\\Q") && !element.substr(2).ends_with("\\E")) result += "\\E";
   }
-  return stored + ")";
+  return result;
+}
+
+}  // namespace
+
+std::string to_stored_pattern(std::string_view prefix, std::string_view pattern) {
+  std::string unclosed = fmt::format("{}(?:", prefix);
+  // The pattern is checked alone, because one like `.*)|(.*` would be valid between the parentheses, and escape them.
+  if (!is_valid(pattern)) return unclosed;
+  // The result is checked too, so that the isolation does not depend on first_element() agreeing with RE2.
+  const std::string inner = with_optional_anchors(pattern);
+  if (inner != pattern && !is_valid(inner)) return unclosed;
+  return fmt::format("{}{})", unclosed, inner);
 }
 
 std::string to_client_pattern(std::string_view prefix, std::string_view stored) {

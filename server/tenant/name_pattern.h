@@ -6,7 +6,9 @@
 namespace muir::server {
 
 // Returns a regular expression that matches a stored name if the name has `prefix` and `pattern` matches all of the
-// rest.  If `pattern` is not valid in RE2's syntax, the result is not valid either.
+// rest.  If `pattern` is not valid in RE2's syntax, the result is not valid either.  Two kinds of patterns match
+// differently, and still only names with the prefix: `^` after other text matches, and `\b` or `\B` at the beginning
+// sees the underscore of the prefix.
 std::string to_stored_pattern(std::string_view prefix, std::string_view pattern);
 
 // Returns the pattern of which to_stored_pattern() has made `stored`, or an empty text if there is none.

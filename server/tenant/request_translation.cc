@@ -4,7 +4,6 @@
 #include "server/tenant/name_pattern.h"
 #include "server/tenant/translation_state.h"
 #include "wire/schema/describe_topic_partitions_request.h"
-#include "wire/schema/join_group_request.h"
 
 namespace muir::server {
 namespace {
@@ -32,7 +31,6 @@ class RequestTranslation final : public wire::EntityVisitor {
       case EntityKind::topic_name:
         return topic(value);
       case EntityKind::group:
-        group_ = value;
         return add_prefix_if(!value.empty() || !refuses_empty_group(state_.api), value);
       case EntityKind::transactional_id:
         return add_prefix_if(!value.empty(), value);
@@ -54,16 +52,14 @@ class RequestTranslation final : public wire::EntityVisitor {
   void uuid(const Entity& entity, Uuid& value) override {
     if (entity.kind != EntityKind::topic_id) return;
     value = state_.session.topic_ids().to_stored(value);
-    // The responses of these two quote no ids, and they are the frequent requests.
-    if (state_.api == ApiKey::PRODUCE || state_.api == ApiKey::FETCH) return;
-    if (state_.topic_ids.size() < TranslationState::kRememberedMax) state_.topic_ids.push_back(value);
+    // These two are the frequent requests, and their responses have no message outside of a topic.
+    if (state_.api != ApiKey::PRODUCE && state_.api != ApiKey::FETCH) state_.topic_ids.push_back(value);
   }
 
+  // SyncGroup need not name the protocol, and a coordinator then may read the bytes as those of consumers.  Bytes of
+  // another protocol that happen to have that form are restored in the response.
   void bytes(const Entity& entity, ByteView& value) override {
-    const auto& protocol = entity.selector.text;
-    const bool is_of_consumers =
-        protocol ? *protocol == kConsumerProtocol : state_.session.group_of_other_protocol != group_;
-    if (!is_of_consumers) return;
+    if (entity.selector.text.value_or(kConsumerProtocol) != kConsumerProtocol) return;
     if (auto translated = translate_member_metadata(entity.kind, value, *this))
       value = as_bytes(state_.keep(std::move(*translated)));
   }
@@ -88,17 +84,20 @@ class RequestTranslation final : public wire::EntityVisitor {
 
   void topic(std::string_view& name) { add_prefix_if(!is_invalid_name(name), name); }
 
-  // An empty pattern means that there is none.
+  // An empty pattern means that there is none.  Each is compiled, so those beyond the limit become invalid instead.
   void pattern(std::string_view& value) {
     if (value.empty()) return;
-    const std::string_view stored = state_.keep(to_stored_pattern(state_.tenant().prefix(), value));
-    if (state_.patterns.size() < TranslationState::kRememberedMax) state_.patterns.emplace_back(stored, value);
+    const bool is_allowed = state_.patterns.size() < TranslationState::kRememberedMax;
+    const std::string_view stored = state_.keep(to_stored_pattern(state_.tenant().prefix(), is_allowed ? value : "("));
+    if (is_allowed) state_.patterns.emplace_back(stored, value);
     value = stored;
   }
 
   void config_resource(const wire::Selector& type, std::string_view& name) {
-    if (!names_a_node(type)) return add_prefix_if(!name.empty(), name);
-    if (const auto number = parse_node_id(name)) name = state_.keep(std::to_string(node_id(*number)));
+    // Java also reads the digits of other scripts.  With the prefix, no such text is the id of a node.
+    const auto number = names_a_node(type) ? parse_node_id(name) : std::nullopt;
+    if (!number) return add_prefix_if(!name.empty(), name);
+    name = state_.keep(std::to_string(node_id(*number)));
   }
 
   // A number without a node must not reach the broker as it is: the response would show whether a node has that id.
@@ -112,16 +111,7 @@ class RequestTranslation final : public wire::EntityVisitor {
   }
 
   TranslationState& state_;
-  std::string_view group_;  // The last group that the request has named, as the client calls it.
 };
-
-void note_protocol(TenantSession& session, const wire::JoinGroupRequest& request) {
-  if (request.protocol_type != kConsumerProtocol) {
-    session.group_of_other_protocol = request.group_id;
-  } else if (session.group_of_other_protocol == request.group_id) {
-    session.group_of_other_protocol.reset();
-  }
-}
 
 // Pages of all topics begin at the tenant's prefix.  Otherwise the topics of others would fill them.
 void skip_other_topics(TranslationState& state, wire::DescribeTopicPartitionsRequest& request) {
@@ -133,9 +123,9 @@ void skip_other_topics(TranslationState& state, wire::DescribeTopicPartitionsReq
 }  // namespace
 
 void translate_request(TranslationState& state, const wire::MessageTable& table, std::int16_t version, void* message) {
-  if (state.api == ApiKey::JOIN_GROUP) note_protocol(state.session, *static_cast<wire::JoinGroupRequest*>(message));
   RequestTranslation translation(state);
   wire::visit_entities(table, version, message, translation);
+  std::ranges::sort(state.topic_ids);
   if (state.api == ApiKey::DESCRIBE_TOPIC_PARTITIONS)
     skip_other_topics(state, *static_cast<wire::DescribeTopicPartitionsRequest*>(message));
 }

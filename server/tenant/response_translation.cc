@@ -55,8 +55,10 @@ class ResponseTranslation final : public wire::EntityVisitor {
   }
 
   void uuid(const Entity& entity, Uuid& value) override {
-    if (entity.kind == EntityKind::topic_id) value = state_.session.topic_ids().to_client(value);
     if (entity.kind == EntityKind::directory_id) value = kZeroUuid;
+    if (entity.kind != EntityKind::topic_id) return;
+    state_.last_topic_id = value;
+    value = state_.session.topic_ids().to_client(value);
   }
 
   // Old versions do not name the protocol.  So these bytes count as those of consumers if they have a stored name.
@@ -90,9 +92,9 @@ class ResponseTranslation final : public wire::EntityVisitor {
 
   void config_resource(const Entity& entity, std::string_view& name) {
     if (name.empty()) return;
-    if (!names_a_node(entity.selector)) return remove_prefix(entity, name);
-    const auto id = parse_node_id(name);
-    if (!id || *id < 0) return;
+    const auto id = names_a_node(entity.selector) ? parse_node_id(name) : std::nullopt;
+    if (!id) return remove_prefix(entity, name);
+    if (*id < 0) return;
     const auto number = number_of(state_, *id);
     name = state_.keep(std::to_string(number.value_or(kNoNode.value)));
     if (!number) entity.drop();

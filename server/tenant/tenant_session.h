@@ -3,7 +3,6 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
-#include <string>
 #include <vector>
 
 #include "server/tenant/tenant.h"
@@ -35,10 +34,6 @@ class TenantSession {
   std::uint64_t version = 0;             // The version of the TenantSet in which it was last looked up.
   bool is_by_address = false;            // The listener or the SNI name has chosen it before the login.
   bool is_own_user = false;              // The client has logged in with one of the tenant's SCRAM credentials.
-
-  // The group of the last JoinGroup whose protocol is not that of consumers.  SyncGroup names the protocol only since
-  // version 5.
-  std::optional<std::string> group_of_other_protocol;
 
  private:
   std::shared_ptr<TenantUsage> counted_in_;

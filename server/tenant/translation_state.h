@@ -16,7 +16,7 @@ namespace muir::server {
 
 // The part of a Translation that both directions share.
 struct TranslationState {
-  // Limits each list of what the request has named, because error messages are searched for every element.
+  // Limits the patterns and the unknown nodes of a request, because both lists are searched linearly.
   static constexpr std::size_t kRememberedMax = 64;
 
   TranslationState(TenantSession& of, wire::ApiKey key) : session(of), api(key) {}
@@ -28,7 +28,8 @@ struct TranslationState {
   const wire::ApiKey api;
   std::forward_list<std::string> texts;
   std::vector<std::pair<std::string_view, std::string_view>> patterns;  // As stored, and as the client has sent them.
-  std::vector<Uuid> topic_ids;                                          // As stored.
+  std::vector<Uuid> topic_ids;                                          // Those of the request, as stored.  Sorted.
+  Uuid last_topic_id;                       // The last one that was visited in the response, as stored.
   std::vector<std::int32_t> unknown_nodes;  // Numbers without a node.  Element i is stored as stand_in_for(i).
 
   // Returns a node id that no broker has in practice.
