@@ -19,6 +19,19 @@ constexpr ConfigKey kMuirKeys[] = {
      "The largest size of all records of one compressed batch together, after decompression. Without a value it is an "
      "eighth of the memory that the process may have, at most 256 MiB, but at least `max.decompressed.message.bytes` "
      "if that is set."},
+    {"muir.encryption.allow.old.plaintext", BOOLEAN, "true", any_value(), LOW, read_only, honoured,
+     "Whether records are served that a topic of an encrypted tenant had before it was encrypted. They cannot be "
+     "authenticated."},
+    {"muir.encryption.key.command", STRING, kNull, any_value(), MEDIUM, read_only, honoured,
+     "A program and its arguments, separated by spaces, that gets the name of a tenant as its last argument and prints "
+     "that tenant's encryption key, or nothing if there is none. No shell is used."},
+    {"muir.encryption.key.command.timeout.ms", INT, "10000", at_least(1), LOW, read_only, honoured,
+     "How long `muir.encryption.key.command` may run before it is killed."},
+    {"muir.encryption.key.dir", STRING, kNull, any_value(), MEDIUM, read_only, honoured,
+     "A directory with the encryption key of each encrypted tenant, as 64 hexadecimal digits in the file `NAME.key`."},
+    {"muir.encryption.key.refresh.ms", INT, "60000", at_least(100), LOW, read_only, honoured,
+     "How often the broker reads the encryption keys that it uses again. A missing or wrong key is read at least every "
+     "5 seconds."},
     {"muir.fast.failure.detection", BOOLEAN, "true", any_value(), MEDIUM, read_only, honoured,
      "Whether a node is replaced at once when its connections were reset and its listener refuses new ones. Otherwise "
      "this takes `broker.session.timeout.ms` for a broker and `controller.quorum.fetch.timeout.ms` for the active "
