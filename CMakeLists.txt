@@ -71,7 +71,8 @@ muir_library(server/coordinator/requests DEPENDS wire/base storage/log server/me
 muir_library(server/login DEPENDS wire/base wire/codec wire/schema auth/acl auth/sasl server/runtime server/config
              server/metadata server/tenant server/request)
 muir_library(server/net DEPENDS wire/base wire/codec wire/schema auth/tls server/runtime server/transport server/config
-             server/quota server/controller server/fetching server server/request server/login TEST_DEPENDS storage/disk)
+             server/tenant server/quota server/controller server/fetching server server/request server/login
+             TEST_DEPENDS storage/disk server/metadata)
 muir_handlers(server/handlers DEPENDS wire/codec wire/schema wire/record storage/disk storage/log server/runtime server/config
               server/metadata server/quota server/quorum server/controller server/replica server/fetching server server/coordinator
               server/coordinator/requests server/tenant server/request server/login server/net

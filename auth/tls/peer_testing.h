@@ -18,10 +18,11 @@ class TestPeer {
  public:
   struct Options {
     int version = TLS1_3_VERSION;
-    bool has_certificate = false;      // Sends the broker's certificate of testdata.
-    const char* ciphers12 = nullptr;   // The cipher list for TLS 1.2, as OpenSSL writes it.
-    const char* signatures = nullptr;  // The signature algorithms, as OpenSSL writes them.
-    SSL_SESSION* session = nullptr;    // The session to resume.
+    bool has_certificate = false;       // Sends the broker's certificate of testdata.
+    const char* ciphers12 = nullptr;    // The cipher list for TLS 1.2, as OpenSSL writes it.
+    const char* signatures = nullptr;   // The signature algorithms, as OpenSSL writes them.
+    SSL_SESSION* session = nullptr;     // The session to resume.
+    const char* server_name = nullptr;  // The host name for SNI.
   };
 
   TestPeer() : TestPeer(Options{}) {}
@@ -38,6 +39,7 @@ class TestPeer {
     ssl_.reset(::SSL_new(context_.get()));
     ::SSL_set_bio(ssl_.get(), ::BIO_new(::BIO_s_mem()), ::BIO_new(::BIO_s_mem()));
     ::SSL_set_connect_state(ssl_.get());
+    if (options.server_name != nullptr) ::SSL_set_tlsext_host_name(ssl_.get(), options.server_name);
     if (options.session != nullptr) ::SSL_set_session(ssl_.get(), options.session);
   }
 

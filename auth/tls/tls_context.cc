@@ -47,6 +47,24 @@ KeyPtr make_dh_group() {
   return KeyPtr(group);
 }
 
+// Runs before OpenSSL looks at the client's ticket.  A ticket of another server name then belongs to another session
+// context, and the client gets a full handshake.  Without this, TLS 1.2 would resume with the name of the ticket, and
+// TLS 1.3 with the certificate that the client has shown for another name.
+int bind_session_to_server_name(SSL* connection, int* alert, void* /*unused*/) {
+  const unsigned char* name = nullptr;
+  std::size_t size = 0;
+  if (::SSL_client_hello_get0_ext(connection, TLSEXT_TYPE_server_name, &name, &size) != 1)
+    return SSL_CLIENT_HELLO_SUCCESS;
+  unsigned char id[SHA256_DIGEST_LENGTH];
+  if (::SHA256(name, size, id) != nullptr && ::SSL_set_session_id_context(connection, id, sizeof id) == 1)
+    return SSL_CLIENT_HELLO_SUCCESS;
+  *alert = SSL_AD_INTERNAL_ERROR;
+  return SSL_CLIENT_HELLO_ERROR;
+}
+
+// A resumed session of TLS 1.2 has its server name only if the first handshake has accepted it.
+int accept_server_name(SSL* /*connection*/, int* /*alert*/, void* /*unused*/) { return SSL_TLSEXT_ERR_OK; }
+
 }  // namespace
 
 TlsContext::TlsContext(TlsSettings settings, PrincipalMapper mapper, const Clock& clock)
@@ -147,12 +165,14 @@ TlsResult<> TlsContext::set_trust() {
   return {};
 }
 
-// Sessions live in tickets that the clients keep: nothing is stored here.  They are bound to the listener by name, and
-// to this very context by its keys.
+// Sessions live in tickets that the clients keep: nothing is stored here.  They are bound to the server name that the
+// client has asked for, or else to the listener's name, and to this very context by its keys.
 void TlsContext::set_sessions(std::string_view listener) {
   unsigned char id[SHA256_DIGEST_LENGTH];
   ::SHA256(reinterpret_cast<const unsigned char*>(listener.data()), listener.size(), id);
   ::SSL_CTX_set_session_id_context(context_.get(), id, sizeof id);
+  ::SSL_CTX_set_client_hello_cb(context_.get(), bind_session_to_server_name, nullptr);
+  ::SSL_CTX_set_tlsext_servername_callback(context_.get(), accept_server_name);
   ::SSL_CTX_set_session_cache_mode(context_.get(), SSL_SESS_CACHE_OFF);
   ::SSL_CTX_set_timeout(context_.get(), std::chrono::seconds(TicketKeys::kPeriod).count());
   ::SSL_CTX_set_num_tickets(context_.get(), 1);

@@ -11,6 +11,10 @@ namespace {
 
 constexpr std::byte kHandshakeRecord{0x16};
 
+bool is_in_host_name(char c) {
+  return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '-' || c == '_' || c == '.';
+}
+
 class TlsCategory final : public boost::system::error_category {
  public:
   const char* name() const noexcept override { return "tls"; }
@@ -114,6 +118,16 @@ Result<Principal> TlsFilter::principal() const {
   auto principal = context_->principal_of(ssl_.get());
   if (!principal) return TlsErrc::unknown_principal;
   return std::move(*principal);
+}
+
+// OpenSSL has refused names of more than 255 bytes, and names with a zero byte.
+std::string TlsFilter::server_name() const {
+  const char* const given = context_ && ssl_ ? ::SSL_get_servername(ssl_.get(), TLSEXT_NAMETYPE_host_name) : nullptr;
+  std::string name = given == nullptr ? "" : given;
+  for (char& c : name) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
+  if (name.ends_with('.')) name.pop_back();
+  const bool has_empty_label = ("." + name + ".").find("..") != std::string::npos;
+  return !has_empty_label && std::ranges::all_of(name, is_in_host_name) ? name : std::string();
 }
 
 Result<std::size_t> TlsFilter::decrypt(ByteView& in, MutableByteView into, OwnedBytes& out) {

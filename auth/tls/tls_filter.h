@@ -45,6 +45,10 @@ class TlsFilter {
   // Whom the client's certificate speaks for, once the handshake is done.  ANONYMOUS on the client's side.
   Result<Principal> principal() const;
 
+  // Returns the host name that the client has asked for (SNI), in lower case and without a final dot, once the
+  // handshake is done.  Returns an empty text if there is none, or if it is not a host name.
+  std::string server_name() const;
+
   // Fills `into` as far as `in` reaches; how many bytes that was, 0 if more are needed.  An error comes first with the
   // call behind the last plain text.
   Result<std::size_t> decrypt(ByteView& in, MutableByteView into, OwnedBytes& out);

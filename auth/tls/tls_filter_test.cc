@@ -318,8 +318,8 @@ TEST_F(TlsFilterTest, ARenegotiationIsRefused) {
 using SessionPtr = std::unique_ptr<SSL_SESSION, FreeWith<SSL_SESSION_free>>;
 
 // A session as the peer would keep it, tickets included.
-SessionPtr session_with(const Context& context, int version = TLS1_3_VERSION) {
-  TestPeer peer({.version = version, .has_certificate = true});
+SessionPtr session_with(const Context& context, int version = TLS1_3_VERSION, const char* server_name = nullptr) {
+  TestPeer peer({.version = version, .has_certificate = true, .server_name = server_name});
   TlsFilter filter(context);
   EXPECT_TRUE(peer.shake_hands(filter));
   OwnedBytes out;
@@ -355,6 +355,40 @@ TEST_F(TlsFilterTest, ATicketIsWorthNothingAtAnotherListenerOrCertificate) {
   const Context context = make(settings);
   EXPECT_FALSE(is_resumed(make(settings), session_with(context)));
   EXPECT_FALSE(is_resumed(make(settings, "OTHER"), session_with(context)));
+}
+
+TEST_F(TlsFilterTest, ATicketResumesOnlyWithItsServerName) {
+  TlsSettings settings = test_settings();
+  settings.client_auth = Auth::requested;
+  const Context context = make(settings);
+  const std::initializer_list<const char*> names = {"a.example", "b.example", nullptr};
+  for (const int version : {TLS1_2_VERSION, TLS1_3_VERSION}) {
+    for (const char* const first : names) {
+      for (const char* const second : names) {
+        const SessionPtr session = session_with(context, version, first);
+        TestPeer peer({.version = version, .session = session.get(), .server_name = second});
+        TlsFilter filter(context);
+        ASSERT_TRUE(peer.shake_hands(filter)) << filter.reason();
+        EXPECT_EQ(filter.is_resumed(), first == second) << version;
+        EXPECT_EQ(filter.server_name(), second == nullptr ? "" : second) << version;
+        EXPECT_EQ(filter.principal()->name, first == second ? "CN=broker,OU=Ops,O=Test" : "ANONYMOUS") << version;
+      }
+    }
+  }
+}
+
+TEST_F(TlsFilterTest, TheServerNameIsAHostNameInLowerCase) {
+  const Context context = make();
+  const auto seen_as = [&context](const char* name) {
+    TestPeer peer({.server_name = name});
+    TlsFilter filter(context);
+    EXPECT_TRUE(peer.shake_hands(filter)) << filter.reason();
+    return filter.server_name();
+  };
+  EXPECT_EQ(seen_as("B-1.Acme_2.Example"), "b-1.acme_2.example");
+  EXPECT_EQ(seen_as("acme.example."), "acme.example");
+  for (const char* const name : {"b{node}.example", "*.example", "a b", "a\nb", "\xc3\xa4.example", "a..b", ".a", "."})
+    EXPECT_EQ(seen_as(name), "") << name;
 }
 
 TEST_F(TlsFilterTest, TicketKeysAreReplaced) {

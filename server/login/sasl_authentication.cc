@@ -13,6 +13,7 @@
 #include "server/login/scram_lookup.h"
 #include "server/request/services.h"
 #include "server/request/tenancy.h"
+#include "server/request/tenant_field.h"
 #include "server/runtime/log.h"
 #include "server/runtime/pool.h"
 #include "wire/base/check.h"
@@ -73,7 +74,8 @@ std::unique_ptr<auth::SaslExchange> begin_exchange(Services& services, Session& 
 
 Task<void> fail_authentication(Session& session, std::string reason) {
   log_info("Failed authentication", field("client", session.client()), field("listener", session.listener_name),
-           field("mechanism", session.sasl->mechanism()), field("during", session.sasl->what()), field("why", reason));
+           tenant_field(session), field("mechanism", session.sasl->mechanism()), field("during", session.sasl->what()),
+           field("why", reason));
   const auto delay = session.sasl->config().failure_delay;
   if (delay.count() > 0) co_await sleep_until(Shard::current()->clock().now() + delay);
   session.is_closed = true;
@@ -113,7 +115,7 @@ Task<SaslOutcome> authenticate(Services& services, Session& session, ByteView to
   session.is_authenticated = true;
   outcome.session_lifetime_ms = *lifetime;
   log_debug("Authenticated", field("client", session.client()), field("principal", principal.to_string()),
-            field("mechanism", session.sasl->mechanism()));
+            tenant_field(session), field("mechanism", session.sasl->mechanism()));
   co_return outcome;
 }
 

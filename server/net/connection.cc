@@ -5,6 +5,7 @@
 #include "server/fetching/fetch_cancellation.h"
 #include "server/net/pipeline.h"
 #include "server/quota/client_throttle.h"
+#include "server/request/tenant_field.h"
 #include "server/runtime/log.h"
 #include "server/runtime/log_rate_limiter.h"
 #include "server/transport/errc.h"
@@ -18,7 +19,7 @@ void note_refusal(const Session& session, std::string_view why, std::string_view
   std::uint64_t left_out = 0;
   if (!limiter.admits(Shard::current()->clock().now(), &left_out)) return;
   log_info("Failed authentication", field("client", session.client()), field("listener", session.listener_name),
-           field("why", why), field("reason", reason), field("not_logged_before", left_out));
+           tenant_field(session), field("why", why), field("reason", reason), field("not_logged_before", left_out));
 }
 
 void note_slowness(const Session& session, std::string_view what) {
@@ -26,20 +27,27 @@ void note_slowness(const Session& session, std::string_view what) {
   std::uint64_t left_out = 0;
   if (!limiter.admits(Shard::current()->clock().now(), &left_out)) return;
   log_info("Closing connection: the client is too slow", field("in", what), field("client", session.client()),
-           field("listener", session.listener_name), field("not_logged_before", left_out));
+           field("listener", session.listener_name), tenant_field(session), field("not_logged_before", left_out));
 }
 
-// Returns the name of the client's memory account.  All unauthenticated clients share one account, because nothing
-// identifies them yet.
+// Returns whether the client is authenticated, and belongs to a tenant if its listener has tenants.
+bool is_known(const Session& session) {
+  return session.is_authenticated && (session.tenancy == nullptr || session.tenant != nullptr);
+}
+
+// Returns the name of the client's memory account.  All users of a tenant share one, whose name has no colon, unlike a
+// principal's.  All unknown clients share another one: any client can claim the server name of a tenant.
 std::string account_name(const Session& session) {
-  return session.is_authenticated ? session.principal.to_string() : std::string();
+  if (!is_known(session)) return {};
+  return session.tenant != nullptr ? session.tenant->name() : session.principal.to_string();
 }
 
 }  // namespace
 
 Connection::Connection(const BeginRequest& begin_request, Session session, std::unique_ptr<Transport> transport,
-                       Memory memory, Limits limits)
+                       Memory memory, Limits limits, const ChooseTenant* choose_tenant)
     : begin_request_(begin_request),
+      choose_tenant_(choose_tenant),
       session_(std::move(session)),
       transport_(std::move(transport)),
       limits_(limits),
@@ -116,10 +124,10 @@ Task<Result<>> Connection::shake_hands() {
     if (!has_left) note_refusal(session_, proved.error().message(), transport_->failure());
     co_return proved.error();
   }
+  session_.server_name = transport_->server_name();
   if (speaks_sasl(session_.security_protocol)) co_return ok();
   session_.become(std::move(*proved));
   session_.is_authenticated = true;
-  client_is_known();
   co_return ok();
 }
 
@@ -131,6 +139,11 @@ Task<Error> Connection::run() {
   arm_timer();
   Result<> served = ok();
   if (!session_.is_authenticated) served = co_await shake_hands();
+  if (session_.is_authenticated) {
+    // The first request is charged to the tenant already.  If no tenant admits the client, that request is refused.
+    if (choose_tenant_ != nullptr) (*choose_tenant_)(session_);
+    client_is_known();
+  }
   while (served) {
     is_reading_ = true;
     served = co_await transport_->wait_readable();
@@ -152,7 +165,7 @@ Task<Result<>> Connection::serve_requests() {
     is_reading_ = false;
     if (!frame) co_return read_failed(frame.error());
     note_activity();
-    const bool was_known = session_.is_authenticated;
+    const bool was_known = is_known(session_);
     const auto served = co_await serve(std::move(*frame));
     note_activity();
     if (!served) co_return served.error();
@@ -161,7 +174,7 @@ Task<Result<>> Connection::serve_requests() {
       const auto unmuted = co_await until_unmuted();
       if (!unmuted) co_return unmuted.error();
     }
-    if (session_.is_authenticated && !was_known) client_is_known();
+    if (!was_known && is_known(session_)) client_is_known();
   } while (!frames_.rest());
   co_return ok();
 }
@@ -188,7 +201,7 @@ Task<Result<>> Connection::until_unmuted() {
 Error Connection::read_failed(Error error) const {
   if (error == NetErrc::frame_size_invalid) {
     log_warn("Closing connection: frame size is negative or above the limit", field("size", frames_.declared_size()),
-             field("client", session_.client()), field("listener", session_.listener_name));
+             field("client", session_.client()), field("listener", session_.listener_name), tenant_field(session_));
   }
   return error;
 }

@@ -18,6 +18,9 @@ namespace muir::server {
 // Begins a request: begin_request() of pipeline.h, with the services of the process.
 using BeginRequest = std::function<Task<Result<PendingResponse>>(Session&, Frame)>;
 
+// Gives a session its tenant, if its listener has tenants and one of them admits it.
+using ChooseTenant = std::function<void(Session&)>;
+
 // The connection of one client.  Reads and serves its requests until the client closes it, a limit is exceeded, or the
 // process stops.
 // Serves one request at a time, as Kafka does.  Only a Produce may still wait for its replicas while the next request
@@ -43,9 +46,9 @@ class Connection final : public boost::intrusive::list_base_hook<>, private Time
     UnsentResponses& answers;
   };
 
-  // `begin_request` outlives the connection.
+  // `begin_request` and `choose_tenant`, which may be null, outlive the connection.
   Connection(const BeginRequest& begin_request, Session session, std::unique_ptr<Transport> transport, Memory memory,
-             Limits limits);
+             Limits limits, const ChooseTenant* choose_tenant = nullptr);
 
   // Serves the connection.  Returns when it is closed and none of its requests is in progress.  The error is the
   // reason.
@@ -76,6 +79,7 @@ class Connection final : public boost::intrusive::list_base_hook<>, private Time
   void client_is_known();
 
   const BeginRequest& begin_request_;
+  const ChooseTenant* const choose_tenant_;
   Session session_;
   std::unique_ptr<Transport> transport_;
   const Limits limits_;

@@ -5,6 +5,8 @@
 #include <gtest/gtest.h>
 
 #include "server/fetching/fetch_cancellation.h"
+#include "server/metadata/metadata_image.h"
+#include "server/tenant/tenant.h"
 #include "server/transport/errc.h"
 #include "server/transport/fake_transport_testing.h"
 #include "wire/schema/api_key.h"
@@ -47,6 +49,8 @@ struct ConnectionTest : ::testing::Test {
   std::optional<UnsentResponses> held{std::in_place, 0};
   TaskGroup tasks;
   BeginRequest begin_request = [this](Session& session, Frame frame) { return begin(session, std::move(frame)); };
+  const Tenant* tenant = nullptr;  // The tenant of new connections.
+  ChooseTenant choose_tenant = [this](Session& session) { session.tenant = tenant; };
   std::vector<std::string> begun;
   std::map<std::string, Completion<bool>> waiting;
   FakeTransport* peer = nullptr;
@@ -90,7 +94,7 @@ struct ConnectionTest : ::testing::Test {
     peer = transport.get();
     run_on(shard, [&] {
       connection = std::make_unique<Connection>(begin_request, std::move(session), std::move(transport),
-                                                Connection::Memory{pool, *requests, *held}, limits);
+                                                Connection::Memory{pool, *requests, *held}, limits, &choose_tenant);
       tasks.spawn("connection", run(*connection));
     });
   }
@@ -126,6 +130,21 @@ struct ConnectionTest : ::testing::Test {
     run_on(shard, [&] { waiting.at(text).complete(true); });
   }
 };
+
+TEST_F(ConnectionTest, ChargesTheFirstRequestToTheTenantAndNotToThePrincipal) {
+  Tenant::Parts parts{
+      {}, std::make_shared<MetadataImage>(), std::make_shared<NodeNumbers>(), std::make_shared<TenantUsage>()};
+  parts.settings.name = "acme";
+  parts.settings.secret = "secret";
+  const Tenant acme(std::move(parts));
+  TearDown();
+  ended.reset();
+  tenant = &acme;
+  open();
+  send(request(ApiKey::METADATA, "incomplete").substr(0, 10));
+  EXPECT_EQ(requests->account_of("acme")->used(), 10);
+  EXPECT_EQ(requests->account_of("User:ANONYMOUS")->used(), 0);
+}
 
 // Order of requests and responses.
 

@@ -9,6 +9,7 @@
 #include "server/quota/client_quota_manager.h"
 #include "server/request/services.h"
 #include "server/request/tenancy.h"
+#include "server/request/tenant_field.h"
 #include "server/runtime/log.h"
 #include "server/runtime/log_rate_limiter.h"
 #include "server/transport/errc.h"
@@ -44,7 +45,7 @@ struct Request final : RequestCharge {
 Error refuse(const Session& session, std::string_view why, std::optional<Target> target) {
   log_warn("Closing connection: request cannot be served", field("why", why),
            field("api_key", target ? target->api_key : -1), field("api_version", target ? target->api_version : -1),
-           field("client", session.client()), field("listener", session.listener_name));
+           field("client", session.client()), field("listener", session.listener_name), tenant_field(session));
   return NetErrc::request_malformed;
 }
 

@@ -12,6 +12,8 @@
 #include "server/login/sasl_session.h"
 #include "server/net/pipeline.h"
 #include "server/request/services.h"
+#include "server/request/tenancy.h"
+#include "server/request/tenant_field.h"
 #include "server/runtime/log.h"
 #include "server/transport/errc.h"
 #include "server/transport/tls_transport.h"
@@ -41,14 +43,17 @@ std::int64_t share_of(std::int64_t bytes, std::size_t shards) {
 }  // namespace
 
 struct NetServer::Listener {
-  Listener(SocketPoll& poll, int fd, const Endpoint& e, bool is_controller, SaslListener how_to_log_in)
-      : socket(poll, fd), endpoint(e), is_controller_listener(is_controller), sasl(std::move(how_to_log_in)) {}
+  Listener(SocketPoll& poll, int fd, Endpoint e, bool is_controller, SaslListener how_to_log_in)
+      : socket(poll, fd),
+        endpoint(std::move(e)),
+        is_controller_listener(is_controller),
+        sasl(std::move(how_to_log_in)) {}
 
   const std::string& name() const { return endpoint.listener_name; }
   std::size_t kind() const { return index_of(is_controller_listener); }
 
   ListeningSocket socket;
-  const Endpoint endpoint;
+  const Endpoint endpoint;  // Has the port that is bound.
   const bool is_controller_listener;
   SaslListener sasl;          // Null if the listener does not use SASL.
   Sleep* sleeping = nullptr;  // Set while accepting pauses because of a connection rate.
@@ -124,6 +129,9 @@ class NetServer::ShardConnections {
 NetServer::NetServer(Services& services, std::vector<Shard*> shards, Options options)
     : begin_request_(
           [&services](Session& session, Frame frame) { return begin_request(services, session, std::move(frame)); }),
+      choose_tenant_([&services](Session& session) {
+        if (services.tenants != nullptr) attend_tenant(services, session);
+      }),
       shards_(std::move(shards)),
       options_(options),
       quota_(options.count, options.quota_windows, options.inter_broker_listener),
@@ -141,10 +149,13 @@ NetServer::~NetServer() = default;
 Result<std::uint16_t> NetServer::listen(const Endpoint& endpoint, bool is_controller_listener, SaslListener sasl) {
   const auto fd = ListeningSocket::open(endpoint, {options_.backlog, options_.receive_buffer_bytes});
   if (!fd) return fd.error();
+  const auto port = ListeningSocket::port_of(*fd);
+  Endpoint bound = endpoint;
+  if (port) bound.port = *port;
   quota_of(is_controller_listener).add_listener(endpoint.listener_name);
-  listeners_.push_back(
-      std::make_unique<Listener>(shards_.front()->sockets(), *fd, endpoint, is_controller_listener, std::move(sasl)));
-  return ListeningSocket::port_of(*fd);
+  listeners_.push_back(std::make_unique<Listener>(shards_.front()->sockets(), *fd, std::move(bound),
+                                                  is_controller_listener, std::move(sasl)));
+  return port;
 }
 
 void NetServer::start(Kind kind) {
@@ -278,6 +289,7 @@ Task<void> NetServer::deal(ListeningSocket::Accepted accepted, const Listener& l
   session.listener_name = listener.name();
   session.security_protocol = listener.endpoint.security_protocol;
   session.is_controller_listener = listener.is_controller_listener;
+  session.local_port = listener.endpoint.port;
   session.client_host = accepted.peer.host;
   session.client_port = accepted.peer.port;
   // On a PLAINTEXT listener every client is ANONYMOUS from the first byte.
@@ -297,7 +309,7 @@ Task<void> NetServer::begin_serving(ShardConnections& home, int fd, Session sess
   auto transport = tls ? tls_transport(home.shard, fd, std::move(tls), home.tls) : plain_transport(home.shard, fd);
   const Connection::Memory memory{home.pool, home.requests, home.held_answers};
   auto connection = std::make_unique<Connection>(begin_request_, std::move(session), std::move(transport), memory,
-                                                 options_.connection);
+                                                 options_.connection, &choose_tenant_);
   TaskGroup& tasks = home.tasks[index_of(connection->session().is_controller_listener)];
   tasks.spawn("connection", serve(home, std::move(connection)));
   co_return;
@@ -318,8 +330,8 @@ Task<void> NetServer::ended(std::unique_ptr<Connection> connection, Error why) {
                     why == NetErrc::too_many_connections};
   if (session.heartbeats_of != kNoNode && options_.heartbeats_ended && !is_stopping_[kController])
     options_.heartbeats_ended(session.heartbeats_of, session.heartbeat_epoch);
+  log_debug("Connection closed", field("client", ended.ip), tenant_field(session), field("why", why.message()));
   connection.reset();
-  log_debug("Connection closed", field("client", ended.ip), field("why", why.message()));
   const auto forget_it = [this, &ended] { return forget(ended); };
   co_await call(*shards_.front(), forget_it);
 }

@@ -114,6 +114,7 @@ class NetServer {
   void set_socket_options(int fd) const;
 
   const BeginRequest begin_request_;
+  const ChooseTenant choose_tenant_;
   std::vector<Shard*> shards_;
   const Options options_;
   ConnectionQuota quota_;             // For the broker's listeners.

@@ -46,6 +46,7 @@ void log_line(LogLevel level, const LogEvent& event, std::initializer_list<LogFi
   if (!logger.should_log(to_spdlog(level))) return;
   std::string line = fmt::format("{} {}", name(level), event.text);
   for (const LogField& field : fields) {
+    if (field.key.empty()) continue;  // An optional field that is absent.
     line += ' ';
     line += field.key;
     line += '=';

@@ -48,6 +48,7 @@ class TlsTransport final : public Transport {
   void close() override;
   int fd() const override { return socket_->fd(); }
   std::string failure() const override { return filter_.reason(); }
+  std::string server_name() const override { return filter_.server_name(); }
 
  private:
   Task<Result<>> shake_hands();
