@@ -17,6 +17,7 @@
 #include "server/config/key_values.h"
 #include "server/config/listener_config.h"
 #include "server/config/protection.h"
+#include "server/config/proxy_protocol_config.h"
 #include "server/config/sasl_listener.h"
 
 namespace muir::server {
@@ -86,6 +87,8 @@ ConfigResult<> read_everything(const ConfigMap& effective, BrokerConfig& config,
   if (!authorizer) return authorizer.error();
   const auto overrides = read_listener_overrides(effective, config);
   if (!overrides) return overrides.error();
+  const auto proxy_protocol = ProxyProtocolConfig::read(effective, config.listeners);
+  if (!proxy_protocol) return proxy_protocol.error();
   const auto sasl = read_sasl_listeners(*values, effective, config, warnings);
   if (!sasl) return sasl.error();
   return check_combinations(*values, config, warnings);

@@ -43,6 +43,14 @@ constexpr ConfigKey kMuirKeys[] = {
      honoured,
      "How letters in this file that are not ASCII are read. Kafka reads ISO-8859-1; the first release of Muir read "
      "UTF-8."},
+    {"muir.proxy.protocol.listeners", LIST, "", any_value(), MEDIUM, read_only, honoured,
+     "The listeners on which every connection must begin with a header of the PROXY protocol, version 1 or 2, before "
+     "TLS. The address in the header is the client's for ACLs, limits, quotas and logs."},
+    {"muir.proxy.protocol.timeout.ms", INT, "5000", at_least(1), LOW, read_only, honoured,
+     "How long a new connection may take to send its header of the PROXY protocol."},
+    {"muir.proxy.protocol.trusted.networks", LIST, "127.0.0.0/8,::1", any_value(), MEDIUM, read_only, honoured,
+     "The IP addresses and networks of the load balancers that may connect to `muir.proxy.protocol.listeners`. Each of "
+     "them can claim to be any client host."},
     {"muir.queued.principal.request.max.bytes", LONG, kNull, at_least(1), MEDIUM, read_only, honoured,
      "How much of `queued.max.request.bytes` the requests of one principal may use, and those of all clients together "
      "that have not logged in. Without a value it is a quarter."},

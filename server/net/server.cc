@@ -30,6 +30,10 @@ constexpr std::chrono::seconds kAcceptFailureLineInterval{10};
 // connections are closed immediately.
 constexpr std::size_t kHeldMax = 1000;
 
+// The maximum number of a listener's connections that are not counted yet, because their client is named by a header of
+// the PROXY protocol.  Further connections wait in the listen queue.
+constexpr std::size_t kBeforeHeaderMax = 256;
+
 constexpr auto kBroker = static_cast<std::size_t>(NetServer::Kind::broker);
 constexpr auto kController = static_cast<std::size_t>(NetServer::Kind::controller);
 
@@ -57,6 +61,7 @@ struct NetServer::Listener {
   const bool is_controller_listener;
   SaslListener sasl;          // Null if the listener does not use SASL.
   Sleep* sleeping = nullptr;  // Set while accepting pauses because of a connection rate.
+  boost::intrusive::list<ProxyHeaderReader> before_header;
 };
 
 // A connection that is not served, and closed only after a delay: its client would otherwise reconnect immediately.
@@ -173,7 +178,11 @@ Task<void> NetServer::accept_loop(Listener& listener) {
     auto accepted = co_await listener.socket.accept();
     if (accepted) {
       co_await until_allowed(listener);
-      co_await deal(std::move(*accepted), listener);
+      if (options_.proxy_protocol.listeners.contains(listener.name())) {
+        co_await expect_header(std::move(*accepted), listener);
+      } else {
+        co_await deal(std::move(*accepted), listener);
+      }
     } else if (!is_stopping_[listener.kind()]) {
       co_await accept_failed(listener, accepted.error());
     }
@@ -280,6 +289,46 @@ bool NetServer::may_open(const ListeningSocket::Accepted& accepted, const Listen
   return false;
 }
 
+// Reads the header of the PROXY protocol in a task of its own, so that a silent peer delays no other connection.
+Task<void> NetServer::expect_header(ListeningSocket::Accepted accepted, Listener& listener) {
+  if (!options_.proxy_protocol.trusts(accepted.peer.host))
+    co_return refuse_proxied(accepted, listener, "the peer is not in muir.proxy.protocol.trusted.networks");
+  while (!is_stopping_[listener.kind()] && listener.before_header.size() >= kBeforeHeaderMax)
+    co_await until_one_closes();
+  if (is_stopping_[listener.kind()]) co_return refuse_proxied(accepted, listener, {});
+  accepting_[listener.kind()].spawn("PROXY header", deal_after_header(std::move(accepted), listener));
+}
+
+Task<void> NetServer::deal_after_header(ListeningSocket::Accepted accepted, Listener& listener) {
+  ProxyHeaderReader reader(*shards_.front(), accepted.fd);
+  listener.before_header.push_back(reader);
+  auto header = co_await reader.read(options_.proxy_protocol.timeout);
+  if (header) {
+    if (header->client) accepted.peer = std::move(*header->client);
+    // Other connections may have taken the last place while the header was on its way.
+    const ConnectionQuota& quota = quota_of(listener.is_controller_listener);
+    while (!is_stopping_[listener.kind()] && !quota.has_room(listener.name())) co_await until_one_closes();
+    co_await deal(std::move(accepted), listener);
+  } else {
+    refuse_proxied(accepted, listener, header.error());
+  }
+  const bool was_full = listener.before_header.size() >= kBeforeHeaderMax;
+  listener.before_header.erase(listener.before_header.iterator_to(reader));
+  if (was_full) one_has_closed();
+}
+
+// Closes a connection that has not named its client.  Logs the reason, if there is one.
+void NetServer::refuse_proxied(const ListeningSocket::Accepted& accepted, const Listener& listener,
+                               std::string_view why) {
+  std::uint64_t left_out = 0;
+  if (!why.empty() && header_refusals_limiter_.admits(shards_.front()->clock().now(), &left_out)) {
+    log_warn("Refused connection: the listener requires the PROXY protocol", field("why", why),
+             field("peer", accepted.peer.host), field("listener", listener.name()),
+             field("not_logged_before", left_out));
+  }
+  ::close(accepted.fd);
+}
+
 // Assigns a new connection to the next shard in turn.
 Task<void> NetServer::deal(ListeningSocket::Accepted accepted, const Listener& listener) {
   if (!may_open(accepted, listener)) co_return;
@@ -383,6 +432,7 @@ Task<void> NetServer::stop(Kind kind) {
   for (const auto& listener : listeners_) {
     if (listener->kind() != index) continue;
     listener->socket.close();
+    for (ProxyHeaderReader& reader : listener->before_header) reader.cancel();
     if (listener->sleeping != nullptr) listener->sleeping->wake();
   }
   one_has_closed();

@@ -9,10 +9,12 @@
 #include <vector>
 
 #include "server/config/endpoint.h"
+#include "server/config/proxy_protocol_config.h"
 #include "server/net/connection.h"
 #include "server/net/connection_quota.h"
 #include "server/net/current_tls.h"
 #include "server/net/listening_socket.h"
+#include "server/net/proxy_header_reader.h"
 #include "server/runtime/log_rate_limiter.h"
 #include "server/runtime/shard.h"
 
@@ -38,6 +40,7 @@ class NetServer {
     std::int32_t backlog = 50;                 // The maximum number of connections that wait to be accepted.
     std::int32_t send_buffer_bytes = -1;       // socket.send.buffer.bytes; -1: the system's default.
     std::int32_t receive_buffer_bytes = -1;    // socket.receive.buffer.bytes
+    ProxyProtocolConfig proxy_protocol;
     // Told, on the shard of the connection, that one with a broker's heartbeats has ended.  Null: nobody is told.
     std::function<void(NodeId broker, std::int64_t epoch)> heartbeats_ended;
 
@@ -102,6 +105,9 @@ class NetServer {
   Task<void> until_allowed(Listener& listener);
   Task<void> until_one_closes();
   void one_has_closed();
+  Task<void> expect_header(ListeningSocket::Accepted accepted, Listener& listener);
+  Task<void> deal_after_header(ListeningSocket::Accepted accepted, Listener& listener);
+  void refuse_proxied(const ListeningSocket::Accepted& accepted, const Listener& listener, std::string_view why);
   Task<void> deal(ListeningSocket::Accepted accepted, const Listener& listener);
   bool may_open(const ListeningSocket::Accepted& accepted, const Listener& listener);
   Task<void> begin_serving(ShardConnections& home, int fd, Session session, ListenerTls::Context tls);
@@ -129,6 +135,7 @@ class NetServer {
   int excess_closing_ = 0;  // Connections that close_least_active() has closed and forget() has not seen yet.
   AcceptFailures accept_failures_;
   LogRateLimiter refusals_pace_;
+  LogRateLimiter header_refusals_limiter_;
   std::uint64_t connections_made_ = 0;
   std::array<bool, 2> is_stopping_{};  // By Kind.
 };

@@ -4,6 +4,7 @@
 #include "server/config/broker_config.h"
 #include "server/config/memory_share.h"
 #include "server/net/server.h"
+#include "wire/base/check.h"
 
 namespace muir::server {
 namespace {
@@ -43,6 +44,9 @@ NetServer::Options NetServer::Options::from(const BrokerConfig& config, Connecti
   options.backlog = backlog_of(config);
   options.send_buffer_bytes = config.socket_send_buffer_bytes;
   options.receive_buffer_bytes = config.socket_receive_buffer_bytes;
+  auto proxy_protocol = ProxyProtocolConfig::read(config.effective(), config.listeners);
+  CHECK(proxy_protocol);  // BrokerConfig::load() has read the same keys.
+  options.proxy_protocol = std::move(*proxy_protocol);
   return options;
 }
 

@@ -2,9 +2,11 @@
 
 #include <algorithm>
 
+#include "server/runtime/printed_address.h"
 #include "server/transport/connecting.h"
 #include "server/transport/errc.h"
 #include "server/transport/node_login.h"
+#include "server/transport/proxy_header.h"
 #include "wire/schema/api_versions_request.h"
 #include "wire/schema/api_versions_response.h"
 #include "wire/schema/registry.h"
@@ -20,6 +22,19 @@ std::string reason_of(const Error& error, const Transport& transport) {
   return details.empty() ? error.message() : details;
 }
 
+// Waits until `socket` is connected, and sends `header` before all other bytes.
+Task<Result<>> send_first(Transport& socket, OwnedBytes header) {
+  const auto connected = co_await socket.handshake();
+  if (!connected) co_return connected.error();
+  // The send buffer of a new socket has room for far more than a header.
+  const iovec piece{header.data(), header.size()};
+  const auto sent = socket.try_write({&piece, 1});
+  if (!sent && sent.error() == NetErrc::closed_by_peer) co_return Error(ECONNRESET, boost::system::system_category());
+  if (!sent) co_return sent.error();
+  if (*sent < header.size()) co_return Error(ENOBUFS, boost::system::system_category());
+  co_return ok();
+}
+
 }  // namespace
 
 void ConnectAttempt::cancel() {
@@ -33,17 +48,25 @@ void ConnectAttempt::abort() {
 }
 
 Task<NodeResult<std::unique_ptr<Transport>>> NodeDialer::establish(const NodeAddress& address, sockaddr_storage where,
-                                                                   ConnectAttempt& attempt) {
+                                                                   ConnectAttempt& attempt,
+                                                                   const std::optional<PeerAddress>& client) {
   const auto fd = begin_to_connect(where, address.port, settings_.receive_buffer_bytes);
   if (!fd)
     co_return node_error(NodeErrc::unreachable,
                          "cannot connect to " + address.to_string() + ": " + fd.error().message());
   auto transport = connecting_transport(shard_, *fd);
+  Transport& socket = *transport;
   const bool has_tls = security_->tls() != nullptr;
   if (has_tls) transport = tls_client_transport(std::move(transport), security_->tls(), address.host, buffers_->tls);
   const SetupDeadline deadline(shard_, *transport, settings_.setup_timeout);
   attempt.transport_ = transport.get();
-  const auto shaken = co_await transport->handshake();
+  Result<auth::Principal> shaken = auth::Principal{};
+  if (client) {
+    OwnedBytes header = encode_proxy_header(*client, {printed_address(where), address.port});
+    const auto sent = co_await send_first(socket, std::move(header));
+    if (!sent) shaken = sent.error();
+  }
+  if (shaken) shaken = co_await transport->handshake();
   attempt.transport_ = nullptr;
   if (shaken) co_return std::move(transport);
   if (deadline.has_passed())
@@ -84,7 +107,8 @@ Task<NodeResult<>> NodeDialer::introduce(NodeConnection& connection, ConnectAtte
   co_return done;
 }
 
-Task<NodeResult<std::shared_ptr<NodeConnection>>> NodeDialer::connect(NodeAddress address, ConnectAttempt& attempt) {
+Task<NodeResult<std::unique_ptr<Transport>>> NodeDialer::dial(NodeAddress address, ConnectAttempt& attempt,
+                                                              std::optional<PeerAddress> client) {
   if (!security_->problem().empty())
     co_return node_error(NodeErrc::login_failed,
                          "cannot connect to " + address.to_string() + ": " + security_->problem());
@@ -92,19 +116,23 @@ Task<NodeResult<std::shared_ptr<NodeConnection>>> NodeDialer::connect(NodeAddres
   NodeError why = node_error(NodeErrc::unreachable, address.to_string() + ": the host name does not resolve");
   for (const sockaddr_storage& where : addresses) {
     if (attempt.is_cancelled()) break;
-    auto transport = co_await establish(address, where, attempt);
-    if (!transport) {
-      why = transport.error();
-      continue;
-    }
-    auto connection =
-        std::make_shared<NodeConnection>(shard_, buffers_, std::move(*transport), address, settings_.client_id);
-    const auto introduced = co_await introduce(*connection, attempt);
-    if (introduced) co_return std::move(connection);
-    connection->close();
-    co_return introduced.error();
+    auto transport = co_await establish(address, where, attempt, client);
+    if (transport) co_return std::move(*transport);
+    why = transport.error();
   }
   co_return why;
+}
+
+Task<NodeResult<std::shared_ptr<NodeConnection>>> NodeDialer::connect(NodeAddress address, ConnectAttempt& attempt,
+                                                                      std::optional<PeerAddress> client) {
+  auto transport = co_await dial(address, attempt, std::move(client));
+  if (!transport) co_return transport.error();
+  auto connection =
+      std::make_shared<NodeConnection>(shard_, buffers_, std::move(*transport), address, settings_.client_id);
+  const auto introduced = co_await introduce(*connection, attempt);
+  if (introduced) co_return std::move(connection);
+  connection->close();
+  co_return introduced.error();
 }
 
 }  // namespace muir::server

@@ -2,6 +2,7 @@
 
 #include <chrono>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -47,8 +48,13 @@ class NodeDialer {
       : shard_(shard), pool_(pool), security_(std::move(security)), settings_(std::move(settings)) {}
 
   // Connects to the first address of the host that responds, requests its API versions, and logs in.  `attempt`
-  // outlives the call.
-  Task<NodeResult<std::shared_ptr<NodeConnection>>> connect(NodeAddress address, ConnectAttempt& attempt);
+  // outlives the call.  With a `client`, the connection begins with a header of the PROXY protocol that names it.
+  Task<NodeResult<std::shared_ptr<NodeConnection>>> connect(NodeAddress address, ConnectAttempt& attempt,
+                                                            std::optional<PeerAddress> client = {});
+
+  // Does the same up to the end of the TLS handshake, and sends no request.  This object outlives the transport.
+  Task<NodeResult<std::unique_ptr<Transport>>> dial(NodeAddress address, ConnectAttempt& attempt,
+                                                    std::optional<PeerAddress> client = {});
 
   Shard& shard() const { return shard_; }
   Pool* pool() const { return pool_; }
@@ -56,7 +62,8 @@ class NodeDialer {
 
  private:
   Task<NodeResult<std::unique_ptr<Transport>>> establish(const NodeAddress& address, sockaddr_storage where,
-                                                         ConnectAttempt& attempt);
+                                                         ConnectAttempt& attempt,
+                                                         const std::optional<PeerAddress>& client);
   Task<NodeResult<>> learn_versions(NodeConnection& connection);
   Task<NodeResult<>> introduce(NodeConnection& connection, ConnectAttempt& attempt);
 
