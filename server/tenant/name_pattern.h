@@ -6,9 +6,9 @@
 namespace muir::server {
 
 // Returns a regular expression that matches a stored name if the name has `prefix` and `pattern` matches all of the
-// rest.  If `pattern` is not valid in RE2's syntax, the result is not valid either.  Two kinds of patterns match
-// differently, and still only names with the prefix: `^` after other text matches, and `\b` or `\B` at the beginning
-// sees the underscore of the prefix.
+// rest.  If `pattern` is not valid in RE2's syntax, the result is not valid either.
+// Three unusual forms may match other names than they do alone, but never one without the prefix: `^` after other
+// text, `\b` or `\B` at the beginning, and a range of characters that ends with `[` before a colon.
 std::string to_stored_pattern(std::string_view prefix, std::string_view pattern);
 
 // Returns the pattern of which to_stored_pattern() has made `stored`, or an empty text if there is none.

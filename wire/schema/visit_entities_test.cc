@@ -7,6 +7,7 @@
 #include <gtest/gtest.h>
 
 #include "wire/schema/describe_configs_request.h"
+#include "wire/schema/describe_topic_partitions_response.h"
 #include "wire/schema/fetch_request.h"
 #include "wire/schema/find_coordinator_request.h"
 #include "wire/schema/join_group_request.h"
@@ -16,19 +17,24 @@
 namespace muir::wire {
 namespace {
 
-// Notes what it sees and puts a prefix before topic names, as a tenancy would.
+constexpr std::int32_t kDroppedNumber = 99;
+
+// Notes what it sees and puts a prefix before topic names, as a tenancy would.  Drops the text "dropped" and
+// kDroppedNumber.
 class Prefixer final : public EntityVisitor {
  public:
   std::vector<std::string> seen;
 
   void text(const Entity& entity, std::string_view& value) override {
     note(entity, std::string(value));
+    if (value == "dropped") entity.drop();
     if (entity.kind == EntityKind::topic_name) value = names_.emplace_back("tenant." + std::string(value));
   }
   void uuid(const Entity& entity, Uuid& value) override { note(entity, value.is_zero() ? "zero" : "id"); }
   void bytes(const Entity& entity, ByteView& value) override { note(entity, std::to_string(value.size()) + " bytes"); }
   void number(const Entity& entity, std::int64_t& value) override {
     note(entity, std::to_string(value));
+    if (value == kDroppedNumber) entity.drop();
     ++value;
   }
   void null(const Entity& entity) override { note(entity, "null"); }
@@ -86,6 +92,23 @@ TEST(VisitEntities, FindsASelectorFurtherOut) {
   Prefixer prefixer;
   visit_entities(join, 9, prefixer);
   EXPECT_EQ(prefixer.seen, (Lines{"group g", "member_subscription 0 bytes of consumer"}));
+}
+
+TEST(VisitEntities, DropRemovesTheInnermostElementOrNullableStruct) {
+  DescribeTopicPartitionsResponse response{.next_cursor = {{.topic_name = "dropped"}}};
+  response.topics = {{.name = "dropped"}, {.name = "a"}, {.name = "dropped"}, {.name = "b"}};
+  response.topics[3].partitions = {{.leader_id = kDroppedNumber},
+                                   {.replica_nodes = {kDroppedNumber, 1, kDroppedNumber}}};
+  Prefixer prefixer;
+
+  visit_entities(response, 0, prefixer);
+
+  ASSERT_EQ(response.topics.size(), 2u);
+  EXPECT_EQ(response.topics[0].name, "tenant.a");
+  EXPECT_EQ(response.topics[1].name, "tenant.b");
+  ASSERT_EQ(response.topics[1].partitions.size(), 1u);
+  EXPECT_EQ(response.topics[1].partitions[0].replica_nodes, std::vector<std::int32_t>{2});
+  EXPECT_FALSE(response.next_cursor);
 }
 
 TEST(VisitEntities, SeesNothingWhereNothingIsNamed) {
