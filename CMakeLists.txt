@@ -24,7 +24,8 @@ muir_messages(wire/schema DEPENDS wire/base wire/codec)
 muir_library(wire/record DEPENDS wire/base LINK ZLIB::ZLIB PkgConfig::LZ4 PkgConfig::SNAPPY PkgConfig::ZSTD)
 
 muir_library(storage/disk DEPENDS wire/base)
-muir_library(storage/log DEPENDS wire/base wire/record storage/disk LINK Boost::json)
+muir_library(storage/encryption DEPENDS wire/base wire/record PRIVATE_LINK OpenSSL::Crypto)
+muir_library(storage/log DEPENDS wire/base wire/record storage/disk storage/encryption LINK Boost::json)
 if(MUIR_UNIT_TESTS AND MUIR_SANITIZE)
   set_tests_properties(storage/log PROPERTIES ENVIRONMENT MUIR_MODEL_SEEDS=1000)  # Instead of 10,000.
 endif()
@@ -46,6 +47,8 @@ muir_library(server/metadata DEPENDS wire/base wire/codec wire/schema storage/ra
              server/config)
 muir_library(server/tenant DEPENDS wire/base wire/codec wire/schema auth/acl auth/sasl server/runtime server/config
              server/metadata PRIVATE_LINK OpenSSL::Crypto RE2)
+muir_library(server/encryption DEPENDS storage/disk storage/encryption storage/log server/runtime
+             server/config server/tenant PRIVATE_LINK OpenSSL::Crypto)
 muir_library(server/audit DEPENDS wire/base wire/schema auth/acl server/runtime)
 muir_library(server/quota DEPENDS wire/base server/runtime server/config server/metadata)
 muir_library(server/quorum DEPENDS wire/base wire/codec wire/schema wire/record storage/disk storage/log storage/raft
@@ -53,7 +56,7 @@ muir_library(server/quorum DEPENDS wire/base wire/codec wire/schema wire/record 
 muir_library(server/controller DEPENDS wire/base wire/codec wire/schema auth/acl auth/sasl server/runtime server/config
              server/metadata server/quorum)
 muir_library(server/replica DEPENDS wire/base wire/schema wire/record storage/disk storage/log storage/replication
-             server/runtime server/transport server/config server/metadata)
+             storage/encryption server/runtime server/transport server/config server/metadata)
 muir_library(server/fetching DEPENDS wire/base server/runtime server/metadata server/replica)
 muir_library(server DEPENDS wire/base wire/codec wire/record storage/log server/runtime server/transport server/quorum
              server/replica)
@@ -72,14 +75,14 @@ muir_library(server/login DEPENDS wire/base wire/codec wire/schema auth/acl auth
              server/metadata server/tenant server/request)
 muir_library(server/net DEPENDS wire/base wire/codec wire/schema auth/tls server/runtime server/transport server/config
              server/tenant server/quota server/controller server/fetching server server/request server/login
-             TEST_DEPENDS storage/disk server/metadata)
+             storage/disk TEST_DEPENDS server/metadata)
 muir_handlers(server/handlers DEPENDS wire/codec wire/schema wire/record storage/disk storage/log server/runtime server/config
               server/metadata server/quota server/quorum server/controller server/replica server/fetching server server/coordinator
               server/coordinator/requests server/tenant server/request server/login server/net
               TEST_DEPENDS auth/acl server/transport server/audit)
 muir_library(server/process DEPENDS wire/base wire/schema storage/disk storage/log auth/acl server/runtime server/transport
              server/config server/metadata server/audit server/quota server/quorum server/controller server/replica server/fetching
-             server/coordinator server/request server/login server/net server/handlers)
+             server/coordinator server/request server/login server/net server/handlers server/encryption)
 muir_library(server/cli/client DEPENDS wire/base auth/tls server/runtime server/transport server/config)
 muir_library(server/cli/command_line DEPENDS wire/base wire/record PRIVATE_LINK CLI11::CLI11)
 # It runs once, and takes half as long again to compile with -O2.
@@ -88,7 +91,8 @@ set_source_files_properties(server/cli/command_line/command_line.cc PROPERTIES
 muir_library(server/cli/bench DEPENDS wire/base wire/codec wire/schema wire/record server/transport server/cli/client
              server/cli/command_line LINK Boost::json)
 muir_library(server/cli DEPENDS wire/base wire/codec wire/schema wire/record storage/disk storage/log auth/acl server/config
-             server/quorum server/process server/cli/client server/cli/command_line server/cli/bench)
+             server/quorum server/process server/cli/client server/cli/command_line server/cli/bench server/tenant
+             server/encryption)
 
 add_executable(muir server/cli/main.cc)
 target_link_libraries(muir PRIVATE server_cli)

@@ -81,6 +81,7 @@ Task<Result<PartitionRead>> read_one_batch(Partition& partition, Offset offset, 
   fetch.fetch_offset = offset;
   fetch.at_least_one_batch = true;
   fetch.counts_as_fetch = false;
+  fetch.only_locates = true;
   co_return co_await partition.read(fetch, reader);
 }
 

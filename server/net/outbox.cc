@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "server/transport/errc.h"
+#include "storage/disk/memory_file.h"
 
 namespace muir::server {
 namespace {
@@ -12,6 +13,23 @@ namespace {
 constexpr std::uint64_t kWindowBytes = 512 << 10;  // How much of a slice is read into memory at once.
 
 iovec to_iovec(ByteView bytes) { return {const_cast<std::byte*>(bytes.data()), bytes.size()}; }
+
+// Sends `size` bytes of a slice from `position` on, or as many as the transport accepts.
+Result<std::size_t> send_part(Transport& transport, const storage::FileSlice& slice, std::uint64_t position,
+                              std::size_t size) {
+  const ByteView in_memory = storage::MemoryFile::bytes_of(slice);
+  if (in_memory.empty())
+    return transport.try_send_file(slice.file->native_handle(), static_cast<std::int64_t>(slice.position + position),
+                                   size);
+  const iovec piece = to_iovec(in_memory.subspan(position, size));
+  return transport.try_write({&piece, 1});
+}
+
+std::size_t memory_of(const std::vector<storage::FileSlice>& slices) {
+  std::size_t bytes = 0;
+  for (const storage::FileSlice& slice : slices) bytes += storage::MemoryFile::bytes_of(slice).size();
+  return bytes;
+}
 
 }  // namespace
 
@@ -27,13 +45,13 @@ void Outbox::push(EncodedResponse answer) {
   if (answers_.empty()) bytes_sent_ = work_done_ = 0;
   auto outgoing = std::make_unique<Outgoing>(std::move(answer));
   store_big_endian(outgoing->size.data(), static_cast<std::int32_t>(outgoing->answer.writer.size()));
-  memory_bytes_ += outgoing->memory_bytes();
+  memory_bytes_ += outgoing->memory_bytes() + memory_of(outgoing->answer.slices);
   answers_.push_back(*outgoing.release());  // The list owns it until drop_first() removes it.
 }
 
 void Outbox::drop_first() {
   const std::unique_ptr<Outgoing> first(&answers_.front());
-  memory_bytes_ -= first->memory_bytes();
+  memory_bytes_ -= first->memory_bytes() + memory_of(first->answer.slices);
   answers_.pop_front();
 }
 
@@ -118,9 +136,7 @@ void Outbox::range_was_read() {
 Result<std::size_t> Outbox::send_slice(Transport& transport) {
   const storage::FileSlice& slice = answers_.front().slice(cursor_.external);
   if (cursor_.slice < cursor_.read) {
-    const auto taken =
-        transport.try_send_file(slice.file->native_handle(), static_cast<std::int64_t>(slice.position + cursor_.slice),
-                                cursor_.read - cursor_.slice);
+    const auto taken = send_part(transport, slice, cursor_.slice, cursor_.read - cursor_.slice);
     if (!taken) return taken.error();
     bytes_sent_ += *taken;
     work_done_ += *taken + kCallBytes;

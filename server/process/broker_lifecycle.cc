@@ -1,5 +1,6 @@
 #include "server/process/broker_lifecycle.h"
 
+#include "server/config/encryption_settings.h"
 #include "server/metadata/registration_fields.h"
 #include "server/metadata/supported_features.h"
 #include "server/process/registration_fields.h"
@@ -45,7 +46,9 @@ Task<Result<void>> BrokerLifecycle::send_registration(std::int64_t previous_epoc
   request.cluster_id = cluster_id_;
   request.incarnation_id = incarnation_;
   add_listeners(request, advertised_);
-  copy_features(supported_features(), request.features);
+  SupportedFeatures features = supported_features();
+  if (has_key_source(config_)) features.emplace(kEncryptionFeature, FeatureRange{0, 1});
+  copy_features(features, request.features);
   request.rack = std::nullopt;
   if (config_.broker_rack) request.rack = *config_.broker_rack;
   request.log_dirs = log_dirs_;

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 #include <sys/resource.h>
 
+#include "server/encryption/key_slots.h"
 #include "server/process/stop_signals.h"
 #include "server/runtime/log.h"
 
@@ -15,11 +16,12 @@ namespace {
 constexpr std::size_t kOpenFilesMin = 16;
 constexpr std::chrono::milliseconds kCatchUpInterval{5};
 
-LogManagerSettings log_settings(const SharedServer& shared) {
+LogManagerSettings log_settings(const SharedServer& shared, KeySlotOfTopic key_slot_of) {
   LogManagerSettings settings;
   for (const auto& dir : shared.directories.dirs) settings.dirs.push_back({dir.path, dir.id, dir.is_unusable});
   settings.cordoned = shared.config->cordoned_log_dirs;
   settings.recovery_threads_per_dir = shared.config->num_recovery_threads_per_data_dir;
+  settings.key_slot_of = std::move(key_slot_of);
   return settings;
 }
 
@@ -31,9 +33,11 @@ Task<void> use_here(storage::OpenFiles& files) {
 }  // namespace
 
 ConfigResult<std::unique_ptr<BrokerServer>> BrokerServer::open(SharedServer& shared, ControllerChannel& controller) {
+  auto key_slot_of = start_key_slots(*shared.config);
+  if (!key_slot_of) return key_slot_of.error();
   auto disk = std::make_unique<ThreadedDisk>(shared.disk, shared.config->log_dirs);
   shared.log_dir_locks.clear();  // The LogManager takes its own locks.
-  auto logs = LogManager::start(*disk, log_settings(shared), shared.clock);
+  auto logs = LogManager::start(*disk, log_settings(shared, std::move(*key_slot_of)), shared.clock);
   if (!logs) return invalid_config(fmt::format("Cannot open the log directories: {}", logs.error().message()));
   return std::unique_ptr<BrokerServer>(new BrokerServer(shared, controller, std::move(disk), std::move(*logs)));
 }

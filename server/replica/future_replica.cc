@@ -68,8 +68,11 @@ Task<Result<std::uint64_t>> FutureReplica::copy_slice(storage::Log& current, Epo
     const auto restarted = co_await restart_at(slice->base_offset);
     if (!restarted) co_return restarted.error();
   }
-  OwnedBytes records(slice->bytes.size_bytes);
-  const auto read = co_await slice->bytes.file->read(slice->bytes.position, records);
+  const auto plain = co_await current.decrypt(*slice, true);
+  if (!plain) co_return plain.error();
+  if (plain->file == nullptr) co_return std::uint64_t{0};
+  OwnedBytes records(plain->size_bytes);
+  const auto read = co_await plain->file->read(plain->position, records);
   if (!read) co_return read.error();
   records.resize(*read);
   const auto appended = co_await log_->append_as_follower(records, leader_epoch);

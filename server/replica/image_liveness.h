@@ -3,6 +3,7 @@
 #include <atomic>
 
 #include "server/metadata/metadata_image.h"
+#include "server/metadata/supported_features.h"
 #include "server/transport/node_address.h"
 #include "storage/replication/registration.h"
 
@@ -35,6 +36,14 @@ class ImageLiveness final : public storage::BrokerLiveness {
     const NodeEndpoint* endpoint = registration == nullptr ? nullptr : registration->listener(listener);
     if (endpoint == nullptr) return std::nullopt;
     return NodeAddress{endpoint->host, endpoint->port};
+  }
+
+  // Returns whether a broker has registered with a key source.  `epoch` names one registration; -1 is the latest.
+  bool can_encrypt(NodeId broker, std::int64_t epoch) const {
+    const auto image = image_.load();
+    const auto* registration = image ? image->cluster.broker(broker) : nullptr;
+    if (registration == nullptr || (epoch >= 0 && epoch != registration->epoch)) return false;
+    return registration->features.contains(kEncryptionFeature);
   }
 
   bool is_shutting_down(NodeId broker) const override {

@@ -4,6 +4,7 @@
 #include <limits>
 
 #include "server/runtime/log.h"
+#include "storage/log/log_encryption.h"
 #include "storage/log/segment_batches.h"
 
 namespace muir::server {
@@ -22,6 +23,8 @@ struct Prepared {
 
 Task<Result<Prepared>> prepare_at_home(Partition& partition) {
   const auto log = partition.shared_log();
+  const auto may_write = co_await log->prepare_encryption();
+  if (!may_write) co_return partition.failed(*log, may_write.error());
   Prepared prepared{log->cleanable(), {}};
   prepared.log.producers = log->active_producers();
   auto aborted =
@@ -52,7 +55,7 @@ Result<std::vector<std::int64_t>> first_timestamps(storage::Disk& disk, const st
   std::vector<std::int64_t> timestamps;
   const auto dirty = storage::dirty_closed_segments(log, first_dirty);
   for (std::size_t i = dirty.first; i < dirty.end; ++i) {
-    auto batches = storage::SegmentBatches::open(disk, log.directory, log.segments[i], wire::kBatchHeaderBytes);
+    auto batches = storage::SegmentBatches::open(disk, log, log.segments[i], wire::kBatchHeaderBytes);
     if (!batches) return batches.error();
     const auto first = batches->next();
     if (!first) return first.error();
@@ -143,6 +146,8 @@ Task<LogCleaner::Hosted> LogCleaner::hosted_at_home(ShardReplicas& replicas) {
     const storage::PartitionName name{partition->id().topic.name, partition->id().key.partition};
     hosted.names[dir].insert(name);
     if (!log.config().cleanup_compact || log.is_offline()) continue;
+    // It would be chosen in every round and fail, and no other log would be cleaned.
+    if (log.encryption() != nullptr && !log.encryption()->has_key()) continue;
     hosted.compacted.push_back({partition->id().key, dir, name, log.cleanable(), log.take_lowest_truncation()});
   }
   co_return hosted;

@@ -172,11 +172,10 @@ Result<void> LogLoading::load(Dir& dir, const storage::FoundPartition& found) {
 }
 
 Result<void> LogLoading::open(Dir& dir, const storage::FoundPartition& found, const PartitionKey& key) {
-  auto log = storage::Log::open(manager_.disk_,
-                                {found.path, plan_.config_of(found.name.topic), key.topic_id, dir.was_clean,
-                                 offset_of(dir.checkpoints.recovery_points, found.name),
-                                 offset_of(dir.checkpoints.log_start_offsets, found.name)},
-                                manager_.clock_);
+  auto log = manager_.open_log({found.path, plan_.config_of(found.name.topic), key.topic_id, dir.was_clean,
+                                offset_of(dir.checkpoints.recovery_points, found.name),
+                                offset_of(dir.checkpoints.log_start_offsets, found.name)},
+                               found.name.topic);
   if (!log) {
     log_error("Failed to open log", field("dir", found.path), field("error", log.error().message()));
     return log.error();
@@ -261,7 +260,7 @@ Result<void> LogLoading::promote(const PartitionKey& key, OpenedLog future) {
   if (!renamed) return renamed.error();
   const auto synced = manager_.disk_.sync_directory(parent).get();
   if (!synced) return synced.error();
-  auto log = storage::Log::open(manager_.disk_, std::move(params), manager_.clock_);
+  auto log = manager_.open_log(std::move(params), name.topic);
   if (!log) return log.error();
   manager_.loaded_.emplace(key, OpenedLog{std::move(*log), future.high_watermark});
   return ok();

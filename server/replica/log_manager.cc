@@ -8,6 +8,7 @@
 #include "storage/disk/file_system_sync.h"
 #include "storage/log/file_names.h"
 #include "storage/log/log_directory.h"
+#include "storage/log/log_encryption.h"
 #include "storage/log/new_partition_directories.h"
 
 namespace muir::server {
@@ -103,12 +104,23 @@ Task<Result<OpenedLog>> LogManager::create(Pool& pool, TopicIdPartition id, Uuid
   const std::string name = storage::partition_directory_name(id.topic.name, id.key.partition);
   storage::LogOpenParams params{managed->dir.path + "/" + name, std::move(config), id.key.topic_id, true};
   params.first_epoch = first_epoch;
-  auto log = co_await pool.run([&] { return storage::Log::open(disk_, std::move(params), clock_); });
+  auto log = co_await pool.run([&] { return open_log(std::move(params), id.topic.name); });
   if (!log) {
     --managed->partitions;
     co_return log.error();
   }
   co_return OpenedLog{std::move(*log), Offset{0}};
+}
+
+Result<std::unique_ptr<storage::Log>> LogManager::open_log(storage::LogOpenParams params, const std::string& topic) {
+  if (settings_.key_slot_of) params.key_slot = settings_.key_slot_of(topic);
+  auto log = storage::Log::open(disk_, std::move(params), clock_);
+  if (!log || (*log)->encryption() == nullptr) return log;
+  const Offset plain_end = (*log)->encryption()->cipher()->metadata().plain_end_offset;
+  if ((*log)->log_start_offset() < plain_end)
+    log_warn("Encrypted log may have older records in plain text", field("dir", (*log)->directory()),
+             field("below_offset", plain_end.value));
+  return log;
 }
 
 void LogManager::deleted(const std::string& log_directory, const std::string& renamed_to, Instant remove_at) {

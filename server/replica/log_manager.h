@@ -31,6 +31,9 @@ struct LogManagerSettings {
   std::vector<std::string> cordoned;  // cordoned.log.dirs: nothing new goes there (KIP-1066); "*": to none.
   // num.recovery.threads.per.data.dir; 0, which no file can say: all on the caller's thread, for a disk that knows one.
   std::int32_t recovery_threads_per_dir = 2;
+  // Returns the key slot for the logs of a topic, or null if they are not encrypted.  May be empty.  Called on threads
+  // that may block.
+  std::function<std::shared_ptr<storage::KeySlot>(const std::string& topic)> key_slot_of;
 };
 
 // What loading has to know of the cluster.  Asked from several threads at once.
@@ -150,6 +153,7 @@ class LogManager {
   };
 
   LogManager(storage::Disk& disk, LogManagerSettings settings, const Clock& clock);
+  Result<std::unique_ptr<storage::Log>> open_log(storage::LogOpenParams params, const std::string& topic);  // Blocks.
   Managed* choose(const TopicIdPartition& id, const Uuid& directory);
   bool is_cordoned(const Managed& managed) const;
   Managed* find(const std::string& path);

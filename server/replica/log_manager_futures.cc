@@ -19,7 +19,7 @@ Task<Result<std::unique_ptr<storage::Log>>> LogManager::create_future(Pool& pool
   const std::string name = storage::unique_directory_name(id.topic.name, id.key.partition, storage::kFutureDirSuffix);
   ++managed->partitions;
   storage::LogOpenParams params{managed->dir.path + "/" + name, std::move(config), id.key.topic_id, true};
-  auto log = co_await pool.run([&] { return storage::Log::open(disk_, std::move(params), clock_); });
+  auto log = co_await pool.run([&] { return open_log(std::move(params), id.topic.name); });
   if (!log) --managed->partitions;
   co_return log;
 }
@@ -39,7 +39,7 @@ Task<Result<std::unique_ptr<storage::Log>>> LogManager::promote(Pool& pool, Topi
     if (!renamed) return renamed.error();
     const auto synced = disk_.sync_directory(parent).get();
     if (!synced) return synced.error();
-    return storage::Log::open(disk_, std::move(params), clock_);
+    return open_log(std::move(params), id.topic.name);
   });
   co_return log;
 }

@@ -5,6 +5,7 @@
 #include "server/replica/future_replica.h"
 #include "server/runtime/log.h"
 #include "server/runtime/log_rate_limiter.h"
+#include "storage/encryption/errc.h"
 #include "storage/log/errc.h"
 #include "wire/base/check.h"
 
@@ -20,6 +21,14 @@ void log_damage(const TopicIdPartition& id, const storage::CorruptBatch& where, 
   if (!limiter.admits(now, &left_out)) return;
   log_error("Refused to return damaged records", field("partition", id.to_string()), field("file", where.file),
             field("position", where.position), field("offset", where.offset.value), field("left_out", left_out));
+}
+
+void log_unavailable_key(const TopicIdPartition& id, const Error& error, Instant now) {
+  std::uint64_t left_out = 0;
+  thread_local LogRateLimiter limiter;
+  if (!limiter.admits(now, &left_out)) return;
+  log_error("Encrypted partition is unavailable", field("partition", id.to_string()), field("error", error.message()),
+            field("left_out", left_out));
 }
 
 }  // namespace
@@ -144,9 +153,11 @@ Error Partition::failed(const Error& error) {
     log_error("No space left in the log directory: records are rejected until there is space",
               field("partition", id_.to_string()), field("dir", log_->directory()), field("left_out", left_out));
   }
-  if (error == storage::Errc::disk_full) hand_over_to_others();
+  const bool lacks_key = storage::is_key_unavailable(error);
+  if (lacks_key) log_unavailable_key(id_, error, host_.shard.clock().now());
+  if (error == storage::Errc::disk_full || lacks_key) hand_over_to_others();
   if (log_->is_offline() && !std::exchange(has_failed_, true)) host_.log_failed(shared_from_this(), error);
-  return log_->is_offline() ? make_error_code(ReplicaErrc::kafka_storage_error) : error;
+  return log_->is_offline() || lacks_key ? make_error_code(ReplicaErrc::kafka_storage_error) : error;
 }
 
 Error Partition::failed(const storage::Log& log, const Error& error) {

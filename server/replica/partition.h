@@ -42,6 +42,8 @@ struct PartitionHost {
   std::function<Task<bool>(std::shared_ptr<Partition>)> repair;
   // Asks the controller to take this replica out of the ISR.  May be empty.
   std::function<void(const TopicIdPartition&)> leave_isr;
+  // Returns whether a broker, at this epoch of its registration, would encrypt its copy of a log.  Empty: none would.
+  std::function<bool(NodeId, std::int64_t broker_epoch)> can_encrypt;
 };
 
 // One replica of one partition, open on this broker: its log, who replicates it, and who waits for it.
@@ -183,8 +185,8 @@ class Partition final : public std::enable_shared_from_this<Partition>, private 
   std::shared_ptr<storage::Log> shared_log() const { return log_; }
   std::size_t waiters() const { return commit_waits_.size() + flush_waits_.size() + low_watermark_waits_.size(); }
 
-  // Tells the ReplicaManager's shard about an error of the log, if it is one of the disk; yields it.  On a full disk
-  // the replica leaves the ISR if others can take over.
+  // Tells the ReplicaManager's shard about an error of the log, if it is one of the disk; yields it.  On a full disk,
+  // or without its encryption key, the replica leaves the ISR if others can take over.
   Error failed(const Error& error);
   // The same for an error of a log that may have been replaced since.
   Error failed(const storage::Log& log, const Error& error);

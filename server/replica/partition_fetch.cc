@@ -3,11 +3,31 @@
 #include <algorithm>
 
 #include "server/replica/partition.h"
+#include "server/runtime/log.h"
+#include "server/runtime/log_rate_limiter.h"
+#include "server/runtime/yield_to_loop.h"
 
 namespace muir::server {
 namespace {
 
 constexpr std::uint64_t kAnySize = std::uint64_t{1} << 40;  // Of a slice: beyond the end of every segment.
+
+constexpr std::uint64_t kDecryptedPerTurnBytes = 64 << 10;  // The shard serves others after a larger read.
+
+// Returns the records of `slice` as a client gets them.
+Task<Result<storage::FileSlice>> decrypted(storage::Log* log, storage::LogSlice slice, bool at_least_one_batch) {
+  auto records = co_await log->decrypt(std::move(slice), at_least_one_batch);
+  if (records && records->size_bytes > kDecryptedPerTurnBytes) co_await YieldToLoop();
+  co_return records;
+}
+
+void log_follower_without_keys(const TopicIdPartition& id, NodeId follower, Instant now) {
+  std::uint64_t left_out = 0;
+  thread_local LogRateLimiter limiter;
+  if (!limiter.admits(now, &left_out)) return;
+  log_error("Refused to replicate an encrypted partition to a broker that cannot encrypt",
+            field("partition", id.to_string()), field("broker", follower.value), field("left_out", left_out));
+}
 
 // What a read_committed reader of `slice` is told.  How far Kafka looks depends on the bytes that were asked for and
 // are there, not on the whole batches among them: it sends the beginning of the next one too.
@@ -61,9 +81,16 @@ Task<Result<PartitionRead>> Partition::read(PartitionFetch fetch, FetchReader re
     const auto log = log_;
     auto slice = co_await log->read(fetch.fetch_offset, fetch.bytes_max, fetch.at_least_one_batch,
                                     upper_bound(reader.isolation));
-    if (!slice) {
-      if (slice.error() == storage::Errc::offset_out_of_range) co_return ReplicaErrc::offset_out_of_range;
-      const auto recovered = co_await recover_from_read(*log, slice.error(), reader.waits_for_repair);
+    Error error = slice.error();
+    const bool decrypts = slice && log->encryption() != nullptr && !fetch.only_locates;
+    if (decrypts) {
+      auto records = co_await decrypted(log.get(), *slice, fetch.at_least_one_batch);
+      error = records.error();
+      if (records) answer.records = std::move(*records);
+    }
+    if (error) {
+      if (error == storage::Errc::offset_out_of_range) co_return ReplicaErrc::offset_out_of_range;
+      const auto recovered = co_await recover_from_read(*log, error, reader.waits_for_repair);
       if (!recovered) co_return recovered.error();
       co_return co_await read(fetch, reader);
     }
@@ -73,7 +100,7 @@ Task<Result<PartitionRead>> Partition::read(PartitionFetch fetch, FetchReader re
       if (!aborted) co_return failed(aborted.error());
       answer.aborted_transactions = std::move(*aborted);
     }
-    answer.records = std::move(slice->bytes);
+    if (!decrypts) answer.records = std::move(slice->bytes);
     if (reader.follower != kNoNode && fetch.counts_as_fetch) {
       if (!has_led_since(leader_epoch)) co_return ReplicaErrc::not_leader_or_follower;  // The logs may differ now.
       const auto recorded = record_follower(fetch, reader, end_offset);
@@ -93,10 +120,15 @@ void Partition::throttle(const FetchReader& reader, PartitionRead& answer) {
   quota.record(answer.records.size_bytes, now);
 }
 
-// A replica that the newest assignment does not name is told to retry in the terms that it understands.
+// A replica that the newest assignment does not name is told to retry in the terms that it understands.  A
+// broker that would store a plain copy of an encrypted log gets nothing, and so never is in sync.
 Result<void> Partition::check_follower(const PartitionFetch& fetch, const FetchReader& reader) const {
-  if (state_.has_follower(reader.follower)) return ok();
-  return fetch.current_leader_epoch ? ReplicaErrc::unknown_leader_epoch : ReplicaErrc::not_leader_or_follower;
+  if (!state_.has_follower(reader.follower))
+    return fetch.current_leader_epoch ? ReplicaErrc::unknown_leader_epoch : ReplicaErrc::not_leader_or_follower;
+  if (log_->encryption() == nullptr) return ok();
+  if (host_.can_encrypt && host_.can_encrypt(reader.follower, reader.follower_epoch)) return ok();
+  log_follower_without_keys(id_, reader.follower, host_.shard.clock().now());
+  return ReplicaErrc::kafka_storage_error;
 }
 
 Result<void> Partition::record_follower(const PartitionFetch& fetch, const FetchReader& reader,

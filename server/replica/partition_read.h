@@ -43,6 +43,7 @@ struct PartitionFetch {
   std::optional<Epoch> last_fetched_epoch;    // Given: look for divergence.
   Offset follower_log_start = kNoOffset;
   bool counts_as_fetch = true;  // False when the same request reads again: the follower has said nothing new.
+  bool only_locates = false;    // The records will not be sent, so those of an encrypted log are not decrypted.
 };
 
 struct AbortedTransaction {
@@ -52,6 +53,7 @@ struct AbortedTransaction {
 };
 
 // What a partition gives to one fetch.  The slice pins its file; the bytes are read when they are sent.
+// Decrypted records are in a MemoryFile.
 struct PartitionRead {
   Offset high_watermark = kNoOffset;
   Offset last_stable_offset = kNoOffset;

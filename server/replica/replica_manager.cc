@@ -304,7 +304,8 @@ PartitionHost ReplicaManager::host_on(std::size_t shard) {
           [this](const TopicIdPartition& id) {
             Shard::current()->tasks().spawn("leave an ISR",
                                             call(shard_, [this, id] { return withdrawals_.withdraw(id); }));
-          }};
+          },
+          [this](NodeId broker, std::int64_t epoch) { return liveness_.can_encrypt(broker, epoch); }};
 }
 
 Task<void> ReplicaManager::set_broker_config(BrokerConfigPtr config) {

@@ -2,6 +2,7 @@
 
 #include <array>
 
+#include "storage/encryption/encrypted_batch.h"
 #include "wire/base/check.h"
 #include "wire/record/batch_builder.h"
 #include "wire/record/record.h"
@@ -16,8 +17,13 @@ constexpr std::int16_t kCommit = 1;
 
 // The key of a control record is int16 version, int16 type; a marker's value int16 version, int32 coordinator epoch.
 std::optional<EndTxnMarker> EndTxnMarker::of(const wire::BatchView& batch) {
-  if (batch.compression() != wire::CompressionType::none) return std::nullopt;  // Nobody compresses a marker.
-  wire::RecordReader reader(batch, batch.records());
+  ByteView records = batch.records();
+  if (is_encrypted_batch(batch.bytes())) {
+    records = records.first(records.size() - kEncryptionTrailerBytes);  // Markers are only authenticated.
+  } else if (batch.compression() != wire::CompressionType::none) {
+    return std::nullopt;  // Nobody compresses a marker.
+  }
+  wire::RecordReader reader(batch, records);
   wire::RecordView record;
   if (!reader.has_next() || !reader.next(record)) return std::nullopt;
   if (!record.key || !record.value) return std::nullopt;

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <unordered_map>
@@ -10,6 +11,8 @@
 #include "wire/base/ids.h"
 
 namespace muir::storage {
+
+class LogCipher;
 
 // A segment as the cleaner knows it, who works on other threads and touches no Segment.
 struct CleanableSegment {
@@ -40,6 +43,7 @@ struct CleanableLog {
   std::vector<CleanableSegment> segments;  // Oldest first, never empty; the last is the active one.
   ActiveProducers producers;               // Log::active_producers(), once it is to be cleaned.
   std::uint64_t truncations = 0;           // Of the log so far: content that has been cut may have come back different.
+  std::shared_ptr<const LogCipher> cipher;  // Null unless the log is encrypted.
 
   Offset active_base_offset() const { return segments.back().base_offset; }
 };

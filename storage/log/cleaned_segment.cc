@@ -6,11 +6,13 @@
 
 namespace muir::storage {
 
-CleanedSegment::CleanedSegment(Disk& disk, std::string directory, Offset base_offset, const LogConfig& config)
+CleanedSegment::CleanedSegment(Disk& disk, std::string directory, Offset base_offset, const LogConfig& config,
+                               std::shared_ptr<const LogCipher> cipher)
     : disk_(disk),
       directory_(std::move(directory)),
       base_offset_(base_offset),
       index_interval_bytes_(static_cast<std::uint32_t>(config.index_interval_bytes)),
+      cipher_(std::move(cipher)),
       offset_index_(disk, path(kIndexSuffix), base_offset, static_cast<std::size_t>(config.segment_index_bytes)),
       time_index_(disk, path(kTimeIndexSuffix), base_offset, static_cast<std::size_t>(config.segment_index_bytes)),
       max_timestamp_{kNoTimestamp, base_offset} {}
@@ -29,6 +31,13 @@ Result<void> CleanedSegment::create() {
 }
 
 Result<void> CleanedSegment::append(ByteView batches) {
+  if (!cipher_) return append_stored(batches);
+  const auto stored = cipher_->encrypt(batches, write_key_);
+  if (!stored) return stored.error();
+  return append_stored(*stored);
+}
+
+Result<void> CleanedSegment::append_stored(ByteView batches) {
   if (batches.size() > static_cast<std::size_t>(std::numeric_limits<std::int32_t>::max()) - size_bytes_)
     return Errc::batch_list_too_large;
   const auto written = file_->write(size_bytes_, {&batches, 1}).get();

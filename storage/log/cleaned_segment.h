@@ -1,9 +1,11 @@
 #pragma once
 
+#include <memory>
 #include <string>
 #include <vector>
 
 #include "storage/disk/disk.h"
+#include "storage/encryption/log_cipher.h"
 #include "storage/log/aborted_txn.h"
 #include "storage/log/batch_header.h"
 #include "storage/log/log_config.h"
@@ -16,7 +18,9 @@ namespace muir::storage {
 // removes it.  Blocking; used on one thread at a time.
 class CleanedSegment {
  public:
-  CleanedSegment(Disk& disk, std::string directory, Offset base_offset, const LogConfig& config);
+  // With a `cipher` the batches are encrypted, by a data key of their own.
+  CleanedSegment(Disk& disk, std::string directory, Offset base_offset, const LogConfig& config,
+                 std::shared_ptr<const LogCipher> cipher);
 
   // Creates the file; one that was left behind is replaced.
   Result<void> create();
@@ -32,6 +36,7 @@ class CleanedSegment {
   std::uint64_t size_bytes() const { return size_bytes_; }
 
  private:
+  Result<void> append_stored(ByteView batches);
   Result<void> index(const BatchHeader& header);
   Result<void> write_aborted(const std::vector<AbortedTxn>& aborted);
   std::string path(std::string_view suffix) const;
@@ -40,6 +45,8 @@ class CleanedSegment {
   std::string directory_;
   Offset base_offset_;
   std::uint32_t index_interval_bytes_;
+  std::shared_ptr<const LogCipher> cipher_;
+  WriteKey write_key_;
   FilePtr file_;
   OffsetIndex offset_index_;
   TimeIndex time_index_;

@@ -34,7 +34,7 @@ Result<CleaningRound::Progress> CleaningRound::advance(std::uint64_t bytes_max) 
 
 Result<void> CleaningRound::begin_group() {
   segment_ = groups_[group_].first;
-  cleaned_.emplace(disk_, log_.directory, log_.segments[segment_].base_offset, log_.config);
+  cleaned_.emplace(disk_, log_.directory, log_.segments[segment_].base_offset, log_.config, log_.cipher);
   return cleaned_->create();
 }
 
@@ -48,7 +48,7 @@ Result<CleaningRound::Progress> CleaningRound::clean(std::uint64_t bytes_max) {
   while (segment_ < groups_[group_].end) {
     if (stats_.bytes_read >= end) return Progress::working;
     if (!batches_) {
-      auto opened = SegmentBatches::open(disk_, log_.directory, log_.segments[segment_], resources_.io_buffer_bytes);
+      auto opened = SegmentBatches::open(disk_, log_, log_.segments[segment_], resources_.io_buffer_bytes);
       if (!opened) return opened.error();
       batches_.emplace(std::move(*opened));
       retention_.begin_segment(log_.segments[segment_].modified_ms);

@@ -5,6 +5,7 @@
 #include <limits>
 
 #include "storage/log/file_names.h"
+#include "storage/log/log_encryption.h"
 #include "storage/log/log_loader.h"
 
 namespace muir::storage {

@@ -32,8 +32,10 @@ namespace muir::storage {
 struct AppendTarget;  // record_validator.h
 struct CleanableLog;  // cleanable_log.h
 class DeletableSegments;
-struct LastRecord;   // cleanable_log.h
-struct SegmentSwap;  // cleanable_log.h
+class KeySlot;        // storage/encryption/key_slot.h
+class LogEncryption;  // log_encryption.h
+struct LastRecord;    // cleanable_log.h
+struct SegmentSwap;   // cleanable_log.h
 using ActiveProducers = std::unordered_map<ProducerId, LastRecord>;
 
 // How a partition's directory is opened.
@@ -47,6 +49,7 @@ struct LogOpenParams {
   bool may_cut = true;           // False: bytes that are no batches are no torn tail, but damage: do not open.
   // Of a directory that is not there yet: whose epoch begins with its first record, if that is known.
   std::optional<Epoch> first_epoch;
+  std::shared_ptr<KeySlot> key_slot;  // Set: new records are encrypted with the key there, which may come later.
 };
 
 // What opening a log has done to it, for whoever tells the operator.
@@ -85,8 +88,8 @@ class Log {
  public:
   // Loads the segments.  After an unclean stop walks the batches' CRCs from the recovery point on, cuts the log at the
   // first that is torn or wrong, and rebuilds indexes, leader epochs and producer state (Kafka's LogLoader).
-  // Blocking: `disk` must answer inline.  Fails with inconsistent_topic_id, corrupt_segment, or with what the
-  // disk said; then nothing was removed.
+  // Blocking: `disk` must answer inline.  Fails with inconsistent_topic_id, corrupt_segment, no_key_source, or with
+  // what the disk said; then nothing was removed.
   static Result<std::unique_ptr<Log>> open(Disk& disk, LogOpenParams params, const Clock& clock);
   ~Log();
 
@@ -95,6 +98,7 @@ class Log {
   const LogConfig& config() const { return config_; }
   void set_config(LogConfig config) { config_ = std::move(config); }
   bool is_offline() const { return offline_; }
+  LogEncryption* encryption() const { return encryption_.get(); }  // Null unless the log has a key slot.
 
   Offset log_start_offset() const { return log_start_offset_; }
   Offset log_end_offset() const { return log_end_offset_; }            // Exclusive: the next offset to be assigned.
@@ -140,6 +144,14 @@ class Log {
   // else the CRCs are computed first, unless they were since the bytes are in memory (ADR 069); where one is wrong the
   // slice ends.  Fails with offset_out_of_range, corrupt_batch and corrupt_segment: then corruption() says where.
   Io<LogSlice> read(Offset from, std::uint64_t bytes_max, bool at_least_one_batch, Offset upper_bound);
+
+  // Returns the original batches of a slice from read(), which has them as they are stored.  That is the slice itself
+  // unless the log is encrypted; then see LogEncryption::decrypt().  Fails as read(), and with key_missing and
+  // wrong_key, as appends to an encrypted log do.
+  Io<FileSlice> decrypt(LogSlice slice, bool at_least_one_batch);
+
+  // Makes sure that the cleaner can write batches of this log.  Fails as an append.
+  Task<Result<void>> prepare_encryption();
 
   // The aborted transactions that reach into [from, upper), by the offset of their markers; perhaps some that lie
   // outside too.
@@ -232,6 +244,7 @@ class Log {
   Task<Result<AppendInfo>> append_given(ByteView records, Epoch leader_epoch, AppendOrigin origin);
   Task<Result<AppendInfo>> append_in_turn(Batches& batches);
   Task<Result<void>> write_batches(const Batches& batches, const AppendInfo& info);
+  Task<Result<void>> write_encrypted(const Batches& batches, const AppendInfo& info);
   void assign_epochs(const Batches& batches);
   Task<Result<void>> maybe_roll(const Batches& batches, const AppendInfo& info);
   Task<Result<void>> roll_to(Offset base_offset);
@@ -250,6 +263,7 @@ class Log {
   Task<Result<std::vector<AbortedTxn>>> collect_aborted_in(LogSlice slice, Offset from);
   Task<Result<LogSlice>> hand_out(std::shared_ptr<Segment> segment, Offset segment_end_offset, LogSlice slice,
                                   Offset asked);
+  Task<Result<FileSlice>> decrypt_stored(LogSlice slice, bool at_least_one_batch);
   Offset end_offset_of(std::size_t index) const;
   Error read_failed(const Segment& segment, Offset asked, Error error);
   Task<Result<void>> check_max_timestamps();
@@ -284,6 +298,7 @@ class Log {
   TransactionGuards guards_;
   ProducerSnapshots snapshots_;
   SegmentTrash trash_;
+  std::unique_ptr<LogEncryption> encryption_;
   bool needs_space_ = false;  // Something was refused because the disk is full.
   mutable PositionCache positions_;
   CorruptBatch corruption_;

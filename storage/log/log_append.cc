@@ -3,8 +3,10 @@
 
 #include <boost/container/small_vector.hpp>
 
+#include "storage/disk/memory_file.h"
 #include "storage/log/file_names.h"
 #include "storage/log/log.h"
+#include "storage/log/log_encryption.h"
 #include "storage/log/old_message_header.h"
 #include "storage/log/record_validator.h"
 #include "wire/record/legacy_batch.h"
@@ -170,6 +172,7 @@ Result<void> Log::take_given(ByteView records, Epoch leader_epoch, Batches& batc
     if (!*step) return ok();
     const auto batch = wire::BatchView::parse((*step)->bytes);
     if (!batch && batch.error() == wire::RecordErrc::old_format) {
+      if (encryption_) return Errc::unsupported_message_format;  // Only format v2 can be encrypted.
       const auto header = old_message_of(**step, batches.origin);
       if (!header) return header.error();
       batches.add(*header, std::nullopt);
@@ -217,6 +220,10 @@ Task<Result<AppendInfo>> Log::append_in_turn(Batches& batches) {
   info.max_timestamp = batches.max_timestamp;
   info.size_bytes = batches.bytes.size();
 
+  if (encryption_) {
+    const auto prepared = co_await encryption_->prepare_for_writing();
+    if (!prepared) co_return failed(prepared.error());
+  }
   assign_epochs(batches);
   if (batches.bytes.size() > static_cast<std::size_t>(config_.segment_bytes)) co_return Errc::batch_list_too_large;
   const auto rolled = co_await maybe_roll(batches, info);
@@ -241,7 +248,8 @@ Task<Result<AppendInfo>> Log::append_in_turn(Batches& batches) {
     const auto added = changes.add(header, batches.markers[i]);
     if (!added) co_return added.error();
   }
-  const auto written = co_await write_batches(batches, info);
+  auto writing = encryption_ ? write_encrypted(batches, info) : write_batches(batches, info);
+  const auto written = co_await writing;
   if (!written) co_return written.error();
   std::vector<AbortedTxn> aborted;
   producers_.apply(changes, &aborted);
@@ -257,8 +265,8 @@ void Log::assign_epochs(const Batches& batches) {
 
 Task<Result<void>> Log::maybe_roll(const Batches& batches, const AppendInfo& info) {
   const Segment& active = *segments_.active();
-  if (!active.should_roll(config_, info.max_timestamp, info.last_offset, batches.bytes.size(), clock_.wall_ms()))
-    co_return ok();
+  const std::size_t size = batches.bytes.size() + (encryption_ ? batches.headers.size() * kEncryptionTrailerBytes : 0);
+  if (!active.should_roll(config_, info.max_timestamp, info.last_offset, size, clock_.wall_ms())) co_return ok();
   const auto rolled = co_await roll_to(std::max(info.first_offset, log_end_offset_));
   co_return rolled;
 }
@@ -279,6 +287,19 @@ Task<Result<void>> Log::write_batches(const Batches& batches, const AppendInfo& 
   }
   log_end_offset_ = info.last_offset + 1;
   co_return ok();
+}
+
+Task<Result<void>> Log::write_encrypted(const Batches& batches, const AppendInfo& info) {
+  MemoryFile buffer(batches.bytes.size() + batches.headers.size() * kEncryptionTrailerBytes);
+  const LogEncryption::Target target{segments_.active()->base_offset(), truncations_};
+  const auto encrypted = co_await encryption_->encrypt(target, batches.bytes, buffer.bytes());
+  if (!encrypted) co_return encrypted;
+  Batches stored;
+  stored.bytes = buffer.bytes();
+  stored.headers = batches.headers;
+  for (BatchHeader& header : stored.headers) header.size_bytes += kEncryptionTrailerBytes;
+  const auto written = co_await write_batches(stored, info);
+  co_return written;
 }
 
 Task<Result<Offset>> Log::roll() {

@@ -10,6 +10,7 @@
 #include "storage/log/cleanable_log.h"
 #include "storage/log/file_names.h"
 #include "storage/log/log.h"
+#include "storage/log/log_encryption.h"
 
 namespace muir::storage {
 
@@ -21,10 +22,21 @@ CleanableLog Log::cleanable() const {
   log.log_end_offset = log_end_offset_;
   log.last_stable_offset = last_stable_offset();
   log.truncations = truncations_;
+  if (encryption_) log.cipher = encryption_->cipher();
   for (const auto& segment : segments_)
     log.segments.push_back({segment->base_offset(), segment->size_bytes(), segment->offset_index_bytes(),
                             segment->time_index_bytes(), segment->modified_ms(), segment->largest_timestamp()});
   return log;
+}
+
+Task<Result<void>> Log::prepare_encryption() {
+  if (!encryption_) co_return ok();
+  const auto turn = co_await changes_.turn();
+  const auto may = usable();
+  if (!may) co_return may;
+  const auto prepared = co_await encryption_->prepare_for_writing();
+  if (!prepared) co_return failed(prepared.error());
+  co_return ok();
 }
 
 ActiveProducers Log::active_producers() const {

@@ -5,6 +5,7 @@
 
 #include "storage/log/checkpoint_file.h"
 #include "storage/log/file_names.h"
+#include "storage/log/log_encryption.h"
 #include "storage/log/partition_metadata.h"
 #include "storage/log/producer_replay.h"
 #include "storage/log/segment_recovery.h"
@@ -13,11 +14,12 @@ namespace muir::storage {
 
 Result<void> LogLoader::load() {
   using Step = Result<void> (LogLoader::*)();
-  for (const Step step : {&LogLoader::prepare_directory, &LogLoader::check_topic_id, &LogLoader::remove_temporary_files,
-                          &LogLoader::finish_swaps, &LogLoader::load_epochs, &LogLoader::load_segments,
-                          &LogLoader::recover_unflushed_segments, &LogLoader::drop_unused_segment,
-                          &LogLoader::rebuild_epochs, &LogLoader::make_end_consistent,
-                          &LogLoader::store_rebuilt_indexes, &LogLoader::load_producers, &LogLoader::sync_removals}) {
+  for (const Step step :
+       {&LogLoader::prepare_directory, &LogLoader::check_key_slot, &LogLoader::check_topic_id,
+        &LogLoader::remove_temporary_files, &LogLoader::finish_swaps, &LogLoader::load_epochs,
+        &LogLoader::load_segments, &LogLoader::recover_unflushed_segments, &LogLoader::drop_unused_segment,
+        &LogLoader::rebuild_epochs, &LogLoader::make_end_consistent, &LogLoader::store_rebuilt_indexes,
+        &LogLoader::load_producers, &LogLoader::sync_removals, &LogLoader::load_encryption}) {
     const auto done = (this->*step)();
     if (!done) return done;
   }
@@ -41,6 +43,24 @@ Result<void> LogLoader::list_files() {
 
 bool LogLoader::has_file(const std::string& name) const {
   return std::binary_search(names_.begin(), names_.end(), name);
+}
+
+Result<void> LogLoader::check_key_slot() {
+  if (!params_.key_slot && has_file(std::string(kEncryptionMetadataFile))) return EncryptionErrc::no_key_source;
+  return ok();
+}
+
+Result<void> LogLoader::load_encryption() {
+  if (!params_.key_slot) return ok();
+  auto loaded = LogEncryption::load(log_.disk_, log_.directory_, params_.key_slot, log_.topic_id_.value_or(kZeroUuid),
+                                    log_.name_.partition, log_.segments_);
+  if (!loaded) return loaded.error();
+  log_.encryption_ = std::move(*loaded);
+  if (log_.size_bytes() > 0 || has_file(std::string(kEncryptionMetadataFile))) return ok();
+  // The empty file keeps a broker that loses its key source from using a new log as a plain one.
+  const auto marker = log_.disk_.open(log_.path(std::string(kEncryptionMetadataFile)), OpenMode::create).get();
+  if (!marker) return marker.error();
+  return log_.disk_.sync_directory(log_.directory_).get();
 }
 
 Result<void> LogLoader::check_topic_id() {

@@ -17,6 +17,7 @@ class LogLoader {
 
  private:
   Result<void> prepare_directory();
+  Result<void> check_key_slot();
   Result<void> check_topic_id();
   Result<void> list_files();
   Result<void> remove_temporary_files();
@@ -42,6 +43,7 @@ class LogLoader {
   Result<void> store_rebuilt_indexes();
   Result<void> load_producers();
   Result<void> sync_removals();
+  Result<void> load_encryption();
   bool has_file(const std::string& name) const;
 
   Log& log_;

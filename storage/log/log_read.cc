@@ -2,8 +2,16 @@
 #include <algorithm>
 
 #include "storage/log/log.h"
+#include "storage/log/log_encryption.h"
 
 namespace muir::storage {
+namespace {
+
+std::shared_ptr<const LogCipher> cipher_of(const Log& log) {
+  return log.encryption() == nullptr ? nullptr : log.encryption()->cipher();
+}
+
+}  // namespace
 
 Io<LogSlice> Log::read(Offset from, std::uint64_t bytes_max, bool at_least_one_batch, Offset upper_bound) {
   if (from < log_start_offset_ || from > log_end_offset_) return Error{Errc::offset_out_of_range};
@@ -15,6 +23,22 @@ Io<LogSlice> Log::read(Offset from, std::uint64_t bytes_max, bool at_least_one_b
     if (segments_[index]->is_fresh(position, clock_.wall_ms())) return std::move(*slice);
   }
   return read_between_truncations(from, bytes_max, at_least_one_batch, upper_bound);
+}
+
+Io<FileSlice> Log::decrypt(LogSlice slice, bool at_least_one_batch) {
+  if (!encryption_ || slice.bytes.size_bytes == 0) return std::move(slice.bytes);
+  return decrypt_stored(std::move(slice), at_least_one_batch);
+}
+
+Task<Result<FileSlice>> Log::decrypt_stored(LogSlice slice, bool at_least_one_batch) {
+  const std::uint64_t truncations = truncations_;
+  auto plain = co_await encryption_->decrypt(slice.bytes, at_least_one_batch);
+  if (truncations_ != truncations) co_return FileSlice{};  // As in read_between_truncations().
+  if (plain) co_return plain;
+  if (!is_damage(plain.error())) co_return failed(plain.error());
+  corruption_ = {path(offset_file_name(slice.segment, kLogSuffix)), static_cast<std::uint32_t>(slice.bytes.position),
+                 slice.base_offset};
+  co_return plain;
 }
 
 Task<Result<void>> Log::await_truncation() {
@@ -162,8 +186,9 @@ Task<Result<std::optional<TimestampedOffset>>> Log::offset_for_timestamp(std::in
     const auto segment = segments_[i];
     if (segment->largest_timestamp() < timestamp) continue;
     Epoch leader_epoch = kNoEpoch;
+    const auto cipher = cipher_of(*this);
     const auto found = co_await segment->find_by_timestamp(timestamp, log_start_offset_, end_offset_of(i),
-                                                           config_.decompression_limits(), &leader_epoch);
+                                                           config_.decompression_limits(), cipher.get(), &leader_epoch);
     if (!found) co_return read_failed(*segment, log_start_offset_, found.error());
     // All records of that time may be deleted and their segment still there.  Kafka does not look at the next one.
     if (!*found) co_return std::optional<TimestampedOffset>{};
@@ -182,8 +207,9 @@ Task<Result<std::optional<TimestampedOffset>>> Log::offset_of_max_timestamp() {
     if (segments_[i]->max_timestamp().timestamp > segments_[index]->max_timestamp().timestamp) index = i;
   const auto latest = segments_[index];
   Epoch leader_epoch = kNoEpoch;
-  const auto found =
-      co_await latest->find_max_timestamp(end_offset_of(index), config_.decompression_limits(), &leader_epoch);
+  const auto cipher = cipher_of(*this);
+  const auto found = co_await latest->find_max_timestamp(end_offset_of(index), config_.decompression_limits(),
+                                                         cipher.get(), &leader_epoch);
   if (!found) co_return read_failed(*latest, latest->base_offset(), found.error());
   if (!*found) co_return std::optional<TimestampedOffset>{};
   co_return std::optional(TimestampedOffset{(*found)->timestamp, (*found)->offset, leader_epoch});

@@ -35,7 +35,7 @@ Result<OffsetMapBuilder::Progress> OffsetMapBuilder::advance(std::uint64_t bytes
   while (rest_.size() > 0 && !is_full_) {
     if (stats_.map_bytes_read >= end) return Progress::reading;
     if (!batches_) {
-      auto opened = SegmentBatches::open(disk_, log_.directory, log_.segments[rest_.first], io_buffer_bytes_);
+      auto opened = SegmentBatches::open(disk_, log_, log_.segments[rest_.first], io_buffer_bytes_);
       if (!opened) return opened.error();
       batches_.emplace(std::move(*opened));
     }

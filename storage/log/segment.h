@@ -16,6 +16,8 @@
 
 namespace muir::storage {
 
+class LogCipher;
+
 // One segment of a partition's log: a file of whole record batches, oldest first, with its indexes.
 // Format: docs/formats/segment.md.
 // Owner: the Log holding it; used only on that Log's shard.  Only the newest segment of a log, the active one, grows.
@@ -102,16 +104,18 @@ class Segment {
   Task<Result<Boundary>> boundary_before(std::uint32_t start, std::uint64_t end_max);
   // The first record at or after `from` with at least `timestamp`, found in the batches themselves.  Fails with
   // invalid_record, and the log is as good as before, when a batch that has to be searched is above `limits`.
+  // `cipher` is null unless the log is encrypted.
   Task<Result<std::optional<TimestampOffset>>> find_by_timestamp(std::int64_t timestamp, Offset from,
                                                                  Offset segment_end_offset,
-                                                                 wire::DecompressionLimits limits, Epoch* leader_epoch);
+                                                                 wire::DecompressionLimits limits,
+                                                                 const LogCipher* cipher, Epoch* leader_epoch);
   // max_timestamp() was believed to the time index: looks whether the batch says the same, once, and at all batches if
   // it does not.  To be called before anything is deleted, or passed over, because of it.
   Task<Result<void>> check_max_timestamp();
   // The first record that has max_timestamp().  Fails as find_by_timestamp().
   Task<Result<std::optional<TimestampOffset>>> find_max_timestamp(Offset segment_end_offset,
                                                                   wire::DecompressionLimits limits,
-                                                                  Epoch* leader_epoch);
+                                                                  const LogCipher* cipher, Epoch* leader_epoch);
 
   // The first index entry at or after `position`: no batch that begins before it ends above the entry's offset.
   Task<Result<std::optional<Offset>>> indexed_offset_from(std::uint64_t position);

@@ -3,11 +3,16 @@
 #include <algorithm>
 #include <utility>
 
+#include "storage/log/log_encryption.h"
+
 namespace muir::storage {
 namespace {
 
 // Base offset, length, leader epoch, format and CRC: two batches that agree in them are the same.
 constexpr std::size_t kIdentityBytes = 21;
+
+// The CRC of an encrypted batch depends on its data key.
+constexpr std::size_t kEncryptedIdentityBytes = wire::kBatchFrameBytes;
 
 }  // namespace
 
@@ -50,6 +55,9 @@ Task<Result<void>> SegmentRepair::step() {
 
 // Skips the records below the log start offset, which no replica serves.
 Task<Result<void>> SegmentRepair::begin() {
+  const auto prepared = co_await log_.prepare_encryption();
+  if (!prepared) co_return prepared;
+  if (log_.encryption_) cipher_ = log_.encryption_->cipher();
   const auto file = co_await segment_->file();
   if (!file) co_return file.error();
   file_ = *file;
@@ -74,7 +82,7 @@ Task<Result<bool>> SegmentRepair::find_damage() {
       co_return true;
     }
     if (end_offset_ <= header.base_offset) co_return true;
-    const auto intact = co_await scanner.check_crc();
+    const auto intact = co_await check_batch(scanner);
     if (!intact && !is_damage(intact.error())) co_return intact.error();
     if (!intact) claimed_offset_ = header.base_offset;
     if (!intact || end_offset_ <= header.last_offset()) co_return true;
@@ -82,6 +90,41 @@ Task<Result<bool>> SegmentRepair::find_damage() {
     at_ = {(*batch)->end_position(), header.last_offset() + 1};
   }
   co_return false;
+}
+
+Task<Result<void>> SegmentRepair::check_batch(BatchScanner& scanner) {
+  const auto intact = co_await scanner.check_crc();
+  if (!intact || !cipher_) co_return intact;
+  const auto stored = co_await scanner.bytes();
+  if (!stored) co_return stored.error();
+  OwnedBytes buffer;
+  const auto plain = decrypt_copy(cipher_.get(), *stored, buffer);
+  if (!plain) co_return plain.error();
+  co_return ok();
+}
+
+// Returns whether the file has an intact copy of `batch` at `position`.
+Task<bool> SegmentRepair::file_has_batch(std::uint64_t position, ByteView batch) {
+  const ByteView compared = cipher_ ? batch.first(kEncryptedIdentityBytes) : batch;
+  const bool is_equal = co_await file_has(position, compared);
+  if (!is_equal || !cipher_) co_return is_equal;
+  BatchScanner scanner(file_, static_cast<std::uint32_t>(position), size_bytes_, batch.size());
+  const auto found = co_await scanner.next();
+  if (!found || !*found) co_return false;
+  const auto intact = co_await check_batch(scanner);
+  co_return intact.has_value();
+}
+
+// Returns batches of a source in the form in which this log stores them.
+Task<OwnedBytes> SegmentRepair::fetch(const Source& source, Offset offset) {
+  OwnedBytes fetched = co_await source(offset);
+  if (!cipher_) co_return fetched;
+  ByteView rest = fetched;
+  for (auto batch = wire::BatchView::parse(rest); batch && batch->crc_is_valid(); batch = wire::BatchView::parse(rest))
+    rest = rest.subspan(batch->size_bytes());
+  auto stored = cipher_->encrypt(ByteView(fetched).first(fetched.size() - rest.size()), write_key_);
+  if (!stored) co_return OwnedBytes{};
+  co_return std::move(*stored);
 }
 
 Task<bool> SegmentRepair::file_has(std::uint64_t position, ByteView bytes) {
@@ -94,10 +137,11 @@ Task<bool> SegmentRepair::file_has(std::uint64_t position, ByteView bytes) {
 // neighbours of the batch differently.
 Task<OwnedBytes> SegmentRepair::fetch_same_batch(const Source& source) {
   if (!claimed_offset_) co_return OwnedBytes{};
-  OwnedBytes fetched = co_await source(std::max(*claimed_offset_, log_.log_start_offset()));
+  OwnedBytes fetched = co_await fetch(source, std::max(*claimed_offset_, log_.log_start_offset()));
   const auto batch = wire::BatchView::parse(fetched);
   if (!batch || !is_of_this_log(*batch)) co_return OwnedBytes{};
-  const bool is_same = co_await file_has(at_.position, batch->bytes().first(kIdentityBytes));
+  const ByteView identity = batch->bytes().first(cipher_ ? kEncryptedIdentityBytes : kIdentityBytes);
+  const bool is_same = co_await file_has(at_.position, identity);
   fetched.resize(is_same ? batch->size_bytes() : 0);
   co_return fetched;
 }
@@ -109,7 +153,7 @@ Task<OwnedBytes> SegmentRepair::fetch_up_to_intact_batch(const Source& source) {
   ByteView rest;
   for (Offset next = std::max(at_.offset, log_.log_start_offset()); next < end_offset_;) {
     if (!wire::BatchView::parse(rest)) {
-      fetched = co_await source(next);
+      fetched = co_await fetch(source, next);
       rest = fetched;
     }
     const auto batch = wire::BatchView::parse(rest);
@@ -117,7 +161,7 @@ Task<OwnedBytes> SegmentRepair::fetch_up_to_intact_batch(const Source& source) {
     if (end_offset_ <= batch->base_offset()) break;
     const std::uint64_t position = at_.position + patch.size();
     if (!is_of_this_log(*batch) || position + batch->size_bytes() > size_bytes_) co_return OwnedBytes{};
-    const bool is_intact = co_await file_has(position, batch->bytes());
+    const bool is_intact = co_await file_has_batch(position, batch->bytes());
     if (is_intact && !patch.empty()) co_return patch;
     if (patch.size() + batch->size_bytes() > patch_bytes_max_) co_return OwnedBytes{};
     patch.insert(patch.end(), batch->bytes().begin(), batch->bytes().end());

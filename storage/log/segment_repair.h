@@ -7,12 +7,14 @@
 #include <string>
 #include <vector>
 
+#include "storage/encryption/log_cipher.h"
 #include "storage/log/log.h"
 
 namespace muir::storage {
 
 // Finds the damaged batches of one segment, and overwrites them with the same batches of another replica (ADR 069).
-// Positions in the file do not change, so the indexes stay valid and readers continue meanwhile.
+// Positions in the file do not change, so the indexes stay valid and readers continue meanwhile.  In an encrypted log
+// a batch that is not authentic counts as damaged, and its replacement is encrypted by a new data key.
 // Owner: one task on the shard of the log.
 class SegmentRepair {
  public:
@@ -46,7 +48,10 @@ class SegmentRepair {
   bool is_of_this_log(const wire::BatchView& batch) const;
   Task<Result<void>> begin();
   Task<Result<bool>> find_damage();
+  Task<Result<void>> check_batch(BatchScanner& scanner);
   Task<bool> file_has(std::uint64_t position, ByteView bytes);
+  Task<bool> file_has_batch(std::uint64_t position, ByteView batch);
+  Task<OwnedBytes> fetch(const Source& source, Offset offset);
   Task<OwnedBytes> fetch_same_batch(const Source& source);
   Task<OwnedBytes> fetch_up_to_intact_batch(const Source& source);
   Task<Result<void>> overwrite(ByteView patch);
@@ -57,6 +62,8 @@ class SegmentRepair {
   const std::uint64_t truncations_;   // How often the log had been truncated when the repair began.
   std::shared_ptr<Segment> segment_;  // Null if the log has no such segment.
   FilePtr file_;
+  std::shared_ptr<const LogCipher> cipher_;  // Null unless the log is encrypted.
+  WriteKey write_key_;
   std::uint32_t size_bytes_ = 0;  // Both as they were when the repair began: later appends are not checked.
   Offset end_offset_;
   Border at_;                             // All batches before it are intact.

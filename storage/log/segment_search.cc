@@ -1,6 +1,7 @@
 // How a Segment finds batches and records, and where it is cut.
 #include "storage/log/batch_verifier.h"
 #include "storage/log/file_names.h"
+#include "storage/log/log_encryption.h"
 #include "storage/log/record_search.h"
 #include "storage/log/segment.h"
 
@@ -13,6 +14,15 @@ constexpr std::uint32_t kVerifiedAtOnceBytes = 1 << 20;  // A reader of old reco
 // Named like a file that compaction left unfinished, so Muir and Apache Kafka remove it after a crash.
 std::string prefix_path(const std::string& segment_path) {
   return segment_path + ".truncated" + std::string(kCleanedSuffix);
+}
+
+Result<std::optional<TimestampOffset>> first_stored_record(ByteView stored, const LogCipher* cipher,
+                                                           std::int64_t timestamp, Offset from,
+                                                           wire::DecompressionLimits limits) {
+  OwnedBytes buffer;
+  const auto batch = decrypt_copy(cipher, stored, buffer);
+  if (!batch) return batch.error();
+  return first_record_at_or_after(*batch, timestamp, from, limits);
 }
 
 }  // namespace
@@ -147,7 +157,7 @@ Task<Result<std::uint32_t>> Segment::start_for_timestamp(TimestampOffset entry, 
 Task<Result<std::optional<TimestampOffset>>> Segment::find_by_timestamp(std::int64_t timestamp, Offset from,
                                                                         Offset segment_end_offset,
                                                                         wire::DecompressionLimits limits,
-                                                                        Epoch* leader_epoch) {
+                                                                        const LogCipher* cipher, Epoch* leader_epoch) {
   const auto time = co_await time_index_.lookup(timestamp);
   if (!time && time.error() != Errc::corrupt_index) co_return time.error();
   const auto start = co_await start_for_timestamp(time ? *time : TimestampOffset{kNoTimestamp, base_offset_}, from);
@@ -173,7 +183,7 @@ Task<Result<std::optional<TimestampOffset>>> Segment::find_by_timestamp(std::int
     if (!verified) co_return verified.error();
     const auto bytes = co_await scanner.bytes();
     if (!bytes) co_return bytes.error();
-    const auto found = first_record_at_or_after(*bytes, timestamp, from, limits);
+    const auto found = first_stored_record(*bytes, cipher, timestamp, from, limits);
     if (!found && found.error() == Errc::invalid_record) co_return found.error();
     if (!found) co_return damaged((*batch)->position, found.error());
     if (!*found) continue;
@@ -184,12 +194,12 @@ Task<Result<std::optional<TimestampOffset>>> Segment::find_by_timestamp(std::int
 
 Task<Result<std::optional<TimestampOffset>>> Segment::find_max_timestamp(Offset segment_end_offset,
                                                                          wire::DecompressionLimits limits,
-                                                                         Epoch* leader_epoch) {
+                                                                         const LogCipher* cipher, Epoch* leader_epoch) {
   const auto checked = co_await check_max_timestamp();
   if (!checked) co_return checked.error();
   if (max_timestamp_.timestamp != kNoTimestamp) {
-    const auto found =
-        co_await find_by_timestamp(max_timestamp_.timestamp, base_offset_, segment_end_offset, limits, leader_epoch);
+    const auto found = co_await find_by_timestamp(max_timestamp_.timestamp, base_offset_, segment_end_offset, limits,
+                                                  cipher, leader_epoch);
     co_return found;
   }
   // Every batch has the same greatest time: none.  Kafka looks into the first one only, whose records may be of before
@@ -206,7 +216,7 @@ Task<Result<std::optional<TimestampOffset>>> Segment::find_max_timestamp(Offset 
   if (!verified) co_return verified.error();
   const auto bytes = co_await scanner.bytes();
   if (!bytes) co_return bytes.error();
-  const auto first = first_record_at_or_after(*bytes, kNoTimestamp, base_offset_, limits);
+  const auto first = first_stored_record(*bytes, cipher, kNoTimestamp, base_offset_, limits);
   if (!first && first.error() == Errc::invalid_record) co_return first.error();
   if (!first) co_return damaged(0, first.error());
   if (*first) *leader_epoch = header.leader_epoch;
