@@ -27,17 +27,18 @@ Result<FetchContext> FetchContext::begin(FetchSessionCache& cache, FetchSessionR
   FetchContext context;
   context.uses_topic_ids_ = request.uses_topic_ids;
   context.from_follower_ = request.from_follower;
+  context.tenant_ = request.tenant;
   request.partitions = without_duplicates(std::move(request.partitions));
 
+  const auto session = cache.find(request.session_id, request.tenant);
   const std::int32_t epoch = request.session_epoch;
   if (epoch == kInitialFetchEpoch || epoch == kFinalFetchEpoch) {
-    cache.remove(request.session_id);
+    if (session) cache.remove(session->id());
     context.kind_ = epoch == kInitialFetchEpoch ? Kind::full : Kind::sessionless;
     context.partitions_ = std::move(request.partitions);
     return context;
   }
 
-  const auto session = cache.find(request.session_id);
   if (!session) return ReplicaErrc::fetch_session_id_not_found;
   if (session->epoch() != epoch) return ReplicaErrc::invalid_fetch_session_epoch;
   if (session->uses_topic_ids() != request.uses_topic_ids) return ReplicaErrc::fetch_session_topic_id_error;
@@ -88,7 +89,7 @@ FetchContext::End FetchContext::end(FetchSessionCache& cache, std::vector<Fetche
     return {{}, session_->id()};
   }
 
-  const auto session = cache.create(from_follower_, uses_topic_ids_, answers.size(), now);
+  const auto session = cache.create(from_follower_, uses_topic_ids_, answers.size(), now, tenant_);
   if (!session) return {};
   std::unordered_map<FetchTarget, const FetchPartition*> wanted;
   for (const FetchPartition& partition : partitions_) wanted.emplace(partition.target, &partition);

@@ -3,6 +3,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <string_view>
 #include <vector>
 
 #include "server/fetching/fetch_session_cache.h"
@@ -19,6 +20,7 @@ struct FetchSessionRequest {
   bool from_follower = false;
   std::vector<FetchPartition> partitions;
   std::vector<FetchTarget> forgotten;
+  std::string_view tenant{};  // Its name, or empty.  It outlives the request.
 };
 
 // Resolves the id of a topic that was unknown when a session took it up; empty while it still is.
@@ -55,6 +57,7 @@ class FetchContext {
   Kind kind_ = Kind::sessionless;
   bool uses_topic_ids_ = false;
   bool from_follower_ = false;
+  std::string_view tenant_;
   std::int32_t epoch_after_ = 0;  // What the session's epoch must still be at the end.
   std::shared_ptr<FetchSession> session_;
   std::vector<FetchPartition> partitions_;

@@ -27,17 +27,25 @@ std::uint32_t FetchSessionCache::shard_of(FetchSessionId id, std::uint32_t shard
   return std::min(static_cast<std::uint32_t>(id / ids_per_shard(shards)), shards - 1);
 }
 
-std::shared_ptr<FetchSession> FetchSessionCache::find(FetchSessionId id) const {
+std::shared_ptr<FetchSession> FetchSessionCache::find(FetchSessionId id, std::string_view tenant) const {
   const auto found = sessions_.find(id);
-  return found == sessions_.end() ? nullptr : found->second.session;
+  return found == sessions_.end() || found->second.holder->first != tenant ? nullptr : found->second.session;
 }
 
 std::shared_ptr<FetchSession> FetchSessionCache::create(bool privileged, bool uses_topic_ids, std::size_t partitions,
-                                                        Instant now) {
-  if (sessions_.size() >= slots_ && !evict_for({privileged, partitions, 0}, now)) return nullptr;
+                                                        Instant now, std::string_view tenant) {
+  if (sessions_.size() >= slots_) {
+    const FetchSessionId victim = victim_for({privileged, partitions, 0}, tenant, now);
+    if (victim == kNoFetchSession) return nullptr;
+    remove(victim);
+    ++evictions_;
+  }
+  const auto holder = holders_.try_emplace(std::string(tenant)).first;
+  ++holder->second.sessions;
+  if (!privileged) ++holder->second.of_consumers;
   const FetchSessionId id = unused_id();
   auto session = std::make_shared<FetchSession>(id, privileged, uses_topic_ids, now);
-  sessions_.emplace(id, Slot{session, now, 0});
+  sessions_.emplace(id, Slot{session, holder, now, 0});
   touch(*session, now);
   return session;
 }
@@ -55,34 +63,50 @@ void FetchSessionCache::touch(FetchSession& session, Instant now) {
   const Worth worth{session.privileged(), slot.counted, session.id()};
   const bool settled = now - session.created() > kFetchSessionEvictionMin;
   if (!session.privileged() || settled) evictable_by_privileged_.insert(worth);
-  if (settled) evictable_by_all_.insert(worth);
+  if (settled) slot.holder->second.evictable.insert(worth);
 }
 
 void FetchSessionCache::remove(FetchSessionId id) {
   const auto found = sessions_.find(id);
   if (found == sessions_.end()) return;
-  forget(found->second);
+  const Slot& slot = found->second;
+  forget(slot);
+  if (!slot.session->privileged()) --slot.holder->second.of_consumers;
+  if (--slot.holder->second.sessions == 0) holders_.erase(slot.holder);
   sessions_.erase(found);
 }
 
-bool FetchSessionCache::evict_for(const Worth& wanted, Instant now) {
-  if (by_last_use_.empty()) return false;
+// Returns the session that has to make room for a new one, or kNoFetchSession.
+FetchSessionId FetchSessionCache::victim_for(const Worth& wanted, std::string_view tenant, Instant now) const {
+  if (by_last_use_.empty()) return kNoFetchSession;
   const LastUsed oldest = *by_last_use_.begin();
-  if (now - oldest.time > kFetchSessionEvictionMin) {
-    remove(oldest.id);
-  } else {
-    const auto& evictable = wanted.privileged ? evictable_by_privileged_ : evictable_by_all_;
-    if (evictable.empty() || wanted < *evictable.begin()) return false;
-    remove(evictable.begin()->id);
-  }
-  ++evictions_;
-  return true;
+  if (now - oldest.time > kFetchSessionEvictionMin) return oldest.id;
+  const auto worth_less = [&wanted](const std::set<Worth>& evictable) {
+    return evictable.empty() || wanted < *evictable.begin() ? kNoFetchSession : evictable.begin()->id;
+  };
+  if (wanted.privileged) return worth_less(evictable_by_privileged_);
+  const auto own = holders_.find(tenant);
+  const Holder& largest =
+      std::ranges::max_element(holders_, {}, [](const auto& item) { return item.second.of_consumers; })->second;
+  // With a difference of one, the two tenants would evict each other in turns.
+  if (largest.of_consumers > (own == holders_.end() ? 0 : own->second.of_consumers) + 1) return least_used_of(largest);
+  return own == holders_.end() ? kNoFetchSession : worth_less(own->second.evictable);
+}
+
+// Returns the session of one of the holder's consumers that has been unused for longest.
+FetchSessionId FetchSessionCache::least_used_of(const Holder& holder) const {
+  return std::ranges::find_if(by_last_use_,
+                              [&](const LastUsed& used) {
+                                const Slot& slot = sessions_.at(used.id);
+                                return &slot.holder->second == &holder && !slot.session->privileged();
+                              })
+      ->id;
 }
 
 void FetchSessionCache::forget(const Slot& slot) {
   const Worth worth{slot.session->privileged(), slot.counted, slot.session->id()};
   by_last_use_.erase({slot.last_used, slot.session->id()});
-  evictable_by_all_.erase(worth);
+  slot.holder->second.evictable.erase(worth);
   evictable_by_privileged_.erase(worth);
   partitions_ -= slot.counted;
 }

@@ -8,6 +8,8 @@
 #include <memory>
 #include <random>
 #include <set>
+#include <string>
+#include <string_view>
 #include <unordered_map>
 
 #include "server/fetching/fetch_session.h"
@@ -23,6 +25,9 @@ inline constexpr std::chrono::minutes kFetchSessionEvictionMin{2};
 //
 // A new session takes a free slot, or that of one which is worth less: unused for kFetchSessionEvictionMin, or a
 // consumer's where a follower asks, or one that is not new and has fewer partitions (KIP-227).
+// Each tenant has its own sessions, and so have the clients without one, whose tenant has an empty name.  A session
+// with more partitions evicts only those of its own tenant.  A tenant with fewer sessions than another one evicts one
+// of those, so that tenants who compete end with equal shares.
 // Owner: its shard.
 class FetchSessionCache {
  public:
@@ -31,11 +36,12 @@ class FetchSessionCache {
 
   static std::uint32_t shard_of(FetchSessionId id, std::uint32_t shards);
 
-  // The pointers stay good until the session is removed; nothing if there is no such session.
-  std::shared_ptr<FetchSession> find(FetchSessionId id) const;
+  // The pointers stay good until the session is removed; nothing if the tenant has no such session.
+  std::shared_ptr<FetchSession> find(FetchSessionId id, std::string_view tenant = {}) const;
 
   // A session for `partitions` partitions, which the caller fills before it calls touch(); nothing if there is no room.
-  std::shared_ptr<FetchSession> create(bool privileged, bool uses_topic_ids, std::size_t partitions, Instant now);
+  std::shared_ptr<FetchSession> create(bool privileged, bool uses_topic_ids, std::size_t partitions, Instant now,
+                                       std::string_view tenant = {});
   // It was used now, and may have changed its size.
   void touch(FetchSession& session, Instant now);
   void remove(FetchSessionId id);
@@ -56,13 +62,21 @@ class FetchSessionCache {
     FetchSessionId id;
     auto operator<=>(const LastUsed&) const = default;
   };
+  struct Holder {
+    std::size_t sessions = 0;
+    std::size_t of_consumers = 0;
+    std::set<Worth> evictable;  // Those that a consumer of the same tenant may evict.
+  };
+  using Holders = std::map<std::string, Holder, std::less<>>;  // By tenant.  Each has a session.
   struct Slot {
     std::shared_ptr<FetchSession> session;
+    Holders::iterator holder;
     Instant last_used{};
     std::size_t counted = 0;  // Its size when it was last touched.
   };
 
-  bool evict_for(const Worth& wanted, Instant now);
+  FetchSessionId victim_for(const Worth& wanted, std::string_view tenant, Instant now) const;
+  FetchSessionId least_used_of(const Holder& holder) const;
   void forget(const Slot& slot);
   FetchSessionId unused_id();
 
@@ -71,7 +85,7 @@ class FetchSessionCache {
   std::uniform_int_distribution<FetchSessionId> ids_;
   std::unordered_map<FetchSessionId, Slot> sessions_;
   std::set<LastUsed> by_last_use_;
-  std::set<Worth> evictable_by_all_;
+  Holders holders_;
   std::set<Worth> evictable_by_privileged_;
   std::size_t partitions_ = 0;
   std::uint64_t evictions_ = 0;

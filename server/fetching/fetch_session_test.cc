@@ -241,6 +241,51 @@ TEST_F(FetchSessions, CountsThePartitionsOfAllSessions) {
   EXPECT_EQ(cache.partitions(), 1u);
 }
 
+TEST_F(FetchSessions, OnlyItsTenantContinuesOrClosesASession) {
+  const FetchSessionId id = cache.create(false, false, 1, clock.now(), "acme")->id();
+  const auto begin_as = [&](std::string_view tenant, std::int32_t epoch) {
+    return FetchContext::begin(cache, {id, epoch, false, false, {want(by_name("a", 0))}, {}, tenant}, {}, clock.now());
+  };
+  for (const std::string_view other : {"", "other"}) {
+    EXPECT_EQ(begin_as(other, 1).error(), ReplicaErrc::fetch_session_id_not_found);
+    EXPECT_TRUE(begin_as(other, kInitialFetchEpoch));
+    EXPECT_TRUE(begin_as(other, kFinalFetchEpoch));
+  }
+  EXPECT_TRUE(begin_as("acme", 1));
+  EXPECT_TRUE(begin_as("acme", kFinalFetchEpoch));
+  EXPECT_EQ(cache.size(), 0u);
+}
+
+TEST(FetchSessionsOfTenants, EndWithEqualSharesOfAFullCache) {
+  ManualClock clock;
+  FetchSessionCache cache(9, 0, 1, 42);
+  std::map<std::string, std::vector<std::shared_ptr<FetchSession>>> sessions;
+  const auto open_many = [&](const std::string& tenant, std::size_t partitions) {
+    for (int i = 0; i < 20; ++i)
+      if (auto session = cache.create(false, false, partitions, clock.now(), tenant))
+        sessions[tenant].push_back(std::move(session));
+  };
+  const auto kept = [&](const std::string& tenant) {
+    return std::ranges::count_if(sessions[tenant], [&](const auto& one) { return !!cache.find(one->id(), tenant); });
+  };
+  open_many("a", 1);
+  EXPECT_EQ(kept("a"), 9);
+  clock.advance(minutes(3));
+  for (const auto& session : sessions["a"]) cache.touch(*session, clock.now());
+
+  open_many("b", 1000);
+  EXPECT_EQ(kept("a"), 5) << "larger sessions do not evict those of another tenant";
+  open_many("", 1);
+  for (const char* tenant : {"a", "b", ""}) EXPECT_EQ(kept(tenant), 3) << tenant;
+}
+
+TEST(FetchSessionsOfTenants, NeverEvictAFollower) {
+  ManualClock clock;
+  FetchSessionCache cache(4, 0, 1, 42);
+  for (int i = 0; i < 4; ++i) ASSERT_TRUE(cache.create(true, false, 1, clock.now()));
+  EXPECT_FALSE(cache.create(false, false, 1000, clock.now(), "acme"));
+}
+
 TEST(FetchSessionIds, TellTheirShard) {
   ManualClock clock;
   for (std::uint32_t shard = 0; shard < 3; ++shard) {
