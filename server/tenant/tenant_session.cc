@@ -19,9 +19,17 @@ bool TenantSession::count_connection(const Tenant& of) {
   return true;
 }
 
-TopicIdCipher& TenantSession::topic_ids() {
-  if (!topic_ids_) topic_ids_.emplace(tenant->derive_key("topic ids"));
-  return *topic_ids_;
+TopicIdCipher& TenantSession::create_topic_ids() { return topic_ids_.emplace(tenant->derive_key("topic ids")); }
+
+std::string_view TenantSession::keep_with_prefix(std::string_view name) {
+  const std::string& prefix = tenant->prefix();
+  std::size_t count = 0;
+  for (const std::string& kept : kept_names_) {
+    if (kept.size() == prefix.size() + name.size() && kept.ends_with(name)) return kept;
+    ++count;
+  }
+  if (count == kKeptNamesMax || name.size() > kKeptNameBytesMax) return {};
+  return kept_names_.emplace_front(prefix + std::string(name));
 }
 
 void TenantSession::add_fetch_session(std::int32_t id) {

@@ -1,8 +1,11 @@
 #pragma once
 
 #include <cstdint>
+#include <forward_list>
 #include <memory>
 #include <optional>
+#include <string>
+#include <string_view>
 #include <vector>
 
 #include "server/tenant/tenant.h"
@@ -14,6 +17,8 @@ namespace muir::server {
 class TenantSession {
  public:
   static constexpr std::size_t kFetchSessionsMax = 16;
+  static constexpr std::size_t kKeptNamesMax = 16;
+  static constexpr std::size_t kKeptNameBytesMax = 249;
 
   TenantSession() = default;
   TenantSession(const TenantSession&) = delete;
@@ -24,7 +29,11 @@ class TenantSession {
   bool count_connection(const Tenant& of);
 
   // The tenant must be known.
-  TopicIdCipher& topic_ids();
+  TopicIdCipher& topic_ids() { return topic_ids_ ? *topic_ids_ : create_topic_ids(); }
+
+  // Returns `name` with the tenant's prefix, as a view that lives as long as this object.  Returns an empty text if
+  // there is no room for it.  A producer names the same few topics in each request, and this saves their allocation.
+  std::string_view keep_with_prefix(std::string_view name);
 
   // A connection may only continue the fetch sessions that were opened on it, the last kFetchSessionsMax of them.
   void add_fetch_session(std::int32_t id);
@@ -36,8 +45,11 @@ class TenantSession {
   bool is_own_user = false;              // The client has logged in with one of the tenant's SCRAM credentials.
 
  private:
+  TopicIdCipher& create_topic_ids();
+
   std::shared_ptr<TenantUsage> counted_in_;
   std::optional<TopicIdCipher> topic_ids_;
+  std::forward_list<std::string> kept_names_;
   std::vector<std::int32_t> fetch_sessions_;  // Oldest first.
 };
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "server/tenant/produce_translation.h"
 #include "server/tenant/translation_state.h"
 #include "wire/schema/registry.h"
 
@@ -72,11 +73,17 @@ TranslationState& Translation::state() {
 }
 
 void Translation::to_stored(const wire::MessageTable& table, void* request) {
-  if (is_needed()) translate_request(state(), table, version_, request);
+  if (!is_needed()) return;
+  const bool is_produce = api_ == wire::ApiKey::PRODUCE;
+  if (is_produce && try_to_stored(*session_, version_, *static_cast<wire::ProduceRequest*>(request))) return;
+  translate_request(state(), table, version_, request);
 }
 
 void Translation::to_client(const wire::MessageTable& table, void* response) {
-  if (is_needed()) translate_response(state(), table, version_, response);
+  if (!is_needed()) return;
+  const bool is_produce = api_ == wire::ApiKey::PRODUCE;
+  if (is_produce && try_to_client(*session_, version_, *static_cast<wire::ProduceResponse*>(response))) return;
+  translate_response(state(), table, version_, response);
 }
 
 std::optional<std::int32_t> parse_node_id(std::string_view text) {
