@@ -50,7 +50,7 @@ muir_library(server/tenant DEPENDS wire/base wire/codec wire/schema auth/acl aut
 muir_library(server/encryption DEPENDS storage/disk storage/encryption storage/log server/runtime
              server/config server/tenant PRIVATE_LINK OpenSSL::Crypto)
 muir_library(server/audit DEPENDS wire/base wire/schema auth/acl server/runtime)
-muir_library(server/quota DEPENDS wire/base server/runtime server/config server/metadata)
+muir_library(server/quota DEPENDS wire/base server/runtime server/config server/metadata server/tenant)
 muir_library(server/quorum DEPENDS wire/base wire/codec wire/schema wire/record storage/disk storage/log storage/raft
              auth/sasl server/runtime server/transport server/config server/metadata LINK Boost::json)
 muir_library(server/controller DEPENDS wire/base wire/codec wire/schema auth/acl auth/sasl server/runtime server/config

@@ -3,13 +3,13 @@
 #include "server/errc.h"
 #include "server/fetching/fetcher.h"
 #include "server/metadata/metadata_cache.h"
-#include "server/quota/client_throttle.h"
 #include "server/request/current_leader.h"
 #include "server/request/metadata_fetch.h"
 #include "server/request/serve.h"
 #include "server/request/services.h"
 #include "server/request/throttle.h"
 #include "server/request/topic_lookup.h"
+#include "server/tenant/tenant.h"
 #include "server/to_wire.h"
 #include "wire/codec/writer.h"
 #include "wire/schema/fetch_request.h"
@@ -78,7 +78,10 @@ FetchSessionRequest session_of(RequestContext& ctx, const Request& request) {
   session.session_id = request.session_id;
   session.session_epoch = request.session_epoch;
   session.uses_topic_ids = ctx.api_version >= kFirstVersionWithTopicIds;
-  session.from_follower = replica_of(ctx, request) >= 0;
+  // A tenant has no followers, and must not get their privileges by claiming to be one.
+  const Tenant* const tenant = ctx.session().tenant;
+  session.from_follower = tenant == nullptr && replica_of(ctx, request) >= 0;
+  if (tenant != nullptr) session.tenant = tenant->name();
   for (const auto& topic : request.topics) {
     for (const auto& request_partition : topic.partitions) {
       FetchPartition& partition = session.partitions.emplace_back();
@@ -220,13 +223,13 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
   query.reader = reader_of(ctx, request);
   query.max_wait = std::chrono::milliseconds(request.max_wait_ms);
   const bool from_follower = replica_of(ctx, request) >= 0;
-  if (from_follower) ctx.throttle = nullptr;  // Client quotas do not apply to replication.
+  if (query.session.from_follower) ctx.throttle = nullptr;  // Client quotas do not apply to replication.
   query.max_bytes =
       std::min<std::int64_t>({request.max_bytes, ctx.services().config.fetch_max_bytes, fetch_bytes_max(ctx)});
   query.min_bytes = std::min<std::int64_t>(request.min_bytes, query.max_bytes);
 
   query.payer = CpuAccount::current();
-  if (ctx.throttle != nullptr && (ctx.throttle->fetch() || ctx.throttle->request())) {
+  if (ctx.throttle != nullptr && has_quota_for_fetch(ctx)) {
     query.gate = [&ctx, home = Shard::current()](const auto& partitions) {
       return ask_quota_at(ctx, *home, partitions);
     };

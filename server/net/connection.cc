@@ -193,6 +193,7 @@ Task<Result<>> Connection::until_unmuted() {
     co_await sleep;
     muted_ = nullptr;
   }
+  CpuAccount::enter(payer_of(session_.throttle));
   note_activity();
   if (session_.is_closed) co_return NetErrc::closed_by_us;
   co_return ok();

@@ -73,7 +73,9 @@ Task<Result<>> FrameReader::read_more() {
   is_news_ = false;
   for (;;) {
     if (has_read_all_) {
+      const CpuAccountPtr payer(CpuAccount::current());
       auto readable = co_await transport_.wait_readable();
+      CpuAccount::enter(payer);
       if (!readable) co_return readable.error();
     }
     if (wanted_ > kReadAtOnceFrameBytes) {

@@ -9,6 +9,7 @@
 #include "server/quota/client_quota_manager.h"
 #include "server/request/services.h"
 #include "server/request/tenancy.h"
+#include "server/request/tenant_capacity.h"
 #include "server/request/tenant_field.h"
 #include "server/runtime/log.h"
 #include "server/runtime/log_rate_limiter.h"
@@ -86,10 +87,9 @@ Result<ByteView> read_header(Request& request, Target target) {
   return request.frame.bytes.last(reader.remaining());
 }
 
-// Finds the quotas that apply to the request.  Unauthenticated clients have none.
+// Finds the quotas that apply to the request of an authenticated client without a tenant.
 void attend_quotas(RequestContext& context) {
   Session& session = context.session();
-  if (!session.is_authenticated) return;
   context.throttle = context.services().quotas.attend(session.throttle, session.principal.name, context.client_id);
   CpuAccount::enter(payer_of(session.throttle));
 }
@@ -99,6 +99,12 @@ Task<Result<EncodedResponse>> finish_request(std::unique_ptr<Request> request, P
   if (response) co_return response;
   if (response.error() == HandlerErrc::acks_zero_failed) co_return response.error();
   co_return refuse(request->context.session(), response.error().message(), target_of(request->frame.bytes));
+}
+
+Task<Result<EncodedResponse>> count_fetched_bytes(Session& session, PendingResponse finish) {
+  auto response = co_await finish;
+  if (response) session.throttle->tenant_share()->meter().count_fetched(response->writer.size());
+  co_return response;
 }
 
 // Handles a frame that consists of one SASL token.  The response is a token without a header, too (SaslHandshake
@@ -148,9 +154,19 @@ Task<Result<PendingResponse>> begin_request(Services& services, Session& session
   auto request = std::make_unique<Request>(services, session, std::move(frame));
   const auto body = read_header(*request, *target);
   if (!body) co_return refuse(session, body.error().message(), target);
-  attend_quotas(request->context);
+  const bool is_of_tenant = session.tenant != nullptr && session.is_authenticated;
+  if (is_of_tenant) {
+    if (!needs_no_wait(session)) {
+      const std::string_view why = co_await wait_for_capacity(request->context, *body);
+      if (!why.empty()) co_return refuse_client(session, why);
+    }
+    count_for_tenant(request->context);
+  } else if (session.is_authenticated) {
+    attend_quotas(request->context);
+  }
   auto begun = co_await api->begin(request->context, *body);
   if (!begun) co_return refuse(session, begun.error().message(), target);
+  if (is_of_tenant && fetches_records(api->key)) *begun = count_fetched_bytes(session, std::move(*begun));
   co_return finish_request(std::move(request), std::move(*begun));
 }
 

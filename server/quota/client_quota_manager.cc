@@ -1,21 +1,19 @@
 #include "server/quota/client_quota_manager.h"
 
-#include <algorithm>
-#include <unordered_map>
+#include <random>
 
 #include "server/config/broker_config.h"
+#include "server/quota/tenant_scheduler.h"
+#include "server/quota/thread_busy_time.h"
 #include "server/runtime/host_lookup.h"
 #include "server/runtime/log.h"
 #include "server/runtime/pool.h"
+#include "server/tenant/tenant.h"
 
 namespace muir::server {
 namespace {
 
 constexpr std::string_view kConnectionRate = "connection_creation_rate";
-
-// How long a share is kept after its last connection closed: a client that reconnects all the time must not get a new
-// lease each time.
-constexpr std::chrono::seconds kShareKept{60};
 
 using Name = std::optional<std::string>;
 
@@ -77,29 +75,19 @@ QuotaLimits default_limits(const ClientQuotasImage& quotas) {
 
 }  // namespace
 
-// The quotas and shares of one shard.
+// The quotas of one shard.
 struct ClientQuotaManager::ShardQuotas {
-  explicit ShardQuotas(QuotaWindows windows) : sensors(windows) {}
+  explicit ShardQuotas(Shard& shard) : tenants(shard, thread_busy_time, std::random_device{}()) {}
 
-  QuotaSensors sensors;  // The sensors of the entities that this shard owns.
   ClientQuotasImage quotas;
   LimitsPtr limits;  // The default quotas.  Null if no client has a quota.
   std::uint64_t version = 0;
-  // Shares of the entities that connections of this shard have used recently; at most QuotaSensors::kEntitiesMax.
-  std::unordered_map<QuotaEntity, std::shared_ptr<QuotaShare>> shares;
-  std::size_t shares_looked_at = 64;
-
-  void forget_unused(Instant now) {
-    std::erase_if(shares, [now](const auto& item) {
-      return item.second.use_count() == 1 && now - item.second->last_used() >= kShareKept;
-    });
-    shares_looked_at = 2 * shares.size() + 64;
-  }
+  TenantScheduler tenants;
 };
 
 ClientQuotaManager::Settings ClientQuotaManager::Settings::from(const BrokerConfig& config) {
-  return {.client = {config.quota_window_num, config.quota_window_size_seconds * 1000},
-          .controller = {config.controller_quota_window_num, config.controller_quota_window_size_seconds * 1000}};
+  return {{.client = {config.quota_window_num, config.quota_window_size_seconds * 1000},
+           .controller = {config.controller_quota_window_num, config.controller_quota_window_size_seconds * 1000}}};
 }
 
 ClientQuotaManager::ClientQuotaManager(std::vector<Shard*> shards, Pool& pool, Settings settings,
@@ -107,8 +95,9 @@ ClientQuotaManager::ClientQuotaManager(std::vector<Shard*> shards, Pool& pool, S
     : shards_(std::move(shards)),
       pool_(pool),
       apply_ip_rates_(std::move(apply_ip_rates)),
-      mutation_sensors_(settings.controller) {
-  for (std::size_t i = 0; i < shards_.size(); ++i) parts_.push_back(std::make_unique<ShardQuotas>(settings.client));
+      settings_(settings),
+      scope_(std::make_shared<QuotaScope>(shards_, settings, QuotaSensors::kEntitiesMax)) {
+  for (Shard* shard : shards_) parts_.push_back(std::make_unique<ShardQuotas>(*shard));
 }
 
 ClientQuotaManager::~ClientQuotaManager() = default;
@@ -144,26 +133,67 @@ ClientThrottle* ClientQuotaManager::attend(std::shared_ptr<ClientThrottle>& cach
   if (!cached) {
     if (on_shard.limits == nullptr) return nullptr;
     cached = std::make_shared<ClientThrottle>();
+    cached->scope_ = scope_;
   }
   if (!cached->is_of(on_shard.version, user, client_id)) {
     cached->version_ = on_shard.version;
     cached->user_ = user;
     cached->client_id_ = client_id;
-    resolve(on_shard, *cached);
+    resolve(on_shard.quotas, on_shard.limits.get(), *cached);
   }
   return on_shard.limits == nullptr ? nullptr : cached.get();
 }
 
-void ClientQuotaManager::resolve(ShardQuotas& on_shard, ClientThrottle& throttle) const {
+ClientThrottle* ClientQuotaManager::attend(std::shared_ptr<ClientThrottle>& cached,
+                                           const std::shared_ptr<const Tenant>& tenant, std::uint64_t version,
+                                           std::string_view user, std::string_view client_id) {
+  if (!cached) {
+    cached = std::make_shared<ClientThrottle>();
+    cached->share_ = parts_[Shard::current()->id().value]->tenants.share_of(budget_of(*tenant));
+    const std::shared_ptr<TenantBudget>& budget = cached->share_->meter().budget();
+    cached->scope_ = std::shared_ptr<QuotaScope>(budget, &budget->client_quotas);
+  }
+  ClientThrottle& throttle = *cached;
+  if (!throttle.is_of(version, user, client_id)) {
+    const TenantLimits& limits = tenant->settings().limits;
+    if (throttle.version_ != version) throttle.share_->budget().follow(limits, version);
+    if (throttle.request()) throttle.collect_time();
+    throttle.tenant_ = tenant;
+    throttle.version_ = version;
+    throttle.user_ = user;
+    throttle.client_id_ = client_id;
+    const ClientQuotasImage& quotas = tenant->access()->client_quotas;
+    const bool has_quotas = has_quotas_of_clients(quotas);
+    const QuotaLimits defaults = has_quotas ? default_limits(quotas) : QuotaLimits();
+    resolve(quotas, has_quotas ? &defaults : nullptr, throttle);
+    throttle.unlimited_in_ = has_quotas || has_rate_limit(limits) ? nullptr : tenant.get();
+    throttle.is_sampled_ = !throttle.request() && !limits.cpu_percent;
+    if (!throttle.request() && limits.cpu_percent) throttle.payer_ = throttle.share_->meter().exact_payer();
+  }
+  return throttle.unlimited_in_ == nullptr ? &throttle : nullptr;
+}
+
+std::shared_ptr<TenantBudget> ClientQuotaManager::budget_of(const Tenant& tenant) {
+  const std::lock_guard lock(budgets_mutex_);
+  if (auto budget = budgets_[tenant.usage().get()].lock()) return budget;
+  std::erase_if(budgets_, [](const auto& item) { return item.second.expired(); });
+  auto budget = std::make_shared<TenantBudget>(tenant.usage(), shards_, settings_);
+  budgets_[tenant.usage().get()] = budget;
+  return budget;
+}
+
+// `defaults` is null if no client has a quota.
+void ClientQuotaManager::resolve(const ClientQuotasImage& quotas, const QuotaLimits* defaults,
+                                 ClientThrottle& throttle) {
   QuotaLimits limits;
-  if (on_shard.limits != nullptr) {
+  if (defaults != nullptr) {
     const Name any, user = throttle.user_, client_id = throttle.client_id_;
-    limits = *on_shard.limits;
-    add_limits(on_shard.quotas, user, std::nullopt, limits);
-    add_limits(on_shard.quotas, user, any, limits);
-    add_limits(on_shard.quotas, user, client_id, limits);
-    add_limits(on_shard.quotas, any, client_id, limits);
-    add_limits(on_shard.quotas, std::nullopt, client_id, limits);
+    limits = *defaults;
+    add_limits(quotas, user, std::nullopt, limits);
+    add_limits(quotas, user, any, limits);
+    add_limits(quotas, user, client_id, limits);
+    add_limits(quotas, any, client_id, limits);
+    add_limits(quotas, std::nullopt, client_id, limits);
   }
   for (const QuotaType type : kAllQuotaTypes) {
     auto limit = limits.resolve(type, throttle.user_, throttle.client_id_);
@@ -172,23 +202,10 @@ void ClientQuotaManager::resolve(ShardQuotas& on_shard, ClientThrottle& throttle
       continue;
     }
     ClientThrottle::Part part;
-    if (limit) part = {share(on_shard, limit->entity), limit->bound};
+    if (limit) part = {throttle.scope_->share(limit->entity), limit->bound};
     throttle.parts_[static_cast<std::size_t>(type)] = std::move(part);
   }
-}
-
-std::shared_ptr<QuotaShare> ClientQuotaManager::share(ShardQuotas& on_shard, const QuotaEntity& entity) const {
-  const auto found = on_shard.shares.find(entity);
-  if (found != on_shard.shares.end()) return found->second;
-  if (on_shard.shares.size() >= on_shard.shares_looked_at) on_shard.forget_unused(Shard::current()->clock().now());
-  const bool has_room = on_shard.shares.size() < QuotaSensors::kEntitiesMax;
-  const QuotaEntity key = has_room ? entity : QuotaSensors::overflow_of(entity.type);
-  const std::size_t home = std::hash<QuotaEntity>{}(key) % shards_.size();
-  auto& share = on_shard.shares[key];
-  if (!share)
-    share = std::make_shared<QuotaShare>(key, *shards_[home], parts_[home]->sensors,
-                                         std::max<std::size_t>(1, shards_.size() - 1));
-  return share;
+  throttle.payer_ = throttle.request() ? throttle.account_.get() : nullptr;
 }
 
 Task<std::string> ClientQuotaManager::address_of_host(std::string host) const {

@@ -3,32 +3,32 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <mutex>
 #include <string>
 #include <string_view>
+#include <unordered_map>
 #include <vector>
 
 #include "server/metadata/metadata_publisher.h"
 #include "server/quota/client_throttle.h"
 #include "server/quota/ip_connection_rates.h"
 #include "server/quota/quota_limits.h"
-#include "server/quota/quota_sensors.h"
+#include "server/quota/quota_scope.h"
 #include "server/runtime/shard.h"
 
 namespace muir::server {
 
 struct BrokerConfig;
 class Pool;
+class TenantBudget;
+struct TenantUsage;
 
 // Enforces the cluster's client quotas.  Follows the metadata and finds the quotas that apply to each connection.  Each
-// data shard has its own part.  The sensor of an entity lives on one of these shards, the sensors of controller
-// mutations on the controller's shard.
+// data shard has its own part.  The clients of a tenant get the tenant's limits and its own client quotas instead.
 // Created before the shards run; outlives every connection.
 class ClientQuotaManager final : public MetadataSubscriber {
  public:
-  struct Settings {
-    QuotaWindows client;      // quota.window.num, quota.window.size.seconds
-    QuotaWindows controller;  // controller.quota.window.num, controller.quota.window.size.seconds
-
+  struct Settings : QuotaScope::Windows {
     static Settings from(const BrokerConfig& config);
   };
   // Called on the first shard when the connection rates of IP addresses change.
@@ -45,26 +45,31 @@ class ClientQuotaManager final : public MetadataSubscriber {
   // shard.
   ClientThrottle* attend(std::shared_ptr<ClientThrottle>& cached, std::string_view user, std::string_view client_id);
 
-  // Returns the token buckets of controller mutations.  Call it on the controller's shard.
-  QuotaSensors& mutation_sensors() { return mutation_sensors_; }
+  // The same for a client of `tenant`, which is from this version of the TenantSet.  Returns null if the tenant has
+  // neither rate limits nor client quotas.  `cached` is never null afterwards, and has a tenant_share().
+  ClientThrottle* attend(std::shared_ptr<ClientThrottle>& cached, const std::shared_ptr<const Tenant>& tenant,
+                         std::uint64_t version, std::string_view user, std::string_view client_id);
 
  private:
   struct ShardQuotas;
   using LimitsPtr = std::shared_ptr<const QuotaLimits>;
 
   Task<void> use(ShardQuotas& on_shard, LimitsPtr limits, std::uint64_t version);
-  void resolve(ShardQuotas& on_shard, ClientThrottle& throttle) const;
-  std::shared_ptr<QuotaShare> share(ShardQuotas& on_shard, const QuotaEntity& entity) const;
+  static void resolve(const ClientQuotasImage& quotas, const QuotaLimits* defaults, ClientThrottle& throttle);
+  std::shared_ptr<TenantBudget> budget_of(const Tenant& tenant);
   Task<std::string> address_of_host(std::string host) const;
   Task<void> apply_ip_rates(const MetadataImage& image);
 
   const std::vector<Shard*> shards_;
   Pool& pool_;
   const ApplyIpRates apply_ip_rates_;
-  QuotaSensors mutation_sensors_;
+  const Settings settings_;
+  const std::shared_ptr<QuotaScope> scope_;          // For clients without a tenant.
   std::vector<std::unique_ptr<ShardQuotas>> parts_;  // One part per shard.
   std::uint64_t version_ = 0;                        // The version applied last.  Used on the first shard.
   IpConnectionRates ip_rates_;
+  std::mutex budgets_mutex_;  // Taken once for each connection of a tenant.
+  std::unordered_map<const TenantUsage*, std::weak_ptr<TenantBudget>> budgets_;
 };
 
 }  // namespace muir::server

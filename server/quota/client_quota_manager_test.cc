@@ -5,7 +5,9 @@
 
 #include <gtest/gtest.h>
 
+#include "server/quota/tenant_scheduler.h"
 #include "server/runtime/pool.h"
+#include "server/tenant/tenant.h"
 
 namespace muir::server {
 namespace {
@@ -73,7 +75,19 @@ class ClientQuotaManagerTest : public testing::Test {
     std::string user;
     std::string client_id;
     std::shared_ptr<ClientThrottle> throttle;
+    std::shared_ptr<const Tenant> tenant{};
+    std::uint64_t version = 1;  // The version of the TenantSet.
   };
+
+  // Returns a tenant with the client quotas that the cluster has now.
+  std::shared_ptr<const Tenant> tenant(TenantLimits limits = {},
+                                       std::shared_ptr<TenantUsage> usage = std::make_shared<TenantUsage>()) const {
+    TenantSettings settings;
+    settings.name = settings.secret = "acme";
+    settings.limits = limits;
+    return std::make_shared<const Tenant>(Tenant::Parts{settings, std::make_shared<const MetadataImage>(*image),
+                                                        std::make_shared<const NodeNumbers>(), std::move(usage)});
+  }
 
   std::int64_t produce(Client& client, double bytes) {
     std::int64_t throttle_ms = 0;
@@ -82,7 +96,9 @@ class ClientQuotaManagerTest : public testing::Test {
   }
 
   Task<void> produce_there(Client& client, double bytes, std::int64_t& throttle_ms) {
-    ClientThrottle* throttle = manager->attend(client.throttle, client.user, client.client_id);
+    ClientThrottle* throttle =
+        client.tenant ? manager->attend(client.throttle, client.tenant, client.version, client.user, client.client_id)
+                      : manager->attend(client.throttle, client.user, client.client_id);
     if (throttle != nullptr && throttle->produce()) throttle_ms = co_await throttle->produce().record(bytes);
   }
 
@@ -217,6 +233,56 @@ TEST_F(ClientQuotaManagerTest, CountsTheRequestsOfShortConnections) {
     throttled = produce(client, 100);
   }
   EXPECT_GT(throttled, 0);
+}
+
+TEST_F(ClientQuotaManagerTest, DoesNotApplyTheQuotasOfTheOperatorToATenant) {
+  Client client{0, "u", "c", {}, tenant()};
+  set({{"user", "u"}}, "producer_byte_rate", 1000);
+  EXPECT_EQ(produce(client, 1e9), 0);
+  EXPECT_TRUE(client.throttle->is_unlimited_in(client.tenant.get()));
+}
+
+TEST_F(ClientQuotaManagerTest, SharesASensorOnlyWithinATenant) {
+  set({{"user", "u"}}, "producer_byte_rate", 1000);
+  Client flooding{0, "u", "c", {}, tenant()};
+  Client colleague{1, "u", "c", {}, flooding.tenant};
+  Client neighbour{1, "u", "c", {}, tenant()};
+  Client of_operator{1, "u", "c", {}};
+  EXPECT_GT(produce(flooding, 1e9), 0);
+  EXPECT_GT(produce(colleague, 100), 0);
+  EXPECT_EQ(produce(neighbour, 100), 0);
+  EXPECT_EQ(produce(of_operator, 100), 0);
+}
+
+TEST_F(ClientQuotaManagerTest, LimitsTheSensorsOfEachTenant) {
+  set({{"client-id", std::nullopt}}, "producer_byte_rate", 1000);
+  Client client{0, "u", "", {}, tenant()};
+  for (std::size_t i = 0; i <= TenantBudget::kEntitiesMax; ++i) {
+    client.client_id = std::to_string(i);
+    produce(client, 1e9);
+  }
+  client.client_id = "new";
+  EXPECT_GT(produce(client, 100), 0) << "it shares the sensor of all who found no room";
+  Client neighbour{0, "u", "new", {}, tenant()};
+  EXPECT_EQ(produce(neighbour, 100), 0);
+}
+
+TEST_F(ClientQuotaManagerTest, KeepsOneBudgetWithTheNewestLimitsForAllShards) {
+  TenantLimits before, after;
+  before.produce_bytes_per_second = 1000;
+  after.produce_bytes_per_second = 2000;
+  Client early{0, "u", "c", {}, tenant(before)};
+  Client late{1, "other", "c", {}, early.tenant};
+  produce(early, 0);
+  const TenantBudget& budget = early.throttle->tenant_share()->budget();
+  EXPECT_EQ(budget.produce.rate(), 1000);
+
+  early.tenant = tenant(after, early.tenant->usage());
+  early.version = 2;
+  produce(early, 0);
+  produce(late, 0);
+  EXPECT_EQ(&late.throttle->tenant_share()->budget(), &budget);
+  EXPECT_EQ(budget.produce.rate(), 2000);
 }
 
 TEST_F(ClientQuotaManagerTest, AppliesConnectionRatesOfAddresses) {

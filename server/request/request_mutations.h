@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 
 #include "server/controller/mutation_quota.h"
@@ -25,7 +26,7 @@ class RequestMutations final : public MutationQuota {
   std::int64_t throttle_ms(Instant now) const;
 
  private:
-  ClientQuotaManager* quotas_;
+  std::shared_ptr<QuotaScope> scope_;
   std::optional<QuotaLimits::Limit> limit_;  // Nullopt: the client has no limit.
   QuotaSensor::Mode mode_;
   std::int64_t throttle_ms_ = 0;

@@ -112,6 +112,7 @@ std::map<std::string_view, ReadValue> readers_for(TenantSettings& settings) {
       {"max.partitions", number(limits.partitions, 0)},
       {"max.produce.bytes.per.second", number(limits.produce_bytes_per_second, 1)},
       {"max.stored.bytes", number(limits.stored_bytes, 1)},
+      {"max.topic.mutations.per.second", number(limits.mutations_per_second, 1)},
       {"max.topics", number(limits.topics, 0)},
       {"num.partitions", number(settings.num_partitions, 1, std::numeric_limits<std::int32_t>::max())},
       {"principals", principals(settings.principals)},

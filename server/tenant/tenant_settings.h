@@ -26,8 +26,9 @@ struct TenantLimits {
   std::optional<std::int64_t> connections;   // On each broker or proxy, like the following ones.
   std::optional<std::int64_t> produce_bytes_per_second;
   std::optional<std::int64_t> fetch_bytes_per_second;
-  std::optional<std::int64_t> cpu_percent;  // 100 is one thread.
-  std::int64_t weight = 1;                  // Its share, relative to the others, when the machine is full.
+  std::optional<std::int64_t> cpu_percent;           // 100 is one thread.
+  std::optional<std::int64_t> mutations_per_second;  // Topics created, extended and deleted.
+  std::int64_t weight = 1;                           // Its share, relative to the others, when the machine is full.
 
   bool operator==(const TenantLimits&) const = default;
 };
