@@ -66,9 +66,13 @@ muir_library(server/coordinator/transaction DEPENDS wire/base wire/codec wire/sc
 muir_library(server/coordinator DEPENDS wire/base wire/codec wire/schema wire/record storage/log server/runtime server/config
              server/transport server/metadata server/replica server server/coordinator/state_machine server/coordinator/group
              server/coordinator/transaction)
+muir_library(server/tenant/store DEPENDS wire/base wire/codec wire/schema wire/record auth/sasl server/runtime server/config
+             server/transport server/metadata server/controller server/replica server/tenant)
 muir_library(server/request DEPENDS wire/base wire/codec wire/schema storage/disk auth/acl server/runtime server/transport
              server/config server/metadata server/audit server/tenant server/quota server/quorum server/controller
-             server/replica server)
+             server/replica server server/tenant/store)
+muir_library(server/tenant/upkeep DEPENDS wire/base server/runtime server/metadata server/replica server/coordinator
+             server/coordinator/transaction server/tenant server/tenant/store server/request)
 muir_library(server/coordinator/requests DEPENDS wire/base storage/log server/metadata server/replica server
              server/coordinator server/coordinator/transaction server/request)
 muir_library(server/login DEPENDS wire/base wire/codec wire/schema auth/acl auth/sasl server/runtime server/config
@@ -80,9 +84,12 @@ muir_handlers(server/handlers DEPENDS wire/codec wire/schema wire/record storage
               server/metadata server/quota server/quorum server/controller server/replica server/fetching server server/coordinator
               server/coordinator/requests server/tenant server/request server/login server/net
               TEST_DEPENDS auth/acl server/transport server/audit)
+muir_library(server/tenant/handlers DEPENDS wire/base wire/codec wire/schema server/runtime server/metadata server/tenant
+             server/request LINK server_handlers)
 muir_library(server/process DEPENDS wire/base wire/schema storage/disk storage/log auth/acl server/runtime server/transport
              server/config server/metadata server/audit server/quota server/quorum server/controller server/replica server/fetching
-             server/coordinator server/request server/login server/net server/handlers server/encryption)
+             server/coordinator server/request server/login server/net server/handlers server/encryption
+             server/tenant/upkeep server/tenant/handlers)
 muir_library(server/cli/client DEPENDS wire/base auth/tls server/runtime server/transport server/config)
 muir_library(server/cli/command_line DEPENDS wire/base wire/record PRIVATE_LINK CLI11::CLI11)
 # It runs once, and takes half as long again to compile with -O2.

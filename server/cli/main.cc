@@ -10,6 +10,7 @@
 #include "server/cli/produce_command.h"
 #include "server/cli/recover_quorum.h"
 #include "server/cli/run_format.h"
+#include "server/cli/tenant_command.h"
 #include "server/process/configuration_file.h"
 #include "server/process/run_broker.h"
 #include "server/process/version.h"
@@ -126,6 +127,7 @@ int main(int argc, char** argv) {
   const server::ProduceCommand produce(program);
   const server::ConsumeCommand consume(program);
   const server::BenchCommand bench(program);
+  const server::TenantCommand tenant(program);
   const server::Command random_uuid = program.add_command("random-uuid", "Print an id for a new cluster");
 
   if (const auto exit_code = command_line.parse(argc, argv)) return *exit_code;
@@ -138,6 +140,7 @@ int main(int argc, char** argv) {
   if (produce.was_chosen()) return produce.run();
   if (consume.was_chosen()) return consume.run();
   if (bench.was_chosen()) return bench.run();
+  if (tenant.was_chosen()) return tenant.run();
   if (random_uuid.was_chosen()) fmt::print("{}\n", muir::Uuid::random().to_string());
   return 0;
 }

@@ -52,7 +52,7 @@ class Findings {
     if (name.starts_with(kListenerPrefix)) return add_of_listener(name, text);
     const ConfigKey* key = find_broker_key(name);
     const bool is_plugins = std::ranges::find(plugin_keys(), name, &ConfigKey::name) != plugin_keys().end();
-    if (is_plugins) return;
+    if (is_plugins || name.starts_with("muir.tenant.")) return;
     if (key == nullptr || is_dynamic_only(name))
       unknown_.push_back(key == nullptr ? name + suggest_broker_key(name) : name);
     else if ((!is_used(*key) || names_foreign_class(*key, text)) && !asks_for_nothing(*key, text))

@@ -74,6 +74,10 @@ constexpr ConfigKey kMuirKeys[] = {
     {"muir.tenants.listeners", LIST, "", any_value(), MEDIUM, read_only, honoured,
      "The listeners whose clients belong to tenants. A client there that no tenant admits is refused. All other "
      "listeners are the operator's. Without a value there are no tenants."},
+    {"muir.tenants.usage.interval.ms", LONG, "5000", at_least(100), LOW, read_only, honoured,
+     "How often the broker stores the usage figures of its tenants. `max.stored.bytes` takes effect with these "
+     "figures, "
+     "and a crash loses those of the last interval."},
     {"muir.unauthenticated.request.max.bytes", INT, "524288", at_least(1), MEDIUM, read_only, honoured,
      "The largest request that a connection may send before its client has logged in."},
 };

@@ -45,6 +45,12 @@ Hosts host_names(const Request& request) {
   return hosts;
 }
 
+bool names_an_address(const Request& request) {
+  return std::ranges::any_of(request.entries, [](const auto& entry) {
+    return std::ranges::any_of(entry.entity, [](const auto& part) { return part.entity_type == "ip"; });
+  });
+}
+
 // Returns the hosts that cannot be resolved.  Blocks, so it runs on a thread of the pool.
 Hosts unknown_among(Hosts hosts) {
   std::size_t lookups = 0;
@@ -59,6 +65,11 @@ Hosts unknown_among(Hosts hosts) {
 Task<Response> handle(RequestContext& ctx, const Request& request) {
   if (!ctx.may_cluster(auth::Operation::ALTER_CONFIGS)) {
     co_return refuse(ctx, request, ApiError::with_default_message(ErrorCode::CLUSTER_AUTHORIZATION_FAILED));
+  }
+  if (ctx.session().tenant != nullptr && names_an_address(request)) {
+    co_return refuse(
+        ctx, request,
+        {ErrorCode::POLICY_VIOLATION, "Only the operator of this cluster can set quotas of IP addresses."});
   }
   Hosts unknown = host_names(request);
   if (!unknown.empty()) {

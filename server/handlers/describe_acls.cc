@@ -29,13 +29,13 @@ Response refuse(ErrorCode error, std::string_view message) {
 Task<Response> handle(RequestContext& ctx, const wire::DescribeAclsRequest& request) {
   if (!ctx.may_cluster(auth::Operation::DESCRIBE))
     co_return refuse(ErrorCode::CLUSTER_AUTHORIZATION_FAILED, kNeedsDescribe);
-  if (!ctx.services().authorizer.is_configured())
+  if (!ctx.authorizer().is_configured())
     co_return refuse(ErrorCode::SECURITY_DISABLED, "No Authorizer is configured on the broker");
 
   const auth::AclFilter filter = acl_filter(request);
   using Pattern = std::tuple<auth::ResourceType, std::string_view, auth::PatternType>;
   std::map<Pattern, std::vector<Response::AclDescription>> by_pattern;
-  for (const auto& [id, acl] : ctx.image().acls.all()) {
+  for (const auto& [id, acl] : ctx.access_image().acls.all()) {
     if (ctx.budget.is_spent(1)) co_await ctx.budget.next();
     if (!filter.matches(*acl)) continue;
     auto& described = by_pattern[{acl->resource_type, acl->resource_name, acl->pattern_type}].emplace_back();

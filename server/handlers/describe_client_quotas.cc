@@ -105,7 +105,7 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
 
   Response response;
   auto& entries = response.entries.emplace();
-  for (const auto& [entity, quotas] : ctx.image().client_quotas.all()) {
+  for (const auto& [entity, quotas] : ctx.access_image().client_quotas.all()) {
     if (ctx.budget.is_spent(1)) co_await ctx.budget.next();
     if (!filter.matches(entity)) continue;
     auto& entry = entries.emplace_back();

@@ -16,6 +16,7 @@
 #include "server/request/effective_config.h"
 #include "server/request/serve.h"
 #include "server/request/services.h"
+#include "server/request/tenant_administration.h"
 #include "server/runtime/loggers.h"
 #include "wire/schema/describe_configs_request.h"
 #include "wire/schema/describe_configs_response.h"
@@ -242,6 +243,7 @@ void write(const ConfigEntry& entry, const Request& request, Described& result) 
 // DescribeConfigs (API key 32): returns the settings of topics, brokers, groups and client-metrics subscriptions, with
 // the source of each value (KIP-226), and the levels of loggers (KIP-412).  Versions 1-4.
 Task<Response> handle(RequestContext& ctx, const Request& request) {
+  if (is_about_a_tenant(ctx, request)) co_return co_await describe_tenant(ctx, request);
   Response response;
   if (!std::ranges::all_of(request.resources, names_known_type)) co_return refuse_all(ctx, request);
   const auto descriptions = std::make_shared<Descriptions>(ctx);

@@ -20,7 +20,7 @@ constexpr std::int8_t kMechanisms[] = {1, 2};  // SCRAM-SHA-256, SCRAM-SHA-512.
 std::map<std::string, int> requested_users(RequestContext& ctx, const Request& request) {
   std::map<std::string, int> users;
   if (!request.users || request.users->empty()) {
-    for (const auto& [key, credential] : ctx.image().scram.all()) users[key.user] = 1;
+    for (const auto& [key, credential] : ctx.access_image().scram.all()) users[key.user] = 1;
   } else {
     for (const auto& user : *request.users) ++users[std::string(user.name)];
   }
@@ -70,7 +70,7 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
       continue;
     }
     for (const std::int8_t mechanism : kMechanisms) {
-      const auto* credential = ctx.image().scram.all().find(ScramKey{mechanism, user});
+      const auto* credential = ctx.access_image().scram.all().find(ScramKey{mechanism, user});
       if (credential != nullptr)
         result.credential_infos.push_back({.mechanism = mechanism, .iterations = (*credential)->iterations});
     }

@@ -5,6 +5,7 @@
 #include "server/request/large_request.h"
 #include "server/request/logger_levels.h"
 #include "server/request/serve.h"
+#include "server/request/tenant_administration.h"
 #include "server/to_wire.h"
 #include "wire/schema/incremental_alter_configs_request.h"
 #include "wire/schema/incremental_alter_configs_response.h"
@@ -60,6 +61,7 @@ Screened<Request> screen_loggers(const Request& request, const LoggerChange& cha
 // subscriptions (KIP-339), and levels of loggers (KIP-412).  Versions 0-1.  A broker checks the request before it
 // forwards it to the controller.
 Task<Response> handle(RequestContext& ctx, const Request& request) {
+  if (is_about_a_tenant(ctx, request)) co_return co_await alter_tenant(ctx, request);
   const LoggerChange change = change_loggers(ctx, request.validate_only);
   std::optional<BrokerConfig> wanted;
   Screened<Request> screened;

@@ -1,5 +1,6 @@
 #include "server/coordinator/requests/offset_committer.h"
 #include "server/coordinator/requests/verification.h"
+#include "server/coordinator/transaction_coordinator.h"
 #include "server/request/serve.h"
 #include "server/request/topic_lookup.h"
 #include "server/to_wire.h"
@@ -19,6 +20,28 @@ constexpr std::int16_t kFirstWithAbortable = 4;
 constexpr std::int16_t kFirstOfTransactionsV2 = 5;
 constexpr std::int16_t kFirstWithTopicIds = 6;  // KIP-1319, which also adds GROUP_ID_NOT_FOUND.
 
+// All tenants share the partitions of __consumer_offsets, and a partition trusts a producer id that has an open
+// transaction there.  So the coordinator first has to confirm that the id is that of the tenant's transactional id.
+Task<ErrorCode> check_owner(RequestContext& ctx, TransactionalProducer who, PartitionId index) {
+  who.version = TransactionVersion::v0;  // Verifies, and adds nothing.
+  const PartitionSet partitions{{kOffsetsTopic.name, index.value}};
+  const PartitionErrors errors = co_await ctx.services().broker().transactions.ask_coordinator(who, partitions);
+  switch (const ErrorCode error = errors.begin()->second) {
+    // The coordinator returns these only after it has compared the id.
+    case ErrorCode::PRODUCER_FENCED:
+    case ErrorCode::INVALID_PRODUCER_EPOCH:
+    case ErrorCode::CONCURRENT_TRANSACTIONS:
+    case ErrorCode::TRANSACTION_ABORTABLE:
+    case ErrorCode::INVALID_TXN_STATE:
+      co_return ErrorCode::NONE;
+    case ErrorCode::NETWORK_EXCEPTION:
+    case ErrorCode::NOT_COORDINATOR:
+      co_return ErrorCode::COORDINATOR_LOAD_IN_PROGRESS;
+    default:
+      co_return error;
+  }
+}
+
 // Verifies the group's partition of __consumer_offsets, then commits.
 Task<PartitionCodes> commit(RequestContext& ctx, const Request& request, Committer& committer) {
   if (request.group_id.empty()) co_return PartitionCodes{ErrorCode::INVALID_GROUP_ID};
@@ -26,9 +49,13 @@ Task<PartitionCodes> commit(RequestContext& ctx, const Request& request, Committ
       request.transactional_id,
       {ProducerId{request.producer_id}, request.producer_epoch},
       ctx.api_version >= kFirstOfTransactionsV2 ? TransactionVersion::v2 : TransactionVersion::v0};
+  const PartitionId index = ctx.services().broker().groups.partition_of(ctx.image(), request.group_id);
+  if (ctx.session().tenant != nullptr) {
+    const ErrorCode error = co_await check_owner(ctx, who, index);
+    if (error != ErrorCode::NONE) co_return PartitionCodes{error};
+  }
   if (!is_verified(ctx, who.version)) co_return co_await committer.commit(InTransaction{who.producer});
 
-  const PartitionId index = ctx.services().broker().groups.partition_of(ctx.image(), request.group_id);
   const auto key = find_partition(ctx.image().topics.find(kOffsetsTopic.view()), index.value);
   if (!key) co_return PartitionCodes{ErrorCode::COORDINATOR_NOT_AVAILABLE};
   TransactionalWrite write{*key, kOffsetsTopic.name};

@@ -4,6 +4,7 @@
 #include <fmt/ranges.h>
 
 #include "server/config/delegation_token_config.h"
+#include "server/process/broker_tenants.h"
 #include "server/process/version.h"
 #include "server/quorum/snapshot_writer.h"
 #include "server/runtime/log.h"
@@ -71,6 +72,11 @@ ConfigResult<> Node::open() {
   shared_.publisher.subscribe(quotas_);
   shared_.publisher.subscribe(dynamic_config_);
   make_services();
+  if (broker_) {
+    auto tenants = BrokerTenants::open(shared_, *services_);
+    if (!tenants) return tenants.error();
+    tenants_ = std::move(*tenants);
+  }
   if (controller_ && config.muir_fast_failure_detection) {
     dead_brokers_.emplace(shared_, controller_->service());
     controller_->service().on_active = [this] { dead_brokers_->became_active(); };
@@ -114,6 +120,7 @@ ConfigResult<> Node::start_roles() {
   SharedServer::run_on(first, [this, &outcome] { return join_cluster(outcome); });
   if (!needs_others) SharedServer::run_on(first, [this] { return start_listeners(Kind::controller); });
   if (outcome && controller_) SharedServer::run_on(first, [this] { return join_quorum(); });
+  if (outcome && tenants_) SharedServer::run_on(first, [this] { return tenants_->start(); });
   return outcome;
 }
 
@@ -178,6 +185,7 @@ Task<void> Node::reconfigure(DynamicBrokerConfig::ConfigPtr config) {
 // need until now.
 Task<void> Node::stop_roles() {
   membership_.stop();
+  if (tenants_) co_await tenants_->stop();
   const bool has_others = shared_.publisher.published()->cluster.brokers().size() > 1;
   if (broker_ && has_others) co_await broker_->hand_over();
   if (broker_) co_await broker_->stop_coordinators();

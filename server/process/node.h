@@ -21,6 +21,8 @@
 
 namespace muir::server {
 
+class BrokerTenants;
+
 // One node of a cluster, from its configuration to a clean stop.  It runs the controller and the broker that
 // process.roles names, and their listeners.
 // Owner: the main thread, which calls start(), waits for a signal, and calls stop().
@@ -70,6 +72,7 @@ class Node {
   const ApiTable apis_{all_apis(), shared_.config->unstable_api_versions_enable};
   std::optional<NodeServices> node_services_;
   std::unique_ptr<Services> services_;
+  std::unique_ptr<BrokerTenants> tenants_;  // Null unless the node is a broker with tenants.
   bool has_started_ = false;
 };
 

@@ -4,7 +4,6 @@
 
 #include "server/errc.h"
 #include "server/request/request_context.h"
-#include "server/request/services.h"
 #include "wire/schema/create_acls_request.h"
 #include "wire/schema/delete_acls_request.h"
 #include "wire/schema/describe_acls_request.h"
@@ -23,7 +22,7 @@ bool has_unknown(const Filter& filter) {
 std::optional<AclRefusal> refusal_to_change_acls(RequestContext& ctx) {
   if (!ctx.may_cluster(auth::Operation::ALTER))
     return AclRefusal{wire::ErrorCode::CLUSTER_AUTHORIZATION_FAILED, "Request needs ALTER permission."};
-  if (!ctx.services().authorizer.is_configured())
+  if (!ctx.authorizer().is_configured())
     return AclRefusal{wire::ErrorCode::SECURITY_DISABLED, "No Authorizer is configured."};
   return std::nullopt;
 }

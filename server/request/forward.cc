@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <cstdint>
 
+#include "server/tenant/store/tenant_store.h"
+
 namespace muir::server {
 
 using auth::Operation;
@@ -13,6 +15,35 @@ namespace {
 // client that creates a topic and uses it at once could get an error for an unknown topic.  After the limit the
 // response is sent anyway, because it is correct.
 constexpr std::chrono::milliseconds kPublishPatience{500};
+
+bool changes_access(wire::ApiKey api) {
+  return api == wire::ApiKey::CREATE_ACLS || api == wire::ApiKey::DELETE_ACLS ||
+         api == wire::ApiKey::ALTER_USER_SCRAM_CREDENTIALS || api == wire::ApiKey::ALTER_CLIENT_QUOTAS;
+}
+
+// The controller knows neither the users of a tenant nor its ACLs.  The tenant's own store decides about those.  All
+// else has been authorized by this broker, which sends it as a request of its own.
+Task<Result<ControllerReply>> decide_for_tenant(RequestContext& ctx, ControllerMessages messages,
+                                                ControllerRequest surroundings) {
+  Services& services = ctx.services();
+  if (!changes_access(messages.elsewhere.api_key()))
+    co_return co_await services.node().controller.send(messages, surroundings);
+  TenantStore& store = *services.broker().tenant_store;
+  const std::string tenant = ctx.session().tenant->name();
+  const auto change = [&] { return store.change_access(tenant, messages.here, surroundings); };
+  auto texts = co_await call(*services.shards.front(), change);
+  if (!texts) co_return texts.error();
+  co_return ControllerReply{std::make_shared<const Texts>(std::move(*texts)), std::nullopt};
+}
+
+Task<Result<ControllerReply>> decide(RequestContext& ctx, ControllerMessages messages, ControllerRequest surroundings) {
+  const Session& session = ctx.session();
+  if (session.tenant != nullptr) return decide_for_tenant(ctx, messages, surroundings);
+  ControllerChannel& controller = ctx.services().node().controller;
+  // A controller that is not active refuses: the broker or the tool then asks the active one.
+  if (session.is_controller_listener) return controller.decide(messages, surroundings);
+  return controller.forward(messages, surroundings, {session.principal, session.client_host, ctx.client_id});
+}
 
 }  // namespace
 
@@ -60,12 +91,7 @@ Task<Result<void>> forward(RequestContext& ctx, ControllerMessages messages,
   surroundings.unknown_hosts = unknown_hosts;
   surroundings.mutation_quota = mutations;
   surroundings.principal = &ctx.session().principal;
-  const RemoteController::Client client{ctx.session().principal, ctx.session().client_host, ctx.client_id};
-  // A controller that is not active refuses: the broker or the tool then asks the active one.
-  ControllerChannel& controller = ctx.services().node().controller;
-  auto deciding = ctx.session().is_controller_listener ? controller.decide(messages, surroundings)
-                                                       : controller.forward(messages, surroundings, client);
-  auto reply = co_await deciding;
+  auto reply = co_await decide(ctx, messages, surroundings);
   if (mutations != nullptr) {
     const Instant now = ctx.services().clock.now();
     ctx.throttle_time_ms = static_cast<std::int32_t>(std::min<std::int64_t>(mutations->throttle_ms(now), INT32_MAX));

@@ -1,0 +1,48 @@
+#include "server/process/broker_tenants.h"
+
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "server/tenant/handlers/tenant_apis.h"
+
+namespace muir::server {
+namespace {
+
+constexpr std::chrono::seconds kLoadingPatience{10};
+
+NodeDialer dialer_for(SharedServer& shared) {
+  NodeDialer::Settings settings;
+  settings.client_id = fmt::format("broker-{}-tenants", shared.config->node_id.value);
+  settings.setup_timeout = shared.config->socket_connection_setup_timeout_ms;
+  return {*shared.shards.front(), &shared.pool, shared.broker_security, std::move(settings)};
+}
+
+}  // namespace
+
+ConfigResult<std::unique_ptr<BrokerTenants>> BrokerTenants::open(SharedServer& shared, Services& services) {
+  auto configured = configured_tenants(*shared.config);
+  if (!configured) return configured.error();
+  if (tenant_listeners(*shared.config).empty()) return std::unique_ptr<BrokerTenants>();
+  return std::unique_ptr<BrokerTenants>(new BrokerTenants(shared, services, std::move(*configured)));
+}
+
+BrokerTenants::BrokerTenants(SharedServer& shared, Services& services, std::vector<TenantChange> configured)
+    : shared_(shared),
+      apis_(tenant_apis(services.apis)),
+      cache_(shared.shards.size(), tenant_listeners(*shared.config)),
+      store_({*shared.config, shared.publisher, services.broker().replicas, cache_, shared.pool}, dialer_for(shared)) {
+  services.tenants = &cache_;
+  services.tenant_apis = &apis_;
+  services.broker().tenant_store = &store_;
+  upkeep_.emplace(services, std::move(configured));
+}
+
+Task<void> BrokerTenants::start() {
+  upkeep_->start();
+  const bool is_alone = shared_.publisher.published()->cluster.brokers().size() == 1 &&
+                        shared_.config->offsets_topic_replication_factor == 1;
+  if (is_alone) co_await upkeep_->until_ready(kLoadingPatience);
+}
+
+}  // namespace muir::server

@@ -1,0 +1,59 @@
+#include "server/tenant/broker_keys.h"
+
+#include <algorithm>
+
+#include "server/config/config_text.h"
+
+namespace muir::server {
+namespace {
+
+constexpr std::string_view kShown[] = {
+    "auto.create.topics.enable",
+    "compression.type",
+    "connections.max.idle.ms",
+    "default.replication.factor",
+    "delete.topic.enable",
+    "fetch.max.bytes",
+    "group.initial.rebalance.delay.ms",
+    "group.max.session.timeout.ms",
+    "group.max.size",
+    "group.min.session.timeout.ms",
+    "log.cleaner.delete.retention.ms",
+    "log.cleaner.max.compaction.lag.ms",
+    "log.cleaner.min.compaction.lag.ms",
+    "log.cleanup.policy",
+    "log.message.timestamp.after.max.ms",
+    "log.message.timestamp.before.max.ms",
+    "log.message.timestamp.type",
+    "log.retention.bytes",
+    "log.retention.hours",
+    "log.retention.minutes",
+    "log.retention.ms",
+    "log.roll.hours",
+    "log.roll.ms",
+    "log.segment.bytes",
+    "message.max.bytes",
+    "min.insync.replicas",
+    "num.partitions",
+    "offset.metadata.max.bytes",
+    "offsets.retention.minutes",
+    "producer.id.expiration.ms",
+    "socket.request.max.bytes",
+    "transaction.max.timeout.ms",
+    "transactional.id.expiration.ms",
+    "unclean.leader.election.enable",
+};
+
+}  // namespace
+
+bool is_shown_to_tenants(std::string_view broker_key) {
+  return std::ranges::find(kShown, broker_key) != std::end(kShown);
+}
+
+bool is_kept_from_tenants(std::string_view topic_key, std::optional<std::string_view> value) {
+  if (topic_key == "preallocate") return to_lower(trim(value.value_or(""))) == "true";
+  return topic_key == "file.delete.delay.ms" || topic_key == "internal.segment.bytes" ||
+         topic_key.ends_with(".replication.throttled.replicas");
+}
+
+}  // namespace muir::server

@@ -1,0 +1,16 @@
+#pragma once
+
+#include <optional>
+#include <string_view>
+
+namespace muir::server {
+
+// Returns whether a tenant may see this key of a broker.  These are the defaults and limits that clients and tools ask
+// for; none has an address, a path, a name or a secret.
+bool is_shown_to_tenants(std::string_view broker_key);
+
+// Returns whether only the operator may give a topic this setting.  With these a tenant could use disk space that its
+// limit does not count, or change how the operator moves replicas.
+bool is_kept_from_tenants(std::string_view topic_key, std::optional<std::string_view> value);
+
+}  // namespace muir::server

@@ -1,0 +1,65 @@
+#pragma once
+
+#include <optional>
+#include <string_view>
+
+#include "server/request/request_context.h"
+#include "wire/base/task.h"
+#include "wire/codec/error_code.h"
+
+namespace muir::wire {
+struct AlterConfigsRequest;
+struct AlterConfigsResponse;
+struct CreatePartitionsRequest;
+struct CreatePartitionsResponse;
+struct CreateTopicsRequest;
+struct CreateTopicsResponse;
+struct DeleteTopicsRequest;
+struct DeleteTopicsResponse;
+struct DescribeConfigsRequest;
+struct DescribeConfigsResponse;
+struct DescribeLogDirsRequest;
+struct DescribeLogDirsResponse;
+struct ElectLeadersRequest;
+struct ElectLeadersResponse;
+struct IncrementalAlterConfigsRequest;
+struct IncrementalAlterConfigsResponse;
+struct MetadataRequest;
+struct MetadataResponse;
+}  // namespace muir::wire
+
+namespace muir::server {
+
+// The handlers of server/handlers that those of tenants call for the part of a request that the tenant may have done.
+// A controller on another node does not know the tenant's ACLs, so the caller has to authorize that part.
+Task<wire::AlterConfigsResponse> handle(RequestContext& ctx, const wire::AlterConfigsRequest& request);
+Task<wire::CreatePartitionsResponse> handle(RequestContext& ctx, const wire::CreatePartitionsRequest& request);
+Task<wire::CreateTopicsResponse> handle(RequestContext& ctx, const wire::CreateTopicsRequest& request);
+Task<wire::DeleteTopicsResponse> handle(RequestContext& ctx, const wire::DeleteTopicsRequest& request);
+Task<wire::DescribeConfigsResponse> handle(RequestContext& ctx, const wire::DescribeConfigsRequest& request);
+Task<wire::DescribeLogDirsResponse> handle(RequestContext& ctx, const wire::DescribeLogDirsRequest& request);
+Task<wire::ElectLeadersResponse> handle(RequestContext& ctx, const wire::ElectLeadersRequest& request);
+Task<wire::IncrementalAlterConfigsResponse> handle(RequestContext& ctx,
+                                                   const wire::IncrementalAlterConfigsRequest& request);
+Task<wire::MetadataResponse> handle(RequestContext& ctx, const wire::MetadataRequest& request);
+
+// The reason why one element of a tenant's request is not passed to such a handler.
+struct TenantRefusal {
+  wire::ErrorCode error;
+  std::optional<std::string_view> message;
+
+  template <class Result>
+  void set_in(Result& result) const {
+    result.error_code = error;
+    result.error_message = message;
+  }
+};
+
+// Returns the refusal for an element that the client is not authorized for.  It says so if the tenant is suspended.
+TenantRefusal not_authorized(RequestContext& ctx, wire::ErrorCode error, std::optional<std::string_view> message);
+
+// Returns the refusal for a setting of a topic that only the operator may make, or nothing.
+std::optional<TenantRefusal> refusal_of_setting(RequestContext& ctx, std::string_view key,
+                                                std::optional<std::string_view> value);
+
+}  // namespace muir::server

@@ -1,0 +1,24 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "server/metadata/metadata_image.h"
+
+// Finds what a tenant has in the cluster's metadata.  The results point into the image.
+namespace muir::server {
+
+struct TopicCounts {
+  std::int64_t topics = 0;
+  std::int64_t partitions = 0;
+};
+
+std::vector<const TopicImage*> topics_with_prefix(const MetadataImage& cluster, std::string_view prefix);
+TopicCounts count_topics(const MetadataImage& cluster, std::string_view prefix);
+
+// Returns the groups with this prefix that have dynamic settings.
+std::vector<std::string_view> groups_with_configs(const MetadataImage& cluster, const std::string& prefix);
+
+}  // namespace muir::server

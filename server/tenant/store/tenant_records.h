@@ -1,0 +1,61 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "wire/base/bytes.h"
+#include "wire/base/result.h"
+
+// The records of the topic __muir_tenants.  Format: docs/formats/tenants-topic.md.
+namespace muir::server {
+
+// One record.  The last one of each key counts, and one without a value removes its key.
+struct TenantRecord {
+  std::string key;
+  std::optional<std::string> value;
+};
+using TenantRecords = std::vector<TenantRecord>;
+
+// The parts of a key `TENANT/KIND/ID`.  They are views of it.
+struct TenantKey {
+  static constexpr std::string_view kSetting = "setting", kAccess = "access", kUsage = "usage", kNode = "node";
+
+  static std::optional<TenantKey> parse(std::string_view key);
+  std::string to_string() const;
+
+  std::string_view tenant;  // Empty for a record about the whole cluster.
+  std::string_view kind;
+  std::string_view id;
+};
+
+// The use that a tenant has made of one broker, or of all.
+struct UsageFigures {
+  static UsageFigures parse(std::string_view text);
+  std::string to_string() const;
+
+  UsageFigures& operator+=(const UsageFigures& other);
+  bool operator==(const UsageFigures&) const = default;
+
+  // Totals since the tenant was created:
+  std::int64_t requests = 0;
+  std::int64_t produced_bytes = 0;
+  std::int64_t fetched_bytes = 0;
+  std::int64_t cpu_microseconds = 0;
+  // At the moment:
+  std::int64_t stored_bytes = 0;
+  std::int64_t connections = 0;
+  std::int64_t is_swept = 0;  // 1: the tenant is deleted, and the broker has none of its groups and transactional ids.
+};
+
+TenantRecord setting_record(std::string_view tenant, std::string_view key, std::optional<std::string> value);
+TenantRecord usage_record(std::string_view tenant, std::int32_t node_id, const UsageFigures& figures);
+TenantRecord node_record(std::int32_t number, std::int32_t node_id);
+
+// Returns the record for a metadata record that adds or removes an ACL, a SCRAM credential or a quota.  Its id is the
+// metadata record that removes the same thing.  Fails with MetadataErrc::malformed_record for any other.
+Result<TenantRecord> access_record(std::string_view tenant, ByteView frame);
+
+}  // namespace muir::server

@@ -1,0 +1,20 @@
+#pragma once
+
+#include <string>
+
+#include "server/metadata/metadata_image.h"
+#include "server/request/services.h"
+#include "wire/base/task.h"
+
+// The steps that remove what a deleted tenant has outside of its own records.  Each may be repeated, and may leave
+// something for the next call.  They run on the first shard.
+namespace muir::server {
+
+// Asks the controller to delete the topics with this prefix, and the settings of such groups.
+Task<void> remove_from_metadata(ControllerChannel& controller, MetadataImagePtr image, std::string prefix);
+
+// Deletes the groups and transactional ids with this prefix that this broker coordinates.  Returns whether there were
+// none.  An open transaction is aborted first; a group is deleted when the sessions of its members have expired.
+Task<bool> sweep_coordinators(BrokerServices& broker, MetadataImagePtr image, std::string prefix);
+
+}  // namespace muir::server
