@@ -13,6 +13,7 @@
 #include "server/cli/tenant_command.h"
 #include "server/process/configuration_file.h"
 #include "server/process/run_broker.h"
+#include "server/process/run_proxy.h"
 #include "server/process/version.h"
 #include "wire/base/uuid.h"
 
@@ -59,6 +60,14 @@ server::Command add_format(const server::Command& program, server::FormatArgumen
   return format;
 }
 
+server::Command add_proxy(const server::Command& program, server::ProxyArguments& arguments) {
+  const server::Command proxy = program.add_command("proxy", "Start a proxy in front of an existing cluster");
+  proxy.add("FILE", arguments.file, "Settings in the format of Kafka's server.properties").required();
+  proxy.add("--override", arguments.overrides, "KEY=VALUE, overrides the file; may be repeated").take_one_value();
+  proxy.set_example("muir proxy proxy.properties --override muir.proxy.upstream.bootstrap.servers=localhost:9092");
+  return proxy;
+}
+
 server::Command add_explain(const server::Command& acl, server::ExplainArguments& arguments) {
   const server::Command explain =
       acl.add_command("explain", "Show whether a principal may do something, and which rule decides");
@@ -93,6 +102,8 @@ int main(int argc, char** argv) {
                   "Format the log directories before the first start, as `muir format --standalone` does");
   broker.set_example("muir broker server.properties --format-if-needed --override log.retention.hours=24");
 
+  server::ProxyArguments proxy_arguments;
+  const server::Command proxy = add_proxy(program, proxy_arguments);
   server::FormatArguments arguments;
   const server::Command format = add_format(program, arguments);
 
@@ -132,6 +143,7 @@ int main(int argc, char** argv) {
 
   if (const auto exit_code = command_line.parse(argc, argv)) return *exit_code;
   if (broker.was_chosen()) return server::run_broker(broker_arguments);
+  if (proxy.was_chosen()) return server::run_proxy(proxy_arguments);
   if (format.was_chosen()) return server::run_format(arguments);
   if (config.was_chosen()) return list_protected ? server::list_protected_keys() : server::print_settings(printed);
   if (health.was_chosen()) return server::check_health(checked);

@@ -5,6 +5,7 @@
 #include "server/fetching/fetch_cancellation.h"
 #include "server/net/pipeline.h"
 #include "server/quota/client_throttle.h"
+#include "server/request/proxy_session.h"
 #include "server/request/tenant_field.h"
 #include "server/runtime/log.h"
 #include "server/runtime/log_rate_limiter.h"
@@ -42,6 +43,8 @@ std::string account_name(const Session& session) {
   return session.tenant != nullptr ? session.tenant->name() : session.principal.to_string();
 }
 
+PendingResponse last_response() { co_return NetErrc::closed_by_us; }
+
 }  // namespace
 
 Connection::Connection(const BeginRequest& begin_request, Session session, std::unique_ptr<Transport> transport,
@@ -60,6 +63,7 @@ void Connection::close(Error why) {
   if (!why_closed_) why_closed_ = why;
   session_.is_closed = true;
   if (session_.waiting_fetch) session_.waiting_fetch->cancel();
+  if (session_.proxied) session_.proxied->client_closed();
   transport_->close();
   frames_.close();
   if (muted_ != nullptr) Shard::current()->timers().arm(*muted_, last_active_);  // The sleep ends in a later loop turn.
@@ -228,6 +232,8 @@ Task<Result<>> Connection::serve(Frame frame) {
   }
   auto begun = co_await begin_request_(session_, std::move(frame));
   if (!begun) co_return begun.error();
+  if (session_.proxied && !session_.proxied->close_client)
+    session_.proxied->close_client = [this] { answers_.push(last_response()); };
   answers_.set_payer(payer_of(session_.throttle));
   answers_.push(std::move(*begun));
   if (overlaps) co_return ok();

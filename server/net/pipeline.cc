@@ -62,6 +62,9 @@ Error refuse_client(const Session& session, std::string_view why) {
   return NetErrc::unauthenticated;
 }
 
+// Returns whether a request has failed for a reason that is logged where it occurs.
+bool is_reported(const Error& why) { return why == HandlerErrc::acks_zero_failed || why == NetErrc::closed_by_us; }
+
 bool accepts_version(const Api& api, std::int16_t version) {
   // ApiVersions accepts every version, so that a newer client learns which versions are supported (KIP-511).
   if (api.key == wire::ApiKey::API_VERSIONS) return true;
@@ -97,7 +100,7 @@ void attend_quotas(RequestContext& context) {
 Task<Result<EncodedResponse>> finish_request(std::unique_ptr<Request> request, PendingResponse finish) {
   auto response = co_await finish;
   if (response) co_return response;
-  if (response.error() == HandlerErrc::acks_zero_failed) co_return response.error();
+  if (is_reported(response.error())) co_return response.error();
   co_return refuse(request->context.session(), response.error().message(), target_of(request->frame.bytes));
 }
 
@@ -165,6 +168,7 @@ Task<Result<PendingResponse>> begin_request(Services& services, Session& session
     attend_quotas(request->context);
   }
   auto begun = co_await api->begin(request->context, *body);
+  if (!begun && is_reported(begun.error())) co_return begun.error();
   if (!begun) co_return refuse(session, begun.error().message(), target);
   if (is_of_tenant && fetches_records(api->key)) *begun = count_fetched_bytes(session, std::move(*begun));
   co_return finish_request(std::move(request), std::move(*begun));

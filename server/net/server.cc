@@ -62,6 +62,7 @@ struct NetServer::Listener {
   SaslListener sasl;          // Null if the listener does not use SASL.
   Sleep* sleeping = nullptr;  // Set while accepting pauses because of a connection rate.
   boost::intrusive::list<ProxyHeaderReader> before_header;
+  bool is_started = false;
 };
 
 // A connection that is not served, and closed only after a delay: its client would otherwise reconnect immediately.
@@ -165,8 +166,10 @@ Result<std::uint16_t> NetServer::listen(const Endpoint& endpoint, bool is_contro
 
 void NetServer::start(Kind kind) {
   const auto index = static_cast<std::size_t>(kind);
-  for (const auto& listener : listeners_)
-    if (listener->kind() == index) accepting_[index].spawn("accept " + listener->name(), accept_loop(*listener));
+  for (const auto& listener : listeners_) {
+    if (listener->kind() != index || std::exchange(listener->is_started, true)) continue;
+    accepting_[index].spawn("accept " + listener->name(), accept_loop(*listener));
+  }
 }
 
 ConnectionQuota& NetServer::quota_of(bool is_controller_listener) {

@@ -54,15 +54,15 @@ class NetServer {
   NetServer(Services& services, std::vector<Shard*> shards, Options options);
   ~NetServer();
 
-  // Binds to an endpoint and returns the port.  Accepts no connection before start().  Call it before the shards run.
-  // Fails with the system's error, such as address in use.
+  // Binds to an endpoint and returns the port.  Accepts no connection before start().  Call it before the shards run,
+  // or on the first shard.  Fails with the system's error, such as address in use.
   Result<std::uint16_t> listen(const Endpoint& endpoint, bool is_controller_listener, SaslListener sasl = nullptr);
 
   // Which listeners a call concerns.  Other nodes need those of controllers before the broker serves clients, and until
   // it has handed over its leadership.
   enum class Kind { broker, controller };
 
-  // Begins to accept connections.  Call it on the first shard.
+  // Begins to accept connections on the listeners that do not yet.  Call it on the first shard.
   void start(Kind kind);
 
   // Replaces the limits of the Options.  If there are more connections than the new max.connections, those that have

@@ -1,23 +1,19 @@
 #include "server/process/run_broker.h"
 
 #include <atomic>
-#include <system_error>
 
 #include <fmt/format.h>
-#include <pthread.h>
 #include <signal.h>
-#include <sys/resource.h>
 #include <unistd.h>
 
 #include "server/config/protection.h"
 #include "server/process/configuration_file.h"
 #include "server/process/node.h"
+#include "server/process/service_process.h"
 #include "server/process/stop_signals.h"
-#include "server/process/thread_limits.h"
 #include "server/quorum/credential_files.h"
 #include "server/quorum/first_format.h"
 #include "server/runtime/log.h"
-#include "server/runtime/service_manager.h"
 #include "storage/disk/posix_disk.h"
 
 namespace muir::server {
@@ -36,14 +32,6 @@ void warn_of_other_cluster(const NewCluster& wanted, const std::string& cluster_
              field("cluster", cluster_id), field("environment", *wanted.id));
 }
 
-// Raises a limit to its maximum: every partition and every connection needs file descriptors.
-void raise_limit(decltype(RLIMIT_NOFILE) resource) {
-  rlimit limit{};
-  if (::getrlimit(resource, &limit) != 0) return;
-  limit.rlim_cur = limit.rlim_max;
-  ::setrlimit(resource, &limit);
-}
-
 void print_welcome(const Node& node, const BrokerConfig& config) {
   fmt::print(
       "\nMuir is ready at {address}; data in {dir}.  Try:\n"
@@ -52,12 +40,6 @@ void print_welcome(const Node& node, const BrokerConfig& config) {
       "or point any Kafka client at {address}.  Ctrl-C stops it.\n\n",
       fmt::arg("address", node.address()), fmt::arg("dir", config.log_dirs.front()));
   std::fflush(stdout);
-}
-
-// Notifies the service manager.  The broker continues if that fails.
-void notify(std::string_view state) {
-  const auto notified = notify_service_manager(state);
-  if (!notified) log_warn("Failed to notify the service manager", field("error", notified.error().message()));
 }
 
 int start_and_serve(const BrokerArguments& arguments) {
@@ -75,12 +57,8 @@ int start_and_serve(const BrokerArguments& arguments) {
   if (!directories) return fail(directories.error().message);
   warn_of_other_cluster(loaded->new_cluster, directories->cluster_id);
 
-  ::signal(SIGPIPE, SIG_IGN);
-  raise_limit(RLIMIT_NOFILE);
-  raise_limit(RLIMIT_NPROC);
-  // The signals are blocked in every thread, and this thread waits for them below.
   const sigset_t signals = stop_signals();
-  ::pthread_sigmask(SIG_BLOCK, &signals, nullptr);
+  prepare_to_serve(signals);
   const BrokerConfig shown = *config;
   Node node(std::move(*config), std::move(*directories));
   std::atomic<bool> has_failed{false};
@@ -105,12 +83,7 @@ int start_and_serve(const BrokerArguments& arguments) {
 }  // namespace
 
 int run_broker(const BrokerArguments& arguments) {
-  try {
-    return start_and_serve(arguments);
-  } catch (const std::system_error& error) {
-    if (error.code() != std::errc::resource_unavailable_try_again) throw;
-    return fail(too_few_threads());
-  }
+  return fail_without_threads([&arguments] { return start_and_serve(arguments); });
 }
 
 int list_protected_keys() {

@@ -6,8 +6,8 @@
 
 #include <fmt/format.h>
 
-#include "server/config/processors.h"
 #include "server/process/authorizer_of.h"
+#include "server/process/data_shards.h"
 #include "server/process/inter_node_security.h"
 #include "server/process/start_refusals.h"
 #include "server/quorum/bootstrap_checkpoint.h"
@@ -17,36 +17,6 @@
 #include "storage/log/log_directory.h"
 
 namespace muir::server {
-namespace {
-
-constexpr std::size_t kPoolThreads = 4;
-constexpr std::size_t kLoginThreads = 2;
-
-std::size_t shard_count(const BrokerConfig& config) {
-  if (config.muir_shards) return static_cast<std::size_t>(*config.muir_shards);
-  return std::max(1U, usable_processors() - 1);
-}
-
-std::vector<std::unique_ptr<Shard>> make_shards(const BrokerConfig& config) {
-  std::vector<std::unique_ptr<Shard>> shards;
-  const std::size_t count = shard_count(config);
-  shards.reserve(count);
-  for (std::size_t i = 0; i < count; ++i) {
-    shards.push_back(
-        std::make_unique<Shard>(ShardId{static_cast<std::uint32_t>(i)}, fmt::format("shard-{}", i), system_clock()));
-  }
-  return shards;
-}
-
-std::vector<Shard*> pointers(const std::vector<std::unique_ptr<Shard>>& shards) {
-  std::vector<Shard*> pointers;
-  pointers.reserve(shards.size());
-  for (const auto& shard : shards) pointers.push_back(shard.get());
-  return pointers;
-}
-
-}  // namespace
-
 SharedServer::SharedServer(BrokerConfig configuration, StorageDirectories storage_directories)
     : config(std::make_shared<const BrokerConfig>(std::move(configuration))),
       directories(std::move(storage_directories)),

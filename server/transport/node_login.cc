@@ -18,8 +18,9 @@ using wire::ErrorCode;
 // One login in progress.
 class LoginExchange {
  public:
-  LoginExchange(NodeConnection& connection, Pool* pool, std::chrono::milliseconds timeout)
-      : connection_(connection), pool_(pool), timeout_(timeout) {}
+  LoginExchange(LoginChannel& connection, Pool* pool) : connection_(connection), pool_(pool) {}
+
+  std::chrono::milliseconds session_lifetime() const { return session_lifetime_; }
 
   Task<NodeResult<>> run(const ClientLogin& login) {
     const auto chosen = co_await choose_mechanism(login.mechanism);
@@ -56,8 +57,8 @@ class LoginExchange {
     wire::SaslHandshakeRequest request;
     request.mechanism = mechanism;
     wire::SaslHandshakeResponse response;
-    const auto frame = co_await connection_.exchange(MessagePair(request, response), timeout_);
-    if (!frame) co_return frame.error();
+    const auto received = co_await connection_.exchange(MessagePair(request, response));
+    if (!received) co_return received.error();
     if (response.error_code == ErrorCode::NONE) co_return NodeResult<>();
     co_return failed(
         fmt::format("the mechanism {} is not supported, but {}", mechanism, fmt::join(response.mechanisms, ", ")));
@@ -68,25 +69,55 @@ class LoginExchange {
     wire::SaslAuthenticateRequest request;
     request.auth_bytes = message;
     wire::SaslAuthenticateResponse response;
-    const auto frame = co_await connection_.exchange(MessagePair(request, response), timeout_);
-    if (!frame) co_return frame.error();
+    const auto received = co_await connection_.exchange(MessagePair(request, response));
+    if (!received) co_return received.error();
+    session_lifetime_ = std::chrono::milliseconds(response.session_lifetime_ms);
     if (response.error_code == ErrorCode::NONE)
       co_return OwnedBytes(response.auth_bytes.begin(), response.auth_bytes.end());
     co_return failed(response.error_message ? std::string(*response.error_message)
                                             : std::string(wire::name(response.error_code)));
   }
 
-  NodeConnection& connection_;
+  LoginChannel& connection_;
   Pool* const pool_;
+  std::chrono::milliseconds session_lifetime_{0};
+};
+
+class NodeChannel final : public LoginChannel {
+ public:
+  NodeChannel(NodeConnection& connection, std::chrono::milliseconds timeout)
+      : connection_(connection), timeout_(timeout) {}
+
+  const NodeAddress& address() const override { return connection_.address(); }
+
+  Task<NodeResult<>> exchange(MessagePair messages) override {
+    auto frame = co_await connection_.exchange(messages, timeout_);
+    if (!frame) co_return frame.error();
+    last_ = std::move(*frame);
+    co_return NodeResult<>();
+  }
+
+ private:
+  NodeConnection& connection_;
   const std::chrono::milliseconds timeout_;
+  ResponseFrame last_;
 };
 
 }  // namespace
 
 Task<NodeResult<>> log_in(NodeConnection& connection, const ClientLogin& login, Pool* pool,
                           std::chrono::milliseconds timeout) {
-  LoginExchange exchange(connection, pool, timeout);
-  co_return co_await exchange.run(login);
+  NodeChannel channel(connection, timeout);
+  const auto lifetime = co_await log_in(channel, login, pool);
+  if (!lifetime) co_return lifetime.error();
+  co_return NodeResult<>();
+}
+
+Task<NodeResult<std::chrono::milliseconds>> log_in(LoginChannel& channel, const ClientLogin& login, Pool* pool) {
+  LoginExchange exchange(channel, pool);
+  const auto done = co_await exchange.run(login);
+  if (!done) co_return done.error();
+  co_return exchange.session_lifetime();
 }
 
 }  // namespace muir::server

@@ -13,4 +13,20 @@ namespace muir::server {
 Task<NodeResult<>> log_in(NodeConnection& connection, const ClientLogin& login, Pool* pool,
                           std::chrono::milliseconds timeout);
 
+// A connection of any kind, as far as a login needs it.
+class LoginChannel {
+ public:
+  virtual const NodeAddress& address() const = 0;
+
+  // Sends a request and waits for its response, whose views are valid until the next call.
+  virtual Task<NodeResult<>> exchange(MessagePair messages) = 0;
+
+ protected:
+  ~LoginChannel() = default;
+};
+
+// The same on a channel, which may have logged in before (KIP-368).  Returns the lifetime of the session, or zero if it
+// has no limit.
+Task<NodeResult<std::chrono::milliseconds>> log_in(LoginChannel& channel, const ClientLogin& login, Pool* pool);
+
 }  // namespace muir::server

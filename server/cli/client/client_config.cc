@@ -7,22 +7,9 @@
 #include "server/config/config_text.h"
 #include "server/config/login_config_file.h"
 #include "server/config/settings_file.h"
+#include "server/transport/client_tls.h"
 
 namespace muir::server {
-namespace {
-
-auth::TlsSettings tls_settings(const ClientKeys& from) {
-  auth::TlsSettings tls;
-  tls.keystore = {from.text("ssl.keystore.type", "JKS"), from.optional("ssl.keystore.location"),
-                  from.optional("ssl.keystore.password"), from.optional("ssl.keystore.certificate.chain")};
-  tls.key = from.optional("ssl.keystore.key");
-  tls.key_password = from.optional("ssl.key.password");
-  tls.truststore = {from.text("ssl.truststore.type", "JKS"), from.optional("ssl.truststore.location"),
-                    from.optional("ssl.truststore.password"), from.optional("ssl.truststore.certificates")};
-  return tls;
-}
-
-}  // namespace
 
 ClientResult<ClientConfig> read_client_config(const std::string& file) {
   auto given = read_settings_file(file);
@@ -35,11 +22,7 @@ ClientResult<ClientConfig> read_client_config(const std::string& file) {
   if (below != "SSL" && below != "PLAINTEXT")
     return client_error(file + ": security.protocol is " + protocol +
                         ": use PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL");
-  ClientConfig config;
-  config.warnings = std::move(given->warnings);
-  config.has_tls = below == "SSL";
-  config.checks_host = !settings.text("ssl.endpoint.identification.algorithm", "https").empty();
-  config.tls = tls_settings(settings);
+  ClientConfig config{read_client_tls(given->keys, below == "SSL"), std::move(given->warnings)};
   if (!has_sasl) return config;
   auto login = read_client_login(given->keys, {"KafkaClient"});
   if (!login) return client_error(file + ": " + login.error().message);

@@ -1,0 +1,37 @@
+#include "server/process/data_shards.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "server/config/processors.h"
+
+namespace muir::server {
+namespace {
+
+std::size_t shard_count(const BrokerConfig& config) {
+  if (config.muir_shards) return static_cast<std::size_t>(*config.muir_shards);
+  return std::max(1U, usable_processors() - 1);
+}
+
+}  // namespace
+
+std::vector<std::unique_ptr<Shard>> make_shards(const BrokerConfig& config) {
+  std::vector<std::unique_ptr<Shard>> shards;
+  const std::size_t count = shard_count(config);
+  shards.reserve(count);
+  for (std::size_t i = 0; i < count; ++i) {
+    shards.push_back(
+        std::make_unique<Shard>(ShardId{static_cast<std::uint32_t>(i)}, fmt::format("shard-{}", i), system_clock()));
+  }
+  return shards;
+}
+
+std::vector<Shard*> pointers(const std::vector<std::unique_ptr<Shard>>& shards) {
+  std::vector<Shard*> pointers;
+  pointers.reserve(shards.size());
+  for (const auto& shard : shards) pointers.push_back(shard.get());
+  return pointers;
+}
+
+}  // namespace muir::server

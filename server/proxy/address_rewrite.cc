@@ -1,0 +1,85 @@
+#include "server/proxy/address_rewrite.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "server/proxy/any_field.h"
+#include "wire/codec/error_code.h"
+#include "wire/codec/visit_entities.h"
+#include "wire/schema/api_key.h"
+
+namespace muir::server {
+namespace {
+
+using wire::Entity;
+using wire::EntityKind;
+
+bool has_host(const wire::StructTable& table, std::int16_t version) {
+  return table.names_entities && std::ranges::any_of(table.fields, [version](const wire::FieldTable& field) {
+           if (!field.versions.contains(version)) return false;
+           return field.kind == EntityKind::host || (field.structure != nullptr && has_host(*field.structure, version));
+         });
+}
+
+// In every schema the id of a node comes before its host, and the port after it.
+class AddressRewrite final : public wire::EntityVisitor {
+ public:
+  AddressRewrite(std::int16_t version, const BrokerAddresses& addresses, UpstreamCluster* cluster)
+      : version_(version), addresses_(addresses), cluster_(cluster) {}
+
+  void text(const Entity& entity, std::string_view& value) override {
+    if (entity.kind != EntityKind::host) return;
+    upstream_host_ = std::exchange(value, {});
+    if (upstream_host_.empty()) return;  // It stands beside an error.
+    outcome.is_changed = true;
+    auto address = addresses_.advertised(node_);
+    port_ = address ? address->port : 0;
+    if (!address) return leave_out(entity);
+    value = outcome.hosts.emplace_front(std::move(address->host));
+  }
+
+  void number(const Entity& entity, std::int64_t& value) override {
+    if (entity.kind == EntityKind::node_id) node_ = NodeId{static_cast<std::int32_t>(value)};
+    if (entity.kind != EntityKind::port || upstream_host_.empty()) return;
+    if (cluster_ != nullptr) cluster_->learn(node_, upstream_host_, value);
+    value = port_;
+  }
+
+  void uuid(const Entity&, Uuid&) override {}
+  void bytes(const Entity&, ByteView&) override {}
+  void null(const Entity&) override {}
+
+  RewrittenAddresses outcome;
+
+ private:
+  void leave_out(const Entity& host) {
+    if (cluster_ != nullptr && node_.value >= 0) outcome.unlisted = node_;
+    auto* const error = find_field<wire::ErrorCode>(*host.structure, version_, host.object, "error_code");
+    if (error == nullptr) return host.drop();
+    if (*error == wire::ErrorCode::NONE) *error = wire::ErrorCode::COORDINATOR_NOT_AVAILABLE;
+  }
+
+  const std::int16_t version_;
+  const BrokerAddresses& addresses_;
+  UpstreamCluster* const cluster_;  // Null if the addresses are not those of brokers.
+  NodeId node_ = kNoNode;
+  std::string_view upstream_host_;
+  std::uint16_t port_ = 0;
+};
+
+}  // namespace
+
+bool can_have_addresses(const wire::MessageTable& table, std::int16_t version) {
+  return has_host(*table.body, version);
+}
+
+RewrittenAddresses rewrite_addresses(const wire::MessageTable& table, std::int16_t version, void* response,
+                                     const BrokerAddresses& addresses, UpstreamCluster& cluster) {
+  // A node that is broker and controller has the same id in both roles, and DescribeQuorum has the controller's port.
+  const bool is_of_controllers = table.api_key == static_cast<std::int16_t>(wire::ApiKey::DESCRIBE_QUORUM);
+  AddressRewrite rewrite(version, addresses, is_of_controllers ? nullptr : &cluster);
+  wire::visit_entities(table, version, response, rewrite);
+  return std::move(rewrite.outcome);
+}
+
+}  // namespace muir::server

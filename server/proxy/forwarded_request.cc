@@ -1,0 +1,341 @@
+#include "server/proxy/forwarded_request.h"
+
+#include <algorithm>
+#include <limits>
+#include <memory>
+#include <optional>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "server/errc.h"
+#include "server/proxy/address_rewrite.h"
+#include "server/proxy/any_field.h"
+#include "server/proxy/client_hosts.h"
+#include "server/proxy/proxied_client.h"
+#include "server/quota/client_throttle.h"
+#include "server/request/client_names.h"
+#include "server/request/large_request.h"
+#include "server/request/throttle.h"
+#include "server/runtime/log.h"
+#include "server/runtime/log_rate_limiter.h"
+#include "server/runtime/pool.h"
+#include "server/tenant/unknown_tags.h"
+#include "server/transport/request_frame.h"
+#include "wire/codec/any_message.h"
+#include "wire/codec/interpreter.h"
+#include "wire/codec/reader.h"
+#include "wire/codec/valid_text.h"
+#include "wire/schema/produce_request.h"
+#include "wire/schema/registry.h"
+
+namespace muir::server {
+namespace {
+
+using wire::ApiKey;
+
+// Records are only copied, so a message that has them is worth a hop to the thread pool at a larger size than others.
+constexpr std::size_t kSmallRecordsBytesMax = 4 << 20;
+
+bool is_fetch(ApiKey api) { return api == ApiKey::FETCH || api == ApiKey::SHARE_FETCH; }
+
+// Returns whether a Produce request has a response, by its first two fields.
+Result<bool> expects_response(ByteView body, std::int16_t version) {
+  wire::Reader reader(body);
+  const std::int32_t length = reader.read_string_length(wire::ProduceRequest::table().is_flexible(version));
+  reader.read_view(static_cast<std::size_t>(std::max(length, 0)));
+  const std::int16_t acks = reader.read_int16();
+  if (!reader.ok()) return reader.error();
+  return acks != 0;
+}
+
+// Replaces the records of a Produce request by tokens, so that encoding does not copy them.  Returns them by token.
+std::vector<ByteView> take_records(wire::ProduceRequest& request) {
+  std::vector<ByteView> records;
+  for (auto& topic : request.topic_data) {
+    for (auto& partition : topic.partition_data) {
+      if (partition.records.bytes.empty()) continue;
+      records.push_back(partition.records.bytes);
+      partition.records =
+          wire::Records::external(records.back().size(), static_cast<std::uint32_t>(records.size() - 1));
+    }
+  }
+  return records;
+}
+
+void report_unlisted(const Session& session, NodeId node) {
+  static thread_local LogRateLimiter limiter;
+  std::uint64_t left_out = 0;
+  if (!limiter.admits(Shard::current()->clock().now(), &left_out)) return;
+  log_error("Left a broker out of a response: add its id to muir.proxy.node.ids", field("node", node.value),
+            field("listener", session.listener_name), field("not_logged_before", left_out));
+}
+
+// One request on its way to the broker, and its response on the way back.  The context outlives it.
+class ForwardedRequest {
+ public:
+  ForwardedRequest(RequestContext& ctx, ByteView body)
+      : ctx_(ctx),
+        client_(ProxiedClient::of(ctx)),
+        route_(client_.route()),
+        body_(body),
+        response_table_(*wire::find_response(ctx.api_key)),
+        names_(translation_for(ctx)) {}
+
+  // Returns when the broker's socket has taken the request, or it is clear that the request is not forwarded.
+  Task<Result<>> send();
+  Task<Result<EncodedResponse>> respond();
+
+ private:
+  bool has_tenant() const { return names_.is_needed(); }
+  bool is_produce() const { return ctx_.api_key == ApiKey::PRODUCE; }
+  bool is_large_message(std::size_t bytes) const {
+    return bytes > (is_produce() || is_fetch(ctx_.api_key) ? kSmallRecordsBytesMax : kSmallBodyBytesMax);
+  }
+  ByteView request_frame() const { return {body_.data() + body_.size() - ctx_.request_bytes, ctx_.request_bytes}; }
+  std::int64_t fetch_limit() const;
+
+  template <class Work>
+  Task<Result<>> run(bool is_large, Work work);
+  Result<> decode_request();
+  Result<> encode_request(wire::Writer& writer, OutgoingRequest& outgoing);
+  Task<Result<>> prepare_request();
+  Task<Result<>> receive();
+  Result<> decode_response();
+  Result<> read_response();
+  Result<> to_client();
+  Task<std::int32_t> count_quotas();
+  Result<> set_throttle_time(std::int32_t throttle_time_ms);
+  Result<> encode_response(EncodedResponse& encoded);
+  Error malformed(Error why);
+
+  RequestContext& ctx_;
+  ProxiedClient& client_;
+  const RoutePtr route_;
+  const ByteView body_;
+  const wire::MessageTable& response_table_;
+  Translation names_;
+  bool has_response_ = true;
+
+  std::optional<wire::AnyMessage> request_;  // Nothing if the original bytes are sent.
+  wire::ReplacedTexts replaced_;
+  std::size_t decoded_bytes_ = 0;  // The memory of the message that was decoded last.
+  UpstreamConnection::DuePtr due_;
+
+  UpstreamResponse received_;
+  RewrittenAddresses addresses_;
+  std::optional<wire::AnyMessage> response_;  // Nothing if it is not decoded.
+  bool is_response_changed_ = false;
+};
+
+template <class Work>
+Task<Result<>> ForwardedRequest::run(bool is_large, Work work) {
+  if (!is_large) co_return work();
+  Result<> result = ok();
+  const auto keep_result = [&result, &work] { result = work(); };
+  co_await ctx_.services().request_pool.run_paid(keep_result);
+  co_return result;
+}
+
+// Returns the size to which the client's quota limits the response, or 0 if it does not.
+std::int64_t ForwardedRequest::fetch_limit() const {
+  if (!is_fetch(ctx_.api_key)) return 0;
+  const std::int64_t bytes = fetch_bytes_max(ctx_);
+  return bytes < std::numeric_limits<std::int32_t>::max() ? std::max<std::int64_t>(bytes, 1) : 0;
+}
+
+Result<> ForwardedRequest::decode_request() {
+  wire::AnyMessage& request = request_.emplace(*wire::find_request(ctx_.api_key));
+  wire::Reader reader(body_, ctx_.decoded_bytes_max());
+  auto decoded = wire::decode(request.table(), reader, ctx_.api_version, request.get());
+  if (decoded) decoded = replace_invalid_text(request.table(), request.get(), replaced_, ctx_.decoded_bytes_max());
+  decoded_bytes_ = reader.memory_taken() + replaced_.memory_taken;
+  if (decoded && has_tenant()) drop_unknown_tags(request.table(), request.get());
+  return decoded;
+}
+
+// Produce requests overlap, and they share the tenant's session.  So they are translated on the shard.
+Task<Result<>> ForwardedRequest::prepare_request() {
+  const bool is_large = is_large_message(body_.size());
+  const auto decode = [this] { return decode_request(); };
+  const auto decoded = co_await run(is_large, decode);
+  if (!decoded) co_return decoded;
+  ctx_.decoded(decoded_bytes_);
+  wire::AnyMessage& request = *request_;
+  const auto to_stored = [this, &request] {
+    names_.to_stored(request.table(), request.get());
+    return Result<>(ok());
+  };
+  const auto translated = co_await run(is_large && !is_produce(), to_stored);
+  if (const std::int64_t limit = fetch_limit(); limit > 0) {
+    auto* const max_bytes =
+        find_field<std::int32_t>(*request.table().body, ctx_.api_version, request.get(), "max_bytes");
+    if (max_bytes != nullptr) *max_bytes = std::min(*max_bytes, static_cast<std::int32_t>(limit));
+  }
+  co_return translated;
+}
+
+// A tenant's header is written anew, because it can have unknown tagged fields too.
+Result<> ForwardedRequest::encode_request(wire::Writer& writer, OutgoingRequest& outgoing) {
+  if (!has_tenant()) {
+    outgoing.pieces.push_back(request_frame().first(ctx_.request_bytes - body_.size()));
+  } else if (auto begun =
+                 begin_request_frame(writer, ctx_.api_key, ctx_.api_version, ctx_.correlation_id, ctx_.client_id);
+             !begun) {
+    return begun.error().code;
+  }
+  std::vector<ByteView> records;
+  if (auto* const produce = request_->as<wire::ProduceRequest>()) records = take_records(*produce);
+  const auto encoded = wire::encode(request_->table(), writer, ctx_.api_version, request_->get());
+  if (encoded) outgoing.append(writer, has_tenant() ? sizeof(std::int32_t) : 0, records);
+  return encoded;
+}
+
+Task<Result<>> ForwardedRequest::send() {
+  if (is_produce()) {
+    const auto expects = expects_response(body_, ctx_.api_version);
+    if (!expects) co_return expects.error();
+    has_response_ = *expects;
+  }
+  const auto upstream = co_await client_.upstream(ctx_.api_key);
+  if (!upstream) co_return upstream.error();
+  OutgoingRequest outgoing{ctx_.api_key, ctx_.api_version, ctx_.correlation_id, has_response_, {}};
+  wire::Writer writer;
+  if (has_tenant() || fetch_limit() > 0) {
+    auto prepared = co_await prepare_request();
+    if (!prepared) co_return prepared;
+    const auto encode = [this, &writer, &outgoing] { return encode_request(writer, outgoing); };
+    prepared = co_await run(is_large_message(body_.size()), encode);
+    if (!prepared) co_return prepared;
+  } else {
+    outgoing.pieces.push_back(request_frame());
+  }
+  auto due = co_await (*upstream)->send(outgoing, route_->settings.response_timeout);
+  if (!due) co_return client_.fail(due.error());
+  due_ = std::move(*due);
+  co_return ok();
+}
+
+Error ForwardedRequest::malformed(Error why) {
+  return client_.fail(
+      node_error(NodeErrc::malformed_response, fmt::format("{}: {}", response_table_.name, why.message())));
+}
+
+Result<> ForwardedRequest::decode_response() {
+  wire::Reader reader(received_.body, ctx_.decoded_bytes_max());
+  const auto decoded =
+      wire::decode(response_table_, reader, ctx_.api_version, response_.emplace(response_table_).get());
+  decoded_bytes_ = reader.memory_taken();
+  return decoded;
+}
+
+Result<> ForwardedRequest::read_response() {
+  const auto decoded = decode_response();
+  if (!decoded || !can_have_addresses(response_table_, ctx_.api_version)) return decoded;
+  addresses_ = rewrite_addresses(response_table_, ctx_.api_version, response_->get(), route_->settings.addresses,
+                                 *route_->cluster);
+  return decoded;
+}
+
+Task<Result<>> ForwardedRequest::receive() {
+  auto& response = due_->response;
+  auto received = co_await response;
+  CpuAccount::enter(payer_of(ctx_.session().throttle));
+  if (!received) co_return client_.fail(received.error());
+  received_ = std::move(*received);
+  if (!has_tenant() && !can_have_addresses(response_table_, ctx_.api_version)) co_return ok();
+  const auto read = [this] { return read_response(); };
+  const auto decoded = co_await run(is_large_message(received_.body.size()), read);
+  if (!decoded) co_return malformed(decoded.error());
+  received_.frame.lease.grow(static_cast<std::int64_t>(decoded_bytes_));
+  if (addresses_.unlisted) report_unlisted(ctx_.session(), *addresses_.unlisted);
+  is_response_changed_ = addresses_.is_changed;
+  co_return ok();
+}
+
+Result<> ForwardedRequest::to_client() {
+  drop_unknown_tags(response_table_, response_->get());
+  hide_client_hosts(response_table_, ctx_.api_version, response_->get());
+  names_.to_client(response_table_, response_->get());
+  is_response_changed_ = true;
+  return ok();
+}
+
+// A broker sends an empty response to a Fetch that exceeds a quota.  The proxy cannot: the broker has already changed
+// the fetch session, or acquired the records.
+Task<std::int32_t> ForwardedRequest::count_quotas() {
+  if (is_produce()) return throttle_produce(ctx_, has_response_);
+  return is_fetch(ctx_.api_key) ? throttle_fetched(ctx_, received_.body.size()) : throttle_request(ctx_);
+}
+
+Result<> ForwardedRequest::set_throttle_time(std::int32_t throttle_time_ms) {
+  if (!response_) {
+    if (const auto decoded = decode_response(); !decoded) return decoded;
+  }
+  auto* const field =
+      find_field<std::int32_t>(*response_table_.body, ctx_.api_version, response_->get(), "throttle_time_ms");
+  if (field == nullptr || *field >= throttle_time_ms) return ok();
+  *field = throttle_time_ms;
+  is_response_changed_ = true;
+  return ok();
+}
+
+Result<> ForwardedRequest::encode_response(EncodedResponse& encoded) {
+  if (!has_tenant() && !received_.frame.bytes.empty()) {
+    encoded.writer.reserve(received_.frame.bytes.size());
+    encoded.writer.write_view(received_.header());
+  } else {
+    auto begun = ctx_.begin_response();
+    if (!begun) return begun.error();
+    encoded = std::move(*begun);
+    encoded.writer.reserve(received_.body.size());
+  }
+  if (is_response_changed_) return wire::encode(response_table_, encoded.writer, ctx_.api_version, response_->get());
+  encoded.writer.write_view(received_.body);
+  return ok();
+}
+
+Task<Result<EncodedResponse>> ForwardedRequest::respond() {
+  Result<> done = ok();
+  if (due_) done = co_await receive();
+  if (!done) co_return done.error();
+  const bool is_large = is_large_message(received_.body.size());
+  if (has_tenant() && has_response_) {
+    const auto translate = [this] { return to_client(); };
+    done = co_await run(is_large && !is_produce(), translate);
+  }
+  std::int32_t throttle_time_ms = 0;
+  if (ctx_.throttle != nullptr) throttle_time_ms = co_await count_quotas();
+  EncodedResponse encoded;
+  encoded.is_silent = !has_response_;
+  if (!has_response_) co_return encoded;
+  const auto encode = [this, &encoded, throttle_time_ms] {
+    const Result<> is_set = throttle_time_ms > 0 ? set_throttle_time(throttle_time_ms) : Result<>(ok());
+    return is_set ? encode_response(encoded) : is_set;
+  };
+  done = co_await run(is_large, encode);
+  if (!done) co_return malformed(done.error());
+  co_return encoded;
+}
+
+Task<Result<EncodedResponse>> finish(std::unique_ptr<ForwardedRequest> request, bool is_sent) {
+  if (!is_sent) {
+    const auto sent = co_await request->send();
+    if (!sent) co_return sent.error();
+  }
+  co_return co_await request->respond();
+}
+
+}  // namespace
+
+Task<Result<PendingResponse>> begin_forwarding(RequestContext& ctx, ByteView body) {
+  auto request = std::make_unique<ForwardedRequest>(ctx, body);
+  const bool overlaps = ctx.api_key == ApiKey::PRODUCE;
+  if (overlaps) {
+    const auto sent = co_await request->send();
+    if (!sent) co_return sent.error();
+  }
+  co_return finish(std::move(request), overlaps);
+}
+
+}  // namespace muir::server

@@ -1,0 +1,59 @@
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+
+#include "server/proxy/upstream_dial.h"
+#include "server/request/proxy_session.h"
+#include "server/request/request_context.h"
+
+namespace muir::server {
+
+// One client of a proxy: the broker that its address stands for, and its own connection to that broker.
+// Owner: its Session, on its shard.
+class ProxiedClient final : public ProxySession {
+ public:
+  // Returns the client of a request, with the newest route of its listener.  Call it when the request begins.
+  static ProxiedClient& of(RequestContext& ctx);
+
+  ProxiedClient(Services& services, Session& session);
+  ~ProxiedClient() override;
+
+  const RoutePtr& route() const { return route_; }
+
+  // Returns the broker that the client has connected for: kNoNode at a bootstrap address, nothing if there is none.
+  std::optional<NodeId> node() const { return node_; }
+
+  // Returns the connection on which a request of `api` may be sent.  Connects at the first call.  Fails if the client
+  // must connect again, for example because its broker has moved.  One call at a time.
+  Task<Result<UpstreamConnection*>> upstream(wire::ApiKey api);
+
+  // Returns the connection of an earlier upstream(), or null.
+  UpstreamConnection* connection() const { return connection_.get(); }
+
+  // Logs why the upstream side has failed, unless the client has left.  Returns the error for the request, which closes
+  // the connection of the client.
+  Error fail(const NodeError& why);
+
+  void client_closed() override;
+
+ private:
+  void follow(const RoutePtr& route);
+  std::optional<NodeId> wanted_node() const;
+  Task<NodeResult<>> connect();
+  Task<NodeResult<>> check_broker();
+  void upstream_ended(const NodeError& why, bool was_idle);
+
+  Session& session_;
+  RoutePtr route_;
+  std::optional<NodeId> node_;
+  bool is_rerouted_ = false;  // A reload has given the client's address to another broker.
+  UpstreamDial dial_;
+  std::shared_ptr<UpstreamConnection> connection_;
+  std::optional<std::uint64_t> moves_seen_;  // UpstreamCluster::moves() when the broker's address was last checked.
+  bool has_ended_ = false;                   // One side has closed, or a failure was logged.
+  bool is_client_closed_ = false;
+};
+
+}  // namespace muir::server

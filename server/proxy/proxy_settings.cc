@@ -1,0 +1,179 @@
+#include "server/proxy/proxy_settings.h"
+
+#include <algorithm>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "server/config/config_text.h"
+#include "server/config/key_table.h"
+#include "server/config/memory_share.h"
+#include "server/proxy/listener_config.h"
+#include "server/proxy/proxy_keys.h"
+#include "server/runtime/host_lookup.h"
+
+namespace muir::server {
+namespace {
+
+bool contains(const std::vector<std::string>& names, std::string_view name) {
+  return std::ranges::find(names, name) != names.end();
+}
+
+ConfigResult<MetadataImage> read_access_rules(const ConfigMap& rules) {
+  if (rules.empty()) return MetadataImage();
+  return invalid_config("this version has no access rules");
+}
+
+bool has_acls(const ConfigMap& rules) {
+  return std::ranges::any_of(rules, [](const auto& rule) { return rule.first.starts_with("acl."); });
+}
+
+ConfigResult<> check_is_listener(const BrokerConfig& config, std::string_view name, std::string_view key) {
+  if (std::ranges::find(config.listeners, name, &Endpoint::listener_name) != config.listeners.end()) return {};
+  return invalid_config(fmt::format("{} names the listener {}, which is not in listeners", key, name));
+}
+
+Endpoint advertised_for(const BrokerConfig& config, const Endpoint& listener) {
+  const auto& all = config.advertised_broker_listeners;
+  const auto found = std::ranges::find(all, listener.listener_name, &Endpoint::listener_name);
+  Endpoint advertised = found == all.end() ? listener : *found;
+  if (advertised.host.empty() || advertised.host == "0.0.0.0") advertised.host = canonical_host_name();
+  return advertised;
+}
+
+ConfigResult<> read_routes(const ProxyKeys& keys, ProxySettings& settings) {
+  const BrokerConfig& config = *settings.config;
+  for (const auto& [name, own] : keys.of_listener)
+    if (auto known = check_is_listener(config, name, "A key under muir.proxy.listener"); !known) return known;
+  settings.tenant_listeners = split_list(to_upper(config.value("muir.tenants.listeners").value_or("")));
+  for (const std::string& name : settings.tenant_listeners)
+    if (auto known = check_is_listener(config, name, "muir.tenants.listeners"); !known) return known;
+  for (const Endpoint& listener : config.listeners) {
+    const std::string& name = listener.listener_name;
+    auto route = RouteSettings::read(keys.for_listener(name), listener, advertised_for(config, listener),
+                                     contains(settings.tenant_listeners, name));
+    if (!route) return route.error();
+    settings.routes.push_back(std::move(*route));
+  }
+  return {};
+}
+
+// These settings need the controller or the log.
+bool is_for_brokers_only(std::string_view key) {
+  return key.starts_with("topic.") || key == "encryption" || key == "max.topics" || key == "max.partitions" ||
+         key == "max.stored.bytes" || key == "num.partitions" || key == "default.replication.factor" ||
+         key == "auto.create.topics.enable";
+}
+
+ConfigResult<ProxySettings::OfTenant> read_tenant(std::string_view name, const ConfigMap& keys) {
+  ConfigMap own, rules;
+  for (const auto& [key, value] : keys) {
+    if (is_for_brokers_only(key)) return invalid_config(fmt::format("only a broker can enforce {}; remove it", key));
+    (is_access_rule(key) ? rules : own)[key] = value;
+  }
+  auto settings = TenantSettings::parse(name, own);
+  if (!settings) return settings.error();
+  if (has_acls(rules) && settings->super_users.empty())
+    return invalid_config("its ACLs are only enforced if it has super.users; set that key");
+  auto access = read_access_rules(rules);
+  if (!access) return access.error();
+  return ProxySettings::OfTenant{std::move(*settings), std::make_shared<const MetadataImage>(std::move(*access))};
+}
+
+ConfigResult<> check_tenant_addresses(const TenantSettings& tenant, const ProxySettings& settings) {
+  if (settings.tenant_listeners.empty()) return invalid_config("no listener has tenants; set muir.tenants.listeners");
+  for (const std::string& listener : tenant.listeners)
+    if (!contains(settings.tenant_listeners, listener))
+      return invalid_config(fmt::format("its listener {} is not in muir.tenants.listeners", listener));
+  const std::string& host = tenant.advertised_host;
+  if (host.empty() || host.find(TenantSettings::kNodeInHost) != std::string::npos) return {};
+  for (const RouteSettings& route : settings.routes) {
+    const bool serves_it = tenant.listeners.empty() ? route.addresses.has_tenants
+                                                    : contains(tenant.listeners, route.listener.listener_name);
+    if (serves_it && route.addresses.routing == BrokerAddresses::Routing::sni)
+      return invalid_config("its advertised.host needs {node}, because muir.proxy.routing is sni");
+  }
+  return {};
+}
+
+ConfigResult<> read_tenants(ProxySettings& settings) {
+  for (const auto& [name, keys] : tenant_keys_in(settings.file)) {
+    auto tenant = read_tenant(name, keys);
+    const auto checked = tenant ? check_tenant_addresses(tenant->settings, settings) : ConfigResult<>(tenant.error());
+    if (!checked) return invalid_config(fmt::format("Tenant {}: {}", name, checked.error().message));
+    settings.tenants.push_back(std::move(*tenant));
+  }
+  return {};
+}
+
+// Returns why a listener cannot pass credentials through, or an empty text.
+std::string_view needs_principal(const RouteSettings& route, const ProxySettings& settings) {
+  if (settings.config->has_standard_authorizer) return "it cannot enforce ACLs; remove authorizer.class.name";
+  if (!route.addresses.has_tenants) return {};
+  const auto owner = std::ranges::find_if(settings.tenants, [&route](const ProxySettings::OfTenant& tenant) {
+    return contains(tenant.settings.listeners, route.listener.listener_name);
+  });
+  if (owner == settings.tenants.end())
+    return "it cannot choose a tenant by principal; name the listener in muir.tenant.NAME.listeners";
+  return owner->settings.super_users.empty() ? "" : "it cannot enforce the ACLs of a tenant; remove its super.users";
+}
+
+ConfigResult<> check_passthrough(const ProxySettings& settings) {
+  for (const RouteSettings& route : settings.routes) {
+    const std::string_view why = route.passes_credentials ? needs_principal(route, settings) : "";
+    if (why.empty()) continue;
+    return invalid_config(
+        fmt::format("Listener {}: with muir.proxy.credentials=passthrough the proxy does not know the principal, so {}",
+                    route.listener.listener_name, why));
+  }
+  return {};
+}
+
+ConfigResult<> read_access(const ProxyKeys& keys, ProxySettings& settings) {
+  if (has_acls(keys.access) && !settings.config->has_standard_authorizer)
+    return invalid_config(
+        "The ACLs in muir.proxy.acl.* are only enforced with "
+        "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer; set that key");
+  auto access = read_access_rules(keys.access);
+  if (!access) return invalid_config("In the keys under muir.proxy: " + access.error().message);
+  settings.access = std::make_shared<const MetadataImage>(std::move(*access));
+  return {};
+}
+
+void warn_of_unused_keys(const ProxyKeys& keys, std::vector<std::string>& warnings) {
+  std::vector<std::string> unused;
+  for (const auto& [key, value] : keys.of_broker)
+    if (!is_used_by_proxy(key) && find_broker_key(key) != nullptr) unused.push_back(key);
+  if (!unused.empty()) warnings.push_back("Configuration keys without effect in a proxy: " + join(unused, ", "));
+}
+
+}  // namespace
+
+ConfigResult<ProxySettings> ProxySettings::read(const ConfigMap& file) {
+  const auto keys = ProxyKeys::sort(file);
+  if (!keys) return keys.error();
+  auto config = read_listener_config(*keys);
+  if (!config) return config.error();
+  const KeyValues values = proxy_values(keys->general);
+  auto ids = NodeIds::parse(values.text("node.ids"));
+  if (!ids) return ids.error();
+
+  ProxySettings settings;
+  settings.file = file;
+  settings.warnings = config->warnings();
+  warn_of_unused_keys(*keys, settings.warnings);
+  settings.config = std::make_shared<const BrokerConfig>(std::move(*config));
+  settings.node_ids = std::move(*ids);
+  settings.reload_interval = values.milliseconds("reload.interval.ms");
+  const bool has_limit = !values.is_null("queued.response.max.bytes");
+  settings.queued_response_bytes_max =
+      has_limit ? values.int64("queued.response.max.bytes") : held_response_bytes_max_by_default();
+  auto read = read_routes(*keys, settings);
+  if (read) read = read_access(*keys, settings);
+  if (read) read = read_tenants(settings);
+  if (read) read = check_passthrough(settings);
+  if (!read) return read.error();
+  return settings;
+}
+
+}  // namespace muir::server

@@ -1,0 +1,40 @@
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "server/config/broker_config.h"
+#include "server/metadata/metadata_image.h"
+#include "server/proxy/node_ids.h"
+#include "server/proxy/route_settings.h"
+#include "server/tenant/tenant_settings.h"
+
+namespace muir::server {
+
+// The file of a proxy, parsed and checked.  A value.  Secret: never logged.
+struct ProxySettings {
+  struct OfTenant {
+    TenantSettings settings;
+    MetadataImagePtr access;
+  };
+
+  // Fails with a message that names the key, and says what is allowed.  Derives keys from passwords and may look up the
+  // name of this machine, so it blocks.
+  static ConfigResult<ProxySettings> read(const ConfigMap& file);
+
+  ConfigMap file;
+  std::shared_ptr<const BrokerConfig> config;  // See read_listener_config().
+  std::vector<RouteSettings> routes;           // One for each listener.
+  NodeIds node_ids;
+  MetadataImagePtr access;                    // The ACLs, SCRAM users and quotas of clients without a tenant.
+  std::vector<std::string> tenant_listeners;  // In upper case.
+  std::vector<OfTenant> tenants;
+  std::int64_t queued_response_bytes_max = 0;
+  std::chrono::milliseconds reload_interval{};  // Zero: never.
+  std::vector<std::string> warnings;            // One line each.
+};
+
+}  // namespace muir::server

@@ -1,0 +1,34 @@
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <optional>
+#include <vector>
+
+#include "server/config/client_login.h"
+#include "server/config/endpoint.h"
+#include "server/proxy/broker_addresses.h"
+#include "server/transport/node_security.h"
+
+namespace muir::server {
+
+// The settings of one listener of a proxy: its upstream cluster, and its addresses for the brokers.
+// Secret: never logged.
+struct RouteSettings {
+  // `keys` are those after `muir.proxy.` that apply to the listener.  `advertised` has a host.
+  static ConfigResult<RouteSettings> read(const ConfigMap& keys, const Endpoint& listener, const Endpoint& advertised,
+                                          bool has_tenants);
+
+  Endpoint listener;
+  BrokerAddresses addresses;
+
+  std::vector<NodeAddress> bootstrap_servers;
+  NodeSecuritySettings security;     // Without a login: the proxy logs in on the established connection.
+  std::optional<ClientLogin> login;  // The proxy's own.
+  bool passes_credentials = false;   // The client logs in at the broker.
+  bool writes_proxy_header = false;
+  std::size_t response_bytes_max = 0;
+  std::chrono::milliseconds response_timeout{};
+};
+
+}  // namespace muir::server

@@ -1,0 +1,226 @@
+#include "server/proxy/upstream_connection.h"
+
+#include <algorithm>
+#include <array>
+#include <limits>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "server/transport/errc.h"
+#include "server/transport/request_frame.h"
+#include "wire/codec/reader.h"
+
+namespace muir::server {
+namespace {
+
+constexpr std::string_view kOwnClientId = "muir-proxy";
+constexpr std::size_t kSizeBytes = sizeof(std::int32_t);
+
+// The bytes of a frame that are not written yet.
+class Unsent {
+ public:
+  // Longer writes are interrupted for other connections: see YieldToLoop.
+  static constexpr std::size_t kWriteBytesMax = 256 << 10;
+
+  explicit Unsent(const std::vector<ByteView>& pieces) : later_(pieces) {
+    for (const ByteView piece : pieces) bytes_ += piece.size();
+    store_big_endian(size_.data(), static_cast<std::int32_t>(bytes_));
+    bytes_ += kSizeBytes;
+  }
+  Unsent(const Unsent&) = delete;
+  Unsent& operator=(const Unsent&) = delete;
+
+  std::size_t bytes() const { return bytes_; }
+
+  Result<> write_some(Transport& transport) {
+    std::array<iovec, 64> gathered;
+    std::size_t count = 0, room = kWriteBytesMax;
+    const auto gather = [&](ByteView piece) {
+      const std::size_t size = std::min(piece.size(), room);
+      if (size > 0) gathered[count++] = {const_cast<std::byte*>(piece.data()), size};
+      room -= size;
+    };
+    gather(first_);
+    for (std::size_t i = 0; i < later_.size() && count < gathered.size() && room > 0; ++i) gather(later_[i]);
+    const auto taken = transport.try_write(std::span(gathered).first(count));
+    if (!taken) return taken.error();
+    skip(*taken);
+    return ok();
+  }
+
+ private:
+  void skip(std::size_t bytes) {
+    bytes_ -= bytes;
+    while (bytes > first_.size()) {
+      bytes -= first_.size();
+      first_ = later_.front();
+      later_ = later_.subspan(1);
+    }
+    first_ = first_.subspan(bytes);
+  }
+
+  std::array<std::byte, kSizeBytes> size_{};
+  ByteView first_ = size_;
+  std::span<const ByteView> later_;
+  std::size_t bytes_ = 0;
+};
+
+}  // namespace
+
+UpstreamConnection::UpstreamConnection(RoutePtr route, ProxyServices::OfShard& memory,
+                                       std::unique_ptr<Transport> transport, NodeAddress address)
+    : route_(std::move(route)),
+      transport_(std::move(transport)),
+      address_(std::move(address)),
+      frames_(*transport_, memory.buffers, memory.responses,
+              memory.responses.account_of(route_->settings.listener.listener_name),
+              route_->settings.response_bytes_max) {}
+
+std::shared_ptr<UpstreamConnection> UpstreamConnection::open(RoutePtr route, ProxyServices::OfShard& memory,
+                                                             std::unique_ptr<Transport> transport,
+                                                             NodeAddress address) {
+  auto self = std::make_shared<UpstreamConnection>(std::move(route), memory, std::move(transport), std::move(address));
+  self->shard_.tasks().spawn("read upstream", read_responses(self));
+  return self;
+}
+
+void UpstreamConnection::close(NodeError why) {
+  if (failure_) return;
+  failure_ = node_error(NodeErrc::closed_by_us, address_.to_string() + ": " + why.message);
+  failure_->code = why.code;
+  transport_->close();
+  frames_.close();
+  cancel();
+}
+
+void UpstreamConnection::close() { close(node_error(NodeErrc::closed_by_us, "closed by the proxy")); }
+
+void UpstreamConnection::lost(Error why) {
+  if (why != NetErrc::frame_size_invalid)
+    return close(node_error(NodeErrc::connection_lost,
+                            why == NetErrc::closed_by_peer ? "the broker closed the connection" : why.message()));
+  close(node_error(NodeErrc::malformed_response,
+                   fmt::format("a response of {} bytes is negative or above muir.proxy.upstream.response.max.bytes",
+                               frames_.declared_size())));
+}
+
+// Only this task ends requests, so that no other function resumes a coroutine that could destroy its caller.
+Task<void> UpstreamConnection::read_responses(std::shared_ptr<UpstreamConnection> self) {
+  while (!self->failure_) {
+    auto frame = co_await self->frames_.next();
+    if (!frame) self->lost(frame.error());
+    if (!self->failure_) self->deliver(std::move(*frame));
+  }
+  const bool was_idle = self->due_.empty();
+  for (const DuePtr& due : std::exchange(self->due_, {})) due->response.complete(*self->failure_);
+  if (const auto on_end = std::exchange(self->on_end, {})) on_end(*self->failure_, was_idle);
+}
+
+void UpstreamConnection::deliver(Frame frame) {
+  if (due_.empty()) return close(node_error(NodeErrc::malformed_response, "received a response without a request"));
+  const DuePtr due = due_.front();
+  const auto body = read_response_header(frame.bytes, due->api, due->version, due->correlation_id);
+  if (!body) return close(body.error());
+  due_.erase(due_.begin());
+  arm();
+  due->response.complete(UpstreamResponse{std::move(frame), *body});
+}
+
+void UpstreamConnection::arm() {
+  Instant next = writable_by_;
+  for (const DuePtr& due : due_) next = std::min(next, due->deadline);
+  if (next == Instant::max() || failure_) return cancel();
+  shard_.timers().arm(*this, next);
+}
+
+void UpstreamConnection::fired() {
+  const bool is_stalled = shard_.clock().now() >= writable_by_;
+  close(
+      node_error(NodeErrc::timed_out, is_stalled ? "the broker does not read" : "the broker did not respond in time"));
+}
+
+Task<Result<>> UpstreamConnection::write(const std::vector<ByteView>& pieces) {
+  Unsent unsent(pieces);
+  if (unsent.bytes() > static_cast<std::size_t>(std::numeric_limits<std::int32_t>::max()))
+    co_return wire::Errc::length_out_of_range;
+  while (!failure_) {
+    Result<> written = unsent.write_some(*transport_);
+    if (unsent.bytes() == 0) co_return ok();
+    if (written) {
+      co_await YieldToLoop();
+    } else if (written.error() == NetErrc::would_block) {
+      writable_by_ = shard_.clock().now() + kSendingMax;
+      arm();
+      written = co_await transport_->wait_writable();
+      writable_by_ = Instant::max();
+      arm();
+    }
+    if (!written) co_return written.error();
+  }
+  co_return NetErrc::closed_by_us;
+}
+
+void UpstreamConnection::let_next_send() {
+  is_sending_ = !senders_.empty();
+  if (!is_sending_) return;
+  Completion<bool>* const next = senders_.front();
+  senders_.erase(senders_.begin());
+  next->complete(true);
+}
+
+Task<NodeResult<UpstreamConnection::DuePtr>> UpstreamConnection::send(const OutgoingRequest& request,
+                                                                      std::chrono::milliseconds timeout) {
+  const auto self = shared_from_this();
+  if (std::exchange(is_sending_, true)) {
+    Completion<bool> turn;
+    senders_.push_back(&turn);
+    co_await turn;
+  }
+  DuePtr due;
+  if (request.has_response && !failure_) {
+    due = due_.emplace_back(std::make_shared<Due>());
+    due->api = request.api;
+    due->version = request.version;
+    due->correlation_id = request.correlation_id;
+    due->deadline = shard_.clock().now() + timeout;
+    arm();
+  }
+  const auto written = co_await write(request.pieces);
+  if (!written) lost(written.error());
+  let_next_send();
+  if (!written) co_return *failure_;
+  co_return due;
+}
+
+Task<NodeResult<UpstreamResponse>> UpstreamConnection::exchange(wire::ApiKey api, std::int16_t version,
+                                                                std::string_view client_id,
+                                                                std::function<Result<>(wire::Writer&)> encode) {
+  last_own_id_ = (last_own_id_ + 1) % std::numeric_limits<std::int32_t>::max();
+  OutgoingRequest request{.api = api, .version = version, .correlation_id = last_own_id_};
+  wire::Writer writer;
+  const auto begun = begin_request_frame(writer, api, version, request.correlation_id, client_id);
+  if (!begun) co_return begun.error();
+  if (const auto encoded = encode(writer); !encoded)
+    co_return node_error(NodeErrc::unsupported_request, "cannot encode a request: " + encoded.error().message());
+  request.append(writer, kSizeBytes);
+  const auto due = co_await send(request, kShortRequestMax);
+  if (!due) co_return due.error();
+  auto& response = (*due)->response;
+  co_return co_await response;
+}
+
+Task<NodeResult<UpstreamResponse>> UpstreamConnection::call(MessagePair messages, std::int16_t version) {
+  const auto self = shared_from_this();
+  const auto encode = [messages, version](wire::Writer& writer) { return messages.encode_request(writer, version); };
+  auto response = co_await exchange(messages.api_key(), version, kOwnClientId, encode);
+  if (!response) co_return response.error();
+  wire::Reader reader(response->body, route_->settings.response_bytes_max);
+  const auto decoded = messages.decode_response(reader, version);
+  if (decoded) co_return std::move(*response);
+  close(node_error(NodeErrc::malformed_response,
+                   fmt::format("cannot decode {}: {}", messages.response_name(), decoded.error().message())));
+  co_return *failure_;
+}
+
+}  // namespace muir::server

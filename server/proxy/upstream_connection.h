@@ -1,0 +1,95 @@
+#pragma once
+
+#include <chrono>
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "server/net/frame_reader.h"
+#include "server/proxy/outgoing_request.h"
+#include "server/proxy/proxy_services.h"
+#include "server/transport/message_pair.h"
+#include "server/transport/node_error.h"
+
+namespace muir::server {
+
+// A response of an upstream broker.  The views are of the frame.
+struct UpstreamResponse {
+  Frame frame;
+  ByteView body;
+
+  ByteView header() const { return frame.bytes.first(frame.bytes.size() - body.size()); }
+};
+
+// The connection to an upstream broker that serves one client.  Unlike a NodeConnection, it buffers no request: a
+// sender waits until the socket has taken its bytes.  Responses count against the memory limit as their bytes arrive.
+// After any failure every request fails.  Used on one shard; shared by its owner, its requests and its reading task.
+class UpstreamConnection final : public std::enable_shared_from_this<UpstreamConnection>, private Timer {
+ public:
+  // Limits the wait for the responses that a broker gives at once: versions, logins and the proxy's own lookups.
+  static constexpr std::chrono::seconds kShortRequestMax{30};
+  // Limits the time in which a broker reads nothing of a request.
+  static constexpr std::chrono::minutes kSendingMax{5};
+
+  // A response that is due.  Await `response` once.
+  struct Due {
+    wire::ApiKey api{};
+    std::int16_t version = 0;
+    std::int32_t correlation_id = 0;
+    Instant deadline;
+    Completion<NodeResult<UpstreamResponse>> response;
+  };
+  using DuePtr = std::shared_ptr<Due>;
+
+  // `transport` comes from a dialer of `route`.
+  static std::shared_ptr<UpstreamConnection> open(RoutePtr route, ProxyServices::OfShard& memory,
+                                                  std::unique_ptr<Transport> transport, NodeAddress address);
+  // For open() only.
+  UpstreamConnection(RoutePtr route, ProxyServices::OfShard& memory, std::unique_ptr<Transport> transport,
+                     NodeAddress address);
+
+  // Returns when the socket has taken the whole request, which outlives the call.  Requests are sent in the order of
+  // the calls.  The result is null for a request without a response.
+  Task<NodeResult<DuePtr>> send(const OutgoingRequest& request, std::chrono::milliseconds timeout);
+
+  // Sends a request of the proxy itself and waits for its response, at most kShortRequestMax.  `encode` writes the
+  // body.
+  Task<NodeResult<UpstreamResponse>> exchange(wire::ApiKey api, std::int16_t version, std::string_view client_id,
+                                              std::function<Result<>(wire::Writer&)> encode);
+
+  // The same for a pair of messages.  Returns the memory that the decoded response has views of.
+  Task<NodeResult<UpstreamResponse>> call(MessagePair messages, std::int16_t version);
+
+  // Makes all requests fail, in a later loop turn.  The first reason is the one that they get.
+  void close(NodeError why);
+  void close();
+
+  const NodeAddress& address() const { return address_; }
+
+  // Called once, with the reason, after the connection has ended and its requests have failed.  May be empty.
+  std::function<void(const NodeError& why, bool was_idle)> on_end;
+
+ private:
+  static Task<void> read_responses(std::shared_ptr<UpstreamConnection> self);
+  void deliver(Frame frame);
+  void lost(Error why);
+  Task<Result<>> write(const std::vector<ByteView>& pieces);
+  void let_next_send();
+  void arm();
+  void fired() override;
+
+  Shard& shard_ = *Shard::current();
+  const RoutePtr route_;  // Its dialer outlives the transport.
+  const std::unique_ptr<Transport> transport_;
+  const NodeAddress address_;
+  FrameReader frames_;
+  std::vector<DuePtr> due_;  // Oldest first.  The client's ResponseQueue limits their number.
+  bool is_sending_ = false;
+  std::vector<Completion<bool>*> senders_;  // They wait for their turn, oldest first.
+  Instant writable_by_ = Instant::max();
+  std::int32_t last_own_id_ = 0;
+  std::optional<NodeError> failure_;
+};
+
+}  // namespace muir::server

@@ -1,0 +1,125 @@
+#include "server/proxy/upstream_dial.h"
+
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "server/transport/node_login.h"
+#include "wire/schema/metadata_request.h"
+#include "wire/schema/metadata_response.h"
+
+namespace muir::server {
+namespace {
+
+// The proxy does not ask for the broker's versions before these requests.  Every broker since Kafka 2.2 has them.
+constexpr std::int16_t kLoginVersion = 1;
+constexpr std::int16_t kMetadataVersion = 4;
+
+// The proxy logs in again after this part of the session's lifetime.
+constexpr int kRenewalPercent = 80;
+constexpr std::chrono::milliseconds kLifetimeMax = std::chrono::hours(24 * 365);
+
+class UpstreamLogin final : public LoginChannel {
+ public:
+  explicit UpstreamLogin(UpstreamConnection& connection) : connection_(connection) {}
+
+  const NodeAddress& address() const override { return connection_.address(); }
+
+  Task<NodeResult<>> exchange(MessagePair messages) override {
+    last_ = {};  // It may be what the next response waits for, if memory is short.
+    auto response = co_await connection_.call(messages, kLoginVersion);
+    if (!response) co_return response.error();
+    last_ = std::move(*response);
+    co_return NodeResult<>();
+  }
+
+ private:
+  UpstreamConnection& connection_;
+  UpstreamResponse last_;
+};
+
+}  // namespace
+
+void UpstreamDial::cancel() {
+  attempt_.cancel();
+  if (const auto connection = last_.lock()) connection->close();
+}
+
+Task<NodeResult<>> UpstreamDial::log_in(const Route& route, UpstreamConnection& connection) {
+  next_login_ = Instant::max();
+  if (!route.settings.login) co_return NodeResult<>();
+  const Instant began = services_.clock.now();
+  UpstreamLogin channel(connection);
+  const auto lifetime = co_await server::log_in(channel, *route.settings.login, &services_.login_pool);
+  if (!lifetime) co_return lifetime.error();
+  if (lifetime->count() > 0) next_login_ = began + std::min(*lifetime, kLifetimeMax) * kRenewalPercent / 100;
+  co_return NodeResult<>();
+}
+
+Task<UpstreamDial::Connected> UpstreamDial::connect_to(const RoutePtr& route, NodeAddress address) {
+  std::optional<PeerAddress> client;
+  if (route->settings.writes_proxy_header) client = PeerAddress{session_.client_host, session_.client_port};
+  NodeDialer& dialer = *route->dialers[Shard::current()->id().value];
+  auto transport = co_await dialer.dial(address, attempt_, client);
+  if (!transport) route->cluster->note_unreachable(address, services_.clock.now());
+  if (attempt_.is_cancelled()) co_return node_error(NodeErrc::closed_by_us, "the client has left");
+  if (!transport) co_return transport.error();
+  auto connection =
+      UpstreamConnection::open(route, services_.proxy_or_null->of_this_shard(), std::move(*transport), address);
+  last_ = connection;
+  const auto logged_in = co_await log_in(*route, *connection);
+  if (logged_in) co_return std::move(connection);
+  connection->close();
+  co_return logged_in.error();
+}
+
+// A wrong password is not tried on every broker.
+Task<UpstreamDial::Connected> UpstreamDial::connect_to_any(const RoutePtr& route) {
+  Connected connected = node_error(NodeErrc::unreachable, "there is no broker to connect to");
+  const std::vector<NodeAddress> candidates = route->cluster->candidates(services_.clock.now());
+  for (const NodeAddress& address : candidates) {
+    connected = co_await connect_to(route, address);
+    if (connected || attempt_.is_cancelled() || connected.error().code == NodeErrc::login_failed) break;
+  }
+  co_return connected;
+}
+
+Task<NodeResult<>> UpstreamDial::look_up(const Route& route, UpstreamConnection& connection) {
+  wire::MetadataRequest request;
+  request.topics = std::vector<wire::MetadataRequest::MetadataRequestTopic>();
+  wire::MetadataResponse response;
+  const MessagePair messages(request, response);
+  const auto received = co_await connection.call(messages, kMetadataVersion);
+  if (!received) co_return received.error();
+  for (const auto& broker : response.brokers) route.cluster->learn(NodeId{broker.node_id}, broker.host, broker.port);
+  route.cluster->note_look_up(Shard::current()->clock().now());
+  co_return NodeResult<>();
+}
+
+Task<UpstreamDial::Connected> UpstreamDial::connect_after_look_up(const RoutePtr& route, NodeId node,
+                                                                  std::optional<NodeAddress> unreachable,
+                                                                  NodeError why) {
+  if (!route->cluster->may_look_up(services_.clock.now())) co_return why;
+  const auto any = co_await connect_to_any(route);
+  if (!any) co_return unreachable ? why : any.error();
+  UpstreamConnection& connection = **any;
+  const auto looked_up = co_await look_up(*route, connection);
+  const auto address = route->cluster->address_of(node);
+  if (looked_up && address == connection.address()) co_return any;
+  connection.close();
+  if (!looked_up) co_return looked_up.error();
+  if (!address || address == unreachable) co_return why;
+  co_return co_await connect_to(route, *address);
+}
+
+Task<UpstreamDial::Connected> UpstreamDial::connect(const RoutePtr& route, NodeId node) {
+  const auto known = route->cluster->address_of(node);
+  const bool can_look_up = !route->settings.passes_credentials;
+  if (node == kNoNode || (!known && !can_look_up)) co_return co_await connect_to_any(route);
+  Connected connected = node_error(NodeErrc::unreachable, fmt::format("the cluster has no broker {}", node.value));
+  if (known) connected = co_await connect_to(route, *known);
+  if (connected || !can_look_up || attempt_.is_cancelled()) co_return connected;
+  co_return co_await connect_after_look_up(route, node, known, connected.error());
+}
+
+}  // namespace muir::server

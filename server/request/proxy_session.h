@@ -1,0 +1,23 @@
+#pragma once
+
+#include <functional>
+
+#include "wire/base/result.h"
+
+namespace muir::server {
+
+// The upstream side of a client's connection in a proxy.  Each side ends when the other does.
+// Owner: the Session, on its shard.
+class ProxySession {
+ public:
+  virtual ~ProxySession() = default;
+
+  // Makes every request that waits for the upstream broker fail, in a later loop turn.  Later requests fail at once.
+  virtual void client_closed() = 0;
+
+  // Closes the client's connection after the responses to its requests so far.  Set by the connection when its first
+  // request has begun, and not called after client_closed().
+  std::function<void()> close_client;
+};
+
+}  // namespace muir::server
