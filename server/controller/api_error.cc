@@ -15,6 +15,8 @@ const char* default_message(ErrorCode code) {
       return "Topic authorization failed.";
     case ErrorCode::GROUP_AUTHORIZATION_FAILED:
       return "Group authorization failed.";
+    case ErrorCode::TRANSACTIONAL_ID_AUTHORIZATION_FAILED:
+      return "Transactional Id authorization failed.";
     case ErrorCode::CLUSTER_AUTHORIZATION_FAILED:
       return "Cluster authorization failed.";
     case ErrorCode::PREFERRED_LEADER_NOT_AVAILABLE:

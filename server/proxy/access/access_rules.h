@@ -1,0 +1,17 @@
+#pragma once
+
+#include "server/config/config_error.h"
+#include "server/metadata/metadata_image.h"
+#include "server/tenant/tenant_settings.h"
+
+namespace muir::server {
+
+// Returns an image with the ACLs, SCRAM users and client quotas of the keys `acl.LABEL`, `scram.LABEL` and
+// `quota.LABEL` (docs/proxy-access.md).  Other keys are ignored.  The same keys always give the same image.  Hashes
+// each password, which takes some milliseconds.  An error begins with its key, and never contains a password.
+ConfigResult<MetadataImage> read_access_rules(const ConfigMap& keys);
+
+// Fails if the tenant has a setting that only a broker can enforce.
+ConfigResult<> check_enforceable_in_proxy(const TenantSettings& settings);
+
+}  // namespace muir::server

@@ -1,0 +1,268 @@
+#include "server/proxy/access/api_check.h"
+
+#include <algorithm>
+#include <limits>
+#include <vector>
+
+#include <fmt/format.h>
+
+#include "server/controller/api_error.h"
+#include "server/proxy/access/upstream_lookup.h"
+#include "server/request/large_request.h"
+#include "server/tenant/broker_keys.h"
+#include "server/tenant/tenant.h"
+#include "wire/schema/registry.h"
+
+namespace muir::server {
+namespace {
+
+using auth::Operation;
+using auth::ResourceType;
+using wire::AnyMessage;
+using wire::EntityKind;
+using wire::ErrorCode;
+
+// The value of an authorized_operations field that the client has not requested.
+constexpr std::int32_t kOperationsOmitted = std::numeric_limits<std::int32_t>::min();
+
+ErrorCode authorization_error(ResourceType type) {
+  switch (type) {
+    case ResourceType::TOPIC:
+      return ErrorCode::TOPIC_AUTHORIZATION_FAILED;
+    case ResourceType::GROUP:
+      return ErrorCode::GROUP_AUTHORIZATION_FAILED;
+    case ResourceType::TRANSACTIONAL_ID:
+      return ErrorCode::TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
+    default:
+      return ErrorCode::CLUSTER_AUTHORIZATION_FAILED;
+  }
+}
+
+bool has_operations(const MessagePart& part, std::string_view field) {
+  return part.number(field).value_or(kOperationsOmitted) != kOperationsOmitted;
+}
+
+}  // namespace
+
+Task<bool> ApiCheck::restrict() {
+  Denial why = check_audience();
+  if (!why) why = co_await check_request();
+  has_refused_ |= why || denied_;
+  if (response_) co_return false;
+  const bool is_nothing_left = denied_ && !rule_.forwards_empty && part(request_).list().size() == 0;
+  if (!why && !is_nothing_left) co_return true;
+  response_ = new_response();
+  if (why) co_await replace_by_error(*response_, why);
+  if (denied_) co_await add_denied(*response_);
+  co_return false;
+}
+
+Task<void> ApiCheck::complete(AnyMessage& response) {
+  const Denial why = co_await check_response(response);
+  if (why) co_await replace_by_error(response, why);
+  co_await replace_authorized_operations(response);
+  if (denied_) co_await add_denied(response);
+}
+
+Denial ApiCheck::check_audience() {
+  if (rule_.audience == Audience::nobody) return {ErrorCode::UNSUPPORTED_VERSION, "This API is not available here."};
+  if (rule_.audience == Audience::operators && tenant() != nullptr)
+    return {ErrorCode::CLUSTER_AUTHORIZATION_FAILED, "Only the operator of this cluster may do this."};
+  return {};
+}
+
+Task<Denial> ApiCheck::check_request() {
+  const Denial why = check_top_level();
+  if (!why && has_elements_to_check()) co_await check_elements();
+  co_return why;
+}
+
+Denial ApiCheck::check_top_level() {
+  if (rule_.cluster != Operation::UNKNOWN) return check(rule_.cluster, auth::kCluster);
+  const MessagePart top = part(request_);
+  const auto check_named = [&](Operation operation, EntityKind kind, ResourceType type) -> Denial {
+    if (operation == Operation::UNKNOWN || top.field(kind) == nullptr) return {};
+    const auto name = top.text(kind);
+    return name ? check(operation, {type, *name}) : Denial{ErrorCode::INVALID_REQUEST};
+  };
+  const Denial why = check_named(rule_.transactional_id, EntityKind::transactional_id, ResourceType::TRANSACTIONAL_ID);
+  return why ? why : check_named(rule_.group, EntityKind::group, ResourceType::GROUP);
+}
+
+bool ApiCheck::has_elements_to_check() const {
+  const auto is_in_list = [top = part(request_)](Operation operation, EntityKind kind) {
+    return operation != Operation::UNKNOWN && top.field(kind) == nullptr;
+  };
+  return rule_.topic != Operation::UNKNOWN || is_in_list(rule_.group, EntityKind::group) ||
+         is_in_list(rule_.transactional_id, EntityKind::transactional_id);
+}
+
+Task<void> ApiCheck::check_elements() {
+  AnyMessage results = new_response();
+  const std::size_t count = co_await move_denied(part(request_).list(), part(results).results());
+  if (count == 0) co_return;
+  correct(results);
+  if (denied_) co_await add_denied(results);
+  denied_ = std::move(results);
+}
+
+Task<std::size_t> ApiCheck::move_denied(PartList elements, PartList results) {
+  // If this fails, the client gets UNKNOWN_TOPIC_ID and tries again.
+  co_await resolve_topics(elements);
+  std::vector<std::size_t> indexes;
+  std::vector<Denial> denials;
+  for (std::size_t i = 0; i < elements.size(); ++i) {
+    if (ctx_.budget.is_spent(1)) co_await ctx_.budget.next();
+    const Denial why = check_element(elements[i]);
+    if (!why) continue;
+    indexes.push_back(i);
+    denials.push_back(why);
+  }
+  if (indexes.empty()) co_return 0;
+  const std::function<void()> move = [&] {
+    results.reset(indexes.size());
+    for (std::size_t i = 0; i < indexes.size(); ++i)
+      refuse_element(elements[indexes[i]], results[i], denials[i], rule_.form);
+    elements.remove(indexes);
+  };
+  co_await run_in_background_if_large(ctx_, move);
+  co_return indexes.size();
+}
+
+Denial ApiCheck::check_element(const MessagePart& element) {
+  const auto resource = resource_of(element);
+  if (!resource) return denial(ErrorCode::UNKNOWN_TOPIC_ID);
+  if (resource->type == ResourceType::GROUP) return check(rule_.group, *resource);
+  if (resource->type == ResourceType::TRANSACTIONAL_ID) return check(rule_.transactional_id, *resource);
+  return may_by_cluster() ? Denial{} : check(rule_.topic, *resource);
+}
+
+std::optional<auth::Resource> ApiCheck::resource_of(const MessagePart& element) const {
+  if (const auto topic = topic_of(element)) return auth::Resource{ResourceType::TOPIC, *topic};
+  if (const auto group = element.text(EntityKind::group)) return auth::Resource{ResourceType::GROUP, *group};
+  if (const auto id = element.text(EntityKind::transactional_id))
+    return auth::Resource{ResourceType::TRANSACTIONAL_ID, *id};
+  return std::nullopt;
+}
+
+Denial ApiCheck::check(Operation operation, const auth::Resource& resource) {
+  if (ctx_.may(operation, resource)) return {};
+  const ErrorCode error = authorization_error(resource.type);
+  return tenant() != nullptr && !tenant()->is_active() ? Denial{error, kTenantSuspended} : denial(error);
+}
+
+Denial ApiCheck::check_settings(const MessagePart& topic) {
+  const PartList configs = topic.list("configs");
+  for (std::size_t i = 0; tenant() != nullptr && i < configs.size(); ++i)
+    if (const Denial why = check_setting(*configs[i].text("name"), configs[i].text("value"))) return why;
+  return {};
+}
+
+Denial ApiCheck::check_setting(std::string_view key, std::optional<std::string_view> value) {
+  if (tenant() == nullptr || !is_kept_from_tenants(key, value)) return {};
+  return {ErrorCode::POLICY_VIOLATION, ctx_.keep(fmt::format("Only the operator of this cluster can set {}.", key))};
+}
+
+Denial ApiCheck::denial(ErrorCode error) {
+  if (rule_.wording == Wording::none) return {error};
+  if (rule_.wording == Wording::of_error) return explained(error);
+  return {error, ctx_.keep(fmt::format("Request needs {} permission.", name(rule_.cluster)))};
+}
+
+Denial ApiCheck::explained(ErrorCode error) {
+  auto message = ApiError::with_default_message(error).message;
+  return message ? Denial{error, ctx_.keep(std::move(*message))} : Denial{error};
+}
+
+bool ApiCheck::may_by_cluster() {
+  if (!may_by_cluster_)
+    may_by_cluster_ = rule_.or_cluster != Operation::UNKNOWN && ctx_.may_see(rule_.or_cluster, auth::kCluster);
+  return *may_by_cluster_;
+}
+
+Task<bool> ApiCheck::resolve_topics(PartList elements) {
+  if (elements.size() == 0 || !elements[0].topic_id()) co_return true;
+  if (!topic_names_) topic_names_ = services_.cluster_memory().topic_names();
+  std::vector<Uuid> unknown;
+  for (std::size_t i = 0; i < elements.size(); ++i) {
+    if (ctx_.budget.is_spent(1)) co_await ctx_.budget.next();
+    const MessagePart element = elements[i];
+    const Uuid id = *element.topic_id();
+    if (!id.is_zero() && !element.text(EntityKind::topic_name) && !topic_names_->contains(id)) unknown.push_back(id);
+  }
+  if (unknown.empty()) co_return true;
+  co_return co_await look_up_topic_names(services_, unknown, *topic_names_);
+}
+
+std::optional<std::string_view> ApiCheck::topic_of(const MessagePart& element) const {
+  if (const auto name = element.text(EntityKind::topic_name)) return name;
+  const auto id = element.topic_id();
+  if (!id || !topic_names_) return std::nullopt;
+  const auto found = topic_names_->find(*id);
+  if (found == topic_names_->end() || !ctx_.owns(StoredTopicView(found->second))) return std::nullopt;
+  return found->second;
+}
+
+Task<Denial> ApiCheck::check_response(AnyMessage& response) {
+  if (rule_.listed == ResourceType::UNKNOWN || may_by_cluster()) co_return Denial{};
+  const bool is_complete = co_await hide_listed(part(response).results());
+  co_return Denial{is_complete ? ErrorCode::NONE : ErrorCode::COORDINATOR_NOT_AVAILABLE};
+}
+
+// Returns false if it cannot tell which topics the client may see.
+Task<bool> ApiCheck::hide_listed(PartList results) {
+  const bool is_resolved = co_await resolve_topics(results);
+  if (!is_resolved) co_return false;
+  std::vector<std::size_t> hidden;
+  for (std::size_t i = 0; i < results.size(); ++i) {
+    if (ctx_.budget.is_spent(1)) co_await ctx_.budget.next();
+    const auto resource = resource_of(results[i]);
+    if (resource && resource->type != rule_.listed) {
+      const bool is_complete = co_await hide_listed(results[i].results());
+      if (!is_complete) co_return false;
+    } else if (!resource || !ctx_.may_see(Operation::DESCRIBE, *resource)) {
+      hidden.push_back(i);
+    }
+  }
+  results.remove(hidden);
+  co_return true;
+}
+
+AnyMessage ApiCheck::new_response() const { return AnyMessage(*wire::find_response(rule_.api)); }
+
+Task<void> ApiCheck::replace_by_error(AnyMessage& response, Denial why) {
+  const std::function<void()> replace = [&] {
+    response = new_response();
+    refuse_request(part(request_), part(response), why, rule_.form);
+  };
+  co_await run_in_background_if_large(ctx_, replace);
+  correct(response);
+}
+
+// A response with an error at its top level has no results.
+Task<void> ApiCheck::add_denied(AnyMessage& response) {
+  if (part(response).error_code() != ErrorCode::NONE) co_return;
+  const std::function<void()> add = [&] {
+    AnyMessage allowed = copy_of(response);
+    part(response).results().assign(part(allowed).results(), part(*denied_).results());
+  };
+  co_await run_in_background_if_large(ctx_, add);
+}
+
+// The broker has reported the permissions of the proxy.
+Task<void> ApiCheck::replace_authorized_operations(AnyMessage& response) {
+  constexpr std::string_view kOfCluster = "cluster_authorized_operations";
+  const MessagePart top = part(response);
+  if (has_operations(top, kOfCluster))
+    top.set_number(kOfCluster, ctx_.may_cluster(Operation::DESCRIBE) ? ctx_.authorized_operations(auth::kCluster) : 0);
+  const PartList groups = top.results();
+  constexpr std::string_view kOfGroup = "authorized_operations";
+  if (groups.size() == 0 || groups[0].field(kOfGroup) == nullptr) co_return;
+  for (std::size_t i = 0; i < groups.size(); ++i) {
+    if (ctx_.budget.is_spent(1)) co_await ctx_.budget.next();
+    if (has_operations(groups[i], kOfGroup))
+      groups[i].set_number(kOfGroup, ctx_.authorized_operations(*resource_of(groups[i])));
+  }
+}
+
+}  // namespace muir::server

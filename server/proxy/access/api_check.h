@@ -1,0 +1,114 @@
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string_view>
+
+#include "server/proxy/access/access_services.h"
+#include "server/proxy/access/api_rules.h"
+#include "server/proxy/access/cluster_memory.h"
+#include "server/request/request_context.h"
+
+namespace muir::server {
+
+// One request, and what its check uses.  All of them outlive the check.
+struct CheckedRequest {
+  RequestContext& ctx;
+  AccessServices& services;
+  const ApiRule& rule;
+  wire::AnyMessage& message;
+};
+
+// Checks one request and its response by the row of its API.  The APIs that need more have a subclass.
+// Owner: its RequestAccess.
+class ApiCheck {
+ public:
+  explicit ApiCheck(const CheckedRequest& checked)
+      : ctx_(checked.ctx), services_(checked.services), rule_(checked.rule), request_(checked.message) {}
+  virtual ~ApiCheck() = default;
+
+  // See RequestAccess.
+  Task<bool> restrict();
+  wire::AnyMessage take_response() { return std::move(*response_); }
+  Task<void> complete(wire::AnyMessage& response);
+  bool has_refused() const { return has_refused_; }
+
+ protected:
+  // Returns the denial of the whole request, if any.  May remove parts of it, or call respond().  The default checks
+  // the top level, and then each element.
+  virtual Task<Denial> check_request();
+
+  // Returns the denial of one element of the request, if any.  The default goes by the row.
+  virtual Denial check_element(const MessagePart& element);
+
+  // Changes the broker's response.  A denial replaces all of it.  The default hides the listed resources.
+  virtual Task<Denial> check_response(wire::AnyMessage& response);
+
+  // Corrects an error response where the API differs from what refuse_request() and refuse_element() write.
+  virtual void correct(wire::AnyMessage&) {}
+
+  // Checks the cluster, and the transactional id and group at the top level of the request.
+  Denial check_top_level();
+
+  // Removes each denied element from the request, and keeps its result for the response.  May be called again.
+  Task<void> check_elements();
+
+  // Removes each denied element from `elements`, and replaces `results` by their results.  Returns their number.
+  Task<std::size_t> move_denied(PartList elements, PartList results);
+
+  Denial check(auth::Operation operation, const auth::Resource& resource);
+  Denial check_topic(auth::Operation operation, std::string_view topic) {
+    return check(operation, {auth::ResourceType::TOPIC, topic});
+  }
+  // Denies a tenant the topic settings that only the operator may make.  `topic` has a list `configs`.
+  Denial check_settings(const MessagePart& topic);
+  Denial check_setting(std::string_view key, std::optional<std::string_view> value);
+  // Returns a denial with the message that the API has for this error.
+  Denial denial(wire::ErrorCode error);
+  // Returns a denial with the usual message of the error.
+  Denial explained(wire::ErrorCode error);
+  // Returns whether the client has the row's `or_cluster` permission.
+  bool may_by_cluster();
+
+  // Looks up the topic ids of the elements.  Returns false if the cluster does not respond.
+  Task<bool> resolve_topics(PartList elements);
+  // Returns the element's topic name, or that of its id.  Returns nothing for an id that is unknown, was not resolved,
+  // or belongs to another tenant.
+  std::optional<std::string_view> topic_of(const MessagePart& element) const;
+
+  // Makes this the response, so that the request is not forwarded.
+  void respond(wire::AnyMessage response) { response_ = std::move(response); }
+  wire::AnyMessage new_response() const;
+
+  // Returns the results of the denied elements as a response, or null if there are none.
+  wire::AnyMessage* denied() { return denied_ ? &*denied_ : nullptr; }
+
+  MessagePart part(wire::AnyMessage& message) const { return {message, ctx_.api_version}; }
+  template <class Request>
+  Request& request() const {
+    return *request_.as<Request>();
+  }
+  const Tenant* tenant() const { return ctx_.session().tenant; }
+
+  RequestContext& ctx_;
+  AccessServices& services_;
+  const ApiRule& rule_;
+  wire::AnyMessage& request_;
+
+ private:
+  Denial check_audience();
+  bool has_elements_to_check() const;
+  std::optional<auth::Resource> resource_of(const MessagePart& element) const;
+  Task<bool> hide_listed(PartList results);
+  Task<void> replace_by_error(wire::AnyMessage& response, Denial why);
+  Task<void> add_denied(wire::AnyMessage& response);
+  Task<void> replace_authorized_operations(wire::AnyMessage& response);
+
+  std::shared_ptr<TopicNames> topic_names_;
+  std::optional<bool> may_by_cluster_;
+  std::optional<wire::AnyMessage> denied_;
+  std::optional<wire::AnyMessage> response_;  // Set if the request is not forwarded.
+  bool has_refused_ = false;
+};
+
+}  // namespace muir::server

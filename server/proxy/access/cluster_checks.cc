@@ -1,0 +1,242 @@
+#include <algorithm>
+#include <numeric>
+#include <set>
+
+#include "server/handlers/describe_access.h"
+#include "server/metadata/config_resource.h"
+#include "server/proxy/access/api_check.h"
+#include "server/proxy/access/special_checks.h"
+#include "server/proxy/access/upstream_lookup.h"
+#include "server/tenant/broker_keys.h"
+#include "server/tenant/tenant.h"
+#include "wire/schema/alter_client_quotas_request.h"
+#include "wire/schema/alter_client_quotas_response.h"
+#include "wire/schema/alter_replica_log_dirs_request.h"
+#include "wire/schema/alter_replica_log_dirs_response.h"
+#include "wire/schema/alter_user_scram_credentials_request.h"
+#include "wire/schema/alter_user_scram_credentials_response.h"
+#include "wire/schema/describe_configs_response.h"
+#include "wire/schema/elect_leaders_request.h"
+#include "wire/schema/elect_leaders_response.h"
+#include "wire/schema/list_config_resources_response.h"
+
+namespace muir::server {
+namespace {
+
+using wire::AnyMessage;
+using wire::ApiKey;
+using wire::EntityKind;
+using wire::ErrorCode;
+
+ConfigResourceType type_of(const MessagePart& resource) {
+  return config_resource_type_of(static_cast<std::int8_t>(*resource.number("resource_type")));
+}
+
+// Checks the requests that describe or alter configurations.  The row's operation applies to each type of resource.
+class ConfigsCheck final : public ApiCheck {
+ public:
+  using ApiCheck::ApiCheck;
+
+ private:
+  Denial check_element(const MessagePart& element) override {
+    const ConfigResourceType type = type_of(element);
+    const std::string_view name = *element.text(EntityKind::config_resource_name);
+    if (type == ConfigResourceType::TOPIC) {
+      const Denial why = check_topic(rule_.topic, name);
+      return why ? why : check_settings(element);
+    }
+    if (type == ConfigResourceType::GROUP) return check(rule_.topic, {auth::ResourceType::GROUP, name});
+    const bool describes_broker = rule_.api == ApiKey::DESCRIBE_CONFIGS && type == ConfigResourceType::BROKER;
+    if (tenant() != nullptr && !describes_broker) return denial(ErrorCode::CLUSTER_AUTHORIZATION_FAILED);
+    return check(rule_.topic, auth::kCluster);
+  }
+
+  void correct(AnyMessage& response) override {
+    if (rule_.api == ApiKey::DESCRIBE_CONFIGS) return;
+    const PartList results = part(response).results();
+    for (std::size_t i = 0; i < results.size(); ++i) {
+      const ConfigResourceType type = type_of(results[i]);
+      if (type == ConfigResourceType::BROKER || type == ConfigResourceType::BROKER_LOGGER)
+        results[i].set_text(EntityKind::error_message, std::nullopt);
+    }
+  }
+
+  Task<Denial> check_response(AnyMessage& response) override {
+    auto* const described = response.as<wire::DescribeConfigsResponse>();
+    if (described == nullptr || tenant() == nullptr) co_return Denial{};
+    const auto is_hidden = [](const auto& config) { return !is_shown_to_tenants(config.name); };
+    for (auto& result : described->results) {
+      if (ctx_.budget.is_spent(1 + result.configs.size())) co_await ctx_.budget.next();
+      if (config_resource_type_of(result.resource_type) != ConfigResourceType::BROKER) continue;
+      std::erase_if(result.configs, is_hidden);
+      for (auto& config : result.configs) {
+        config.read_only = true;
+        config.synonyms.clear();
+      }
+    }
+    co_return Denial{};
+  }
+};
+
+class ListConfigResourcesCheck final : public ApiCheck {
+ public:
+  using ApiCheck::ApiCheck;
+
+ private:
+  Task<Denial> check_response(AnyMessage& response) override {
+    if (tenant() == nullptr) co_return Denial{};
+    std::erase_if(response.as<wire::ListConfigResourcesResponse>()->config_resources, [](const auto& resource) {
+      const ConfigResourceType type = config_resource_type_of(resource.resource_type);
+      return type == ConfigResourceType::BROKER_LOGGER || type == ConfigResourceType::CLIENT_METRICS;
+    });
+    co_return Denial{};
+  }
+};
+
+class ElectLeadersCheck final : public ApiCheck {
+ public:
+  using ApiCheck::ApiCheck;
+
+ private:
+  // Without a list, the broker would hold elections for the partitions of all tenants.
+  Task<Denial> check_request() override {
+    const Denial why = check_top_level();
+    auto& topics = request<wire::ElectLeadersRequest>().topic_partitions;
+    if (why || tenant() == nullptr || topics) co_return why;
+    const auto own = co_await look_up_all_topics(services_, tenant()->prefix());
+    if (!own) co_return Denial{ErrorCode::REQUEST_TIMED_OUT};
+    is_for_all_ = true;
+    topics.emplace();
+    for (const auto& [name, count] : *own) {
+      auto& topic = topics->emplace_back();
+      topic.topic = name;
+      topic.partitions.resize(static_cast<std::size_t>(count));
+      std::iota(topic.partitions.begin(), topic.partitions.end(), 0);
+    }
+    co_return Denial{};
+  }
+
+  Task<Denial> check_response(AnyMessage& response) override {
+    if (!is_for_all_) co_return Denial{};
+    for (auto& topic : response.as<wire::ElectLeadersResponse>()->replica_election_results)
+      std::erase_if(topic.partition_result,
+                    [](const auto& partition) { return partition.error_code == ErrorCode::ELECTION_NOT_NEEDED; });
+    co_return Denial{};
+  }
+
+  bool is_for_all_ = false;
+};
+
+// The request lists topics by directory, and the response does not.
+class AlterReplicaLogDirsCheck final : public ApiCheck {
+ public:
+  using ApiCheck::ApiCheck;
+
+ private:
+  void correct(AnyMessage& response) override {
+    auto& results = response.as<wire::AlterReplicaLogDirsResponse>()->results;
+    for (const auto& dir : request<wire::AlterReplicaLogDirsRequest>().dirs) {
+      for (const auto& topic : dir.topics) {
+        auto& result = results.emplace_back();
+        result.topic_name = topic.name;
+        for (const std::int32_t index : topic.partitions)
+          result.partitions.push_back(
+              {.partition_index = index, .error_code = ErrorCode::CLUSTER_AUTHORIZATION_FAILED});
+      }
+    }
+  }
+};
+
+// Describes the ACLs, SCRAM users and quotas of the proxy or of the tenant.  The broker's handlers authorize it.
+class DescribeRulesCheck final : public ApiCheck {
+ public:
+  using ApiCheck::ApiCheck;
+
+ private:
+  Task<Denial> check_request() override {
+    if (rule_.api == ApiKey::DESCRIBE_ACLS) return describe<wire::DescribeAclsRequest>();
+    if (rule_.api == ApiKey::DESCRIBE_CLIENT_QUOTAS) return describe<wire::DescribeClientQuotasRequest>();
+    return describe<wire::DescribeUserScramCredentialsRequest>();
+  }
+
+  template <class Request>
+  Task<Denial> describe() {
+    auto described = co_await handle(ctx_, request<Request>());
+    AnyMessage response = new_response();
+    *response.as<decltype(described)>() = std::move(described);
+    respond(std::move(response));
+    co_return Denial{};
+  }
+};
+
+// Refuses changes of ACLs, SCRAM users and quotas.  Those of the upstream cluster are not the ones that apply here.
+class AlterRulesCheck final : public ApiCheck {
+ public:
+  using ApiCheck::ApiCheck;
+
+ private:
+  Task<Denial> check_request() override {
+    why_ = check_top_level();
+    if (!why_) why_ = {ErrorCode::POLICY_VIOLATION, where_rules_are()};
+    co_return why_;
+  }
+
+  std::string_view where_rules_are() const {
+    if (tenant() != nullptr) return "ACLs, users and quotas of this cluster can only be changed by its operator.";
+    return "ACLs, users and quotas of this proxy are in its configuration file. Change the keys muir.proxy.acl.*, "
+           "muir.proxy.scram.* and muir.proxy.quota.* there.";
+  }
+
+  void correct(AnyMessage& response) override {
+    if (auto* const quotas = response.as<wire::AlterClientQuotasResponse>()) name_entities(*quotas);
+    if (auto* const users = response.as<wire::AlterUserScramCredentialsResponse>()) name_users(*users);
+  }
+
+  void name_entities(wire::AlterClientQuotasResponse& response) const {
+    const auto& entries = request<wire::AlterClientQuotasRequest>().entries;
+    for (std::size_t i = 0; i < entries.size(); ++i) {
+      for (const auto& name : entries[i].entity)
+        response.entries[i].entity.push_back({.entity_type = name.entity_type, .entity_name = name.entity_name});
+    }
+  }
+
+  void name_users(wire::AlterUserScramCredentialsResponse& response) const {
+    const auto& alter = request<wire::AlterUserScramCredentialsRequest>();
+    std::set<std::string_view> users;
+    for (const auto& deletion : alter.deletions) users.insert(deletion.name);
+    for (const auto& upsertion : alter.upsertions) users.insert(upsertion.name);
+    response.results.clear();
+    for (const std::string_view user : users)
+      response.results.push_back({.user = user, .error_code = why_.error, .error_message = why_.message});
+  }
+
+  Denial why_;
+};
+
+}  // namespace
+
+std::unique_ptr<ApiCheck> configs_check(const CheckedRequest& request) {
+  return std::make_unique<ConfigsCheck>(request);
+}
+
+std::unique_ptr<ApiCheck> list_config_resources_check(const CheckedRequest& request) {
+  return std::make_unique<ListConfigResourcesCheck>(request);
+}
+
+std::unique_ptr<ApiCheck> elect_leaders_check(const CheckedRequest& request) {
+  return std::make_unique<ElectLeadersCheck>(request);
+}
+
+std::unique_ptr<ApiCheck> alter_replica_log_dirs_check(const CheckedRequest& request) {
+  return std::make_unique<AlterReplicaLogDirsCheck>(request);
+}
+
+std::unique_ptr<ApiCheck> describe_rules_check(const CheckedRequest& request) {
+  return std::make_unique<DescribeRulesCheck>(request);
+}
+
+std::unique_ptr<ApiCheck> alter_rules_check(const CheckedRequest& request) {
+  return std::make_unique<AlterRulesCheck>(request);
+}
+
+}  // namespace muir::server

@@ -1,0 +1,147 @@
+#include <vector>
+
+#include "server/metadata/internal_topics.h"
+#include "server/proxy/access/api_check.h"
+#include "server/proxy/access/special_checks.h"
+#include "server/proxy/access/upstream_lookup.h"
+#include "wire/schema/add_partitions_to_txn_request.h"
+#include "wire/schema/add_partitions_to_txn_response.h"
+#include "wire/schema/init_producer_id_request.h"
+#include "wire/schema/txn_offset_commit_request.h"
+
+namespace muir::server {
+namespace {
+
+using auth::Operation;
+using wire::AnyMessage;
+using wire::ErrorCode;
+
+// Remembers the producer id that a coordinator returns for a tenant's transactional id.
+class ProducerGrantCheck : public ApiCheck {
+ public:
+  using ApiCheck::ApiCheck;
+
+ private:
+  Task<Denial> check_response(AnyMessage& response) override {
+    const auto id = part(request_).text(wire::EntityKind::transactional_id);
+    const std::int64_t producer_id = part(response).number("producer_id").value_or(-1);
+    if (tenant() != nullptr && id && producer_id >= 0 && part(response).error_code() == ErrorCode::NONE)
+      services_.cluster_memory().producers().add(producer_id, *id);
+    co_return Denial{};
+  }
+};
+
+class InitProducerIdCheck final : public ProducerGrantCheck {
+ public:
+  using ProducerGrantCheck::ProducerGrantCheck;
+
+ private:
+  Task<Denial> check_request() override {
+    const auto& init = request<wire::InitProducerIdRequest>();
+    if (!init.transactional_id) {
+      const bool may =
+          ctx_.may_see(Operation::IDEMPOTENT_WRITE, auth::kCluster) || ctx_.may_any_topic(Operation::WRITE);
+      co_return Denial{may ? ErrorCode::NONE : ErrorCode::CLUSTER_AUTHORIZATION_FAILED};
+    }
+    const auth::Resource id{auth::ResourceType::TRANSACTIONAL_ID, *init.transactional_id};
+    const Denial why = check(Operation::WRITE, id);
+    co_return why || !init.enable2_pc ? why : check(Operation::TWO_PHASE_COMMIT, id);
+  }
+};
+
+// A transaction gets all of the partitions or none.
+class AddPartitionsToTxnCheck final : public ApiCheck {
+ public:
+  using ApiCheck::ApiCheck;
+
+ private:
+  static constexpr std::int16_t kFirstOfBrokers = 4;
+
+  Task<Denial> check_request() override {
+    if (ctx_.api_version >= kFirstOfBrokers) co_return check(Operation::CLUSTER_ACTION, auth::kCluster);
+    const Denial why = co_await ApiCheck::check_request();
+    const auto& allowed = request<wire::AddPartitionsToTxnRequest>().v3_and_below_topics;
+    if (why || denied() == nullptr || allowed.empty()) co_return why;
+    std::vector<std::string_view> names;
+    names.reserve(allowed.size());
+    for (const auto& topic : allowed) names.push_back(topic.name);
+    existing_ = co_await look_up_topics(services_, names);
+    co_return Denial{ErrorCode::OPERATION_NOT_ATTEMPTED};
+  }
+
+  Denial check_element(const MessagePart& element) override {
+    if (is_internal_topic(StoredTopicView(*topic_of(element)))) return {ErrorCode::TOPIC_AUTHORIZATION_FAILED};
+    return ApiCheck::check_element(element);
+  }
+
+  void correct(AnyMessage& response) override {
+    if (!existing_) return;
+    for (auto& topic : response.as<wire::AddPartitionsToTxnResponse>()->results_by_topic_v3_and_below) {
+      const auto found = existing_->find(topic.name);
+      const std::int64_t count = found == existing_->end() ? 0 : found->second;
+      for (auto& partition : topic.results_by_partition) {
+        if (partition.partition_index < 0 || partition.partition_index >= count)
+          partition.partition_error_code = ErrorCode::UNKNOWN_TOPIC_OR_PARTITION;
+      }
+    }
+  }
+
+  std::optional<PartitionCounts> existing_;  // The allowed topics, if others are denied.
+};
+
+// All tenants share the partitions of __consumer_offsets.  A broker accepts any producer id that has an open
+// transaction there, and the offsets then commit or abort with that transaction.
+class TxnOffsetCommitCheck final : public ApiCheck {
+ public:
+  using ApiCheck::ApiCheck;
+
+ private:
+  Task<Denial> check_request() override {
+    const Denial why = co_await ApiCheck::check_request();
+    const auto& commit = request<wire::TxnOffsetCommitRequest>();
+    ProducerOwners& owners = services_.cluster_memory().producers();
+    if (why || tenant() == nullptr || owners.contains(commit.producer_id, commit.transactional_id)) co_return why;
+    const auto producer_id = co_await look_up_producer_id(services_, commit.transactional_id);
+    if (!producer_id) co_return Denial{ErrorCode::COORDINATOR_NOT_AVAILABLE};
+    if (*producer_id < 0 || *producer_id != commit.producer_id)
+      co_return Denial{ErrorCode::INVALID_PRODUCER_ID_MAPPING};
+    owners.add(*producer_id, commit.transactional_id);
+    co_return Denial{};
+  }
+};
+
+// A tenant can name only its own partitions, where it may abort a hanging transaction.
+class WriteTxnMarkersCheck final : public ApiCheck {
+ public:
+  using ApiCheck::ApiCheck;
+
+ private:
+  Task<Denial> check_request() override {
+    if (ctx_.may_see(Operation::ALTER, auth::kCluster)) co_return Denial{};
+    co_return check(Operation::CLUSTER_ACTION, auth::kCluster);
+  }
+};
+
+}  // namespace
+
+std::unique_ptr<ApiCheck> init_producer_id_check(const CheckedRequest& request) {
+  return std::make_unique<InitProducerIdCheck>(request);
+}
+
+std::unique_ptr<ApiCheck> add_partitions_to_txn_check(const CheckedRequest& request) {
+  return std::make_unique<AddPartitionsToTxnCheck>(request);
+}
+
+std::unique_ptr<ApiCheck> end_txn_check(const CheckedRequest& request) {
+  return std::make_unique<ProducerGrantCheck>(request);
+}
+
+std::unique_ptr<ApiCheck> txn_offset_commit_check(const CheckedRequest& request) {
+  return std::make_unique<TxnOffsetCommitCheck>(request);
+}
+
+std::unique_ptr<ApiCheck> write_txn_markers_check(const CheckedRequest& request) {
+  return std::make_unique<WriteTxnMarkersCheck>(request);
+}
+
+}  // namespace muir::server

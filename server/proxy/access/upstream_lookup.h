@@ -1,0 +1,42 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string_view>
+
+#include "server/proxy/access/access_services.h"
+#include "server/proxy/access/cluster_memory.h"
+
+// Requests for the facts that a broker has in its own metadata, and a proxy has not.  The arguments outlive the tasks.
+// Returned names are views that live as long as the client's request.
+namespace muir::server {
+
+// Adds the topics with these ids to `names`, as far as they exist.  Returns false if the cluster does not respond.
+Task<bool> look_up_topic_names(AccessServices& services, std::span<const Uuid> ids, TopicNames& names);
+
+// Returns a MetadataResponse of version 4 without creating a topic, or nothing if the cluster does not respond.
+// Without `names` it has all topics.
+Task<std::optional<wire::AnyMessage>> look_up_metadata(AccessServices& services,
+                                                       std::optional<std::span<const std::string_view>> names);
+
+// Returns those of the topics that exist, or nothing if the cluster does not respond.
+Task<std::optional<PartitionCounts>> look_up_topics(AccessServices& services, std::span<const std::string_view> names);
+
+// Returns all topics whose names have this prefix, or nothing if the cluster does not respond.
+Task<std::optional<PartitionCounts>> look_up_all_topics(AccessServices& services, std::string_view prefix);
+
+// The settings of the upstream brokers for new topics.
+struct CreationDefaults {
+  bool auto_create_topics_enable = true;
+  std::int32_t num_partitions = 1;
+};
+
+// Returns the settings of one broker, or Kafka's defaults if the proxy cannot read them.
+Task<CreationDefaults> look_up_creation_defaults(AccessServices& services);
+
+// Returns the current producer id of a transactional id, -1 if it has none, or nothing if its coordinator is not
+// available.
+Task<std::optional<std::int64_t>> look_up_producer_id(AccessServices& services, std::string_view transactional_id);
+
+}  // namespace muir::server
