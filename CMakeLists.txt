@@ -89,7 +89,8 @@ muir_library(server/tenant/handlers DEPENDS wire/base wire/codec wire/schema ser
 muir_library(server/proxy DEPENDS wire/base wire/codec wire/schema server/runtime server/config server/transport
              server/metadata server/tenant server/quota server server/request server/login server/net)
 muir_library(server/proxy/access DEPENDS wire/base wire/codec wire/schema wire/record auth/acl auth/sasl server/runtime
-             server/config server/metadata server/tenant server/quorum server/controller server/request server/handlers)
+             server/config server/metadata server/tenant server/quorum server/controller server/request server/handlers
+             TEST_DEPENDS server/audit server/quota server/login server/net)
 muir_library(server/process DEPENDS wire/base wire/schema storage/disk storage/log auth/acl server/runtime server/transport
              server/config server/metadata server/audit server/quota server/quorum server/controller server/replica server/fetching
              server/coordinator server/request server/login server/net server/handlers server/encryption

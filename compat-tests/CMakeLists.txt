@@ -234,5 +234,6 @@ muir_compat_test(oauth 240 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/sec
 muir_compat_test(oauth-keys 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/security/oauth_keys_test.py)
 
 add_subdirectory(hazard)
+add_subdirectory(proxy_acl)
 add_subdirectory(exactly_once)
 add_subdirectory(transactions)

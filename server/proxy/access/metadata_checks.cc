@@ -43,13 +43,14 @@ class MetadataCheck final : public ApiCheck {
   using Topic = Response::MetadataResponseTopic;
 
   static constexpr std::int16_t kFirstWithCreationFlag = 4;
+  static constexpr std::int16_t kFirstByTopicId = 12;
   static constexpr std::int16_t kCreateTopicsWithDefaults = 4;
 
   Task<Denial> check_request() override {
     auto& metadata = request<Request>();
     is_for_all_ = !metadata.topics || (ctx_.api_version == 0 && metadata.topics->empty());
     const auto has_id = [](const auto& topic) { return !topic.topic_id.is_zero(); };
-    is_for_ids_ = !is_for_all_ && std::ranges::any_of(*metadata.topics, has_id);
+    is_for_ids_ = !is_for_all_ && ctx_.api_version >= kFirstByTopicId && std::ranges::any_of(*metadata.topics, has_id);
     if (is_for_all_ || !metadata.allow_auto_topic_creation) co_return Denial{};
     std::vector<std::string_view> names;
     is_creation_deferred_ = is_for_ids_ || new_topics_.has_policy();
@@ -104,8 +105,7 @@ class MetadataCheck final : public ApiCheck {
 
   // A client that has named an id does not learn the name, and one that has named a name does not learn the id.
   Topic refused(const Topic& topic) const {
-    if (!is_for_ids_ || topic.error_code == ErrorCode::INVALID_REQUEST)
-      return {.error_code = ErrorCode::TOPIC_AUTHORIZATION_FAILED, .name = topic.name};
+    if (!is_for_ids_) return {.error_code = ErrorCode::TOPIC_AUTHORIZATION_FAILED, .name = topic.name};
     const bool is_own = ctx_.owns(StoredTopicView(*topic.name));
     return {.error_code = is_own ? ErrorCode::TOPIC_AUTHORIZATION_FAILED : ErrorCode::UNKNOWN_TOPIC_ID,
             .name = std::nullopt,

@@ -34,9 +34,12 @@ class ProduceCheck final : public ApiCheck {
   Task<Denial> check_request() override {
     if (const std::string_view why = tenant() == nullptr ? "" : tenant()->refusal_of_records(); !why.empty())
       co_return Denial{ErrorCode::POLICY_VIOLATION, why};
-    const auto& id = request<wire::ProduceRequest>().transactional_id;
-    if (is_transactional() && !(id && ctx_.may_transact(*id)))
+    auto& id = request<wire::ProduceRequest>().transactional_id;
+    if (!is_transactional()) {
+      id.reset();  // An id that was not checked does not reach the broker.
+    } else if (!id || !ctx_.may_transact(*id)) {
       co_return Denial{ErrorCode::TRANSACTIONAL_ID_AUTHORIZATION_FAILED};
+    }
     co_await check_elements();
     co_return Denial{};
   }

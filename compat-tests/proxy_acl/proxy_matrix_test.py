@@ -1,0 +1,140 @@
+#!/usr/bin/env python3
+"""Plays the cases of compat-tests/acl to a broker that has their ACLs, and to a proxy that has them, in front of a broker
+without an authorizer.  Compares the responses.
+
+Both brokers are of the kind BROKER_KIND.  With Apache Kafka, the cases of kafka_checks.py are played too.
+"""
+
+import argparse
+import concurrent.futures
+import pathlib
+import sys
+import tempfile
+from typing import Any
+
+HERE = pathlib.Path(__file__).resolve().parent
+sys.path[:0] = [str(HERE.parent / name) for name in ("lib", "differential", "acl")]
+
+import acl_test  # noqa: E402
+from acl_test import ADMIN_HOST, ALLOW, CASES_PER_TRACE, SETTINGS, Case, Comparison  # noqa: E402
+from broker_process import Broker, default_kind  # noqa: E402
+from checks import ALL, CHECKS, CLUSTER, GROUP, OPERATIONS, TOPIC, TRANSACTIONAL_ID  # noqa: E402
+from kafka_checks import KAFKA_CHECKS  # noqa: E402
+from playing import Player  # noqa: E402
+from proxy_process import Proxy  # noqa: E402
+
+Responses = list[dict[str, Any]]
+
+PREFIXED = 4
+TYPES = {TOPIC: "topic", GROUP: "group", CLUSTER: "cluster", TRANSACTIONAL_ID: "transactional-id"}
+BROKER_SETTINGS = SETTINGS | {"share.coordinator.state.topic.replication.factor": "1",
+                              "share.coordinator.state.topic.min.isr": "1",
+                              "share.coordinator.state.topic.num.partitions": "1"}
+AUTHORIZER = "authorizer.class.name"
+# Creates the topic of the share coordinator, and waits until it is loaded.
+WARM_UP = ("admin: AlterShareGroupOffsets v0 {groupId: warm-up, topics: [{topicName: warm-up, "
+           "partitions: [{partitionIndex: 0, startOffset: 0}]}]} quiet within 30000 until ok\n")
+
+# Where the client has the permission, the proxy must respond to these checks with POLICY_VIOLATION instead.
+EXCEPTIONS = {
+    "CreateAcls": "the proxy's ACLs are in its file",
+    "DeleteAcls": "the proxy's ACLs are in its file",
+    "AlterClientQuotas": "the proxy's quotas are in its file",
+}
+
+
+def rules_of(cases: list[Case]) -> dict[str, str | int]:
+    rules = [f"allow User:ANONYMOUS to all on cluster topic:* group:* transactional-id:* from {ADMIN_HOST}"]
+    for case in cases:
+        for type_, name, pattern, principal, operation, permission in case.acls():
+            rules.append(f"{'allow' if permission == ALLOW else 'deny'} {principal} "
+                         f"to {'all' if operation == ALL else OPERATIONS[operation]} "
+                         f"on {TYPES[type_]}:{name}{'*' if pattern == PREFIXED else ''} from {case.acl_host}")
+    return {f"muir.proxy.acl.{number}": rule for number, rule in enumerate(rules)}
+
+
+class Side:
+    """One of the two that are compared."""
+
+    def __init__(self, player: Player, cases: list[Case], folder: pathlib.Path) -> None:
+        self.player = player
+        self.cases = cases
+        self.folder = folder
+        folder.mkdir()
+
+    def play(self, address: str, text: str) -> Responses:
+        trace = self.folder / "cases.trace"
+        trace.write_text(text, encoding="utf-8")
+        responses: Responses = self.player.play(address, trace)
+        return responses
+
+    def play_cases(self, address: str) -> Responses:
+        self.play(address, acl_test.loading(self.cases))
+        if default_kind() != "muir":
+            self.play(address, f'admin: from "{ADMIN_HOST}"\nadmin: topic warm-up 1\n{WARM_UP}')
+        traces = (acl_test.cases_trace(self.cases[first:first + CASES_PER_TRACE])
+                  for first in range(0, len(self.cases), CASES_PER_TRACE))
+        return [response for trace in traces for response in self.play(address, trace)]
+
+    def as_broker(self) -> Responses:
+        with Broker(self.folder, settings=BROKER_SETTINGS | {"super.users": "User:ANONYMOUS"}) as broker:
+            self.play(broker.address, acl_test.administration(self.cases))
+        with Broker(self.folder, settings=BROKER_SETTINGS) as broker:
+            return self.play_cases(broker.address)
+
+    def as_proxy(self) -> Responses:
+        settings = {key: value for key, value in BROKER_SETTINGS.items() if key != AUTHORIZER}
+        without_acls = [line for line in acl_test.administration(self.cases).splitlines() if "CreateAcls" not in line]
+        with Broker(self.folder, settings=settings) as broker:
+            self.play(broker.address, "\n".join(without_acls) + "\n")
+            rules = rules_of(self.cases) | {AUTHORIZER: SETTINGS[AUTHORIZER], "unstable.api.versions.enable": "true"}
+            with Proxy(self.folder / "proxy", broker.address, rules) as proxy:
+                responses = self.play_cases(proxy.broker_address(broker.node_id))
+                if " is Denied operation = " not in proxy.log.read_text(errors="replace"):
+                    raise AssertionError("the proxy's audit log has no denial")
+                return responses
+
+
+def is_refused_as_documented(case: Case, of_proxy: Responses) -> bool:
+    errors = [response["errors"] for response in of_proxy if response.get("label") == f"c{case.number:04}"]
+    return case.check.name in EXCEPTIONS and case.verdict in ("allow", "all") and errors == [["POLICY_VIOLATION"]]
+
+
+def report(cases: list[Case], of_broker: Responses, of_proxy: Responses) -> bool:
+    comparison = Comparison(cases)
+    comparison.add(of_broker, of_proxy)
+    different = [case for case in cases if comparison.differing[case.number]]
+    unexpected = [case for case in different if not is_refused_as_documented(case, of_proxy)]
+    for case in different:
+        print(f"DIFFERS {case}" if case in unexpected else f"exception {case}: {EXCEPTIONS[case.check.name]}")
+        for difference in comparison.differing[case.number] if case in unexpected else []:
+            print("  " + difference.replace("    kafka ", "    broker ").replace("    muir  ", "    proxy  "))
+    silent = [case for case in cases if not comparison.answered[case.number]]
+    vain = acl_test.verdicts_that_change_nothing(cases, comparison)
+    for name in vain:
+        print(f"IN VAIN {name}: the same response, allowed and denied")
+    print(f"cases: {len(cases) - len(different) - len(silent)} of {len(cases)} equal, "
+          f"{len(different) - len(unexpected)} listed exceptions")
+    return not (unexpected or silent or vain) and len(of_broker) == len(of_proxy)
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("player")
+    parser.add_argument("--only", nargs="+", default=[""], help="parts of the names of checks")
+    options = parser.parse_args()
+    is_muir = default_kind() == "muir"
+    if not is_muir:
+        CHECKS.extend(KAFKA_CHECKS)
+    cases = [Case(number, *what) for number, what in enumerate(acl_test.all_cases(), 1)
+             if any(part in what[0].name for part in options.only)]
+    player = Player(options.player)
+    with (tempfile.TemporaryDirectory(prefix="proxy-acl-") as folder,
+          concurrent.futures.ThreadPoolExecutor(2 if is_muir else 1) as pool):
+        of_broker = pool.submit(Side(player, cases, pathlib.Path(folder, "broker")).as_broker)
+        of_proxy = pool.submit(Side(player, cases, pathlib.Path(folder, "proxied")).as_proxy)
+        return 0 if report(cases, of_broker.result(), of_proxy.result()) else 1
+
+
+if __name__ == "__main__":
+    sys.exit(main())
