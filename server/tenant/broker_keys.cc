@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "server/config/config_text.h"
+#include "server/tenant/tenant_settings.h"
 
 namespace muir::server {
 namespace {
@@ -48,6 +49,14 @@ constexpr std::string_view kShown[] = {
 
 bool is_shown_to_tenants(std::string_view broker_key) {
   return std::ranges::find(kShown, broker_key) != std::end(kShown);
+}
+
+std::optional<std::string> tenants_value_of(const TenantSettings& settings, std::string_view broker_key) {
+  if (broker_key == "num.partitions" && settings.num_partitions) return std::to_string(*settings.num_partitions);
+  if (broker_key == "default.replication.factor" && settings.default_replication_factor)
+    return std::to_string(*settings.default_replication_factor);
+  if (broker_key == "auto.create.topics.enable" && !settings.auto_create_topics_enable) return "false";
+  return std::nullopt;
 }
 
 bool is_kept_from_tenants(std::string_view topic_key, std::optional<std::string_view> value) {

@@ -139,6 +139,8 @@ TEST(AccessRules, RefusesTenantSettingsThatNeedABroker) {
   EXPECT_THAT(check_enforceable_in_proxy({.is_encrypted = true}).error().message, HasSubstr("encrypted"));
   EXPECT_THAT(check_enforceable_in_proxy({.limits = {.stored_bytes = 1}}).error().message,
               HasSubstr("max.stored.bytes"));
+  EXPECT_THAT(check_enforceable_in_proxy({.limits = {.mutations_per_second = 1}}).error().message,
+              HasSubstr("max.topic.mutations.per.second"));
 }
 
 }  // namespace

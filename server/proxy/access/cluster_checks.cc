@@ -72,6 +72,7 @@ class ConfigsCheck final : public ApiCheck {
       for (auto& config : result.configs) {
         config.read_only = true;
         config.synonyms.clear();
+        if (auto own = tenants_value_of(tenant()->settings(), config.name)) config.value = ctx_.keep(std::move(*own));
       }
     }
     co_return Denial{};

@@ -22,19 +22,11 @@ using Entry = wire::DescribeConfigsResponse::DescribeConfigsResourceResult;
 
 constexpr std::int8_t kStaticBrokerConfig = 4;  // Kafka's ConfigSource.
 
-std::optional<std::string> own_value(const TenantSettings& settings, std::string_view key) {
-  if (key == "num.partitions" && settings.num_partitions) return std::to_string(*settings.num_partitions);
-  if (key == "default.replication.factor" && settings.default_replication_factor)
-    return std::to_string(*settings.default_replication_factor);
-  if (key == "auto.create.topics.enable" && !settings.auto_create_topics_enable) return "false";
-  return std::nullopt;
-}
-
 void show_as_tenants_broker(RequestContext& ctx, std::vector<Entry>& entries) {
   std::erase_if(entries, [](const Entry& entry) { return !is_shown_to_tenants(entry.name); });
   for (Entry& entry : entries) {
     entry.read_only = true;
-    auto value = own_value(ctx.session().tenant->settings(), entry.name);
+    auto value = tenants_value_of(ctx.session().tenant->settings(), entry.name);
     if (!value) continue;
     entry.value = ctx.keep(std::move(*value));
     entry.config_source = kStaticBrokerConfig;
