@@ -9,6 +9,7 @@
 namespace muir::server {
 
 Task<std::vector<sockaddr_storage>> resolve_host(std::string host, Pool* pool) {
+  if (host.ends_with(".localhost")) host = "localhost";  // RFC 6761.  The C library leaves this to its caller.
   if (pool == nullptr || is_numeric_host(host)) co_return addresses_of(host);
   co_return co_await pool->run([&host] { return addresses_of(host); });
 }

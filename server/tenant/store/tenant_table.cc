@@ -155,8 +155,9 @@ TenantRecords TenantTable::removal_of(std::string_view name) const {
   for (const auto& [node_id, figures] : entry.usage) remove(TenantKey::kUsage, std::to_string(node_id));
   for (const auto& [key, value] : entry.settings)
     if (key != "secret" && key != "state") remove(TenantKey::kSetting, key);
-  remove(TenantKey::kSetting, "secret");
-  remove(TenantKey::kSetting, "state");
+  // Only keys that exist: another broker may be creating a tenant of this name while its late records are removed.
+  for (const std::string_view key : {"secret", "state"})
+    if (entry.settings.contains(key)) remove(TenantKey::kSetting, key);
   return records;
 }
 

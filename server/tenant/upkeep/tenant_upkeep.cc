@@ -16,6 +16,7 @@ using std::chrono::milliseconds;
 constexpr milliseconds kRoundInterval{200};
 constexpr milliseconds kPollInterval{5};
 constexpr milliseconds kLastReportMax{1'000};
+constexpr milliseconds kCountingDelay{25};  // The shards add their counts to those of a tenant with less delay.
 constexpr int kRoundsLeftToLeader = 15;
 
 // The records are few and small.  Small segments let the cleaner remove old figures and secrets soon.
@@ -78,6 +79,7 @@ Task<void> TenantUpkeep::run() {
   is_ready_ = true;
   const auto round = [this] { return do_round(); };
   co_await pauses_.run(kRoundInterval, kRoundInterval, round);
+  co_await sleep_until(services_.clock.now() + kCountingDelay);
   co_await report_usage();
 }
 
