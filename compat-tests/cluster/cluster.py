@@ -23,7 +23,7 @@ BOTH_ROLES = "broker,controller"
 SETTINGS = """\
 process.roles={roles}
 node.id={node_id}
-{listeners}
+listeners={listeners}
 controller.listener.names=CONTROLLER
 controller.quorum.bootstrap.servers={controllers}
 log.dirs={data}
@@ -54,10 +54,13 @@ class Node(Broker):
 
     def write_settings(self, controllers: Sequence[str]) -> None:
         self.directory.mkdir(parents=True)
-        by_role = {"broker": f"PLAINTEXT://{self.address}", "controller": f"CONTROLLER://{self.controller}"}
-        listeners = "listeners=" + ",".join(by_role[role] for role in self.roles.split(","))
-        self.file.write_text(SETTINGS.format(roles=self.roles, node_id=self.node_id, listeners=listeners,
+        self.file.write_text(SETTINGS.format(roles=self.roles, node_id=self.node_id, listeners=self.listeners,
                                              controllers=",".join(controllers), data=self.data, metadata=self.metadata))
+
+    @property
+    def listeners(self) -> str:
+        by_role = {"broker": f"PLAINTEXT://{self.address}", "controller": f"CONTROLLER://{self.controller}"}
+        return ",".join(by_role[role] for role in self.roles.split(","))
 
     @property
     def address(self) -> str:
@@ -86,12 +89,14 @@ class Node(Broker):
 class Cluster:
     """One node of each of `kinds`, in folders below `folder`.  Each runs on its own of `machines`, or all on this one.
 
-    `nodes` are those with the role of a broker, `pure_controllers` the others.
+    `nodes` are those with the role of a broker, `pure_controllers` the others.  A cluster with a node of Apache Kafka is
+    formatted with `common_features`.
     """
 
     def __init__(self, folder: pathlib.Path, settings: dict[str, str] | None = None,
                  kinds: Sequence[str | None] = (None,) * 3, machines: Sequence[Machine] = (),
-                 roles: Sequence[str] = (), format_options: Sequence[str] = ()) -> None:
+                 roles: Sequence[str] = (), format_options: Sequence[str] = (),
+                 common_features: Sequence[str] = COMMON_FEATURES) -> None:
         self.folder, self.settings, self.cluster_id = folder, settings, new_cluster_id()
         machines = machines or [LOOPBACK] * len(kinds)
         ports = free_ports(2 * len(kinds))
@@ -105,7 +110,7 @@ class Cluster:
         initial = ",".join(f"{node.node_id}@{node.controller}:{new_directory_id()}" for node in voters)
         options = list(format_options)
         if any(node.kind != "muir" for node in nodes):
-            options += [part for feature in COMMON_FEATURES for part in ("--feature", feature)]
+            options += [part for feature in common_features for part in ("--feature", feature)]
         for node in nodes:
             node.write_settings(self.controllers)
             node.format_for(self.cluster_id, [*options, "--initial-controllers", initial] if node in voters else options)

@@ -33,30 +33,32 @@ def run(*command: str) -> None:
     subprocess.run(command, check=True, timeout=60)
 
 
-def make_bridge() -> None:
+def make_bridge(bridge: str = BRIDGE, host: str = CLIENTS.host) -> None:
     """Connects the machines with each other and with this process, which runs in a network namespace of the test."""
-    run("ip", "link", "add", BRIDGE, "type", "bridge")
-    run("ip", "address", "add", f"{CLIENTS.host}/24", "dev", BRIDGE)
-    run("ip", "link", "set", BRIDGE, "up")
+    run("ip", "link", "add", bridge, "type", "bridge")
+    run("ip", "address", "add", f"{host}/24", "dev", bridge)
+    run("ip", "link", "set", bridge, "up")
 
 
-class SeparateMachine(Machine):
-    """A machine whose network and power can fail.  Its disk is an image in `folder`."""
+class NetworkedMachine(Machine):
+    """A machine with a network namespace of its own.  It has routes only to the networks that it is connected to."""
 
-    def __init__(self, number: int, folder: pathlib.Path) -> None:
-        self.host = f"{NETWORK}.{number}"
-        self.loop_disk = LoopDisk(folder / f"disk-{number}", DISK_MIB)
-        self.disk = self.loop_disk.mount_point
+    def __init__(self, number: int, bridge: str = BRIDGE, network: str = NETWORK) -> None:
+        self.number, self.host = number, f"{network}.{number}"
         self.namespace = subprocess.Popen(["unshare", "--net", "sleep", "infinity"], preexec_fn=die_with_parent)
         ours = pathlib.Path("/proc/self/ns/net").readlink()
         while (theirs := pathlib.Path(f"/proc/{self.namespace.pid}/ns/net")).readlink() == ours:
             time.sleep(0.01)
         self.runner = ("nsenter", f"--net={theirs}")
-        run("ip", "link", "add", f"port{number}", "type", "veth", "peer", "name", "eth0", "netns", str(self.namespace.pid))
-        run("ip", "link", "set", f"port{number}", "master", BRIDGE, "up")
-        self.ip("address", "add", f"{self.host}/24", "dev", "eth0")
-        self.ip("link", "set", "eth0", "up")
         self.ip("link", "set", "lo", "up")
+        self.connect(bridge, self.host)
+
+    def connect(self, bridge: str, host: str) -> None:
+        port, interface = f"{bridge}{self.number}", f"to-{bridge}"
+        run("ip", "link", "add", port, "type", "veth", "peer", "name", interface, "netns", str(self.namespace.pid))
+        run("ip", "link", "set", port, "master", bridge, "up")
+        self.ip("address", "add", f"{host}/24", "dev", interface)
+        self.ip("link", "set", interface, "up")
 
     def ip(self, *arguments: str) -> None:
         run(*self.runner, "ip", *arguments)
@@ -71,4 +73,16 @@ class SeparateMachine(Machine):
     def close(self) -> None:
         self.namespace.kill()
         self.namespace.wait()
+
+
+class SeparateMachine(NetworkedMachine):
+    """A machine whose network and power can fail.  Its disk is an image in `folder`."""
+
+    def __init__(self, number: int, folder: pathlib.Path) -> None:
+        self.loop_disk = LoopDisk(folder / f"disk-{number}", DISK_MIB)
+        self.disk = self.loop_disk.mount_point
+        super().__init__(number)
+
+    def close(self) -> None:
+        super().close()
         self.loop_disk.__exit__()
