@@ -236,5 +236,6 @@ muir_compat_test(oauth-keys 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR
 add_subdirectory(hazard)
 add_subdirectory(proxy_acl)
 add_subdirectory(exactly_once)
+add_subdirectory(proxy_suites)
 add_subdirectory(transactions)
 add_subdirectory(tenant_lifecycle)
