@@ -10,6 +10,7 @@
 #include "server/cli/produce_command.h"
 #include "server/cli/recover_quorum.h"
 #include "server/cli/run_format.h"
+#include "server/cli/shred_tenant.h"
 #include "server/cli/tenant_command.h"
 #include "server/process/configuration_file.h"
 #include "server/process/run_broker.h"
@@ -139,6 +140,7 @@ int main(int argc, char** argv) {
   const server::ConsumeCommand consume(program);
   const server::BenchCommand bench(program);
   const server::TenantCommand tenant(program);
+  server::ShredCommand shred(tenant.command());
   const server::Command random_uuid = program.add_command("random-uuid", "Print an id for a new cluster");
 
   if (const auto exit_code = command_line.parse(argc, argv)) return *exit_code;
@@ -152,6 +154,7 @@ int main(int argc, char** argv) {
   if (produce.was_chosen()) return produce.run();
   if (consume.was_chosen()) return consume.run();
   if (bench.was_chosen()) return bench.run();
+  if (shred.was_chosen()) return shred.run();
   if (tenant.was_chosen()) return tenant.run();
   if (random_uuid.was_chosen()) fmt::print("{}\n", muir::Uuid::random().to_string());
   return 0;

@@ -78,6 +78,9 @@ ConfigResult<bool> request_key_drop(const std::vector<std::string>& log_dirs, co
                                     std::chrono::milliseconds timeout) {
   storage::PosixDisk disk;
   for (const std::string& dir : log_dirs) {
+    // A lock file that root creates here would keep the broker out.
+    const auto lock_file = disk.status(fmt::format("{}/{}", dir, storage::kLockFile)).get();
+    if (lock_file && !*lock_file) continue;
     const Error error = storage::lock_log_directory(disk, dir).get().error();
     if (!error) continue;
     if (error != boost::system::errc::operation_would_block)

@@ -14,11 +14,13 @@ constexpr std::uint64_t kAnySize = std::uint64_t{1} << 40;  // Of a slice: beyon
 
 constexpr std::uint64_t kDecryptedPerTurnBytes = 64 << 10;  // The shard serves others after a larger read.
 
-// Returns the records of `slice` as a client gets them.
-Task<Result<storage::FileSlice>> decrypted(storage::Log* log, storage::LogSlice slice, bool at_least_one_batch) {
-  auto records = co_await log->decrypt(std::move(slice), at_least_one_batch);
-  if (records && records->size_bytes > kDecryptedPerTurnBytes) co_await YieldToLoop();
-  co_return records;
+// Returns `slice` with its records as a client gets them.
+Task<Result<storage::LogSlice>> decrypted(storage::Log* log, storage::LogSlice slice, bool at_least_one_batch) {
+  auto records = co_await log->decrypt(slice, at_least_one_batch);
+  if (!records) co_return records.error();
+  slice.bytes = std::move(*records);
+  if (slice.bytes.size_bytes > kDecryptedPerTurnBytes) co_await YieldToLoop();
+  co_return slice;
 }
 
 void log_follower_without_keys(const TopicIdPartition& id, NodeId follower, Instant now) {
@@ -81,26 +83,21 @@ Task<Result<PartitionRead>> Partition::read(PartitionFetch fetch, FetchReader re
     const auto log = log_;
     auto slice = co_await log->read(fetch.fetch_offset, fetch.bytes_max, fetch.at_least_one_batch,
                                     upper_bound(reader.isolation));
-    Error error = slice.error();
-    const bool decrypts = slice && log->encryption() != nullptr && !fetch.only_locates;
-    if (decrypts) {
-      auto records = co_await decrypted(log.get(), *slice, fetch.at_least_one_batch);
-      error = records.error();
-      if (records) answer.records = std::move(*records);
-    }
-    if (error) {
-      if (error == storage::Errc::offset_out_of_range) co_return ReplicaErrc::offset_out_of_range;
-      const auto recovered = co_await recover_from_read(*log, error, reader.waits_for_repair);
-      if (!recovered) co_return recovered.error();
-      co_return co_await read(fetch, reader);
-    }
-    if (reader.isolation == FetchIsolation::txn_committed) {
+    if (slice && reader.isolation == FetchIsolation::txn_committed) {
       auto aborted = co_await aborted_transactions(log_.get(), *slice, fetch.fetch_offset, fetch.bytes_max,
                                                    upper_bound(reader.isolation));
       if (!aborted) co_return failed(aborted.error());
       answer.aborted_transactions = std::move(*aborted);
     }
-    if (!decrypts) answer.records = std::move(slice->bytes);
+    if (slice && log->encryption() != nullptr && !fetch.only_locates)
+      slice = co_await decrypted(log.get(), std::move(*slice), fetch.at_least_one_batch);
+    if (!slice) {
+      if (slice.error() == storage::Errc::offset_out_of_range) co_return ReplicaErrc::offset_out_of_range;
+      const auto recovered = co_await recover_from_read(*log, slice.error(), reader.waits_for_repair);
+      if (!recovered) co_return recovered.error();
+      co_return co_await read(fetch, reader);
+    }
+    answer.records = std::move(slice->bytes);
     if (reader.follower != kNoNode && fetch.counts_as_fetch) {
       if (!has_led_since(leader_epoch)) co_return ReplicaErrc::not_leader_or_follower;  // The logs may differ now.
       const auto recorded = record_follower(fetch, reader, end_offset);
