@@ -82,6 +82,7 @@ struct LogBench {
     params.clean_shutdown = clean;
     params.recovery_point = recovery_point;
     params.log_start_offset = log_start_offset;
+    params.key_slot = key_slot;
     return Log::open(disk, params, clock);
   }
   void open(bool clean = false) {
@@ -125,9 +126,11 @@ struct LogBench {
                           Offset upper_bound = Offset{1LL << 60}) {
     auto slice = log->read(from, bytes_max, at_least_one, upper_bound).get();
     if (!slice) return slice.error();
-    OwnedBytes bytes(slice->bytes.size_bytes);
+    const auto plain = log->decrypt(*slice, at_least_one).get();
+    if (!plain) return plain.error();
+    OwnedBytes bytes(plain->size_bytes);
     if (bytes.empty()) return bytes;
-    const auto count = slice->bytes.file->read(slice->bytes.position, bytes).get();
+    const auto count = plain->file->read(plain->position, bytes).get();
     if (!count) return count.error();
     EXPECT_EQ(*count, bytes.size());
     return bytes;
@@ -139,6 +142,7 @@ struct LogBench {
   Offset recovery_point{0};
   Offset log_start_offset{0};
   Epoch leader_epoch{0};
+  std::shared_ptr<KeySlot> key_slot;  // Null: the log is not encrypted.
   std::unique_ptr<Log> log;
 };
 

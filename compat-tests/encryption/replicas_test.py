@@ -1,0 +1,82 @@
+#!/usr/bin/env python3
+"""replicas_test.py Muir | Kafka: encrypted partitions in a cluster whose third broker cannot encrypt.
+
+That broker is Muir without a key source, or Apache Kafka; then the controller is Apache Kafka too.
+"""
+
+import pathlib
+import tempfile
+import unittest
+
+from marked_records import (TENANT, TOPIC, create_tenant, create_topic_on, files_with_marks, key_settings, marked, new_key, read,
+                            tenant_listener, write)
+
+# isort: split
+from cluster import Cluster, wait_until
+from cluster_state import partitions_of
+from kafka_tools import KafkaTools
+
+SETTINGS = {"broker.heartbeat.interval.ms": "200", "replica.lag.time.max.ms": "2000", "min.insync.replicas": "1",
+            "replica.fetch.backoff.ms": "100"}
+
+
+class MixedCluster(unittest.TestCase):
+    def start(self, third_kind: str) -> Cluster:
+        """Brokers 1 and 2 have different keys for the tenant."""
+        self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="encrypted-replicas-")))
+        cluster = Cluster(self.folder, SETTINGS, ["muir", "muir", third_kind], roles=["broker", "broker", "broker,controller"])
+        self.keys = [new_key(self.folder / f"keys-{i}") for i in (1, 2)]
+        for node, key in zip(cluster.nodes, self.keys, strict=False):
+            node.settings = {**SETTINGS, **key_settings(key.parent), **tenant_listener(node.address)[1]}
+        return self.enterContext(cluster)
+
+    def replicate(self, cluster: Cluster) -> list[str]:
+        """Checks that an encrypted tenant is refused, and that only brokers with keys copy a topic of such a name."""
+        first = cluster.node(1)
+        wait_until("all brokers are unfenced", lambda: create_topic_on(first.address, "plain", [1, 2, 3]) == 0)
+        done = create_tenant(first.address, TENANT, "encryption=true")
+        self.assertEqual(done.returncode, 1)
+        self.assertIn("broker 3 is Apache Kafka, or Muir without a key source", done.stderr)
+
+        self.assertEqual(create_topic_on(first.address, TOPIC, [1, 2, 3]), 0)
+        records = marked(range(1000))
+        write(first.address, TOPIC, records)
+        wait_until("brokers 1 and 2 are in sync", lambda: sorted(partitions_of(first.address, TOPIC)[0].in_sync) == [1, 2])
+        self.assertEqual(read(first.address, TOPIC), records)
+        self.assertEqual([path.stat().st_size for path in cluster.node(3).data.glob(f"{TOPIC}-0/*.log")], [0])
+        self.assertRegex(first.log.read_text(), r"to a broker that cannot encrypt.*broker=3")
+        self.assertEqual(files_with_marks(self.folder), [])
+        return records
+
+
+class Muir(MixedCluster):
+    def test_the_second_replica_takes_over_when_the_leader_loses_its_key(self) -> None:
+        cluster = self.start("muir")
+        records = self.replicate(cluster)
+        saved = self.keys[0].replace(self.folder / "saved")
+        wait_until("the key is dropped", lambda: "Dropped encryption key" in cluster.node(1).log.read_text())
+        write(cluster.node(1).address, TOPIC, marked(range(1000, 1100)))
+        records += marked(range(1000, 1100))
+        self.assertEqual(partitions_of(cluster.node(2).address, TOPIC)[0].leader, 2)
+        self.assertEqual(read(cluster.node(2).address, TOPIC), records)
+
+        saved.replace(self.keys[0])
+        sizes = [lambda node=node: next(node.data.glob(f"{TOPIC}-0/*.log")).stat().st_size for node in cluster.nodes]
+        wait_until("broker 1 has caught up", lambda: sizes[0]() == sizes[1]())
+        cluster.lead_by_preference(TOPIC, cluster.node(1))
+        self.assertEqual(read(cluster.node(1).address, TOPIC), records)
+        self.assertEqual(files_with_marks(self.folder), [])
+
+
+class Kafka(MixedCluster):
+    def test_a_java_broker_prevents_the_tenant_and_gets_no_copy(self) -> None:
+        cluster = self.start("kafka")
+        self.replicate(cluster)
+        for node in (cluster.node(1), cluster.node(3)):
+            features = KafkaTools(cluster).run("FeatureCommand", "--bootstrap-server", node.address, "describe")
+            self.assertIn("metadata.version", features)
+            self.assertNotIn("muir", features)
+
+
+if __name__ == "__main__":
+    unittest.main()
