@@ -86,15 +86,17 @@ muir_handlers(server/handlers DEPENDS wire/codec wire/schema wire/record storage
               TEST_DEPENDS auth/acl server/transport server/audit)
 muir_library(server/tenant/handlers DEPENDS wire/base wire/codec wire/schema server/runtime server/metadata server/tenant
              server/request LINK server_handlers)
-muir_library(server/proxy DEPENDS wire/base wire/codec wire/schema server/runtime server/config server/transport
-             server/metadata server/tenant server/quota server server/request server/login server/net)
 muir_library(server/proxy/access DEPENDS wire/base wire/codec wire/schema wire/record auth/acl auth/sasl server/runtime
              server/config server/metadata server/tenant server/quorum server/controller server/request server/handlers
              TEST_DEPENDS server/audit server/quota server/login server/net)
+muir_library(server/proxy DEPENDS wire/base wire/codec wire/schema server/runtime server/config server/transport
+             server/metadata server/tenant server/quota server server/request server/login server/net
+             server/proxy/access)
 muir_library(server/process DEPENDS wire/base wire/schema storage/disk storage/log auth/acl server/runtime server/transport
              server/config server/metadata server/audit server/quota server/quorum server/controller server/replica server/fetching
              server/coordinator server/request server/login server/net server/handlers server/encryption
-             server/tenant/upkeep server/tenant/handlers server/tenant server/proxy)
+             server/tenant/upkeep server/tenant/handlers server/tenant server/proxy
+             server/proxy/access)
 muir_library(server/cli/client DEPENDS wire/base auth/tls server/runtime server/transport server/config)
 muir_library(server/cli/command_line DEPENDS wire/base wire/record PRIVATE_LINK CLI11::CLI11)
 # It runs once, and takes half as long again to compile with -O2.

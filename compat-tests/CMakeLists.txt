@@ -235,6 +235,7 @@ muir_compat_test(oauth-keys 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR
 
 add_subdirectory(encryption)
 add_subdirectory(hazard)
+add_subdirectory(proxy)
 add_subdirectory(proxy_acl)
 add_subdirectory(exactly_once)
 add_subdirectory(proxy_suites)

@@ -10,6 +10,7 @@
 #include "server/process/data_shards.h"
 #include "server/process/shared_server.h"
 #include "server/process/version.h"
+#include "server/proxy/access/cluster_memory.h"
 #include "server/proxy/proxy_keys.h"
 #include "server/proxy/proxy_tenants.h"
 #include "server/runtime/log.h"
@@ -91,6 +92,7 @@ ConfigResult<RoutePtr> ProxyServer::make_route(const RouteSettings& settings) {
       before != current_.routes.end() && before->second->settings.bootstrap_servers == settings.bootstrap_servers;
   route->cluster =
       is_same_cluster ? before->second->cluster : std::make_shared<UpstreamCluster>(settings.bootstrap_servers);
+  route->memory = is_same_cluster ? before->second->memory : std::make_shared<ClusterMemory>(shards_.size());
   NodeDialer::Settings dialing;
   dialing.setup_timeout = config_->socket_connection_setup_timeout_ms;
   for (Shard* shard : shards_)

@@ -66,8 +66,8 @@ class ProxyServer {
   ClientQuotaManager quotas_;
   TokenCredentials token_credentials_;
   const ApiTable broker_apis_{all_apis()};
-  const ApiTable apis_{proxy_apis()};
-  const ApiTable tenant_apis_{proxy_apis_of_tenants()};
+  const ApiTable apis_{proxy_apis(authorizer_.is_configured() ? ProxyClients::authorized : ProxyClients::unchecked)};
+  const ApiTable tenant_apis_{proxy_apis(ProxyClients::of_tenants)};
   ProxyServices proxy_{broker_apis_, {}};
   Services services_;
   Prepared current_;

@@ -42,7 +42,7 @@ class AddressRewrite final : public wire::EntityVisitor {
     if (entity.kind == EntityKind::node_id) node_ = NodeId{static_cast<std::int32_t>(value)};
     if (entity.kind != EntityKind::port || upstream_host_.empty()) return;
     if (cluster_ != nullptr) cluster_->learn(node_, upstream_host_, value);
-    value = port_;
+    value = port_ == 0 && entity.field->type == wire::FieldType::int32 ? -1 : port_;
   }
 
   void uuid(const Entity&, Uuid&) override {}
@@ -56,6 +56,7 @@ class AddressRewrite final : public wire::EntityVisitor {
     if (cluster_ != nullptr && node_.value >= 0) outcome.unlisted = node_;
     auto* const error = find_field<wire::ErrorCode>(*host.structure, version_, host.object, "error_code");
     if (error == nullptr) return host.drop();
+    *find_field<std::int32_t>(*host.structure, version_, host.object, "node_id") = kNoNode.value;
     if (*error == wire::ErrorCode::NONE) *error = wire::ErrorCode::COORDINATOR_NOT_AVAILABLE;
   }
 
@@ -64,7 +65,7 @@ class AddressRewrite final : public wire::EntityVisitor {
   UpstreamCluster* const cluster_;  // Null if the addresses are not those of brokers.
   NodeId node_ = kNoNode;
   std::string_view upstream_host_;
-  std::uint16_t port_ = 0;
+  std::uint16_t port_ = 0;  // 0: the node has no address in the proxy.
 };
 
 }  // namespace

@@ -9,6 +9,8 @@
 #include <fmt/format.h>
 
 #include "server/errc.h"
+#include "server/proxy/access/request_access.h"
+#include "server/proxy/access_calls.h"
 #include "server/proxy/address_rewrite.h"
 #include "server/proxy/any_field.h"
 #include "server/proxy/client_hosts.h"
@@ -80,7 +82,10 @@ class ForwardedRequest {
         route_(client_.route()),
         body_(body),
         response_table_(*wire::find_response(ctx.api_key)),
-        names_(translation_for(ctx)) {}
+        names_(translation_for(ctx)),
+        calls_(ctx, client_) {
+    if (RequestAccess::is_needed(ctx)) access_.emplace(ctx, calls_);
+  }
 
   // Returns when the broker's socket has taken the request, or it is clear that the request is not forwarded.
   Task<Result<>> send();
@@ -120,7 +125,9 @@ class ForwardedRequest {
   std::optional<wire::AnyMessage> request_;  // Nothing if the original bytes are sent.
   wire::ReplacedTexts replaced_;
   std::size_t decoded_bytes_ = 0;  // The memory of the message that was decoded last.
-  UpstreamConnection::DuePtr due_;
+  AccessCalls calls_;
+  std::optional<RequestAccess> access_;  // Nothing if the client has no tenant, and the proxy no authorizer.
+  UpstreamConnection::DuePtr due_;       // Null if no response comes from the broker.
 
   UpstreamResponse received_;
   RewrittenAddresses addresses_;
@@ -177,12 +184,11 @@ Task<Result<>> ForwardedRequest::prepare_request() {
 
 // A tenant's header is written anew, because it can have unknown tagged fields too.
 Result<> ForwardedRequest::encode_request(wire::Writer& writer, OutgoingRequest& outgoing) {
-  if (!has_tenant()) {
+  if (has_tenant()) {
+    const auto begun = begin_request_frame(writer, ctx_.api_key, ctx_.api_version, ctx_.correlation_id, ctx_.client_id);
+    if (!begun) return begun.error().code;
+  } else {
     outgoing.pieces.push_back(request_frame().first(ctx_.request_bytes - body_.size()));
-  } else if (auto begun =
-                 begin_request_frame(writer, ctx_.api_key, ctx_.api_version, ctx_.correlation_id, ctx_.client_id);
-             !begun) {
-    return begun.error().code;
   }
   std::vector<ByteView> records;
   if (auto* const produce = request_->as<wire::ProduceRequest>()) records = take_records(*produce);
@@ -201,9 +207,12 @@ Task<Result<>> ForwardedRequest::send() {
   if (!upstream) co_return upstream.error();
   OutgoingRequest outgoing{ctx_.api_key, ctx_.api_version, ctx_.correlation_id, has_response_, {}};
   wire::Writer writer;
-  if (has_tenant() || fetch_limit() > 0) {
+  if (access_ || fetch_limit() > 0) {
     auto prepared = co_await prepare_request();
     if (!prepared) co_return prepared;
+    bool is_forwarded = true;
+    if (access_) is_forwarded = co_await access_->restrict(*request_);
+    if (!is_forwarded) co_return ok();
     const auto encode = [this, &writer, &outgoing] { return encode_request(writer, outgoing); };
     prepared = co_await run(is_large_message(body_.size()), encode);
     if (!prepared) co_return prepared;
@@ -243,13 +252,14 @@ Task<Result<>> ForwardedRequest::receive() {
   CpuAccount::enter(payer_of(ctx_.session().throttle));
   if (!received) co_return client_.fail(received.error());
   received_ = std::move(*received);
-  if (!has_tenant() && !can_have_addresses(response_table_, ctx_.api_version)) co_return ok();
+  if (!access_ && !can_have_addresses(response_table_, ctx_.api_version)) co_return ok();
   const auto read = [this] { return read_response(); };
   const auto decoded = co_await run(is_large_message(received_.body.size()), read);
   if (!decoded) co_return malformed(decoded.error());
   received_.frame.lease.grow(static_cast<std::int64_t>(decoded_bytes_));
   if (addresses_.unlisted) report_unlisted(ctx_.session(), *addresses_.unlisted);
-  is_response_changed_ = addresses_.is_changed;
+  is_response_changed_ = addresses_.is_changed || access_.has_value();
+  if (access_) co_await access_->complete(*response_);
   co_return ok();
 }
 
@@ -257,7 +267,6 @@ Result<> ForwardedRequest::to_client() {
   drop_unknown_tags(response_table_, response_->get());
   hide_client_hosts(response_table_, ctx_.api_version, response_->get());
   names_.to_client(response_table_, response_->get());
-  is_response_changed_ = true;
   return ok();
 }
 
@@ -299,6 +308,10 @@ Task<Result<EncodedResponse>> ForwardedRequest::respond() {
   Result<> done = ok();
   if (due_) done = co_await receive();
   if (!done) co_return done.error();
+  if (!due_ && has_response_) {
+    response_ = access_->refusal();
+    is_response_changed_ = true;
+  }
   const bool is_large = is_large_message(received_.body.size());
   if (has_tenant() && has_response_) {
     const auto translate = [this] { return to_client(); };
@@ -306,6 +319,7 @@ Task<Result<EncodedResponse>> ForwardedRequest::respond() {
   }
   std::int32_t throttle_time_ms = 0;
   if (ctx_.throttle != nullptr) throttle_time_ms = co_await count_quotas();
+  if (!has_response_ && access_ && access_->has_refused()) co_return HandlerErrc::acks_zero_failed;
   EncodedResponse encoded;
   encoded.is_silent = !has_response_;
   if (!has_response_) co_return encoded;

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "server/request/tenant_field.h"
 #include "server/runtime/log.h"
 #include "server/runtime/log_rate_limiter.h"
 #include "server/tenant/tenant.h"
@@ -33,7 +34,11 @@ ProxiedClient& ProxiedClient::of(RequestContext& ctx) {
 }
 
 ProxiedClient::ProxiedClient(Services& services, Session& session)
-    : session_(session), route_(newest_route(services, session)), node_(wanted_node()), dial_(services, session) {
+    : services_(services),
+      session_(session),
+      route_(newest_route(services, session)),
+      node_(wanted_node()),
+      dial_(services, session, route_->settings.passes_credentials) {
   if (session.is_closed) ProxiedClient::client_closed();
 }
 
@@ -54,17 +59,22 @@ void ProxiedClient::follow(const RoutePtr& route) {
 void ProxiedClient::client_closed() {
   has_ended_ = is_client_closed_ = true;
   dial_.cancel();
+  for (UpstreamDial* dial : own_dials_) dial->cancel();
   if (connection_) connection_->on_end = {};
 }
 
-Error ProxiedClient::fail(const NodeError& why) {
+void ProxiedClient::log_failure(std::string_view event, const NodeError& why) const {
   static thread_local LogRateLimiter limiter;
   std::uint64_t left_out = 0;
-  if (!std::exchange(has_ended_, true) && limiter.admits(Shard::current()->clock().now(), &left_out)) {
-    log_warn("Closing connection: its upstream broker cannot be used", field("why", why.message),
-             field("client", session_.client()), field("listener", session_.listener_name),
-             field("node", node_.value_or(kNoNode).value), field("not_logged_before", left_out));
-  }
+  if (has_ended_ || !limiter.admits(services_.clock.now(), &left_out)) return;
+  log_warn(event, field("why", why.message), field("client", session_.client()),
+           field("listener", session_.listener_name), tenant_field(session_),
+           field("node", node_.value_or(kNoNode).value), field("not_logged_before", left_out));
+}
+
+Error ProxiedClient::fail(const NodeError& why) {
+  log_failure("Closing connection: its upstream broker cannot be used", why);
+  has_ended_ = true;
   return NetErrc::closed_by_us;
 }
 
@@ -113,6 +123,25 @@ Task<Result<UpstreamConnection*>> ProxiedClient::upstream(wire::ApiKey api) {
     ready = co_await check_broker();
   if (!ready) co_return fail(ready.error());
   co_return connection_.get();
+}
+
+Task<Result<UpstreamResponse>> ProxiedClient::exchange(NodeId node, wire::ApiKey api, std::int16_t version,
+                                                       UpstreamConnection::Encode encode) {
+  if (has_ended_) co_return NetErrc::closed_by_us;
+  const RoutePtr route = route_;
+  const bool can_connect = route->settings.login || !route->settings.passes_credentials;
+  UpstreamDial dial(services_, session_, false);
+  UpstreamDial::Connected connected = connection_;
+  own_dials_.push_back(&dial);
+  if (can_connect && node != kNoNode && route->cluster->address_of(node) != connection_->address())
+    connected = co_await dial.connect(route, node);
+  NodeResult<UpstreamResponse> response = connected ? NodeError() : connected.error();
+  if (connected) response = co_await (*connected)->exchange(api, version, UpstreamConnection::kOwnClientId, encode);
+  std::erase(own_dials_, &dial);
+  dial.cancel();
+  if (response) co_return std::move(*response);
+  log_failure("Failed to look up what the authorization of a request needs", response.error());
+  co_return response.error().code;
 }
 
 }  // namespace muir::server

@@ -3,7 +3,9 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <vector>
 
+#include "server/proxy/access/access_services.h"
 #include "server/proxy/upstream_dial.h"
 #include "server/request/proxy_session.h"
 #include "server/request/request_context.h"
@@ -29,8 +31,12 @@ class ProxiedClient final : public ProxySession {
   // must connect again, for example because its broker has moved.  One call at a time.
   Task<Result<UpstreamConnection*>> upstream(wire::ApiKey api);
 
-  // Returns the connection of an earlier upstream(), or null.
-  UpstreamConnection* connection() const { return connection_.get(); }
+  // Sends a request of the proxy itself, after upstream() has succeeded.  For kNoNode and the client's own broker it
+  // uses the client's connection, and for another `node` a new one.
+  Task<Result<UpstreamResponse>> exchange(NodeId node, wire::ApiKey api, std::int16_t version,
+                                          UpstreamConnection::Encode encode);
+
+  WithheldPartitions& withheld_partitions() { return withheld_partitions_; }
 
   // Logs why the upstream side has failed, unless the client has left.  Returns the error for the request, which closes
   // the connection of the client.
@@ -39,21 +45,25 @@ class ProxiedClient final : public ProxySession {
   void client_closed() override;
 
  private:
+  void log_failure(std::string_view event, const NodeError& why) const;
   void follow(const RoutePtr& route);
   std::optional<NodeId> wanted_node() const;
   Task<NodeResult<>> connect();
   Task<NodeResult<>> check_broker();
   void upstream_ended(const NodeError& why, bool was_idle);
 
+  Services& services_;
   Session& session_;
   RoutePtr route_;
   std::optional<NodeId> node_;
   bool is_rerouted_ = false;  // A reload has given the client's address to another broker.
   UpstreamDial dial_;
+  std::vector<UpstreamDial*> own_dials_;  // One for each exchange() with another broker that is in progress.
   std::shared_ptr<UpstreamConnection> connection_;
   std::optional<std::uint64_t> moves_seen_;  // UpstreamCluster::moves() when the broker's address was last checked.
   bool has_ended_ = false;                   // One side has closed, or a failure was logged.
   bool is_client_closed_ = false;
+  WithheldPartitions withheld_partitions_;
 };
 
 }  // namespace muir::server

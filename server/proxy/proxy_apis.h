@@ -1,16 +1,20 @@
 #pragma once
 
+#include <cstdint>
 #include <vector>
 
 #include "server/request/api_table.h"
 
 namespace muir::server {
 
-// Returns the APIs that a proxy serves on the operator's listeners: all that a broker can have, in every version that
-// wire/schema describes.  ApiVersions tells each client those of them that its broker has.
-std::vector<Api> proxy_apis();
+enum class ProxyClients : std::uint8_t {
+  unchecked,   // The proxy has no authorizer.  They get every API that a broker can have.
+  authorized,  // They get those whose requests the proxy can authorize.
+  of_tenants,  // They get those of them that do not concern the whole cluster.
+};
 
-// Returns those that it serves to tenants.  They concern topics, groups and transactions, and never the whole cluster.
-std::vector<Api> proxy_apis_of_tenants();
+// Returns the APIs that a proxy serves to such clients, in every version that wire/schema describes.  ApiVersions tells
+// each client those of them that its broker has.
+std::vector<Api> proxy_apis(ProxyClients clients);
 
 }  // namespace muir::server

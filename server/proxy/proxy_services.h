@@ -15,11 +15,14 @@
 
 namespace muir::server {
 
+class ClusterMemory;
+
 // The way from one listener to its upstream cluster.  A reload creates a new one, which has the same cluster unless the
 // bootstrap servers have changed.  Used from every shard.
 struct Route {
   RouteSettings settings;
   std::shared_ptr<UpstreamCluster> cluster;
+  std::shared_ptr<ClusterMemory> memory;             // Authorization keeps facts about the cluster in it.
   std::vector<std::unique_ptr<NodeDialer>> dialers;  // By shard.  They outlive their connections.
 };
 using RoutePtr = std::shared_ptr<const Route>;

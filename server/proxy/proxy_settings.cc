@@ -8,6 +8,7 @@
 #include "server/config/config_text.h"
 #include "server/config/key_table.h"
 #include "server/config/memory_share.h"
+#include "server/proxy/access/access_rules.h"
 #include "server/proxy/listener_config.h"
 #include "server/proxy/proxy_keys.h"
 #include "server/runtime/host_lookup.h"
@@ -17,11 +18,6 @@ namespace {
 
 bool contains(const std::vector<std::string>& names, std::string_view name) {
   return std::ranges::find(names, name) != names.end();
-}
-
-ConfigResult<MetadataImage> read_access_rules(const ConfigMap& rules) {
-  if (rules.empty()) return MetadataImage();
-  return invalid_config("this version has no access rules");
 }
 
 bool has_acls(const ConfigMap& rules) {
@@ -58,19 +54,9 @@ ConfigResult<> read_routes(const ProxyKeys& keys, ProxySettings& settings) {
   return {};
 }
 
-// These settings need the controller or the log.
-bool is_for_brokers_only(std::string_view key) {
-  return key.starts_with("topic.") || key == "encryption" || key == "max.topics" || key == "max.partitions" ||
-         key == "max.stored.bytes" || key == "num.partitions" || key == "default.replication.factor" ||
-         key == "auto.create.topics.enable";
-}
-
 ConfigResult<ProxySettings::OfTenant> read_tenant(std::string_view name, const ConfigMap& keys) {
   ConfigMap own, rules;
-  for (const auto& [key, value] : keys) {
-    if (is_for_brokers_only(key)) return invalid_config(fmt::format("only a broker can enforce {}; remove it", key));
-    (is_access_rule(key) ? rules : own)[key] = value;
-  }
+  for (const auto& [key, value] : keys) (is_access_rule(key) ? rules : own)[key] = value;
   auto settings = TenantSettings::parse(name, own);
   if (!settings) return settings.error();
   if (has_acls(rules) && settings->super_users.empty())
@@ -101,6 +87,7 @@ ConfigResult<> read_tenants(ProxySettings& settings) {
     auto tenant = read_tenant(name, keys);
     const auto checked = tenant ? check_tenant_addresses(tenant->settings, settings) : ConfigResult<>(tenant.error());
     if (!checked) return invalid_config(fmt::format("Tenant {}: {}", name, checked.error().message));
+    if (auto enforceable = check_enforceable_in_proxy(tenant->settings); !enforceable) return enforceable;
     settings.tenants.push_back(std::move(*tenant));
   }
   return {};
@@ -135,7 +122,7 @@ ConfigResult<> read_access(const ProxyKeys& keys, ProxySettings& settings) {
         "The ACLs in muir.proxy.acl.* are only enforced with "
         "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer; set that key");
   auto access = read_access_rules(keys.access);
-  if (!access) return invalid_config("In the keys under muir.proxy: " + access.error().message);
+  if (!access) return invalid_config("muir.proxy." + access.error().message);
   settings.access = std::make_shared<const MetadataImage>(std::move(*access));
   return {};
 }

@@ -74,13 +74,12 @@ ConfigResult<> read_security(const ConfigMap& keys, const KeyValues& values, Rou
   const SecurityProtocol protocol = *parse_security_protocol(values.text("upstream.security.protocol"));
   route.security = read_client_tls(client, speaks_tls(protocol));
   route.passes_credentials = values.text("credentials") == "passthrough";
-  if (route.passes_credentials) {
-    if (speaks_sasl(protocol) && speaks_sasl(route.listener.security_protocol)) return {};
+  if (route.passes_credentials && !(speaks_sasl(protocol) && speaks_sasl(route.listener.security_protocol))) {
     return invalid_config(
         "muir.proxy.credentials=passthrough needs SASL_PLAINTEXT or SASL_SSL, for the listener and in "
         "muir.proxy.upstream.security.protocol");
   }
-  if (!speaks_sasl(protocol)) return {};
+  if (!speaks_sasl(protocol) || (route.passes_credentials && !client.contains("sasl.jaas.config"))) return {};
   auto login = read_client_login(client, {"KafkaClient"});
   if (!login) return invalid_config("in the keys under muir.proxy.upstream: " + login.error().message);
   route.login = std::move(*login);

@@ -14,7 +14,6 @@
 namespace muir::server {
 namespace {
 
-constexpr std::string_view kOwnClientId = "muir-proxy";
 constexpr std::size_t kSizeBytes = sizeof(std::int32_t);
 
 // The bytes of a frame that are not written yet.
@@ -194,8 +193,7 @@ Task<NodeResult<UpstreamConnection::DuePtr>> UpstreamConnection::send(const Outg
 }
 
 Task<NodeResult<UpstreamResponse>> UpstreamConnection::exchange(wire::ApiKey api, std::int16_t version,
-                                                                std::string_view client_id,
-                                                                std::function<Result<>(wire::Writer&)> encode) {
+                                                                std::string_view client_id, Encode encode) {
   last_own_id_ = (last_own_id_ + 1) % std::numeric_limits<std::int32_t>::max();
   OutgoingRequest request{.api = api, .version = version, .correlation_id = last_own_id_};
   wire::Writer writer;

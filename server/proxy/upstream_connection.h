@@ -31,6 +31,10 @@ class UpstreamConnection final : public std::enable_shared_from_this<UpstreamCon
   static constexpr std::chrono::seconds kShortRequestMax{30};
   // Limits the time in which a broker reads nothing of a request.
   static constexpr std::chrono::minutes kSendingMax{5};
+  static constexpr std::string_view kOwnClientId = "muir-proxy";
+
+  // Writes the body of a request.
+  using Encode = std::function<Result<>(wire::Writer&)>;
 
   // A response that is due.  Await `response` once.
   struct Due {
@@ -56,7 +60,7 @@ class UpstreamConnection final : public std::enable_shared_from_this<UpstreamCon
   // Sends a request of the proxy itself and waits for its response, at most kShortRequestMax.  `encode` writes the
   // body.
   Task<NodeResult<UpstreamResponse>> exchange(wire::ApiKey api, std::int16_t version, std::string_view client_id,
-                                              std::function<Result<>(wire::Writer&)> encode);
+                                              Encode encode);
 
   // The same for a pair of messages.  Returns the memory that the decoded response has views of.
   Task<NodeResult<UpstreamResponse>> call(MessagePair messages, std::int16_t version);

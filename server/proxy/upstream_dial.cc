@@ -47,7 +47,7 @@ void UpstreamDial::cancel() {
 
 Task<NodeResult<>> UpstreamDial::log_in(const Route& route, UpstreamConnection& connection) {
   next_login_ = Instant::max();
-  if (!route.settings.login) co_return NodeResult<>();
+  if (!route.settings.login || passes_credentials_) co_return NodeResult<>();
   const Instant began = services_.clock.now();
   UpstreamLogin channel(connection);
   const auto lifetime = co_await server::log_in(channel, *route.settings.login, &services_.login_pool);
@@ -114,7 +114,7 @@ Task<UpstreamDial::Connected> UpstreamDial::connect_after_look_up(const RoutePtr
 
 Task<UpstreamDial::Connected> UpstreamDial::connect(const RoutePtr& route, NodeId node) {
   const auto known = route->cluster->address_of(node);
-  const bool can_look_up = !route->settings.passes_credentials;
+  const bool can_look_up = !passes_credentials_;
   if (node == kNoNode || (!known && !can_look_up)) co_return co_await connect_to_any(route);
   Connected connected = node_error(NodeErrc::unreachable, fmt::format("the cluster has no broker {}", node.value));
   if (known) connected = co_await connect_to(route, *known);

@@ -16,7 +16,9 @@ class UpstreamDial {
   using Connected = NodeResult<std::shared_ptr<UpstreamConnection>>;
 
   // `session` and `services` outlive this object.
-  UpstreamDial(Services& services, const Session& session) : services_(services), session_(session) {}
+  // With `passes_credentials` the client logs in on the connection, and the proxy does not.
+  UpstreamDial(Services& services, const Session& session, bool passes_credentials)
+      : services_(services), session_(session), passes_credentials_(passes_credentials) {}
 
   // Connects to `node`, or to any broker if it is kNoNode.  If the node is unknown or unreachable, asks the cluster for
   // its address.  That is not possible before a client has logged in that passes its credentials through; the result is
@@ -41,6 +43,7 @@ class UpstreamDial {
 
   Services& services_;
   const Session& session_;
+  const bool passes_credentials_;
   ConnectAttempt attempt_;
   std::weak_ptr<UpstreamConnection> last_;
   Instant next_login_ = Instant::max();
