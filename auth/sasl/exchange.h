@@ -51,8 +51,12 @@ class SaslExchange {
   // Valid after success.
   const Identity& identity() const { return identity_; }
 
+  // The name that the client has sent in PLAIN or SCRAM, proved or not; empty in other mechanisms.
+  const std::string& claimed_user() const { return claimed_user_; }
+
  protected:
   Identity identity_;
+  std::string claimed_user_;
 };
 
 }  // namespace muir::auth

@@ -37,16 +37,23 @@ bool is_password(const PlainUsers& users, std::string_view user, std::string_vie
 
 }  // namespace
 
-SaslStep PlainExchange::evaluate(ByteView message) {
+std::optional<UserPassword> PlainExchange::unknown_login(ByteView message) const {
+  const auto parts = split(as_text(message));
+  if (parts.size() != kParts || users_.contains(parts[1])) return std::nullopt;
+  return UserPassword{std::string(parts[1]), std::string(parts[2])};
+}
+
+SaslStep PlainExchange::evaluate(ByteView message, bool is_verified) {
   if (std::exchange(is_over_, true)) return SaslStep::failure("the exchange has already ended");
   const auto parts = split(as_text(message));
   if (parts.size() != kParts)
     return SaslStep::told_failure(
         fmt::format("Invalid SASL/PLAIN response: expected {} tokens, got {}", kParts, parts.size()));
   const std::string_view authorization_id = parts[0], user = parts[1], password = parts[2];
+  claimed_user_ = user;
   if (user.empty()) return SaslStep::told_failure("Authentication failed: username not specified");
   if (password.empty()) return SaslStep::told_failure("Authentication failed: password not specified");
-  if (!is_password(users_, user, password))
+  if (!is_verified && !is_password(users_, user, password))
     return SaslStep::told_failure("Authentication failed: Invalid username or password");
   if (!authorization_id.empty() && authorization_id != user)
     return SaslStep::told_failure(

@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "auth/sasl/exchange.h"
+#include "auth/sasl/password_verifier.h"
 
 namespace muir::auth {
 
@@ -19,7 +20,13 @@ class PlainExchange final : public SaslExchange {
   // `users` outlives the exchange.
   explicit PlainExchange(const PlainUsers& users) : users_(users) {}
 
-  SaslStep evaluate(ByteView message) override;
+  SaslStep evaluate(ByteView message) override { return evaluate(message, false); }
+
+  // Returns the user and password of a well-formed message whose user is not among `users`, for a verifier.
+  std::optional<UserPassword> unknown_login(ByteView message) const;
+
+  // With `is_verified`, a verifier has accepted the unknown_login() of this message.
+  SaslStep evaluate(ByteView message, bool is_verified);
 
  private:
   const PlainUsers& users_;

@@ -7,33 +7,14 @@
 #include <utility>
 #include <vector>
 
-#include <sasl/sasl.h>
-
 #include "auth/sasl/client_ticket.h"
+#include "auth/sasl/cyrus_library.h"
 #include "auth/sasl/scram_credential.h"
 
 namespace muir::auth {
 namespace {
 
-struct Dispose {
-  void operator()(sasl_conn_t* connection) const { ::sasl_dispose(&connection); }
-};
-
-// Cyrus wants every callback as a function without parameters.
-template <class Function>
-auto callback(Function* function) {
-  return reinterpret_cast<int (*)()>(reinterpret_cast<void (*)()>(function));
-}
-
-// Cyrus logs to the system's log otherwise.
-int log_nothing(void*, int, const char*) { return SASL_OK; }
-
-const char* initialize() {
-  static const sasl_callback_t kCallbacks[] = {{SASL_CB_LOG, callback(&log_nothing), nullptr},
-                                               {SASL_CB_LIST_END, nullptr, nullptr}};
-  static const int kOutcome = ::sasl_client_init(kCallbacks);
-  return kOutcome == SASL_OK ? nullptr : ::sasl_errstring(kOutcome, nullptr, nullptr);
-}
+using cyrus::callback;
 
 // SCRAM: a server that is not the user's broker could ask for so few iterations that the proof gives the password away,
 // or for so many that the client computes for minutes.
@@ -90,7 +71,7 @@ struct SaslClient::Session {
                                          {SASL_CB_PASS, callback(&get_secret), this},
                                          {SASL_CB_LIST_END, nullptr, nullptr}};
   std::optional<ClientTicket> ticket;  // Outlives the connection, which uses it.
-  std::unique_ptr<sasl_conn_t, Dispose> connection;
+  cyrus::ConnectionPtr connection;
 };
 
 SaslClient::SaslClient(std::unique_ptr<Session> session) : session_(std::move(session)) {}
@@ -98,7 +79,7 @@ SaslClient::SaslClient(SaslClient&&) noexcept = default;
 SaslClient::~SaslClient() = default;
 
 SaslClient::Result<SaslClient> SaslClient::begin(Login login) {
-  if (const char* const problem = initialize()) return std::string("Cyrus SASL cannot start: ") + problem;
+  if (const char* const problem = cyrus::start_client()) return std::string("Cyrus SASL cannot start: ") + problem;
   SaslClient client(std::make_unique<Session>(std::move(login)));
   Session& session = *client.session_;
   const std::string& service = session.login.service_name;

@@ -49,6 +49,7 @@ SaslStep ScramExchange::client_first(std::string_view message) {
   auto first = parse_scram_client_first(message);
   if (!first) return SaslStep::failure("the client-first message is malformed");
   first_ = std::move(*first);
+  claimed_user_ = first_.user;
   // Before anything is looked up: the answer must not depend on whether there is such a user.
   if (!first_.authorization_id.empty() && first_.authorization_id != first_.user)
     return SaslStep::told_failure(

@@ -31,6 +31,7 @@ set(CPACK_DEBIAN_FILE_NAME DEB-DEFAULT)
 set(CPACK_DEBIAN_PACKAGE_SECTION net)
 set(CPACK_DEBIAN_PACKAGE_DEPENDS "adduser, libsasl2-modules")
 set(CPACK_DEBIAN_PACKAGE_RECOMMENDS libsasl2-modules-gssapi-mit)
+set(CPACK_DEBIAN_PACKAGE_SUGGESTS sasl2-bin)  # saslauthd and saslpasswd2.  The plug-in of sasldb comes with libsasl2-2.
 set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
 set(CPACK_DEBIAN_PACKAGE_CONTROL_STRICT_PERMISSION ON)
 set(CPACK_DEBIAN_PACKAGE_CONTROL_EXTRA ${package_dir}/debian/conffiles ${package_dir}/debian/postinst

@@ -7,7 +7,7 @@ packages_build=(g++ cmake ninja-build mold ccache pkg-config python3 "libboost$b
   libssl-dev libkrb5-dev libsasl2-dev libbenchmark-dev)
 packages_test=(libgtest-dev libgmock-dev clang-19 libclang-rt-19-dev clang-format-19 universal-ctags git librdkafka-dev kcat
   openjdk-17-jdk-headless maven openssl python3-venv strace e2fsprogs
-  krb5-kdc krb5-admin-server krb5-user libsasl2-modules libsasl2-modules-gssapi-mit)
+  krb5-kdc krb5-admin-server krb5-user libsasl2-modules libsasl2-modules-gssapi-mit sasl2-bin slapd)
 packages_lint=("clang-tidy-$clang_tidy")
 packages_package=(dpkg-dev file debootstrap systemd-container)
 packages_arm64=(g++-aarch64-linux-gnu qemu-user)
@@ -37,5 +37,9 @@ install_packages() {
   fi
   echo "installing from Debian: ${missing[*]}"
   "${sudo[@]}" apt-get update -q >/dev/null
+  # The tests start their own slapd.  Without a configuration the package starts none; saslauthd is off by default.
+  if [[ " ${missing[*]} " = *" slapd "* ]]; then
+    echo "slapd slapd/no_configuration boolean true" | "${sudo[@]}" debconf-set-selections
+  fi
   "${sudo[@]}" env DEBIAN_FRONTEND=noninteractive apt-get install -q -y --no-install-recommends "${missing[@]}" >/dev/null
 }

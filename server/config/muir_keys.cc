@@ -61,6 +61,26 @@ constexpr ConfigKey kMuirKeys[] = {
      "A client that has begun to read a response has to read another 16 KiB, or the rest, within each period of this "
      "length, or its connection is closed. The default is longer than that of `max.poll.interval.ms`, in which a "
      "consumer need not read. 0 sets no limit."},
+    {"muir.sasl.plain.verifier", STRING, "none", one_of("none,saslauthd,sasldb"), MEDIUM, read_only, honoured,
+     "The verifier of Cyrus SASL that checks the passwords of PLAIN users who are not in the JAAS configuration. This "
+     "key and those that begin with it can be set for one listener."},
+    {"muir.sasl.plain.verifier.path", STRING, kNull, any_value(), MEDIUM, read_only, honoured,
+     "The socket of saslauthd, such as `/run/saslauthd/mux`, or the file of sasldb. Required with a verifier."},
+    {"muir.sasl.plain.verifier.probe.password", PASSWORD, kNull, any_value(), MEDIUM, read_only, honoured,
+     "The password of `muir.sasl.plain.verifier.probe.user`."},
+    {"muir.sasl.plain.verifier.probe.user", STRING, kNull, any_value(), MEDIUM, read_only, honoured,
+     "An account that the verifier accepts whenever it works. It is tried after each refusal. If it is refused too, "
+     "the client is told to try again, and not that its password is wrong."},
+    {"muir.sasl.plain.verifier.realm", STRING, kNull, any_value(), LOW, read_only, honoured,
+     "The realm of user names without `@`. Without a value saslauthd gets none, and sasldb uses the host name."},
+    {"muir.sasl.plain.verifier.service", STRING, "kafka", any_value(), LOW, read_only, honoured,
+     "The service name that saslauthd gets. With PAM it names the file in `/etc/pam.d`."},
+    {"muir.sasl.plain.verifier.timeout.ms", LONG, "4000", between(1, 3600000), LOW, read_only, honoured,
+     "How long a login waits for the verifier before the client is told to try again. Keep it below "
+     "`muir.authentication.timeout.ms` and the time-outs of saslauthd."},
+    {"muir.sasl.plain.verifier.user.pattern", STRING, "[a-z0-9_][a-z0-9._-]*", any_value(), MEDIUM, read_only, honoured,
+     "A regular expression for the whole of each user name that is given to the verifier. It should allow one spelling "
+     "for each account: a directory may ignore case and realm, but ACLs do not."},
     {"muir.shards", INT, kNull, between(1, 1024), MEDIUM, read_only, honoured,
      "The number of threads that serve connections and partitions. Without a value it is one less than the processors "
      "that the process may use, at least one."},

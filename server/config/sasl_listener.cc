@@ -13,6 +13,7 @@
 #include "server/config/login_config_file.h"
 #include "server/config/sasl_kerberos.h"
 #include "server/config/sasl_oauth.h"
+#include "server/config/sasl_plain_verifier.h"
 
 namespace muir::server {
 namespace {
@@ -69,11 +70,14 @@ ConfigResult<> read_mechanism(const ListenerKeys& keys, const ListenerKeys& file
   const auto max_reauth = keys.milliseconds(name, "connections.max.reauth.ms");
   if (!max_reauth) return max_reauth.error();
   if (known->module == Module::plain) {
-    if (!*jaas)
+    auto verifier = read_plain_verifier(file_keys, warnings);
+    if (!verifier) return verifier.error();
+    to.plain_verifier = std::move(*verifier);
+    if (!*jaas && !to.plain_verifier)
       return invalid_config(
           fmt::format("{} must be set, or KAFKA_OPTS must name a JAAS file: the users of PLAIN are defined there",
                       keys.name("plain.sasl.jaas.config")));
-    to.plain_users = plain_users(**jaas);
+    if (*jaas) to.plain_users = plain_users(**jaas);
   }
   if (known->module == Module::kerberos) {
     auto kerberos = read_kerberos(keys, name, *jaas);

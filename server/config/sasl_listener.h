@@ -20,6 +20,8 @@
 
 namespace muir::server {
 
+struct PlainVerifier;
+
 // How clients log in on one listener: what its keys, those of its mechanisms, and the broker's say.
 struct SaslListenerConfig {
   struct Mechanism {
@@ -42,7 +44,8 @@ struct SaslListenerConfig {
 
   std::vector<std::string> enabled;  // As sasl.enabled.mechanisms names them.
   std::map<std::string, Mechanism, std::less<>> mechanisms;
-  auth::PlainUsers plain_users;  // Secret.
+  auth::PlainUsers plain_users;                   // Secret.
+  std::shared_ptr<PlainVerifier> plain_verifier;  // For all other users of PLAIN; may be null.
   std::optional<OAuth> oauth;
   std::optional<Kerberos> kerberos;
   std::chrono::milliseconds failure_delay{};  // connection.failed.authentication.delay.ms

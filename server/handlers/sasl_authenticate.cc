@@ -21,7 +21,8 @@ Task<wire::SaslAuthenticateResponse> handle(RequestContext& ctx, const wire::Sas
   }
   SaslOutcome outcome = co_await authenticate(ctx.services(), session, request.auth_bytes);
   if (outcome.has_failed) {
-    response.error_code = ErrorCode::SASL_AUTHENTICATION_FAILED;
+    // A Java client never tries again after SASL_AUTHENTICATION_FAILED.
+    response.error_code = outcome.is_retriable ? ErrorCode::NETWORK_EXCEPTION : ErrorCode::SASL_AUTHENTICATION_FAILED;
     response.error_message = ctx.keep(std::move(outcome.message));
     co_return response;
   }

@@ -9,6 +9,7 @@
 #include "auth/sasl/plain_exchange.h"
 #include "auth/sasl/scram_exchange.h"
 #include "server/login/issuer_keys.h"
+#include "server/login/plain_verification.h"
 #include "server/login/sasl_session.h"
 #include "server/login/scram_lookup.h"
 #include "server/request/services.h"
@@ -20,6 +21,9 @@
 
 namespace muir::server {
 namespace {
+
+constexpr std::string_view kVerifierUnavailable =
+    "Authentication failed: credentials for user could not be verified. The directory is unavailable; try again later.";
 
 auth::OAuthBearerExchange::Verify verify_token(Services& services, Session& session) {
   using Claims = BasicResult<auth::JwtClaims, std::string>;
@@ -48,12 +52,29 @@ Task<SaslOutcome> refuse(Session& session, std::string message, std::string reas
   co_await fail_authentication(session, std::move(reason));
   SaslOutcome outcome;
   outcome.has_failed = true;
+  outcome.is_retriable = message == kVerifierUnavailable;
   outcome.message = std::move(message);
   co_return outcome;
 }
 
+// Evaluates a message of PLAIN on a listener that has a verifier.  The users of the JAAS configuration, such as the
+// other brokers, do not depend on it.
+Task<auth::SaslStep> evaluate_with_verifier(Session& session, auth::PlainExchange& exchange, ByteView token) {
+  using Kind = auth::PasswordVerdict::Kind;
+  auto login = exchange.unknown_login(token);
+  if (!login) co_return exchange.evaluate(token);
+  auth::PasswordVerdict verdict = co_await verify_password(session, std::move(*login));
+  auth::SaslStep step = exchange.evaluate(token, verdict.kind == Kind::accepted);
+  if (verdict.kind != Kind::accepted) step.reason = std::move(verdict.reason);
+  if (verdict.kind == Kind::unavailable) step.message = kVerifierUnavailable;
+  co_return step;
+}
+
 Task<auth::SaslStep> evaluate(Services& services, Session& session, ByteView token) {
   auth::SaslExchange& exchange = session.sasl->exchange();
+  auto* const plain = dynamic_cast<auth::PlainExchange*>(&exchange);
+  if (plain != nullptr && session.sasl->config().plain_verifier)
+    co_return co_await evaluate_with_verifier(session, *plain, token);
   if (!exchange.may_wait()) co_return exchange.evaluate(token);
   const auto step = [&exchange, token] { return exchange.evaluate(token); };
   co_return co_await services.login_pool.run(step);

@@ -21,9 +21,10 @@ std::unique_ptr<auth::SaslExchange> begin_exchange(Services& services, Session& 
 
 struct SaslOutcome {
   bool has_failed = false;
-  std::string message;    // The reason of a failure, for the client.
-  std::string bytes;      // The response token for the client.
-  bool has_token = true;  // False: a client that sends raw tokens expects no response.
+  bool is_retriable = false;  // The failure says nothing about the credentials: the client should try again.
+  std::string message;        // The reason of a failure, for the client.
+  std::string bytes;          // The response token for the client.
+  bool has_token = true;      // False: a client that sends raw tokens expects no response.
   std::int64_t session_lifetime_ms = 0;
 };
 

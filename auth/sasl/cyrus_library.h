@@ -1,0 +1,26 @@
+#pragma once
+
+#include <memory>
+
+#include <sasl/sasl.h>
+
+// The parts of libsasl2 that its two users share: SaslClient and check_password().
+namespace muir::auth::cyrus {
+
+struct Dispose {
+  void operator()(sasl_conn_t* connection) const { ::sasl_dispose(&connection); }
+};
+using ConnectionPtr = std::unique_ptr<sasl_conn_t, Dispose>;
+
+// Cyrus wants every callback as a function without parameters.
+template <class Function>
+auto callback(Function* function) {
+  return reinterpret_cast<int (*)()>(reinterpret_cast<void (*)()>(function));
+}
+
+// Load the plug-ins of one side at the first call.  Return null, or why the library cannot be used.  May be called from
+// any thread.
+const char* start_client();
+const char* start_server();
+
+}  // namespace muir::auth::cyrus
