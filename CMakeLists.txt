@@ -49,7 +49,8 @@ muir_library(server/tenant DEPENDS wire/base wire/codec wire/schema auth/acl aut
              server/metadata PRIVATE_LINK OpenSSL::Crypto RE2)
 muir_library(server/encryption DEPENDS storage/disk storage/encryption storage/log server/runtime
              server/config server/tenant PRIVATE_LINK OpenSSL::Crypto)
-muir_library(server/audit DEPENDS wire/base wire/schema auth/acl server/runtime)
+muir_library(server/audit DEPENDS wire/base wire/schema auth/acl server/runtime server/config server/tenant
+             TEST_DEPENDS server/metadata)
 muir_library(server/quota DEPENDS wire/base server/runtime server/config server/metadata server/tenant)
 muir_library(server/quorum DEPENDS wire/base wire/codec wire/schema wire/record storage/disk storage/log storage/raft
              auth/sasl server/runtime server/transport server/config server/metadata LINK Boost::json)
@@ -72,13 +73,13 @@ muir_library(server/request DEPENDS wire/base wire/codec wire/schema storage/dis
              server/config server/metadata server/audit server/tenant server/quota server/quorum server/controller
              server/replica server server/tenant/store)
 muir_library(server/tenant/upkeep DEPENDS wire/base server/runtime server/metadata server/replica server/coordinator
-             server/coordinator/transaction server/tenant server/tenant/store server/request)
+             server/coordinator/transaction server/tenant server/tenant/store server/audit server/request)
 muir_library(server/coordinator/requests DEPENDS wire/base storage/log server/metadata server/replica server
              server/coordinator server/coordinator/transaction server/request)
 muir_library(server/login DEPENDS wire/base wire/codec wire/schema auth/acl auth/sasl server/runtime server/config
-             server/metadata server/tenant server/request)
+             server/metadata server/tenant server/audit server/request)
 muir_library(server/net DEPENDS wire/base wire/codec wire/schema auth/tls server/runtime server/transport server/config
-             server/tenant server/quota server/controller server/fetching server server/request server/login
+             server/tenant server/audit server/quota server/controller server/fetching server server/request server/login
              storage/disk TEST_DEPENDS server/metadata)
 muir_handlers(server/handlers DEPENDS wire/codec wire/schema wire/record storage/disk storage/log server/runtime server/config
               server/metadata server/quota server/quorum server/controller server/replica server/fetching server server/coordinator

@@ -91,6 +91,18 @@ constexpr ConfigKey kMuirKeys[] = {
     {"muir.ssl.files.check.interval.ms", LONG, "30000", at_least(0), MEDIUM, read_only, honoured,
      "How often the broker checks whether the files of `ssl.keystore.location` and `ssl.truststore.location` have "
      "changed, and reads them again if so. 0 reads them only when settings are altered, as Kafka does."},
+    {"muir.tenants.audit.allowed", BOOLEAN, "false", any_value(), LOW, read_only, honoured,
+     "Whether the audit files of tenants also have a line for each access that their ACLs allow."},
+    {"muir.tenants.audit.dir", STRING, kNull, any_value(), MEDIUM, read_only, honoured,
+     "The directory in which each tenant gets a file with its denials and logins. Each process needs its own, outside "
+     "of `log.dirs`. Without a value there are no such files."},
+    {"muir.tenants.audit.file.max.bytes", LONG, "16777216", at_least(4096), LOW, read_only, honoured,
+     "The size at which the audit file of a tenant is renamed, and a new one begins."},
+    {"muir.tenants.audit.lines.per.second", INT, "100", between(1, 10000), LOW, read_only, honoured,
+     "How many denials, allowed accesses, logins and failed logins each go to the audit file of one tenant in a "
+     "second. Further ones are counted."},
+    {"muir.tenants.audit.max.files", INT, "5", between(1, 1000), LOW, read_only, honoured,
+     "How many audit files a tenant has, with the current one. The oldest is removed."},
     {"muir.tenants.listeners", LIST, "", any_value(), MEDIUM, read_only, honoured,
      "The listeners whose clients belong to tenants. A client there that no tenant admits is refused. All other "
      "listeners are the operator's. Without a value there are no tenants."},

@@ -8,6 +8,7 @@
 #include "auth/sasl/oauth_bearer_exchange.h"
 #include "auth/sasl/plain_exchange.h"
 #include "auth/sasl/scram_exchange.h"
+#include "server/audit/audit_log.h"
 #include "server/login/issuer_keys.h"
 #include "server/login/plain_verification.h"
 #include "server/login/sasl_session.h"
@@ -17,6 +18,7 @@
 #include "server/request/tenant_field.h"
 #include "server/runtime/log.h"
 #include "server/runtime/pool.h"
+#include "server/tenant/tenant_cache.h"
 #include "wire/base/check.h"
 
 namespace muir::server {
@@ -47,8 +49,20 @@ std::string wrong_password(std::string_view what, std::string_view mechanism) {
                               : wrong_credentials(what, mechanism);
 }
 
-Task<SaslOutcome> refuse(Session& session, std::string message, std::string reason) {
+// Tells the tenant of the address, or else the one that lists the claimed user.  The tenant gets the client's message
+// and not the reason, which could reveal that the password is right for a user of another tenant.
+void audit_failure(Services& services, const Session& session, const std::string& user, std::string_view message) {
+  if (session.tenancy == nullptr) return;
+  const auto by_name = services.tenants->current()->by_principal({"User", user});
+  const Tenant* const tenant = session.tenant != nullptr ? session.tenant : by_name.get();
+  if (tenant == nullptr || tenant->settings().state == TenantState::deleting) return;
+  services.audit.attempted_login(*tenant, {user, session.client_host, session.sasl->mechanism(), message});
+}
+
+Task<SaslOutcome> refuse(Services& services, Session& session, std::string user, std::string message,
+                         std::string reason) {
   if (message.empty()) message = wrong_credentials(session.sasl->what(), session.sasl->mechanism());
+  audit_failure(services, session, user, message);
   co_await fail_authentication(session, std::move(reason));
   SaslOutcome outcome;
   outcome.has_failed = true;
@@ -109,8 +123,9 @@ Task<SaslOutcome> authenticate(Services& services, Session& session, ByteView to
   }
   co_await find_token(services, session, token);
   auth::SaslStep step = co_await evaluate(services, session, token);
+  const std::string user = session.sasl->exchange().claimed_user();
   if (step.verdict == auth::SaslStep::Verdict::failure)
-    co_return co_await refuse(session, std::move(step.message), std::move(step.reason));
+    co_return co_await refuse(services, session, user, std::move(step.message), std::move(step.reason));
   SaslOutcome outcome;
   outcome.bytes = std::move(step.answer);
   outcome.has_token = step.has_answer;
@@ -124,17 +139,19 @@ Task<SaslOutcome> authenticate(Services& services, Session& session, ByteView to
     std::string message = fmt::format("Cannot change principals during re-authentication from {}.{}: {}.{}",
                                       before.type, before.name, principal.type, principal.name);
     std::string reason = message;
-    co_return co_await refuse(session, std::move(message), std::move(reason));
+    co_return co_await refuse(services, session, user, std::move(message), std::move(reason));
   }
   const bool is_by_scram = auth::parse_scram_mechanism(session.sasl->mechanism()).has_value();
   if (const std::string_view why = admit_to_tenant(services, session, principal, is_by_scram); !why.empty()) {
     // A principal of another tenant gets the response to a wrong password.
     std::string message = why == kNotOfThisTenant ? wrong_password(what, session.sasl->mechanism()) : std::string(why);
-    co_return co_await refuse(session, std::move(message), std::string(why));
+    co_return co_await refuse(services, session, user, std::move(message), std::string(why));
   }
   session.become(principal);
   session.is_authenticated = true;
   outcome.session_lifetime_ms = *lifetime;
+  if (session.tenant != nullptr)
+    services.audit.attempted_login(*session.tenant, {principal.name, session.client_host, session.sasl->mechanism()});
   log_debug("Authenticated", field("client", session.client()), field("principal", principal.to_string()),
             tenant_field(session), field("mechanism", session.sasl->mechanism()));
   co_return outcome;

@@ -9,6 +9,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "server/audit/audit_log.h"
 #include "server/login/sasl_session.h"
 #include "server/net/pipeline.h"
 #include "server/request/services.h"
@@ -42,6 +43,14 @@ constexpr std::size_t index_of(bool is_controller_listener) { return is_controll
 // Returns one shard's share of a memory limit.  Connections are distributed evenly, so the shards need no common count.
 std::int64_t share_of(std::int64_t bytes, std::size_t shards) {
   return bytes <= 0 ? 0 : std::max<std::int64_t>(1, bytes / static_cast<std::int64_t>(shards));
+}
+
+// Chooses the tenant of a client without SASL.  With TLS, the handshake was its login.
+void choose_tenant(Services& services, Session& session) {
+  if (services.tenants == nullptr) return;
+  attend_tenant(services, session);
+  if (session.tenant != nullptr && speaks_tls(session.security_protocol))
+    services.audit.attempted_login(*session.tenant, {session.principal.name, session.client_host, "SSL"});
 }
 
 }  // namespace
@@ -135,9 +144,7 @@ class NetServer::ShardConnections {
 NetServer::NetServer(Services& services, std::vector<Shard*> shards, Options options)
     : begin_request_(
           [&services](Session& session, Frame frame) { return begin_request(services, session, std::move(frame)); }),
-      choose_tenant_([&services](Session& session) {
-        if (services.tenants != nullptr) attend_tenant(services, session);
-      }),
+      choose_tenant_([&services](Session& session) { choose_tenant(services, session); }),
       shards_(std::move(shards)),
       options_(options),
       quota_(options.count, options.quota_windows, options.inter_broker_listener),

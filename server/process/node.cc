@@ -62,6 +62,7 @@ ConfigResult<> Node::start() {
 ConfigResult<> Node::open() {
   if (auto opened = shared_.open(); !opened) return opened;
   const BrokerConfig& config = *shared_.config;
+  if (auto opened = shared_.audit.open_tenant_files(config.given()); !opened) return opened;
   if (config.is_controller) controller_.emplace(shared_);
   channel_.emplace(controller_ ? &controller_->service() : nullptr, *shared_.remote_controller);
   if (config.is_broker) {

@@ -38,7 +38,7 @@ bool RequestContext::may(auth::Operation operation, const auth::Resource& resour
   const MetadataImage& image = *services_.metadata.image();
   const std::uint64_t version = acls_in(image).version();
   auth::RecentlyAllowed& recently = session_.recently_allowed;
-  const bool is_to_be_written = services_.audit.wants_allowed();
+  const bool is_to_be_written = services_.audit.wants_allowed(session_.tenant);
   if (!is_to_be_written && recently.knows(version, operation, resource)) return true;
   const bool may = may_in(image, operation, resource);
   if (may && authorizer().is_configured()) recently.remember(version, operation, resource);

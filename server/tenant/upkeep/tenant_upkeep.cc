@@ -3,9 +3,11 @@
 #include <algorithm>
 #include <utility>
 
+#include "server/audit/audit_log.h"
 #include "server/metadata/internal_topics.h"
 #include "server/request/controller_channel.h"
 #include "server/runtime/log.h"
+#include "server/runtime/pool.h"
 #include "server/tenant/upkeep/tenant_removal.h"
 
 namespace muir::server {
@@ -119,6 +121,7 @@ Task<void> TenantUpkeep::apply_configured() {
 Task<void> TenantUpkeep::do_round() {
   if (image()->topics.find(kTenantsTopic.view()) == nullptr) co_await create_topic();
   if (!store_.is_loaded()) co_return;
+  co_await remove_audit_files();
   std::set<std::string> swept;
   const auto deleted = deleted_tenants();
   for (const auto& tenant : deleted) {
@@ -132,6 +135,27 @@ Task<void> TenantUpkeep::do_round() {
   if (!has_work || (!store_.is_led_here() && rounds_undone_ < kRoundsLeftToLeader)) co_return;
   rounds_undone_ = 0;
   co_await do_cluster_work();
+}
+
+// A deletion can begin and end between two rounds, so this also looks for tenants that no longer exist.
+Task<void> TenantUpkeep::remove_audit_files() {
+  const auto before = std::exchange(audited_, store_.table().last_set());
+  if (before == audited_) co_return;
+  auto deleted = deleted_tenants();
+  if (before != nullptr) {
+    for (const auto& [name, tenant] : before->all()) {
+      const TenantTable::Entry* const now = store_.table().find(name);
+      if (now == nullptr || (now->tenant && now->tenant->cluster_id() != tenant->cluster_id()))
+        deleted.push_back(tenant);
+    }
+  }
+  for (const auto& tenant : deleted) {
+    const auto remove = [this, &tenant] { return services_.audit.remove_tenant_files(*tenant); };
+    const auto removed = co_await services_.pool.run(remove);
+    if (!removed)
+      log_error("Failed to remove the audit files of a deleted tenant", field("tenant", tenant->name()),
+                field("error", removed.error().message()));
+  }
 }
 
 // It decides on the newest records only: a tenant that looks deleted here may have been created again.

@@ -36,6 +36,7 @@ class TenantUpkeep {
   Task<void> apply_configured();
   Task<void> do_round();
   Task<void> do_cluster_work();
+  Task<void> remove_audit_files();
   TenantRecords unnumbered_brokers() const;
   TenantRecords finished_deletions() const;
   std::vector<std::shared_ptr<const Tenant>> deleted_tenants() const;
@@ -51,6 +52,7 @@ class TenantUpkeep {
   TaskGroup following_;
   TaskGroup working_;
   std::set<std::string> swept_;
+  std::shared_ptr<const TenantSet> audited_;  // The tenants at the last remove_audit_files().
   Instant next_report_{};
   int rounds_undone_ = 0;  // For how many rounds the leader has left work undone.
   bool is_ready_ = false;

@@ -1,0 +1,136 @@
+#!/usr/bin/env python3
+"""The audit files of tenants, whose clients come by SNI, by their principal, and with a certificate."""
+
+import pathlib
+import ssl
+import subprocess
+import sys
+import tempfile
+import unittest
+
+HERE = pathlib.Path(__file__).resolve().parent
+sys.path[:0] = [str(HERE), str(HERE.parent / "lib")]
+
+from broker_process import muir_program  # noqa: E402
+from certificates import Authority  # noqa: E402
+from kafka_messages import create_topic  # noqa: E402
+from polling import SECONDS_MAX, wait_until  # noqa: E402
+from raw_connection import RawConnection  # noqa: E402
+from raw_login import SASL_AUTHENTICATION_FAILED, log_in  # noqa: E402
+from secure_broker import SecureBroker  # noqa: E402
+from secured_broker import PLAIN_MODULE  # noqa: E402
+
+SCRAM = "SCRAM-SHA-256"
+TOPIC_AUTHORIZATION_FAILED = 29
+
+
+class TenantAudit(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls) -> None:
+        folder = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory(prefix="tenant-audit-")))
+        cls.directory = folder / "audit"
+        cls.authority = Authority(folder / "certificates")
+        cls.broker = cls.enterClassContext(SecureBroker(folder / "broker", {"LOGIN": "SASL_SSL", "MUTUAL": "SSL"}, "muir", {
+            **cls.authority.server("broker").key_settings("PEM"), **cls.authority.trust_settings("PEM"),
+            "listener.name.mutual.ssl.client.auth": "required", "sasl.enabled.mechanisms": f"PLAIN,{SCRAM}",
+            "listener.name.login.plain.sasl.jaas.config": f'{PLAIN_MODULE} required user_pat="pass" user_stranger="pass";',
+            "muir.tenants.listeners": "LOGIN,MUTUAL", "muir.tenants.audit.dir": cls.directory,
+            "muir.tenants.audit.allowed": "true", "connection.failed.authentication.delay.ms": 0}))
+
+    def tenant(self, *arguments: str) -> str:
+        return subprocess.run([muir_program(), "tenant", *arguments, "-b", self.broker.address], check=True, text=True,
+                              stdout=subprocess.PIPE, timeout=SECONDS_MAX).stdout
+
+    def create(self, name: str, *options: str) -> pathlib.Path:
+        """Returns the audit file of a new tenant with the users admin and guest."""
+        self.tenant("create", name, "--set", f"server.names={name}.example", "--set", "super.users=User:admin",
+                    "--user", f"admin:{name}", "--user", f"guest:{name}", *options)
+        described = dict(line.split("=", 1) for line in self.tenant("describe", name).splitlines())
+        return self.directory / f"{name}.{described['cluster.id']}.log"
+
+    def context(self) -> ssl.SSLContext:
+        context = ssl.create_default_context(cafile=self.authority.certificate)
+        context.check_hostname = False
+        return context
+
+    def connect(self, server_name: str | None, listener: str = "LOGIN", context: ssl.SSLContext | None = None,
+                session: ssl.SSLSession | None = None) -> RawConnection:
+        connection = self.enterContext(RawConnection(self.broker.addresses[listener], SECONDS_MAX))
+        connection.socket = (context or self.context()).wrap_socket(connection.socket, server_hostname=server_name, session=session)
+        return connection
+
+    def logged_in(self, tenant: str, user: str) -> RawConnection:
+        connection = self.connect(f"{tenant}.example".upper())
+        self.assertEqual(log_in(connection, SCRAM, user, tenant)[0], 0)
+        return connection
+
+    def lines_until(self, file: pathlib.Path, text: str) -> list[str]:
+        """Waits for a line with this text.  Returns all lines without their time."""
+        wait_until(lambda: file.exists() and text in file.read_text())
+        return [line.split("] ", 1)[1] for line in file.read_text().splitlines()]
+
+    def test_each_tenant_reads_its_own_events_with_its_own_names(self) -> None:
+        files = {name: self.create(name) for name in ("acme", "zenith")}
+        self.assertEqual(create_topic(self.logged_in("zenith", "guest"), "plans"), TOPIC_AUTHORIZATION_FAILED)
+        self.assertEqual(log_in(self.connect("acme.example"), SCRAM, "guest", "zenith")[0], SASL_AUTHENTICATION_FAILED)
+        self.assertEqual(create_topic(self.logged_in("acme", "admin"), "orders"), 0)
+        self.assertEqual(create_topic(self.logged_in("acme", "guest"), "refused"), TOPIC_AUTHORIZATION_FAILED)
+        lines = self.lines_until(files["acme"], "refused")
+        self.assertRegex(lines[0], f"^INFO Principal = User:guest is Denied login from host = 127.0.0.1 with mechanism = {SCRAM} for ")
+        self.assertEqual(lines[1], f"INFO Principal = User:admin is Allowed login from host = 127.0.0.1 with mechanism = {SCRAM}")
+        self.assertRegex("\n".join(lines), "DEBUG Principal = User:admin is Allowed operation = .* for request = CREATE_TOPICS")
+        denial = ("INFO Principal = User:guest is Denied operation = CREATE from host = 127.0.0.1 on resource = "
+                  "Topic:LITERAL:refused for request = CREATE_TOPICS based on rule DefaultDeny")
+        self.assertIn(denial, lines)
+        self.assertNotRegex("\n".join(lines), "plans|zenith|acme")
+        self.assertNotRegex("\n".join(self.lines_until(files["zenith"], "plans")), "refused|orders|admin|Denied login|acme|zenith")
+        self.assertIn(f"{denial} tenant=acme\n", self.broker.log.read_text())
+        self.assertRegex(self.broker.log.read_text(), "Failed authentication .* tenant=acme ")
+
+    def test_the_right_password_of_a_stranger_looks_like_a_wrong_one(self) -> None:
+        file = self.create("curious")
+        for password in ("pass", "wrong"):
+            self.assertEqual(log_in(self.connect("curious.example"), "PLAIN", "stranger", password)[0], SASL_AUTHENTICATION_FAILED)
+        self.logged_in("curious", "admin")
+        right, wrong, _ = self.lines_until(file, "User:admin")
+        self.assertEqual(right, wrong)
+
+    def test_a_tenant_gets_the_logins_of_its_principals(self) -> None:
+        file = self.create("listed", "--set", "principals=User:pat;User:CN=carl")
+        self.assertEqual(log_in(self.connect(None), "PLAIN", "pat", "wrong")[0], SASL_AUTHENTICATION_FAILED)
+        self.assertEqual(log_in(self.connect(None), "PLAIN", "pat", "pass")[0], 0)
+        carl, context = self.authority.issue("carl", "/CN=carl"), self.context()
+        context.load_cert_chain(carl.certificate, carl.key)
+        self.connect(None, "MUTUAL", context)
+        self.assertEqual([line.split(" from ")[0] for line in self.lines_until(file, "mechanism = SSL")], [
+            "INFO Principal = User:pat is Denied login", "INFO Principal = User:pat is Allowed login",
+            "INFO Principal = User:CN=carl is Allowed login"])
+
+    def test_a_tls_session_does_not_carry_its_tenant_to_another_name(self) -> None:
+        for name in ("first", "second"):
+            self.create(name)
+        for version in (ssl.TLSVersion.TLSv1_2, ssl.TLSVersion.TLSv1_3):
+            context = self.context()
+            context.maximum_version = version
+            for name in ("first", "second"):
+                earlier = self.connect("first.example", context=context)
+                self.assertEqual(log_in(earlier, SCRAM, "admin", "first")[0], 0)
+                connection = self.connect(f"{name}.example", context=context, session=earlier.socket.session)
+                self.assertEqual(connection.socket.session_reused, name == "first")
+                self.assertEqual(log_in(connection, SCRAM, "admin", name)[0], 0)
+
+    def test_deletion_removes_the_file_and_a_successor_begins_a_new_one(self) -> None:
+        file, neighbour = self.create("brief"), self.create("brief-2")
+        for name, path in (("brief", file), ("brief-2", neighbour)):
+            self.logged_in(name, "guest").socket.close()
+            self.lines_until(path, "User:guest")
+        self.tenant("delete", "brief", "--yes")
+        successor = self.create("brief")
+        self.logged_in("brief", "admin")
+        wait_until(lambda: not file.exists())
+        self.assertEqual(len(self.lines_until(successor, "User:admin")), 1)
+        self.assertTrue(neighbour.exists())
+
+
+if __name__ == "__main__":
+    unittest.main()
