@@ -7,6 +7,7 @@
 #include "server/request/auto_topic_creation.h"
 #include "server/request/serve.h"
 #include "server/request/services.h"
+#include "server/tenant/tenant.h"
 #include "wire/schema/metadata_request.h"
 #include "wire/schema/metadata_response.h"
 
@@ -36,8 +37,11 @@ Task<RequestedTopics> find_requested_topics(RequestContext& ctx, const wire::Met
   const TopicsImage& topics = ctx.image().topics;
   requested.all = asks_all(request, ctx.api_version);
   if (requested.all) {
-    for (const auto& [name, id] : topics.ids_by_name()) {
-      requested.names.push_back(name);
+    // A tenant's request takes no time for the topics of the others.
+    const StoredTopicView prefix(ctx.session().tenant == nullptr ? std::string_view() : ctx.session().tenant->prefix());
+    const auto& ids = topics.ids_by_name();
+    for (auto at = ids.lower_bound(prefix); at != ids.end() && at->first.name.starts_with(prefix.name); ++at) {
+      requested.names.push_back(at->first);
       if (ctx.budget.is_spent(1)) co_await ctx.budget.next();
     }
     co_return requested;
