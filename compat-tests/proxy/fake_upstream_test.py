@@ -20,7 +20,7 @@ from proxy_requests import compact  # noqa: E402
 from raw_connection import API_VERSIONS, RawConnection, api_versions_request, request_header  # noqa: E402
 
 FIND_COORDINATOR, HEARTBEAT, DESCRIBE_GROUPS, SASL_HANDSHAKE, SASL_AUTHENTICATE = 10, 12, 15, 17, 36
-VOTE, SHARE_FETCH = 52, 78
+TXN_OFFSET_COMMIT, VOTE, DESCRIBE_TRANSACTIONS, SHARE_FETCH = 28, 52, 65, 78
 COORDINATOR_NOT_AVAILABLE, UNSUPPORTED_VERSION, REBOOTSTRAP_REQUIRED = 15, 35, 129
 HIGH_ID = 2**30 + 5
 UNKNOWN_TAG = b"\x01\x63\x06secret"
@@ -282,6 +282,28 @@ class FakeUpstream(unittest.TestCase):
         self.connect(heartbeat(), self.proxy.broker_address(2))
         self.broker.accept().respond(metadata_body({2: new.port}))
         self.assertEqual(new.accept().receive(), heartbeat())
+
+    def test_a_lookup_at_another_broker_has_its_own_connection(self) -> None:
+        self.start(TENANT)
+        coordinator = FakeBroker(self)
+        self.forward(metadata_request(), metadata_body({2: coordinator.port}))
+        commit = request_header(TXN_OFFSET_COMMIT, 0, 1) + string("id") + string("g") + struct.pack(">qhi", 42, 0, 1)
+        commit += string("t") + struct.pack(">iiqh", 1, 0, 5, -1)
+        state = bytes(2) + compact("acme__id") + compact("Ongoing") + struct.pack(">iqqh", 0, 0, 42, 0) + b"\x01\0"
+        for client_leaves in (True, False):
+            client = self.connect(commit)
+            upstream = self.broker.accept()
+            upstream.respond(struct.pack(">ihhi", 0, 0, -1, 2) + string("127.0.0.1") + struct.pack(">i", coordinator.port))
+            lookup = coordinator.accept()
+            request = lookup.receive()
+            self.assertEqual(Cursor(request).take("h"), DESCRIBE_TRANSACTIONS)
+            if client_leaves:
+                client.socket.close()
+                self.assertIsNone(upstream.receive())
+            else:
+                lookup.send(request[4:8] + bytes(5) + b"\x02" + state + b"\0")
+                self.assertEqual(Cursor(upstream.receive()).take("h"), TXN_OFFSET_COMMIT)
+            self.assertIsNone(lookup.receive())
 
     def test_the_next_bootstrap_server_is_tried(self) -> None:
         down = FakeBroker(self)
