@@ -78,12 +78,14 @@ def running_proxy(name: str, folder: pathlib.Path, upstream: str) -> Iterator[Su
 @contextlib.contextmanager
 def running_subjects(touched_bytes: int) -> Iterator[dict[str, Subject]]:
     with contextlib.ExitStack() as stack:
-        folder = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="bench-", dir=os.environ.get("BENCH_DIRECTORY"))))
+        temporary = tempfile.TemporaryDirectory(prefix="bench-", dir=os.environ.get("BENCH_DIRECTORY"))
+        folder = pathlib.Path(stack.enter_context(temporary))
         bench.touch_page_cache(folder, touched_bytes)
         broker = SharedBroker("muir", folder)
         broker.start()
         stack.callback(broker.stop)
-        yield {DIRECT: broker, **{name: stack.enter_context(running_proxy(name, folder, broker.address)) for name in MILLICORES_MAX}}
+        proxies = {name: stack.enter_context(running_proxy(name, folder, broker.address)) for name in MILLICORES_MAX}
+        yield {DIRECT: broker, **proxies}
 
 
 def measure(row: Row, subjects: dict[str, Subject], options: argparse.Namespace) -> Blocks:
@@ -98,14 +100,16 @@ def measure(row: Row, subjects: dict[str, Subject], options: argparse.Namespace)
     blocks: Blocks = {name: [] for name in subjects}
     for turn in ratios.order(subjects, options.pairs):
         for name in turn:
-            blocks[name].append(compare.block(row, subjects[name], filled.get(name) or new_topic(subjects[name]), options.seconds))
+            topic = filled.get(name) or new_topic(subjects[name])
+            blocks[name].append(compare.block(row, subjects[name], topic, options.seconds))
     return blocks
 
 
 def print_target(values: Sequence[float], limit: float, what: str) -> bool:
     median, low, high = ratios.median_interval(values)
-    bench.tell(f"  {'met   ' if high <= limit else 'MISSED'} {median:.2f} [{low:.2f}, {high:.2f}] {what}; limit {limit}")
-    return bool(high <= limit)
+    is_met = bool(high <= limit)
+    bench.tell(f"  {'met   ' if is_met else 'MISSED'} {median:.2f} [{low:.2f}, {high:.2f}] {what}; limit {limit}")
+    return is_met
 
 
 def print_processor_time(row: Row, blocks: Blocks) -> bool:
@@ -130,9 +134,10 @@ def proxy_rows(names: Sequence[str], options: argparse.Namespace) -> bool:
     raw, is_met = {}, True
     with running_subjects(options.touched_mib << 20) as subjects:
         proxies = {name: subjects[name] for name in MILLICORES_MAX}
-        bench.tell(f"the proxy in front of one Muir node, without TLS; processor time by {subjects[PASSING].group.kind}")
+        bench.tell(f"the proxy in front of one Muir node, without TLS; times by {subjects[PASSING].group.kind}")
         for name in names:
-            measured, print_row = (subjects, print_added_latency) if name == "latency" else (proxies, print_processor_time)
+            measured = subjects if name == "latency" else proxies
+            print_row = print_added_latency if name == "latency" else print_processor_time
             for row in LOADS[name]:
                 raw[row.name] = measure(row, measured, options)
                 is_met &= print_row(row, raw[row.name])

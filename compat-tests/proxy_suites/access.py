@@ -75,5 +75,6 @@ def started_cluster(network: Network, folder: pathlib.Path, kind: str, roles: Se
     for node in cluster.nodes:
         way.prepare(node)
     with cluster:
-        wait_until("all brokers are listed", lambda: all(len(brokers_of(node.address)) == len(roles) for node in cluster.nodes))
+        wait_until("all brokers are listed",
+                   lambda: all(len(brokers_of(node.address)) == len(roles) for node in cluster.nodes))
         yield cluster

@@ -28,8 +28,8 @@ ONE_BROKER_ONLY = {
     ("kcat", "the list names the broker and the topic"): "asserts that Metadata lists one broker",
     ("every-version", "EveryVersion.Metadata"): "asserts that Metadata lists one broker",
 }
-# These tests read a setting directly after they have changed it.  Apache Kafka responds before its broker has applied the
-# change, so they sometimes fail on a direct connection too.  In front of Kafka they are repeated, and the output says so.
+# These tests read a setting directly after they have changed it.  Apache Kafka responds before its broker has applied
+# the change, so they sometimes fail on a direct connection too.  In front of Kafka they are repeated.
 RACING_WITH_KAFKA = {"OperatorVersions.QuotasAndCredentials", "OperatorVersions.AlterConfigsReplacesEverySetting"}
 REPEATS_MAX = 10
 SHOWN_LINES_MAX = 80
@@ -72,7 +72,7 @@ def passes_when_repeated(suite: Suite, test: str, access: Access) -> bool:
     for repeat in range(1, REPEATS_MAX + 1):
         outcome = suite.run(access, [test])
         if outcome.is_complete and not outcome.failed:
-            print(f"    repeated: '{test}' reads a change that Kafka applies after its response; it passed in repeat {repeat}")
+            print(f"    repeated: '{test}' reads a change that Kafka applies late; it passed in repeat {repeat}")
             return True
     return False
 
@@ -135,5 +135,6 @@ class ClientRow:
                 continue
             passed = False
             directly = "passes" if test not in direct.failed else f"fails too {' '.join(direct.failed[test])}"
-            print(f"    FAILED: '{test}'{where}; on a direct connection it {directly if direct.is_complete else 'did not run'}")
+            directly = directly if direct.is_complete else "did not run"
+            print(f"    FAILED: '{test}'{where}; on a direct connection it {directly}")
         return passed

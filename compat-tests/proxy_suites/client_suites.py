@@ -19,7 +19,7 @@ SUITE_SECONDS_MAX = 900
 @dataclasses.dataclass
 class Outcome:
     tests: int
-    failed: dict[str, list[str]]  # The failed tests, each with the file and line of its failed checks if they are known.
+    failed: dict[str, list[str]]  # The failed tests, each with the places of its failed checks if they are known.
     output: str
     is_complete: bool  # False if the program crashed, ran out of time or ran no test.
 
@@ -40,7 +40,8 @@ class Suite:
         """Returns the exit status, which is None after a time-out, and the output."""
         try:
             done = subprocess.run([*access.runner, *command], env={**os.environ, "MUIR_BOOTSTRAP": access.bootstrap},
-                                  stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=SUITE_SECONDS_MAX, check=False)
+                                  stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=SUITE_SECONDS_MAX,
+                                  check=False)
         except subprocess.TimeoutExpired as late:
             return None, (late.stdout or b"").decode(errors="replace")
         return done.returncode, done.stdout.decode(errors="replace")
@@ -53,8 +54,8 @@ def outcome_of(status: int | None, tests: int, failed: dict[str, list[str]], out
 class GoogleTestSuite(Suite):
     def run(self, access: Access, only: Sequence[str] = ()) -> Outcome:
         with tempfile.NamedTemporaryFile(suffix=".json") as report:
-            status, output = self.execute(access, str(self.program), f"--gtest_output=json:{report.name}", "--gtest_brief=1",
-                                          f"--gtest_filter={':'.join(only) or '*'}")
+            status, output = self.execute(access, str(self.program), f"--gtest_output=json:{report.name}",
+                                          "--gtest_brief=1", f"--gtest_filter={':'.join(only) or '*'}")
             groups = json.loads(report.read().decode(errors="replace") or "{}").get("testsuites", [])
         tests = {f"{group['name']}.{test['name']}": test for group in groups for test in group["testsuite"]}
         failed = {name: sorted({pathlib.Path(one["failure"].split("\n")[0]).name for one in test["failures"]})

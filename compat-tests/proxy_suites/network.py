@@ -3,8 +3,8 @@
 This process and the proxy are in both, and so is a broker's listener for a tenant.  A client that learns any other
 address of a broker cannot connect to it.
 
-Two tests of the client suites expect that a broker sees its peer at 127.0.0.1.  So the brokers' machines do not have that
-address themselves, and the proxy and the clients use it as their source address towards brokers.
+Two tests of the client suites expect that a broker sees its peer at 127.0.0.1.  So the brokers' machines do not have
+that address themselves, and the proxy and the clients use it as their source address towards brokers.
 """
 
 import errno

@@ -21,7 +21,8 @@ SETTINGS = {"auto.create.topics.enable": "false", "default.replication.factor": 
             "offsets.topic.replication.factor": "1", "offsets.topic.num.partitions": "3",
             "share.coordinator.state.topic.replication.factor": "1", "share.coordinator.state.topic.min.isr": "1",
             "share.coordinator.state.topic.num.partitions": "3", "group.streams.initial.rebalance.delay.ms": "0",
-            **{f"group.{kind}.{key}heartbeat.interval.ms": "500" for kind in ("consumer", "share", "streams") for key in ("", "min.")}}
+            **{f"group.{kind}.{key}heartbeat.interval.ms": "500"
+               for kind in ("consumer", "share", "streams") for key in ("", "min.")}}
 
 
 def compiled_application() -> pathlib.Path:

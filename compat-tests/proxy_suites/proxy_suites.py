@@ -36,17 +36,20 @@ from upstream_changes import CHANGES, RELEASES, RESTART, UPGRADE, ChangesRow, pr
 BUILD = COMPAT.parent / "build"
 KAFKA_SIZING = "-Xmx512m -XX:+UseSerialGC -XX:TieredStopAtLevel=1"
 
-Row = Callable[[Network, pathlib.Path], bool]  # Runs in a new folder, prints what it finds, and returns whether it passed.
+# Runs in a new folder, prints what it finds, and returns whether it passed.
+Row = Callable[[Network, pathlib.Path], bool]
 
 
 def all_rows(options: argparse.Namespace, parser: argparse.ArgumentParser) -> dict[str, Row]:
     suites = all_suites(options.librdkafka_test, options.every_version_test)
-    if unknown := set(options.suite) - {suite.name for suite in suites}:
-        parser.error(f"unknown suite {', '.join(sorted(unknown))}; choose from {', '.join(suite.name for suite in suites)}")
+    names = [suite.name for suite in suites]
+    if unknown := set(options.suite) - set(names):
+        parser.error(f"unknown suite {', '.join(sorted(unknown))}; choose from {', '.join(names)}")
     suites = [suite for suite in suites if suite.name in options.suite or not options.suite]
     set_ups = {"muir": (ThroughProxy(), "muir"), "tenant": (InsideTenant(), "muir"), "kafka": (ThroughProxy(), "kafka"),
                "direct-muir": (Way(), "muir"), "direct-kafka": (Way(), "kafka")}
-    return {**{f"{name}-{nodes}": ClientRow(way, kind, nodes, suites) for name, (way, kind) in set_ups.items() for nodes in (1, 3)},
+    return {**{f"{name}-{nodes}": ClientRow(way, kind, nodes, suites)
+               for name, (way, kind) in set_ups.items() for nodes in (1, 3)},
             "new-groups": new_groups_row,
             "changes-muir": ChangesRow("muir", [RESTART, *CHANGES], options.compat_load),
             "changes-kafka": ChangesRow(f"kafka-{previous_release()}", [UPGRADE, *CHANGES], options.compat_load)}
@@ -57,7 +60,8 @@ def chosen_rows() -> dict[str, Row]:
     parser.add_argument("rows", nargs="*", metavar="ROW")
     parser.add_argument("--suite", action="append", default=[], help="run only this client suite; may be repeated")
     for program in "librdkafka_test", "every_version_test", "compat_load":
-        parser.add_argument(f"--{program.replace('_', '-')}", type=pathlib.Path, default=BUILD / program, metavar="PROGRAM")
+        parser.add_argument(f"--{program.replace('_', '-')}", type=pathlib.Path, default=BUILD / program,
+                            metavar="PROGRAM")
     options = parser.parse_intermixed_args()
     rows = all_rows(options, parser)
     if unknown := set(options.rows) - set(rows):
@@ -98,7 +102,7 @@ def main() -> int:
     os.environ.setdefault("MUIR_JAVA_SIZING", KAFKA_SIZING)
     with Network() as network:
         failed = [name for name, row in rows.items() if not run_row(name, row, network)]
-    print(f"{len(rows) - len(failed)} of {len(rows)} rows passed" + (f"; failed: {', '.join(failed)}" if failed else ""))
+    print(f"{len(rows) - len(failed)} of {len(rows)} rows passed", *(f"FAILED: {name}" for name in failed), sep="\n")
     return 1 if failed else 0
 
 

@@ -26,8 +26,9 @@ TOPICS = ("direct", "proxied")
 ON_THREE_NODES: Placement = ((1, 2, 3), (2, 3, 1), (3, 1, 2))
 WITH_NODE_FOUR: Placement = ((4, 2, 3), (2, 3, 1), (3, 1, 4))
 RECORDS = 50  # Of each partition, while a change lasts and after it.
-SETTINGS = {"broker.session.timeout.ms": "4000", "broker.heartbeat.interval.ms": "500", "replica.lag.time.max.ms": "6000",
-            "auto.leader.rebalance.enable": "false", "offsets.topic.num.partitions": "3"}
+SETTINGS = {"broker.session.timeout.ms": "4000", "broker.heartbeat.interval.ms": "500",
+            "replica.lag.time.max.ms": "6000", "auto.leader.rebalance.enable": "false",
+            "offsets.topic.num.partitions": "3"}
 RELEASES = pathlib.Path(__file__).resolve().parent.parent / "disk" / "releases"
 
 
@@ -102,7 +103,8 @@ class Scene:
 
     def add_broker(self) -> None:
         first = self.cluster.nodes[0]
-        node = Node(self.cluster.folder, self.network.brokers[3], 4, first.kind, first.settings, free_ports(2), "broker")
+        machine = self.network.brokers[3]
+        node = Node(self.cluster.folder, machine, 4, first.kind, first.settings, free_ports(2), "broker")
         node.write_settings(self.cluster.controllers)
         node.format_for(self.cluster.cluster_id, [])
         self.cluster.nodes.append(node)

@@ -30,12 +30,15 @@ class WatchedLoad:
         self.name = self.topic = name
         self.history = folder / f"{name}.jsonl"
         self.progress = [Progress(self.history, f'"op":"{operation}",{reader}"partition":{partition},'.encode())
-                         for operation, reader in (("ok", ""), ("poll", '"reader":0,')) for partition in range(PARTITIONS)]
+                         for operation, reader in (("ok", ""), ("poll", '"reader":0,'))
+                         for partition in range(PARTITIONS)]
         where = [str(self.history), self.topic, str(PARTITIONS)]
-        commands = ([JAVA, "muir.compat.Producers", *where, str(PRODUCERS), str(RECORDS_PER_SECOND)], [str(program), *where, "0"])
+        commands = ([JAVA, "muir.compat.Producers", *where, str(PRODUCERS), str(RECORDS_PER_SECOND)],
+                    [str(program), *where, "0"])
         environment = {**os.environ, "MUIR_BOOTSTRAP": access.bootstrap, "MUIR_JAVA_SIZING": JAVA_SIZING}
         self.producers, self.consumer = (
-            subprocess.Popen([*access.runner, *command], stdin=subprocess.PIPE, env=environment, preexec_fn=die_with_parent)
+            subprocess.Popen([*access.runner, *command], stdin=subprocess.PIPE, env=environment,
+                             preexec_fn=die_with_parent)
             for command in commands)
 
     def __enter__(self) -> "WatchedLoad":

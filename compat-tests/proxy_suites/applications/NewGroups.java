@@ -30,8 +30,8 @@ import org.apache.kafka.streams.kstream.Materialized;
 import org.apache.kafka.streams.state.Stores;
 
 /**
- * NewGroups BOOTSTRAP STATE_DIRECTORY MARK: uses a consumer group of KIP-848 with a pattern, a share group and a streams
- * group.  Every value contains MARK, so a record of another run on the same cluster fails a check.
+ * NewGroups BOOTSTRAP STATE_DIRECTORY MARK: uses a consumer group of KIP-848 with a pattern, a share group and a
+ * streams group.  Every value contains MARK, so a record of another run on the same cluster fails a check.
  */
 public final class NewGroups {
     private static final Duration PATIENCE = Duration.ofSeconds(120);
@@ -92,17 +92,19 @@ public final class NewGroups {
 
             var group = admin.describeConsumerGroups(List.of("pattern")).all().get().get("pattern");
             expect("the type of the group", GroupType.CONSUMER, group.type());
-            expect("the assigned topics", Set.of("orders-eu", "invoices"), group.members().iterator().next().assignment()
-                .topicPartitions().stream().map(partition -> partition.topic()).collect(Collectors.toSet()));
+            expect("the assigned topics", Set.of("orders-eu", "invoices"), group.members().iterator().next()
+                .assignment().topicPartitions().stream().map(one -> one.topic()).collect(Collectors.toSet()));
             var offsets = admin.listConsumerGroupOffsets("pattern").partitionsToOffsetAndMetadata().get();
-            expect("the committed offsets", 2L * RECORDS, offsets.values().stream().mapToLong(one -> one.offset()).sum());
+            long committed = offsets.values().stream().mapToLong(one -> one.offset()).sum();
+            expect("the committed offsets", 2L * RECORDS, committed);
         }
     }
 
     private void consumeShared() throws Exception {
         var wanted = fill("jobs");
-        var earliest = new AlterConfigOp(new ConfigEntry("share.auto.offset.reset", "earliest"), AlterConfigOp.OpType.SET);
-        admin.incrementalAlterConfigs(Map.of(new ConfigResource(ConfigResource.Type.GROUP, "workers"), List.of(earliest)))
+        var earliest = new ConfigEntry("share.auto.offset.reset", "earliest");
+        admin.incrementalAlterConfigs(Map.of(new ConfigResource(ConfigResource.Type.GROUP, "workers"),
+                                             List.of(new AlterConfigOp(earliest, AlterConfigOp.OpType.SET))))
             .all().get();
         try (var consumer = new KafkaShareConsumer<>(settings(Map.of("group.id", "workers")), new StringDeserializer(),
                                                      new StringDeserializer())) {
@@ -134,7 +136,8 @@ public final class NewGroups {
             .to("counts");
         var properties = new Properties();
         properties.putAll(settings(Map.of(
-            "application.id", "counter", "group.protocol", "streams", "state.dir", stateDirectory, "commit.interval.ms", 200,
+            "application.id", "counter", "group.protocol", "streams", "state.dir", stateDirectory,
+            "commit.interval.ms", 200,
             "default.key.serde", Serdes.StringSerde.class, "default.value.serde", Serdes.StringSerde.class)));
         try (var streams = new KafkaStreams(builder.build(), properties);
              var consumer = consumer(Map.of("group.id", "totals", "group.protocol", "consumer"))) {
@@ -147,13 +150,15 @@ public final class NewGroups {
             });
 
             Set<String> topics = new TreeSet<>();
-            for (var part : admin.describeStreamsGroups(List.of("counter")).all().get().get("counter").subtopologies()) {
+            var group = admin.describeStreamsGroups(List.of("counter")).all().get().get("counter");
+            for (var part : group.subtopologies()) {
                 topics.addAll(part.sourceTopics());
                 topics.addAll(part.repartitionSinkTopics());
                 topics.addAll(part.repartitionSourceTopics().keySet());
                 topics.addAll(part.stateChangelogTopics().keySet());
             }
-            expect("the topics of the topology", Set.of("words", "counter-totals-repartition", "counter-totals-changelog"), topics);
+            expect("the topics of the topology",
+                   Set.of("words", "counter-totals-repartition", "counter-totals-changelog"), topics);
         }
     }
 
@@ -177,7 +182,9 @@ public final class NewGroups {
     private Set<String> fill(String topic) throws Exception {
         create(topic);
         try (var producer = new KafkaProducer<>(settings(Map.of()), new StringSerializer(), new StringSerializer())) {
-            for (int i = 0; i < RECORDS; i++) producer.send(new ProducerRecord<>(topic, i % 2, null, mark + "-" + i)).get();
+            for (int i = 0; i < RECORDS; i++) {
+                producer.send(new ProducerRecord<>(topic, i % 2, null, mark + "-" + i)).get();
+            }
         }
         return IntStream.range(0, RECORDS).mapToObj(i -> topic + " " + mark + "-" + i).collect(Collectors.toSet());
     }
