@@ -7,6 +7,7 @@
 
 #include "server/transport/errc.h"
 #include "server/transport/fake_transport_testing.h"
+#include "storage/disk/memory_file.h"
 #include "storage/disk/posix_disk.h"
 
 namespace muir::server {
@@ -128,6 +129,18 @@ TEST_F(OutboxTest, SendsTheMemoryAfterASliceWithTheNextResponse) {
   EXPECT_EQ(*send(), 2u);
   EXPECT_EQ(peer.calls, 3) << "memory, the slice, and memory of both";
   EXPECT_EQ(peer.received, expected);
+}
+
+TEST_F(OutboxTest, SendsAndCountsASliceInMemory) {
+  const auto decrypted = std::make_shared<storage::MemoryFile>(6);
+  std::ranges::copy(as_bytes("abcdef"), decrypted->bytes().begin());
+  file = decrypted;
+  push({"head", "@......", "tail"});
+  EXPECT_EQ(outbox.memory_bytes(), expected.size());
+  peer.at_once = 4;
+  EXPECT_EQ(*send(), 1u);
+  EXPECT_EQ(peer.received, expected);
+  EXPECT_EQ(outbox.memory_bytes(), 0u);
 }
 
 TEST_F(OutboxTest, ReturnsTheNumberOfSentResponsesAndKeepsTheRest) {

@@ -49,9 +49,9 @@ void set_length(MutableByteView batch) {
 
 bool is_encrypted_batch(ByteView start) {
   if (start.size() < wire::kBatchHeaderBytes || start[wire::kBatchMagicAt] != std::byte{wire::kMagicV2}) return false;
-  const std::int64_t size = std::int64_t{load_big_endian<std::int32_t>(start.data() + kLengthAt)} + wire::kLogOverhead;
+  constexpr std::int32_t kLengthMin = wire::kBatchHeaderBytes + kEncryptionTrailerBytes - wire::kLogOverhead;
   return (start[kFlagsAt] & kCodecBits) == kCodecBits &&
-         size >= std::int64_t{wire::kBatchHeaderBytes + kEncryptionTrailerBytes};
+         load_big_endian<std::int32_t>(start.data() + kLengthAt) >= kLengthMin;
 }
 
 WrappedKey wrapped_key_of(ByteView stored) {

@@ -57,7 +57,7 @@ Result<std::optional<EncryptionMetadata>> read_metadata(Disk& disk, const std::s
 }
 
 Result<ByteView> decrypt_in_place(const LogCipher& cipher, MutableByteView stored) {
-  const auto plain = cipher.decrypt(stored);
+  auto plain = cipher.decrypt(stored);
   if (!plain && plain.error() == EncryptionErrc::not_authentic) return Errc::corrupt_batch;
   return plain;
 }
