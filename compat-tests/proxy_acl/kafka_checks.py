@@ -2,7 +2,6 @@
 
 from checks import CLUSTER, CLUSTER_ACTION, DELETE, DESCRIBE, GROUP, READ, TOPIC, Check, check
 
-UNKNOWN_ID = "AAAAAAAAAAAAAAAAAAAAEQ"
 MEMBER = "groupId: @g, memberId: AAAAAAAAAAAAAAAAAAAAAQ"
 JOIN_CONSUMER = (f"ConsumerGroupHeartbeat v1 {{{MEMBER}, memberEpoch: 0, rebalanceTimeoutMs: 60000, "
                  "subscribedTopicNames: [@t], topicPartitions: []}")
@@ -12,7 +11,7 @@ JOIN_STREAMS = (f"StreamsGroupHeartbeat v0 {{{MEMBER}, memberEpoch: 0, rebalance
                 "standbyTasks: [], warmupTasks: []}")
 PARTITIONS = "partitions: [{partitionIndex: 0}]"
 SHARE_FETCH = (f"ShareFetch v1 {{{MEMBER}, shareSessionEpoch: 0, maxWaitMs: 0, maxRecords: 1, batchSize: 1, "
-               f"topics: [{{topicId: {UNKNOWN_ID}, {PARTITIONS}}}, {{topicId: @id, {PARTITIONS}}}]}}")
+               f"topics: [{{topicId: @id, {PARTITIONS}}}]}}")
 OPEN_SESSION = f"ShareFetch v1 {{{MEMBER}, shareSessionEpoch: 0, maxWaitMs: 0, maxRecords: 1, batchSize: 1, topics: []}}"
 ACCEPT = ("topics: [{topicId: @id, partitions: [{partitionIndex: 0, acknowledgementBatches: "
           "[{firstOffset: 0, lastOffset: 0, acknowledgeTypes: [1]}]}]}]")
@@ -62,11 +61,12 @@ KAFKA_CHECKS: list[Check] = [
           "DescribeShareGroupOffsets v1 {groups: [{groupId: @g, topics: null}]}", given=[(GROUP, DESCRIBE)],
           prepared=(ALTER_OFFSETS,)),
     check("AlterShareGroupOffsets, the group", GROUP, READ, ALTER_OFFSETS, given=[(TOPIC, READ)]),
-    check("AlterShareGroupOffsets, the topic", TOPIC, READ, ALTER_OFFSETS, given=[(GROUP, READ)], refusals_only=TOPIC_ID),
     check("DeleteShareGroupOffsets, the group", GROUP, DELETE, DELETE_OFFSETS, given=[(TOPIC, READ)],
           prepared=(ALTER_OFFSETS,)),
     check("DeleteShareGroupOffsets, the topic", TOPIC, READ, DELETE_OFFSETS, given=[(GROUP, DELETE)],
           prepared=(ALTER_OFFSETS,)),
     check("The state of share groups", CLUSTER, CLUSTER_ACTION, f"ReadShareGroupStateSummary v0 {{{STATE}}}",
           *(f"{verb}ShareGroupState v0 {{{STATE}}}" for verb in ("Read", "Write", "Initialize", "Delete"))),
+    # This comes last, because the ids in its responses shift the numbers of later ones.
+    check("AlterShareGroupOffsets, the topic", TOPIC, READ, ALTER_OFFSETS, given=[(GROUP, READ)], refusals_only=TOPIC_ID),
 ]

@@ -240,8 +240,8 @@ class Tenants(ProxyTest):
             {create_topic('c', 1)} => NONE
             @topics {create_topic('d', 1)} => POLICY_VIOLATION
             {create_topic('a', 9)} => TOPIC_ALREADY_EXISTS
-            CreatePartitions v3 {{timeoutMs: 30000, topics: [{{name: a, count: 5}}]}} => POLICY_VIOLATION
-            CreatePartitions v3 {{timeoutMs: 30000, topics: [{{name: a, count: 4}}]}} => NONE
+            CreatePartitions v3 {{timeoutMs: 30000, topics: [{{name: a, count: 5, assignments: null}}]}} => POLICY_VIOLATION
+            CreatePartitions v3 {{timeoutMs: 30000, topics: [{{name: a, count: 4, assignments: null}}]}} => NONE
             @configs DescribeConfigs v4 {{resources: [{{resourceType: 2, resourceName: b,
                 configurationKeys: [retention.ms]}}]}} => NONE
             DeleteTopics v5 {{timeoutMs: 30000, topicNames: [c]}} => NONE

@@ -7,7 +7,9 @@ Both brokers are of the kind BROKER_KIND.  With Apache Kafka, the cases of kafka
 
 import argparse
 import concurrent.futures
+import json
 import pathlib
+import re
 import sys
 import tempfile
 from typing import Any
@@ -18,22 +20,26 @@ sys.path[:0] = [str(HERE.parent / name) for name in ("lib", "differential", "acl
 import acl_test  # noqa: E402
 from acl_test import ADMIN_HOST, ALLOW, CASES_PER_TRACE, SETTINGS, Case, Comparison  # noqa: E402
 from broker_process import Broker, default_kind  # noqa: E402
-from checks import ALL, CHECKS, CLUSTER, GROUP, OPERATIONS, TOPIC, TRANSACTIONAL_ID  # noqa: E402
+from checks import ALL, CHECKS, CLUSTER, DESCRIBE, GROUP, OPERATIONS, TOPIC, TRANSACTIONAL_ID  # noqa: E402
 from kafka_checks import KAFKA_CHECKS  # noqa: E402
 from playing import Player  # noqa: E402
 from proxy_process import Proxy  # noqa: E402
 
 Responses = list[dict[str, Any]]
 
-PREFIXED = 4
+LITERAL, PREFIXED = 3, 4
 TYPES = {TOPIC: "topic", GROUP: "group", CLUSTER: "cluster", TRANSACTIONAL_ID: "transactional-id"}
 BROKER_SETTINGS = SETTINGS | {"share.coordinator.state.topic.replication.factor": "1",
                               "share.coordinator.state.topic.min.isr": "1",
                               "share.coordinator.state.topic.num.partitions": "1"}
+CLIENT_HOST = re.compile(r'"clientHost": "[^"]*"')  # Not compared: the broker sees the address of the proxy.
 AUTHORIZER = "authorizer.class.name"
 # Creates the topic of the share coordinator, and waits until it is loaded.
 WARM_UP = ("admin: AlterShareGroupOffsets v0 {groupId: warm-up, topics: [{topicName: warm-up, "
            "partitions: [{partitionIndex: 0, startOffset: 0}]}]} quiet within 30000 until ok\n")
+# Kafka sends ListOffsets to itself to compute the lag of a share group.
+ACL_OF_BROKER = "CreateAcls v3 {{creations: [{}]}} => NONE\n".format(
+    acl_test.acl_text((TOPIC, "*", LITERAL, "User:ANONYMOUS", DESCRIBE, ALLOW), acl_test.BROKER_HOST))
 
 # Where the client has the permission, the proxy must respond to these checks with POLICY_VIOLATION instead.
 EXCEPTIONS = {
@@ -65,7 +71,7 @@ class Side:
     def play(self, address: str, text: str) -> Responses:
         trace = self.folder / "cases.trace"
         trace.write_text(text, encoding="utf-8")
-        responses: Responses = self.player.play(address, trace)
+        responses: Responses = json.loads(CLIENT_HOST.sub('"clientHost": ""', json.dumps(self.player.play(address, trace))))
         return responses
 
     def play_cases(self, address: str) -> Responses:
@@ -78,7 +84,7 @@ class Side:
 
     def as_broker(self) -> Responses:
         with Broker(self.folder, settings=BROKER_SETTINGS | {"super.users": "User:ANONYMOUS"}) as broker:
-            self.play(broker.address, acl_test.administration(self.cases))
+            self.play(broker.address, acl_test.administration(self.cases) + ACL_OF_BROKER)
         with Broker(self.folder, settings=BROKER_SETTINGS) as broker:
             return self.play_cases(broker.address)
 
@@ -87,6 +93,7 @@ class Side:
         without_acls = [line for line in acl_test.administration(self.cases).splitlines() if "CreateAcls" not in line]
         with Broker(self.folder, settings=settings) as broker:
             self.play(broker.address, "\n".join(without_acls) + "\n")
+        with Broker(self.folder, settings=settings) as broker:  # The other broker restarts too, which changes epochs.
             rules = rules_of(self.cases) | {AUTHORIZER: SETTINGS[AUTHORIZER], "unstable.api.versions.enable": "true"}
             with Proxy(self.folder / "proxy", broker.address, rules) as proxy:
                 responses = self.play_cases(proxy.broker_address(broker.node_id))

@@ -99,14 +99,16 @@ bool ApiCheck::has_elements_to_check() const {
 
 Task<void> ApiCheck::check_elements() {
   AnyMessage results = new_response();
-  const std::size_t count = co_await move_denied(part(request_).list(), part(results).results());
-  if (count == 0) co_return;
+  std::vector<std::size_t> indexes = co_await move_denied(part(request_).list(), part(results).results());
+  if (indexes.empty()) co_return;
   correct(results);
   if (denied_) co_await add_denied(results);
   denied_ = std::move(results);
+  if (rule_.order == DeniedOrder::first) std::ranges::fill(indexes, 0);
+  if (rule_.order != DeniedOrder::last) denied_places_ = std::move(indexes);
 }
 
-Task<std::size_t> ApiCheck::move_denied(PartList elements, PartList results) {
+Task<std::vector<std::size_t>> ApiCheck::move_denied(PartList elements, PartList results) {
   // If this fails, the client gets UNKNOWN_TOPIC_ID and tries again.
   co_await resolve_topics(elements);
   std::vector<std::size_t> indexes;
@@ -118,7 +120,7 @@ Task<std::size_t> ApiCheck::move_denied(PartList elements, PartList results) {
     indexes.push_back(i);
     denials.push_back(why);
   }
-  if (indexes.empty()) co_return 0;
+  if (indexes.empty()) co_return indexes;
   const std::function<void()> move = [&] {
     results.reset(indexes.size());
     for (std::size_t i = 0; i < indexes.size(); ++i)
@@ -126,7 +128,7 @@ Task<std::size_t> ApiCheck::move_denied(PartList elements, PartList results) {
     elements.remove(indexes);
   };
   co_await run_in_background_if_large(ctx_, move);
-  co_return indexes.size();
+  co_return indexes;
 }
 
 Denial ApiCheck::check_element(const MessagePart& element) {
@@ -244,7 +246,7 @@ Task<void> ApiCheck::add_denied(AnyMessage& response) {
   if (part(response).error_code() != ErrorCode::NONE) co_return;
   const std::function<void()> add = [&] {
     AnyMessage allowed = copy_of(response);
-    part(response).results().assign(part(allowed).results(), part(*denied_).results());
+    part(response).results().assign(part(allowed).results(), part(*denied_).results(), denied_places_);
   };
   co_await run_in_background_if_large(ctx_, add);
 }

@@ -3,6 +3,7 @@
 #include <memory>
 #include <optional>
 #include <string_view>
+#include <vector>
 
 #include "server/proxy/access/access_services.h"
 #include "server/proxy/access/api_rules.h"
@@ -53,8 +54,8 @@ class ApiCheck {
   // Removes each denied element from the request, and keeps its result for the response.  May be called again.
   Task<void> check_elements();
 
-  // Removes each denied element from `elements`, and replaces `results` by their results.  Returns their number.
-  Task<std::size_t> move_denied(PartList elements, PartList results);
+  // Removes each denied element from `elements`, and replaces `results` by their results.  Returns their indexes.
+  Task<std::vector<std::size_t>> move_denied(PartList elements, PartList results);
 
   Denial check(auth::Operation operation, const auth::Resource& resource);
   Denial check_topic(auth::Operation operation, std::string_view topic) {
@@ -107,6 +108,7 @@ class ApiCheck {
   std::shared_ptr<TopicNames> topic_names_;
   std::optional<bool> may_by_cluster_;
   std::optional<wire::AnyMessage> denied_;
+  std::vector<std::size_t> denied_places_;    // The places of its results in the response; empty for the end.
   std::optional<wire::AnyMessage> response_;  // Set if the request is not forwarded.
   bool has_refused_ = false;
 };

@@ -27,6 +27,9 @@ enum class Wording : std::uint8_t {
   permission,  // "Request needs ALTER permission."
 };
 
+// The place that Kafka gives the results of denied elements among the others.
+enum class DeniedOrder : std::uint8_t { last, first, as_requested };
+
 // The permissions that one API needs.  An operation that is UNKNOWN is not needed.  A group or transactional id at the
 // top level of a request decides about all of it; one in a list decides about its element, as a topic does.
 struct ApiRule {
@@ -40,6 +43,7 @@ struct ApiRule {
   Audience audience = Audience::everybody;
   bool forwards_empty = false;  // The broker acts on the request even if all of its topics are denied.
   Wording wording = Wording::none;
+  DeniedOrder order = DeniedOrder::last;
   ErrorForm form{};
   std::unique_ptr<ApiCheck> (*make_check)(const CheckedRequest&) = nullptr;  // For APIs that need more than this row.
 };

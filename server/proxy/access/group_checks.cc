@@ -69,8 +69,8 @@ class GroupOffsetsCheck final : public ApiCheck {
     denied.reset(groups.size());
     for (std::size_t i = 0; i < groups.size(); ++i) {
       if (ctx_.budget.is_spent(1)) co_await ctx_.budget.next();
-      const std::size_t count = co_await move_denied(groups[i].list(), denied[i].results());
-      if (count > 0) places_.emplace(*groups[i].text(EntityKind::group), i);
+      const auto indexes = co_await move_denied(groups[i].list(), denied[i].results());
+      if (!indexes.empty()) places_.emplace(*groups[i].text(EntityKind::group), i);
     }
     co_return Denial{};
   }

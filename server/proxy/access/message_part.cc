@@ -1,5 +1,6 @@
 #include "server/proxy/access/message_part.h"
 
+#include <algorithm>
 #include <cstring>
 
 #include "wire/base/check.h"
@@ -224,10 +225,12 @@ void PartList::reset(std::size_t count) const {
   field_->array->resize(make_value(*field_, object_), count);
 }
 
-void PartList::assign(const PartList& first, const PartList& second) const {
+void PartList::assign(const PartList& first, const PartList& second, std::span<const std::size_t> places) const {
   reset(first.size() + second.size());
-  for (std::size_t i = 0; i < first.size(); ++i) (*this)[i].assign(first[i]);
-  for (std::size_t i = 0; i < second.size(); ++i) (*this)[first.size() + i].assign(second[i]);
+  for (std::size_t i = 0, of_first = 0, of_second = 0; i < size(); ++i) {
+    const bool is_due = of_second < std::min(second.size(), places.size()) && places[of_second] <= i;
+    (*this)[i].assign(is_due || of_first == first.size() ? second[of_second++] : first[of_first++]);
+  }
 }
 
 void PartList::remove(std::span<const std::size_t> indexes) const {

@@ -78,8 +78,9 @@ class PartList {
   // Replaces the elements by `count` elements with default values.  The array must exist.
   void reset(std::size_t count) const;
 
-  // Replaces the elements by copies of those of two other arrays of the same type.
-  void assign(const PartList& first, const PartList& second) const;
+  // Replaces the elements by copies of those of two other arrays of the same type.  Each element of `second` goes to
+  // the first free index from its entry of `places` on, or without an entry to the end.
+  void assign(const PartList& first, const PartList& second, std::span<const std::size_t> places = {}) const;
 
   // `indexes` are in ascending order.
   void remove(std::span<const std::size_t> indexes) const;

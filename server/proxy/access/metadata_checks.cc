@@ -191,7 +191,12 @@ class DescribeTopicPartitionsCheck final : public ApiCheck {
     auto& describe = request<Request>();
     is_for_all_ = describe.topics.empty();
     if (is_for_all_) {
-      co_await name_visible_topics(describe);
+      const auto all = co_await look_up_all_topics(services_, "");
+      if (!all) {
+        describe.topics.emplace_back();  // Only topics have an error code, and an empty page would be wrong.
+        co_return Denial{ErrorCode::REQUEST_TIMED_OUT};
+      }
+      co_await name_visible_topics(describe, *all);
     } else {
       const bool is_cursor_invalid = describe.cursor && !has_cursor_topic();
       if (is_cursor_invalid) co_return Denial{ErrorCode::INVALID_REQUEST};
@@ -213,12 +218,8 @@ class DescribeTopicPartitionsCheck final : public ApiCheck {
            describe.topics.end();
   }
 
-  Task<void> name_visible_topics(Request& describe) {
-    const auto all = co_await look_up_all_topics(services_, "");
-    // The response has no place for an error, and an empty page would be wrong.
-    if (!all) ctx_.session().is_closed = true;
-    if (!all) co_return;
-    for (auto at = all->lower_bound(describe.cursor ? describe.cursor->topic_name : ""); at != all->end(); ++at) {
+  Task<void> name_visible_topics(Request& describe, const PartitionCounts& all) {
+    for (auto at = all.lower_bound(describe.cursor ? describe.cursor->topic_name : ""); at != all.end(); ++at) {
       if (ctx_.budget.is_spent(1)) co_await ctx_.budget.next();
       if (!ctx_.may_see_topic(Operation::DESCRIBE, StoredTopicView(at->first))) continue;
       if (describe.topics.size() == kTopicsPerPageMax) {
