@@ -12,7 +12,7 @@ using wire::EntityKind;
 using wire::FieldTable;
 using wire::FieldType;
 
-std::byte* at(void* object, std::size_t offset) { return static_cast<std::byte*>(object) + offset; }
+void* at(void* object, std::size_t offset) { return static_cast<std::byte*>(object) + offset; }
 
 // Returns the value of a field, or null if it is null.
 void* find_value(const FieldTable& field, void* object) {
@@ -92,7 +92,7 @@ void copy_field(const FieldTable& field, void* from_struct, void* to_struct) {
 void copy_struct(const wire::StructTable& table, void* from, void* to) {
   for (const FieldTable& field : table.fields) copy_field(field, from, to);
   const auto tags = [&table](void* object) {
-    return static_cast<wire::UnknownTags*>(static_cast<void*>(at(object, table.unknown_tags_offset)));
+    return static_cast<wire::UnknownTags*>(at(object, table.unknown_tags_offset));
   };
   *tags(to) = *tags(from);
 }
