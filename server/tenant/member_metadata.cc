@@ -46,7 +46,7 @@ std::optional<std::string> translate_member_metadata(wire::EntityKind kind, Byte
     wire::visit_entities(table, version, message.get(), visitor);
     auto after = encoded(message, declared, version);
     if (after == before) return std::nullopt;
-    // Encoding fails only if a name is too long with its prefix.  No names at all are safe then.
+    // Encoding fails only if the visitor has made a name too long.  No names at all are safe then.
     return after ? after->append(as_text(bytes.last(reader.remaining()))) : std::string();
   }
   return std::nullopt;

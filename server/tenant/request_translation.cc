@@ -1,5 +1,7 @@
 #include <algorithm>
+#include <utility>
 
+#include "auth/sasl/digest.h"
 #include "server/tenant/member_metadata.h"
 #include "server/tenant/name_pattern.h"
 #include "server/tenant/translation_state.h"
@@ -13,6 +15,19 @@ using wire::Entity;
 using wire::EntityKind;
 
 constexpr std::string_view kConsumerProtocol = "consumer";
+constexpr std::size_t kNameBytesMax = INT16_MAX;  // Of a string in a message or in a record of a coordinator.
+
+// Returns a stored name of at most kNameBytesMax, in which a hash stands for the end.  Lists show that name, and it
+// reaches the same object.
+std::string shortened(std::string_view stored) {
+  const OwnedBytes digest = auth::hash(auth::Digest::sha_256, as_bytes(stored));
+  Uuid id;
+  std::copy_n(digest.begin(), id.bytes.size(), id.bytes.begin());
+  const std::string end = id.to_string();
+  std::size_t size = kNameBytesMax - end.size();
+  for (int i = 0; i < 3 && (stored[size] & 0xc0) == 0x80; ++i) --size;  // Keeps a UTF-8 character whole.
+  return std::string(stored.substr(0, size)) + end;
+}
 
 // Returns whether the API refuses the empty group id before it looks for the group.  The others treat it as the id of a
 // group, which each tenant then has for itself.
@@ -79,7 +94,13 @@ class RequestTranslation final : public wire::EntityVisitor {
     const std::string& prefix = state_.tenant().prefix();
     std::string stored;
     stored.reserve(prefix.size() + name.size());
-    name = state_.keep(std::move(stored.append(prefix).append(name)));
+    stored.append(prefix).append(name);
+    if (stored.size() <= kNameBytesMax) {
+      name = state_.keep(std::move(stored));
+      return;
+    }
+    const std::string_view original = std::exchange(name, state_.keep(shortened(stored)));
+    state_.shortened_names.emplace(name, original);
   }
 
   void topic(std::string_view& name) { add_prefix_if(!is_invalid_name(name), name); }

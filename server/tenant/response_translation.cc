@@ -85,6 +85,10 @@ class ResponseTranslation final : public wire::EntityVisitor {
  private:
   // A name without the prefix belongs to somebody else, and is removed with everything that is said about it.
   void remove_prefix(const Entity& entity, std::string_view& name) const {
+    if (const auto found = state_.shortened_names.find(name); found != state_.shortened_names.end()) {
+      name = found->second;
+      return;
+    }
     const bool is_own = tenant_.owns(name);
     name = is_own ? name.substr(tenant_.prefix().size()) : std::string_view();
     if (!is_own) entity.drop();

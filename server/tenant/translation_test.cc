@@ -17,6 +17,7 @@
 #include "wire/schema/describe_topic_partitions_response.h"
 #include "wire/schema/fetch_request.h"
 #include "wire/schema/fetch_response.h"
+#include "wire/schema/find_coordinator_request.h"
 #include "wire/schema/find_coordinator_response.h"
 #include "wire/schema/heartbeat_request.h"
 #include "wire/schema/join_group_request.h"
@@ -76,6 +77,19 @@ TEST_F(TranslationTest, PrefixesEveryNameThatABrokerAccepts) {
   EXPECT_THAT(names, ElementsAre("acme__t", "acme__acme__t", "acme____consumer_offsets", "..", ""));
   EXPECT_EQ(request.group_id, "acme__");
   EXPECT_EQ(stored(wire::HeartbeatRequest{.group_id = ""}).group_id, "");
+}
+
+TEST_F(TranslationTest, ShortensANameThatIsTooLongWithItsPrefix) {
+  const std::string first(INT16_MAX, 'g');
+  const std::string second = first.substr(1) + "h";
+  const auto keys = stored(wire::FindCoordinatorRequest{.coordinator_keys = {first, second, first}}).coordinator_keys;
+  EXPECT_EQ(keys[0].size(), first.size());
+  EXPECT_TRUE(session_.tenant->owns(keys[0]) && keys[0] != keys[1] && keys[0] == keys[2]);
+  EXPECT_TRUE(shown(wire::FindCoordinatorResponse{.coordinators = {{.key = keys[1]}}}).coordinators.at(0).key ==
+              second);
+
+  const std::string listed(session_.tenant->to_client(keys[0]));
+  EXPECT_TRUE(stored(wire::HeartbeatRequest{.group_id = listed}).group_id == "acme__" + listed);
 }
 
 TEST_F(TranslationTest, RemovesForeignTopicsAndHidesTheCluster) {
