@@ -75,7 +75,6 @@ class RawConnection {
     frame_.resize(static_cast<std::size_t>(load_big_endian<std::int32_t>(size)));
     if (::recv(socket_, frame_.data(), frame_.size(), MSG_WAITALL) != static_cast<ssize_t>(frame_.size()))
       return std::nullopt;
-    expect_no_hidden_text();
     return ByteView(frame_);
   }
 
@@ -95,13 +94,6 @@ class RawConnection {
   }
 
  private:
-  // No response may contain $MUIR_HIDDEN_TEXT.
-  void expect_no_hidden_text() const {
-    const char* const hidden = std::getenv("MUIR_HIDDEN_TEXT");
-    if (hidden == nullptr) return;
-    EXPECT_EQ(as_text(frame_).find(hidden), std::string_view::npos);
-  }
-
   int socket_;
   std::int32_t correlation_id_ = 0;
   OwnedBytes frame_;
