@@ -1,5 +1,7 @@
 #include "server/tenant/topic_id_cipher.h"
 
+#include <cstring>
+
 #include <openssl/evp.h>
 
 #include "wire/base/check.h"
@@ -24,6 +26,9 @@ Uuid transform(EVP_CIPHER_CTX* context, const Uuid& in) {
   return out;
 }
 
+// Uuid's own comparison takes a hundred instructions, because it goes byte by byte.
+bool is_same(const Uuid& a, const Uuid& b) { return std::memcmp(a.bytes.data(), b.bytes.data(), a.bytes.size()) == 0; }
+
 }  // namespace
 
 void TopicIdCipher::Free::operator()(EVP_CIPHER_CTX* context) const { EVP_CIPHER_CTX_free(context); }
@@ -32,7 +37,7 @@ TopicIdCipher::TopicIdCipher(ByteView key)
     : encryption_(new_context(key, true)), decryption_(new_context(key, false)) {}
 
 Uuid TopicIdCipher::to_stored(const Uuid& client_id) {
-  if (client_id == client_id_) return stored_id_;
+  if (is_same(client_id, client_id_)) return stored_id_;
   if (client_id.is_zero()) return client_id;
   client_id_ = client_id;
   stored_id_ = transform(decryption_.get(), client_id);
@@ -40,7 +45,7 @@ Uuid TopicIdCipher::to_stored(const Uuid& client_id) {
 }
 
 Uuid TopicIdCipher::to_client(const Uuid& stored_id) {
-  if (stored_id == stored_id_) return client_id_;
+  if (is_same(stored_id, stored_id_)) return client_id_;
   if (stored_id.is_zero()) return stored_id;
   stored_id_ = stored_id;
   client_id_ = transform(encryption_.get(), stored_id);
