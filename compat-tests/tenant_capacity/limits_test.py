@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """The rate limits of tenants, against clients that do not wait when they are told to.
 
-A slow machine cannot fail a test: each one checks that a tenant got no more than its limit allows in the elapsed time.
+Rates are checked only from above, against the time that has elapsed, so a slow machine does not fail a test.
 """
 
 import concurrent.futures
@@ -129,7 +129,8 @@ class Limits(unittest.TestCase):
         self.assertGreater(min(sizes), len(BATCH), "every consumer gets its turn")
 
     def test_a_raised_limit_applies_to_a_request_that_waits(self) -> None:
-        large = record_batch([bytes(25_000)], int(time.time() * 1000))
+        # At the old limit the next request would have to wait for 100 s, and would be dropped.
+        large = record_batch([bytes(100_000)], int(time.time() * 1000))
         with self.broker.connect("raised") as connection:
             self.assertEqual(kafka.produce(connection, TOPIC, 0, large).error, 0)
             connection.send(PRODUCE)
