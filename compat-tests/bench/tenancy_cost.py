@@ -1,8 +1,9 @@
 #!/usr/bin/env python3
 """Counts the broker's user-space instructions for a Produce, with a tenant and without one.
 
-Callgrind counts them while `muir bench` produces, so the figures hardly depend on what else the machine does.  Each
-figure is the difference between a long and a short run, which leaves out connecting and the first requests.
+Callgrind counts them while `muir bench` produces.  Each figure is the difference between a long and a short run, which
+leaves out connecting and the first requests.  Work that the broker does every 10 ms for a tenant is spread over fewer
+requests under callgrind, and over still fewer on a loaded machine, so the share is somewhat too high.
 """
 
 import argparse
