@@ -11,6 +11,8 @@
 namespace muir::server {
 namespace {
 
+constexpr std::string_view kClosing = "Closing connection: its upstream broker cannot be used";
+
 const RoutePtr& newest_route(const Services& services, const Session& session) {
   return services.proxy_or_null->of_this_shard().routes.find(session.listener_name)->second;
 }
@@ -73,14 +75,14 @@ void ProxiedClient::log_failure(std::string_view event, const NodeError& why) co
 }
 
 Error ProxiedClient::fail(const NodeError& why) {
-  log_failure("Closing connection: its upstream broker cannot be used", why);
+  log_failure(kClosing, why);
   has_ended_ = true;
   return NetErrc::closed_by_us;
 }
 
 // A broker closes idle connections, which is no failure.
 void ProxiedClient::upstream_ended(const NodeError& why, bool was_idle) {
-  if (!was_idle || why.code != NodeErrc::connection_lost) fail(why);
+  if (!was_idle || why.code != NodeErrc::connection_lost) log_failure(kClosing, why);
   has_ended_ = true;
   if (close_client) close_client();
 }

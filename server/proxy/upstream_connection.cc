@@ -84,10 +84,9 @@ std::shared_ptr<UpstreamConnection> UpstreamConnection::open(RoutePtr route, Pro
   return self;
 }
 
-void UpstreamConnection::close(NodeError why) {
+void UpstreamConnection::close(const NodeError& why) {
   if (failure_) return;
-  failure_ = node_error(NodeErrc::closed_by_us, address_.to_string() + ": " + why.message);
-  failure_->code = why.code;
+  failure_ = NodeError{why.code, address_.to_string() + ": " + why.message};
   transport_->close();
   frames_.close();
   cancel();

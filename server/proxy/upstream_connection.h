@@ -66,7 +66,7 @@ class UpstreamConnection final : public std::enable_shared_from_this<UpstreamCon
   Task<NodeResult<UpstreamResponse>> call(MessagePair messages, std::int16_t version);
 
   // Makes all requests fail, in a later loop turn.  The first reason is the one that they get.
-  void close(NodeError why);
+  void close(const NodeError& why);
   void close();
 
   const NodeAddress& address() const { return address_; }
