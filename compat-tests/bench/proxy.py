@@ -126,6 +126,8 @@ def print_added_latency(row: Row, blocks: Blocks) -> bool:
     p50 = {name: [block["produce"]["latency"]["p50_us"] for block in measured] for name, measured in blocks.items()}
     bench.tell(f"{row.name}: p50 of a direct connection {statistics.median(p50[DIRECT]):.0f} us, "
                f"which moved by {ratios.moved(p50[DIRECT]):.0%}")
+    if ratios.moved(p50[DIRECT]) > bench.FLOOR_MOVED_MAX:
+        bench.tell(f"  VOID: that is more than {bench.FLOOR_MOVED_MAX:.0%}; the machine was busy with something else")
     return all([print_target([ours - direct for ours, direct in zip(p50[name], p50[DIRECT], strict=True)], ADDED_US_MAX,
                              f"us of added p50 {name}") for name in MILLICORES_MAX])
 
