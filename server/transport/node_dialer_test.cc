@@ -31,9 +31,10 @@ struct NodeDialerTest : ::testing::Test {
       EXPECT_EQ(::recv(fd, bytes.data(), bytes.size(), MSG_WAITALL), static_cast<ssize_t>(kFirstBytes));
       ::close(fd);
     });
-    NodeDialer dialer(shard, nullptr, *NodeSecurity::load(security), {});
+    NodeDialer dialer(shard, nullptr, *NodeSecurity::load(security), {.client_id = "longer than a header"});
     ConnectAttempt attempt;
     EXPECT_FALSE(shard.run(dialer.connect({"127.0.0.1", port}, attempt, std::move(client))));
+    while (shard.tasks().size() > 0) shard.run_turn();
     peer.join();
     return bytes;
   }
