@@ -72,7 +72,7 @@ void Connection::close(Error why) {
 void Connection::note_activity() { last_active_ = Shard::current()->clock().now(); }
 
 void Connection::arm_timer() {
-  Instant deadline = session_.is_authenticated ? Instant::max() : known_by_;
+  Instant deadline = is_known(session_) ? Instant::max() : known_by_;
   if (limits_.idle_max.count() >= 0) deadline = std::min(deadline, last_active_ + limits_.idle_max);
   for (const auto span : {limits_.request_progress_max, limits_.response_progress_max})
     if (span.count() > 0) deadline = std::min(deadline, Shard::current()->clock().now() + span);
@@ -85,7 +85,7 @@ void Connection::arm_timer() {
 // request or response have moved since the last check.  The time of activity is then the time of the check.
 void Connection::fired() {
   const Instant now = Shard::current()->clock().now();
-  if (!session_.is_authenticated && now >= known_by_) {
+  if (!is_known(session_) && now >= known_by_) {
     note_refusal(session_, "not authenticated in time", {});
     return close(NetErrc::unauthenticated);
   }
@@ -114,8 +114,9 @@ bool Connection::is_too_slow(Instant now) {
   return false;
 }
 
+// A client that no tenant admits keeps the limits of unauthenticated clients.
 void Connection::client_is_known() {
-  frames_.set_frame_bytes_max(limits_.frame_bytes_max);
+  frames_.set_frame_bytes_max(is_known(session_) ? limits_.frame_bytes_max : limits_.unauthenticated_frame_bytes_max);
   frames_.set_account(request_memory_.account_of(account_name(session_)));
 }
 
