@@ -46,7 +46,8 @@ class PlainVerifier(unittest.TestCase):
         listeners = {"LDAP": probe, "NO_PROBE": {".user.pattern": "(?s).*"}, "IMPATIENT": {".timeout.ms": 100}, "DB": sasldb,
                      "REALM": {**sasldb, ".realm": "example.com"}, "NO_DB": {**sasldb, ".path": cls.folder / "missing"}}
         broker = SecureBroker(cls.folder / name, dict.fromkeys(listeners, "SASL_PLAINTEXT"), "muir", {
-            **{f"listener.name.{listener.lower()}.{KEY}{key}": value for listener, keys in listeners.items() for key, value in keys.items()},
+            **{f"listener.name.{listener.lower()}.{KEY}{key}": value
+               for listener, keys in listeners.items() for key, value in keys.items()},
             KEY: "saslauthd", f"{KEY}.path": cls.saslauthd.address, f"{KEY}.timeout.ms": 600_000,
             "listener.name.ldap.plain.sasl.jaas.config": f'{PLAIN_MODULE} required user_local="in the file";',
             "sasl.enabled.mechanisms": "PLAIN,SCRAM-SHA-256", "muir.authentication.timeout.ms": 600_000, "muir.shards": 1,

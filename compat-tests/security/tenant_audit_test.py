@@ -15,6 +15,7 @@ from broker_process import muir_program  # noqa: E402
 from certificates import Authority  # noqa: E402
 from kafka_messages import create_topic  # noqa: E402
 from polling import SECONDS_MAX, wait_until  # noqa: E402
+from proxy_process import Proxy  # noqa: E402
 from raw_connection import RawConnection  # noqa: E402
 from raw_login import SASL_AUTHENTICATION_FAILED, log_in  # noqa: E402
 from secure_broker import SecureBroker  # noqa: E402
@@ -106,6 +107,13 @@ class TenantAudit(unittest.TestCase):
             "INFO Principal = User:pat is Denied login", "INFO Principal = User:pat is Allowed login",
             "INFO Principal = User:CN=carl is Allowed login"])
 
+    def test_a_certificate_that_no_tenant_admits_may_not_begin_a_large_request(self) -> None:
+        nobody, context = self.authority.issue("nobody", "/CN=nobody"), self.context()
+        context.load_cert_chain(nobody.certificate, nobody.key)
+        connection = self.connect(None, "MUTUAL", context)
+        connection.send_raw((1 << 20).to_bytes(4, "big"))
+        wait_until(lambda: f"above the limit size={1 << 20} " in self.broker.log.read_text())
+
     def test_a_tls_session_does_not_carry_its_tenant_to_another_name(self) -> None:
         for name in ("first", "second"):
             self.create(name)
@@ -118,6 +126,17 @@ class TenantAudit(unittest.TestCase):
                 connection = self.connect(f"{name}.example", context=context, session=earlier.socket.session)
                 self.assertEqual(connection.socket.session_reused, name == "first")
                 self.assertEqual(log_in(connection, SCRAM, "admin", name)[0], 0)
+
+    def test_a_proxy_writes_the_same_files_with_the_address_of_a_proxy_header(self) -> None:
+        folder = self.directory.parent / "proxy"
+        settings = {"muir.tenants.listeners": "PLAINTEXT", "muir.tenants.audit.dir": str(folder / "audit"),
+                    "muir.proxy.protocol.listeners": "PLAINTEXT", "muir.tenant.far.listeners": "PLAINTEXT",
+                    "muir.tenant.far.secret": "at least sixteen bytes", "muir.tenant.far.super.users": "User:admin"}
+        with Proxy(folder, self.broker.address, settings) as proxy, RawConnection(proxy.address, SECONDS_MAX) as connection:
+            connection.send_raw(b"PROXY TCP4 192.0.2.7 127.0.0.1 5000 9092\r\n")
+            self.assertEqual(create_topic(connection, "refused"), TOPIC_AUTHORIZATION_FAILED)
+        (file,) = (folder / "audit").glob("far.*.log")
+        self.assertIn("Denied operation = CREATE from host = 192.0.2.7 on resource = Topic:LITERAL:refused ", file.read_text())
 
     def test_deletion_removes_the_file_and_a_successor_begins_a_new_one(self) -> None:
         file, neighbour = self.create("brief"), self.create("brief-2")

@@ -141,6 +141,7 @@ Task<void> ProxyServer::publish_on_this_shard(const ProxySettings& settings, con
 
 ConfigResult<> ProxyServer::start() {
   log_info("Starting the proxy", field("version", kVersion), field("shards", shards_.size()));
+  if (auto opened = audit_.open_tenant_files(settings_.file); !opened) return opened;
   if (auto opened = listeners_.open(); !opened) return opened;
   for (Shard* shard : shards_) shard->start();
   has_started_ = true;
