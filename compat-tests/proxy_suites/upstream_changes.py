@@ -14,7 +14,7 @@ from collections.abc import Callable, Sequence
 import check_history
 from access import Access, ThroughProxy, started_cluster
 from cluster import BOTH_ROLES, Cluster, Node, wait_until
-from cluster_state import active_controller, elect_preferred_leaders, partitions_of
+from cluster_state import active_controller, partitions_of
 from free_ports import free_ports
 from kafka_tools import KafkaTools
 from kafka_version import KAFKA_RELEASE
@@ -27,7 +27,7 @@ ON_THREE_NODES: Placement = ((1, 2, 3), (2, 3, 1), (3, 1, 2))
 WITH_NODE_FOUR: Placement = ((4, 2, 3), (2, 3, 1), (3, 1, 4))
 RECORDS = 50  # Of each partition, while a change lasts and after it.
 SETTINGS = {"broker.session.timeout.ms": "4000", "broker.heartbeat.interval.ms": "500",
-            "replica.lag.time.max.ms": "6000", "auto.leader.rebalance.enable": "false",
+            "replica.lag.time.max.ms": "6000", "leader.imbalance.check.interval.seconds": "1",
             "offsets.topic.num.partitions": "3"}
 RELEASES = pathlib.Path(__file__).resolve().parent.parent / "disk" / "releases"
 
@@ -49,22 +49,18 @@ class Scene:
             load.wait_for_records(RECORDS)
 
     def settle(self) -> None:
-        """Waits for all replicas, elects the preferred leaders, and waits until both loads use them."""
-        address = self.cluster.nodes[0].address
+        """Waits until the controller has elected the preferred leaders, and both loads use them."""
         wanted = [(replicas[0], sorted(replicas)) for replicas in self.placement]
 
         def is_as_placed(topic: str) -> bool:
-            return [(one.leader, sorted(one.in_sync)) for one in partitions_of(address, topic)] == wanted
+            time.sleep(0.1)
+            try:
+                return all([(one.leader, sorted(one.in_sync)) for one in partitions_of(node.address, topic)] == wanted
+                           for node in self.cluster.nodes)
+            except TimeoutError:
+                return False
 
-        def elect() -> bool:
-            with contextlib.suppress(TimeoutError):
-                elect_preferred_leaders(address)
-                time.sleep(0.3)
-                return all(map(is_as_placed, TOPICS))
-            return False
-        for topic in TOPICS:
-            self.cluster.wait_until_whole(topic, PARTITIONS)
-        wait_until("the preferred replicas lead", elect, 120)
+        wait_until("all replicas are in sync, and the preferred ones lead", lambda: all(map(is_as_placed, TOPICS)), 180)
         self.wait_for_records()
 
     def restart_in_turn(self, kind: str | None = None) -> None:
