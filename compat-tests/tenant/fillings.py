@@ -17,8 +17,8 @@ from record_batch import NO_PRODUCER, record_batch
 STORED = NEIGHBOURS_PREFIX + COMMON
 NAMES = [THEIRS, STORED, f"../{STORED}", f"{ATTACKERS_PREFIX}guess", "", "..", "*", "x" * 249, "y" * 32767,
          "__consumer_offsets", "__muir_tenants"]
-PATTERNS = [".*", f"{NEIGHBOURS_PREFIX}ord.*", "x|.*", "x)|(.*", "x)|(?:.*", r"\Q", "(?i)^ORDERS$", "(?s).*|^.*", "[",
-            ""]
+MATCHING_PATTERNS = [".*", "x|.*", "(?i)^ORDERS$", "(?s).*|^.*"]  # They match the attacker's topic.
+PATTERNS = [*MATCHING_PATTERNS, f"{NEIGHBOURS_PREFIX}ord.*", "x)|(.*", "x)|(?:.*", r"\Q", "[", ""]
 METADATA_TOPIC_ID = bytes(15) + b"\x01"
 
 # The kinds of fields that each part of a Filling goes into.
@@ -44,7 +44,7 @@ ACL_RESOURCE_TYPES = (2, 3, 4, 5)
 VALID = {
     "acks": -1, "timeout_ms": 60_000, "max_bytes": 1 << 20, "partition_max_bytes": 1 << 20, "timestamp": -1,
     "session_timeout_ms": LONG_MS, "rebalance_timeout_ms": LONG_MS, "transaction_timeout_ms": LONG_MS,
-    "protocol_type": "consumer", "protocol_name": "range", "JoinGroupRequestProtocol.name": "range",
+    "protocol_type": "consumer", "protocol_name": "range",
     "group_instance_id": INSTANCE, "committed_offset": 1, "num_partitions": -1, "replication_factor": -1, "count": 2,
     "include_authorized_operations": True, "include_topic_authorized_operations": True, "include_synonyms": True,
     "include_cluster_authorized_operations": True, "include_fenced_brokers": True, "include_topology_description": True,
@@ -53,6 +53,7 @@ VALID = {
     "salted_password": bytes(32), "ScramCredentialUpsertion.mechanism": 1, "ScramCredentialDeletion.mechanism": 2,
     "SaslHandshakeRequest.mechanism": "PLAIN", "feature": "transaction.version", "max_version_level": 1,
     "upgrade_type": 3, "allow_downgrade": True, "max_records": 10, "batch_size": 10, "process_id": "process",
+    "ShareFetchRequest.max_wait_ms": 2000,  # Kafka loads a share partition in the background.
     "subtopology_id": "0", "TopicInfo.replication_factor": 1, "resource_types": [TOPIC, GROUP],
     **dict.fromkeys(("states_filter", "types_filter", "state_filters", "acknowledgement_batches", "copartition_groups",
                      "active_tasks", "standby_tasks", "warmup_tasks", "topic_configs", "state_changelog_topics",
@@ -172,8 +173,8 @@ class Requests:
         if filling.shape == "empty" or self._would_be_invalid(field, filling):
             return []
         elements = [filling]
-        if filling.shape == "two":
-            elements = [dataclasses.replace(one, shape="one") for one in (filling, self._all_foreign()[0])]
+        if filling.shape == "two":  # Kafka does not respond to WriteTxnMarkers if only its last topic is unknown.
+            elements = [dataclasses.replace(one, shape="one") for one in (self._all_foreign()[0], filling)]
         return [self._value(of, field, one, chosen) for one in elements]
 
     def _would_be_invalid(self, field: Field, filling: Filling) -> bool:
@@ -196,6 +197,8 @@ class Requests:
             encode = subscription if field.kind == "member_subscription" else assignment
             data = encode([filling.topic], b"mine", {"oldest": 0, "future": 99}.get(filling.nested, 3))
             return data[:-5] if filling.nested == "truncated" else data
+        if of.name == "JoinGroupRequestProtocol":  # Apache Kafka does not respond if two have the same name.
+            return "other" if filling.topic == THEIRS else "range"
         if "Config" in of.name and field.name in ("name", "value"):
             pair = CONFIG_KEYS[chosen.get("resource_type", TOPIC)]
             if filling.dead_letters:

@@ -5,9 +5,9 @@ import collections
 import sys
 from typing import Any
 
-from belongings import Objects, create_newer_groups, remove_everything
+from belongings import MEMBER, Objects, create_newer_groups, remove_everything
 from cluster_run import COMMON
-from fillings import Requests
+from fillings import MATCHING_PATTERNS, PATTERNS, Requests
 from isolation_case import IsolationCase, main
 from masks import MASKS
 from schema_client import errors_in
@@ -49,8 +49,18 @@ class EveryRequest(IsolationCase):
         if api.name == "JoinGroup":  # A rebalance would wait for this member.
             self.must("LeaveGroup", group_id=COMMON, members=[{"member_id": own.member_id}])
             own.member_id = ""
+        if api.name in ("ShareFetch", "ShareAcknowledge"):  # Kafka loads a share partition in the background.
+            self.client.until(lambda response: response.responses and not errors_in(response), "ShareFetch",
+                              group_id=f"{COMMON}-share", member_id=MEMBER, max_bytes=1, max_records=1, batch_size=1,
+                              topics=[{"topic_id": own.topic_id, "partitions": [{}]}])
 
     def send(self, api: Api, version: int, request: dict[str, Any]) -> Any:
+        if pattern := request.get("subscribed_topic_regex"):
+            # Kafka resolves patterns in the background.  With a group for each, the epochs do not depend on when.
+            request |= {"group_id": f"pattern-{PATTERNS.index(pattern)}", "subscribed_topic_names": []}
+            if pattern in MATCHING_PATTERNS:
+                return self.client.until(lambda response: response.assignment.topic_partitions, api.name, version,
+                                         **request)
         response = self.call(api.name, version, **request)
         if api.name == "JoinGroup" and response and response.error_code in ("NONE", "MEMBER_ID_REQUIRED"):
             self.call("DescribeGroups", groups=[request["group_id"]])
