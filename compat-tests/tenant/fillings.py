@@ -105,7 +105,7 @@ class Requests:
         return self._requests(self._all_foreign())
 
     def all(self, step: int = 1) -> Iterator[dict[str, Any]]:
-        """Of the requests with one foreign value, yields every `step`-th, and others for each version.
+        """Yields every `step`-th of the requests with one foreign value, and others for each version.
 
         The requests with the attacker's own objects come last, because they may delete or end them.
         """
