@@ -126,7 +126,8 @@ std::int64_t fetch_bytes_max(RequestContext& ctx) {
   constexpr std::int64_t kNone = std::numeric_limits<std::int32_t>::max();
   if (ctx.throttle == nullptr) return kNone;
   const BrokerConfig& config = ctx.services().config;
-  const double windows = static_cast<double>(config.quota_window_num - 1) * config.quota_window_size_seconds;
+  const double windows =
+      static_cast<double>(config.quota_window_num - 1) * static_cast<double>(config.quota_window_size_seconds);
   double most = ctx.throttle->fetch() ? ctx.throttle->fetch().bound * windows : static_cast<double>(kNone);
   if (const RateLimit* const of_tenant = fetch_limit_of_tenant(ctx))
     most = std::min(most, 1 + of_tenant->rate() * std::chrono::duration<double>(TenantBudget::kBurst).count());

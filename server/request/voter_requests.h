@@ -6,6 +6,7 @@
 
 #include "server/quorum/voter_changes.h"
 #include "server/request/request_context.h"
+#include "server/request/services.h"
 
 // What the requests that change the voters of the metadata log have in common (KIP-853).
 namespace muir::server {

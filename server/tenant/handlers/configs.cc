@@ -54,6 +54,7 @@ TenantRefusal refuse_broker(RequestContext& ctx, const Resource& resource) {
     return not_authorized(ctx, ErrorCode::CLUSTER_AUTHORIZATION_FAILED, std::nullopt);
   constexpr std::size_t kQuotedBytesMax = 1000;
   std::vector<std::string_view> keys;
+  keys.reserve(resource.configs.size());
   for (const auto& config : resource.configs) keys.push_back(config.name);
   const std::string list = fmt::format("{}", fmt::join(keys, ", ")).substr(0, kQuotedBytesMax);
   return {ErrorCode::INVALID_REQUEST, ctx.keep(fmt::format("Cannot update these configs dynamically: [{}]", list))};

@@ -82,9 +82,12 @@ TEST(TenantTable, IsTheSameAfterCompaction) {
 }
 
 TEST(TenantTable, RemovalLeavesNothingOfTheTenant) {
-  std::mt19937 random(1);
   TenantTable table = with_acme();
-  for (int i = 0; i < 200; ++i) add(table, random_record(random));
+  for (unsigned seed = 0; seed < 200; ++seed) {
+    std::mt19937 random(seed);
+    add(table, random_record(random));
+  }
+  add(table, access("acme", wire::UserScramCredentialRecord{.name = "alice", .mechanism = 1}));
   ASSERT_FALSE(table.entries().at("acme").access_records.empty());
   for (const TenantRecord& record : table.removal_of("acme")) add(table, record);
   EXPECT_FALSE(table.entries().contains("acme"));
