@@ -69,7 +69,7 @@ muir_library(server/coordinator DEPENDS wire/base wire/codec wire/schema wire/re
              server/coordinator/transaction)
 muir_library(server/tenant/store DEPENDS wire/base wire/codec wire/schema wire/record auth/sasl server/runtime server/config
              server/transport server/metadata server/controller server/replica server/tenant)
-muir_library(server/request DEPENDS wire/base wire/codec wire/schema storage/disk auth/acl server/runtime server/transport
+muir_library(server/request DEPENDS wire/base wire/codec wire/schema wire/record storage/disk auth/acl server/runtime server/transport
              server/config server/metadata server/audit server/tenant server/quota server/quorum server/controller
              server/replica server server/tenant/store)
 muir_library(server/tenant/upkeep DEPENDS wire/base server/runtime server/metadata server/replica server/coordinator
@@ -87,7 +87,7 @@ muir_handlers(server/handlers DEPENDS wire/codec wire/schema wire/record storage
               TEST_DEPENDS auth/acl server/transport server/audit)
 muir_library(server/tenant/handlers DEPENDS wire/base wire/codec wire/schema server/runtime server/metadata server/tenant
              server/request LINK server_handlers)
-muir_library(server/proxy/access DEPENDS wire/base wire/codec wire/schema wire/record auth/acl auth/sasl server/runtime
+muir_library(server/proxy/access DEPENDS wire/base wire/codec wire/schema auth/acl auth/sasl server/runtime
              server/config server/metadata server/tenant server/quorum server/controller server/request server/handlers
              TEST_DEPENDS server/audit server/quota server/login server/net)
 muir_library(server/proxy DEPENDS wire/base wire/codec wire/schema server/runtime server/config server/transport

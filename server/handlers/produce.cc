@@ -13,6 +13,7 @@
 #include "server/request/services.h"
 #include "server/request/throttle.h"
 #include "server/request/topic_lookup.h"
+#include "server/request/transactional_records.h"
 #include "server/runtime/log.h"
 #include "server/tenant/tenant.h"
 #include "server/to_wire.h"
@@ -68,16 +69,6 @@ ErrorCode check_records(std::int16_t version, const wire::Records& records) {
   if (records.is_null) return ErrorCode::INVALID_RECORD;
   const auto rejection = storage::check_produced_records(records.bytes, version);
   return rejection ? to_wire(rejection->error) : ErrorCode::NONE;
-}
-
-bool is_transactional(const Request& request) {
-  for (const auto& topic : request.topic_data) {
-    for (const auto& partition : topic.partition_data) {
-      const auto first = wire::BatchView::parse(partition.records.bytes);
-      if (first && first->is_transactional()) return true;
-    }
-  }
-  return false;
 }
 
 // Returns whether the request has a transactional id that the client may use.  Transactional records require one
@@ -341,7 +332,7 @@ Task<Result<PendingResponse>> begin_produce(RequestContext& ctx, ByteView body) 
     refuse_all(*produce, {ErrorCode::POLICY_VIOLATION, std::string(why)});
     co_return finish(ctx, std::move(produce));
   }
-  const bool is_in_transaction = is_transactional(request);
+  const bool is_in_transaction = has_transactional_records(request);
   if (is_in_transaction && !may_transact(ctx, request)) {
     refuse_all(*produce, {ErrorCode::TRANSACTIONAL_ID_AUTHORIZATION_FAILED, std::nullopt});
     co_return finish(ctx, std::move(produce));

@@ -29,9 +29,7 @@ std::optional<NodeAddress> BrokerAddresses::advertised(NodeId node) const {
   const auto number = ids.numbers().number_of(node.value);
   const bool needs_number = routing == Routing::port || has_tenants;
   if (node.value < 0 || (needs_number && !number)) return std::nullopt;
-  NodeAddress address{host, advertised_port};
-  if (const std::size_t at = host.find(kNode); at != std::string::npos)
-    address.host.replace(at, kNode.size(), std::to_string(has_tenants ? *number : node.value));
+  NodeAddress address{host_of_node(host, has_tenants ? *number : node.value), advertised_port};
   if (routing == Routing::port)
     address.port = static_cast<std::uint16_t>(first_port + *number - 1 + advertised_port - listener_port);
   return address;

@@ -41,7 +41,7 @@ ConfigResult<> read_routes(const ProxyKeys& keys, ProxySettings& settings) {
   const BrokerConfig& config = *settings.config;
   for (const auto& [name, own] : keys.of_listener)
     if (auto known = check_is_listener(config, name, "A key under muir.proxy.listener"); !known) return known;
-  settings.tenant_listeners = split_list(to_upper(config.value("muir.tenants.listeners").value_or("")));
+  settings.tenant_listeners = tenant_listeners(config);
   for (const std::string& name : settings.tenant_listeners)
     if (auto known = check_is_listener(config, name, "muir.tenants.listeners"); !known) return known;
   for (const Endpoint& listener : config.listeners) {

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "server/config/config_text.h"
 #include "server/tenant/tenant_settings.h"
 
 namespace muir::server {
@@ -57,12 +56,6 @@ std::optional<std::string> tenants_value_of(const TenantSettings& settings, std:
     return std::to_string(*settings.default_replication_factor);
   if (broker_key == "auto.create.topics.enable" && !settings.auto_create_topics_enable) return "false";
   return std::nullopt;
-}
-
-bool is_kept_from_tenants(std::string_view topic_key, std::optional<std::string_view> value) {
-  if (topic_key == "preallocate") return to_lower(trim(value.value_or(""))) == "true";
-  return topic_key == "file.delete.delay.ms" || topic_key == "internal.segment.bytes" ||
-         topic_key.ends_with(".replication.throttled.replicas");
 }
 
 }  // namespace muir::server

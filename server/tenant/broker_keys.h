@@ -15,8 +15,4 @@ bool is_shown_to_tenants(std::string_view broker_key);
 // Returns the value that a tenant has in place of the broker's, if any.
 std::optional<std::string> tenants_value_of(const TenantSettings& settings, std::string_view broker_key);
 
-// Returns whether only the operator may give a topic this setting.  With these a tenant could use disk space that its
-// limit does not count, or change how the operator moves replicas.
-bool is_kept_from_tenants(std::string_view topic_key, std::optional<std::string_view> value);
-
 }  // namespace muir::server

@@ -117,11 +117,8 @@ class ResponseTranslation final : public wire::EntityVisitor {
       if (!has_error_code(*entity.structure)) entity.drop();
       return;
     }
-    std::string own = tenant_.settings().advertised_host;
-    if (own.empty() || value.empty()) return;
-    if (const std::size_t at = own.find(TenantSettings::kNodeInHost); at != std::string::npos)
-      own.replace(at, TenantSettings::kNodeInHost.size(), std::to_string(last_node_));
-    value = state_.keep(std::move(own));
+    const std::string& own = tenant_.settings().advertised_host;
+    if (!own.empty() && !value.empty()) value = state_.keep(host_of_node(own, last_node_));
   }
 
   TranslationState& state_;

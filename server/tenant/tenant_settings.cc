@@ -7,6 +7,7 @@
 
 #include <fmt/format.h>
 
+#include "server/config/broker_config.h"
 #include "server/config/config_text.h"
 #include "wire/base/closest_name.h"
 
@@ -77,9 +78,7 @@ ReadValue server_names(std::vector<std::string>& out) {
 ReadValue host_pattern(std::string& out) {
   return [&out](std::string_view value) -> std::string {
     out = to_lower(value);
-    std::string sample = out;
-    if (const std::size_t at = sample.find(TenantSettings::kNodeInHost); at != std::string::npos)
-      sample.replace(at, TenantSettings::kNodeInHost.size(), "1");
+    const std::string sample = host_of_node(out, 1);
     return is_host_name(sample) ? "" : "Expected a host name, in which {node} stands for the id of a broker";
   };
 }
@@ -173,6 +172,16 @@ std::string_view encrypted_tenant_of(std::string_view stored) {
   const std::size_t end = stored.find('_');
   if (end == std::string_view::npos || !stored.substr(end).starts_with(kEncryptedMark)) return {};
   return check_tenant_name(stored.substr(0, end)) ? stored.substr(0, end) : std::string_view();
+}
+
+std::string host_of_node(std::string pattern, std::int32_t node) {
+  if (const std::size_t at = pattern.find(TenantSettings::kNodeInHost); at != std::string::npos)
+    pattern.replace(at, TenantSettings::kNodeInHost.size(), std::to_string(node));
+  return pattern;
+}
+
+std::vector<std::string> tenant_listeners(const BrokerConfig& broker) {
+  return split_list(to_upper(broker.value("muir.tenants.listeners").value_or("")));
 }
 
 std::map<std::string, ConfigMap, std::less<>> tenant_keys_in(const ConfigMap& file) {

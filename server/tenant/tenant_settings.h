@@ -12,6 +12,8 @@
 
 namespace muir::server {
 
+struct BrokerConfig;
+
 enum class TenantState : std::uint8_t {
   active,
   suspended,  // Its clients can only describe; its data stays.
@@ -72,6 +74,12 @@ std::string tenant_prefix(std::string_view name, bool is_encrypted);
 
 // Returns the tenant of a stored name that has the prefix of an encrypted tenant, or else an empty text.
 std::string_view encrypted_tenant_of(std::string_view stored);
+
+// Returns a host name with `node` in the place of TenantSettings::kNodeInHost, if the pattern has that.
+std::string host_of_node(std::string pattern, std::int32_t node);
+
+// Returns the listeners that have tenants, in upper case.
+std::vector<std::string> tenant_listeners(const BrokerConfig& broker);
 
 // Returns the keys `muir.tenant.NAME.KEY` of a configuration file, by tenant and without that beginning.
 std::map<std::string, ConfigMap, std::less<>> tenant_keys_in(const ConfigMap& file);

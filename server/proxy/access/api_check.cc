@@ -9,8 +9,8 @@
 #include "server/controller/api_error.h"
 #include "server/proxy/access/upstream_lookup.h"
 #include "server/request/large_request.h"
-#include "server/tenant/broker_keys.h"
 #include "server/tenant/tenant.h"
+#include "server/tenant/topic_rules.h"
 #include "wire/schema/registry.h"
 
 namespace muir::server {
@@ -161,8 +161,8 @@ Denial ApiCheck::check_settings(const MessagePart& topic) {
 }
 
 Denial ApiCheck::check_setting(std::string_view key, std::optional<std::string_view> value) {
-  if (tenant() == nullptr || !is_kept_from_tenants(key, value)) return {};
-  return {ErrorCode::POLICY_VIOLATION, ctx_.keep(fmt::format("Only the operator of this cluster can set {}.", key))};
+  auto why = tenant() == nullptr ? std::nullopt : forbidden_topic_setting(key, value);
+  return why ? Denial{ErrorCode::POLICY_VIOLATION, ctx_.keep(std::move(*why))} : Denial{};
 }
 
 Denial ApiCheck::denial(ErrorCode error) {

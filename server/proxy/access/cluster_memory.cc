@@ -2,26 +2,10 @@
 
 #include <algorithm>
 
-#include <fmt/format.h>
-
 #include "server/runtime/shard.h"
-#include "server/tenant/tenant_settings.h"
+#include "server/tenant/topic_rules.h"
 
 namespace muir::server {
-namespace {
-
-// Returns why a tenant with these numbers of topics and partitions cannot have more, or an empty text.
-std::string excess(const TenantLimits& limits, std::int64_t topics, bool adds_topic, std::int64_t partitions,
-                   std::int64_t added) {
-  if (adds_topic && limits.topics && topics >= *limits.topics)
-    return fmt::format("This cluster may have {} topics, and has {}.", *limits.topics, topics);
-  if (added > 0 && limits.partitions && partitions + added > *limits.partitions)
-    return fmt::format("This cluster may have {} partitions, and would have {}.", *limits.partitions,
-                       partitions + added);
-  return {};
-}
-
-}  // namespace
 
 void ProducerOwners::add(std::int64_t producer_id, std::string_view transactional_id) {
   constexpr std::size_t kEntryBytes = 64;
@@ -56,7 +40,9 @@ void TopicReservations::reserve(std::string_view prefix, const TenantLimits& lim
     const auto known = counts.find(topic.name);
     const bool is_new = known == counts.end();
     const std::int64_t added = std::max<std::int64_t>(topic.partitions - (is_new ? 0 : known->second), 0);
-    topic.refusal = excess(limits, std::ssize(counts), is_new, partitions, added);
+    const TopicCounts more{is_new ? 1 : 0, added};
+    if (is_new || added > 0)
+      topic.refusal = exceeded_topic_limit(limits, {std::ssize(counts), partitions}, more).value_or("");
     if (topic.refusal.empty() && entries >= kPerTenantMax)
       topic.refusal = "Too many topics were created or extended in the last minute. Try again later.";
     if (!topic.refusal.empty()) continue;

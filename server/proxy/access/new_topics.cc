@@ -5,16 +5,12 @@
 #include "server/proxy/access/upstream_lookup.h"
 #include "server/request/services.h"
 #include "server/tenant/tenant.h"
+#include "server/tenant/topic_rules.h"
 #include "wire/schema/create_topics_request.h"
 
 namespace muir::server {
-namespace {
 
 using wire::ErrorCode;
-
-constexpr std::int32_t kBrokersDefault = -1;
-
-}  // namespace
 
 bool NewTopics::has_limits() const {
   const Tenant* const tenant = ctx_.session().tenant;
@@ -31,22 +27,15 @@ bool NewTopics::has_policy() const {
 Task<void> NewTopics::add_defaults(wire::CreateTopicsRequest& request) {
   if (ctx_.session().tenant == nullptr) co_return;
   const TenantSettings& settings = ctx_.session().tenant->settings();
-  std::optional<std::int64_t> partitions = settings.num_partitions;
+  std::optional<std::int32_t> brokers_default;
   for (auto& topic : request.topics) {
     if (ctx_.budget.is_spent(1 + topic.configs.size())) co_await ctx_.budget.next();
-    for (const auto& [key, value] : settings.topic_defaults) {
-      const auto has_key = [&key](const auto& config) { return config.name == key; };
-      if (std::ranges::none_of(topic.configs, has_key)) topic.configs.push_back({.name = key, .value = value});
-    }
-    if (!topic.assignments.empty()) continue;
-    if (topic.replication_factor == kBrokersDefault && settings.default_replication_factor)
-      topic.replication_factor = static_cast<std::int16_t>(*settings.default_replication_factor);
-    if (topic.num_partitions != kBrokersDefault) continue;
-    if (!partitions && settings.limits.partitions) {
+    if (!add_topic_defaults(settings, topic) || !settings.limits.partitions) continue;
+    if (!brokers_default) {
       const CreationDefaults defaults = co_await look_up_creation_defaults(services_);
-      partitions = defaults.num_partitions;
+      brokers_default = defaults.num_partitions;
     }
-    if (partitions) topic.num_partitions = static_cast<std::int32_t>(*partitions);
+    topic.num_partitions = *brokers_default;
   }
 }
 

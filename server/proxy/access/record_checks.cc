@@ -4,8 +4,8 @@
 
 #include "server/proxy/access/api_check.h"
 #include "server/proxy/access/special_checks.h"
+#include "server/request/transactional_records.h"
 #include "server/tenant/tenant.h"
-#include "wire/record/batch.h"
 #include "wire/schema/fetch_request.h"
 #include "wire/schema/fetch_response.h"
 #include "wire/schema/produce_request.h"
@@ -35,24 +35,13 @@ class ProduceCheck final : public ApiCheck {
     if (const std::string_view why = tenant() == nullptr ? "" : tenant()->refusal_of_records(); !why.empty())
       co_return Denial{ErrorCode::POLICY_VIOLATION, why};
     auto& id = request<wire::ProduceRequest>().transactional_id;
-    if (!is_transactional()) {
+    if (!has_transactional_records(request<wire::ProduceRequest>())) {
       id.reset();  // An id that was not checked does not reach the broker.
     } else if (!id || !ctx_.may_transact(*id)) {
       co_return Denial{ErrorCode::TRANSACTIONAL_ID_AUTHORIZATION_FAILED};
     }
     co_await check_elements();
     co_return Denial{};
-  }
-
-  // A broker refuses records that are not exactly one batch.
-  bool is_transactional() const {
-    for (const auto& topic : request<wire::ProduceRequest>().topic_data) {
-      for (const auto& partition : topic.partition_data) {
-        const auto batch = wire::BatchView::parse(partition.records.bytes);
-        if (batch && batch->is_transactional()) return true;
-      }
-    }
-    return false;
   }
 };
 

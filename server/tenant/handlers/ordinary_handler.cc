@@ -1,9 +1,9 @@
 #include "server/tenant/handlers/ordinary_handler.h"
 
-#include <fmt/format.h>
+#include <utility>
 
-#include "server/tenant/broker_keys.h"
 #include "server/tenant/tenant.h"
+#include "server/tenant/topic_rules.h"
 
 namespace muir::server {
 
@@ -13,9 +13,9 @@ TenantRefusal not_authorized(RequestContext& ctx, wire::ErrorCode error, std::op
 
 std::optional<TenantRefusal> refusal_of_setting(RequestContext& ctx, std::string_view key,
                                                 std::optional<std::string_view> value) {
-  if (!is_kept_from_tenants(key, value)) return std::nullopt;
-  return TenantRefusal{wire::ErrorCode::POLICY_VIOLATION,
-                       ctx.keep(fmt::format("Only the operator of this cluster can set {}.", key))};
+  auto why = forbidden_topic_setting(key, value);
+  if (!why) return std::nullopt;
+  return TenantRefusal{wire::ErrorCode::POLICY_VIOLATION, ctx.keep(std::move(*why))};
 }
 
 }  // namespace muir::server

@@ -1,6 +1,6 @@
 #include "server/tenant/handlers/topic_allowance.h"
 
-#include <fmt/format.h>
+#include "server/tenant/topic_rules.h"
 
 namespace muir::server {
 namespace {
@@ -21,18 +21,17 @@ TopicAllowance::~TopicAllowance() {
 }
 
 std::optional<std::string> TopicAllowance::take(TopicCounts more) {
-  const std::int64_t topics = existing_.topics + (usage_->pending_topics += more.topics);
-  const std::int64_t partitions = existing_.partitions + (usage_->pending_partitions += more.partitions);
-  const bool exceeds_topics = more.topics > 0 && limits_.topics && topics > *limits_.topics;
-  if (!exceeds_topics && (!limits_.partitions || partitions <= *limits_.partitions)) {
+  const TopicCounts before{existing_.topics + usage_->pending_topics.fetch_add(more.topics),
+                           existing_.partitions + usage_->pending_partitions.fetch_add(more.partitions)};
+  auto why = exceeded_topic_limit(limits_, before, more);
+  if (why) {
+    usage_->pending_topics -= more.topics;
+    usage_->pending_partitions -= more.partitions;
+  } else {
     taken_.topics += more.topics;
     taken_.partitions += more.partitions;
-    return std::nullopt;
   }
-  usage_->pending_topics -= more.topics;
-  usage_->pending_partitions -= more.partitions;
-  if (exceeds_topics) return fmt::format("This cluster may have {} topics, and has {}.", *limits_.topics, topics - 1);
-  return fmt::format("This cluster may have {} partitions, and would have {}.", *limits_.partitions, partitions);
+  return why;
 }
 
 Task<void> TopicAllowance::until_counted(const MetadataCache& metadata, Expected expected) {

@@ -10,6 +10,7 @@
 #include "server/tenant/handlers/ordinary_handler.h"
 #include "server/tenant/handlers/tenant_apis.h"
 #include "server/tenant/handlers/topic_allowance.h"
+#include "server/tenant/topic_rules.h"
 #include "wire/schema/metadata_request.h"
 #include "wire/schema/metadata_response.h"
 
@@ -19,24 +20,8 @@ namespace {
 using wire::ErrorCode;
 using NewTopic = wire::CreateTopicsRequest::CreatableTopic;
 
-constexpr std::int32_t kDefault = -1;
-
 std::int64_t partitions_of(const NewTopic& topic) {
   return topic.assignments.empty() ? std::max(topic.num_partitions, 0) : std::ssize(topic.assignments);
-}
-
-// With limits, the number of partitions has to be known here, so it is not left to the controller.
-void apply_defaults(RequestContext& ctx, bool has_limits, NewTopic& topic) {
-  const TenantSettings& settings = ctx.session().tenant->settings();
-  if (topic.assignments.empty() && topic.num_partitions == kDefault && (settings.num_partitions || has_limits))
-    topic.num_partitions =
-        static_cast<std::int32_t>(settings.num_partitions.value_or(ctx.services().config.num_partitions));
-  if (topic.assignments.empty() && topic.replication_factor == kDefault)
-    topic.replication_factor = static_cast<std::int16_t>(settings.default_replication_factor.value_or(kDefault));
-  for (const auto& [key, value] : settings.topic_defaults) {
-    if (std::ranges::count(topic.configs, key, &wire::CreateTopicsRequest::CreatableTopicConfig::name) == 0)
-      topic.configs.push_back({.name = key, .value = value});
-  }
 }
 
 std::optional<TenantRefusal> beyond_limits(RequestContext& ctx, TopicAllowance& allowance, TopicCounts more) {
@@ -60,7 +45,9 @@ std::optional<TenantRefusal> admit(RequestContext& ctx, TopicAllowance& allowanc
     return not_authorized(ctx, ErrorCode::TOPIC_AUTHORIZATION_FAILED, "Authorization failed.");
   for (const auto& config : topic.configs)
     if (const auto refusal = refusal_of_setting(ctx, config.name, config.value)) return refusal;
-  apply_defaults(ctx, allowance.has_limits(), topic);
+  // With limits, the number of partitions has to be known here, so it is not left to the controller.
+  if (add_topic_defaults(ctx.session().tenant->settings(), topic) && allowance.has_limits())
+    topic.num_partitions = ctx.services().config.num_partitions;
   if (ctx.image().topics.find(StoredTopicView(topic.name)) == nullptr)
     return beyond_limits(ctx, allowance, {1, partitions_of(topic)});
   return TenantRefusal{ErrorCode::TOPIC_ALREADY_EXISTS,
@@ -108,7 +95,8 @@ Task<wire::MetadataResponse> metadata(RequestContext& ctx, const wire::MetadataR
   wire::CreateTopicsRequest creation;
   for (const auto& topic : response.topics) {
     if (may_create && topic.error_code == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION)
-      creation.topics.push_back({.name = *topic.name, .num_partitions = kDefault, .replication_factor = kDefault});
+      creation.topics.push_back(
+          {.name = *topic.name, .num_partitions = kUseDefault, .replication_factor = kUseDefault});
   }
   if (creation.topics.empty()) co_return response;
   const wire::CreateTopicsResponse created = co_await create_topics(ctx, creation);

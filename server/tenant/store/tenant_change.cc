@@ -124,10 +124,6 @@ ConfigResult<TenantRecords> decide_tenant_change(const TenantChange& change, con
   return records;
 }
 
-std::vector<std::string> tenant_listeners(const BrokerConfig& broker) {
-  return split_list(to_upper(broker.value("muir.tenants.listeners").value_or("")));
-}
-
 ConfigResult<std::vector<TenantChange>> configured_tenants(const BrokerConfig& broker) {
   const std::vector<std::string> listeners = tenant_listeners(broker);
   for (const std::string& listener : listeners) {

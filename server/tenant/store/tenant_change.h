@@ -30,9 +30,6 @@ ConfigResult<TenantRecords> decide_tenant_change(const TenantChange& change, con
                                                  const MetadataImage& cluster, const BrokerConfig& broker,
                                                  const std::string& new_secret);
 
-// Returns the listeners that have tenants, in upper case.
-std::vector<std::string> tenant_listeners(const BrokerConfig& broker);
-
 // Checks `muir.tenants.listeners` and the keys `muir.tenant.NAME.*` of a broker's file.  Returns the changes that these
 // keys ask for.
 ConfigResult<std::vector<TenantChange>> configured_tenants(const BrokerConfig& broker);
