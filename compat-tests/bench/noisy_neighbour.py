@@ -25,7 +25,7 @@ from subjects import MUIR, BenchFailed  # noqa: E402
 RATIO_MAX = 1.5
 LIMIT = 5_000_000  # Bytes per second, in each direction.
 OFFERED = 10 * LIMIT
-NOISY_RECORDS = 64  # Of 1 KiB in a request.
+NOISY_RECORDS = 64  # Each request has this many records of 1 KiB.
 QUIET_REQUESTS_PER_SECOND = 2000
 WARM_UP_SECONDS = 1
 WEIGHT = 3

@@ -25,7 +25,7 @@ from watched_load import PARTITIONS, Event, Period, WatchedLoad, counts_of, long
 TOPICS = ("direct", "proxied")
 ON_THREE_NODES: Placement = ((1, 2, 3), (2, 3, 1), (3, 1, 2))
 WITH_NODE_FOUR: Placement = ((4, 2, 3), (2, 3, 1), (3, 1, 4))
-RECORDS = 50  # Of each partition, while a change lasts and after it.
+RECORDS = 50  # Each partition must get this many new records during a change, and again after it.
 SETTINGS = {"broker.session.timeout.ms": "4000", "broker.heartbeat.interval.ms": "500",
             "replica.lag.time.max.ms": "6000", "leader.imbalance.check.interval.seconds": "1",
             "offsets.topic.num.partitions": "3"}

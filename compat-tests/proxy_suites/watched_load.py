@@ -68,7 +68,7 @@ class WatchedLoad:
 @dataclasses.dataclass(frozen=True)
 class Period:
     name: str
-    began_ns: int  # Of the monotonic clock, which the histories use too.
+    began_ns: int  # The start time.  It is read from the monotonic clock, like the times in the histories.
     ended_ns: int
 
 

@@ -34,7 +34,7 @@ class TenantAudit(unittest.TestCase):
         cls.broker = cls.enterClassContext(SecureBroker(folder / "broker", {"LOGIN": "SASL_SSL", "MUTUAL": "SSL"}, "muir", {
             **cls.authority.server("broker").key_settings("PEM"), **cls.authority.trust_settings("PEM"),
             "listener.name.mutual.ssl.client.auth": "required", "sasl.enabled.mechanisms": f"PLAIN,{SCRAM}",
-            "listener.name.login.plain.sasl.jaas.config": f'{PLAIN_MODULE} required user_pat="pass" user_stranger="pass";',
+            "listener.name.login.plain.sasl.jaas.config": f'{PLAIN_MODULE} required user_pat="pass" user_nonmember="pass";',
             "muir.tenants.listeners": "LOGIN,MUTUAL", "muir.tenants.audit.dir": cls.directory,
             "muir.tenants.audit.allowed": "true", "connection.failed.authentication.delay.ms": 0}))
 
@@ -88,10 +88,10 @@ class TenantAudit(unittest.TestCase):
         self.assertIn(f"{denial} tenant=acme\n", self.broker.log.read_text())
         self.assertRegex(self.broker.log.read_text(), "Failed authentication .* tenant=acme ")
 
-    def test_the_right_password_of_a_stranger_looks_like_a_wrong_one(self) -> None:
+    def test_the_right_password_of_a_user_outside_the_tenant_looks_like_a_wrong_one(self) -> None:
         file = self.create("curious")
         for password in ("pass", "wrong"):
-            self.assertEqual(log_in(self.connect("curious.example"), "PLAIN", "stranger", password)[0], SASL_AUTHENTICATION_FAILED)
+            self.assertEqual(log_in(self.connect("curious.example"), "PLAIN", "nonmember", password)[0], SASL_AUTHENTICATION_FAILED)
         self.logged_in("curious", "admin")
         right, wrong, _ = self.lines_until(file, "User:admin")
         self.assertEqual(right, wrong)

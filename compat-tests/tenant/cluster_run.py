@@ -48,7 +48,7 @@ class ClusterRun:
     def __init__(self, deployment: Deployment, first: "ClusterRun | None", listener: str = "FIRST") -> None:
         self.deployment, self.first, self.listener = deployment, first, listener
         self.has_others = first is None
-        self.exchanges: list[Exchange] = []  # Of the attacker, in the current test.
+        self.exchanges: list[Exchange] = []  # The attacker's requests and responses in the current test.
         self.transcripts: dict[str, list[tuple[str, Any]]] = {}
         self.request_count = 0
         self._barrier = 1_000_000_000

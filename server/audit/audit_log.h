@@ -23,7 +23,8 @@ class TenantAuditFiles;
 // at INFO, allowed access at DEBUG, and decisions that only filter a list at TRACE.  Writes at most kLinesPerSecondMax
 // denials per second for the operator's clients, and as many for each tenant, because an attacker chooses how many
 // there are; another line reports the dropped ones.  With muir.tenants.audit.dir, each tenant also has a file of its
-// own. Used from every thread.  Only the lines of tenants take a lock.
+// own.
+// Used from every thread.  Only the lines of tenants take a lock.
 class AuditLog {
  public:
   static constexpr std::uint32_t kLinesPerSecondMax = 100;

@@ -19,7 +19,7 @@ constexpr std::chrono::milliseconds kWriteInterval{100};
 // Only requests that are in progress during a deletion add lines after it.
 constexpr std::size_t kRemovedMax = 100;
 
-// Neither the name of a tenant nor a cluster id has a dot or a slash.
+// The result is a safe file name: tenant names and cluster ids contain no dots and no slashes.
 std::string file_name(const Tenant& tenant) { return fmt::format("{}.{}.log", tenant.name(), tenant.cluster_id()); }
 
 }  // namespace

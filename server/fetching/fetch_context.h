@@ -20,7 +20,7 @@ struct FetchSessionRequest {
   bool from_follower = false;
   std::vector<FetchPartition> partitions;
   std::vector<FetchTarget> forgotten;
-  std::string_view tenant{};  // Its name, or empty.  It outlives the request.
+  std::string_view tenant{};  // The name of the client's tenant, or empty.  It outlives the request.
 };
 
 // Resolves the id of a topic that was unknown when a session took it up; empty while it still is.

@@ -65,7 +65,7 @@ class FetchSessionCache {
   struct Holder {
     std::size_t sessions = 0;
     std::size_t of_consumers = 0;
-    std::set<Worth> evictable;  // Those that a consumer of the same tenant may evict.
+    std::set<Worth> evictable;  // The sessions that a consumer of the same tenant may evict.
   };
   using Holders = std::map<std::string, Holder, std::less<>>;  // By tenant.  Each has a session.
   struct Slot {

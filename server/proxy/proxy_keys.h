@@ -14,7 +14,7 @@ struct ProxyKeys {
   // Fails on an unknown key under `muir.proxy.`, and on a value that such a key does not allow.
   static ConfigResult<ProxyKeys> sort(const ConfigMap& file);
 
-  ConfigMap of_broker;  // Those that a broker has too, except the keys of tenants.
+  ConfigMap of_broker;  // The keys that a broker also has, except the keys of tenants.
   ConfigMap access;     // `acl.*`, `scram.*` and `quota.*`, after `muir.proxy.`.
   ConfigMap general;    // The others after `muir.proxy.`.
   std::map<std::string, ConfigMap, std::less<>> of_listener;  // By its name in upper case.

@@ -82,7 +82,7 @@ class TenantScheduler final : private Timer, private TurnEnd {
   std::uint32_t seed_;
   bool is_contended_ = false;
   std::unordered_map<const TenantBudget*, std::shared_ptr<TenantShare>> shares_;
-  std::vector<std::shared_ptr<TenantShare>> active_;  // Those that were used in this period.
+  std::vector<std::shared_ptr<TenantShare>> active_;  // The shares that were used in this period.
   FairOrder order_;
   const TenantShare* in_turn_ = nullptr;
   Instant turn_ends_{};

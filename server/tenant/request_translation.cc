@@ -15,7 +15,8 @@ using wire::Entity;
 using wire::EntityKind;
 
 constexpr std::string_view kConsumerProtocol = "consumer";
-constexpr std::size_t kNameBytesMax = INT16_MAX;  // Of a string in a message or in a record of a coordinator.
+// The longest string that fits in a message or in a record of a coordinator.
+constexpr std::size_t kNameBytesMax = INT16_MAX;
 
 // Returns a stored name of at most kNameBytesMax, in which a hash stands for the end.  Lists show that name, and it
 // reaches the same object.

@@ -30,7 +30,7 @@ struct TranslationState {
   std::forward_list<std::string> texts;
   std::vector<std::pair<std::string_view, std::string_view>> patterns;  // As stored, and as the client has sent them.
   std::map<std::string_view, std::string_view> shortened_names;         // The same, for names too long with the prefix.
-  std::vector<Uuid> topic_ids;                                          // Those of the request, as stored.  Sorted.
+  std::vector<Uuid> topic_ids;                                          // The request's ids, as stored.  Sorted.
   Uuid last_topic_id;                       // The last one that was visited in the response, as stored.
   std::vector<std::int32_t> unknown_nodes;  // Numbers without a node.  Element i is stored as stand_in_for(i).
 

@@ -19,7 +19,7 @@ using wire::EntityKind;
 
 struct Value {
   EntityKind kind;
-  std::string text;  // Of a node id: its digits.
+  std::string text;  // A node id is written in decimal digits.
 };
 
 // Lists the texts and node ids of a message, including the names in the bytes of the consumer protocol.
