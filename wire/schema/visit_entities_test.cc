@@ -59,7 +59,7 @@ TEST(VisitEntities, SeesAndReplacesWhatTheVersionHas) {
 
   visit_entities(request, 12, prefixer);
 
-  EXPECT_EQ(prefixer.seen, (Lines{"cluster_id null", "node_id -1", "topic_name orders"}));
+  EXPECT_EQ(prefixer.seen, (Lines{"cluster_id null", "node_id -1", "fetch_session 0", "topic_name orders"}));
   EXPECT_EQ(request.topics[0].topic, "tenant.orders");
   EXPECT_EQ(request.replica_id, 0);
 }
@@ -71,7 +71,7 @@ TEST(VisitEntities, SeesTopicIdsWhereThereAreNoNames) {
 
   visit_entities(request, 13, prefixer);
 
-  EXPECT_EQ(prefixer.seen, (Lines{"cluster_id null", "node_id -1", "topic_id zero"}));
+  EXPECT_EQ(prefixer.seen, (Lines{"cluster_id null", "node_id -1", "fetch_session 0", "topic_id zero"}));
 }
 
 TEST(VisitEntities, TellsWhatAKindDependsOn) {
