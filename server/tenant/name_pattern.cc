@@ -27,7 +27,7 @@ bool is_valid(std::string_view pattern) {
 std::size_t class_size(std::string_view rest) {
   std::size_t at = rest.starts_with("[^") ? 2 : 1;
   for (bool is_first = true; at < rest.size() && (rest[at] != ']' || is_first); is_first = false) {
-    const std::size_t name_end = rest.substr(at).starts_with("[:") ? rest.find(":]", at) : std::string_view::npos;
+    const std::size_t name_end = rest.substr(at).starts_with("[:") ? rest.find(":]", at + 2) : std::string_view::npos;
     if (name_end != std::string_view::npos) {
       at = name_end + 2;
     } else {

@@ -40,7 +40,7 @@ std::string random_pattern(std::mt19937_64& random, bool has_anchors) {
 
 TEST(NamePattern, AnchorsApplyToTheClientsName) {
   for (const char* pattern :
-       {"^orders$", "\\Aorders\\z", "^x|^orders", "(^orders)", "(?i)^ORDERS", "\\Qorders", "[^^]+"}) {
+       {"^orders$", "\\Aorders\\z", "^x|^orders", "(^orders)", "(?i)^ORDERS", "\\Qorders", "[^^]+", "^[^[:]\\Qrders"}) {
     EXPECT_TRUE(matches(pattern, "a__orders")) << pattern;
     EXPECT_FALSE(matches(pattern, "b__orders")) << pattern;
     EXPECT_FALSE(matches(pattern, "A__orders")) << pattern;
