@@ -7,6 +7,8 @@
 #include "wire/codec/error_code.h"
 #include "wire/codec/visit_entities.h"
 #include "wire/schema/api_key.h"
+#include "wire/schema/fetch_response.h"
+#include "wire/schema/produce_response.h"
 
 namespace muir::server {
 namespace {
@@ -68,6 +70,15 @@ class AddressRewrite final : public wire::EntityVisitor {
   std::uint16_t port_ = 0;  // 0: the node has no address in the proxy.
 };
 
+// Produce and Fetch are frequent, and have addresses only if a leader has changed (KIP-951).
+bool has_no_endpoints(const wire::MessageTable& table, const void* response) {
+  if (&table == &wire::ProduceResponse::table()) {
+    return static_cast<const wire::ProduceResponse*>(response)->node_endpoints.empty();
+  }
+  return &table == &wire::FetchResponse::table() &&
+         static_cast<const wire::FetchResponse*>(response)->node_endpoints.empty();
+}
+
 }  // namespace
 
 bool can_have_addresses(const wire::MessageTable& table, std::int16_t version) {
@@ -76,6 +87,7 @@ bool can_have_addresses(const wire::MessageTable& table, std::int16_t version) {
 
 RewrittenAddresses rewrite_addresses(const wire::MessageTable& table, std::int16_t version, void* response,
                                      const BrokerAddresses& addresses, UpstreamCluster& cluster) {
+  if (has_no_endpoints(table, response) || !can_have_addresses(table, version)) return {};
   // A node that is broker and controller has the same id in both roles, and DescribeQuorum has the controller's port.
   const bool is_of_controllers = table.api_key == static_cast<std::int16_t>(wire::ApiKey::DESCRIBE_QUORUM);
   AddressRewrite rewrite(version, addresses, is_of_controllers ? nullptr : &cluster);

@@ -240,7 +240,7 @@ Result<> ForwardedRequest::decode_response() {
 
 Result<> ForwardedRequest::read_response() {
   const auto decoded = decode_response();
-  if (!decoded || !can_have_addresses(response_table_, ctx_.api_version)) return decoded;
+  if (!decoded) return decoded;
   addresses_ = rewrite_addresses(response_table_, ctx_.api_version, response_->get(), route_->settings.addresses,
                                  *route_->cluster);
   return decoded;
