@@ -4,10 +4,26 @@ They lie below the range from which the kernel takes the ports of outgoing conne
 port of a stopped broker would otherwise one day be given that very port and connect to itself.
 """
 
+import collections
 import random
 import socket
 
 TRIES_MAX = 1000
+RESERVATIONS_MAX = 200  # Each is an open file.  The oldest ones end.
+reservations = collections.deque()
+
+
+def reserve(port):
+    """Keeps other tests from choosing a port while its broker is stopped.  Raises OSError if another test has it."""
+    name = socket.socket(socket.AF_UNIX)
+    try:
+        name.bind(f"\0muir-test-port-{port}")
+    except OSError:
+        name.close()
+        raise
+    reservations.append(name)
+    if len(reservations) > RESERVATIONS_MAX:
+        reservations.popleft().close()
 
 
 def lowest_outgoing_port():
@@ -27,6 +43,7 @@ def free_ports(count):
             held.append(one)
             try:
                 one.bind(("127.0.0.1", port))
+                reserve(port)
             except OSError:
                 continue
             ports.append(port)
