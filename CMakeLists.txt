@@ -63,10 +63,12 @@ muir_library(server DEPENDS wire/base wire/codec wire/record storage/log server/
              server/replica)
 muir_library(server/coordinator/state_machine DEPENDS wire/base wire/codec)
 muir_library(server/coordinator/group DEPENDS wire/base wire/codec wire/schema server/coordinator/state_machine)
+muir_library(server/coordinator/group_cluster DEPENDS wire/base server/config server/metadata)
 muir_library(server/coordinator/transaction DEPENDS wire/base wire/codec wire/schema server/coordinator/state_machine)
 muir_library(server/coordinator DEPENDS wire/base wire/codec wire/schema wire/record storage/log server/runtime server/config
              server/transport server/metadata server/replica server server/coordinator/state_machine server/coordinator/group
-             server/coordinator/transaction)
+             server/coordinator/transaction server/coordinator/group_cluster)
+muir_library(server/share)
 muir_library(server/tenant/store DEPENDS wire/base wire/codec wire/schema wire/record auth/sasl server/runtime server/config
              server/transport server/metadata server/controller server/replica server/tenant)
 muir_library(server/request DEPENDS wire/base wire/codec wire/schema wire/record storage/disk auth/acl server/runtime server/transport
@@ -96,7 +98,7 @@ muir_library(server/proxy DEPENDS wire/base wire/codec wire/schema server/runtim
 muir_library(server/process DEPENDS wire/base wire/schema storage/disk storage/log auth/acl server/runtime server/transport
              server/config server/metadata server/audit server/quota server/quorum server/controller server/replica server/fetching
              server/coordinator server/request server/login server/net server/handlers server/encryption
-             server/tenant/upkeep server/tenant/handlers server/tenant server/proxy
+             server/tenant/upkeep server/tenant/handlers server/tenant server/share server/proxy
              server/proxy/access)
 muir_library(server/cli/client DEPENDS wire/base auth/tls server/runtime server/transport server/config)
 muir_library(server/cli/command_line DEPENDS wire/base wire/record PRIVATE_LINK CLI11::CLI11)

@@ -3,7 +3,7 @@
 boost= clang_tidy=19  # The default Boost of Debian 12 is too old.  Its newest clang-tidy is much faster.
 ! grep -qs '^VERSION_CODENAME=bookworm' /etc/os-release || boost=1.81 clang_tidy=22
 packages_build=(g++ cmake ninja-build mold ccache pkg-config python3 "libboost$boost-dev" "libboost-json$boost-dev"
-  "libboost-url$boost-dev" libfmt-dev libspdlog-dev libcli11-dev libre2-dev zlib1g-dev liblz4-dev libsnappy-dev libzstd-dev
+  "libboost-url$boost-dev" libfmt-dev libspdlog-dev libcli11-dev libre2-dev libxxhash-dev zlib1g-dev liblz4-dev libsnappy-dev libzstd-dev
   libssl-dev libkrb5-dev libsasl2-dev libbenchmark-dev)
 packages_test=(libgtest-dev libgmock-dev clang-19 libclang-rt-19-dev clang-format-19 universal-ctags git librdkafka-dev kcat
   openjdk-17-jdk-headless maven openssl python3-venv strace e2fsprogs

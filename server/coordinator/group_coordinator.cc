@@ -20,6 +20,12 @@ Task<void> delete_offsets_in(StateMachinePartition& partition, const Uuid& topic
   }
 }
 
+std::unique_ptr<GroupMachine> make_machine(const GroupSettings& settings,
+                                           [[maybe_unused]] const GroupCluster& cluster) {
+  auto machine = std::make_unique<GroupMachine>(settings, Uuid::random);
+  return machine;
+}
+
 }  // namespace
 
 GroupCoordinator::Settings GroupCoordinator::Settings::from(const BrokerConfig& config) {
@@ -37,10 +43,12 @@ GroupCoordinator::Settings GroupCoordinator::Settings::from(const BrokerConfig& 
   return settings;
 }
 
-GroupCoordinator::GroupCoordinator(HostedReplicas& replicas, NodeId node_id, Settings settings)
+GroupCoordinator::GroupCoordinator(HostedReplicas& replicas, NodeId node_id, Settings settings,
+                                   const GroupCluster& cluster)
     : CoordinatorHost(replicas, node_id, {kOffsetsTopic, settings.num_partitions, settings.writes},
-                      [groups = settings.groups] { return std::make_unique<GroupMachine>(groups, Uuid::random); }),
-      settings_(settings.groups) {}
+                      [this] { return make_machine(settings_, cluster_); }),
+      settings_(settings.groups),
+      cluster_(cluster) {}
 
 Task<wire::ErrorCode> GroupCoordinator::end_transaction(PartitionKey key, TransactionMarker marker) {
   const auto hosted = partitions().find_hosted(key);

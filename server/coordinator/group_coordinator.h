@@ -3,11 +3,12 @@
 #include "server/config/broker_config.h"
 #include "server/coordinator/coordinator_host.h"
 #include "server/coordinator/group/group_machine.h"
+#include "server/coordinator/group_cluster/group_cluster.h"
 #include "server/metadata/internal_topics.h"
 
 namespace muir::server {
 
-// The group coordinator of this broker.  It manages consumer groups and their committed offsets, in __consumer_offsets.
+// The group coordinator of this broker.  It manages groups and their committed offsets, in __consumer_offsets.
 class GroupCoordinator final : public CoordinatorHost<GroupMachine> {
  public:
   struct Settings {
@@ -18,9 +19,11 @@ class GroupCoordinator final : public CoordinatorHost<GroupMachine> {
     static Settings from(const BrokerConfig& config);
   };
 
-  GroupCoordinator(HostedReplicas& replicas, NodeId node_id, Settings settings);
+  // `replicas` and `cluster` outlive this.
+  GroupCoordinator(HostedReplicas& replicas, NodeId node_id, Settings settings, const GroupCluster& cluster);
 
   const GroupSettings& settings() const { return settings_; }
+  const GroupCluster& cluster() const { return cluster_; }
 
   // Commits or drops the pending offsets of a transaction in one partition of __consumer_offsets.  Called on the shard
   // of that partition.  Fails as execute().
@@ -33,6 +36,7 @@ class GroupCoordinator final : public CoordinatorHost<GroupMachine> {
   Task<void> delete_offsets(const Uuid& topic_id, std::string_view topic);
 
   const GroupSettings settings_;
+  const GroupCluster& cluster_;
 };
 
 }  // namespace muir::server

@@ -95,7 +95,8 @@ struct TransactionCoordinatorTest : ::testing::Test, testing::TestBroker {
   std::shared_ptr<Partition> second = open_in(kOrdersId, 2);
   MetadataCache metadata{2};
   const BrokerConfig config = BrokerConfig::load(BrokerConfig::embedded_default()).value();
-  GroupCoordinator groups{replicas, NodeId{1}, {}};
+  GroupCluster cluster{[this] { return metadata.image(); }, std::make_shared<const BrokerConfig>(config)};
+  GroupCoordinator groups{replicas, NodeId{1}, {}, cluster};
   TransactionCoordinator coordinator{config, {replicas, metadata, groups, fresh_id, [](Shard& shard) {
                                                 return NodeDialer(shard, nullptr,
                                                                   std::make_shared<const NodeSecurity>(), {});

@@ -13,8 +13,6 @@ namespace {
 using wire::ErrorCode;
 using Response = wire::ListGroupsResponse;
 
-constexpr std::string_view kClassic = "classic";
-
 bool equal_ignoring_case(std::string_view a, std::string_view b) {
   return std::ranges::equal(a, b, [](unsigned char x, unsigned char y) { return std::tolower(x) == std::tolower(y); });
 }
@@ -46,13 +44,13 @@ Task<Response> handle(RequestContext& ctx, const wire::ListGroupsRequest& reques
     if (ctx.budget.is_spent(1)) co_await ctx.budget.next();
     const StoredGroupView id(listing.group_id);
     if (!ctx.owns(id) || !passes(request.states_filter, listing.state)) continue;
-    if (!passes(request.types_filter, kClassic)) continue;
+    if (!passes(request.types_filter, name_of(listing.type))) continue;
     if (!may_see_all && !ctx.may_see_group(auth::Operation::DESCRIBE, id)) continue;
     auto& group = response.groups.emplace_back();
     group.group_id = id.id;
     group.protocol_type = listing.protocol_type;
     group.group_state = listing.state;
-    group.group_type = kClassic;
+    group.group_type = name_of(listing.type);
   }
   co_return response;
 }

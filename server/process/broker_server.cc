@@ -53,11 +53,12 @@ BrokerServer::BrokerServer(SharedServer& shared, ControllerChannel& controller, 
                 replica_events()),
       fetcher_(hosted_, static_cast<std::size_t>(shared.config->max_incremental_fetch_session_cache_slots),
                std::hash<Uuid>{}(Uuid::random())),
-      groups_(hosted_, shared.config->node_id, GroupCoordinator::Settings::from(*shared.config)),
+      group_cluster_([&shared] { return shared.metadata.image(); }, shared.config),
+      groups_(hosted_, shared.config->node_id, GroupCoordinator::Settings::from(*shared.config), group_cluster_),
       producer_ids_(shared.config->node_id, shared.metadata, controller),
       transactions_(*shared.config, transaction_dependencies()),
       topic_creation_(*shared.config, controller),
-      services_{hosted_, fetcher_, groups_, transactions_, producer_ids_, topic_creation_, *logs_, replicas_} {
+      services_{hosted_, fetcher_, groups_, transactions_, shares_, producer_ids_, topic_creation_, *logs_, replicas_} {
   for (Shard* const shard : shared.shards)
     isr_changes_.push_back(std::make_unique<IsrChanges>(*shard, shared.config->node_id, controller, lifecycle_));
   lifecycle_.on_untold = [&shared] {
@@ -162,6 +163,7 @@ Task<ConfigResult<>> BrokerServer::load() {
 
 Task<void> BrokerServer::reconfigure(std::shared_ptr<const BrokerConfig> config) {
   transactions_.reconfigure(*config);
+  group_cluster_.reconfigure(config);
   co_await replicas_.set_broker_config(std::move(config));
   lifecycle_.set_cordoned_dirs(logs_->cordoned_dirs());
 }

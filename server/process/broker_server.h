@@ -18,6 +18,7 @@
 #include "server/request/controller_channel.h"
 #include "server/request/producer_ids.h"
 #include "server/request/services.h"
+#include "server/share/share_services.h"
 #include "storage/disk/open_files.h"
 
 namespace muir::server {
@@ -74,10 +75,12 @@ class BrokerServer {
   std::vector<std::unique_ptr<IsrChanges>> isr_changes_;  // By data shard, used there.
   ReplicaManager replicas_;
   Fetcher fetcher_;
+  GroupCluster group_cluster_;
   GroupCoordinator groups_;
   ProducerIds producer_ids_;
   TransactionCoordinator transactions_;
   AutoTopicCreation topic_creation_;
+  ShareServices shares_;
   BrokerServices services_;
   bool has_loaded_ = false;  // True once the logs are loaded.
 };

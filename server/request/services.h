@@ -35,6 +35,7 @@ class TenantStore;
 class TokenCredentials;
 class TransactionCoordinator;
 struct ProxyServices;
+struct ShareServices;
 
 // The parts of a broker that its handlers call.  They outlive every connection; each says on which shard it may be
 // used.
@@ -43,6 +44,7 @@ struct BrokerServices {
   Fetcher& fetcher;
   GroupCoordinator& groups;
   TransactionCoordinator& transactions;
+  ShareServices& shares;
   ProducerIds& producer_ids;            // Owner: the first shard.
   AutoTopicCreation& topic_creation;    // Owner: the first shard.
   LogManager& logs;                     // Owner: the first shard.

@@ -83,6 +83,8 @@ class ClassicGroups {
   void unloaded(Effects& effects);
   // Removes a group whose first record was not written.  Waiting requests get `error`.
   void forget(const std::string& group_id, wire::ErrorCode error, Effects& effects);
+  // Removes a group without members, for example when a group of another type takes its id.
+  void erase(const std::string& group_id);
   void expire(const GroupTimers::Key& key, Moment now, Effects& effects);
   GroupTimers& timers() { return timers_; }
   const GroupTimers& timers() const { return timers_; }
@@ -129,7 +131,6 @@ class ClassicGroups {
   void expire_session(ClassicGroup& group, const std::string& member_id, Moment now, Effects& effects);
   wire::ErrorCode leave_one(ClassicGroup& group, const MemberIdentity& identity, Effects& effects);
 
-  void erase(const std::string& group_id);
   void set_timer(GroupTimers::Kind kind, const ClassicGroup& group, std::string member, Moment now,
                  Milliseconds timeout);
   void cancel_timer(GroupTimers::Kind kind, const ClassicGroup& group, std::string member = {});

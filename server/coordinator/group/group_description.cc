@@ -24,6 +24,7 @@ std::vector<GroupListing> GroupMachine::list() const {
   for (const auto& [id, group] : groups_.all()) {
     listings.push_back({id, group.protocol_type().value_or(""), name_of(group.state())});
   }
+  for (const auto& [type, kind] : kinds_) kind->list(listings);
   return listings;
 }
 
@@ -41,6 +42,10 @@ FetchedOffsets::Partition GroupMachine::fetch_offset(const OffsetFetchCommand& c
 }
 
 FetchedOffsets GroupMachine::fetch_offsets(const OffsetFetchCommand& command) const {
+  if (const GroupKind* kind = kind_of(command.group_id)) {
+    const wire::ErrorCode error = kind->validate_fetch(command);
+    if (error != wire::ErrorCode::NONE) return {{}, error};
+  }
   std::vector<OffsetFetchCommand::Topic> all;
   if (const auto* topics = command.topics ? nullptr : offsets_.stable().topics_of(command.group_id)) {
     for (const auto& [name, partitions] : *topics) {

@@ -1,6 +1,7 @@
 #include "server/coordinator/group/group_machine.h"
 
 #include <algorithm>
+#include <array>
 
 #include "wire/codec/valid_text.h"
 
@@ -20,7 +21,31 @@ bool make_valid(OffsetCommitRecord& record, wire::ReplacedTexts& replaced) {
          (!record.value || replace_invalid_text(*record.value, replaced));
 }
 
+std::optional<Instant> earlier(std::optional<Instant> a, std::optional<Instant> b) {
+  if (!a || !b) return a ? a : b;
+  return std::min(*a, *b);
+}
+
 }  // namespace
+
+std::string_view name_of(GroupType type) {
+  constexpr std::array<std::string_view, 4> kNames{"classic", "consumer", "share", "streams"};
+  return kNames.at(static_cast<std::size_t>(type));
+}
+
+std::optional<GroupType> GroupMachine::type_of(std::string_view group_id) const {
+  for (const auto& [type, kind] : kinds_) {
+    if (kind->has(group_id)) return type;
+  }
+  return groups_.find(group_id) != nullptr ? std::optional(GroupType::classic) : std::nullopt;
+}
+
+GroupKind* GroupMachine::kind_of(std::string_view group_id) const {
+  for (const auto& [type, kind] : kinds_) {
+    if (kind->has(group_id)) return kind.get();
+  }
+  return nullptr;
+}
 
 bool GroupMachine::replay(const ReplayedRecord& record, bool is_live) {
   auto parsed = parse_group_record(record.key, record.value);
@@ -32,8 +57,13 @@ bool GroupMachine::replay(const ReplayedRecord& record, bool is_live) {
   } else if (auto* commit = std::get_if<OffsetCommitRecord>(&*parsed)) {
     if (!make_valid(*commit, replaced)) return false;
     // A client that commits without joining also has a group, a simple one.
-    if (commit->value) groups_.get_or_create(commit->group, {{}, now_ms_}).set_stored();
+    if (commit->value && kind_of(commit->group) == nullptr)
+      groups_.get_or_create(commit->group, {{}, now_ms_}).set_stored();
     offsets_.replay(*commit, record.offset, record.producer_id);
+  } else {
+    for (const auto& [type, kind] : kinds_) {
+      if (kind->reads(std::get<OtherGroupRecord>(*parsed).type)) return kind->replay(record, is_live);
+    }
   }
   return true;
 }
@@ -46,23 +76,29 @@ void GroupMachine::loaded(Moment now, Effects& effects) {
   now_ms_ = now.wall_ms;
   next_expiry_ = now.instant + settings_.retention_check_interval;
   groups_.loaded(now, effects);
+  for (const auto& [type, kind] : kinds_) kind->loaded(now, effects);
 }
 
 void GroupMachine::unloaded(Effects& effects) {
   groups_.unloaded(effects);
+  for (const auto& [type, kind] : kinds_) kind->unloaded(effects);
   offsets_ = CommittedOffsets();
   next_expiry_.reset();
 }
 
 std::optional<Instant> GroupMachine::next_deadline() const {
-  const auto timer = groups_.timers().next();
-  if (!timer || !next_expiry_) return timer ? timer : next_expiry_;
-  return std::min(*timer, *next_expiry_);
+  auto next = earlier(groups_.timers().next(), next_expiry_);
+  for (const auto& [type, kind] : kinds_) next = earlier(next, kind->next_deadline());
+  return next;
 }
 
 void GroupMachine::tick(Moment now, Effects& effects) {
   now_ms_ = now.wall_ms;
   if (const auto due = groups_.timers().take_due(now.instant)) return groups_.expire(*due, now, effects);
+  for (const auto& [type, kind] : kinds_) {
+    const auto deadline = kind->next_deadline();
+    if (deadline && *deadline <= now.instant) return kind->tick(now, effects);
+  }
   if (!next_expiry_ || *next_expiry_ > now.instant) return;
   next_expiry_ = now.instant + settings_.retention_check_interval;
   remove_expired(now, effects);

@@ -1,101 +1,23 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "server/coordinator/group/classic_groups.h"
 #include "server/coordinator/group/committed_offsets.h"
+#include "server/coordinator/group/group_kind.h"
 #include "server/coordinator/group/group_settings.h"
 #include "server/coordinator/state_machine/state_machine.h"
 
 namespace muir::server {
 
-// A decoded OffsetCommit or TxnOffsetCommit request.  Names are stored names.
-struct CommitCommand {
-  struct Partition {
-    std::int32_t index = 0;
-    std::int64_t offset = 0;
-    std::int32_t leader_epoch = -1;
-    std::string metadata;
-  };
-  struct Topic {
-    std::string name;
-    Uuid id;  // Zero: the client knows names only.
-    std::vector<Partition> partitions;
-  };
-
-  std::string group_id;
-  MemberIdentity member;  // Views the request.
-  std::int32_t generation_id = -1;
-  bool knows_missing_groups = false;  // The version of the request has the error GROUP_ID_NOT_FOUND.
-  bool is_transactional = false;
-  std::optional<std::int64_t> retention_ms;  // Sent until version 4.
-  std::vector<Topic> topics;
-};
-
-// One error code per partition of a command, in its order.  If `error` is set, it applies to all of them.
-struct PartitionCodes {
-  wire::ErrorCode error = wire::ErrorCode::NONE;
-  std::vector<std::vector<wire::ErrorCode>> topics;
-};
-
-struct TopicPartitions {
-  std::string name;
-  std::vector<std::int32_t> partitions;
-};
-
-// A decoded OffsetFetch request for one group.
-struct OffsetFetchCommand {
-  struct Topic {
-    std::string name;
-    Uuid id;  // Zero: the client knows names only.
-    std::vector<std::int32_t> partitions;
-  };
-  std::string group_id;
-  std::optional<std::vector<Topic>> topics;  // Nullopt: all offsets that the group has committed.
-  bool require_stable = false;
-};
-
-// The result of an OffsetFetch.  `committed` is empty for a partition that the group has not committed.
-struct FetchedOffsets {
-  struct Partition {
-    std::int32_t index = 0;
-    wire::ErrorCode error = wire::ErrorCode::NONE;
-    std::optional<CommittedOffset> committed;
-  };
-  struct Topic {
-    std::string name;
-    Uuid id;
-    std::vector<Partition> partitions;
-  };
-  std::vector<Topic> topics;
-};
-
-// The description of one group in DescribeGroups.
-struct GroupDescription {
-  struct Member {
-    std::string member_id;
-    std::optional<std::string> group_instance_id;
-    std::string client_id, client_host;
-    SharedBytes metadata, assignment;
-  };
-
-  std::string_view state;
-  std::string protocol_type, protocol_data;
-  std::vector<Member> members;
-};
-
-// The entry of one group in ListGroups.
-struct GroupListing {
-  std::string group_id, protocol_type;
-  std::string_view state;
-};
-
-// The group coordinator of one partition of __consumer_offsets: classic groups and the offsets that they commit.
+// The group coordinator of one partition of __consumer_offsets: groups of every type and their committed offsets.
 // Owner: a StateMachinePartition.
 class GroupMachine final : public StateMachine {
  public:
@@ -103,6 +25,22 @@ class GroupMachine final : public StateMachine {
   GroupMachine(const GroupSettings& settings, ClassicGroups::NewId new_id)
       : settings_(settings), groups_(settings, std::move(new_id)) {}
 
+  // Adds the groups of a type.  Called before the first record is replayed.
+  template <class Kind>
+  void add_kind(std::unique_ptr<Kind> kind) {
+    kinds_.emplace(Kind::kType, std::move(kind));
+  }
+
+  // Returns the groups of a type that was added.
+  template <class Kind>
+  Kind& kind() const {
+    return static_cast<Kind&>(*kinds_.at(Kind::kType));
+  }
+
+  // Returns nullopt if the group does not exist.
+  std::optional<GroupType> type_of(std::string_view group_id) const;
+
+  const GroupSettings& settings() const { return settings_; }
   ClassicGroups& groups() { return groups_; }
   const ClassicGroups& groups() const { return groups_; }
   const CommittedOffsets& offsets() const { return offsets_; }
@@ -129,15 +67,22 @@ class GroupMachine final : public StateMachine {
   void tick(Moment now, Effects& effects) override;
 
  private:
+  // Returns null if the group is classic, or does not exist.
+  GroupKind* kind_of(std::string_view group_id) const;
+  bool is_subscribed_to(std::string_view group_id, std::string_view topic) const;
+  wire::ErrorCode validate_offset_delete(std::string_view group_id) const;
   FetchedOffsets::Partition fetch_offset(const OffsetFetchCommand& command, const OffsetFetchCommand::Topic& topic,
                                          std::int32_t partition) const;
   wire::ErrorCode validate_commit(const CommitCommand& command, Moment now);
   wire::ErrorCode validate_commit_of(const ClassicGroup& group, const CommitCommand& command) const;
   void remove_expired(Moment now, Effects& effects);
   bool remove_expired_of(const ClassicGroup& group, Moment now, Effects& effects) const;
+  bool remove_expired_offsets(std::string_view group_id, std::optional<std::int64_t> since_ms, Moment now,
+                              Effects& effects) const;
 
   const GroupSettings& settings_;
   ClassicGroups groups_;
+  std::map<GroupType, std::unique_ptr<GroupKind>> kinds_;
   CommittedOffsets offsets_;
   std::int64_t now_ms_ = 0;  // Time of the last event.  replay() uses it for new groups.
   std::optional<Instant> next_expiry_;

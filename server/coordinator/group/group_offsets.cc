@@ -36,6 +36,7 @@ ErrorCode GroupMachine::validate_commit_of(const ClassicGroup& group, const Comm
 }
 
 ErrorCode GroupMachine::validate_commit(const CommitCommand& command, Moment now) {
+  if (const GroupKind* kind = kind_of(command.group_id)) return kind->validate_commit(command);
   ClassicGroup* group = groups_.find(command.group_id);
   if (!group) {
     if (command.generation_id < 0) return ErrorCode::NONE;
@@ -74,14 +75,25 @@ PartitionCodes GroupMachine::commit_offsets(const CommitCommand& command, Moment
   return codes;
 }
 
+bool GroupMachine::is_subscribed_to(std::string_view group_id, std::string_view topic) const {
+  if (const GroupKind* kind = kind_of(group_id)) return kind->is_subscribed_to(group_id, topic);
+  return groups_.find(group_id)->is_subscribed_to(topic);
+}
+
+ErrorCode GroupMachine::validate_offset_delete(std::string_view group_id) const {
+  if (const GroupKind* kind = kind_of(group_id)) return kind->validate_offset_delete(group_id);
+  const ClassicGroup* group = groups_.find(group_id);
+  if (group == nullptr) return ErrorCode::GROUP_ID_NOT_FOUND;
+  const bool has_unknown_subscriptions = !group->is(ClassicState::empty) && !group->uses_consumer_protocol();
+  return has_unknown_subscriptions ? ErrorCode::NON_EMPTY_GROUP : ErrorCode::NONE;
+}
+
 PartitionCodes GroupMachine::delete_offsets(std::string_view group_id, const std::vector<TopicPartitions>& topics,
                                             Effects& effects) {
-  const ClassicGroup* group = groups_.find(group_id);
-  if (!group) return {ErrorCode::GROUP_ID_NOT_FOUND, {}};
-  if (!group->is(ClassicState::empty) && !group->uses_consumer_protocol()) return {ErrorCode::NON_EMPTY_GROUP, {}};
-  PartitionCodes codes;
+  PartitionCodes codes{validate_offset_delete(group_id), {}};
+  if (codes.error != ErrorCode::NONE) return codes;
   for (const TopicPartitions& topic : topics) {
-    const bool is_subscribed = group->is_subscribed_to(topic.name);
+    const bool is_subscribed = is_subscribed_to(group_id, topic.name);
     codes.topics.emplace_back(topic.partitions.size(),
                               is_subscribed ? ErrorCode::GROUP_SUBSCRIBED_TO_TOPIC : ErrorCode::NONE);
     if (is_subscribed) continue;
@@ -97,8 +109,9 @@ PartitionCodes GroupMachine::delete_offsets(std::string_view group_id, const std
 
 ErrorCode GroupMachine::delete_group(std::string_view group_id, Effects& effects) {
   const ClassicGroup* group = groups_.find(group_id);
-  if (!group) return ErrorCode::GROUP_ID_NOT_FOUND;
-  if (!group->is(ClassicState::empty)) return ErrorCode::NON_EMPTY_GROUP;
+  const GroupKind* kind = kind_of(group_id);
+  if (group == nullptr && kind == nullptr) return ErrorCode::GROUP_ID_NOT_FOUND;
+  if (kind != nullptr ? !kind->is_empty(group_id) : !group->is(ClassicState::empty)) return ErrorCode::NON_EMPTY_GROUP;
   if (const OffsetTable::Topics* topics = offsets_.stable().topics_of(group_id)) {
     for (const auto& [topic, partitions] : *topics) {
       for (const auto& [partition, offset] : partitions) {
@@ -109,7 +122,11 @@ ErrorCode GroupMachine::delete_group(std::string_view group_id, Effects& effects
   for (const auto& [topic, partition] : offsets_.pending_of(group_id)) {
     effects.records.push_back(offset_commit_tombstone(group_id, topic, partition));
   }
-  effects.records.push_back(group_metadata_tombstone(group_id));
+  if (kind != nullptr) {
+    kind->add_tombstones(group_id, effects);
+  } else {
+    effects.records.push_back(group_metadata_tombstone(group_id));
+  }
   return ErrorCode::NONE;
 }
 
@@ -127,12 +144,19 @@ void GroupMachine::remove_expired(Moment now, Effects& effects) {
     const bool has_nothing_left = remove_expired_of(group, now, effects);
     if (has_nothing_left && group.is(ClassicState::empty)) effects.records.push_back(group_metadata_tombstone(id));
   }
+  for (const auto& [type, kind] : kinds_) {
+    std::vector<GroupListing> listings;
+    kind->list(listings);
+    for (const GroupListing& group : listings) {
+      const bool has_nothing_left = remove_expired_offsets(group.group_id, std::nullopt, now, effects);
+      if (has_nothing_left && kind->is_empty(group.group_id) && kind->can_expire(group.group_id)) {
+        kind->add_tombstones(group.group_id, effects);
+      }
+    }
+  }
 }
 
 bool GroupMachine::remove_expired_of(const ClassicGroup& group, Moment now, Effects& effects) const {
-  const OffsetTable::Topics* topics = offsets_.stable().topics_of(group.group_id());
-  if (!topics) return !offsets_.has_pending(group.group_id());
-  // The start of the retention time: when the last member left, or the time of the commit if unset.
   std::optional<std::int64_t> since;
   if (group.protocol_type()) {
     if (group.is(ClassicState::empty)) {
@@ -141,21 +165,29 @@ bool GroupMachine::remove_expired_of(const ClassicGroup& group, Moment now, Effe
       return false;
     }
   }
+  return remove_expired_offsets(group.group_id(), since, now, effects);
+}
+
+// The retention time begins at `since_ms`, or else at the time of each commit.  Returns whether no offset is left.
+bool GroupMachine::remove_expired_offsets(std::string_view group_id, std::optional<std::int64_t> since_ms, Moment now,
+                                          Effects& effects) const {
+  const OffsetTable::Topics* topics = offsets_.stable().topics_of(group_id);
+  if (topics == nullptr) return !offsets_.has_pending(group_id);
   bool has_nothing_left = true;
   for (const auto& [topic, partitions] : *topics) {
-    const bool is_subscribed = group.is_subscribed_to(topic);
+    const bool is_subscribed = is_subscribed_to(group_id, topic);
     for (const auto& [partition, offset] : partitions) {
-      const std::int64_t age_ms = subtract(now.wall_ms, since.value_or(offset.commit_timestamp_ms));
+      const std::int64_t age_ms = subtract(now.wall_ms, since_ms.value_or(offset.commit_timestamp_ms));
       const bool is_expired = offset.expire_timestamp_ms ? now.wall_ms >= *offset.expire_timestamp_ms
                                                          : age_ms >= settings_.offsets_retention.count();
-      if (is_subscribed || !is_expired || offsets_.is_pending(group.group_id(), topic, partition)) {
+      if (is_subscribed || !is_expired || offsets_.is_pending(group_id, topic, partition)) {
         has_nothing_left = false;
       } else {
-        effects.records.push_back(offset_commit_tombstone(group.group_id(), topic, partition));
+        effects.records.push_back(offset_commit_tombstone(group_id, topic, partition));
       }
     }
   }
-  return has_nothing_left && !offsets_.has_pending(group.group_id());
+  return has_nothing_left && !offsets_.has_pending(group_id);
 }
 
 }  // namespace muir::server

@@ -32,7 +32,7 @@ struct OffsetCommitRecord {
   std::optional<wire::OffsetCommitValue> value;
 };
 
-// A record of a group protocol that Muir does not support yet: consumer, share and streams groups.
+// A record of a consumer, share or streams group, which its GroupKind decodes, or of an unknown type.
 struct OtherGroupRecord {
   std::int16_t type = 0;
 };

@@ -56,9 +56,9 @@ Task<void> delete_group_configs(ControllerChannel& controller, const MetadataIma
       co_return note_failure("settings of groups", name(result.error_code));
 }
 
-// Adds the keys with this prefix of an ordered map.
-template <class Map>
-void add_with_prefix(const Map& map, const std::string& prefix, std::vector<std::string>& keys) {
+// Adds the transactional ids that have this prefix.
+void add_with_prefix(const TransactionMachine& machine, const std::string& prefix, std::vector<std::string>& keys) {
+  const auto& map = machine.entries();
   for (auto at = map.lower_bound(prefix); at != map.end() && at->first.starts_with(prefix); ++at) {
     if (keys.size() == kRemovedAtOnceMax) return;
     keys.push_back(at->first);
@@ -67,7 +67,12 @@ void add_with_prefix(const Map& map, const std::string& prefix, std::vector<std:
 
 Task<bool> sweep_groups(GroupCoordinator& groups, MetadataImagePtr image, const std::string& prefix) {
   std::vector<std::string> ids;
-  const auto collect = [&](const GroupMachine& machine) { add_with_prefix(machine.groups().all(), prefix, ids); };
+  const auto collect = [&](const GroupMachine& machine) {
+    for (GroupListing& group : machine.list()) {
+      if (ids.size() < kRemovedAtOnceMax && group.group_id.starts_with(prefix))
+        ids.push_back(std::move(group.group_id));
+    }
+  };
   const bool are_loaded = co_await groups.for_each(collect);
   for (const std::string& id : ids) {
     const auto remove = [&id](GroupMachine& machine, Moment, Effects& effects) {
@@ -80,7 +85,7 @@ Task<bool> sweep_groups(GroupCoordinator& groups, MetadataImagePtr image, const 
 
 Task<bool> sweep_transactions(TransactionCoordinator& transactions, MetadataImagePtr image, const std::string& prefix) {
   std::vector<std::string> ids;
-  const auto collect = [&](const TransactionMachine& machine) { add_with_prefix(machine.entries(), prefix, ids); };
+  const auto collect = [&](const TransactionMachine& machine) { add_with_prefix(machine, prefix, ids); };
   const bool are_loaded = co_await transactions.for_each(collect);
   for (const std::string& id : ids) {
     // Returns whether the id has an open transaction.

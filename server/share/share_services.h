@@ -1,0 +1,16 @@
+#pragma once
+
+namespace muir::server {
+
+class ShareCoordinator;
+class SharePartitions;
+class ShareStateClient;
+
+// The parts of a broker that serve share groups (KIP-932).  They outlive every connection.
+struct ShareServices {
+  ShareCoordinator* coordinator = nullptr;
+  ShareStateClient* state = nullptr;
+  SharePartitions* partitions = nullptr;
+};
+
+}  // namespace muir::server
