@@ -64,11 +64,12 @@ muir_library(server DEPENDS wire/base wire/codec wire/record storage/log server/
 muir_library(server/coordinator/state_machine DEPENDS wire/base wire/codec)
 muir_library(server/coordinator/group DEPENDS wire/base wire/codec wire/schema server/coordinator/state_machine)
 muir_library(server/coordinator/group_cluster DEPENDS wire/base server/config server/metadata)
+muir_library(server/coordinator/share_state DEPENDS wire/base wire/codec)
 muir_library(server/coordinator/transaction DEPENDS wire/base wire/codec wire/schema server/coordinator/state_machine)
 muir_library(server/coordinator DEPENDS wire/base wire/codec wire/schema wire/record storage/log server/runtime server/config
              server/transport server/metadata server/replica server server/coordinator/state_machine server/coordinator/group
              server/coordinator/transaction server/coordinator/group_cluster)
-muir_library(server/share)
+muir_library(server/share DEPENDS wire/base server/metadata server/coordinator/share_state)
 muir_library(server/tenant/store DEPENDS wire/base wire/codec wire/schema wire/record auth/sasl server/runtime server/config
              server/transport server/metadata server/controller server/replica server/tenant)
 muir_library(server/request DEPENDS wire/base wire/codec wire/schema wire/record storage/disk auth/acl server/runtime server/transport
