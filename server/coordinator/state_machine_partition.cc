@@ -25,6 +25,20 @@ constexpr std::size_t kDecompressedBytesMax = std::size_t{256} << 20;
 constexpr std::size_t kControlKeyBytes = 4;
 constexpr std::int16_t kCommitMarker = 1;
 
+// Returns how many of the records go into one batch, if they need not be atomic: at least one.
+std::size_t records_in_next_batch(std::span<const CoordinatorRecord> records) {
+  constexpr std::size_t kRecordsMax = 500;
+  constexpr std::size_t kBytesMax = 256 << 10;
+  std::size_t count = 0;
+  std::size_t bytes = 0;
+  for (const CoordinatorRecord& record : records) {
+    bytes += record.key.size() + (record.value ? record.value->size() : 0);
+    if (count == kRecordsMax || (count > 0 && bytes > kBytesMax)) break;
+    ++count;
+  }
+  return count;
+}
+
 // Replays a message from before Kafka 0.11.  Returns how many of its records `machine` could not read.
 Result<std::size_t> replay_old(StateMachine& machine, const wire::LegacyBatchView& message) {
   wire::LegacyRecordReader reader;
@@ -243,11 +257,11 @@ Task<Result<void>> StateMachinePartition::append(const Effects& effects, const I
   const std::span<const CoordinatorRecord> records = effects.records;
   if (records.empty()) co_return ok();
   if (effects.is_atomic) co_return co_await append_batch(records, transaction);
-  constexpr std::size_t kRecordsAtOnce = 500;
-  for (std::size_t at = 0; at < records.size(); at += kRecordsAtOnce) {
-    const auto appended =
-        co_await append_batch(records.subspan(at, std::min(kRecordsAtOnce, records.size() - at)), transaction);
+  for (auto rest = records; !rest.empty();) {
+    const std::size_t count = records_in_next_batch(rest);
+    const auto appended = co_await append_batch(rest.first(count), transaction);
     if (!appended) co_return appended.error();
+    rest = rest.subspan(count);
   }
   co_return ok();
 }

@@ -115,6 +115,14 @@ void ClassicGroups::erase(const std::string& group_id) {
   groups_.erase(group_id);
 }
 
+void ClassicGroups::adopt(ClassicGroup group, bool needs_rebalance, Moment now) {
+  const std::string group_id = group.group_id();
+  ClassicGroup& adopted = groups_.insert_or_assign(group_id, std::move(group)).first->second;
+  for (auto& [id, member] : adopted.members()) restart_session(adopted, member, now);
+  Effects none;  // No request waits, so the rebalance only sets its timer.
+  if (needs_rebalance) prepare_rebalance(adopted, now, none);
+}
+
 void ClassicGroups::expire(const GroupTimers::Key& key, Moment now, Effects& effects) {
   ClassicGroup* group = find(key.group);
   if (!group) return;

@@ -85,6 +85,8 @@ class ClassicGroups {
   void forget(const std::string& group_id, wire::ErrorCode error, Effects& effects);
   // Removes a group without members, for example when a group of another type takes its id.
   void erase(const std::string& group_id);
+  // Adds a stable group that was a consumer group until now, and starts the sessions of its members.
+  void adopt(ClassicGroup group, bool needs_rebalance, Moment now);
   void expire(const GroupTimers::Key& key, Moment now, Effects& effects);
   GroupTimers& timers() { return timers_; }
   const GroupTimers& timers() const { return timers_; }

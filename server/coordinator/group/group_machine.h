@@ -39,6 +39,8 @@ class GroupMachine final : public StateMachine {
 
   // Returns nullopt if the group does not exist.
   std::optional<GroupType> type_of(std::string_view group_id) const;
+  // Returns null if the group is classic, or does not exist.
+  GroupKind* kind_of(std::string_view group_id) const;
 
   const GroupSettings& settings() const { return settings_; }
   ClassicGroups& groups() { return groups_; }
@@ -67,8 +69,6 @@ class GroupMachine final : public StateMachine {
   void tick(Moment now, Effects& effects) override;
 
  private:
-  // Returns null if the group is classic, or does not exist.
-  GroupKind* kind_of(std::string_view group_id) const;
   bool is_subscribed_to(std::string_view group_id, std::string_view topic) const;
   wire::ErrorCode validate_offset_delete(std::string_view group_id) const;
   FetchedOffsets::Partition fetch_offset(const OffsetFetchCommand& command, const OffsetFetchCommand::Topic& topic,

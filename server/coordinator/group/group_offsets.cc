@@ -8,6 +8,8 @@ using wire::ErrorCode;
 
 namespace {
 
+constexpr std::int16_t kFirstTxnCommitWithStaleEpoch = 6;  // KIP-1319.
+
 // Adds like a Java long, which wraps on overflow.  Clients and records can contain any number.
 std::int64_t add(std::int64_t a, std::int64_t b) {
   return static_cast<std::int64_t>(static_cast<std::uint64_t>(a) + static_cast<std::uint64_t>(b));
@@ -36,7 +38,11 @@ ErrorCode GroupMachine::validate_commit_of(const ClassicGroup& group, const Comm
 }
 
 ErrorCode GroupMachine::validate_commit(const CommitCommand& command, Moment now) {
-  if (const GroupKind* kind = kind_of(command.group_id)) return kind->validate_commit(command);
+  if (const GroupKind* kind = kind_of(command.group_id)) {
+    const ErrorCode error = kind->validate_commit(command);
+    const bool knows_stale_epochs = !command.is_transactional || command.version >= kFirstTxnCommitWithStaleEpoch;
+    return error == ErrorCode::STALE_MEMBER_EPOCH && !knows_stale_epochs ? ErrorCode::ILLEGAL_GENERATION : error;
+  }
   ClassicGroup* group = groups_.find(command.group_id);
   if (!group) {
     if (command.generation_id < 0) return ErrorCode::NONE;

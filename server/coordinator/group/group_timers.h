@@ -1,11 +1,12 @@
 #pragma once
 
 #include <compare>
-#include <map>
+#include <cstddef>
 #include <optional>
 #include <set>
 #include <string>
 #include <string_view>
+#include <unordered_map>
 #include <utility>
 
 #include "wire/base/clock.h"
@@ -13,49 +14,49 @@
 namespace muir::server {
 
 // The deadlines of all groups of one coordinator.  Each key has at most one timer: setting it again moves the deadline.
+// Moving a deadline behind all others, as a heartbeat does, takes constant time.
 class GroupTimers {
  public:
   enum class Kind { heartbeat, join, sync };
   struct Key {
     Kind kind;
     std::string group;
-    std::string member;  // Set for heartbeat timers only.
+    std::string member;  // Empty for a timer of the whole group.
 
     auto operator<=>(const Key&) const = default;
   };
 
-  void set(Key key, Instant at) {
-    cancel(key);
-    by_time_.emplace(at, key);
-    deadlines_.emplace(std::move(key), at);
-  }
+  GroupTimers() = default;
+  GroupTimers(GroupTimers&&) noexcept = default;
+  GroupTimers& operator=(GroupTimers&&) noexcept = default;
 
-  void cancel(const Key& key) {
-    const auto found = deadlines_.find(key);
-    if (found == deadlines_.end()) return;
-    by_time_.erase({found->second, key});
-    deadlines_.erase(found);
-  }
+  void set(Key key, Instant at);
+  void cancel(const Key& key);
 
   std::optional<Instant> next() const {
     if (by_time_.empty()) return std::nullopt;
-    return by_time_.begin()->first;
+    return by_time_.begin()->at;
   }
 
   // Removes and returns the earliest timer that is due.
-  std::optional<Key> take_due(Instant now) {
-    if (by_time_.empty() || by_time_.begin()->first > now) return std::nullopt;
-    Key key = by_time_.begin()->second;
-    cancel(key);
-    return key;
-  }
+  std::optional<Key> take_due(Instant now);
 
-  bool is_set(const Key& key) const { return deadlines_.contains(key); }
-  std::size_t size() const { return deadlines_.size(); }
+  bool is_set(const Key& key) const { return by_key_.contains(key); }
+  std::size_t size() const { return by_key_.size(); }
 
  private:
-  std::map<Key, Instant> deadlines_;
-  std::set<std::pair<Instant, Key>> by_time_;
+  struct Deadline {
+    Instant at;
+    const Key* key;  // Points into by_key_.
+
+    bool operator<(const Deadline& other) const { return at != other.at ? at < other.at : *key < *other.key; }
+  };
+  struct KeyHash {
+    std::size_t operator()(const Key& key) const;
+  };
+
+  std::set<Deadline> by_time_;
+  std::unordered_map<Key, std::set<Deadline>::iterator, KeyHash> by_key_;
 };
 
 }  // namespace muir::server

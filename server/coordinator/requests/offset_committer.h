@@ -22,6 +22,7 @@ class OffsetCommitter {
       : ctx_(ctx), request_(request), by_id_(by_id) {
     command_.group_id = request.group_id;
     command_.member = {request.member_id, request.group_instance_id};
+    command_.version = ctx.api_version;
     command_.generation_id = request.generation_id_or_member_epoch;
   }
 
