@@ -8,6 +8,8 @@ using enum Importance;
 using enum Scope;
 using enum Fate;
 
+constexpr std::string_view kStreamsAssignment = "tasks are assigned on the shard of the group";
+
 // What a group may override.  Columns: name, type, default, rule, importance, scope, fate, note, sample, internal.
 constexpr ConfigKey kGroupKeys[] = {
     {"consumer.assignment.interval.ms", INT, "1000", at_least(0), MEDIUM, cluster_wide, waiting},
@@ -28,17 +30,18 @@ constexpr ConfigKey kGroupKeys[] = {
     {"share.record.lock.duration.ms", INT, "30000", at_least(1000), MEDIUM, cluster_wide, waiting},
     {"share.renew.acknowledge.enable", BOOLEAN, "true", any_value(), MEDIUM, cluster_wide, waiting},
     {"share.session.timeout.ms", INT, "45000", at_least(1), MEDIUM, cluster_wide, waiting},
-    {"streams.acceptable.recovery.lag", LONG, "10000", at_least(0), MEDIUM, cluster_wide, waiting, "", "", true},
-    {"streams.assignment.interval.ms", INT, "1000", at_least(0), MEDIUM, cluster_wide, waiting},
-    {"streams.assignor.name", STRING, kNull, any_value(), MEDIUM, cluster_wide, waiting},
-    {"streams.assignor.offload.enable", BOOLEAN, "true", any_value(), MEDIUM, cluster_wide, waiting, "", "", true},
-    {"streams.heartbeat.interval.ms", INT, "5000", at_least(1), MEDIUM, cluster_wide, waiting},
-    {"streams.initial.rebalance.delay.ms", INT, "3000", at_least(0), MEDIUM, cluster_wide, waiting},
-    {"streams.num.standby.replicas", INT, "0", at_least(0), MEDIUM, cluster_wide, waiting},
-    {"streams.num.warmup.replicas", INT, "2", at_least(0), MEDIUM, cluster_wide, waiting, "", "", true},
-    {"streams.rack.aware.assignment.tags", LIST, "", distinct_list(), LOW, cluster_wide, waiting},
-    {"streams.session.timeout.ms", INT, "45000", at_least(1), MEDIUM, cluster_wide, waiting},
-    {"streams.task.offset.interval.ms", INT, "60000", at_least(1), MEDIUM, cluster_wide, waiting, "", "", true},
+    {"streams.acceptable.recovery.lag", LONG, "10000", at_least(0), MEDIUM, cluster_wide, honoured, "", "", true},
+    {"streams.assignment.interval.ms", INT, "1000", at_least(0), MEDIUM, cluster_wide, honoured},
+    {"streams.assignor.name", STRING, kNull, any_value(), MEDIUM, cluster_wide, honoured},
+    {"streams.assignor.offload.enable", BOOLEAN, "true", any_value(), MEDIUM, cluster_wide, no_meaning,
+     kStreamsAssignment, "", true},
+    {"streams.heartbeat.interval.ms", INT, "5000", at_least(1), MEDIUM, cluster_wide, honoured},
+    {"streams.initial.rebalance.delay.ms", INT, "3000", at_least(0), MEDIUM, cluster_wide, honoured},
+    {"streams.num.standby.replicas", INT, "0", at_least(0), MEDIUM, cluster_wide, honoured},
+    {"streams.num.warmup.replicas", INT, "2", at_least(0), MEDIUM, cluster_wide, honoured, "", "", true},
+    {"streams.rack.aware.assignment.tags", LIST, "", distinct_list(), LOW, cluster_wide, honoured},
+    {"streams.session.timeout.ms", INT, "45000", at_least(1), MEDIUM, cluster_wide, honoured},
+    {"streams.task.offset.interval.ms", INT, "60000", at_least(1), MEDIUM, cluster_wide, honoured, "", "", true},
 };
 
 }  // namespace

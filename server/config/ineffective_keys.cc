@@ -8,6 +8,7 @@
 #include "server/config/config_text.h"
 #include "server/config/key_suggestion.h"
 #include "server/config/key_table.h"
+#include "server/config/streams_plugins.h"
 
 namespace muir::server {
 namespace {
@@ -39,6 +40,8 @@ bool asks_for_nothing(const ConfigKey& key, const std::string& text) {
 }
 
 bool names_foreign_class(const ConfigKey& key, const std::string& text) {
+  if (key.name == "group.streams.assignors") return trim(text) != "sticky";
+  if (key.name == "group.streams.topology.description.plugin.class") return trim(text) != kInMemoryTopologyDescriptions;
   return key.name == "replica.selector.class" && trim(text) != kRackAwareSelector;
 }
 

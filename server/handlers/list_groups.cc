@@ -23,6 +23,11 @@ bool passes(const std::vector<std::string_view>& filter, std::string_view value)
          std::ranges::any_of(filter, [&](std::string_view one) { return equal_ignoring_case(trim(one), value); });
 }
 
+// Kafka's filter spells one state of streams groups differently than its response.
+bool passes_state(const std::vector<std::string_view>& filter, std::string_view state) {
+  return passes(filter, state == "NotReady" ? "not_ready" : state);
+}
+
 }  // namespace
 
 // ListGroups (API key 16): returns the groups that this broker coordinates.  Versions 0-5; states since 4 (KIP-518),
@@ -43,7 +48,7 @@ Task<Response> handle(RequestContext& ctx, const wire::ListGroupsRequest& reques
   for (const GroupListing& listing : *listings) {
     if (ctx.budget.is_spent(1)) co_await ctx.budget.next();
     const StoredGroupView id(listing.group_id);
-    if (!ctx.owns(id) || !passes(request.states_filter, listing.state)) continue;
+    if (!ctx.owns(id) || !passes_state(request.states_filter, listing.state)) continue;
     if (!passes(request.types_filter, name_of(listing.type))) continue;
     if (!may_see_all && !ctx.may_see_group(auth::Operation::DESCRIBE, id)) continue;
     auto& group = response.groups.emplace_back();

@@ -44,6 +44,8 @@ constexpr wire::ApiKey kTranslated[] = {
     DESCRIBE_CLUSTER,
     LIST_CONFIG_RESOURCES,
     LIST_PARTITION_REASSIGNMENTS,
+    STREAMS_GROUP_DESCRIBE,
+    STREAMS_GROUP_TOPOLOGY_DESCRIPTION_UPDATE,
 };
 
 // Their ordinary handlers work on the tenant's own image: RequestContext::access_image(), and forward().

@@ -5,6 +5,7 @@
 
 #include "server/request/forward.h"
 #include "server/request/serve.h"
+#include "server/request/streams_heartbeat.h"
 #include "server/runtime/log.h"
 #include "server/tenant/encryption_check.h"
 #include "server/tenant/handlers/ordinary_handler.h"
@@ -110,6 +111,12 @@ Task<wire::MetadataResponse> metadata(RequestContext& ctx, const wire::MetadataR
   co_return response;
 }
 
+// The same holds for the internal topics of a streams group.
+Task<wire::StreamsGroupHeartbeatResponse> streams_heartbeat(RequestContext& ctx,
+                                                            const wire::StreamsGroupHeartbeatRequest& request) {
+  return serve_streams_heartbeat(ctx, request, create_topics);
+}
+
 Task<wire::CreatePartitionsResponse> create_partitions(RequestContext& ctx,
                                                        const wire::CreatePartitionsRequest& request) {
   TopicAllowance allowance(*ctx.session().tenant, ctx.image());
@@ -192,7 +199,8 @@ Task<wire::DeleteTopicsResponse> delete_topics(RequestContext& ctx, const wire::
 
 std::vector<Api> tenant_topic_apis() {
   return {make_api<metadata>(Listeners::broker), make_api<create_topics>(Listeners::broker),
-          make_api<create_partitions>(Listeners::broker), make_api<delete_topics>(Listeners::broker)};
+          make_api<create_partitions>(Listeners::broker), make_api<delete_topics>(Listeners::broker),
+          make_api<streams_heartbeat>(Listeners::broker)};
 }
 
 }  // namespace muir::server

@@ -1,0 +1,53 @@
+#!/usr/bin/env python3
+"""streams_test.py [PATTERN]: Kafka Streams with both group protocols, and kafka-streams-groups, against a new broker.
+
+PATTERN selects checks of StreamsGroups.java by their names.  With BROKER_KIND=kafka they run against Apache Kafka.
+"""
+
+import os
+import pathlib
+import subprocess
+import sys
+import tempfile
+
+HERE = pathlib.Path(__file__).resolve().parent
+COMPAT = HERE.parent
+sys.path[:0] = [str(COMPAT / "lib"), str(COMPAT / "suites")]
+
+from broker_process import Broker, die_with_parent  # noqa: E402
+from java_jars import SMOKE, jars, java  # noqa: E402
+from test_cache import made_once, step  # noqa: E402
+
+SECONDS_MAX = 900
+SETTINGS = {
+    "offsets.topic.num.partitions": "3", "transaction.state.log.num.partitions": "3",
+    "group.initial.rebalance.delay.ms": "0", "group.streams.initial.rebalance.delay.ms": "200",
+    "group.streams.min.heartbeat.interval.ms": "200", "group.streams.heartbeat.interval.ms": "200",
+    "group.streams.assignment.interval.ms": "200",
+    "group.streams.topology.description.plugin.class": "org.apache.kafka.server.streams.InMemoryTopologyDescriptionPlugin",
+}
+
+
+def classes() -> pathlib.Path:
+    shared = COMPAT / "java" / "src" / "muir" / "compat"
+    sources = [*sorted(HERE.glob("*.java")), *(shared / f"{name}.java" for name in ("Checks", "Target", "Tool"))]
+
+    def compile_into(folder: pathlib.Path) -> None:
+        step("javac", "-Xlint:all,-processing,-path", "-Werror", "-d", folder, "-cp", f"{jars(SMOKE)}/*", *sources)
+    compiled: pathlib.Path = made_once("streams-groups-classes", [SMOKE / "pom.xml", *sources], compile_into)
+    return compiled
+
+
+def main() -> int:
+    command = java(SMOKE, "muir.compat.StreamsGroups", *sys.argv[1:], path=(classes(),))
+    with tempfile.TemporaryDirectory(prefix="streams-groups-") as folder, Broker(folder, settings=SETTINGS) as broker:
+        environment = {**os.environ, "MUIR_BOOTSTRAP": broker.address, "MUIR_DATA": str(broker.data)}
+        status = subprocess.run(command, env=environment, timeout=SECONDS_MAX, preexec_fn=die_with_parent,
+                                check=False).returncode
+        if status != 0:
+            print(f"-- the end of the broker's log\n{broker.log_tail()}")
+    return status
+
+
+if __name__ == "__main__":
+    sys.exit(main())

@@ -1,0 +1,91 @@
+#include <algorithm>
+#include <map>
+
+#include "server/coordinator/group_coordinator.h"
+#include "server/coordinator/streams/streams_groups.h"
+#include "server/metadata/metadata_cache.h"
+#include "server/request/serve.h"
+#include "wire/schema/streams_group_describe_request.h"
+#include "wire/schema/streams_group_describe_response.h"
+
+namespace muir::server {
+namespace {
+
+using streams::DescribedGroup;
+using wire::ErrorCode;
+using Request = wire::StreamsGroupDescribeRequest;
+using Response = wire::StreamsGroupDescribeResponse;
+
+// Limits how often one request may name the same group.  Each time costs a copy of the group.
+constexpr std::size_t kRepetitionsMax = 10;
+
+DescribedGroup refuse(std::string_view group_id, ErrorCode error) {
+  DescribedGroup group;
+  group.group_id = group_id;
+  group.error_code = error;
+  return group;
+}
+
+bool may_describe_topics(RequestContext& ctx, const Response::Topology& topology) {
+  const auto may = [&ctx](std::string_view topic) {
+    return ctx.may_topic(auth::Operation::DESCRIBE, StoredTopicView(topic));
+  };
+  return std::ranges::all_of(*topology.subtopologies, [&may](const Response::Subtopology& one) {
+    return std::ranges::all_of(one.source_topics, may) && std::ranges::all_of(one.repartition_sink_topics, may) &&
+           std::ranges::all_of(one.repartition_source_topics, may, &Response::TopicInfo::name) &&
+           std::ranges::all_of(one.state_changelog_topics, may, &Response::TopicInfo::name);
+  });
+}
+
+Task<DescribedGroup> describe(RequestContext& ctx, const Request& request, std::string_view group_id) {
+  if (group_id.empty()) co_return refuse(group_id, ErrorCode::INVALID_GROUP_ID);
+  auto decide = [&](GroupMachine& machine, Moment, Effects&) {
+    return machine.kind<streams::StreamsGroups>().describe(group_id, request.include_topology_description);
+  };
+  const MetadataImagePtr image = ctx.services().metadata.image();
+  const auto outcome = co_await ctx.services().broker().groups.execute(image, group_id, decide);
+  if (outcome.error != ErrorCode::NONE) co_return refuse(group_id, outcome.error);
+  ctx.keep_alive(outcome.value);
+  DescribedGroup group = std::move(outcome.value->group);
+  if (group.topology && !may_describe_topics(ctx, *group.topology)) {
+    group = refuse(group_id, ErrorCode::TOPIC_AUTHORIZATION_FAILED);
+    group.error_message = "The described group uses topics that the client is not authorized to describe.";
+  }
+  if (request.include_authorized_operations && group.error_code == ErrorCode::NONE) {
+    group.authorized_operations = ctx.authorized_operations({auth::ResourceType::GROUP, group_id});
+  }
+  co_return group;
+}
+
+}  // namespace
+
+// StreamsGroupDescribe (API key 89): returns the topology, the members and the tasks of streams groups.  Versions 0-1;
+// topology descriptions since 1 (KIP-1331).
+Task<Response> handle(RequestContext& ctx, const Request& request) {
+  const bool is_enabled = streams::is_protocol_enabled(ctx.services().config, ctx.image());
+  Response response;
+  std::vector<std::string_view> authorized;
+  for (const std::string_view group_id : request.group_ids) {
+    if (ctx.budget.is_spent(1)) co_await ctx.budget.next();
+    if (!is_enabled) {
+      response.groups.push_back(refuse(group_id, ErrorCode::UNSUPPORTED_VERSION));
+    } else if (!ctx.may_group(auth::Operation::DESCRIBE, StoredGroupView(group_id))) {
+      response.groups.push_back(refuse(group_id, ErrorCode::GROUP_AUTHORIZATION_FAILED));
+    } else {
+      authorized.push_back(group_id);
+    }
+  }
+  constexpr std::size_t kDescriptionMicroseconds = 50;
+  std::map<std::string_view, std::size_t> repetitions;
+  for (const std::string_view group_id : authorized) {
+    if (ctx.budget.is_spent(kDescriptionMicroseconds)) co_await ctx.budget.next();
+    DescribedGroup group = refuse(group_id, ErrorCode::INVALID_REQUEST);
+    if (++repetitions[group_id] <= kRepetitionsMax) group = co_await describe(ctx, request, group_id);
+    response.groups.push_back(std::move(group));
+  }
+  co_return response;
+}
+
+Api streams_group_describe_api() { return make_api<handle>(Listeners::broker); }
+
+}  // namespace muir::server

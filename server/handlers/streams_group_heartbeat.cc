@@ -1,0 +1,194 @@
+#include <algorithm>
+#include <set>
+
+#include <fmt/format.h>
+
+#include "server/config/config_text.h"
+#include "server/controller/topic_rules.h"
+#include "server/coordinator/group_coordinator.h"
+#include "server/coordinator/streams/request_checks.h"
+#include "server/coordinator/streams/streams_groups.h"
+#include "server/metadata/internal_topics.h"
+#include "server/request/forward.h"
+#include "server/request/serve.h"
+#include "server/request/streams_heartbeat.h"
+
+namespace muir::server {
+
+Task<wire::CreateTopicsResponse> handle(RequestContext& ctx, const wire::CreateTopicsRequest& request);
+
+namespace {
+
+using wire::ErrorCode;
+using Request = wire::StreamsGroupHeartbeatRequest;
+using Response = wire::StreamsGroupHeartbeatResponse;
+
+constexpr std::size_t kListBytesMax = 16'000;  // A list of topics must fit into a string of the protocol.
+
+Response refuse(RequestContext& ctx, const streams::Refusal& refusal) {
+  Response response;
+  response.error_code = refusal.error;
+  if (!refusal.message.empty()) response.error_message = ctx.keep(refusal.message);
+  return response;
+}
+
+void add_to_list(std::string& list, std::string_view separator, std::string_view item) {
+  if (list.size() + item.size() < kListBytesMax) list.append(list.empty() ? "" : separator).append(item);
+}
+
+// Returns the distinct topics of a topology, in its order.
+std::vector<std::string_view> topics_of(const Request::Topology& topology) {
+  std::vector<std::string_view> topics;
+  std::set<std::string_view> seen;
+  const auto add = [&](std::string_view topic) {
+    if (seen.insert(topic).second) topics.push_back(topic);
+  };
+  for (const auto& subtopology : topology.subtopologies) {
+    std::ranges::for_each(subtopology.source_topics, add);
+    std::ranges::for_each(subtopology.repartition_sink_topics, add);
+    for (const auto& topic : subtopology.repartition_source_topics) add(topic.name);
+    for (const auto& topic : subtopology.state_changelog_topics) add(topic.name);
+  }
+  return topics;
+}
+
+template <class Predicate>
+std::optional<std::string> list_if(const std::vector<std::string_view>& topics, Predicate is_listed) {
+  std::optional<std::string> list;
+  for (const std::string_view topic : topics) {
+    if (is_listed(topic)) add_to_list(list ? *list : list.emplace(), ",", topic);
+  }
+  return list;
+}
+
+streams::MaybeRefusal check_topics(RequestContext& ctx, const Request::Topology& topology) {
+  if (auto refusal = streams::check_size(topology)) return refusal;
+  const std::vector<std::string_view> topics = topics_of(topology);
+  if (const auto list = list_if(topics, [](auto topic) { return is_internal_topic(StoredTopicView(topic)); })) {
+    return streams::Refusal{
+        ErrorCode::STREAMS_INVALID_TOPOLOGY,
+        fmt::format("Use of Kafka internal topics {} in a Kafka Streams topology is prohibited.", *list)};
+  }
+  if (const auto list = list_if(topics, [](auto topic) { return topic_name_problem(topic).has_value(); })) {
+    return streams::Refusal{ErrorCode::STREAMS_INVALID_TOPOLOGY,
+                            fmt::format("Topic names {} are not valid topic names.", *list)};
+  }
+  const auto may_describe = [&ctx](auto topic) {
+    return ctx.may_topic(auth::Operation::DESCRIBE, StoredTopicView(topic));
+  };
+  if (std::ranges::all_of(topics, may_describe)) return std::nullopt;
+  return streams::Refusal{ErrorCode::TOPIC_AUTHORIZATION_FAILED, {}};
+}
+
+wire::CreateTopicsRequest creation_of(const streams::ConfiguredTopology& configured, Milliseconds timeout) {
+  wire::CreateTopicsRequest request;
+  request.timeout_ms = static_cast<std::int32_t>(timeout.count());
+  for (const streams::InternalTopic* missing : configured.missing_topics) {
+    auto& topic = request.topics.emplace_back();
+    topic.name = missing->name;
+    topic.num_partitions = configured.internal_partitions.at(missing->name);
+    topic.replication_factor = missing->replication_factor == 0 ? std::int16_t{-1} : missing->replication_factor;
+    for (const auto& config : missing->topic_configs) topic.configs.push_back({config.key, config.value});
+  }
+  return request;
+}
+
+// Names the first three topics that were not created, and why.  Another member may have been faster: that is no error.
+std::string errors_of(const wire::CreateTopicsResponse& response) {
+  constexpr std::size_t kNamedMax = 3;
+  std::vector<std::string> errors;
+  std::size_t count = 0;
+  for (const auto& topic : response.topics) {
+    if (topic.error_code == ErrorCode::NONE || topic.error_code == ErrorCode::TOPIC_ALREADY_EXISTS) continue;
+    if (++count > kNamedMax) continue;
+    errors.push_back(fmt::format("{} ({:.1000})", topic.name, topic.error_message.value_or(name(topic.error_code))));
+  }
+  return join(errors, ", ") + (count > kNamedMax ? fmt::format(" and {} more", count - kNamedMax) : "");
+}
+
+// Sends a CreateTopics request in the name of the client, so that its ACLs, quotas and limits apply.
+Task<void> create_missing_topics(RequestContext& ctx, std::string_view group_id,
+                                 const streams::ConfiguredTopology& configured, CreateTopicsHandler create_topics) {
+  RequestContext creating(ctx.services(), ctx.session());
+  creating.api_key = wire::ApiKey::CREATE_TOPICS;
+  creating.api_version = wire::CreateTopicsRequest::kVersions.max;
+  creating.client_id = ctx.client_id;
+  creating.throttle = ctx.throttle;
+  const wire::CreateTopicsRequest request = creation_of(configured, ctx.services().config.request_timeout_ms);
+  const wire::CreateTopicsResponse response = co_await create_topics(creating, request);
+  const std::string errors = errors_of(response);
+  if (errors.empty()) co_return;
+  auto note = [&](GroupMachine& machine, Moment now, Effects&) {
+    machine.kind<streams::StreamsGroups>().creation_failed(group_id, errors, now);
+    return true;
+  };
+  const MetadataImagePtr image = ctx.services().metadata.image();
+  co_await ctx.services().broker().groups.execute(image, group_id, note);
+}
+
+// Returns what keeps the client from creating the missing topics now, or an empty string.
+std::string obstacle_to_creation(RequestContext& ctx, const streams::HeartbeatReply& reply) {
+  const RequestPermissions permissions(ctx);
+  std::string denied;
+  for (const streams::InternalTopic* topic : reply.incomplete->missing_topics) {
+    if (!permissions.may_create_topic(topic->name)) add_to_list(denied, ", ", topic->name);
+  }
+  if (!denied.empty()) return fmt::format("Unauthorized to CREATE on topics {}.", denied);
+  return reply.creation_errors.empty() ? "" : fmt::format("Creation failed: {}.", reply.creation_errors);
+}
+
+void add_to_missing_topics_status(streams::HeartbeatReply& reply, std::string_view text) {
+  for (Response::Status& status : *reply.response.status) {
+    if (status.status_code != static_cast<std::int8_t>(streams::Status::Code::MISSING_INTERNAL_TOPICS)) continue;
+    status.status_detail = reply.keep(fmt::format("{}; {}", status.status_detail, text));
+  }
+}
+
+streams::MaybeRefusal check(RequestContext& ctx, const Request& request) {
+  if (!streams::is_protocol_enabled(ctx.services().config, ctx.image())) {
+    return streams::Refusal{ErrorCode::UNSUPPORTED_VERSION, {}};
+  }
+  if (!ctx.may_group(auth::Operation::READ, StoredGroupView(request.group_id))) {
+    return streams::Refusal{ErrorCode::GROUP_AUTHORIZATION_FAILED, {}};
+  }
+  if (auto refusal = request.topology ? check_topics(ctx, *request.topology) : std::nullopt) return refusal;
+  return streams::check_heartbeat(request);
+}
+
+}  // namespace
+
+Task<Response> serve_streams_heartbeat(RequestContext& ctx, const Request& request, CreateTopicsHandler create_topics) {
+  if (const auto refusal = check(ctx, request)) co_return refuse(ctx, *refusal);
+  const std::string client_host = "/" + ctx.session().client_host;
+  const streams::HeartbeatCommand command{request, ctx.api_version, ctx.client_id, client_host};
+  auto decide = [&command](GroupMachine& machine, Moment now, Effects& effects) {
+    return machine.kind<streams::StreamsGroups>().heartbeat(command, now, effects);
+  };
+  const MetadataImagePtr image = ctx.services().metadata.image();
+  const auto outcome = co_await ctx.services().broker().groups.execute(image, request.group_id, decide);
+  if (outcome.error != ErrorCode::NONE) co_return refuse(ctx, {outcome.error, {}});
+  ctx.keep_alive(outcome.value);
+  streams::HeartbeatReply& reply = *outcome.value;
+  if (reply.incomplete != nullptr) {
+    const std::string obstacle = obstacle_to_creation(ctx, reply);
+    if (obstacle.empty()) {
+      co_await create_missing_topics(ctx, request.group_id, *reply.incomplete, create_topics);
+    } else {
+      add_to_missing_topics_status(reply, obstacle);
+    }
+  }
+  co_return std::move(reply.response);
+}
+
+// StreamsGroupHeartbeat (API key 88): a member joins, stays in or leaves a streams group, and gets its tasks
+// (KIP-1071).  Versions 0-1.  Creates the internal topics of the topology.
+Task<Response> handle(RequestContext& ctx, const Request& request) {
+  return serve_streams_heartbeat(ctx, request, handle);
+}
+
+Api streams_group_heartbeat_api() {
+  constexpr Task<Response> (*kHandle)(RequestContext&, const Request&) = handle;
+  return make_api<kHandle>(Listeners::broker);
+}
+
+}  // namespace muir::server

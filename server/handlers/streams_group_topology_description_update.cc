@@ -1,0 +1,57 @@
+#include "server/config/config_text.h"
+#include "server/coordinator/group_coordinator.h"
+#include "server/coordinator/streams/streams_groups.h"
+#include "server/metadata/metadata_cache.h"
+#include "server/request/serve.h"
+#include "wire/schema/streams_group_topology_description_update_request.h"
+#include "wire/schema/streams_group_topology_description_update_response.h"
+
+namespace muir::server {
+namespace {
+
+using streams::Refusal;
+using wire::ErrorCode;
+using Request = wire::StreamsGroupTopologyDescriptionUpdateRequest;
+using Response = wire::StreamsGroupTopologyDescriptionUpdateResponse;
+
+streams::MaybeRefusal check(RequestContext& ctx, const Request& request) {
+  const BrokerConfig& config = ctx.services().config;
+  if (!streams::is_protocol_enabled(config, ctx.image())) {
+    return Refusal{ErrorCode::UNSUPPORTED_VERSION, {}};
+  }
+  if (!ctx.may_group(auth::Operation::READ, StoredGroupView(request.group_id))) {
+    return Refusal{ErrorCode::GROUP_AUTHORIZATION_FAILED, {}};
+  }
+  if (!streams::keeps_topology_descriptions(config)) {
+    return Refusal{ErrorCode::UNSUPPORTED_VERSION,
+                   "The broker has no streams group topology description plugin configured."};
+  }
+  if (trim(request.member_id).empty()) return Refusal{ErrorCode::INVALID_REQUEST, "MemberId can't be empty."};
+  if (trim(request.group_id).empty()) return Refusal{ErrorCode::INVALID_REQUEST, "GroupId can't be empty."};
+  return std::nullopt;
+}
+
+}  // namespace
+
+// StreamsGroupTopologyDescriptionUpdate (API key 93): a member sends the description of its topology, when a heartbeat
+// has asked for it (KIP-1331).  Version 0.
+Task<Response> handle(RequestContext& ctx, const Request& request) {
+  streams::MaybeRefusal refusal = check(ctx, request);
+  if (!refusal) {
+    auto decide = [&request, bytes = ctx.request_bytes](GroupMachine& machine, Moment, Effects& effects) {
+      return machine.kind<streams::StreamsGroups>().update_description(request, bytes, effects);
+    };
+    const MetadataImagePtr image = ctx.services().metadata.image();
+    const auto outcome = co_await ctx.services().broker().groups.execute(image, request.group_id, decide);
+    refusal = outcome.error == ErrorCode::NONE ? outcome.value : Refusal{outcome.error, {}};
+  }
+  Response response;
+  if (!refusal) co_return response;
+  response.error_code = refusal->error;
+  if (!refusal->message.empty()) response.error_message = ctx.keep(refusal->message);
+  co_return response;
+}
+
+Api streams_group_topology_description_update_api() { return make_api<handle>(Listeners::broker); }
+
+}  // namespace muir::server
