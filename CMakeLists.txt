@@ -64,21 +64,26 @@ muir_library(server DEPENDS wire/base wire/codec wire/record storage/log server/
 muir_library(server/coordinator/state_machine DEPENDS wire/base wire/codec)
 muir_library(server/coordinator/group DEPENDS wire/base wire/codec wire/schema server/coordinator/state_machine)
 muir_library(server/coordinator/group_cluster DEPENDS wire/base server/config server/metadata)
-muir_library(server/coordinator/share_state DEPENDS wire/base wire/codec)
 muir_library(server/coordinator/streams DEPENDS wire/base wire/codec wire/schema server/config server/metadata
              server/coordinator/state_machine server/coordinator/group server/coordinator/group_cluster)
+muir_library(server/coordinator/share_state DEPENDS wire/base wire/codec wire/schema server/coordinator/state_machine)
+muir_library(server/coordinator/share_group DEPENDS wire/base wire/schema server/metadata
+             server/coordinator/state_machine server/coordinator/group server/coordinator/group_cluster
+             server/coordinator/share_state)
 muir_library(server/coordinator/transaction DEPENDS wire/base wire/codec wire/schema server/coordinator/state_machine)
 muir_library(server/coordinator DEPENDS wire/base wire/codec wire/schema wire/record storage/log server/runtime server/config
              server/coordinator/streams
              server/transport server/metadata server/replica server server/coordinator/state_machine server/coordinator/group
-             server/coordinator/transaction server/coordinator/group_cluster)
-muir_library(server/share DEPENDS wire/base server/metadata server/coordinator/share_state)
+             server/coordinator/transaction server/coordinator/share_group server/coordinator/group_cluster)
 muir_library(server/tenant/store DEPENDS wire/base wire/codec wire/schema wire/record auth/sasl server/runtime server/config
              server/transport server/metadata server/controller server/replica server/tenant)
 muir_library(server/request DEPENDS wire/base wire/codec wire/schema wire/record storage/disk auth/acl server/runtime server/transport
              server/config server/metadata server/audit server/tenant server/quota server/quorum server/controller
              server/replica server server/tenant/store)
-muir_library(server/tenant/upkeep DEPENDS wire/base server/runtime server/metadata server/replica server/coordinator
+muir_library(server/share DEPENDS wire/base wire/schema server/runtime server/config server/transport server/metadata
+             server/replica server server/coordinator server/coordinator/share_state server/coordinator/share_group
+             server/request)
+muir_library(server/tenant/upkeep DEPENDS server/share wire/base server/runtime server/metadata server/replica server/coordinator
              server/coordinator/transaction server/tenant server/tenant/store server/audit server/request)
 muir_library(server/coordinator/requests DEPENDS wire/base storage/log server/metadata server/replica server
              server/coordinator server/coordinator/transaction server/request)
@@ -91,6 +96,7 @@ muir_handlers(server/handlers DEPENDS wire/codec wire/schema wire/record storage
               server/metadata server/quota server/quorum server/controller server/replica server/fetching server server/coordinator
               server/coordinator/requests server/tenant server/request server/login server/net
               server/coordinator/streams
+              server/share
               TEST_DEPENDS auth/acl server/transport server/audit)
 muir_library(server/tenant/handlers DEPENDS wire/base wire/codec wire/schema server/runtime server/metadata server/tenant
              server/request LINK server_handlers)

@@ -1,28 +1,18 @@
 #include <set>
 
-#include "server/coordinator/group_coordinator.h"
-#include "server/metadata/metadata_cache.h"
 #include "server/request/serve.h"
 #include "server/request/services.h"
+#include "server/share/share_group_service.h"
+#include "server/share/share_services.h"
 #include "wire/schema/delete_groups_request.h"
 #include "wire/schema/delete_groups_response.h"
 
 namespace muir::server {
-namespace {
 
 using wire::ErrorCode;
 
-Task<ErrorCode> delete_group(RequestContext& ctx, StoredGroupView id) {
-  auto decide = [&](GroupMachine& machine, Moment, Effects& effects) { return machine.delete_group(id.id, effects); };
-  const MetadataImagePtr image = ctx.services().metadata.image();
-  const auto deleted = co_await ctx.services().broker().groups.execute(image, id.id, decide);
-  co_return deleted.error == ErrorCode::NONE ? deleted.value : deleted.error;
-}
-
-}  // namespace
-
-// DeleteGroups (API key 42): deletes groups without members, and all their offsets.  Versions 0-3.  The error message
-// of version 3 is for streams groups only.
+// DeleteGroups (API key 42): deletes groups without members, and all their offsets or share partitions.  Versions 0-3.
+// The error message of version 3 is for streams groups only.
 Task<wire::DeleteGroupsResponse> handle(RequestContext& ctx, const wire::DeleteGroupsRequest& request) {
   wire::DeleteGroupsResponse response;
   std::set<std::string_view> seen;
@@ -41,7 +31,7 @@ Task<wire::DeleteGroupsResponse> handle(RequestContext& ctx, const wire::DeleteG
       unauthorized.push_back(group_id);
       continue;
     }
-    const ErrorCode error = co_await delete_group(ctx, id);
+    const ErrorCode error = co_await ctx.services().broker().shares.groups->delete_group(group_id);
     add_result(group_id, error);
   }
   for (const std::string_view group_id : unauthorized) add_result(group_id, ErrorCode::GROUP_AUTHORIZATION_FAILED);

@@ -1,9 +1,13 @@
+#include <charconv>
+
 #include "server/coordinator/group_coordinator.h"
 #include "server/coordinator/transaction_coordinator.h"
 #include "server/metadata/listener_view.h"
 #include "server/request/auto_topic_creation.h"
 #include "server/request/serve.h"
 #include "server/request/services.h"
+#include "server/share/share_coordinator.h"
+#include "server/share/share_services.h"
 #include "wire/schema/find_coordinator_request.h"
 #include "wire/schema/find_coordinator_response.h"
 
@@ -64,6 +68,29 @@ Task<Found> locate(RequestContext& ctx, const StoredTopic& topic, NodeId coordin
   co_return Found{ErrorCode::NONE, coordinator.value, endpoint->host, endpoint->port};
 }
 
+// Parses `group:topic id:partition`.  The group id may contain colons.
+std::optional<SharePartitionKey> parse_share_key(std::string_view text) {
+  const std::size_t second = text.rfind(':');
+  if (second == std::string_view::npos) return std::nullopt;
+  const std::size_t first = text.substr(0, second).rfind(':');
+  if (first == std::string_view::npos || text.find_first_not_of(" \t\r\n") == first) return std::nullopt;
+  const auto topic_id = Uuid::parse(text.substr(first + 1, second - first - 1));
+  std::int32_t partition = 0;
+  const char* const end = text.data() + text.size();
+  const auto number = std::from_chars(text.data() + second + 1, end, partition);
+  if (!topic_id || number.ec != std::errc() || number.ptr != end) return std::nullopt;
+  return SharePartitionKey{std::string(text.substr(0, first)), *topic_id, partition};
+}
+
+Task<Found> find_share_coordinator(RequestContext& ctx, std::string_view text) {
+  if (!ctx.may_cluster(Operation::CLUSTER_ACTION)) co_return Found{ErrorCode::CLUSTER_AUTHORIZATION_FAILED};
+  const auto key = parse_share_key(text);
+  if (!key) co_return Found{ErrorCode::INVALID_REQUEST};
+  const StoredTopic topic(kShareStateTopic);
+  const NodeId leader = ctx.services().broker().shares.coordinator->coordinator_of(ctx.image(), key->coordinator_key());
+  co_return co_await locate(ctx, topic, leader);
+}
+
 Task<Found> find(RequestContext& ctx, std::int8_t type, std::string_view key) {
   const BrokerServices& broker = ctx.services().broker();
   if (type == kGroup) {
@@ -76,17 +103,14 @@ Task<Found> find(RequestContext& ctx, std::int8_t type, std::string_view key) {
       co_return Found{ErrorCode::TRANSACTIONAL_ID_AUTHORIZATION_FAILED};
     co_return co_await locate(ctx, kTransactionStateTopic, broker.transactions.coordinator_of(ctx.image(), key));
   }
-  if (type == kShare && ctx.api_version >= kFirstWithShare) {
-    const bool may = ctx.may_cluster(Operation::CLUSTER_ACTION);
-    co_return Found{may ? ErrorCode::COORDINATOR_NOT_AVAILABLE : ErrorCode::CLUSTER_AUTHORIZATION_FAILED};
-  }
+  if (type == kShare && ctx.api_version >= kFirstWithShare) co_return co_await find_share_coordinator(ctx, key);
   co_return Found{ErrorCode::INVALID_REQUEST};
 }
 
 }  // namespace
 
-// FindCoordinator (API key 10): returns the broker that coordinates a group or a transactional id.  Versions 0-6;
-// several keys at once since 4 (KIP-699).  The first request of each kind creates its internal topic.
+// FindCoordinator (API key 10): returns the broker that coordinates a group, a transactional id or a share partition.
+// Versions 0-6; several keys at once since 4 (KIP-699).  The first request of each kind creates its internal topic.
 Task<Response> handle(RequestContext& ctx, const wire::FindCoordinatorRequest& request) {
   Response response;
   if (ctx.api_version < kFirstBatched) {

@@ -58,16 +58,25 @@ BrokerServer::BrokerServer(SharedServer& shared, ControllerChannel& controller, 
       producer_ids_(shared.config->node_id, shared.metadata, controller),
       transactions_(*shared.config, transaction_dependencies()),
       topic_creation_(*shared.config, controller),
+      share_coordinator_(*shared.config, hosted_, shared.metadata),
+      share_state_(*shared.config, share_state_dependencies()),
+      share_groups_(*shared.config, hosted_, groups_, share_state_, make_dialer(*shared.shards.front(), "share-lag")),
       services_{hosted_, fetcher_, groups_, transactions_, shares_, producer_ids_, topic_creation_, *logs_, replicas_} {
   for (Shard* const shard : shared.shards)
     isr_changes_.push_back(std::make_unique<IsrChanges>(*shard, shared.config->node_id, controller, lifecycle_));
   lifecycle_.on_untold = [&shared] {
     shared.give_up("Shutting down because the controller could not be notified of a failed log directory in time");
   };
+  shares_.coordinator = &share_coordinator_;
+  shares_.state = &share_state_;
+  shares_.groups = &share_groups_;
   // The coordinators need the partitions of an image.
   shared.publisher.subscribe(replicas_);
   shared.publisher.subscribe(groups_);
   shared.publisher.subscribe(transactions_);
+  shared.publisher.subscribe(share_coordinator_);
+  shared.publisher.subscribe(share_state_);
+  shared.publisher.subscribe(share_groups_);
 }
 
 BrokerServer::~BrokerServer() = default;
@@ -85,14 +94,22 @@ ReplicaManagerEvents BrokerServer::replica_events() {
   return events;
 }
 
+NodeDialer BrokerServer::make_dialer(Shard& shard, std::string_view purpose) {
+  NodeDialer::Settings settings;
+  settings.client_id = fmt::format("broker-{}-{}-{}", shared_.config->node_id.value, purpose, shard.id().value);
+  settings.setup_timeout = shared_.config->socket_connection_setup_timeout_ms;
+  return NodeDialer(shard, &shared_.pool, shared_.broker_security, std::move(settings));
+}
+
 TransactionCoordinator::Dependencies BrokerServer::transaction_dependencies() {
-  const auto make_dialer = [this](Shard& shard) {
-    NodeDialer::Settings settings;
-    settings.client_id = fmt::format("broker-{}-transactions-{}", shared_.config->node_id.value, shard.id().value);
-    settings.setup_timeout = shared_.config->socket_connection_setup_timeout_ms;
-    return NodeDialer(shard, &shared_.pool, shared_.broker_security, std::move(settings));
-  };
-  return {hosted_, shared_.metadata, groups_, [this] { return producer_ids_.next(); }, make_dialer};
+  return {hosted_, shared_.metadata, groups_, [this] { return producer_ids_.next(); },
+          [this](Shard& shard) { return make_dialer(shard, "transactions"); }};
+}
+
+ShareStateClient::Dependencies BrokerServer::share_state_dependencies() {
+  return {shared_.shards, shared_.metadata, share_coordinator_,
+          [this](Shard& shard) { return make_dialer(shard, "share-state"); },
+          [this] { return topic_creation_.begin({StoredTopic(kShareStateTopic)}, std::nullopt); }};
 }
 
 void BrokerServer::dir_failed(const Uuid& directory, bool is_last) {
@@ -125,6 +142,7 @@ Task<void> BrokerServer::start(std::vector<Endpoint> advertised, ConfigResult<>&
   outcome = co_await load();
   if (!outcome) co_return;
   replicas_.start();
+  share_coordinator_.start();
   const auto unfenced = co_await lifecycle_.unfence();
   if (!unfenced) {
     outcome = invalid_config(fmt::format("The controller did not unfence this broker: {}", unfenced.error().message()));
@@ -180,6 +198,9 @@ Task<void> BrokerServer::hand_over() {
 Task<void> BrokerServer::stop_coordinators() {
   co_await transactions_.stop_serving();
   co_await groups_.stop();
+  share_groups_.stop();
+  co_await share_state_.stop();
+  co_await share_coordinator_.stop_serving();
 }
 
 Task<void> BrokerServer::stop() {
@@ -187,6 +208,9 @@ Task<void> BrokerServer::stop() {
   shared_.publisher.stop();
   if (has_loaded_) co_await replicas_.stop();
   co_await transactions_.close();
+  co_await share_groups_.close();
+  co_await share_state_.close();
+  co_await share_coordinator_.close();
 }
 
 Task<void> BrokerServer::mark_clean() {

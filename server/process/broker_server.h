@@ -18,7 +18,10 @@
 #include "server/request/controller_channel.h"
 #include "server/request/producer_ids.h"
 #include "server/request/services.h"
+#include "server/share/share_coordinator.h"
+#include "server/share/share_group_service.h"
 #include "server/share/share_services.h"
+#include "server/share/share_state_client.h"
 #include "storage/disk/open_files.h"
 
 namespace muir::server {
@@ -62,6 +65,8 @@ class BrokerServer {
 
   ReplicaManagerEvents replica_events();
   TransactionCoordinator::Dependencies transaction_dependencies();
+  ShareStateClient::Dependencies share_state_dependencies();
+  NodeDialer make_dialer(Shard& shard, std::string_view purpose);
   void dir_failed(const Uuid& directory, bool is_last);
   Task<Result<void>> register_with_cluster(std::vector<Endpoint> advertised);
   Task<ConfigResult<>> load();
@@ -80,6 +85,9 @@ class BrokerServer {
   ProducerIds producer_ids_;
   TransactionCoordinator transactions_;
   AutoTopicCreation topic_creation_;
+  ShareCoordinator share_coordinator_;
+  ShareStateClient share_state_;
+  ShareGroupService share_groups_;
   ShareServices shares_;
   BrokerServices services_;
   bool has_loaded_ = false;  // True once the logs are loaded.

@@ -46,6 +46,17 @@ void describe_transaction_state_topic(const BrokerConfig& config, ConfigValues& 
   set(topic, "unclean.leader.election.enable", "false");
 }
 
+// It is not compacted: the share coordinator deletes the records that it no longer needs.
+void describe_share_state_topic(const BrokerConfig& config, ConfigValues& values, CreatableTopic& topic) {
+  topic.num_partitions = config.share_coordinator_state_topic_num_partitions;
+  topic.replication_factor = config.share_coordinator_state_topic_replication_factor;
+  set(topic, "compression.type", "producer");
+  set(topic, "cleanup.policy", "delete");
+  set(topic, "retention.ms", "-1");
+  set(topic, "min.insync.replicas", values.emplace_front(std::to_string(config.share_coordinator_state_topic_min_isr)));
+  set(topic, "segment.bytes", values.emplace_front(std::to_string(config.share_coordinator_state_topic_segment_bytes)));
+}
+
 }  // namespace
 
 Task<void> AutoTopicCreation::begin(std::vector<StoredTopic> topics, std::optional<RequestMutations> mutations) {
@@ -68,6 +79,10 @@ Task<void> AutoTopicCreation::create(std::vector<StoredTopic> topics, std::optio
     }
     if (name == kTransactionStateTopic) {
       describe_transaction_state_topic(config, values, topic);
+      continue;
+    }
+    if (name.name == "__share_group_state") {
+      describe_share_state_topic(config, values, topic);
       continue;
     }
     topic.num_partitions = explicit_or(config, "num.partitions", config.num_partitions, -1);

@@ -3,6 +3,7 @@
 namespace muir::server {
 
 class ShareCoordinator;
+class ShareGroupService;
 class SharePartitions;
 class ShareStateClient;
 
@@ -11,6 +12,7 @@ struct ShareServices {
   ShareCoordinator* coordinator = nullptr;
   ShareStateClient* state = nullptr;
   SharePartitions* partitions = nullptr;
+  ShareGroupService* groups = nullptr;
 };
 
 }  // namespace muir::server

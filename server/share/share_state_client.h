@@ -5,7 +5,7 @@
 #include <memory>
 #include <vector>
 
-#include "server/coordinator/share_state/share_state.h"
+#include "server/coordinator/share_state/share_state_command.h"
 #include "server/metadata/metadata_subscriber.h"
 #include "wire/base/task.h"
 
@@ -20,7 +20,7 @@ struct BrokerConfig;
 // Reads and writes the state of share partitions at their share coordinators, on this broker or another one.  Calls
 // that run at the same time share requests.  It creates __share_group_state if that does not exist.
 //
-// An operation is repeated for about half a minute while its coordinator is missing, moving, loading or unreachable.
+// An operation is repeated for 25 seconds while its coordinator is missing, moving, loading or unreachable.
 // It then fails with COORDINATOR_NOT_AVAILABLE, NOT_COORDINATOR, COORDINATOR_LOAD_IN_PROGRESS or NETWORK_EXCEPTION, and
 // may have taken effect.  Every operation fails with UNKNOWN_TOPIC_OR_PARTITION if the partition does not exist.
 //
@@ -34,7 +34,7 @@ class ShareStateClient final : public MetadataSubscriber {
     const MetadataCache& metadata;
     ShareCoordinator& local;
     std::function<NodeDialer(Shard&)> make_dialer;
-    std::function<void()> create_topic;  // Called on the first shard.  Starts the creation of __share_group_state.
+    std::function<Task<void>()> create_topic;  // Called on the first shard.  Begins to create __share_group_state.
   };
 
   ShareStateClient(const BrokerConfig& config, Dependencies dependencies);
@@ -56,6 +56,9 @@ class ShareStateClient final : public MetadataSubscriber {
 
   // Deletes the state.  Succeeds if there is none.
   Task<ShareStateResult> remove(SharePartitionKey key);
+
+  // Runs many operations within the time limit of one, and sets their results.
+  Task<void> run_all(std::vector<ShareStateCommand>& commands);
 
   // Fails the requests in progress to brokers that were fenced.
   Task<void> apply(MetadataImagePtr image, const MetadataChanges& changes) override;

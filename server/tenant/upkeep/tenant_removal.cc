@@ -7,6 +7,8 @@
 #include "server/request/controller_channel.h"
 #include "server/runtime/log.h"
 #include "server/runtime/log_rate_limiter.h"
+#include "server/share/share_coordinator.h"
+#include "server/share/share_services.h"
 #include "server/tenant/owned_topics.h"
 
 namespace muir::server {
@@ -112,7 +114,9 @@ Task<void> remove_from_metadata(ControllerChannel& controller, MetadataImagePtr 
 Task<bool> sweep_coordinators(BrokerServices& broker, MetadataImagePtr image, std::string prefix) {
   const bool has_no_transactions = co_await sweep_transactions(broker.transactions, image, prefix);
   const bool has_no_groups = co_await sweep_groups(broker.groups, image, prefix);
-  co_return has_no_transactions&& has_no_groups;
+  const auto is_owned = [&prefix](const SharePartitionKey& key) { return key.group_id.starts_with(prefix); };
+  const bool has_no_share_state = co_await broker.shares.coordinator->remove_if(is_owned);
+  co_return (has_no_transactions && has_no_groups && has_no_share_state);
 }
 
 }  // namespace muir::server

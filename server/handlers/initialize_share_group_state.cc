@@ -1,0 +1,17 @@
+#include "server/request/serve.h"
+#include "server/share/serve_share_state.h"
+#include "wire/schema/initialize_share_group_state_request.h"
+#include "wire/schema/initialize_share_group_state_response.h"
+
+namespace muir::server {
+
+// InitializeShareGroupState (API key 83): a group coordinator creates or resets the state of share partitions.  Version
+// 0.
+Task<wire::InitializeShareGroupStateResponse> handle(RequestContext& ctx,
+                                                     const wire::InitializeShareGroupStateRequest& request) {
+  return serve_share_state<wire::InitializeShareGroupStateResponse>(ctx, ShareStateOperation::initialize, request);
+}
+
+Api initialize_share_group_state_api() { return make_api<handle>(Listeners::broker); }
+
+}  // namespace muir::server

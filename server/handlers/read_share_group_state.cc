@@ -1,0 +1,16 @@
+#include "server/request/serve.h"
+#include "server/share/serve_share_state.h"
+#include "wire/schema/read_share_group_state_request.h"
+#include "wire/schema/read_share_group_state_response.h"
+
+namespace muir::server {
+
+// ReadShareGroupState (API key 84): a leader loads the state of share partitions, and fences earlier leaders.  Version
+// 0.
+Task<wire::ReadShareGroupStateResponse> handle(RequestContext& ctx, const wire::ReadShareGroupStateRequest& request) {
+  return serve_share_state<wire::ReadShareGroupStateResponse>(ctx, ShareStateOperation::read, request);
+}
+
+Api read_share_group_state_api() { return make_api<handle>(Listeners::broker); }
+
+}  // namespace muir::server

@@ -1,0 +1,17 @@
+#include "server/request/serve.h"
+#include "server/share/serve_share_state.h"
+#include "wire/schema/read_share_group_state_summary_request.h"
+#include "wire/schema/read_share_group_state_summary_response.h"
+
+namespace muir::server {
+
+// ReadShareGroupStateSummary (API key 87): returns the start offsets of share partitions.  Versions 0-1; the count of
+// finished records since 1 (KIP-1226).
+Task<wire::ReadShareGroupStateSummaryResponse> handle(RequestContext& ctx,
+                                                      const wire::ReadShareGroupStateSummaryRequest& request) {
+  return serve_share_state<wire::ReadShareGroupStateSummaryResponse>(ctx, ShareStateOperation::read_summary, request);
+}
+
+Api read_share_group_state_summary_api() { return make_api<handle>(Listeners::broker); }
+
+}  // namespace muir::server

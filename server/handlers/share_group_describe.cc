@@ -1,0 +1,95 @@
+#include "server/metadata/metadata_image.h"
+#include "server/request/serve.h"
+#include "server/request/services.h"
+#include "server/share/share_group_service.h"
+#include "server/share/share_services.h"
+#include "wire/schema/share_group_describe_request.h"
+#include "wire/schema/share_group_describe_response.h"
+
+namespace muir::server {
+namespace {
+
+using wire::ErrorCode;
+using Response = wire::ShareGroupDescribeResponse;
+using Described = Response::DescribedGroup;
+
+Described refuse(std::string_view group_id, ErrorCode error, std::optional<std::string_view> message = std::nullopt) {
+  Described group;
+  group.group_id = group_id;
+  group.error_code = error;
+  group.error_message = message;
+  return group;
+}
+
+// Returns false if the client may not describe one of the member's assigned topics.
+bool add_member(RequestContext& ctx, std::string_view id, const ShareMember& member, Described& group) {
+  auto& shown = group.members.emplace_back();
+  shown.member_id = id;
+  shown.rack_id = member.metadata.rack_id;
+  shown.member_epoch = member.assignment.epoch;
+  shown.client_id = member.metadata.client_id;
+  shown.client_host = member.metadata.client_host;
+  shown.subscribed_topic_names.assign(member.metadata.topics.begin(), member.metadata.topics.end());
+  for (const auto& [topic_id, partitions] : member.assignment.partitions) {
+    const TopicImage* const topic = ctx.find_topic(topic_id);
+    if (topic == nullptr) continue;
+    if (!ctx.may_topic(auth::Operation::DESCRIBE, topic->name)) return false;
+    auto& assigned = shown.assignment.topic_partitions.emplace_back();
+    assigned.topic_id = topic_id;
+    assigned.topic_name = topic->name.name;
+    assigned.partitions.assign(partitions.begin(), partitions.end());
+  }
+  return true;
+}
+
+Task<Described> describe(RequestContext& ctx, std::string_view group_id, bool with_operations) {
+  if (group_id.empty()) co_return refuse(group_id, ErrorCode::INVALID_GROUP_ID);
+  const auto found = std::make_shared<ShareGroupDescription>();
+  *found = co_await ctx.services().broker().shares.groups->describe(group_id);
+  ctx.keep_alive(found);
+  if (found->error.failed()) co_return refuse(group_id, found->error.code, found->error.message);
+  Described group;
+  group.group_id = group_id;
+  group.group_state = found->group.state();
+  group.group_epoch = found->group.epoch;
+  group.assignment_epoch = found->group.assignment_epoch;
+  group.assignor_name = "simple";
+  for (const auto& [id, member] : found->group.members) {
+    if (ctx.budget.is_spent(1 + member.assignment.partitions.size())) co_await ctx.budget.next();
+    if (!add_member(ctx, id, member, group)) {
+      co_return refuse(group_id, ErrorCode::TOPIC_AUTHORIZATION_FAILED,
+                       "The group has described topic(s) that the client is not authorized to describe.");
+    }
+  }
+  if (with_operations) group.authorized_operations = ctx.authorized_operations({auth::ResourceType::GROUP, group_id});
+  co_return group;
+}
+
+}  // namespace
+
+// ShareGroupDescribe (API key 77): returns the epochs, members and assignments of share groups (KIP-932).  Version 1.
+Task<Response> handle(RequestContext& ctx, const wire::ShareGroupDescribeRequest& request) {
+  Response response;
+  std::vector<std::string_view> authorized;
+  for (const std::string_view group_id : request.group_ids) {
+    if (ctx.budget.is_spent(1)) co_await ctx.budget.next();
+    if (!has_share_groups(ctx.image())) {
+      response.groups.push_back(refuse(group_id, ErrorCode::UNSUPPORTED_VERSION));
+    } else if (!ctx.may_group(auth::Operation::DESCRIBE, StoredGroupView(group_id))) {
+      response.groups.push_back(refuse(group_id, ErrorCode::GROUP_AUTHORIZATION_FAILED));
+    } else {
+      authorized.push_back(group_id);
+    }
+  }
+  constexpr std::size_t kDescriptionMicroseconds = 4;
+  for (const std::string_view group_id : authorized) {
+    if (ctx.budget.is_spent(kDescriptionMicroseconds)) co_await ctx.budget.next();
+    Described group = co_await describe(ctx, group_id, request.include_authorized_operations);
+    response.groups.push_back(std::move(group));
+  }
+  co_return response;
+}
+
+Api share_group_describe_api() { return make_api<handle>(Listeners::broker); }
+
+}  // namespace muir::server

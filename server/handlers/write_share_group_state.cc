@@ -1,0 +1,16 @@
+#include "server/request/serve.h"
+#include "server/share/serve_share_state.h"
+#include "wire/schema/write_share_group_state_request.h"
+#include "wire/schema/write_share_group_state_response.h"
+
+namespace muir::server {
+
+// WriteShareGroupState (API key 85): a leader stores changes of share partitions.  Versions 0-1; the count of finished
+// records since 1 (KIP-1226).
+Task<wire::WriteShareGroupStateResponse> handle(RequestContext& ctx, const wire::WriteShareGroupStateRequest& request) {
+  return serve_share_state<wire::WriteShareGroupStateResponse>(ctx, ShareStateOperation::write, request);
+}
+
+Api write_share_group_state_api() { return make_api<handle>(Listeners::broker); }
+
+}  // namespace muir::server
