@@ -162,7 +162,8 @@ class RandomGroup {
 
   void add_member() {
     TestMember& member = members_.emplace_back("m" + std::to_string(++joins_), "p" + std::to_string(random_.below(3)));
-    if (random_.below(3) == 0) member.instance_id = "i" + std::to_string(random_.below(2));
+    // A static member returns in the same process: it gets its tasks back whatever else runs there.
+    if (random_.below(3) == 0) member.instance_id = "instance-of-" + member.process_id;
     beat(member, false);
   }
 

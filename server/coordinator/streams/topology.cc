@@ -44,6 +44,7 @@ MaybeRefusal check_size(const RequestedTopology& topology) {
               one.state_changelog_topics.size();
     for (const auto& group : one.copartition_groups) {
       topics += std::max<std::size_t>(1, group.source_topics.size() + group.repartition_source_topics.size());
+      topics += group.source_topic_regex.size();
     }
     for (const auto& topic : one.repartition_source_topics) configs += topic.topic_configs.size();
     for (const auto& topic : one.state_changelog_topics) configs += topic.topic_configs.size();
