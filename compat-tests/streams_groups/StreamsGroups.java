@@ -1,6 +1,8 @@
 package muir.compat;
 
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -17,6 +19,7 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.serialization.StringDeserializer;
+import org.apache.kafka.streams.CloseOptions.GroupMembershipOperation;
 import org.apache.kafka.streams.StreamsBuilder;
 import org.apache.kafka.streams.Topology;
 import org.apache.kafka.streams.kstream.JoinWindows;
@@ -46,6 +49,7 @@ public final class StreamsGroups {
             }
             checks.add("streams: kafka-streams-groups", groups::tool);
             checks.add("both: an application changes its protocol and keeps its offsets", groups::changeProtocol);
+            checks.add("turn: a static member continues in the group that another broker has written", groups::takeTurn);
             failed = checks.run(Pattern.compile(arguments.length > 0 ? arguments[0] : ""));
         }
         System.out.flush();
@@ -54,8 +58,10 @@ public final class StreamsGroups {
 
     /** Has two stateless and two stateful tasks. */
     private Topology wordCount(String application) throws Exception {
-        target.create(application + "-in", PARTITIONS, Map.of());
-        target.create(application + "-out", 1, Map.of());
+        if (!target.admin.listTopics().names().get().contains(application + "-in")) {
+            target.create(application + "-in", PARTITIONS, Map.of());
+            target.create(application + "-out", 1, Map.of());
+        }
         var builder = new StreamsBuilder();
         builder.<String, String>stream(application + "-in")
             .flatMapValues(line -> List.of(line.split(" ")))
@@ -112,7 +118,7 @@ public final class StreamsGroups {
             first.await("the endpoints that have the store", 2, () -> first.streams.streamsMetadataForStore("counts").size());
             send(application + "-in", Map.of("1", "to be or not to be", "2", "be quick"));
             awaitOutput(first, application, Map.of("to", "2", "be", "3", "or", "1", "not", "1", "quick", "1"));
-            first.stop();
+            first.stop(GroupMembershipOperation.LEAVE_GROUP);
             second.await("the tasks", "4+0", second::tasks);
             send(application + "-in", Map.of("3", "to be or not quick"));
             awaitOutput(second, application, Map.of("to", "3", "be", "4", "or", "2", "not", "2", "quick", "2"));
@@ -156,6 +162,35 @@ public final class StreamsGroups {
             }
             Checks.expectEqual(committed(application), (long) count, "the committed offsets");
         }
+    }
+
+    /** Returns what the records of a group with one member contain. */
+    private String describe(String application) throws Exception {
+        var group = target.admin.describeStreamsGroups(List.of(application)).all().get().get(application);
+        var member = group.members().iterator().next();
+        return List.of(group.groupEpoch(), group.targetAssignmentEpoch(), group.subtopologies().size(), group.members().size(),
+            member.memberId(), member.memberEpoch(), member.instanceId(), member.processId(), member.userEndpoint(),
+            member.assignment(), member.targetAssignment()).toString();
+    }
+
+    /** Runs once for each broker that is started on the same directory.  Each turn counts the word once more. */
+    private void takeTurn() throws Exception {
+        String application = "turns";
+        Path lastSeen = target.data.resolveSibling("group.txt");
+        long count = 1;
+        if (Files.exists(lastSeen)) {
+            Checks.expectEqual(describe(application), Files.readString(lastSeen), "the loaded group");
+            count += committed(application);
+            Checks.expect(count > 1, "the committed offsets are lost");
+        }
+        Map<String, String> settings = Map.of("group.instance.id", "one", "application.server", "localhost:1");
+        try (var instance = new StreamsInstance(target, application, "streams", wordCount(application), settings)) {
+            instance.await("the tasks", "4+0", instance::tasks);
+            send(application + "-in", Map.of("1", "word"));
+            awaitOutput(instance, application, Map.of("word", Long.toString(count)));
+            instance.stop(GroupMembershipOperation.REMAIN_IN_GROUP);
+        }
+        Files.writeString(lastSeen, describe(application));
     }
 
     private Tool.Outcome run(String arguments) throws Exception {

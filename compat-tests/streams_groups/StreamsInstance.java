@@ -64,14 +64,14 @@ final class StreamsInstance implements AutoCloseable {
         }
     }
 
-    /** Leaves the group. */
-    void stop() {
-        var options = CloseOptions.groupMembershipOperation(CloseOptions.GroupMembershipOperation.LEAVE_GROUP);
+    /** Does nothing if the instance has stopped. */
+    void stop(CloseOptions.GroupMembershipOperation operation) {
+        var options = CloseOptions.groupMembershipOperation(operation);
         Checks.expect(streams.close(options.withTimeout(PATIENCE)), "the application did not stop");
     }
 
     @Override
     public void close() {
-        stop();
+        stop(CloseOptions.GroupMembershipOperation.LEAVE_GROUP);
     }
 }

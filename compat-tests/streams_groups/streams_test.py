@@ -2,6 +2,7 @@
 """streams_test.py [PATTERN]: Kafka Streams with both group protocols, and kafka-streams-groups, against a new broker.
 
 PATTERN selects checks of StreamsGroups.java by their names.  With BROKER_KIND=kafka they run against Apache Kafka.
+Without a pattern, or with ^turn, Apache Kafka then continues a group on the same directory, and hands it back.
 """
 
 import os
@@ -14,11 +15,12 @@ HERE = pathlib.Path(__file__).resolve().parent
 COMPAT = HERE.parent
 sys.path[:0] = [str(COMPAT / "lib"), str(COMPAT / "suites")]
 
-from broker_process import Broker, die_with_parent  # noqa: E402
+from broker_process import Broker, default_kind, die_with_parent  # noqa: E402
 from java_jars import SMOKE, jars, java  # noqa: E402
 from test_cache import made_once, step  # noqa: E402
 
 SECONDS_MAX = 900
+TURN = "^turn"
 SETTINGS = {
     "offsets.topic.num.partitions": "3", "transaction.state.log.num.partitions": "3",
     "group.initial.rebalance.delay.ms": "0", "group.streams.initial.rebalance.delay.ms": "200",
@@ -38,15 +40,24 @@ def classes() -> pathlib.Path:
     return compiled
 
 
-def main() -> int:
-    command = java(SMOKE, "muir.compat.StreamsGroups", *sys.argv[1:], path=(classes(),))
-    with tempfile.TemporaryDirectory(prefix="streams-groups-") as folder, Broker(folder, settings=SETTINGS) as broker:
+def run_checks(folder: str, kind: str, pattern: str) -> bool:
+    command = java(SMOKE, "muir.compat.StreamsGroups", pattern, path=(classes(),))
+    print(f"-- {kind}", flush=True)
+    with Broker(folder, kind, SETTINGS) as broker:
         environment = {**os.environ, "MUIR_BOOTSTRAP": broker.address, "MUIR_DATA": str(broker.data)}
-        status = subprocess.run(command, env=environment, timeout=SECONDS_MAX, preexec_fn=die_with_parent,
-                                check=False).returncode
-        if status != 0:
+        done = subprocess.run(command, env=environment, timeout=SECONDS_MAX, preexec_fn=die_with_parent, check=False)
+        if done.returncode != 0:
             print(f"-- the end of the broker's log\n{broker.log_tail()}")
-    return status
+    return done.returncode == 0
+
+
+def main() -> int:
+    pattern = sys.argv[1] if len(sys.argv) > 1 else ""
+    with tempfile.TemporaryDirectory(prefix="streams-groups-") as folder:
+        has_passed = run_checks(folder, default_kind(), pattern)
+        if has_passed and pattern in ("", TURN):
+            has_passed = all(run_checks(folder, kind, TURN) for kind in ("kafka", default_kind()))
+    return 0 if has_passed else 1
 
 
 if __name__ == "__main__":
