@@ -64,6 +64,8 @@ muir_library(server DEPENDS wire/base wire/codec wire/record storage/log server/
 muir_library(server/coordinator/state_machine DEPENDS wire/base wire/codec)
 muir_library(server/coordinator/group DEPENDS wire/base wire/codec wire/schema server/coordinator/state_machine)
 muir_library(server/coordinator/group_cluster DEPENDS wire/base server/config server/metadata)
+muir_library(server/coordinator/consumer DEPENDS wire/base wire/codec wire/schema server/config server/metadata
+             server/coordinator/state_machine server/coordinator/group server/coordinator/group_cluster PRIVATE_LINK RE2)
 muir_library(server/coordinator/streams DEPENDS wire/base wire/codec wire/schema server/config server/metadata
              server/coordinator/state_machine server/coordinator/group server/coordinator/group_cluster)
 muir_library(server/coordinator/share_state DEPENDS wire/base wire/codec wire/schema server/coordinator/state_machine)
@@ -72,7 +74,7 @@ muir_library(server/coordinator/share_group DEPENDS wire/base wire/schema server
              server/coordinator/share_state)
 muir_library(server/coordinator/transaction DEPENDS wire/base wire/codec wire/schema server/coordinator/state_machine)
 muir_library(server/coordinator DEPENDS wire/base wire/codec wire/schema wire/record storage/log server/runtime server/config
-             server/coordinator/streams
+             server/coordinator/consumer server/coordinator/streams
              server/transport server/metadata server/replica server server/coordinator/state_machine server/coordinator/group
              server/coordinator/transaction server/coordinator/share_group server/coordinator/group_cluster)
 muir_library(server/tenant/store DEPENDS wire/base wire/codec wire/schema wire/record auth/sasl server/runtime server/config
@@ -95,7 +97,7 @@ muir_library(server/net DEPENDS wire/base wire/codec wire/schema auth/tls server
 muir_handlers(server/handlers DEPENDS wire/codec wire/schema wire/record storage/disk storage/log server/runtime server/config
               server/metadata server/quota server/quorum server/controller server/replica server/fetching server server/coordinator
               server/coordinator/requests server/tenant server/request server/login server/net
-              server/coordinator/streams
+              server/coordinator/consumer server/coordinator/streams
               server/share
               TEST_DEPENDS auth/acl server/transport server/audit)
 muir_library(server/tenant/handlers DEPENDS wire/base wire/codec wire/schema server/runtime server/metadata server/tenant

@@ -1,5 +1,6 @@
 #include "server/coordinator/group_coordinator.h"
 
+#include "server/coordinator/consumer/consumer_groups.h"
 #include "server/coordinator/share_group/share_groups.h"
 #include "server/coordinator/streams/streams_groups.h"
 #include "server/runtime/log.h"
@@ -24,6 +25,7 @@ Task<void> delete_offsets_in(StateMachinePartition& partition, const Uuid& topic
 
 std::unique_ptr<GroupMachine> make_machine(const GroupSettings& settings, const GroupCluster& cluster) {
   auto machine = std::make_unique<GroupMachine>(settings, Uuid::random);
+  machine->add_kind(std::make_unique<consumer::ConsumerGroups>(*machine, cluster, Uuid::random));
   machine->add_kind(std::make_unique<streams::StreamsGroups>(*machine, cluster));
   machine->add_kind(std::make_unique<ShareGroups>(*machine, cluster));
   return machine;

@@ -30,16 +30,21 @@ void fill(RequestContext& ctx, GroupDescription described, Described& group) {
   }
 }
 
-// The state of a missing group is Dead.  Newer versions also return GROUP_ID_NOT_FOUND.
-void fill_missing(RequestContext& ctx, StoredGroupView id, Described& group) {
+// The state of a missing group, or of a group of another type, is Dead.  Newer versions also return GROUP_ID_NOT_FOUND.
+void fill_missing(RequestContext& ctx, StoredGroupView id, bool has_other_type, Described& group) {
   group.group_state = "Dead";
   if (ctx.api_version < kFirstWithGroupIdNotFound) return;
   group.error_code = ErrorCode::GROUP_ID_NOT_FOUND;
-  group.error_message = ctx.keep("Group " + std::string(id.id) + " not found.");
+  group.error_message =
+      ctx.keep("Group " + std::string(id.id) + (has_other_type ? " is not a classic group." : " not found."));
 }
 
 Task<void> describe(RequestContext& ctx, StoredGroupView id, bool with_operations, Described& group) {
-  auto decide = [&](GroupMachine& machine, Moment, Effects&) { return machine.describe(id.id); };
+  bool has_other_type = false;
+  auto decide = [&](GroupMachine& machine, Moment, Effects&) {
+    has_other_type = machine.kind_of(id.id) != nullptr;
+    return machine.describe(id.id);
+  };
   const MetadataImagePtr image = ctx.services().metadata.image();
   auto found = co_await ctx.services().broker().groups.execute(image, id.id, decide);
   if (found.error != ErrorCode::NONE) {
@@ -47,7 +52,7 @@ Task<void> describe(RequestContext& ctx, StoredGroupView id, bool with_operation
   } else if (found.value) {
     fill(ctx, std::move(*found.value), group);
   } else {
-    fill_missing(ctx, id, group);
+    fill_missing(ctx, id, has_other_type, group);
   }
   if (with_operations && group.error_code == ErrorCode::NONE) {
     group.authorized_operations = ctx.authorized_operations({auth::ResourceType::GROUP, id.id});

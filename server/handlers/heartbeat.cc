@@ -1,3 +1,4 @@
+#include "server/coordinator/consumer/classic_members.h"
 #include "server/coordinator/group_coordinator.h"
 #include "server/metadata/metadata_cache.h"
 #include "server/request/serve.h"
@@ -9,7 +10,8 @@ namespace muir::server {
 
 using wire::ErrorCode;
 
-// Heartbeat (API key 12): keeps a member of a classic group alive.  Versions 0-4; static members since 3 (KIP-345).
+// Heartbeat (API key 12): keeps a member of the classic protocol alive.  Versions 0-4; static members since 3
+// (KIP-345).
 Task<wire::HeartbeatResponse> handle(RequestContext& ctx, const wire::HeartbeatRequest& request) {
   wire::HeartbeatResponse response;
   const StoredGroupView group(request.group_id);
@@ -23,6 +25,10 @@ Task<wire::HeartbeatResponse> handle(RequestContext& ctx, const wire::HeartbeatR
   }
   auto decide = [&](GroupMachine& machine, Moment now, Effects&) {
     const MemberIdentity member{request.member_id, request.group_instance_id};
+    auto& consumers = machine.kind<consumer::ConsumerGroups>();
+    if (const auto* mixed = consumers.find(group.id)) {
+      return consumer::classic_heartbeat(consumers, *mixed, member, request.generation_id, now);
+    }
     return machine.groups().heartbeat(group.id, member, request.generation_id, now);
   };
   const MetadataImagePtr image = ctx.services().metadata.image();

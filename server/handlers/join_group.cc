@@ -1,3 +1,4 @@
+#include "server/coordinator/consumer/classic_members.h"
 #include "server/coordinator/group_coordinator.h"
 #include "server/metadata/metadata_cache.h"
 #include "server/request/serve.h"
@@ -65,7 +66,8 @@ Response refuse(RequestContext& ctx, ErrorCode error, std::string_view member_id
 
 }  // namespace
 
-// JoinGroup (API key 11): adds a member to a classic group, and responds when all members have joined.  Versions 0-9.
+// JoinGroup (API key 11): adds a member of the classic protocol to a group.  In a classic group it responds when all
+// members have joined.  Versions 0-9.
 Task<Response> handle(RequestContext& ctx, const wire::JoinGroupRequest& request) {
   GroupCoordinator& groups = ctx.services().broker().groups;
   const StoredGroupView group(request.group_id);
@@ -78,7 +80,7 @@ Task<Response> handle(RequestContext& ctx, const wire::JoinGroupRequest& request
   }
   JoinCommand command = command_of(ctx, request);
   auto decide = [&command](GroupMachine& machine, JoinReply reply, Moment now, Effects& effects) {
-    machine.groups().join(std::move(command), std::move(reply), now, effects);
+    consumer::join_group(machine, std::move(command), std::move(reply), now, effects);
   };
   const MetadataImagePtr image = ctx.services().metadata.image();
   auto joined = co_await groups.execute_and_wait<JoinResult>(image, group.id, decide);

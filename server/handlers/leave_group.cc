@@ -1,3 +1,4 @@
+#include "server/coordinator/consumer/classic_members.h"
 #include "server/coordinator/group_coordinator.h"
 #include "server/metadata/metadata_cache.h"
 #include "server/request/serve.h"
@@ -28,13 +29,18 @@ Response refuse(ErrorCode error) {
 
 }  // namespace
 
-// LeaveGroup (API key 13): removes members from a classic group, for themselves or for an administrator.  Versions 0-5.
+// LeaveGroup (API key 13): removes members from a classic or consumer group, for themselves or for an administrator.
+// Versions 0-5.
 Task<Response> handle(RequestContext& ctx, const wire::LeaveGroupRequest& request) {
   const StoredGroupView group(request.group_id);
   if (!ctx.may_group(auth::Operation::READ, group)) co_return refuse(ErrorCode::GROUP_AUTHORIZATION_FAILED);
   if (group.id.empty()) co_return refuse(ErrorCode::INVALID_GROUP_ID);
   const std::vector<MemberIdentity> members = members_of(ctx, request);
   auto decide = [&](GroupMachine& machine, Moment now, Effects& effects) {
+    auto& consumers = machine.kind<consumer::ConsumerGroups>();
+    if (const auto* found = consumers.find(group.id)) {
+      return std::optional(consumer::leave_group(consumers, *found, members, now, effects));
+    }
     return machine.groups().leave(group.id, members, now, effects);
   };
   const MetadataImagePtr image = ctx.services().metadata.image();

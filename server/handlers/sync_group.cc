@@ -1,3 +1,4 @@
+#include "server/coordinator/consumer/classic_members.h"
 #include "server/coordinator/group_coordinator.h"
 #include "server/metadata/metadata_cache.h"
 #include "server/request/serve.h"
@@ -50,7 +51,11 @@ Task<Response> handle(RequestContext& ctx, const wire::SyncGroupRequest& request
   if (!ctx.may_group(auth::Operation::READ, group)) co_return refuse(ErrorCode::GROUP_AUTHORIZATION_FAILED);
   if (group.id.empty()) co_return refuse(ErrorCode::INVALID_GROUP_ID);
   SyncCommand command = command_of(request);
-  auto decide = [&command](GroupMachine& machine, SyncReply reply, Moment, Effects& effects) {
+  auto decide = [&command](GroupMachine& machine, SyncReply reply, Moment now, Effects& effects) {
+    auto& consumers = machine.kind<consumer::ConsumerGroups>();
+    if (const auto* mixed = consumers.find(command.group_id)) {
+      return consumer::sync_group(consumers, *mixed, command, std::move(reply), now, effects);
+    }
     machine.groups().sync(std::move(command), std::move(reply), effects);
   };
   const MetadataImagePtr image = ctx.services().metadata.image();

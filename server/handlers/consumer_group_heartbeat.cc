@@ -1,0 +1,93 @@
+#include "server/coordinator/consumer/heartbeats.h"
+#include "server/coordinator/consumer/topic_regex.h"
+#include "server/coordinator/group_coordinator.h"
+#include "server/metadata/metadata_cache.h"
+#include "server/request/serve.h"
+#include "server/request/services.h"
+#include "wire/schema/consumer_group_heartbeat_request.h"
+#include "wire/schema/consumer_group_heartbeat_response.h"
+
+namespace muir::server {
+namespace {
+
+using consumer::ConsumerGroups;
+using wire::ErrorCode;
+using Request = wire::ConsumerGroupHeartbeatRequest;
+using Response = wire::ConsumerGroupHeartbeatResponse;
+
+Response refuse(ErrorCode error) { return {.error_code = error}; }
+
+Response refuse(RequestContext& ctx, consumer::Refusal refusal) {
+  // A message repeats strings of the request, and may be too long for its field.
+  constexpr std::size_t kMessageBytesMax = 32'767;
+  if (refusal.message.size() > kMessageBytesMax) return refuse(refusal.error);
+  return {.error_code = refusal.error, .error_message = ctx.keep(std::move(refusal.message))};
+}
+
+Task<bool> may_describe(RequestContext& ctx, const std::vector<std::string_view>& topics) {
+  for (const std::string_view topic : topics) {
+    if (ctx.budget.is_spent(1)) co_await ctx.budget.next();
+    if (!ctx.may_topic(auth::Operation::DESCRIBE, StoredTopicView(topic))) co_return false;
+  }
+  co_return true;
+}
+
+// Finds the matching topics that the client may describe, and stores them in the group.  If that fails, a later
+// heartbeat tries again.
+Task<void> resolve(RequestContext& ctx, std::string_view group_id, consumer::RegexLookup lookup) {
+  const consumer::TopicRegex regex(lookup.regex);
+  consumer::TopicNames topics;
+  for (const auto& entry : lookup.image->topics.ids_by_name()) {
+    if (ctx.budget.is_spent(regex.cost())) co_await ctx.budget.next();
+    const StoredTopicView topic = entry.first.view();
+    if (ctx.owns(topic) && regex.matches(topic.name) && ctx.may_see_topic(auth::Operation::DESCRIBE, topic)) {
+      topics.emplace_back(topic.name);
+    }
+  }
+  auto decide = [&](GroupMachine& machine, Moment now, Effects& effects) {
+    consumer::store_matches(machine.kind<ConsumerGroups>(), group_id, lookup, std::move(topics), now, effects);
+    return true;
+  };
+  co_await ctx.services().broker().groups.execute(lookup.image, group_id, decide);
+}
+
+Response to_response(RequestContext& ctx, consumer::HeartbeatResult result) {
+  if (result.refusal) return refuse(ctx, std::move(*result.refusal));
+  Response response;
+  response.member_id = ctx.keep(std::move(result.member_id));
+  response.member_epoch = result.member_epoch;
+  response.heartbeat_interval_ms = static_cast<std::int32_t>(result.heartbeat_interval.count());
+  if (result.assignment) {
+    response.assignment = Response::Assignment{consumer::by_topic<Response::TopicPartitions>(*result.assignment)};
+  }
+  return response;
+}
+
+}  // namespace
+
+// ConsumerGroupHeartbeat (API key 68): joins, keeps alive or removes a member of a consumer group, and returns its
+// assignment (KIP-848).  Versions 0-1; regular expressions and ids that the client chooses since 1 (KIP-1082).
+Task<Response> handle(RequestContext& ctx, const Request& request) {
+  const MetadataImagePtr image = ctx.services().metadata.image();
+  if (!consumer::is_enabled(ctx.services().config, *image)) co_return refuse(ErrorCode::UNSUPPORTED_VERSION);
+  const StoredGroupView group(request.group_id);
+  if (!ctx.may_group(auth::Operation::READ, group)) co_return refuse(ErrorCode::GROUP_AUTHORIZATION_FAILED);
+  if (request.subscribed_topic_names) {
+    const bool may = co_await may_describe(ctx, *request.subscribed_topic_names);
+    if (!may) co_return refuse(ErrorCode::TOPIC_AUTHORIZATION_FAILED);
+  }
+  auto refusal = consumer::check_request(request, ctx.api_version, ctx.services().config);
+  if (refusal) co_return refuse(ctx, std::move(*refusal));
+  const std::string host = "/" + ctx.session().client_host;
+  auto decide = [&](GroupMachine& machine, Moment now, Effects& effects) {
+    return consumer::heartbeat(machine.kind<ConsumerGroups>(), request, {ctx.client_id, host}, now, effects);
+  };
+  auto beat = co_await ctx.services().broker().groups.execute(image, group.id, decide);
+  if (beat.value.lookup) co_await resolve(ctx, group.id, *beat.value.lookup);
+  if (beat.error != ErrorCode::NONE) co_return refuse(beat.error);
+  co_return to_response(ctx, std::move(beat.value));
+}
+
+Api consumer_group_heartbeat_api() { return make_api<handle>(Listeners::broker); }
+
+}  // namespace muir::server
