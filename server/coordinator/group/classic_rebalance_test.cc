@@ -14,6 +14,59 @@ std::string error_of(const ToldPtr<JoinResult>& response) {
   return response->is_waiting() ? "waits" : std::string(wire::name((*response)->error));
 }
 
+// KIP-429: a member revokes partitions after the first rebalance, and joins again so that they can be assigned.
+TEST(CooperativeRebalance, TakesTwoGenerationsInWhichMembersKeepCommitting) {
+  Harness harness;
+  const std::string owner = harness.make_stable({Harness::member("", {"cooperative-sticky"})}).front();
+  const auto commit = [&](std::int32_t generation) {
+    const CommitCommand::Topic topic{.name = "clicks", .partitions = {{}}};
+    return harness.commit({Harness::kGroup, {owner}, generation, true, false, 9, std::nullopt, {topic}}).error;
+  };
+  const std::string added = harness.come(Harness::member("", {"cooperative-sticky"})).first;
+  EXPECT_EQ(harness.heartbeat(owner, 1), ErrorCode::REBALANCE_IN_PROGRESS);
+  EXPECT_EQ(commit(1), ErrorCode::NONE);
+  EXPECT_EQ((*harness.join(Harness::member(owner, {"cooperative-sticky"})))->generation_id, 2);
+  harness.sync(harness.assign(owner, {owner}));
+  EXPECT_TRUE((*harness.sync(harness.assign(added)))->assignment->empty());
+  EXPECT_EQ(commit(2), ErrorCode::NONE);
+
+  const auto revoked = harness.join(Harness::member(owner, {"cooperative-sticky"}));
+  EXPECT_EQ(harness.heartbeat(added, 2), ErrorCode::REBALANCE_IN_PROGRESS);
+  harness.join(Harness::member(added, {"cooperative-sticky"}));
+  EXPECT_EQ((*revoked)->generation_id, 3);
+  harness.sync(harness.assign(owner, {owner, added}));
+  EXPECT_EQ(*(*harness.sync(harness.assign(added)))->assignment, Harness::bytes_of("of " + added));
+  EXPECT_EQ(commit(2), ErrorCode::ILLEGAL_GENERATION);
+}
+
+// KIP-429: the upgrade from an eager assignor takes two rolling restarts.
+TEST(CooperativeRebalance, IsChosenWhenTheLastMemberOffersIt) {
+  Harness harness;
+  const auto ids = harness.make_stable({Harness::member(), Harness::member()});
+  const auto rejoin = [&](const std::vector<std::string>& second) {
+    const auto first = harness.join(Harness::member(ids[0], {"cooperative-sticky", "range"}));
+    harness.join(Harness::member(ids[1], second));
+    harness.sync(harness.assign(ids[0]));
+    return (*first)->protocol_name;
+  };
+  EXPECT_EQ(rejoin({"range"}), "range");
+  EXPECT_EQ(rejoin({"cooperative-sticky", "range"}), "cooperative-sticky");
+}
+
+// KIP-345: every request of a replaced member is fenced.
+TEST(Fencing, RefusesEachRequestOfAReplacedStaticMember) {
+  Harness harness;
+  const std::string old = harness.make_stable({Harness::instance("i-1")}).front();
+  const std::string now = (*harness.join(Harness::instance("i-1")))->member_id;
+  SyncCommand sync = harness.assign(old);
+  sync.group_instance_id = "i-1";
+  EXPECT_EQ((*harness.sync(sync))->error, ErrorCode::FENCED_INSTANCE_ID);
+  EXPECT_EQ(harness.heartbeat(old, 1, "i-1"), ErrorCode::FENCED_INSTANCE_ID);
+  EXPECT_EQ(harness.commit({Harness::kGroup, {old, "i-1"}, 1}).error, ErrorCode::FENCED_INSTANCE_ID);
+  EXPECT_EQ(harness.leave({{old, "i-1"}})->front(), ErrorCode::FENCED_INSTANCE_ID);
+  EXPECT_EQ(harness.heartbeat(now, 1, "i-1"), ErrorCode::NONE);
+}
+
 TEST(Rebalance, RemovesADynamicMemberThatIsLate) {
   Harness harness;
   const auto ids = harness.make_stable(2);

@@ -46,6 +46,7 @@ class GroupTestHarness {
   // Starts a new coordinator that reads the log, as after a restart or on another broker.
   void start() {
     machine_ = std::make_unique<GroupMachine>(settings, [this] { return Uuid::from_halves(0, ++ids_); });
+    if (add_kinds) add_kinds(*machine_);
     for (std::size_t i = 0; i < log.size(); ++i) replay(i, false);
     run([this](Moment at, Effects& effects) { machine_->loaded(at, effects); });
   }
@@ -221,8 +222,9 @@ class GroupTestHarness {
 
   GroupSettings settings;
   std::vector<Entry> log;
+  std::function<void(GroupMachine&)> add_kinds;  // If set, start() calls it before the log is replayed.
 
- private:
+ protected:
   template <class Result>
   static std::function<void(Result)> reply_to(ToldPtr<Result> response) {
     return [response](Result result) {
@@ -231,6 +233,7 @@ class GroupTestHarness {
     };
   }
 
+ private:
   void move_to(Instant at) {
     now_.wall_ms += std::chrono::duration_cast<Milliseconds>(at - now_.instant).count();
     now_.instant = at;
