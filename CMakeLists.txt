@@ -85,6 +85,13 @@ muir_library(server/request DEPENDS wire/base wire/codec wire/schema wire/record
 muir_library(server/share DEPENDS wire/base wire/schema server/runtime server/config server/transport server/metadata
              server/replica server server/coordinator server/coordinator/share_state server/coordinator/share_group
              server/request)
+muir_library(server/share/in_flight DEPENDS wire/base wire/codec server/coordinator/share_state)
+muir_library(server/share/partitions DEPENDS wire/base wire/codec storage/disk storage/log server/runtime server/metadata
+             server/replica server/fetching server server/coordinator/group_cluster server/share/in_flight)
+muir_library(server/share/dead_letters DEPENDS wire/base wire/codec wire/schema wire/record server/runtime server/config
+             server/transport server/metadata server/tenant server/replica server server/request
+             server/coordinator/group_cluster server/share/in_flight)
+muir_library(server/share/requests DEPENDS server/metadata server/tenant server/request server/share server/share/partitions)
 muir_library(server/tenant/upkeep DEPENDS server/share wire/base server/runtime server/metadata server/replica server/coordinator
              server/coordinator/transaction server/tenant server/tenant/store server/audit server/request)
 muir_library(server/coordinator/requests DEPENDS wire/base storage/log server/metadata server/replica server
@@ -99,6 +106,7 @@ muir_handlers(server/handlers DEPENDS wire/codec wire/schema wire/record storage
               server/coordinator/requests server/tenant server/request server/login server/net
               server/coordinator/consumer server/coordinator/streams
               server/share
+              server/share/requests
               TEST_DEPENDS auth/acl server/transport server/audit)
 muir_library(server/tenant/handlers DEPENDS wire/base wire/codec wire/schema server/runtime server/metadata server/tenant
              server/request LINK server_handlers)
@@ -109,6 +117,7 @@ muir_library(server/proxy DEPENDS wire/base wire/codec wire/schema server/runtim
              server/metadata server/tenant server/quota server server/request server/login server/net
              server/proxy/access)
 muir_library(server/process DEPENDS wire/base wire/schema storage/disk storage/log auth/acl server/runtime server/transport
+             server/share/partitions server/share/dead_letters
              server/config server/metadata server/audit server/quota server/quorum server/controller server/replica server/fetching
              server/coordinator server/request server/login server/net server/handlers server/encryption
              server/tenant/upkeep server/tenant/handlers server/tenant server/share server/proxy

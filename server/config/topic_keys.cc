@@ -17,7 +17,7 @@ constexpr ConfigKey kTopicKeys[] = {
      honoured},
     {"compression.zstd.level", INT, "3", between(-131072, 22), MEDIUM, cluster_wide, honoured},
     {"delete.retention.ms", LONG, "86400000", at_least(0), MEDIUM, cluster_wide, honoured},
-    {"errors.deadletterqueue.group.enable", BOOLEAN, "false", any_value(), MEDIUM, cluster_wide, waiting},
+    {"errors.deadletterqueue.group.enable", BOOLEAN, "false", any_value(), MEDIUM, cluster_wide, honoured},
     {"file.delete.delay.ms", LONG, "60000", at_least(0), MEDIUM, cluster_wide, honoured},
     {"flush.messages", LONG, "9223372036854775807", at_least(1), MEDIUM, cluster_wide, honoured},
     {"flush.ms", LONG, "9223372036854775807", at_least(0), MEDIUM, cluster_wide, honoured},

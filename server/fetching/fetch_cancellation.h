@@ -15,6 +15,12 @@ class FetchCancellation {
   void cancel();
   bool is_cancelled() const { return is_cancelled_; }
 
+  // Makes cancel() end `wait`, which belongs to `shard`.
+  void attach(Shard& shard, std::shared_ptr<FetchWait> wait) {
+    shard_ = &shard;
+    wait_ = std::move(wait);
+  }
+
  private:
   friend class Fetcher;
   bool is_cancelled_ = false;

@@ -47,7 +47,7 @@ Task<FetchOutcome> Fetcher::fetch(FetchQuery query, FetchAdmission admission, To
 
   const auto wait = std::make_shared<FetchWait>(*shards[index]);
   if (cancellation && cancellation->is_cancelled()) co_return FetchOutcome{ReplicaErrc::fetch_cancelled, {}, {}};
-  if (cancellation) cancellation->shard_ = shards[index], cancellation->wait_ = wait;
+  if (cancellation) cancellation->attach(*shards[index], wait);
   auto outcome = co_await call(*shards[index], [&] { return run(query, admission, topic_name_of, index, wait); });
   if (cancellation) cancellation->wait_ = nullptr;
   co_return outcome;

@@ -389,6 +389,7 @@ Task<void> NetServer::ended(std::unique_ptr<Connection> connection, Error why) {
                     why == NetErrc::too_many_connections};
   if (session.heartbeats_of != kNoNode && options_.heartbeats_ended && !is_stopping_[kController])
     options_.heartbeats_ended(session.heartbeats_of, session.heartbeat_epoch);
+  if (options_.connection_ended) co_await options_.connection_ended(session.connection_id);
   log_debug("Connection closed", field("client", ended.ip), tenant_field(session), field("why", why.message()));
   connection.reset();
   const auto forget_it = [this, &ended] { return forget(ended); };

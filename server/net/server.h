@@ -43,6 +43,8 @@ class NetServer {
     ProxyProtocolConfig proxy_protocol;
     // Told, on the shard of the connection, that one with a broker's heartbeats has ended.  Null: nobody is told.
     std::function<void(NodeId broker, std::int64_t epoch)> heartbeats_ended;
+    // Called on the shard of a connection that has ended and has no request in progress.  May be empty.
+    std::function<Task<void>(std::uint64_t connection_id)> connection_ended;
 
     // `limits` is a separate parameter, because the host names in it must be resolved first.
     static Options from(const BrokerConfig& config, ConnectionLimits limits);

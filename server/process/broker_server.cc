@@ -7,6 +7,7 @@
 #include <sys/resource.h>
 
 #include "server/encryption/key_slots.h"
+#include "server/process/share_delivery.h"
 #include "server/process/stop_signals.h"
 #include "server/runtime/log.h"
 
@@ -77,6 +78,9 @@ BrokerServer::BrokerServer(SharedServer& shared, ControllerChannel& controller, 
   shared.publisher.subscribe(share_coordinator_);
   shared.publisher.subscribe(share_state_);
   shared.publisher.subscribe(share_groups_);
+  share_delivery_ =
+      std::make_unique<ShareDelivery>(shared, hosted_, group_cluster_, controller, shares_,
+                                      [this](Shard& shard) { return make_dialer(shard, "dead-letters"); });
 }
 
 BrokerServer::~BrokerServer() = default;
@@ -196,6 +200,7 @@ Task<void> BrokerServer::hand_over() {
 }
 
 Task<void> BrokerServer::stop_coordinators() {
+  co_await share_delivery_->stop();
   co_await transactions_.stop_serving();
   co_await groups_.stop();
   share_groups_.stop();
@@ -207,6 +212,7 @@ Task<void> BrokerServer::stop() {
   co_await topic_creation_.close();
   shared_.publisher.stop();
   if (has_loaded_) co_await replicas_.stop();
+  co_await share_delivery_->close();
   co_await transactions_.close();
   co_await share_groups_.close();
   co_await share_state_.close();

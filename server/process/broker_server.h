@@ -26,6 +26,8 @@
 
 namespace muir::server {
 
+class ShareDelivery;
+
 // The broker of a node: its partitions and coordinators, and its registration with the controller.
 // Owner: the Node.  All tasks run on the first shard.
 class BrokerServer {
@@ -89,6 +91,7 @@ class BrokerServer {
   ShareStateClient share_state_;
   ShareGroupService share_groups_;
   ShareServices shares_;
+  std::unique_ptr<ShareDelivery> share_delivery_;
   BrokerServices services_;
   bool has_loaded_ = false;  // True once the logs are loaded.
 };

@@ -4,6 +4,8 @@
 
 #include <fmt/format.h>
 
+#include "server/share/dead_letters/dead_letter_queue.h"
+#include "server/share/share_services.h"
 #include "server/tenant/handlers/tenant_apis.h"
 
 namespace muir::server {
@@ -35,6 +37,7 @@ BrokerTenants::BrokerTenants(SharedServer& shared, Services& services, std::vect
   services.tenants = &cache_;
   services.tenant_apis = &apis_;
   services.broker().tenant_store = &store_;
+  services.broker().shares.dead_letters->serve_tenants(cache_);
   upkeep_.emplace(services, std::move(configured));
 }
 

@@ -6,8 +6,11 @@
 #include <fmt/ranges.h>
 
 #include "server/config/sasl_kerberos.h"
+#include "server/request/services.h"
 #include "server/runtime/host_lookup.h"
 #include "server/runtime/log.h"
+#include "server/share/partitions/share_partitions.h"
+#include "server/share/share_services.h"
 
 namespace muir::server {
 namespace {
@@ -44,6 +47,10 @@ ConfigResult<> NodeListeners::open(Services& services) {
   }
   auto options = NetServer::Options::from(config, std::move(limits));
   options.heartbeats_ended = heartbeats_ended_;
+  if (services.broker_or_null != nullptr) {
+    SharePartitions* const shares = services.broker().shares.partitions;
+    options.connection_ended = [shares](std::uint64_t id) { return shares->connection_closed(id); };
+  }
   net_ = std::make_unique<NetServer>(services, shared_.shards, std::move(options));
   for (const Endpoint& endpoint : config.listeners) {
     const bool is_controller =

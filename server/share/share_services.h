@@ -2,6 +2,7 @@
 
 namespace muir::server {
 
+class DeadLetterQueue;
 class ShareCoordinator;
 class ShareGroupService;
 class SharePartitions;
@@ -13,6 +14,7 @@ struct ShareServices {
   ShareStateClient* state = nullptr;
   SharePartitions* partitions = nullptr;
   ShareGroupService* groups = nullptr;
+  DeadLetterQueue* dead_letters = nullptr;
 };
 
 }  // namespace muir::server
