@@ -87,7 +87,8 @@ muir_library(server/share DEPENDS wire/base wire/schema server/runtime server/co
              server/request)
 muir_library(server/share/in_flight DEPENDS wire/base wire/codec server/coordinator/share_state)
 muir_library(server/share/partitions DEPENDS wire/base wire/codec storage/disk storage/log server/runtime server/metadata
-             server/replica server/fetching server server/coordinator/group_cluster server/share/in_flight)
+             server/replica server/fetching server server/coordinator/group_cluster server/share/in_flight
+             TEST_DEPENDS wire/record)
 muir_library(server/share/dead_letters DEPENDS wire/base wire/codec wire/schema wire/record server/runtime server/config
              server/transport server/metadata server/tenant server/replica server server/request
              server/coordinator/group_cluster server/share/in_flight)

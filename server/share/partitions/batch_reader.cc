@@ -30,8 +30,16 @@ class AbortedBatches {
   std::unordered_set<ProducerId> producers_;   // Their current transaction is aborted.
 };
 
-// Reads the headers of the batches up to the one that reaches `end`.
-Task<Result<BatchesRead>> scan(PartitionRead read, Offset end) {
+// Returns the offsets of a batch from `from` on.  A compressed message of format 0 or 1, which has no leader epoch,
+// does not say where it begins.  Its earlier records must not be taken for removed ones.
+OffsetRange offsets_of(const storage::BatchHeader& batch, Offset from) {
+  constexpr int kCodecBits = 7;
+  const bool may_begin_earlier = batch.leader_epoch == kNoEpoch && (batch.attributes & kCodecBits) != 0;
+  return {may_begin_earlier ? from : std::max(batch.base_offset, from), batch.last_offset() + 1};
+}
+
+// Reads the headers of the batches up to the one that reaches the end of `wanted`.
+Task<Result<BatchesRead>> scan(PartitionRead read, OffsetRange wanted) {
   const storage::FileSlice& slice = read.records;
   BatchesRead result{{}, {slice.position}, slice.file};
   if (slice.size_bytes == 0) co_return result;
@@ -39,13 +47,13 @@ Task<Result<BatchesRead>> scan(PartitionRead read, Offset end) {
   storage::BatchScanner scanner(slice.file, static_cast<std::uint32_t>(slice.position),
                                 static_cast<std::uint32_t>(slice.position + slice.size_bytes), kChunkBytes);
   TurnBudget budget;
-  for (Offset reached{0}; reached < end;) {
+  for (Offset reached = wanted.first; reached < wanted.end;) {
     if (budget.is_spent(1)) co_await budget.next();
     const auto batch = co_await scanner.next();
     if (!batch) co_return batch.error();
     if (!*batch) break;
     const storage::BatchHeader& header = (*batch)->header;
-    const OffsetRange offsets{std::max(header.base_offset, reached), header.last_offset() + 1};
+    const OffsetRange offsets = offsets_of(header, reached);
     if (offsets.size() <= 0) break;
     result.batches.push_back({offsets, aborted.is_aborted(header)});
     result.positions.push_back((*batch)->end_position());
@@ -78,7 +86,7 @@ Task<Result<BatchesRead>> BatchReader::read(Partition& partition, BatchesWanted 
     if (!read) co_return read.error();
     const Offset end =
         std::min(wanted.offsets.end, wanted.reads_committed ? read->last_stable_offset : read->high_watermark);
-    auto scanned = co_await scan(std::move(*read), wanted.offsets.end);
+    auto scanned = co_await scan(std::move(*read), wanted.offsets);
     if (!scanned) co_return scanned.error();
     const Offset reached = scanned->batches.empty() ? wanted.offsets.first : scanned->batches.back().offsets.end;
     if (reached < end && bytes < wanted.bytes_max) continue;

@@ -6,6 +6,7 @@
 
 #include "server/replica/partitions_testing.h"
 #include "server/share/partitions/share_partition.h"
+#include "wire/record/legacy_messages_testing.h"
 
 namespace muir::server {
 namespace {
@@ -170,6 +171,36 @@ TEST_F(SharePartitionsTest, BeginsAtTheEndOfTheLogByDefault) {
   const auto items = begin_fetch({0});
   append(partition);
   EXPECT_EQ(acquired(items), "3-3:1");
+}
+
+TEST_F(SharePartitionsTest, DeliversAllRecordsOfACompressedMessageOfAnOldFormat) {
+  const auto partition = open(0);
+  follow(partition, 0);
+  const OwnedBytes message = wire::testing::make_old_wrapper(1, wire::CompressionType::gzip, {{0}, {1}, {2}});
+  ASSERT_TRUE(run(home(partition), partition->append_fetched(message, Epoch{0}, Offset{3}, Offset{0})));
+  lead(partition, {NodeId{1}}, {NodeId{1}}, 1);
+  EXPECT_EQ(acquired(begin_fetch({0})), "0-2:1");
+}
+
+TEST_F(SharePartitionsTest, DeliversOnlyCommittedTransactionsWithReadCommitted) {
+  using storage::testing::make_batch, storage::testing::make_marker;
+  host.settings.reads_committed = true;
+  const auto partition = open(0);
+  follow(partition, 0);
+  const auto data = [](std::int64_t offset, std::int32_t sequence) {
+    return make_batch({.records = 2,
+                       .producer_id = 9,
+                       .producer_epoch = 0,
+                       .base_sequence = sequence,
+                       .is_transactional = true,
+                       .base_offset = offset,
+                       .leader_epoch = 0});
+  };
+  for (const OwnedBytes& batch :
+       {data(0, 0), make_marker(9, 0, true, 2), data(3, 2), make_marker(9, 0, false, 5), data(6, 4)})
+    ASSERT_TRUE(run(home(partition), partition->append_fetched(batch, Epoch{0}, Offset{8}, Offset{0})));
+  lead(partition, {NodeId{1}}, {NodeId{1}}, 1);
+  EXPECT_EQ(acquired(begin_fetch({0})), "2-5:1");  // The member acknowledges the markers as gaps.
 }
 
 TEST_F(SharePartitionsTest, SkipsDeletedRecords) {
