@@ -123,7 +123,7 @@ foreach(name tools roles disk_faults)
   muir_compat_test(cluster/${name} 600 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/cluster/${name}_test.py
                    $<TARGET_FILE:compat_load>)
 endforeach()
-foreach(name growth recovery examples)
+foreach(name growth recovery examples share_state)
   muir_compat_test(cluster/${name} 600 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/cluster/${name}_test.py)
 endforeach()
 set_tests_properties(compat/cluster/examples PROPERTIES SKIP_RETURN_CODE 77)

@@ -24,8 +24,12 @@ CoordinatorPartitions::Settings partitions_of(const BrokerConfig& config) {
   settings.topic = StoredTopic(kShareStateTopic);
   settings.num_partitions = config.share_coordinator_state_topic_num_partitions;
   settings.writes.commit_timeout = duration_of(config, "share.coordinator.write.timeout.ms");
-  settings.writes.compression.type =
-      static_cast<wire::CompressionType>(number_of(config, "share.coordinator.state.topic.compression.codec"));
+  const std::int32_t codec = number_of(config, "share.coordinator.state.topic.compression.codec");
+  if (codec >= 0 && codec <= static_cast<std::int32_t>(wire::CompressionType::zstd)) {
+    settings.writes.compression.type = static_cast<wire::CompressionType>(codec);
+  } else {
+    log_warn("Share group state is not compressed, because its codec is unknown", field("codec", codec));
+  }
   return settings;
 }
 

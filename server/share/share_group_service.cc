@@ -54,7 +54,11 @@ ShareGroupService::ShareGroupService(const BrokerConfig& config, HostedReplicas&
       replicas_(replicas),
       groups_(groups),
       state_(state),
-      leaders_(std::make_unique<BrokerCalls<EndOffsetCall>>(std::move(dialer), config.request_timeout_ms)) {}
+      leaders_(std::make_unique<BrokerCalls<EndOffsetCall>>(std::move(dialer), config.request_timeout_ms)) {
+  const std::string assignor = config.value("group.share.assignors").value_or("");
+  if (assignor != "simple" && assignor != "org.apache.kafka.coordinator.group.assignor.SimpleAssignor")
+    log_warn("Share groups use the simple assignor instead of a Java class", field("group.share.assignors", assignor));
+}
 
 ShareGroupService::~ShareGroupService() = default;
 
