@@ -1,0 +1,22 @@
+#!/usr/bin/env python3
+"""tools_test.py [PATTERN]: Kafka's tools on consumer groups, share groups and their feature levels (java/GroupTypeTools.java)."""
+
+import pathlib
+import subprocess
+import sys
+
+COMPAT = pathlib.Path(__file__).resolve().parent.parent
+sys.path[:0] = [str(COMPAT / folder) for folder in ("lib", "ecosystem")]
+
+from member_hosts import java_command  # noqa: E402
+
+SETTINGS = [
+    "group.initial.rebalance.delay.ms=0", "offsets.topic.num.partitions=3", "share.coordinator.state.topic.num.partitions=3",
+    "share.coordinator.state.topic.replication.factor=1", "share.coordinator.state.topic.min.isr=1",
+    *(f"group.{kind}.{setting}" for kind in ("consumer", "share")
+      for setting in ("heartbeat.interval.ms=100", "min.heartbeat.interval.ms=100", "assignment.interval.ms=0")),
+]
+
+if __name__ == "__main__":
+    broker = [str(COMPAT / "lib" / "broker"), "run", *(f"--set={setting}" for setting in SETTINGS)]
+    sys.exit(subprocess.run([*broker, "--", *java_command("GroupTypeTools"), *sys.argv[1:]], check=False).returncode)
