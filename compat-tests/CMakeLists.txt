@@ -192,6 +192,11 @@ add_executable(transaction_load bench/transaction_load/committed_records.cc benc
 target_link_libraries(transaction_load PRIVATE server_cli_bench)
 muir_compat_test(bench-transactions 240 ${BROKER} run -- ${Python3_EXECUTABLE}
                  ${CMAKE_CURRENT_SOURCE_DIR}/bench/transaction_load_test.py $<TARGET_FILE:transaction_load>)
+add_executable(group_load bench/group_load/group_member.cc bench/group_load/group_protocols.cc bench/group_load/main.cc
+               bench/group_load/member_pool.cc)
+target_link_libraries(group_load PRIVATE server_cli_bench)
+muir_compat_test(bench-groups 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/bench/group_load_test.py
+                 $<TARGET_FILE:group_load>)
 muir_compat_test(negotiation 60 ${BROKER} run -- ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/input/negotiation_test.py)
 
 # Suites that nobody here wrote, as far as they take no minutes; `./dev suites` runs all.

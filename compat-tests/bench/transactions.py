@@ -105,6 +105,14 @@ def judge(figure: Figure, blocks: dict[str, list[Block]]) -> dict[str, Any]:
             "verdict": figure.verdict(ratio)}
 
 
+def tell_results(rows: list[dict[str, Any]]) -> None:
+    tell("\n== results")
+    for row in rows:
+        ratio = row["ratio"]
+        tell(f"{row['figure']}: muir {row['muir']['median']:,.1f}, kafka {row['kafka']['median']:,.1f}; "
+             f"muir/kafka {ratio['median']:.2f} [{ratio['low']:.2f}, {ratio['high']:.2f}]; {row['verdict']}")
+
+
 def arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--pairs", type=int, default=8)
@@ -121,11 +129,7 @@ def main() -> int:
         touch_page_cache(directory, TOUCHED_BYTES)
         blocks = measure(options, directory)
     rows = [judge(figure, blocks) for figure in FIGURES]
-    tell("\n== results")
-    for row in rows:
-        ratio = row["ratio"]
-        tell(f"{row['figure']}: muir {row['muir']['median']:,.1f}, kafka {row['kafka']['median']:,.1f}; "
-             f"muir/kafka {ratio['median']:.2f} [{ratio['low']:.2f}, {ratio['high']:.2f}]; {row['verdict']}")
+    tell_results(rows)
     for name, measured in blocks.items():
         if any(driver_share(block) >= DRIVER_BUSY_SHARE for block in measured):
             tell(f"The driver used a whole processor: {name} may be faster than measured.")
