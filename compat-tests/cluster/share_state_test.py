@@ -26,6 +26,7 @@ PARTITIONS, STATE_PARTITIONS, RECORDS = 12, 3, 10
 FIND_COORDINATOR, INVALID_REQUEST, ACKNOWLEDGED = 10, 42, 2
 COORDINATOR_ERRORS, NOT_YET_LEADER = (14, 15, 16), (3, 6)
 SETTINGS = {
+    "muir.shards": "2",
     "offsets.topic.num.partitions": "1",
     "share.coordinator.state.topic.num.partitions": str(STATE_PARTITIONS),
     "share.coordinator.state.topic.prune.interval.ms": "200",

@@ -112,13 +112,13 @@ TEST(StateBatches, EqualTheMaximumOfEachOffset) {
   for (const std::uint64_t seed : seeds()) {
     SCOPED_TRACE("seed " + std::to_string(seed));
     std::mt19937_64 random(seed);
-    const auto below = [&random](unsigned limit) { return static_cast<std::int8_t>(random() % limit); };
+    const auto below = [&random](unsigned limit) { return static_cast<std::int16_t>(random() % limit); };
     const std::int64_t start = below(10);
     Batches batches;
     std::map<std::int64_t, std::pair<std::int16_t, std::int8_t>> expected, found;
     for (auto count = below(12); count > 0; --count) {
       const std::int64_t first = below(40);
-      const auto& batch = batches.emplace_back(first, first + below(10), below(5), below(3));
+      const auto& batch = batches.emplace_back(first, first + below(10), static_cast<std::int8_t>(below(5)), below(3));
       for (auto at = std::max(first, start); at <= batch.last_offset; ++at)
         expected[at] = std::max(expected[at], {batch.delivery_count, batch.delivery_state});
     }
@@ -235,7 +235,7 @@ TEST(ShareStateMachine, LiveStateEqualsReplayedStateAlsoAfterPruning) {
   for (const std::uint64_t seed : seeds()) {
     SCOPED_TRACE("seed " + std::to_string(seed));
     std::mt19937_64 random(seed);
-    const auto below = [&random](unsigned limit) { return static_cast<std::int8_t>(random() % limit); };
+    const auto below = [&random](unsigned limit) { return static_cast<std::int16_t>(random() % limit); };
     Coordinator coordinator(below(6));
     for (std::int32_t step = 0; step < 150; ++step) {
       coordinator.refuses_appends = below(10) == 0;
@@ -244,7 +244,7 @@ TEST(ShareStateMachine, LiveStateEqualsReplayedStateAlsoAfterPruning) {
                              step / 20 + below(2),
                              step / 4 - below(3),
                              below(5),
-                             {{first, first + below(5), below(5), below(4)}}};
+                             {{first, first + below(5), static_cast<std::int8_t>(below(5)), below(4)}}};
       coordinator.run(below(2) == 0 ? Operation::write : static_cast<ShareStateOperation>(below(5)), state, below(3));
       if (below(10) == 0) coordinator.advance(milliseconds(below(100) * 20));
       if (below(30) == 0) coordinator.missing = {below(6)};
