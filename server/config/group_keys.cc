@@ -12,10 +12,11 @@ constexpr std::string_view kStreamsAssignment = "tasks are assigned on the shard
 
 // What a group may override.  Columns: name, type, default, rule, importance, scope, fate, note, sample, internal.
 constexpr ConfigKey kGroupKeys[] = {
-    {"consumer.assignment.interval.ms", INT, "1000", at_least(0), MEDIUM, cluster_wide, waiting},
-    {"consumer.assignor.offload.enable", BOOLEAN, "true", any_value(), MEDIUM, cluster_wide, waiting, "", "", true},
-    {"consumer.heartbeat.interval.ms", INT, "5000", at_least(1), MEDIUM, cluster_wide, waiting},
-    {"consumer.session.timeout.ms", INT, "45000", at_least(1), MEDIUM, cluster_wide, waiting},
+    {"consumer.assignment.interval.ms", INT, "1000", at_least(0), MEDIUM, cluster_wide},
+    {"consumer.assignor.offload.enable", BOOLEAN, "true", any_value(), MEDIUM, cluster_wide, no_meaning,
+     "partitions are assigned on the shard of the group", "", true},
+    {"consumer.heartbeat.interval.ms", INT, "5000", at_least(1), MEDIUM, cluster_wide},
+    {"consumer.session.timeout.ms", INT, "45000", at_least(1), MEDIUM, cluster_wide},
     {"errors.deadletterqueue.copy.record.enable", BOOLEAN, "false", any_value(), MEDIUM, cluster_wide, honoured},
     {"errors.deadletterqueue.topic.name", STRING, "", any_value(), MEDIUM, cluster_wide, honoured},
     {"share.assignment.interval.ms", INT, "1000", at_least(0), MEDIUM, cluster_wide},

@@ -80,6 +80,18 @@ TEST(Upgrade, EndsTheWaitingRequestsOfAFirstRebalance) {
   EXPECT_EQ(harness.rejoin(old), 2);
 }
 
+TEST(Upgrade, ByAStaticMemberBeginsAnEpochOnlyIfAPartitionHasNoOwner) {
+  for (const bool is_complete : {true, false}) {
+    Harness harness;
+    JoinCommand command = harness.classic("");
+    command.group_instance_id = "i";
+    harness.make_classic(command, harness.assignment(is_complete ? "a0 a1 a2 a3" : "a0"));
+    HeartbeatRequest request = Harness::first_request("x");
+    request.instance_id = "i";
+    EXPECT_EQ(harness.say(request), is_complete ? "1: a0 a1 a2 a3" : "2: a0 a1 a2 a3");
+  }
+}
+
 TEST(Upgrade, IsRefusedWithKafkasReason) {
   Harness disabled("downgrade");
   disabled.make_classic();

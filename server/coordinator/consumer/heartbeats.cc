@@ -1,5 +1,6 @@
 #include "server/coordinator/consumer/heartbeats.h"
 
+#include <algorithm>
 #include <utility>
 
 #include <fmt/core.h>
@@ -17,6 +18,26 @@ HeartbeatResult group_not_found(std::string message) {
   return {.refusal = Refusal{ErrorCode::GROUP_ID_NOT_FOUND, std::move(message)}};
 }
 
+// A classic group can be upgraded before its leader has noticed new partitions.
+bool has_unowned_partitions(const ConsumerGroup& group, const MetadataImage& image) {
+  for (const auto& [name, count] : group.topics()) {
+    const TopicImage* topic = image.topics.find(StoredTopicView(name));
+    if (topic == nullptr) continue;
+    for (const auto& [index, partition] : topic->partitions) {
+      if (!group.is_owned({topic->id, index.value})) return true;
+    }
+  }
+  return false;
+}
+
+// Such a member may have its target from a previous expression.
+bool has_member_with_target(const ConsumerGroup& group, std::string_view regex) {
+  return std::ranges::any_of(group.members(), [regex](const ConsumerGroup::Entry& entry) {
+    const Member& member = entry.second;
+    return member.metadata.regex == regex && member.target && !member.target->empty();
+  });
+}
+
 // One heartbeat.  In its request, a field that is null has not changed.
 class Heartbeat {
  public:
@@ -31,7 +52,7 @@ class Heartbeat {
     if (group == nullptr) return run_without_group();
     if (is_leaving()) return leave(*group);
     if (auto refusal = check(*group)) return {.refusal = std::move(refusal)};
-    return update(*group);
+    return update(*group, false);
   }
 
  private:
@@ -70,7 +91,8 @@ class Heartbeat {
       RecordWriter(group.id(), effects_.records).write_group(group);
       move_members(*classic, group);
     }
-    return update(group);
+    const bool was_rebalancing = is_upgrade && !classic->is(ClassicState::stable);
+    return update(group, was_rebalancing || has_unowned_partitions(group, *context_.image));
   }
 
   // Members that wait for a rebalance of the classic group have to join again.
@@ -82,14 +104,14 @@ class Heartbeat {
     }
   }
 
-  HeartbeatResult update(const ConsumerGroup& group) {
+  HeartbeatResult update(const ConsumerGroup& group, bool needs_group_epoch) {
     const ConsumerGroup::Entry* replaced = is_joining() ? group.find_static(request_.instance_id) : nullptr;
     const ConsumerGroup::Entry* before = replaced != nullptr ? replaced : group.find(member_id_);
     const auto config = groups_.cluster().config_of(group.id());
     MemberUpdate member(context_, group, member_id_, before, effects_.records);
     if (replaced != nullptr) member.take_over();
     if (may_change(member.metadata())) member.set_metadata(changed(member.metadata()));
-    member.update_group_epoch();
+    member.update_group_epoch(needs_group_epoch);
     if (member.needs_targets()) member.update_targets(config->duration("consumer.assignment.interval.ms"));
     member.reconcile(request_.topic_partitions);
     split_if_large(effects_);
@@ -172,7 +194,8 @@ void store_matches(ConsumerGroups& groups, std::string_view group_id, const Rege
   if (group == nullptr || group->subscribers_of_regex(lookup.regex) == 0) return;
   const Context context = groups.begin(now);
   const ResolvedRegex* old = group->find_resolved(lookup.regex);
-  const bool has_new_topics = old != nullptr ? old->topics != topics : !topics.empty();
+  const bool has_new_topics =
+      old != nullptr ? old->topics != topics : !topics.empty() || has_member_with_target(*group, lookup.regex);
   SubscriptionChange change(*group);
   if (old != nullptr) change.add(old->topics, -1);
   change.add(topics, +1);

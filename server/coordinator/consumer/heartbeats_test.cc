@@ -316,6 +316,16 @@ TEST(Regex, NoticesNewTopicsAfterTenSecondsAndNewRightsAfterTheRefreshInterval) 
   EXPECT_EQ(harness.beat("x", 3), "3: c0");
 }
 
+TEST(Regex, GivesThePartitionsOfAMemberToOthersIfItsNewPatternMatchesNothing) {
+  Harness harness;
+  harness.join("x");
+  harness.send(Harness::by_regex("y", "a"));
+  harness.beat("x", 2, "");
+  EXPECT_EQ(harness.text_of(*harness.member_of("y").target), "a2 a3");
+  harness.send(Harness::by_regex("y", "nothing"));
+  EXPECT_EQ(harness.beat("x", 3), "4: a0 a1 a2 a3");
+}
+
 TEST(Regex, IsDeletedWithItsLastMember) {
   Harness harness;
   harness.send(Harness::by_regex("x", "a"));

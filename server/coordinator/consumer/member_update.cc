@@ -58,9 +58,9 @@ void MemberUpdate::set_metadata(MemberMetadata metadata) {
       has_new_topics || (has_new_regex && knows_matches) || assignor() != group_.preferred_assignor(context_.settings);
 }
 
-void MemberUpdate::update_group_epoch() {
+void MemberUpdate::update_group_epoch(bool is_forced) {
   const std::int64_t hash = subscriptions_.topics_hash(context_);
-  if (needs_group_epoch_ || hash != group_.group_epoch.topics_hash) {
+  if (is_forced || needs_group_epoch_ || hash != group_.group_epoch.topics_hash) {
     const GroupEpoch next = group_.group_epoch.next(hash);
     records_.write(next);
     group_epoch_ = next.epoch;

@@ -24,8 +24,8 @@ class MemberUpdate {
   // Gives the metadata and the partitions of the previous static member to this one.
   void take_over();
   void set_metadata(MemberMetadata metadata);
-  // Begins a group epoch if a subscription, the preferred assignor or a subscribed topic has changed.
-  void update_group_epoch();
+  // Begins a group epoch if `is_forced`, or a subscription, the preferred assignor or a subscribed topic has changed.
+  void update_group_epoch(bool is_forced = false);
   // Computes the targets of a new group epoch, unless the previous ones are more recent than `interval`.
   void update_targets(Milliseconds interval);
   void reconcile(const ReportedPartitions& reported);
