@@ -47,7 +47,10 @@ Task<Described> describe(RequestContext& ctx, std::string_view group_id, bool wi
   const auto found = std::make_shared<ShareGroupDescription>();
   *found = co_await ctx.services().broker().shares.groups->describe(group_id);
   ctx.keep_alive(found);
-  if (found->error.failed()) co_return refuse(group_id, found->error.code, found->error.message);
+  if (const ShareGroupError& error = found->error; error.failed()) {
+    const std::string_view message = error.message ? std::string_view(*error.message) : share_error_message(error.code);
+    co_return refuse(group_id, error.code, message);
+  }
   Described group;
   group.group_id = group_id;
   group.group_state = found->group.state();

@@ -71,7 +71,7 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
   if (!ctx.may_group(auth::Operation::READ, StoredGroupView(request.group_id)))
     co_return refuse(ErrorCode::GROUP_AUTHORIZATION_FAILED);
   if (request.member_id.empty() || wire::java_length(request.member_id) > kMemberIdLengthMax)
-    co_return refuse(ErrorCode::INVALID_REQUEST, "Invalid member id in the request.");
+    co_return refuse(ErrorCode::INVALID_REQUEST);
   ShareHeartbeatCommand command{request.group_id, request.member_id, request.member_epoch,           request.rack_id,
                                 std::nullopt,     ctx.client_id,     "/" + ctx.session().client_host};
   if (request.subscribed_topic_names) {

@@ -5,6 +5,8 @@ namespace muir::server {
 std::string_view share_error_message(wire::ErrorCode error) {
   using enum wire::ErrorCode;
   switch (error) {
+    case UNKNOWN_SERVER_ERROR:
+      return "The server experienced an unexpected error when processing the request.";
     case UNKNOWN_TOPIC_OR_PARTITION:
       return "This server does not host this topic-partition.";
     case LEADER_NOT_AVAILABLE:
