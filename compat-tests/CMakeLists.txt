@@ -90,6 +90,7 @@ muir_compat_test(large-requests 600 ${BROKER} run --set muir.shards=1 --set mess
 muir_compat_test(slow-disk 240 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/disk/slow_disk_test.py)
 muir_compat_test(directory-swap 400 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/disk/swap_test.py)
 muir_compat_test(directory-swap/turns 400 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/disk/turns_test.py)
+muir_compat_test(directory-swap/groups 400 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/disk/live_groups_test.py)
 muir_compat_test(compaction 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/disk/compaction_test.py)
 
 muir_compat_test(offsets-compaction 240 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/disk/offsets_compaction_test.py)
@@ -215,7 +216,7 @@ add_executable(trace_player differential/player_main.cc)
 target_link_libraries(trace_player PRIVATE differential)
 add_executable(trace_recorder differential/recorder_main.cc)
 target_link_libraries(trace_recorder PRIVATE differential Threads::Threads)
-muir_compat_test(differential 240 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/differential/differential_test.py
+muir_compat_test(differential 400 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/differential/differential_test.py
                  $<TARGET_FILE:trace_player>)
 
 muir_compat_test(quotas 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/quota/quota_test.py)

@@ -33,14 +33,31 @@ SETTINGS = {
     "group.max.size": "3",
     "transaction.state.log.num.partitions": "2",
     "transaction.abort.timed.out.transaction.cleanup.interval.ms": "200",
+    "group.streams.initial.rebalance.delay.ms": "0",
+    "group.share.min.record.lock.duration.ms": "1000",
+    "share.coordinator.state.topic.num.partitions": "2",
+    "share.coordinator.state.topic.replication.factor": "1",
+    "share.coordinator.state.topic.min.isr": "1",
+    **{f"group.{kind}.{key}": value for kind in ("consumer", "share", "streams") for key, value in (
+        ("assignment.interval.ms", "0"), ("min.heartbeat.interval.ms", "100"), ("min.session.timeout.ms", "500"),
+        ("max.size", "3"))},
 }
 # The stages that begin with a restart, and the settings that each adds to those before.
 RESTARTS = {
-    "restarted": {"unstable.api.versions.enable": "true"},
+    "restarted": {
+        "unstable.api.versions.enable": "true",
+        "group.streams.topology.description.plugin.class":
+            "org.apache.kafka.server.streams.InMemoryTopologyDescriptionPlugin",
+        "errors.deadletterqueue.auto.create.topics.enable": "true",
+    },
     "reconfigured": {
         "transaction.two.phase.commit.enable": "true",
         "transactional.id.expiration.ms": "10000",
         "transaction.remove.expired.transaction.cleanup.interval.ms": "200",
+        "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+        "allow.everyone.if.no.acl.found": "true",
+        "group.consumer.migration.policy": "disabled",
+        "group.share.max.share.sessions": "3",
     },
 }
 
