@@ -1,13 +1,13 @@
-"""The row in which Java clients use the groups that only Apache Kafka has, through the proxy without and with a tenant.
+"""The rows in which Java clients use consumer, share and streams groups, through the proxy and inside a tenant.
 
-Both runs use the same names in one cluster, so the tenant's run also fails if it sees a topic or record of the other.
+The two runs of a row use the same names in one cluster, so the tenant's run also fails if it sees a topic or record of the other.
 """
 
 import pathlib
 import subprocess
 
-from access import TENANT, Access, ThroughProxy, Way, started_cluster
-from cluster import BOTH_ROLES
+from access import TENANT, Access, InsideTenant, ThroughProxy, Way, started_cluster
+from cluster import BOTH_ROLES, Cluster
 from java_jars import SMOKE, jars, java
 from network import Network
 from operator_requests import read_metadata
@@ -41,6 +41,23 @@ def run_application(access: Access, folder: pathlib.Path, mark: str) -> bool:
     return done.returncode == 0
 
 
+def has_expected_topics(cluster: Cluster) -> bool:
+    stored = {topic for topic in read_metadata(cluster.nodes[0].address)[1] if not topic.startswith("__")}
+    if unexpected := stored ^ {prefix + topic for topic in TOPICS for prefix in ("", f"{TENANT}__")}:
+        print(f"  FAILED: topics that are missing or unexpected in the cluster: {', '.join(sorted(unexpected))}")
+    return not unexpected
+
+
+def new_groups_of_muir_row(network: Network, folder: pathlib.Path) -> bool:
+    passed = True
+    with started_cluster(network, folder, "muir", [BOTH_ROLES] * 3, SETTINGS, InsideTenant()) as cluster:
+        for title, way, mark in ("through the proxy", ThroughProxy(), "plain"), ("inside a tenant", InsideTenant(), TENANT):
+            print(f"  {title}", flush=True)
+            with way.open(network, cluster) as access:
+                passed &= run_application(access, folder, mark)
+        return has_expected_topics(cluster) and passed
+
+
 def new_groups_row(network: Network, folder: pathlib.Path) -> bool:
     passed = True
     with started_cluster(network, folder, "kafka", [BOTH_ROLES], SETTINGS, Way()) as cluster:
@@ -48,7 +65,4 @@ def new_groups_row(network: Network, folder: pathlib.Path) -> bool:
             print(f"  through the proxy, {'with' if has_tenant else 'without'} a tenant", flush=True)
             with ThroughProxy(has_tenant).open(network, cluster) as access:
                 passed &= run_application(access, folder, TENANT if has_tenant else "plain")
-        stored = {topic for topic in read_metadata(cluster.nodes[0].address)[1] if not topic.startswith("__")}
-    if unexpected := stored ^ {prefix + topic for topic in TOPICS for prefix in ("", f"{TENANT}__")}:
-        print(f"  FAILED: topics that are missing or unexpected in the cluster: {', '.join(sorted(unexpected))}")
-    return passed and not unexpected
+        return has_expected_topics(cluster) and passed

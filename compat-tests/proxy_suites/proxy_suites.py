@@ -4,6 +4,7 @@
   muir-1 muir-3 kafka-1 kafka-3   the suites of compat-tests/clients through the proxy, in front of one node or three
   tenant-1 tenant-3               the same inside a tenant of the broker
   new-groups                      Java consumer, share and streams groups through the proxy, without and with a tenant
+  new-groups-muir                 the same with three nodes of Muir: through the proxy, and inside a tenant
   changes-muir changes-kafka      a load directly and through the proxy, while nodes restart, fail, join and move;
                                   Apache Kafka begins with a rolling upgrade from its previous release
 
@@ -29,7 +30,7 @@ from access import InsideTenant, ThroughProxy, Way  # noqa: E402
 from client_rows import ClientRow  # noqa: E402
 from client_suites import all_suites  # noqa: E402
 from network import Network  # noqa: E402
-from new_groups import compiled_application, new_groups_row  # noqa: E402
+from new_groups import compiled_application, new_groups_of_muir_row, new_groups_row  # noqa: E402
 from test_cache import kafka_jars  # noqa: E402
 from upstream_changes import CHANGES, RELEASES, RESTART, UPGRADE, ChangesRow, previous_release  # noqa: E402
 
@@ -51,6 +52,7 @@ def all_rows(options: argparse.Namespace, parser: argparse.ArgumentParser) -> di
     return {**{f"{name}-{nodes}": ClientRow(way, kind, nodes, suites)
                for name, (way, kind) in set_ups.items() for nodes in (1, 3)},
             "new-groups": new_groups_row,
+            "new-groups-muir": new_groups_of_muir_row,
             "changes-muir": ChangesRow("muir", [RESTART, *CHANGES], options.compat_load),
             "changes-kafka": ChangesRow(f"kafka-{previous_release()}", [UPGRADE, *CHANGES], options.compat_load)}
 
@@ -75,7 +77,7 @@ def fetch_jars(names: list[str]) -> None:
         kafka_jars(COMPAT / "java")
     if "changes-kafka" in names:
         kafka_jars(RELEASES / previous_release())
-    if "new-groups" in names:
+    if any(name.startswith("new-groups") for name in names):
         compiled_application()
 
 
