@@ -19,7 +19,7 @@ from member_hosts import Host
 from raw_connection import RawConnection
 from topic_records import NumberWriter
 
-SESSION_MS, HEARTBEAT_MS = 4000, 400
+HEARTBEATS_IN_SESSION = 7
 # A record may be acquired in one round of a member and acknowledged in the next, so a round must be well below half a lock.
 LOCK_MS, STALL_MS = 5000, 2000
 BRIEF_PAUSE_SECONDS = 0.7
@@ -28,20 +28,21 @@ POLL_SECONDS = 0.15
 MEMBERS_MIN = 2
 
 
-def broker_settings(nodes: int) -> dict[str, str]:
+def broker_settings(nodes: int, heartbeat_ms: int) -> dict[str, str]:
     """All groups have the same coordinator.  Each node is the share coordinator of some partitions."""
+    session_ms = HEARTBEATS_IN_SESSION * heartbeat_ms
     settings = {
         "offsets.topic.num.partitions": 1, "offsets.topic.replication.factor": nodes, "default.replication.factor": nodes,
         "min.insync.replicas": min(nodes, 2), "share.coordinator.state.topic.num.partitions": 3,
         "share.coordinator.state.topic.replication.factor": nodes, "share.coordinator.state.topic.min.isr": min(nodes, 2),
         "broker.session.timeout.ms": 3000, "broker.heartbeat.interval.ms": 500, "auto.create.topics.enable": "false",
-        "group.initial.rebalance.delay.ms": 0, "group.min.session.timeout.ms": SESSION_MS,
+        "group.initial.rebalance.delay.ms": 0, "group.min.session.timeout.ms": session_ms,
         "group.share.record.lock.duration.ms": LOCK_MS, "group.share.min.record.lock.duration.ms": LOCK_MS,
         "group.share.delivery.count.limit": 10,
     }
     for kind in ("consumer", "share"):
-        settings[f"group.{kind}.assignment.interval.ms"] = HEARTBEAT_MS
-        for key, value in (("session.timeout.ms", SESSION_MS), ("heartbeat.interval.ms", HEARTBEAT_MS)):
+        settings[f"group.{kind}.assignment.interval.ms"] = heartbeat_ms
+        for key, value in (("session.timeout.ms", session_ms), ("heartbeat.interval.ms", heartbeat_ms)):
             settings |= {f"group.{kind}.{key}": value, f"group.{kind}.min.{key}": value}
     return {key: str(value) for key, value in settings.items()}
 
@@ -49,12 +50,15 @@ def broker_settings(nodes: int) -> dict[str, str]:
 class Churn:
     """One run on a cluster that has started.  It has one host for each element of `clients`.  Steps raise AssertionError."""
 
-    def __init__(self, cluster: Cluster, folder: pathlib.Path, clients: Sequence[str], partitions: int, seed: int) -> None:
-        self.cluster, self.partitions, self.random = cluster, partitions, random.Random(seed)
+    def __init__(self, cluster: Cluster, folder: pathlib.Path, clients: Sequence[str], partitions: int, heartbeat_ms: int,
+                 seed: int) -> None:
+        self.cluster, self.partitions, self.heartbeat_ms, self.random = cluster, partitions, heartbeat_ms, random.Random(seed)
         self.history = History(folder / "history")
-        arguments = [cluster.bootstrap, *map(str, (self.history.path, TOPIC, SESSION_MS, HEARTBEAT_MS, STALL_MS))]
+        times = HEARTBEATS_IN_SESSION * heartbeat_ms, heartbeat_ms, STALL_MS
+        arguments = [cluster.bootstrap, str(self.history.path), TOPIC, *map(str, times)]
         self.hosts = [Host(client, arguments, folder / f"{client}-{i}.log") for i, client in enumerate(clients)]
         self.groups: list[ChurnedGroup] = []
+        self.size_max: dict[str, int] = {}
         self.writer = NumberWriter(cluster, TOPIC, self.history)
         self.began = time.monotonic()
         self.create(TOPIC, partitions, {})
@@ -76,8 +80,8 @@ class Churn:
         self.wait(why_not_created)  # Not all nodes may have registered yet.
         self.cluster.wait_until_whole(topic, partitions, replicas)
 
-    def add_group(self, name: str, protocol: str, clients: Sequence[str] = ()) -> ChurnedGroup:
-        """Its members use only `clients`, if there are any."""
+    def add_group(self, name: str, protocol: str, clients: Sequence[str], size_max: int) -> None:
+        """Its members use only `clients`, if there are any.  resize() gives it at most `size_max`."""
         if protocol == "share":
             self.create(DEAD_LETTER_TOPIC, 2, {"errors.deadletterqueue.group.enable": "true"})
             configure_group(self.cluster.nodes[0].address, name, {
@@ -85,11 +89,11 @@ class Churn:
                 "errors.deadletterqueue.copy.record.enable": "true"})
         hosts = [host for host in self.hosts if not clients or host.client in clients]
         self.groups.append(ChurnedGroup(name, protocol, hosts, self.partitions, self.cluster, self.history))
-        return self.groups[-1]
+        self.size_max[name] = size_max
 
     def resize(self, count: int) -> None:
         for group in self.groups:
-            group.resize(count, self.random)
+            group.resize(min(count, self.size_max[group.name]), self.random)
         self.settle(f"{count} members")
 
     def crash(self, client: str) -> None:
@@ -139,7 +143,7 @@ class Churn:
         for group in self.groups:
             group.leave(self.random.choice(group.members))
             group.join()
-        time.sleep(self.random.uniform(0, 2 * HEARTBEAT_MS / 1000))
+        time.sleep(self.random.uniform(0, 2 * self.heartbeat_ms / 1000))
         self.history.write("failover", NONE, NONE)
         node.kill()
         self.catch_up()

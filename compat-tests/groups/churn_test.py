@@ -7,6 +7,7 @@ A run that fails keeps its history, logs and data.
 
 import contextlib
 import dataclasses
+import itertools
 import os
 import pathlib
 import random
@@ -23,14 +24,13 @@ from churn import Churn, broker_settings  # noqa: E402
 from cluster import Cluster  # noqa: E402
 
 CLIENTS = ("java", "librdkafka", "franz-go")
-# The protocol of each group's first members, and its clients if not all.  The cooperative assignors of different clients
-# do not understand each other.
-GROUPS: dict[str, tuple[str, tuple[str, ...]]] = {
-    "classic": ("classic", ()),
-    "cooperative": ("cooperative", ("java",)),
-    "consumer": ("consumer", ()),
-    "migrating": ("classic", ()),
-    "share": ("share", ("java", "librdkafka")),
+# The protocol of each group's first members, its clients if not all, and its largest size.
+GROUPS: dict[str, tuple[str, tuple[str, ...], int]] = {
+    "classic": ("classic", (), 50),
+    "cooperative": ("cooperative", ("java",), 12),
+    "consumer": ("consumer", (), 50),
+    "migrating": ("classic", (), 12),
+    "share": ("share", ("java", "librdkafka"), 50),
 }
 
 
@@ -54,7 +54,10 @@ def long_steps(churn: Churn) -> None:
     churn.resize(2)
     churn.resize(6)
     migrate(churn, "migrating", "consumer", 3)
-    for size, client in zip((12, 50, 20), churn.random.sample(CLIENTS, len(CLIENTS)), strict=True):
+    for group in churn.groups:
+        if group.name == "migrating":
+            group.protocols = itertools.cycle(("classic", "consumer"))
+    for size, client in zip((12, 50, 9), churn.random.sample(CLIENTS, len(CLIENTS)), strict=True):
         churn.resize(size)
         churn.pause_briefly(client)
         churn.pause(client)
@@ -73,19 +76,20 @@ class Row:
     nodes: int
     hosts: tuple[str, ...]
     partitions: int
+    heartbeat_ms: int
     steps: Callable[[Churn], None]
 
 
 ROWS = {
-    "short": Row(3, ("java", "librdkafka", "librdkafka"), 6, short_steps),
-    "one-node": Row(1, CLIENTS * 2, 60, long_steps),
-    "three-nodes": Row(3, CLIENTS * 2, 60, long_steps),
+    "short": Row(3, ("java", "librdkafka", "librdkafka"), 6, 500, short_steps),
+    "one-node": Row(1, CLIENTS * 2, 60, 1000, long_steps),
+    "three-nodes": Row(3, CLIENTS * 2, 60, 1000, long_steps),
 }
 
 
 def run(row: Row, groups: list[str], folder: pathlib.Path, seed: int) -> list[str]:
-    with (Cluster(folder, broker_settings(row.nodes), kinds=(None,) * row.nodes, common_features=()) as cluster,
-          contextlib.closing(Churn(cluster, folder, row.hosts, row.partitions, seed)) as churn):
+    with (Cluster(folder, broker_settings(row.nodes, row.heartbeat_ms), kinds=(None,) * row.nodes, common_features=()) as cluster,
+          contextlib.closing(Churn(cluster, folder, row.hosts, row.partitions, row.heartbeat_ms, seed)) as churn):
         for name in groups:
             churn.add_group(name, *GROUPS[name])
         row.steps(churn)

@@ -1,5 +1,6 @@
 """A host of members that use librdkafka (member_hosts.py)."""
 
+import logging
 import os
 import pathlib
 import sys
@@ -41,8 +42,25 @@ class Member(threading.Thread):
 
 
 class GroupMember(Member):
+    """With KIP-848, librdkafka waits only one interval for the response to a heartbeat, and afterwards does not ask for
+    the assignment that it may have missed.  No coordinator repeats it, so the member then leaves and joins again.
+    """
+
     def consume(self) -> None:
-        settings = {**self.settings, "auto.offset.reset": "earliest", "enable.auto.commit": False, "group.protocol": "consumer"}
+        while not self.is_leaving:
+            self.must_rejoin = False
+            self.consume_as_one_member()
+
+    def take_log_line(self, line: logging.LogRecord) -> bool:
+        print(line.getMessage(), flush=True)
+        self.must_rejoin |= self.protocol == "consumer" and "REQTMOUT" in line.getMessage() and "GroupCoordinator" in line.getMessage()
+        return False
+
+    def consume_as_one_member(self) -> None:
+        logger = logging.Logger(self.name)
+        logger.addFilter(self.take_log_line)
+        settings = {**self.settings, "auto.offset.reset": "earliest", "enable.auto.commit": False, "group.protocol": "consumer",
+                    "logger": logger}
         if self.protocol in ASSIGNORS:
             settings |= {"group.protocol": "classic", "partition.assignment.strategy": ASSIGNORS[self.protocol],
                          "session.timeout.ms": SESSION_MS, "heartbeat.interval.ms": HEARTBEAT_MS}
@@ -51,7 +69,7 @@ class GroupMember(Member):
         self.consumer.subscribe([TOPIC], on_assign=lambda _, places: self.changed("assigned", places),
                                 on_revoke=lambda _, places: self.changed("revoked", places),
                                 on_lost=lambda _, places: self.changed("lost", places))
-        while not self.is_leaving:
+        while not self.is_leaving and not self.must_rejoin:
             self.process_batch()
             self.commit()
         self.consumer.close()
