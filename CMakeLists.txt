@@ -76,7 +76,8 @@ muir_library(server/coordinator/transaction DEPENDS wire/base wire/codec wire/sc
 muir_library(server/coordinator DEPENDS wire/base wire/codec wire/schema wire/record storage/log server/runtime server/config
              server/coordinator/consumer server/coordinator/streams
              server/transport server/metadata server/replica server server/coordinator/state_machine server/coordinator/group
-             server/coordinator/transaction server/coordinator/share_group server/coordinator/group_cluster)
+             server/coordinator/transaction server/coordinator/share_group server/coordinator/group_cluster
+             TEST_DEPENDS server/coordinator/share_state)
 muir_library(server/tenant/store DEPENDS wire/base wire/codec wire/schema wire/record auth/sasl server/runtime server/config
              server/transport server/metadata server/controller server/replica server/tenant)
 muir_library(server/request DEPENDS wire/base wire/codec wire/schema wire/record storage/disk auth/acl server/runtime server/transport

@@ -1,8 +1,6 @@
 #include "server/coordinator/group_coordinator.h"
 
-#include "server/coordinator/consumer/consumer_groups.h"
-#include "server/coordinator/share_group/share_groups.h"
-#include "server/coordinator/streams/streams_groups.h"
+#include "server/coordinator/group_kinds.h"
 #include "server/runtime/log.h"
 #include "server/runtime/yield_to_loop.h"
 #include "wire/base/uuid.h"
@@ -21,14 +19,6 @@ Task<void> delete_offsets_in(StateMachinePartition& partition, const Uuid& topic
   if (error != wire::ErrorCode::NONE) {
     log_warn("Failed to delete offsets of deleted topic", field("topic", topic), field("error", wire::name(error)));
   }
-}
-
-std::unique_ptr<GroupMachine> make_machine(const GroupSettings& settings, const GroupCluster& cluster) {
-  auto machine = std::make_unique<GroupMachine>(settings, Uuid::random);
-  machine->add_kind(std::make_unique<consumer::ConsumerGroups>(*machine, cluster, Uuid::random));
-  machine->add_kind(std::make_unique<streams::StreamsGroups>(*machine, cluster));
-  machine->add_kind(std::make_unique<ShareGroups>(*machine, cluster));
-  return machine;
 }
 
 }  // namespace
@@ -51,7 +41,7 @@ GroupCoordinator::Settings GroupCoordinator::Settings::from(const BrokerConfig& 
 GroupCoordinator::GroupCoordinator(HostedReplicas& replicas, NodeId node_id, Settings settings,
                                    const GroupCluster& cluster)
     : CoordinatorHost(replicas, node_id, {kOffsetsTopic, settings.num_partitions, settings.writes},
-                      [this] { return make_machine(settings_, cluster_); }),
+                      [this] { return make_group_machine(settings_, cluster_); }),
       settings_(settings.groups),
       cluster_(cluster) {}
 
