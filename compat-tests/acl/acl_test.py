@@ -14,18 +14,21 @@ import re
 import subprocess
 import sys
 import tempfile
+from collections.abc import Iterator, Sequence
 
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path[:0] = [str(HERE.parent / "lib"), str(HERE.parent / "differential"), str(HERE)]
 
 from broker_process import Broker, muir_program  # noqa: E402
-from checks import ALL, CHECKS, CLUSTER, GROUP, LISTS, OPERATIONS, PARTITION, TOPIC, TRANSACTIONAL_ID, Check  # noqa: E402
+from checks import ALL, CHECKS, CLUSTER, DESCRIBE, GROUP, LISTS, NEWER_GROUPS, OPERATIONS, PARTITION  # noqa: E402
+from checks import TOPIC, TRANSACTIONAL_ID, Check  # noqa: E402
 from comparing import fields_that_differ, shown  # noqa: E402
 from playing import Player, Unplayable  # noqa: E402
 
 LITERAL, PREFIXED, WILDCARD = "literal", "prefixed", "wildcard"
 DENY, ALLOW = 2, 3
 ADMIN_HOST, BROKER_HOST = "127.0.0.9", "127.0.0.1"
+NO_TOPIC_ID = "AAAAAAAAAAAAAAAAAAAAEQ"
 CASES_PER_TRACE = 16
 EXPLAINED_EVERY = 5
 PATIENCE = "within 3000"  # What is not answered by then is not answered at all.
@@ -36,6 +39,10 @@ SETTINGS = {
     "offsets.topic.num.partitions": "2",
     "group.initial.rebalance.delay.ms": "0",
     "group.min.session.timeout.ms": "500",
+    "group.streams.initial.rebalance.delay.ms": "0",
+    "share.coordinator.state.topic.num.partitions": "2",
+    "share.coordinator.state.topic.replication.factor": "1",
+    "share.coordinator.state.topic.min.isr": "1",
     "transaction.state.log.num.partitions": "2",
     "transaction.two.phase.commit.enable": "true",
     "unstable.api.versions.enable": "true",  # For InitProducerId v6.
@@ -98,13 +105,17 @@ class Case:
         return list(dict.fromkeys(acls))
 
 
-def all_cases():
+def all_cases(more: Sequence[Check] = ()) -> Iterator[tuple[Check, str, str]]:
+    """`more` are tried with literal ACLs only: every case makes Apache Kafka's lists of all topics slower."""
     for one in CHECKS:
         patterns = (LITERAL, PREFIXED) if one.type == CLUSTER else (LITERAL, PREFIXED, WILDCARD)
         for verdict in ("allow", "deny", "none"):
             for pattern in patterns:
                 yield one, verdict, pattern
         yield one, "all", LITERAL
+    for one in more:
+        for verdict in ("allow", "deny", "none"):
+            yield one, verdict, LITERAL
 
 
 def patience_with(case: Case) -> str:
@@ -120,6 +131,7 @@ def acl_text(acl, host):
 def administration(cases):
     """The trace that a super user plays: topics, and everybody's ACLs."""
     lines = [f"FindCoordinator v1 {{key: g, keyType: {key_type}}} quiet until .errorCode = NONE" for key_type in (0, 1)]
+    lines.append(f'FindCoordinator v6 {{coordinatorKeys: ["g:{NO_TOPIC_ID}:0"], keyType: 2}} quiet until ok')
     topics = [case.name(TOPIC) for case in cases if case.needs("@t") or case.needs("@id") or case.check in LISTS]
     for first in range(0, len(topics), 100):
         wanted = ", ".join(f"{{name: {name}, numPartitions: 1, replicationFactor: 1}}" for name in topics[first:first + 100])
@@ -130,6 +142,8 @@ def administration(cases):
         lines.append(f"OffsetCommit v8 {{groupId: {case.name(GROUP)}, generationIdOrMemberEpoch: -1, memberId: \"\", topics: "
                      f"[{{name: {case.name(TOPIC)}, partitions: [{PARTITION}]}}]}} quiet until ok")
     acls = [acl_text(acl, ADMIN_HOST) for acl in every] + [acl_text(every[2], BROKER_HOST)]
+    # Apache Kafka sends ListOffsets to itself for the lag of a share group.
+    acls.append(acl_text((TOPIC, "*", 3, "User:ANONYMOUS", DESCRIBE, ALLOW), BROKER_HOST))
     acls += [acl_text(acl, case.acl_host) for case in cases for acl in case.acls()]
     for first in range(0, len(acls), 200):
         lines.append(f"CreateAcls v3 {{creations: [{', '.join(acls[first:first + 200])}]}} quiet within 30000 => NONE")
@@ -142,6 +156,8 @@ def loading(cases):
     for key in ("a", "b"):  # One in each partition of the internal topics.
         lines.append(f"admin: OffsetFetch v5 {{groupId: {key}, topics: null}} quiet until ok")
         lines.append(f"admin: InitProducerId v4 {{transactionalId: {key}, transactionTimeoutMs: 1000}} quiet until ok")
+        lines.append(f"admin: ReadShareGroupState v0 {{groupId: {key}, topics: [{{topicId: {NO_TOPIC_ID}, partitions: "
+                     "[{partition: 0}]}]} quiet until .results[0].partitions[0].errorCode = INVALID_REQUEST")
     lines += [f"admin: OffsetFetch v5 {{groupId: {case.name(GROUP)}, topics: null}} quiet until .errorCode = NONE"
               for case in cases if case.check in LISTS]
     return "\n".join(lines) + "\n"
@@ -272,7 +288,8 @@ def main():
     parser.add_argument("player")
     parser.add_argument("--only", default="", help="a part of the name of a check")
     options = parser.parse_args()
-    cases = [Case(number, *what) for number, what in enumerate(all_cases(), 1) if options.only in what[0].name]
+    cases = [Case(number, *what) for number, what in enumerate(all_cases(NEWER_GROUPS), 1)
+             if options.only in what[0].name]
     with tempfile.TemporaryDirectory(prefix="acl-") as folder:
         comparison = run(Player(options.player), cases, pathlib.Path(folder))
     different = [case for case in cases if comparison.differing[case.number]]

@@ -22,7 +22,7 @@ class Check:
     requests: list
     given: list = dataclasses.field(default_factory=list)  # (type, operation), on the case's own resources.
     prepared: tuple[str, ...] = ()
-    refusals_only: str = ""  # Why only a refusal is compared: what Muir cannot do yet when it is allowed.
+    refusals_only: str = ""  # Why only a refusal is compared.
     same_anyhow: str = ""    # Why the answer is the same, allowed and denied.
 
 
@@ -90,7 +90,7 @@ TOPICS = [
 GROUPS = [
     check("FindCoordinator", GROUP, DESCRIBE, "FindCoordinator v4 {keyType: 0, coordinatorKeys: [@g]}", "FindCoordinator v3 {keyType: 0, key: @g}"),
     check("FindCoordinator of a transaction", TRANSACTIONAL_ID, DESCRIBE, "FindCoordinator v4 {keyType: 1, coordinatorKeys: [@x]}", "FindCoordinator v3 {keyType: 1, key: @x}"),
-    check("FindCoordinator of a share partition", CLUSTER, CLUSTER_ACTION, "FindCoordinator v6 {keyType: 2, coordinatorKeys: [\"@g:@id:0\"]}", refusals_only="there are no share groups yet"),
+    check("FindCoordinator of a share partition", CLUSTER, CLUSTER_ACTION, "FindCoordinator v6 {keyType: 2, coordinatorKeys: [\"@g:AAAAAAAAAAAAAAAAAAAAEQ:0\"]}"),
     check("JoinGroup", GROUP, READ, "JoinGroup v5 {groupId: @g, sessionTimeoutMs: 6000, rebalanceTimeoutMs: 6000, memberId: \"\", protocolType: consumer, protocols: [{name: range, metadata: 0x00}]}"),
     check("SyncGroup", GROUP, READ, "SyncGroup v5 {groupId: @g, generationId: 1, memberId: nobody, protocolType: consumer, protocolName: range, assignments: []}"),
     check("Heartbeat", GROUP, READ, "Heartbeat v4 {groupId: @g, generationId: 1, memberId: nobody}"),
@@ -105,6 +105,53 @@ GROUPS = [
     check("OffsetDelete, the group", GROUP, DELETE, "OffsetDelete v0 {groupId: @g, topics: [{name: @t, partitions: [{partitionIndex: 0}]}]}", given=[(TOPIC, READ)]),
     check("OffsetDelete, the topic", TOPIC, READ, f"OffsetCommit v8 {{groupId: @g, generationIdOrMemberEpoch: -1, memberId: \"\", topics: [{{name: @t, partitions: [{PARTITION}]}}]}}", "OffsetDelete v0 {groupId: @g, topics: [{name: @t, partitions: [{partitionIndex: 0}]}, {name: @gone, partitions: [{partitionIndex: 0}]}]}", given=[(GROUP, DELETE), (GROUP, READ)]),
     check("DeleteGroups", GROUP, DELETE, "DeleteGroups v2 {groupsNames: [@g]}"),
+]
+
+MEMBER = "groupId: @g, memberId: m, memberEpoch: 0"
+CONSUMER_JOIN = f"ConsumerGroupHeartbeat v1 {{{MEMBER}, rebalanceTimeoutMs: 6000, subscribedTopicNames: [@t], topicPartitions: []}}"
+SHARE_JOIN = f"ShareGroupHeartbeat v1 {{{MEMBER}, subscribedTopicNames: [@t]}}"
+SESSION = "groupId: @g, memberId: m, shareSessionEpoch"
+SHARE_FETCH = f"ShareFetch v2 {{{SESSION}: 0, maxRecords: 1, batchSize: 1, topics: [{{topicId: @id, partitions: [{{partitionIndex: 7}}]}}]}}"
+SHARE_ACKNOWLEDGE = f"ShareAcknowledge v2 {{{SESSION}: -1, topics: [{{topicId: @id, partitions: [{{partitionIndex: 7, acknowledgementBatches: [{{acknowledgeTypes: [1]}}]}}]}}]}}"
+ALTER_SHARE_OFFSETS = "AlterShareGroupOffsets v0 {groupId: @g, topics: [{topicName: @t, partitions: [{partitionIndex: 0, startOffset: 0}]}, {topicName: @gone, partitions: [{partitionIndex: 0}]}]}"
+SHARE_OFFSETS = (ALTER_SHARE_OFFSETS.replace(", {topicName: @gone, partitions: [{partitionIndex: 0}]}", ""),)
+DESCRIBE_SHARE_OFFSETS = ("DescribeShareGroupOffsets v1 {groups: [{groupId: @g, topics: [{topicName: @t, partitions: [0]}, {topicName: @gone, partitions: [0]}]}]}", "DescribeShareGroupOffsets v0 {groups: [{groupId: @g, topics: null}]}")
+DELETE_SHARE_OFFSETS = "DeleteShareGroupOffsets v0 {groupId: @g, topics: [{topicName: @t}, {topicName: @gone}]}"
+SHARE_STATE = [f"{api} v0 {{groupId: @g, topics: [{{topicId: @id, partitions: [{{partition: 0}}]}}]}}" for api in (
+    "InitializeShareGroupState", "ReadShareGroupState", "WriteShareGroupState", "ReadShareGroupStateSummary", "DeleteShareGroupState")]
+
+
+def streams_join(more: str = "") -> str:
+    return (f"StreamsGroupHeartbeat v1 {{{MEMBER}, rebalanceTimeoutMs: 6000, processId: p, activeTasks: [], standbyTasks: [], "
+            f"warmupTasks: [], topology: {{subtopologies: [{{subtopologyId: s, sourceTopics: [@t]{more}}}]}}}}")
+
+
+def describe_group(kind: str) -> str:
+    return f"{kind}GroupDescribe v1 {{groupIds: [@g], includeAuthorizedOperations: true}}"
+
+
+# These are not among CHECKS, because the matrix of the proxy has its own checks of these APIs.
+NEWER_GROUPS = [
+    check("ConsumerGroupHeartbeat, the group", GROUP, READ, CONSUMER_JOIN, given=[(TOPIC, DESCRIBE)]),
+    check("ConsumerGroupHeartbeat, the topic", TOPIC, DESCRIBE, CONSUMER_JOIN, given=[(GROUP, READ)]),
+    check("ConsumerGroupDescribe, the group", GROUP, DESCRIBE, describe_group("Consumer"), given=[(TOPIC, DESCRIBE)], prepared=(CONSUMER_JOIN,)),
+    check("ConsumerGroupDescribe, the topic", TOPIC, DESCRIBE, describe_group("Consumer"), given=[(GROUP, DESCRIBE)], prepared=(CONSUMER_JOIN,)),
+    check("ShareGroupHeartbeat and ShareFetch, the group", GROUP, READ, SHARE_JOIN, SHARE_FETCH, SHARE_ACKNOWLEDGE, given=[(TOPIC, READ)]),
+    check("ShareGroupHeartbeat, the topic", TOPIC, DESCRIBE, SHARE_JOIN, given=[(GROUP, READ)]),
+    check("ShareFetch, the topic", TOPIC, READ, SHARE_FETCH, SHARE_ACKNOWLEDGE, given=[(GROUP, READ)]),
+    check("ShareGroupDescribe and its offsets, the group", GROUP, DESCRIBE, describe_group("Share"), *DESCRIBE_SHARE_OFFSETS, given=[(TOPIC, DESCRIBE)], prepared=SHARE_OFFSETS),
+    check("ShareGroupDescribe and its offsets, the topic", TOPIC, DESCRIBE, describe_group("Share"), *DESCRIBE_SHARE_OFFSETS, given=[(GROUP, DESCRIBE)], prepared=(*SHARE_OFFSETS, SHARE_JOIN)),
+    check("AlterShareGroupOffsets, the group", GROUP, READ, ALTER_SHARE_OFFSETS, given=[(TOPIC, READ)]),
+    check("DeleteShareGroupOffsets, the group", GROUP, DELETE, DELETE_SHARE_OFFSETS, given=[(TOPIC, READ)], prepared=SHARE_OFFSETS),
+    check("DeleteShareGroupOffsets, the topic", TOPIC, READ, DELETE_SHARE_OFFSETS, given=[(GROUP, DELETE)], prepared=SHARE_OFFSETS),
+    check("the state of a share partition", CLUSTER, CLUSTER_ACTION, *SHARE_STATE),
+    check("StreamsGroupHeartbeat, the group", GROUP, READ, streams_join(), "StreamsGroupTopologyDescriptionUpdate v0 {groupId: @g, memberId: m}", given=[(TOPIC, DESCRIBE)]),
+    check("StreamsGroupHeartbeat, the topic", TOPIC, DESCRIBE, streams_join(), given=[(GROUP, READ)]),
+    check("StreamsGroupHeartbeat, an internal topic", TOPIC, CREATE, streams_join(", stateChangelogTopics: [{name: @new}]"), given=[(GROUP, READ), (TOPIC, DESCRIBE)]),
+    check("StreamsGroupDescribe, the group", GROUP, DESCRIBE, describe_group("Streams"), given=[(TOPIC, DESCRIBE)], prepared=(streams_join(),)),
+    check("StreamsGroupDescribe, the topic", TOPIC, DESCRIBE, describe_group("Streams"), given=[(GROUP, DESCRIBE)], prepared=(streams_join(),)),
+    # This comes last, because the ids in its responses shift the numbers of later ones.
+    check("AlterShareGroupOffsets, the topic", TOPIC, READ, ALTER_SHARE_OFFSETS, given=[(GROUP, READ)], refusals_only="Kafka tells the id of a topic that the client may not read"),
 ]
 
 # `$p` is the producer id of `@x`.

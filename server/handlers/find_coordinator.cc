@@ -33,6 +33,8 @@ std::string_view message_of(ErrorCode error) {
       return "NONE";
     case ErrorCode::GROUP_AUTHORIZATION_FAILED:
       return "Group authorization failed.";
+    case ErrorCode::CLUSTER_AUTHORIZATION_FAILED:
+      return "Cluster authorization failed.";
     case ErrorCode::TRANSACTIONAL_ID_AUTHORIZATION_FAILED:
       return "Transactional Id authorization failed.";
     case ErrorCode::COORDINATOR_NOT_AVAILABLE:
@@ -129,7 +131,9 @@ Task<Response> handle(RequestContext& ctx, const wire::FindCoordinatorRequest& r
     coordinator.key = key;
     coordinator.error_code = found.error;
     // Kafka fails the whole request here, and then sets the message.
-    if (request.key_type < kGroup || request.key_type > kShare) coordinator.error_message = message_of(found.error);
+    const bool is_unknown_type = request.key_type < kGroup || request.key_type > kShare;
+    if (is_unknown_type || found.error == ErrorCode::CLUSTER_AUTHORIZATION_FAILED)
+      coordinator.error_message = message_of(found.error);
     coordinator.node_id = found.node_id;
     coordinator.host = found.host;
     coordinator.port = found.port;
