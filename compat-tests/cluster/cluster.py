@@ -16,8 +16,6 @@ from cluster_state import elect_preferred_leaders, partitions_of  # noqa: E402
 from free_ports import free_ports  # noqa: E402
 from machines import LOOPBACK, Machine  # noqa: E402
 
-# The feature levels of a cluster that has nodes of both Muir and Apache Kafka.
-COMMON_FEATURES = ("group.version=0", "share.version=0", "streams.version=0")
 BOTH_ROLES = "broker,controller"
 
 SETTINGS = """\
@@ -89,14 +87,12 @@ class Node(Broker):
 class Cluster:
     """One node of each of `kinds`, in folders below `folder`.  Each runs on its own of `machines`, or all on this one.
 
-    `nodes` are those with the role of a broker, `pure_controllers` the others.  A cluster with a node of Apache Kafka is
-    formatted with `common_features`.
+    `nodes` are those with the role of a broker, `pure_controllers` the others.
     """
 
     def __init__(self, folder: pathlib.Path, settings: dict[str, str] | None = None,
                  kinds: Sequence[str | None] = (None,) * 3, machines: Sequence[Machine] = (),
-                 roles: Sequence[str] = (), format_options: Sequence[str] = (),
-                 common_features: Sequence[str] = COMMON_FEATURES) -> None:
+                 roles: Sequence[str] = (), format_options: Sequence[str] = ()) -> None:
         self.folder, self.settings, self.cluster_id = folder, settings, new_cluster_id()
         machines = machines or [LOOPBACK] * len(kinds)
         ports = free_ports(2 * len(kinds))
@@ -108,12 +104,10 @@ class Cluster:
         voters = [node for node in nodes if "controller" in node.roles]
         self.controllers = [node.controller for node in voters]
         initial = ",".join(f"{node.node_id}@{node.controller}:{new_directory_id()}" for node in voters)
-        options = list(format_options)
-        if any(node.kind != "muir" for node in nodes):
-            options += [part for feature in common_features for part in ("--feature", feature)]
         for node in nodes:
             node.write_settings(self.controllers)
-            node.format_for(self.cluster_id, [*options, "--initial-controllers", initial] if node in voters else options)
+            voting = ["--initial-controllers", initial] if node in voters else []
+            node.format_for(self.cluster_id, [*format_options, *voting])
 
     @property
     def all_nodes(self) -> list[Node]:

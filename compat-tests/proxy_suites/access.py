@@ -70,8 +70,8 @@ def isolated(network: Network, cluster: Cluster, bootstrap: str) -> Access:
 @contextlib.contextmanager
 def started_cluster(network: Network, folder: pathlib.Path, kind: str, roles: Sequence[str], settings: dict[str, str],
                     way: Way) -> Iterator[Cluster]:
-    """Starts one node for each of `roles`, with the default feature levels of its kind."""
-    cluster = Cluster(folder, settings, [kind] * len(roles), network.brokers, roles, common_features=())
+    """Starts one node for each of `roles`."""
+    cluster = Cluster(folder, settings, [kind] * len(roles), network.brokers, roles)
     for node in cluster.nodes:
         way.prepare(node)
     with cluster:
