@@ -31,7 +31,7 @@ struct ConsumerRecord {
   using Value = std::variant<std::monostate, GroupEpoch, MemberMetadata, TargetEpoch, Partitions, CurrentAssignment,
                              ResolvedRegex>;
 
-  RecordType type{};
+  RecordType type = RecordType::group_epoch;
   std::string_view group_id;
   std::string_view name;       // The member id or the regular expression, if the type has one.
   std::optional<Value> value;  // Nullopt for a tombstone.  The value of partition_metadata is not decoded.
