@@ -48,8 +48,10 @@ class FindCoordinatorCheck final : public ApiCheck {
         return check(Operation::DESCRIBE, {ResourceType::GROUP, key});
       case kTransaction:
         return check(Operation::DESCRIBE, {ResourceType::TRANSACTIONAL_ID, key});
-      case kShare:
-        return check(Operation::CLUSTER_ACTION, auth::kCluster);
+      case kShare: {
+        const Denial why = check(Operation::CLUSTER_ACTION, auth::kCluster);
+        return why ? explained(why.error) : why;
+      }
       default:
         return {ErrorCode::INVALID_REQUEST};
     }
