@@ -124,7 +124,7 @@ class Scenario:
 
 def main() -> None:
     kinds = os.environ.get("KINDS", "").split() or [None] * 3
-    with tempfile.TemporaryDirectory() as folder, Cluster(pathlib.Path(folder), SETTINGS, kinds, common_features=()) as cluster:
+    with tempfile.TemporaryDirectory() as folder, Cluster(pathlib.Path(folder), SETTINGS, kinds) as cluster:
         scenario = Scenario(cluster)
         for step in (scenario.fill_topic, scenario.join_and_leave, scenario.alter_and_write, scenario.wait_for_pruning,
                      scenario.kill_and_read, scenario.delete):

@@ -57,6 +57,13 @@ def in_order(value: Any) -> Any:
     return sorted(map(in_order, value), key=repr) if isinstance(value, list) else value
 
 
+def drop_topics_without_partitions(member: dict[str, Any]) -> None:
+    """Apache Kafka's assignors can leave such topics in an assignment, and Muir omits them (docs/deviations.md)."""
+    for assignment in (member.get("assignment"), member.get("target_assignment")):
+        if assignment and "topic_partitions" in assignment:
+            assignment["topic_partitions"] = [topic for topic in assignment["topic_partitions"] if topic["partitions"]]
+
+
 class Group:
     """The members of one group.  They own `base` elements, and those of `orders` if `reads_orders`."""
 
@@ -81,6 +88,8 @@ class Group:
     def describe(self) -> dict[str, Any]:
         group = self.client.must(DESCRIBE[self.kind], group_ids=[self.name]).groups[0]
         group.pop("topology", None)  # It has numbers of partitions only after the first heartbeat.
+        for member in group["members"]:
+            drop_topics_without_partitions(member)
         return in_order(group)
 
     def settle(self, orders_partitions: int) -> None:

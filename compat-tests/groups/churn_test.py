@@ -88,7 +88,7 @@ ROWS = {
 
 
 def run(row: Row, groups: list[str], folder: pathlib.Path, seed: int) -> list[str]:
-    with (Cluster(folder, broker_settings(row.nodes, row.heartbeat_ms), kinds=(None,) * row.nodes, common_features=()) as cluster,
+    with (Cluster(folder, broker_settings(row.nodes, row.heartbeat_ms), kinds=(None,) * row.nodes) as cluster,
           contextlib.closing(Churn(cluster, folder, row.hosts, row.partitions, row.heartbeat_ms, seed)) as churn):
         for name in groups:
             churn.add_group(name, *GROUPS[name])
