@@ -156,6 +156,12 @@ class Application:
         difference = "\n".join(lines)
         assert not difference, f"the groups differ {when}:\n{difference}"
 
+    def wait_for_groups(self) -> None:
+        """Just after loading a partition, Apache Kafka can report its groups as missing."""
+        for group in (*self.stable, *self.revoking):
+            self.client.until(lambda response: response.groups[0].error_code == "NONE", DESCRIBE[group.kind],
+                              group_ids=[group.name])
+
     def take_over(self) -> None:
         self.expect_unchanged("after the start")
         self.queue.check_lag()
@@ -213,6 +219,8 @@ def main() -> None:
                 if application is None:
                     application = Application(Client(address))
                 else:
+                    if kind == THEIRS:
+                        application.wait_for_groups()
                     application.take_over()
                 application.change()
                 application.delete_groups()
