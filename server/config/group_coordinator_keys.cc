@@ -20,7 +20,7 @@ constexpr ConfigKey kGroupCoordinatorKeys[] = {
     {"group.consumer.assignor.offload.enable", BOOLEAN, "true", any_value(), MEDIUM, cluster_wide, no_meaning, kShards,
      "", true},
     {"group.consumer.assignors", LIST, "uniform,range", non_empty_list(), MEDIUM, read_only, honoured,
-     "Java classes other than those of `uniform` and `range` are ignored"},
+     "Java classes other than those of `uniform` and `range` are ignored."},
     {"group.consumer.heartbeat.interval.ms", INT, "5000", at_least(1), MEDIUM, read_only},
     {"group.consumer.max.assignment.interval.ms", INT, "15000", at_least(0), MEDIUM, read_only},
     {"group.consumer.max.heartbeat.interval.ms", INT, "15000", at_least(1), MEDIUM, read_only},

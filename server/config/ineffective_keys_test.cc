@@ -49,7 +49,7 @@ TEST(IneffectiveKeys, LeavesOutWhatHasAnEffect) {
 
 TEST(IneffectiveKeys, LeavesOutDefaultsAndKafkasSampleFile) {
   EXPECT_EQ(named_with({{"num.io.threads", "8"}, {"share.coordinator.state.topic.min.isr", "1"}}), "");
-  EXPECT_NE(named_with({{"share.coordinator.state.topic.min.isr", "3"}}), "");
+  EXPECT_NE(named_with({{"num.io.threads", "3"}}), "");
 }
 
 }  // namespace
