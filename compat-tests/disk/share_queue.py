@@ -6,7 +6,7 @@ from record_batch import record_batch
 from schema_client import WAIT_SECONDS_MAX, Client
 
 ACCEPT, RELEASE, REJECT, HOLD = 1, 2, 3, None
-# What happens to the records of a turn, by position.  The first is released in every turn, so the start offset stays
+# The fate of each record of a turn, by position.  The first is released in every turn, so the start offset stays
 # and the stored state grows.
 FATES = (RELEASE, ACCEPT, ACCEPT, REJECT, RELEASE, HOLD, ACCEPT)
 

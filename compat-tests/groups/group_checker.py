@@ -24,7 +24,7 @@ class GroupChecker:
         self.failover_steps: set[int] = set()
         self.produced: dict[Place, int] = {}
         self.processed: dict[Place, int] = {}
-        self.highest: dict[int, int] = {}  # Of all offsets that were confirmed or observed.
+        self.highest: dict[int, int] = {}  # The highest confirmed or observed offset.
         self.floor: dict[int, int] = {}  # `highest` when the current observation began.
         self.stored: dict[int, int] = {}
         self.acknowledged_by: dict[Place, str] = {}

@@ -14,12 +14,12 @@
 
 namespace muir::compat {
 
-// What all members of the group under load have in common.  It outlives them.
+// The state that all members of the group under load share.  It outlives them.
 struct TargetGroup {
   std::string id;
   server::TargetTopic topic;
   server::ApiVersionTable versions;
-  std::int32_t session_timeout_ms = 0;  // Of classic members.  The broker decides for the others.
+  std::int32_t session_timeout_ms = 0;  // For classic members.  The broker sets it for the others.
 };
 
 // One member of a group.  It has no timer: the load tells it when a heartbeat is due.  What a response asks for, such

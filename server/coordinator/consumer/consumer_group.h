@@ -16,7 +16,7 @@
 
 namespace muir::server::consumer {
 
-// What one command sees of the broker.
+// The settings, the metadata and the time for one command.
 struct Context {
   const ConsumerSettings& settings;
   MetadataImagePtr image;
@@ -27,7 +27,7 @@ struct Context {
 // The epoch of a group.  It rises whenever the group needs a new assignment.
 struct GroupEpoch {
   std::int32_t epoch = 1;
-  std::int64_t topics_hash = 0;  // Of the subscribed topics, in that epoch.
+  std::int64_t topics_hash = 0;  // The hash of the subscribed topics in that epoch.
 
   GroupEpoch next(std::int64_t hash) const;
   bool operator==(const GroupEpoch&) const = default;

@@ -97,7 +97,7 @@ class ConsumerGroups final : public GroupKind {
   std::map<std::string, ConsumerGroup, std::less<>> groups_;
   GroupTimers timers_;
 
-  // Of the newest command.
+  // These two belong to the newest command.
   Moment now_;
   std::optional<Downgrade> downgrade_;
 

@@ -168,8 +168,8 @@ class ConsumerTestHarness : public GroupTestHarness {
     return command;
   }
 
-  std::int16_t version = 1;  // Of ConsumerGroupHeartbeat.
-  bool was_atomic = true;    // Of the last heartbeat.
+  std::int16_t version = 1;  // The version of ConsumerGroupHeartbeat.
+  bool was_atomic = true;    // Whether the last heartbeat wrote one batch.
 
  private:
   static std::shared_ptr<const BrokerConfig> config_with(ConfigMap overrides) {

@@ -33,7 +33,7 @@ using TopicNames = std::vector<std::string>;       // Sorted, without duplicates
 // Partitions, each with the epoch in which the member got it (KIP-1251).
 using PartitionEpochs = std::map<TopicIdPartition, std::int32_t>;
 
-// What a member of the classic protocol has sent in its JoinGroup.
+// The fields of the JoinGroup of a member that uses the classic protocol.
 struct ClassicMetadata {
   Milliseconds session_timeout{};
   std::vector<MemberProtocol> protocols;  // Not empty.
@@ -41,7 +41,7 @@ struct ClassicMetadata {
   bool operator==(const ClassicMetadata&) const = default;
 };
 
-// What a member has sent about itself.
+// The identity and the subscription of a member.
 struct MemberMetadata {
   std::optional<std::string> instance_id, rack_id;
   std::string client_id, client_host;

@@ -36,7 +36,7 @@ struct CommitCommand {
   std::int32_t generation_id = -1;
   bool knows_missing_groups = false;  // The version of the request has the error GROUP_ID_NOT_FOUND.
   bool is_transactional = false;
-  std::int16_t version = 0;                  // Of OffsetCommit, or of TxnOffsetCommit.
+  std::int16_t version = 0;                  // The version of the request.
   std::optional<std::int64_t> retention_ms;  // Sent until version 4.
   std::vector<Topic> topics;
 };

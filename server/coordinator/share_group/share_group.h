@@ -14,7 +14,7 @@
 // The durable state of a share group (KIP-932), as the records of __consumer_offsets describe it.
 namespace muir::server {
 
-// What a member has told the coordinator about itself.
+// The identity and the subscription of a member.
 struct ShareMemberMetadata {
   std::optional<std::string> rack_id;
   std::string client_id;
@@ -24,7 +24,7 @@ struct ShareMemberMetadata {
   bool operator==(const ShareMemberMetadata&) const = default;
 };
 
-// What the coordinator has told a member.
+// The epoch and the partitions that a member has received.
 struct ShareMemberAssignment {
   std::int32_t epoch = 0;
   std::int32_t previous_epoch = -1;

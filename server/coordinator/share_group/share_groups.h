@@ -75,7 +75,7 @@ class ShareGroups final : public GroupKind {
     std::optional<Offset> settled_at;
   };
 
-  // What a heartbeat has found when it compared a group with the cluster's metadata.
+  // The result of comparing a group with the cluster's metadata.
   struct Refresh {
     std::int32_t group_epoch = 0;
     SharedPartitions uninitialized;

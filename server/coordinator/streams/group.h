@@ -31,7 +31,7 @@ struct UserEndpoint {
   bool operator==(const UserEndpoint&) const = default;
 };
 
-// What a member has said about itself.
+// The identity and the settings of a member.
 struct MemberMetadata {
   std::optional<std::string> instance_id, rack_id;
   std::string client_id, client_host;

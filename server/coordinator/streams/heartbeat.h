@@ -40,7 +40,7 @@ inline GroupTimers::Key initial_delay_timer(std::string_view group_id) {
   return {GroupTimers::Kind::join, std::string(group_id), {}};
 }
 
-// What a command on one group reads and changes.  It changes only the transient state of `group`.
+// The arguments of a command on one group.  It changes only the transient state of `group`.
 struct GroupContext {
   std::string_view group_id;
   Group& group;

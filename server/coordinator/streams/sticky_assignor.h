@@ -9,7 +9,7 @@
 
 namespace muir::server::streams {
 
-// What the assignor knows about one member.
+// One member, as input of the assignor.
 struct Candidate {
   std::string_view member_id;
   std::string_view process_id;

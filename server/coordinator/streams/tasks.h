@@ -10,7 +10,7 @@
 
 namespace muir::server::streams {
 
-// What a member does with a task.  An active task processes records.  The other two only restore its state.
+// The role of a task on a member.  An active task processes records.  The other two only restore its state.
 enum class Role : std::uint8_t { active, standby, warmup };
 inline constexpr std::array kRoles{Role::active, Role::standby, Role::warmup};
 

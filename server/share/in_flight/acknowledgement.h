@@ -17,7 +17,7 @@ enum class AcknowledgeType : std::int8_t {
   renew = 4,  // Since version 2 (KIP-1222).
 };
 
-// What a member says about consecutive records.  Both offsets are inclusive, as on the wire.
+// An acknowledgement of consecutive records.  Both offsets are inclusive, as on the wire.
 struct Acknowledgement {
   Offset first_offset;
   Offset last_offset;

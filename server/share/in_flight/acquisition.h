@@ -10,7 +10,7 @@
 
 namespace muir::server {
 
-// What a member asks of one share partition.
+// The request of a member for records of one share partition.
 struct AcquireRequest {
   std::string_view member_id;
   std::int64_t records_max = 0;

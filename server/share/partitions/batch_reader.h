@@ -18,7 +18,7 @@ struct BatchesRead {
   storage::FileSlice slice_of(OffsetRange range) const;
 };
 
-// What a share fetch needs of a log.
+// The part of a log that a share fetch needs.
 struct BatchesWanted {
   OffsetRange offsets;
   std::uint64_t bytes_max = 0;

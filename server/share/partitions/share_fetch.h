@@ -12,7 +12,7 @@
 #include "server/share/partitions/share_group_settings.h"
 #include "storage/disk/disk.h"
 
-// What ShareFetch and ShareAcknowledge ask of the share partitions, and the results.
+// The requests of ShareFetch and ShareAcknowledge to the share partitions, and their results.
 namespace muir::server {
 
 struct ShareFetchQuery {

@@ -39,7 +39,7 @@ class SharePartition final : public std::enable_shared_from_this<SharePartition>
                              private PartitionWatch,
                              private Timer {
  public:
-  // What contains the share partitions of one shard.  It outlives their tasks.
+  // The container of the share partitions of one shard.  It outlives their tasks.
   class Owner {
    public:
     virtual TaskGroup& tasks() = 0;

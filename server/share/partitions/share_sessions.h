@@ -34,7 +34,7 @@ struct ShareSessionRequest {
   std::string_view tenant;  // Empty for a client without one.
 };
 
-// What the end of sessions requires of the share partitions.
+// The work for the share partitions after sessions have ended.
 struct SessionCleanup {
   struct Member {
     std::string group_id;
