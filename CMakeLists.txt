@@ -93,7 +93,7 @@ muir_library(server/share/partitions DEPENDS wire/base wire/codec storage/disk s
 muir_library(server/share/dead_letters DEPENDS wire/base wire/codec wire/schema wire/record server/runtime server/config
              server/transport server/metadata server/tenant server/replica server server/request
              server/coordinator/group_cluster server/share/in_flight)
-muir_library(server/share/requests DEPENDS server/metadata server/tenant server/request server/share server/share/partitions)
+muir_library(server/share/requests DEPENDS server/tenant server/request server/share server/share/partitions)
 muir_library(server/tenant/upkeep DEPENDS server/share wire/base server/runtime server/metadata server/replica server/coordinator
              server/coordinator/transaction server/tenant server/tenant/store server/audit server/request)
 muir_library(server/coordinator/requests DEPENDS wire/base storage/log server/metadata server/replica server

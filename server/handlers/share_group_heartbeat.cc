@@ -1,6 +1,6 @@
-#include <algorithm>
 #include <set>
 
+#include "server/config/config_text.h"
 #include "server/metadata/metadata_image.h"
 #include "server/request/serve.h"
 #include "server/request/services.h"
@@ -28,10 +28,7 @@ Response refuse(ErrorCode error, std::optional<std::string_view> message = std::
   return response;
 }
 
-// As Java's trim().isEmpty().
-bool is_blank(std::string_view text) {
-  return std::ranges::all_of(text, [](char letter) { return static_cast<unsigned char>(letter) <= ' '; });
-}
+bool is_blank(std::string_view text) { return trim(text).empty(); }
 
 std::optional<std::string_view> problem_of(const Request& request) {
   if (is_blank(request.member_id)) return "MemberId can't be empty.";

@@ -137,14 +137,6 @@ ShareStateClient::~ShareStateClient() = default;
 
 ShareStateClient::OnShard& ShareStateClient::here() const { return *on_shards_[Shard::current()->id().value]; }
 
-Task<ShareStateResult> ShareStateClient::initialize(SharePartitionKey key, std::int32_t state_epoch,
-                                                    std::int64_t start_offset) {
-  ShareState state;
-  state.state_epoch = state_epoch;
-  state.start_offset = start_offset;
-  return here().result_of(ShareStateOperation::initialize, std::move(key), std::move(state));
-}
-
 Task<ShareStateResult> ShareStateClient::read(SharePartitionKey key, std::int32_t leader_epoch) {
   ShareState state;
   state.leader_epoch = leader_epoch;
@@ -153,14 +145,6 @@ Task<ShareStateResult> ShareStateClient::read(SharePartitionKey key, std::int32_
 
 Task<ShareStateResult> ShareStateClient::write(SharePartitionKey key, ShareState update) {
   return here().result_of(ShareStateOperation::write, std::move(key), std::move(update));
-}
-
-Task<ShareStateResult> ShareStateClient::read_summary(SharePartitionKey key) {
-  return here().result_of(ShareStateOperation::read_summary, std::move(key), {});
-}
-
-Task<ShareStateResult> ShareStateClient::remove(SharePartitionKey key) {
-  return here().result_of(ShareStateOperation::remove, std::move(key), {});
 }
 
 Task<void> ShareStateClient::run_all(std::vector<ShareStateCommand>& commands) {

@@ -40,9 +40,6 @@ class ShareStateClient final : public MetadataSubscriber {
   ShareStateClient(const BrokerConfig& config, Dependencies dependencies);
   ~ShareStateClient();
 
-  // Replaces the state with an empty one.  Fails with FENCED_STATE_EPOCH if the stored state epoch is greater.
-  Task<ShareStateResult> initialize(SharePartitionKey key, std::int32_t state_epoch, std::int64_t start_offset);
-
   // Returns the state epoch, the start offset and the batches, which are sorted and disjoint.  Fences leaders with a
   // lower epoch.  Fails with FENCED_LEADER_EPOCH, or with INVALID_REQUEST if the state is not initialized.
   Task<ShareStateResult> read(SharePartitionKey key, std::int32_t leader_epoch);
@@ -51,13 +48,9 @@ class ShareStateClient final : public MetadataSubscriber {
   // count wins, then the higher delivery state.  Fails as read(), and with FENCED_STATE_EPOCH.
   Task<ShareStateResult> write(SharePartitionKey key, ShareState update);
 
-  // Returns the state without its batches.  The start offset is -1 if the state is not initialized.
-  Task<ShareStateResult> read_summary(SharePartitionKey key);
-
-  // Deletes the state.  Succeeds if there is none.
-  Task<ShareStateResult> remove(SharePartitionKey key);
-
-  // Runs many operations within the time limit of one, and sets their results.
+  // Runs many operations within the time limit of one, and sets their results.  `initialize` replaces a state with an
+  // empty one, and fails with FENCED_STATE_EPOCH if the stored epoch is greater.  `read_summary` returns a state
+  // without its batches, with start offset -1 if there is none.  `remove` also succeeds if there is none.
   Task<void> run_all(std::vector<ShareStateCommand>& commands);
 
   // Fails the requests in progress to brokers that were fenced.

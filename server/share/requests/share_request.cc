@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "server/metadata/metadata_version.h"
 #include "server/request/services.h"
+#include "server/share/share_group_service.h"
 #include "server/share/share_services.h"
 #include "server/tenant/tenant.h"
 
@@ -27,7 +27,7 @@ SharePartitions& share_partitions(RequestContext& ctx) { return *ctx.services().
 
 ErrorCode admit_share_member(RequestContext& ctx, std::optional<std::string_view> group_id,
                              std::optional<std::string_view> member_id) {
-  if (ctx.image().features.level_of(kShareVersionFeature) == 0) return ErrorCode::UNSUPPORTED_VERSION;
+  if (!has_share_groups(ctx.image())) return ErrorCode::UNSUPPORTED_VERSION;
   if (!group_id) return ErrorCode::INVALID_REQUEST;
   if (!ctx.may_group(auth::Operation::READ, StoredGroupView(*group_id))) return ErrorCode::GROUP_AUTHORIZATION_FAILED;
   if (!member_id || member_id->empty() || member_id->size() > kMemberIdBytesMax) return ErrorCode::INVALID_REQUEST;
