@@ -5,6 +5,8 @@
 
 #if defined(__x86_64__)
 #include <nmmintrin.h>
+
+#include "wire/record/crc32c_avx512.h"
 #define MUIR_CRC_TARGET __attribute__((target("sse4.2")))
 #elif defined(__aarch64__)
 #include <arm_acle.h>
@@ -63,6 +65,10 @@ namespace {
 MUIR_CRC_TARGET std::uint64_t add_word(std::uint64_t crc, std::uint64_t word) { return _mm_crc32_u64(crc, word); }
 MUIR_CRC_TARGET std::uint32_t add_byte(std::uint32_t crc, std::uint8_t byte) { return _mm_crc32_u8(crc, byte); }
 bool has_instruction() { return __builtin_cpu_supports("sse4.2"); }
+
+// Below this size the end of the folding costs more than it saves.
+constexpr std::size_t kFoldedBytesMin = 2 * detail::kCrcBlockBytes;
+const bool kHasAvx512 = detail::has_avx512_crc();
 #else
 MUIR_CRC_TARGET std::uint64_t add_word(std::uint64_t crc, std::uint64_t word) {
   return __crc32cd(static_cast<std::uint32_t>(crc), word);
@@ -135,6 +141,14 @@ MUIR_CRC_TARGET std::uint32_t crc32c_by_instruction(ByteView bytes, std::uint32_
   const std::byte* at = bytes.data();
   std::size_t left = bytes.size();
   std::uint64_t crc = static_cast<std::uint32_t>(~before);
+#if defined(__x86_64__)
+  if (kHasAvx512 && left >= kFoldedBytesMin) {
+    const ByteView blocks = bytes.first(left - left % detail::kCrcBlockBytes);
+    crc = detail::add_blocks_avx512(static_cast<std::uint32_t>(crc), blocks);
+    at += blocks.size();
+    left -= blocks.size();
+  }
+#endif
   crc = take_runs(at, left, crc, kLongRun, kLongShift);
   crc = take_runs(at, left, crc, kShortRun, kShortShift);
   for (; left >= 8; left -= 8, at += 8) crc = add_word(crc, word_at(at));

@@ -83,8 +83,10 @@ TEST(RecordSummary, AcceptsNoByteThatAReaderRefuses) {
     BatchBuilder builder({});
     const std::string text(random() % 70, 'x');
     RecordHeader header{"h", as_bytes(text)};
-    for (auto left = 1 + random() % 4; left > 0; --left) {
+    // Some batches have offset deltas of two bytes.
+    for (auto left = 1 + random() % (i % 50 == 0 ? 100 : 8); left > 0; --left) {
       NewRecord record{kTime + static_cast<std::int64_t>(random() % 200), as_bytes(text), as_bytes(text), {}};
+      if (random() % 2) record.key = std::nullopt;
       if (random() % 2) record.headers = std::span(&header, 1);
       ASSERT_TRUE(builder.append(record));
     }
