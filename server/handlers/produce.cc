@@ -1,6 +1,8 @@
 #include <map>
 #include <memory>
 
+#include <boost/container/small_vector.hpp>
+
 #include "server/coordinator/requests/verification.h"
 #include "server/errc.h"
 #include "server/metadata/internal_topics.h"
@@ -18,6 +20,7 @@
 #include "server/tenant/tenant.h"
 #include "server/to_wire.h"
 #include "storage/log/record_analysis.h"
+#include "wire/base/pooled.h"
 #include "wire/codec/reader.h"
 #include "wire/codec/valid_text.h"
 #include "wire/record/batch.h"
@@ -43,24 +46,23 @@ struct Write {
   PartitionKey key;
   const TopicImage* topic = nullptr;
   std::int32_t index = 0;
-  MutableByteView records;
   ErrorCode error = ErrorCode::NONE;
-  storage::TransactionChecks checks;
-  Partition::Append appended;
+  QueuedAppend queued;
+  bool is_queued = false;  // Submitted to its partition, and not awaited yet.
 };
 
 struct TopicWrites {
   std::string_view name;
   Uuid topic_id;
-  std::vector<Write> writes;
+  boost::container::small_vector<Write, 1> writes;
 };
 
 // The state of one request while it is processed.
-struct Produce {
+struct Produce : Pooled {
   Request request;
   wire::ReplacedTexts replaced;  // Referenced by `request`.
   Translation names;             // Referenced by `request` and the response.
-  std::vector<TopicWrites> topics;
+  boost::container::small_vector<TopicWrites, 1> topics;
   Instant deadline{};
 };
 
@@ -117,15 +119,13 @@ struct Refusal {
 
 void refuse_all(Produce& produce, const Refusal& why) {
   produce.topics.clear();
-  // Nothing is appended, so there is no replication to wait for.
-  if (produce.request.acks != kNoResponse) produce.request.acks = kLeaderOnly;
   for (const auto& request_topic : produce.request.topic_data) {
     TopicWrites& of_topic = produce.topics.emplace_back(TopicWrites{request_topic.name, request_topic.topic_id, {}});
     for (const auto& partition : request_topic.partition_data) {
       Write& write = of_topic.writes.emplace_back();
       write.index = partition.index;
       write.error = why.error;
-      write.appended.rejection.client_message = why.message;
+      write.queued.result.rejection.client_message = why.message;
     }
   }
 }
@@ -147,7 +147,8 @@ Task<void> admit_all(RequestContext& ctx, Produce& produce) {
       if (write.error != ErrorCode::NONE) continue;
       write.key = {topic->id, PartitionId{partition.index}};
       // No other request uses the frame, so the offsets are assigned in place.
-      write.records = {const_cast<std::byte*>(partition.records.bytes.data()), partition.records.bytes.size()};
+      write.queued.append.records = {const_cast<std::byte*>(partition.records.bytes.data()),
+                                     partition.records.bytes.size()};
     }
   }
 }
@@ -168,7 +169,7 @@ void refuse_unverified(Write& write, ErrorCode error, TransactionVersion version
                             error == ErrorCode::COORDINATOR_NOT_AVAILABLE || error == ErrorCode::NOT_COORDINATOR ||
                             (error == ErrorCode::CONCURRENT_TRANSACTIONS && version != TransactionVersion::v2);
   write.error = is_transient ? ErrorCode::NOT_ENOUGH_REPLICAS : error;
-  auto& message = write.appended.rejection.client_message;
+  auto& message = write.queued.result.rejection.client_message;
   if (error == ErrorCode::INVALID_TXN_STATE) message = "Partition was not added to the transaction";
   if (is_transient)
     message = fmt::format("Unable to verify the partition has been added to the transaction. Underlying error: {}",
@@ -181,7 +182,7 @@ Task<void> verify_transaction(RequestContext& ctx, Produce& produce) {
   if (ctx.api_version >= kFirstVersionOfTransactionsV2) who.version = TransactionVersion::v2;
   std::vector<std::pair<Write*, TransactionalWrite>> writes;
   for (Write* write : without_error(produce)) {
-    const auto batch = wire::BatchView::parse(write->records);
+    const auto batch = wire::BatchView::parse(write->queued.append.records);
     if (!batch || !batch->is_transactional() || batch->producer_id() <= kNoProducerId) continue;
     const ProducerIdAndEpoch producer{batch->producer_id(), batch->producer_epoch()};
     if (!writes.empty() && producer != who.producer) {
@@ -196,52 +197,71 @@ Task<void> verify_transaction(RequestContext& ctx, Produce& produce) {
   for (auto& [write, verified] : writes) unverified.push_back(&verified);
   co_await verify_writes(ctx, who, ctx.api_version >= kFirstVersionWithAbortable, std::move(unverified));
   for (const auto& [write, verified] : writes) {
-    write->checks = verified.checks;
+    write->queued.append.checks = verified.checks;
     if (verified.error != ErrorCode::NONE) refuse_unverified(*write, verified.error, who.version);
   }
 }
 
-Task<void> append_one(Result<std::shared_ptr<Partition>> partition, Write& write, bool all_in_sync) {
-  if (!partition) {
+Task<void> submit_one(Result<std::shared_ptr<Partition>> partition, Write& write) {
+  write.is_queued = partition.has_value();
+  if (partition) {
+    (*partition)->submit(write.queued);
+  } else {
     write.error = to_wire(partition.error());
-    co_return;
   }
-  write.appended =
-      co_await (*partition)->append(write.records, all_in_sync, storage::AppendOrigin::client, write.checks);
-  write.error = to_wire(write.appended.error);
+  co_return;
 }
 
-Task<void> await_one(Result<std::shared_ptr<Partition>> partition, Write& write, Instant deadline) {
-  if (!partition) {
-    write.error = to_wire(partition.error());
-    co_return;
-  }
-  const auto committed =
-      co_await (*partition)->await_committed(write.appended.end_offset(), write.appended.leader_epoch, deadline);
-  if (!committed) write.error = to_wire(committed.error());
+Task<void> await_append(Write& write) {
+  if (!std::exchange(write.is_queued, false)) co_return;
+  QueuedAppend& queued = write.queued;
+  co_await queued;
+  write.error = to_wire(queued.result.error);
 }
 
-Task<void> flush_one(Result<std::shared_ptr<Partition>> partition, Write& write) {
+// Waits for the append, and then for the replicas (acks=all) or for the sync that flush.messages asks for (acks=1).
+Task<void> await_acknowledgement(Result<std::shared_ptr<Partition>> partition, Write& write, Instant deadline) {
+  co_await await_append(write);
+  const AppendResult& appended = write.queued.result;
+  if (write.error != ErrorCode::NONE || !(write.queued.all_in_sync || appended.awaits_flush)) co_return;
   if (!partition) {
     write.error = to_wire(partition.error());
     co_return;
   }
-  const auto flushed = co_await (*partition)->await_flushed(write.appended.end_offset());
-  if (!flushed) write.error = to_wire(flushed.error());
+  auto waiting = write.queued.all_in_sync
+                     ? (*partition)->await_committed(appended.end_offset(), appended.leader_epoch, deadline)
+                     : (*partition)->await_flushed(appended.end_offset());
+  const auto reached = co_await waiting;
+  if (!reached) write.error = to_wire(reached.error());
+}
+
+// Queues the records in their partitions.  Usually the next request of the connection begins before they are written,
+// so that one write serves both.  It does not if the result decides about the next request: it may open a transaction,
+// exceed a quota, or close the connection (acks=0).  With acks=1 another shard also waits, which saves a message.
+Task<void> append_all(RequestContext& ctx, std::vector<Write*> writes, std::int16_t acks, bool is_in_transaction) {
+  for (Write* write : writes) write->queued.all_in_sync = acks == kAllInSync;
+  HostedReplicas& replicas = ctx.services().broker().replicas;
+  const auto is_elsewhere = [&](const Write* write) { return &replicas.home_of(write->key) != Shard::current(); };
+  const bool waits = is_in_transaction || ctx.throttle != nullptr || acks == kNoResponse ||
+                     (acks == kLeaderOnly && std::ranges::any_of(writes, is_elsewhere));
+  const auto submit = [](auto partition, Write& write) { return submit_one(std::move(partition), write); };
+  if (!waits) return fan_out(replicas, std::move(writes), submit);
+  return fan_out(replicas, std::move(writes), submit, [](const auto&, Write& write) { return await_append(write); });
 }
 
 void describe(RequestContext& ctx, const Write& write, Response& response, Response::PartitionProduceResponse& result) {
+  const AppendResult& appended = write.queued.result;
   result.index = write.index;
   result.error_code = write.error;
   result.base_offset = -1;
   if (write.error == ErrorCode::NONE) {
-    result.base_offset = write.appended.info.first_offset.value;
-    result.log_append_time_ms = write.appended.info.log_append_time;
-    result.log_start_offset = write.appended.info.log_start_offset.value;
+    result.base_offset = appended.info.first_offset.value;
+    result.log_append_time_ms = appended.info.log_append_time;
+    result.log_start_offset = appended.info.log_start_offset.value;
     return;
   }
-  if (write.appended.error) result.log_start_offset = write.appended.info.log_start_offset.value;
-  const storage::RecordRejection& rejection = write.appended.rejection;
+  if (appended.error) result.log_start_offset = appended.info.log_start_offset.value;
+  const storage::RecordRejection& rejection = appended.rejection;
   if (rejection.client_message) result.error_message = ctx.keep(*rejection.client_message);
   for (const storage::RecordError& record : rejection.record_errors) {
     auto& error = result.record_errors.emplace_back();
@@ -282,24 +302,18 @@ Result<EncodedResponse> finish_silently(RequestContext& ctx, const Produce& prod
   return result;
 }
 
-// Waits for the records that must be flushed before a response with acks=1, because of flush.messages.
-Task<void> await_flushes(RequestContext& ctx, Produce& produce) {
-  std::vector<Write*> unflushed = without_error(produce);
-  std::erase_if(unflushed, [](const Write* write) { return !write->appended.awaits_flush; });
-  if (unflushed.empty()) co_return;
-  co_await fan_out(ctx.services().broker().replicas, std::move(unflushed),
-                   [](auto partition, Write& write) { return flush_one(std::move(partition), write); });
-}
-
 Task<Result<EncodedResponse>> finish(RequestContext& ctx, std::unique_ptr<Produce> produce) {
-  if (produce->request.acks == kAllInSync) {
-    const Instant deadline = produce->deadline;
-    co_await fan_out(
-        ctx.services().broker().replicas, without_error(*produce),
-        [deadline](auto partition, Write& write) { return await_one(std::move(partition), write, deadline); });
-  }
-  if (produce->request.acks == kLeaderOnly) co_await await_flushes(ctx, *produce);
   const bool has_response = produce->request.acks != kNoResponse;
+  if (has_response) {
+    std::vector<Write*> writes = without_error(*produce);
+    std::erase_if(writes, [](const Write* write) {
+      return !write->is_queued && !write->queued.all_in_sync && !write->queued.result.awaits_flush;
+    });
+    const Instant deadline = produce->deadline;
+    co_await fan_out(ctx.services().broker().replicas, std::move(writes), [deadline](auto partition, Write& write) {
+      return await_acknowledgement(std::move(partition), write, deadline);
+    });
+  }
   std::int32_t throttle_time_ms = 0;
   if (ctx.throttle != nullptr) throttle_time_ms = co_await throttle_produce(ctx, has_response);
   if (!has_response) co_return finish_silently(ctx, *produce);
@@ -310,8 +324,8 @@ Task<Result<EncodedResponse>> finish(RequestContext& ctx, std::unique_ptr<Produc
   co_return co_await encode_and_free(ctx, response);
 }
 
-// Authorizes, validates and appends.  The response may wait for the high watermark while later requests of the
-// connection begin.
+// Authorizes the request and queues its records.  The response may wait for the write and the high watermark while
+// later requests of the connection begin.
 Task<Result<PendingResponse>> begin_produce(RequestContext& ctx, ByteView body) {
   auto produce = std::make_unique<Produce>();
   wire::Reader reader(body, ctx.decoded_bytes_max());
@@ -342,10 +356,7 @@ Task<Result<PendingResponse>> begin_produce(RequestContext& ctx, ByteView body) 
   std::vector<Write*> writes = without_error(*produce);
   for (Write* write : writes) write->error = admit_append(ctx, request, write->topic->name);
   std::erase_if(writes, [](const Write* write) { return write->error != ErrorCode::NONE; });
-  const bool all_in_sync = request.acks == kAllInSync;
-  co_await fan_out(ctx.services().broker().replicas, std::move(writes), [all_in_sync](auto partition, Write& write) {
-    return append_one(std::move(partition), write, all_in_sync);
-  });
+  co_await append_all(ctx, std::move(writes), request.acks, is_in_transaction);
   co_return finish(ctx, std::move(produce));
 }
 

@@ -9,6 +9,7 @@
 #include "server/replica/offset_waits.h"
 #include "server/replica/partition_read.h"
 #include "server/replica/partition_watch.h"
+#include "server/replica/queued_append.h"
 #include "server/replica/replication_quota.h"
 #include "server/replica/topic_id_partition.h"
 #include "server/runtime/shard.h"
@@ -67,23 +68,15 @@ class Partition final : public std::enable_shared_from_this<Partition>, private 
   void check_isr();  // Every half of replica.lag.time.max.ms.
 
   // --- Produce
-  struct Append {
-    Error error;
-    // After an error only log_start_offset counts: the log's, or -1 where Kafka does not tell it.
-    storage::AppendInfo info;
-    // Why the records were refused, if the validator refused them: what the client is told (KIP-467).
-    storage::RecordRejection rejection;
-    // What await_committed() and await_flushed() are to be asked; a duplicate's is that of the original.
-    Offset end_offset() const { return info.last_offset + 1; }
-    Epoch leader_epoch = kNoEpoch;  // In which the records were appended.
-    // flush.messages asks for a sync before this may be answered or become visible (ADR 067).
-    bool awaits_flush = false;
-  };
+  using Append = AppendResult;
   // Appends to the log of the leader, in the order of the calls.  `all_in_sync` (acks=-1): refuses at once what
   // min.insync.replicas would not let commit.  `records` stays alive and untouched until the task has ended.
   // Fails with not_leader_or_follower, not_enough_replicas, or what the log said.
   Task<Append> append(MutableByteView records, bool all_in_sync, storage::AppendOrigin origin,
                       storage::TransactionChecks checks = {});
+  // Does the same at the end of the loop turn, so that one write serves all appends of the turn (ADR 115).  Keeps the
+  // order of the calls.  The caller must await `queued`.
+  void submit(QueuedAppend& queued);
   // Called before the coordinator is asked whether this partition belongs to a transaction (KIP-890).  Returns what
   // append() has to check afterwards.  Fails with not_leader_or_follower or invalid_producer_epoch.
   Result<storage::TransactionChecks> begin_verification(const storage::UnverifiedBatch& batch);
@@ -207,6 +200,10 @@ class Partition final : public std::enable_shared_from_this<Partition>, private 
   Offset upper_bound(FetchIsolation isolation) const;
   bool follows_in(Epoch leader_epoch) const;
   bool has_led_since(Epoch leader_epoch) const { return state_.is_leader() && became_leader_in_ <= leader_epoch; }
+  Task<void> append_queued();
+  Task<void> append_in_turn(std::span<QueuedAppend* const> appends);
+  Result<void> admit(const QueuedAppend& queued) const;
+  void set_result(QueuedAppend& queued) const;
   void count_appended();
   Task<void> flush_appended();
   Task<Result<void>> settle_appended();
@@ -229,6 +226,7 @@ class Partition final : public std::enable_shared_from_this<Partition>, private 
   bool is_flushing_ = false;  // which is under way.
 
   storage::AppendQueue changes_;  // Appends and changes of role: one at a time, so that no epoch begins amid an append.
+  std::vector<QueuedAppend*> queued_;  // While it is not empty, a task waits to append them.
   OffsetWaits commit_waits_;
   OffsetWaits flush_waits_;
   OffsetWaits low_watermark_waits_;

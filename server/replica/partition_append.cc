@@ -1,11 +1,18 @@
 // Produce at its partition: append, and wait until it is committed.
 
+#include <algorithm>
+
+#include <boost/container/small_vector.hpp>
+
 #include "server/replica/partition.h"
 #include "server/replica/same_payer.h"
+#include "server/runtime/end_of_turn.h"
 #include "wire/record/errc.h"
 
 namespace muir::server {
 namespace {
+
+constexpr std::size_t kTypicalAppends = 16;  // In one loop turn; more need memory from the heap.
 
 // For these, Kafka's answer does not tell the log start offset.
 bool hides_log_start(const Error& error) {
@@ -22,29 +29,70 @@ Task<Partition::Append> Partition::append(MutableByteView records, bool all_in_s
   const SamePayer payer;
   const auto turn = co_await changes_.turn();
   payer.enter();
+  QueuedAppend queued{{records, origin, checks}, all_in_sync};
+  QueuedAppend* const only = &queued;
+  co_await append_in_turn({&only, 1});
+  co_return std::move(queued.result);
+}
 
-  Append answer;
-  if (const auto checked = check(std::nullopt, true); !checked) {
-    answer.error = checked.error();
-  } else if (checks.guard && !has_led_since(checks.verified_in)) {
-    answer.error = ReplicaErrc::not_leader_or_follower;  // Another leader may have ended the transaction.
-  } else if (all_in_sync && state_.is_under_min_isr()) {
-    answer.error = ReplicaErrc::not_enough_replicas;
-  } else {
-    const auto appended =
-        co_await log_->append_as_leader(records, state_.leader_epoch(), origin, &answer.rejection, checks);
-    if (appended) {
-      answer.info = *appended;
-      answer.leader_epoch = state_.leader_epoch();
-      count_appended();
-      answer.awaits_flush = state_.log_end_offset() < answer.end_offset();
-    } else {
-      answer.error = failed(appended.error());
-    }
+void Partition::submit(QueuedAppend& queued) {
+  queued.payer = CpuAccount::current();
+  queued_.push_back(&queued);
+  if (queued_.size() == 1) host_.shard.tasks().spawn("append", append_queued());
+}
+
+// Clients with request quotas each pay for their own appends, so only those of one payer are written together.
+Task<void> Partition::append_queued() {
+  const auto self = shared_from_this();
+  EndOfTurn end_of_turn;
+  co_await end_of_turn;
+  const auto turn = co_await changes_.turn();
+  const boost::container::small_vector<QueuedAppend*, kTypicalAppends> appends(queued_.begin(), queued_.end());
+  queued_.clear();
+  for (std::span<QueuedAppend* const> rest(appends.data(), appends.size()); !rest.empty();) {
+    const CpuAccountPtr& payer = rest.front()->payer;
+    const auto other = std::ranges::find_if(rest, [&](const QueuedAppend* one) { return one->payer != payer; });
+    CpuAccount::enter(payer);
+    co_await append_in_turn({rest.begin(), other});
+    rest = {other, rest.end()};
   }
-  if (answer.error)
-    answer.info.log_start_offset = hides_log_start(answer.error) ? kNoOffset : state_.log_start_offset();
-  co_return answer;
+  for (QueuedAppend* queued : appends) queued->end();
+}
+
+Task<void> Partition::append_in_turn(std::span<QueuedAppend* const> appends) {
+  boost::container::small_vector<storage::LeaderAppend*, kTypicalAppends> admitted;
+  for (QueuedAppend* queued : appends) {
+    queued->result.error = admit(*queued).error();
+    if (!queued->result.error) admitted.push_back(&queued->append);
+  }
+  if (!admitted.empty()) co_await log_->append_together({admitted.data(), admitted.size()}, state_.leader_epoch());
+  if (std::ranges::any_of(admitted, [](const storage::LeaderAppend* one) { return one->info.has_value(); }))
+    count_appended();
+  for (QueuedAppend* queued : appends) {
+    if (!queued->append.info) queued->result.error = failed(queued->append.info.error());
+    set_result(*queued);
+  }
+}
+
+Result<void> Partition::admit(const QueuedAppend& queued) const {
+  const storage::TransactionChecks& checks = queued.append.checks;
+  if (const auto checked = check(std::nullopt, true); !checked) return checked;
+  // Another leader may have ended the transaction.
+  if (checks.guard && !has_led_since(checks.verified_in)) return ReplicaErrc::not_leader_or_follower;
+  if (queued.all_in_sync && state_.is_under_min_isr()) return ReplicaErrc::not_enough_replicas;
+  return ok();
+}
+
+void Partition::set_result(QueuedAppend& queued) const {
+  AppendResult& result = queued.result;
+  if (result.error) {
+    result.rejection = std::move(queued.append.rejection);
+    result.info.log_start_offset = hides_log_start(result.error) ? kNoOffset : state_.log_start_offset();
+    return;
+  }
+  result.info = *queued.append.info;
+  result.leader_epoch = state_.leader_epoch();
+  result.awaits_flush = state_.log_end_offset() < result.end_offset();
 }
 
 Result<storage::TransactionChecks> Partition::begin_verification(const storage::UnverifiedBatch& batch) {

@@ -24,7 +24,7 @@ using storage::Io;
 constexpr std::size_t kPoolThreads = 2;                // They wait for disks, which have few heads.
 constexpr std::uint64_t kProbeStrideBytes = 64 << 10;  // What sendfile moves at once.
 constexpr std::size_t kScratchBytes = 64 << 10;
-constexpr std::size_t kWrittenAtOnceMax = 64 << 10;  // By a shard: some 20 to 200 microseconds.
+constexpr std::size_t kWrittenAtOnceMax = 512 << 10;  // By a shard: some 100 microseconds.
 
 std::size_t aside_threads() { return std::max(1U, usable_processors() / 2); }
 

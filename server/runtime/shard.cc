@@ -9,6 +9,10 @@
 namespace muir::server {
 namespace {
 
+// Hooks may queue other hooks.  With three rounds, one turn writes the appends, wakes the requests that wait for them,
+// and sends the responses.  Later hooks belong to the next turn.
+constexpr int kTurnEndRounds = 3;
+
 // Thread names have at most 15 characters.
 void name_thread(const std::string& name) { ::pthread_setname_np(::pthread_self(), name.substr(0, 15).c_str()); }
 
@@ -66,20 +70,27 @@ bool Shard::do_one_piece() {
   return false;
 }
 
-// Does the work at the end of a loop turn.  Returns true if there was any, so that the loop does not sleep yet.
+// Does the work at the end of a loop turn.  Returns true if there was any.
 bool Shard::end_turn() {
   wake_sent_.store(false);
   std::size_t done = inbox_.drain();
   timers_.advance(clock_.now());
-  // Run only the hooks that are queued now.  Hooks that they queue belong to the next turn.
-  for (std::size_t left = turn_ends_.size(); left > 0 && !turn_ends_.empty(); --left, ++done) {
-    TurnEnd* hook = turn_ends_.front();
-    turn_ends_.pop_front();
-    hook->is_queued_ = false;
-    hook->turn_ended();
-    CpuAccount::leave();
+  const auto run_hooks = [&] {
+    for (int round = 0; round < kTurnEndRounds; ++round) {
+      for (std::size_t left = turn_ends_.size(); left > 0 && !turn_ends_.empty(); --left, ++done) {
+        TurnEnd* hook = turn_ends_.front();
+        turn_ends_.pop_front();
+        hook->is_queued_ = false;
+        hook->turn_ended();
+        CpuAccount::leave();
+      }
+    }
+  };
+  run_hooks();  // Responses to small requests do not wait for the piece.
+  if (do_one_piece()) {
+    ++done;
+    run_hooks();
   }
-  if (do_one_piece()) ++done;
   return done > 0 || !turn_ends_.empty() || !inbox_.is_empty();
 }
 
@@ -102,10 +113,11 @@ void Shard::loop() {
   current_ = this;
   name_thread(name_);
   ask_for_short_slices();
-  bool is_busy = true;
   while (!stopping_ || tasks_.size() > 0) {
-    sockets_.take_turn(is_busy ? Instant::duration::zero() : until_next_timer());
-    is_busy = end_turn();
+    const bool has_work = !turn_ends_.empty() || !inbox_.is_empty() ||
+                          std::ranges::any_of(pieces_, [](const Pieces& line) { return !line.empty(); });
+    sockets_.take_turn(has_work ? Instant::duration::zero() : until_next_timer());
+    end_turn();
   }
   current_ = nullptr;
 }

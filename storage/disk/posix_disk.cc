@@ -19,7 +19,7 @@
 namespace muir::storage {
 namespace {
 
-constexpr std::size_t kPartsPerCall = 64;  // Well below IOV_MAX.
+constexpr std::size_t kPartsPerCall = 128;  // Well below IOV_MAX.
 constexpr mode_t kFileMode = 0644;
 constexpr mode_t kSecretFileMode = 0600;
 constexpr mode_t kDirectoryMode = 0755;

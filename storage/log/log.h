@@ -15,6 +15,7 @@
 #include "storage/log/errc.h"
 #include "storage/log/file_names.h"
 #include "storage/log/flush_progress.h"
+#include "storage/log/leader_append.h"
 #include "storage/log/leader_epoch_file.h"
 #include "storage/log/log_config.h"
 #include "storage/log/position_cache.h"
@@ -29,9 +30,11 @@
 
 namespace muir::storage {
 
-struct AppendTarget;  // record_validator.h
-struct CleanableLog;  // cleanable_log.h
+struct AppendBatches;  // gathered_appends.h
+struct AppendTarget;   // record_validator.h
+struct CleanableLog;   // cleanable_log.h
 class DeletableSegments;
+class GatheredAppends;
 class KeySlot;        // storage/encryption/key_slot.h
 class LogEncryption;  // log_encryption.h
 struct LastRecord;    // cleanable_log.h
@@ -127,6 +130,11 @@ class Log {
   Task<Result<AppendInfo>> append_as_leader(MutableByteView records, Epoch leader_epoch,
                                             AppendOrigin origin = AppendOrigin::client,
                                             RecordRejection* rejection = nullptr, TransactionChecks checks = {});
+
+  // Does the same for several batches of clients or coordinators, in their order, and sets the result of each.  One
+  // system call writes them, up to the limits of GatheredAppends and the end of a segment.  Results and files are those
+  // of single appends.  If the disk fails, exactly the appends whose bytes are not in the log fail.
+  Task<void> append_together(std::span<LeaderAppend* const> appends, Epoch leader_epoch);
 
   // As TransactionGuards::begin().
   Result<VerificationGuard> begin_verification(const UnverifiedBatch& batch) {
@@ -226,7 +234,6 @@ class Log {
  private:
   friend class LogLoader;
   friend class SegmentRepair;
-  struct Batches;  // What an append is about to write (log_append.cc).
 
   Log(Disk& disk, LogOpenParams params, const Clock& clock);
 
@@ -235,18 +242,22 @@ class Log {
   // Marks the log offline, unless the disk is merely full: then disk_full, and the caller has undone what it began.
   Error failed(Error error);
 
+  Task<Result<void>> validate_at(Offset next_offset, Epoch leader_epoch, LeaderAppend& append, AppendBatches& batches);
   // On any thread.
   static Result<void> validate(MutableByteView records, const LogConfig& config, const AppendTarget& target,
-                               Batches& batches, RecordRejection& rejection);
-  Task<Result<void>> validate_aside(MutableByteView records, const AppendTarget& target, Batches& batches,
+                               AppendBatches& batches, RecordRejection& rejection);
+  Task<Result<void>> validate_aside(MutableByteView records, const AppendTarget& target, AppendBatches& batches,
                                     RecordRejection& rejection);
-  Result<void> take_given(ByteView records, Epoch leader_epoch, Batches& batches);
+  Result<void> take_given(ByteView records, Epoch leader_epoch, AppendBatches& batches);
   Task<Result<AppendInfo>> append_given(ByteView records, Epoch leader_epoch, AppendOrigin origin);
-  Task<Result<AppendInfo>> append_in_turn(Batches& batches);
-  Task<Result<void>> write_batches(const Batches& batches, const AppendInfo& info);
-  Task<Result<void>> write_encrypted(const Batches& batches, const AppendInfo& info);
-  void assign_epochs(const Batches& batches);
-  Task<Result<void>> maybe_roll(const Batches& batches, const AppendInfo& info);
+  bool may_join(const GatheredAppends& gathered, const AppendBatches& next) const;
+  std::size_t stored_bytes(std::size_t bytes, std::size_t batch_count) const;
+  Task<Result<void>> gather(AppendBatches& batches, GatheredAppends& gathered);
+  Result<void> check_producers(AppendBatches& batches, const GatheredAppends& gathered, AppendInfo& info) const;
+  Task<Result<void>> write(GatheredAppends& gathered);
+  Task<Result<void>> write_at_once(std::span<const AppendBatches> appends);
+  Task<Result<void>> write_batches(std::span<const ByteView> parts, std::span<const BatchHeader> headers);
+  Task<Result<void>> write_encrypted(std::span<const AppendBatches> appends, std::span<BatchHeader> headers);
   Task<Result<void>> roll_to(Offset base_offset);
   Task<Result<void>> flush_up_to(Offset offset);
   Task<Result<void>> sync_segments(Offset begin, Offset end);

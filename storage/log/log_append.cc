@@ -5,6 +5,7 @@
 
 #include "storage/disk/memory_file.h"
 #include "storage/log/file_names.h"
+#include "storage/log/gathered_appends.h"
 #include "storage/log/log.h"
 #include "storage/log/log_encryption.h"
 #include "storage/log/old_message_header.h"
@@ -12,33 +13,6 @@
 #include "wire/record/legacy_batch.h"
 
 namespace muir::storage {
-
-// Each of `headers` describes the batch at the same place of the bytes, which stand in `parts` one behind the other.
-struct Log::Batches {
-  AppendOrigin origin = AppendOrigin::client;
-  TransactionChecks checks;
-  // A producer's append is one batch.
-  boost::container::small_vector<BatchHeader, 1> headers;
-  boost::container::small_vector<std::optional<EndTxnMarker>, 1> markers;
-  ByteView bytes;
-  std::int64_t max_timestamp = kNoTimestamp;
-  std::int64_t log_append_time = kNoTimestamp;
-  OwnedBytes rewritten;  // What `bytes` is a view of, where the validator made new ones.
-  bool offsets_increase = true;
-
-  void add(const wire::BatchView& batch) {
-    const BatchHeader header = BatchHeader::of(batch);
-    add(header, header.is_control() && header.has_producer_id() ? EndTxnMarker::of(batch) : std::nullopt);
-  }
-
-  void add(const BatchHeader& header, std::optional<EndTxnMarker> marker) {
-    if (header.last_offset() < header.base_offset) offsets_increase = false;
-    if (!headers.empty() && header.base_offset <= headers.back().last_offset()) offsets_increase = false;
-    max_timestamp = std::max(max_timestamp, header.max_timestamp);
-    headers.push_back(header);
-    markers.push_back(std::move(marker));
-  }
-};
 
 namespace {
 
@@ -93,14 +67,34 @@ Task<Result<AppendInfo>> Log::append_as_leader(MutableByteView records, Epoch le
     auto given = co_await append_given(records, leader_epoch, origin);
     co_return given;
   }
+  LeaderAppend append{records, origin, checks};
+  LeaderAppend* const only = &append;
+  co_await append_together({&only, 1}, leader_epoch);
+  if (!append.info && rejection != nullptr) *rejection = std::move(append.rejection);
+  co_return append.info;
+}
+
+Task<void> Log::append_together(std::span<LeaderAppend* const> appends, Epoch leader_epoch) {
   const auto turn = co_await changes_.turn();
-  Batches batches;
-  batches.origin = origin;
-  batches.checks = checks;
-  AppendTarget target{.topic = name_.topic, .partition = name_.partition, .next_offset = log_end_offset_};
+  GatheredAppends gathered(appends.size());
+  for (LeaderAppend* append : appends) {
+    AppendBatches batches{append->origin, append->checks, &append->info};
+    auto taken = co_await validate_at(gathered.end_offset(log_end_offset_), leader_epoch, *append, batches);
+    // If this write fails, the offsets of `batches` are wrong, so it fails too.
+    if (taken && !may_join(gathered, batches)) taken = co_await write(gathered);
+    if (taken) taken = co_await gather(batches, gathered);
+    if (!taken) append->info = taken.error();
+  }
+  static_cast<void>(co_await write(gathered));
+}
+
+Task<Result<void>> Log::validate_at(Offset next_offset, Epoch leader_epoch, LeaderAppend& append,
+                                    AppendBatches& batches) {
+  const MutableByteView records = append.records;
+  AppendTarget target{.topic = name_.topic, .partition = name_.partition, .next_offset = next_offset};
   target.leader_epoch = leader_epoch;
   target.now_ms = clock_.wall_ms();
-  target.from_client = origin == AppendOrigin::client;
+  target.from_client = append.origin == AppendOrigin::client;
   target.ignores_batch_size = !target.from_client && is_control_batch(records);  // Or its transaction never ends.
   RecordRejection refusal;
   Result<void> validated = Errc::record_too_large;
@@ -114,17 +108,12 @@ Task<Result<AppendInfo>> Log::append_as_leader(MutableByteView records, Epoch le
     auto aside = co_await validate_aside(records, target, batches, refusal);
     validated = std::move(aside);
   }
-  if (!validated) {
-    if (rejection != nullptr) *rejection = std::move(refusal);
-    co_return validated.error();
-  }
-  auto info = co_await append_in_turn(batches);
-  if (info && !info->is_duplicate) info->log_append_time = batches.log_append_time;
-  co_return info;
+  if (!validated) append.rejection = std::move(refusal);
+  co_return validated;
 }
 
 Result<void> Log::validate(MutableByteView records, const LogConfig& config, const AppendTarget& target,
-                           Batches& batches, RecordRejection& rejection) {
+                           AppendBatches& batches, RecordRejection& rejection) {
   auto validated = validator_of_this_thread().validate(records, config, target);
   if (!validated) {
     rejection = std::move(validated).error();
@@ -144,7 +133,7 @@ Result<void> Log::validate(MutableByteView records, const LogConfig& config, con
 }
 
 // What may take long is done where it holds up nobody but this log's next append.
-Task<Result<void>> Log::validate_aside(MutableByteView records, const AppendTarget& target, Batches& batches,
+Task<Result<void>> Log::validate_aside(MutableByteView records, const AppendTarget& target, AppendBatches& batches,
                                        RecordRejection& rejection) {
   const LogConfig config = config_;  // What changes meanwhile counts from the next batch on.
   AppendTarget unbounded = target;
@@ -164,7 +153,7 @@ Task<Result<AppendInfo>> Log::append_as_follower(ByteView records, Epoch leader_
 }
 
 // Takes the batches of `records` up to the first that its origin may not hand over now.
-Result<void> Log::take_given(ByteView records, Epoch leader_epoch, Batches& batches) {
+Result<void> Log::take_given(ByteView records, Epoch leader_epoch, AppendBatches& batches) {
   wire::BatchWalker walker(records);
   for (;;) {
     const auto step = walker.next();
@@ -191,8 +180,8 @@ Result<void> Log::take_given(ByteView records, Epoch leader_epoch, Batches& batc
 }
 
 Task<Result<AppendInfo>> Log::append_given(ByteView records, Epoch leader_epoch, AppendOrigin origin) {
-  Batches batches;
-  batches.origin = origin;
+  Result<AppendInfo> info;
+  AppendBatches batches{origin, {}, &info};
   Result<void> taken = ok();
   if (records.size() > kPlainHereMax) {
     const auto done = co_await disk_.aside([&] { taken = take_given(records, leader_epoch, batches); });
@@ -205,31 +194,65 @@ Task<Result<AppendInfo>> Log::append_given(ByteView records, Epoch leader_epoch,
   if (!batches.headers.empty() && batches.headers.front().base_offset < log_end_offset_) {
     co_return Errc::unexpected_append_offset;
   }
-  auto info = co_await append_in_turn(batches);
+  GatheredAppends gathered(1);
+  taken = co_await gather(batches, gathered);
+  if (taken) taken = co_await write(gathered);
+  if (!taken) co_return taken.error();
   co_return info;
 }
 
-Task<Result<AppendInfo>> Log::append_in_turn(Batches& batches) {
+// Returns whether the files become the same as if the gathered appends were written before `next`.  The first batch of
+// a segment decides when it is rolled, so it is written alone.
+bool Log::may_join(const GatheredAppends& gathered, const AppendBatches& next) const {
+  if (gathered.is_empty()) return true;
+  const Segment& active = *segments_.active();
+  const std::size_t count = gathered.appends().size();
+  const std::size_t size = stored_bytes(gathered.size_bytes() + next.bytes.size(), count + 1);
+  return gathered.has_room_for(next) && active.size_bytes() > 0 && active.has_index_room(count) &&
+         !active.should_roll(config_, next.max_timestamp, next.headers.back().last_offset(), size, clock_.wall_ms());
+}
+
+std::size_t Log::stored_bytes(std::size_t bytes, std::size_t batch_count) const {
+  return bytes + (encryption_ ? batch_count * kEncryptionTrailerBytes : 0);
+}
+
+// Checks `batches` against the state of the log and sets their result.  Moves them to `gathered`, unless there is
+// nothing to write.
+Task<Result<void>> Log::gather(AppendBatches& batches, GatheredAppends& gathered) {
   const auto may = usable();
-  if (!may) co_return may.error();
-  AppendInfo info;
-  info.log_start_offset = log_start_offset_;
-  if (batches.headers.empty()) co_return info;
+  if (!may) co_return may;
+  *batches.result = AppendInfo{.log_start_offset = log_start_offset_};
+  if (batches.headers.empty()) co_return ok();
+  AppendInfo& info = **batches.result;
   info.first_offset = batches.headers.front().base_offset;
   info.last_offset = batches.headers.back().last_offset();
   info.max_timestamp = batches.max_timestamp;
+  info.log_append_time = batches.log_append_time;
   info.size_bytes = batches.bytes.size();
 
   if (encryption_) {
     const auto prepared = co_await encryption_->prepare_for_writing();
     if (!prepared) co_return failed(prepared.error());
   }
-  assign_epochs(batches);
+  for (const BatchHeader& header : batches.headers) epochs_.assign(header.leader_epoch, header.base_offset);
   if (batches.bytes.size() > static_cast<std::size_t>(config_.segment_bytes)) co_return Errc::batch_list_too_large;
-  const auto rolled = co_await maybe_roll(batches, info);
-  if (!rolled) co_return rolled.error();
+  const std::size_t size = stored_bytes(batches.bytes.size(), batches.headers.size());
+  if (gathered.is_empty() &&
+      segments_.active()->should_roll(config_, info.max_timestamp, info.last_offset, size, clock_.wall_ms())) {
+    const auto rolled = co_await roll_to(std::max(info.first_offset, log_end_offset_));
+    if (!rolled) co_return rolled;
+  }
+  const auto checked = check_producers(batches, gathered, info);
+  if (checked && !info.is_duplicate) gathered.add(std::move(batches));
+  co_return checked;
+}
 
-  ProducerChanges changes(producers_, batches.origin);
+// Sets `batches.changes`.  For a duplicate it sets `info` to that of the original.
+Result<void> Log::check_producers(AppendBatches& batches, const GatheredAppends& gathered, AppendInfo& info) const {
+  // may_join() has checked the sequence of a batch that follows a gathered one; the state does not know that one yet.
+  const BatchHeader& first = batches.headers.front();
+  const bool is_in_sequence = first.has_producer_id() && gathered.last_batch_of(first.producer_id) != nullptr;
+  auto& changes = batches.changes.emplace(producers_, is_in_sequence ? AppendOrigin::coordinator : batches.origin);
   for (std::size_t i = 0; i < batches.headers.size(); ++i) {
     const BatchHeader& header = batches.headers[i];
     if (!header.has_producer_id()) continue;
@@ -239,66 +262,91 @@ Task<Result<AppendInfo>> Log::append_in_turn(Batches& batches) {
       info.last_offset = original->last_offset;
       info.log_append_time = original->timestamp;
       info.is_duplicate = true;
-      co_return info;
+      return ok();
     }
     if (batches.origin != AppendOrigin::replication) {
       const auto guarded = guards_.check(header, batches.origin, batches.checks, producers_);
-      if (!guarded) co_return guarded.error();
+      if (!guarded) return guarded;
     }
     const auto added = changes.add(header, batches.markers[i]);
-    if (!added) co_return added.error();
+    if (!added) return added;
   }
-  auto writing = encryption_ ? write_encrypted(batches, info) : write_batches(batches, info);
+  return ok();
+}
+
+// Writes and empties `gathered`.  A failed write is cut off, so on a full disk the appends are written again one by
+// one.  The first that does not fit fails, and so do those after it, whose offsets would leave a gap.
+Task<Result<void>> Log::write(GatheredAppends& gathered) {
+  std::span<const AppendBatches> rest = gathered.appends();
+  if (rest.empty()) co_return ok();
+  auto written = co_await write_at_once(rest);
+  const bool may_fit_in_part = !written && written.error() == Errc::disk_full && rest.size() > 1;
+  for (; may_fit_in_part && !rest.empty(); rest = rest.subspan(1)) {
+    written = co_await write_at_once(rest.first(1));
+    if (!written) break;
+  }
+  if (!written) {
+    for (const AppendBatches& batches : rest) *batches.result = written.error();
+  }
+  gathered.clear();
+  co_return written;
+}
+
+// Writes all of `appends` or nothing.
+Task<Result<void>> Log::write_at_once(std::span<const AppendBatches> appends) {
+  const auto may = usable();
+  if (!may) co_return may;
+  boost::container::small_vector<ByteView, 8> parts;
+  boost::container::small_vector<BatchHeader, 8> headers;
+  for (const AppendBatches& batches : appends) {
+    parts.push_back(batches.bytes);
+    headers.insert(headers.end(), batches.headers.begin(), batches.headers.end());
+  }
+  auto writing = encryption_ ? write_encrypted(appends, {headers.data(), headers.size()})
+                             : write_batches({parts.data(), parts.size()}, {headers.data(), headers.size()});
   const auto written = co_await writing;
-  if (!written) co_return written.error();
+  if (!written) co_return written;
   std::vector<AbortedTxn> aborted;
-  producers_.apply(changes, &aborted);
+  for (const AppendBatches& batches : appends) producers_.apply(*batches.changes, &aborted);
   for (const AbortedTxn& txn : aborted) CHECK(segments_.active()->transaction_index().append(txn));
-  for (const BatchHeader& header : batches.headers) guards_.appended(header);
+  for (const BatchHeader& header : headers) guards_.appended(header);
   producers_.set_end_offset(log_end_offset_);
-  co_return info;
+  co_return ok();
 }
 
-void Log::assign_epochs(const Batches& batches) {
-  for (const BatchHeader& header : batches.headers) epochs_.assign(header.leader_epoch, header.base_offset);
-}
-
-Task<Result<void>> Log::maybe_roll(const Batches& batches, const AppendInfo& info) {
-  const Segment& active = *segments_.active();
-  const std::size_t size = batches.bytes.size() + (encryption_ ? batches.headers.size() * kEncryptionTrailerBytes : 0);
-  if (!active.should_roll(config_, info.max_timestamp, info.last_offset, size, clock_.wall_ms())) co_return ok();
-  const auto rolled = co_await roll_to(std::max(info.first_offset, log_end_offset_));
-  co_return rolled;
-}
-
-Task<Result<void>> Log::write_batches(const Batches& batches, const AppendInfo& info) {
+Task<Result<void>> Log::write_batches(std::span<const ByteView> parts, std::span<const BatchHeader> headers) {
   const auto active = segments_.active();
   std::uint32_t position = active->size_bytes();
   bool cut_back = true;
-  const auto written = co_await active->append({&batches.bytes, 1}, batches.headers, clock_.wall_ms(), &cut_back);
+  const auto written = co_await active->append(parts, headers, clock_.wall_ms(), &cut_back);
   if (!written) {
     const Error error = failed(written.error());
     if (!cut_back) offline_ = true;
     co_return cut_back ? error : Error{Errc::log_offline};
   }
-  for (const BatchHeader& header : batches.headers) {
+  for (const BatchHeader& header : headers) {
     positions_.remember(header.base_offset, active->base_offset(), position);
     position += header.size_bytes;
   }
-  log_end_offset_ = info.last_offset + 1;
+  log_end_offset_ = headers.back().last_offset() + 1;
   co_return ok();
 }
 
-Task<Result<void>> Log::write_encrypted(const Batches& batches, const AppendInfo& info) {
-  MemoryFile buffer(batches.bytes.size() + batches.headers.size() * kEncryptionTrailerBytes);
+// Changes `headers` to describe the stored batches.
+Task<Result<void>> Log::write_encrypted(std::span<const AppendBatches> appends, std::span<BatchHeader> headers) {
+  std::size_t size = 0;
+  for (BatchHeader& header : headers) size += header.size_bytes += kEncryptionTrailerBytes;
+  MemoryFile buffer(size);
   const LogEncryption::Target target{segments_.active()->base_offset(), truncations_};
-  const auto encrypted = co_await encryption_->encrypt(target, batches.bytes, buffer.bytes());
-  if (!encrypted) co_return encrypted;
-  Batches stored;
-  stored.bytes = buffer.bytes();
-  stored.headers = batches.headers;
-  for (BatchHeader& header : stored.headers) header.size_bytes += kEncryptionTrailerBytes;
-  const auto written = co_await write_batches(stored, info);
+  MutableByteView rest = buffer.bytes();
+  for (const AppendBatches& batches : appends) {
+    const MutableByteView part = rest.first(stored_bytes(batches.bytes.size(), batches.headers.size()));
+    const auto encrypted = co_await encryption_->encrypt(target, batches.bytes, part);
+    if (!encrypted) co_return encrypted;
+    rest = rest.subspan(part.size());
+  }
+  const ByteView stored = buffer.bytes();
+  const auto written = co_await write_batches({&stored, 1}, headers);
   co_return written;
 }
 

@@ -28,6 +28,7 @@ class LogStory {
   BatchSpec random_batch();
   bool make_of_a_producer(BatchSpec& spec);
   void append();
+  void append_together();
   void end_transaction();
   void replicate();
   void remember(const OwnedBytes& bytes, const BatchSpec& spec);

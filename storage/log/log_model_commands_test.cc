@@ -1,4 +1,6 @@
 // What happens to the log of a LogStory, and is told to its model.
+#include <deque>
+
 #include <gtest/gtest.h>
 
 #include "storage/log/log_history_testing.h"
@@ -60,6 +62,30 @@ void LogStory::append() {
   ASSERT_TRUE(duplicate) << duplicate.error();
   EXPECT_TRUE(duplicate->is_duplicate);
   EXPECT_EQ(duplicate->first_offset, info->first_offset);
+}
+
+// The disk may be full for some of the calls.  Exactly the appends that succeed are in the log afterwards.
+void LogStory::append_together() {
+  note("append_together");
+  std::vector<BatchSpec> specs(2 + dice(4));
+  std::deque<OwnedBytes> batches;
+  std::deque<LeaderAppend> appends;
+  std::vector<LeaderAppend*> pointers;
+  for (BatchSpec& spec : specs) {
+    spec = random_batch();
+    pointers.push_back(&appends.emplace_back(LeaderAppend{batches.emplace_back(make_batch(spec))}));
+  }
+  const bool is_full = dice(2) == 0;
+  const std::uint64_t first = bench_.disk.operations() + dice(3);
+  if (is_full) bench_.disk.fill_between(first, first + dice(4));
+  log().append_together(pointers, epoch_).run_inline();
+  bench_.disk.heal();
+  if (!lags_) log().set_high_watermark(log().log_end_offset());
+  for (std::size_t i = 0; i < specs.size(); ++i) {
+    const auto& info = appends[i].info;
+    ASSERT_TRUE(info || (is_full && info.error() == Errc::disk_full)) << info.error();
+    if (info) remember(batches[i], specs[i]);
+  }
 }
 
 // Of a producer that may have no transaction: such a marker changes nothing.

@@ -38,7 +38,8 @@ void LogStory::step() {
     void (LogStory::*command)();
   };
   static constexpr Chance kChances[] = {
-      {38, &LogStory::append},
+      {32, &LogStory::append},
+      {6, &LogStory::append_together},
       {8, &LogStory::end_transaction},
       {10, &LogStory::replicate},
       {14, &LogStory::check_read},

@@ -34,7 +34,8 @@ class OffsetIndex {
   IndexTable<OffsetPosition>& table() { return table_; }
   const IndexTable<OffsetPosition>& table() const { return table_; }
 
-  bool is_full() const { return table_.size() >= table_.entries_max(); }
+  // Returns whether no entry can be added after `pending` more.
+  bool is_full(std::size_t pending = 0) const { return table_.size() + pending >= table_.entries_max(); }
 
   // Of the last entry, or the base offset.
   Offset last_offset() const { return table_.last() ? table_.last()->offset : base_offset_; }

@@ -190,7 +190,7 @@ bool Segment::should_roll(const LogConfig& config, std::int64_t max_timestamp, O
   const std::int64_t waited_ms = by_record_time ? max_timestamp - *first_batch_timestamp_ : now_ms - created_ms_;
   if (size_bytes_ + size_bytes > static_cast<std::size_t>(config.segment_bytes)) return true;
   if (size_bytes_ > 0 && waited_ms > config.segment_ms_max() - roll_jitter_ms_) return true;
-  return offset_index_.is_full() || time_index_.is_full() || !can_hold(last_offset);
+  return !has_index_room(0) || !can_hold(last_offset);
 }
 
 Task<Result<void>> Segment::append(std::span<const ByteView> parts, std::span<const BatchHeader> headers,

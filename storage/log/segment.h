@@ -65,6 +65,10 @@ class Segment {
   bool should_roll(const LogConfig& config, std::int64_t max_timestamp, Offset last_offset, std::size_t size_bytes,
                    std::int64_t now_ms) const;
   bool can_hold(Offset offset) const;  // Offsets are stored relative to the base, in 31 bits.
+  // Returns whether the indexes have room for one more batch after `pending` batches.
+  bool has_index_room(std::size_t pending) const {
+    return !offset_index_.is_full(pending) && !time_index_.is_full(pending);
+  }
 
   // Writes `parts`, which are the batches of `headers`, by one call, and indexes them.  When the write fails the file
   // is cut back to where it was; `*cut_back` tells whether that worked.

@@ -35,7 +35,7 @@ class TimeIndex {
   const IndexTable<TimestampOffset>& table() const { return table_; }
 
   // One entry is kept free: a segment that is closed gets a last one.
-  bool is_full() const { return table_.size() + 1 >= table_.entries_max(); }
+  bool is_full(std::size_t pending = 0) const { return table_.size() + pending + 1 >= table_.entries_max(); }
 
   TimestampOffset last() const { return table_.last().value_or(TimestampOffset{kNoTimestamp, base_offset_}); }
 

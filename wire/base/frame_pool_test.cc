@@ -53,8 +53,9 @@ TEST(FramePool, FramesInUseDoNotOverlap) {
 TEST(FramePool, KeepsABoundedAmount) {
   std::vector<void*> frames;
   for (int i = 0; i < 10'000; ++i) frames.push_back(allocate_frame(500));
+  const std::size_t of_other_sizes = kept_frame_bytes();
   for (void* frame : frames) free_frame(frame, 500);
-  EXPECT_LE(kept_frame_bytes(), 128u * (32 * 1024 + 4096));
+  EXPECT_LE(kept_frame_bytes() - of_other_sizes, 128u * 1024);
 }
 
 TEST(FramePool, AFrameMayBeFreedOnAnotherThread) {

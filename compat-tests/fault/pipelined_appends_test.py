@@ -1,0 +1,82 @@
+#!/usr/bin/env python3
+"""Produce requests that arrive together: one write serves them, their order stays, and a full disk fails exactly those
+whose records are missing."""
+
+import pathlib
+import shutil
+import struct
+import sys
+import tempfile
+import time
+import unittest
+
+from injected_errors_test import SKIPPED, Injection  # First: it knows where the others are.
+from broker_process import Broker
+from kafka_messages import create_topic, produce, produce_request, produced
+from raw_connection import RawConnection
+from record_batch import record_batch
+from record_reader import read_partition
+
+KAFKA_STORAGE_ERROR = 56
+TOPIC, PARTITIONS = "pipelined", 2
+
+
+def batch_of(value: int) -> bytes:
+    return record_batch([b"%d" % value], int(time.time() * 1000))
+
+
+class PipelinedAppends(unittest.TestCase):
+
+    def start(self, shards: int) -> None:
+        """Starts a broker whose partitions each have the record 0."""
+        self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="pipelined-")))
+        self.broker = self.enterContext(Broker(self.folder, "muir", {"muir.shards": shards}))
+        self.connection = self.enterContext(RawConnection(self.broker.address, timeout=60))
+        self.assertEqual(create_topic(self.connection, TOPIC, PARTITIONS), 0)
+        for partition in range(PARTITIONS):
+            self.assertEqual(produce(self.connection, TOPIC, partition, batch_of(0)).error, 0)
+
+    def send_together(self, requests: list[bytes]) -> None:
+        self.connection.send_raw(b"".join(struct.pack(">i", len(request)) + request for request in requests))
+
+    def values(self, partition: int) -> list[int]:
+        records, error = read_partition(self.connection, TOPIC, partition)
+        self.assertEqual(error, 0)
+        return [int(value) for _, value in records]
+
+    def produce_six(self, writes: str) -> tuple[list[tuple[int, int]], int]:
+        """Returns the error and offset of each request, and the number of writes.  `writes`: those that fail."""
+        files = sorted(self.broker.data.glob(f"{TOPIC}-0/*.log"))
+        calls = [f"pwritev:error=ENOSPC:when={writes}"]
+        with Injection(self.broker.process.pid, calls, files, self.folder / "strace.txt") as injection:
+            self.send_together([produce_request(TOPIC, 0, batch_of(value)) for value in range(1, 7)])
+            responses = [produced(self.connection.receive()) for _ in range(6)]
+        return [(one.error, one.base_offset) for one in responses], injection.report.read_text().count("pwritev(")
+
+    def test_one_write_serves_all(self) -> None:
+        self.start(shards=1)
+        self.assertEqual(self.produce_six("1000"), ([(0, offset) for offset in range(1, 7)], 1))
+
+    def test_a_full_disk_fails_the_requests_whose_records_are_missing(self) -> None:
+        self.start(shards=1)
+        results, _ = self.produce_six("1..4+3")  # The common write, and that of the third request alone.
+        self.assertEqual(results, [(0, 1), (0, 2)] + [(KAFKA_STORAGE_ERROR, -1)] * 4)
+        self.assertEqual(produce(self.connection, TOPIC, 0, batch_of(3)).base_offset, 3)
+        self.assertEqual(self.values(0), [0, 1, 2, 3])
+
+    def test_the_order_stays_with_any_acks_on_any_shard(self) -> None:
+        self.start(shards=2)
+        acks = {value: (-1, -1, 1, 1, 0)[value % 5] for value in range(1, 201)}
+        self.send_together([produce_request(TOPIC, partition, batch_of(value), acks[value])
+                            for value in acks for partition in range(PARTITIONS)])
+        expected = [value for value in acks for _ in range(PARTITIONS) if acks[value] != 0]
+        self.assertEqual([produced(self.connection.receive()).base_offset for _ in expected], expected)
+        for partition in range(PARTITIONS):
+            self.assertEqual(self.values(partition), [0, *acks])
+
+
+if __name__ == "__main__":
+    if shutil.which("strace") is None:
+        print("skipped: no strace")
+        sys.exit(SKIPPED)
+    unittest.main()
