@@ -10,6 +10,7 @@
 
 #include "auth/tls/distinguished_name.h"
 #include "auth/tls/protocol_choice.h"
+#include "auth/tls/send_key.h"
 #include "auth/tls/stores.h"
 #include "auth/tls/subject_names.h"
 
@@ -95,7 +96,11 @@ void TlsContext::set_strength() {
   ::SSL_CTX_set_security_level(context, settings_.allow_legacy_algorithms ? 0 : level);
   ::X509_VERIFY_PARAM_set_auth_level(::SSL_CTX_get0_param(context), settings_.allow_legacy_algorithms ? 1 : level);
   // Suites with DHE cost twenty times the processor time of those with ECDHE, so they come behind them.
-  ::SSL_CTX_set_cipher_list(context, settings_.allow_legacy_algorithms ? "DEFAULT:+kDHE:+kRSA" : "DEFAULT:!kDHE");
+  // AES-128-GCM comes first: it has ten rounds where AES-256 has fourteen.
+  const std::string suites = "ECDHE+AESGCM+AES128:ALL:!COMPLEMENTOFDEFAULT:!eNULL";  // OpenSSL's default, reordered.
+  ::SSL_CTX_set_cipher_list(context,
+                            (suites + (settings_.allow_legacy_algorithms ? ":+kDHE:+kRSA" : ":!kDHE")).c_str());
+  ::SSL_CTX_set_ciphersuites(context, "TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256");
   KeyPtr group = make_dh_group();
   if (group && ::SSL_CTX_set0_tmp_dh_pkey(context, group.get()) == 1) static_cast<void>(group.release());
   ::ERR_clear_error();
@@ -111,6 +116,7 @@ TlsResult<> TlsContext::set_protocols() {
   ::SSL_CTX_set_mode(context, SSL_MODE_RELEASE_BUFFERS | SSL_MODE_ENABLE_PARTIAL_WRITE |
                                   SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER | SSL_MODE_AUTO_RETRY | SSL_MODE_NO_AUTO_CHAIN);
   ::SSL_CTX_set_max_cert_list(context, kHandshakeMessageBytesMax);
+  if (settings_.exports_send_keys) SendSecret::install(context);
   return {};
 }
 

@@ -1,6 +1,7 @@
 #include "auth/tls/tls_filter.h"
 
 #include <algorithm>
+#include <utility>
 
 #include <openssl/err.h>
 
@@ -79,7 +80,9 @@ Result<> TlsFilter::use(SslPtr connection) {
 
 Result<> TlsFilter::begin(ByteView in) {
   if (in.front() != kHandshakeRecord) return failure_ = TlsErrc::not_tls;
-  return use(context_->new_connection());
+  const auto used = use(context_->new_connection());
+  if (used && context_->settings().exports_send_keys) send_secret_ = std::make_unique<SendSecret>(ssl_.get());
+  return used;
 }
 
 // What a result that is no success means; no error: more bytes are needed.
@@ -106,11 +109,19 @@ Result<TlsFilter::Progress> TlsFilter::handshake(ByteView& in, OwnedBytes& out) 
     if (!begun) return begun.error();
   }
   const Call call(*this, in, out);
+  const std::size_t sent_before = out.size();
   const int result = ::SSL_do_handshake(ssl_.get());
   is_open_ = result == 1;
+  // The server's own part of the handshake was sent by an earlier call, because the client has responded to it.
+  if (is_open_ && send_secret_) send_secret_->count_records(ByteView(out).subspan(sent_before));
   if (is_open_) return Progress::done;
   if (const Error error = failed(result, TlsErrc::handshake_failed)) return error;
   return Progress::needs_more;
+}
+
+std::optional<SendKey> TlsFilter::take_send_key() {
+  if (!is_open_ || !send_secret_) return std::nullopt;
+  return std::exchange(send_secret_, nullptr)->derive_key();
 }
 
 Result<Principal> TlsFilter::principal() const {
@@ -160,6 +171,7 @@ Result<TlsFilter::Progress> TlsFilter::look_for_plaintext(ByteView& in, OwnedByt
 
 Result<> TlsFilter::encrypt(ByteView plain, OwnedBytes& out) {
   if (failure_ && failure_ != TlsErrc::closed) return failure_;
+  send_secret_.reset();
   ByteView nothing;
   const Call call(*this, nothing, out);
   while (!plain.empty()) {

@@ -6,6 +6,7 @@
 
 #include "auth/acl/principal.h"
 #include "auth/tls/openssl_handles.h"
+#include "auth/tls/send_key.h"
 #include "auth/tls/tls_client.h"
 #include "auth/tls/tls_context.h"
 #include "wire/base/bytes.h"
@@ -59,6 +60,13 @@ class TlsFilter {
   // All of `plain` as records.
   Result<> encrypt(ByteView plain, OwnedBytes& out);
 
+  // Returns the server's key once, if the settings export it, the handshake is done and nothing was encrypted since.
+  // A caller that encrypts with it must not send any later output of the filter: the nonces would repeat.
+  std::optional<SendKey> take_send_key();
+
+  // Returns whether the peer has asked this side to change its key, which the next encrypt() does.
+  bool owes_key_update() const { return ssl_ && ::SSL_get_key_update_type(ssl_.get()) != SSL_KEY_UPDATE_NONE; }
+
   // Says goodbye, if there is somebody to say it to.
   void close(OwnedBytes& out);
 
@@ -82,6 +90,7 @@ class TlsFilter {
   const std::shared_ptr<const TlsContext> context_;  // Null on the client's side.
   const std::shared_ptr<const TlsClient> client_;    // Null on the server's side.
   SslPtr ssl_;
+  std::unique_ptr<SendSecret> send_secret_;  // Null unless take_send_key() can return a key.
   bool is_open_ = false;
   Error failure_;
   std::string reason_;

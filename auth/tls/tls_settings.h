@@ -32,6 +32,7 @@ struct TlsSettings {
   bool allow_legacy_algorithms = true;                                  // muir.ssl.allow.legacy.algorithms
   bool allow_dn_changes = false;                                        // ssl.allow.dn.changes
   bool allow_san_changes = false;                                       // ssl.allow.san.changes
+  bool exports_send_keys = false;  // Whether TlsFilter::take_send_key() returns keys.
 
   bool operator==(const TlsSettings&) const = default;
 };

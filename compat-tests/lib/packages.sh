@@ -11,6 +11,7 @@ packages_test=(libgtest-dev libgmock-dev clang-19 libclang-rt-19-dev clang-forma
 packages_lint=("clang-tidy-$clang_tidy")
 packages_package=(dpkg-dev file debootstrap systemd-container)
 packages_arm64=(g++-aarch64-linux-gnu qemu-user)
+packages_kernel_tls=(qemu-system-x86 busybox-static)
 packages_suites=(make rapidjson-dev libcurl4-openssl-dev)
 packages_bench_proxy=(valgrind)
 packages_image=(buildah debootstrap ccache)

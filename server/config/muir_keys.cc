@@ -91,6 +91,9 @@ constexpr ConfigKey kMuirKeys[] = {
     {"muir.ssl.files.check.interval.ms", LONG, "30000", at_least(0), MEDIUM, read_only, honoured,
      "How often the broker checks whether the files of `ssl.keystore.location` and `ssl.truststore.location` have "
      "changed, and reads them again if so. 0 reads them only when settings are altered, as Kafka does."},
+    {"muir.ssl.kernel.enable", BOOLEAN, "true", any_value(), LOW, read_only, honoured,
+     "Whether the kernel encrypts what TLS 1.3 listeners send, if it has the module `tls`. Records then go from the "
+     "page cache to the socket without a copy through the broker."},
     {"muir.tenants.audit.allowed", BOOLEAN, "false", any_value(), LOW, read_only, honoured,
      "Whether the audit files of tenants also have a line for each access that their ACLs allow."},
     {"muir.tenants.audit.dir", STRING, kNull, any_value(), MEDIUM, read_only, honoured,

@@ -43,7 +43,7 @@ class BufferRef {
 class BufferPool {
  public:
   static constexpr std::size_t kChunkBytes = 64 * 1024;
-  static constexpr std::size_t kKeptChunks = 64;
+  static constexpr std::size_t kKeptChunks = 128;  // One for each socket of a loop turn.
   static constexpr std::size_t kKeptMappings = 64;
   static constexpr std::size_t kKeptMappingBytesMax = 16 * 1024 * 1024;  // For one mapping.
   static constexpr std::size_t kKeptBytesMax = 16 * 1024 * 1024;         // For all kept mappings together.

@@ -17,6 +17,9 @@ constexpr std::size_t kReadAloneBytes = 16 * 1024;
 constexpr std::size_t kReadAtOnceFrameBytes = BufferPool::kChunkBytes;
 constexpr std::size_t kPieceBytes = 256 * 1024;
 
+// One read takes several large frames if they have arrived, up to this size.  More than a third of it is one piece.
+constexpr std::size_t kReadAheadBytes = 384 * 1024;
+
 // The maximum size of one read while memory is short.  Each connection can exceed the memory limit by this much.
 constexpr std::size_t kReadBytesWhenShort = 16 * 1024;
 
@@ -40,10 +43,18 @@ bool FrameReader::has_frame() const {
   return size >= 0 && pending() - kSizeBytes >= static_cast<std::size_t>(size);
 }
 
-// Makes sure that the rest of the frame fits after end_.
-Result<> FrameReader::make_room() {
+// Returns how many bytes from begin_ on the next read should complete: one frame, or as many large frames as have begun
+// to arrive.  Memory is never reserved for more, because a frame that waits keeps all of it in use.
+std::size_t FrameReader::planned_bytes() const {
+  const std::size_t frame = std::max(wanted_, expected_);
+  if (frame <= kReadAloneBytes || 2 * frame > kReadAheadBytes || !budget_.has_plenty()) return frame;
+  const std::size_t begun = (pending() + transport_.available() + frame - 1) / frame;
+  return frame * std::clamp<std::size_t>(begun, 1, kReadAheadBytes / frame);
+}
+
+// Makes sure that the rest of the frame fits after end_.  New memory has room for `bytes`.
+Result<> FrameReader::make_room(std::size_t bytes) {
   if (memory_ && memory_.capacity() - begin_ >= wanted_ && end_ < memory_.capacity()) return ok();
-  const std::size_t bytes = std::max(wanted_, expected_);
   BufferRef larger = bytes <= BufferPool::kChunkBytes ? pool_.chunk() : pool_.mapping(bytes);
   if (!larger) return NetErrc::frame_unmappable;
   if (pending() > 0) std::memcpy(larger.data(), memory_.data() + begin_, pending());
@@ -55,10 +66,12 @@ Result<> FrameReader::make_room() {
 
 // Returns where to stop reading.  A read stops at the end of a large frame, so that the next frame begins in its own
 // memory and is never moved.
-std::size_t FrameReader::read_limit() const {
+std::size_t FrameReader::read_limit(std::size_t planned) const {
   const std::size_t frame = std::max(wanted_, expected_);
-  const std::size_t limit = frame > kReadAloneBytes ? std::min(begin_ + frame, memory_.capacity()) : memory_.capacity();
-  return std::min(limit, end_ + (budget_.has_plenty() ? kPieceBytes : kReadBytesWhenShort));
+  std::size_t size = memory_.capacity() - begin_;
+  if (frame > kReadAloneBytes && size >= frame) size = std::min(planned, size / frame * frame);
+  const std::size_t piece = planned > frame ? kReadAheadBytes : kPieceBytes;
+  return std::min(begin_ + size, end_ + (budget_.has_plenty() ? piece : kReadBytesWhenShort));
 }
 
 bool FrameReader::rest() {
@@ -78,18 +91,21 @@ Task<Result<>> FrameReader::read_more() {
       CpuAccount::enter(payer);
       if (!readable) co_return readable.error();
     }
-    if (wanted_ > kReadAtOnceFrameBytes) {
+    std::size_t planned = planned_bytes();
+    if (wanted_ > kReadAtOnceFrameBytes || planned > kReadAheadBytes / 3) {
       co_await YieldToLoop();
       if (is_closed_) co_return NetErrc::closed_by_us;
+      planned = planned_bytes();
     }
     // No co_await between this check and the read: the next connection must see the memory that this one uses.
     if (!budget_.admits(lease_, account_)) {
       const auto admitted = co_await wait_for_memory();
       if (!admitted) co_return admitted.error();
+      planned = planned_bytes();
     }
-    const auto room = make_room();
+    const auto room = make_room(planned);
     if (!room) co_return room.error();
-    const std::size_t space = read_limit() - end_;
+    const std::size_t space = read_limit(planned) - end_;
     const auto count = transport_.try_read({memory_.data() + end_, space});
     has_read_all_ = !count || *count < space;
     if (count) {

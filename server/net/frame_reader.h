@@ -21,7 +21,8 @@ struct Frame {
 // Splits the bytes of a connection into frames.  One read can return many frames.  A frame is copied only if it begins
 // at the very end of a chunk.  A large frame gets its own mapping of its declared size, after the size was checked
 // against `frame_bytes_max`; memory is used and charged only as bytes arrive.  After a large frame the reader expects
-// another one of the same size, and reads it directly to its final place.  An idle connection holds no buffer.
+// more of the same size, and reads those that have arrived directly to their final place.  An idle connection holds no
+// buffer.
 // Owner: a Connection.
 class FrameReader {
  public:
@@ -69,8 +70,9 @@ class FrameReader {
   static constexpr std::size_t kSizeBytes = 4;
 
   Result<bool> measure();
-  Result<> make_room();
-  std::size_t read_limit() const;
+  std::size_t planned_bytes() const;
+  Result<> make_room(std::size_t bytes);
+  std::size_t read_limit(std::size_t planned) const;
   Task<Result<>> read_more();
   Task<Result<>> wait_for_memory();
 

@@ -24,7 +24,9 @@ class FakeTransport : public Transport {
   std::size_t largest_read = 0;
   int reads = 0;
   int waits = 0;
+  bool knows_available = false;
 
+  std::size_t available() const override { return knows_available ? std::min(piece, stream.size() - position) : 0; }
   Result<std::size_t> try_read(MutableByteView into) override {
     ++reads;
     largest_read = std::max(largest_read, into.size());
@@ -138,6 +140,37 @@ TEST_F(FrameReaderTest, ReadsLargeFramesOfOneSizeWithOneReadEachAndNoCopy) {
   }
 }
 
+TEST_F(FrameReaderTest, ReadsSeveralLargeFramesAtOnceAndChargesEachByte) {
+  constexpr std::int64_t kFrameBytes = 70'004;
+  RequestMemory bounded({.bytes_max = 10'000'000});
+  FrameReader bounded_reader(transport, pool, bounded, bounded.account_of("alice"), 1'000'000);
+  for (char c = 'a'; c <= 'd'; ++c) transport.stream += framed(std::string(70'000, c));
+  transport.knows_available = true;
+  ASSERT_TRUE(bounded_reader.next().run_inline());
+  const int before = transport.reads;
+
+  for (char c = 'b'; c <= 'd'; ++c) {
+    const auto frame = bounded_reader.next().run_inline();
+    EXPECT_EQ(as_text(frame->bytes), std::string(70'000, c));
+    EXPECT_EQ(bounded.used(), ('e' - c) * kFrameBytes);
+    EXPECT_LT(frame->memory.capacity(), 3 * kFrameBytes + BufferPool::kChunkBytes)
+        << "no room for frames that are not here";
+  }
+  EXPECT_EQ(transport.reads - before, 1);
+  EXPECT_EQ(bounded.used(), 0);
+}
+
+TEST_F(FrameReaderTest, ReadsNoFramesAheadWhileMemoryIsShort) {
+  RequestMemory bounded({.bytes_max = 100'000});
+  FrameReader bounded_reader(transport, pool, bounded, bounded.account_of("alice"), 1'000'000);
+  for (char c = 'a'; c <= 'd'; ++c) transport.stream += framed(std::string(70'000, c));
+  transport.knows_available = true;
+  for (int i = 0; i < 4; ++i) {
+    const auto frame = bounded_reader.next().run_inline();
+    EXPECT_EQ(bounded.used(), 70'004);
+  }
+}
+
 TEST_F(FrameReaderTest, ReadsALargeFrameInPieces) {
   ManualClock clock;
   Shard shard(ShardId{0}, "test", clock);
@@ -228,10 +261,11 @@ TEST_F(FrameReaderTest, ReturnsTheSameFramesForAnyReadSize) {
   std::mt19937 random(seed);
   std::vector<std::string> bodies;
   for (int i = 0; i < 300; ++i) {
-    bodies.emplace_back(random() % (i % 10 == 0 ? 200'000 : 3'000), static_cast<char>('a' + i % 26));
+    bodies.emplace_back(random() % (i % 10 < 3 ? 200'000 : 3'000), static_cast<char>('a' + i % 26));
     transport.stream += framed(bodies.back());
   }
-  transport.piece = 1 + random() % 70'000;
+  transport.piece = 1 + random() % (random() % 2 == 0 ? 70'000 : 700'000);
+  transport.knows_available = true;
 
   for (const std::string& body : bodies) {
     const auto frame = reader.next().run_inline();

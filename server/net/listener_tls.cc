@@ -5,6 +5,7 @@
 #include "server/config/config_text.h"
 #include "server/config/listener_values.h"
 #include "server/runtime/log.h"
+#include "server/transport/kernel_tls.h"
 
 namespace muir::server {
 namespace {
@@ -51,6 +52,7 @@ TlsSettings tls_settings(const BrokerConfig& config, const Endpoint& listener) {
   settings.enabled_protocols = split_list(keys.text("ssl.enabled.protocols"));
   settings.cipher_suites = split_list(keys.text("ssl.cipher.suites"));
   settings.principal_mapping_rules = keys.text("ssl.principal.mapping.rules");
+  settings.exports_send_keys = keys.boolean("muir.ssl.kernel.enable") && kernel_has_tls();
   settings.allow_legacy_algorithms = keys.boolean("muir.ssl.allow.legacy.algorithms");
   settings.allow_dn_changes = keys.boolean("ssl.allow.dn.changes");
   settings.allow_san_changes = keys.boolean("ssl.allow.san.changes");

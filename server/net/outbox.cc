@@ -10,7 +10,8 @@
 namespace muir::server {
 namespace {
 
-constexpr std::uint64_t kWindowBytes = 512 << 10;  // How much of a slice is read into memory at once.
+// How much of a slice is read into memory, and sent, at once: the default of max.partition.fetch.bytes.
+constexpr std::uint64_t kWindowBytes = 1 << 20;
 
 iovec to_iovec(ByteView bytes) { return {const_cast<std::byte*>(bytes.data()), bytes.size()}; }
 
@@ -150,6 +151,7 @@ Result<std::size_t> Outbox::send(Transport& transport) {
   std::size_t left = 0;
   const std::uint64_t enough = work_done_ + kPieceBytes;
   was_interrupted_ = false;
+  if (!is_corked_ && !answers_.empty() && answers_.front().has_external(0)) transport.set_corked(is_corked_ = true);
   while (!answers_.empty() && !unread_range()) {
     was_interrupted_ = work_done_ >= enough;
     if (was_interrupted_) break;
@@ -158,6 +160,7 @@ Result<std::size_t> Outbox::send(Transport& transport) {
     if (!sent) return sent.error();
     left += *sent + drop_sent();
   }
+  if (is_corked_ && answers_.empty()) transport.set_corked(is_corked_ = false);
   return left;
 }
 

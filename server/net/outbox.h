@@ -97,6 +97,7 @@ class Outbox {
   std::uint64_t work_done_ = 0;
   std::size_t memory_bytes_ = 0;
   bool was_interrupted_ = false;
+  bool is_corked_ = false;  // The small parts between the slices of a response share packets with them.
 };
 
 }  // namespace muir::server

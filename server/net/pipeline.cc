@@ -14,6 +14,7 @@
 #include "server/runtime/log.h"
 #include "server/runtime/log_rate_limiter.h"
 #include "server/transport/errc.h"
+#include "wire/base/pooled.h"
 #include "wire/codec/reader.h"
 #include "wire/codec/valid_text.h"
 #include "wire/schema/registry.h"
@@ -34,7 +35,7 @@ std::optional<Target> target_of(ByteView frame) {
 }
 
 // A request in progress.  Owns the memory that its views point to.
-struct Request final : RequestCharge {
+struct Request final : RequestCharge, Pooled {
   Request(Services& services, Session& session, Frame f) : frame(std::move(f)), context(services, session, this) {}
   void charge(std::size_t bytes) override { frame.lease.grow(static_cast<std::int64_t>(bytes)); }
 

@@ -4,14 +4,13 @@
 #include <set>
 #include <utility>
 
-#include <netinet/in.h>
-#include <netinet/tcp.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
 #include "server/audit/audit_log.h"
 #include "server/login/sasl_session.h"
 #include "server/net/pipeline.h"
+#include "server/net/socket_options.h"
 #include "server/request/services.h"
 #include "server/request/tenancy.h"
 #include "server/request/tenant_field.h"
@@ -258,14 +257,6 @@ void NetServer::set_sasl_listeners(const std::map<std::string, SaslListener, std
   }
 }
 
-void NetServer::set_socket_options(int fd) const {
-  const int on = 1;
-  ::setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
-  ::setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof on);
-  const int bytes = options_.send_buffer_bytes;
-  if (bytes > 0) ::setsockopt(fd, SOL_SOCKET, SO_SNDBUF, &bytes, sizeof bytes);
-}
-
 void NetServer::hold(int fd, std::chrono::milliseconds time) {
   if (held_.size() >= kHeldMax) {
     ::close(fd);
@@ -342,7 +333,7 @@ void NetServer::refuse_proxied(const ListeningSocket::Accepted& accepted, const 
 // Assigns a new connection to the next shard in turn.
 Task<void> NetServer::deal(ListeningSocket::Accepted accepted, const Listener& listener) {
   if (!may_open(accepted, listener)) co_return;
-  set_socket_options(accepted.fd);
+  set_socket_options(accepted.fd, options_.send_buffer_bytes, speaks_tls(listener.endpoint.security_protocol));
   Session session;
   session.connection_id = connections_made_++;
   session.listener_name = listener.name();

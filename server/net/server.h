@@ -5,6 +5,7 @@
 #include <list>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -36,10 +37,10 @@ class NetServer {
     QuotaWindows quota_windows;         // quota.window.num, quota.window.size.seconds
     // For all shards together: queued.max.request.bytes and muir.queued.principal.request.max.bytes.
     RequestMemory::Limits requests;
-    std::int64_t held_response_bytes_max = 0;  // muir.held.response.max.bytes
-    std::int32_t backlog = 50;                 // The maximum number of connections that wait to be accepted.
-    std::int32_t send_buffer_bytes = -1;       // socket.send.buffer.bytes; -1: the system's default.
-    std::int32_t receive_buffer_bytes = -1;    // socket.receive.buffer.bytes
+    std::int64_t held_response_bytes_max = 0;       // muir.held.response.max.bytes
+    std::int32_t backlog = 50;                      // The maximum number of connections that wait to be accepted.
+    std::optional<std::int32_t> send_buffer_bytes;  // socket.send.buffer.bytes, if it is set.
+    std::int32_t receive_buffer_bytes = -1;         // socket.receive.buffer.bytes; -1: the kernel adapts it.
     ProxyProtocolConfig proxy_protocol;
     // Told, on the shard of the connection, that one with a broker's heartbeats has ended.  Null: nobody is told.
     std::function<void(NodeId broker, std::int64_t epoch)> heartbeats_ended;
@@ -119,7 +120,6 @@ class NetServer {
   void close_excess();
   Task<void> close_least_active();
   void hold(int fd, std::chrono::milliseconds time);
-  void set_socket_options(int fd) const;
 
   const BeginRequest begin_request_;
   const ChooseTenant choose_tenant_;

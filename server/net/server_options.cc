@@ -20,9 +20,9 @@ RequestMemory::Limits request_memory(const BrokerConfig& config) {
 // connection attempts, and the clients retry after seconds.  net.core.somaxconn limits it.
 constexpr std::int32_t kBacklogByDefault = 4096;
 
-std::int32_t backlog_of(const BrokerConfig& config) {
-  const bool is_given = config.effective().contains("socket.listen.backlog.size");
-  return is_given ? config.socket_listen_backlog_size : kBacklogByDefault;
+// Returns `value` if the operator has set `key`.
+std::optional<std::int32_t> if_given(const BrokerConfig& config, const char* key, std::int32_t value) {
+  return config.effective().contains(key) ? std::optional(value) : std::nullopt;
 }
 
 }  // namespace
@@ -41,9 +41,11 @@ NetServer::Options NetServer::Options::from(const BrokerConfig& config, Connecti
   options.quota_windows = {config.quota_window_num, config.quota_window_size_seconds * 1000};
   options.requests = request_memory(config);
   options.held_response_bytes_max = config.muir_held_response_max_bytes.value_or(held_response_bytes_max_by_default());
-  options.backlog = backlog_of(config);
-  options.send_buffer_bytes = config.socket_send_buffer_bytes;
-  options.receive_buffer_bytes = config.socket_receive_buffer_bytes;
+  options.backlog =
+      if_given(config, "socket.listen.backlog.size", config.socket_listen_backlog_size).value_or(kBacklogByDefault);
+  options.send_buffer_bytes = if_given(config, "socket.send.buffer.bytes", config.socket_send_buffer_bytes);
+  options.receive_buffer_bytes =
+      if_given(config, "socket.receive.buffer.bytes", config.socket_receive_buffer_bytes).value_or(-1);
   auto proxy_protocol = ProxyProtocolConfig::read(config.effective(), config.listeners);
   CHECK(proxy_protocol);  // BrokerConfig::load() has read the same keys.
   options.proxy_protocol = std::move(*proxy_protocol);

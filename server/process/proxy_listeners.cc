@@ -22,7 +22,9 @@ ConfigResult<> ProxyListeners::open() {
   auto tls = ListenerTls::load(services_.config, services_.clock);
   if (!tls) return tls.error();
   services_.tls.set(std::move(*tls));
-  net_ = std::make_unique<NetServer>(services_, services_.shards, NetServer::Options::from(services_.config, {}));
+  auto options = NetServer::Options::from(services_.config, {});
+  options.send_buffer_bytes = services_.config.socket_send_buffer_bytes;  // A proxy copies what it sends, as TLS does.
+  net_ = std::make_unique<NetServer>(services_, services_.shards, std::move(options));
   return {};
 }
 

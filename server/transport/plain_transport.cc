@@ -1,6 +1,9 @@
 #include <cerrno>
 
 #include <fcntl.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <sys/ioctl.h>
 #include <sys/sendfile.h>
 #include <sys/socket.h>
 
@@ -31,6 +34,16 @@ class PlainTransport : public Transport {
       if (count == 0) return NetErrc::closed_by_peer;
       if (errno != EINTR) return to_error(errno);
     }
+  }
+
+  std::size_t available() const override {
+    int bytes = 0;
+    return ::ioctl(socket_.fd(), FIONREAD, &bytes) == 0 ? static_cast<std::size_t>(bytes) : 0;
+  }
+
+  void set_corked(bool is_corked) override {
+    const int value = is_corked ? 1 : 0;
+    ::setsockopt(socket_.fd(), IPPROTO_TCP, TCP_CORK, &value, sizeof value);
   }
 
   Result<std::size_t> try_write(std::span<const iovec> pieces) override {

@@ -9,6 +9,7 @@
 
 #include "auth/tls/tls_filter.h"
 #include "server/transport/errc.h"
+#include "server/transport/kernel_tls.h"
 
 namespace muir::server {
 namespace {
@@ -17,7 +18,7 @@ constexpr std::size_t kHandshakeReadBytes = 16 * 1024;
 constexpr std::size_t kLingerBytesMax = 64 * 1024;  // The maximum to read from a peer after a failed handshake.
 
 // A transport that encrypts and decrypts the bytes of another transport.  It keeps received bytes until the connection
-// reads them; between requests there are none.
+// reads them; between requests there are none.  Where it can, the kernel encrypts instead of the filter (ADR 079).
 class TlsTransport final : public Transport {
  public:
   // `party` is what the connections of this side share, and on the client's side the server's host.
@@ -33,6 +34,8 @@ class TlsTransport final : public Transport {
   }
 
   Result<std::size_t> try_read(MutableByteView into) override;
+  std::size_t available() const override { return filter_.pending() + unread_.size() + socket_->available(); }
+  void set_corked(bool is_corked) override { socket_->set_corked(is_corked); }
   Result<std::size_t> try_write(std::span<const iovec> pieces) override;
   Result<std::size_t> try_send_file(int fd, std::int64_t position, std::size_t size) override;
 
@@ -58,7 +61,7 @@ class TlsTransport final : public Transport {
     return error == auth::TlsErrc::handshake_failed || error == auth::TlsErrc::unknown_principal;
   }
   Result<ByteView> receive(std::size_t bytes_max);
-  Result<std::size_t> seal(std::size_t bytes);
+  Result<std::size_t> seal(ByteView plain);
   Result<> flush();
   void flush_what_filter_said();
   void keep(ByteView left) { unread_ = OwnedBytes(left.begin(), left.end()); }
@@ -71,6 +74,7 @@ class TlsTransport final : public Transport {
   std::size_t unsent_from_ = 0;
   std::size_t owed_ = 0;  // The number of plain bytes in unsent_ that are not yet reported to the caller as sent.
   bool is_closed_ = false;
+  bool kernel_encrypts_ = false;
 };
 
 // Reads from the socket into the memory that the shard's connections share.  The caller must keep() what it does not
@@ -85,6 +89,7 @@ Result<ByteView> TlsTransport::receive(std::size_t bytes_max) {
 
 // Sends the encrypted bytes.  Returns the memory to the workbench when all are sent.
 Result<> TlsTransport::flush() {
+  if (kernel_encrypts_) unsent_.clear();  // The filter no longer knows the number of the next record.
   while (unsent_from_ < unsent_.size()) {
     const iovec piece{unsent_.data() + unsent_from_, unsent_.size() - unsent_from_};
     const auto taken = socket_->try_write({&piece, 1});
@@ -127,6 +132,8 @@ Task<Result<>> TlsTransport::shake_hands() {
     if (*done == auth::TlsFilter::Progress::needs_more) continue;
     const auto sent = flush();
     if (!sent && sent.error() != NetErrc::would_block) co_return sent.error();
+    const auto key = filter_.take_send_key();
+    kernel_encrypts_ = key && sent && encrypt_in_kernel(socket_->fd(), *key);
     co_return ok();
   }
 }
@@ -153,6 +160,8 @@ Task<void> TlsTransport::turn_away() {
 
 Result<std::size_t> TlsTransport::try_read(MutableByteView into) {
   if (is_closed_) return NetErrc::closed_by_us;
+  // The kernel keeps its key, so a client that asks for a new one has to connect again.
+  if (kernel_encrypts_ && filter_.owes_key_update()) return NetErrc::closed_by_us;
   const OwnedBytes held = std::exchange(unread_, {});
   ByteView in = held;
   std::size_t done = 0;
@@ -182,17 +191,17 @@ void TlsTransport::flush_what_filter_said() {
   if (!unsent_.empty() && owed_ == 0) static_cast<void>(flush());
 }
 
-// Encrypts the first `bytes` of the workbench's plain memory and sends them.  It reports them to the caller only when
+// Encrypts `plain` and sends it.  It reports the bytes to the caller only when
 // all are sent.  Until then the caller repeats the call with the same bytes, which are ignored.
-Result<std::size_t> TlsTransport::seal(std::size_t bytes) {
+Result<std::size_t> TlsTransport::seal(ByteView plain) {
   if (is_closed_) return NetErrc::closed_by_us;
   if (owed_ == 0) {
     const auto before = flush();
     if (!before) return before.error();
     unsent_ = std::exchange(bench_.sealed, {});
-    const auto sealed = filter_.encrypt(ByteView(bench_.plain).first(bytes), unsent_);
+    const auto sealed = filter_.encrypt(plain, unsent_);
     if (!sealed) return sealed.error();
-    owed_ = bytes;
+    owed_ = plain.size();
   }
   const auto sent = flush();
   if (!sent) return sent.error();
@@ -200,7 +209,12 @@ Result<std::size_t> TlsTransport::seal(std::size_t bytes) {
 }
 
 Result<std::size_t> TlsTransport::try_write(std::span<const iovec> pieces) {
-  if (owed_ > 0) return seal(0);
+  if (kernel_encrypts_) return socket_->try_write(pieces);
+  if (owed_ > 0) return seal({});
+  if (pieces.size() == 1) {
+    const ByteView only(static_cast<const std::byte*>(pieces[0].iov_base), pieces[0].iov_len);
+    return seal(only.first(std::min(only.size(), TlsWorkbench::kBytes)));
+  }
   bench_.plain.resize(TlsWorkbench::kBytes);
   std::size_t bytes = 0;
   for (const iovec& piece : pieces) {
@@ -209,15 +223,16 @@ Result<std::size_t> TlsTransport::try_write(std::span<const iovec> pieces) {
     bytes += part;
     if (bytes == TlsWorkbench::kBytes) break;
   }
-  return seal(bytes);
+  return seal(ByteView(bench_.plain).first(bytes));
 }
 
 Result<std::size_t> TlsTransport::try_send_file(int fd, std::int64_t position, std::size_t size) {
-  if (owed_ > 0) return seal(0);
+  if (kernel_encrypts_) return socket_->try_send_file(fd, position, size);
+  if (owed_ > 0) return seal({});
   bench_.plain.resize(TlsWorkbench::kBytes);
   for (;;) {
     const ssize_t count = ::pread(fd, bench_.plain.data(), std::min(size, TlsWorkbench::kBytes), position);
-    if (count > 0) return seal(static_cast<std::size_t>(count));
+    if (count > 0) return seal(ByteView(bench_.plain).first(static_cast<std::size_t>(count)));
     if (count == 0) return NetErrc::file_ended;
     if (errno != EINTR) return last_system_error();
   }
@@ -243,7 +258,10 @@ bool TlsTransport::is_closed_by_peer() {
 
 void TlsTransport::close() {
   if (std::exchange(is_closed_, true)) return;
-  if (owed_ == 0) {  // Otherwise the peer would take a close_notify in the middle of a response for the response's end.
+  if (kernel_encrypts_) {
+    send_close_notify(socket_->fd());
+  } else if (owed_ ==
+             0) {  // Otherwise the peer would take a close_notify in the middle of a response for the response's end.
     filter_.close(unsent_);
     static_cast<void>(flush());
   }

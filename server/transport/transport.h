@@ -36,6 +36,12 @@ class Transport {
   // NetErrc::closed_by_peer at the end.
   virtual Result<std::size_t> try_read(MutableByteView into) = 0;
 
+  // Returns about how many bytes have arrived and are not read yet; 0 if that is unknown.
+  virtual std::size_t available() const { return 0; }
+
+  // While it is set, only full packets are sent (TCP_CORK).  Resetting it sends the rest.
+  virtual void set_corked(bool /*is_corked*/) {}
+
   // Returns how many bytes were written.  Fails with NetErrc::would_block if none can be.
   virtual Result<std::size_t> try_write(std::span<const iovec> pieces) = 0;
 

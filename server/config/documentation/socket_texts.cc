@@ -44,13 +44,13 @@ constexpr KeyText kSocketTexts[] = {
      "The number of connections that the operating system may hold for a listener before the broker accepts them. "
      "The kernel may reduce it, on Linux to `net.core.somaxconn`."},
     {"socket.receive.buffer.bytes",
-     "The size of the receive buffer (SO_RCVBUF) of each client connection. -1 leaves the choice to the operating "
-     "system."},
+     "The size of the receive buffer (SO_RCVBUF) of each client connection. If it is not set, or -1, the kernel "
+     "adapts the buffer."},
     {"socket.request.max.bytes",
      "The largest request that the broker reads. A connection that announces a larger one is closed."},
     {"socket.send.buffer.bytes",
-     "The size of the send buffer (SO_SNDBUF) of each client connection. -1 leaves the choice to the operating "
-     "system."},
+     "The size of the send buffer (SO_SNDBUF) of each client connection. With -1 the kernel adapts the buffer. It "
+     "also does if the key is not set, except with TLS, with BBR, and in a proxy."},
 };
 
 }  // namespace
