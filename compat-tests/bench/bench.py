@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """./dev bench: Muir, Apache Kafka and the floor of the machine under the same load, as ratios (docs/bench.md).
 
-  ./dev bench [--quick] [--pairs N] [--seconds S] [ROW ...]      rows whose names contain one of the words; all without
+  ./dev bench [--quick] [--pairs N] [--seconds S] [--warm-up S] [ROW ...]      rows whose names contain one of the words; all without
 """
 
 import argparse
@@ -10,7 +10,6 @@ import datetime
 import json
 import os
 import pathlib
-import platform
 import subprocess
 import sys
 import tempfile
@@ -20,17 +19,17 @@ import compaction
 import compare
 import partitions
 import small_things
+import steady_machine
 import tls
 from rows import FILLING, ROWS
-from subjects import KAFKA_HEAP, MUIR, SETTINGS, BrokerSubject, FloorSubject, KafkaSubject
+from subjects import KAFKA_HEAP, MUIR, SETTINGS, TUNED, BrokerSubject, FloorSubject, KafkaSubject, fetch_kafka
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
 FLOOR_MOVED_MAX = 0.15
-TOUCHED_BYTES = 4 << 30
 WARM_UP_SECONDS = 60
-QUICK = {"pairs": 3, "seconds": 1.5, "warm_up": 20, "touched": 1 << 30, "settle": 20, "starts": 3,
+QUICK = {"pairs": 3, "seconds": 1.5, "warm_up": 20, "touched": 4 << 30, "settle": 20, "starts": 3,
          "compacted": 64}
-FULL = {"pairs": 8, "seconds": 8, "warm_up": WARM_UP_SECONDS, "touched": TOUCHED_BYTES, "settle": 60, "starts": 7,
+FULL = {"pairs": 8, "seconds": 8, "warm_up": WARM_UP_SECONDS, "touched": steady_machine.BACKED_BYTES, "settle": 60, "starts": 7,
         "compacted": 256}
 
 
@@ -43,18 +42,9 @@ def arguments():
     parser.add_argument("--quick", action="store_true", help="about seven minutes; for a first look, not for a claim")
     parser.add_argument("--pairs", type=int)
     parser.add_argument("--seconds", type=float)
+    parser.add_argument("--warm-up", type=float, help="seconds of load for each Apache Kafka before the first row")
     parser.add_argument("rows", nargs="*")
     return parser.parse_args()
-
-
-def touch_page_cache(directory, size):
-    """Memory that the machine never gave us before costs several times as much to write to: not in a measurement."""
-    path = pathlib.Path(directory) / "touched"
-    chunk = os.urandom(1 << 20)
-    with open(path, "wb") as file:
-        for _ in range(size >> 20):
-            file.write(chunk)
-    path.unlink()
 
 
 def warm(subject, seconds):
@@ -68,19 +58,19 @@ def warm(subject, seconds):
     subject.pause()
 
 
-def machine():
+def machine(directory=None):
     def read(path):
         return pathlib.Path(path).read_text(encoding="utf-8", errors="replace")
 
     model = next((line.split(":")[1].strip() for line in read("/proc/cpuinfo").splitlines() if "model name" in line), "")
     commit = subprocess.run(["git", "rev-parse", "HEAD"], cwd=ROOT, capture_output=True, text=True, check=False)
-    return {"kernel": platform.release(), "processor": model, "processors": os.cpu_count(), "load": read("/proc/loadavg"),
-            "commit": commit.stdout.strip(), "kafka_heap": KAFKA_HEAP, "settings": SETTINGS}
+    return {**steady_machine.describe(directory or os.environ.get("BENCH_DIRECTORY") or tempfile.gettempdir()), "processor": model, "processors": os.cpu_count(), "load": read("/proc/loadavg"),
+            "commit": commit.stdout.strip(), "kafka_heap": KAFKA_HEAP, "settings": SETTINGS, "tuned": TUNED}
 
 
 def print_settings(subjects):
     tell(f"driver: {MUIR} bench, one thread, payloads half compressible, no codec; "
-         f"both brokers with {SETTINGS}; Kafka with a heap of {KAFKA_HEAP} and G1")
+         f"both brokers with {SETTINGS}; Kafka with a heap of {KAFKA_HEAP} and G1; kafka-tuned also with {TUNED}")
     for subject in subjects.values():
         tell(f"  {subject.name}: {subject.group.kind}")
 
@@ -120,8 +110,9 @@ def running(subjects):
 def compare_rows(rows, subjects, plan):
     verdicts = []
     if rows:
-        for name in ("kafka", "muir"):
+        for name in compare.KAFKAS:
             warm(subjects[name], plan["warm_up"])
+        warm(subjects["muir"], min(plan["warm_up"], 2))
     for row in rows:
         blocks = compare.run(row, subjects, plan["pairs"], plan["seconds"], FILLING, tell)
         verdicts.append({**compare.judge(row, blocks), "blocks": blocks})
@@ -133,9 +124,9 @@ def measure(options, plan, directory):
     rows = chosen(options, ROWS)
     if not rows:
         return []
-    touch_page_cache(directory, plan["touched"])
-    with running({"kafka": KafkaSubject(directory), "muir": BrokerSubject("muir", directory),
-                  "floor": FloorSubject("floor", directory), "echo": FloorSubject("echo", directory, "--no-write")}) as subjects:
+    with running({"kafka": KafkaSubject(directory), "kafka-tuned": KafkaSubject(directory, "kafka-tuned", TUNED),
+                  "muir": BrokerSubject("muir", directory),
+                  "floor": FloorSubject("floor", directory)}) as subjects:
         return compare_rows(rows, subjects, plan)
 
 
@@ -167,8 +158,10 @@ def main():
     plan = dict(QUICK if options.quick else FULL)
     plan["pairs"] = options.pairs or plan["pairs"]
     plan["seconds"] = options.seconds or plan["seconds"]
-    result = {"plan": plan, "machine": machine()}
-    with tempfile.TemporaryDirectory(prefix="bench-", dir=os.environ.get("BENCH_DIRECTORY")) as directory:
+    plan["warm_up"] = options.warm_up or plan["warm_up"]
+    fetch_kafka()
+    with steady_machine.prepared(plan["touched"]) as directory:
+        result = {"plan": plan, "machine": machine(directory)}
         result["rows"] = measure(options, plan, directory)
         verdicts, idle = measure_tls(options, plan, directory)
         result["rows"] += verdicts

@@ -13,11 +13,11 @@ import os
 import pathlib
 import subprocess
 import sys
-import tempfile
 import time
 
 import ratios
-from subjects import kafka_sizing
+import steady_machine
+from subjects import TUNED, fetch_kafka, kafka_sizing, wait_until_deleted
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "cluster"))
 
@@ -30,8 +30,10 @@ from raw_connection import RawConnection  # noqa: E402
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
 KINDS = ("muir", "kafka")
+CLUSTERS = {"muir": ("muir", {}), "kafka": ("kafka", {}), "kafka-tuned": ("kafka", TUNED)}  # Their kind and settings.
+BACKED_BYTES = 10 << 30  # Six heaps, and three copies of the records.
 RECORD_BYTES, RECORDS = 1000, 500_000
-CPU_RATIO_MAX, CHANGES_PAUSE_MAX = 0.5, 2.0
+CPU_RATIO_MAX, CHANGES_PAUSE_MAX = 0.4, 2.0
 PAUSE_MAX = {"kill": 1.5, "stop": 0.3}
 WARM_UP_RUNS = {"muir": 1, "kafka": 4}  # So that a JIT has seen the load.
 QUICK_DELETION = {"log.segment.delete.delay.ms": "100", "log.initial.task.delay.ms": "100"}
@@ -53,7 +55,9 @@ def produce(cluster: Cluster, topic: str) -> float:
                     "--mode", "produce", "-a", "all", "-c", "12", "--in-flight", "4", "-s", str(RECORD_BYTES),
                     "--records-per-request", "64", "-n", str(RECORDS), "-d", "120", "-w", "0", "--delete-topic"],
                    check=True, stdout=subprocess.DEVNULL)
-    return (cpu_seconds(cluster) - before) / (RECORDS * RECORD_BYTES / 1e9)
+    seconds = cpu_seconds(cluster) - before
+    wait_until_deleted([node.data for node in cluster.nodes], topic)
+    return seconds / (RECORDS * RECORD_BYTES / 1e9)
 
 
 def longest_gap(load: Load, since_ns: int) -> float:
@@ -99,19 +103,18 @@ def pause_of_changes(cluster: Cluster) -> float:
     return time.monotonic() - began
 
 
-def measure_processor_time(pairs: int, folder: pathlib.Path) -> list[float]:
+def measure_processor_time(pairs: int, folder: pathlib.Path) -> dict[str, list[float]]:
     with contextlib.ExitStack() as stack:
-        clusters = {kind: stack.enter_context(Cluster(folder / kind, QUICK_DELETION, kinds=[kind] * 3)) for kind in KINDS}
-        for kind, cluster in clusters.items():
+        clusters = {name: stack.enter_context(Cluster(folder / name, QUICK_DELETION | settings, kinds=[kind] * 3))
+                    for name, (kind, settings) in CLUSTERS.items()}
+        for name, (kind, _) in CLUSTERS.items():
             for run in range(WARM_UP_RUNS[kind]):
-                produce(cluster, f"warm-{run}")
-        figures: dict[str, list[float]] = {kind: [] for kind in KINDS}
-        for pair, turn in enumerate(ratios.order(KINDS, pairs)):
-            for kind in turn:
-                figures[kind].append(produce(clusters[kind], f"pair-{pair}"))
-    for kind in KINDS:
-        print(f"{kind}: {', '.join(f'{one:.2f}' for one in figures[kind])} s of processor time for a GB", flush=True)
-    return ratios.median_interval(ratios.pairwise(figures["muir"], figures["kafka"]))
+                produce(clusters[name], f"warm-{run}")
+        figures: dict[str, list[float]] = {name: [] for name in CLUSTERS}
+        for pair, turn in enumerate(ratios.order(CLUSTERS, pairs)):
+            for name in turn:
+                figures[name].append(produce(clusters[name], f"pair-{pair}"))
+    return figures
 
 
 def measure_pauses(kind: str, program: pathlib.Path, folder: pathlib.Path) -> dict[tuple[str, float], float]:
@@ -128,9 +131,13 @@ def measure_pauses(kind: str, program: pathlib.Path, folder: pathlib.Path) -> di
 
 
 def print_processor_time(pairs: int, folder: pathlib.Path) -> None:
-    median, low, high = measure_processor_time(pairs, folder)
-    print(f"{'met   ' if high <= CPU_RATIO_MAX else 'MISSED'} processor time for a GB, muir/kafka: {median:.2f} "
-          f"[{low:.2f}, {high:.2f}], limit {CPU_RATIO_MAX}", flush=True)
+    figures = measure_processor_time(pairs, folder)
+    for name, seconds in figures.items():
+        print(f"{name}: {', '.join(f'{one:.2f}' for one in seconds)} s of processor time for a GB", flush=True)
+    for name in ("kafka", "kafka-tuned"):
+        median, low, high = ratios.median_interval(ratios.pairwise(figures["muir"], figures[name]))
+        print(f"{'met   ' if high <= CPU_RATIO_MAX else 'MISSED'} processor time for a GB, muir/{name}: {median:.2f} "
+              f"[{low:.2f}, {high:.2f}], limit {CPU_RATIO_MAX}", flush=True)
 
 
 def print_pauses(folder: pathlib.Path) -> None:
@@ -142,10 +149,11 @@ def print_pauses(folder: pathlib.Path) -> None:
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--pairs", type=int, default=5)
+    parser.add_argument("--pairs", type=int, default=8)
     parser.add_argument("--only", choices=("cpu", "pauses"))
     options = parser.parse_args()
-    with kafka_sizing(), tempfile.TemporaryDirectory(prefix="bench-", dir=os.environ.get("BENCH_DIRECTORY")) as name:
+    fetch_kafka()
+    with steady_machine.prepared(BACKED_BYTES) as name, kafka_sizing():
         if options.only != "pauses":
             print_processor_time(options.pairs, pathlib.Path(name))
         if options.only != "cpu":

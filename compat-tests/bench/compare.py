@@ -3,6 +3,7 @@
 import ratios
 from subjects import BenchFailed
 
+KAFKAS = {"kafka": "Kafka's", "kafka-tuned": "tuned Kafka's"}
 STEAL_MAX = 0.02
 RECORDS_A_BLOCK_MAX_BYTES = 600_000_000  # So that a session does not fill the disk; topics are deleted block by block.
 
@@ -38,6 +39,8 @@ def block(row, subject, topic, seconds):
     subject.resume()
     try:
         measured = subject.drive(*options)
+        if not row.fetches:
+            subject.wait_until_deleted(topic)
     finally:
         subject.pause()
     now_stolen, now_total = steal_share()
@@ -48,7 +51,7 @@ def block(row, subject, topic, seconds):
 
 def run(row, subjects, pairs, seconds, filling, tell):
     """Every block in the order of its pair: {subject's name: [measured, ...]}."""
-    chosen = [subjects["kafka"], subjects["muir"], subjects[row.floor]]
+    chosen = [subjects[name] for name in ("kafka", "kafka-tuned", "muir", "floor")]
     topics = {}
     for subject in chosen:
         topics[subject.name] = subject.new_topic()
@@ -78,17 +81,15 @@ def judge(row, blocks):
     cost = {name: [per_unit(row, one) for one in measured] for name, measured in blocks.items()}
     speed = {name: [throughput(row, one) for one in measured] for name, measured in blocks.items()}
     verdict = {"row": row.name, "cost": cost, "throughput_of": speed,
-               "of_kafka": interval(ratios.pairwise(cost["muir"], cost["kafka"])),
-               "of_floor": interval(ratios.pairwise(cost["muir"], cost[row.floor])),
+               "of_floor": interval(ratios.pairwise(cost["muir"], cost["floor"])),
                "throughput": interval(ratios.pairwise(speed["muir"], speed["kafka"])),
-               "floor_moved": ratios.moved(cost[row.floor])}
-    targets = [("of Kafka's processor time", verdict["of_kafka"], row.of_kafka_max)]
-    if row.of_floor_max is not None:
-        targets.append(("of the floor's", verdict["of_floor"], row.of_floor_max))
-    if row.over_echo_max is not None:
-        verdict["over_echo"] = interval([a - b for a, b in zip(cost["muir"], cost[row.floor], strict=True)])
-        targets.append(("us above the echo", verdict["over_echo"], row.over_echo_max))
-    verdict["targets"] = [{"what": what, "limit": limit, "is_met": found["high"] <= limit, **found}
+               "floor_moved": ratios.moved(cost["floor"])}
+    targets = []
+    for name, whose in KAFKAS.items():
+        verdict[f"of_{name}"] = interval(ratios.pairwise(cost["muir"], cost[name]))
+        targets.append((f"of {whose} processor time", verdict[f"of_{name}"], row.of_kafka_max))
+    targets.append(("of the floor's", verdict["of_floor"], row.of_floor_max))
+    verdict["targets"] = [{"what": what, "limit": limit, "is_met": limit is None or found["high"] <= limit, **found}
                           for what, found, limit in targets]
     verdict["targets"].append({"what": "of Kafka's throughput, not below", "limit": 1.0,
                                "is_met": verdict["throughput"]["high"] >= 1.0, **verdict["throughput"]})

@@ -15,19 +15,19 @@ import os
 import pathlib
 import subprocess
 import sys
-import tempfile
 import time
 
 import ratios
-from subjects import MUIR, SETTINGS, BenchFailed, BrokerSubject, FloorSubject, KafkaSubject
+import steady_machine
+from subjects import MUIR, SETTINGS, TUNED, BenchFailed, BrokerSubject, FloorSubject, KafkaSubject, fetch_kafka
 
 from kafka_messages import create_topic
 from raw_connection import RawConnection
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
-TUNED = {"num.network.threads": "1", "num.io.threads": "2"}
 # Retention looks often enough to be at work within a block.
 OFTEN = {"log.retention.check.interval.ms": "1000", "log.initial.task.delay.ms": "1000"}
+RATE_MIN = {(100, 1): 5.0, (100, 100): 4.0}  # By producers and partitions, as a multiple of Kafka's.
 WARM_UP_SECONDS = 15
 BACKLOG_RECORDS = 262144  # Of 1 KiB.
 LEADERS_SECONDS_MAX = 60
@@ -63,7 +63,7 @@ def produce(connections, *more):
 
 ROWS = [
     *(Row(f"durable, {producers} producer{'s' * (producers > 1)}, {partitions} partition{'s' * (partitions > 1)}",
-          produce(producers), partitions, {"flush.messages": "1"}, "acks/s", limit=5.0 if producers == 100 else 1.0)
+          produce(producers), partitions, {"flush.messages": "1"}, "acks/s", limit=RATE_MIN.get((producers, partitions), 1.0))
       for producers in (1, 10, 100) for partitions in (1, 100)),
     Row("produce beside a cold read", produce(4, "--rate", 2000), 4, {}, "p99_us", limit=1.0, reads_backlog=True),
     Row("10,000 records/s, rolls and retention", produce(20, "--rate", 10_000), 4,
@@ -143,7 +143,9 @@ def block(row, subject, seconds, backlogs):
         options = [*row.load, "--topic", topic, "--duration", seconds, "--warmup", min(2, seconds / 2),
                    "--records", RECORDS_MAX]
         options += ["--delete-topic"] if subject.deletes_topics else []
-        return subject.drive(*options)
+        measured = subject.drive(*options)
+        subject.wait_until_deleted(topic)
+        return measured
     finally:
         if reader:
             reader.end()
@@ -231,7 +233,8 @@ def main():
     options = arguments()
     rows = [row for row in ROWS if not options.rows or any(word in row.name for word in options.rows)]
     load_before = os.getloadavg()
-    with tempfile.TemporaryDirectory(prefix="bench-", dir=os.environ.get("BENCH_DIRECTORY")) as directory:
+    fetch_kafka()
+    with steady_machine.prepared() as directory:
         verdicts = measure(rows, options.pairs, options.seconds, options.warm_up, directory)
     tell("\n== results")
     for verdict in verdicts:

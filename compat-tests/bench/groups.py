@@ -4,16 +4,15 @@
 import argparse
 import contextlib
 import json
-import os
 import subprocess
 import sys
-import tempfile
 from collections.abc import Callable
 from typing import Any
 
 import ratios
-from bench import machine, store, tell, touch_page_cache
-from subjects import BUILD, BenchFailed, BrokerSubject, KafkaSubject
+import steady_machine
+from bench import machine, store, tell
+from subjects import BUILD, BenchFailed, BrokerSubject, KafkaSubject, fetch_kafka
 from transactions import TOUCHED_BYTES, Block, Figure, judge, tell_results
 
 from group_messages import configure_group  # isort: skip (subjects adds its folder to the path)
@@ -144,9 +143,9 @@ def arguments() -> argparse.Namespace:
 
 def main() -> int:
     options = arguments()
-    result = {"plan": vars(options), "machine": machine()}
-    with tempfile.TemporaryDirectory(prefix="bench-", dir=os.environ.get("BENCH_DIRECTORY")) as directory:
-        touch_page_cache(directory, TOUCHED_BYTES)
+    fetch_kafka()
+    with steady_machine.prepared(TOUCHED_BYTES) as directory:
+        result = {"plan": vars(options), "machine": machine(directory)}
         parts = measure_all(options, directory)
     rows = [judge(figure, blocks) for figures, blocks in parts for figure in figures]
     tell_results(rows)

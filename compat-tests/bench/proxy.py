@@ -24,6 +24,7 @@ from typing import Any
 import bench
 import compare
 import ratios
+import steady_machine
 from rows import FILLING, Row
 from subjects import BrokerSubject, Subject
 
@@ -80,7 +81,7 @@ def running_subjects(touched_bytes: int) -> Iterator[dict[str, Subject]]:
     with contextlib.ExitStack() as stack:
         temporary = tempfile.TemporaryDirectory(prefix="bench-", dir=os.environ.get("BENCH_DIRECTORY"))
         folder = pathlib.Path(stack.enter_context(temporary))
-        bench.touch_page_cache(folder, touched_bytes)
+        stack.enter_context(steady_machine.backed_memory(touched_bytes))
         broker = SharedBroker("muir", folder)
         broker.start()
         stack.callback(broker.stop)
@@ -152,7 +153,7 @@ def main() -> int:
     parser.add_argument("rows", nargs="*", metavar="ROW")
     parser.add_argument("--pairs", type=int, default=8, help="of the proxy's rows")
     parser.add_argument("--seconds", type=float, default=0.8, help="the length of one run in the proxy's rows")
-    parser.add_argument("--touched-mib", type=int, default=2048, help="page cache that is written once before them")
+    parser.add_argument("--touched-mib", type=int, default=2048, help="memory that is kept backed for them")
     options = parser.parse_intermixed_args()
     known = [*LOADS, *OTHER_PROGRAMS]
     if unknown := set(options.rows) - set(known):

@@ -23,10 +23,28 @@ MUIR = os.environ.get("MUIR", str(BUILD / "muir"))
 FLOOR = str(BUILD / "bench_floor")
 KAFKA_HEAP = "1g"
 # The same for both brokers.  Deleted topics are to leave the disk and the page cache soon.
-SETTINGS = {"log.segment.delete.delay.ms": "500", "log.retention.check.interval.ms": "300000",
+SETTINGS = {"log.segment.delete.delay.ms": "100", "log.initial.task.delay.ms": "100", "log.retention.check.interval.ms": "300000",
             "offsets.topic.num.partitions": "50",
             # A stopped broker is not to be taken for a dead one when it goes on.
             "broker.session.timeout.ms": "3600000"}
+# Apache Kafka for two processors, and with the socket buffers that Muir has by default.
+TUNED = {"num.network.threads": "1", "num.io.threads": "2", "socket.receive.buffer.bytes": "-1",
+         "socket.send.buffer.bytes": "-1"}
+DELETION_SECONDS_MAX = 30
+
+
+def fetch_kafka():
+    """Downloads Apache Kafka if it is missing.  Call it before the network is left."""
+    subprocess.run([HERE.parent / "lib" / "kafka-jars"], check=True, stdout=subprocess.DEVNULL)
+
+
+def wait_until_deleted(directories, topic):
+    """Freeing the files of a topic must not count for the next measurement."""
+    deadline = time.monotonic() + DELETION_SECONDS_MAX
+    while any(any(directory.glob(f"{topic}-*")) for directory in directories):
+        if time.monotonic() > deadline:
+            raise BenchFailed(f"the files of {topic} were not deleted within {DELETION_SECONDS_MAX} s")
+        time.sleep(0.02)
 
 
 class BenchFailed(Exception):
@@ -58,6 +76,10 @@ class Subject:
         if done.returncode != 0:
             raise BenchFailed(f"{self.name}: {' '.join(command)}\n{done.stderr}")
         return json.loads(done.stdout)
+
+    def wait_until_deleted(self, topic):
+        """Does nothing for a proxy or a floor, whose directories have no topics."""
+        wait_until_deleted([self.directory / "data"], topic)
 
     def status_kib(self, field):
         """A field of /proc/PID/status, such as VmRSS."""

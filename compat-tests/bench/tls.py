@@ -7,7 +7,7 @@ import time
 
 import ratios
 from rows import Row
-from subjects import MUIR, SETTINGS, BenchFailed, Subject, kafka_sizing
+from subjects import MUIR, SETTINGS, TUNED, BenchFailed, Subject, kafka_sizing
 
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parent / "security"))
@@ -15,7 +15,7 @@ sys.path.insert(0, str(HERE.parent / "security"))
 from certificates import Authority  # noqa: E402
 from secure_broker import SecureBroker  # noqa: E402
 
-OF_KAFKA_MAX = 0.4
+PRODUCE_OF_KAFKA_MAX, CONSUME_OF_KAFKA_MAX = 0.4, 0.45
 HANDSHAKES_OF_KAFKA_MIN = 3.0
 HANDSHAKE_THREADS = 8
 IDLE_CONNECTIONS = 2000
@@ -25,8 +25,8 @@ STORE = "PKCS12"
 ROWS = [
     Row("tls produce 1024 B, acks=1, 16 partitions",
         ("--mode", "produce", "--connections", "4", "--in-flight", "5", "--record-size", "1024", "--records-per-request", "64",
-         "--acks", "1"), 16, "GB", of_kafka_max=OF_KAFKA_MAX),
-    Row("tls consume, 1 KiB, 4 partitions", ("--mode", "fetch", "--connections", "4"), 4, "GB", of_kafka_max=OF_KAFKA_MAX,
+         "--acks", "1"), 16, "GB", of_kafka_max=PRODUCE_OF_KAFKA_MAX),
+    Row("tls consume, 1 KiB, 4 partitions", ("--mode", "fetch", "--connections", "4"), 4, "GB", of_kafka_max=CONSUME_OF_KAFKA_MAX,
         fetches=True),
 ]
 # name -> (listener, whether sessions are resumed, the least of Kafka's number or None).
@@ -39,14 +39,15 @@ HANDSHAKES = {"tls handshakes, ECDSA, full": ("ECDSA", False, HANDSHAKES_OF_KAFK
 class TlsSubject(Subject):
     """A broker with two listeners for TLS: a certificate with a key on P-256, and one with RSA 2048."""
 
-    def __init__(self, kind, directory, authority):
-        super().__init__(kind, pathlib.Path(directory) / "tls")
+    def __init__(self, name, directory, authority):
+        kind = name.removesuffix("-tuned")
+        super().__init__(name, pathlib.Path(directory) / "tls")
         self.client_settings = authority.folder / "client.properties"
         self.client_settings.write_text("security.protocol=SSL\nssl.truststore.type=PEM\n"
                                         f"ssl.truststore.location={authority.certificate}\n")
-        settings = dict(SETTINGS)
+        settings = SETTINGS | (TUNED if name != kind else {})
         for listener, key in (("ecdsa", "ec"), ("rsa", "rsa")):
-            identity = authority.server(f"{listener}-{kind}", key)
+            identity = authority.server(f"{listener}-{self.name}", key)
             settings |= {f"listener.name.{listener}.{name}": value
                          for name, value in identity.key_settings(STORE).items()}
         self.broker = SecureBroker(self.directory, {"ECDSA": "SSL", "RSA": "SSL"}, kind, settings)
@@ -89,7 +90,7 @@ class TlsSubject(Subject):
 
 def subjects(directory):
     authority = Authority(pathlib.Path(directory) / "certificates")
-    return {kind: TlsSubject(kind, pathlib.Path(directory) / kind, authority) for kind in ("kafka", "muir")}
+    return {name: TlsSubject(name, pathlib.Path(directory) / name, authority) for name in ("kafka", "kafka-tuned", "muir")}
 
 
 def warm(subject, seconds):

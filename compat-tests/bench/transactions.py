@@ -4,22 +4,21 @@
 import argparse
 import dataclasses
 import json
-import os
 import subprocess
 import sys
-import tempfile
 from collections.abc import Callable
 from typing import Any
 
 import ratios
-from bench import machine, store, tell, touch_page_cache
+import steady_machine
+from bench import machine, store, tell
 from compare import interval
-from subjects import BUILD, BenchFailed, BrokerSubject, KafkaSubject
+from subjects import BUILD, BenchFailed, BrokerSubject, KafkaSubject, fetch_kafka
 
 LOAD = str(BUILD / "transaction_load")
 PRODUCERS = 100
 BLOCK_WARM_UP_SECONDS = 1
-TOUCHED_BYTES = 1 << 30
+TOUCHED_BYTES = 2 << 30
 # A driver that uses this share of one processor limits the rate.
 DRIVER_BUSY_SHARE = 0.9
 
@@ -124,9 +123,9 @@ def arguments() -> argparse.Namespace:
 
 def main() -> int:
     options = arguments()
-    result = {"plan": vars(options), "machine": machine()}
-    with tempfile.TemporaryDirectory(prefix="bench-", dir=os.environ.get("BENCH_DIRECTORY")) as directory:
-        touch_page_cache(directory, TOUCHED_BYTES)
+    fetch_kafka()
+    with steady_machine.prepared(TOUCHED_BYTES) as directory:
+        result = {"plan": vars(options), "machine": machine(directory)}
         blocks = measure(options, directory)
     rows = [judge(figure, blocks) for figure in FIGURES]
     tell_results(rows)

@@ -16,6 +16,7 @@ import bench
 import compaction
 import compare
 import ratios
+import steady_machine
 import tls
 from rows import FILLING, ROWS, Row
 from subjects import MUIR, BrokerSubject, Subject
@@ -25,13 +26,12 @@ COMPACTED_MB = 128
 
 
 @contextlib.contextmanager
-def both(make: Callable[[pathlib.Path], Subject], other: pathlib.Path) -> Iterator[list[Subject]]:
+def both(make: Callable[[pathlib.Path], Subject], other: pathlib.Path, directory: str) -> Iterator[list[Subject]]:
     """Starts this build and the other one.  Each is paused until it is measured."""
     with contextlib.ExitStack() as stack:
         builds = []
         for name, program in ("this", MUIR), ("other", other):
-            folder = stack.enter_context(tempfile.TemporaryDirectory(prefix="bench-", dir=os.environ.get("BENCH_DIRECTORY")))
-            bench.touch_page_cache(folder, bench.QUICK["touched"])
+            folder = stack.enter_context(tempfile.TemporaryDirectory(dir=directory))
             os.environ["MUIR"] = str(program)
             build = make(pathlib.Path(folder))
             build.name = name
@@ -104,12 +104,13 @@ def main() -> None:
         | {name: functools.partial(handshake_cost, name, options.seconds) for name in tls.HANDSHAKES},
         compacting_broker: {f"compaction, {load}": functools.partial(compaction_cost, load) for load in compaction.LOADS},
     }
-    bench.tell(f"processor time of {MUIR} as a multiple of that of {options.program}")
-    for make, rows in costs.items():
-        if names := [name for name in rows if not options.rows or any(word in name for word in options.rows)]:
-            with both(make, options.program.resolve()) as builds:
-                for name in names:
-                    print_ratio(name, rows[name], builds, options.pairs)
+    with steady_machine.prepared(bench.QUICK["touched"]) as directory:
+        bench.tell(f"processor time of {MUIR} as a multiple of that of {options.program}")
+        for make, rows in costs.items():
+            if names := [name for name in rows if not options.rows or any(word in name for word in options.rows)]:
+                with both(make, options.program.resolve(), directory) as builds:
+                    for name in names:
+                        print_ratio(name, rows[name], builds, options.pairs)
 
 
 if __name__ == "__main__":

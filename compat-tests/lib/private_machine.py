@@ -8,6 +8,7 @@ import errno
 import os
 import pathlib
 import platform
+import shutil
 import socket
 import struct
 import subprocess
@@ -22,17 +23,22 @@ PR_SET_SECCOMP, PR_SET_NO_NEW_PRIVS, SECCOMP_MODE_FILTER = 22, 38, 2
 SOCKET_CALL = {"x86_64": 41, "aarch64": 198}
 
 
-def enter() -> None:
-    """Starts this program again in namespaces of its own, unless it runs in them.  Exits with SKIPPED where none may be
-    made."""
+def try_to_enter() -> bool:
+    """Starts this program again in namespaces of its own, unless it runs in them.  Returns False where none may be made."""
     if os.environ.get(MARK):
         subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
-        return
-    for command in (UNSHARE, [*UNSHARE, "--map-root-user"]):
+        return True
+    for command in (UNSHARE, [*UNSHARE, "--map-root-user"]) if shutil.which("ip") else ():
         if subprocess.run([*command, "true"], capture_output=True, check=False).returncode == 0:
             os.execvpe(command[0], [*command, sys.executable, *sys.argv], {**os.environ, MARK: "1"})
-    print("skipped: no namespaces may be made here")
-    sys.exit(SKIPPED)
+    return False
+
+
+def enter() -> None:
+    """Does the same, but exits with SKIPPED where no namespaces may be made."""
+    if not try_to_enter():
+        print("skipped: no namespaces may be made here")
+        sys.exit(SKIPPED)
 
 
 def be(host_name: str, hosts: list[str]) -> None:

@@ -1,12 +1,15 @@
-// bench_floor PORT DIRECTORY [--no-write | --sync]: what the machine itself asks for a load, as a yardstick for
+// bench_floor PORT DIRECTORY [--sync]: what the machine itself asks for a load, as a yardstick for
 // brokers. Receives batches, checks their CRC-32C, writes them to the page cache, answers; sends them again by
-// sendfile.  One thread, epoll, one topic at a time, and just as much of Kafka's protocol as `muir bench` speaks.  With
-// --sync what one round of epoll brought is synced before any of it is answered.
+// sendfile.  One thread, epoll, one topic at a time, and just as much of Kafka's protocol as `muir bench` speaks.
+// It reads several requests at once, writes each file once in a loop turn, and then responds.  With --sync the files
+// are synced before it responds.
+#include <algorithm>
 #include <array>
 #include <cstdlib>
 #include <cstring>
 #include <memory>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include <arpa/inet.h>
@@ -25,6 +28,7 @@ namespace muir::floor {
 namespace {
 
 constexpr std::size_t kBufferBytes = 64 * 1024;
+constexpr std::size_t kLargeReadBytes = 384 * 1024;  // For frames above kBufferBytes.
 constexpr std::size_t kFrameBytesMax = 100 * 1024 * 1024;
 constexpr int kEventsMax = 512;
 
@@ -32,6 +36,7 @@ struct Connection {
   int fd = -1;
   OwnedBytes in = OwnedBytes(kBufferBytes);
   std::size_t in_size = 0;
+  std::size_t in_used = 0;  // The frames of this loop turn; their batches stay until they are written.
   OwnedBytes out;
   std::size_t out_sent = 0;
   FileRange within;  // To be sent when all but its tail of `out` has gone.
@@ -67,7 +72,12 @@ bool send_file(Connection& connection) {
   return true;
 }
 
+void set_corked(const Connection& connection, int is_corked) {
+  ::setsockopt(connection.fd, IPPROTO_TCP, TCP_CORK, &is_corked, sizeof is_corked);
+}
+
 bool flush(Connection& connection) {
+  if (connection.within.fd >= 0 && connection.out_sent == 0) set_corked(connection, 1);
   const std::size_t before_file = connection.out.size() - connection.within.tail_bytes;
   if (!send_up_to(connection, before_file)) return false;
   if (connection.out_sent < before_file) return true;
@@ -75,6 +85,7 @@ bool flush(Connection& connection) {
   if (connection.within.size_bytes > 0) return true;
   if (!send_up_to(connection, connection.out.size())) return false;
   if (connection.has_more_to_send()) return true;
+  if (connection.within.fd >= 0) set_corked(connection, 0);
   connection.out.clear();
   connection.out_sent = 0;
   connection.within = {};
@@ -88,18 +99,23 @@ bool answer_frames(Connection& connection, Answers& answers) {
     const auto size = static_cast<std::uint32_t>(load_big_endian<std::int32_t>(connection.in.data() + at));
     if (size > kFrameBytesMax) return false;
     if (connection.in_size - at < size + 4) {
-      if (connection.in.size() < size + 4) connection.in.resize(size + 4);
+      // A multiple of the frame size, so that a read that fills the memory leaves nothing to move.
+      const std::size_t frames = std::max<std::size_t>(1, kLargeReadBytes / (size + 4));
+      if (at == 0 && connection.in.size() < size + 4) connection.in.resize(frames * (size + 4));
       break;
     }
     const MutableByteView frame(connection.in.data() + at + 4, size);
     if (!answers.answer(frame, connection.layout, connection.out, connection.within)) return false;
     at += size + 4;
   }
-  connection.in_size -= at;
-  if (at > 0 && connection.in_size > 0) {
-    std::memmove(connection.in.data(), connection.in.data() + at, connection.in_size);
-  }
+  connection.in_used = at;
   return true;
+}
+
+void drop_used_frames(Connection& connection) {
+  const std::size_t used = std::exchange(connection.in_used, 0);
+  connection.in_size -= used;
+  if (used > 0) std::memmove(connection.in.data(), connection.in.data() + used, connection.in_size);
 }
 
 // Takes what has come; what is to be answered stands in `out` then.
@@ -152,30 +168,29 @@ void send_answers(int poll, Connection* connection, bool is_usable) {
   }
 }
 
-[[noreturn]] void run(int listener, Answers& answers, TopicFiles* synced) {
+[[noreturn]] void run(int listener, Answers& answers, TopicFiles& files, bool syncs) {
   const int poll = ::epoll_create1(EPOLL_CLOEXEC);
   epoll_event event{};
   event.events = EPOLLIN;
   ::epoll_ctl(poll, EPOLL_CTL_ADD, listener, &event);
   std::array<epoll_event, kEventsMax> events;
-  std::vector<Connection*> unsynced;
+  std::vector<std::pair<Connection*, bool>> served;  // With whether it is still usable.
   for (;;) {
     const int count = ::epoll_wait(poll, events.data(), kEventsMax, -1);
     for (int i = 0; i < count; ++i) {
       auto* connection = static_cast<Connection*>(events[static_cast<std::size_t>(i)].data.ptr);
       if (connection == nullptr) {
         accept_one(poll, listener);
-      } else if (!serve(*connection, answers)) {
-        send_answers(poll, connection, false);
-      } else if (synced != nullptr) {
-        unsynced.push_back(connection);
       } else {
-        send_answers(poll, connection, true);
+        served.emplace_back(connection, serve(*connection, answers));
       }
     }
-    const bool is_synced = synced == nullptr || synced->sync();
-    for (Connection* connection : unsynced) send_answers(poll, connection, is_synced);
-    unsynced.clear();
+    const bool is_stored = files.write() && (!syncs || files.sync());
+    for (const auto& [connection, is_usable] : served) {
+      drop_used_frames(*connection);
+      send_answers(poll, connection, is_usable && is_stored);
+    }
+    served.clear();
   }
 }
 
@@ -185,7 +200,7 @@ void send_answers(int poll, Connection* connection, bool is_usable) {
 int main(int argc, char** argv) {
   using namespace muir::floor;
   if (argc < 3) {
-    fmt::print(stderr, "usage: bench_floor PORT DIRECTORY [--no-write | --sync]\n");
+    fmt::print(stderr, "usage: bench_floor PORT DIRECTORY [--sync]\n");
     return 2;
   }
   const int port = std::atoi(argv[1]);
@@ -195,7 +210,7 @@ int main(int argc, char** argv) {
     return 1;
   }
   const std::string_view option = argc < 4 ? "" : argv[3];
-  TopicFiles files(argv[2], option != "--no-write");
+  TopicFiles files(argv[2]);
   Answers answers(port, files);
-  run(listener, answers, option == "--sync" ? &files : nullptr);
+  run(listener, answers, files, option == "--sync");
 }

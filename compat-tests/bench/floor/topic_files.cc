@@ -25,6 +25,7 @@ bool TopicFiles::create(std::string_view name, std::int32_t partitions) {
     ::close(partitions_[i].fd);
     ::unlink(path_of(name_, i).c_str());
   }
+  unwritten_.clear();
   unsynced_.clear();
   partitions_.assign(static_cast<std::size_t>(partitions), {});
   name_ = name;
@@ -49,18 +50,32 @@ std::int64_t TopicFiles::append(std::int32_t index, MutableByteView bytes) {
   const std::int64_t base_offset = partition.end_offset;
   wire::set_base_offset(bytes, Offset{base_offset});
   partition.end_offset += batch->record_count();
-  if (!writes_) return base_offset;
-  const ssize_t written = ::pwrite(partition.fd, bytes.data(), bytes.size(), static_cast<off_t>(partition.size_bytes));
-  if (written != static_cast<ssize_t>(bytes.size())) return -1;
-  partition.size_bytes += bytes.size();
-  if (std::ranges::find(unsynced_, partition.fd) == unsynced_.end()) unsynced_.push_back(partition.fd);
+  if (partition.unwritten.empty()) unwritten_.push_back(&partition);
+  partition.unwritten.push_back({bytes.data(), bytes.size()});
   return base_offset;
+}
+
+bool TopicFiles::write() {
+  bool is_written = true;
+  for (Partition* partition : unwritten_) {
+    const std::uint64_t bytes = partition->unwritten.size() * partition->batch_bytes;
+    const ssize_t count =
+        ::pwritev(partition->fd, partition->unwritten.data(), static_cast<int>(partition->unwritten.size()),
+                  static_cast<off_t>(partition->size_bytes));
+    is_written &= count == static_cast<ssize_t>(bytes);
+    partition->size_bytes += bytes;
+    partition->unwritten.clear();
+    if (!std::exchange(partition->is_unsynced, true)) unsynced_.push_back(partition);
+  }
+  unwritten_.clear();
+  return is_written;
 }
 
 bool TopicFiles::sync() {
   const auto files = std::exchange(unsynced_, {});
-  if (files.size() >= kFilesOfSyncfs) return ::syncfs(files.front()) == 0;
-  return std::ranges::all_of(files, [](int fd) { return ::fdatasync(fd) == 0; });
+  for (Partition* file : files) file->is_unsynced = false;
+  if (files.size() >= kFilesOfSyncfs) return ::syncfs(files.front()->fd) == 0;
+  return std::ranges::all_of(files, [](const Partition* file) { return ::fdatasync(file->fd) == 0; });
 }
 
 std::uint64_t TopicFiles::position_of(const Partition& partition, std::int64_t offset) const {

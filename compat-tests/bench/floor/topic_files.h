@@ -4,6 +4,8 @@
 #include <string>
 #include <vector>
 
+#include <sys/uio.h>
+
 #include "wire/base/bytes.h"
 
 namespace muir::floor {
@@ -18,9 +20,11 @@ class TopicFiles {
     std::uint64_t size_bytes = 0;
     std::uint64_t batch_bytes = 0;
     std::int64_t batch_records = 0;
+    std::vector<iovec> unwritten;
+    bool is_unsynced = false;
   };
 
-  TopicFiles(std::string directory, bool writes) : directory_(std::move(directory)), writes_(writes) {}
+  explicit TopicFiles(std::string directory) : directory_(std::move(directory)) {}
 
   // A new topic takes the place of the old one.
   bool create(std::string_view name, std::int32_t partitions);
@@ -28,8 +32,11 @@ class TopicFiles {
   const std::string& name() const { return name_; }
   std::vector<Partition>& partitions() { return partitions_; }
 
-  // Checks the CRC, sets the base offset, appends to the page cache.  The base offset; -1 if anything is wrong.
+  // Checks the CRC, sets the base offset, and keeps the batch for write().  The base offset; -1 if anything is wrong.
   std::int64_t append(std::int32_t partition, MutableByteView batch);
+
+  // Writes the appended batches to the page cache, with one call for each file.
+  bool write();
 
   // What was appended since the last call is on stable storage: by fdatasync, or by syncfs when there are many files.
   bool sync();
@@ -41,10 +48,10 @@ class TopicFiles {
   std::string path_of(std::string_view name, std::size_t partition) const;
 
   std::string directory_;
-  bool writes_;
   std::string name_;
   std::vector<Partition> partitions_;
-  std::vector<int> unsynced_;
+  std::vector<Partition*> unwritten_;
+  std::vector<Partition*> unsynced_;
 };
 
 }  // namespace muir::floor
