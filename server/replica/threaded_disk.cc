@@ -146,6 +146,10 @@ class ThreadedFile final : public storage::File, public std::enable_shared_from_
  public:
   ThreadedFile(FilePtr file, storage::SyncThreads& threads, Pool& pool)
       : file_(std::move(file)), threads_(threads), pool_(pool) {}
+  // A log closes a file with unsynced records only when it deletes it (ADR 071).
+  ~ThreadedFile() override {
+    if (const std::uint64_t bytes = unsynced_bytes_.load(std::memory_order_relaxed)) threads_.discarded(bytes);
+  }
 
   Io<std::size_t> read(std::uint64_t position, MutableByteView into) override {
     if (may_block() || native_handle() < 0) return file_->read(position, into);

@@ -74,6 +74,13 @@ void SyncThreads::synced_alone(std::uint64_t bytes) {
   }
 }
 
+void SyncThreads::discarded(std::uint64_t bytes) {
+  const std::lock_guard lock(mutex_);
+  const std::uint64_t older = std::min(bytes, older_unsynced_bytes_);
+  older_unsynced_bytes_ -= older;
+  synced_alone(bytes - older);
+}
+
 SyncThreads::Counts SyncThreads::counts() {
   const std::lock_guard lock(mutex_);
   return counts_;
@@ -82,7 +89,7 @@ SyncThreads::Counts SyncThreads::counts() {
 bool SyncThreads::is_round_wanted() {
   if (directory_ < 0 || waiting_.size() < kRequestsOfSyncfs) return false;
   const auto now = SteadyClock::now();
-  return now >= paused_until_ && unsynced_bytes(now) <= kUnsyncedBytesMax;
+  return !pause_.is_paused(now) && unsynced_bytes(now) <= kUnsyncedBytesMax;
 }
 
 std::uint64_t SyncThreads::unsynced_bytes(SteadyClock::time_point now) {
@@ -138,7 +145,7 @@ void SyncThreads::sync_round(std::unique_lock<std::mutex>& lock) {
   lock.lock();
   is_syncing_all_ = false;
   const auto took_alone = time_alone_ * static_cast<int>(round.size()) / static_cast<int>(kThreads);
-  if (took >= kSlow && took > took_alone) paused_until_ = began + took + kSlowPause;
+  pause_.ended(began + took, took, took_alone);
   if (stopping_)
     changed_.notify_all();
   else if (waiting_.size() > 1 && !is_round_wanted())

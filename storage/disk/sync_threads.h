@@ -11,6 +11,7 @@
 #include <thread>
 #include <vector>
 
+#include "storage/disk/syncfs_pause.h"
 #include "wire/base/result.h"
 
 namespace muir::storage {
@@ -32,9 +33,9 @@ class SyncRequest {
 // committed, and the device flushed, once a round instead of once a file (the figures are in docs/adr/067).
 //
 // A syncfs also writes what nobody asked for.  So there is none while more than kUnsyncedBytesMax have been written
-// here lately (what is older than kWriteBackAge the kernel has written back by itself), nor, for kSlowPause, after one
-// that took kSlow and longer than its requests by themselves, going by the latest of those.  And none where it does not
-// tell of errors: on a kernel before 5.17, or a file system that is none of its own.  A failure is never retried.
+// here lately (what is older than kWriteBackAge the kernel has written back by itself), nor during a SyncfsPause.  And
+// none where it does not tell of errors: on a kernel before 5.17, or a file system that is none of its own.  A failure
+// is never retried.
 //
 // Any thread may submit.  Bounded by the files of the logs: each log has one sync under way.
 class SyncThreads {
@@ -43,8 +44,6 @@ class SyncThreads {
   static constexpr std::size_t kRequestsOfSyncfs = 16;
   static constexpr std::uint64_t kUnsyncedBytesMax = 32 << 20;
   static constexpr std::chrono::seconds kWriteBackAge{30};  // vm.dirty_expire_centisecs
-  static constexpr std::chrono::milliseconds kSlow{50};
-  static constexpr std::chrono::seconds kSlowPause{30};
 
   // `directory` is there, and stays there.
   explicit SyncThreads(const std::string& directory);
@@ -57,6 +56,8 @@ class SyncThreads {
   // So much was written to files of the directory, and so much of it has been synced by itself.
   void wrote(std::uint64_t bytes) { unsynced_bytes_.fetch_add(bytes, std::memory_order_relaxed); }
   void synced_alone(std::uint64_t bytes);
+  // A deleted file had so many unsynced bytes.  No syncfs has to write them.
+  void discarded(std::uint64_t bytes);
 
   bool makes_rounds() const { return directory_ >= 0; }
 
@@ -82,7 +83,7 @@ class SyncThreads {
   std::deque<SyncRequest*> waiting_;
   bool is_syncing_all_ = false;
   bool stopping_ = false;
-  std::chrono::steady_clock::time_point paused_until_{};
+  SyncfsPause pause_;
   std::chrono::steady_clock::duration time_alone_{};  // Of a request that was synced by itself: a moving average.
   std::uint64_t older_unsynced_bytes_ = 0;            // Of the kWriteBackAge before
   std::chrono::steady_clock::time_point counting_since_ = std::chrono::steady_clock::now();

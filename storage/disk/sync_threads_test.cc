@@ -69,24 +69,35 @@ TEST(SyncThreads, WhatComesMeanwhileRidesOnOneRound) {
   EXPECT_EQ(counts.alone, first.size());
 }
 
-// A syncfs would write all of it, and whoever waits for one record would wait for that.
-TEST(SyncThreads, ThereIsNoRoundWhileMuchElseIsUnsynced) {
+// Lets twenty requests arrive while every thread is busy.  Returns how many rounds have served them.
+std::size_t rounds_for_twenty(SyncThreads& threads) {
   std::promise<void> disk;
   const std::shared_future<void> held = disk.get_future().share();
-  std::deque<Request> first(SyncThreads::kThreads), later(20);
+  static std::deque<Request> all;  // A thread may still use a request whose result has arrived.
+  std::vector<Request*> requests;
+  for (std::size_t i = 0; i < SyncThreads::kThreads + 20; ++i) {
+    Request& request = *requests.emplace_back(&all.emplace_back());
+    if (i < SyncThreads::kThreads) request.waits_for = held;
+    threads.submit(request);
+    if (i < SyncThreads::kThreads) request.began.get_future().wait();
+  }
+  disk.set_value();
+  for (Request* request : requests) EXPECT_TRUE(request->answer.get_future().get());
+  return threads.counts().rounds;
+}
+
+// A syncfs would write all of it, and whoever waits for one record would wait for that.
+TEST(SyncThreads, ThereIsNoRoundWhileMuchElseIsUnsynced) {
   SyncThreads threads(::testing::TempDir());
   threads.wrote(SyncThreads::kUnsyncedBytesMax + 1);
-  for (Request& request : first) {
-    request.waits_for = held;
-    threads.submit(request);
-    request.began.get_future().wait();
-  }
+  EXPECT_EQ(rounds_for_twenty(threads), 0u);
+}
 
-  for (Request& request : later) threads.submit(request);
-  disk.set_value();
-
-  for (Request& request : later) EXPECT_TRUE(request.answer.get_future().get());
-  EXPECT_EQ(threads.counts().rounds, 0u);
+TEST(SyncThreads, DeletedFilesDoNotPreventARound) {
+  SyncThreads threads(::testing::TempDir());
+  threads.wrote(2 * SyncThreads::kUnsyncedBytesMax);
+  threads.discarded(SyncThreads::kUnsyncedBytesMax);
+  EXPECT_EQ(rounds_for_twenty(threads), threads.makes_rounds() ? 1u : 0u);
 }
 
 TEST(SyncThreads, TheEndWaitsForWhatWasAskedFor) {
