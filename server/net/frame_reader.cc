@@ -15,9 +15,9 @@ constexpr std::size_t kReadAloneBytes = 16 * 1024;
 
 // A larger frame is read in pieces: see YieldToLoop.
 constexpr std::size_t kReadAtOnceFrameBytes = BufferPool::kChunkBytes;
-constexpr std::size_t kPieceBytes = 256 * 1024;
+constexpr std::size_t kPieceBytes = 128 * 1024;
 
-// One read takes several large frames if they have arrived, up to this size.  More than a third of it is one piece.
+// One read takes several large frames if they have arrived, up to this size.  More than kPieceBytes count as a piece.
 constexpr std::size_t kReadAheadBytes = 384 * 1024;
 
 // The maximum size of one read while memory is short.  Each connection can exceed the memory limit by this much.
@@ -92,7 +92,7 @@ Task<Result<>> FrameReader::read_more() {
       if (!readable) co_return readable.error();
     }
     std::size_t planned = planned_bytes();
-    if (wanted_ > kReadAtOnceFrameBytes || planned > kReadAheadBytes / 3) {
+    if (wanted_ > kReadAtOnceFrameBytes || planned > kPieceBytes) {
       co_await YieldToLoop();
       if (is_closed_) co_return NetErrc::closed_by_us;
       planned = planned_bytes();

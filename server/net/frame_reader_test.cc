@@ -191,7 +191,7 @@ TEST_F(FrameReaderTest, ReadsALargeFrameInPieces) {
   int reads = 0;
   while (shard.run_turn()) {
     EXPECT_LE(transport.reads - reads, 2) << "the first read of a frame, and one piece";
-    EXPECT_LE(transport.largest_read, 256u * 1024);
+    EXPECT_LE(transport.largest_read, 128u * 1024);
     reads = transport.reads;
   }
   EXPECT_EQ(size, 900'000u);
