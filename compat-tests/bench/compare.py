@@ -88,8 +88,9 @@ def judge(row, blocks):
     for name, whose in KAFKAS.items():
         verdict[f"of_{name}"] = interval(ratios.pairwise(cost["muir"], cost[name]))
         targets.append((f"of {whose} processor time", verdict[f"of_{name}"], row.of_kafka_max))
-    targets.append(("of the floor's", verdict["of_floor"], row.of_floor_max))
-    verdict["targets"] = [{"what": what, "limit": limit, "is_met": limit is None or found["high"] <= limit, **found}
+    if row.of_floor_max is not None:
+        targets.append(("of the floor's", verdict["of_floor"], row.of_floor_max))
+    verdict["targets"] = [{"what": what, "limit": limit, "is_met": found["high"] <= limit, **found}
                           for what, found, limit in targets]
     verdict["targets"].append({"what": "of Kafka's throughput, not below", "limit": 1.0,
                                "is_met": verdict["throughput"]["high"] >= 1.0, **verdict["throughput"]})

@@ -23,12 +23,19 @@ BACKED_BYTES = 6 << 30
 PAGES_PER_PIPE = 256
 
 
+def set_congestion_control(name: str) -> None:
+    """Applies to new connections.  Never changes the machine's own network."""
+    if not os.environ.get(private_machine.MARK):
+        sys.exit("the congestion control is changed only in a network namespace, and none may be made here")
+    CONGESTION_CONTROL.write_text(name, encoding="ascii")
+
+
 def enter_network() -> None:
     """Starts this program again in a network namespace with reno, or with BENCH_CONGESTION_CONTROL.  Where none may be
     made, the machine's own network stays as it is."""
     if private_machine.try_to_enter():
         with contextlib.suppress(OSError):  # describe() shows what counts.
-            CONGESTION_CONTROL.write_text(os.environ.get("BENCH_CONGESTION_CONTROL", "reno"), encoding="ascii")
+            set_congestion_control(os.environ.get("BENCH_CONGESTION_CONTROL", "reno"))
 
 
 def describe(directory: str) -> dict[str, str]:

@@ -2,6 +2,7 @@
 """./dev bench --against PROGRAM: the processor time of this build as a multiple of another build's (docs/bench.md).
 
 Two runs of ./dev bench cannot show that, because the speed of a machine drifts.  Here both builds take turns in one run.
+With --set, --directory or --congestion-control, which apply to this build only, PROGRAM may be the same build.
 """
 
 import argparse
@@ -25,16 +26,24 @@ Cost = Callable[[Subject], float]  # Measures one block.
 COMPACTED_MB = 128
 
 
+def use_network_of(build: Subject, options: argparse.Namespace) -> None:
+    if options.congestion_control:
+        steady_machine.set_congestion_control(options.congestion_control if build.name == "this" else "reno")
+
+
 @contextlib.contextmanager
-def both(make: Callable[[pathlib.Path], Subject], other: pathlib.Path, directory: str) -> Iterator[list[Subject]]:
+def both(make: Callable[[pathlib.Path], Subject], options: argparse.Namespace, directory: str) -> Iterator[list[Subject]]:
     """Starts this build and the other one.  Each is paused until it is measured."""
     with contextlib.ExitStack() as stack:
         builds = []
-        for name, program in ("this", MUIR), ("other", other):
-            folder = stack.enter_context(tempfile.TemporaryDirectory(dir=directory))
+        for name, program, place, settings in (("this", MUIR, options.directory or directory, options.set),
+                                               ("other", options.program.resolve(), directory, [])):
+            folder = stack.enter_context(tempfile.TemporaryDirectory(dir=place))
             os.environ["MUIR"] = str(program)
             build = make(pathlib.Path(folder))
             build.name = name
+            build.broker.settings.update(setting.split("=", 1) for setting in settings)
+            use_network_of(build, options)
             build.start()
             stack.callback(build.stop)
             build.pause()
@@ -79,10 +88,11 @@ def compaction_cost(load: str, build: Subject) -> float:
     return 1 / speed
 
 
-def print_ratio(name: str, cost: Cost, builds: list[Subject], pairs: int) -> None:
+def print_ratio(name: str, cost: Cost, builds: list[Subject], options: argparse.Namespace) -> None:
     costs: dict[str, list[float]] = {build.name: [] for build in builds}
-    for turn in ratios.order(builds, pairs):
+    for turn in ratios.order(builds, options.pairs):
         for build in turn:
+            use_network_of(build, options)
             costs[build.name].append(cost(build))
     median, low, high = ratios.median_interval(ratios.pairwise(costs["this"], costs["other"]))
     verdict = "WORSE" if low > 1 else "better" if high < 1 else ""
@@ -95,6 +105,9 @@ def main() -> None:
     parser.add_argument("rows", nargs="*", help="only the rows whose names contain one of these words")
     parser.add_argument("--pairs", type=int, default=8)
     parser.add_argument("--seconds", type=float, default=1)
+    parser.add_argument("--set", action="append", default=[], metavar="KEY=VALUE", help="a setting of this build")
+    parser.add_argument("--directory", help="where this build has its data, for example on another file system")
+    parser.add_argument("--congestion-control", metavar="NAME", help="that of this build; the other has reno")
     options = parser.parse_intermixed_args()
     if not options.program.is_file():
         parser.error(f"{options.program} is not a file")
@@ -108,9 +121,9 @@ def main() -> None:
         bench.tell(f"processor time of {MUIR} as a multiple of that of {options.program}")
         for make, rows in costs.items():
             if names := [name for name in rows if not options.rows or any(word in name for word in options.rows)]:
-                with both(make, options.program.resolve(), directory) as builds:
+                with both(make, options, directory) as builds:
                     for name in names:
-                        print_ratio(name, rows[name], builds, options.pairs)
+                        print_ratio(name, rows[name], builds, options)
 
 
 if __name__ == "__main__":
