@@ -39,7 +39,7 @@ def tell(text):
 
 def arguments():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--quick", action="store_true", help="about seven minutes; for a first look, not for a claim")
+    parser.add_argument("--quick", action="store_true", help="about ten minutes; for a first look, not for a claim")
     parser.add_argument("--pairs", type=int)
     parser.add_argument("--seconds", type=float)
     parser.add_argument("--warm-up", type=float, help="seconds of load for each Apache Kafka before the first row")
