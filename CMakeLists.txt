@@ -103,7 +103,7 @@ muir_library(server/login DEPENDS wire/base wire/codec wire/schema auth/acl auth
 muir_library(server/net DEPENDS wire/base wire/codec wire/schema auth/tls server/runtime server/transport server/config
              server/tenant server/audit server/quota server/controller server/fetching server server/request server/login
              storage/disk TEST_DEPENDS server/metadata)
-muir_handlers(server/handlers DEPENDS wire/codec wire/schema wire/record storage/disk storage/log server/runtime server/config
+muir_handlers(server/handlers DEPENDS wire/base wire/codec wire/schema wire/record storage/disk storage/log server/runtime server/config
               server/metadata server/quota server/quorum server/controller server/replica server/fetching server server/coordinator
               server/coordinator/requests server/tenant server/request server/login server/net
               server/coordinator/consumer server/coordinator/streams

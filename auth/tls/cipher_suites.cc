@@ -28,4 +28,18 @@ TlsResult<CipherSuites> parse_cipher_suites(const std::vector<std::string>& name
   return suites;
 }
 
+void prefer_aes_128_in_tls13(SSL_CTX* context) {
+  const STACK_OF(SSL_CIPHER)* const allowed = ::SSL_CTX_get_ciphers(context);
+  std::string names;
+  for (const bool is_preferred : {true, false}) {
+    for (int i = 0; i < sk_SSL_CIPHER_num(allowed); ++i) {
+      const SSL_CIPHER* const suite = sk_SSL_CIPHER_value(allowed, i);
+      const bool is_tls13 = ::SSL_CIPHER_get_kx_nid(suite) == NID_kx_any;
+      if (is_tls13 && (::SSL_CIPHER_get_id(suite) == TLS1_3_CK_AES_128_GCM_SHA256) == is_preferred)
+        append(names, ::SSL_CIPHER_get_name(suite));
+    }
+  }
+  ::SSL_CTX_set_ciphersuites(context, names.c_str());
+}
+
 }  // namespace muir::auth

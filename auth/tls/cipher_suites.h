@@ -3,6 +3,8 @@
 #include <string>
 #include <vector>
 
+#include <openssl/ssl.h>
+
 #include "auth/tls/tls_error.h"
 
 namespace muir::auth {
@@ -15,5 +17,9 @@ struct CipherSuites {
 
 // Names are Java's, which are IANA's; of the old `SSL_...` spellings too.  Fails on a name that neither knows.
 TlsResult<CipherSuites> parse_cipher_suites(const std::vector<std::string>& names);
+
+// Moves TLS_AES_128_GCM_SHA256 to the front of the suites that `context` allows.  Adds no suite that the system's
+// settings of OpenSSL have removed.
+void prefer_aes_128_in_tls13(SSL_CTX* context);
 
 }  // namespace muir::auth

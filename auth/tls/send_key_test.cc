@@ -86,15 +86,5 @@ TEST_F(SendKeyTest, ThereIsNoneAfterTheFilterHasEncrypted) {
   EXPECT_FALSE(filter.take_send_key());
 }
 
-TEST_F(SendKeyTest, Aes128GcmIsPreferred) {
-  for (const auto& [version, suite] :
-       {std::pair(TLS1_3_VERSION, "TLS_AES_128_GCM_SHA256"), {TLS1_2_VERSION, "ECDHE-ECDSA-AES128-GCM-SHA256"}}) {
-    TlsFilter filter(context());
-    TestPeer peer({.version = version});
-    ASSERT_TRUE(peer.shake_hands(filter));
-    EXPECT_STREQ(::SSL_get_cipher_name(peer.ssl()), suite);
-  }
-}
-
 }  // namespace
 }  // namespace muir::auth

@@ -8,6 +8,7 @@
 #include <openssl/sha.h>
 #include <strings.h>
 
+#include "auth/tls/cipher_suites.h"
 #include "auth/tls/distinguished_name.h"
 #include "auth/tls/protocol_choice.h"
 #include "auth/tls/send_key.h"
@@ -100,7 +101,7 @@ void TlsContext::set_strength() {
   const std::string suites = "ECDHE+AESGCM+AES128:ALL:!COMPLEMENTOFDEFAULT:!eNULL";  // OpenSSL's default, reordered.
   ::SSL_CTX_set_cipher_list(context,
                             (suites + (settings_.allow_legacy_algorithms ? ":+kDHE:+kRSA" : ":!kDHE")).c_str());
-  ::SSL_CTX_set_ciphersuites(context, "TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256");
+  prefer_aes_128_in_tls13(context);
   KeyPtr group = make_dh_group();
   if (group && ::SSL_CTX_set0_tmp_dh_pkey(context, group.get()) == 1) static_cast<void>(group.release());
   ::ERR_clear_error();

@@ -2,6 +2,7 @@
 """Produce requests that arrive together: one write serves them, their order stays, and a full disk fails exactly those
 whose records are missing."""
 
+import collections
 import pathlib
 import shutil
 import struct
@@ -12,8 +13,8 @@ import unittest
 
 from injected_errors_test import SKIPPED, Injection  # First: it knows where the others are.
 from broker_process import Broker
-from kafka_messages import create_topic, produce, produce_request, produced
-from raw_connection import RawConnection
+from kafka_messages import PRODUCE, PRODUCE_VERSION, create_topic, produce, produce_request, produced, string
+from raw_connection import RawConnection, request_header
 from record_batch import record_batch
 from record_reader import read_partition
 
@@ -73,6 +74,24 @@ class PipelinedAppends(unittest.TestCase):
         self.assertEqual([produced(self.connection.receive()).base_offset for _ in expected], expected)
         for partition in range(PARTITIONS):
             self.assertEqual(self.values(partition), [0, *acks])
+
+    def test_a_request_with_many_partitions_is_written_in_several_turns(self) -> None:
+        self.start(shards=1)
+        count = 64
+        self.assertEqual(create_topic(self.connection, "wide", count), 0)
+        self.assertEqual(produce(self.connection, "wide", count - 1, batch_of(0)).error, 0)
+        batch = batch_of(1)
+        request = request_header(PRODUCE, PRODUCE_VERSION, 1) + struct.pack(">hhii", -1, 1, 30000, 1) + string("wide")
+        request += struct.pack(">i", count) + b"".join(struct.pack(">ii", index, len(batch)) + batch for index in range(count))
+        calls = ["pwritev:error=ENOSPC:when=1000", "epoll_wait,epoll_pwait:delay_enter=1"]
+        with Injection(self.broker.process.pid, calls, [], self.folder / "strace.txt") as injection:
+            self.assertIsNotNone(self.connection.call(request))
+        lines = [line.split(maxsplit=1) for line in injection.report.read_text().splitlines()]
+        shard = collections.Counter(thread for thread, call in lines if call.startswith("pwritev(")).most_common(1)[0][0]
+        turns = "".join(call for thread, call in lines if thread == shard).split("epoll_")
+        writes = [turn.count("pwritev(") for turn in turns]
+        self.assertGreaterEqual(sum(writes), count)
+        self.assertLessEqual(max(writes), 32)  # One piece before the turn's hooks, and one after them.
 
 
 if __name__ == "__main__":

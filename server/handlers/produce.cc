@@ -41,6 +41,9 @@ constexpr std::int16_t kFirstVersionWithAbortable = 11;
 constexpr std::int16_t kFirstVersionOfTransactionsV2 = 12;
 constexpr std::int16_t kFirstVersionWithTopicIds = 13;
 
+constexpr std::size_t kPieceBytes = 256 << 10;     // Written in some 100 microseconds.
+constexpr std::size_t kWriteCallBytes = 16 << 10;  // One write call costs as much as so many bytes.
+
 // One partition of the request: its records, and then the result of appending them.
 struct Write {
   PartitionKey key;
@@ -48,7 +51,8 @@ struct Write {
   std::int32_t index = 0;
   ErrorCode error = ErrorCode::NONE;
   QueuedAppend queued;
-  bool is_queued = false;  // Submitted to its partition, and not awaited yet.
+  bool is_queued = false;   // Submitted to its partition, and not awaited yet.
+  bool ends_piece = false;  // Its shard yields to the event loop after it has queued this one.
 };
 
 struct TopicWrites {
@@ -209,7 +213,19 @@ Task<void> submit_one(Result<std::shared_ptr<Partition>> partition, Write& write
   } else {
     write.error = to_wire(partition.error());
   }
-  co_return;
+  if (write.ends_piece) co_await YieldToLoop();
+}
+
+// Limits what one request with many partitions makes a shard write in one loop turn (ADR 102).
+void split_into_pieces(const HostedReplicas& replicas, const std::vector<Write*>& writes) {
+  if (writes.size() < 2) return;
+  std::vector<std::size_t> bytes_by_shard(replicas.shards().size());
+  for (Write* write : writes) {
+    std::size_t& bytes = bytes_by_shard[replicas.shard_index(write->key)];
+    bytes += write->queued.append.records.size() + kWriteCallBytes;
+    write->ends_piece = bytes >= kPieceBytes;
+    if (write->ends_piece) bytes = 0;
+  }
 }
 
 Task<void> await_append(Write& write) {
@@ -241,6 +257,7 @@ Task<void> await_acknowledgement(Result<std::shared_ptr<Partition>> partition, W
 Task<void> append_all(RequestContext& ctx, std::vector<Write*> writes, std::int16_t acks, bool is_in_transaction) {
   for (Write* write : writes) write->queued.all_in_sync = acks == kAllInSync;
   HostedReplicas& replicas = ctx.services().broker().replicas;
+  split_into_pieces(replicas, writes);
   const auto is_elsewhere = [&](const Write* write) { return &replicas.home_of(write->key) != Shard::current(); };
   const bool waits = is_in_transaction || ctx.throttle != nullptr || acks == kNoResponse ||
                      (acks == kLeaderOnly && std::ranges::any_of(writes, is_elsewhere));
