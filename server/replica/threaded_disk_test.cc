@@ -300,7 +300,8 @@ TEST_F(ThreadedDiskTest, AFailureAmidALargeBatchConcernsThatBatchAlone) {
   int writes = 0;
   slow.before_write = [&]() -> Result<void> {
     shards.clock.advance(std::chrono::milliseconds(1));
-    if (++writes == 10) return Error{ENOSPC, boost::system::system_category()};
+    // The second piece of the large batch.
+    if (++writes == 3) return Error{ENOSPC, boost::system::system_category()};
     return ok();
   };
   std::vector<OwnedBytes> batches;

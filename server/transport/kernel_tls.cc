@@ -23,7 +23,7 @@ bool set_key(int fd, std::uint16_t cipher_type, const auth::SendKey& key) {
   CryptoInfo crypto{};
   crypto.info = {TLS_1_3_VERSION, cipher_type};
   std::memcpy(crypto.key, key.key.data(), sizeof crypto.key);
-  if constexpr (sizeof crypto.salt > 0) std::memcpy(crypto.salt, key.iv.data(), sizeof crypto.salt);
+  std::memcpy(crypto.salt, key.iv.data(), sizeof crypto.salt);
   std::memcpy(crypto.iv, key.iv.data() + sizeof crypto.salt, sizeof crypto.iv);
   store_big_endian(reinterpret_cast<std::byte*>(crypto.rec_seq), key.sequence);
   const bool is_set = ::setsockopt(fd, SOL_TLS, TLS_TX, &crypto, sizeof crypto) == 0;

@@ -6,6 +6,7 @@
 #include <cstdio>
 #include <optional>
 
+#include <fmt/format.h>
 #include <gtest/gtest.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
