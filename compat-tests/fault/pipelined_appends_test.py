@@ -14,6 +14,7 @@ import unittest
 from injected_errors_test import SKIPPED, Injection  # First: it knows where the others are.
 from broker_process import Broker
 from kafka_messages import PRODUCE, PRODUCE_VERSION, create_topic, produce, produce_request, produced, string
+from loaded_broker import NOT_READY
 from raw_connection import RawConnection, request_header
 from record_batch import record_batch
 from record_reader import read_partition
@@ -33,9 +34,16 @@ class PipelinedAppends(unittest.TestCase):
         self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="pipelined-")))
         self.broker = self.enterContext(Broker(self.folder, "muir", {"muir.shards": shards}))
         self.connection = self.enterContext(RawConnection(self.broker.address, timeout=60))
-        self.assertEqual(create_topic(self.connection, TOPIC, PARTITIONS), 0)
-        for partition in range(PARTITIONS):
-            self.assertEqual(produce(self.connection, TOPIC, partition, batch_of(0)).error, 0)
+        self.create(TOPIC, PARTITIONS)
+
+    def create(self, topic: str, partitions: int) -> None:
+        self.assertEqual(create_topic(self.connection, topic, partitions), 0)
+        deadline = time.monotonic() + 60
+        for partition in range(partitions):
+            while (error := produce(self.connection, topic, partition, batch_of(0)).error) != 0:
+                self.assertIn(error, NOT_READY)
+                self.assertLess(time.monotonic(), deadline)
+                time.sleep(0.02)
 
     def send_together(self, requests: list[bytes]) -> None:
         self.connection.send_raw(b"".join(struct.pack(">i", len(request)) + request for request in requests))
@@ -78,8 +86,7 @@ class PipelinedAppends(unittest.TestCase):
     def test_a_request_with_many_partitions_is_written_in_several_turns(self) -> None:
         self.start(shards=1)
         count = 64
-        self.assertEqual(create_topic(self.connection, "wide", count), 0)
-        self.assertEqual(produce(self.connection, "wide", count - 1, batch_of(0)).error, 0)
+        self.create("wide", count)
         batch = batch_of(1)
         request = request_header(PRODUCE, PRODUCE_VERSION, 1) + struct.pack(">hhii", -1, 1, 30000, 1) + string("wide")
         request += struct.pack(">i", count) + b"".join(struct.pack(">ii", index, len(batch)) + batch for index in range(count))

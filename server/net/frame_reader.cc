@@ -70,7 +70,10 @@ std::size_t FrameReader::read_limit(std::size_t planned) const {
   const std::size_t frame = std::max(wanted_, expected_);
   std::size_t size = memory_.capacity() - begin_;
   if (frame > kReadAloneBytes && size >= frame) size = std::min(planned, size / frame * frame);
-  const std::size_t piece = planned > frame ? kReadAheadBytes : kPieceBytes;
+  // Less than half of the memory is in use, so as much again fits.  A frame that has begun takes no more at once.
+  const auto fits = std::clamp(static_cast<std::size_t>(budget_.used()), BufferPool::kChunkBytes, kPieceBytes);
+  std::size_t piece = pending() > 0 ? fits : kPieceBytes;
+  if (planned > frame) piece = kReadAheadBytes;
   return std::min(begin_ + size, end_ + (budget_.has_plenty() ? piece : kReadBytesWhenShort));
 }
 

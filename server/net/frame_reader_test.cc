@@ -146,17 +146,15 @@ TEST_F(FrameReaderTest, ReadsSeveralLargeFramesAtOnceAndChargesEachByte) {
   FrameReader bounded_reader(transport, pool, bounded, bounded.account_of("alice"), 1'000'000);
   for (char c = 'a'; c <= 'd'; ++c) transport.stream += framed(std::string(70'000, c));
   transport.knows_available = true;
-  ASSERT_TRUE(bounded_reader.next().run_inline());
-  const int before = transport.reads;
 
-  for (char c = 'b'; c <= 'd'; ++c) {
+  for (char c = 'a'; c <= 'd'; ++c) {
     const auto frame = bounded_reader.next().run_inline();
     EXPECT_EQ(as_text(frame->bytes), std::string(70'000, c));
     EXPECT_EQ(bounded.used(), ('e' - c) * kFrameBytes);
-    EXPECT_LT(frame->memory.capacity(), 3 * kFrameBytes + BufferPool::kChunkBytes)
+    EXPECT_LT(frame->memory.capacity(), 4 * kFrameBytes + BufferPool::kChunkBytes)
         << "no room for frames that are not here";
   }
-  EXPECT_EQ(transport.reads - before, 1);
+  EXPECT_EQ(transport.reads, 2) << "one that finds the size of the first frame, and one for all the rest";
   EXPECT_EQ(bounded.used(), 0);
 }
 
