@@ -10,8 +10,8 @@
 
 namespace muir::auth {
 
-// What is needed to encrypt the next records of one side of a TLS 1.3 connection, for example in the kernel.  The
-// destructor erases it.
+// The key, IV and sequence number that encrypt the next records of one side of a TLS 1.3 connection, for example in the
+// kernel.  The destructor erases the key and the IV.
 struct SendKey {
   enum class Cipher { aes_128_gcm, aes_256_gcm, chacha20_poly1305 };
 

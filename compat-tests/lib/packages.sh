@@ -13,6 +13,7 @@ packages_package=(dpkg-dev file debootstrap systemd-container)
 packages_arm64=(g++-aarch64-linux-gnu qemu-user)
 packages_kernel_tls=(qemu-system-x86 busybox-static)
 packages_suites=(make rapidjson-dev libcurl4-openssl-dev)
+packages_bench=(iproute2)
 packages_bench_proxy=(valgrind)
 packages_image=(buildah debootstrap ccache)
 # Node and Cargo may have come from elsewhere, and then Debian's own would be in the way.

@@ -191,8 +191,8 @@ void TlsTransport::flush_what_filter_said() {
   if (!unsent_.empty() && owed_ == 0) static_cast<void>(flush());
 }
 
-// Encrypts `plain` and sends it.  It reports the bytes to the caller only when
-// all are sent.  Until then the caller repeats the call with the same bytes, which are ignored.
+// Encrypts `plain` and sends it.  It reports the bytes to the caller only when all are sent.  Until then the caller
+// repeats the call with the same bytes, which are ignored.
 Result<std::size_t> TlsTransport::seal(ByteView plain) {
   if (is_closed_) return NetErrc::closed_by_us;
   if (owed_ == 0) {
@@ -260,8 +260,8 @@ void TlsTransport::close() {
   if (std::exchange(is_closed_, true)) return;
   if (kernel_encrypts_) {
     send_close_notify(socket_->fd());
-  } else if (owed_ ==
-             0) {  // Otherwise the peer would take a close_notify in the middle of a response for the response's end.
+  } else if (owed_ == 0) {
+    // The peer would take a close_notify in the middle of a response for the response's end.
     filter_.close(unsent_);
     static_cast<void>(flush());
   }

@@ -335,7 +335,10 @@ Task<Result<void>> Log::write_batches(std::span<const ByteView> parts, std::span
 // Changes `headers` to describe the stored batches.
 Task<Result<void>> Log::write_encrypted(std::span<const AppendBatches> appends, std::span<BatchHeader> headers) {
   std::size_t size = 0;
-  for (BatchHeader& header : headers) size += header.size_bytes += kEncryptionTrailerBytes;
+  for (BatchHeader& header : headers) {
+    header.size_bytes += kEncryptionTrailerBytes;
+    size += header.size_bytes;
+  }
   MemoryFile buffer(size);
   const LogEncryption::Target target{segments_.active()->base_offset(), truncations_};
   MutableByteView rest = buffer.bytes();

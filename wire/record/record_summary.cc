@@ -72,7 +72,7 @@ void skip_headers(Walk& walk, std::int32_t count) {
   }
 }
 
-// What the walk has found in the records so far.
+// The summary of the records that are checked so far.
 struct Findings {
   std::int64_t delta_min = std::numeric_limits<std::int64_t>::max();
   std::int64_t delta_max = std::numeric_limits<std::int64_t>::min();
