@@ -118,6 +118,7 @@ muir_library(server/proxy/access DEPENDS wire/base wire/codec wire/schema auth/a
 muir_library(server/proxy DEPENDS wire/base wire/codec wire/schema server/runtime server/config server/transport
              server/metadata server/tenant server/quota server server/request server/login server/net
              server/proxy/access)
+muir_library(server/admin/http)
 muir_library(server/process DEPENDS wire/base wire/schema storage/disk storage/log auth/acl server/runtime server/transport
              server/share/partitions server/share/dead_letters
              server/config server/metadata server/audit server/quota server/quorum server/controller server/replica server/fetching

@@ -1,0 +1,29 @@
+#pragma once
+#include <functional>
+#include <map>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace muir::server {
+
+// A request to the admin listener, after authentication.  All of its text comes from the client.
+struct HttpRequest {
+  std::string method;                                     // "GET", "POST" and so on.
+  std::vector<std::string> path;                          // The segments, percent-decoded.  Empty for "/".
+  std::map<std::string, std::string, std::less<>> query;  // Percent-decoded.
+  std::string body;
+  std::string user;  // Empty if the listener does not authenticate.
+};
+
+struct HttpResponse {
+  int status = 200;
+  std::string content_type = "text/plain; charset=utf-8";
+  std::string body;
+  std::vector<std::pair<std::string, std::string>> headers;  // Never text from a client.
+};
+
+// Responds to a request.  It may block, and several threads call it at the same time.
+using HttpHandler = std::function<HttpResponse(const HttpRequest&)>;
+
+}  // namespace muir::server
