@@ -38,12 +38,13 @@ muir_library(auth/sasl DEPENDS wire/base wire/codec auth/principal LINK OpenSSL:
              PkgConfig::KERBEROS PkgConfig::SASL2)
 muir_library(auth/tls DEPENDS wire/base auth/acl auth/principal LINK OpenSSL::SSL OpenSSL::Crypto RE2)
 
-muir_library(server/runtime DEPENDS wire/base LINK spdlog::spdlog OpenSSL::SSL PRIVATE_LINK Boost::url)
+muir_library(server/metrics DEPENDS wire/base wire/codec)
+muir_library(server/runtime DEPENDS wire/base server/metrics LINK spdlog::spdlog OpenSSL::SSL PRIVATE_LINK Boost::url)
 muir_library(server/config/documentation)
 muir_library(server/config DEPENDS wire/base wire/codec auth/sasl server/config/documentation LINK RE2)
-muir_library(server/transport DEPENDS wire/base wire/codec wire/schema auth/acl auth/sasl auth/tls server/runtime
+muir_library(server/transport DEPENDS server/metrics wire/base wire/codec wire/schema auth/acl auth/sasl auth/tls server/runtime
              server/config)
-muir_library(server/metadata DEPENDS wire/base wire/codec wire/schema storage/raft auth/acl auth/sasl server/runtime
+muir_library(server/metadata DEPENDS server/metrics wire/base wire/codec wire/schema storage/raft auth/acl auth/sasl server/runtime
              server/config)
 muir_library(server/tenant DEPENDS wire/base wire/codec wire/schema auth/acl auth/sasl server/runtime server/config
              server/metadata PRIVATE_LINK OpenSSL::Crypto RE2)
@@ -52,13 +53,13 @@ muir_library(server/encryption DEPENDS storage/disk storage/encryption storage/l
 muir_library(server/audit DEPENDS wire/base wire/schema auth/acl server/runtime server/config server/tenant
              TEST_DEPENDS server/metadata)
 muir_library(server/quota DEPENDS wire/base server/runtime server/config server/metadata server/tenant)
-muir_library(server/quorum DEPENDS wire/base wire/codec wire/schema wire/record storage/disk storage/log storage/raft
+muir_library(server/quorum DEPENDS server/metrics wire/base wire/codec wire/schema wire/record storage/disk storage/log storage/raft
              auth/sasl server/runtime server/transport server/config server/metadata LINK Boost::json)
-muir_library(server/controller DEPENDS wire/base wire/codec wire/schema auth/acl auth/sasl server/runtime server/config
+muir_library(server/controller DEPENDS server/metrics wire/base wire/codec wire/schema auth/acl auth/sasl server/runtime server/config
              server/metadata server/quorum)
-muir_library(server/replica DEPENDS wire/base wire/schema wire/record storage/disk storage/log storage/replication
+muir_library(server/replica DEPENDS server/metrics wire/base wire/schema wire/record storage/disk storage/log storage/replication
              storage/encryption server/runtime server/transport server/config server/metadata)
-muir_library(server/fetching DEPENDS wire/base server/runtime server/metadata server/replica)
+muir_library(server/fetching DEPENDS server/metrics wire/base server/runtime server/metadata server/replica)
 muir_library(server DEPENDS wire/base wire/codec wire/record storage/log server/runtime server/transport server/quorum
              server/replica)
 muir_library(server/coordinator/state_machine DEPENDS wire/base wire/codec)
@@ -80,14 +81,14 @@ muir_library(server/coordinator DEPENDS wire/base wire/codec wire/schema wire/re
              TEST_DEPENDS server/coordinator/share_state)
 muir_library(server/tenant/store DEPENDS wire/base wire/codec wire/schema wire/record auth/sasl server/runtime server/config
              server/transport server/metadata server/controller server/replica server/tenant)
-muir_library(server/request DEPENDS wire/base wire/codec wire/schema wire/record storage/disk auth/acl server/runtime server/transport
+muir_library(server/request DEPENDS server/metrics wire/base wire/codec wire/schema wire/record storage/disk auth/acl server/runtime server/transport
              server/config server/metadata server/audit server/tenant server/quota server/quorum server/controller
              server/replica server server/tenant/store)
 muir_library(server/share DEPENDS wire/base wire/schema server/runtime server/config server/transport server/metadata
              server/replica server server/coordinator server/coordinator/share_state server/coordinator/share_group
              server/request)
 muir_library(server/share/in_flight DEPENDS wire/base wire/codec server/coordinator/share_state)
-muir_library(server/share/partitions DEPENDS wire/base wire/codec storage/disk storage/log server/runtime server/metadata
+muir_library(server/share/partitions DEPENDS server/metrics wire/base wire/codec storage/disk storage/log server/runtime server/metadata
              server/replica server/fetching server server/coordinator/group_cluster server/share/in_flight
              TEST_DEPENDS wire/record)
 muir_library(server/share/dead_letters DEPENDS wire/base wire/codec wire/schema wire/record server/runtime server/config
@@ -96,14 +97,14 @@ muir_library(server/share/dead_letters DEPENDS wire/base wire/codec wire/schema 
 muir_library(server/share/requests DEPENDS server/tenant server/request server/share server/share/partitions)
 muir_library(server/tenant/upkeep DEPENDS server/share wire/base server/runtime server/metadata server/replica server/coordinator
              server/coordinator/transaction server/tenant server/tenant/store server/audit server/request)
-muir_library(server/coordinator/requests DEPENDS wire/base storage/log server/metadata server/replica server
+muir_library(server/coordinator/requests DEPENDS server/metrics wire/base storage/log server/metadata server/replica server
              server/coordinator server/coordinator/transaction server/request)
-muir_library(server/login DEPENDS wire/base wire/codec wire/schema auth/acl auth/sasl server/runtime server/config
+muir_library(server/login DEPENDS server/metrics wire/base wire/codec wire/schema auth/acl auth/sasl server/runtime server/config
              server/metadata server/tenant server/audit server/request)
-muir_library(server/net DEPENDS wire/base wire/codec wire/schema auth/tls server/runtime server/transport server/config
+muir_library(server/net DEPENDS server/metrics wire/base wire/codec wire/schema auth/tls server/runtime server/transport server/config
              server/tenant server/audit server/quota server/controller server/fetching server server/request server/login
              storage/disk TEST_DEPENDS server/metadata)
-muir_handlers(server/handlers DEPENDS wire/base wire/codec wire/schema wire/record storage/disk storage/log server/runtime server/config
+muir_handlers(server/handlers DEPENDS server/metrics wire/base wire/codec wire/schema wire/record storage/disk storage/log server/runtime server/config
               server/metadata server/quota server/quorum server/controller server/replica server/fetching server server/coordinator
               server/coordinator/requests server/tenant server/request server/login server/net
               server/coordinator/consumer server/coordinator/streams
@@ -118,8 +119,16 @@ muir_library(server/proxy/access DEPENDS wire/base wire/codec wire/schema auth/a
 muir_library(server/proxy DEPENDS wire/base wire/codec wire/schema server/runtime server/config server/transport
              server/metadata server/tenant server/quota server server/request server/login server/net
              server/proxy/access)
-muir_library(server/admin/http)
-muir_library(server/process DEPENDS wire/base wire/schema storage/disk storage/log auth/acl server/runtime server/transport
+muir_library(server/telemetry DEPENDS wire/base wire/codec wire/record server/metrics server/config PRIVATE_LINK RE2)
+muir_library(server/telemetry/handlers DEPENDS wire/schema server/metadata server/request server/telemetry)
+muir_library(server/admin/http DEPENDS wire/base wire/codec auth/tls server/runtime server/config PRIVATE_LINK Boost::url)
+muir_library(server/admin/export DEPENDS wire/codec wire/schema server/metrics server/config
+             server/transport server/metadata server/quorum server/controller server/replica server/fetching
+             server/coordinator server/coordinator/consumer server/coordinator/streams server/share
+             server/share/partitions server/request server/net)
+muir_runs_rarely(server/admin/http server/admin/export server/telemetry server/telemetry/handlers)
+muir_library(server/process DEPENDS server/metrics server/admin/http server/admin/export
+             server/telemetry server/telemetry/handlers wire/base wire/schema storage/disk storage/log auth/acl server/runtime server/transport
              server/share/partitions server/share/dead_letters
              server/config server/metadata server/audit server/quota server/quorum server/controller server/replica server/fetching
              server/coordinator server/request server/login server/net server/handlers server/encryption

@@ -4,9 +4,9 @@ boost= clang_tidy=19  # The default Boost of Debian 12 is too old.  Its newest c
 ! grep -qs '^VERSION_CODENAME=bookworm' /etc/os-release || boost=1.81 clang_tidy=22
 packages_build=(g++ cmake ninja-build mold ccache pkg-config python3 "libboost$boost-dev" "libboost-json$boost-dev"
   "libboost-url$boost-dev" libfmt-dev libspdlog-dev libcli11-dev libre2-dev libxxhash-dev zlib1g-dev liblz4-dev libsnappy-dev libzstd-dev
-  libssl-dev libkrb5-dev libsasl2-dev libbenchmark-dev)
+  libssl-dev libkrb5-dev libsasl2-dev libprotozero-dev libbenchmark-dev)
 packages_test=(libgtest-dev libgmock-dev clang-19 libclang-rt-19-dev clang-format-19 universal-ctags git librdkafka-dev kcat
-  openjdk-17-jdk-headless maven openssl python3-venv strace e2fsprogs
+  openjdk-17-jdk-headless maven openssl python3-venv strace e2fsprogs prometheus
   krb5-kdc krb5-admin-server krb5-user libsasl2-modules libsasl2-modules-gssapi-mit sasl2-bin slapd)
 packages_lint=("clang-tidy-$clang_tidy")
 packages_package=(dpkg-dev file debootstrap systemd-container)

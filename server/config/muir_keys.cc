@@ -10,8 +10,22 @@ using enum Fate;
 
 // Columns: name, type, default, rule, importance, scope, fate, note, sample, internal.
 constexpr ConfigKey kMuirKeys[] = {
+    {"muir.admin.allow.insecure.metrics", BOOLEAN, "false", any_value(), MEDIUM, read_only, honoured,
+     "Whether `muir.admin.listener` may have another address than loopback without TLS and authentication. It then "
+     "serves only the metrics and the health checks. The metrics name all topics and groups."},
+    {"muir.admin.listener", STRING, kNull, any_value(), MEDIUM, read_only, honoured,
+     "Where metrics, health checks and the console are served: `[http://|https://][HOST:]PORT`. The default host is "
+     "127.0.0.1. Without a value nothing is served, and nothing is measured."},
+    {"muir.admin.principals", STRING, kNull, any_value(), LOW, read_only, honoured,
+     "The principals of the client certificates that may use `muir.admin.listener`, separated by semicolons as in "
+     "`super.users`."},
+    {"muir.admin.users.file", STRING, kNull, any_value(), MEDIUM, read_only, honoured,
+     "A file with a line `NAME=PASSWORD` for each user who may use `muir.admin.listener` by HTTP basic "
+     "authentication."},
     {"muir.authentication.timeout.ms", INT, "10000", at_least(0), MEDIUM, read_only, honoured,
      "How long a new connection may take for the TLS handshake and the login together. 0 sets no limit."},
+    {"muir.client.telemetry.enable", BOOLEAN, "false", any_value(), LOW, read_only, honoured,
+     "Whether clients may push the metrics that subscriptions ask for (KIP-714). `muir.admin.listener` exports them."},
     {"muir.decoded.request.max.bytes", LONG, kNull, at_least(65536), MEDIUM, read_only, honoured,
      "How much memory the arrays of one request may use after decoding. Without a value it is a sixteenth of the "
      "memory that the process may have."},

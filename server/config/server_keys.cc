@@ -69,7 +69,7 @@ constexpr ConfigKey kServerKeys[] = {
     {"request.timeout.ms", INT, "30000", any_value(), HIGH, read_only, honoured},
     {"socket.connection.setup.timeout.max.ms", LONG, "30000", any_value(), MEDIUM, read_only, waiting},
     {"socket.connection.setup.timeout.ms", LONG, "10000", any_value(), MEDIUM, read_only, honoured},
-    {"telemetry.max.bytes", INT, "1048576", at_least(1), LOW, read_only, waiting},
+    {"telemetry.max.bytes", INT, "1048576", at_least(1), LOW, read_only, honoured},
     {"unstable.api.versions.enable", BOOLEAN, "false", any_value(), HIGH, read_only, honoured, "", "", true},
     {"unstable.feature.versions.enable", BOOLEAN, "false", any_value(), HIGH, read_only, waiting, "", "", true},
 };

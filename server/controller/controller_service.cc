@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "server/metrics/shard_metrics.h"
 #include "server/quorum/errc.h"
 #include "server/runtime/log.h"
 #include "server/runtime/log_rate_limiter.h"
@@ -34,6 +35,7 @@ ControllerService::ControllerService(Shard& shard, MetadataQuorum& quorum, Contr
 }
 
 Task<Result<Committed>> ControllerService::submit(DecisionToMake decision, ControllerRequest surroundings) {
+  surroundings.now = shard_.clock().now();  // When it was queued.
   co_return co_await call(shard_, [this, decision, surroundings] { return decide_at_home(decision, surroundings); });
 }
 
@@ -41,7 +43,8 @@ Task<Result<Committed>> ControllerService::decide_at_home(DecisionToMake to_make
   // A failed commit makes room as well: its records are withdrawn.
   while (is_active() && controller_.is_full()) static_cast<void>(co_await commit_up_to(applied_end_));
   if (!is_active()) co_return QuorumErrc::not_leader;
-  surroundings.now = shard_.clock().now();
+  const Instant queued_at = std::exchange(surroundings.now, shard_.clock().now());
+  record(Measure::controller_queue, surroundings.now - queued_at);
   surroundings.wall_ms = shard_.clock().wall_ms();
   surroundings.next_offset = quorum_.log_end_offset();
   Decision<> decision = to_make.make(controller_, surroundings);
@@ -52,8 +55,11 @@ Task<Result<Committed>> ControllerService::decide_at_home(DecisionToMake to_make
     result.end = applied_end_;
   }
   // A decision without records is a read, but it may have read uncommitted state.
+  const Instant decided_at = shard_.clock().now();
+  record(Measure::controller_processing, decided_at - surroundings.now);
   const auto committed = co_await commit_up_to(applied_end_);
   if (!committed) co_return committed.error();
+  if (result.end) record(Measure::metadata_commit, shard_.clock().now() - decided_at);
   co_return std::move(result);
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "server/fetching/fetch_round.h"
+#include "server/metrics/shard_metrics.h"
 
 namespace muir::server {
 namespace {
@@ -82,16 +83,21 @@ Task<FetchOutcome> Fetcher::run(FetchQuery& query, FetchAdmission& admission, To
                        static_cast<std::uint64_t>(std::max<std::int64_t>(0, query.max_bytes))};
   co_await read_stale(plan, items, true);
   bool in_time = query.max_wait > std::chrono::milliseconds{0};
+  FetchOutcome outcome;
   while (in_time && !wait->is_cancelled()) {
     if (co_await is_satisfied(plan, items, query.min_bytes)) break;
+    const RaisedLevel waiting(Level::waiting_fetches);
+    const Instant began = clock.now();
     in_time = co_await await_moves(plan, items, *wait, deadline);
+    outcome.waited += clock.now() - began;
+    if (!in_time)
+      count_event(query.reader.follower == kNoNode ? Event::expired_consumer_fetches : Event::expired_follower_fetches);
     CpuAccount::enter(query.payer);
     co_await read_stale(plan, items, false);
   }
   wait->close();
   if (wait->is_cancelled()) co_return FetchOutcome{ReplicaErrc::fetch_cancelled, kNoFetchSession, {}};
 
-  FetchOutcome outcome;
   for (FetchItem& item : items) outcome.partitions.push_back(std::move(item.answer));
   for (FetchedPartition& refusal : refusals) outcome.partitions.push_back(std::move(refusal));
   bool is_told = true;

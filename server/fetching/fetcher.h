@@ -41,6 +41,7 @@ struct FetchOutcome {
   Error error;  // Of the session: no partitions then.  fetch_cancelled: nobody to answer.
   FetchSessionId session_id = kNoFetchSession;
   std::vector<FetchedPartition> partitions;  // In the order of the answer; neighbours of one topic go into one entry.
+  Instant::duration waited{};                // For min_bytes.
 };
 
 // Fetch for consumers and followers: sessions, limits over partitions that live on several shards, and waiting.

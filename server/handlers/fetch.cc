@@ -3,8 +3,10 @@
 #include "server/errc.h"
 #include "server/fetching/fetcher.h"
 #include "server/metadata/metadata_cache.h"
+#include "server/metrics/shard_metrics.h"
 #include "server/request/current_leader.h"
 #include "server/request/metadata_fetch.h"
+#include "server/request/request_measures.h"
 #include "server/request/serve.h"
 #include "server/request/services.h"
 #include "server/request/throttle.h"
@@ -165,6 +167,22 @@ void describe(RequestContext& ctx, const FetchedPartition& fetched, Response& re
   }
 }
 
+// Adds one partition of a response to the metrics.  `replica` is negative for a consumer.
+void count_fetched(RequestContext& ctx, const FetchedPartition& fetched, NodeId replica) {
+  const std::uint64_t bytes = fetched.read.records.size_bytes;
+  const ErrorCode error = to_wire(fetched.error);
+  const bool has_failed = error == ErrorCode::UNKNOWN_SERVER_ERROR || error == ErrorCode::CORRUPT_MESSAGE;
+  const TopicImage* const topic =
+      bytes > 0 || has_failed ? ctx.image().topics.find(fetched.target.topic.view()) : nullptr;
+  if (topic == nullptr) return;
+  if (has_failed) return count_event(topic->id, TopicEvent::failed_fetches);
+  if (replica.value < 0) return count_event(topic->id, TopicEvent::bytes_out, bytes);
+  count_event(Event::replication_bytes_out, bytes);
+  const PartitionRegistration* const partition = topic->partition(fetched.target.partition);
+  if (partition != nullptr && std::ranges::count(partition->adding_replicas, replica) > 0)
+    count_event(Event::reassignment_bytes_out, bytes);
+}
+
 // Builds the topics of a response.  Adjacent partitions of one topic share an entry.
 class ResponseTopics {
  public:
@@ -217,12 +235,13 @@ Task<bool> ask_quota_at(RequestContext& ctx, Shard& home, std::vector<const Fetc
 // Fetch (API key 1): reads records of partitions, for consumers and for replicas that follow a leader.
 // Versions 4-18; sessions since 7 (KIP-227), topic ids since 13 (KIP-516).
 Task<Response> handle(RequestContext& ctx, const Request& request) {
+  const bool from_follower = replica_of(ctx, request) >= 0;
+  if (ctx.measures != nullptr) ctx.measures->is_from_follower = from_follower;
   if (ctx.session().is_controller_listener) co_return co_await fetch_metadata(ctx, request);
   FetchQuery query;
   query.session = session_of(ctx, request);
   query.reader = reader_of(ctx, request);
   query.max_wait = std::chrono::milliseconds(request.max_wait_ms);
-  const bool from_follower = replica_of(ctx, request) >= 0;
   if (query.session.from_follower) ctx.throttle = nullptr;  // Client quotas do not apply to replication.
   query.max_bytes =
       std::min<std::int64_t>({request.max_bytes, ctx.services().config.fetch_max_bytes, fetch_bytes_max(ctx)});
@@ -246,6 +265,7 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
       co_await ctx.services().broker().fetcher.fetch(std::move(query), admission, topic_name_of, cancellation);
   ctx.session().waiting_fetch = nullptr;
   if (outcome.error == ReplicaErrc::fetch_cancelled) co_return Response{};  // The connection has closed.
+  if (ctx.measures != nullptr) ctx.measures->waited = outcome.waited;
 
   Response response;
   response.error_code = to_wire(outcome.error);
@@ -253,6 +273,7 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
   ResponseTopics topics(ctx, response);
   for (const FetchedPartition& fetched : outcome.partitions) {
     if (ctx.budget.is_spent(1)) co_await ctx.budget.next();
+    if (ctx.measures != nullptr) count_fetched(ctx, fetched, NodeId{replica_of(ctx, request)});
     topics.add(fetched, [&ctx](const storage::FileSlice& records) { return ctx.add_slice(records); });
   }
   co_return response;

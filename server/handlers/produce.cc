@@ -12,6 +12,7 @@
 #include "server/request/current_leader.h"
 #include "server/request/fan_out.h"
 #include "server/request/large_request.h"
+#include "server/request/request_measures.h"
 #include "server/request/services.h"
 #include "server/request/throttle.h"
 #include "server/request/topic_lookup.h"
@@ -327,9 +328,12 @@ Task<Result<EncodedResponse>> finish(RequestContext& ctx, std::unique_ptr<Produc
       return !write->is_queued && !write->queued.all_in_sync && !write->queued.result.awaits_flush;
     });
     const Instant deadline = produce->deadline;
+    const bool is_measured = ctx.measures != nullptr && produce->request.acks == kAllInSync;
+    const Instant began = is_measured ? ctx.services().clock.now() : Instant{};
     co_await fan_out(ctx.services().broker().replicas, std::move(writes), [deadline](auto partition, Write& write) {
       return await_acknowledgement(std::move(partition), write, deadline);
     });
+    if (is_measured) ctx.measures->waited = ctx.services().clock.now() - began;
   }
   std::int32_t throttle_time_ms = 0;
   if (ctx.throttle != nullptr) throttle_time_ms = co_await throttle_produce(ctx, has_response);

@@ -1,5 +1,6 @@
 #include "server/login/sasl_authentication.h"
 #include "server/login/sasl_session.h"
+#include "server/metrics/shard_metrics.h"
 #include "server/request/serve.h"
 #include "server/request/services.h"
 #include "wire/schema/sasl_authenticate_request.h"
@@ -26,6 +27,8 @@ Task<wire::SaslAuthenticateResponse> handle(RequestContext& ctx, const wire::Sas
     response.error_message = ctx.keep(std::move(outcome.message));
     co_return response;
   }
+  if (ctx.api_version == 0 && !session.sasl->expects_token())
+    count_event(session.listener_name, ChannelEvent::logins_without_renewal);
   response.auth_bytes = as_bytes(ctx.keep(std::move(outcome.bytes)));
   response.session_lifetime_ms = outcome.session_lifetime_ms;
   co_return response;

@@ -1,5 +1,6 @@
 #include <algorithm>
 
+#include "server/metrics/shard_metrics.h"
 #include "server/request/serve.h"
 #include "server/share/requests/share_request.h"
 #include "wire/schema/share_fetch_request.h"
@@ -98,6 +99,7 @@ Task<std::vector<ShareFetchItem>> fetch_records(RequestContext& ctx, const Share
 void add_records(RequestContext& ctx, const ShareFetchItem& item, Response::PartitionData& partition) {
   if (item.acquired.empty()) return;
   partition.records = wire::Records::external(item.records.size_bytes, ctx.add_slice(item.records));
+  count_event(item.key.topic_id, TopicEvent::bytes_out, item.records.size_bytes);
   for (const auto& [offsets, delivery_count] : item.acquired)
     partition.acquired_records.push_back({offsets.first.value, offsets.end.value - 1, delivery_count});
 }
@@ -110,6 +112,10 @@ void add_fetched(RequestContext& ctx, const ShareSessionRequest& session,
   for (std::size_t i = 0; i < items.size(); ++i) {
     const ShareFetchItem& item = items[i];
     if (item.error != ErrorCode::NONE) failed.push_back(item.key);
+    if (ctx.measures != nullptr && ctx.find_topic(item.key.topic_id) != nullptr) {
+      count_event(item.key.topic_id, TopicEvent::share_fetches);
+      if (item.error != ErrorCode::NONE) count_event(item.key.topic_id, TopicEvent::failed_share_fetches);
+    }
     const bool is_first_success = partitions[i].must_respond && item.next_offset != kNoOffset;
     if (item.error != ErrorCode::NONE || !item.acquired.empty() || is_first_success)
       add_records(ctx, item, responses.with_error(item.key, item.error));

@@ -13,6 +13,7 @@
 #include "server/login/plain_verification.h"
 #include "server/login/sasl_session.h"
 #include "server/login/scram_lookup.h"
+#include "server/metrics/shard_metrics.h"
 #include "server/request/services.h"
 #include "server/request/tenancy.h"
 #include "server/request/tenant_field.h"
@@ -57,6 +58,16 @@ void audit_failure(Services& services, const Session& session, const std::string
   const Tenant* const tenant = session.tenant != nullptr ? session.tenant : by_name.get();
   if (tenant == nullptr || tenant->settings().state == TenantState::deleting) return;
   services.audit.attempted_login(*tenant, {user, session.client_host, session.sasl->mechanism(), message});
+}
+
+void count_login(const Session& session, bool has_raw_tokens, Instant now) {
+  ShardMetrics* const metrics = shard_metrics();
+  if (metrics == nullptr) return;
+  ChannelMetrics& listener = metrics->listener(session.listener_name);
+  const auto began_again_at = session.sasl->began_again_at();
+  ++listener.events[began_again_at ? ChannelEvent::renewed_logins : ChannelEvent::logins];
+  if (began_again_at) listener.login_renewal.add(microseconds_of(now - *began_again_at));
+  if (has_raw_tokens) ++listener.events[ChannelEvent::logins_without_renewal];
 }
 
 Task<SaslOutcome> refuse(Services& services, Session& session, std::string user, std::string message,
@@ -111,6 +122,8 @@ Task<void> fail_authentication(Session& session, std::string reason) {
   log_info("Failed authentication", field("client", session.client()), field("listener", session.listener_name),
            tenant_field(session), field("mechanism", session.sasl->mechanism()), field("during", session.sasl->what()),
            field("why", reason));
+  count_event(session.listener_name,
+              session.sasl->began_again_at() ? ChannelEvent::failed_renewed_logins : ChannelEvent::failed_logins);
   const auto delay = session.sasl->config().failure_delay;
   if (delay.count() > 0) co_await sleep_until(Shard::current()->clock().now() + delay);
   session.is_closed = true;
@@ -133,6 +146,7 @@ Task<SaslOutcome> authenticate(Services& services, Session& session, ByteView to
 
   const auth::Principal principal{"User", session.sasl->exchange().identity().authorization_id};
   const std::string_view what = session.sasl->what();
+  const bool has_raw_tokens = session.sasl->expects_raw_token();
   const auto lifetime = session.sasl->complete(principal, services.clock);
   if (!lifetime) {
     const auth::Principal& before = *session.sasl->principal();
@@ -147,6 +161,7 @@ Task<SaslOutcome> authenticate(Services& services, Session& session, ByteView to
     std::string message = why == kNotOfThisTenant ? wrong_password(what, session.sasl->mechanism()) : std::string(why);
     co_return co_await refuse(services, session, user, std::move(message), std::string(why));
   }
+  count_login(session, has_raw_tokens, services.clock.now());
   session.become(principal);
   session.is_authenticated = true;
   outcome.session_lifetime_ms = *lifetime;

@@ -66,6 +66,11 @@ class SaslSession {
   const auth::Identity& identity() const { return identity_; }
   const std::optional<auth::Principal>& principal() const { return principal_; }
 
+  bool has_expired(Instant now) const { return expires_at_ && now >= *expires_at_; }
+
+  // Returns when the last re-authentication began; nothing before the first.
+  std::optional<Instant> began_again_at() const { return began_again_at_; }
+
  private:
   enum class Phase : std::uint8_t { versions_or_handshake, handshake, authenticate, done, mechanism_changed };
 

@@ -1,5 +1,6 @@
 #include "server/metadata/metadata_publisher.h"
 
+#include "server/metrics/shard_metrics.h"
 #include "server/runtime/log.h"
 
 namespace muir::server {
@@ -19,14 +20,18 @@ void MetadataPublisher::on_load_snapshot(const LoadedSnapshot& snapshot) {
                                             snapshot.records);
   if (!loaded) log_error("Cannot load the metadata snapshot", field("error", loaded.error().message()));
   CHECK(loaded);
+  count_event(Event::metadata_snapshots_loaded);
 }
 
 void MetadataPublisher::on_committed(const CommittedBatch& batch) {
   if (batch.records.empty()) return;
+  const Instant began = controller_shard_.clock().now();
   const auto loaded = loader_.load({batch.base_offset, batch.epoch, batch.timestamp_ms, batch.records});
   if (!loaded) log_error("Cannot apply committed metadata", field("error", loaded.error().message()));
   CHECK(loaded);
   loader_.flush();
+  record(Measure::metadata_batch_records, batch.records.size());
+  record(Measure::metadata_batch_processing, controller_shard_.clock().now() - began);
 }
 
 void MetadataPublisher::enqueue(MetadataImagePtr image, const MetadataChanges& changes) {

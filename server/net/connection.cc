@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "server/fetching/fetch_cancellation.h"
+#include "server/metrics/shard_metrics.h"
 #include "server/net/pipeline.h"
 #include "server/quota/client_throttle.h"
 #include "server/request/proxy_session.h"
@@ -127,10 +128,12 @@ Task<Result<>> Connection::shake_hands() {
   if (!proved) {
     const bool has_left = proved.error() == NetErrc::closed_by_peer || proved.error() == NetErrc::closed_by_us;
     if (!has_left) note_refusal(session_, proved.error().message(), transport_->failure());
+    if (!has_left) count_event(session_.listener_name, ChannelEvent::failed_logins);
     co_return proved.error();
   }
   session_.server_name = transport_->server_name();
   if (speaks_sasl(session_.security_protocol)) co_return ok();
+  count_event(session_.listener_name, ChannelEvent::logins);
   session_.become(std::move(*proved));
   session_.is_authenticated = true;
   co_return ok();

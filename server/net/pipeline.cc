@@ -6,7 +6,9 @@
 #include "server/errc.h"
 #include "server/login/sasl_authentication.h"
 #include "server/login/sasl_session.h"
+#include "server/metrics/shard_metrics.h"
 #include "server/quota/client_quota_manager.h"
+#include "server/request/request_measures.h"
 #include "server/request/services.h"
 #include "server/request/tenancy.h"
 #include "server/request/tenant_capacity.h"
@@ -37,11 +39,15 @@ std::optional<Target> target_of(ByteView frame) {
 // A request in progress.  Owns the memory that its views point to.
 struct Request final : RequestCharge, Pooled {
   Request(Services& services, Session& session, Frame f) : frame(std::move(f)), context(services, session, this) {}
-  void charge(std::size_t bytes) override { frame.lease.grow(static_cast<std::int64_t>(bytes)); }
+  void charge(std::size_t bytes) override {
+    frame.lease.grow(static_cast<std::int64_t>(bytes));
+    measures.temporary_bytes += bytes;
+  }
 
   Frame frame;
   wire::ReplacedTexts replaced;  // The replacements for invalid text in the header.
   RequestContext context;
+  RequestMeasures measures;
 };
 
 Error refuse(const Session& session, std::string_view why, std::optional<Target> target) {
@@ -100,6 +106,7 @@ void attend_quotas(RequestContext& context) {
 
 Task<Result<EncodedResponse>> finish_request(std::unique_ptr<Request> request, PendingResponse finish) {
   auto response = co_await finish;
+  if (response && request->context.measures != nullptr) record_request(request->context, *response);
   if (response) co_return response;
   if (is_reported(response.error())) co_return response.error();
   co_return refuse(request->context.session(), response.error().message(), target_of(request->frame.bytes));
@@ -152,10 +159,16 @@ Task<Result<PendingResponse>> begin_request(Services& services, Session& session
   if (api == nullptr) co_return refuse(session, refusal, target);
   if (session.sasl != nullptr) {
     const std::string_view not_now = session.sasl->refusal(api->key, services.clock.now());
+    if (!not_now.empty() && session.sasl->has_expired(services.clock.now()))
+      count_event(session.listener_name, ChannelEvent::expired_logins);
     if (!not_now.empty()) co_return refuse(session, not_now, target);
   }
 
   auto request = std::make_unique<Request>(services, session, std::move(frame));
+  if (shard_metrics() != nullptr) {
+    request->measures.began = services.clock.now();
+    request->context.measures = &request->measures;
+  }
   const auto body = read_header(*request, *target);
   if (!body) co_return refuse(session, body.error().message(), target);
   const bool is_of_tenant = session.tenant != nullptr && session.is_authenticated;

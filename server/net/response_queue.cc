@@ -38,6 +38,7 @@ Task<void> ResponseQueue::finish_in_order() {
 void ResponseQueue::finished(Result<EncodedResponse> response) {
   if (response && !response->is_silent && !ending_) {
     if (outbox_.is_empty()) ++writes_;
+    times_.add(response->timing);
     outbox_.push(std::move(*response));
     return shard_->at_turn_end(*this);
   }
@@ -55,10 +56,21 @@ void ResponseQueue::turn_ended() {
 // Sends what the transport accepts.  Returns how many responses are finished, because they are sent or never will be.
 std::size_t ResponseQueue::send() {
   CpuAccount::enter(payer_);
+  times_.begin_sending(shard_->clock());
   const auto left = outbox_.send(transport_);
-  if (left) return *left;
-  fail(left.error());
-  return outbox_.clear();
+  if (!left) {
+    fail(left.error());
+    return drop_all();
+  }
+  times_.end_sending(*left, shard_->clock());
+  return *left;
+}
+
+// Returns how many responses were dropped.
+std::size_t ResponseQueue::drop_all() {
+  const std::size_t dropped = outbox_.clear();
+  times_.end_sending(dropped, shard_->clock());
+  return dropped;
 }
 
 // Closes the transport.  The first failure is the one that is reported.
@@ -85,7 +97,7 @@ Task<void> ResponseQueue::send_rest(std::size_t left) {
       sendable = co_await until_sendable();
     }
     if (!sendable) fail(sendable.error());
-    have_left(sendable ? send() : outbox_.clear());
+    have_left(sendable ? send() : drop_all());
   }
   held_.hold(*this, 0);
   is_sending_ = false;

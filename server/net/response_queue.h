@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "server/net/outbox.h"
+#include "server/net/response_times.h"
 #include "server/net/unsent_responses.h"
 #include "server/request/api_table.h"
 #include "server/runtime/shard.h"
@@ -59,6 +60,7 @@ class ResponseQueue final : private TurnEnd, private UnsentResponses::Holder {
   void drop_responses() override;
   void note_held();
   std::size_t send();
+  std::size_t drop_all();
   Task<void> send_rest(std::size_t left);
   Task<Result<>> until_sendable();
   void fail(Error error);
@@ -71,6 +73,7 @@ class ResponseQueue final : private TurnEnd, private UnsentResponses::Holder {
   Shard* shard_ = nullptr;                // Set by the first push().
   std::vector<PendingResponse> waiting_;  // A vector: it is short, and uses no memory while the connection is idle.
   Outbox outbox_;
+  ResponseTimes times_;
   TaskGroup tasks_;                    // Runs finish_in_order() and send_rest() while they have work to do.
   Completion<bool>* space_ = nullptr;  // Completed when enough responses are sent for the waiting reader.
   std::size_t space_wanted_ = 0;       // The number of unsent responses that the reader waits for.

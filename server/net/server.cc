@@ -9,6 +9,7 @@
 
 #include "server/audit/audit_log.h"
 #include "server/login/sasl_session.h"
+#include "server/metrics/shard_metrics.h"
 #include "server/net/pipeline.h"
 #include "server/net/socket_options.h"
 #include "server/request/services.h"
@@ -223,7 +224,10 @@ Task<void> NetServer::until_allowed(Listener& listener) {
     co_await sleep;
     listener.sleeping = nullptr;
   }
+  if (delay.count() <= 0 && quota.has_room(listener.name())) co_return;
   while (!is_stopping_[listener.kind()] && !quota.has_room(listener.name())) co_await until_one_closes();
+  const std::chrono::nanoseconds blocked = shard.clock().now() - now;
+  count_event(listener.name(), ChannelEvent::blocked_ns, static_cast<std::uint64_t>(blocked.count()));
 }
 
 // Waits until a connection closes, the limits change, or the server stops.
@@ -236,6 +240,12 @@ Task<void> NetServer::until_one_closes() {
 void NetServer::one_has_closed() {
   for (Completion<bool>* room : std::exchange(waiting_for_room_, {})) room->complete(true);
 }
+
+void NetServer::visit_sessions(std::size_t shard, const std::function<void(const Session&)>& visit) const {
+  for (const Connection& connection : homes_[shard]->open) visit(connection.session());
+}
+
+std::int64_t NetServer::request_bytes(std::size_t shard) const { return homes_[shard]->requests.used(); }
 
 void NetServer::set_limits(const ConnectionLimits& limits) {
   quota_.set_limits(limits);
@@ -367,6 +377,7 @@ Task<void> NetServer::begin_serving(ShardConnections& home, int fd, Session sess
 
 Task<void> NetServer::serve(ShardConnections& home, std::unique_ptr<Connection> connection) {
   home.open.push_back(*connection);
+  count_event(connection->session().listener_name, ChannelEvent::opened);
   const Error why = co_await connection->run();
   home.open.erase(home.open.iterator_to(*connection));
   // A separate coroutine, so that the frame of every open connection does not contain the state that only its end
@@ -381,6 +392,7 @@ Task<void> NetServer::ended(std::unique_ptr<Connection> connection, Error why) {
   if (session.heartbeats_of != kNoNode && options_.heartbeats_ended && !is_stopping_[kController])
     options_.heartbeats_ended(session.heartbeats_of, session.heartbeat_epoch);
   if (options_.connection_ended) co_await options_.connection_ended(session.connection_id);
+  count_event(ended.listener_name, ChannelEvent::closed);
   log_debug("Connection closed", field("client", ended.ip), tenant_field(session), field("why", why.message()));
   connection.reset();
   const auto forget_it = [this, &ended] { return forget(ended); };

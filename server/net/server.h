@@ -79,6 +79,11 @@ class NetServer {
   // first shard.
   void set_sasl_listeners(const std::map<std::string, SaslListener, std::less<>>& listeners);
 
+  // For the metrics: the open connections of a shard, and the memory of their requests.  Call them on that shard.
+  void visit_sessions(std::size_t shard, const std::function<void(const Session&)>& visit) const;
+  std::int64_t request_bytes(std::size_t shard) const;
+  std::int64_t request_bytes_max() const { return options_.requests.bytes_max; }
+
   // Stops accepting and closes every connection, after the requests in progress have ended.  Call it on the first
   // shard.
   Task<void> stop(Kind kind);

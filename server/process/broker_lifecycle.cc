@@ -3,6 +3,7 @@
 #include "server/config/encryption_settings.h"
 #include "server/metadata/registration_fields.h"
 #include "server/metadata/supported_features.h"
+#include "server/metrics/shard_metrics.h"
 #include "server/process/registration_fields.h"
 #include "server/process/stop_signals.h"
 #include "server/runtime/log.h"
@@ -84,6 +85,7 @@ void BrokerLifecycle::assign(const PartitionKey& key, Assignment assignment) {
   Assignment& known = assignments_[key];
   if (known.waiting != nullptr) known.waiting->complete(false);
   known = assignment;
+  set_level(Level::queued_dir_assignments, std::ssize(assignments_));
   if (std::exchange(is_telling_assignments_, true)) return;
   Shard::current()->tasks().spawn("assign replicas to directories", tell_assignments());
 }
@@ -149,6 +151,7 @@ Task<void> BrokerLifecycle::tell_assignments() {
     if (must_repeat) co_await sleep_until(Shard::current()->clock().now() + kRegistrationRetry);
   }
   is_telling_assignments_ = false;
+  set_level(Level::queued_dir_assignments, 0);
 }
 
 void BrokerLifecycle::dir_failed(const Uuid& directory) {

@@ -172,6 +172,7 @@ Task<ConfigResult<>> BrokerServer::load() {
     co_await sleep_until(shared_.clock.now() + kCatchUpInterval);
     image = co_await call(shared_.controller_shard, [&publisher] { return publisher.latest(); });
   }
+  if (on_loading) on_loading();
   const auto loaded = co_await replicas_.load(image);
   if (!loaded) co_return invalid_config(fmt::format("Cannot load the logs: {}", loaded.error().message()));
   has_loaded_ = true;  // Only now may stop() write checkpoints.

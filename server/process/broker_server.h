@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <vector>
 
@@ -45,6 +46,9 @@ class BrokerServer {
   // Registers with the endpoints that clients must use, loads the logs, follows the metadata, and returns when the
   // controller has unfenced the broker.  On failure `outcome` is an error message for the operator.
   Task<void> start(std::vector<Endpoint> advertised, ConfigResult<>& outcome);
+
+  // Called on the first shard when start() begins to load the logs.  May be empty.
+  std::function<void()> on_loading;
 
   // Applies settings that may change while the broker runs.
   Task<void> reconfigure(std::shared_ptr<const BrokerConfig> config);

@@ -21,6 +21,7 @@ class ControllerServer {
   explicit ControllerServer(SharedServer& shared);
 
   ControllerService& service() { return service_; }
+  const Controller& controller() const { return controller_; }  // On the controller's shard.
 
   // Begins to follow the metadata log, and to do what an active controller has to do regularly.  On the controller's
   // shard, before the quorum runs.

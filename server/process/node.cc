@@ -4,10 +4,14 @@
 #include <fmt/ranges.h>
 
 #include "server/config/delegation_token_config.h"
+#include "server/handlers/all_apis.h"
+#include "server/process/admin_listener.h"
 #include "server/process/broker_tenants.h"
 #include "server/process/version.h"
 #include "server/quorum/snapshot_writer.h"
 #include "server/runtime/log.h"
+#include "server/telemetry/client_telemetry.h"
+#include "server/telemetry/handlers/telemetry_apis.h"
 
 namespace muir::server {
 
@@ -19,6 +23,12 @@ constexpr std::chrono::milliseconds kResignationMax{300};
 constexpr std::chrono::milliseconds kResignationInterval{2};
 constexpr std::chrono::seconds kSnapshotCheckInterval{1};
 
+std::vector<Api> apis_to_serve(bool has_telemetry) {
+  std::vector<Api> apis = all_apis();
+  if (has_telemetry) add_telemetry_apis(apis);
+  return apis;
+}
+
 }  // namespace
 
 Node::Node(BrokerConfig config, StorageDirectories directories)
@@ -29,7 +39,10 @@ Node::Node(BrokerConfig config, StorageDirectories directories)
       token_credentials_(delegation_token_config(*shared_.config).secret_key, *shared_.shards.front(),
                          shared_.login_pool),
       dynamic_config_(shared_.config,
-                      [this](DynamicBrokerConfig::ConfigPtr next) { return reconfigure(std::move(next)); }) {}
+                      [this](DynamicBrokerConfig::ConfigPtr next) { return reconfigure(std::move(next)); }),
+      telemetry_(shared_.config->value("muir.client.telemetry.enable") == "true" ? std::make_unique<ClientTelemetry>()
+                                                                                 : nullptr),
+      apis_(apis_to_serve(telemetry_ != nullptr), shared_.config->unstable_api_versions_enable) {}
 
 Node::~Node() = default;
 
@@ -49,12 +62,14 @@ ConfigResult<> Node::start() {
   if (auto opened = open(); !opened) return opened;
   shared_.start_shards();
   has_started_ = true;
+  if (admin_) admin_->begin_to_measure();
   if (auto started = start_roles(); !started) return started;
   const auto took = std::chrono::duration_cast<std::chrono::milliseconds>(shared_.clock.now() - began);
   log_info("Kafka Server started", field("node", config.node_id.value), field("listeners", listeners_.to_string()),
            field("took_ms", took.count()));
   // The listeners start last, so that the log reports the start before the first client is served.
   SharedServer::run_on(*shared_.shards.front(), [this] { return start_listeners(Kind::broker); });
+  set_state(ProcessState::running);
   return {};
 }
 
@@ -84,7 +99,21 @@ ConfigResult<> Node::open() {
     listeners_.on_heartbeats_ended(
         [this](NodeId broker, std::int64_t epoch) { dead_brokers_->heartbeats_ended(broker, epoch); });
   }
-  return listeners_.open(*services_);
+  if (auto opened = listeners_.open(*services_); !opened) return opened;
+  return open_admin_listener();
+}
+
+ConfigResult<> Node::open_admin_listener() {
+  auto admin = AdminListener::open({*services_, listeners_.net(), controller_ ? &controller_->controller() : nullptr,
+                                    shared_.broker_security, SharedServer::run_on});
+  if (!admin) return admin.error();
+  admin_ = std::move(*admin);
+  if (broker_) broker_->on_loading = [this] { set_state(ProcessState::recovery); };
+  return {};
+}
+
+void Node::set_state(ProcessState state) {
+  if (admin_) admin_->set_state(state);
 }
 
 void Node::make_services() {
@@ -105,7 +134,8 @@ void Node::make_services() {
                                .request_pool = shared_.request_pool,
                                .login_pool = shared_.login_pool,
                                .node_or_null = &*node_services_,
-                               .broker_or_null = broker_ ? &broker_->services() : nullptr});
+                               .broker_or_null = broker_ ? &broker_->services() : nullptr,
+                               .telemetry = telemetry_.get()});
 }
 
 // The quorum needs the listeners of controllers to elect a leader, and the broker needs that leader.
@@ -219,9 +249,12 @@ void Node::stop() {
   if (!has_started_) return;
   log_info("Shutting down");
   Shard& first = *shared_.shards.front();
+  set_state(ProcessState::handing_over);
   SharedServer::run_on(first, [this] { return stop_roles(); });
+  set_state(ProcessState::shutting_down);
   SharedServer::run_on(shared_.controller_shard, [this] { return stop_quorum(); });
   SharedServer::run_on(first, [this] { return stop_controller_listeners(); });
+  if (admin_) admin_->close();
   shared_.stop_shards();
   log_info("Shutdown completed");
 }

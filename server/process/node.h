@@ -5,7 +5,6 @@
 #include <optional>
 #include <string>
 
-#include "server/handlers/all_apis.h"
 #include "server/login/token_credentials.h"
 #include "server/metadata/dynamic_broker_config.h"
 #include "server/process/broker_server.h"
@@ -16,12 +15,16 @@
 #include "server/process/shared_server.h"
 #include "server/quota/client_quota_manager.h"
 #include "server/replica/periodic.h"
+#include "server/request/api_table.h"
 #include "server/request/controller_channel.h"
 #include "server/request/services.h"
 
 namespace muir::server {
 
+class AdminListener;
 class BrokerTenants;
+class ClientTelemetry;
+enum class ProcessState : std::uint8_t;
 
 // One node of a cluster, from its configuration to a clean stop.  It runs the controller and the broker that
 // process.roles names, and their listeners.
@@ -47,6 +50,8 @@ class Node {
  private:
   ConfigResult<> open();
   ConfigResult<> start_roles();
+  ConfigResult<> open_admin_listener();
+  void set_state(ProcessState state);
   void make_services();
   Task<void> start_quorum(bool& has_quorum);
   Task<void> write_snapshots();
@@ -69,10 +74,12 @@ class Node {
   ClientQuotaManager quotas_;
   TokenCredentials token_credentials_;
   DynamicBrokerConfig dynamic_config_;
-  const ApiTable apis_{all_apis(), shared_.config->unstable_api_versions_enable};
+  const std::unique_ptr<ClientTelemetry> telemetry_;  // Null unless clients may push their metrics.
+  const ApiTable apis_;
   std::optional<NodeServices> node_services_;
   std::unique_ptr<Services> services_;
   std::unique_ptr<BrokerTenants> tenants_;  // Null unless the node is a broker with tenants.
+  std::unique_ptr<AdminListener> admin_;    // Null without muir.admin.listener.
   bool has_started_ = false;
 };
 

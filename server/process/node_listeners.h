@@ -37,6 +37,8 @@ class NodeListeners {
   // Returns all bound listeners, for the log: `PLAINTEXT://:9092,CONTROLLER://:9093`.
   std::string to_string() const;
 
+  const NetServer& net() const { return *net_; }  // After open().
+
   // These functions run on the first shard:
   void start(NetServer::Kind kind);
   void set_ip_rates(const IpConnectionRates& rates) { net_->set_ip_rates(rates); }

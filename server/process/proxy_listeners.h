@@ -28,6 +28,8 @@ class ProxyListeners {
   // Checks what can fail in `config`, and returns its limits.  Blocks; called on the main thread.
   ConfigResult<ConnectionLimits> prepare(const BrokerConfig& config);
 
+  const NetServer& net() const { return *net_; }  // After open().
+
   // These functions run on the first shard:
   ConfigResult<> bind(const ProxySettings& settings);  // Binds the ports that are not bound yet.
   void start();                                        // Accepts connections on all bound ports.

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "server/process/admin_listener.h"
 #include "server/process/authorizer_of.h"
 #include "server/process/data_shards.h"
 #include "server/process/shared_server.h"
@@ -143,9 +144,14 @@ ConfigResult<> ProxyServer::start() {
   log_info("Starting the proxy", field("version", kVersion), field("shards", shards_.size()));
   if (auto opened = audit_.open_tenant_files(settings_.file); !opened) return opened;
   if (auto opened = listeners_.open(); !opened) return opened;
+  auto admin = AdminListener::open({.services = services_, .net = listeners_.net(), .run_on = SharedServer::run_on});
+  if (!admin) return admin.error();
+  admin_ = std::move(*admin);
   for (Shard* shard : shards_) shard->start();
   has_started_ = true;
+  if (admin_) admin_->begin_to_measure();
   if (auto applied = apply(settings_); !applied) return applied;
+  if (admin_) admin_->set_state(ProcessState::running);
   log_routes(settings_);
   log_info("Proxy started", field("tenants", settings_.tenants.size()));
   return {};
@@ -168,6 +174,7 @@ ConfigResult<> ProxyServer::reload(ProxySettings next) {
 void ProxyServer::stop() {
   if (!std::exchange(has_started_, false)) return;
   log_info("Shutting down");
+  if (admin_) admin_->close();
   SharedServer::run_on(*shards_.front(), [this] { return listeners_.stop(); });
   for (Shard* shard : shards_) shard->stop();
   for (Shard* shard : shards_) shard->join();

@@ -17,6 +17,8 @@
 
 namespace muir::server {
 
+class AdminListener;
+
 // A proxy, from its configuration to a clean stop.  It has the threads and the request pipeline of a broker, and no
 // log. Owner: the main thread, which calls start(), any number of reload(), and stop().
 class ProxyServer {
@@ -72,6 +74,7 @@ class ProxyServer {
   Services services_;
   Prepared current_;
   ProxyListeners listeners_;
+  std::unique_ptr<AdminListener> admin_;  // Null without muir.admin.listener.
   bool has_started_ = false;
 };
 

@@ -4,6 +4,7 @@
 #include <iterator>
 #include <utility>
 
+#include "server/metrics/shard_metrics.h"
 #include "server/quorum/errc.h"
 #include "server/quorum/quorum_state_file.h"
 #include "storage/log/clean_shutdown_file.h"
@@ -251,9 +252,13 @@ Task<Result<Snapshot>> MetadataLog::read_snapshot(storage::OffsetAndEpoch id) {
 Task<Result<void>> MetadataLog::write_snapshot(storage::OffsetAndEpoch id, Snapshot snapshot) {
   auto batches = build_snapshot(snapshot, id, clock_.wall_ms());
   if (!batches) co_return batches.error();
+  std::int64_t size_bytes = 0;
+  for (const auto& batch : *batches) size_bytes += std::ssize(batch);
   const auto written =
       co_await write_snapshot_file(disk_, params_.directory, snapshot_file_name(id), std::move(*batches));
   if (!written) co_return written.error();
+  set_level(Level::metadata_snapshot_bytes, size_bytes);
+  set_level(Level::metadata_snapshot_at_ms, clock_.wall_ms());
   co_return co_await learn_snapshot(id);
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "server/metrics/shard_metrics.h"
 #include "server/quorum/errc.h"
 #include "storage/log/errc.h"
 #include "wire/base/check.h"
@@ -12,6 +13,20 @@ namespace {
 
 // So long after the last refusal there is said to be room again.
 constexpr std::chrono::seconds kRoomPause{10};
+
+void update_metrics(const storage::QuorumState& quorum, const Clock& clock) {
+  if (shard_metrics() == nullptr) return;
+  ShardMetrics::Quorum& metrics = shard_metrics()->quorum;
+  const storage::ElectionState election = quorum.election();
+  metrics.state = quorum.is_follower() && !quorum.is_voter() ? "observer" : quorum.state_name();
+  metrics.vote = election.voted ? election.voted->id : kNoNode;
+  metrics.log_end_epoch = quorum.log().end().epoch;
+  if (metrics.state == "candidate" && metrics.election_began == Instant{}) metrics.election_began = clock.now();
+  if (!quorum.is_leader() && !quorum.is_follower()) return;
+  if (metrics.election_began != Instant{})
+    record(Measure::metadata_election, clock.now() - std::exchange(metrics.election_began, {}));
+  if (std::exchange(metrics.led_epoch, quorum.epoch()) != quorum.epoch()) count_event(Event::controller_elections);
+}
 
 }  // namespace
 
@@ -108,6 +123,7 @@ Task<Result<void>> MetadataQuorum::carry_out_all() {
     const auto done = co_await carry_out(std::move(action));
     if (!done) co_return done.error();
   }
+  update_metrics(quorum_, clock_);
   co_return ok();
 }
 
@@ -256,6 +272,7 @@ Result<AppendedRange> MetadataQuorum::append(Epoch epoch, std::vector<OwnedBytes
   }
   if (bytes > kQueuedBytesMax) return QuorumErrc::too_many_records;
 
+  count_event(Event::metadata_records_appended, records.size());
   const AppendedRange range{next_offset_, next};
   next_offset_ = next;
   queued_bytes_ = bytes;

@@ -1,6 +1,7 @@
 // MetadataQuorum and the other replicas: their requests, and what they respond to ours.
 #include <utility>
 
+#include "server/metrics/shard_metrics.h"
 #include "server/quorum/errc.h"
 #include "server/quorum/metadata_quorum.h"
 #include "storage/log/errc.h"
@@ -124,6 +125,7 @@ Task<Result<void>> MetadataQuorum::append_fetched() {
     if (!appended && appended.error() == storage::Errc::disk_full) break;
     if (!appended) co_return appended.error();
     has_appended = true;
+    count_event(Event::metadata_records_fetched, static_cast<std::uint64_t>(batch->end_offset - batch->base_offset));
     bytes_since_snapshot_ += batch->size_bytes;
     quorum_.appended(batch->end_offset, batch->epoch);
     learn_voters(*batch);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "server/metrics/shard_metrics.h"
 #include "server/runtime/log.h"
 #include "server/runtime/log_rate_limiter.h"
 #include "wire/schema/list_offsets_request.h"
@@ -68,6 +69,8 @@ FollowerSession::Partitions LeaderFetcher::positions(Instant now) {
     const auto position = partition->follow_position();
     if (!position || position->leader != leader_) {
       delayed_.erase(key);
+      lags_.erase(key);
+      failed_.erase(key);
       one = partitions_.erase(one);
       continue;
     }
@@ -119,10 +122,22 @@ Task<NodeResult<Received<wire::FetchResponse>>> LeaderFetcher::request(NodeClien
   co_return std::move(received);
 }
 
+void LeaderFetcher::update_metrics(bool has_fetched) {
+  ShardMetrics* const shard = shard_metrics();
+  if (shard == nullptr) return;
+  if (partitions_.empty()) return static_cast<void>(shard->fetchers.erase(leader_));
+  FetcherMetrics& metrics = shard->fetchers[leader_];
+  if (has_fetched) ++metrics.fetches;
+  metrics.failed_partitions = failed_.size();
+  metrics.lag_max = 0;
+  for (const auto& [key, lag] : lags_) metrics.lag_max = std::max(metrics.lag_max, lag);
+}
+
 Task<void> LeaderFetcher::fetch() {
   const Clock& clock = Shard::current()->clock();
   const Instant now = clock.now();
   const auto wanted = positions(now);
+  update_metrics(false);
   if (wanted.empty()) co_return co_await wait_until(end_of_next_delay(now, kUntilWoken));
   const auto address = cluster_.address_of(leader_, settings_.listener);
   if (!address) co_return co_await wait_until(now + settings_.backoff);
@@ -131,7 +146,8 @@ Task<void> LeaderFetcher::fetch() {
   if (is_closed_) co_return;
   if (received && received->message.error_code == ErrorCode::NONE) {
     session_.accepted(received->message.session_id);
-    co_return co_await take(received->message);
+    co_await take(received->message);
+    co_return update_metrics(true);
   }
   const bool has_no_session = received && (received->message.error_code == ErrorCode::FETCH_SESSION_ID_NOT_FOUND ||
                                            received->message.error_code == ErrorCode::INVALID_FETCH_SESSION_EPOCH);
@@ -181,11 +197,18 @@ Task<void> LeaderFetcher::take(std::shared_ptr<Partition> partition, const Respo
     taken = co_await partition->append_fetched(data.records.bytes, leader_epoch, Offset{data.high_watermark},
                                                Offset{data.log_start_offset});
   }
-  if (taken) delayed_.erase(partition->id().key);
+  const PartitionKey& key = partition->id().key;
+  lags_.erase(key);
+  if (const auto lag = data.high_watermark - partition->state().log_end_offset().value; lag > 0) lags_[key] = lag;
+  if (taken) {
+    delayed_.erase(key);
+    failed_.erase(key);
+  }
   if (taken || taken.error() == ReplicaErrc::not_leader_or_follower) co_return;
+  failed_.insert(key);
   log_error("Failed to copy records of the leader", field("partition", partition->id().to_string()),
             field("error", taken.error().message()));
-  delay(partition->id().key, settings_.backoff);
+  delay(key, settings_.backoff);
 }
 
 // The leader does not have the offset that this replica needs next: it lost records, or has deleted old ones.

@@ -3,6 +3,7 @@
 #include <chrono>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 
 #include "server/config/broker_config.h"
@@ -60,6 +61,7 @@ class LeaderFetcher final : private Timer {
   Task<NodeResult<Received<Response>>> request(NodeClient& client, const FollowerSession::Partitions& wanted,
                                                Instant now);
   Task<void> fetch();
+  void update_metrics(bool has_fetched);
   Task<void> take(const Response& response);
   Task<void> take(std::shared_ptr<Partition> partition, const Response::PartitionData& data, Epoch leader_epoch);
   Task<Result<void>> find_range(Partition& partition, Epoch leader_epoch);
@@ -73,7 +75,9 @@ class LeaderFetcher final : private Timer {
   FollowerSession session_;
   std::map<PartitionKey, std::shared_ptr<Partition>> partitions_;
   std::map<PartitionKey, Delay> delayed_;
-  NodeClient* waiting_at_ = nullptr;  // Set while a request may wait for records at the leader.
+  std::map<PartitionKey, std::int64_t> lags_;  // In records, of the partitions that are behind.
+  std::set<PartitionKey> failed_;              // Their last records could not be appended.
+  NodeClient* waiting_at_ = nullptr;           // Set while a request may wait for records at the leader.
   bool was_interrupted_ = false;
   Sleep* sleeping_ = nullptr;
   bool is_closed_ = false;

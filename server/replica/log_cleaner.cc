@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <limits>
 
+#include "server/metrics/shard_metrics.h"
 #include "server/runtime/log.h"
 #include "storage/log/log_encryption.h"
 #include "storage/log/segment_batches.h"
@@ -185,13 +186,18 @@ Task<std::optional<LogCleaner::Candidate>> LogCleaner::choose() {
   auto hosted = co_await collect();
   hosted_ = std::move(hosted.names);
   std::optional<Candidate> filthiest;
+  std::int64_t delay_ms_max = 0;
   for (Candidate& candidate : hosted.compacted) {
     if (in_progress_.contains(candidate.key) || uncleanable_.contains(candidate.key)) continue;
     co_await judge(candidate);
+    delay_ms_max = std::max(delay_ms_max, candidate.delay_ms);
     if (!storage::is_worth_cleaning(candidate.dirt, candidate.log.config, candidate.delay_ms)) continue;
     if (!filthiest || filthiest->dirt.ratio() < candidate.dirt.ratio()) filthiest = std::move(candidate);
   }
   if (filthiest) in_progress_.insert(filthiest->key);
+  set_level(Level::cleaner_dirty_percent, filthiest ? static_cast<std::int64_t>(100 * filthiest->dirt.ratio()) : 0);
+  set_level(Level::cleaner_delay_seconds, delay_ms_max / 1000);
+  set_level(Level::cleaner_ran_at_ms, shard_.clock().wall_ms());
   co_return filthiest;
 }
 
@@ -231,6 +237,10 @@ Task<bool> LogCleaner::clean(Candidate candidate) {
   co_await write_checkpoints();
   const auto took = std::chrono::duration_cast<std::chrono::milliseconds>(shard_.clock().now() - began);
   const auto& stats = round.stats();
+  const auto recopy_percent = 100 * stats.bytes_written / std::max<std::uint64_t>(stats.bytes_read, 1);
+  set_level(Level::cleaner_recopy_percent, static_cast<std::int64_t>(recopy_percent));
+  set_level(Level::cleaner_buffer_percent, static_cast<std::int64_t>(100 * round.map_utilization()));
+  set_level(Level::cleaner_round_seconds, took.count() / 1000);
   log_info("Cleaned log", field("topic", candidate.name.topic), field("partition", candidate.name.partition.value),
            field("from", plan.first_dirty.value), field("to", round.end_offset().value),
            field("keys_read_bytes", stats.map_bytes_read), field("read_bytes", stats.bytes_read),
@@ -256,6 +266,7 @@ Task<Result<void>> LogCleaner::carry_out(storage::CleaningRound& round, Partitio
       if (!swapped) co_return swapped.error();
       round.swapped();
     }
+    count_event(Event::cleaner_bytes, round.bytes_moved() - before);
     const auto wait = throttle_.observe(round.bytes_moved() - before, shard_.clock().now());
     if (wait > std::chrono::milliseconds{0}) {
       const bool goes_on = co_await throttled_.sleep(wait);
@@ -272,6 +283,8 @@ void LogCleaner::give_up(const Candidate& candidate, const Error& error) {
     return;
   }
   uncleanable_.insert(candidate.key);
+  if (ShardMetrics* const metrics = shard_metrics())
+    metrics->uncleanable[candidate.key.topic_id].push_back({candidate.dir, candidate.dirt.cleanable_bytes});
   log_error("Failed to clean log, which is not cleaned again until the next start",
             field("topic", candidate.name.topic), field("partition", candidate.name.partition.value),
             field("dir", candidate.dir), field("error", error.message()));

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "server/metrics/shard_metrics.h"
 #include "server/runtime/log.h"
 #include "storage/log/file_names.h"
 
@@ -168,6 +169,7 @@ Task<Result<void>> LogDirMoves::fill(PartitionPtr partition, FuturePtr future) {
         co_await future->copy_from(partition->shared_log(), partition->state().leader_epoch(), kSliceBytes);
     if (!step) co_return step.error();
     partition->log_moved();
+    count_event(Event::move_steps);
     is_caught_up = step->is_caught_up;
     const auto size_bytes = step->size_bytes;
     const Instant next = co_await call(shard_, [this, size_bytes] { return budget(size_bytes); });

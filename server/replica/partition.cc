@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "server/metrics/shard_metrics.h"
 #include "server/replica/future_replica.h"
 #include "server/runtime/log.h"
 #include "server/runtime/log_rate_limiter.h"
@@ -31,6 +32,11 @@ void log_unavailable_key(const TopicIdPartition& id, const Error& error, Instant
             field("left_out", left_out));
 }
 
+void count_isr_change(std::size_t size_before, const storage::Isr& isr) {
+  if (isr.committed().size() > size_before) count_event(Event::isr_expands);
+  if (isr.committed().size() < size_before) count_event(Event::isr_shrinks);
+}
+
 }  // namespace
 
 Partition::Partition(TopicIdPartition id, PartitionHost host, std::unique_ptr<storage::Log> log,
@@ -53,7 +59,10 @@ Task<Result<void>> Partition::become_leader(storage::PartitionRegistration regis
   const auto settled = co_await settle_appended();
   if (!settled) co_return settled.error();
   if (!state_.is_leader()) became_leader_in_ = registration.leader_epoch;
+  const bool has_proposed = state_.isr().in_flight() && state_.leader_epoch() == registration.leader_epoch;
+  const std::size_t in_sync = state_.isr().committed().size();
   const auto effects = state_.become_leader(registration, min_insync_replicas_, host_.shard.clock().now());
+  if (has_proposed) count_isr_change(in_sync, state_.isr());  // The metadata came before the response.
   if (effects.epoch_start) {
     const auto written =
         co_await log_->assign_epoch_start_offset(effects.epoch_start->epoch, effects.epoch_start->start);
@@ -83,10 +92,14 @@ void Partition::set_config(storage::LogConfig config, std::int32_t min_insync_re
 }
 
 void Partition::isr_decided(std::uint64_t proposal_id, const storage::IsrDecision& decision) {
-  carry_out(state_.isr_decided(proposal_id, decision, host_.shard.clock().now()));
+  const std::size_t in_sync = state_.isr().committed().size();
+  const auto effects = state_.isr_decided(proposal_id, decision, host_.shard.clock().now());
+  count_isr_change(in_sync, state_.isr());
+  carry_out(effects);
 }
 
 void Partition::isr_refused(std::uint64_t proposal_id, storage::IsrRefusal refusal) {
+  count_event(Event::failed_isr_updates);
   carry_out(state_.isr_refused(proposal_id, refusal));
 }
 
@@ -112,7 +125,10 @@ Task<void> Partition::do_chores() {
   if (stopped_ || is_doing_chores_) co_return;
   is_doing_chores_ = true;
   const auto log = log_;
+  const Offset recovery_point = log->recovery_point();
+  const Instant began = host_.shard.clock().now();
   const auto done = co_await log->do_chores();
+  if (log->recovery_point() > recovery_point) record(Measure::log_flush, host_.shard.clock().now() - began);
   is_doing_chores_ = false;
   if (!done) static_cast<void>(failed(*log, done.error()));
   log_moved();  // The recovery point, perhaps.

@@ -4,6 +4,8 @@
 
 #include <boost/container/small_vector.hpp>
 
+#include "server/metrics/shard_metrics.h"
+#include "server/replica/append_metrics.h"
 #include "server/replica/partition.h"
 #include "server/replica/same_payer.h"
 #include "server/runtime/end_of_turn.h"
@@ -71,6 +73,7 @@ Task<void> Partition::append_in_turn(std::span<QueuedAppend* const> appends) {
   for (QueuedAppend* queued : appends) {
     if (!queued->append.info) queued->result.error = failed(queued->append.info.error());
     set_result(*queued);
+    count_append(id_.key.topic_id, *queued);
   }
 }
 
@@ -118,9 +121,12 @@ Task<Result<void>> Partition::await_committed(Offset end, Epoch appended_in, Ins
         if (log_->is_offline()) co_return ReplicaErrc::kafka_storage_error;
         break;
     }
+    const RaisedLevel waiting(Level::waiting_produces);
     const bool woken = co_await commit_waits_.wait(host_.shard.timers(), end, deadline);
-    if (!woken && state_.commitment(end) == storage::Commitment::waiting && !stopped_)
+    if (!woken && state_.commitment(end) == storage::Commitment::waiting && !stopped_) {
+      count_event(Event::expired_produces);
       co_return ReplicaErrc::request_timed_out;
+    }
   }
 }
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "server/metrics/shard_metrics.h"
 #include "server/replica/partition.h"
 #include "server/runtime/log.h"
 #include "server/runtime/log_rate_limiter.h"
@@ -59,6 +60,7 @@ Task<Result<PartitionRead>> Partition::read(PartitionFetch fetch, FetchReader re
   const auto self = shared_from_this();
   const auto checked = check(fetch.current_leader_epoch, reader.leader_only);
   if (!checked) co_return checked.error();
+  if (!fetch.only_locates) count_event(id_.key.topic_id, TopicEvent::fetches);
 
   // All as it was before the read: what is appended meanwhile must not make a follower look late.
   PartitionRead answer;

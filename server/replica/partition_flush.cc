@@ -5,6 +5,7 @@
 // When a sync has ended the leader's end of log moves, and with it the high watermark, and whoever waits for either
 // goes on.
 
+#include "server/metrics/shard_metrics.h"
 #include "server/replica/partition.h"
 
 namespace muir::server {
@@ -32,7 +33,9 @@ Task<void> Partition::flush_appended() {
     const Epoch leader_epoch = state_.leader_epoch();
     Offset end = log_->log_end_offset();
     const auto log = log_;
+    const Instant began = host_.shard.clock().now();
     const auto flushed = co_await log->flush();
+    record(Measure::log_flush, host_.shard.clock().now() - began);
     if (!flushed && log != log_) {
       owes_flush_ = true;  // A replica that moved here meanwhile has taken over, with everything.
       continue;

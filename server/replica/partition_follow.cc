@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "server/metrics/shard_metrics.h"
 #include "server/replica/partition.h"
 
 namespace muir::server {
@@ -50,6 +51,8 @@ Task<Result<void>> Partition::append_fetched(ByteView records, Epoch leader_epoc
       host_.quotas->follower.record(records.size(), host_.shard.clock().now());
     const auto appended = co_await log_->append_as_follower(records, leader_epoch);
     if (!appended) co_return failed(appended.error());
+    count_event(Event::replication_bytes_in, records.size());
+    if (state_.is_adding_replica(host_.replication.self)) count_event(Event::reassignment_bytes_in, records.size());
     carry_out(state_.appended(log_->log_end_offset(), host_.shard.clock().now()));
   }
   carry_out(state_.leader_said(leader_high_watermark));

@@ -1,5 +1,6 @@
 // ListOffsets and DeleteRecords at their partition.
 
+#include "server/metrics/shard_metrics.h"
 #include "server/replica/partition.h"
 #include "server/replica/special_timestamp.h"
 
@@ -70,6 +71,7 @@ Task<Result<Offset>> Partition::delete_records(Offset offset, Instant deadline) 
     if (stopped_) co_return *stopped_;
     if (!state_.is_leader()) co_return ReplicaErrc::not_leader_or_follower;
     if (const Offset low = state_.low_watermark(); wanted <= low) co_return low;
+    const RaisedLevel waiting(Level::waiting_deletions);
     const bool woken = co_await low_watermark_waits_.wait(host_.shard.timers(), wanted, deadline);
     if (!woken && state_.low_watermark() < wanted) co_return ReplicaErrc::request_timed_out;
   }

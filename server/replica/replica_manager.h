@@ -68,6 +68,9 @@ class ReplicaManager final : public MetadataSubscriber {
   // AlterReplicaLogDirs for one partition; see LogDirMoves::alter().
   Task<Result<void>> alter_log_dir(StoredTopic topic, PartitionId partition, std::string dir);
 
+  // Returns the settings of a topic, with the present defaults of this broker.
+  TopicConfig topic_config(const MetadataImage& image, StoredTopicView topic) const;
+
   // Begins the background work.
   void start();
 
@@ -92,7 +95,6 @@ class ReplicaManager final : public MetadataSubscriber {
   LogDirMovesHost moves_host();
   void log_failed_at_home(const std::shared_ptr<Partition>& partition, const Error& error);
   Task<void> report_dir_failure(std::string dir);
-  TopicConfig topic_config(const MetadataImage& image, StoredTopicView topic) const;
 
   void plan_removals(const MetadataImage& before, const MetadataImage& after, const MetadataChanges& changes,
                      Changes& plan);

@@ -12,6 +12,7 @@ Result<EncodedResponse> encode_response(RequestContext& ctx, const Response& res
   if (!result) return result.error();
   const auto encoded = encode(result->writer, ctx.api_version, response);
   if (!encoded) return encoded.error();
+  if (ctx.measures != nullptr) ctx.count_errors(response.table(), &response);
   result->slices = ctx.take_slices();
   return result;
 }

@@ -13,22 +13,37 @@
 #include "server/request/session.h"
 #include "server/runtime/yield_to_loop.h"
 #include "storage/disk/disk.h"
+#include "wire/base/clock.h"
 #include "wire/base/result.h"
 #include "wire/codec/writer.h"
 #include "wire/schema/api_key.h"
 
+namespace muir::wire {
+struct MessageTable;
+}  // namespace muir::wire
+
 namespace muir::server {
 
 class ClientThrottle;
+struct RequestMeasures;
+struct RequestMetrics;
 struct Services;
 struct MetadataImage;
 struct TopicImage;
+
+// When a request began and when its response was ready, for the metrics of its API.
+struct ResponseTiming {
+  RequestMetrics* metrics = nullptr;  // Null if nothing is measured.
+  Instant began{};
+  Instant ready{};
+};
 
 // An encoded response: a frame without its size, and the file slices that belong into it.
 struct EncodedResponse {
   wire::Writer writer;
   std::vector<storage::FileSlice> slices;  // Indexed by the tokens of writer.externals().
   bool is_silent = false;                  // No response is sent: a Produce with acks=0.
+  ResponseTiming timing;
 };
 
 // Charges memory that a request uses in addition to its frame, as if it were part of the frame.
@@ -63,6 +78,8 @@ class RequestContext {
   ClientThrottle* throttle = nullptr;  // The quotas of the client; null without quotas, or if this request is exempt.
   bool is_counted = false;             // The handler itself has charged the quotas, and throttle_time_ms is final.
   std::int32_t throttle_time_ms = 0;   // For the response, as far as the handler knows it.
+
+  RequestMeasures* measures = nullptr;  // Null if the process has no metrics.
 
   TurnBudget budget;  // For handlers with many steps.  After some pauses the response is encoded on the thread pool.
   bool has_large_response = false;  // Set to encode the response on the thread pool even without pauses.
@@ -129,6 +146,9 @@ class RequestContext {
   // Encodes the header of the response.  encode_response() adds the body.
   Result<EncodedResponse> begin_response();
   std::vector<storage::FileSlice> take_slices() { return std::move(slices_); }
+
+  // Counts the error codes of a response in `measures`, which is not null.  May be called on any thread.
+  void count_errors(const wire::MessageTable& table, const void* response);
 
  private:
   const auth::AclIndex& acls_in(const MetadataImage& image) const;

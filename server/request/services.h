@@ -18,6 +18,7 @@ class ApiTable;
 class AuditLog;
 class AutoTopicCreation;
 class ClientQuotaManager;
+class ClientTelemetry;
 class ControllerChannel;
 class CurrentTls;
 class Fetcher;
@@ -83,6 +84,7 @@ struct Services {
   ProxyServices* proxy_or_null = nullptr;    // Null unless the process is a proxy.
   TenantCache* tenants = nullptr;            // Null if no listener has tenants.
   const ApiTable* tenant_apis = nullptr;     // Replaces `apis` on the listeners that have tenants.
+  ClientTelemetry* telemetry = nullptr;      // Null unless clients may push their metrics.
 
   std::atomic<std::int16_t> kraft_version{0};  // Finalized level; 1 once the log contains the voters (KIP-853).
 

@@ -4,6 +4,7 @@
 
 #include <pthread.h>
 
+#include "server/metrics/shard_metrics.h"
 #include "server/runtime/scheduling.h"
 
 namespace muir::server {
@@ -118,6 +119,7 @@ void Shard::loop() {
                           std::ranges::any_of(pieces_, [](const Pieces& line) { return !line.empty(); });
     sockets_.take_turn(has_work ? Instant::duration::zero() : until_next_timer());
     end_turn();
+    count_event(Event::loop_turns);
   }
   current_ = nullptr;
 }

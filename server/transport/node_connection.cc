@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "server/metrics/shard_metrics.h"
 #include "server/transport/errc.h"
 #include "server/transport/request_frame.h"
 #include "wire/codec/reader.h"
@@ -15,10 +16,13 @@ NodeConnection::NodeConnection(Shard& shard, std::shared_ptr<NodeBuffers> buffer
       buffers_(std::move(buffers)),
       transport_(std::move(transport)),
       address_(std::move(address)),
-      client_id_(std::move(client_id)) {}
+      client_id_(std::move(client_id)) {
+  count_event(ChannelEvent::opened);
+}
 
 NodeConnection::~NodeConnection() {
   if (transport_) transport_->close();
+  if (!failure_) count_event(ChannelEvent::closed);
 }
 
 NodeError NodeConnection::failed(NodeErrc errc, const std::string& what, const Error& why) const {
@@ -36,6 +40,7 @@ void NodeConnection::fail(NodeError why) {
   if (failure_) return;
   const auto self = shared_from_this();
   failure_ = std::move(why);
+  count_event(ChannelEvent::closed);
   transport_->close();
   cancel();
   for (Waiting* waiting : std::exchange(waiting_, {})) waiting->response.complete(*failure_);
@@ -109,6 +114,7 @@ Task<NodeResult<ResponseFrame>> NodeConnection::send_frame(wire::Writer& writer,
   Waiting waiting{shard_.clock().now() + timeout, {}};
   waiting_.push_back(&waiting);
   arm();
+  if (ShardMetrics* const metrics = shard_metrics()) metrics->outgoing.sent_bytes.add(writer.size());
   send(writer.bytes());
   if (!failure_ && !std::exchange(is_reading_, true))
     shard_.tasks().spawn("read responses of " + address_.to_string(), read_responses(shared_from_this()));
@@ -173,6 +179,7 @@ Task<void> NodeConnection::read_responses(std::shared_ptr<NodeConnection> self) 
       Waiting* const waiting = self->waiting_.front();
       self->waiting_.erase(self->waiting_.begin());
       self->arm();
+      if (ShardMetrics* const metrics = shard_metrics()) metrics->outgoing.received_bytes.add(frame->bytes().size());
       waiting->response.complete(std::move(*frame));
     }
   }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "server/metrics/shard_metrics.h"
 #include "server/runtime/printed_address.h"
 #include "server/transport/connecting.h"
 #include "server/transport/errc.h"
@@ -72,6 +73,7 @@ Task<NodeResult<std::unique_ptr<Transport>>> NodeDialer::establish(const NodeAdd
   if (deadline.has_passed())
     co_return node_error(NodeErrc::unreachable, "cannot connect to " + address.to_string() + ": timed out");
   const bool is_tls_error = has_tls && shaken.error().category() != boost::system::system_category();
+  if (is_tls_error) count_event(ChannelEvent::failed_logins);
   const std::string what = is_tls_error ? "TLS handshake with " : "cannot connect to ";
   co_return node_error(
       is_tls_error ? NodeErrc::login_failed : NodeErrc::unreachable,
@@ -101,8 +103,12 @@ Task<NodeResult<>> NodeDialer::learn_versions(NodeConnection& connection) {
 Task<NodeResult<>> NodeDialer::introduce(NodeConnection& connection, ConnectAttempt& attempt) {
   attempt.connection_ = &connection;
   auto done = co_await learn_versions(connection);
-  if (done && security_->login())
+  if (done && security_->login()) {
     done = co_await log_in(connection, *security_->login(), pool_, settings_.login_timeout);
+    count_event(done ? ChannelEvent::logins : ChannelEvent::failed_logins);
+  } else if (done && security_->tls() != nullptr) {
+    count_event(ChannelEvent::logins);
+  }
   attempt.connection_ = nullptr;
   co_return done;
 }

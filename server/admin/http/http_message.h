@@ -11,7 +11,7 @@ namespace muir::server {
 struct HttpRequest {
   std::string method;                                     // "GET", "POST" and so on.
   std::vector<std::string> path;                          // The segments, percent-decoded.  Empty for "/".
-  std::map<std::string, std::string, std::less<>> query;  // Percent-decoded.
+  std::map<std::string, std::string, std::less<>> query;  // Percent-decoded; commas join repeated keys.
   std::string body;
   std::string user;  // Empty if the listener does not authenticate.
 };

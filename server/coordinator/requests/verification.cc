@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "server/coordinator/transaction_coordinator.h"
+#include "server/metrics/shard_metrics.h"
 #include "server/request/fan_out.h"
 #include "server/request/services.h"
 #include "server/to_wire.h"
@@ -69,7 +70,11 @@ Task<void> verify_writes(RequestContext& ctx, TransactionalProducer who, bool kn
   const Instant deadline = services.clock.now() + services.config.add_partitions_to_txn_retry_backoff_max_ms;
   const auto pause_max = services.config.add_partitions_to_txn_retry_backoff_ms;
   for (auto pause = kFirstPause;; pause = std::min(2 * pause, pause_max)) {
+    const Instant began = services.clock.now();
     co_await verify_once(services.broker(), who, writes);
+    record(Measure::verification, services.clock.now() - began);
+    const auto has_failed = [](const auto* write) { return write->error != ErrorCode::NONE; };
+    count_event(Event::failed_verifications, static_cast<std::uint64_t>(std::ranges::count_if(writes, has_failed)));
     for (TransactionalWrite* const write : writes) write->error = as_write_error(write->error, knows_abortable);
     // The previous transaction of the producer still waits for its markers.
     std::erase_if(writes, [](const auto* write) { return write->error != ErrorCode::CONCURRENT_TRANSACTIONS; });

@@ -58,6 +58,9 @@ class StreamsGroups final : public GroupKind {
   bool can_expire(std::string_view /*group_id*/) const override { return true; }
   void add_tombstones(std::string_view group_id, Effects& effects) const override;
 
+  // The group exists.
+  std::size_t member_count(std::string_view group_id) const { return at(group_id).members.all().size(); }
+
  private:
   const Group& at(std::string_view group_id) const { return groups_.find(group_id)->second; }
   Refusal not_found(std::string_view group_id) const;

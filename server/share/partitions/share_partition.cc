@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "server/metrics/shard_metrics.h"
 #include "server/replica/special_timestamp.h"
 #include "server/runtime/log.h"
 #include "server/runtime/log_rate_limiter.h"
@@ -58,6 +59,23 @@ void complete_all(const std::vector<Completion<AcknowledgeResult>*>& waiting, co
   for (Completion<AcknowledgeResult>* const one : waiting) one->complete(result);
 }
 
+void count_acknowledged(const Uuid& topic_id, std::span<const Acknowledgement> acknowledgements, ErrorCode error) {
+  if (shard_metrics() == nullptr) return;
+  count_event(topic_id, TopicEvent::acknowledgements);
+  if (error != ErrorCode::NONE) return count_event(topic_id, TopicEvent::failed_acknowledgements);
+  for (const Acknowledgement& range : acknowledgements) {
+    const auto records =
+        range.types.size() == 1 ? static_cast<std::uint64_t>(range.last_offset - range.first_offset) + 1 : 1;
+    for (const std::int8_t code : range.types) {
+      const auto type = static_cast<AcknowledgeType>(code);
+      if (type == AcknowledgeType::accept) count_event(Event::records_accepted, records);
+      if (type == AcknowledgeType::release) count_event(Event::records_released, records);
+      if (type == AcknowledgeType::reject) count_event(Event::records_rejected, records);
+      if (type == AcknowledgeType::renew) count_event(Event::records_renewed, records);
+    }
+  }
+}
+
 }  // namespace
 
 SharePartition::SharePartition(std::string group_id, const std::shared_ptr<Partition>& partition,
@@ -77,7 +95,9 @@ void SharePartition::start(const ShareFetchRound& first_round) {
 
 Task<void> SharePartition::load([[maybe_unused]] std::shared_ptr<SharePartition> self,
                                 std::shared_ptr<Partition> partition) {
+  const Instant began = Shard::current()->clock().now();
   load_error_ = co_await restore(*partition);
+  record(Measure::share_partition_load, Shard::current()->clock().now() - began);
   if (is_closed_) co_return;
   if (load_error_ != ErrorCode::NONE && waiting_.empty()) co_return close();
   waiting_.wake_all(owner_.tasks());
@@ -157,6 +177,7 @@ Task<AcknowledgeResult> SharePartition::acknowledge(std::string_view member_id,
   if (!records_) co_return AcknowledgeResult{ErrorCode::INVALID_RECORD_STATE, "The share partition is not loaded."};
   rules_ = rules;
   AcknowledgeResult result = records_->acknowledge(member_id, acknowledgements, rules_, now());
+  count_acknowledged(key_.topic_id, acknowledgements, result.error);
   if (result.error != ErrorCode::NONE) co_return result;
   Completion<AcknowledgeResult> written;
   if (records_->has_changes()) {

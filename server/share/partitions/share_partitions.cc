@@ -7,6 +7,7 @@
 
 #include "server/fetching/fetch_round.h"
 #include "server/metadata/metadata_version.h"
+#include "server/metrics/shard_metrics.h"
 #include "server/share/partitions/share_partition.h"
 #include "server/to_wire.h"
 
@@ -155,6 +156,7 @@ Task<void> SharePartitions::fetch(const ShareFetchQuery& query, std::vector<Shar
     if (round.should_repeat) {
       co_await YieldToLoop();
     } else {
+      const RaisedLevel waiting(Level::waiting_share_fetches);
       co_await wait->wait_until(query.deadline);
     }
     CpuAccount::enter(payer);

@@ -4,6 +4,8 @@
 #include <limits>
 #include <unordered_set>
 
+#include "server/metrics/shard_metrics.h"
+
 namespace muir::server {
 namespace {
 
@@ -96,6 +98,13 @@ void ShareSessions::clear() {
   sessions_.clear();
 }
 
+ShareSessions::Usage ShareSessions::usage() const {
+  const std::lock_guard lock(mutex_);
+  Usage usage{.sessions = sessions_.size()};
+  for (const auto& [member, session] : sessions_) usage.partitions += session.partitions.size();
+  return usage;
+}
+
 bool ShareSessions::has_group(std::string_view group_id) const {
   const std::lock_guard lock(mutex_);
   return has_session_of(std::string(group_id));
@@ -134,6 +143,7 @@ bool ShareSessions::make_room(std::string_view tenant, SessionCleanup& cleanup) 
   }
   if (largest < counts[tenant] + 2) return false;
   end(of_largest, cleanup);
+  count_event(Event::share_sessions_evicted);
   check_unused(cleanup.members.back().group_id, cleanup);
   return true;
 }

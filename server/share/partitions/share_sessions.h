@@ -81,6 +81,12 @@ class ShareSessions {
 
   bool has_group(std::string_view group_id) const;
 
+  struct Usage {
+    std::size_t sessions = 0;
+    std::size_t partitions = 0;
+  };
+  Usage usage() const;
+
  private:
   struct Session {
     std::int32_t epoch = kInitialShareEpoch + 1;

@@ -1,0 +1,5 @@
+# The admin listener and what is built on it: docs/monitoring.md.
+foreach(name metrics listener telemetry prometheus)
+  muir_compat_test(monitoring/${name} 600 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py)
+endforeach()
+set_tests_properties(compat/monitoring/prometheus PROPERTIES SKIP_RETURN_CODE 77)

@@ -1,0 +1,167 @@
+#!/usr/bin/env python3
+"""The metrics of one node: Kafka's names, types and labels, their values after known traffic, and docs/metrics.md.
+
+With MUIR_WRITE_DOCS=1 it writes that page.
+"""
+
+import os
+import pathlib
+import re
+import tempfile
+import unittest
+
+import workload
+from broker_process import Broker
+from cluster import wait_until
+from exposition import Metrics, get, scrape
+from free_ports import free_ports
+from kafka_messages import create_topic, produce
+from raw_connection import RawConnection
+from schema_client import Client
+from workload import CONSUMED, GROUP, RECORDS, TOPIC
+
+HERE = pathlib.Path(__file__).resolve().parent
+PAGE = HERE.parent.parent / "docs" / "metrics.md"
+TOPICS = "kafka_server_brokertopicmetrics_"
+REQUESTS = "kafka_network_requestmetrics_"
+# The sizes of a registry in the JVM.
+LEFT_OUT = {"kafka_server_kafkaserver_yammer_metrics_count", "kafka_server_controllerserver_yammer_metrics_count"}
+# The JMX exporter adds this label because Kafka registers one bean under two names.
+EXPORTERS_LABEL = "_objectname"
+
+INTRODUCTION = """\
+# Metrics
+
+All that `/metrics` of a node with both roles exports. [Monitoring](monitoring.md) says how to read them. The test
+`compat/monitoring/metrics` writes this page from the program's own descriptions if `MUIR_WRITE_DOCS=1` is set.
+
+A *summary* has recent quantiles under its name, and the number of all values as `NAME_count_total`.
+"""
+
+
+def kafkas_shapes() -> dict[str, tuple[str, set[str]]]:
+    rows = [line.split("\t") for line in (HERE / "kafka-metrics.tsv").read_text().splitlines()[1:]]
+    return {name: (kind, set(labels.replace(EXPORTERS_LABEL, "-").split())) for name, kind, labels in rows}
+
+
+def page_of(metrics: Metrics) -> str:
+    helps = dict(line.split(" ", 3)[2:] for line in metrics.text.split("\n") if line.startswith("# HELP "))
+    shapes, page, last_prefix = metrics.shapes(), INTRODUCTION, ""
+    for name in sorted(helps):
+        if name.removesuffix("_count_total") in helps.keys() - {name}:
+            continue
+        found = re.match(r"kafka_server_socket_server_metrics_|kafka_(topic|consumergroup)_|kafka_[a-z]+_[a-z]+_|[a-z]+_", name)
+        assert found
+        if found[0] != last_prefix:
+            last_prefix = found[0]
+            page += f"\n## `{last_prefix}`\n\n| name | type | labels | meaning |\n|--|--|--|--|\n"
+        series = shapes.get(name) or shapes.get(f"{name}_count") or ("", set())
+        labels = {label for names in series[1] for label in names.split(",")} - {"-", "quantile"}
+        if name.startswith(TOPICS) and re.search("total.*requests|failed", name):
+            labels.add("topic")  # Such a series appears with the first event of its topic.
+        kind = "summary" if f"{name}_count_total" in helps else metrics.types[name]
+        page += f"| `{name.removeprefix(last_prefix)}` | {kind} | {', '.join(sorted(labels))} | {helps[name]} |\n"
+    return page
+
+
+class MetricsTest(unittest.TestCase):
+    port: int
+    broker: Broker
+    metrics: Metrics
+
+    @classmethod
+    def setUpClass(cls) -> None:
+        (cls.port,) = free_ports(1)
+        folder = cls.enterClassContext(tempfile.TemporaryDirectory())
+        settings = {"muir.admin.listener": str(cls.port), "muir.shards": "2", "muir.client.telemetry.enable": "true",
+                    "offsets.topic.num.partitions": "1", "transaction.state.log.num.partitions": "1"}
+        cls.broker = cls.enterClassContext(Broker(folder, "muir", settings))
+        workload.run(cls.broker.address)
+        cls.enterClassContext(RawConnection(cls.broker.address))
+        wait_until("the open connection is seen", lambda: scrape(cls.port).total(
+            "kafka_server_socket_server_metrics_connections_software", listener="PLAINTEXT") == 1)
+        cls.metrics = scrape(cls.port)
+
+    def test_has_kafkas_names_types_and_labels(self) -> None:
+        ours, kafkas = self.metrics.shapes(), kafkas_shapes()
+        self.assertGreater(len(kafkas), 270)
+        self.assertEqual(kafkas.keys() - ours.keys(), LEFT_OUT)
+        for name in kafkas.keys() - LEFT_OUT:
+            self.assertEqual(ours[name], kafkas[name], name)
+
+    def test_has_each_series_once(self) -> None:
+        series = [(one.name, tuple(sorted(one.labels.items()))) for one in self.metrics.samples]
+        self.assertEqual(len(series), len(set(series)))
+
+    def test_counts_the_traffic_of_a_topic(self) -> None:
+        batch_bytes = len(workload.batch(*[b"x"] * RECORDS))
+        value = self.metrics.value
+        self.assertEqual(value(TOPICS + "messagesin_total", topic=TOPIC), RECORDS)
+        self.assertEqual(value(TOPICS + "bytesin_total", topic=TOPIC), batch_bytes)
+        self.assertEqual(value(TOPICS + "bytesout_total", topic=TOPIC), batch_bytes)
+        self.assertEqual(value(TOPICS + "bytesrejected_total", topic=TOPIC), len(workload.batch(b"x" * 2000)))
+        self.assertEqual(value(TOPICS + "invalidmessagecrcrecords_total"), 1)
+        self.assertEqual(value(TOPICS + "nokeycompactedtopicrecords_total"), 1)
+        self.assertEqual(value(TOPICS + "failedproducerequests_total"), 1)
+        self.assertEqual(value("kafka_log_log_size", topic=TOPIC, partition="0"), batch_bytes)
+        self.assertEqual(value("kafka_log_log_logendoffset", topic=TOPIC, partition="0"), RECORDS)
+
+    def test_counts_requests_and_their_errors(self) -> None:
+        value = self.metrics.value
+        for error in ("MESSAGE_TOO_LARGE", "CORRUPT_MESSAGE", "INVALID_RECORD"):
+            self.assertEqual(value(REQUESTS + "errors_total", request="Produce", error=error), 1)
+        produces = self.metrics.total(REQUESTS + "requests_total", request="Produce")
+        self.assertEqual(self.metrics.total(REQUESTS + "errors_total", request="Produce"), produces)
+        self.assertEqual(value(REQUESTS + "totaltimems_count_total", request="Produce"), produces)
+        self.assertEqual(value("muir_request_duration_seconds_bucket", request="Produce", le="+Inf"), produces)
+        self.assertGreater(self.metrics.total("muir_request_duration_seconds_sum", request="Produce"), 0)
+        self.assertGreater(self.metrics.total("kafka_server_delayedfetchmetrics_expires_total", fetcherType="consumer"), 0)
+
+    def test_has_the_lag_of_a_group(self) -> None:
+        labels = {"consumergroup": GROUP, "topic": TOPIC}
+        self.assertEqual(self.metrics.value("kafka_consumergroup_current_offset", partition="0", **labels), CONSUMED)
+        self.assertEqual(self.metrics.value("kafka_consumergroup_lag", partition="0", **labels), RECORDS - CONSUMED)
+        self.assertEqual(self.metrics.value("kafka_consumergroup_lag_sum", **labels), RECORDS - CONSUMED)
+        self.assertEqual(self.metrics.value("kafka_topic_partition_current_offset", topic=TOPIC, partition="0"), RECORDS)
+
+    def test_describes_the_cluster(self) -> None:
+        for name, wanted in {"kafka_server_kafkaserver_brokerstate": 3, "kafka_brokers": 1,
+                             "kafka_controller_kafkacontroller_activecontrollercount": 1,
+                             "kafka_controller_kafkacontroller_globalpartitioncount": 4,
+                             "kafka_server_replicamanager_leadercount": 4,
+                             "kafka_server_raftmetrics_current_vote": 1}.items():
+            self.assertEqual(self.metrics.value(name), wanted, name)
+        self.assertEqual(self.metrics.value("kafka_server_raftmetrics_current_state", current_state="leader"), 1)
+
+    def test_keeps_the_name_of_a_group_as_text(self) -> None:
+        group, client = 'a"} 1\nkafka_brokers 9\\', Client(self.broker.address)
+        self.addCleanup(client.close)
+        client.must("OffsetCommit", 8, group_id=group, generation_id_or_member_epoch=-1,
+                    topics=[{"name": TOPIC, "partitions": [{"partition_index": 0, "committed_offset": 1}]}])
+        metrics = scrape(self.port)
+        self.assertEqual(metrics.value("kafka_consumergroup_lag_sum", consumergroup=group, topic=TOPIC), RECORDS - 1)
+        self.assertEqual(metrics.total("kafka_brokers"), 1)
+
+    def test_forgets_a_deleted_topic_and_keeps_the_total(self) -> None:
+        client = Client(self.broker.address)
+        self.addCleanup(client.close)
+        self.assertEqual(create_topic(client.connection, "short-lived"), 0)
+        wait_until("a record is written", lambda: produce(client.connection, "short-lived", 0, workload.batch(b"x")).error == 0)
+        before = scrape(self.port)
+        self.assertEqual(before.value(TOPICS + "messagesin_total", topic="short-lived"), 1)
+        client.must("DeleteTopics", 5, topic_names=["short-lived"], timeout_ms=30000)
+        wait_until("the topic has no series", lambda: "short-lived" not in scrape(self.port).text)
+        self.assertGreaterEqual(scrape(self.port).value(TOPICS + "messagesin_total") or 0, before.value(TOPICS + "messagesin_total") or 1)
+
+    def test_selects_names_by_prefix(self) -> None:
+        _, text = get(f"http://127.0.0.1:{self.port}/metrics?prefix=kafka_consumergroup_lag_sum&prefix=kafka_brokers")
+        self.assertEqual({one.name for one in Metrics(text).samples}, {"kafka_consumergroup_lag_sum", "kafka_brokers"})
+
+    def test_the_reference_is_current(self) -> None:
+        if os.environ.get("MUIR_WRITE_DOCS"):
+            PAGE.write_text(page_of(self.metrics))
+        self.assertEqual(PAGE.read_text(), page_of(self.metrics), "run this test with MUIR_WRITE_DOCS=1")
+
+
+if __name__ == "__main__":
+    unittest.main()

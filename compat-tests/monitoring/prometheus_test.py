@@ -1,0 +1,164 @@
+#!/usr/bin/env python3
+"""Debian's Prometheus scrapes three nodes: each query of the dashboard finds series, and each alert fires on a fault.
+
+The rules are those of docs/monitoring, without their waiting times.  Skipped (status 77) where nobody may mount.
+"""
+
+import contextlib
+import json
+import pathlib
+import re
+import shutil
+import subprocess
+import sys
+import tempfile
+import urllib.parse
+from collections.abc import Iterator
+from typing import Any
+
+import workload
+from broker_process import die_with_parent
+from cluster import Cluster, wait_until
+from exposition import get, scrape
+from free_ports import free_ports
+from kafka_messages import produce
+from raw_connection import RawConnection
+from schema_client import Client
+
+FILES = pathlib.Path(__file__).resolve().parent.parent.parent / "docs" / "monitoring"
+SKIPPED = 77
+SECONDS_MAX = 120
+SMALL_DISK_BYTES = 200 << 20
+STALLED_RECORDS = 12000
+
+
+class Prometheus:
+    def __init__(self, folder: pathlib.Path, ports: list[int]) -> None:
+        (self.port,) = free_ports(1)
+        (folder / "alerts.yml").write_text(re.sub(r"(?m)^ +for: .*\n", "", (FILES / "alerts.yml").read_text()))
+        (folder / "prometheus.yml").write_text(json.dumps({
+            "global": {"scrape_interval": "1s", "evaluation_interval": "1s"}, "rule_files": ["alerts.yml"],
+            "scrape_configs": [{"job_name": "muir", "static_configs": [{"targets": [f"127.0.0.1:{port}" for port in ports]}]}]}))
+        self.process = subprocess.Popen(
+            ["prometheus", f"--config.file={folder}/prometheus.yml", f"--storage.tsdb.path={folder}/series",
+             f"--web.listen-address=127.0.0.1:{self.port}", "--log.level=error"], preexec_fn=die_with_parent)
+        self.fired: set[str] = set()
+
+    def close(self) -> None:
+        self.process.kill()
+        self.process.wait()
+
+    def query(self, expression: str) -> list[dict[str, Any]]:
+        try:
+            status, text = get(f"http://127.0.0.1:{self.port}/api/v1/query?query={urllib.parse.quote(expression)}")
+        except OSError:
+            return []
+        assert status in (200, 503), (expression, text)
+        return json.loads(text)["data"]["result"] if status == 200 else []
+
+    def firing(self) -> set[str]:
+        """Leaves out the machine's own disk, which may be almost full."""
+        return {one["metric"]["alertname"] for one in self.query('ALERTS{alertstate="firing",dir!~".*/data"}')}
+
+    def expect(self, *alerts: str) -> None:
+        wait_until(f"{alerts} fire", lambda: set(alerts) <= self.firing(), SECONDS_MAX)
+        self.fired.update(alerts)
+        print("fired:", *alerts, flush=True)
+
+
+def create(client: Client, topic: str, replicas: list[int], configs: dict[str, str]) -> None:
+    client.must("CreateTopics", timeout_ms=60000, topics=[{
+        "name": topic, "num_partitions": -1, "replication_factor": -1,
+        "assignments": [{"partition_index": 0, "broker_ids": replicas}],
+        "configs": [{"name": name, "value": value} for name, value in configs.items()]}])
+
+
+def commit(cluster: Cluster, group: str, topic: str) -> None:
+    with contextlib.closing(Client(cluster.nodes[0].address)) as client:
+        found = client.until(lambda one: one.error_code == "NONE", "FindCoordinator", 3, key=group)
+    with contextlib.closing(Client(cluster.node(found.node_id).address)) as client:
+        client.must("OffsetCommit", 8, group_id=group, generation_id_or_member_epoch=-1,
+                    topics=[{"name": topic, "partitions": [{"partition_index": 0, "committed_offset": 1}]}])
+
+
+def prepare(cluster: Cluster) -> None:
+    """Each node alone has a topic, of which a group has read one of three records."""
+    with contextlib.closing(Client(cluster.nodes[0].address)) as client:
+        create(client, "strict", [1, 2, 3], {"min.insync.replicas": "3"})
+        create(client, "careless", [2, 3], {"min.insync.replicas": "1", "unclean.leader.election.enable": "true"})
+        for node in cluster.nodes:
+            topic = f"only-on-{node.node_id}"
+            create(client, topic, [node.node_id], {})
+            workload.kcat(cluster.bootstrap, "-P", "-t", topic, text="a\nb\nc\n")
+            commit(cluster, "readers", topic)
+    workload.kcat(cluster.bootstrap, "-P", "-t", "strict", text="a\n")
+    with RawConnection(cluster.nodes[0].address, timeout=60) as connection:
+        assert produce(connection, "only-on-1", 0, workload.batch(b"x", crc=1)).error == workload.CORRUPT_MESSAGE
+
+
+def check_dashboard(prometheus: Prometheus) -> None:
+    panels = json.loads((FILES / "dashboard.json").read_text())["panels"]
+    queries = [target["expr"] for panel in panels for target in panel["targets"]]
+    for query in queries:
+        expression = query.replace("$job", "muir").replace("$__rate_interval", "1m")
+        wait_until(f"{expression} finds series", lambda wanted=expression: bool(prometheus.query(wanted)), SECONDS_MAX)
+    print(f"{len(queries)} queries of the dashboard found their series", flush=True)
+    for expression in ('sum(kafka_consumergroup_lag{consumergroup="readers"}) == 6', "count(kafka_brokers) == 1",
+                       "sum(kafka_server_brokertopicmetrics_replicationbytesin_total) > 0"):
+        wait_until(expression, lambda wanted=expression: bool(prometheus.query(wanted)), SECONDS_MAX)
+
+
+def inject_faults(cluster: Cluster, prometheus: Prometheus, small_disk: pathlib.Path, spare: pathlib.Path) -> None:
+    workload.kcat(cluster.bootstrap, "-P", "-t", "only-on-2", text="x\n" * STALLED_RECORDS)
+    prometheus.expect("ConsumerGroupStalled")
+    (small_disk / "ballast").write_bytes(bytes(shutil.disk_usage(small_disk).free - SMALL_DISK_BYTES // 20))
+    prometheus.expect("LogDirectoryAlmostFull")
+    (small_disk / "ballast").unlink()
+    cluster.node(3).kill()
+    prometheus.expect("NodeDown", "OfflinePartitions", "UnderMinIsrPartitionCount", "UnderReplicatedPartitions")
+    cluster.node(2).kill()
+    prometheus.expect("AbnormalControllerState")
+    shutil.rmtree(spare)
+    spare.write_text("not a directory")
+    cluster.node(3).start()
+    prometheus.expect("UncleanLeaderElection", "OfflineLogDirectoryCount")
+
+
+def run(folder: pathlib.Path, small_disk: pathlib.Path) -> None:
+    cluster, ports, spare = Cluster(folder), free_ports(3), folder / "spare"
+    for node, port in zip(cluster.nodes, ports, strict=True):
+        node.settings = {"muir.admin.listener": str(port), "offsets.topic.num.partitions": "1"}
+    for node, directory in ((cluster.node(1), small_disk / "logs"), (cluster.node(3), spare)):
+        node.file.write_text(node.file.read_text() + f"log.dirs={node.data},{directory}\ncordoned.log.dirs={directory}\n")
+        node.format_for(cluster.cluster_id, ["--ignore-formatted", "--no-initial-controllers"])
+    with cluster, contextlib.closing(Prometheus(folder, ports)) as prometheus:
+        prepare(cluster)
+        check_dashboard(prometheus)
+        wait_until("no alert fires in a healthy cluster", lambda: not prometheus.firing(), SECONDS_MAX)
+        inject_faults(cluster, prometheus, small_disk, spare)
+        assert prometheus.fired == set(re.findall(r"alert: (\w+)", (FILES / "alerts.yml").read_text())), prometheus.fired
+        assert get(f"http://127.0.0.1:{ports[2]}/healthz") == (503, "a log directory is offline\n")
+        wait_until("the ISR has grown", lambda: scrape(ports[0]).total("kafka_server_replicamanager_isrexpands_total") > 0)
+
+
+@contextlib.contextmanager
+def mounted(path: pathlib.Path) -> Iterator[pathlib.Path]:
+    path.mkdir()
+    command = ["mount", "-t", "tmpfs", "-o", f"size={SMALL_DISK_BYTES}", "tmpfs", str(path)]
+    if subprocess.run(command, capture_output=True, check=False).returncode != 0:
+        print("skipped: a small file system cannot be mounted")
+        sys.exit(SKIPPED)
+    try:
+        yield path
+    finally:
+        subprocess.run(["umount", "--lazy", path], check=False)
+
+
+def main() -> None:
+    subprocess.run(["promtool", "check", "rules", FILES / "alerts.yml"], check=True)
+    with tempfile.TemporaryDirectory() as name, mounted(pathlib.Path(name) / "small") as small_disk:
+        run(pathlib.Path(name), small_disk)
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,74 @@
+# Alert rules for Prometheus.  Each cluster is one job whose name begins with "muir".
+groups:
+  - name: muir
+    rules:
+      - alert: NodeDown
+        expr: up{job=~"muir.*"} == 0
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: The node {{ $labels.instance }} does not respond.
+          description: Look at its service and its log.
+      - alert: AbnormalControllerState
+        expr: sum by (job) (kafka_controller_kafkacontroller_activecontrollercount) != 1
+        for: 30s
+        labels:
+          severity: critical
+        annotations:
+          summary: The cluster {{ $labels.job }} has {{ $value }} active controllers.
+          description: Most controllers must run and reach each other. Until then no leader can be replaced.
+      - alert: OfflinePartitions
+        expr: max by (job) (kafka_controller_kafkacontroller_offlinepartitionscount) > 0
+        for: 30s
+        labels:
+          severity: critical
+        annotations:
+          summary: The cluster {{ $labels.job }} has {{ $value }} partitions without a leader.
+          description: They can be neither read nor written. Start a broker that has them.
+      - alert: UnderMinIsrPartitionCount
+        expr: kafka_server_replicamanager_underminisrpartitioncount > 0
+        for: 30s
+        labels:
+          severity: critical
+        annotations:
+          summary: The broker {{ $labels.instance }} leads {{ $value }} partitions below min.insync.replicas.
+          description: Writes with acks=all fail. Bring the missing replicas back.
+      - alert: UnderReplicatedPartitions
+        expr: kafka_server_replicamanager_underreplicatedpartitions > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: The broker {{ $labels.instance }} leads {{ $value }} partitions with a replica that is not in sync.
+          description: A broker is down, slow, or still copying after a restart.
+      - alert: UncleanLeaderElection
+        expr: max by (job) (increase(kafka_controller_controllerstats_uncleanleaderelections_total[15m])) > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: The cluster {{ $labels.job }} has elected a leader that was not in sync.
+          description: Acknowledged records may be lost.
+      - alert: OfflineLogDirectoryCount
+        expr: kafka_log_logmanager_offlinelogdirectorycount > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: A log directory of {{ $labels.instance }} has failed.
+          description: Replace the disk, and restart the broker.
+      - alert: LogDirectoryAlmostFull
+        expr: muir_log_dir_usable_bytes / muir_log_dir_size_bytes < 0.1
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: Less than a tenth of {{ $labels.dir }} on {{ $labels.instance }} is free.
+          description: A full disk refuses records. Shorten the retention, move partitions, or add space.
+      - alert: ConsumerGroupStalled
+        expr: kafka_consumergroup_lag_sum > 10000 and changes(kafka_consumergroup_current_offset_sum[10m]) == 0
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: The group {{ $labels.consumergroup }} has stopped reading {{ $labels.topic }}.
+          description: Its consumers have ended or are stuck. Delete the group if it is not used any more.

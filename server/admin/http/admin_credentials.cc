@@ -1,0 +1,52 @@
+#include "server/admin/http/admin_credentials.h"
+
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "server/runtime/log.h"
+#include "wire/base/read_file.h"
+
+namespace muir::server {
+
+ConfigResult<> AdminCredentials::load_users(Loaded& next) const {
+  if (users_file_.empty()) return {};
+  const FileText text = read_named_file(users_file_, std::chrono::seconds(1));
+  if (!text) return invalid_config("Failed to read muir.admin.users.file: " + text.error().message);
+  auto users = AdminUsers::parse(*text);
+  if (!users)
+    return invalid_config(fmt::format("Failed to read the users in {}: {}", users_file_, users.error().message));
+  next.users = std::move(*users);
+  return {};
+}
+
+ConfigResult<> AdminCredentials::load_tls(Loaded& next) const {
+  if (!tls_) return {};
+  auto context = auth::TlsContext::create(*tls_, "MUIR_ADMIN", clock_);
+  if (!context) return invalid_config("Failed to set up TLS for muir.admin.listener: " + context.error().message);
+  next.tls = std::move(*context);
+  return {};
+}
+
+ConfigResult<> AdminCredentials::open() {
+  Loaded first;
+  if (auto loaded = load_users(first); !loaded) return loaded;
+  if (auto loaded = load_tls(first); !loaded) return loaded;
+  loaded_ = std::make_shared<const Loaded>(std::move(first));
+  loaded_at_ = clock_.now();
+  return {};
+}
+
+std::shared_ptr<const AdminCredentials::Loaded> AdminCredentials::get() {
+  const std::lock_guard lock(mutex_);
+  if (clock_.now() - loaded_at_ < kAgeMax) return loaded_;
+  Loaded next = *loaded_;
+  for (const ConfigResult<>& loaded : {load_users(next), load_tls(next)}) {
+    if (!loaded) log_warn("Kept the old credentials of the admin listener", field("why", loaded.error().message));
+  }
+  loaded_ = std::make_shared<const Loaded>(std::move(next));
+  loaded_at_ = clock_.now();
+  return loaded_;
+}
+
+}  // namespace muir::server

@@ -1,0 +1,88 @@
+#include "server/admin/http/admin_settings.h"
+
+#include <algorithm>
+#include <charconv>
+#include <string_view>
+
+#include <arpa/inet.h>
+#include <strings.h>
+
+#include "server/config/config_text.h"
+
+namespace muir::server {
+namespace {
+
+constexpr std::string_view kListenerKey = "muir.admin.listener";
+
+std::string value_of(const ConfigMap& settings, std::string_view key) {
+  const auto found = settings.find(key);
+  return found == settings.end() ? "" : std::string(trim(found->second));
+}
+
+bool remove_prefix(std::string_view& text, std::string_view prefix) {
+  if (!text.starts_with(prefix)) return false;
+  text.remove_prefix(prefix.size());
+  return true;
+}
+
+bool parse_address(std::string_view text, AdminSettings& settings) {
+  settings.has_tls = remove_prefix(text, "https://");
+  if (!settings.has_tls) remove_prefix(text, "http://");
+  if (const std::size_t colon = text.rfind(':'); colon != std::string_view::npos) {
+    std::string_view host = text.substr(0, colon);
+    const bool is_bracketed = host.starts_with('[') && host.ends_with(']');
+    if (is_bracketed) host = host.substr(1, host.size() - 2);
+    if (host.find_first_of(is_bracketed ? "/ " : "/ :[]") != std::string_view::npos) return false;
+    if (!host.empty()) settings.host = host;
+    text.remove_prefix(colon + 1);
+  }
+  const auto [end, error] = std::from_chars(text.begin(), text.end(), settings.port);
+  return error == std::errc{} && end == text.end();
+}
+
+std::set<std::string> principals_in(std::string_view list) {
+  std::set<std::string> principals;
+  while (!list.empty()) {
+    const std::size_t end = std::min(list.find(';'), list.size());
+    if (const std::string_view principal = trim(list.substr(0, end)); !principal.empty()) principals.emplace(principal);
+    list.remove_prefix(std::min(end + 1, list.size()));
+  }
+  return principals;
+}
+
+}  // namespace
+
+bool AdminSettings::is_on_loopback() const {
+  constexpr std::uint32_t kLoopbackNetwork = 127;
+  in_addr address{};
+  if (::inet_pton(AF_INET, host.c_str(), &address) == 1) return ntohl(address.s_addr) >> 24 == kLoopbackNetwork;
+  return host == "::1" || host == "localhost";
+}
+
+ConfigResult<std::optional<AdminSettings>> AdminSettings::from(const ConfigMap& settings) {
+  const std::string address = value_of(settings, kListenerKey);
+  if (address.empty()) return std::optional<AdminSettings>();
+  AdminSettings admin;
+  if (!parse_address(address, admin))
+    return invalid_value(kListenerKey, address, "Expected [http://|https://][HOST:]PORT, for example 127.0.0.1:9404");
+  admin.users_file = value_of(settings, "muir.admin.users.file");
+  admin.principals = principals_in(value_of(settings, "muir.admin.principals"));
+  if (!admin.principals.empty() && !admin.has_tls)
+    return invalid_config(
+        "muir.admin.principals names client certificates, so muir.admin.listener must begin with https://");
+  if (admin.is_on_loopback() || (admin.has_tls && admin.authenticates())) return std::optional(admin);
+  admin.serves_only_metrics =
+      ::strcasecmp(value_of(settings, "muir.admin.allow.insecure.metrics").c_str(), "true") == 0;
+  if (!admin.serves_only_metrics) {
+    return invalid_config(
+        "muir.admin.listener is not on loopback, so it needs https:// and muir.admin.users.file or "
+        "muir.admin.principals.  To serve only metrics and health checks without them, set "
+        "muir.admin.allow.insecure.metrics=true");
+  }
+  if (admin.authenticates())
+    return invalid_config(
+        "muir.admin.users.file needs https:// in muir.admin.listener, because that is not on loopback");
+  return std::optional(admin);
+}
+
+}  // namespace muir::server

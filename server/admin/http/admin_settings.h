@@ -1,0 +1,28 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <set>
+#include <string>
+
+#include "server/config/config_error.h"
+
+namespace muir::server {
+
+// The keys muir.admin.* that say where the admin listener is and who may use it.
+struct AdminSettings {
+  std::string host = "127.0.0.1";
+  std::uint16_t port = 0;
+  bool has_tls = false;
+  std::string users_file;            // Empty: no user has a password.
+  std::set<std::string> principals;  // Of client certificates.
+  bool serves_only_metrics = false;  // And the health checks, because the listener is not protected.
+
+  bool authenticates() const { return !users_file.empty() || !principals.empty(); }
+  bool is_on_loopback() const;
+
+  // Returns nothing if there is no admin listener.  Fails if one that is not on loopback lacks TLS or authentication.
+  static ConfigResult<std::optional<AdminSettings>> from(const ConfigMap& settings);
+};
+
+}  // namespace muir::server

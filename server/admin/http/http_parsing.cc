@@ -1,0 +1,71 @@
+#include "server/admin/http/http_parsing.h"
+
+#include <utility>
+
+#include <boost/asio/buffer.hpp>
+#include <boost/beast/http/parser.hpp>
+#include <boost/beast/http/string_body.hpp>
+#include <boost/url/parse.hpp>
+#include <fmt/format.h>
+
+namespace muir::server {
+
+namespace http = boost::beast::http;
+
+struct HttpRequestParser::Parser : http::request_parser<http::string_body> {};
+
+HttpRequestParser::HttpRequestParser() : parser_(std::make_unique<Parser>()) {
+  parser_->header_limit(kHeaderBytesMax);
+  parser_->body_limit(kBodyBytesMax);
+}
+
+HttpRequestParser::~HttpRequestParser() = default;
+
+HttpRequestParser::State HttpRequestParser::parse(std::string& bytes) {
+  while (!parser_->is_done()) {
+    if (bytes.empty()) return State::incomplete;
+    boost::system::error_code error;
+    bytes.erase(0, parser_->put(boost::asio::buffer(bytes), error));
+    // Beast does not limit the line before a chunk.
+    if (error == http::error::need_more) return bytes.size() > kHeaderBytesMax ? State::too_large : State::incomplete;
+    if (error == http::error::header_limit || error == http::error::body_limit) return State::too_large;
+    if (error) return State::malformed;
+  }
+  return finish();
+}
+
+HttpRequestParser::State HttpRequestParser::finish() {
+  auto& message = parser_->get();
+  const auto url = boost::urls::parse_origin_form(message.target());
+  if (!url) return State::malformed;
+  HttpRequest& request = received_.request;
+  request.method = message.method_string();
+  for (std::string segment : url->segments()) request.path.push_back(std::move(segment));
+  for (const auto& parameter : url->params()) {
+    const auto [entry, is_new] = request.query.emplace(parameter.key, parameter.value);
+    if (!is_new) entry->second.append(",").append(parameter.value);
+  }
+  request.body = std::move(message.body());
+  received_.host = message[http::field::host];
+  received_.origin = message[http::field::origin];
+  received_.content_type = message[http::field::content_type];
+  received_.authorization = message[http::field::authorization];
+  received_.keeps_alive = message.keep_alive() && message.version() >= 11;
+  return State::complete;
+}
+
+std::string header_of(const HttpResponse& response, bool keeps_alive) {
+  const auto reason = http::obsolete_reason(static_cast<http::status>(response.status));
+  std::string header = fmt::format("HTTP/1.1 {} {}\r\n", response.status, std::string_view(reason));
+  if (response.status != static_cast<int>(http::status::no_content))
+    header += fmt::format("Content-Type: {}\r\nContent-Length: {}\r\n", response.content_type, response.body.size());
+  header +=
+      "Content-Security-Policy: default-src 'self'; base-uri 'none'; form-action 'self'; frame-ancestors 'none'\r\n"
+      "X-Content-Type-Options: nosniff\r\n"
+      "Referrer-Policy: same-origin\r\n"
+      "Cache-Control: no-store\r\n";
+  for (const auto& [name, value] : response.headers) header += fmt::format("{}: {}\r\n", name, value);
+  return header + (keeps_alive ? "\r\n" : "Connection: close\r\n\r\n");
+}
+
+}  // namespace muir::server

@@ -1,0 +1,51 @@
+#pragma once
+
+#include <cstddef>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "server/admin/http/http_message.h"
+
+namespace muir::server {
+
+// A request as it has arrived, with the headers that decide whether it is admitted.
+struct ReceivedRequest {
+  HttpRequest request;
+  std::string host;
+  std::string origin;
+  std::string content_type;
+  std::string authorization;
+  std::string principal;  // Of the client's certificate; empty without one.
+  bool keeps_alive = false;
+};
+
+// Parses one request from the bytes of a connection.  Does no I/O.
+class HttpRequestParser {
+ public:
+  static constexpr std::size_t kHeaderBytesMax = 16 << 10;
+  static constexpr std::size_t kBodyBytesMax = 2 << 20;
+
+  enum class State { incomplete, complete, malformed, too_large };
+
+  HttpRequestParser();
+  ~HttpRequestParser();
+
+  // Removes what it has parsed from the front of `bytes`.
+  State parse(std::string& bytes);
+
+  // Once the state is `complete`.
+  ReceivedRequest take() { return std::move(received_); }
+
+ private:
+  struct Parser;
+  State finish();
+
+  std::unique_ptr<Parser> parser_;
+  ReceivedRequest received_;
+};
+
+// Returns the status line and the headers, with those that keep browsers from running or embedding foreign content.
+std::string header_of(const HttpResponse& response, bool keeps_alive);
+
+}  // namespace muir::server

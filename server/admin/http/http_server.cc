@@ -1,0 +1,158 @@
+#include "server/admin/http/http_server.h"
+
+#include <algorithm>
+#include <exception>
+#include <system_error>
+#include <utility>
+
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <poll.h>
+#include <pthread.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include "server/admin/http/http_stream.h"
+#include "server/runtime/log.h"
+
+namespace muir::server {
+namespace {
+
+using Time = std::chrono::steady_clock;
+using State = HttpRequestParser::State;
+
+constexpr std::chrono::milliseconds kAcceptRetry{100};
+constexpr std::chrono::milliseconds kWrongPasswordDelay{100};
+constexpr std::chrono::seconds kFinishTimeMax{2};
+constexpr int kCleanUpIntervalMs = 1000;
+
+HttpResponse refusal_of(State state) {
+  if (state == State::too_large) return {.status = 413, .body = "The request is too large.\n"};
+  return {.status = 400, .body = "The request is not valid HTTP.\n"};
+}
+
+}  // namespace
+
+HttpServer::HttpServer(int listening_fd, AdminSettings settings, AdminCredentials& credentials, Handlers handlers)
+    : listening_fd_(listening_fd),
+      settings_(std::move(settings)),
+      credentials_(credentials),
+      handlers_(std::move(handlers)),
+      accepting_([this] { accept_loop(); }) {}
+
+HttpServer::~HttpServer() {
+  is_stopping_ = true;
+  ::shutdown(listening_fd_, SHUT_RDWR);
+  accepting_.join();
+  ::close(listening_fd_);
+  for (const Connection& connection : connections_) ::shutdown(connection.fd, SHUT_RDWR);
+  while (!connections_.empty()) remove(connections_.begin());
+}
+
+void HttpServer::accept_loop() {
+  ::pthread_setname_np(::pthread_self(), "admin");
+  while (!is_stopping_) {
+    pollfd listening{listening_fd_, POLLIN, 0};
+    const bool has_news = ::poll(&listening, 1, connections_.empty() ? -1 : kCleanUpIntervalMs) > 0;
+    for (auto connection = connections_.begin(); connection != connections_.end();) {
+      const auto checked = connection++;
+      if (checked->has_ended) remove(checked);
+    }
+    if (!has_news || is_stopping_) continue;
+    const int fd = ::accept4(listening_fd_, nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC);
+    if (fd >= 0) {
+      begin(fd);
+    } else {
+      std::this_thread::sleep_for(kAcceptRetry);  // The process may have no descriptors left.
+    }
+  }
+}
+
+void HttpServer::remove(std::list<Connection>::iterator connection) {
+  ::shutdown(connection->fd, SHUT_RDWR);
+  if (connection->thread.joinable()) connection->thread.join();
+  ::close(connection->fd);
+  connections_.erase(connection);
+}
+
+// Fewer handlers run than there are connections, so one of them waits for its peer.
+void HttpServer::make_room() {
+  if (connections_.size() < kConnectionsMax) return;
+  remove(std::ranges::min_element(connections_, {}, [](const Connection& one) { return one.waits_since.load(); }));
+}
+
+void HttpServer::begin(int fd) {
+  make_room();
+  const int on = 1;
+  ::setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
+  Connection& connection = connections_.emplace_back();
+  connection.fd = fd;
+  connection.waits_since = Time::now();
+  try {
+    connection.thread = std::thread([this, &connection] {
+      serve(connection);
+      ::shutdown(connection.fd, SHUT_RDWR);
+      connection.has_ended = true;
+    });
+  } catch (const std::system_error&) {
+    remove(std::prev(connections_.end()));
+  }
+}
+
+void HttpServer::serve(Connection& connection) {
+  const auto context = credentials_.get()->tls;
+  HttpStream stream(connection.fd, context ? context->new_connection() : nullptr);
+  if ((context && stream.tls() == nullptr) || !stream.shake_hands(Time::now() + kRequestTimeMax)) return;
+  std::string principal;
+  if (context && ::SSL_get0_peer_certificate(stream.tls()) != nullptr) {
+    if (const auto proved = context->principal_of(stream.tls())) principal = proved->to_string();
+  }
+  std::string bytes;
+  while (serve_request(connection, stream, bytes, principal)) continue;
+}
+
+// Returns whether the connection stays open.
+bool HttpServer::serve_request(Connection& connection, HttpStream& stream, std::string& bytes,
+                               const std::string& principal) {
+  const auto deadline = Time::now() + kRequestTimeMax;
+  HttpRequestParser parser;
+  State state = parser.parse(bytes);
+  for (; state == State::incomplete; state = parser.parse(bytes)) {
+    if (!stream.read_more(bytes, deadline)) return false;
+  }
+  ReceivedRequest received = state == State::complete ? parser.take() : ReceivedRequest{};
+  received.principal = principal;
+  const bool wants_body = received.request.method != "HEAD";
+  if (!wants_body) received.request.method = "GET";
+  connection.waits_since = Time::time_point::max();
+  const HttpResponse response = state == State::complete ? respond(received) : refusal_of(state);
+  connection.waits_since = Time::now();
+  const auto sent_by = Time::now() + kResponseTimeMax;
+  if (!stream.write(header_of(response, received.keeps_alive), sent_by)) return false;
+  if (wants_body && !stream.write(response.body, sent_by)) return false;
+  if (!received.keeps_alive) stream.finish(Time::now() + kFinishTimeMax);
+  return received.keeps_alive;
+}
+
+HttpResponse HttpServer::respond(ReceivedRequest& received) {
+  if (auto health = handlers_.health(received.request)) return std::move(*health);
+  HttpResponse response{.status = 503, .body = "Too many requests are in progress.\n"};
+  if (++running_handlers_ <= kHandlersMax) {
+    try {
+      auto refusal = admit(received, settings_, credentials_.get()->users);
+      response = refusal ? std::move(*refusal) : handlers_.others(received.request);
+    } catch (const std::exception& failure) {
+      log_error("Failed to respond on the admin listener", field("error", failure.what()));
+      response = {.status = 500, .body = "The request failed; see the log.\n"};
+    }
+    if (response.status == 401 && !received.authorization.empty()) {
+      const std::lock_guard one_at_a_time(wrong_passwords_);
+      log_info("Failed authentication", field("listener", "muir.admin.listener"));
+      std::this_thread::sleep_for(kWrongPasswordDelay);
+    }
+  }
+  --running_handlers_;
+  return response;
+}
+
+}  // namespace muir::server

@@ -1,0 +1,135 @@
+#include "server/process/admin_listener.h"
+
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "server/config/config_text.h"
+#include "server/metadata/metadata_publisher.h"
+#include "server/net/listener_tls.h"
+#include "server/net/listening_socket.h"
+#include "server/process/version.h"
+#include "server/quorum/active_controller.h"
+#include "server/runtime/log.h"
+#include "server/telemetry/client_telemetry.h"
+
+namespace muir::server {
+namespace {
+
+using Path = std::vector<std::string>;
+
+constexpr const char* kListenerName = "MUIR_ADMIN";  // For listener.name.muir_admin.ssl.*.
+
+// Only muir.admin.principals decides about client certificates: ssl.client.auth is meant for Kafka's clients.
+std::optional<auth::TlsSettings> tls_of(const BrokerConfig& config, const AdminSettings& settings) {
+  using ClientAuth = auth::TlsSettings::ClientAuth;
+  if (!settings.has_tls) return std::nullopt;
+  auth::TlsSettings tls = tls_settings(config, {kListenerName, SecurityProtocol::SSL, settings.host, settings.port});
+  tls.client_auth = settings.principals.empty() ? ClientAuth::none : ClientAuth::requested;
+  tls.exports_send_keys = false;
+  return tls;
+}
+
+HttpResponse verdict_on(const std::vector<std::string>& problems) {
+  return {.status = problems.empty() ? 200 : 503, .body = (problems.empty() ? "ok" : join(problems, "\n")) + "\n"};
+}
+
+std::string describe(ProcessState state) {
+  if (state == ProcessState::starting) return "starting";
+  return state == ProcessState::recovery ? "loading the logs" : "shutting down";
+}
+
+}  // namespace
+
+AdminListener::AdminListener(const MetricSources& sources, const AdminSettings& settings)
+    : services_(sources.services),
+      settings_(settings),
+      credentials_(tls_of(services_.config, settings), settings.users_file, services_.clock),
+      collector_(sources) {}
+
+AdminListener::~AdminListener() = default;
+
+ConfigResult<std::unique_ptr<AdminListener>> AdminListener::open(MetricSources sources) {
+  const auto configured = AdminSettings::from(sources.services.config.effective());
+  if (!configured) return configured.error();
+  if (!*configured) return std::unique_ptr<AdminListener>();
+  const AdminSettings& settings = **configured;
+  std::unique_ptr<AdminListener> admin(new AdminListener(sources, settings));
+  if (auto opened = admin->credentials_.open(); !opened) return opened.error();
+  const auto fd = ListeningSocket::open({kListenerName, SecurityProtocol::PLAINTEXT, settings.host, settings.port}, {});
+  if (!fd) {
+    return invalid_config(fmt::format("Failed to bind muir.admin.listener to {}:{}: {}", settings.host, settings.port,
+                                      fd.error().message()));
+  }
+  const auto port = ListeningSocket::port_of(*fd);
+  log_info("Admin listener started", field("host", settings.host), field("port", port ? *port : settings.port),
+           field("tls", settings.has_tls));
+  if (sources.services.node_or_null != nullptr) sources.services.node().publisher.subscribe(admin->collector_);
+  AdminListener* const self = admin.get();
+  HttpServer::Handlers handlers{[self](const HttpRequest& request) { return self->respond_to_health_check(request); },
+                                [self](const HttpRequest& request) { return self->respond(request); }};
+  admin->http_ = std::make_unique<HttpServer>(*fd, settings, admin->credentials_, std::move(handlers));
+  return admin;
+}
+
+void AdminListener::set_state(ProcessState state) {
+  if (state == ProcessState::running) collector_.set_readable(true);
+  state_ = state;
+  if (state > ProcessState::running) collector_.set_readable(false);
+}
+
+// Returns what is wrong with this process, without names of topics or paths: health checks need no authentication.
+std::vector<std::string> AdminListener::problems() const {
+  if (const ProcessState state = state_; state != ProcessState::running) return {describe(state)};
+  if (services_.node_or_null == nullptr) return {};
+  std::vector<std::string> problems;
+  if (services_.node().active_controller.id() == kNoNode) problems.emplace_back("no active controller is known");
+  const MetadataImagePtr image = collector_.image();
+  if (!services_.config.is_broker || !image) return problems;
+  const BrokerRegistration* const broker = image->cluster.broker(services_.config.node_id);
+  if (broker == nullptr || broker->is_fenced) problems.emplace_back("the broker is fenced");
+  if (broker != nullptr && !broker->log_dirs.empty() && broker->log_dirs.size() < services_.config.log_dirs.size())
+    problems.emplace_back("a log directory is offline");
+  return problems;
+}
+
+// Readiness does not depend on other nodes: they could not reach one that Kubernetes has taken out of its service.
+std::optional<HttpResponse> AdminListener::respond_to_health_check(const HttpRequest& request) const {
+  if (request.method != "GET") return std::nullopt;
+  const ProcessState state = state_;
+  const bool is_ready = state == ProcessState::running;
+  if (request.path == Path{"livez"}) return verdict_on({});
+  if (request.path == Path{"readyz"}) return is_ready ? verdict_on({}) : verdict_on({describe(state)});
+  if (request.path == Path{"healthz"}) return verdict_on(problems());
+  if (request.path == Path{"v1", "ready"})
+    return is_ready ? HttpResponse{.status = 204} : verdict_on({describe(state)});
+  if (request.path != Path{"v1", "broker-state"}) return std::nullopt;
+  return HttpResponse{.content_type = "application/json",
+                      .body = fmt::format(R"({{"brokerState":{}}})", static_cast<int>(state))};
+}
+
+HttpResponse AdminListener::scrape(const HttpRequest& request) {
+  if (request.method != "GET") return {.status = 405, .body = "Use GET.\n", .headers = {{"Allow", "GET, HEAD"}}};
+  const auto prefixes = request.query.find("prefix");
+  Exposition out(prefixes == request.query.end() ? std::vector<std::string>() : split_list(prefixes->second));
+  out.gauge("muir_build_info", "The version of Muir, and that of Kafka which it follows.")
+      .add({{"version", kVersion}, {"kafka_version", kKafkaVersion}}, 1);
+  if (services_.broker_or_null != nullptr) {
+    out.gauge("kafka_server_kafkaserver_brokerstate",
+              "1: starting, 2: loading the logs, 3: running, 6: handing over leadership, 7: shutting down.",
+              static_cast<int>(state_.load()));
+  }
+  collector_.write(out);
+  if (services_.telemetry != nullptr) services_.telemetry->write(out, services_.clock.now());
+  return {.content_type = "text/plain; version=0.0.4; charset=utf-8", .body = out.text()};
+}
+
+HttpResponse AdminListener::respond(const HttpRequest& request) {
+  if (request.path == Path{"metrics"}) return scrape(request);
+  if (settings_.serves_only_metrics)
+    return {.status = 403, .body = "Without TLS and authentication only /metrics and the health checks are served.\n"};
+  // The console goes here.
+  return {.status = 404, .body = "Not found.\n"};
+}
+
+}  // namespace muir::server

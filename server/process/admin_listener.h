@@ -1,0 +1,51 @@
+#pragma once
+
+#include <atomic>
+#include <memory>
+#include <optional>
+
+#include "server/admin/export/metrics_collector.h"
+#include "server/admin/http/http_server.h"
+
+namespace muir::server {
+
+// The states of Kafka's brokers, with its numbers.  A controller and a proxy are never in recovery.
+enum class ProcessState : std::uint8_t { starting = 1, recovery = 2, running = 3, handing_over = 6, shutting_down = 7 };
+
+// muir.admin.listener: serves the health checks, the metrics and the console of a node or a proxy.
+// Owner: the Node or the ProxyServer.  It outlives the threads of the shards.
+class AdminListener {
+ public:
+  // Binds the port and begins to serve.  Returns null if there is no such listener.  Called before the shards run.
+  static ConfigResult<std::unique_ptr<AdminListener>> open(MetricSources sources);
+  AdminListener(const AdminListener&) = delete;
+  AdminListener& operator=(const AdminListener&) = delete;
+  ~AdminListener();
+
+  // Called as soon as the shards run.
+  void begin_to_measure() { collector_.attach(); }
+
+  // `recovery` may be set on any thread; the others on the main thread.  Beyond `running` this waits for a scrape that
+  // is in progress, and later ones do not use the shards.
+  void set_state(ProcessState state);
+
+  // Closes the port and waits for the requests in progress.
+  void close() { http_.reset(); }
+
+ private:
+  AdminListener(const MetricSources& sources, const AdminSettings& settings);
+
+  std::optional<HttpResponse> respond_to_health_check(const HttpRequest& request) const;
+  std::vector<std::string> problems() const;
+  HttpResponse respond(const HttpRequest& request);
+  HttpResponse scrape(const HttpRequest& request);
+
+  Services& services_;
+  const AdminSettings settings_;
+  AdminCredentials credentials_;
+  MetricsCollector collector_;
+  std::atomic<ProcessState> state_{ProcessState::starting};
+  std::unique_ptr<HttpServer> http_;
+};
+
+}  // namespace muir::server

@@ -1,0 +1,76 @@
+#include "server/request/request_measures.h"
+
+#include <algorithm>
+
+#include "server/metrics/shard_metrics.h"
+#include "server/request/services.h"
+#include "wire/codec/error_code.h"
+#include "wire/codec/table.h"
+
+namespace muir::server {
+namespace {
+
+void count_error(RequestMeasures& measures, std::int16_t code) {
+  const auto known = std::ranges::find(measures.errors, code, [](const auto& entry) { return entry.first; });
+  if (known == measures.errors.end()) {
+    measures.errors.emplace_back(code, 1);
+  } else {
+    ++known->second;
+  }
+}
+
+void count_errors_in(RequestMeasures& measures, const wire::StructTable& table, void* object, std::int16_t version) {
+  for (const wire::FieldTable& field : table.fields) {
+    const bool is_error = field.type == wire::FieldType::int16 && field.name.ends_with("error_code");
+    if ((!is_error && field.structure == nullptr) || !field.versions.contains(version)) continue;
+    void* value = static_cast<std::byte*>(object) + field.offset;
+    if (field.optional != nullptr) value = field.optional->find(value);
+    if (value == nullptr) continue;
+    if (is_error) {
+      count_error(measures, static_cast<std::int16_t>(*static_cast<wire::ErrorCode*>(value)));
+    } else if (field.array == nullptr) {
+      count_errors_in(measures, *field.structure, value, version);
+    } else {
+      auto* const elements = static_cast<std::byte*>(field.array->elements(value));
+      for (std::size_t i = 0, count = field.array->count(value); i < count; ++i)
+        count_errors_in(measures, *field.structure, elements + i * field.array->element_size, version);
+    }
+  }
+}
+
+// These requests do nothing but wait for the other members of their group.
+bool only_waits(wire::ApiKey key) { return key == wire::ApiKey::JOIN_GROUP || key == wire::ApiKey::SYNC_GROUP; }
+
+}  // namespace
+
+void RequestContext::count_errors(const wire::MessageTable& table, const void* response) {
+  // The table has no functions for constant objects.  Nothing is written.
+  count_errors_in(*measures, *table.body, const_cast<void*>(response), api_version);
+}
+
+void record_request(RequestContext& ctx, EncodedResponse& response) {
+  using enum RequestMeasure;
+  const RequestMeasures& measures = *ctx.measures;
+  const RequestKind kind{static_cast<std::int16_t>(ctx.api_key), measures.is_from_follower};
+  ShardMetrics& shard = *shard_metrics();
+  RequestMetrics& metrics = shard.requests[kind];
+  // ApiVersions accepts every version, and a client must not create a series for each.
+  ++metrics.by_version[ctx.is_version_unsupported ? std::int16_t{0} : ctx.api_version];
+  for (const auto& [code, count] : measures.errors) metrics.by_error[code] += count;
+  const Instant now = ctx.services().clock.now();
+  const auto waited = only_waits(ctx.api_key) ? now - measures.began : measures.waited;
+  metrics.measures[local].add(microseconds_of(now - measures.began - waited));
+  metrics.measures[remote].add(microseconds_of(waited));
+  metrics.measures[throttle].add(microseconds_of(std::max(ctx.session().muted_until, now) - now));
+  metrics.measures[bytes].add(ctx.request_bytes);
+  metrics.measures[temporary_bytes].add(measures.temporary_bytes);
+
+  constexpr std::size_t kSizeBytes = 4;
+  ChannelMetrics& listener = shard.listener(ctx.session().listener_name);
+  listener.received_bytes.add(ctx.request_bytes + kSizeBytes);
+  if (response.is_silent) return metrics.measures[total].add(microseconds_of(now - measures.began));
+  listener.sent_bytes.add(response.writer.size() + kSizeBytes);
+  response.timing = {&metrics, measures.began, now};
+}
+
+}  // namespace muir::server
