@@ -118,7 +118,8 @@ class ListenerTest(unittest.TestCase):
         (self.folder / "users").write_bytes("\ufeff# Operators\r\nalice = pa=ss:wörd\r\n".encode())
         stores = {**authority.server("admin").key_settings("PEM"), **authority.trust_settings("PEM")}
         self.start({"muir.admin.listener": f"https://0.0.0.0:{self.port}", "muir.admin.users.file": str(self.folder / "users"),
-                    "muir.admin.principals": "User:CN=prometheus", **{f"listener.name.muir_admin.{key}": value for key, value in stores.items()}})
+                    "muir.admin.principals": "User:CN=prometheus",
+                    **{f"listener.name.muir_admin.{key}": value for key, value in stores.items()}})
 
         def status(path: str, headers: dict[str, str] | None = None, identity: Identity | None = None) -> int:
             context = ssl.create_default_context(cafile=authority.certificate)

@@ -118,10 +118,14 @@ def inject_faults(cluster: Cluster, prometheus: Prometheus, small_disk: pathlib.
     prometheus.expect("NodeDown", "OfflinePartitions", "UnderMinIsrPartitionCount", "UnderReplicatedPartitions")
     cluster.node(2).kill()
     prometheus.expect("AbnormalControllerState")
-    shutil.rmtree(spare)
-    spare.write_text("not a directory")
     cluster.node(3).start()
-    prometheus.expect("UncleanLeaderElection", "OfflineLogDirectoryCount")
+    prometheus.expect("UncleanLeaderElection")
+    spare.rename(spare.with_name("removed"))
+    spare.write_text("not a directory")
+    with contextlib.closing(Client(cluster.node(3).address)) as client:
+        for number in range(3):  # The emptier directory gets a new partition.
+            create(client, f"new-{number}", [3], {})
+    prometheus.expect("OfflineLogDirectoryCount")
 
 
 def run(folder: pathlib.Path, small_disk: pathlib.Path) -> None:
@@ -129,15 +133,16 @@ def run(folder: pathlib.Path, small_disk: pathlib.Path) -> None:
     for node, port in zip(cluster.nodes, ports, strict=True):
         node.settings = {"muir.admin.listener": str(port), "offsets.topic.num.partitions": "1"}
     for node, directory in ((cluster.node(1), small_disk / "logs"), (cluster.node(3), spare)):
-        node.file.write_text(node.file.read_text() + f"log.dirs={node.data},{directory}\ncordoned.log.dirs={directory}\n")
+        node.file.write_text(node.file.read_text() + f"log.dirs={node.data},{directory}\n")
         node.format_for(cluster.cluster_id, ["--ignore-formatted", "--no-initial-controllers"])
+    cluster.node(1).settings["cordoned.log.dirs"] = str(small_disk / "logs")
     with cluster, contextlib.closing(Prometheus(folder, ports)) as prometheus:
         prepare(cluster)
         check_dashboard(prometheus)
         wait_until("no alert fires in a healthy cluster", lambda: not prometheus.firing(), SECONDS_MAX)
         inject_faults(cluster, prometheus, small_disk, spare)
         assert prometheus.fired == set(re.findall(r"alert: (\w+)", (FILES / "alerts.yml").read_text())), prometheus.fired
-        assert get(f"http://127.0.0.1:{ports[2]}/healthz") == (503, "a log directory is offline\n")
+        wait_until("the node says so", lambda: get(f"http://127.0.0.1:{ports[2]}/healthz") == (503, "a log directory is offline\n"))
         wait_until("the ISR has grown", lambda: scrape(ports[0]).total("kafka_server_replicamanager_isrexpands_total") > 0)
 
 

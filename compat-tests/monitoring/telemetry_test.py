@@ -99,7 +99,7 @@ class TelemetryTest(unittest.TestCase):
         for request, error in [({"client_instance_id": uuid.UUID(int=0).bytes}, "INVALID_REQUEST"),
                                ({"compression_type": 9}, "UNSUPPORTED_COMPRESSION_TYPE"),
                                ({"metrics": bytes(BYTES_MAX + 1)}, "TELEMETRY_TOO_LARGE"),
-                               ({"metrics": gzip.compress(bytes(BYTES_MAX + 1)), "compression_type": GZIP}, "TELEMETRY_TOO_LARGE"),
+                               ({"metrics": gzip.compress(bytes(BYTES_MAX + 1)), "compression_type": GZIP}, "INVALID_RECORD"),
                                ({"metrics": b"no gzip", "compression_type": GZIP}, "INVALID_RECORD")]:
             with self.subTest(error=error, fields=list(request)):
                 self.assertEqual(self.push(client, client.must("GetTelemetrySubscriptions"), **request), error)

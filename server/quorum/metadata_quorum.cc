@@ -20,6 +20,7 @@ void update_metrics(const storage::QuorumState& quorum, const Clock& clock) {
   const storage::ElectionState election = quorum.election();
   metrics.state = quorum.is_follower() && !quorum.is_voter() ? "observer" : quorum.state_name();
   metrics.vote = election.voted ? election.voted->id : kNoNode;
+  if (quorum.is_leader()) metrics.vote = *election.leader_id;
   metrics.log_end_epoch = quorum.log().end().epoch;
   if (metrics.state == "candidate" && metrics.election_began == Instant{}) metrics.election_began = clock.now();
   if (!quorum.is_leader() && !quorum.is_follower()) return;

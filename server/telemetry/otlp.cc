@@ -6,7 +6,6 @@
 #include <protozero/pbf_reader.hpp>
 
 #include "wire/record/compression.h"
-#include "wire/record/errc.h"
 
 namespace muir::server {
 namespace {
@@ -84,12 +83,11 @@ std::optional<Points> read_metrics_data(ByteView bytes, std::size_t points_max) 
   return points;
 }
 
-PushedMetrics read_pushed_metrics(wire::CompressionType type, ByteView bytes, std::size_t bytes_max,
-                                  std::size_t points_max) {
+std::optional<Points> read_pushed_metrics(wire::CompressionType type, ByteView bytes, std::size_t bytes_max,
+                                          std::size_t points_max) {
   wire::Decompressor decompressor;
   const auto data = decompressor.read_all(type, bytes, bytes_max);
-  if (!data) return {.is_too_large = data.error() == wire::RecordErrc::decompressed_too_large};
-  return {.points = read_metrics_data(*data, points_max)};
+  return data ? read_metrics_data(*data, points_max) : std::nullopt;
 }
 
 }  // namespace muir::server

@@ -23,13 +23,8 @@ struct ClientDataPoint {
 // beyond `points_max`, and those with very long names or many attributes.  Returns nothing if the bytes are malformed.
 std::optional<std::vector<ClientDataPoint>> read_metrics_data(ByteView bytes, std::size_t points_max);
 
-struct PushedMetrics {
-  bool is_too_large = false;                           // After decompression.
-  std::optional<std::vector<ClientDataPoint>> points;  // Absent if they are too large or malformed.
-};
-
-// Decompresses the bytes of a PushTelemetry request, to at most `bytes_max`, and reads them.
-PushedMetrics read_pushed_metrics(wire::CompressionType type, ByteView bytes, std::size_t bytes_max,
-                                  std::size_t points_max);
+// Decompresses the bytes of a PushTelemetry request, and reads them.  Returns nothing beyond `bytes_max`, too.
+std::optional<std::vector<ClientDataPoint>> read_pushed_metrics(wire::CompressionType type, ByteView bytes,
+                                                                std::size_t bytes_max, std::size_t points_max);
 
 }  // namespace muir::server

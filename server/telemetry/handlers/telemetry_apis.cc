@@ -50,10 +50,10 @@ ErrorCode receive(RequestContext& ctx, const MetadataImage& image, const wire::P
       .is_too_large = request.metrics.size() > bytes_max};
   const ErrorCode refusal = services.telemetry->admit_push(client, push, services.clock.now());
   if (refusal != ErrorCode::NONE || request.metrics.empty()) return refusal;
-  const PushedMetrics pushed = read_pushed_metrics(static_cast<CompressionType>(request.compression_type),
-                                                   request.metrics, bytes_max, ClientTelemetry::kClientSeriesMax);
-  if (!pushed.points) return pushed.is_too_large ? ErrorCode::TELEMETRY_TOO_LARGE : ErrorCode::INVALID_RECORD;
-  services.telemetry->store(client, *pushed.points);
+  const auto points = read_pushed_metrics(static_cast<CompressionType>(request.compression_type), request.metrics,
+                                          bytes_max, ClientTelemetry::kClientSeriesMax);
+  if (!points) return ErrorCode::INVALID_RECORD;
+  services.telemetry->store(client, *points);
   return ErrorCode::NONE;
 }
 
