@@ -118,6 +118,11 @@ muir_library(server/proxy/access DEPENDS wire/base wire/codec wire/schema auth/a
 muir_library(server/proxy DEPENDS wire/base wire/codec wire/schema server/runtime server/config server/transport
              server/metadata server/tenant server/quota server server/request server/login server/net
              server/proxy/access)
+muir_library(server/cli/client DEPENDS wire/base auth/tls server/runtime server/transport server/config)
+muir_library(server/operations DEPENDS wire/base wire/codec wire/schema auth/acl auth/sasl server/config server/transport
+             server/cli/client LINK Boost::json)
+# These wait for the network or run once, and take half as long again to compile with -O2.
+target_compile_options(server_operations PRIVATE $<$<NOT:$<CONFIG:Debug>>:-O1>)
 muir_library(server/admin/http)
 muir_library(server/process DEPENDS wire/base wire/schema storage/disk storage/log auth/acl server/runtime server/transport
              server/share/partitions server/share/dead_letters
@@ -125,7 +130,6 @@ muir_library(server/process DEPENDS wire/base wire/schema storage/disk storage/l
              server/coordinator server/request server/login server/net server/handlers server/encryption
              server/tenant/upkeep server/tenant/handlers server/tenant server/share server/proxy
              server/proxy/access)
-muir_library(server/cli/client DEPENDS wire/base auth/tls server/runtime server/transport server/config)
 muir_library(server/cli/command_line DEPENDS wire/base wire/record PRIVATE_LINK CLI11::CLI11)
 # It runs once, and takes half as long again to compile with -O2.
 set_source_files_properties(server/cli/command_line/command_line.cc PROPERTIES

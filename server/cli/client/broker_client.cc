@@ -42,4 +42,11 @@ ClientResult<BrokerClient> BrokerClient::connect_to_any(const std::string& boots
   return client_error(join(failures, "; "));
 }
 
+ClientResult<ResponseFrame> BrokerClient::exchange(MessagePair messages, std::chrono::milliseconds timeout,
+                                                   std::int16_t version_max) {
+  auto frame = dialer_.wait_for(connection_->exchange(messages, timeout, version_max));
+  if (!frame) return client_error(std::string(messages.request_name()) + ": " + frame.error().message);
+  return std::move(*frame);
+}
+
 }  // namespace muir::server

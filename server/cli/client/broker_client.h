@@ -38,11 +38,15 @@ class BrokerClient {
   template <class Response, class Request>
   ClientResult<Response> call(const Request& request, std::int16_t version_max = Request::kVersions.max) {
     Response response;
-    auto frame = dialer_.wait_for(connection_->exchange(MessagePair(request, response), kTimeout, version_max));
-    if (!frame) return client_error(std::string(Request::kName) + ": " + frame.error().message);
+    auto frame = exchange(MessagePair(request, response), kTimeout, version_max);
+    if (!frame) return frame.error();
     frame_ = std::move(*frame);
     return response;
   }
+
+  // Does the same within `timeout`.  Returns the memory that the views of the response refer to.
+  ClientResult<ResponseFrame> exchange(MessagePair messages, std::chrono::milliseconds timeout,
+                                       std::int16_t version_max);
 
  private:
   static constexpr std::chrono::seconds kTimeout{60};
