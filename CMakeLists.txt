@@ -121,8 +121,6 @@ muir_library(server/proxy DEPENDS wire/base wire/codec wire/schema server/runtim
 muir_library(server/cli/client DEPENDS wire/base auth/tls server/runtime server/transport server/config)
 muir_library(server/operations DEPENDS wire/base wire/codec wire/schema auth/acl auth/sasl server/config server/transport
              server/cli/client LINK Boost::json)
-# These wait for the network or run once, and take half as long again to compile with -O2.
-target_compile_options(server_operations PRIVATE $<$<NOT:$<CONFIG:Debug>>:-O1>)
 muir_library(server/admin/http)
 muir_library(server/process DEPENDS wire/base wire/schema storage/disk storage/log auth/acl server/runtime server/transport
              server/share/partitions server/share/dead_letters
@@ -131,14 +129,17 @@ muir_library(server/process DEPENDS wire/base wire/schema storage/disk storage/l
              server/tenant/upkeep server/tenant/handlers server/tenant server/share server/proxy
              server/proxy/access)
 muir_library(server/cli/command_line DEPENDS wire/base wire/record PRIVATE_LINK CLI11::CLI11)
-# It runs once, and takes half as long again to compile with -O2.
-set_source_files_properties(server/cli/command_line/command_line.cc PROPERTIES
-                            COMPILE_OPTIONS $<$<NOT:$<CONFIG:Debug>>:-O1>)
+muir_library(server/cli/admin DEPENDS wire/base wire/codec auth/sasl server/config server/cli/client server/operations
+             server/cli/command_line)
+# These run once or wait for the network, and take half as long again to compile with -O2.
+foreach(cold server_operations server_cli_command_line server_cli_admin)
+  target_compile_options(${cold} PRIVATE $<$<NOT:$<CONFIG:Debug>>:-O1>)
+endforeach()
 muir_library(server/cli/bench DEPENDS wire/base wire/codec wire/schema wire/record server/transport server/cli/client
              server/cli/command_line LINK Boost::json)
 muir_library(server/cli DEPENDS wire/base wire/codec wire/schema wire/record storage/disk storage/log auth/acl server/config
              server/quorum server/process server/cli/client server/cli/command_line server/cli/bench server/tenant
-             server/encryption)
+             server/encryption server/cli/admin)
 
 add_executable(muir server/cli/main.cc)
 target_link_libraries(muir PRIVATE server_cli)

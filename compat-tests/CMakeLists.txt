@@ -189,6 +189,7 @@ muir_compat_test(old-clients 180 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DI
 muir_compat_test(tls-reload 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/security/reload_test.py)
 muir_compat_test(produce-consume 120 ${BROKER} run --set group.initial.rebalance.delay.ms=0
                  -- ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/cli/produce_consume_test.py)
+muir_compat_test(cli 600 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/cli/commands_test.py)
 muir_compat_test(bench-driver 120 ${BROKER} run -- ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/bench/driver_test.py)
 add_executable(transaction_load bench/transaction_load/committed_records.cc bench/transaction_load/main.cc
                bench/transaction_load/transaction_lane.cc)

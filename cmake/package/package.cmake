@@ -1,12 +1,15 @@
 # What `cmake --install` installs, and the Debian package that `./dev package` makes of it.
 include(GNUInstallDirs)
 set(package_dir ${CMAKE_CURRENT_LIST_DIR})
-set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${package_dir}/muir.1)
 
 install(TARGETS muir RUNTIME COMPONENT program)
 install(FILES README.md LICENSE SECURITY.md DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT documentation)
-execute_process(COMMAND gzip -9nc ${package_dir}/muir.1 OUTPUT_FILE ${CMAKE_BINARY_DIR}/muir.1.gz COMMAND_ERROR_IS_FATAL ANY)
-install(FILES ${CMAKE_BINARY_DIR}/muir.1.gz DESTINATION ${CMAKE_INSTALL_MANDIR}/man1 COMPONENT documentation)
+install(CODE "set(MUIR_PROGRAM \"$<TARGET_FILE:muir>\")
+set(MUIR_EMULATOR \"${CMAKE_CROSSCOMPILING_EMULATOR}\")
+set(MUIR_SCRATCH \"${CMAKE_BINARY_DIR}/help\")
+set(MUIR_MANDIR \"${CMAKE_INSTALL_MANDIR}\")
+set(MUIR_DATADIR \"${CMAKE_INSTALL_DATADIR}\")" COMPONENT documentation)
+install(SCRIPT ${package_dir}/install_help.cmake COMPONENT documentation)
 install(DIRECTORY docs DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT documentation FILES_MATCHING PATTERN "*.md"
         PATTERN adr EXCLUDE)
 install(CODE "set(MUIR_BINDIR \"${CMAKE_INSTALL_BINDIR}\")

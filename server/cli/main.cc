@@ -1,9 +1,11 @@
 #include <fmt/format.h>
 #include <malloc.h>
 
+#include "server/cli/admin/admin_commands.h"
 #include "server/cli/bench/bench_command.h"
 #include "server/cli/check_health.h"
 #include "server/cli/command_line/command_line.h"
+#include "server/cli/command_line/help_commands.h"
 #include "server/cli/consume_command.h"
 #include "server/cli/explain_acl.h"
 #include "server/cli/print_settings.h"
@@ -40,6 +42,25 @@ void add_source_options(const server::Command& command, server::ConfigurationSou
   command.add("--env-config", source.env_config, kEnvConfigHelp);
   command.add("--override", source.overrides, "KEY=VALUE, overrides all other settings; may be repeated")
       .take_one_value();
+}
+
+server::Command add_broker(const server::Command& program, server::BrokerArguments& arguments) {
+  const server::Command broker =
+      program.add_command("broker", "Start a broker; without FILE: on 127.0.0.1:9092, with its data in ./data");
+  add_source_options(broker, arguments.source);
+  broker.add_flag("--format-if-needed", arguments.format_if_needed,
+                  "Format the log directories before the first start, as `muir format --standalone` does");
+  broker.set_example("muir broker server.properties --format-if-needed --override log.retention.hours=24");
+  return broker;
+}
+
+server::Command add_recover(const server::Command& program, server::RecoverQuorumArguments& arguments) {
+  const server::Command recover =
+      program.add_command("recover-quorum", "Make this node the only controller, after most controllers were lost");
+  add_source_options(recover, arguments.source);
+  recover.add_flag("--execute", arguments.execute, "Do it; without this, only say what would be done");
+  recover.set_example("muir recover-quorum server.properties");
+  return recover;
 }
 
 server::Command add_format(const server::Command& program, server::FormatArguments& arguments) {
@@ -95,21 +116,15 @@ int main(int argc, char** argv) {
                                          fmt::format("muir {} (Kafka {})", server::kVersion, server::kKafkaVersion));
   const server::Command program = command_line.program();
 
-  const server::Command broker =
-      program.add_command("broker", "Start a broker; without FILE: on 127.0.0.1:9092, with its data in ./data");
   server::BrokerArguments broker_arguments;
-  add_source_options(broker, broker_arguments.source);
-  broker.add_flag("--format-if-needed", broker_arguments.format_if_needed,
-                  "Format the log directories before the first start, as `muir format --standalone` does");
-  broker.set_example("muir broker server.properties --format-if-needed --override log.retention.hours=24");
-
+  const server::Command broker = add_broker(program, broker_arguments);
   server::ProxyArguments proxy_arguments;
   const server::Command proxy = add_proxy(program, proxy_arguments);
   server::FormatArguments arguments;
   const server::Command format = add_format(program, arguments);
 
   const server::Command config =
-      program.add_command("config", "Print settings from environment variables, or the unsupported settings");
+      program.add_command("config", "Manage configurations, or print settings from environment variables");
   bool list_protected = false;
   server::ConfigurationSource printed;
   const server::Command shown = config.add_group("What to print", 1, 1);
@@ -125,28 +140,28 @@ int main(int argc, char** argv) {
   add_source_options(health, checked);
   health.set_example("muir health server.properties");
 
-  const server::Command recover =
-      program.add_command("recover-quorum", "Make this node the only controller, after most controllers were lost");
   server::RecoverQuorumArguments recover_arguments;
-  add_source_options(recover, recover_arguments.source);
-  recover.add_flag("--execute", recover_arguments.execute, "Do it; without this, only say what would be done");
-  recover.set_example("muir recover-quorum server.properties");
+  const server::Command recover = add_recover(program, recover_arguments);
 
-  const server::Command acl = program.add_command("acl", "Explain access control lists");
+  const server::Command acl = program.add_command("acl", "Manage and explain access control lists");
   acl.require_command();
   server::ExplainArguments explain_arguments;
   const server::Command explain = add_explain(acl, explain_arguments);
+  const server::AdminCommands admin(program, config, shown, acl);
   const server::ProduceCommand produce(program);
   const server::ConsumeCommand consume(program);
   const server::BenchCommand bench(program);
   const server::TenantCommand tenant(program);
   server::ShredCommand shred(tenant.command());
   const server::Command random_uuid = program.add_command("random-uuid", "Print an id for a new cluster");
+  server::HelpCommands help(command_line);
 
   if (const auto exit_code = command_line.parse(argc, argv)) return *exit_code;
   if (broker.was_chosen()) return server::run_broker(broker_arguments);
   if (proxy.was_chosen()) return server::run_proxy(proxy_arguments);
   if (format.was_chosen()) return server::run_format(arguments);
+  if (admin.was_chosen()) return admin.run();
+  if (help.was_chosen()) return help.run();
   if (config.was_chosen()) return list_protected ? server::list_protected_keys() : server::print_settings(printed);
   if (health.was_chosen()) return server::check_health(checked);
   if (recover.was_chosen()) return server::recover_quorum(recover_arguments);

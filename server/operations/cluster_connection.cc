@@ -35,6 +35,8 @@ struct ClusterConnection::State {
       if (known->second.is_open()) return &known->second;
       clients.erase(known);
     }
+    if (settings.on_progress)
+      settings.on_progress(fmt::format("Connecting to {}", address == kAnyBroker ? bootstrap_servers : address));
     auto connected = address == kAnyBroker ? BrokerClient::connect_to_any(bootstrap_servers, dialer)
                                            : BrokerClient::connect(std::string(address), dialer);
     if (!connected) return unreachable(connected.error().message);

@@ -8,12 +8,14 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "server/cli/command_line/command_tree.h"
 #include "wire/base/closest_name.h"
 
 namespace muir::server {
 namespace {
 
 constexpr std::size_t kHelpColumn = 42;  // The column of the options' descriptions.
+constexpr std::string_view kExamplePrefix = "Example: ";
 
 // Returns an error that suggests a similar command, or nullopt if `word` is a command or an option.
 std::optional<std::string> unknown_command_error(const CLI::App& app, std::string_view word) {
@@ -24,6 +26,38 @@ std::optional<std::string> unknown_command_error(const CLI::App& app, std::strin
   const auto closest = closest_name(word, names);
   const std::string suggestion = closest ? fmt::format("Did you mean `muir {}`?  ", *closest) : "";
   return fmt::format("There is no command `{}`.  {}The commands are: {}", word, suggestion, fmt::join(names, ", "));
+}
+
+OptionDescription describe(const CLI::Option& option) {
+  OptionDescription described{.help = option.get_description(),
+                              .default_value = option.get_default_str(),
+                              .is_required = option.get_required(),
+                              .is_list = option.get_items_expected_max() > 1};
+  for (const std::string& name : option.get_snames()) described.names.push_back("-" + name);
+  for (const std::string& name : option.get_lnames()) described.names.push_back("--" + name);
+  const std::string type = option.get_type_name();
+  if (option.get_items_expected_max() > 0) described.value_name = described.is_argument() ? option.get_name() : type;
+  if (type.starts_with('{')) described.choices = CLI::detail::split(type.substr(1, type.size() - 2), ',');
+  return described;
+}
+
+// Adds the options and commands of `app` to `tree`.  A group of options is a command without a name.
+void describe(const CLI::App& app, CommandTree& tree) {
+  for (const CLI::Option* option : app.get_options())
+    if (option != app.get_help_ptr()) tree.options.push_back(describe(*option));
+  for (const CLI::App* command : app.get_subcommands({})) {
+    const std::string& name = command->get_name();
+    if (name.empty()) {
+      describe(*command, tree);
+      continue;
+    }
+    const std::string footer = command->get_footer();
+    CommandTree& added =
+        tree.commands.emplace_back(CommandTree{name, tree.path + " " + name, command->get_description()});
+    if (footer.starts_with(kExamplePrefix)) added.example = footer.substr(kExamplePrefix.size());
+    describe(*command, added);
+  }
+  if (app.get_parent() == nullptr || !app.get_name().empty()) tree.options.push_back(describe(*app.get_help_ptr()));
 }
 
 }  // namespace
@@ -38,6 +72,12 @@ CommandLine::CommandLine(const std::string& description, const std::string& vers
 CommandLine::~CommandLine() = default;
 
 Command CommandLine::program() const { return Command(*app_); }
+
+CommandTree CommandLine::tree() const {
+  CommandTree tree{"muir", "muir", app_->get_description()};
+  describe(*app_, tree);
+  return tree;
+}
 
 std::optional<int> CommandLine::parse(int argc, char** argv) const {
   if (const auto error = argc > 1 ? unknown_command_error(*app_, argv[1]) : std::nullopt) {
@@ -72,6 +112,11 @@ Option& Option::take_one_value() {
   return *this;
 }
 
+Option& Option::not_empty() {
+  option_.check([](const std::string& value) -> std::string { return value.empty() ? "must not be empty" : ""; });
+  return *this;
+}
+
 Command Command::add_command(const std::string& name, const std::string& description) const {
   return Command(*app_->add_subcommand(name, description));
 }
@@ -81,6 +126,8 @@ Command Command::add_group(const std::string& name, std::size_t min, std::size_t
 }
 
 void Command::require_command() const { app_->require_subcommand(1); }
+
+void Command::exclude(const Command& command) const { app_->excludes(command.app_); }
 
 template <class Value>
 Option Command::add(const std::string& names, Value& value, const std::string& help) const {
@@ -120,7 +167,7 @@ Option Command::add_choice(const std::string& names, std::function<void(std::int
   return Option(*option->type_name(shown));
 }
 
-void Command::set_example(const std::string& example) const { app_->footer("Example: " + example); }
+void Command::set_example(const std::string& example) const { app_->footer(std::string(kExamplePrefix) + example); }
 
 bool Command::was_chosen() const { return app_->parsed(); }
 

@@ -15,6 +15,8 @@ class Option;
 
 namespace muir::server {
 
+struct CommandTree;
+
 // An option of a command.
 class Option {
  public:
@@ -24,6 +26,7 @@ class Option {
   Option& show_default();    // In the help: the value that the variable has now.
   Option& take_last();       // Given several times, the last one counts.
   Option& take_one_value();  // Each time that it is given.  Otherwise a list takes all words that follow.
+  Option& not_empty();       // Refuses "", which a script gives when a variable is not set.
 
  private:
   CLI::Option& option_;
@@ -36,9 +39,11 @@ class Command {
   explicit Command(CLI::App& app) : app_(&app) {}
 
   Command add_command(const std::string& name, const std::string& description) const;
-  // Adds a group.  At least `min` and at most `max` of its options must be given.
+  // Adds a group.  At least `min` and at most `max` of its options must be given; a `max` of 0 is no limit.
   Command add_group(const std::string& name, std::size_t min, std::size_t max) const;
   void require_command() const;
+  // For a group: with `command`, its options are neither required nor allowed.
+  void exclude(const Command& command) const;
 
   // Adds an option that sets `value`, or adds to it if that is a list.  `names`: "-t,--topic"; without a hyphen it is
   // an argument.  Defined for strings, numbers, std::optional of both, and lists of strings.
@@ -76,6 +81,8 @@ class CommandLine {
 
   // Returns the program, to which the commands are added.
   Command program() const;
+
+  CommandTree tree() const;
 
   // Sets the variables of the options.  Returns the exit code if the program has to end: after an error, which is
   // printed, or when only help was wanted.
