@@ -180,7 +180,7 @@ class Scenario(Session):
 
     def users(self) -> None:
         self.does("user set alice", "SCRAM-SHA-256,SCRAM-SHA-512", text="first secret\n")
-        (self.broker.directory / "password").write_bytes(b"second\r\n")
+        (self.broker.directory / "password").write_bytes(b"\xef\xbb\xbfsecond\r\n")
         self.does(f"user set alice --mechanism scram-sha-512 --iterations 8192 --password-file {self.broker.directory}/password", "512")
         credentials = [{"mechanism": "SCRAM-SHA-256", "iterations": 4096}, {"mechanism": "SCRAM-SHA-512", "iterations": 8192}]
         self.shows("user list", {"users": [{"name": "alice", "credentials": credentials}]}, "SCRAM-SHA-512 (8192 iterations)")
@@ -194,6 +194,7 @@ class Scenario(Session):
         alice.fails(f"group describe classic {login}", "GROUP_AUTHORIZATION_FAILED")
         alice.fails(f"topic list {self.log_in('SCRAM-SHA-512', 'first secret')}", "invalid credentials", UNREACHABLE)
         self.fails("user set bob", "must not be empty", INVALID_ARGUMENT)
+        self.does("user set bob", "longer than 4096 bytes", text="x" * 4097, code=INVALID_ARGUMENT)
         self.does("user delete alice --mechanism SCRAM-SHA-256", "for SCRAM-SHA-256.")
         self.does("user delete alice", "for SCRAM-SHA-512.")
         self.fails("user delete alice", "RESOURCE_NOT_FOUND")

@@ -84,7 +84,7 @@ OperationResult<const Result*> only_result(const std::vector<Result>& results, c
 // the change itself has succeeded.
 json::array await_leaders(ClusterConnection& cluster, const std::string& name, std::int32_t first, std::int32_t count) {
   const auto ready = cluster.retry("the leaders of topic " + name, [&]() -> OperationResult<> {
-    const OperationError not_ready =
+    OperationError not_ready =
         refused(ErrorCode::LEADER_NOT_AVAILABLE, "", fmt::format("Not all partitions of {} have a leader yet.", name));
     const auto layout = read_layout(cluster, std::vector{name});
     if (!layout) return layout.error();

@@ -66,7 +66,7 @@ OperationResult<> add_topic(const std::string& text, OffsetReset& reset) {
   const auto [topic, is_new] = reset.topics.try_emplace(text.substr(0, colon));
   if (!is_new) return invalid_argument(fmt::format("The topic {} is given twice.", topic->first));
   if (colon == std::string::npos) return {};
-  const auto malformed = invalid_argument(fmt::format("--topic needs NAME or NAME:PARTITION,..., not '{}'.", text));
+  auto malformed = invalid_argument(fmt::format("--topic needs NAME or NAME:PARTITION,..., not '{}'.", text));
   for (const std::string& word : split_list(text.substr(colon + 1))) {
     const auto partition = parse_number<std::int32_t>(word);
     if (!partition) return malformed;

@@ -3,7 +3,6 @@
 #include <chrono>
 #include <cstdio>
 #include <cstdlib>
-#include <iostream>
 
 #include <fmt/format.h>
 #include <termios.h>
@@ -16,6 +15,8 @@ namespace muir::server {
 namespace {
 
 constexpr std::chrono::milliseconds kProgressInterval{500};
+constexpr std::size_t kPasswordBytesMax = 4096;
+constexpr std::string_view kByteOrderMark = "\xEF\xBB\xBF";
 
 bool is_control(char32_t c) {
   return c < 0x20 || (c >= 0x7F && c <= 0x9F) || c == 0x61C || c == 0x200E || c == 0x200F ||
@@ -29,16 +30,25 @@ std::string_view environment(const char* name) {
 
 bool takes_escape_sequences(int fd) { return ::isatty(fd) == 1 && environment("TERM") != "dumb"; }
 
-std::string first_line(std::string_view text) {
+operations::OperationResult<std::string> password_in(std::string_view text) {
+  if (is_utf_16(text)) return operations::invalid_argument("The password is in UTF-16. Save it as UTF-8.");
   text = text.substr(0, text.find('\n'));
+  if (text.size() > kPasswordBytesMax)
+    return operations::invalid_argument(fmt::format("The password is longer than {} bytes.", kPasswordBytesMax));
+  if (text.starts_with(kByteOrderMark)) text.remove_prefix(kByteOrderMark.size());
   if (text.ends_with('\r')) text.remove_suffix(1);
   return std::string(text);
 }
 
+// Stops after the first byte that is too much for a password.
 std::string read_line() {
   std::string line;
-  std::getline(std::cin, line);
-  return first_line(line);
+  while (line.size() <= kPasswordBytesMax) {
+    const int c = std::getchar();
+    if (c == EOF || c == '\n') break;
+    line += static_cast<char>(c);
+  }
+  return line;
 }
 
 operations::OperationResult<std::string> ask_for_password(const termios& settings) {
@@ -47,12 +57,12 @@ operations::OperationResult<std::string> ask_for_password(const termios& setting
   if (::tcsetattr(STDIN_FILENO, TCSAFLUSH, &hidden) != 0)
     return operations::invalid_argument("Failed to hide the input of the terminal. Use --password-file.");
   std::fputs("Password: ", stderr);
-  std::string password = read_line();
+  const std::string password = read_line();
   std::fputs("Password again: ", stderr);
   const std::string repeated = read_line();
   ::tcsetattr(STDIN_FILENO, TCSANOW, &settings);
   if (password != repeated) return operations::invalid_argument("The two passwords differ.");
-  return password;
+  return password_in(password);
 }
 
 }  // namespace
@@ -81,12 +91,11 @@ operations::OperationResult<std::string> read_password(const std::string& file) 
   if (!file.empty()) {
     const FileText text = read_named_file(file);
     if (!text) return operations::invalid_argument(text.error().message);
-    if (is_utf_16(*text)) return operations::invalid_argument(file + " is in UTF-16. Save it as UTF-8.");
-    return first_line(*text);
+    return password_in(*text);
   }
   termios settings{};
   if (::tcgetattr(STDIN_FILENO, &settings) == 0) return ask_for_password(settings);
-  return read_line();
+  return password_in(read_line());
 }
 
 ProgressLine::~ProgressLine() {

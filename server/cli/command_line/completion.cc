@@ -154,6 +154,7 @@ std::string bash_completion(const CommandTree& program) {
     Words words;
     Words options;
     Words with_any_value;
+    words.reserve(command->commands.size());
     for (const CommandTree& verb : command->commands) words.push_back(verb.name);
     for (const OptionDescription& option : command->options) {
       if (option.is_argument()) words.insert(words.end(), option.choices.begin(), option.choices.end());
