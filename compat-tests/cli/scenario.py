@@ -163,13 +163,14 @@ class Scenario(Session):
         self.shows("acl list", {"acls": [{"principal": "User:bob"}, read, write]}, "User:bob 10.0.0.1")
         self.shows("acl list --resource topic:orders", {"acls": []})
         self.shows("acl list --resource topic:orders --pattern-type match", {"acls": [read, write]})
-        self.does("acl explain --principal User:alice --operation Read --resource topic:orders", "ord")
         self.fails("acl remove --principal User:alice", "2 in all. Add --yes", INVALID_ARGUMENT)
         self.fails("acl remove --resource topic: --yes", "TYPE:NAME", INVALID_ARGUMENT)
         self.fails("acl add --principal alice --operation Read --resource topic:t", "User:alice", INVALID_ARGUMENT)
         self.fails("acl add --principal User:a --operation Fly --resource topic:t", "one of ALL, READ", INVALID_ARGUMENT)
         self.does("acl remove --principal User:alice --operation write --yes", "Removed these ACLs")
         self.shows("acl list --principal User:alice", {"acls": [read]})
+        # With several ACLs, this command keeps their order in the response, which is random in Kafka.
+        self.does("acl explain --principal User:alice --operation Read --resource topic:orders", "ALLOWED: User:alice may READ")
 
     def log_in(self, mechanism: str, password: str) -> str:
         """Returns the option with which a command logs in as alice."""
