@@ -119,6 +119,9 @@ muir_library(server/proxy/access DEPENDS wire/base wire/codec wire/schema auth/a
 muir_library(server/proxy DEPENDS wire/base wire/codec wire/schema server/runtime server/config server/transport
              server/metadata server/tenant server/quota server server/request server/login server/net
              server/proxy/access)
+muir_library(server/cli/client DEPENDS wire/base auth/tls server/runtime server/transport server/config)
+muir_library(server/operations DEPENDS wire/base wire/codec wire/schema auth/acl auth/sasl server/config server/transport
+             server/cli/client LINK Boost::json)
 muir_library(server/telemetry DEPENDS wire/base wire/codec wire/record server/metrics server/config PRIVATE_LINK RE2)
 muir_library(server/telemetry/handlers DEPENDS wire/schema server/metadata server/request server/telemetry)
 muir_library(server/admin/http DEPENDS wire/base wire/codec auth/tls server/runtime server/config PRIVATE_LINK Boost::url)
@@ -134,16 +137,18 @@ muir_library(server/process DEPENDS server/metrics server/admin/http server/admi
              server/coordinator server/request server/login server/net server/handlers server/encryption
              server/tenant/upkeep server/tenant/handlers server/tenant server/share server/proxy
              server/proxy/access)
-muir_library(server/cli/client DEPENDS wire/base auth/tls server/runtime server/transport server/config)
 muir_library(server/cli/command_line DEPENDS wire/base wire/record PRIVATE_LINK CLI11::CLI11)
-# It runs once, and takes half as long again to compile with -O2.
-set_source_files_properties(server/cli/command_line/command_line.cc PROPERTIES
-                            COMPILE_OPTIONS $<$<NOT:$<CONFIG:Debug>>:-O1>)
+muir_library(server/cli/admin DEPENDS wire/base wire/codec auth/sasl server/config server/cli/client server/operations
+             server/cli/command_line)
+# These run once or wait for the network, and take half as long again to compile with -O2.
+foreach(cold server_operations server_cli_command_line server_cli_admin)
+  target_compile_options(${cold} PRIVATE $<$<NOT:$<CONFIG:Debug>>:-O1>)
+endforeach()
 muir_library(server/cli/bench DEPENDS wire/base wire/codec wire/schema wire/record server/transport server/cli/client
              server/cli/command_line LINK Boost::json)
 muir_library(server/cli DEPENDS wire/base wire/codec wire/schema wire/record storage/disk storage/log auth/acl server/config
              server/quorum server/process server/cli/client server/cli/command_line server/cli/bench server/tenant
-             server/encryption)
+             server/encryption server/cli/admin)
 
 add_executable(muir server/cli/main.cc)
 target_link_libraries(muir PRIVATE server_cli)

@@ -120,12 +120,17 @@ def inject_faults(cluster: Cluster, prometheus: Prometheus, small_disk: pathlib.
     prometheus.expect("AbnormalControllerState")
     cluster.node(3).start()
     prometheus.expect("UncleanLeaderElection")
-    spare.rename(spare.with_name("removed"))
-    spare.write_text("not a directory")
     with contextlib.closing(Client(cluster.node(3).address)) as client:
-        for number in range(3):  # The emptier directory gets a new partition.
-            create(client, f"new-{number}", [3], {})
-    prometheus.expect("OfflineLogDirectoryCount")
+        client.must("CreateTopics", timeout_ms=60000, topics=[{
+            "name": "rolling", "num_partitions": -1, "replication_factor": -1, "configs": [{"name": "segment.ms", "value": "1"}],
+            "assignments": [{"partition_index": index, "broker_ids": [3]} for index in range(6)]}])
+        wait_until("the spare directory has a partition", lambda: any(spare.glob("rolling-*")))
+        index = int(next(spare.glob("rolling-*")).name.removeprefix("rolling-"))
+        wait_until("it takes records", lambda: produce(client.connection, "rolling", index, workload.batch(b"x")).error == 0)
+        spare.rename(spare.with_name("removed"))
+        spare.write_text("not a directory")
+        wait_until("a new segment fails", lambda: produce(client.connection, "rolling", index, workload.batch(b"x")).error != 0)
+    prometheus.expect("OfflineLogDirectoryCount", "OfflineReplicas")
 
 
 def run(folder: pathlib.Path, small_disk: pathlib.Path) -> None:

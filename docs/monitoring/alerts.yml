@@ -56,6 +56,13 @@ groups:
         annotations:
           summary: A log directory of {{ $labels.instance }} has failed.
           description: Replace the disk, and restart the broker.
+      - alert: OfflineReplicas
+        expr: kafka_server_replicamanager_offlinereplicacount > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: The broker {{ $labels.instance }} cannot use {{ $value }} of its replicas.
+          description: Its log has the reason, in lines with "Took partition offline" or "Took log directory offline".
       - alert: LogDirectoryAlmostFull
         expr: muir_log_dir_usable_bytes / muir_log_dir_size_bytes < 0.1
         for: 5m

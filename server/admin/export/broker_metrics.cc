@@ -114,7 +114,8 @@ void write_replicas(const Scrape& scrape) {
       "Partitions led here with a transaction that is 5 minutes past transaction.max.timeout.ms.",
       [](const auto& one) { return one.is_leader && one.has_late_transaction; });
   sum("produceridcount", "Producer ids that the replicas remember.", &PartitionSample::producers);
-  scrape.out.gauge(name("offlinereplicacount"), "Replicas in failed log directories.", broker.offline_replicas);
+  scrape.out.gauge(name("offlinereplicacount"), "Replicas whose log or log directory has failed.",
+                   broker.offline_replicas);
   scrape.counter(name("isrexpands_total"), "Followers that this broker has added to an ISR.", Event::isr_expands);
   scrape.counter(name("isrshrinks_total"), "Times that this broker has shrunk an ISR.", Event::isr_shrinks);
   scrape.counter(name("failedisrupdates_total"), "Changes of an ISR that the controller has refused.",

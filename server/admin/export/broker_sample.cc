@@ -1,8 +1,8 @@
 #include "server/admin/export/broker_sample.h"
 
 #include <algorithm>
-#include <iterator>
 #include <set>
+#include <unordered_set>
 
 #include "server/coordinator/consumer/consumer_groups.h"
 #include "server/coordinator/group_coordinator.h"
@@ -81,17 +81,27 @@ Task<void> add_min_isr(const Services& services, const MetadataImage& image, std
   }
 }
 
-std::size_t count_offline_replicas(const MetadataImage& image, NodeId self) {
-  const BrokerRegistration* const broker = image.cluster.broker(self);
-  if (broker == nullptr) return 0;
-  std::size_t count = 0;
+// Returns the partitions that the metadata assigns to this broker, and that it has not open.
+std::vector<PartitionKey> find_missing(const MetadataImage& image, NodeId self, const BrokerSample& sample) {
+  std::unordered_set<PartitionKey> hosted;
+  for (const PartitionSample& partition : sample.partitions) hosted.insert({partition.topic_id, partition.partition});
+  std::vector<PartitionKey> missing;
   for (const auto& [topic_id, topic] : image.topics.by_id()) {
     for (const auto& [index, partition] : topic->partitions) {
-      if (std::ranges::count(partition->replicas, self) > 0 && !broker->has_online_dir(partition->directory_of(self)))
-        ++count;
+      if (std::ranges::count(partition->replicas, self) > 0 && !hosted.contains({topic_id, index}))
+        missing.push_back({topic_id, index});
     }
   }
-  return count;
+  return missing;
+}
+
+// The others are just being created or deleted.
+Task<void> count_offline(HostedReplicas& replicas, const std::vector<PartitionKey>& missing, std::size_t& count) {
+  for (const PartitionKey& key : missing) {
+    if (&replicas.home_of(key) != Shard::current()) continue;
+    if (replicas.at_home_of(key).get(key).error() == ReplicaErrc::kafka_storage_error) ++count;
+  }
+  co_return;
 }
 
 std::size_t members_of(const GroupMachine& machine, const std::string& group_id) {
@@ -164,8 +174,10 @@ Task<BrokerSample> sample_broker(const MetricSources& sources, MetadataImagePtr 
     co_await call(*services.shards[shard], at_home);
   }
   co_await add_min_isr(services, *image, sample.partitions);
-  if (services.broker().logs.has_offline_dirs())
-    sample.offline_replicas = count_offline_replicas(*image, services.config.node_id);
+  const auto find = [&] { return find_missing(*image, services.config.node_id, sample); };
+  const std::vector<PartitionKey> missing = co_await services.request_pool.run(find);
+  const auto count = [&] { return count_offline(services.broker().replicas, missing, sample.offline_replicas); };
+  for (Shard* const shard : services.shards) co_await call(*shard, count);
   const auto usage = services.broker().shares.partitions->sessions().usage();
   sample.share_sessions = usage.sessions;
   sample.share_session_partitions = usage.partitions;
@@ -178,12 +190,8 @@ Task<void> sample_groups(const MetricSources& sources, MetadataImagePtr image, B
     add_groups(machine, sample.groups);
   };
   co_await services.broker().groups.for_each(add);
-  std::map<NodeId, std::set<TopicAndPartition>> unknown;
-  const auto find = [&] {
-    unknown = find_unknown_ends(*image, sample);
-    return true;
-  };
-  co_await services.request_pool.run(find);
+  const auto find = [&] { return find_unknown_ends(*image, sample); };
+  const auto unknown = co_await services.request_pool.run(find);
 
   const NodeDialer::Settings settings{"muir-metrics", kLeaderPatience, kLeaderPatience};
   NodeClients leaders(NodeDialer(*Shard::current(), &services.pool, sources.broker_security, settings));
