@@ -180,7 +180,7 @@ muir_compat_test(container-variables 120 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_S
 muir_compat_test(container-settings 120 ${CMAKE_COMMAND} -E env LC_ALL=C.UTF-8 ${JAVA} muir.compat.ContainerEnvironments $<TARGET_FILE:muir>)
 muir_compat_test(client-settings 120 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/input/client_settings_test.py)
 muir_compat_test(attacks 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/attacks/attacks.py)
-set_tests_properties(compat/attacks PROPERTIES RUN_SERIAL ON SKIP_RETURN_CODE 77)
+set_tests_properties(compat/attacks PROPERTIES RUN_SERIAL ON LABELS "compat;undisturbed" SKIP_RETURN_CODE 77)
 muir_compat_test(cves 180 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/security/cves_test.py)
 muir_compat_test(tls 600 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/security/tls_test.py)
 muir_compat_test(client-certificates 180 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/security/client_certificates_test.py)
@@ -223,7 +223,7 @@ muir_compat_test(differential 400 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_D
                  $<TARGET_FILE:trace_player>)
 
 muir_compat_test(quotas 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/quota/quota_test.py)
-set_tests_properties(compat/quotas PROPERTIES RUN_SERIAL ON)
+set_tests_properties(compat/quotas PROPERTIES RUN_SERIAL ON LABELS "compat;undisturbed")
 
 # Every check of every API, allowed, denied and neither, to both.
 muir_compat_test(acl 600 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/acl/acl_test.py $<TARGET_FILE:trace_player>)

@@ -26,7 +26,7 @@ std::string render() {
       "# Coverage\n\n"
       "Every API of Apache Kafka and what of it Muir serves; what is not served is not advertised either.\n"
       "Written from the handlers (`server/handlers`) by `MUIR_WRITE_DOCS=1 build/asan/server_handlers_test`;\n"
-      "a test holds the two together.\n\n"
+      "a test holds the two together. With `muir.client.telemetry.enable`, brokers also serve the keys 71 and 72.\n\n"
       "| Key | API | Kafka's versions | Served | Listener |\n|--|--|--|--|--|\n";
   int served = 0;
   int all = 0;
