@@ -132,7 +132,10 @@ set_source_files_properties(server/cli/command_line/command_line.cc PROPERTIES
                             COMPILE_OPTIONS $<$<NOT:$<CONFIG:Debug>>:-O1>)
 muir_library(server/cli/bench DEPENDS wire/base wire/codec wire/schema wire/record server/transport server/cli/client
              server/cli/command_line LINK Boost::json)
-muir_library(server/cli DEPENDS wire/base wire/codec wire/schema wire/record storage/disk storage/log auth/acl server/config
+muir_library(server/cli/offline DEPENDS wire/base wire/codec wire/schema wire/record storage/log server/config
+             server/quorum server/process server/cli/command_line)
+target_compile_options(server_cli_offline PRIVATE $<$<NOT:$<CONFIG:Debug>>:-O1>)
+muir_library(server/cli DEPENDS server/cli/offline wire/base wire/codec wire/schema wire/record storage/disk storage/log auth/acl server/config
              server/quorum server/process server/cli/client server/cli/command_line server/cli/bench server/tenant
              server/encryption)
 

@@ -245,6 +245,7 @@ muir_compat_test(oauth-keys 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR
 
 add_subdirectory(encryption)
 add_subdirectory(hazard)
+add_subdirectory(operator_tools)
 add_subdirectory(tenant)
 add_subdirectory(proxy)
 add_subdirectory(proxy_acl)

@@ -4,6 +4,10 @@ set(package_dir ${CMAKE_CURRENT_LIST_DIR})
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${package_dir}/muir.1)
 
 install(TARGETS muir RUNTIME COMPONENT program)
+# Not in PATH: the scripts of Apache Kafka may be installed, too.
+file(GLOB kafka_scripts CONFIGURE_DEPENDS ${package_dir}/kafka-scripts/kafka-*.sh)
+install(PROGRAMS ${kafka_scripts} DESTINATION lib/muir/bin COMPONENT program)
+install(FILES ${package_dir}/kafka-scripts/muir-program.sh DESTINATION lib/muir/bin COMPONENT program)
 install(FILES README.md LICENSE SECURITY.md DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT documentation)
 execute_process(COMMAND gzip -9nc ${package_dir}/muir.1 OUTPUT_FILE ${CMAKE_BINARY_DIR}/muir.1.gz COMMAND_ERROR_IS_FATAL ANY)
 install(FILES ${CMAKE_BINARY_DIR}/muir.1.gz DESTINATION ${CMAKE_INSTALL_MANDIR}/man1 COMPONENT documentation)

@@ -6,6 +6,7 @@
 #include "server/cli/command_line/command_line.h"
 #include "server/cli/consume_command.h"
 #include "server/cli/explain_acl.h"
+#include "server/cli/offline/offline_commands.h"
 #include "server/cli/print_settings.h"
 #include "server/cli/produce_command.h"
 #include "server/cli/recover_quorum.h"
@@ -139,6 +140,8 @@ int main(int argc, char** argv) {
   const server::ProduceCommand produce(program);
   const server::ConsumeCommand consume(program);
   const server::BenchCommand bench(program);
+  server::LogDumpCommand log_dump(program);
+  server::StorageCommand storage(program);
   const server::TenantCommand tenant(program);
   server::ShredCommand shred(tenant.command());
   const server::Command random_uuid = program.add_command("random-uuid", "Print an id for a new cluster");
@@ -154,6 +157,8 @@ int main(int argc, char** argv) {
   if (produce.was_chosen()) return produce.run();
   if (consume.was_chosen()) return consume.run();
   if (bench.was_chosen()) return bench.run();
+  if (log_dump.was_chosen()) return log_dump.run();
+  if (storage.was_chosen()) return storage.run();
   if (shred.was_chosen()) return shred.run();
   if (tenant.was_chosen()) return tenant.run();
   if (random_uuid.was_chosen()) fmt::print("{}\n", muir::Uuid::random().to_string());

@@ -40,12 +40,14 @@ Result<std::span<const RecordView>> LegacyRecordReader::read(const LegacyBatchVi
   const auto own = record_of(message);
   if (!own) return own.error();
   if (message.compression() == CompressionType::none) {
+    messages_ = message.bytes();
     records_.push_back(*own);
     return std::span<const RecordView>(records_);
   }
   if (!own->value) return RecordErrc::bad_record;
   const auto messages = unfold(message, *own->value, bytes_max);
   if (!messages) return messages.error();
+  messages_ = *messages;
   const auto read = read_inner(message, *messages);
   if (!read) return read.error();
   return std::span<const RecordView>(records_);

@@ -20,6 +20,9 @@ class LegacyRecordReader {
   // -1 in format 0.  Fails with bad_record where Kafka would not read on, unknown_compression, or as Decompressor.
   Result<std::span<const RecordView>> read(const LegacyBatchView& message, std::size_t bytes_max);
 
+  // Returns the uncompressed messages of the last successful read(): one for each record, of its `size_bytes`.
+  ByteView messages() const { return messages_; }
+
  private:
   Result<void> read_inner(const LegacyBatchView& wrapper, ByteView messages);
   Result<void> make_offsets_absolute(Offset wrapper_offset);
@@ -29,6 +32,7 @@ class LegacyRecordReader {
   Decompressor decompressor_;
   std::unique_ptr<DecompressionStream> old_lz4_;
   OwnedBytes old_lz4_bytes_;
+  ByteView messages_;
   std::vector<RecordView> records_;
 };
 

@@ -1,0 +1,13 @@
+#!/bin/bash
+# Runs `muir log dump` in place of Apache Kafka's script of this name.
+set -euo pipefail
+scripts=$(dirname "$(readlink -f "$0")")
+source "$scripts/muir-program.sh"
+
+for argument; do
+  case $argument in
+    --remote-log-metadata-decoder) refuse "$argument is not supported: Muir has no tiered storage" ;;
+    --version) exec "$muir" --version ;;
+  esac
+done
+"$muir" log dump "$@" || exit 1

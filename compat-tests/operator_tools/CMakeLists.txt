@@ -1,0 +1,6 @@
+# The tools for operators: those that read files, the balancer, the doctor, and the files for containers.
+
+set(HERE ${CMAKE_CURRENT_SOURCE_DIR})
+muir_compat_test(tools/offline 400 ${Python3_EXECUTABLE} ${HERE}/offline_test.py)
+muir_compat_test(tools/server-scripts 300 ${Python3_EXECUTABLE} ${HERE}/server_scripts_test.py)
+set_tests_properties(compat/tools/server-scripts PROPERTIES SKIP_RETURN_CODE 77)
