@@ -123,9 +123,14 @@ muir_library(server/operations DEPENDS wire/base wire/codec wire/schema auth/acl
              server/cli/client LINK Boost::json)
 # These wait for the network or run once, and take half as long again to compile with -O2.
 target_compile_options(server_operations PRIVATE $<$<NOT:$<CONFIG:Debug>>:-O1>)
+muir_library(server/balancer DEPENDS wire/base wire/codec wire/schema server/runtime server/config server/cli/client
+             server/operations)
+target_compile_options(server_balancer PRIVATE $<$<NOT:$<CONFIG:Debug>>:-O1>)
+muir_library(server/doctor DEPENDS server/config server/operations server/balancer)
+target_compile_options(server_doctor PRIVATE $<$<NOT:$<CONFIG:Debug>>:-O1>)
 muir_library(server/admin/http)
 muir_library(server/process DEPENDS wire/base wire/schema storage/disk storage/log auth/acl server/runtime server/transport
-             server/share/partitions server/share/dead_letters
+             server/share/partitions server/share/dead_letters server/balancer
              server/config server/metadata server/audit server/quota server/quorum server/controller server/replica server/fetching
              server/coordinator server/request server/login server/net server/handlers server/encryption
              server/tenant/upkeep server/tenant/handlers server/tenant server/share server/proxy

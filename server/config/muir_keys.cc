@@ -12,6 +12,22 @@ using enum Fate;
 constexpr ConfigKey kMuirKeys[] = {
     {"muir.authentication.timeout.ms", INT, "10000", at_least(0), MEDIUM, read_only, honoured,
      "How long a new connection may take for the TLS handshake and the login together. 0 sets no limit."},
+    {"muir.balancer.batch.size", INT, "10", between(1, 200), LOW, read_only, honoured,
+     "How many partitions the balancer copies at the same time."},
+    {"muir.balancer.disk.max.percent", INT, "85", between(1, 100), LOW, read_only, honoured,
+     "The balancer fills no disk beyond this percentage, and moves replicas away from a fuller one."},
+    {"muir.balancer.enable", BOOLEAN, "false", any_value(), MEDIUM, read_only, honoured,
+     "Whether replicas and leaders are moved until the brokers have equal shares. Of the running brokers with this "
+     "setting, the one with the lowest id does it."},
+    {"muir.balancer.interval.ms", INT, "300000", at_least(100), LOW, read_only, honoured,
+     "How long the balancer waits before it looks at the cluster, after the start and after each plan."},
+    {"muir.balancer.throttle.bytes.per.second", LONG, "52428800", at_least(1024), MEDIUM, read_only, honoured,
+     "How fast each broker sends and receives the replicas that the balancer moves. It must be higher than the rate "
+     "at which producers write to these partitions."},
+    {"muir.balancer.tolerance.min.bytes", LONG, "67108864", at_least(0), LOW, read_only, honoured,
+     "A broker whose bytes differ from its share by less than this is balanced, whatever the percentage."},
+    {"muir.balancer.tolerance.percent", INT, "10", between(1, 100), LOW, read_only, honoured,
+     "How far the bytes and the leaders of a broker may differ from the mean before the balancer moves anything."},
     {"muir.decoded.request.max.bytes", LONG, kNull, at_least(65536), MEDIUM, read_only, honoured,
      "How much memory the arrays of one request may use after decoding. Without a value it is a sixteenth of the "
      "memory that the process may have."},

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "server/balancer/automatic_balancer.h"
 #include "server/config/delegation_token_config.h"
 #include "server/process/broker_tenants.h"
 #include "server/process/version.h"
@@ -55,6 +56,20 @@ ConfigResult<> Node::start() {
            field("took_ms", took.count()));
   // The listeners start last, so that the log reports the start before the first client is served.
   SharedServer::run_on(*shared_.shards.front(), [this] { return start_listeners(Kind::broker); });
+  return broker_ ? start_balancer() : ConfigResult<>();
+}
+
+ConfigResult<> Node::start_balancer() {
+  const BrokerConfig& config = *shared_.config;
+  for (const Endpoint& own : listeners_.advertised(config.advertised_broker_listeners)) {
+    if (own.listener_name != config.inter_broker_listener_name) continue;
+    try {
+      balancer_ = balancer::AutomaticBalancer::start(config, NodeAddress{own.host, own.port}.to_string(),
+                                                     shared_.broker_security);
+    } catch (const std::system_error& error) {
+      return invalid_config(fmt::format("Cannot start the thread of the balancer: {}", error.what()));
+    }
+  }
   return {};
 }
 
@@ -218,6 +233,7 @@ Task<void> Node::stop_controller_listeners() { co_await listeners_.stop(Kind::co
 void Node::stop() {
   if (!has_started_) return;
   log_info("Shutting down");
+  balancer_.reset();
   Shard& first = *shared_.shards.front();
   SharedServer::run_on(first, [this] { return stop_roles(); });
   SharedServer::run_on(shared_.controller_shard, [this] { return stop_quorum(); });

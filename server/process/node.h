@@ -22,6 +22,9 @@
 namespace muir::server {
 
 class BrokerTenants;
+namespace balancer {
+class AutomaticBalancer;
+}
 
 // One node of a cluster, from its configuration to a clean stop.  It runs the controller and the broker that
 // process.roles names, and their listeners.
@@ -47,6 +50,7 @@ class Node {
  private:
   ConfigResult<> open();
   ConfigResult<> start_roles();
+  ConfigResult<> start_balancer();
   void make_services();
   Task<void> start_quorum(bool& has_quorum);
   Task<void> write_snapshots();
@@ -72,7 +76,8 @@ class Node {
   const ApiTable apis_{all_apis(), shared_.config->unstable_api_versions_enable};
   std::optional<NodeServices> node_services_;
   std::unique_ptr<Services> services_;
-  std::unique_ptr<BrokerTenants> tenants_;  // Null unless the node is a broker with tenants.
+  std::unique_ptr<BrokerTenants> tenants_;                 // Null unless the node is a broker with tenants.
+  std::unique_ptr<balancer::AutomaticBalancer> balancer_;  // Null unless muir.balancer.enable is set.
   bool has_started_ = false;
 };
 

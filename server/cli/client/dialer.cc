@@ -30,6 +30,12 @@ Dialer::Loop::~Loop() {
   while (shard.tasks().size() > 0) shard.run_turn();
 }
 
+void Dialer::Loop::run() {
+  attempt.cancel();
+  for (const auto& known : connections)
+    if (const auto connection = known.lock()) connection->close();
+}
+
 Dialer::Dialer() : Dialer(std::make_shared<const NodeSecurity>()) {}
 
 Dialer::Dialer(std::shared_ptr<const NodeSecurity> security)
@@ -52,8 +58,17 @@ ClientResult<Dialer> Dialer::from_file(const std::string& command_config) {
 NodeResult<std::shared_ptr<NodeConnection>> Dialer::connect(const std::string& address) const {
   auto parsed = parse_address(address);
   if (!parsed) return node_error(NodeErrc::unreachable, "an address must be HOST:PORT, not " + address);
-  ConnectAttempt attempt;
-  return wait_for(loop_->dialer.connect(std::move(*parsed), attempt));
+  if (loop_->is_interrupted) return node_error(NodeErrc::unreachable, "cannot connect to " + address + ": interrupted");
+  auto connection = wait_for(loop_->dialer.connect(std::move(*parsed), loop_->attempt));
+  if (!connection) return connection;
+  if (loop_->attempt.is_cancelled()) (*connection)->close();
+  std::erase_if(loop_->connections, [](const auto& known) { return known.expired(); });
+  loop_->connections.push_back(*connection);
+  return connection;
+}
+
+void Dialer::interrupt() const {
+  if (!loop_->is_interrupted.exchange(true)) loop_->shard.send(*loop_);
 }
 
 }  // namespace muir::server

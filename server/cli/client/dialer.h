@@ -1,8 +1,10 @@
 #pragma once
 
+#include <atomic>
 #include <chrono>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "server/cli/client/client_config.h"
 #include "server/cli/client/client_error.h"
@@ -17,6 +19,7 @@ namespace muir::server {
 class Dialer {
  public:
   Dialer();  // In plaintext, without a login.
+  explicit Dialer(std::shared_ptr<const NodeSecurity> security);
 
   // Reads the key store and the trust store that the settings name.
   static ClientResult<Dialer> create(const ClientConfig& config);
@@ -30,6 +33,10 @@ class Dialer {
   // Connects to `address`, host:port or [host]:port, and logs in.
   NodeResult<std::shared_ptr<NodeConnection>> connect(const std::string& address) const;
 
+  // Closes all connections and fails every later attempt to connect, so that blocked calls return.  May be called from
+  // any thread.
+  void interrupt() const;
+
   // Runs the event loop until `task` has ended.
   template <class T>
   T wait_for(Task<T> task) const {
@@ -37,14 +44,17 @@ class Dialer {
   }
 
  private:
-  struct Loop {
+  struct Loop final : Message {
     explicit Loop(std::shared_ptr<const NodeSecurity> security);
     ~Loop();
+    void run() override;  // Carries out interrupt().
+
     Shard shard;
     NodeDialer dialer;
+    ConnectAttempt attempt;
+    std::vector<std::weak_ptr<NodeConnection>> connections;
+    std::atomic<bool> is_interrupted{false};
   };
-
-  explicit Dialer(std::shared_ptr<const NodeSecurity> security);
 
   std::shared_ptr<const NodeSecurity> security_;
   std::shared_ptr<Loop> loop_;
