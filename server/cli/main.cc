@@ -1,9 +1,11 @@
 #include <fmt/format.h>
 #include <malloc.h>
 
+#include "server/cli/admin/admin_commands.h"
 #include "server/cli/bench/bench_command.h"
 #include "server/cli/check_health.h"
 #include "server/cli/command_line/command_line.h"
+#include "server/cli/command_line/help_commands.h"
 #include "server/cli/consume_command.h"
 #include "server/cli/explain_acl.h"
 #include "server/cli/offline/offline_commands.h"
@@ -13,6 +15,7 @@
 #include "server/cli/run_format.h"
 #include "server/cli/shred_tenant.h"
 #include "server/cli/tenant_command.h"
+#include "server/cli/upkeep/upkeep_verbs.h"
 #include "server/process/configuration_file.h"
 #include "server/process/run_broker.h"
 #include "server/process/run_proxy.h"
@@ -43,6 +46,25 @@ void add_source_options(const server::Command& command, server::ConfigurationSou
       .take_one_value();
 }
 
+server::Command add_broker(const server::Command& program, server::BrokerArguments& arguments) {
+  const server::Command broker =
+      program.add_command("broker", "Start a broker; without FILE: on 127.0.0.1:9092, with its data in ./data");
+  add_source_options(broker, arguments.source);
+  broker.add_flag("--format-if-needed", arguments.format_if_needed,
+                  "Format the log directories before the first start, as `muir format --standalone` does");
+  broker.set_example("muir broker server.properties --format-if-needed --override log.retention.hours=24");
+  return broker;
+}
+
+server::Command add_recover(const server::Command& program, server::RecoverQuorumArguments& arguments) {
+  const server::Command recover =
+      program.add_command("recover-quorum", "Make this node the only controller, after most controllers were lost");
+  add_source_options(recover, arguments.source);
+  recover.add_flag("--execute", arguments.execute, "Do it; without this, only say what would be done");
+  recover.set_example("muir recover-quorum server.properties");
+  return recover;
+}
+
 server::Command add_format(const server::Command& program, server::FormatArguments& arguments) {
   const server::Command format = program.add_command("format", "Prepare log directories, as kafka-storage format does");
   const server::Command settings = format.add_group("Settings", 1, 2);
@@ -68,6 +90,14 @@ server::Command add_proxy(const server::Command& program, server::ProxyArguments
   proxy.add("--override", arguments.overrides, "KEY=VALUE, overrides the file; may be repeated").take_one_value();
   proxy.set_example("muir proxy proxy.properties --override muir.proxy.upstream.bootstrap.servers=localhost:9092");
   return proxy;
+}
+
+server::Command add_health(const server::Command& program, server::ConfigurationSource& source) {
+  const server::Command health =
+      program.add_command("health", "Check whether the broker with these settings responds on this machine");
+  add_source_options(health, source);
+  health.set_example("muir health server.properties");
+  return health;
 }
 
 server::Command add_explain(const server::Command& acl, server::ExplainArguments& arguments) {
@@ -96,21 +126,15 @@ int main(int argc, char** argv) {
                                          fmt::format("muir {} (Kafka {})", server::kVersion, server::kKafkaVersion));
   const server::Command program = command_line.program();
 
-  const server::Command broker =
-      program.add_command("broker", "Start a broker; without FILE: on 127.0.0.1:9092, with its data in ./data");
   server::BrokerArguments broker_arguments;
-  add_source_options(broker, broker_arguments.source);
-  broker.add_flag("--format-if-needed", broker_arguments.format_if_needed,
-                  "Format the log directories before the first start, as `muir format --standalone` does");
-  broker.set_example("muir broker server.properties --format-if-needed --override log.retention.hours=24");
-
+  const server::Command broker = add_broker(program, broker_arguments);
   server::ProxyArguments proxy_arguments;
   const server::Command proxy = add_proxy(program, proxy_arguments);
   server::FormatArguments arguments;
   const server::Command format = add_format(program, arguments);
 
   const server::Command config =
-      program.add_command("config", "Print settings from environment variables, or the unsupported settings");
+      program.add_command("config", "Manage configurations, or print settings from environment variables");
   bool list_protected = false;
   server::ConfigurationSource printed;
   const server::Command shown = config.add_group("What to print", 1, 1);
@@ -120,23 +144,18 @@ int main(int argc, char** argv) {
   config.add("FILE", printed.file, "With --env-config: a server.properties that the variables override");
   config.set_example("muir config --env-config=auto");
 
-  const server::Command health =
-      program.add_command("health", "Check whether the broker with these settings responds on this machine");
   server::ConfigurationSource checked;
-  add_source_options(health, checked);
-  health.set_example("muir health server.properties");
-
-  const server::Command recover =
-      program.add_command("recover-quorum", "Make this node the only controller, after most controllers were lost");
+  const server::Command health = add_health(program, checked);
   server::RecoverQuorumArguments recover_arguments;
-  add_source_options(recover, recover_arguments.source);
-  recover.add_flag("--execute", recover_arguments.execute, "Do it; without this, only say what would be done");
-  recover.set_example("muir recover-quorum server.properties");
+  const server::Command recover = add_recover(program, recover_arguments);
 
-  const server::Command acl = program.add_command("acl", "Explain access control lists");
+  const server::Command acl = program.add_command("acl", "Manage and explain access control lists");
   acl.require_command();
   server::ExplainArguments explain_arguments;
   const server::Command explain = add_explain(acl, explain_arguments);
+  const server::AdminCommands admin(program, config, shown, acl);
+  server::add_balance_verb(admin.verbs(), admin.cluster());
+  server::add_doctor_verb(admin.verbs(), program);
   const server::ProduceCommand produce(program);
   const server::ConsumeCommand consume(program);
   const server::BenchCommand bench(program);
@@ -145,11 +164,14 @@ int main(int argc, char** argv) {
   const server::TenantCommand tenant(program);
   server::ShredCommand shred(tenant.command());
   const server::Command random_uuid = program.add_command("random-uuid", "Print an id for a new cluster");
+  server::HelpCommands help(command_line);
 
   if (const auto exit_code = command_line.parse(argc, argv)) return *exit_code;
   if (broker.was_chosen()) return server::run_broker(broker_arguments);
   if (proxy.was_chosen()) return server::run_proxy(proxy_arguments);
   if (format.was_chosen()) return server::run_format(arguments);
+  if (admin.was_chosen()) return admin.run();
+  if (help.was_chosen()) return help.run();
   if (config.was_chosen()) return list_protected ? server::list_protected_keys() : server::print_settings(printed);
   if (health.was_chosen()) return server::check_health(checked);
   if (recover.was_chosen()) return server::recover_quorum(recover_arguments);
