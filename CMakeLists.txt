@@ -121,8 +121,7 @@ muir_library(server/proxy DEPENDS wire/base wire/codec wire/schema server/runtim
 muir_library(server/cli/client DEPENDS wire/base auth/tls server/runtime server/transport server/config)
 muir_library(server/operations DEPENDS wire/base wire/codec wire/schema auth/acl auth/sasl server/config server/transport
              server/cli/client LINK Boost::json)
-muir_library(server/balancer DEPENDS wire/base wire/codec wire/schema server/runtime server/config server/cli/client
-             server/operations)
+muir_library(server/balancer DEPENDS wire/schema server/runtime server/config server/cli/client server/operations)
 muir_library(server/doctor DEPENDS server/config server/operations server/balancer)
 muir_library(server/admin/http)
 muir_library(server/process DEPENDS wire/base wire/schema storage/disk storage/log auth/acl server/runtime server/transport

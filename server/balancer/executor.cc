@@ -91,6 +91,39 @@ std::optional<BrokerId> failed_destination(const ClusterLayout& layout, const Pa
   return std::nullopt;
 }
 
+struct RunningMoves {
+  std::size_t count = 0;
+  Targets stuck;  // Those whose destination has failed.
+  BrokerId failed_broker = -1;
+};
+
+OperationResult<RunningMoves> look_at(ClusterConnection& cluster, const std::set<PartitionKey>& partitions) {
+  auto reassignments = read_reassignments(cluster);
+  if (!reassignments) return reassignments.error();
+  std::erase_if(*reassignments, [&partitions](const auto& entry) { return !partitions.contains(entry.first); });
+  RunningMoves running{.count = reassignments->size()};
+  if (running.count == 0) return running;
+  std::set<std::string> topics;
+  for (const auto& [key, reassignment] : *reassignments) topics.insert(key.first);
+  const auto layout = read_layout_of(cluster, topics);
+  if (!layout) return layout.error();
+  for (const auto& [key, reassignment] : *reassignments) {
+    const auto broker = failed_destination(*layout, key, reassignment);
+    if (!broker) continue;
+    running.failed_broker = *broker;
+    running.stuck[key] = std::nullopt;
+  }
+  return running;
+}
+
+// Returns the error with which the run ends.
+operations::OperationError cancel_stuck(ClusterConnection& cluster, const RunningMoves& running) {
+  if (const auto cancelled = reassign(cluster, running.stuck); !cancelled) return cancelled.error();
+  return refused(ErrorCode::BROKER_NOT_AVAILABLE, "",
+                 fmt::format("Broker {} or its log directory has failed, so the moves to it were cancelled.",
+                             running.failed_broker));
+}
+
 }  // namespace
 
 OperationResult<> Executor::resume() {
@@ -135,8 +168,8 @@ OperationResult<> Executor::run_batch(Plan batch) {
 
   if (auto set = throttle(batch, state->layout); !set) return set;
   if (auto started = reassign(cluster_, targets); !started) return started;
-  // Until now another run could take these throttles for leftovers and remove them.
-  if (auto set = throttle(batch, state->layout); !set) return set;
+  // Until now another run could take these throttles for leftovers and remove them.  The moves run in any case.
+  if (const auto set = throttle(batch, state->layout); !set) progress_.warnings.insert(set.error().to_string());
   if (auto waited = wait_for_reassignments(partitions); !waited) return waited;
   if (auto reached = keep_those_that_reach(batch, false); !reached) return reached;
   if (const auto removed = throttles_.remove_replicas(topics); !removed) return removed.error();
@@ -158,30 +191,19 @@ OperationResult<> Executor::throttle(const Plan& batch, const ClusterLayout& lay
   return {};
 }
 
+// Failed requests are repeated until the timeout, because a long move has to survive the election of a controller.
 OperationResult<> Executor::wait_for_reassignments(const std::set<PartitionKey>& partitions) {
+  auto last_response = std::chrono::steady_clock::now();
   for (milliseconds time = kFirstPause;; time = std::min(time * 2, kPauseMax)) {
-    auto running = read_reassignments(cluster_);
-    if (!running) return running.error();
-    std::erase_if(*running, [&partitions](const auto& entry) { return !partitions.contains(entry.first); });
-    if (running->empty()) return {};
-    std::set<std::string> topics;
-    for (const auto& [key, reassignment] : *running) topics.insert(key.first);
-    const auto layout = read_layout_of(cluster_, topics);
-    if (!layout) return layout.error();
-    Targets cancelled;
-    BrokerId failed = -1;
-    for (const auto& [key, reassignment] : *running) {
-      const auto broker = failed_destination(*layout, key, reassignment);
-      if (!broker) continue;
-      failed = *broker;
-      cancelled[key] = std::nullopt;
+    const auto running = look_at(cluster_, partitions);
+    const auto now = std::chrono::steady_clock::now();
+    if (!running && now - last_response >= cluster_.timeout()) return running.error();
+    if (running) {
+      last_response = now;
+      if (running->count == 0) return {};
+      if (!running->stuck.empty()) return cancel_stuck(cluster_, *running);
+      hooks_.on_progress(progress_, running->count);
     }
-    if (auto done = reassign(cluster_, cancelled); !done) return done;
-    if (!cancelled.empty())
-      return refused(
-          ErrorCode::BROKER_NOT_AVAILABLE, "",
-          fmt::format("Broker {} or its log directory has failed, so the moves to it were cancelled.", failed));
-    hooks_.on_progress(progress_, running->size());
     if (auto paused = pause(time); !paused) return paused;
   }
 }

@@ -29,7 +29,7 @@ void append_quoted(std::string& out, std::string_view text) {
     if (const auto at = kEscaped.find(c); at != std::string_view::npos)
       out += {'\\', kLetters[at]};
     else if (static_cast<unsigned char>(c) < ' ')
-      out += fmt::format("\\u{:04X}", static_cast<int>(c));
+      out += fmt::format("\\u{:04X}", static_cast<unsigned char>(c));
     else
       out += c;
   }

@@ -22,6 +22,7 @@ struct DoctorOptions {
 std::string names_text(const json::value& subjects) {
   const json::array& names = subjects.as_array();
   std::vector<std::string> shown;
+  shown.reserve(kNamesShownMax);
   for (std::size_t i = 0; i < std::min(names.size(), kNamesShownMax); ++i) shown.push_back(cell_text(names[i]));
   return join(shown, ", ") +
          (shown.size() < names.size() ? fmt::format(" and {} more", names.size() - shown.size()) : "");

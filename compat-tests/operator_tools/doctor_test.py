@@ -1,0 +1,90 @@
+#!/usr/bin/env python3
+"""`muir doctor` finds the faults of a running cluster and of a client's file, and no longer after the cure."""
+
+import json
+import pathlib
+import re
+import subprocess
+import sys
+import tempfile
+import unittest
+
+HERE = pathlib.Path(__file__).resolve().parent
+sys.path[:0] = [str(HERE.parent / folder) for folder in ("lib", "cluster")]
+
+from broker_process import muir_program  # noqa: E402
+from cluster import Cluster, wait_until  # noqa: E402
+from kept_records import muir  # noqa: E402
+
+ROOT = HERE.parent.parent
+OF_THE_MACHINE = {"temporary-directory", "full-disk"}
+UNHEALTHY, INVALID_ARGUMENT = 4, 2
+
+
+def doctor(*arguments: str) -> subprocess.CompletedProcess[str]:
+    return subprocess.run([muir_program(), "doctor", *arguments], capture_output=True, text=True, timeout=120, check=False)
+
+
+def findings(*arguments: str) -> dict[str, list[str]]:
+    """Returns the subjects of each rule."""
+    found: dict[str, list[str]] = {}
+    for finding in json.loads(doctor(*arguments, "-o", "json").stdout).get("findings", []):
+        if finding["rule"] not in OF_THE_MACHINE:
+            found.setdefault(finding["rule"], []).extend(finding["subjects"])
+    return found
+
+
+class Doctor(unittest.TestCase):
+    def setUp(self) -> None:
+        self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="doctor-")))
+        self.client = self.folder / "client.properties"
+
+    def test_a_cluster_with_a_client(self) -> None:
+        cluster = self.enterContext(Cluster(self.folder, {"auto.create.topics.enable": "false"}))
+        server = ["-b", cluster.nodes[0].address]
+        wait_until("three brokers are known", lambda: json.loads(muir("cluster", "health", *server, "-o", "json"))["broker_count"] == 3)
+        muir("topic", "create", "sound", *server)
+        self.assertEqual(findings(*server), {})
+
+        muir("topic", "create", "lonely", "--replication-factor", "1", "--partitions", "3", *server)
+        muir("config", "set", "--topic", "sound", "unclean.leader.election.enable=true", *server)
+        muir("config", "set", "--broker", "2", "leader.replication.throttled.rate=5000", *server)
+        self.client.write_text("acks=all\nsession.timeout.ms=5000\nheartbeat.interval.ms=500\n")
+        expected = {"single-replica": ["lonely"], "unclean-election": ["sound"], "forgotten-throttle": ["2"],
+                    "session-timeout": [str(self.client)]}
+        wait_until("the faults are found", lambda: findings(*server, "--client-config", str(self.client)) == expected)
+        table = doctor(*server)
+        self.assertEqual(table.returncode, UNHEALTHY)
+        self.assertRegex(table.stdout, r"warning: +single-replica\ntopic: +lonely\nfound: +replicas: 1\nreason: .+\ncure: ")
+
+        muir("config", "delete", "--topic", "sound", "unclean.leader.election.enable", *server)
+        muir("config", "delete", "--broker", "2", "leader.replication.throttled.rate", *server)
+        cluster.node(3).stop()
+        expected_rules = {"single-replica", "missing-broker", "offline-partitions", "under-replicated"}
+        wait_until("the stopped broker is found", lambda: set(findings(*server)) == expected_rules)
+
+    def test_a_file_alone(self) -> None:
+        self.client.write_text("acks = 1\nsecurity.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\nsasl.password=hunter2\n"
+                               "enable.idempotence=false\ntransactional.id=\\u001b[2J\n")
+        options = ["--offline", "--client-config", str(self.client)]
+        self.assertEqual(list(findings(*options)), ["idempotence-conflict", "no-idempotence", "readable-password", "weak-acks"])
+        shown = doctor(*options).stdout
+        self.assertTrue("hunter2" not in shown and "\x1b" not in shown and "[2J" in shown, shown)
+        self.client.write_text("acks=all\n")
+        cured = doctor(*options)
+        self.assertEqual((cured.returncode, cured.stdout), (0, "Found no problem.\n"))
+
+    def test_bad_arguments(self) -> None:
+        for arguments, named in ((["--offline"], "--client-config"), (["--offline", "--client-config", "absent"], "absent")):
+            done = doctor(*arguments)
+            self.assertTrue(done.returncode == INVALID_ARGUMENT and named in done.stderr, done)
+
+    def test_the_manual_names_every_rule(self) -> None:
+        rules = re.findall(r'^    \{"([a-z-]+)", (?:error|warning|advice)', (ROOT / "server/doctor/rules.cc").read_text(), re.MULTILINE)
+        manual = (ROOT / "docs/tools.md").read_text()
+        self.assertTrue(rules)
+        self.assertEqual([rule for rule in rules if f"`{rule}`" not in manual], [])
+
+
+if __name__ == "__main__":
+    unittest.main()
