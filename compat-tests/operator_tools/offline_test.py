@@ -160,6 +160,15 @@ def check_refusals() -> None:
         assert done.returncode == 1 and named in done.stderr.decode(), done
 
 
+def check_encrypted(folder: pathlib.Path) -> None:
+    """The codec 7 marks an encrypted batch.  The batch after it is printed in full."""
+    segment = folder / f"{FIRST}.log"
+    segment.write_bytes(record_batch([b"secret"], 5, attributes=7) + record_batch([b"plain"], 5))
+    done = run(DUMP, "--print-data-log", "--files", str(segment))
+    assert done.returncode == 0 and b"compresscodec: encrypted" in done.stdout, done
+    assert b"secret" not in done.stdout and b"payload: plain" in done.stdout, done
+
+
 def check_terminal(folder: pathlib.Path) -> None:
     """A record cannot send commands to a terminal."""
     segment = folder / f"{FIRST}.log"
@@ -179,6 +188,7 @@ def main() -> None:
         cases = [*healthy_cases(folder), *damaged_cases(folder, broker.data / "ledger-0"), *storage_cases(folder, broker)]
         compare_with_kafka(folder, cases)
         check_refusals()
+        check_encrypted(folder)
         check_terminal(folder)
 
 
