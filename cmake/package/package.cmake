@@ -3,6 +3,10 @@ include(GNUInstallDirs)
 set(package_dir ${CMAKE_CURRENT_LIST_DIR})
 
 install(TARGETS muir RUNTIME COMPONENT program)
+# Not in PATH: the scripts of Apache Kafka may be installed, too.
+file(GLOB kafka_scripts CONFIGURE_DEPENDS ${package_dir}/kafka-scripts/kafka-*.sh)
+install(PROGRAMS ${kafka_scripts} DESTINATION lib/muir/bin COMPONENT program)
+install(FILES ${package_dir}/kafka-scripts/muir-program.sh DESTINATION lib/muir/bin COMPONENT program)
 install(FILES README.md LICENSE SECURITY.md DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT documentation)
 install(CODE "set(MUIR_PROGRAM \"$<TARGET_FILE:muir>\")
 set(MUIR_EMULATOR \"${CMAKE_CROSSCOMPILING_EMULATOR}\")

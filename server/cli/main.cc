@@ -8,12 +8,14 @@
 #include "server/cli/command_line/help_commands.h"
 #include "server/cli/consume_command.h"
 #include "server/cli/explain_acl.h"
+#include "server/cli/offline/offline_commands.h"
 #include "server/cli/print_settings.h"
 #include "server/cli/produce_command.h"
 #include "server/cli/recover_quorum.h"
 #include "server/cli/run_format.h"
 #include "server/cli/shred_tenant.h"
 #include "server/cli/tenant_command.h"
+#include "server/cli/upkeep/upkeep_verbs.h"
 #include "server/process/configuration_file.h"
 #include "server/process/run_broker.h"
 #include "server/process/run_proxy.h"
@@ -90,6 +92,14 @@ server::Command add_proxy(const server::Command& program, server::ProxyArguments
   return proxy;
 }
 
+server::Command add_health(const server::Command& program, server::ConfigurationSource& source) {
+  const server::Command health =
+      program.add_command("health", "Check whether the broker with these settings responds on this machine");
+  add_source_options(health, source);
+  health.set_example("muir health server.properties");
+  return health;
+}
+
 server::Command add_explain(const server::Command& acl, server::ExplainArguments& arguments) {
   const server::Command explain =
       acl.add_command("explain", "Show whether a principal may do something, and which rule decides");
@@ -134,12 +144,8 @@ int main(int argc, char** argv) {
   config.add("FILE", printed.file, "With --env-config: a server.properties that the variables override");
   config.set_example("muir config --env-config=auto");
 
-  const server::Command health =
-      program.add_command("health", "Check whether the broker with these settings responds on this machine");
   server::ConfigurationSource checked;
-  add_source_options(health, checked);
-  health.set_example("muir health server.properties");
-
+  const server::Command health = add_health(program, checked);
   server::RecoverQuorumArguments recover_arguments;
   const server::Command recover = add_recover(program, recover_arguments);
 
@@ -148,9 +154,13 @@ int main(int argc, char** argv) {
   server::ExplainArguments explain_arguments;
   const server::Command explain = add_explain(acl, explain_arguments);
   const server::AdminCommands admin(program, config, shown, acl);
+  server::add_balance_verb(admin.verbs(), admin.cluster());
+  server::add_doctor_verb(admin.verbs(), program);
   const server::ProduceCommand produce(program);
   const server::ConsumeCommand consume(program);
   const server::BenchCommand bench(program);
+  server::LogDumpCommand log_dump(program);
+  server::StorageCommand storage(program);
   const server::TenantCommand tenant(program);
   server::ShredCommand shred(tenant.command());
   const server::Command random_uuid = program.add_command("random-uuid", "Print an id for a new cluster");
@@ -169,6 +179,8 @@ int main(int argc, char** argv) {
   if (produce.was_chosen()) return produce.run();
   if (consume.was_chosen()) return consume.run();
   if (bench.was_chosen()) return bench.run();
+  if (log_dump.was_chosen()) return log_dump.run();
+  if (storage.was_chosen()) return storage.run();
   if (shred.was_chosen()) return shred.run();
   if (tenant.was_chosen()) return tenant.run();
   if (random_uuid.was_chosen()) fmt::print("{}\n", muir::Uuid::random().to_string());

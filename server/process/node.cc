@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "server/balancer/automatic_balancer.h"
 #include "server/config/delegation_token_config.h"
 #include "server/handlers/all_apis.h"
 #include "server/process/admin_listener.h"
@@ -67,9 +68,23 @@ ConfigResult<> Node::start() {
   const auto took = std::chrono::duration_cast<std::chrono::milliseconds>(shared_.clock.now() - began);
   log_info("Kafka Server started", field("node", config.node_id.value), field("listeners", listeners_.to_string()),
            field("took_ms", took.count()));
+  set_state(ProcessState::running);
   // The listeners start last, so that the log reports the start before the first client is served.
   SharedServer::run_on(*shared_.shards.front(), [this] { return start_listeners(Kind::broker); });
-  set_state(ProcessState::running);
+  return broker_ ? start_balancer() : ConfigResult<>();
+}
+
+ConfigResult<> Node::start_balancer() {
+  const BrokerConfig& config = *shared_.config;
+  for (const Endpoint& own : listeners_.advertised(config.advertised_broker_listeners)) {
+    if (own.listener_name != config.inter_broker_listener_name) continue;
+    try {
+      balancer_ = balancer::AutomaticBalancer::start(config, NodeAddress{own.host, own.port}.to_string(),
+                                                     shared_.broker_security);
+    } catch (const std::system_error& error) {
+      return invalid_config(fmt::format("Cannot start the thread of the balancer: {}", error.what()));
+    }
+  }
   return {};
 }
 
@@ -248,6 +263,7 @@ Task<void> Node::stop_controller_listeners() { co_await listeners_.stop(Kind::co
 void Node::stop() {
   if (!has_started_) return;
   log_info("Shutting down");
+  balancer_.reset();
   Shard& first = *shared_.shards.front();
   set_state(ProcessState::handing_over);
   SharedServer::run_on(first, [this] { return stop_roles(); });

@@ -25,6 +25,9 @@ class AdminListener;
 class BrokerTenants;
 class ClientTelemetry;
 enum class ProcessState : std::uint8_t;
+namespace balancer {
+class AutomaticBalancer;
+}
 
 // One node of a cluster, from its configuration to a clean stop.  It runs the controller and the broker that
 // process.roles names, and their listeners.
@@ -52,6 +55,7 @@ class Node {
   ConfigResult<> start_roles();
   ConfigResult<> open_admin_listener();
   void set_state(ProcessState state);
+  ConfigResult<> start_balancer();
   void make_services();
   Task<void> start_quorum(bool& has_quorum);
   Task<void> write_snapshots();
@@ -78,8 +82,9 @@ class Node {
   const ApiTable apis_;
   std::optional<NodeServices> node_services_;
   std::unique_ptr<Services> services_;
-  std::unique_ptr<BrokerTenants> tenants_;  // Null unless the node is a broker with tenants.
-  std::unique_ptr<AdminListener> admin_;    // Null without muir.admin.listener.
+  std::unique_ptr<BrokerTenants> tenants_;                 // Null unless the node is a broker with tenants.
+  std::unique_ptr<AdminListener> admin_;                   // Null without muir.admin.listener.
+  std::unique_ptr<balancer::AutomaticBalancer> balancer_;  // Null unless muir.balancer.enable is set.
   bool has_started_ = false;
 };
 

@@ -1,0 +1,15 @@
+#pragma once
+
+#include "server/cli/command_line/command_line.h"
+
+namespace muir::server {
+
+class Verbs;
+
+// `muir cluster balance`: docs/balancing.md.
+void add_balance_verb(Verbs& verbs, const Command& cluster);
+
+// `muir doctor`: docs/tools.md.
+void add_doctor_verb(Verbs& verbs, const Command& program);
+
+}  // namespace muir::server
