@@ -120,7 +120,7 @@ muir_library(server/proxy DEPENDS wire/base wire/codec wire/schema server/runtim
              server/proxy/access)
 muir_library(server/admin/http)
 muir_library(server/process DEPENDS wire/base wire/schema storage/disk storage/log auth/acl server/runtime server/transport
-             server/share/partitions server/share/dead_letters
+             server/share/partitions server/share/dead_letters wire/codec auth/sasl server/tenant/store
              server/config server/metadata server/audit server/quota server/quorum server/controller server/replica server/fetching
              server/coordinator server/request server/login server/net server/handlers server/encryption
              server/tenant/upkeep server/tenant/handlers server/tenant server/share server/proxy

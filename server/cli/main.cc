@@ -42,6 +42,17 @@ void add_source_options(const server::Command& command, server::ConfigurationSou
       .take_one_value();
 }
 
+server::Command add_broker(const server::Command& program, server::BrokerArguments& arguments) {
+  const server::Command broker =
+      program.add_command("broker", "Start a broker; without FILE: on 127.0.0.1:9092, with its data in ./data");
+  add_source_options(broker, arguments.source);
+  broker.add_flag("--format-if-needed", arguments.format_if_needed,
+                  "Format the log directories before the first start, as `muir format --standalone` does");
+  broker.add("--check-upgrade", arguments.check_upgrade, "Used by a running broker to check its next program");
+  broker.set_example("muir broker server.properties --format-if-needed --override log.retention.hours=24");
+  return broker;
+}
+
 server::Command add_format(const server::Command& program, server::FormatArguments& arguments) {
   const server::Command format = program.add_command("format", "Prepare log directories, as kafka-storage format does");
   const server::Command settings = format.add_group("Settings", 1, 2);
@@ -67,6 +78,15 @@ server::Command add_proxy(const server::Command& program, server::ProxyArguments
   proxy.add("--override", arguments.overrides, "KEY=VALUE, overrides the file; may be repeated").take_one_value();
   proxy.set_example("muir proxy proxy.properties --override muir.proxy.upstream.bootstrap.servers=localhost:9092");
   return proxy;
+}
+
+server::Command add_upgrade(const server::Command& program, server::UpgradeArguments& arguments) {
+  const server::Command upgrade =
+      program.add_command("upgrade", "Make a running broker execute its replaced program, and keep its connections");
+  upgrade.add("--pid", arguments.pid, "Process id of the broker").required();
+  upgrade.add("--timeout", arguments.timeout_seconds, "Seconds to wait for the outcome").show_default();
+  upgrade.set_example("muir upgrade --pid \"$(systemctl show -p MainPID --value muir)\"");
+  return upgrade;
 }
 
 server::Command add_explain(const server::Command& acl, server::ExplainArguments& arguments) {
@@ -95,16 +115,12 @@ int main(int argc, char** argv) {
                                          fmt::format("muir {} (Kafka {})", server::kVersion, server::kKafkaVersion));
   const server::Command program = command_line.program();
 
-  const server::Command broker =
-      program.add_command("broker", "Start a broker; without FILE: on 127.0.0.1:9092, with its data in ./data");
   server::BrokerArguments broker_arguments;
-  add_source_options(broker, broker_arguments.source);
-  broker.add_flag("--format-if-needed", broker_arguments.format_if_needed,
-                  "Format the log directories before the first start, as `muir format --standalone` does");
-  broker.set_example("muir broker server.properties --format-if-needed --override log.retention.hours=24");
-
+  const server::Command broker = add_broker(program, broker_arguments);
   server::ProxyArguments proxy_arguments;
   const server::Command proxy = add_proxy(program, proxy_arguments);
+  server::UpgradeArguments upgrade_arguments;
+  const server::Command upgrade = add_upgrade(program, upgrade_arguments);
   server::FormatArguments arguments;
   const server::Command format = add_format(program, arguments);
 
@@ -146,6 +162,7 @@ int main(int argc, char** argv) {
   if (const auto exit_code = command_line.parse(argc, argv)) return *exit_code;
   if (broker.was_chosen()) return server::run_broker(broker_arguments);
   if (proxy.was_chosen()) return server::run_proxy(proxy_arguments);
+  if (upgrade.was_chosen()) return server::run_upgrade(upgrade_arguments);
   if (format.was_chosen()) return server::run_format(arguments);
   if (config.was_chosen()) return list_protected ? server::list_protected_keys() : server::print_settings(printed);
   if (health.was_chosen()) return server::check_health(checked);

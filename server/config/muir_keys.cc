@@ -84,6 +84,10 @@ constexpr ConfigKey kMuirKeys[] = {
     {"muir.shards", INT, kNull, between(1, 1024), MEDIUM, read_only, honoured,
      "The number of threads that serve connections and partitions. Without a value it is one less than the processors "
      "that the process may use, at least one."},
+    {"muir.shutdown.drain.timeout.ms", INT, "5000", at_least(0), LOW, read_only, honoured,
+     "How long a node that stops, or is upgraded in place, waits for the requests in progress to end and for clients "
+     "to "
+     "read their responses. It closes the connections that are still busy afterwards."},
     {"muir.ssl.allow.legacy.algorithms", BOOLEAN, "true", any_value(), MEDIUM, read_only, honoured,
      "Whether TLS listeners accept what Java 17 still accepts from old clients and private authorities: certificates "
      "and TLS 1.2 handshakes signed with SHA-1, RSA keys from 1024 bits, and key exchange by DHE. Without it SHA-1 and "

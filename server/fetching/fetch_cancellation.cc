@@ -12,7 +12,21 @@ Task<void> cancel_from_here(Shard& there, std::shared_ptr<FetchWait> wait) {
   co_await call(there, [&wait] { return cancel_there(wait); });
 }
 
+Task<void> expire_there(std::shared_ptr<FetchWait> wait) {
+  wait->expire();
+  co_return;
+}
+
+Task<void> expire_from_here(Shard& there, std::shared_ptr<FetchWait> wait) {
+  co_await call(there, [&wait] { return expire_there(wait); });
+}
+
 }  // namespace
+
+void FetchCancellation::expire() {
+  if (wait_ == nullptr || std::exchange(has_expired_, true)) return;
+  Shard::current()->tasks().spawn("expire fetch", expire_from_here(*shard_, wait_));
+}
 
 void FetchCancellation::cancel() {
   is_cancelled_ = true;

@@ -15,6 +15,9 @@ class FetchCancellation {
   void cancel();
   bool is_cancelled() const { return is_cancelled_; }
 
+  // Makes a fetch that waits respond now, as if its time had passed.  Does nothing before attach().
+  void expire();
+
   // Makes cancel() end `wait`, which belongs to `shard`.
   void attach(Shard& shard, std::shared_ptr<FetchWait> wait) {
     shard_ = &shard;
@@ -24,6 +27,7 @@ class FetchCancellation {
  private:
   friend class Fetcher;
   bool is_cancelled_ = false;
+  bool has_expired_ = false;
   Shard* shard_ = nullptr;  // Where the fetch runs.
   std::shared_ptr<FetchWait> wait_;
 };

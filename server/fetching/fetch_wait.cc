@@ -3,14 +3,14 @@
 namespace muir::server {
 
 Task<bool> FetchWait::wait_until(Instant deadline) {
-  if (!has_moved_ && !is_cancelled_) {
+  if (!has_moved_ && !is_cancelled_ && !has_expired_) {
     Sleep sleep(shard_.timers(), deadline);
     sleep_ = &sleep;
     const bool timed_out = co_await sleep;
     sleep_ = nullptr;
     if (timed_out && !has_moved_) co_return false;
   }
-  co_return true;
+  co_return !has_expired_;
 }
 
 void FetchWait::moved() {
@@ -27,6 +27,12 @@ void FetchWait::reset() {
 void FetchWait::cancel() {
   if (is_closed_) return;
   is_cancelled_ = true;
+  shard_.at_turn_end(*this);
+}
+
+void FetchWait::expire() {
+  if (is_closed_) return;
+  has_expired_ = true;
   shard_.at_turn_end(*this);
 }
 

@@ -21,6 +21,9 @@ class FetchWait final : private TurnEnd {
   // What was told so far has been seen to.
   void reset();
   void cancel();
+  // Treats the deadline as passed from now on, so that the fetch responds with what it has.
+  void expire();
+  bool has_expired() const { return has_expired_; }
   // The fetch is over: nothing it is told counts any more, and it may be destroyed on another shard.
   void close();
   bool is_cancelled() const { return is_cancelled_; }
@@ -32,6 +35,7 @@ class FetchWait final : private TurnEnd {
   Sleep* sleep_ = nullptr;  // In the frame of wait_until().
   bool has_moved_ = false;
   bool is_cancelled_ = false;
+  bool has_expired_ = false;
   bool is_closed_ = false;
 };
 

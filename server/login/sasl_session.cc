@@ -75,4 +75,23 @@ std::optional<std::int64_t> SaslSession::complete(const auth::Principal& princip
   return lifetime;
 }
 
+std::optional<SaslSession::Saved> SaslSession::save() const {
+  if (phase_ == Phase::authenticate || phase_ == Phase::mechanism_changed) return std::nullopt;
+  return Saved{phase_ == Phase::handshake, principal_, mechanism_, identity_.is_by_token, expires_at_};
+}
+
+bool SaslSession::restore(const Saved& saved) {
+  if (!saved.principal) {
+    if (saved.were_versions_told) versions_told();
+    return true;
+  }
+  if (config_->find(saved.mechanism) == nullptr) return false;
+  phase_ = Phase::done;
+  mechanism_ = saved.mechanism;
+  principal_ = saved.principal;
+  identity_ = {saved.principal->name, std::nullopt, saved.is_by_token};
+  expires_at_ = saved.expires_at;
+  return true;
+}
+
 }  // namespace muir::server

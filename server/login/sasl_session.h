@@ -22,6 +22,15 @@ namespace muir::server {
 // Pure; owner: the Session.
 class SaslSession {
  public:
+  // The state between two exchanges, for the next process of an upgrade in place.  It has no secret.
+  struct Saved {
+    bool were_versions_told = false;
+    std::optional<auth::Principal> principal;  // Absent before the first authentication.
+    std::string mechanism;
+    bool is_by_token = false;
+    std::optional<Instant> expires_at;
+  };
+
   explicit SaslSession(std::shared_ptr<const SaslListenerConfig> config) : config_(std::move(config)) {}
 
   const SaslListenerConfig& config() const { return *config_; }
@@ -65,6 +74,12 @@ class SaslSession {
   // The identity of the last authentication.
   const auth::Identity& identity() const { return identity_; }
   const std::optional<auth::Principal>& principal() const { return principal_; }
+
+  // Returns nothing during an exchange, and after the client has tried to change the mechanism.
+  std::optional<Saved> save() const;
+
+  // Gives a new session the saved state.  Returns false if the listener does not have its mechanism.
+  bool restore(const Saved& saved);
 
  private:
   enum class Phase : std::uint8_t { versions_or_handshake, handshake, authenticate, done, mechanism_changed };

@@ -3,16 +3,21 @@
 #include <algorithm>
 
 #include "server/fetching/fetch_cancellation.h"
+#include "server/net/handover.h"
 #include "server/net/pipeline.h"
 #include "server/quota/client_throttle.h"
 #include "server/request/proxy_session.h"
 #include "server/request/tenant_field.h"
 #include "server/runtime/log.h"
 #include "server/runtime/log_rate_limiter.h"
+#include "server/runtime/socket_release.h"
 #include "server/transport/errc.h"
 
 namespace muir::server {
 namespace {
+
+// A draining connection sleeps until it is closed, in steps of this length.
+constexpr std::chrono::seconds kDrainingSleep{1};
 
 // Logs one line for each failed attempt.  A rate limiter drops lines if there are too many.
 void note_refusal(const Session& session, std::string_view why, std::string_view reason) {
@@ -67,6 +72,29 @@ void Connection::close(Error why) {
   transport_->close();
   frames_.close();
   if (muted_ != nullptr) Shard::current()->timers().arm(*muted_, last_active_);  // The sleep ends in a later loop turn.
+}
+
+bool Connection::drain() {
+  is_draining_ = true;
+  if (session_.waiting_fetch) session_.waiting_fetch->expire();
+  return (is_reading_ || muted_ != nullptr) && answers_.is_drained();
+}
+
+bool Connection::is_logging_in() const { return session_.sasl != nullptr && session_.sasl->expects_token(); }
+
+std::optional<PassedConnection> Connection::release() {
+  auto passed = PassedConnection::of(session_);
+  SocketRelease release(passed ? transport_->fd() : -1);
+  const ByteView unread = frames_.unread();
+  if (passed) passed->unread.assign(unread.begin(), unread.end());
+  close(NetErrc::closed_by_us);
+  if (passed) passed->socket = release.take();
+  if (passed && !passed->socket) passed.reset();
+  return passed;
+}
+
+void Connection::resume(ByteView unread) {
+  if (const auto restored = frames_.restore(unread); !restored) close(restored.error());
 }
 
 void Connection::note_activity() { last_active_ = Shard::current()->clock().now(); }
@@ -151,7 +179,7 @@ Task<Error> Connection::run() {
   }
   while (served) {
     is_reading_ = true;
-    served = co_await transport_->wait_readable();
+    if (frames_.pending() == 0) served = co_await transport_->wait_readable();  // resume() may have left bytes.
     if (!served) break;
     CpuAccount::enter(payer_of(session_.throttle));
     frames_.heard();
@@ -185,6 +213,7 @@ Task<Result<>> Connection::serve_requests() {
 }
 
 bool Connection::is_muted() const {
+  if (is_draining_) return !is_logging_in();
   return session_.muted_until > Instant{} && session_.muted_until > Shard::current()->clock().now();
 }
 
@@ -193,7 +222,8 @@ bool Connection::is_muted() const {
 Task<Result<>> Connection::until_unmuted() {
   is_reading_ = false;
   while (is_muted() && !session_.is_closed) {
-    Sleep sleep(Shard::current()->timers(), session_.muted_until);
+    Sleep sleep(Shard::current()->timers(),
+                is_draining_ ? Shard::current()->clock().now() + kDrainingSleep : session_.muted_until);
     muted_ = &sleep;
     co_await sleep;
     muted_ = nullptr;

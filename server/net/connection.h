@@ -2,6 +2,7 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 
 #include <boost/intrusive/list.hpp>
 
@@ -14,6 +15,8 @@
 #include "server/transport/transport.h"
 
 namespace muir::server {
+
+struct PassedConnection;
 
 // Begins a request: begin_request() of pipeline.h, with the services of the process.
 using BeginRequest = std::function<Task<Result<PendingResponse>>(Session&, Frame)>;
@@ -57,6 +60,23 @@ class Connection final : public boost::intrusive::list_base_hook<>, private Time
   // Makes run() end soon.  No further request is read.
   void close(Error why);
 
+  // Begins no further request, except those of a login in progress, and makes a waiting fetch respond.  Returns true if
+  // no request is in progress and all responses are sent; call it again until then.
+  bool drain();
+
+  // Returns whether the client has begun a SASL exchange and not completed it.
+  bool is_logging_in() const;
+
+  // Returns whether close() was called.
+  bool is_closed() const { return static_cast<bool>(why_closed_); }
+
+  // Ends the connection in this process, and returns it with its open socket.  Closes it and returns nothing if it
+  // cannot be passed.  Call it when drain() has returned true.
+  std::optional<PassedConnection> release();
+
+  // Continues a connection that another process has released.  Call it before run().
+  void resume(ByteView unread);
+
   const Session& session() const { return session_; }
 
   // The time when it last began or finished a request, as far as the idle timer knows.
@@ -94,6 +114,7 @@ class Connection final : public boost::intrusive::list_base_hook<>, private Time
   TaskGroup watching_;
   Sleep* muted_ = nullptr;   // Set while the client is throttled by a quota.
   bool is_reading_ = false;  // The connection waits for the next frame.
+  bool is_draining_ = false;
   Error why_closed_;
 };
 

@@ -171,6 +171,33 @@ TEST_F(ConnectionTest, BeginsAProduceWhileAnotherWaitsForItsReplicas) {
   EXPECT_EQ(peer->received(), sized("wait 1") + sized("wait 2") + sized("last"));
 }
 
+TEST_F(ConnectionTest, DrainingSendsTheResponsesInProgressAndBeginsNoFurtherRequest) {
+  bool is_idle = true;
+  send(request(ApiKey::PRODUCE, "wait 1") + request(ApiKey::METADATA, "wait 2") + request(ApiKey::METADATA, "unread"));
+  for (const std::string text : {"wait 1", "wait 2"}) {
+    run_on(shard, [&] { is_idle = connection->drain(); });
+    EXPECT_FALSE(is_idle);
+    finish_waiting(text);
+  }
+  pass(milliseconds{5});
+  run_on(shard, [&] { is_idle = connection->drain(); });
+  EXPECT_TRUE(is_idle);
+  EXPECT_EQ(begun, (std::vector<std::string>{"wait 1", "wait 2"}));
+  EXPECT_EQ(peer->received(), sized("wait 1") + sized("wait 2"));
+}
+
+TEST_F(ConnectionTest, DrainingWaitsForAProduceThatWaitsForItsReplicas) {
+  bool is_idle = true;
+  send(request(ApiKey::PRODUCE, "wait"));
+  run_on(shard, [&] { is_idle = connection->drain(); });
+  EXPECT_FALSE(is_idle);
+  send(request(ApiKey::PRODUCE, "unread"));
+  finish_waiting("wait");
+  run_on(shard, [&] { is_idle = connection->drain(); });
+  EXPECT_TRUE(is_idle);
+  EXPECT_EQ(peer->received(), sized("wait"));
+}
+
 TEST_F(ConnectionTest, LimitsTheNumberOfWaitingProduceRequests) {
   const auto number = [](std::size_t i) { return "wait " + std::to_string(i); };
   std::string all;

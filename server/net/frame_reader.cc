@@ -77,6 +77,16 @@ std::size_t FrameReader::read_limit(std::size_t planned) const {
   return std::min(begin_ + size, end_ + (budget_.has_plenty() ? piece : kReadBytesWhenShort));
 }
 
+Result<> FrameReader::restore(ByteView unread) {
+  if (unread.empty()) return ok();
+  const auto room = make_room(unread.size());
+  if (!room) return room;
+  std::memcpy(memory_.data(), unread.data(), unread.size());
+  end_ = unread.size();
+  budget_.charge(lease_, account_, static_cast<std::int64_t>(unread.size()));
+  return ok();
+}
+
 bool FrameReader::rest() {
   if (pending() > 0) return false;
   memory_ = {};

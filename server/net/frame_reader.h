@@ -50,6 +50,12 @@ class FrameReader {
   // Returns how many bytes of the next, incomplete frame have arrived.
   std::size_t pending() const { return end_ - begin_; }
 
+  // Returns the received bytes that next() has not returned yet.
+  ByteView unread() const { return pending() > 0 ? ByteView(memory_.data() + begin_, pending()) : ByteView(); }
+
+  // Begins with bytes that an earlier process has received.  Call it before next().  Fails with frame_unmappable.
+  Result<> restore(ByteView unread);
+
   // Returns whether reading is paused because memory is short.  The peer is not slow in that case.
   bool waits_for_memory() const { return waiting_ != nullptr; }
 

@@ -8,6 +8,7 @@
 
 #include "server/runtime/host_lookup.h"
 #include "server/runtime/printed_address.h"
+#include "server/runtime/socket_release.h"
 #include "server/transport/errc.h"
 
 namespace muir::server {
@@ -87,6 +88,18 @@ Result<int> ListeningSocket::open(const Endpoint& endpoint, const Options& optio
   if (addresses.empty()) return NetErrc::host_unknown;
   if (is_every_interface(addresses.front())) return listen_on_every_interface(endpoint.port, options);
   return bind_and_listen(with_port(addresses.front(), endpoint.port), options);
+}
+
+Result<int> ListeningSocket::reuse(OwnedFd socket, const Options& options) {
+  if (options.receive_buffer_bytes > 0) set(socket.get(), SOL_SOCKET, SO_RCVBUF, options.receive_buffer_bytes);
+  if (::listen(socket.get(), options.backlog) != 0) return last_system_error();
+  return socket.release();
+}
+
+OwnedFd ListeningSocket::release() {
+  SocketRelease release(socket_.fd());
+  socket_.close();
+  return release.take();
 }
 
 Result<std::uint16_t> ListeningSocket::port_of(int fd) {

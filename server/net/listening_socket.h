@@ -4,6 +4,7 @@
 #include <string>
 
 #include "server/config/endpoint.h"
+#include "server/runtime/owned_fd.h"
 #include "server/runtime/socket_poll.h"
 #include "server/transport/transport.h"
 #include "wire/base/result.h"
@@ -25,7 +26,10 @@ class ListeningSocket {
   // use.
   static Result<int> open(const Endpoint& endpoint, const Options& options);
 
-  // Takes ownership of a descriptor that open() returned.
+  // Returns a listening socket of an earlier process, with the options applied to it.
+  static Result<int> reuse(OwnedFd socket, const Options& options);
+
+  // Takes ownership of a descriptor that open() or reuse() returned.
   ListeningSocket(SocketPoll& poll, int fd) : socket_(poll, fd) {}
 
   struct Accepted {
@@ -40,6 +44,9 @@ class ListeningSocket {
   static Result<std::uint16_t> port_of(int fd);
 
   void close() { socket_.close(); }
+
+  // Ends accept() as close() does, and returns the socket, in whose queue new connections wait.
+  OwnedFd release();
 
  private:
   Result<Accepted> try_accept();

@@ -9,12 +9,14 @@
 
 #include "server/audit/audit_log.h"
 #include "server/login/sasl_session.h"
+#include "server/net/drain.h"
 #include "server/net/pipeline.h"
 #include "server/net/socket_options.h"
 #include "server/request/services.h"
 #include "server/request/tenancy.h"
 #include "server/request/tenant_field.h"
 #include "server/runtime/log.h"
+#include "server/tenant/tenant_cache.h"
 #include "server/transport/errc.h"
 #include "server/transport/tls_transport.h"
 
@@ -34,6 +36,14 @@ constexpr std::size_t kHeldMax = 1000;
 // the PROXY protocol.  Further connections wait in the listen queue.
 constexpr std::size_t kBeforeHeaderMax = 256;
 
+constexpr std::chrono::milliseconds kPollInterval{1};
+
+// How long an upgrade waits for logins in progress.  It is short, because an unauthenticated client decides about it.
+constexpr std::chrono::milliseconds kLoginWaitMax{500};
+
+// How long passed connections wait for the tenants to be loaded.  They are closed afterwards.
+constexpr std::chrono::seconds kTenantsWaitMax{30};
+
 constexpr auto kBroker = static_cast<std::size_t>(NetServer::Kind::broker);
 constexpr auto kController = static_cast<std::size_t>(NetServer::Kind::controller);
 
@@ -51,6 +61,8 @@ void choose_tenant(Services& services, Session& session) {
   if (session.tenant != nullptr && speaks_tls(session.security_protocol))
     services.audit.attempted_login(*session.tenant, {session.principal.name, session.client_host, "SSL"});
 }
+
+Task<bool> has_loaded(const TenantCache& tenants) { co_return tenants.current() != nullptr; }
 
 }  // namespace
 
@@ -71,6 +83,8 @@ struct NetServer::Listener {
   Sleep* sleeping = nullptr;  // Set while accepting pauses because of a connection rate.
   boost::intrusive::list<ProxyHeaderReader> before_header;
   bool is_started = false;
+  bool is_passed = false;                // The socket is from the process before an upgrade in place.
+  std::vector<PassedConnection> passed;  // The connections of that process that are not served yet.
 };
 
 // A connection that is not served, and closed only after a delay: its client would otherwise reconnect immediately.
@@ -103,6 +117,12 @@ class NetServer::ShardConnections {
     for (Connection& connection : open)
       if (index_of(connection.session().is_controller_listener) == kind) connection.close(NetErrc::closed_by_us);
     co_await tasks[kind].close();
+  }
+
+  Task<void> drain(std::size_t kind, DrainRound& round) {
+    for (Connection& connection : open)
+      if (index_of(connection.session().is_controller_listener) == kind) round.visit(connection);
+    co_return;
   }
 
   // Returns the `count` connections that have been inactive for the longest time, on listeners whose connections
@@ -141,7 +161,8 @@ class NetServer::ShardConnections {
 };
 
 NetServer::NetServer(Services& services, std::vector<Shard*> shards, Options options)
-    : begin_request_(
+    : services_(services),
+      begin_request_(
           [&services](Session& session, Frame frame) { return begin_request(services, session, std::move(frame)); }),
       choose_tenant_([&services](Session& session) { choose_tenant(services, session); }),
       shards_(std::move(shards)),
@@ -158,8 +179,12 @@ NetServer::NetServer(Services& services, std::vector<Shard*> shards, Options opt
 
 NetServer::~NetServer() = default;
 
-Result<std::uint16_t> NetServer::listen(const Endpoint& endpoint, bool is_controller_listener, SaslListener sasl) {
-  const auto fd = ListeningSocket::open(endpoint, {options_.backlog, options_.receive_buffer_bytes});
+Result<std::uint16_t> NetServer::listen(const Endpoint& endpoint, bool is_controller_listener, SaslListener sasl,
+                                        PassedListener passed) {
+  const bool is_passed = static_cast<bool>(passed.socket);
+  const ListeningSocket::Options options{options_.backlog, options_.receive_buffer_bytes};
+  const auto fd =
+      is_passed ? ListeningSocket::reuse(std::move(passed.socket), options) : ListeningSocket::open(endpoint, options);
   if (!fd) return fd.error();
   const auto port = ListeningSocket::port_of(*fd);
   Endpoint bound = endpoint;
@@ -167,11 +192,16 @@ Result<std::uint16_t> NetServer::listen(const Endpoint& endpoint, bool is_contro
   quota_of(is_controller_listener).add_listener(endpoint.listener_name);
   listeners_.push_back(std::make_unique<Listener>(shards_.front()->sockets(), *fd, std::move(bound),
                                                   is_controller_listener, std::move(sasl)));
+  listeners_.back()->is_passed = is_passed;
+  listeners_.back()->passed = std::move(passed.connections);
   return port;
 }
 
 void NetServer::start(Kind kind) {
   const auto index = static_cast<std::size_t>(kind);
+  // Passed connections are counted first, so that no new one takes their place.
+  for (const auto& listener : listeners_)
+    if (listener->kind() == index && !listener->is_started) count_passed(*listener);
   for (const auto& listener : listeners_) {
     if (listener->kind() != index || std::exchange(listener->is_started, true)) continue;
     accepting_[index].spawn("accept " + listener->name(), accept_loop(*listener));
@@ -182,7 +212,41 @@ ConnectionQuota& NetServer::quota_of(bool is_controller_listener) {
   return is_controller_listener ? controller_quota_ : quota_;
 }
 
+// Counts the passed connections in the limits, and closes those that exceed them.
+void NetServer::count_passed(Listener& listener) {
+  ConnectionQuota& quota = quota_of(listener.is_controller_listener);
+  std::size_t closed = 0;
+  for (PassedConnection& connection : std::exchange(listener.passed, {})) {
+    const bool fits = quota.has_room(listener.name()) && quota.opened(listener.name(), connection.peer.host);
+    if (fits) listener.passed.push_back(std::move(connection));
+    if (!fits) ++closed;
+  }
+  if (closed > 0)
+    log_warn("Closed passed connections above the limits", field("listener", listener.name()), field("closed", closed));
+}
+
+// Serves the passed connections.  If the process stops first, they remain in the listener.
+Task<void> NetServer::adopt(Listener& listener) {
+  const Clock& clock = shards_.front()->clock();
+  const Instant deadline = clock.now() + kTenantsWaitMax;
+  const TenantCache* const tenants = services_.tenants;
+  const bool has_tenants = tenants != nullptr && tenants->has_listener(listener.name());
+  const auto check = [tenants] { return has_loaded(*tenants); };
+  for (std::size_t shard = 0; has_tenants && shard < shards_.size() && clock.now() < deadline;) {
+    if (is_stopping_[listener.kind()]) co_return;
+    const bool is_loaded = co_await call(*shards_[shard], check);
+    if (is_loaded) ++shard;
+    if (!is_loaded) co_await sleep_until(clock.now() + kPollInterval);
+  }
+  std::vector<PassedConnection> passed = std::exchange(listener.passed, {});
+  for (PassedConnection& connection : passed) {
+    ListeningSocket::Accepted accepted{connection.socket.release(), connection.peer};
+    co_await deal(std::move(accepted), listener, &connection);
+  }
+}
+
 Task<void> NetServer::accept_loop(Listener& listener) {
+  if (listener.is_passed) co_await adopt(listener);
   while (!is_stopping_[listener.kind()]) {
     auto accepted = co_await listener.socket.accept();
     if (accepted) {
@@ -330,9 +394,10 @@ void NetServer::refuse_proxied(const ListeningSocket::Accepted& accepted, const 
   ::close(accepted.fd);
 }
 
-// Assigns a new connection to the next shard in turn.
-Task<void> NetServer::deal(ListeningSocket::Accepted accepted, const Listener& listener) {
-  if (!may_open(accepted, listener)) co_return;
+// Assigns a new or passed connection to the next shard in turn.
+Task<void> NetServer::deal(ListeningSocket::Accepted accepted, const Listener& listener,
+                           const PassedConnection* passed) {
+  if (passed == nullptr && !may_open(accepted, listener)) co_return;
   set_socket_options(accepted.fd, options_.send_buffer_bytes, speaks_tls(listener.endpoint.security_protocol));
   Session session;
   session.connection_id = connections_made_++;
@@ -349,17 +414,21 @@ Task<void> NetServer::deal(ListeningSocket::Accepted accepted, const Listener& l
   ShardConnections& home = *homes_[session.connection_id % homes_.size()];
   const int fd = accepted.fd;
   ListenerTls::Context tls = tls_.get()->of(listener.name());
-  co_await call(home.shard, [this, &home, fd, &session, &tls] {
-    return begin_serving(home, fd, std::move(session), std::move(tls));
+  co_await call(home.shard, [this, &home, fd, &session, &tls, passed] {
+    return begin_serving(home, fd, std::move(session), std::move(tls), passed);
   });
   close_excess();
 }
 
-Task<void> NetServer::begin_serving(ShardConnections& home, int fd, Session session, ListenerTls::Context tls) {
+Task<void> NetServer::begin_serving(ShardConnections& home, int fd, Session session, ListenerTls::Context tls,
+                                    const PassedConnection* passed) {
+  const bool is_refused = passed != nullptr && !passed->restore(services_, session);
   auto transport = tls ? tls_transport(home.shard, fd, std::move(tls), home.tls) : plain_transport(home.shard, fd);
   const Connection::Memory memory{home.pool, home.requests, home.held_answers};
   auto connection = std::make_unique<Connection>(begin_request_, std::move(session), std::move(transport), memory,
                                                  options_.connection, &choose_tenant_);
+  if (is_refused) connection->close(NetErrc::unauthenticated);
+  if (passed != nullptr && !is_refused) connection->resume(passed->unread);
   TaskGroup& tasks = home.tasks[index_of(connection->session().is_controller_listener)];
   tasks.spawn("connection", serve(home, std::move(connection)));
   co_return;
@@ -428,18 +497,53 @@ Task<void> NetServer::close_least_active() {
   is_closing_excess_ = false;
 }
 
-Task<void> NetServer::stop(Kind kind) {
-  const auto index = static_cast<std::size_t>(kind);
-  is_stopping_[index] = true;
+PassedListener& NetServer::handover_of(const std::string& listener_name) {
+  const auto found = std::ranges::find(handover_->listeners, listener_name,
+                                       [](const PassedListener& one) { return one.endpoint.listener_name; });
+  CHECK(found != handover_->listeners.end());
+  return *found;
+}
+
+Task<void> NetServer::stop_accepting(std::size_t kind) {
+  if (std::exchange(is_stopping_[kind], true)) co_return;
+  stopping_since_ = shards_.front()->clock().now();
+  if (handover_ != nullptr && kind == kBroker) handover_->paused_at = stopping_since_;
   for (const auto& listener : listeners_) {
-    if (listener->kind() != index) continue;
+    if (listener->kind() != kind) continue;
+    if (handover_ != nullptr) handover_of(listener->name()).socket = listener->socket.release();
     listener->socket.close();
     for (ProxyHeaderReader& reader : listener->before_header) reader.cancel();
     if (listener->sleeping != nullptr) listener->sleeping->wake();
   }
   one_has_closed();
-  co_await accepting_[index].close();
+  co_await accepting_[kind].close();
   held_.clear();
+  for (const auto& listener : listeners_)
+    if (handover_ != nullptr && listener->kind() == kind)
+      handover_of(listener->name()).connections = std::move(listener->passed);
+}
+
+Task<std::int32_t> NetServer::drain(Kind kind, std::chrono::milliseconds patience) {
+  const auto index = static_cast<std::size_t>(kind);
+  const Clock& clock = shards_.front()->clock();
+  const Instant deadline = clock.now() + patience;
+  co_await stop_accepting(index);
+  for (;;) {
+    DrainRound round{handover_ != nullptr, clock.now() < stopping_since_ + kLoginWaitMax};
+    for (const auto& home : homes_) {
+      const auto visit = [&home, index, &round] { return home->drain(index, round); };
+      co_await call(home->shard, visit);
+    }
+    for (auto& released : round.released) handover_of(released.first).connections.push_back(std::move(released.second));
+    if (handover_ != nullptr) handover_->closed += round.closed;
+    if (round.busy == 0 || clock.now() >= deadline) co_return round.busy;
+    co_await sleep_until(clock.now() + kPollInterval);
+  }
+}
+
+Task<void> NetServer::stop(Kind kind) {
+  const auto index = static_cast<std::size_t>(kind);
+  co_await stop_accepting(index);
   for (const auto& home : homes_) {
     ShardConnections* connections = home.get();
     co_await call(connections->shard, [connections, index] { return connections->close_all(index); });

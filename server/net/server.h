@@ -14,6 +14,7 @@
 #include "server/net/connection.h"
 #include "server/net/connection_quota.h"
 #include "server/net/current_tls.h"
+#include "server/net/handover.h"
 #include "server/net/listening_socket.h"
 #include "server/net/proxy_header_reader.h"
 #include "server/runtime/log_rate_limiter.h"
@@ -59,7 +60,9 @@ class NetServer {
 
   // Binds to an endpoint and returns the port.  Accepts no connection before start().  Call it before the shards run,
   // or on the first shard.  Fails with the system's error, such as address in use.
-  Result<std::uint16_t> listen(const Endpoint& endpoint, bool is_controller_listener, SaslListener sasl = nullptr);
+  // If `passed` has a socket, it is used instead, and start() adopts its connections.
+  Result<std::uint16_t> listen(const Endpoint& endpoint, bool is_controller_listener, SaslListener sasl = nullptr,
+                               PassedListener passed = {});
 
   // Which listeners a call concerns.  Other nodes need those of controllers before the broker serves clients, and until
   // it has handed over its leadership.
@@ -78,6 +81,14 @@ class NetServer {
   // Sets how new clients authenticate, by listener name.  Authenticated connections keep their state.  Call it on the
   // first shard.
   void set_sasl_listeners(const std::map<std::string, SaslListener, std::less<>>& listeners);
+
+  // Makes drain() leave the sockets open and move them to `handover`, which has an entry for each listener and outlives
+  // this.  Call it before drain().
+  void keep_sockets(Handover& handover) { handover_ = &handover; }
+
+  // Stops accepting and reading, and closes each connection as soon as its responses are sent.  Returns the number of
+  // connections that are still busy after `patience`.  May be repeated; stop() follows.  Call it on the first shard.
+  Task<std::int32_t> drain(Kind kind, std::chrono::milliseconds patience);
 
   // Stops accepting and closes every connection, after the requests in progress have ended.  Call it on the first
   // shard.
@@ -111,16 +122,23 @@ class NetServer {
   Task<void> expect_header(ListeningSocket::Accepted accepted, Listener& listener);
   Task<void> deal_after_header(ListeningSocket::Accepted accepted, Listener& listener);
   void refuse_proxied(const ListeningSocket::Accepted& accepted, const Listener& listener, std::string_view why);
-  Task<void> deal(ListeningSocket::Accepted accepted, const Listener& listener);
+  Task<void> deal(ListeningSocket::Accepted accepted, const Listener& listener,
+                  const PassedConnection* passed = nullptr);
   bool may_open(const ListeningSocket::Accepted& accepted, const Listener& listener);
-  Task<void> begin_serving(ShardConnections& home, int fd, Session session, ListenerTls::Context tls);
+  Task<void> begin_serving(ShardConnections& home, int fd, Session session, ListenerTls::Context tls,
+                           const PassedConnection* passed);
   Task<void> serve(ShardConnections& home, std::unique_ptr<Connection> connection);
   Task<void> ended(std::unique_ptr<Connection> connection, Error why);
   Task<void> forget(const Ended& ended);
   void close_excess();
   Task<void> close_least_active();
   void hold(int fd, std::chrono::milliseconds time);
+  void count_passed(Listener& listener);
+  Task<void> adopt(Listener& listener);
+  Task<void> stop_accepting(std::size_t kind);
+  PassedListener& handover_of(const std::string& listener_name);
 
+  Services& services_;
   const BeginRequest begin_request_;
   const ChooseTenant choose_tenant_;
   std::vector<Shard*> shards_;
@@ -140,6 +158,8 @@ class NetServer {
   LogRateLimiter header_refusals_limiter_;
   std::uint64_t connections_made_ = 0;
   std::array<bool, 2> is_stopping_{};  // By Kind.
+  Instant stopping_since_{};           // When the last call of stop_accepting() had an effect.
+  Handover* handover_ = nullptr;       // Null unless the process stops for an upgrade in place.
 };
 
 }  // namespace muir::server

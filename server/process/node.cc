@@ -189,6 +189,7 @@ Task<void> Node::stop_roles() {
   if (tenants_) co_await tenants_->stop();
   const bool has_others = shared_.publisher.published()->cluster.brokers().size() > 1;
   if (broker_ && has_others) co_await broker_->hand_over();
+  co_await listeners_.begin_draining();
   if (broker_) co_await broker_->stop_coordinators();
   co_await listeners_.stop(Kind::broker);
   if (broker_ && !has_others) co_await broker_->hand_over();

@@ -40,6 +40,9 @@ class Node {
   // Returns the address of the first client listener, for example `127.0.0.1:9092`.
   std::string address() const;
 
+  // For an upgrade in place, which passes their sockets.
+  NodeListeners& listeners() { return listeners_; }
+
   // Sets the handler for fatal failures: of the last log directory or of the metadata log.  It runs on any thread.
   // Called before start().
   void on_fatal(std::function<void()> handler) { shared_.on_fatal = std::move(handler); }

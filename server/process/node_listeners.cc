@@ -5,7 +5,10 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "server/config/key_table.h"
+#include "server/config/key_values.h"
 #include "server/config/sasl_kerberos.h"
+#include "server/process/admission_digest.h"
 #include "server/request/services.h"
 #include "server/runtime/host_lookup.h"
 #include "server/runtime/log.h"
@@ -14,6 +17,15 @@
 
 namespace muir::server {
 namespace {
+
+// Most requests end within this time.  Those that wait in a coordinator end only when it stops.
+constexpr std::chrono::milliseconds kFirstDrainMax{100};
+
+std::chrono::milliseconds drain_timeout(const BrokerConfig& config) {
+  const auto values = KeyValues::parse(muir_keys(), config.effective());
+  CHECK(values);  // BrokerConfig::load() has read the same keys.
+  return values->milliseconds("muir.shutdown.drain.timeout.ms");
+}
 
 bool is_every_interface(const Endpoint& endpoint) { return endpoint.host.empty() || endpoint.host == "0.0.0.0"; }
 
@@ -52,12 +64,16 @@ ConfigResult<> NodeListeners::open(Services& services) {
     options.connection_ended = [shares](std::uint64_t id) { return shares->connection_closed(id); };
   }
   net_ = std::make_unique<NetServer>(services, shared_.shards, std::move(options));
+  if (inherited_ != nullptr) inherited_->keep_only(config.listeners);  // Another listener may need their ports.
   for (const Endpoint& endpoint : config.listeners) {
+    PassedListener passed;
+    if (inherited_ != nullptr)
+      passed = inherited_->take(endpoint, admission_digest(config, shared_.directories.cluster_id, endpoint));
     const bool is_controller =
         std::ranges::find(config.controller_listeners, endpoint) != config.controller_listeners.end();
     const auto sasl = config.sasl_of_listener.find(endpoint.listener_name);
-    const auto port =
-        net_->listen(endpoint, is_controller, sasl == config.sasl_of_listener.end() ? nullptr : sasl->second);
+    const auto port = net_->listen(endpoint, is_controller,
+                                   sasl == config.sasl_of_listener.end() ? nullptr : sasl->second, std::move(passed));
     if (!port) {
       return invalid_config(fmt::format("Cannot listen on {}://{}:{}: {}", endpoint.listener_name, endpoint.host,
                                         endpoint.port, port.error().message()));
@@ -66,6 +82,20 @@ ConfigResult<> NodeListeners::open(Services& services) {
   }
   host_name_ = own_host_name(config);
   return {};
+}
+
+void NodeListeners::keep_sockets(Handover& handover) {
+  for (const auto& [endpoint, port] : bound_)
+    handover.listeners.push_back(
+        {endpoint, admission_digest(*shared_.config, shared_.directories.cluster_id, endpoint)});
+  passing_ = &handover;
+}
+
+std::vector<std::uint16_t> NodeListeners::ports() const {
+  std::vector<std::uint16_t> ports;
+  ports.reserve(bound_.size());
+  for (const auto& [endpoint, port] : bound_) ports.push_back(port);
+  return ports;
 }
 
 std::vector<Endpoint> NodeListeners::advertised(const std::vector<Endpoint>& configured) const {
@@ -108,9 +138,18 @@ Task<void> NodeListeners::reconfigure(std::shared_ptr<const BrokerConfig> config
   net_->set_sasl_listeners(config->sasl_of_listener);
 }
 
+Task<void> NodeListeners::begin_draining() {
+  if (passing_ != nullptr) net_->keep_sockets(*passing_);
+  co_await net_->drain(NetServer::Kind::broker, std::min(kFirstDrainMax, drain_timeout(*shared_.config)));
+}
+
 Task<void> NodeListeners::stop(NetServer::Kind kind) {
   tls_reload_.stop();
-  if (net_) co_await net_->stop(kind);
+  const std::int32_t busy = co_await net_->drain(kind, drain_timeout(*shared_.config));
+  if (busy > 0)
+    log_warn("Closing connections that are busy after muir.shutdown.drain.timeout.ms", field("closed", busy));
+  if (passing_ != nullptr) passing_->closed += busy;
+  co_await net_->stop(kind);
 }
 
 }  // namespace muir::server

@@ -26,6 +26,15 @@ class NodeListeners {
     heartbeats_ended_ = std::move(handler);
   }
 
+  // Makes open() take its sockets from the process before an upgrade in place.  `handover` outlives open().
+  void inherit(Handover& handover) { inherited_ = &handover; }
+
+  // Makes the stop leave the sockets open, and move them to `handover`, which outlives this.
+  void keep_sockets(Handover& handover);
+
+  // Returns the bound ports.
+  std::vector<std::uint16_t> ports() const;
+
   // Binds every listener, but accepts no connections yet.  `services` outlives this.  Blocks; called before the shards
   // run.  On failure returns an error message for the operator.
   ConfigResult<> open(Services& services);
@@ -41,6 +50,9 @@ class NodeListeners {
   void start(NetServer::Kind kind);
   void set_ip_rates(const IpConnectionRates& rates) { net_->set_ip_rates(rates); }
   Task<void> reconfigure(std::shared_ptr<const BrokerConfig> config);
+  // Stops reading requests on the broker's listeners, and waits briefly for those in progress.
+  Task<void> begin_draining();
+  // Waits for the requests in progress, up to muir.shutdown.drain.timeout.ms, and ends all connections.
   Task<void> stop(NetServer::Kind kind);
 
  private:
@@ -50,6 +62,8 @@ class NodeListeners {
   ConnectionLimitsReader limits_;
   std::unique_ptr<NetServer> net_;
   std::vector<std::pair<Endpoint, std::uint16_t>> bound_;  // With their actual ports.
+  Handover* inherited_ = nullptr;
+  Handover* passing_ = nullptr;  // Null unless the node stops for an upgrade in place.
   bool is_watching_files_ = false;
   std::string host_name_;  // Advertised instead of the wildcard address.
 };

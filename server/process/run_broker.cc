@@ -8,9 +8,12 @@
 
 #include "server/config/protection.h"
 #include "server/process/configuration_file.h"
+#include "server/process/in_place_upgrade.h"
 #include "server/process/node.h"
 #include "server/process/service_process.h"
 #include "server/process/stop_signals.h"
+#include "server/process/upgrade_check.h"
+#include "server/process/upgrade_reports.h"
 #include "server/quorum/credential_files.h"
 #include "server/quorum/first_format.h"
 #include "server/runtime/log.h"
@@ -42,7 +45,21 @@ void print_welcome(const Node& node, const BrokerConfig& config) {
   std::fflush(stdout);
 }
 
-int start_and_serve(const BrokerArguments& arguments) {
+// Returns when the node has to stop: after a stop signal, or for an upgrade that has passed its check.
+void serve_until_signal(Node& node, InPlaceUpgrade& upgrade, sigset_t signals) {
+  sigaddset(&signals, SIGUSR2);
+  for (;;) {
+    int signal = 0;
+    ::sigwait(&signals, &signal);
+    if (signal != SIGUSR2) return notify("STOPPING=1");
+    if (Handover* const handover = upgrade.prepare(node.listeners().ports())) {
+      notify("STATUS=Upgrading in place");
+      return node.listeners().keep_sockets(*handover);
+    }
+  }
+}
+
+int start_and_serve(const BrokerArguments& arguments, InPlaceUpgrade& upgrade) {
   auto loaded = load_configuration(arguments.source);
   if (!loaded) return fail(loaded.error().message);
   BrokerConfig* const config = &loaded->config;
@@ -66,6 +83,7 @@ int start_and_serve(const BrokerArguments& arguments) {
     has_failed = true;
     ::kill(::getpid(), SIGTERM);
   });
+  node.listeners().inherit(upgrade.inherited());
   const auto started = node.start();
   if (!started) {
     node.stop();
@@ -73,9 +91,8 @@ int start_and_serve(const BrokerArguments& arguments) {
   }
   if (arguments.source.is_embedded()) print_welcome(node, shown);
   notify("READY=1\nSTATUS=Serving clients at " + node.address());
-  int signal = 0;
-  ::sigwait(&signals, &signal);
-  notify("STOPPING=1");
+  upgrade.report_start();
+  serve_until_signal(node, upgrade, signals);
   node.stop();
   return has_failed ? 1 : 0;
 }
@@ -83,7 +100,20 @@ int start_and_serve(const BrokerArguments& arguments) {
 }  // namespace
 
 int run_broker(const BrokerArguments& arguments) {
-  return fail_without_threads([&arguments] { return start_and_serve(arguments); });
+  if (arguments.check_upgrade) return check_succession(arguments.source, *arguments.check_upgrade);
+  InPlaceUpgrade upgrade;
+  if (const auto opened = upgrade.open(); !opened) return fail(opened.error().message);
+  const int exit_code = fail_without_threads([&] { return start_and_serve(arguments, upgrade); });
+  return exit_code == 0 && upgrade.is_prepared() ? upgrade.execute() : exit_code;
+}
+
+int run_upgrade(const UpgradeArguments& arguments) {
+  if (arguments.pid <= 0) return fail("--pid must be the id of a running broker's process");
+  if (arguments.timeout_seconds <= 0) return fail("--timeout must be at least 1");
+  const auto report = request_upgrade(arguments.pid, std::chrono::seconds(arguments.timeout_seconds));
+  if (!report) return fail(report.error().message);
+  fmt::print("{}\n", *report);
+  return 0;
 }
 
 int list_protected_keys() {

@@ -75,6 +75,7 @@ int next_signal(const sigset_t& signals, std::chrono::milliseconds interval) {
 int start_and_serve(const ProxyArguments& arguments) {
   sigset_t signals = stop_signals();
   sigaddset(&signals, SIGHUP);
+  sigaddset(&signals, SIGUSR2);
   prepare_to_serve(signals);
   auto settings = parse(read_settings_file(arguments.file, arguments.overrides));
   if (!settings) return fail(settings.error().message);
@@ -89,6 +90,7 @@ int start_and_serve(const ProxyArguments& arguments) {
     const int signal = next_signal(signals, proxy.settings().reload_interval);
     if (signal == SIGTERM || signal == SIGINT) break;
     if (signal == SIGHUP) reloader.reload();
+    if (signal == SIGUSR2) log_warn("Ignored SIGUSR2: a proxy cannot be upgraded in place. Restart it instead");
     if (signal < 0 && proxy.settings().reload_interval.count() > 0) reloader.reload_if_changed();
   }
   notify("STOPPING=1");

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "server/runtime/cpu_account.h"
+#include "server/runtime/socket_release.h"
 #include "wire/base/check.h"
 
 namespace muir::server {
@@ -51,8 +52,13 @@ WatchedSocket::~WatchedSocket() {
 
 void WatchedSocket::close() {
   if (!is_open()) return;
-  ::shutdown(fd_, SHUT_RDWR);
-  ::close(std::exchange(fd_, -1));  // This also removes it from epoll.
+  if (SocketRelease* const release = SocketRelease::current_; release != nullptr && release->fd_ == fd_) {
+    ::epoll_ctl(poll_.epoll_fd_, EPOLL_CTL_DEL, fd_, nullptr);
+    release->socket_ = OwnedFd(std::exchange(fd_, -1));
+  } else {
+    ::shutdown(fd_, SHUT_RDWR);
+    ::close(std::exchange(fd_, -1));  // This also removes it from epoll.
+  }
   if (!readers_.empty() || !writers_.empty()) poll_.has_news(*this);
 }
 

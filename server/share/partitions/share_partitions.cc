@@ -143,7 +143,7 @@ Task<void> SharePartitions::fetch(const ShareFetchQuery& query, std::vector<Shar
   cancellation.attach(shard, wait);
   while (!wait->is_cancelled()) {
     wait->reset();
-    const bool is_last = shard.clock().now() >= query.deadline;
+    const bool is_last = shard.clock().now() >= query.deadline || wait->has_expired();
     ShareFetchRound round{query, shard, wait, !is_last && query.min_bytes > 1};
     if (round.only_locates) {
       co_await run(round, items);
