@@ -202,17 +202,21 @@ class Logins(UpgradeCase):
 
     def test_a_connection_stays_in_its_tenant_or_is_closed(self) -> None:
         names = ("kept", "suspended", "deleted", "again")
-        self.start({name.upper(): "SASL_PLAINTEXT" for name in names}, {
-            "muir.tenants.listeners": ",".join(names), "sasl.enabled.mechanisms": "SCRAM-SHA-256",
+        self.start({"OPEN": "PLAINTEXT", **{name.upper(): "SASL_PLAINTEXT" for name in names}}, {
+            "muir.tenants.listeners": ",".join(["open", *names]), "sasl.enabled.mechanisms": "SCRAM-SHA-256",
             "muir.tenants.usage.interval.ms": "100", "log.segment.delete.delay.ms": "0"})
         kept, *others = [self.create_tenant(name) for name in names]
-        self.assertEqual([create_topic(kept, "own"), create_topic(self.connect(), "other")], [0, 0])
+        self.tenant("create", "open", "--set", "listeners=OPEN")
+        wait_until("the tenant is served", lambda: is_served(self.connect("OPEN")))
+        anonymous = self.served("OPEN")
+        self.assertEqual([create_topic(kept, "own"), create_topic(anonymous, "own"), create_topic(self.connect(), "other")], [0] * 3)
         self.tenant("suspend", "suspended")
         for name in ("deleted", "again"):
             self.tenant("delete", name, "--yes")
         new = self.create_tenant("again")
         self.upgrade()
-        self.assertEqual([topic_error(kept, topic) for topic in ("own", "other")], [0, UNKNOWN_TOPIC_OR_PARTITION])
+        for connection in (kept, anonymous):
+            self.assertEqual([topic_error(connection, topic) for topic in ("own", "other")], [0, UNKNOWN_TOPIC_OR_PARTITION])
         self.assertEqual([is_served(connection) for connection in (*others, new)], [False, False, False, True])
 
     def test_the_address_of_the_proxy_protocol_stays_and_counts_in_the_limits(self) -> None:

@@ -24,6 +24,7 @@ using Settings = std::map<std::string, std::string>;
 constexpr int kClients = 2;  // Of each kind.
 constexpr int kPatienceMs = 120'000;
 constexpr int kOutstandingMax = 2000;
+constexpr int kBurst = 10;  // Records that a producer sends at once.
 constexpr std::size_t kKeyBytes = 1000;
 
 std::atomic<bool> stopping{false};
@@ -65,6 +66,7 @@ class Client : private RdKafka::EventCb {
  private:
   void event_cb(RdKafka::Event& event) override {
     const std::string text = event.str();
+    std::fprintf(stderr, "%s %s\n", name_.c_str(), text.c_str());
     if (event.type() == RdKafka::Event::EVENT_ERROR && event.fatal()) return broken(text);
     for (const char* const sign : {"Disconnected", "Connection refused", "Connection reset", "Broken pipe"})
       if (text.find(sign) != std::string::npos) return broken("disconnect: " + text);
@@ -83,8 +85,9 @@ class Producer final : Client, RdKafka::DeliveryReportCb {
     conf->set("dr_cb", static_cast<RdKafka::DeliveryReportCb*>(this), error);
     const std::unique_ptr<RdKafka::Producer> producer(RdKafka::Producer::create(conf.get(), error));
     if (!producer) throw std::runtime_error(error);
-    for (std::int64_t next = 0; !stopping; std::this_thread::sleep_for(std::chrono::milliseconds(1))) {
-      if (load_.assigned_members == kClients && producer->outq_len() < kOutstandingMax) send(*producer, next++);
+    for (std::int64_t next = 0; !stopping; std::this_thread::sleep_for(std::chrono::milliseconds(40))) {
+      const bool may_send = load_.assigned_members == kClients && producer->outq_len() < kOutstandingMax;
+      for (int i = 0; may_send && i < kBurst; ++i) send(*producer, next++);
       producer->poll(0);
     }
     if (producer->flush(kPatienceMs) != RdKafka::ERR_NO_ERROR) broken("records were not acknowledged in time");
@@ -118,10 +121,11 @@ class Member final : Client {
   Member(Load& load, int number) : Client(load, "member-" + std::to_string(number)) {}
 
   void run() {
+    // More frequent commits pile up during a pause on a busy machine, and heartbeats wait behind them.
     const auto conf = configuration({{"group.id", load_.topic},
                                      {"auto.offset.reset", "earliest"},
-                                     {"auto.commit.interval.ms", "50"},
-                                     {"heartbeat.interval.ms", "100"},
+                                     {"auto.commit.interval.ms", "1000"},
+                                     {"heartbeat.interval.ms", "300"},
                                      {"fetch.error.backoff.ms", "20"}});
     std::string error;
     const std::unique_ptr<RdKafka::KafkaConsumer> consumer(RdKafka::KafkaConsumer::create(conf.get(), error));
@@ -129,7 +133,7 @@ class Member final : Client {
     consumer->subscribe({load_.topic});
     while (load_.ended_producers < kClients || load_.read < load_.acknowledged) {
       if (!has_share_) note_assignment(*consumer);
-      const std::unique_ptr<RdKafka::Message> message(consumer->consume(20));
+      const std::unique_ptr<RdKafka::Message> message(consumer->consume(100));
       if (message->err() != RdKafka::ERR_NO_ERROR) continue;
       const std::string value(static_cast<const char*>(message->payload()), message->len());
       load_.history.polled(0, message->partition(), value, message->offset());

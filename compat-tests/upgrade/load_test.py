@@ -26,9 +26,12 @@ from raw_connection import RawConnection
 PARTITIONS = 6
 RECORDS_BETWEEN_UPGRADES = 200
 CLIENTS = {"producer-0", "producer-1", "member-0", "member-1"}
-JAVA_DISCONNECT = re.compile(r"clientId=([\w-]+).*(Node -?\d+ disconnected|Connection to node -?\d+ .*(could not|terminated)).*")
+JAVA_DISCONNECT = re.compile(r"clientId=([\w-]+).*(Node -?\d+ disconnected|Disconnecting from node|Connection to node).*")
 SETTINGS = {"sasl.enabled.mechanisms": "SCRAM-SHA-256,PLAIN", "listener.name.login.plain.sasl.jaas.config":
-            'org.apache.kafka.common.security.plain.PlainLoginModule required user_app="secret";'}
+            'org.apache.kafka.common.security.plain.PlainLoginModule required user_app="secret";',
+            "muir.authentication.timeout.ms": "0"}  # The first login of a JVM is slow on a busy machine.
+# A client closes its connection after a request timeout.  The length of the pause is printed, and not asserted.
+TIMEOUTS = {"librdkafka": {"socket.timeout.ms": "120000"}, "java": {"request.timeout.ms": "120000", "delivery.timeout.ms": "300000"}}
 # Debian's librdkafka is too old for SCRAM.
 LOGINS = {"librdkafka": {"sasl.mechanism": "PLAIN", "sasl.username": "app", "sasl.password": "secret"},
           "java": {"sasl.mechanism": "SCRAM-SHA-256", "group.protocol": "consumer", "sasl.jaas.config":
@@ -42,7 +45,7 @@ class Load:
         self.topic, self.history, self.log = topic, folder / f"{topic}.history", folder / f"{topic}.log"
         self.is_java = len(command) > 1
         self.history.touch()
-        self.counted_bytes = self.read_records = 0
+        self.counted_bytes = self.read_records = self.startup_characters = 0
         arguments = [*command, str(self.history), topic, str(PARTITIONS), *(f"{key}={value}" for key, value in settings.items())]
         with self.log.open("wb") as log:
             self.process = subprocess.Popen(arguments, stdin=subprocess.PIPE, stdout=log, stderr=log, preexec_fn=die_with_parent)
@@ -68,7 +71,7 @@ class Load:
     def disconnects(self) -> list[tuple[str, str]]:
         """Returns the client and the text of each report."""
         if self.is_java:
-            return [(found[1], found[0]) for found in JAVA_DISCONNECT.finditer(self.log.read_text())]
+            return [(found[1], found[0]) for found in JAVA_DISCONNECT.finditer(self.log.read_text(), self.startup_characters)]
         return re.findall(r'"who":"([\w-]+)","why":"(disconnect: .*)"', self.history.read_text())
 
     def finish(self) -> int:
@@ -102,8 +105,9 @@ def start_loads(stack: contextlib.ExitStack, hosts: Sequence[Host], commands: di
         for topic, prefix, settings in ((f"{client}-plain", "", plain), (f"{client}-sasl", "acme__", secured | LOGINS[client])):
             with RawConnection(hosts[0].broker.address, SECONDS_MAX) as operator:
                 assert create_topic(operator, prefix + topic, PARTITIONS, replicas=len(hosts)) == 0
-            loads.append(stack.enter_context(Load(hosts[0].broker.directory, command, topic, settings)))
-    wait_for_progress(loads)
+            loads.append(stack.enter_context(Load(hosts[0].broker.directory, command, topic, settings | TIMEOUTS[client])))
+            wait_for_progress(loads[-1:])
+            loads[-1].startup_characters = len(loads[-1].log.read_text())  # A JVM that starts slowly gives up connections.
     return loads
 
 
@@ -165,7 +169,8 @@ def main() -> None:
     is_long = "--long" in sys.argv
     commands = {"librdkafka": [str(pathlib.Path(sys.argv[1]).resolve())]}
     if is_long:
-        commands["java"] = [str(COMPAT / "lib" / "java"), "-J-Dlog.level=info", "muir.compat.UpgradeLoad"]
+        commands = {"java": [str(COMPAT / "lib" / "java"), "-J-Dlog.level=info", "muir.compat.UpgradeLoad"], **commands}
+        subprocess.run([commands["java"][0], "-version"], check=True, capture_output=True)  # Compiles before any deadline runs.
     with tempfile.TemporaryDirectory(prefix="upgrade-") as name, Installation(pathlib.Path(name) / "bin") as installation:
         for run in (one_node, three_nodes):
             run(pathlib.Path(name) / run.__name__, installation, commands, 20 if is_long else 3)

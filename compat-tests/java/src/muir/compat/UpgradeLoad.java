@@ -19,6 +19,7 @@ import org.apache.kafka.common.serialization.StringSerializer;
  */
 public final class UpgradeLoad {
     private static final int CLIENTS = 2;
+    private static final int BURST = 10;
     private static final String KEY = "k".repeat(1000);
 
     private final LoadHistory history;
@@ -46,8 +47,10 @@ public final class UpgradeLoad {
     private void produce(int number) {
         var own = settingsWith(Map.of("client.id", "producer-" + number, "enable.idempotence", true));
         try (var producer = new KafkaProducer<>(own, new StringSerializer(), new StringSerializer())) {
-            for (long next = 0; !stopping; Thread.sleep(2)) {
-                if (assignedMembers.get() == CLIENTS) send(producer, (int) (next % partitions), number + ":" + next++);
+            for (long next = 0; !stopping; Thread.sleep(40)) {
+                for (int i = 0; i < BURST && assignedMembers.get() == CLIENTS; i++) {
+                    send(producer, (int) (next % partitions), number + ":" + next++);
+                }
             }
         } catch (InterruptedException failure) {
             history.broken("producer-" + number, failure);
