@@ -284,6 +284,7 @@ class Sockets(UpgradeCase):
         self.assertTrue(controller.call(api_versions_request()))
 
         tls = secured()
+        self.assertTrue(is_served(tls))
         self.broker.process.send_signal(signal.SIGUSR2)
         self.assertIsNone(tls.receive())
         closed_at = time.monotonic()
