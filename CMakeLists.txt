@@ -134,7 +134,7 @@ muir_library(server/admin/export DEPENDS wire/codec wire/schema server/metrics s
 muir_runs_rarely(server/admin/http server/admin/export server/telemetry server/telemetry/handlers)
 muir_library(server/process DEPENDS server/metrics server/admin/http server/admin/export
              server/telemetry server/telemetry/handlers wire/base wire/schema storage/disk storage/log auth/acl server/runtime server/transport
-             server/share/partitions server/share/dead_letters server/balancer
+             server/share/partitions server/share/dead_letters server/balancer wire/codec auth/sasl server/tenant/store
              server/config server/metadata server/audit server/quota server/quorum server/controller server/replica server/fetching
              server/coordinator server/request server/login server/net server/handlers server/encryption
              server/tenant/upkeep server/tenant/handlers server/tenant server/share server/proxy

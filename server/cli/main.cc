@@ -52,6 +52,7 @@ server::Command add_broker(const server::Command& program, server::BrokerArgumen
   add_source_options(broker, arguments.source);
   broker.add_flag("--format-if-needed", arguments.format_if_needed,
                   "Format the log directories before the first start, as `muir format --standalone` does");
+  broker.add("--check-upgrade", arguments.check_upgrade, "Used by a running broker to check its next program");
   broker.set_example("muir broker server.properties --format-if-needed --override log.retention.hours=24");
   return broker;
 }
@@ -100,6 +101,15 @@ server::Command add_health(const server::Command& program, server::Configuration
   return health;
 }
 
+server::Command add_upgrade(const server::Command& program, server::UpgradeArguments& arguments) {
+  const server::Command upgrade =
+      program.add_command("upgrade", "Make a running broker execute its replaced program, and keep its connections");
+  upgrade.add("--pid", arguments.pid, "Process id of the broker").required();
+  upgrade.add("--timeout", arguments.timeout_seconds, "Seconds to wait for the outcome").show_default();
+  upgrade.set_example("muir upgrade --pid \"$(systemctl show -p MainPID --value muir)\"");
+  return upgrade;
+}
+
 server::Command add_explain(const server::Command& acl, server::ExplainArguments& arguments) {
   const server::Command explain =
       acl.add_command("explain", "Show whether a principal may do something, and which rule decides");
@@ -130,6 +140,8 @@ int main(int argc, char** argv) {
   const server::Command broker = add_broker(program, broker_arguments);
   server::ProxyArguments proxy_arguments;
   const server::Command proxy = add_proxy(program, proxy_arguments);
+  server::UpgradeArguments upgrade_arguments;
+  const server::Command upgrade = add_upgrade(program, upgrade_arguments);
   server::FormatArguments arguments;
   const server::Command format = add_format(program, arguments);
 
@@ -169,6 +181,7 @@ int main(int argc, char** argv) {
   if (const auto exit_code = command_line.parse(argc, argv)) return *exit_code;
   if (broker.was_chosen()) return server::run_broker(broker_arguments);
   if (proxy.was_chosen()) return server::run_proxy(proxy_arguments);
+  if (upgrade.was_chosen()) return server::run_upgrade(upgrade_arguments);
   if (format.was_chosen()) return server::run_format(arguments);
   if (admin.was_chosen()) return admin.run();
   if (help.was_chosen()) return help.run();
