@@ -118,11 +118,13 @@ muir_library(server/proxy/access DEPENDS wire/base wire/codec wire/schema auth/a
 muir_library(server/proxy DEPENDS wire/base wire/codec wire/schema server/runtime server/config server/transport
              server/metadata server/tenant server/quota server server/request server/login server/net
              server/proxy/access)
-muir_library(server/cli/client DEPENDS wire/base auth/tls server/runtime server/transport server/config)
+muir_library(server/cli/client DEPENDS wire/base wire/codec auth/tls server/runtime server/transport server/config)
 muir_library(server/operations DEPENDS wire/base wire/codec wire/schema auth/acl auth/sasl server/config server/transport
              server/cli/client LINK Boost::json)
 # These wait for the network or run once, and take half as long again to compile with -O2.
 target_compile_options(server_operations PRIVATE $<$<NOT:$<CONFIG:Debug>>:-O1>)
+muir_library(server/operations/records DEPENDS wire/base wire/schema wire/record server/cli/client)
+muir_library(server/operations/access DEPENDS wire/schema auth/acl server/config server/tenant server/cli/client)
 muir_library(server/admin/http)
 muir_library(server/process DEPENDS wire/base wire/schema storage/disk storage/log auth/acl server/runtime server/transport
              server/share/partitions server/share/dead_letters
@@ -136,9 +138,9 @@ set_source_files_properties(server/cli/command_line/command_line.cc PROPERTIES
                             COMPILE_OPTIONS $<$<NOT:$<CONFIG:Debug>>:-O1>)
 muir_library(server/cli/bench DEPENDS wire/base wire/codec wire/schema wire/record server/transport server/cli/client
              server/cli/command_line LINK Boost::json)
-muir_library(server/cli DEPENDS wire/base wire/codec wire/schema wire/record storage/disk storage/log auth/acl server/config
+muir_library(server/cli DEPENDS wire/base wire/codec wire/schema wire/record storage/disk storage/log server/config
              server/quorum server/process server/cli/client server/cli/command_line server/cli/bench server/tenant
-             server/encryption)
+             server/encryption server/operations/records server/operations/access)
 
 add_executable(muir server/cli/main.cc)
 target_link_libraries(muir PRIVATE server_cli)

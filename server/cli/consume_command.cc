@@ -9,7 +9,7 @@
 
 #include "server/cli/group_member.h"
 #include "server/cli/record_format.h"
-#include "server/cli/topic_reader.h"
+#include "server/operations/records/topic_reader.h"
 
 namespace muir::server {
 namespace {
@@ -79,6 +79,11 @@ ClientResult<> follow_group(GroupMember& member, TopicClient& topic, TopicReader
   offsets->insert(found->begin(), found->end());
   reader.assign(*offsets);
   return {};
+}
+
+void print_reset(std::int32_t partition, std::int64_t missing, std::int64_t next) {
+  fmt::print(stderr, "muir consume: partition {} has no offset {}; reading continues at {}\n", partition, missing,
+             next);
 }
 
 }  // namespace
@@ -173,7 +178,7 @@ ClientResult<std::vector<std::int32_t>> ConsumeCommand::Options::wanted_partitio
 
 ClientResult<> ConsumeCommand::Options::read(TopicClient& client, const Dialer& dialer,
                                              const RecordFormat& record_format, OffsetChoice choice) const {
-  TopicReader reader(client);
+  TopicReader reader(client, {.on_reset = print_reset});
   std::optional<GroupMember> member;
   if (group.empty()) {
     const auto partitions = wanted_partitions(client);

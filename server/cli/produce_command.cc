@@ -10,7 +10,7 @@
 
 #include "server/cli/command_line/compression_option.h"
 #include "server/cli/record_line.h"
-#include "server/cli/record_sender.h"
+#include "server/operations/records/record_sender.h"
 #include "wire/base/clock.h"
 
 namespace muir::server {

@@ -1,8 +1,8 @@
 #include <gmock/gmock.h>
 
-#include "server/cli/offset_choice.h"
 #include "server/cli/record_format.h"
 #include "server/cli/record_line.h"
+#include "server/operations/records/offset_choice.h"
 
 namespace muir::server {
 namespace {

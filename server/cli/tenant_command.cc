@@ -7,7 +7,7 @@
 
 #include <fmt/format.h>
 
-#include "server/cli/tenant_client.h"
+#include "server/operations/access/tenant_client.h"
 #include "server/quorum/scram_argument.h"
 #include "server/tenant/tenant_resource.h"
 #include "server/tenant/tenant_settings.h"

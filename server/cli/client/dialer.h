@@ -17,6 +17,7 @@ namespace muir::server {
 class Dialer {
  public:
   Dialer();  // In plaintext, without a login.
+  explicit Dialer(std::shared_ptr<const NodeSecurity> security);
 
   // Reads the key store and the trust store that the settings name.
   static ClientResult<Dialer> create(const ClientConfig& config);
@@ -43,8 +44,6 @@ class Dialer {
     Shard shard;
     NodeDialer dialer;
   };
-
-  explicit Dialer(std::shared_ptr<const NodeSecurity> security);
 
   std::shared_ptr<const NodeSecurity> security_;
   std::shared_ptr<Loop> loop_;

@@ -4,7 +4,7 @@
 #include <map>
 #include <optional>
 
-#include "server/cli/topic_client.h"
+#include "server/operations/records/topic_client.h"
 #include "wire/record/batch_builder.h"
 
 namespace muir::server {
@@ -18,6 +18,11 @@ class RecordSender {
     std::optional<std::int32_t> partition;  // If absent: by the key, or round-robin without a key.
   };
 
+  struct Position {
+    std::int32_t partition = -1;
+    std::int64_t offset = -1;  // Also -1 for a batch that the broker recognised as a duplicate.
+  };
+
   static ClientResult<RecordSender> create(TopicClient topic, Options options);
 
   // Adds a record to the batch of its partition; sends all batches when one of them is full.
@@ -27,6 +32,7 @@ class RecordSender {
   ClientResult<> flush();
 
   std::uint64_t acknowledged() const { return acknowledged_; }  // The number of records.
+  Position last_batch() const { return last_batch_; }           // Where the last acknowledged batch begins.
 
  private:
   struct Partition {
@@ -55,6 +61,7 @@ class RecordSender {
   std::map<std::int32_t, Partition> partitions_;
   std::int32_t next_partition_ = 0;  // For records without a key.
   std::uint64_t acknowledged_ = 0;
+  Position last_batch_;
 };
 
 }  // namespace muir::server

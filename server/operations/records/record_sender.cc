@@ -1,4 +1,4 @@
-#include "server/cli/record_sender.h"
+#include "server/operations/records/record_sender.h"
 
 #include <chrono>
 #include <set>
@@ -6,7 +6,7 @@
 
 #include <fmt/format.h>
 
-#include "server/cli/murmur2.h"
+#include "server/operations/records/murmur2.h"
 #include "wire/schema/init_producer_id_request.h"
 #include "wire/schema/init_producer_id_response.h"
 #include "wire/schema/produce_request.h"
@@ -70,14 +70,14 @@ ClientResult<> RecordSender::become_idempotent() {
     const auto response = broker ? (*broker)->call<wire::InitProducerIdResponse>(request)
                                  : ClientResult<wire::InitProducerIdResponse>{broker.error()};
     if (!response) {
-      if (waited > kReplacementMax) return response.error();
+      if (waited > kReplacementMax || !topic_.may_retry()) return response.error();
       static_cast<void>(topic_.refresh());
     } else if (!is_retriable(response->error_code)) {
       if (response->error_code != ErrorCode::NONE) return {};
       producer_id_ = ProducerId{response->producer_id};
       producer_epoch_ = response->producer_epoch;
       return {};
-    } else if (waited > kDeliveryMax) {
+    } else if (waited > kDeliveryMax || !topic_.may_retry()) {
       return client_error("the cluster did not provide a producer id in time");
     }
   }
@@ -134,8 +134,9 @@ ClientResult<> RecordSender::flush() {
     const auto sent = send_all();
     if (!sent) return sent.error();
     if (*sent) break;
-    if (steady_clock::now() - began > kDeliveryMax)
-      return client_error(fmt::format("topic {} accepted no records for {} s", topic_.topic(), kDeliveryMax.count()));
+    const auto waited = std::chrono::floor<std::chrono::seconds>(steady_clock::now() - began);
+    if (waited >= kDeliveryMax || !topic_.may_retry())
+      return client_error(fmt::format("topic {} accepted no records for {} s", topic_.topic(), waited.count()));
     std::this_thread::sleep_for(kRetry);
     // If this fails because the cluster is unreachable, the next attempt refreshes again.
     static_cast<void>(topic_.refresh());
@@ -180,11 +181,13 @@ ClientResult<bool> RecordSender::send_to(const std::string& leader) {
       if (result.error_code == ErrorCode::NONE || result.error_code == ErrorCode::DUPLICATE_SEQUENCE_NUMBER) {
         const auto found = partitions_.find(result.index);
         if (found != partitions_.end()) acknowledge(found->second);
+        last_batch_ = {result.index, result.base_offset};
       } else if (is_retriable(result.error_code)) {
         is_complete = false;
       } else {
         return client_error(fmt::format("partition {} of topic {} rejected the records: {} {}", result.index,
-                                        topic_.topic(), name(result.error_code), result.error_message.value_or("")));
+                                        topic_.topic(), name(result.error_code), result.error_message.value_or("")),
+                            result.error_code);
       }
     }
   }

@@ -1,4 +1,4 @@
-#include "server/cli/tenant_client.h"
+#include "server/operations/access/tenant_client.h"
 
 #include <fmt/format.h>
 
@@ -15,13 +15,14 @@ using wire::ErrorCode;
 
 ClientError without_tenants(const BrokerClient& broker) {
   return client_error(fmt::format("{} is not an operator's listener of a Muir broker that has muir.tenants.listeners",
-                                  broker.address()));
+                                  broker.address()),
+                      ErrorCode::UNSUPPORTED_VERSION);
 }
 
 template <class Result>
 ClientError error_of(const Result& result) {
   const std::string_view message = result.error_message.value_or("");
-  return client_error(std::string(message.empty() ? name(result.error_code) : message));
+  return client_error(std::string(message.empty() ? name(result.error_code) : message), result.error_code);
 }
 
 }  // namespace

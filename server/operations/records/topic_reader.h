@@ -7,9 +7,9 @@
 #include <optional>
 #include <vector>
 
-#include "server/cli/fetched_records.h"
-#include "server/cli/offset_choice.h"
-#include "server/cli/topic_client.h"
+#include "server/operations/records/fetched_records.h"
+#include "server/operations/records/offset_choice.h"
+#include "server/operations/records/topic_client.h"
 #include "wire/schema/fetch_request.h"
 #include "wire/schema/fetch_response.h"
 
@@ -22,7 +22,15 @@ class TopicReader {
   // Returns whether it wants more records.
   using Consumer = std::function<bool(std::int32_t partition, const wire::RecordView& record)>;
 
-  explicit TopicReader(TopicClient& topic) : topic_(topic) {}
+  struct Options {
+    // Called if a partition does not have the offset `missing`.  Reading continues at `next`.
+    std::function<void(std::int32_t partition, std::int64_t missing, std::int64_t next)> on_reset;
+    std::int32_t response_bytes_max = 50 << 20;
+    std::size_t decompressed_bytes_max = FetchedRecords::kDecompressedBytesMax;  // Of one batch.
+  };
+
+  TopicReader(TopicClient& topic, Options options)
+      : topic_(topic), options_(std::move(options)), records_(options_.decompressed_bytes_max) {}
 
   // Replaces the partitions to read.  Each is read from its offset.
   void assign(const std::map<std::int32_t, std::int64_t>& offsets);
@@ -45,7 +53,6 @@ class TopicReader {
   struct Partition {
     std::int64_t position = 0;
     bool is_at_end = false;
-    FetchedRecords records = {};
   };
 
   wire::FetchRequest request_for(const std::string& leader) const;
@@ -61,6 +68,8 @@ class TopicReader {
   ClientResult<> go_back_to_log(std::int32_t index, Partition& partition);
 
   TopicClient& topic_;
+  Options options_;
+  FetchedRecords records_;
   std::map<std::int32_t, Partition> partitions_;
   std::optional<std::map<std::int32_t, std::int64_t>> ends_;  // Set by has_read_all() at the end of the partitions.
   std::optional<std::chrono::steady_clock::time_point> silent_since_;  // When all brokers became unreachable.

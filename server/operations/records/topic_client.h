@@ -1,5 +1,6 @@
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <map>
 #include <string>
@@ -13,11 +14,15 @@ namespace muir::server {
 // Finds the leaders of one topic's partitions, and keeps a connection to each.  Blocking; one thread.
 class TopicClient {
  public:
+  using Deadline = std::chrono::steady_clock::time_point;
+
   // Connects to the first of `bootstrap_servers` (host:port,...) that responds.  With `creates_topic`, a broker with
   // auto.create.topics.enable creates the topic if it does not exist.  Blocks until each partition has a leader.
+  // After `deadline`, this client and the reader or sender that uses it fail instead of retrying.
   static ClientResult<TopicClient> connect(const std::string& bootstrap_servers, const Dialer& dialer,
-                                           std::string topic, bool creates_topic);
+                                           std::string topic, bool creates_topic, Deadline deadline = Deadline::max());
 
+  bool may_retry() const { return std::chrono::steady_clock::now() < deadline_; }
   const std::string& topic() const { return topic_; }
   const Uuid& topic_id() const { return topic_id_; }
   std::int32_t partition_count() const { return static_cast<std::int32_t>(leaders_.size()); }
@@ -47,6 +52,7 @@ class TopicClient {
   Dialer dialer_;
   std::string topic_;
   bool creates_topic_;
+  Deadline deadline_;
   Uuid topic_id_;
   std::vector<std::string> leaders_;  // By partition.
   std::map<std::string, BrokerClient> connections_;

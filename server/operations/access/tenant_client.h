@@ -17,6 +17,8 @@ class TenantClient {
   // Pairs of key and value.  A key without a value is deleted.
   using Changes = std::vector<std::pair<std::string, std::optional<std::string>>>;
 
+  explicit TenantClient(BrokerClient broker) : broker_(std::move(broker)) {}
+
   static ClientResult<TenantClient> connect(const std::string& bootstrap_servers, const std::string& command_config);
 
   // Returns the settings and figures of a tenant, or nothing if it does not exist.
@@ -28,8 +30,6 @@ class TenantClient {
   ClientResult<> alter(std::string_view name, const Changes& changes);
 
  private:
-  explicit TenantClient(BrokerClient broker) : broker_(std::move(broker)) {}
-
   BrokerClient broker_;
 };
 

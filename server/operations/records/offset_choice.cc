@@ -1,4 +1,4 @@
-#include "server/cli/offset_choice.h"
+#include "server/operations/records/offset_choice.h"
 
 #include <charconv>
 #include <string>

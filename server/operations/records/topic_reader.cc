@@ -1,4 +1,4 @@
-#include "server/cli/topic_reader.h"
+#include "server/operations/records/topic_reader.h"
 
 #include <algorithm>
 #include <chrono>
@@ -19,7 +19,7 @@ using wire::ErrorCode;
 
 constexpr std::int64_t kLatest = -1, kEarliest = -2;
 constexpr std::int8_t kReadCommitted = 1;
-constexpr std::int32_t kPartitionBytes = 1 << 20, kResponseBytes = 50 << 20;
+constexpr std::int32_t kPartitionBytes = 1 << 20;
 constexpr int kWaitMs = 500;
 constexpr std::chrono::milliseconds kRetry{100};
 constexpr int kTriesMax = 100;
@@ -124,7 +124,8 @@ ClientResult<> TopicReader::ask_for_offsets(const std::string& leader, const std
         offsets[partition.partition_index] = partition.offset;
       else if (!is_retriable(partition.error_code))
         return client_error(fmt::format("partition {} of topic {}: {}", partition.partition_index, topic_.topic(),
-                                        name(partition.error_code)));
+                                        name(partition.error_code)),
+                            partition.error_code);
     }
   }
   return {};
@@ -144,7 +145,7 @@ ClientResult<bool> TopicReader::poll(const Consumer& consume) {
 wire::FetchRequest TopicReader::request_for(const std::string& leader) const {
   wire::FetchRequest request;
   request.min_bytes = 1;
-  request.max_bytes = kResponseBytes;
+  request.max_bytes = options_.response_bytes_max;
   request.isolation_level = kReadCommitted;
   auto& topic = request.topics.emplace_back();
   topic.topic = topic_.topic();
@@ -160,6 +161,8 @@ wire::FetchRequest TopicReader::request_for(const std::string& leader) const {
 }
 
 ClientResult<bool> TopicReader::look_up_leaders() {
+  if (!topic_.may_retry())
+    return client_error(fmt::format("the leaders of topic {} did not respond in time", topic_.topic()));
   std::this_thread::sleep_for(kRetry);
   const auto refreshed = topic_.refresh();
   const auto now = std::chrono::steady_clock::now();
@@ -207,16 +210,16 @@ ClientResult<bool> TopicReader::take(const wire::FetchResponse::PartitionData& d
   const auto found = partitions_.find(data.partition_index);
   if (found == partitions_.end()) return true;
   const auto failed = [&](std::string_view why) {
-    return client_error(fmt::format("partition {} of topic {}: {}", data.partition_index, topic_.topic(), why));
+    return client_error(fmt::format("partition {} of topic {}: {}", data.partition_index, topic_.topic(), why),
+                        data.error_code);
   };
   if (data.error_code != ErrorCode::NONE) return failed(name(data.error_code));
   std::vector<FetchedRecords::Aborted> aborted;
   if (data.aborted_transactions)
     for (const auto& one : *data.aborted_transactions) aborted.push_back({one.producer_id, one.first_offset});
   Partition& partition = found->second;
-  auto wants_more =
-      partition.records.read(data.records.bytes, std::move(aborted), partition.position,
-                             [&](const wire::RecordView& record) { return consume(found->first, record); });
+  auto wants_more = records_.read(data.records.bytes, std::move(aborted), partition.position,
+                                  [&](const wire::RecordView& record) { return consume(found->first, record); });
   if (!wants_more) return failed(wants_more.error().message);
   const std::int64_t end = data.last_stable_offset >= 0 ? data.last_stable_offset : data.high_watermark;
   partition.is_at_end = partition.position >= end;
@@ -230,8 +233,7 @@ ClientResult<> TopicReader::go_back_to_log(std::int32_t index, Partition& partit
   const auto end = find_offsets({index}, {OffsetChoice::Kind::end, 0});
   if (!end) return end.error();
   const std::int64_t next = partition.position < begin->at(index) ? begin->at(index) : end->at(index);
-  fmt::print(stderr, "muir consume: partition {} has no offset {}; reading continues at {}\n", index,
-             partition.position, next);
+  if (options_.on_reset) options_.on_reset(index, partition.position, next);
   partition.position = next;
   return {};
 }

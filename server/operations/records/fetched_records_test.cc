@@ -1,4 +1,4 @@
-#include "server/cli/fetched_records.h"
+#include "server/operations/records/fetched_records.h"
 
 #include <gmock/gmock.h>
 

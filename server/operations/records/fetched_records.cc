@@ -1,4 +1,4 @@
-#include "server/cli/fetched_records.h"
+#include "server/operations/records/fetched_records.h"
 
 #include <algorithm>
 
@@ -7,8 +7,6 @@
 
 namespace muir::server {
 namespace {
-
-constexpr std::size_t kDecompressedBytesMax = std::size_t{1} << 31;
 
 ClientError damaged(const Error& error) { return client_error("damaged records: " + error.message()); }
 
@@ -53,7 +51,7 @@ bool FetchedRecords::is_aborted(const wire::BatchView& batch, std::vector<Aborte
 
 ClientResult<bool> FetchedRecords::read_batch(const wire::BatchView& batch, std::int64_t& position,
                                               const Consumer& consume) {
-  const auto records = decompressor_.read_all(batch.compression(), batch.records(), kDecompressedBytesMax);
+  const auto records = decompressor_.read_all(batch.compression(), batch.records(), decompressed_bytes_max_);
   if (!records) return damaged(records.error());
   wire::RecordReader reader(batch, *records);
   while (reader.has_next()) {
@@ -70,7 +68,7 @@ ClientResult<bool> FetchedRecords::read_batch(const wire::BatchView& batch, std:
 ClientResult<bool> FetchedRecords::read_legacy(ByteView message, std::int64_t& position, const Consumer& consume) {
   const auto batch = wire::LegacyBatchView::parse(message);
   if (!batch) return damaged(batch.error());
-  const auto records = legacy_reader_.read(*batch, kDecompressedBytesMax);
+  const auto records = legacy_reader_.read(*batch, decompressed_bytes_max_);
   if (!records) return damaged(records.error());
   for (const wire::RecordView& record : *records) {
     if (record.offset.value < position) continue;

@@ -1,4 +1,4 @@
-#include "server/cli/topic_client.h"
+#include "server/operations/records/topic_client.h"
 
 #include <chrono>
 #include <thread>
@@ -21,8 +21,9 @@ constexpr std::chrono::seconds kElectionMax{60};  // Limits the wait for the par
 }  // namespace
 
 ClientResult<TopicClient> TopicClient::connect(const std::string& bootstrap_servers, const Dialer& dialer,
-                                               std::string topic, bool creates_topic) {
+                                               std::string topic, bool creates_topic, Deadline deadline) {
   TopicClient client(bootstrap_servers, dialer, std::move(topic), creates_topic);
+  client.deadline_ = deadline;
   const auto found = client.refresh();
   if (!found) return found.error();
   return client;
@@ -47,8 +48,10 @@ ClientResult<> TopicClient::refresh() {
     if (*found == Found::yes) return {};
     const auto waited = steady_clock::now() - began;
     if (*found == Found::no && (!creates_topic_ || waited > kCreationMax))
-      return client_error(fmt::format("topic {} does not exist at {}", topic_, client->address()));
-    if (waited > kElectionMax) return client_error(fmt::format("a partition of topic {} has no leader", topic_));
+      return client_error(fmt::format("topic {} does not exist at {}", topic_, client->address()),
+                          ErrorCode::UNKNOWN_TOPIC_OR_PARTITION);
+    if (waited > kElectionMax || !may_retry())
+      return client_error(fmt::format("a partition of topic {} has no leader", topic_));
     std::this_thread::sleep_for(kRetry);
   }
 }
@@ -65,7 +68,7 @@ ClientResult<TopicClient::Found> TopicClient::look_up(BrokerClient& client) {
   if (topic.error_code == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION) return Found::no;
   if (topic.error_code == ErrorCode::LEADER_NOT_AVAILABLE) return Found::without_leader;
   if (topic.error_code != ErrorCode::NONE)
-    return client_error(fmt::format("topic {}: {}", topic_, name(topic.error_code)));
+    return client_error(fmt::format("topic {}: {}", topic_, name(topic.error_code)), topic.error_code);
 
   std::map<std::int32_t, std::string> addresses;
   for (const auto& broker : response->brokers) addresses[broker.node_id] = format_address(broker.host, broker.port);

@@ -1,4 +1,4 @@
-#include "server/cli/murmur2.h"
+#include "server/operations/records/murmur2.h"
 
 namespace muir::server {
 
