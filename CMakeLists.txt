@@ -126,6 +126,11 @@ target_compile_options(server_operations PRIVATE $<$<NOT:$<CONFIG:Debug>>:-O1>)
 muir_library(server/operations/records DEPENDS wire/base wire/schema wire/record server/cli/client)
 muir_library(server/operations/access DEPENDS wire/schema auth/acl server/config server/tenant server/cli/client)
 muir_library(server/admin/http)
+muir_embedded_files(console_files server/admin/console/web)
+muir_library(server/admin/console DEPENDS wire/base wire/codec wire/schema auth/acl server/runtime server/config
+             server/cli/client server/operations server/operations/records server/operations/access server/admin/http
+             SOURCES ${console_files})
+target_compile_options(server_admin_console PRIVATE $<$<NOT:$<CONFIG:Debug>>:-O1>)
 muir_library(server/process DEPENDS wire/base wire/schema storage/disk storage/log auth/acl server/runtime server/transport
              server/share/partitions server/share/dead_letters
              server/config server/metadata server/audit server/quota server/quorum server/controller server/replica server/fetching

@@ -221,6 +221,16 @@ function(muir_messages folder)
   set_tests_properties(wire/generator PROPERTIES TIMEOUT 60 LABELS unit)
 endfunction()
 
+# muir_embedded_files(variable folder): sets `variable` to a generated source that contains the files of `folder`.
+function(muir_embedded_files variable folder)
+  set(source ${CMAKE_BINARY_DIR}/generated/${folder}/files.cc)
+  set(script ${CMAKE_SOURCE_DIR}/cmake/embed_files.cmake)
+  file(GLOB files CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/${folder}/*)
+  add_custom_command(OUTPUT ${source} DEPENDS ${files} ${script} COMMENT "Embedding the files of ${folder}" VERBATIM
+                     COMMAND ${CMAKE_COMMAND} -DDIRECTORY=${CMAKE_SOURCE_DIR}/${folder} -DOUTPUT=${source} -P ${script})
+  set(${variable} ${source} PARENT_SCOPE)
+endfunction()
+
 # muir_handlers(folder ...): a library of handlers, one file per API.  Writes all_apis() from the names of the files.
 function(muir_handlers folder)
   set(table ${CMAKE_BINARY_DIR}/generated/${folder}/all_apis.cc)

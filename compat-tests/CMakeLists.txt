@@ -244,6 +244,7 @@ muir_compat_test(oauth 240 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/sec
 muir_compat_test(oauth-keys 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/security/oauth_keys_test.py)
 
 add_subdirectory(encryption)
+add_subdirectory(console)
 add_subdirectory(hazard)
 add_subdirectory(tenant)
 add_subdirectory(proxy)

@@ -1,0 +1,329 @@
+#!/usr/bin/env python3
+"""The console in Chromium.  With SCREENSHOTS=DIRECTORY in the environment it also takes a picture of each screen."""
+
+import json
+import math
+import os
+import pathlib
+import tempfile
+import time
+import unittest
+import urllib.parse
+
+from console_node import AUTHORIZER, BEYOND_DOUBLE, MARKUP, WRITABLE, ConsoleNode
+
+from browser import ENTER, ESCAPE, TAB, Browser, wait_for
+from kafka_messages import fetch
+
+SCREENSHOTS = os.environ.get("SCREENSHOTS")
+PICTURED_LOAD_SECONDS = 60
+
+# The name of each screen, its route, and an element with a text that it must show.
+SCREENS = (
+    ("brokers", "brokers", "td", "leader"), ("broker", "brokers/1", "td", "log.dirs"), ("topics", "topics", "td", "payments"),
+    ("topic", "topics/orders", "td", "in sync"), ("messages", "topics/payments/messages", "summary", "EUR"),
+    ("topic-configuration", "topics/orders/configs", "td", "retention.ms"),
+    ("topic-traffic", "topics/orders/traffic", ".legend", "B/s"), ("groups", "groups", "td", "shipping"),
+    ("group", "groups/shipping", "td", "shipping-1"), ("users", "users", "td", "SCRAM-SHA-512"), ("acls", "acls", "td", "User:alice"),
+    ("quotas", "quotas", "td", "10 MiB/s"), ("log-dirs", "log-dirs", "td", "online"), ("tenants", "tenants", "td", "zenith"),
+    ("tenant", "tenants/acme", "td", "max.topics"), ("overview", "overview", "dd", "Healthy"),
+)
+
+browser: Browser
+
+
+def setUpModule() -> None:
+    global browser
+    browser = Browser(pathlib.Path(unittest.enterModuleContext(tempfile.TemporaryDirectory(ignore_cleanup_errors=True))))
+    unittest.addModuleCleanup(browser.close)
+    browser.emulate("setDeviceMetricsOverride", width=1200, height=680, deviceScaleFactor=1, mobile=False)
+
+
+class InBrowser(unittest.TestCase):
+    node: ConsoleNode
+    credentials = ""
+
+    @classmethod
+    def format(cls, settings: dict[str, str], has_tenants: bool = False) -> ConsoleNode:
+        cls.node = ConsoleNode(settings, has_tenants)
+        cls.addClassCleanup(cls.node.close)
+        return cls.node
+
+    def tearDown(self) -> None:
+        self.assert_intact()
+        browser.call("/url", {"url": "about:blank"})
+
+    def assert_intact(self) -> None:
+        self.assertEqual(browser.errors(), [])
+        self.assertEqual(browser.run("return [window.injected, document.scripts.length, document.images.length]"), [None, 1, 1])
+
+    def open(self, route: str) -> None:
+        browser.call("/url", {"url": "about:blank"})
+        browser.call("/url", {"url": f"http://{self.credentials}{self.node.address}/#/{route}"})
+        browser.find("main[aria-busy=false] h1")
+
+    def submit(self, button: str, **fields: str) -> None:
+        """Opens a dialog, fills it, and confirms."""
+        browser.click("main button", button)
+        for name, text in fields.items():
+            browser.fill(f"dialog [name='{name}']", text)
+        browser.click("dialog button:not([type])")
+
+    def wait_for_row(self, text: str, is_present: bool = True) -> None:
+        """Loads the screen again until the broker has applied a change."""
+        def is_applied() -> bool:
+            browser.call("/refresh", {})
+            browser.find("main[aria-busy=false] h1")
+            return any(text in row for row in browser.texts("tbody tr")) == is_present
+
+        wait_for("the dialog to close", lambda: not browser.texts("dialog"))
+        wait_for(f"the row {text}", is_applied)
+        self.assert_intact()
+
+    def expect_failed_request(self, status: int) -> None:
+        error, = wait_for("the failed request", browser.errors)
+        self.assertIn(f"status of {status}", error)
+
+
+class Screens(InBrowser):
+    @classmethod
+    def setUpClass(cls) -> None:
+        node = cls.format({**WRITABLE, **AUTHORIZER}, has_tenants=True)
+        node.start()
+        for name, partitions in (("orders", 4), ("payments", 3), ("page-views", 12), ("inventory", 2)):
+            node.create_topic(name, partitions)
+        for partition in range(4):
+            node.produce("orders", partition, [b"order" * 40] * 300)
+        for number in range(7):
+            value = json.dumps({"order": 7040 + number, "amount": 19.5 * (number + 1), "currency": "EUR"})
+            node.must("POST", "topics/payments/messages",
+                      {"key": f"customer-{number}", "value": value, "headers": [{"key": "source", "value": "checkout"}]})
+        node.commit("shipping", "orders", [290, 180, 60, 240])
+        node.join("shipping", "orders", "shipping-1")
+        node.commit("reports", "payments", [0, 0, 0])
+        for user, operation in (("alice", "read"), ("checkout", "write")):
+            node.must("PUT", f"users/{user}", {"password": "secret"})
+            node.must("POST", "acls", {"resource_type": "topic", "resource_name": "orders", "principal": f"User:{user}",
+                                       "operation": operation})
+            node.must("PATCH", "quotas", {"entity": {"user": user}, "values": {"producer_byte_rate": 10 << 20}})
+        node.host.create("acme", "listeners=one", "max.topics=100")
+        node.host.create("zenith", "listeners=two")
+
+    def picture(self, name: str) -> None:
+        if SCREENSHOTS:
+            (pathlib.Path(SCREENSHOTS) / f"{name}.webp").write_bytes(browser.screenshot())
+
+    def add_load(self) -> None:
+        self.node.produce("orders", 0, [b"order" * 40] * int(60 + 30 * math.sin(time.monotonic() / 5)))
+        fetch(self.node.client.connection, "orders", 1, 0, 1)
+
+    def wait_for_traffic(self) -> None:
+        def is_drawn() -> bool:
+            self.add_load()
+            return all(any(digit in legend.split(" ", 1)[-1] for digit in "123456789") for legend in browser.texts(".legend"))
+
+        wait_for("traffic in every chart", is_drawn)
+        end = time.monotonic() + (PICTURED_LOAD_SECONDS if SCREENSHOTS else 0)
+        wait_for("the lines", lambda: is_drawn() and time.monotonic() > end and browser.texts(".chart path[d*=L]"))
+
+    def test_every_screen_opens(self) -> None:
+        browser.emulate("setEmulatedMedia", features=[{"name": "prefers-color-scheme", "value": "light"}])
+        for name, route, selector, text in SCREENS:
+            self.open(route)
+            browser.find(selector, text)
+            if name in ("overview", "topic-traffic"):
+                self.wait_for_traffic()
+            elif name == "messages":
+                browser.click("summary")
+                browser.find("pre", '{\n  "order": 7046,\n')
+            elif name == "groups":
+                browser.find("td:last-child", "7")
+            elif name == "acls":
+                browser.fill("[name=principal]", "User:alice")
+                browser.fill("[name=name]", "orders" + ENTER)
+                browser.find("#explanation .good", "ALLOWED")
+            self.assertEqual(browser.texts(".error"), [], name)
+            self.assertNotRegex(browser.texts("main")[0], r"undefined|NaN|\[object", name)
+            self.assert_intact()
+            self.picture(name)
+        browser.emulate("setEmulatedMedia", features=[{"name": "prefers-color-scheme", "value": "dark"}])
+        self.picture("overview-dark")
+
+    def test_the_theme_follows_the_system_until_one_is_chosen(self) -> None:
+        def is_dark() -> bool:
+            return int(browser.run("return getComputedStyle(document.body).backgroundColor.match(/\\d+/)[0]")) < 128
+
+        browser.emulate("setEmulatedMedia", features=[{"name": "prefers-color-scheme", "value": "dark"}])
+        self.open("topics")
+        self.assertTrue(is_dark())
+        browser.click("#theme")
+        self.open("topics")
+        self.assertFalse(is_dark())
+        browser.run("localStorage.clear()")
+
+    def test_quantiles_are_interpolated_between_two_readings(self) -> None:
+        self.open("topics")
+        script = """const [before, after] = [[5, 5, 5], [5, 105, 106]].map(c => new Map([[1, c[0]], [3, c[1]], [Infinity, c[2]]]));
+            return import("/console/traffic.js").then(({quantile}) =>
+              [quantile(0.5, before, after), quantile(1, before, after), quantile(0.5, after, after)]);"""
+        self.assertEqual(browser.run(script), [2.01, 3, None])
+
+
+class Changes(InBrowser):
+    @classmethod
+    def setUpClass(cls) -> None:
+        cls.format({**WRITABLE, **AUTHORIZER}, has_tenants=True).start()
+
+    def test_a_topic_is_created_by_keyboard(self) -> None:
+        self.open("overview")
+        browser.press("3")
+        browser.find("h1", "Topics")
+        browser.press(TAB + ENTER)
+        browser.find("dialog input:focus")
+        browser.press(ESCAPE)
+        browser.find("main button:focus", "Create topic")
+        browser.press(ENTER + "typed" + TAB + "3" + ENTER)
+        browser.find("h1", "typed")
+        self.assertEqual(len(self.node.get("topics/typed")["partitions"]), 3)
+        browser.press("3")
+        browser.find("h1", "Topics")
+        browser.press("/typed")
+        self.assertEqual([name.strip() for name in browser.texts("td:first-child")], ["typed"])
+        browser.press(TAB * 5 + ENTER)
+        browser.find("h1", "typed")
+
+    def test_a_topic_is_changed_and_deleted(self) -> None:
+        self.node.create_topic("changed")
+        self.open("topics/changed/configs")
+        browser.fill("[type=search]", "segment.jitter.ms")
+        self.submit("Edit", value="4321")
+        self.wait_for_row("4321")
+        self.open("topics/changed")
+        self.submit("Add partitions", count="2")
+        browser.find("tbody tr:nth-child(2)")
+        self.submit("Delete topic", typed="other")
+        browser.find("dialog .error", "changed")
+        browser.fill("dialog input", "changed" + ENTER)
+        browser.find("h1", "Topics")
+        self.wait_for_row("changed", is_present=False)
+
+    def test_a_topic_named_script_is_refused_in_text(self) -> None:
+        self.open("topics")
+        self.submit("Create topic", name="<script>")
+        browser.find("dialog .error", "<script>")
+        self.expect_failed_request(400)
+        self.assert_intact()
+        self.open("topics/%3Cscript%3E")
+        browser.find(".error", "<script>")
+        self.expect_failed_request(400)
+
+    def test_records_arrive_in_the_tail(self) -> None:
+        self.node.create_topic("tailed", 2)
+        self.open("topics/tailed/messages")
+        browser.click("button", "Live tail")
+        browser.find("p", "New messages appear")
+        self.node.produce("tailed", 1, [b'{"id":%d,"list":[]}' % BEYOND_DOUBLE, b"\xff\0A"])
+        browser.click("summary", "binary")
+        browser.find("pre", "ff 00 41")
+        browser.click("summary", '"id"')
+        browser.find("pre", f'{{\n  "id": {BEYOND_DOUBLE},\n  "list": []\n}}')
+        self.submit("Produce", key=f"k{MARKUP}", value=f"v{MARKUP}", headers=f"<b>h</b>=h{MARKUP}")
+        browser.click("tr:first-child summary", f"v{MARKUP}")
+        for selector, text in (("td", f"k{MARKUP}"), ("details span", "Header <b>h</b>"), ("pre", f"h{MARKUP}")):
+            browser.find(selector, text)
+        self.assertEqual(len(browser.texts("tbody tr")), 3)
+
+    def test_messages_are_read_from_an_offset_or_a_time(self) -> None:
+        self.node.create_topic("history")
+        self.node.produce("history", 0, [b"old"] * 70, timestamp=int(time.time() - 3600) * 1000)
+        self.node.produce("history", 0, [b"new"])
+        self.open("topics/history/messages")
+        browser.click("option", "Offset")
+        browser.fill("[name=offset]", "11" + ENTER)
+        browser.find("tr:first-child td:nth-child(3)", "11")
+        browser.click("button", "Read more")
+        browser.find("p", "60 messages.")
+        browser.click("option", "Time")
+        browser.run("document.querySelector('[name=time]').value = new Date(Date.now() - 1800_000).toISOString().slice(0, 19)")
+        browser.click("form button", "Read")
+        browser.find("p", "1 message.")
+        self.assertEqual(browser.texts("summary"), ["new"])
+
+    def test_lag_is_drawn(self) -> None:
+        self.node.create_topic("lagging", 2)
+        for partition in (0, 1):
+            self.node.produce("lagging", partition, [b"v"] * 100)
+        self.node.commit(MARKUP, "lagging", [20, 60])
+        self.node.join(MARKUP, "lagging", f"c{MARKUP}")
+        self.open("groups")
+        browser.click("td a", MARKUP)
+        browser.find("h1", MARKUP)
+        browser.find("td", f"c{MARKUP}")
+        browser.find(".legend", "total 120")
+        widths = "return [...document.querySelectorAll('.bar rect + rect')].map(bar => bar.getAttribute('width'))"
+        self.assertEqual(browser.run(widths), ["100.0%", "50.0%"])
+        self.node.produce("lagging", 1, [b"v"] * 40)
+        browser.find(".legend", "total 160")
+        browser.find(".chart path[d*=L]")
+
+    def test_offsets_keep_every_digit_and_can_be_reset(self) -> None:
+        self.node.create_topic("far")
+        self.node.commit("..", "far", [BEYOND_DOUBLE])
+        self.open("groups/..")
+        browser.find("td", f"{BEYOND_DOUBLE:,}")
+        self.submit("Reset offsets")
+        wait_for("the new offset", lambda: f"{BEYOND_DOUBLE:,}" not in browser.texts("td"))
+        self.submit("Delete group")
+        browser.find("h1", "Groups")
+        self.assertNotIn("..", browser.texts("td"))
+        self.assertEqual([error for error in browser.errors() if "status of 404" not in error], [])  # A refresh may come too late.
+
+    def test_users_acls_and_quotas_show_markup_as_text(self) -> None:
+        for route, button, fields in (("users", "Set password", {"name": MARKUP, "password": "secret"}),
+                                      ("acls", "Add ACL", {"principal": f"User:{MARKUP}", "resource_name": MARKUP}),
+                                      ("quotas", "Set quota", {"client-id": MARKUP, "value": "1000"})):
+            self.open(route)
+            self.submit(button, **fields)
+            self.wait_for_row(MARKUP)
+            if route == "acls":
+                browser.fill("[name=principal]", "User:other")
+                browser.fill("[name=name]", MARKUP + ENTER)
+                browser.find("#explanation .bad", "DENIED")
+                browser.find("#explanation td", f"User:{MARKUP}")
+                self.assert_intact()
+            self.submit("Delete")
+            self.wait_for_row(MARKUP, is_present=False)
+
+    def test_a_tenant_is_suspended(self) -> None:
+        self.node.host.create("acme", "listeners=one")
+        self.open("tenants/acme")
+        self.submit("Suspend")
+        browser.find("dd", "suspended")
+
+
+class ReadOnly(InBrowser):
+    credentials = "ada:a-long-secret@"
+
+    @classmethod
+    def setUpClass(cls) -> None:
+        cls.format({}).require_login()
+        cls.node.start()
+
+    def test_a_button_says_why_it_does_nothing(self) -> None:
+        self.open("topics")
+        browser.find("#mode", "Signed in as ada\nRead-only")
+        browser.click("button[aria-disabled=true]", "Create topic")
+        browser.find("#notice", "muir.admin.console.writable")
+        self.assertEqual(browser.texts("dialog"), [])
+
+    def test_features_that_are_off_are_explained(self) -> None:
+        for route, text in (("acls", "authorizer.class.name"), ("tenants", "muir.tenants.listeners")):
+            self.open(route)
+            browser.find(".empty", text)
+            self.expect_failed_request(409)
+        self.open(urllib.parse.quote(MARKUP))
+        browser.find(".error", "no screen")
+
+
+if __name__ == "__main__":
+    unittest.main()

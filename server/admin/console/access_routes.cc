@@ -1,0 +1,176 @@
+#include <charconv>
+
+#include "server/admin/console/api_call.h"
+#include "server/operations/access/acl_explanation.h"
+#include "server/operations/access/tenant_client.h"
+#include "server/operations/acls.h"
+#include "server/operations/quotas.h"
+#include "server/operations/users.h"
+#include "wire/schema/metadata_request.h"
+#include "wire/schema/metadata_response.h"
+
+namespace muir::server::console {
+namespace {
+
+using operations::JsonResult;
+
+constexpr std::size_t kDescribedTenantsMax = 200;  // In a list.  Each of them costs a request.
+
+JsonResult set_user(ApiCall& call) {
+  const std::string password = call.arguments.required_text("password");
+  const operations::ScramUser user{call.name, call.arguments.text("mechanism").value_or("")};
+  if (auto valid = call.arguments.finish(); !valid) return valid.error();
+  return operations::set_user(call.cluster, user, password);
+}
+
+JsonResult delete_user(operations::ClusterConnection& cluster, const std::string& name) {
+  return operations::delete_user(cluster, {name, ""});
+}
+
+JsonResult add_acl(operations::ClusterConnection& cluster, const operations::AclFields& acl) {
+  return operations::add_acls(cluster, {acl});
+}
+
+template <auto Operation>
+JsonResult with_acl_fields(ApiCall& call) {
+  const auto text = [&](std::string_view name) { return call.arguments.text(name).value_or(""); };
+  const operations::AclFields fields{text("resource_type"), text("resource_name"), text("pattern_type"),
+                                     text("principal"),     text("host"),          text("operation"),
+                                     text("permission")};
+  if (auto valid = call.arguments.finish(); !valid) return valid.error();
+  return Operation(call.cluster, fields);
+}
+
+// The node's settings do not apply to another cluster, or to a tenant, which has a cluster id of its own.
+bool has_own_authorizer(const ConsoleSettings& settings, BrokerClient& broker) {
+  wire::MetadataRequest request;
+  request.topics.emplace();
+  const auto response = broker.call<wire::MetadataResponse>(request);
+  return response && response->cluster_id == settings.cluster_id && settings.authorizer.is_configured();
+}
+
+JsonResult explain(ApiCall& call) {
+  ApiArguments& arguments = call.arguments;
+  const std::string principal = arguments.required_text("principal");
+  const std::string operation = arguments.required_text("operation");
+  const std::string resource = arguments.required_text("resource");
+  const auto query = AclQuery::parse(principal, operation, resource, arguments.text("host").value_or("*"));
+  if (auto valid = arguments.finish(); !valid) return valid.error();
+  if (!query) return operations::invalid_argument(query.error().message);
+  auto broker = BrokerClient::connect_to_any(call.settings.bootstrap_servers, call.dialer);
+  if (!broker) return operation_error(broker.error());
+  const bool knows_settings = has_own_authorizer(call.settings, *broker);
+  const auth::Authorizer acls_only{auth::Authorizer::Settings()};
+  const auto explanation = explain_access(*broker, knows_settings ? call.settings.authorizer : acls_only, *query);
+  if (!explanation) return operation_error(explanation.error());
+  json::array acls;
+  for (const auto& [acl, why_not] : explanation->acls)
+    acls.push_back(json::object{{"acl", acl}, {"why_not", why_not.empty() ? json::value() : json::string(why_not)}});
+  return json::object{{"is_allowed", explanation->is_allowed},
+                      {"reason", explanation->reason},
+                      {"considers_super_users", knows_settings},
+                      {"acls", std::move(acls)}};
+}
+
+JsonResult list_quotas(operations::ClusterConnection& cluster) { return operations::list_quotas(cluster, {}); }
+
+operations::QuotaChanges read_quota_values(ApiArguments& arguments) {
+  operations::QuotaChanges changes;
+  const json::value* values = arguments.find("values");
+  if (values == nullptr || !values->is_object() || values->get_object().empty()) {
+    arguments.reject("values", "must be an object with at least one quota");
+    return changes;
+  }
+  for (const auto& [key, value] : values->get_object()) {
+    if (!value.is_null() && !value.is_number()) arguments.reject("values", "must contain numbers or null");
+    changes[key] = value.is_number() ? std::optional(value.to_number<double>()) : std::nullopt;
+  }
+  return changes;
+}
+
+JsonResult alter_quotas(ApiCall& call) {
+  const operations::QuotaEntity entity = call.arguments.texts("entity");
+  if (entity.empty()) call.arguments.reject("entity", "is required");
+  const operations::QuotaChanges changes = read_quota_values(call.arguments);
+  if (auto valid = call.arguments.finish(); !valid) return valid.error();
+  return operations::alter_quotas(call.cluster, entity, changes);
+}
+
+operations::OperationResult<TenantClient> connect_to_tenants(ApiCall& call) {
+  if (auto valid = call.arguments.finish(); !valid) return valid.error();
+  auto broker = BrokerClient::connect_to_any(call.settings.bootstrap_servers, call.dialer);
+  if (!broker) return operation_error(broker.error());
+  return TenantClient(std::move(*broker));
+}
+
+JsonResult read_tenant(TenantClient& client, const std::string& name) {
+  constexpr std::string_view kUsage = "usage.";
+  const auto keys = name.empty() ? std::optional<ConfigMap>() : client.describe(name);
+  if (!keys) return operation_error(keys.error());
+  if (!*keys)
+    return operations::OperationError{.code = wire::ErrorCode::RESOURCE_NOT_FOUND,
+                                      .message = "The tenant " + name + " does not exist"};
+  json::object tenant{{"name", name}, {"state", nullptr}};
+  json::object settings, usage;
+  for (const auto& [key, value] : **keys) {
+    std::int64_t figure = 0;
+    if (key.starts_with(kUsage) && std::from_chars(value.data(), value.data() + value.size(), figure).ec == std::errc())
+      usage[key.substr(kUsage.size())] = figure;
+    else
+      (key == "state" ? tenant : settings)[key] = value;
+  }
+  tenant["settings"] = std::move(settings);
+  tenant["usage"] = std::move(usage);
+  return tenant;
+}
+
+JsonResult list_tenants(ApiCall& call) {
+  auto client = connect_to_tenants(call);
+  if (!client) return client.error();
+  const auto states = client->list();
+  if (!states) return operation_error(states.error());
+  json::array tenants;
+  for (const auto& [name, state] : *states) {
+    json::value tenant = json::object{{"name", name}, {"state", state}, {"settings", nullptr}, {"usage", nullptr}};
+    if (tenants.size() < kDescribedTenantsMax)
+      if (auto described = read_tenant(*client, name)) tenant = std::move(*described);
+    tenants.push_back(std::move(tenant));
+  }
+  return json::object{{"tenants", std::move(tenants)}};
+}
+
+JsonResult describe_tenant(ApiCall& call) {
+  auto client = connect_to_tenants(call);
+  if (!client) return client.error();
+  return read_tenant(*client, call.name);
+}
+
+JsonResult set_tenant_state(ApiCall& call) {
+  const std::string state = call.arguments.required_text("state");
+  if (state != "active" && state != "suspended") call.arguments.reject("state", "must be active or suspended");
+  auto client = connect_to_tenants(call);
+  if (!client) return client.error();
+  if (auto altered = client->alter(call.name, {{"state", state}}); !altered) return operation_error(altered.error());
+  return json::object{{"name", call.name}, {"state", state}};
+}
+
+constexpr ApiRoute kRoutes[] = {
+    {"GET", "users", without_arguments<operations::list_users>},
+    {"PUT", "users/*", set_user},
+    {"DELETE", "users/*", without_arguments<delete_user>},
+    {"GET", "acls", with_acl_fields<operations::list_acls>},
+    {"POST", "acls", with_acl_fields<add_acl>},
+    {"DELETE", "acls", with_acl_fields<operations::remove_acls>},
+    {"GET", "acls/explain", explain},
+    {"GET", "quotas", without_arguments<list_quotas>},
+    {"PATCH", "quotas", alter_quotas},
+    {"GET", "tenants", list_tenants},
+    {"GET", "tenants/*", describe_tenant},
+    {"PATCH", "tenants/*", set_tenant_state},
+};
+
+}  // namespace
+
+std::span<const ApiRoute> access_routes() { return kRoutes; }
+
+}  // namespace muir::server::console

@@ -1,0 +1,52 @@
+#pragma once
+
+#include <chrono>
+#include <span>
+#include <string>
+#include <string_view>
+
+#include "server/admin/console/api_arguments.h"
+#include "server/admin/console/console.h"
+#include "server/cli/client/client_error.h"
+#include "server/operations/cluster_connection.h"
+
+namespace muir::server::console {
+
+// Limits the retries of a request, which occupies a thread of the admin listener.
+inline constexpr std::chrono::seconds kRetryMax{15};
+
+// One request to /api/v1, with its connections to the cluster.  Used on one thread.
+struct ApiCall {
+  const ConsoleSettings& settings;
+  const Dialer& dialer;
+  operations::ClusterConnection& cluster;
+  const std::string& name;  // The segment of the path that the route has as "*".
+  ApiArguments& arguments;
+};
+
+struct ApiRoute {
+  std::string_view method;  // Every method but GET needs a writable console.
+  std::string_view path;    // Below /api/v1, for example "topics/*/configs".
+  operations::JsonResult (*handle)(ApiCall& call);
+};
+
+std::span<const ApiRoute> cluster_routes();  // Brokers, topics, configurations and groups.
+std::span<const ApiRoute> message_routes();
+std::span<const ApiRoute> access_routes();  // Users, ACLs, quotas and tenants.
+
+inline operations::OperationError operation_error(const ClientError& error) {
+  if (error.code == wire::ErrorCode::NONE) return operations::unreachable(error.message);
+  return {.code = error.code, .message = error.message};
+}
+
+// Handles a request without arguments by an operation on the cluster, or on the name in the path.
+template <auto Operation>
+operations::JsonResult without_arguments(ApiCall& call) {
+  if (auto valid = call.arguments.finish(); !valid) return valid.error();
+  if constexpr (requires { Operation(call.cluster); })
+    return Operation(call.cluster);
+  else
+    return Operation(call.cluster, call.name);
+}
+
+}  // namespace muir::server::console

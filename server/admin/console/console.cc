@@ -1,0 +1,204 @@
+#include "server/admin/console/console.h"
+
+#include <algorithm>
+
+#include <boost/json/parse.hpp>
+#include <boost/json/serialize.hpp>
+#include <fmt/format.h>
+
+#include "server/admin/console/api_call.h"
+#include "server/admin/console/web_files.h"
+#include "server/cli/client/dialer.h"
+#include "server/config/config_text.h"
+#include "server/config/settings_file.h"
+#include "server/runtime/log.h"
+#include "wire/codec/utf8.h"
+
+namespace muir::server {
+namespace console {
+namespace {
+
+using operations::OperationError;
+using Segments = std::span<const std::string>;
+
+constexpr int kOk = 200, kBadRequest = 400, kForbidden = 403, kNotFound = 404, kMethodNotAllowed = 405, kConflict = 409,
+              kBadGateway = 502, kUnavailable = 503;
+
+constexpr std::string_view kReadOnly =
+    "The console is read-only. Set muir.admin.console.writable=true on this node to allow changes.";
+constexpr std::string_view kNoCluster =
+    "The console has nothing to connect to, because this node has no plaintext listener for clients. Set "
+    "muir.admin.console.client.config to a file with bootstrap.servers and the security settings of a Kafka client.";
+
+HttpResponse json_response(int status, const json::value& body) {
+  return {status, "application/json", wire::replace_invalid_utf8(json::serialize(body)) + "\n"};
+}
+
+HttpResponse error_response(int status, std::string_view message, const json::value& code = nullptr) {
+  return json_response(status, json::object{{"error", message}, {"code", code}});
+}
+
+HttpResponse method_not_allowed(const std::string& allowed) {
+  HttpResponse response = error_response(kMethodNotAllowed, "This path allows only " + allowed + ".");
+  response.headers.emplace_back("Allow", allowed);
+  return response;
+}
+
+int status_of(wire::ErrorCode code) {
+  using enum wire::ErrorCode;
+  switch (code) {
+    case CLUSTER_AUTHORIZATION_FAILED:
+    case TOPIC_AUTHORIZATION_FAILED:
+    case GROUP_AUTHORIZATION_FAILED:
+      return kForbidden;
+    case UNKNOWN_TOPIC_OR_PARTITION:
+    case GROUP_ID_NOT_FOUND:
+    case RESOURCE_NOT_FOUND:
+      return kNotFound;
+    case TOPIC_ALREADY_EXISTS:
+    case NON_EMPTY_GROUP:
+    case SECURITY_DISABLED:
+    case UNSUPPORTED_VERSION:
+      return kConflict;
+    case NETWORK_EXCEPTION:
+    case UNKNOWN_SERVER_ERROR:
+      return kBadGateway;
+    case REQUEST_TIMED_OUT:
+    case BROKER_NOT_AVAILABLE:
+    case LEADER_NOT_AVAILABLE:
+    case NOT_LEADER_OR_FOLLOWER:
+    case NOT_CONTROLLER:
+    case COORDINATOR_NOT_AVAILABLE:
+    case COORDINATOR_LOAD_IN_PROGRESS:
+    case NOT_COORDINATOR:
+    case KAFKA_STORAGE_ERROR:
+      return kUnavailable;
+    default:
+      return kBadRequest;
+  }
+}
+
+HttpResponse error_response(const OperationError& error) {
+  return error_response(status_of(error.code), error.message, json::string(error.name()));
+}
+
+bool is_read(const HttpRequest& request) { return request.method == "GET" || request.method == "HEAD"; }
+
+// Returns the segment that "*" matches, an empty string if `pattern` has none, or nothing if the path is another.
+std::optional<std::string> match(std::string_view pattern, Segments path) {
+  std::string name;
+  for (const std::string& segment : path) {
+    if (pattern.empty()) return std::nullopt;
+    const std::string_view expected = pattern.substr(0, pattern.find('/'));
+    pattern.remove_prefix(std::min(expected.size() + 1, pattern.size()));
+    if (expected == "*" ? segment.empty() : segment != expected) return std::nullopt;
+    if (expected == "*") name = segment;
+  }
+  return pattern.empty() ? std::optional(name) : std::nullopt;
+}
+
+// Browsers and proxies remove an empty segment, "." and ".." from a path.  So "-" stands for the parameter `name`.
+operations::OperationResult<json::object> arguments_of(const HttpRequest& request, std::string& name) {
+  auto query = request.query;
+  if (name == "-" && query.contains("name")) name = query.extract("name").mapped();
+  if (is_read(request)) {
+    json::object arguments;
+    for (const auto& [key, value] : query) arguments[key] = value;
+    return arguments;
+  }
+  if (!query.empty()) return operations::invalid_argument("The arguments of a change belong in the JSON body.");
+  if (request.body.empty()) return json::object();
+  json::error_code error;
+  json::value body = json::parse(request.body, error);
+  if (error) return operations::invalid_argument("The body is not JSON: " + error.message());
+  if (!body.is_object()) return operations::invalid_argument("The body must be a JSON object.");
+  return std::move(body.get_object());
+}
+
+HttpResponse call_route(const ConsoleSettings& settings, const HttpRequest& request, const ApiRoute& route,
+                        std::string& name) {
+  if (settings.bootstrap_servers.empty()) return error_response(kUnavailable, kNoCluster);
+  auto values = arguments_of(request, name);
+  if (!values) return error_response(values.error());
+  ApiArguments arguments(std::move(*values));
+  const Dialer dialer = settings.security ? Dialer(settings.security) : Dialer();
+  operations::ClusterConnection cluster(settings.bootstrap_servers, dialer, {.timeout = kRetryMax});
+  ApiCall call{settings, dialer, cluster, name, arguments};
+  const auto result = route.handle(call);
+  return result ? json_response(kOk, *result) : error_response(result.error());
+}
+
+// The brokers see only the console's principal, so this log line is the only record of who made a change.
+HttpResponse call_write_route(const ConsoleSettings& settings, const HttpRequest& request, const ApiRoute& route,
+                              std::string& name) {
+  if (!settings.is_writable) return error_response(kForbidden, kReadOnly);
+  HttpResponse response = call_route(settings, request, route, name);
+  log_info("Handled a change from the console", field("user", request.user), field("method", route.method),
+           field("route", route.path), field("name", name), field("status", response.status));
+  return response;
+}
+
+HttpResponse describe_console(const ConsoleSettings& settings, const HttpRequest& request) {
+  if (!is_read(request)) return method_not_allowed("GET");
+  return json_response(kOk, json::object{{"node_id", settings.node_id},
+                                         {"writable", settings.is_writable},
+                                         {"user", request.user.empty() ? json::value() : json::string(request.user)}});
+}
+
+HttpResponse handle_api(const ConsoleSettings& settings, const HttpRequest& request, Segments path) {
+  if (match("console", path)) return describe_console(settings, request);
+  const std::string_view method = is_read(request) ? "GET" : std::string_view(request.method);
+  std::vector<std::string> allowed;
+  for (const auto& routes : {cluster_routes(), message_routes(), access_routes()}) {
+    for (const ApiRoute& route : routes) {
+      auto name = match(route.path, path);
+      if (!name) continue;
+      if (route.method == method)
+        return (is_read(request) ? call_route : call_write_route)(settings, request, route, *name);
+      allowed.emplace_back(route.method);
+    }
+  }
+  return allowed.empty() ? error_response(kNotFound, "The API has no such path.")
+                         : method_not_allowed(join(allowed, ", "));
+}
+
+std::string content_type_of(std::string_view file) {
+  if (file.ends_with(".html")) return "text/html; charset=utf-8";
+  if (file.ends_with(".css")) return "text/css; charset=utf-8";
+  return file.ends_with(".svg") ? "image/svg+xml" : "text/javascript; charset=utf-8";
+}
+
+HttpResponse handle(const ConsoleSettings& settings, const HttpRequest& request) {
+  const Segments path = request.path;
+  if (path.size() >= 2 && match("api/v1", path.first(2))) return handle_api(settings, request, path.subspan(2));
+  const std::string name = path.empty() ? "index.html" : match("console/*", path).value_or("");
+  const auto files = web_files();
+  const auto file = std::ranges::find(files, name, &WebFile::name);
+  if (file == files.end()) return {.status = kNotFound, .body = "Not found\n"};
+  if (!is_read(request)) return method_not_allowed("GET");
+  return {kOk, content_type_of(name), std::string(file->content)};
+}
+
+}  // namespace
+}  // namespace console
+
+ConfigResult<> ConsoleSettings::read_client_file(const std::string& file) {
+  auto given = read_settings_file(file);
+  if (!given) return given.error();
+  bootstrap_servers = trim(given->keys["bootstrap.servers"]);
+  if (bootstrap_servers.empty()) return invalid_config(file + " does not set bootstrap.servers");
+  const auto config = read_client_config(file);
+  if (!config) return invalid_config(config.error().message);
+  for (const std::string& warning : config->warnings)
+    log_warn("Read the client settings of the console", field("warning", warning));
+  auto loaded = NodeSecurity::load(*config);
+  if (!loaded) return invalid_config(file + ": " + loaded.error().message);
+  security = std::move(*loaded);
+  return {};
+}
+
+HttpHandler console_handler(ConsoleSettings settings) {
+  return [settings = std::move(settings)](const HttpRequest& request) { return console::handle(settings, request); };
+}
+
+}  // namespace muir::server

@@ -1,0 +1,33 @@
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+
+#include "auth/acl/authorizer.h"
+#include "server/admin/http/http_message.h"
+#include "server/config/config_error.h"
+
+namespace muir::server {
+
+class NodeSecurity;
+
+struct ConsoleSettings {
+  std::int32_t node_id = -1;
+  bool is_writable = false;
+  std::string bootstrap_servers;                 // Empty if the console has nothing to connect to.
+  std::shared_ptr<const NodeSecurity> security;  // Null: in plaintext, without a login.
+
+  // The node's own authorizer explains ACLs if the console is connected to the cluster with this id.
+  std::string cluster_id;
+  auth::Authorizer authorizer;
+
+  // Takes `bootstrap_servers` and `security` from a file with Kafka's client settings.  Blocks.
+  ConfigResult<> read_client_file(const std::string& file);
+};
+
+// Returns the handler of the console's files and of /api/v1 (docs/console.md).  The console is a Kafka client: it opens
+// connections for each HTTP request, and keeps no state between requests.
+HttpHandler console_handler(ConsoleSettings settings);
+
+}  // namespace muir::server

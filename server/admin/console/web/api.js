@@ -1,0 +1,52 @@
+// Requests to /api/v1. All addresses are relative, so that a reverse proxy can serve the console under any path.
+
+// Matches one string, number, word or punctuation mark of a JSON text.
+export const JSON_TOKEN = /"[^"\\]*(?:\\.[^"\\]*)*"|[\w.+-]+|\S/g;
+
+// The response of GET /api/v1/console. main.js fills it before the first screen opens.
+export const session = { writable: false };
+
+// Parses JSON. An integer that a Number cannot hold exactly, such as a large offset, becomes a string of digits.
+function parse(text) {
+  const isInexact = (token) => /^-?\d{16,}$/.test(token) && !Number.isSafeInteger(Number(token));
+  return JSON.parse(text.replace(JSON_TOKEN, (token) => (isInexact(token) ? `"${token}"` : token)));
+}
+
+// Browsers remove the segments "." and ".." from a path, and both are valid names of groups and users.
+function address(segments, query) {
+  const parameters = new URLSearchParams(Object.entries(query).filter(([, value]) => value !== undefined));
+  const path = segments.map((segment) => {
+    if (!/^\.{0,2}$/.test(segment)) return encodeURIComponent(segment);
+    parameters.set("name", segment);
+    return "-";
+  });
+  const search = String(parameters).replaceAll("+", "%20");
+  return `api/v1/${path.join("/")}${search && "?"}${search}`;
+}
+
+// Returns the body of the response. If the request fails, throws an Error with the server's `code` and `reason`.
+export async function fetchText(url, options) {
+  let response;
+  try {
+    // fetch() rejects a relative address if the address of the page contains a user name.
+    response = await fetch(new URL(url, location.origin + location.pathname), options);
+  } catch (error) {
+    throw error.name === "AbortError" ? error : new Error("The node does not respond.");
+  }
+  const text = await response.text();
+  if (response.ok) return text;
+  const isJson = response.headers.get("Content-Type")?.startsWith("application/json");
+  const { error, code } = isJson ? JSON.parse(text) : { error: text };
+  const reason = error || `HTTP status ${response.status}`;
+  const addsNothing = !code || reason.includes(code) || ["INVALID_REQUEST", "NETWORK_EXCEPTION"].includes(code);
+  throw Object.assign(new Error(addsNothing ? reason : `${code}: ${reason}`), { code, reason });
+}
+
+export async function get(view, segments, query = {}) {
+  return parse(await fetchText(address(segments, query), { signal: view.signal }));
+}
+
+export async function send(method, segments, body = {}) {
+  const headers = { "Content-Type": "application/json" };
+  return parse(await fetchText(address(segments, {}), { method, headers, body: JSON.stringify(body) }));
+}

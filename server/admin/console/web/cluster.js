@@ -1,0 +1,113 @@
+// The screens of the cluster as a whole: overview, brokers and log directories.
+import { get, session } from "./api.js";
+import { bar } from "./chart.js";
+import { configsCard } from "./configs.js";
+import { badge, card, code, heading, link, muted, numberColumn, replace, stack, table, tiles, topicColumn, warnings } from "./dom.js";
+import * as format from "./format.js";
+import { trafficCharts } from "./traffic.js";
+
+const HEALTH_INTERVAL_MS = 5000;
+const NEARLY_FULL = 0.85;
+
+function healthTiles(health) {
+  const [offline, underReplicated] = [health.offline_partitions.length, health.under_replicated_partitions.length];
+  const tone = health.is_healthy ? "good" : offline > 0 ? "bad" : "warning";
+  return tiles([
+    ["Cluster", health.is_healthy ? "Healthy" : "Degraded", tone],
+    ["Brokers", health.broker_count],
+    health.missing_brokers.length > 0 && ["Missing brokers", format.list(health.missing_brokers), "bad"],
+    ["Topics", format.integer(health.topic_count)],
+    ["Partitions", format.integer(health.partition_count)],
+    ["Under-replicated", format.integer(underReplicated), underReplicated > 0 && "warning"],
+    ["Offline", format.integer(offline), offline > 0 && "bad"],
+  ].filter(Boolean));
+}
+
+export async function overviewScreen(view) {
+  const summary = stack();
+  const partitions = table([
+    topicColumn,
+    numberColumn("Partition", "partition"),
+    numberColumn("Leader", "leader"),
+    { title: "Replicas", value: (row) => format.list(row.replicas) },
+    { title: "In sync", value: (row) => format.list(row.isr) },
+  ], []);
+  const problems = Object.assign(card("Offline and under-replicated partitions", partitions), { hidden: true });
+  view.repeat(HEALTH_INTERVAL_MS, async () => {
+    const health = await get(view, ["cluster", "health"]).catch((error) => {
+      replace(summary);  // An old "Healthy" would mislead.
+      throw error;
+    });
+    const rows = [...health.offline_partitions, ...health.under_replicated_partitions];
+    replace(summary, healthTiles(health));
+    partitions.update([...new Map(rows.map((row) => [`${row.topic} ${row.partition}`, row])).values()]);
+    problems.hidden = rows.length === 0;
+  });
+  return [heading("Overview", muted(`The charts show the traffic of node ${session.node_id}.`)), summary, trafficCharts(view), problems];
+}
+
+function quorumCard(quorum) {
+  const voters = quorum.voters.map((voter) => ({ ...voter, role: voter.id === quorum.leader_id ? "leader" : "voter" }));
+  return card("Metadata quorum", table([
+    { title: "Node", value: (row) => row.id },
+    { title: "Role", value: (row) => row.role, format: (role) => badge(role, role === "leader" ? "good" : "muted") },
+    numberColumn("Log end offset", "log_end_offset"),
+    numberColumn("Lag", "lag"),
+  ], [...voters, ...quorum.observers.map((observer) => ({ ...observer, role: "observer" }))]));
+}
+
+export async function brokersScreen(view, id) {
+  if (id !== undefined) return [heading(`Broker ${id}`), await configsCard(view, "brokers", id)];
+  const cluster = await get(view, ["cluster"]);
+  return [
+    heading("Brokers", muted("Cluster id"), code(format.text(cluster.cluster_id))),
+    warnings(cluster),
+    card(null, table([
+      { title: "Broker", value: (broker) => broker.id, format: (number) => link(`Broker ${number}`, "brokers", number) },
+      { title: "Address", value: (broker) => `${broker.host}:${broker.port}`, format: code },
+      { title: "Rack", value: (broker) => broker.rack, format: format.text },
+      { title: "State", value: (broker) => (broker.is_fenced ? "fenced" : "running"),
+        format: (state, broker) => badge(state, broker.is_fenced ? "bad" : "good") },
+    ], cluster.brokers)),
+    cluster.quorum && quorumCard(cluster.quorum),
+    card("Features", table([
+      { title: "Feature", value: (feature) => feature.name },
+      numberColumn("Level", "level"),
+      { title: "Supported", value: (feature) => `${format.text(feature.supported_min)} to ${format.text(feature.supported_max)}`, class: "number" },
+    ], cluster.features)),
+  ];
+}
+
+function usageBar(dir) {
+  if (!dir.total_bytes) return null;
+  const used = 1 - dir.usable_bytes / dir.total_bytes;
+  return bar(used, 1, `${Math.round(100 * used)}% of the file system is used`, used > NEARLY_FULL ? "bad" : "good");
+}
+
+export async function logDirsScreen(view) {
+  const response = await get(view, ["log-dirs"]);
+  const replicas = response.log_dirs.flatMap((dir) => dir.replicas.map((replica) => ({ ...replica, dir })));
+  return [
+    heading("Log directories"),
+    warnings(response),
+    card(null, table([
+      { title: "Broker", value: (dir) => dir.broker_id, class: "narrow" },
+      { title: "Path", value: (dir) => dir.path, format: code },
+      { title: "State", value: (dir) => dir.error ?? (dir.is_cordoned ? "cordoned" : "online"),
+        format: (state, dir) => badge(state, dir.error ? "bad" : dir.is_cordoned ? "warning" : "good") },
+      { title: "Replicas", value: (dir) => dir.replicas.length, class: "number" },
+      numberColumn("Logs", "size_bytes", format.bytes),
+      numberColumn("Free", "usable_bytes", format.bytes),
+      numberColumn("Total", "total_bytes", format.bytes),
+      { title: "Used", format: (_, dir) => usageBar(dir) },
+    ], response.log_dirs)),
+    card("Replicas by size", table([
+      topicColumn,
+      numberColumn("Partition", "partition"),
+      { title: "Broker", value: (row) => row.dir.broker_id, class: "number" },
+      { title: "Directory", value: (row) => row.dir.path, format: (path, row) => [code(path), " ", row.is_future && badge("moving here", "warning")] },
+      numberColumn("Size", "size_bytes", format.bytes),
+      numberColumn("Offset lag", "offset_lag"),
+    ], replicas.sort((a, b) => b.size_bytes - a.size_bytes), { filter: "Filter replicas" })),
+  ];
+}

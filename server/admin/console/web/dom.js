@@ -1,0 +1,111 @@
+// The parts that all screens are made of. Strings become text nodes: no code of the console parses markup.
+import { integer } from "./format.js";
+
+const ROWS_PER_PAGE = 200;
+const NOTICE_MS = 6000;
+
+const present = (children) => children.flat(Infinity).filter((child) => child || child === 0);
+
+// Sets attributes and listeners (onclick and so on), and appends children. Skips null, undefined and false.
+export function fill(node, attributes, children) {
+  for (const [name, value] of Object.entries(attributes)) {
+    if (name.startsWith("on")) node.addEventListener(name.slice(2), value);
+    else if (value !== null && value !== undefined && value !== false) node.setAttribute(name, value);
+  }
+  node.append(...present(children));
+  return node;
+}
+
+export const el = (tag, attributes = {}, ...children) => fill(document.createElement(tag), attributes, children);
+export const replace = (node, ...children) => node.replaceChildren(...present(children));
+export const stack = (...children) => el("div", { class: "stack" }, children);
+export const code = (text) => el("code", {}, text);
+export const muted = (text) => el("span", { class: "muted" }, text);
+export const badge = (text, tone = "muted") => el("span", { class: `badge ${tone}` }, text);
+export const errorBox = (message) => el("p", { class: "error", role: "alert" }, message);
+export const heading = (title, ...actions) => el("header", {}, el("h1", {}, title), actions);
+export const route = (...segments) => `#/${segments.map(encodeURIComponent).join("/")}`;
+export const link = (text, ...segments) => el("a", { href: route(...segments) }, String(text) || "(empty)");
+
+export function card(title, ...children) {
+  return el("section", { class: "card stack" }, title && el("header", {}, el("h2", {}, title)), children);
+}
+
+// `entries` has a label, a value and optionally a tone for each tile.
+export function tiles(entries) {
+  return el("dl", { class: "tiles" }, entries.map(([label, value, tone]) =>
+    el("div", { class: "tile" }, el("dt", {}, label), el("dd", { class: tone }, value))));
+}
+
+// `entries` has a label and the segments of a route for each tab.
+export function tabs(current, entries) {
+  return el("nav", { class: "tabs", "aria-label": "Sections" }, entries.map(([label, ...segments]) =>
+    el("a", { href: route(...segments), "aria-current": label === current && "page" }, label)));
+}
+
+let noticeTimer;
+export function notify(message) {
+  const notice = document.getElementById("notice");
+  notice.textContent = message;
+  clearTimeout(noticeTimer);
+  noticeTimer = setTimeout(() => notice.replaceChildren(), NOTICE_MS);
+}
+
+// A column has a `title` and a function `value` of a row, by which it is sorted and filtered. `format` turns the value
+// and the row into the content of the cell. `class` is the class of its cells.
+export function tableRow(columns, row) {
+  return el("tr", {}, columns.map((column) => {
+    const value = column.value?.(row);
+    return el("td", { class: column.class }, column.format ? column.format(value, row) : value);
+  }));
+}
+
+export const numberColumn = (title, key, format = integer) => ({ title, value: (row) => row[key], format, class: "number" });
+export const topicColumn = { title: "Topic", value: (row) => row.topic, format: (name) => link(name, "topics", name) };
+
+const collator = new Intl.Collator("en", { numeric: true });
+function compare(a, b) {
+  if (typeof a === "number" && typeof b === "number") return a - b;
+  return collator.compare(String(a ?? ""), String(b ?? ""));
+}
+
+// Returns a table that sorts by any column. `filter` is the label of a search field, and `empty` the text for no rows.
+// The method `update` of the result replaces the rows, and keeps the order and the filter.
+export function table(columns, rows, { empty = "None.", filter } = {}) {
+  let [order, shownMax] = [null, ROWS_PER_PAGE];
+  const search = filter && el("input", { type: "search", placeholder: filter, "aria-label": filter, oninput: draw });
+  const headers = columns.map((column, index) => el("th", { class: column.class, scope: "col" },
+    column.value ? el("button", { type: "button", onclick: () => sortBy(index) }, column.title) : column.title));
+  const body = el("tbody");
+  const none = el("p", { class: "empty" });
+  const more = el("button", { type: "button", onclick: () => { shownMax += ROWS_PER_PAGE; draw(); } });
+
+  function sortBy(index) {
+    order = { index, sign: order?.index === index ? -order.sign : 1 };
+    for (const header of headers) header.removeAttribute("aria-sort");
+    headers[index].setAttribute("aria-sort", order.sign > 0 ? "ascending" : "descending");
+    draw();
+  }
+
+  function draw() {
+    const wanted = search ? search.value.toLowerCase() : "";
+    const found = rows.filter((row) => columns.some(({ value }) => String(value?.(row) ?? "").toLowerCase().includes(wanted)));
+    if (order) found.sort((a, b) => order.sign * compare(columns[order.index].value(a), columns[order.index].value(b)));
+    replace(body, found.slice(0, shownMax).map((row) => tableRow(columns, row)));
+    none.hidden = found.length > 0;
+    none.textContent = rows.length > 0 ? "No row matches the filter." : empty;
+    more.hidden = found.length <= shownMax;
+    more.textContent = `Show more (${shownMax} of ${found.length})`;
+  }
+
+  draw();
+  const grid = el("div", { class: "scroll" }, el("table", {}, el("thead", {}, el("tr", {}, headers)), body));
+  const update = (newRows) => {
+    rows = newRows;
+    if (!body.contains(document.activeElement)) draw();  // Drawing would remove the focused link.
+  };
+  return Object.assign(stack(search, grid, none, more), { update });
+}
+
+// Returns the "warnings" of a response, which say what it lacks.
+export const warnings = (response) => stack((response.warnings ?? []).map((text) => el("p", { class: "warning" }, text)));

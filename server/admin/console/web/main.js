@@ -1,0 +1,121 @@
+// Opens the screen that the address names, and handles the theme and the keyboard.
+import { aclsScreen, usersScreen } from "./access.js";
+import { get, session } from "./api.js";
+import { brokersScreen, logDirsScreen, overviewScreen } from "./cluster.js";
+import { errorBox, heading, replace, route, stack } from "./dom.js";
+import { groupsScreen } from "./groups.js";
+import { quotasScreen } from "./quotas.js";
+import { tenantsScreen } from "./tenants.js";
+import { topicsScreen } from "./topics.js";
+
+// A screen takes a View and the remaining segments of the route, and returns its elements.
+const SCREENS = new Map([
+  ["overview", overviewScreen], ["brokers", brokersScreen], ["topics", topicsScreen], ["groups", groupsScreen],
+  ["users", usersScreen], ["acls", aclsScreen], ["quotas", quotasScreen], ["log-dirs", logDirsScreen],
+  ["tenants", tenantsScreen],
+]);
+const THEMES = ["system", "light", "dark"];
+
+const main = document.querySelector("main");
+const links = [...document.querySelectorAll("aside nav a")];
+let currentView = null;
+
+// One visit to a screen. Its requests and timers end when another screen opens.
+class View {
+  #controller = new AbortController();
+  signal = this.#controller.signal;
+  problems = stack();
+
+  close() { this.#controller.abort(); }
+
+  // Opens a screen, or without arguments loads this one again.
+  open(...segments) {
+    if (this.signal.aborted) return;
+    if (segments.length > 0 && route(...segments) !== location.hash) location.hash = route(...segments);
+    else openScreen();
+  }
+
+  // Calls `step` again and again while the page is visible. Shows its error until it succeeds.
+  async repeat(intervalMs, step) {
+    let shown = null;
+    while (!this.signal.aborted) {
+      try {
+        if (!document.hidden) await step();
+        shown?.remove();
+        shown = null;
+      } catch (error) {
+        shown ??= this.problems.appendChild(errorBox(""));
+        if (shown.textContent !== error.message) shown.textContent = error.message;
+      }
+      await new Promise((resolve) => setTimeout(resolve, intervalMs));
+    }
+  }
+}
+
+async function loadSession(view) {
+  Object.assign(session, await get(view, ["console"]));
+  document.getElementById("mode").textContent = [
+    `Node ${session.node_id}`,
+    session.user && `Signed in as ${session.user}`,
+    session.writable ? "Changes are allowed" : "Read-only",
+  ].filter(Boolean).join("\n");
+}
+
+async function contentOf(view, name, segments, title) {
+  try {
+    if (session.node_id === undefined) await loadSession(view);
+    if (!SCREENS.has(name)) throw new Error("The console has no screen at this address.");
+    return await SCREENS.get(name)(view, ...segments.map(decodeURIComponent));
+  } catch (error) {
+    return [heading(title), errorBox(error.message)];
+  }
+}
+
+async function openScreen() {
+  const isFirst = currentView === null;
+  currentView?.close();
+  const view = (currentView = new View());
+  const [name, ...segments] = (location.hash.slice(2) || "overview").split("/");
+  const current = links.find((link) => link.hash === route(name));
+  for (const link of links) link.ariaCurrent = link === current ? "page" : null;
+  main.ariaBusy = "true";
+  const [first, ...rest] = await contentOf(view, name, segments, current?.textContent ?? "Not found");
+  if (view.signal.aborted) return;
+  replace(main, first, view.problems, rest);
+  main.ariaBusy = "false";
+  document.title = `${main.querySelector("h1").textContent} · Muir`;
+  if (!isFirst) main.focus({ preventScroll: true });
+}
+
+// Without an argument it applies the stored theme. A browser may refuse access to its storage.
+function setTheme(theme) {
+  try {
+    if (theme) localStorage.setItem("muir.theme", theme);
+    else theme = localStorage.getItem("muir.theme");
+  } catch {
+    // The theme then lasts until the page is loaded again.
+  }
+  document.documentElement.dataset.theme = THEMES.includes(theme) ? theme : THEMES[0];
+  document.getElementById("theme").textContent = `Theme: ${document.documentElement.dataset.theme}`;
+}
+
+function onKey(event) {
+  if (event.ctrlKey || event.metaKey || event.altKey || event.target.closest("input, textarea, select, dialog")) return;
+  if (event.key === "/") main.querySelector("input[type=search]")?.focus();
+  else if (event.key === "r") openScreen();
+  else if (/^[1-9]$/.test(event.key)) links[Number(event.key) - 1].click();
+  else return;
+  event.preventDefault();
+}
+
+document.getElementById("skip").addEventListener("click", () => main.focus());
+document.getElementById("theme").addEventListener("click", () =>
+  setTheme(THEMES[(THEMES.indexOf(document.documentElement.dataset.theme) + 1) % THEMES.length]));
+addEventListener("keydown", onKey);
+addEventListener("hashchange", () => {
+  document.querySelector("dialog")?.close();
+  scrollTo(0, 0);
+  openScreen();
+});
+setTheme();
+openScreen();
