@@ -138,7 +138,7 @@ muir_library(server/admin/console DEPENDS wire/base wire/codec wire/schema auth/
              server/cli/client server/operations server/operations/records server/operations/access server/admin/http
              SOURCES ${console_files})
 muir_runs_rarely(server/admin/http server/admin/export server/admin/console server/telemetry server/telemetry/handlers)
-muir_library(server/process DEPENDS server/metrics server/admin/http server/admin/export
+muir_library(server/process DEPENDS server/metrics server/admin/http server/admin/export server/admin/console server/cli/client
              server/telemetry server/telemetry/handlers wire/base wire/schema storage/disk storage/log auth/acl server/runtime server/transport
              server/share/partitions server/share/dead_letters
              server/config server/metadata server/audit server/quota server/quorum server/controller server/replica server/fetching

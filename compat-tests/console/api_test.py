@@ -11,7 +11,7 @@ from typing import Any
 
 from console_node import AUTHORIZER, BEYOND_DOUBLE, COMPAT, MARKUP, WRITABLE, ConsoleNode
 
-from belongings import acl, produce, scram_user
+from belongings import NOW_MS, acl, produce, scram_user
 from cluster import wait_until
 from crc32c import crc32c
 from record_batch import record_batch
@@ -93,7 +93,7 @@ class Messages(WithNode):
         cls.format(WRITABLE).start()
         cls.node.create_topic("paged", 3)
         for index in range(10):
-            cls.node.produce("paged", index % 2, [b"a", b"b"], timestamp=4_000_000_000_000 + index)
+            cls.node.produce("paged", index % 2, [b"a", b"b"], timestamp=NOW_MS + index)
 
     def test_the_cursor_reaches_every_message_once(self) -> None:
         pages = [self.node.get("topics/paged/messages", offset="beginning", limit=6)]
@@ -104,7 +104,7 @@ class Messages(WithNode):
 
     def test_the_start_is_an_offset_or_a_time(self) -> None:
         for query, expected in (({"limit": 2}, [(0, 9), (1, 9)]), ({"partition": 1, "offset": 8}, [(1, 8), (1, 9)]),
-                                ({"offset": "s@4000000000009"}, [(1, 8), (1, 9)]), ({"offset": -1}, [(0, 9), (1, 9)]),
+                                ({"offset": f"s@{NOW_MS + 9}"}, [(1, 8), (1, 9)]), ({"offset": -1}, [(0, 9), (1, 9)]),
                                 ({"offset": "end"}, []), ({"offset": 2**63 - 1}, []), ({"partition": 2}, [])):
             self.assertEqual(places(self.node.get("topics/paged/messages", **query)), expected, query)
 
@@ -150,7 +150,7 @@ class Messages(WithNode):
 
     def test_a_batch_that_decompresses_too_far_is_an_error(self) -> None:
         self.node.create_topic("compressed")
-        plain = record_batch([b""], 1)
+        plain = record_batch([b""], NOW_MS)
         size = 33 << 20
         record = b"\x92\x80\x80\x21" + b"\0\0\0\x01" + b"\x80\x80\x80\x21" + bytes(size) + b"\0"  # Both lengths as varints.
         rest = struct.pack(">h", 1) + plain[23:61] + gzip.compress(record)

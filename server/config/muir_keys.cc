@@ -13,6 +13,13 @@ constexpr ConfigKey kMuirKeys[] = {
     {"muir.admin.allow.insecure.metrics", BOOLEAN, "false", any_value(), MEDIUM, read_only, honoured,
      "Whether `muir.admin.listener` may have another address than loopback without TLS and authentication. It then "
      "serves only the metrics and the health checks. The metrics name all topics and groups."},
+    {"muir.admin.console.client.config", STRING, kNull, any_value(), MEDIUM, read_only, honoured,
+     "A file with the settings of a Kafka client, with which the console connects to the cluster. It needs "
+     "`muir.admin.users.file` or `muir.admin.principals`. Without a value the console is an anonymous client of this "
+     "node's plaintext listener."},
+    {"muir.admin.console.writable", BOOLEAN, "false", any_value(), MEDIUM, read_only, honoured,
+     "Whether the console and `/api/v1` may change topics, groups, users, ACLs, quotas and tenants, and write "
+     "records."},
     {"muir.admin.listener", STRING, kNull, any_value(), MEDIUM, read_only, honoured,
      "Where metrics, health checks and the console are served: `[http://|https://][HOST:]PORT`. The default host is "
      "127.0.0.1. Without a value nothing is served, and nothing is measured."},

@@ -8,6 +8,7 @@
 #include "server/metadata/metadata_publisher.h"
 #include "server/net/listener_tls.h"
 #include "server/net/listening_socket.h"
+#include "server/process/console_settings.h"
 #include "server/process/version.h"
 #include "server/quorum/active_controller.h"
 #include "server/runtime/log.h"
@@ -49,13 +50,17 @@ AdminListener::AdminListener(const MetricSources& sources, const AdminSettings& 
 
 AdminListener::~AdminListener() = default;
 
-ConfigResult<std::unique_ptr<AdminListener>> AdminListener::open(MetricSources sources) {
+ConfigResult<std::unique_ptr<AdminListener>> AdminListener::open(MetricSources sources,
+                                                                 const std::vector<Endpoint>& listeners) {
   const auto configured = AdminSettings::from(sources.services.config.effective());
   if (!configured) return configured.error();
   if (!*configured) return std::unique_ptr<AdminListener>();
   const AdminSettings& settings = **configured;
   std::unique_ptr<AdminListener> admin(new AdminListener(sources, settings));
   if (auto opened = admin->credentials_.open(); !opened) return opened.error();
+  auto console = read_console_settings(sources.services.config, settings, sources.services.cluster_id, listeners);
+  if (!console) return console.error();
+  admin->console_ = console_handler(std::move(*console));
   const auto fd = ListeningSocket::open({kListenerName, SecurityProtocol::PLAINTEXT, settings.host, settings.port}, {});
   if (!fd) {
     return invalid_config(fmt::format("Failed to bind muir.admin.listener to {}:{}: {}", settings.host, settings.port,
@@ -128,8 +133,7 @@ HttpResponse AdminListener::respond(const HttpRequest& request) {
   if (request.path == Path{"metrics"}) return scrape(request);
   if (settings_.serves_only_metrics)
     return {.status = 403, .body = "Without TLS and authentication only /metrics and the health checks are served.\n"};
-  // The console goes here.
-  return {.status = 404, .body = "Not found.\n"};
+  return console_(request);
 }
 
 }  // namespace muir::server

@@ -17,7 +17,9 @@ enum class ProcessState : std::uint8_t { starting = 1, recovery = 2, running = 3
 class AdminListener {
  public:
   // Binds the port and begins to serve.  Returns null if there is no such listener.  Called before the shards run.
-  static ConfigResult<std::unique_ptr<AdminListener>> open(MetricSources sources);
+  // The console may connect to `listeners`, the advertised listeners of a broker.
+  static ConfigResult<std::unique_ptr<AdminListener>> open(MetricSources sources,
+                                                           const std::vector<Endpoint>& listeners = {});
   AdminListener(const AdminListener&) = delete;
   AdminListener& operator=(const AdminListener&) = delete;
   ~AdminListener();
@@ -44,6 +46,7 @@ class AdminListener {
   const AdminSettings settings_;
   AdminCredentials credentials_;
   MetricsCollector collector_;
+  HttpHandler console_;
   std::atomic<ProcessState> state_{ProcessState::starting};
   std::unique_ptr<HttpServer> http_;
 };

@@ -105,7 +105,8 @@ ConfigResult<> Node::open() {
 
 ConfigResult<> Node::open_admin_listener() {
   auto admin = AdminListener::open({*services_, listeners_.net(), controller_ ? &controller_->controller() : nullptr,
-                                    shared_.broker_security, SharedServer::run_on});
+                                    shared_.broker_security, SharedServer::run_on},
+                                   listeners_.advertised(shared_.config->advertised_broker_listeners));
   if (!admin) return admin.error();
   admin_ = std::move(*admin);
   if (broker_) broker_->on_loading = [this] { set_state(ProcessState::recovery); };
