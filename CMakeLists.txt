@@ -119,45 +119,47 @@ muir_library(server/proxy/access DEPENDS wire/base wire/codec wire/schema auth/a
 muir_library(server/proxy DEPENDS wire/base wire/codec wire/schema server/runtime server/config server/transport
              server/metadata server/tenant server/quota server server/request server/login server/net
              server/proxy/access)
-muir_library(server/cli/client DEPENDS wire/base auth/tls server/runtime server/transport server/config)
+muir_library(server/cli/client DEPENDS wire/base wire/codec auth/tls server/runtime server/transport server/config)
 muir_library(server/operations DEPENDS wire/base wire/codec wire/schema auth/acl auth/sasl server/config server/transport
              server/cli/client LINK Boost::json)
+muir_library(server/operations/records DEPENDS wire/base wire/schema wire/record server/cli/client)
+muir_library(server/operations/access DEPENDS wire/schema auth/acl server/config server/tenant server/cli/client)
 muir_library(server/balancer DEPENDS wire/schema server/runtime server/config server/cli/client server/operations)
 muir_library(server/doctor DEPENDS server/config server/operations server/balancer)
 muir_library(server/telemetry DEPENDS wire/base wire/codec wire/record server/metrics server/config PRIVATE_LINK RE2)
 muir_library(server/telemetry/handlers DEPENDS wire/schema server/metadata server/request server/telemetry)
 muir_library(server/admin/http DEPENDS wire/base wire/codec auth/tls server/runtime server/config PRIVATE_LINK Boost::url)
-muir_library(server/admin/export DEPENDS wire/codec wire/schema server/metrics server/config
-             server/transport server/metadata server/quorum server/controller server/replica server/fetching
-             server/coordinator server/coordinator/consumer server/coordinator/streams server/share
-             server/share/partitions server/request server/net)
-muir_runs_rarely(server/admin/http server/admin/export server/telemetry server/telemetry/handlers)
-muir_library(server/process DEPENDS server/metrics server/admin/http server/admin/export
-             server/telemetry server/telemetry/handlers wire/base wire/schema storage/disk storage/log auth/acl server/runtime server/transport
-             server/share/partitions server/share/dead_letters server/balancer wire/codec auth/sasl server/tenant/store
-             server/config server/metadata server/audit server/quota server/quorum server/controller server/replica server/fetching
-             server/coordinator server/request server/login server/net server/handlers server/encryption
-             server/tenant/upkeep server/tenant/handlers server/tenant server/share server/proxy
-             server/proxy/access)
+muir_library(server/admin/export DEPENDS wire/codec wire/schema server/metrics server/config server/transport
+             server/metadata server/quorum server/controller server/replica server/fetching server/coordinator
+             server/coordinator/consumer server/coordinator/streams server/share server/share/partitions server/request
+             server/net)
+muir_embedded_files(console_files server/admin/console/web)
+muir_library(server/admin/console DEPENDS wire/base wire/codec wire/schema auth/acl server/runtime server/config
+             server/cli/client server/operations server/operations/records server/operations/access server/admin/http
+             SOURCES ${console_files})
+muir_library(server/process DEPENDS wire/base wire/codec wire/schema storage/disk storage/log auth/acl auth/sasl
+             server/metrics server/runtime server/transport server/config server/metadata server/audit server/quota
+             server/quorum server/controller server/replica server/fetching server/coordinator server/request
+             server/login server/net server/handlers server/encryption server/share server/share/partitions
+             server/share/dead_letters server/tenant server/tenant/store server/tenant/upkeep server/tenant/handlers
+             server/proxy server/proxy/access server/cli/client server/balancer server/telemetry
+             server/telemetry/handlers server/admin/http server/admin/export server/admin/console)
 muir_library(server/cli/command_line DEPENDS wire/base wire/record PRIVATE_LINK CLI11::CLI11)
 muir_library(server/cli/admin DEPENDS wire/base wire/codec auth/sasl server/config server/cli/client server/operations
              server/cli/command_line)
-# These run once or wait for the network, and take half as long again to compile with -O2.
-foreach(cold server_operations server_cli_command_line server_cli_admin)
-  target_compile_options(${cold} PRIVATE $<$<NOT:$<CONFIG:Debug>>:-O1>)
-endforeach()
 muir_library(server/cli/bench DEPENDS wire/base wire/codec wire/schema wire/record server/transport server/cli/client
              server/cli/command_line LINK Boost::json)
 muir_library(server/cli/offline DEPENDS wire/base wire/codec wire/schema wire/record storage/log server/config
              server/quorum server/process server/cli/command_line)
 muir_library(server/cli/upkeep DEPENDS server/config server/operations server/balancer server/doctor
              server/cli/command_line server/cli/admin)
-foreach(cold server_balancer server_doctor server_cli_offline server_cli_upkeep)
-  target_compile_options(${cold} PRIVATE $<$<NOT:$<CONFIG:Debug>>:-O1>)
-endforeach()
-muir_library(server/cli DEPENDS wire/base wire/codec wire/schema wire/record storage/disk storage/log auth/acl server/config
+muir_library(server/cli DEPENDS wire/base wire/codec wire/schema wire/record storage/disk storage/log server/config
              server/quorum server/process server/cli/client server/cli/command_line server/cli/bench server/tenant
-             server/encryption server/cli/admin server/cli/offline server/cli/upkeep)
+             server/encryption server/operations/records server/operations/access server/cli/admin server/cli/offline
+             server/cli/upkeep)
+muir_runs_rarely(server/operations server/balancer server/doctor server/telemetry server/telemetry/handlers
+                 server/admin/http server/admin/export server/admin/console server/cli/command_line server/cli/admin
+                 server/cli/offline server/cli/upkeep)
 
 add_executable(muir server/cli/main.cc)
 target_link_libraries(muir PRIVATE server_cli)

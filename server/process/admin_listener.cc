@@ -1,13 +1,16 @@
 #include "server/process/admin_listener.h"
 
+#include <algorithm>
 #include <utility>
 
 #include <fmt/format.h>
+#include <unistd.h>
 
 #include "server/config/config_text.h"
 #include "server/metadata/metadata_publisher.h"
 #include "server/net/listener_tls.h"
 #include "server/net/listening_socket.h"
+#include "server/process/console_settings.h"
 #include "server/process/version.h"
 #include "server/quorum/active_controller.h"
 #include "server/runtime/log.h"
@@ -30,6 +33,13 @@ std::optional<auth::TlsSettings> tls_of(const BrokerConfig& config, const AdminS
   return tls;
 }
 
+ConfigResult<int> listen_on(const std::string& host, std::uint16_t port) {
+  const auto fd = ListeningSocket::open({kListenerName, SecurityProtocol::PLAINTEXT, host, port}, {});
+  if (fd) return *fd;
+  return invalid_config(
+      fmt::format("Failed to bind muir.admin.listener to {}:{}: {}", host, port, fd.error().message()));
+}
+
 HttpResponse verdict_on(const std::vector<std::string>& problems) {
   return {.status = problems.empty() ? 200 : 503, .body = (problems.empty() ? "ok" : join(problems, "\n")) + "\n"};
 }
@@ -49,18 +59,19 @@ AdminListener::AdminListener(const MetricSources& sources, const AdminSettings& 
 
 AdminListener::~AdminListener() = default;
 
-ConfigResult<std::unique_ptr<AdminListener>> AdminListener::open(MetricSources sources) {
+ConfigResult<std::unique_ptr<AdminListener>> AdminListener::open(MetricSources sources,
+                                                                 const std::vector<Endpoint>& listeners) {
   const auto configured = AdminSettings::from(sources.services.config.effective());
   if (!configured) return configured.error();
   if (!*configured) return std::unique_ptr<AdminListener>();
   const AdminSettings& settings = **configured;
   std::unique_ptr<AdminListener> admin(new AdminListener(sources, settings));
   if (auto opened = admin->credentials_.open(); !opened) return opened.error();
-  const auto fd = ListeningSocket::open({kListenerName, SecurityProtocol::PLAINTEXT, settings.host, settings.port}, {});
-  if (!fd) {
-    return invalid_config(fmt::format("Failed to bind muir.admin.listener to {}:{}: {}", settings.host, settings.port,
-                                      fd.error().message()));
-  }
+  auto console = read_console_settings(sources.services.config, settings, sources.services.cluster_id, listeners);
+  if (!console) return console.error();
+  admin->console_ = console_handler(std::move(*console));
+  const auto fd = listen_on(settings.host, settings.port);
+  if (!fd) return fd.error();
   const auto port = ListeningSocket::port_of(*fd);
   log_info("Admin listener started", field("host", settings.host), field("port", port ? *port : settings.port),
            field("tls", settings.has_tls));
@@ -70,6 +81,21 @@ ConfigResult<std::unique_ptr<AdminListener>> AdminListener::open(MetricSources s
                                 [self](const HttpRequest& request) { return self->respond(request); }};
   admin->http_ = std::make_unique<HttpServer>(*fd, settings, admin->credentials_, std::move(handlers));
   return admin;
+}
+
+ConfigResult<> AdminListener::check(const BrokerConfig& config, const std::vector<std::int32_t>& held_ports) {
+  const auto configured = AdminSettings::from(config.effective());
+  if (!configured) return configured.error();
+  if (!*configured) return {};
+  const AdminSettings& settings = **configured;
+  AdminCredentials credentials(tls_of(config, settings), settings.users_file, system_clock());
+  if (auto opened = credentials.open(); !opened) return opened;
+  if (auto console = read_console_settings(config, settings, "", config.listeners); !console) return console.error();
+  const bool is_held = std::ranges::count(held_ports, settings.port) > 0;
+  const auto fd = listen_on(settings.host, is_held ? 0 : settings.port);
+  if (!fd) return fd.error();
+  ::close(*fd);
+  return {};
 }
 
 void AdminListener::set_state(ProcessState state) {
@@ -128,8 +154,7 @@ HttpResponse AdminListener::respond(const HttpRequest& request) {
   if (request.path == Path{"metrics"}) return scrape(request);
   if (settings_.serves_only_metrics)
     return {.status = 403, .body = "Without TLS and authentication only /metrics and the health checks are served.\n"};
-  // The console goes here.
-  return {.status = 404, .body = "Not found.\n"};
+  return console_(request);
 }
 
 }  // namespace muir::server

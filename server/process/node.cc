@@ -54,6 +54,12 @@ std::string Node::address() const {
   return endpoints.empty() ? "" : fmt::format("{}:{}", endpoints.front().host, endpoints.front().port);
 }
 
+std::vector<std::uint16_t> Node::ports() const {
+  std::vector<std::uint16_t> ports = listeners_.ports();
+  if (admin_) ports.push_back(admin_->port());
+  return ports;
+}
+
 ConfigResult<> Node::start() {
   const Instant began = shared_.clock.now();
   const BrokerConfig& config = *shared_.config;
@@ -120,7 +126,8 @@ ConfigResult<> Node::open() {
 
 ConfigResult<> Node::open_admin_listener() {
   auto admin = AdminListener::open({*services_, listeners_.net(), controller_ ? &controller_->controller() : nullptr,
-                                    shared_.broker_security, SharedServer::run_on});
+                                    shared_.broker_security, SharedServer::run_on},
+                                   listeners_.advertised(shared_.config->advertised_broker_listeners));
   if (!admin) return admin.error();
   admin_ = std::move(*admin);
   if (broker_) broker_->on_loading = [this] { set_state(ProcessState::recovery); };

@@ -49,6 +49,9 @@ class Node {
   // For an upgrade in place, which passes their sockets.
   NodeListeners& listeners() { return listeners_; }
 
+  // Returns the bound ports, with that of the admin listener.
+  std::vector<std::uint16_t> ports() const;
+
   // Sets the handler for fatal failures: of the last log directory or of the metadata log.  It runs on any thread.
   // Called before start().
   void on_fatal(std::function<void()> handler) { shared_.on_fatal = std::move(handler); }

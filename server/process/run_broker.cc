@@ -52,7 +52,7 @@ void serve_until_signal(Node& node, InPlaceUpgrade& upgrade, sigset_t signals) {
     int signal = 0;
     ::sigwait(&signals, &signal);
     if (signal != SIGUSR2) return notify("STOPPING=1");
-    if (Handover* const handover = upgrade.prepare(node.listeners().ports())) {
+    if (Handover* const handover = upgrade.prepare(node.ports())) {
       notify("STATUS=Upgrading in place");
       return node.listeners().keep_sockets(*handover);
     }

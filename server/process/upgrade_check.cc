@@ -15,6 +15,7 @@
 #include "server/config/sasl_kerberos.h"
 #include "server/net/listener_tls.h"
 #include "server/net/listening_socket.h"
+#include "server/process/admin_listener.h"
 #include "server/process/connection_limits.h"
 #include "server/process/stop_signals.h"
 #include "server/process/storage_directories.h"
@@ -120,7 +121,7 @@ ConfigResult<> check_listeners(const BrokerConfig& config, const std::vector<std
     }
     ::close(*socket);
   }
-  return {};
+  return AdminListener::check(config, held_ports);
 }
 
 ConfigResult<> check(const ConfigurationSource& source, const std::string& request) {
