@@ -13,7 +13,9 @@ from upgrade_case import UpgradeCase, is_served
 
 from broker_process import is_alive  # isort: skip
 from cluster import wait_until
+from free_ports import free_ports
 from proxy_process import Proxy
+from raw_connection import RawConnection
 
 
 class Refusals(UpgradeCase):
@@ -51,6 +53,8 @@ class Refusals(UpgradeCase):
         protocols = {"listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,MORE:PLAINTEXT,SSL:SSL"}
         for settings, why in (
                 ({"num.partitions": "many"}, "num.partitions"),
+                ({"muir.admin.listener": str(taken.getsockname()[1])}, "Failed to bind muir.admin.listener"),
+                ({"muir.admin.listener": "0.0.0.0:0"}, "needs https://"),
                 ({"log.dirs": str(self.folder / "unformatted")}, "No readable meta.properties"),
                 ({"listeners": f"{listeners},MORE://127.0.0.1:{taken.getsockname()[1]}", **protocols}, "Address already in use"),
                 ({"listeners": f"{listeners},SSL://127.0.0.1:0", **protocols, "ssl.keystore.type": "PEM",
@@ -58,6 +62,14 @@ class Refusals(UpgradeCase):
             self.configure(settings)
             self.expect_refusal(why)
             self.broker.file.write_text(original)
+
+    def test_the_port_of_the_admin_listener_is_no_obstacle(self) -> None:
+        (port,) = free_ports(1)
+        self.start(settings={"muir.admin.listener": str(port)})
+        self.upgrade()
+        with RawConnection(f"127.0.0.1:{port}", SECONDS_MAX) as connection:
+            connection.socket.sendall(b"GET /readyz HTTP/1.0\r\n\r\n")
+            self.assertTrue(connection.socket.recv(100).startswith(b"HTTP/1.1 200"))
 
     def test_the_old_program_runs_again_if_the_new_one_changes_after_its_check(self) -> None:
         self.start()
