@@ -3,17 +3,20 @@
 
 import base64
 import gzip
+import pathlib
 import re
 import struct
+import tempfile
 import unittest
 import urllib.parse
 from typing import Any
 
-from console_node import AUTHORIZER, BEYOND_DOUBLE, COMPAT, MARKUP, WRITABLE, ConsoleNode
+from console_node import AUTHORIZER, BEYOND_DOUBLE, COMPAT, MARKUP, WRITABLE, Console, ConsoleNode
 
 from belongings import NOW_MS, acl, produce, scram_user
-from cluster import wait_until
+from cluster import Cluster, wait_until
 from crc32c import crc32c
+from proxy_process import Proxy
 from record_batch import record_batch
 
 WEB = COMPAT.parent / "server" / "admin" / "console" / "web"
@@ -310,6 +313,37 @@ class Identity(WithNode):
             "inter.broker.listener.name": "PLAINTEXT", "sasl.mechanism.inter.broker.protocol": "SCRAM-SHA-256"})
         node.start()
         self.assert_error(503, "muir.admin.console.client.config", "GET", "topics")
+
+    def test_a_proxy_has_a_console_with_a_client_file(self) -> None:
+        node, console = self.format_own({}), Console()
+        node.require_login()
+        node.connect_with(f"bootstrap.servers={node.broker.address}\n")
+        node.start()
+        node.create_topic("upstream")
+        console.headers = node.headers
+        settings = {key: node.broker.settings[key] for key in ("muir.admin.users.file", "muir.admin.console.client.config")}
+        with Proxy(node.directory / "proxy", node.broker.address, {**settings, "muir.admin.listener": console.address}):
+            self.assertEqual(console.get("topics/upstream")["name"], "upstream")
+
+
+class ThreeNodes(unittest.TestCase):
+    def test_a_stopped_broker_is_reported(self) -> None:
+        console = Console()
+        cluster = Cluster(pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="console-"))), {"muir.shards": "1"})
+        cluster.nodes[0].settings = {**WRITABLE, "muir.admin.listener": console.address, "muir.shards": "1"}
+        with cluster:
+            wait_until("all brokers run", lambda: console.is_ready() and console.get("cluster/health")["broker_count"] == 3)
+            for name, replicas in (("safe", 3), ("single", 1)):
+                console.must("POST", "topics", {"name": name, "partition_count": 3, "replication_factor": replicas})
+            for partition in range(3):
+                console.must("POST", "topics/safe/messages", {"value": "v", "partition": partition})
+            cluster.nodes[2].stop()
+            wait_until("a partition is offline", lambda: console.get("cluster/health")["offline_partitions"])
+            wait_until("the broker is missing", lambda: console.get("cluster/health")["missing_brokers"] == [3])
+            self.assertEqual(sorted(places(console.get("topics/safe/messages"))), [(0, 0), (1, 0), (2, 0)])
+            self.assertEqual([one["leader"] for one in console.get("topics/single")["partitions"]].count(None), 1)
+            status, error = console.call("GET", "topics/single/messages")
+            self.assertEqual((status, error["code"]), (503, "LEADER_NOT_AVAILABLE"))
 
 
 if __name__ == "__main__":

@@ -5,6 +5,7 @@ import json
 import math
 import os
 import pathlib
+import random
 import tempfile
 import time
 import unittest
@@ -16,7 +17,7 @@ from browser import ENTER, ESCAPE, TAB, Browser, wait_for
 from kafka_messages import fetch
 
 SCREENSHOTS = os.environ.get("SCREENSHOTS")
-PICTURED_LOAD_SECONDS = 60
+PICTURED_LOAD_SECONDS = 105
 
 # The name of each screen, its route, and an element with a text that it must show.
 SCREENS = (
@@ -114,16 +115,17 @@ class Screens(InBrowser):
             (pathlib.Path(SCREENSHOTS) / f"{name}.webp").write_bytes(browser.screenshot())
 
     def add_load(self) -> None:
-        self.node.produce("orders", 0, [b"order" * 40] * int(60 + 30 * math.sin(time.monotonic() / 5)))
+        partition = random.choice((0, 0, 0, 1, 2, 2, 3))
+        self.node.produce("orders", partition, [b"order" * 40] * int(60 + 30 * math.sin(time.monotonic() / 5)))
         fetch(self.node.client.connection, "orders", 1, 0, 1)
 
-    def wait_for_traffic(self) -> None:
+    def wait_for_traffic(self, pictured_seconds: int) -> None:
         def is_drawn() -> bool:
             self.add_load()
             return all(any(digit in legend.split(" ", 1)[-1] for digit in "123456789") for legend in browser.texts(".legend"))
 
         wait_for("traffic in every chart", is_drawn)
-        end = time.monotonic() + (PICTURED_LOAD_SECONDS if SCREENSHOTS else 0)
+        end = time.monotonic() + (pictured_seconds if SCREENSHOTS else 0)
         wait_for("the lines", lambda: is_drawn() and time.monotonic() > end and browser.texts(".chart path[d*=L]"))
 
     def test_every_screen_opens(self) -> None:
@@ -132,10 +134,12 @@ class Screens(InBrowser):
             self.open(route)
             browser.find(selector, text)
             if name in ("overview", "topic-traffic"):
-                self.wait_for_traffic()
+                self.wait_for_traffic(PICTURED_LOAD_SECONDS if name == "overview" else PICTURED_LOAD_SECONDS // 3)
             elif name == "messages":
                 browser.click("summary")
                 browser.find("pre", '{\n  "order": 7046,\n')
+            elif name == "group" and SCREENSHOTS:
+                self.wait_for_traffic(PICTURED_LOAD_SECONDS // 3)
             elif name == "groups":
                 browser.find("td:last-child", "7")
             elif name == "acls":

@@ -31,47 +31,18 @@ GROUPS = {"offsets.topic.num.partitions": "3", "group.consumer.session.timeout.m
           "group.consumer.max.session.timeout.ms": "3600000"}
 
 
-class ConsoleNode:
-    """Formats a broker, which has the listeners of `Host` if `has_tenants`."""
+class Console:
+    """A free address for an admin listener, and requests to it."""
 
-    def __init__(self, settings: dict[str, str], has_tenants: bool = False) -> None:
-        self.temporary = tempfile.TemporaryDirectory(prefix="console-")
-        self.directory = pathlib.Path(self.temporary.name)
+    def __init__(self) -> None:
         self.address = f"127.0.0.1:{free_ports(1)[0]}"
         self.headers = {"Content-Type": "application/json"}
-        self.broker = Broker(self.directory, "muir", {"muir.admin.listener": self.address, "muir.shards": "1", **GROUPS, **settings})
-        self.broker.format()
-        self.host = Host(self.broker, **settings) if has_tenants else None
-        self.client = Client(self.broker.address)
-
-    def start(self) -> None:
-        self.broker.start()
-        wait_until("the node is ready", self.is_ready)
 
     def is_ready(self) -> bool:
         try:
             return self.exchange("GET", "/readyz")[0].status == 200
         except OSError:
             return False
-
-    def close(self) -> None:
-        """Fails if the broker does not stop cleanly."""
-        self.client.close()
-        with self.temporary:
-            if self.broker.process:
-                self.broker.stop()
-
-    def require_login(self) -> None:
-        file = self.directory / "admin-users"
-        file.write_text("ada=a-long-secret\n")
-        file.chmod(0o600)
-        self.broker.settings["muir.admin.users.file"] = str(file)
-        self.headers["Authorization"] = "Basic " + base64.b64encode(b"ada:a-long-secret").decode()
-
-    def connect_with(self, client_settings: str) -> None:
-        file = self.directory / "console.properties"
-        file.write_text(client_settings)
-        self.broker.settings["muir.admin.console.client.config"] = str(file)
 
     def exchange(self, method: str, target: str, body: bytes | None = None) -> tuple[http.client.HTTPResponse, bytes]:
         connection = http.client.HTTPConnection(self.address, timeout=SECONDS_MAX)
@@ -95,6 +66,42 @@ class ConsoleNode:
 
     def get(self, path: str, **query: Any) -> Any:
         return self.must("GET", path, **query)
+
+
+class ConsoleNode(Console):
+    """Formats a broker, which has the listeners of `Host` if `has_tenants`."""
+
+    def __init__(self, settings: dict[str, str], has_tenants: bool = False) -> None:
+        super().__init__()
+        self.temporary = tempfile.TemporaryDirectory(prefix="console-")
+        self.directory = pathlib.Path(self.temporary.name)
+        self.broker = Broker(self.directory, "muir", {"muir.admin.listener": self.address, "muir.shards": "1", **GROUPS, **settings})
+        self.broker.format()
+        self.host = Host(self.broker, **settings) if has_tenants else None
+        self.client = Client(self.broker.address)
+
+    def start(self) -> None:
+        self.broker.start()
+        wait_until("the node is ready", self.is_ready)
+
+    def close(self) -> None:
+        """Fails if the broker does not stop cleanly."""
+        self.client.close()
+        with self.temporary:
+            if self.broker.process:
+                self.broker.stop()
+
+    def require_login(self) -> None:
+        file = self.directory / "admin-users"
+        file.write_text("ada=a-long-secret\n")
+        file.chmod(0o600)
+        self.broker.settings["muir.admin.users.file"] = str(file)
+        self.headers["Authorization"] = "Basic " + base64.b64encode(b"ada:a-long-secret").decode()
+
+    def connect_with(self, client_settings: str) -> None:
+        file = self.directory / "console.properties"
+        file.write_text(client_settings)
+        self.broker.settings["muir.admin.console.client.config"] = str(file)
 
     def create_topic(self, name: str, partitions: int = 1) -> None:
         self.client.must("CreateTopics", topics=[topic(name, partitions)])

@@ -40,6 +40,7 @@ ClientResult<BrokerClient*> TopicClient::broker(const std::string& address) {
 ClientResult<> TopicClient::refresh() {
   connections_.clear();
   auto client = BrokerClient::connect_to_any(bootstrap_servers_, dialer_);
+  if (!client && deadline_ != Deadline::max()) deadline_ = Deadline::min();
   if (!client) return client.error();
   const auto began = steady_clock::now();
   for (;;) {
@@ -51,7 +52,8 @@ ClientResult<> TopicClient::refresh() {
       return client_error(fmt::format("topic {} does not exist at {}", topic_, client->address()),
                           ErrorCode::UNKNOWN_TOPIC_OR_PARTITION);
     if (waited > kElectionMax || !may_retry())
-      return client_error(fmt::format("a partition of topic {} has no leader", topic_));
+      return client_error(fmt::format("a partition of topic {} has no leader", topic_),
+                          ErrorCode::LEADER_NOT_AVAILABLE);
     std::this_thread::sleep_for(kRetry);
   }
 }

@@ -18,7 +18,8 @@ class TopicClient {
 
   // Connects to the first of `bootstrap_servers` (host:port,...) that responds.  With `creates_topic`, a broker with
   // auto.create.topics.enable creates the topic if it does not exist.  Blocks until each partition has a leader.
-  // After `deadline`, this client and the reader or sender that uses it fail instead of retrying.
+  // After `deadline`, this client and the reader or sender that uses it fail instead of retrying.  A deadline
+  // also ends as soon as no bootstrap server can be reached, so that the caller does not delay a shutdown.
   static ClientResult<TopicClient> connect(const std::string& bootstrap_servers, const Dialer& dialer,
                                            std::string topic, bool creates_topic, Deadline deadline = Deadline::max());
 

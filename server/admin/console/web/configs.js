@@ -31,7 +31,7 @@ export async function configsCard(view, kind, name) {
   const path = [kind, name, "configs"];
   const { configs } = await get(view, path);
   return card(null, table([
-    { title: "Key", value: (config) => config.name },
+    { title: "Key", value: (config) => config.name, class: "third" },
     { title: "Value", value: (config) => config.value,
       format: (value, config) => (value === null ? muted(config.is_sensitive ? "hidden" : "null") : code(value)) },
     { title: "Source", value: (config) => config.source, format: (_, config) => sourceOf(config), class: "narrow" },

@@ -41,7 +41,7 @@ const COLUMNS = [
   { title: "Time (UTC)", value: (message) => message.timestamp, format: format.time, class: "narrow" },
   { title: "Partition", value: (message) => message.partition, class: "number narrow" },
   { title: "Offset", value: (message) => message.offset, format: format.integer, class: "number narrow" },
-  { title: "Key", value: (message) => message.key, format: preview },
+  { title: "Key", value: (message) => message.key, format: preview, class: "key" },
   { title: "Headers", value: (message) => message.header_count, class: "number narrow" },
   { title: "Value", value: (message) => message, format: expandable, class: "wide" },
 ];
@@ -90,6 +90,8 @@ class MessageList {
     const values = valuesOf(this.#form);
     this.#reading = { query: queryOf(isTail ? { ...values, from: "newest" } : values), isTail, skipped: 0n };
     this.#tail.ariaPressed = String(isTail);
+    this.#status.textContent = "Reading…";
+    this.#more.hidden = true;
     replace(this.#rows);
     await this.#readMore();
   }
@@ -113,8 +115,13 @@ class MessageList {
   }
 
   async #readMore() {
+    const reading = this.#reading;
     replace(this.#problem);
-    await this.#fetch().catch((error) => replace(this.#problem, errorBox(error.message)));
+    await this.#fetch().catch((error) => {
+      if (reading !== this.#reading) return;
+      this.#status.textContent = "";
+      replace(this.#problem, errorBox(error.message));
+    });
   }
 
   async #fetch() {
@@ -171,8 +178,8 @@ function produceAction(topic, partitions, onWritten) {
 }
 
 // Returns the content of the tab, and its action for the heading.
-export async function messagesTab(view, topic, partitions) {
+export function messagesTab(view, topic, partitions) {
   const list = new MessageList(view, topic, partitions);
-  await list.read();
+  list.read();
   return { content: list.element, actions: produceAction(topic, partitions, () => list.showNewMessage()) };
 }
