@@ -14,7 +14,7 @@ set(MUIR_SCRATCH \"${CMAKE_BINARY_DIR}/help\")
 set(MUIR_MANDIR \"${CMAKE_INSTALL_MANDIR}\")
 set(MUIR_DATADIR \"${CMAKE_INSTALL_DATADIR}\")" COMPONENT documentation)
 install(SCRIPT ${package_dir}/install_help.cmake COMPONENT documentation)
-install(DIRECTORY docs DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT documentation FILES_MATCHING PATTERN "*.md"
+install(DIRECTORY docs DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT documentation FILES_MATCHING PATTERN "*.md" PATTERN "*.webp"
         PATTERN adr EXCLUDE)
 install(DIRECTORY docs/monitoring DESTINATION ${CMAKE_INSTALL_DATADIR}/muir COMPONENT documentation)
 install(CODE "set(MUIR_BINDIR \"${CMAKE_INSTALL_BINDIR}\")
