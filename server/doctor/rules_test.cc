@@ -55,12 +55,12 @@ Change set(const char* key, const char* value) {
 }
 
 template <class T>
-Change set(T Subject::* member, std::type_identity_t<T> value) {
+Change set(T Subject::* member, const std::type_identity_t<T>& value) {
   return [member, value](Subject& subject, ClusterFacts&) { subject.*member = value; };
 }
 
 template <class T>
-Change set(T ClusterFacts::* member, std::type_identity_t<T> value) {
+Change set(T ClusterFacts::* member, const std::type_identity_t<T>& value) {
   return [member, value](Subject&, ClusterFacts& cluster) { cluster.*member = value; };
 }
 

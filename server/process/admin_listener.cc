@@ -59,7 +59,7 @@ AdminListener::AdminListener(const MetricSources& sources, const AdminSettings& 
 
 AdminListener::~AdminListener() = default;
 
-ConfigResult<std::unique_ptr<AdminListener>> AdminListener::open(MetricSources sources,
+ConfigResult<std::unique_ptr<AdminListener>> AdminListener::open(const MetricSources& sources,
                                                                  const std::vector<Endpoint>& listeners) {
   const auto configured = AdminSettings::from(sources.services.config.effective());
   if (!configured) return configured.error();

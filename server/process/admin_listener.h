@@ -18,7 +18,7 @@ class AdminListener {
  public:
   // Binds the port and begins to serve.  Returns null if there is no such listener.  Called before the shards run.
   // The console may connect to `listeners`, the advertised listeners of a broker.
-  static ConfigResult<std::unique_ptr<AdminListener>> open(MetricSources sources,
+  static ConfigResult<std::unique_ptr<AdminListener>> open(const MetricSources& sources,
                                                            const std::vector<Endpoint>& listeners = {});
 
   // Checks what can fail in open(), for an upgrade in place.  The running process has bound `held_ports`.

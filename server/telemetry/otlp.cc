@@ -71,7 +71,8 @@ void read_metric(const pbf_reader& metric, std::size_t points_max, Points& point
 std::optional<Points> read_metrics_data(ByteView bytes, std::size_t points_max) {
   Points points;
   try {
-    for (pbf_reader data(as_text(bytes).data(), bytes.size()); data.next(kResourceMetrics, Type::length_delimited);) {
+    for (pbf_reader data(reinterpret_cast<const char*>(bytes.data()), bytes.size());
+         data.next(kResourceMetrics, Type::length_delimited);) {
       for (pbf_reader resource = data.get_message(); resource.next(kScopeMetrics, Type::length_delimited);) {
         for (pbf_reader scope = resource.get_message(); scope.next(kMetrics, Type::length_delimited);)
           read_metric(scope.get_message(), points_max, points);

@@ -66,7 +66,9 @@ class ChannelWriter {
 
   void write_event_loop() const {
     constexpr double kNanosecondsPerSecond = 1e9;
-    const auto turns = [](const Channel& one) { return one.shard.metrics.events[Event::loop_turns]; };
+    const auto turns = [](const Channel& one) {
+      return static_cast<double>(one.shard.metrics.events[Event::loop_turns]);
+    };
     const auto ns_per_turn = [&](const Channel& one) {
       return kNanosecondsPerSecond / std::max(rate_of("select", one, turns(one)), 1e-3);
     };

@@ -1,12 +1,12 @@
 #include "server/admin/http/admission.h"
 
 #include <algorithm>
+#include <cctype>
 
 #include <arpa/inet.h>
 #include <fmt/format.h>
 #include <openssl/crypto.h>
 #include <openssl/sha.h>
-#include <strings.h>
 
 #include "server/config/config_text.h"
 #include "wire/base/read_file.h"
@@ -23,7 +23,8 @@ std::string digest_of(std::string_view password) {
 }
 
 bool starts_with_ignoring_case(std::string_view text, std::string_view prefix) {
-  return text.size() >= prefix.size() && ::strncasecmp(text.data(), prefix.data(), prefix.size()) == 0;
+  const auto lower = [](unsigned char letter) { return std::tolower(letter); };
+  return std::ranges::equal(text.substr(0, prefix.size()), prefix, {}, lower, lower);
 }
 
 // Returns whether a Host header is one that no other site can have.  A site can make its own name resolve to loopback.
