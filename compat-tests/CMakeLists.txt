@@ -207,6 +207,7 @@ set(SUITES ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/suites/suites.py)
 muir_compat_test(suites/kafka-python 600 ${SUITES} kafka-python)
 muir_compat_test(suites/java-smoke 600 ${SUITES} java-smoke=producer-acks-all,consumer-classic,consumer-perf,producer-perf-zstd)
 muir_compat_test(ecosystem 900 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/ecosystem/clients.py --quick)
+muir_compat_test(ecosystem/spring 900 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/ecosystem/scenarios/spring.py)
 
 # The same requests to Apache Kafka and to Muir, answers compared: docs/differential-traces.md.
 add_library(differential differential/answer.cc differential/canonical.cc differential/connection.cc differential/hex.cc

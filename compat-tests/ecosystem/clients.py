@@ -89,10 +89,11 @@ CLIENTS = {
 QUICK = ("confluent-kafka", "kafka-python", "aiokafka", "kafkajs", "java-oldest", "java-newest")
 
 
-def run(command, address):
+def run(command, address, replicas=1):
     """What the client printed when it went well; raises CannotPrepare or RuntimeError."""
     try:
-        done = subprocess.run([str(word) for word in command], env={**os.environ, "MUIR_BOOTSTRAP": address},
+        done = subprocess.run([str(word) for word in command],
+                              env={**os.environ, "MUIR_BOOTSTRAP": address, "MUIR_REPLICAS": str(replicas)},
                               stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
                               timeout=SECONDS_MAX, check=False)
     except subprocess.TimeoutExpired as late:

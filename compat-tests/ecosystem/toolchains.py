@@ -1,4 +1,4 @@
-"""Compilers that are newer than Debian 12's: the one on the path where it is new enough, a pinned one otherwise."""
+"""Compilers and runtimes that are newer than Debian 12's: the one on the path where it is new enough, a pinned one otherwise."""
 
 import pathlib
 import re
@@ -7,13 +7,14 @@ import subprocess
 import urllib.request
 import zipfile
 
-from test_cache import CannotPrepare, expect_sha256, made_once
+from test_cache import CannotPrepare, expect_sha256, made_once, step
 
 GO_MIN = (1, 26)
 GO_VERSION = "v0.0.1-go1.26.8.linux-amd64"
 GO_URL = f"https://proxy.golang.org/golang.org/toolchain/@v/{GO_VERSION}.zip"
 GO_SHA256 = "30c2b1bf7dcc88d3eb0a1364e47ddd9128edb3110a30e8a0ef61cd5856b31de7"
 CARGO_MIN = (1, 85)
+OPENJDK_VERSION = "21.0.10"
 FETCH_SECONDS_MAX = 600
 
 
@@ -52,3 +53,19 @@ def cargo():
     if version("cargo", "--version") >= CARGO_MIN:
         return "cargo"
     raise CannotPrepare("cargo is not there, or older than 1.85: Debian has it in the package cargo-web")
+
+
+def java_21() -> pathlib.Path:
+    """Java 21 or later: an installed one, or that of conda-forge."""
+    for release in sorted(pathlib.Path("/usr/lib/jvm").glob("*/release")):
+        found = re.search(r'^JAVA_VERSION="(\d+)', release.read_text(errors="replace"), re.MULTILINE)
+        if found and int(found[1]) >= 21:
+            return release.parent / "bin" / "java"
+    if not shutil.which("micromamba"):
+        raise CannotPrepare("there is no Java 21 or later in /usr/lib/jvm: install one, or micromamba to fetch it from conda-forge")
+    return made_once(f"openjdk-{OPENJDK_VERSION}", [], install_openjdk) / "env" / "bin" / "java"
+
+
+def install_openjdk(folder: pathlib.Path) -> None:
+    step("micromamba", "create", "--yes", "--quiet", "--prefix", folder / "env", "--override-channels", "--channel", "conda-forge",
+         f"openjdk={OPENJDK_VERSION}")

@@ -1,7 +1,7 @@
 # What a new machine with Debian 12 or 13, or Ubuntu 24.04, needs.  Sourced by ./dev.
 # Installs only what is missing, so that a machine that has it all needs neither root nor a network.
-boost= clang_tidy=19  # The default Boost of Debian 12 is too old.  Its newest clang-tidy is much faster.
-! grep -qs '^VERSION_CODENAME=bookworm' /etc/os-release || boost=1.81 clang_tidy=22
+boost= postgres= clang_tidy=19  # The default Boost of Debian 12 is too old.  Its newest clang-tidy is much faster.
+! grep -qs '^VERSION_CODENAME=bookworm' /etc/os-release || boost=1.81 postgres=-15 clang_tidy=22
 packages_build=(g++ cmake ninja-build mold ccache pkg-config python3 "libboost$boost-dev" "libboost-json$boost-dev"
   "libboost-url$boost-dev" libfmt-dev libspdlog-dev libcli11-dev libre2-dev libxxhash-dev zlib1g-dev liblz4-dev libsnappy-dev libzstd-dev
   libssl-dev libkrb5-dev libsasl2-dev libbenchmark-dev)
@@ -13,6 +13,8 @@ packages_package=(dpkg-dev file debootstrap systemd-container)
 packages_arm64=(g++-aarch64-linux-gnu qemu-user)
 packages_kernel_tls=(qemu-system-x86 busybox-static)
 packages_suites=(make rapidjson-dev libcurl4-openssl-dev)
+packages_burrow=(burrow)
+packages_postgres=("postgresql$postgres")
 packages_bench=(iproute2)
 packages_bench_proxy=(valgrind)
 packages_image=(buildah debootstrap ccache)
@@ -44,5 +46,12 @@ install_packages() {
   if [[ " ${missing[*]} " = *" slapd "* ]]; then
     echo "slapd slapd/no_configuration boolean true" | "${sudo[@]}" debconf-set-selections
   fi
-  "${sudo[@]}" env DEBIAN_FRONTEND=noninteractive apt-get install -q -y --no-install-recommends "${missing[@]}" >/dev/null
+  # They also start their own PostgreSQL.  Without a database cluster the package starts none.
+  local no_cluster=/etc/postgresql-common/createcluster.d/muir-tests.conf status=0
+  [[ " ${missing[*]}" = *" postgresql"* ]] || no_cluster=
+  [[ -z $no_cluster ]] || echo "create_main_cluster = false" | "${sudo[@]}" install -D -m 644 /dev/stdin "$no_cluster"
+  "${sudo[@]}" env DEBIAN_FRONTEND=noninteractive apt-get install -q -y --no-install-recommends "${missing[@]}" >/dev/null ||
+    status=$?
+  [[ -z $no_cluster ]] || "${sudo[@]}" rm "$no_cluster"
+  return $status
 }

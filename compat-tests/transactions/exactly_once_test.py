@@ -46,11 +46,8 @@ class Run:
         self.kills = 0
 
     def check(self) -> str:
-        """Returns a summary.  Raises AssertionError."""
+        """Returns a summary.  Raises AssertionError.  The application's topics must exist."""
         application, pauses = self.application, random.Random(self.seed)
-        with RawConnection(application.address, timeout=30) as connection:
-            for topic in (application.source, *application.outputs):
-                assert create_topic(connection, topic, PARTITIONS) == 0, f"failed to create {topic}"
         with contextlib.closing(Input(application.address, application.source, application.lines, self.seed)) as source:
             for self.kills in range(KILLS_MAX + 1):
                 with self.running() as process:
@@ -109,6 +106,9 @@ def passes(name: str, address: str, seed: int) -> bool:
         try:
             run = Run(APPLICATIONS[name](address, pathlib.Path(folder)), seed)
             began = time.monotonic()
+            with RawConnection(address, timeout=30) as connection:
+                for topic in (run.application.source, *run.application.outputs):
+                    assert create_topic(connection, topic, PARTITIONS) == 0, f"failed to create {topic}"
             print(f"ok      {name}: {run.check()} ({time.monotonic() - began:.0f} s)", flush=True)
             return True
         except (AssertionError, CannotPrepare, subprocess.SubprocessError) as failure:

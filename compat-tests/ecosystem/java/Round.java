@@ -138,7 +138,7 @@ public final class Round {
 
     private void run() throws Exception {
         try (var admin = AdminClient.create(settings())) {
-            admin.createTopics(List.of(new NewTopic(topic, PARTITIONS, (short) 1))).all().get();
+            admin.createTopics(List.of(new NewTopic(topic, PARTITIONS, Short.parseShort(System.getenv("MUIR_REPLICAS"))))).all().get();
         }
         var members = List.of(join(), join());
         var seen = new ArrayList<ConsumerRecord<String, String>>();

@@ -6,11 +6,12 @@ const { main } = require('./round.js');
 
 const { Kafka, logLevel } = KafkaJS;
 const kafka = new Kafka({ kafkaJS: { brokers: [process.env.MUIR_BOOTSTRAP], logLevel: logLevel.NOTHING } });
+const replicationFactor = Number(process.env.MUIR_REPLICAS);
 
 async function create(topic, partitions) {
   const admin = kafka.admin();
   await admin.connect();
-  await admin.createTopics({ topics: [{ topic, numPartitions: partitions, replicationFactor: 1 }] });
+  await admin.createTopics({ topics: [{ topic, numPartitions: partitions, replicationFactor }] });
   await admin.disconnect();
 }
 

@@ -8,11 +8,12 @@ const { main } = require('./round.js');
 CompressionCodecs[CompressionTypes.Snappy] = snappy;
 const CODECS = { none: CompressionTypes.None, gzip: CompressionTypes.GZIP, snappy: CompressionTypes.Snappy };
 const kafka = new Kafka({ brokers: [process.env.MUIR_BOOTSTRAP], logLevel: logLevel.NOTHING });
+const replicationFactor = Number(process.env.MUIR_REPLICAS);
 
 async function create(topic, partitions) {
   const admin = kafka.admin();
   await admin.connect();
-  await admin.createTopics({ topics: [{ topic, numPartitions: partitions, replicationFactor: 1 }], waitForLeaders: true });
+  await admin.createTopics({ topics: [{ topic, numPartitions: partitions, replicationFactor }], waitForLeaders: true });
   await admin.disconnect();
 }
 

@@ -72,7 +72,7 @@ class Client:
 
     def create(self, topic):
         admin = wait(made(AIOKafkaAdminClient))
-        wait(admin.create_topics([NewTopic(topic, one_round.PARTITIONS, 1)]))
+        wait(admin.create_topics([NewTopic(topic, one_round.PARTITIONS, one_round.replicas())]))
         wait(admin.close())
 
 

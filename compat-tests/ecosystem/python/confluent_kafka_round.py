@@ -48,7 +48,7 @@ class Client:
 
     def create(self, topic):
         admin = AdminClient({"bootstrap.servers": one_round.address(), "log_level": 3})
-        for future in admin.create_topics([NewTopic(topic, one_round.PARTITIONS, 1)]).values():
+        for future in admin.create_topics([NewTopic(topic, one_round.PARTITIONS, one_round.replicas())]).values():
             future.result(one_round.SECONDS_MAX)
 
 

@@ -44,7 +44,7 @@ class Client:
 
     def create(self, topic):
         admin = KafkaAdminClient(bootstrap_servers=one_round.address())
-        admin.create_topics([NewTopic(topic, one_round.PARTITIONS, 1)])
+        admin.create_topics([NewTopic(topic, one_round.PARTITIONS, one_round.replicas())])
         admin.close()
 
 

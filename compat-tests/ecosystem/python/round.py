@@ -21,6 +21,10 @@ def address():
     return os.environ["MUIR_BOOTSTRAP"]
 
 
+def replicas():
+    return int(os.environ["MUIR_REPLICAS"])
+
+
 class Deadline:
     def __init__(self):
         self.end = time.monotonic() + SECONDS_MAX

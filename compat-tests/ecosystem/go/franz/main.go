@@ -24,7 +24,7 @@ func (franz) Create(topic string) error {
 		return err
 	}
 	defer client.Close()
-	_, err = kadm.NewClient(client).CreateTopic(context.Background(), round.Partitions, 1, nil, topic)
+	_, err = kadm.NewClient(client).CreateTopic(context.Background(), round.Partitions, round.Replicas(), nil, topic)
 	return err
 }
 

@@ -8,6 +8,7 @@ import (
 	"os"
 	"runtime/debug"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -60,6 +61,15 @@ func (s *Sink) all() []Record {
 }
 
 func Bootstrap() string { return os.Getenv("MUIR_BOOTSTRAP") }
+
+// Replicas returns the replication factor of the topic.
+func Replicas() int16 {
+	replicas, err := strconv.ParseInt(os.Getenv("MUIR_REPLICAS"), 10, 16)
+	if err != nil {
+		panic(err)
+	}
+	return int16(replicas)
+}
 
 func records(codec string, from, to int) []Record {
 	var all []Record

@@ -36,7 +36,7 @@ func (client) Create(topic string) error {
 		return err
 	}
 	defer admin.Close()
-	return admin.CreateTopic(topic, &sarama.TopicDetail{NumPartitions: round.Partitions, ReplicationFactor: 1}, false)
+	return admin.CreateTopic(topic, &sarama.TopicDetail{NumPartitions: round.Partitions, ReplicationFactor: round.Replicas()}, false)
 }
 
 func (client) Produce(topic, codec string, records []round.Record) error {

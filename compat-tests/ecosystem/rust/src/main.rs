@@ -41,7 +41,8 @@ fn config() -> ClientConfig {
 
 fn create(topic: &str) -> Outcome<()> {
     let admin: AdminClient<DefaultClientContext> = config().create()?;
-    let wanted = NewTopic::new(topic, PARTITIONS as i32, TopicReplication::Fixed(1));
+    let replicas = env::var("MUIR_REPLICAS").expect("MUIR_REPLICAS is not set").parse().expect("MUIR_REPLICAS is no number");
+    let wanted = NewTopic::new(topic, PARTITIONS as i32, TopicReplication::Fixed(replicas));
     let options = AdminOptions::new().operation_timeout(Some(PATIENCE));
     for result in futures_executor::block_on(admin.create_topics(&[wanted], &options))? {
         result.map_err(|(name, code)| format!("{name}: {code}"))?;
