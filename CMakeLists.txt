@@ -149,14 +149,16 @@ muir_library(server/cli/admin DEPENDS wire/base wire/codec auth/sasl server/conf
              server/cli/command_line)
 muir_library(server/cli/bench DEPENDS wire/base wire/codec wire/schema wire/record server/transport server/cli/client
              server/cli/command_line LINK Boost::json)
+muir_library(server/cli/records DEPENDS wire/base wire/codec wire/schema wire/record server/cli/client
+             TEST_DEPENDS server/operations/records)
 muir_library(server/cli/offline DEPENDS wire/base wire/codec wire/schema wire/record storage/log server/config
              server/quorum server/process server/cli/command_line)
 muir_library(server/cli/upkeep DEPENDS server/config server/operations server/balancer server/doctor
              server/cli/command_line server/cli/admin)
-muir_library(server/cli DEPENDS wire/base wire/codec wire/schema wire/record storage/disk storage/log server/config
+muir_library(server/cli DEPENDS wire/base wire/codec wire/schema storage/disk storage/log server/config
              server/quorum server/process server/cli/client server/cli/command_line server/cli/bench server/tenant
              server/encryption server/operations/records server/operations/access server/cli/admin server/cli/offline
-             server/cli/upkeep)
+             server/cli/upkeep server/cli/records)
 muir_runs_rarely(server/operations server/balancer server/doctor server/telemetry server/telemetry/handlers
                  server/admin/http server/admin/export server/admin/console server/cli/command_line server/cli/admin
                  server/cli/offline server/cli/upkeep)

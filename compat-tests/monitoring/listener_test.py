@@ -53,7 +53,7 @@ class ListenerTest(unittest.TestCase):
     def test_is_alive_before_it_is_ready_and_unhealthy_without_a_controller(self) -> None:
         cluster = Cluster(self.folder)
         first = cluster.nodes[0]
-        first.settings = {"muir.admin.listener": str(self.port)}
+        first.settings = {"muir.admin.listener": str(self.port), "broker.session.timeout.ms": "5000"}
         self.addCleanup(cluster.__exit__, None)
         first.launch()
         wait_until("it is alive", lambda: self.get("/livez") == (200, "ok\n"))
@@ -66,8 +66,12 @@ class ListenerTest(unittest.TestCase):
         self.assertEqual(self.get("/readyz"), (200, "ok\n"))
         self.assertEqual(self.get("/v1/ready"), (204, ""))
         self.assertEqual(self.get("/v1/broker-state"), (200, '{"brokerState":3}'))
+        applied = "kafka_server_brokermetadatametrics_last_applied_record_offset"
+        offset = scrape(self.port).total(applied)
+        wait_until("an idle controller writes records", lambda: scrape(self.port).total(applied) > offset + 3)
         cluster.nodes[1].kill()
-        wait_until("it misses the controller", lambda: self.get("/healthz") == (503, "no active controller is known\n"))
+        wait_until("it misses the controller",
+                   lambda: self.get("/healthz") == (503, "there is no contact with an active controller\n"))
         self.assertEqual(self.get("/readyz")[0], 200)
 
     def test_refuses_bad_requests_and_other_sites(self) -> None:

@@ -8,7 +8,7 @@
 #include <fmt/format.h>
 
 #include "server/cli/group_member.h"
-#include "server/cli/record_format.h"
+#include "server/cli/records/record_format.h"
 #include "server/operations/records/topic_reader.h"
 
 namespace muir::server {

@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-#include "server/cli/range_assignment.h"
+#include "server/cli/records/range_assignment.h"
 #include "wire/schema/find_coordinator_request.h"
 #include "wire/schema/find_coordinator_response.h"
 #include "wire/schema/heartbeat_request.h"

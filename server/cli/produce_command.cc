@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "server/cli/command_line/compression_option.h"
-#include "server/cli/record_line.h"
+#include "server/cli/records/record_line.h"
 #include "server/operations/records/record_sender.h"
 #include "wire/base/clock.h"
 

@@ -40,6 +40,14 @@ ConfigResult<int> listen_on(const std::string& host, std::uint16_t port) {
       fmt::format("Failed to bind muir.admin.listener to {}:{}: {}", host, port, fd.error().message()));
 }
 
+// A follower keeps the name of a leader that has failed.  But an active controller writes a record when it is idle.
+bool is_too_old(Instant::duration metadata_age, const BrokerConfig& config) {
+  constexpr int kMissedRecordsMax = 4;
+  const auto interval = config.metadata_max_idle_interval_ms;
+  return interval.count() > 0 &&
+         metadata_age > std::max(config.broker_session_timeout_ms, kMissedRecordsMax * interval);
+}
+
 HttpResponse verdict_on(const std::vector<std::string>& problems) {
   return {.status = problems.empty() ? 200 : 503, .body = (problems.empty() ? "ok" : join(problems, "\n")) + "\n"};
 }
@@ -109,8 +117,10 @@ std::vector<std::string> AdminListener::problems() const {
   if (const ProcessState state = state_; state != ProcessState::running) return {describe(state)};
   if (services_.node_or_null == nullptr) return {};
   std::vector<std::string> problems;
-  if (services_.node().active_controller.id() == kNoNode) problems.emplace_back("no active controller is known");
-  const MetadataImagePtr image = collector_.image();
+  const auto [image, published_at] = collector_.last_published();
+  if (services_.node().active_controller.id() == kNoNode ||
+      is_too_old(services_.clock.now() - published_at, services_.config))
+    problems.emplace_back("there is no contact with an active controller");
   if (!services_.config.is_broker || !image) return problems;
   const BrokerRegistration* const broker = image->cluster.broker(services_.config.node_id);
   if (broker == nullptr || broker->is_fenced) problems.emplace_back("the broker is fenced");

@@ -38,8 +38,12 @@ void count_errors_in(RequestMeasures& measures, const wire::StructTable& table, 
   }
 }
 
-// These requests do nothing but wait for the other members of their group.
-bool only_waits(wire::ApiKey key) { return key == wire::ApiKey::JOIN_GROUP || key == wire::ApiKey::SYNC_GROUP; }
+// Returns whether all of a request's time counts as waiting: for its group, for records, or for metadata.
+bool mostly_waits(RequestContext& ctx) {
+  using enum wire::ApiKey;
+  return ctx.api_key == JOIN_GROUP || ctx.api_key == SYNC_GROUP || ctx.api_key == SHARE_FETCH ||
+         (ctx.api_key == FETCH && ctx.session().is_controller_listener);
+}
 
 }  // namespace
 
@@ -58,7 +62,7 @@ void record_request(RequestContext& ctx, EncodedResponse& response) {
   ++metrics.by_version[ctx.is_version_unsupported ? std::int16_t{0} : ctx.api_version];
   for (const auto& [code, count] : measures.errors) metrics.by_error[code] += count;
   const Instant now = ctx.services().clock.now();
-  const auto waited = only_waits(ctx.api_key) ? now - measures.began : measures.waited;
+  const auto waited = mostly_waits(ctx) ? now - measures.began : measures.waited;
   metrics.measures[local].add(microseconds_of(now - measures.began - waited));
   metrics.measures[remote].add(microseconds_of(waited));
   metrics.measures[throttle].add(microseconds_of(std::max(ctx.session().muted_until, now) - now));

@@ -80,9 +80,9 @@ void MetricsCollector::set_readable(bool is_readable) {
   is_readable_ = is_readable;
 }
 
-MetadataImagePtr MetricsCollector::image() const {
+MetricsCollector::Published MetricsCollector::last_published() const {
   const std::lock_guard lock(image_mutex_);
-  return image_;
+  return {image_, published_at_};
 }
 
 void MetricsCollector::count_elections(const MetadataImage& before, const MetadataImage& after,
@@ -105,6 +105,7 @@ Task<void> MetricsCollector::apply(MetadataImagePtr image, const MetadataChanges
   {
     const std::lock_guard lock(image_mutex_);
     image_ = image;
+    published_at_ = sources_.services.clock.now();
   }
   if (changes.deleted_topics.empty() && !changes.is_snapshot) co_return;
   const auto forget = [&image] { return forget_deleted_topics(*image); };

@@ -1,4 +1,4 @@
-#include "server/cli/record_format.h"
+#include "server/cli/records/record_format.h"
 
 #include <charconv>
 

@@ -1,4 +1,4 @@
-#include "server/cli/record_line.h"
+#include "server/cli/records/record_line.h"
 
 namespace muir::server {
 

@@ -1,7 +1,7 @@
 #include <gmock/gmock.h>
 
-#include "server/cli/record_format.h"
-#include "server/cli/record_line.h"
+#include "server/cli/records/record_format.h"
+#include "server/cli/records/record_line.h"
 #include "server/operations/records/offset_choice.h"
 
 namespace muir::server {

@@ -1,4 +1,4 @@
-#include "server/cli/range_assignment.h"
+#include "server/cli/records/range_assignment.h"
 
 #include <gmock/gmock.h>
 
