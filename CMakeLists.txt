@@ -55,6 +55,9 @@ muir_library(server/audit DEPENDS wire/base wire/schema auth/acl server/runtime 
 muir_library(server/quota DEPENDS wire/base server/runtime server/config server/metadata server/tenant)
 muir_library(server/quorum DEPENDS server/metrics wire/base wire/codec wire/schema wire/record storage/disk storage/log storage/raft
              auth/sasl server/runtime server/transport server/config server/metadata LINK Boost::json)
+if(MUIR_UNIT_TESTS)
+  set_tests_properties(storage/log server/quorum PROPERTIES COST 100 TIMEOUT 600)  # The longest ones begin first.
+endif()
 muir_library(server/controller DEPENDS server/metrics wire/base wire/codec wire/schema auth/acl auth/sasl server/runtime server/config
              server/metadata server/quorum)
 muir_library(server/replica DEPENDS server/metrics wire/base wire/schema wire/record storage/disk storage/log storage/replication
