@@ -96,6 +96,7 @@ Task<void> MetadataPublisher::publish(Update update) {
   }
   co_await show_to_all(update.image);
   published_ = std::move(update.image);
+  published_at_ = shards_.front()->clock().now();
   std::vector<Sleep*> ended;
   for (const Waiter& waiter : waiters_) {
     if (published_->last_offset + 1 >= waiter.end) ended.push_back(waiter.sleep);

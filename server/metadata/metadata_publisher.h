@@ -1,5 +1,6 @@
 #pragma once
 
+#include <atomic>
 #include <deque>
 #include <utility>
 #include <vector>
@@ -33,6 +34,7 @@ class MetadataPublisher final : public MetadataListener {
   Task<void> until_published(Offset end, std::chrono::milliseconds patience);
 
   const MetadataImagePtr& published() const { return published_; }  // On the first shard.
+  Instant published_at() const { return published_at_; }            // On any thread.
 
   void on_load_snapshot(const LoadedSnapshot& snapshot) override;
   void on_committed(const CommittedBatch& batch) override;
@@ -77,6 +79,7 @@ class MetadataPublisher final : public MetadataListener {
   std::deque<Update> arrived_;
   Completion<bool>* work_ = nullptr;
   MetadataImagePtr published_;
+  std::atomic<Instant> published_at_{};
   std::vector<Waiter> waiters_;
   std::vector<MetadataSubscriber*> subscribers_;
   bool is_stopping_ = false;

@@ -117,9 +117,9 @@ std::vector<std::string> AdminListener::problems() const {
   if (const ProcessState state = state_; state != ProcessState::running) return {describe(state)};
   if (services_.node_or_null == nullptr) return {};
   std::vector<std::string> problems;
-  const auto [image, published_at] = collector_.last_published();
-  if (services_.node().active_controller.id() == kNoNode ||
-      is_too_old(services_.clock.now() - published_at, services_.config))
+  const MetadataImagePtr image = collector_.image();
+  const auto metadata_age = services_.clock.now() - services_.node().publisher.published_at();
+  if (services_.node().active_controller.id() == kNoNode || is_too_old(metadata_age, services_.config))
     problems.emplace_back("there is no contact with an active controller");
   if (!services_.config.is_broker || !image) return problems;
   const BrokerRegistration* const broker = image->cluster.broker(services_.config.node_id);

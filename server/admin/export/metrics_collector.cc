@@ -80,9 +80,9 @@ void MetricsCollector::set_readable(bool is_readable) {
   is_readable_ = is_readable;
 }
 
-MetricsCollector::Published MetricsCollector::last_published() const {
+MetadataImagePtr MetricsCollector::image() const {
   const std::lock_guard lock(image_mutex_);
-  return {image_, published_at_};
+  return image_;
 }
 
 void MetricsCollector::count_elections(const MetadataImage& before, const MetadataImage& after,
@@ -105,7 +105,6 @@ Task<void> MetricsCollector::apply(MetadataImagePtr image, const MetadataChanges
   {
     const std::lock_guard lock(image_mutex_);
     image_ = image;
-    published_at_ = sources_.services.clock.now();
   }
   if (changes.deleted_topics.empty() && !changes.is_snapshot) co_return;
   const auto forget = [&image] { return forget_deleted_topics(*image); };
@@ -156,7 +155,8 @@ Task<void> MetricsCollector::take(Sample& sample, bool wants_broker, bool wants_
   if (services.node_or_null == nullptr) co_return;
   const auto on_controller_shard = [&] { return sample_quorum(sample); };
   co_await call(*shards_.back(), on_controller_shard);
-  sample.image = image_ ? image_ : std::make_shared<const MetadataImage>();
+  sample.image = services.node().publisher.published();  // Unlike image_, it has the offset of the last NoOp record.
+  if (!sample.image) sample.image = std::make_shared<const MetadataImage>();
   sample.is_controller = sources_.controller != nullptr;
   sample.unclean_elections = unclean_elections_;
   sample.eligible_leader_elections = eligible_leader_elections_;

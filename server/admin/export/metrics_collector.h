@@ -37,11 +37,8 @@ class MetricsCollector final : public MetadataSubscriber {
   // Counts elections, and forgets deleted topics.
   Task<void> apply(MetadataImagePtr image, const MetadataChanges& changes) override;
 
-  struct Published {
-    MetadataImagePtr image;  // Null before the first.
-    Instant at{};
-  };
-  Published last_published() const;  // On any thread.
+  // Returns the last image that has changed anything, or null.  On any thread.
+  MetadataImagePtr image() const;
 
  private:
   Task<void> take(Sample& sample, bool wants_broker, bool wants_groups);
@@ -56,7 +53,6 @@ class MetricsCollector final : public MetadataSubscriber {
 
   mutable std::mutex image_mutex_;
   MetadataImagePtr image_;
-  Instant published_at_{};
   std::uint64_t unclean_elections_ = 0;  // On the first shard.
   std::uint64_t eligible_leader_elections_ = 0;
 
