@@ -31,6 +31,7 @@ SKIPPED = 77
 RECORDS = 300  # What is acknowledged before and after.
 SYNC_ALL = {"log.flush.interval.messages": "1"}
 SMALL_SEGMENTS = {"log.roll.ms": "300"}
+MANY_RENAMES = {"replica.high.watermark.checkpoint.interval.ms": "100"}  # Otherwise the twentieth comes after minutes.
 GOES_ON, STOPS = "goes on", "stops"
 NOT_CONTROLLER, REQUEST_TIMED_OUT = 41, 7
 RETRIABLE = {NOT_CONTROLLER, REQUEST_TIMED_OUT, 56}
@@ -48,7 +49,7 @@ class Fault(typing.NamedTuple):
 FAULTS = (
     Fault("no room for an append", ("pwritev:error=ENOSPC:when={}..{last}",), GOES_ON),
     Fault("quota exceeded by an append", ("pwritev:error=EDQUOT:when={}..{last}",), GOES_ON),
-    Fault("no room for a new name", ("rename:error=ENOSPC:when={}..{last}",), GOES_ON, "", SMALL_SEGMENTS),
+    Fault("no room for a new name", ("rename:error=ENOSPC:when={}..{last}",), GOES_ON, "", SMALL_SEGMENTS | MANY_RENAMES),
     Fault("no room in the metadata log", ("pwritev:error=ENOSPC:when=1..8",), GOES_ON, "__cluster_metadata-0/*.log"),
     Fault("an append fails", ("pwritev:error=EIO:when={}",), STOPS),
     Fault("a sync fails", ("fdatasync:error=EIO:when={}",), STOPS, settings=SYNC_ALL),
