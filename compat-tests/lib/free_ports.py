@@ -26,6 +26,15 @@ def reserve(port):
         reservations.popleft().close()
 
 
+def is_reserved(port):
+    with socket.socket(socket.AF_UNIX) as name:
+        try:
+            name.bind(f"\0muir-test-port-{port}")
+        except OSError:
+            return True
+    return False
+
+
 def lowest_outgoing_port():
     with open("/proc/sys/net/ipv4/ip_local_port_range", encoding="ascii") as text:
         return int(text.read().split()[0])
