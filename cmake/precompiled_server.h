@@ -1,4 +1,4 @@
-// What most files of the server include, parsed once in builds with sanitizers (cmake/precompiled.h says why).
+// The precompiled header of the server in builds with sanitizers.  It has the headers that most of its files include.
 #pragma once
 #include "cmake/precompiled.h"
 #include "server/config/broker_config.h"

@@ -45,7 +45,7 @@ class Scenario(Session):
         self.broker.settings = dict(SETTINGS)
         for key, value in re.findall(r"^(.*listeners)=(.*)$", self.broker.file.read_text(), re.MULTILINE):
             self.broker.settings[key] = f"{value},SASL_PLAINTEXT://{self.login_address}"
-        self.varying = {str(self.broker.directory): "DIRECTORY"}  # What must differ between clusters, and its replacement.
+        self.varying = {str(self.broker.directory): "DIRECTORY"}  # Maps text that differs by cluster to a placeholder.
 
     def play(self) -> list[str]:
         """Runs on the launched broker.  Returns the lines of the transcript, without ids, ports and paths."""

@@ -37,7 +37,7 @@ DECODERS = {"__consumer_offsets": "--offsets-decoder", "__transaction_state": "-
 class Case(typing.NamedTuple):
     script: str
     arguments: list[str]
-    shows: tuple[str, ...] = ()  # What Kafka must print, so that the case tests what it is meant to.
+    shows: tuple[str, ...] = ()  # Kafka's output must contain these texts, or the case checks nothing.
 
 
 def dump(files: typing.Iterable[pathlib.Path], *flags: str, shows: tuple[str, ...] = ()) -> Case:

@@ -21,7 +21,7 @@ namespace {
 
 using Settings = std::map<std::string, std::string>;
 
-constexpr int kClients = 2;  // Of each kind.
+constexpr int kClients = 2;  // The number of producers, and also of group members.
 constexpr int kPatienceMs = 120'000;
 constexpr int kOutstandingMax = 2000;
 constexpr int kBurst = 10;  // Records that a producer sends at once.

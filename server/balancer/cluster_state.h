@@ -21,7 +21,7 @@ using Reassignments = std::map<PartitionKey, Reassignment>;
 // Returns the running reassignments, as the active controller knows them.
 OperationResult<Reassignments> read_reassignments(ClusterConnection& cluster);
 
-// What the balancer knows about a cluster at one moment.
+// A snapshot of a cluster, from which the balancer makes a plan.
 struct ClusterState {
   operations::ClusterLayout layout;
   Reassignments reassignments;

@@ -93,7 +93,7 @@ std::optional<BrokerId> failed_destination(const ClusterLayout& layout, const Pa
 
 struct RunningMoves {
   std::size_t count = 0;
-  Targets stuck;  // Those whose destination has failed.
+  Targets stuck;  // The moves whose destination broker has failed.
   BrokerId failed_broker = -1;
 };
 

@@ -20,7 +20,7 @@ struct BalanceSettings {
 };
 
 struct BalanceProgress {
-  std::int64_t moves = 0;  // Those that are complete.
+  std::int64_t moves = 0;  // Counts completed moves.
   std::int64_t copied_bytes = 0;
   std::int64_t skipped_moves = 0;  // Their partitions or brokers had changed since the plan was made.
   std::set<std::string> warnings;

@@ -6,7 +6,7 @@
 
 #include <fmt/format.h>
 
-#include "wire/codec/valid_text.h"
+#include "wire/codec/utf8.h"
 
 namespace muir::server {
 
@@ -22,10 +22,8 @@ Labels Labels::with(std::string_view name, std::string_view value) const {
 
 // Prometheus rejects a whole scrape if one value is not UTF-8.
 void Labels::add(std::string_view name, std::string_view value) {
-  wire::ReplacedTexts replaced;
-  if (!wire::replace_invalid_text(value, replaced)) value = "?";
   text_.append(text_.empty() ? "" : ",").append(name).append("=\"");
-  for (const char letter : value) {
+  for (const char letter : wire::replace_invalid_utf8(value)) {
     if (letter == '\\' || letter == '"' || letter == '\n') text_ += '\\';
     text_ += letter == '\n' ? 'n' : letter;
   }

@@ -22,7 +22,8 @@ using operations::JsonResult;
 using operations::OperationResult;
 
 constexpr std::int64_t kMessagesDefault = 50, kMessagesMax = 500;
-constexpr std::int64_t kFieldBytesDefault = 64 << 10, kFieldBytesMax = 1 << 20;  // Of a key, a value or all headers.
+// These limit the size of a key, of a value, and of all headers together.
+constexpr std::int64_t kFieldBytesDefault = 64 << 10, kFieldBytesMax = 1 << 20;
 constexpr std::size_t kPageBytesMax = 4 << 20;  // A page ends after the message that exceeds it.
 constexpr std::size_t kHeadersMax = 100;
 constexpr std::int32_t kPartitionsMax = 256;  // So that the cursor fits into the target of a request.

@@ -70,7 +70,7 @@ struct BrokerSample {
   std::size_t share_sessions = 0;
   std::size_t share_session_partitions = 0;
   std::map<std::string, GroupSample> groups;                  // That this broker coordinates.
-  std::map<TopicAndPartition, std::int64_t> high_watermarks;  // Of their partitions, as far as they are known.
+  std::map<TopicAndPartition, std::int64_t> high_watermarks;  // Lacks those whose leader did not respond.
 };
 
 struct QuorumSample {
@@ -87,7 +87,7 @@ struct Sample {
   std::chrono::nanoseconds uptime{};
   std::int64_t wall_ms = 0;
   std::vector<ShardSample> shards;  // The data shards.
-  ShardMetrics total;               // Of all shards: events, levels, measures, requests and topics.
+  ShardMetrics total;               // Sums the shards' events, levels, measures, requests and topics.
   std::int64_t request_bytes_max = 0;
 
   // These are absent in a proxy.

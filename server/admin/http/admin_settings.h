@@ -15,7 +15,7 @@ struct AdminSettings {
   std::uint16_t port = 0;
   bool has_tls = false;
   std::string users_file;            // Empty: no user has a password.
-  std::set<std::string> principals;  // Of client certificates.
+  std::set<std::string> principals;  // Client certificates with these principals are admitted.
   bool serves_only_metrics = false;  // And the health checks, because the listener is not protected.
 
   bool authenticates() const { return !users_file.empty() || !principals.empty(); }

@@ -16,7 +16,7 @@ struct ReceivedRequest {
   std::string origin;
   std::string content_type;
   std::string authorization;
-  std::string principal;  // Of the client's certificate; empty without one.
+  std::string principal;  // Empty if the client has no certificate.
   bool keeps_alive = false;
 };
 
