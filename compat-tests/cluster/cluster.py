@@ -105,9 +105,12 @@ class Cluster:
         self.controllers = [node.controller for node in voters]
         initial = ",".join(f"{node.node_id}@{node.controller}:{new_directory_id()}" for node in voters)
         for node in nodes:
-            node.write_settings(self.controllers)
             voting = ["--initial-controllers", initial] if node in voters else []
-            node.format_for(self.cluster_id, [*format_options, *voting])
+            self.prepare(node, [*format_options, *voting])
+
+    def prepare(self, node: Node, format_options: Sequence[str]) -> None:
+        node.write_settings(self.controllers)
+        node.format_for(self.cluster_id, format_options)
 
     @property
     def all_nodes(self) -> list[Node]:

@@ -166,6 +166,7 @@ int main(int argc, char** argv) {
   server::ExplainArguments explain_arguments;
   const server::Command explain = add_explain(acl, explain_arguments);
   const server::AdminCommands admin(program, config, shown, acl);
+  server::add_wait_verb(admin.verbs(), admin.cluster());
   server::add_balance_verb(admin.verbs(), admin.cluster());
   server::add_doctor_verb(admin.verbs(), program);
   const server::ProduceCommand produce(program);

@@ -7,14 +7,13 @@
 
 #include "server/operations/cluster_layout.h"
 #include "server/operations/json_values.h"
+#include "server/operations/metadata_quorum.h"
 #include "wire/schema/api_versions_request.h"
 #include "wire/schema/api_versions_response.h"
 #include "wire/schema/describe_cluster_request.h"
 #include "wire/schema/describe_cluster_response.h"
 #include "wire/schema/describe_log_dirs_request.h"
 #include "wire/schema/describe_log_dirs_response.h"
-#include "wire/schema/describe_quorum_request.h"
-#include "wire/schema/describe_quorum_response.h"
 
 namespace muir::server::operations {
 namespace {
@@ -38,16 +37,9 @@ json::array replicas_of(const std::vector<wire::DescribeQuorumResponse::ReplicaS
 }
 
 JsonResult describe_quorum(ClusterConnection& cluster) {
-  constexpr std::string_view kSubject = "the metadata quorum";
-  wire::DescribeQuorumRequest request;
-  request.topics.push_back({.topic_name = "__cluster_metadata", .partitions = {{}}});
-  const auto response = cluster.call<wire::DescribeQuorumResponse>(kAnyBroker, request);
-  if (!response) return response.error();
-  if (response->error_code != ErrorCode::NONE) return refused(response->error_code, kSubject, response->error_message);
-  if (response->topics.empty() || response->topics[0].partitions.empty())
-    return refused(ErrorCode::UNKNOWN_SERVER_ERROR, kSubject);
-  const auto& quorum = response->topics[0].partitions[0];
-  if (quorum.error_code != ErrorCode::NONE) return refused(quorum.error_code, kSubject, quorum.error_message);
+  const auto state = read_quorum(cluster);
+  if (!state) return state.error();
+  const QuorumState& quorum = *state;
   std::int64_t end_offset = 0;
   for (const auto& voter : quorum.current_voters) end_offset = std::max(end_offset, voter.log_end_offset);
   return json::object{{"leader_id", json_known(quorum.leader_id)},

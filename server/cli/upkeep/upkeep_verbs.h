@@ -6,6 +6,9 @@ namespace muir::server {
 
 class Verbs;
 
+// `muir cluster wait`: docs/command-line.md.
+void add_wait_verb(Verbs& verbs, const Command& cluster);
+
 // `muir cluster balance`: docs/balancing.md.
 void add_balance_verb(Verbs& verbs, const Command& cluster);
 

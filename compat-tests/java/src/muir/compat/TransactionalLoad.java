@@ -1,10 +1,14 @@
 package muir.compat;
 
+import java.io.FileReader;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Properties;
 import java.util.Random;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -19,6 +23,7 @@ import org.apache.kafka.common.serialization.StringSerializer;
  * TransactionalLoad HISTORY SEED REQUEST_TIMEOUT_MS: transactional clients of the cluster at MUIR_BOOTSTRAP.  They work
  * until standard input is closed, and then everything is read once more.  exactly_once/transactional_load.py creates
  * the topics.  The clients use the version of transactions that the cluster's feature `transaction.version` names.
+ * MUIR_CLIENT_SETTINGS may name a file with more settings, such as those of TLS and SASL.
  */
 public final class TransactionalLoad {
     static final List<TopicPartition> INPUT = partitions("input", 3);
@@ -34,9 +39,10 @@ public final class TransactionalLoad {
     final LoadHistory history;
     final Duration requestTimeout;
     private final String bootstrap = System.getenv("MUIR_BOOTSTRAP");
+    private final Map<String, Object> givenSettings = givenSettings();
     private final Random seeds;
 
-    private TransactionalLoad(LoadHistory history, long seed, Duration requestTimeout) {
+    private TransactionalLoad(LoadHistory history, long seed, Duration requestTimeout) throws IOException {
         this.history = history;
         this.seeds = new Random(seed);
         this.requestTimeout = requestTimeout;
@@ -130,6 +136,18 @@ public final class TransactionalLoad {
         return !bootstrap.contains(",");
     }
 
+    static Map<String, Object> givenSettings() throws IOException {
+        String path = System.getenv("MUIR_CLIENT_SETTINGS");
+        if (path == null) return Map.of();
+        try (var file = new FileReader(path, StandardCharsets.UTF_8)) {
+            var read = new Properties();
+            read.load(file);
+            Map<String, Object> settings = new HashMap<>();
+            read.forEach((key, value) -> settings.put((String) key, value));
+            return settings;
+        }
+    }
+
     /** The settings of every kind of client, and `more`. */
     Map<String, Object> settings(Map<String, Object> more) {
         Map<String, Object> settings = new HashMap<>(Map.of(
@@ -142,6 +160,7 @@ public final class TransactionalLoad {
             "reconnect.backoff.max.ms", 300,
             "enable.metrics.push", false,
             "metric.reporters", ""));
+        settings.putAll(givenSettings);
         settings.putAll(more);
         return settings;
     }
