@@ -2,6 +2,7 @@
 """The commands of `muir` that manage a cluster, their completion and their manual pages."""
 
 import difflib
+import json
 import os
 import pathlib
 import re
@@ -54,6 +55,24 @@ class Commands(InFolder):
             self.assertIn("LEADER_NOT_AVAILABLE", described["warnings"][0])
             self.assertIn("\x1b[31mno\x1b[0m", on_terminal([muir_program(), "cluster", "health", "-b", cluster.bootstrap])[1])
             Session(cluster.node(1).address).fails("topic list", cluster.node(1).address, UNREACHABLE)
+
+    def test_wait_ends_when_replicas_and_controllers_are_back(self) -> None:
+        roles = ["controller", "broker,controller", "broker,controller", "broker"]
+        with Cluster(self.folder, kinds=[None] * len(roles), roles=roles) as cluster:
+            session = Session(cluster.bootstrap)
+            session.shows("cluster health", {"broker_count": 3})
+            session.does("topic create triple -p 3 -r 3", "Created")
+            for node, obstacle in ((cluster.node(1), "controllers that have not caught up: 1"),
+                                   (cluster.node(4), "partitions with replicas that are not in sync: 3, on the brokers 4")):
+                session.does("cluster wait", "All replicas and controllers are in sync.")
+                node.stop()
+                session.shows("cluster wait --max-seconds 1", {"is_healthy": False, "obstacle": obstacle}, obstacle, UNHEALTHY)
+                node.launch()
+            session.does("cluster wait --elect-leaders", "in sync")
+            partitions = json.loads(session.run("topic describe triple -o json").stdout)["partitions"]
+            self.assertEqual([one["leader"] for one in partitions], [one["replicas"][0] for one in partitions])
+            session.fails("cluster wait --max-seconds 0", "at least 1", INVALID_ARGUMENT)
+        session.fails("cluster wait --max-seconds 1", "Waiting:", UNREACHABLE)
 
     def test_a_terminal_gets_colors_prompts_and_progress(self) -> None:
         with Broker(self.folder, "muir") as broker:

@@ -39,6 +39,8 @@ def new_directory_id() -> str:
 class Node(Broker):
     """A node whose directories the cluster formats."""
 
+    has_tls_in_file = False
+
     def __init__(self, folder: pathlib.Path, machine: Machine, node_id: int, kind: str | None,
                  settings: dict[str, str] | None, ports: Sequence[int], roles: str = BOTH_ROLES) -> None:
         super().__init__(folder / f"node-{node_id}", kind=kind, settings=settings, node_id=node_id)
@@ -74,7 +76,7 @@ class Node(Broker):
 
     def answers(self) -> bool:
         """A listener with TLS does not answer the plain request of the base class; that it is open must do."""
-        if "SSL" not in self.settings.get("listener.security.protocol.map", ""):
+        if "SSL" not in self.settings.get("listener.security.protocol.map", "") and not self.has_tls_in_file:
             return bool(super().answers())
         host, port = self.address.rsplit(":", 1)
         try:

@@ -55,6 +55,7 @@ class MigratingCluster(Cluster):
             settings["controller.quorum.voters"] = ",".join(f"{one.node_id}@{one.controller}" for one in voters)
             format_options = self.layout.format_options
         node.file.write_text("".join(f"{key}={value}\n" for key, value in settings.items()))
+        node.has_tls_in_file = "SSL" in settings.get("listener.security.protocol.map", "")
         node.format_for(self.cluster_id, format_options)
 
     def log_dirs_of(self, node: Node) -> list[pathlib.Path]:

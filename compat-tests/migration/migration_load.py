@@ -72,11 +72,14 @@ class MigrationLoad:
         with self.process:
             self.process.kill()
 
-    def wait_for_progress(self, times: int = 12) -> None:
-        """Blocks until each kind of client has finished that many more records, commits or transactions."""
+    def wait_for_progress(self, times: int = 12) -> str:
+        """Blocks until each kind of client has finished that many more records, commits or transactions.
+
+        Returns the kind that was waited for longest.
+        """
         goals = {who: progress.update() + times for who, progress in self.progress.items()}
-        for who, goal in goals.items():
-            wait_until(f"progress of {who}", lambda who=who, goal=goal: self.progress[who].update() >= goal, PROGRESS_SECONDS_MAX)
+        return max(goals, key=lambda who: wait_until(
+            f"progress of {who}", lambda: self.progress[who].update() >= goals[who], PROGRESS_SECONDS_MAX))
 
     def finish(self, seconds: float) -> bool:
         """Ends a load that has run for `seconds`.  Prints the judgement, and returns whether all is well."""

@@ -62,10 +62,10 @@ class RollOver:
             began = time.monotonic()
             action()
             print(f" {name} {time.monotonic() - began:.1f} s;", end="", flush=True)
-        self.load.wait_for_progress()
+        began, slowest = time.monotonic(), self.load.wait_for_progress()
+        print(f" progress of all clients {time.monotonic() - began:.1f} s, mostly for {slowest}", flush=True)
         if self.security:
             self.security.check(self.cluster, node)
-        print(" all clients work", flush=True)
 
     def stop(self, node: Node) -> None:
         if self.killer:
