@@ -178,7 +178,9 @@ Task<Result<BrokerLifecycle::Beat>> BrokerLifecycle::beat(bool want_fence, bool 
   request.want_fence = want_fence;
   request.want_shut_down = want_shutdown;
   request.offline_log_dirs.assign(offline_dirs_.begin(), offline_dirs_.end());
-  request.cordoned_log_dirs = cordoned_dirs_;
+  // Below this level the controller may be of a release whose heartbeats lack the field.
+  if (metadata_.published()->features.level_of(kMetadataVersionFeature) >= kCordonedLogDirsLevel)
+    request.cordoned_log_dirs = cordoned_dirs_;
   wire::BrokerHeartbeatResponse response;
   const auto reply = co_await controller_.send({request, response});
   if (!reply) co_return reply.error();
