@@ -70,10 +70,22 @@ ConfigResult<std::optional<std::string>> format_before_first_start(storage::Disk
         fmt::format("No readable meta.properties files found in {}, and it is not formatted now because there is data "
                     "in {}: mount or restore the directory, or format it with `muir format --ignore-formatted`",
                     *found.unformatted, *found.with_data));
+  const bool founds_quorum = config.is_controller && config.controller_quorum_voters.empty();
+  if (founds_quorum && config.controller_quorum_bootstrap_servers.size() > 1)
+    return invalid_config(
+        fmt::format("{} is not formatted, and controller.quorum.bootstrap.servers names several controllers: run `muir "
+                    "format` with --no-initial-controllers to join their quorum, or with --initial-controllers to "
+                    "create it",
+                    *found.unformatted));
+  if (!config.is_controller && !found.cluster_id && !cluster.id)
+    return invalid_config(
+        fmt::format("{} is not formatted, and a node without a controller needs the id of its cluster: run `muir "
+                    "format -t CLUSTER_ID`, or set the image's variable for it",
+                    *found.unformatted));
   FormatOptions options;
   options.cluster_id = found.cluster_id ? *found.cluster_id : cluster.id.value_or(Uuid::random().to_string());
   options.add_scram = cluster.add_scram;
-  options.standalone = config.controller_quorum_voters.empty();
+  options.standalone = founds_quorum;
   options.ignore_formatted = true;
   const CommandOutcome outcome = format_storage(disk, config, options, clock);
   if (outcome.exit_code != 0) return invalid_config(outcome.err.substr(0, outcome.err.find_last_not_of('\n') + 1));

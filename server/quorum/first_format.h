@@ -23,7 +23,8 @@ struct NewCluster {
 // A directory with data is never formatted: if any log directory holds more than `format` writes, and another one is
 // not formatted, this fails and changes nothing.  A format that a crash has interrupted is completed under its cluster
 // id. With controller.quorum.voters it is `muir format` without --standalone, because the voters are in the
-// configuration.
+// configuration.  A controller whose bootstrap servers are several is not formatted: if it has lost its disk, it would
+// create a second quorum beside theirs.  A node without a controller needs `cluster.id`.
 ConfigResult<std::optional<std::string>> format_before_first_start(storage::Disk& disk, const BrokerConfig& config,
                                                                    const Clock& clock, const NewCluster& cluster = {});
 

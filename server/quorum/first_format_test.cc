@@ -102,6 +102,26 @@ TEST_F(FirstFormat, NeedsNoVotersIfTheConfigurationNamesThem) {
   EXPECT_FALSE(disk_.exists("/data/d1/__cluster_metadata-0"));
 }
 
+TEST_F(FirstFormat, CreatesNoQuorumBesideThatOfOtherControllers) {
+  config_.controller_quorum_bootstrap_servers.resize(3);
+
+  const auto cluster = format_before_first_start(disk_, config_, clock_, {.id = "4L6g3nShT-eMCtK--X86sw"});
+
+  ASSERT_FALSE(cluster);
+  EXPECT_NE(cluster.error().message.find("--no-initial-controllers"), std::string::npos);
+  EXPECT_FALSE(properties("/data/d1"));
+}
+
+TEST_F(FirstFormat, FormatsABrokerOfADynamicQuorumIfTheClusterIdIsGiven) {
+  config_.is_controller = false;
+  config_.controller_quorum_bootstrap_servers.resize(3);
+  ASSERT_FALSE(format());
+
+  ASSERT_TRUE(format_before_first_start(disk_, config_, clock_, {.id = "4L6g3nShT-eMCtK--X86sw"}));
+
+  EXPECT_EQ(properties("/data/d1")->cluster_id, "4L6g3nShT-eMCtK--X86sw");
+}
+
 TEST_F(FirstFormat, CompletesAFormatThatACrashInterrupted) {
   bool is_complete = false;
   for (std::uint64_t fail_at = 0; !is_complete; ++fail_at) {

@@ -37,6 +37,8 @@ final class GroupMember implements Callable<Void>, ConsumerRebalanceListener {
     public Void call() throws InterruptedException {
         var settings = load.settings(Map.of("group.id", group, "group.protocol", group, "enable.auto.commit", false,
                                             "auto.offset.reset", "earliest"));
+        // A coordinator that moves between a LeaveGroup and the end of the rebalance waits 45 s for the former member.
+        if (group.equals("classic")) settings.put("heartbeat.interval.ms", 300);
         while (load.isReading()) {
             try (var consumer = new KafkaConsumer<>(settings, new StringDeserializer(), new StringDeserializer())) {
                 consumer.subscribe(List.of(MigrationLoad.EVENTS), this);
