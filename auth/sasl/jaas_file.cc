@@ -84,4 +84,12 @@ std::optional<JaasEntry> JaasFile::find(std::string_view section, JaasEntry::Mod
   return entry;
 }
 
+std::vector<std::string> JaasFile::unknown_modules(std::string_view section) const {
+  std::vector<std::string> classes;
+  if (const auto found = sections_.find(section); found != sections_.end())
+    for (const LoginModule& module : found->second)
+      if (!jaas_module_of(module.class_name)) classes.push_back(module.class_name);
+  return classes;
+}
+
 }  // namespace muir::auth

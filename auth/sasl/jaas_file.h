@@ -29,6 +29,9 @@ class JaasFile {
   // counts.
   std::optional<JaasEntry> find(std::string_view section, JaasEntry::Module module) const;
 
+  // Returns the classes in a section that are none of the known login modules.
+  std::vector<std::string> unknown_modules(std::string_view section) const;
+
  private:
   struct LoginModule {
     std::string class_name;

@@ -39,7 +39,19 @@ bool asks_for_nothing(const ConfigKey& key, const std::string& text) {
   return wanted && by_default && *wanted == *by_default;
 }
 
+bool is_built_in_assignor(const std::string& name) {
+  constexpr std::string_view kBuiltIn[] = {"uniform",
+                                           "range",
+                                           "simple",
+                                           "org.apache.kafka.coordinator.group.assignor.UniformAssignor",
+                                           "org.apache.kafka.coordinator.group.assignor.RangeAssignor",
+                                           "org.apache.kafka.coordinator.group.assignor.SimpleAssignor"};
+  return std::ranges::find(kBuiltIn, name) != std::end(kBuiltIn);
+}
+
 bool names_foreign_class(const ConfigKey& key, const std::string& text) {
+  if (key.name == "group.consumer.assignors" || key.name == "group.share.assignors")
+    return !std::ranges::all_of(split_list(text), is_built_in_assignor);
   if (key.name == "group.streams.assignors") return trim(text) != "sticky";
   if (key.name == "group.streams.topology.description.plugin.class") return trim(text) != kInMemoryTopologyDescriptions;
   return key.name == "replica.selector.class" && trim(text) != kRackAwareSelector;
@@ -54,26 +66,16 @@ class Findings {
   void add(const std::string& name, const std::string& text) {
     if (name.starts_with(kListenerPrefix)) return add_of_listener(name, text);
     const ConfigKey* key = find_broker_key(name);
-    const bool is_plugins = std::ranges::find(plugin_keys(), name, &ConfigKey::name) != plugin_keys().end();
-    if (is_plugins || name.starts_with("muir.tenant.")) return;
+    if (const auto row = std::ranges::find(plugin_keys(), name, &ConfigKey::name); row != plugin_keys().end())
+      key = &*row;
+    if (name.starts_with("muir.tenant.")) return;
     if (key == nullptr || is_dynamic_only(name))
-      unknown_.push_back(key == nullptr ? name + suggest_broker_key(name) : name);
+      found_.unknown.push_back(key == nullptr ? name + suggest_broker_key(name) : name);
     else if ((!is_used(*key) || names_foreign_class(*key, text)) && !asks_for_nothing(*key, text))
-      unused_.push_back(name);
+      (is_used(*key) ? found_.foreign_classes : found_.unused).push_back(name);
   }
 
-  std::optional<std::string> line() const {
-    std::string groups;
-    const auto add_group = [&](std::string_view reason, const std::vector<std::string>& names) {
-      if (!names.empty()) groups += fmt::format(" {}: {}.", reason, join(names, ", "));
-    };
-    add_group("Not used by this version", unused_);
-    add_group("Unknown", unknown_);
-    add_group("For a listener that does not exist", no_listener_);
-    add_group("Not a key of a single listener", not_of_listener_);
-    if (groups.empty()) return std::nullopt;
-    return "Configuration keys without effect." + groups;
-  }
+  const IneffectiveKeys& found() const { return found_; }
 
  private:
   // The controllers' listeners are known in a process that only connects to them.
@@ -89,25 +91,41 @@ class Findings {
     const std::string_view suffix = strip_listener_prefix(name);
     const ConfigKey* key = row_behind_prefix(suffix);
     if (!exists(listener))
-      no_listener_.push_back(name);
+      found_.no_listener.push_back(name);
     else if (key == nullptr)
-      unknown_.push_back(name + suggest_broker_key(suffix));
+      found_.unknown.push_back(name + suggest_broker_key(suffix));
     else if (!is_key_of_listener(*key))
-      not_of_listener_.push_back(name);
+      found_.not_of_listener.push_back(name);
     else if (!is_used(*key) && !asks_for_nothing(*key, text))
-      unused_.push_back(name);
+      found_.unused.push_back(name);
   }
 
   const BrokerConfig& config_;
-  std::vector<std::string> unused_, unknown_, no_listener_, not_of_listener_;
+  IneffectiveKeys found_;
 };
 
 }  // namespace
 
-std::optional<std::string> name_ineffective_keys(const BrokerConfig& config) {
+IneffectiveKeys find_ineffective_keys(const BrokerConfig& config, const ConfigMap& keys) {
   Findings findings(config);
-  for (const auto& [name, text] : config.given()) findings.add(name, text);
-  return findings.line();
+  for (const auto& [name, text] : keys) findings.add(name, text);
+  return findings.found();
+}
+
+std::optional<std::string> name_ineffective_keys(const BrokerConfig& config) {
+  IneffectiveKeys keys = find_ineffective_keys(config, config.given());
+  keys.unused.insert(keys.unused.end(), keys.foreign_classes.begin(), keys.foreign_classes.end());
+  std::ranges::sort(keys.unused);
+  std::string groups;
+  const auto add_group = [&](std::string_view reason, const std::vector<std::string>& names) {
+    if (!names.empty()) groups += fmt::format(" {}: {}.", reason, join(names, ", "));
+  };
+  add_group("Not used by this version", keys.unused);
+  add_group("Unknown", keys.unknown);
+  add_group("For a listener that does not exist", keys.no_listener);
+  add_group("Not a key of a single listener", keys.not_of_listener);
+  if (groups.empty()) return std::nullopt;
+  return "Configuration keys without effect." + groups;
 }
 
 }  // namespace muir::server

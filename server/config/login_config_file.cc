@@ -4,6 +4,7 @@
 #include <utility>
 
 #include <fmt/format.h>
+#include <unistd.h>
 
 #include "server/config/config_text.h"
 #include "wire/base/read_file.h"
@@ -40,6 +41,22 @@ ConfigMap jvm_properties(std::string_view options) {
   }
 }
 
+std::string jvm_options_of_process() {
+  std::string options;
+  for (const char* const variable :
+       {"JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "KAFKA_HEAP_OPTS", "KAFKA_JVM_PERFORMANCE_OPTS", "KAFKA_JMX_OPTS",
+        "KAFKA_LOG4J_OPTS", "KAFKA_OPTS", "EXTRA_ARGS", "_JAVA_OPTIONS"})
+    if (const char* const value = std::getenv(variable)) options.append(value).append(" ");
+  return options;
+}
+
+void adopt_kerberos_file() {
+  const ConfigMap properties = jvm_properties(jvm_options_of_process());
+  const auto named = properties.find("java.security.krb5.conf");
+  if (named != properties.end() && ::access(named->second.c_str(), R_OK) == 0)
+    ::setenv("KRB5_CONFIG", named->second.c_str(), 0);
+}
+
 LoginConfigFile::LoginConfigFile(std::string_view kafka_opts) {
   const ConfigMap properties = jvm_properties(kafka_opts);
   const auto named = properties.find(kProperty);
@@ -68,10 +85,7 @@ LoginConfigFile::LoginConfigFile(std::string_view kafka_opts) {
 }
 
 const LoginConfigFile& LoginConfigFile::of_process() {
-  static const LoginConfigFile file([] {
-    const char* options = std::getenv("KAFKA_OPTS");
-    return std::string(options == nullptr ? "" : options);
-  }());
+  static const LoginConfigFile file(jvm_options_of_process());
   return file;
 }
 
@@ -84,6 +98,12 @@ ConfigResult<std::optional<auth::JaasEntry>> LoginConfigFile::find(const std::ve
   return invalid_config(
       fmt::format("Could not find a '{}' entry in the JAAS configuration. System property '{}' is {}{}",
                   join(sections, "' or '"), kProperty, path_, hint()));
+}
+
+std::vector<std::string> LoginConfigFile::unknown_modules(const std::vector<std::string>& sections) const {
+  for (const std::string& section : sections)
+    if (file_.has_section(section)) return file_.unknown_modules(section);
+  return {};
 }
 
 std::string LoginConfigFile::hint() const {

@@ -13,6 +13,14 @@ namespace muir::server {
 // The system properties that a JVM's command line sets, `-Dname=value`.  Of one given twice the last holds.
 ConfigMap jvm_properties(std::string_view options);
 
+// Returns the options that Kafka's start script and the JVM would take from the environment of this process:
+// KAFKA_OPTS, EXTRA_ARGS, JAVA_TOOL_OPTIONS and others, in the order in which they apply.
+std::string jvm_options_of_process();
+
+// Makes libkrb5 read the file that -Djava.security.krb5.conf names, if that is readable and KRB5_CONFIG is not set.
+// Changes the environment: call it before the first thread starts.
+void adopt_kerberos_file();
+
 // The JAAS file that KAFKA_OPTS=-Djava.security.auth.login.config=FILE names: the login modules of listeners and
 // clients that have no sasl.jaas.config.
 class LoginConfigFile {
@@ -27,6 +35,11 @@ class LoginConfigFile {
   // or if no file is named.  Fails if the file cannot be read, and if it has none of the sections.
   ConfigResult<std::optional<auth::JaasEntry>> find(const std::vector<std::string>& sections,
                                                     auth::JaasEntry::Module module) const;
+
+  bool is_named() const { return !path_.empty(); }
+
+  // Returns the login modules that are not loaded, of the first of `sections` that the file has.
+  std::vector<std::string> unknown_modules(const std::vector<std::string>& sections) const;
 
   // What an operator should know about the file; empty: nothing.
   const std::string& warning() const { return warning_; }

@@ -159,8 +159,8 @@ constexpr ConfigKey kMuirKeys[] = {
 
 constexpr ConfigKey kPluginKeys[] = {
     {"allow.everyone.if.no.acl.found", BOOLEAN, "false", any_value(), MEDIUM, read_only, honoured},
-    {"password.encoder.secret", PASSWORD, kNull, any_value(), MEDIUM, read_only, protects,
-     "passwords are not encrypted in the metadata; remove the key", "secret"},
+    {"password.encoder.secret", PASSWORD, kNull, any_value(), MEDIUM, read_only, no_meaning,
+     "passwords are not encrypted in the metadata, as in every KRaft cluster"},
     {"remote.storage.enable", BOOLEAN, "false", any_value(), MEDIUM, read_only, protects,
      "there is no tiered storage, log segments stay on local disks; remove the key", "true"},
     {"super.users", STRING, kNull, any_value(), MEDIUM, read_only, honoured},

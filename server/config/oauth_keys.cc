@@ -33,10 +33,8 @@ constexpr ConfigKey kOauthKeys[] = {
      kNoRetrieval, "secret"},
     {"sasl.oauthbearer.assertion.template.file", STRING, kNull, any_value(), MEDIUM, read_only, protects, kNoRetrieval,
      "/etc/template"},
-    {"sasl.oauthbearer.client.credentials.client.id", STRING, kNull, any_value(), MEDIUM, read_only, protects,
-     kNoRetrieval, "muir"},
-    {"sasl.oauthbearer.client.credentials.client.secret", PASSWORD, kNull, any_value(), MEDIUM, read_only, protects,
-     kNoRetrieval, "secret"},
+    {"sasl.oauthbearer.client.credentials.client.id", STRING, kNull, any_value(), MEDIUM, read_only, waiting},
+    {"sasl.oauthbearer.client.credentials.client.secret", PASSWORD, kNull, any_value(), MEDIUM, read_only, waiting},
     {"sasl.oauthbearer.clock.skew.seconds", INT, "30", any_value(), LOW, read_only, honoured},
     {"sasl.oauthbearer.expected.audience", LIST, "", distinct_list(), HIGH, read_only, honoured},
     {"sasl.oauthbearer.expected.issuer", STRING, kNull, any_value(), HIGH, read_only, honoured},
@@ -52,8 +50,7 @@ constexpr ConfigKey kOauthKeys[] = {
     {"sasl.oauthbearer.scope", STRING, kNull, any_value(), MEDIUM, read_only, waiting},
     {"sasl.oauthbearer.scope.claim.name", STRING, "scope", any_value(), LOW, read_only, honoured},
     {"sasl.oauthbearer.sub.claim.name", STRING, "sub", any_value(), LOW, read_only, honoured},
-    {"sasl.oauthbearer.token.endpoint.url", STRING, kNull, any_value(), MEDIUM, read_only, protects, kNoRetrieval,
-     "https://issuer.example/token"},
+    {"sasl.oauthbearer.token.endpoint.url", STRING, kNull, any_value(), MEDIUM, read_only, waiting},
 };
 
 }  // namespace

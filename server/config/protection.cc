@@ -33,10 +33,16 @@ const ConfigKey* protecting_row(std::string_view name) {
   return nullptr;
 }
 
-// Classes of Kafka's that we do the work of.
+// Classes of Kafka's that we do the work of.  A node needs no token of its own to serve OAUTHBEARER.
 constexpr std::pair<std::string_view, std::string_view> kOurClasses[] = {
     {"sasl.server.callback.handler.class",
      "org.apache.kafka.common.security.oauthbearer.OAuthBearerValidatorCallbackHandler"},
+    {"sasl.server.callback.handler.class",
+     "org.apache.kafka.common.security.plain.internals.PlainServerCallbackHandler"},
+    {"sasl.login.callback.handler.class",
+     "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginCallbackHandler"},
+    {"ssl.engine.factory.class", "org.apache.kafka.common.security.ssl.DefaultSslEngineFactory"},
+    {"ssl.provider", "SunJSSE"},
     {"sasl.oauthbearer.jwt.validator.class", "org.apache.kafka.common.security.oauthbearer.BrokerJwtValidator"},
 };
 

@@ -34,13 +34,22 @@ constexpr std::array kKnownMechanisms{
 
 ConfigError unprotected(std::string message) { return {ConfigError::Kind::unprotected, std::move(message)}; }
 
+std::vector<std::string> sections_of(const ListenerKeys& keys) {
+  return {keys.listener() + ".KafkaServer", "KafkaServer"};
+}
+
+// Kafka starts with a JAAS file that has no module for PLAIN.  An unknown module may be the one that has the users.
+bool has_only_other_mechanisms(const ListenerKeys& keys) {
+  const LoginConfigFile& file = LoginConfigFile::of_process();
+  return file.is_named() && file.unknown_modules(sections_of(keys)).empty();
+}
+
 ConfigResult<std::optional<auth::JaasEntry>> read_jaas(const ListenerKeys& keys, const KnownMechanism& mechanism) {
   const std::string key = to_lower(mechanism.name) + ".sasl.jaas.config";
   const std::string* text = keys.find(key);
   const bool is_needed = mechanism.module == Module::plain || mechanism.module == Module::kerberos;
   if (text == nullptr && !is_needed) return std::optional<auth::JaasEntry>();
-  if (text == nullptr)
-    return LoginConfigFile::of_process().find({keys.listener() + ".KafkaServer", "KafkaServer"}, mechanism.module);
+  if (text == nullptr) return LoginConfigFile::of_process().find(sections_of(keys), mechanism.module);
   auto entry = auth::parse_jaas(*text);
   if (!entry) return invalid_config(fmt::format("{} is not valid: {}", keys.name(key), entry.error()));
   if (entry->module != mechanism.module)
@@ -73,7 +82,11 @@ ConfigResult<> read_mechanism(const ListenerKeys& keys, const ListenerKeys& file
     auto verifier = read_plain_verifier(file_keys, warnings);
     if (!verifier) return verifier.error();
     to.plain_verifier = std::move(*verifier);
-    if (!*jaas && !to.plain_verifier)
+    const bool has_no_users = !*jaas && !to.plain_verifier;
+    if (has_no_users && has_only_other_mechanisms(keys))
+      warnings.push_back(fmt::format(
+          "Listener {} accepts no PLAIN login: its section of the JAAS file has no PlainLoginModule", keys.listener()));
+    else if (has_no_users)
       return invalid_config(
           fmt::format("{} must be set, or KAFKA_OPTS must name a JAAS file: the users of PLAIN are defined there",
                       keys.name("plain.sasl.jaas.config")));

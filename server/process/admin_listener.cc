@@ -91,7 +91,7 @@ ConfigResult<std::unique_ptr<AdminListener>> AdminListener::open(const MetricSou
   return admin;
 }
 
-ConfigResult<> AdminListener::check(const BrokerConfig& config, const std::vector<std::int32_t>& held_ports) {
+ConfigResult<> AdminListener::check_settings(const BrokerConfig& config) {
   const auto configured = AdminSettings::from(config.effective());
   if (!configured) return configured.error();
   if (!*configured) return {};
@@ -99,6 +99,14 @@ ConfigResult<> AdminListener::check(const BrokerConfig& config, const std::vecto
   AdminCredentials credentials(tls_of(config, settings), settings.users_file, system_clock());
   if (auto opened = credentials.open(); !opened) return opened;
   if (auto console = read_console_settings(config, settings, "", config.listeners); !console) return console.error();
+  return {};
+}
+
+ConfigResult<> AdminListener::check(const BrokerConfig& config, const std::vector<std::int32_t>& held_ports) {
+  if (auto checked = check_settings(config); !checked) return checked;
+  const auto configured = AdminSettings::from(config.effective());
+  if (!*configured) return {};
+  const AdminSettings& settings = **configured;
   const bool is_held = std::ranges::count(held_ports, settings.port) > 0;
   const auto fd = listen_on(settings.host, is_held ? 0 : settings.port);
   if (!fd) return fd.error();

@@ -23,6 +23,8 @@ class AdminListener {
 
   // Checks what can fail in open(), for an upgrade in place.  The running process has bound `held_ports`.
   static ConfigResult<> check(const BrokerConfig& config, const std::vector<std::int32_t>& held_ports);
+  // Checks the same without binding a port.
+  static ConfigResult<> check_settings(const BrokerConfig& config);
 
   AdminListener(const AdminListener&) = delete;
   AdminListener& operator=(const AdminListener&) = delete;

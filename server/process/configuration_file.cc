@@ -8,6 +8,7 @@
 #include "server/config/container_settings.h"
 #include "server/config/login_config_file.h"
 #include "server/config/sasl_listener.h"
+#include "server/process/start_refusals.h"
 #include "server/runtime/url_fetch.h"
 
 namespace muir::server {
@@ -76,6 +77,7 @@ ConfigResult<LoadedConfiguration> load_configuration(const ConfigurationSource& 
   if (!config) {
     return ConfigError{config.error().kind, read->variables.name_variables(config.error().message)};
   }
+  if (auto trusted = check_jvm_trust_store(*config); !trusted) return trusted.error();
   std::error_code ignored;
   const std::string& metadata = config->metadata_log_dir;
   if (std::filesystem::exists(metadata, ignored) && !std::filesystem::is_directory(metadata, ignored))

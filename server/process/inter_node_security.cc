@@ -24,9 +24,19 @@ ConfigMap login_keys(const BrokerConfig& config, const std::string& listener, co
 
 }  // namespace
 
+NodeRoute route_to_controllers(const BrokerConfig& config, bool needs_others) {
+  return {config.controller_listener_names.empty() ? "" : config.controller_listener_names.front(),
+          config.value("sasl.mechanism.controller.protocol").value_or("GSSAPI"), needs_others};
+}
+
+NodeRoute route_to_brokers(const BrokerConfig& config, bool needs_others) {
+  return {config.inter_broker_listener_name, config.value("sasl.mechanism.inter.broker.protocol").value_or("GSSAPI"),
+          needs_others && config.is_broker};
+}
+
 ConfigResult<std::shared_ptr<const NodeSecurity>> load_inter_node_security(const BrokerConfig& config,
-                                                                           const std::string& name,
-                                                                           std::string_view mechanism_key) {
+                                                                           const NodeRoute& route) {
+  const std::string& name = route.listener;
   const auto known = config.listener_security_protocols.find(name);
   const SecurityProtocol protocol =
       known == config.listener_security_protocols.end() ? SecurityProtocol::PLAINTEXT : known->second;
@@ -37,9 +47,8 @@ ConfigResult<std::shared_ptr<const NodeSecurity>> load_inter_node_security(const
     settings.checks_host = !listener_value(config, name, "ssl.endpoint.identification.algorithm").value_or("").empty();
   }
   if (speaks_sasl(protocol)) {
-    const std::string mechanism = config.value(mechanism_key).value_or("GSSAPI");
     auto login =
-        read_client_login(login_keys(config, name, mechanism), {to_lower(name) + ".KafkaServer", "KafkaServer"});
+        read_client_login(login_keys(config, name, route.mechanism), {to_lower(name) + ".KafkaServer", "KafkaServer"});
     if (!login)
       return invalid_config(
           fmt::format("Cannot log in to other nodes on the listener {}: {}", name, login.error().message));

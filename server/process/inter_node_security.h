@@ -8,10 +8,19 @@
 
 namespace muir::server {
 
-// Loads how this node connects to others on the listener `name`, with the settings of that listener.  `mechanism_key`
-// names the SASL mechanism: sasl.mechanism.inter.broker.protocol or sasl.mechanism.controller.protocol.  Blocking.
+// How this node connects to the controllers, or to other brokers.
+struct NodeRoute {
+  std::string listener;
+  std::string mechanism;   // Of SASL, if the listener uses it.
+  bool is_needed = false;  // The node does not start if it cannot use the route.
+};
+
+// `needs_others`: the node is not the only voter of the metadata quorum.
+NodeRoute route_to_controllers(const BrokerConfig& config, bool needs_others);
+NodeRoute route_to_brokers(const BrokerConfig& config, bool needs_others);
+
+// Loads the TLS and SASL settings of a route, which are those of its listener.  Blocking.
 ConfigResult<std::shared_ptr<const NodeSecurity>> load_inter_node_security(const BrokerConfig& config,
-                                                                           const std::string& name,
-                                                                           std::string_view mechanism_key);
+                                                                           const NodeRoute& route);
 
 }  // namespace muir::server

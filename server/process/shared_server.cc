@@ -80,7 +80,7 @@ ConfigResult<> SharedServer::open_quorum() {
   quorum->set_room_listener([this](bool has_room) { note_disk_space(has_room); });
   auto has_voter = check_only_voter(quorum->voters(), *config, directories.metadata_directory_id);
   if (!has_voter) return has_voter;
-  return check_cluster(quorum->log());
+  return check_cluster(quorum->log(), config->node_id);
 }
 
 // Beside other controllers, a node that cannot store metadata would act on outdated metadata, or block all changes.
@@ -101,18 +101,15 @@ void SharedServer::note_disk_space(bool has_room) {
 // A node that needs no other starts even if it could not reach one.
 ConfigResult<> SharedServer::open_network() {
   const bool needs_others = !quorum->is_only_voter();
-  const auto load = [&](const std::string& listener, std::string_view mechanism_key,
-                        std::shared_ptr<const NodeSecurity>& security) -> ConfigResult<> {
-    auto loaded = load_inter_node_security(*config, listener, mechanism_key);
-    if (!loaded && needs_others) return loaded.error();
+  const auto load = [&](const NodeRoute& route, std::shared_ptr<const NodeSecurity>& security) -> ConfigResult<> {
+    auto loaded = load_inter_node_security(*config, route);
+    if (!loaded && route.is_needed) return loaded.error();
     security = loaded ? std::move(*loaded) : NodeSecurity::unusable(loaded.error().message);
     return {};
   };
-  const std::string controller_listener =
-      config->controller_listener_names.empty() ? "" : config->controller_listener_names.front();
-  auto of_controllers = load(controller_listener, "sasl.mechanism.controller.protocol", controller_security);
+  auto of_controllers = load(route_to_controllers(*config, needs_others), controller_security);
   if (!of_controllers) return of_controllers;
-  auto of_brokers = load(config->inter_broker_listener_name, "sasl.mechanism.inter.broker.protocol", broker_security);
+  auto of_brokers = load(route_to_brokers(*config, needs_others), broker_security);
   if (!of_brokers) return of_brokers;
 
   NodeDialer::Settings settings;

@@ -5,6 +5,11 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "server/config/config_text.h"
+#include "server/config/key_table.h"
+#include "server/config/login_config_file.h"
+#include "server/config/protection.h"
+#include "server/net/listener_tls.h"
 #include "server/quorum/stored_metadata.h"
 
 namespace muir::server {
@@ -29,27 +34,61 @@ std::vector<std::string> tiered_topics(const MetadataImage& image) {
   for (const auto& [resource, configs] : image.configs.all()) {
     if (resource.type != ConfigResourceType::TOPIC) continue;
     const auto enabled = configs->find("remote.storage.enable");
-    if (enabled != configs->end() && enabled->second == "true") topics.push_back(resource.name);
+    if (enabled != configs->end() && to_lower(trim(enabled->second)) == "true") topics.push_back(resource.name);
   }
   return topics;
 }
 
 }  // namespace
 
-ConfigResult<> check_cluster(MetadataLog& log) {
+ConfigResult<> check_cluster(MetadataLog& log, NodeId node) {
   const auto stored = read_stored_metadata(log).run_inline();
   if (!stored) {
     return invalid_config(
         fmt::format("Cannot apply the metadata in {}: {}", log.params().directory, stored.error().message()));
   }
   if (stored->unsupported_level) return refuse_level(*stored->unsupported_level);
-  std::vector<std::string> tiered = tiered_topics(*stored->image);
+  if (auto tiered = check_tiered_topics(*stored->image); !tiered) return tiered;
+  return check_dynamic_classes(stored->image->configs.of({ConfigResourceType::BROKER, std::to_string(node.value)}),
+                               node);
+}
+
+ConfigResult<> check_tiered_topics(const MetadataImage& image) {
+  std::vector<std::string> tiered = tiered_topics(image);
   if (tiered.empty()) return {};
   const std::size_t count = tiered.size();
   if (count > kNamesMax) tiered.resize(kNamesMax);
   return invalid_config(
       fmt::format("Tiered storage is not supported, and {} topics have remote.storage.enable=true: {}", count,
                   fmt::join(tiered, ", ")));
+}
+
+ConfigResult<> check_dynamic_classes(const DynamicConfigs& settings, NodeId node) {
+  for (const auto& [name, value] : settings) {
+    const ConfigKey* const key = find_broker_key(name);
+    const bool applies = key == nullptr ? !strip_listener_prefix(name).empty() : key->scope == Scope::per_broker;
+    if (!applies || check_protection({{name, value}})) continue;
+    return invalid_config(
+        fmt::format("The dynamic setting {} of node {} is not supported by this version: delete it while Apache Kafka "
+                    "runs on this node",
+                    name, node.value));
+  }
+  return {};
+}
+
+ConfigResult<> check_jvm_trust_store(const BrokerConfig& config) {
+  if (!jvm_properties(jvm_options_of_process()).contains("javax.net.ssl.trustStore")) return {};
+  for (const Endpoint& listener : config.listeners) {
+    if (!speaks_tls(listener.security_protocol)) continue;
+    const auth::TlsSettings tls = tls_settings(config, listener);
+    if (tls.client_auth == auth::TlsSettings::ClientAuth::none) continue;
+    if (tls.truststore.location || tls.truststore.certificates) continue;
+    return invalid_config(
+        fmt::format("The listener {} verifies client certificates by -Djavax.net.ssl.trustStore, which is not read: "
+                    "set ssl.truststore.location and ssl.truststore.password",
+                    listener.listener_name));
+  }
+  return {};
 }
 
 ConfigResult<> check_only_voter(const storage::VoterSet& voters, const BrokerConfig& config, const Uuid& directory_id) {

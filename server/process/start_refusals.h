@@ -6,6 +6,7 @@
 
 #include "server/config/broker_config.h"
 #include "server/config/config_error.h"
+#include "server/metadata/metadata_image.h"
 #include "server/quorum/metadata_log.h"
 #include "server/quorum/metadata_quorum.h"
 #include "storage/disk/disk.h"
@@ -15,8 +16,18 @@ namespace muir::server {
 
 // Checks for clusters that this version must not run, before it changes anything.  The error is for the operator.
 
-// Rejects a newer metadata.version, records that cannot be applied, and topics with tiered storage.  Blocking.
-ConfigResult<> check_cluster(MetadataLog& log);
+// Rejects a newer metadata.version, records that cannot be applied, and what the next two functions reject.  Blocking.
+ConfigResult<> check_cluster(MetadataLog& log, NodeId node);
+
+// Rejects topics with tiered storage.
+ConfigResult<> check_tiered_topics(const MetadataImage& image);
+
+// Rejects dynamic settings of `node` that name a class for authentication or TLS.  Apache Kafka would load it.
+ConfigResult<> check_dynamic_classes(const DynamicConfigs& settings, NodeId node);
+
+// Rejects a listener that authenticates clients by the trust store that -Djavax.net.ssl.trustStore names in the
+// environment.  It would trust every authority of the system instead.
+ConfigResult<> check_jvm_trust_store(const BrokerConfig& config);
 
 // Rejects a controller that would wait for itself: the only voter has its node id but another directory id, and it
 // knows no other controller to ask.
