@@ -147,6 +147,8 @@ muir_library(server/process DEPENDS wire/base wire/codec wire/schema storage/dis
              server/share/dead_letters server/tenant server/tenant/store server/tenant/upkeep server/tenant/handlers
              server/proxy server/proxy/access server/cli/client server/balancer server/telemetry
              server/telemetry/handlers server/admin/http server/admin/export server/admin/console)
+muir_library(server/migration DEPENDS wire/schema storage/disk storage/log storage/raft server/runtime server/config
+             server/metadata server/quorum server/tenant/store server/net server/operations server/process)
 muir_library(server/cli/command_line DEPENDS wire/base wire/record PRIVATE_LINK CLI11::CLI11)
 muir_library(server/cli/admin DEPENDS wire/base wire/codec auth/sasl server/config server/cli/client server/operations
              server/cli/command_line)
@@ -156,15 +158,15 @@ muir_library(server/cli/records DEPENDS wire/base wire/codec wire/schema wire/re
              TEST_DEPENDS server/operations/records)
 muir_library(server/cli/offline DEPENDS wire/base wire/codec wire/schema wire/record storage/log server/config
              server/quorum server/process server/cli/command_line)
-muir_library(server/cli/upkeep DEPENDS server/config server/operations server/balancer server/doctor
-             server/cli/command_line server/cli/admin)
+muir_library(server/cli/upkeep DEPENDS wire/base server/config server/cli/client server/operations server/balancer
+             server/doctor server/migration server/cli/command_line server/cli/admin)
 muir_library(server/cli DEPENDS wire/base wire/codec wire/schema storage/disk storage/log server/config
              server/quorum server/process server/cli/client server/cli/command_line server/cli/bench server/tenant
              server/encryption server/operations/records server/operations/access server/cli/admin server/cli/offline
              server/cli/upkeep server/cli/records)
 muir_runs_rarely(server/operations server/balancer server/doctor server/telemetry server/telemetry/handlers
                  server/admin/http server/admin/export server/admin/console server/cli/command_line server/cli/admin
-                 server/cli/offline server/cli/upkeep)
+                 server/cli/offline server/cli/upkeep server/migration)
 
 add_executable(muir server/cli/main.cc)
 target_link_libraries(muir PRIVATE server_cli)

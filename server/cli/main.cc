@@ -15,7 +15,9 @@
 #include "server/cli/run_format.h"
 #include "server/cli/shred_tenant.h"
 #include "server/cli/tenant_command.h"
+#include "server/cli/upkeep/migrate_command.h"
 #include "server/cli/upkeep/upkeep_verbs.h"
+#include "server/config/login_config_file.h"
 #include "server/process/configuration_file.h"
 #include "server/process/run_broker.h"
 #include "server/process/run_proxy.h"
@@ -110,6 +112,13 @@ server::Command add_upgrade(const server::Command& program, server::UpgradeArgum
   return upgrade;
 }
 
+server::Command add_config(const server::Command& program) {
+  const server::Command config =
+      program.add_command("config", "Manage configurations, or print settings from environment variables");
+  config.set_example("muir config --env-config=auto");
+  return config;
+}
+
 server::Command add_explain(const server::Command& acl, server::ExplainArguments& arguments) {
   const server::Command explain =
       acl.add_command("explain", "Show whether a principal may do something, and which rule decides");
@@ -132,6 +141,7 @@ server::Command add_explain(const server::Command& acl, server::ExplainArguments
 
 int main(int argc, char** argv) {
   keep_some_memory();
+  server::adopt_kerberos_file();
   const server::CommandLine command_line("Muir: a Kafka broker and controller",
                                          fmt::format("muir {} (Kafka {})", server::kVersion, server::kKafkaVersion));
   const server::Command program = command_line.program();
@@ -145,8 +155,7 @@ int main(int argc, char** argv) {
   server::FormatArguments arguments;
   const server::Command format = add_format(program, arguments);
 
-  const server::Command config =
-      program.add_command("config", "Manage configurations, or print settings from environment variables");
+  const server::Command config = add_config(program);
   bool list_protected = false;
   server::ConfigurationSource printed;
   const server::Command shown = config.add_group("What to print", 1, 1);
@@ -154,7 +163,6 @@ int main(int argc, char** argv) {
                  "Print the settings that this version does not support and refuses to start with");
   shown.add("--env-config", printed.env_config, "Print the settings from environment variables, including passwords");
   config.add("FILE", printed.file, "With --env-config: a server.properties that the variables override");
-  config.set_example("muir config --env-config=auto");
 
   server::ConfigurationSource checked;
   const server::Command health = add_health(program, checked);
@@ -168,6 +176,7 @@ int main(int argc, char** argv) {
   const server::AdminCommands admin(program, config, shown, acl);
   server::add_balance_verb(admin.verbs(), admin.cluster());
   server::add_doctor_verb(admin.verbs(), program);
+  server::MigrateCommand migrate(program);
   const server::ProduceCommand produce(program);
   const server::ConsumeCommand consume(program);
   const server::BenchCommand bench(program);
@@ -189,6 +198,7 @@ int main(int argc, char** argv) {
   if (health.was_chosen()) return server::check_health(checked);
   if (recover.was_chosen()) return server::recover_quorum(recover_arguments);
   if (explain.was_chosen()) return server::explain_acl(explain_arguments);
+  if (migrate.was_chosen()) return migrate.run();
   if (produce.was_chosen()) return produce.run();
   if (consume.was_chosen()) return consume.run();
   if (bench.was_chosen()) return bench.run();

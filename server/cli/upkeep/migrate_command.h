@@ -1,0 +1,34 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "server/cli/command_line/command_line.h"
+
+namespace muir::server {
+
+// `muir migrate check`: docs/migrate-check.md.
+class MigrateCommand {
+ public:
+  explicit MigrateCommand(const Command& program);
+  MigrateCommand(const MigrateCommand&) = delete;
+
+  bool was_chosen() const { return command_.was_chosen(); }
+
+  // Returns the exit code: 0 if the node would start, 1 if not, 2 for a wrong argument.
+  int run() const;
+
+ private:
+  int reject(const std::string& why) const;
+
+  Command command_;
+  std::string file_;
+  std::vector<std::string> overrides_;
+  std::string bootstrap_server_;
+  std::string command_config_;
+  std::int32_t timeout_ms_ = 30'000;
+  bool is_json_ = false;
+};
+
+}  // namespace muir::server
