@@ -147,7 +147,7 @@ muir_library(server/process DEPENDS wire/base wire/codec wire/schema storage/dis
              server/share/dead_letters server/tenant server/tenant/store server/tenant/upkeep server/tenant/handlers
              server/proxy server/proxy/access server/cli/client server/balancer server/telemetry
              server/telemetry/handlers server/admin/http server/admin/export server/admin/console)
-muir_library(server/migration DEPENDS wire/schema storage/disk storage/log storage/raft server/runtime server/config
+muir_library(server/migration DEPENDS storage/disk storage/log storage/raft server/runtime server/config
              server/metadata server/quorum server/tenant/store server/net server/operations server/process)
 muir_library(server/cli/command_line DEPENDS wire/base wire/record PRIVATE_LINK CLI11::CLI11)
 muir_library(server/cli/admin DEPENDS wire/base wire/codec auth/sasl server/config server/cli/client server/operations

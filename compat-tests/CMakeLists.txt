@@ -245,7 +245,6 @@ muir_compat_test(proxy-protocol 240 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE
 muir_compat_test(oauth 240 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/security/oauth_test.py)
 muir_compat_test(oauth-keys 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/security/oauth_keys_test.py)
 
-include(migration/check.cmake)
 add_subdirectory(encryption)
 add_subdirectory(console)
 add_subdirectory(hazard)
@@ -263,3 +262,4 @@ add_subdirectory(tenant_lifecycle)
 add_subdirectory(upgrade)
 add_subdirectory(tenant_capacity)
 add_subdirectory(monitoring)
+add_subdirectory(migration)

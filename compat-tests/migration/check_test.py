@@ -10,7 +10,7 @@ import unittest
 from typing import Any
 from unittest import mock
 
-from checked_node import COMPAT, STORES, Node, run_muir, state_of, wait_for
+from checked_node import COMPAT, STORES, Node, Prediction, run_muir, state_of, wait_for
 
 sys.path.insert(0, str(COMPAT / "security"))
 
@@ -72,6 +72,16 @@ class CheckTest(unittest.TestCase):
             self.assertEqual((done.returncode, done.stdout), (2, ""), done.stderr)
             self.assertNotIn("login-secret", done.stderr)
         self.assertGreaterEqual(run_muir("migrate", "check").returncode, 100)
+
+    def test_the_variables_of_an_image_are_settings(self) -> None:
+        node = self.used_node()
+        variables = {f"KAFKA_{key.upper().replace('.', '_')}": value for key, value in node.settings.items()}
+        self.assertTrue(Prediction("--env-config=apache", env=variables).would_start)
+        for name, subject in (("KAFKA_CREATE_TOPIC_POLICY_CLASS_NAME", "create.topic.policy.class.name"),
+                              ("KAFKA_SSL_KEY_PASSWORD_FILE", "the environment")):
+            refused = {**variables, name: "com.example.Missing"}
+            self.assertEqual(Prediction("--env-config=apache", env=refused).subjects("stops_start"), {subject})
+            self.assertEqual(run_muir("broker", "--env-config=apache", env=refused).returncode, 1)
 
     def test_one_run_reports_every_cause_and_creates_nothing(self) -> None:
         node = self.cluster(1)[0]

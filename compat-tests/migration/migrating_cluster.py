@@ -10,7 +10,7 @@ from typing import Any
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "cluster"))
 
-from cluster import BOTH_ROLES, Cluster, Node  # noqa: E402
+from cluster import BOTH_ROLES, Cluster, Node, wait_until  # noqa: E402
 from kept_records import muir  # noqa: E402
 from machines import Machine  # noqa: E402
 
@@ -71,6 +71,16 @@ class MigratingCluster(Cluster):
                    "-b", self.bootstrap, *self.client_options]
         done = subprocess.run(command, capture_output=True, text=True, timeout=2 * SETTLE_SECONDS_MAX, check=False)
         assert done.returncode == 0, f"muir cluster wait: {done.stdout}{done.stderr}"
+
+    def check(self, node: Node) -> None:
+        """`muir migrate check` has to approve of the running node."""
+        command = [*node.runner, muir_program(), "migrate", "check", str(node.file), "-b", self.bootstrap, *self.client_options, "--json"]
+
+        def is_approved() -> bool:
+            done = subprocess.run(command, capture_output=True, text=True, timeout=SETTLE_SECONDS_MAX, check=False)
+            assert done.returncode == 0, f"muir migrate check: {done.stdout}{done.stderr}"
+            return bool(json.loads(done.stdout)["is_safe_to_stop"])
+        wait_until(f"node {node.node_id} is safe to stop", is_approved)
 
     def next_of(self, remaining: Sequence[Node]) -> Node:
         """Brokers come first, then controllers, and the active controller last."""

@@ -56,6 +56,8 @@ class RollOver:
         assert not changed, f"replicas have left their folders: {sorted(changed)}"
 
     def replace(self, node: Node, kind: str) -> None:
+        if kind == "muir":
+            self.cluster.check(node)
         print(f"{time.monotonic():.1f} s: node {node.node_id} ({node.roles}), {node.kind} to {kind}:", end="", flush=True)
         for name, action in (("stop", lambda: self.stop(node)), ("start", lambda: self.start(node, kind)),
                              ("in sync and leading", self.cluster.settle)):
@@ -127,7 +129,7 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("row", choices=ROWS, help="the release and the layout; `secure` has SASL_SSL, ACLs, quotas and two log directories")
     parser.add_argument("--compare", action="store_true", help="begin with a rolling restart of Apache Kafka, for its pauses")
-    parser.add_argument("--kill", action="store_true", help="in each step, kill the old program while it stops and the new one while it starts")
+    parser.add_argument("--kill", action="store_true", help="kill the old program while it stops, and the new one while it starts")
     parser.add_argument("--other", default="muir", help="the kind of broker in the place of Muir; with `kafka`, the checkers are tested")
     parser.add_argument("--seed", type=int, default=time.time_ns() % 10**6)
     options = parser.parse_args()

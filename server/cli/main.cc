@@ -119,6 +119,12 @@ server::Command add_config(const server::Command& program) {
   return config;
 }
 
+server::Command add_acl(const server::Command& program) {
+  const server::Command acl = program.add_command("acl", "Manage and explain access control lists");
+  acl.require_command();
+  return acl;
+}
+
 server::Command add_explain(const server::Command& acl, server::ExplainArguments& arguments) {
   const server::Command explain =
       acl.add_command("explain", "Show whether a principal may do something, and which rule decides");
@@ -169,8 +175,7 @@ int main(int argc, char** argv) {
   server::RecoverQuorumArguments recover_arguments;
   const server::Command recover = add_recover(program, recover_arguments);
 
-  const server::Command acl = program.add_command("acl", "Manage and explain access control lists");
-  acl.require_command();
+  const server::Command acl = add_acl(program);
   server::ExplainArguments explain_arguments;
   const server::Command explain = add_explain(acl, explain_arguments);
   const server::AdminCommands admin(program, config, shown, acl);

@@ -78,9 +78,11 @@ json::object check_migration(const ConfigurationSource& source, operations::Clus
   }
   // The checks above took the configuration apart.  The start loads it as a whole.
   const auto whole = load_configuration(source);
-  if (!findings.has(Level::stops_start)) findings.require(whole, *source.file, "Correct the file as the message says.");
+  if (!findings.has(Level::stops_start))
+    findings.require(whole, subject_of(source), "Correct the settings as the message says.");
   if (whole)
-    for (const std::string& warning : whole->file_warnings) findings.add({Level::needs_change, *source.file, warning});
+    for (const std::string& warning : whole->file_warnings)
+      findings.add({Level::needs_change, subject_of(source), warning});
   result["would_start"] = !findings.has(Level::stops_start);
   result["findings"] = to_json(findings.all());
   return result;

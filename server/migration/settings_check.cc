@@ -25,7 +25,7 @@ constexpr const char* kMechanisms = "sasl.enabled.mechanisms";
 constexpr const char* kInterBrokerMechanism = "sasl.mechanism.inter.broker.protocol";
 // Replaces a mechanism that is refused.  It needs no other setting.
 constexpr const char* kStandIn = "SCRAM-SHA-512";
-constexpr const char* kCorrectIt = "Correct the file as the message says.";
+constexpr const char* kCorrectIt = "Correct the settings as the message says.";
 
 std::string text_of(const ConfigMap& keys, std::string_view key, std::string_view otherwise = "") {
   const auto at = keys.find(key);
@@ -73,7 +73,7 @@ ConfigMap check_providers(const ConfigMap& keys, Findings& findings) {
   return usable;
 }
 
-// Reads the file as far as possible after read_settings_file() has failed: each variable is resolved on its own.
+// Reads the file as far as possible after read_settings() has failed: each variable is resolved on its own.
 std::optional<ConfigMap> read_key_by_key(const ConfigurationSource& source, Findings& findings) {
   const auto text = read_named_file(*source.file);
   if (!text) return std::nullopt;
@@ -93,13 +93,14 @@ std::optional<ConfigMap> read_key_by_key(const ConfigurationSource& source, Find
 }
 
 std::optional<ConfigMap> read_keys(const ConfigurationSource& source, Findings& findings) {
-  auto given = read_settings_file(*source.file, source.overrides);
-  if (given) {
-    for (const std::string& warning : given->warnings) findings.add({Level::needs_change, *source.file, warning});
-    return std::move(given->keys);
+  auto read = read_settings(source);
+  if (read) {
+    for (const std::string& warning : read->given.warnings)
+      findings.add({Level::needs_change, subject_of(source), warning});
+    return std::move(read->given.keys);
   }
-  auto keys = read_key_by_key(source, findings);
-  if (!findings.has(Level::stops_start)) findings.require(given, *source.file, kCorrectIt);
+  auto keys = source.env_config ? std::nullopt : read_key_by_key(source, findings);
+  if (!findings.has(Level::stops_start)) findings.require(read, subject_of(source), kCorrectIt);
   return keys;
 }
 
@@ -202,6 +203,8 @@ void report_warnings(const BrokerConfig& config, const std::string& file, Findin
 
 }  // namespace
 
+std::string subject_of(const ConfigurationSource& source) { return source.file.value_or("the environment"); }
+
 bool has_variable(const std::string& value) {
   static const re2::RE2 kVariable(R"(\$\{[^}:]+:[^}]+\})");
   return re2::RE2::PartialMatch(value, kVariable);
@@ -242,13 +245,13 @@ std::optional<UsableSettings> check_settings(const ConfigurationSource& source, 
   if (!keys->contains("process.roles")) {
     std::vector<std::string> overrides = source.overrides;
     overrides.emplace_back("config.providers=");  // They have been reported.
-    findings.require(load_configuration({source.file, std::move(overrides), {}}), "process.roles",
+    findings.require(load_configuration({source.file, std::move(overrides), source.env_config}), "process.roles",
                      remedy_for_key(keys->contains("zookeeper.connect") ? "zookeeper.connect" : "process.roles"));
     return std::nullopt;
   }
-  auto config = load_usable(*keys, *source.file, findings);
+  auto config = load_usable(*keys, subject_of(source), findings);
   if (!config) return std::nullopt;
-  report_warnings(*config, *source.file, findings);
+  report_warnings(*config, subject_of(source), findings);
   check_effects(*config, *keys, "", findings);
   return UsableSettings{std::move(*config), text_of(*keys, kInterBrokerMechanism, "GSSAPI")};
 }

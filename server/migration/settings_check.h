@@ -16,11 +16,14 @@ struct UsableSettings {
 };
 
 // Finds everything that load_configuration() refuses, and the keys without effect.  Returns nothing if the rest of the
-// settings is no configuration either.  `source` has a file.
+// settings is no configuration either.  `source` has a file or variables.
 std::optional<UsableSettings> check_settings(const ConfigurationSource& source, Findings& findings);
 
 // Reports those of `keys` that have no effect.  `origin` follows each subject, to tell dynamic settings from the file.
 void check_effects(const BrokerConfig& config, const ConfigMap& keys, const std::string& origin, Findings& findings);
+
+// Returns the subject of findings about the settings as a whole.
+std::string subject_of(const ConfigurationSource& source);
 
 // Returns whether a value contains a variable of a config provider, such as ${env:PASSWORD}.
 bool has_variable(const std::string& value);

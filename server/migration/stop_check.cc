@@ -7,8 +7,7 @@
 
 #include "server/config/config_text.h"
 #include "server/operations/cluster.h"
-#include "wire/schema/describe_quorum_request.h"
-#include "wire/schema/describe_quorum_response.h"
+#include "server/operations/metadata_quorum.h"
 
 namespace muir::server::migration {
 namespace {
@@ -66,7 +65,7 @@ void check_partitions(const BrokerConfig& config, const MetadataImage& image, Fi
   report(std::move(risks.unwritable), "min.insync.replicas", "Without this node, writes with acks=all fail on",
          "Wait for their other replicas, or add some.", findings);
   report(std::move(risks.under_replicated), "under-replicated partitions", "A replica is not in sync in",
-         "Wait until `muir cluster health` finds no problem.", findings);
+         "Run `muir cluster wait`.", findings);
 }
 
 // Returns whether the state of the quorum is known.
@@ -97,14 +96,9 @@ bool check_quorum(NodeId node, const storage::VoterSet& voters, const std::optio
 
 operations::OperationResult<CurrentVoters> read_voters(operations::ClusterConnection& connection,
                                                        Milliseconds delay_max) {
-  wire::DescribeQuorumRequest request;
-  request.topics.push_back({.topic_name = "__cluster_metadata", .partitions = {{}}});
-  const auto response = connection.call<wire::DescribeQuorumResponse>(operations::kAnyBroker, request);
-  if (!response) return response.error();
-  if (response->topics.empty() || response->topics[0].partitions.empty())
-    return operations::refused(response->error_code, "the metadata quorum");
-  const auto& quorum = response->topics[0].partitions[0];
-  if (quorum.error_code != wire::ErrorCode::NONE) return operations::refused(quorum.error_code, "the metadata quorum");
+  const auto state = operations::read_quorum(connection);
+  if (!state) return state.error();
+  const operations::QuorumState& quorum = *state;
   std::int64_t now_ms = 0;  // The leader reports its own clock for itself.
   for (const auto& voter : quorum.current_voters) now_ms = std::max(now_ms, voter.last_caught_up_timestamp);
   CurrentVoters current{quorum.leader_id};

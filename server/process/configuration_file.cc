@@ -5,7 +5,6 @@
 
 #include <fmt/format.h>
 
-#include "server/config/container_settings.h"
 #include "server/config/login_config_file.h"
 #include "server/config/sasl_listener.h"
 #include "server/process/start_refusals.h"
@@ -41,6 +40,13 @@ void warn_of_missing_keys(const BrokerConfig& config, std::vector<std::string>& 
   }
 }
 
+// Returns the name of the source, for the error about a missing process.roles.
+std::string name_of(const ConfigurationSource& source) {
+  return source.file.value_or("The environment (KAFKA_PROCESS_ROLES)");
+}
+
+}  // namespace
+
 ConfigResult<ContainerSettings> read_settings(const ConfigurationSource& source) {
   if (source.env_config)
     return read_container_settings(*source.env_config, process_environment(), process_files(), source.file,
@@ -54,13 +60,6 @@ ConfigResult<ContainerSettings> read_settings(const ConfigurationSource& source)
   if (!keys) return keys.error();
   return ContainerSettings{.given = {std::move(*keys), {}}};
 }
-
-// Returns the name of the source, for the error about a missing process.roles.
-std::string name_of(const ConfigurationSource& source) {
-  return source.file.value_or("The environment (KAFKA_PROCESS_ROLES)");
-}
-
-}  // namespace
 
 std::vector<std::string> LoadedConfiguration::warnings() const {
   std::vector<std::string> all = file_warnings;

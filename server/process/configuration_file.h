@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "server/config/broker_config.h"
+#include "server/config/container_settings.h"
 #include "server/config/settings_file.h"
 #include "server/config/variable_lines.h"
 #include "server/quorum/first_format.h"
@@ -33,6 +34,9 @@ struct LoadedConfiguration {
   // Returns all warnings, one line each.
   std::vector<std::string> warnings() const;
 };
+
+// Reads the keys of all sources, and does not check them.  Blocking.
+ConfigResult<ContainerSettings> read_settings(const ConfigurationSource& source);
 
 // Loads and checks the configuration of a process.  Blocking.
 ConfigResult<LoadedConfiguration> load_configuration(const ConfigurationSource& source);

@@ -83,7 +83,9 @@ MigrateCommand::MigrateCommand(const Command& program)
   const Command check =
       command_.add_command("check", "Say whether Muir would start in place of a Java node; changes nothing");
   check.set_example("muir migrate check /etc/kafka/server.properties -b localhost:9092");
-  check.add("FILE", file_, "The server.properties of the node").required();
+  const Command settings = check.add_group("The settings of the node", 1, 2);
+  settings.add("FILE", file_, "Its server.properties");
+  settings.add("--env-config", env_config_, "Also the variables of an image: apache, confluent, bitnami or auto");
   check.add("--override", overrides_, "KEY=VALUE, overrides the file; may be repeated").take_one_value();
   const Command common = check.add_group("Connection and output", 0, 0);
   common
@@ -109,8 +111,11 @@ int MigrateCommand::reject(const std::string& why) const {
 
 int MigrateCommand::run() const {
   std::error_code ignored;
-  if (std::filesystem::is_other(file_, ignored)) return reject(file_ + " is read more than once: name a regular file.");
-  if (const auto text = read_named_file(file_); !text) return reject(text.error().message);
+  if (file_) {
+    if (std::filesystem::is_other(*file_, ignored))
+      return reject(*file_ + " is read more than once: name a regular file.");
+    if (const auto text = read_named_file(*file_); !text) return reject(text.error().message);
+  }
   if (const auto keys = with_overrides({}, overrides_); !keys) return reject("--override needs KEY=VALUE.");
   if (timeout_ms_ <= 0) return reject("--timeout-ms must be at least 1.");
   if (bootstrap_server_.empty() && !command_config_.empty())
@@ -120,7 +125,7 @@ int MigrateCommand::run() const {
   operations::ClusterConnection cluster(bootstrap_server_, *dialer, {std::chrono::milliseconds(timeout_ms_), {}});
 
   const json::value result =
-      migration::check_migration({file_, overrides_, {}}, bootstrap_server_.empty() ? nullptr : &cluster);
+      migration::check_migration({file_, overrides_, env_config_}, bootstrap_server_.empty() ? nullptr : &cluster);
   if (!write_output(is_json_ ? json_line(result) : text_of(result)))
     return fail("Failed to write the result: " + last_system_error().message());
   return result.at("would_start").as_bool() ? Verbs::kDone : Verbs::kRefused;

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -23,7 +24,8 @@ class MigrateCommand {
   int reject(const std::string& why) const;
 
   Command command_;
-  std::string file_;
+  std::optional<std::string> file_;
+  std::optional<std::string> env_config_;
   std::vector<std::string> overrides_;
   std::string bootstrap_server_;
   std::string command_config_;
