@@ -97,10 +97,11 @@ class MigrationGuide(unittest.TestCase):
         root.run("apt-get", "update", "-q")
         subprocess.run(["mount", "-t", "proc", "proc", root.inside("/proc")], check=True)  # Java's package runs Java.
         try:
-            root.install(self.package, "systemd-sysv", "dbus", "openjdk-17-jre-headless", "ansible-core", "python3-apt")
+            root.install(self.package, "systemd-sysv", "dbus", "openjdk-17-jre-headless", "ansible-core", "python3-apt",
+                         "libsasl2-modules-gssapi-mit")
         finally:
             subprocess.run(["umount", root.inside("/proc")], check=True)
-        root.run("dpkg", "--purge", "muir")  # What it depends on stays, so that the guide's command needs no network.
+        root.run("dpkg", "--purge", "muir")  # What it depends on or recommends stays, so that the guide's command needs no network.
         add_kafka(root)
         for file in self.package, DOCS / "migration" / "replace-nodes.yaml":
             shutil.copy(file, root.inside("/root"))

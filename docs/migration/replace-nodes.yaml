@@ -20,7 +20,9 @@
   tasks:
     - name: Check the arguments
       ansible.builtin.assert:
-        that: [program in ['muir', 'kafka'], kafka_bootstrap is defined]
+        that:
+          - program in ['muir', 'kafka']
+          - kafka_bootstrap is defined
         quiet: true
 
     - name: Install Muir without its own service

@@ -38,6 +38,8 @@ final class EventCounter implements AutoCloseable {
             "state.dir", stateDirectory.toString(), "commit.interval.ms", 300, "statestore.cache.max.bytes", 0,
             "default.key.serde", Serdes.StringSerde.class, "default.value.serde", Serdes.StringSerde.class,
             "dsl.store.suppliers.class", BuiltInDslStoreSuppliers.InMemoryDslStoreSuppliers.class)));
+        // The default of 10 s is hardly more than the session of a killed broker, and a timeout can stop the application.
+        settings.put("producer.transaction.timeout.ms", 60_000);
         streams = new KafkaStreams(topology(), settings);
         streams.setUncaughtExceptionHandler(failure -> {
             failure.printStackTrace();
