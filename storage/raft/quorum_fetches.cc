@@ -47,9 +47,12 @@ void QuorumState::fetch(NodeId from, Actions& actions, Instant now) {
 void QuorumState::fetch_from_anybody(Actions& actions, Instant now) {
   std::vector<NodeId> others;
   for (int i = 0; i < config_.bootstrap_servers; ++i) others.push_back(NodeId{-2 - i});
+  // An observer holds no election, so only the other voters can tell it that its leader was replaced.
+  const auto* follower = std::get_if<FollowerState>(&state_);
+  const NodeId failed_leader = follower != nullptr && !is_voter() ? follower->leader_id : kNoNode;
   if (others.empty())
     for (const NodeId id : voters_.voters().ids())
-      if (id != config_.local.id) others.push_back(id);
+      if (id != config_.local.id && id != failed_leader) others.push_back(id);
   if (others.empty()) return;
   const bool waiting = std::ranges::any_of(others, [&](NodeId id) { return !pacing_.is_ready(id, now); });
   if (waiting) return;  // One at a time.
@@ -61,7 +64,13 @@ void QuorumState::fetch_from_anybody(Actions& actions, Instant now) {
 Actions QuorumState::receive(Answered request, const QuorumFetchResponse& response, Instant now) {
   Actions actions;
   if (!pacing_.answered(request.from, request.number)) return actions;
-  if (absorb(response.error, response.leader, actions, now)) return actions;
+  if (absorb(response.error, response.leader, actions, now)) {
+    if (!actions.empty() || response.error == QuorumError::none) return actions;
+    // A refusal without news would be repeated at once.
+    if (!is_voter()) return request_failed(request.from, now);
+    pacing_.failed(request.from, now);
+    return actions;
+  }
   auto* follower = std::get_if<FollowerState>(&state_);
   // A bootstrap server that turned out to be the leader counts as it.
   if (follower == nullptr || (request.from >= NodeId{0} && request.from != follower->leader_id)) return actions;
