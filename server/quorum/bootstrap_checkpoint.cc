@@ -22,6 +22,15 @@ OwnedBytes feature_level_record(std::string_view name, FeatureLevel level) {
   return std::move(*frame);
 }
 
+Task<Result<std::optional<std::vector<OwnedBytes>>>> read_records(storage::Disk& disk, std::string path) {
+  const auto status = co_await disk.status(path);
+  if (!status) co_return status.error();
+  if (!*status) co_return std::optional<std::vector<OwnedBytes>>{};
+  auto snapshot = co_await read_snapshot_file(disk, path);
+  if (!snapshot) co_return snapshot.error();
+  co_return std::optional{std::move(snapshot->records)};
+}
+
 }  // namespace
 
 std::vector<OwnedBytes> feature_level_records(const FeatureLevels& levels) {
@@ -48,13 +57,12 @@ Task<Result<void>> write_bootstrap_checkpoint(storage::Disk& disk, std::string l
 
 Task<Result<std::optional<std::vector<OwnedBytes>>>> read_bootstrap_checkpoint(storage::Disk& disk,
                                                                                std::string log_dir) {
-  const std::string path = log_dir.append(kFileName);
-  const auto status = co_await disk.status(path);
-  if (!status) co_return status.error();
-  if (!*status) co_return std::optional<std::vector<OwnedBytes>>{};
-  auto snapshot = co_await read_snapshot_file(disk, path);
-  if (!snapshot) co_return snapshot.error();
-  co_return std::optional{std::move(snapshot->records)};
+  const std::string first_snapshot =
+      log_dir + "/__cluster_metadata-0/" + snapshot_file_name(storage::kBootstrapSnapshotId);
+  auto records = co_await read_records(disk, first_snapshot);
+  // Damage in that file is reported when the metadata log is opened.
+  if (records && *records && !(*records)->empty()) co_return std::move(records);
+  co_return co_await read_records(disk, log_dir.append(kFileName));
 }
 
 }  // namespace muir::server

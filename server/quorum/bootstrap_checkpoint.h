@@ -22,7 +22,8 @@ std::vector<OwnedBytes> feature_level_records(const FeatureLevels& levels);
 Task<Result<void>> write_bootstrap_checkpoint(storage::Disk& disk, std::string log_dir, std::vector<OwnedBytes> records,
                                               std::int64_t now_ms);
 
-// None when there is no such file: then the cluster begins with metadata.version alone, as in Kafka.
+// Apache Kafka 4.4 writes the records into the first snapshot of the metadata log instead, and those take precedence.
+// None when neither has them: then the cluster begins with metadata.version alone, as in Kafka.
 Task<Result<std::optional<std::vector<OwnedBytes>>>> read_bootstrap_checkpoint(storage::Disk& disk,
                                                                                std::string log_dir);
 
