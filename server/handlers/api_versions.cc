@@ -4,6 +4,7 @@
 #include "server/login/sasl_session.h"
 #include "server/metadata/metadata_cache.h"
 #include "server/metadata/supported_features.h"
+#include "server/request/controller_channel.h"
 #include "server/request/serve.h"
 #include "server/request/services.h"
 #include "server/request/tenancy.h"
@@ -48,6 +49,49 @@ Response::ApiVersion describe(const Api& api) {
   version.min_version = api.key == wire::ApiKey::PRODUCE ? std::int16_t{0} : api.version_min;
   version.max_version = api.version_max;
   return version;
+}
+
+// Returns whether a broker passes the API on to the active controller, in the version of the client.
+bool is_forwarded(wire::ApiKey key) {
+  using enum wire::ApiKey;
+  constexpr wire::ApiKey kForwarded[] = {CREATE_TOPICS,
+                                         DELETE_TOPICS,
+                                         CREATE_ACLS,
+                                         DELETE_ACLS,
+                                         ALTER_CONFIGS,
+                                         CREATE_PARTITIONS,
+                                         CREATE_DELEGATION_TOKEN,
+                                         RENEW_DELEGATION_TOKEN,
+                                         EXPIRE_DELEGATION_TOKEN,
+                                         ELECT_LEADERS,
+                                         INCREMENTAL_ALTER_CONFIGS,
+                                         ALTER_PARTITION_REASSIGNMENTS,
+                                         LIST_PARTITION_REASSIGNMENTS,
+                                         ALTER_CLIENT_QUOTAS,
+                                         ALTER_USER_SCRAM_CREDENTIALS,
+                                         DESCRIBE_QUORUM,
+                                         UPDATE_FEATURES,
+                                         UNREGISTER_BROKER,
+                                         ADD_RAFT_VOTER,
+                                         REMOVE_RAFT_VOTER,
+                                         UNREGISTER_CONTROLLER};
+  return std::ranges::count(kForwarded, key) > 0;
+}
+
+// A forwarded API has only the versions that the active controller serves too (KIP-590).  Requests of tenants are not
+// forwarded as they are.
+void describe_apis(RequestContext& ctx, Response& response) {
+  const Session& session = ctx.session();
+  NodeServices* const node = ctx.services().node_or_null;
+  const bool forwards = node != nullptr && !session.is_controller_listener && session.tenancy == nullptr;
+  const auto of_controller = forwards ? node->controller.remote().versions() : std::nullopt;
+  for (const Api& api : apis_of(ctx.services(), ctx.session()).all()) {
+    if (!api.is_served_on(session)) continue;
+    auto described = describe(api);
+    if (of_controller && is_forwarded(api.key))
+      described.max_version = std::min(described.max_version, of_controller->of(api.key));
+    if (described.min_version <= described.max_version) response.api_keys.push_back(described);
+  }
 }
 
 void describe_features(RequestContext& ctx, Response& response) {
@@ -105,9 +149,7 @@ Task<Response> handle(RequestContext& ctx, const wire::ApiVersionsRequest& reque
     response.error_code = wire::ErrorCode::REBOOTSTRAP_REQUIRED;
     co_return response;
   }
-  for (const Api& api : apis_of(ctx.services(), ctx.session()).all()) {
-    if (api.is_served_on(ctx.session())) response.api_keys.push_back(describe(api));
-  }
+  describe_apis(ctx, response);
   describe_features(ctx, response);
   if (ctx.session().sasl != nullptr) ctx.session().sasl->versions_told();
   co_return response;

@@ -38,6 +38,9 @@ class ControllerChannel {
   // Whether another node leads the metadata quorum, or may do so soon.
   bool is_leader_elsewhere() const { return remote_.is_elsewhere(); }
 
+  // For what only a controller on another node is asked.
+  RemoteController& remote() const { return remote_; }
+
   // Passes on a client's request that the leader of the quorum serves, and not the controller.
   Task<Result<ResponseFrame>> pass_on(MessagePair messages, std::int16_t version, RemoteController::Client client) {
     return remote_.forward(messages, version, client);

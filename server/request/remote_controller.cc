@@ -6,6 +6,8 @@
 #include "server/transport/request_frame.h"
 #include "wire/codec/reader.h"
 #include "wire/codec/writer.h"
+#include "wire/schema/api_versions_request.h"
+#include "wire/schema/api_versions_response.h"
 #include "wire/schema/default_principal_data.h"
 #include "wire/schema/envelope_request.h"
 #include "wire/schema/envelope_response.h"
@@ -39,6 +41,13 @@ OwnedBytes address_bytes(const std::string& host) {
 // A busy controller of Apache Kafka lets requests time out in its queue.
 bool is_worth_repeating(wire::ErrorCode error) {
   return error == wire::ErrorCode::NOT_CONTROLLER || error == wire::ErrorCode::REQUEST_TIMED_OUT;
+}
+
+wire::ApiVersionsRequest api_versions_request() {
+  wire::ApiVersionsRequest request;
+  request.client_software_name = "muir";
+  request.client_software_version = "1";
+  return request;
 }
 
 }  // namespace
@@ -108,6 +117,33 @@ Task<Result<ResponseFrame>> RemoteController::forward(MessagePair messages, std:
   co_return std::move(*frame);
 }
 
+std::optional<ApiVersionTable> RemoteController::versions() const {
+  if (!is_elsewhere()) return std::nullopt;
+  const std::lock_guard lock(versions_mutex_);
+  return versions_;
+}
+
+Task<void> RemoteController::learn_versions() {
+  const auto request = api_versions_request();
+  wire::ApiVersionsResponse response;
+  const auto frame = co_await send(MessagePair(request, response));
+  if (!frame || response.error_code != wire::ErrorCode::NONE) co_return;
+  ApiVersionTable versions;
+  for (const auto& api : response.api_keys) versions.set(api.api_key, api.max_version);
+  const std::lock_guard lock(versions_mutex_);
+  versions_ = versions;
+}
+
+Task<Result<std::map<std::string, std::int16_t>>> RemoteController::finalized_features() {
+  const auto request = api_versions_request();
+  wire::ApiVersionsResponse response;
+  const auto frame = co_await send(MessagePair(request, response));
+  if (!frame) co_return frame.error();
+  std::map<std::string, std::int16_t> levels;
+  for (const auto& feature : response.finalized_features) levels.emplace(feature.name, feature.max_version_level);
+  co_return levels;
+}
+
 Task<void> RemoteController::leader_changed() {
   const ActiveController::Leader leader = active_.get();
   const NodeAddress address{leader.host, leader.port};
@@ -118,6 +154,7 @@ Task<void> RemoteController::leader_changed() {
 
 Task<void> RemoteController::disconnect_on(std::size_t shard, NodeAddress leader) {
   if (clients_[shard]) clients_[shard]->disconnect_others(leader);
+  if (shard == 0 && is_elsewhere()) Shard::current()->tasks().spawn("versions of the controller", learn_versions());
   co_return;
 }
 

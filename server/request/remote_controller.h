@@ -1,7 +1,10 @@
 #pragma once
 
 #include <chrono>
+#include <map>
 #include <memory>
+#include <mutex>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -44,6 +47,13 @@ class RemoteController {
   // Whether another node leads the quorum, or may do so soon.
   bool is_elsewhere() const { return active_.id() != self_; }
 
+  // Returns the highest version of each API that the active controller serves.  Absent if it is in this process, and
+  // until one has responded.  On any thread.
+  std::optional<ApiVersionTable> versions() const;
+
+  // Asks the active controller for the finalized level of each feature.  Fails as send().
+  Task<Result<std::map<std::string, std::int16_t>>> finalized_features();
+
   // Asks the new leader for what the former one has not answered yet: it may hang.  Called on the controller's shard.
   Task<void> leader_changed();
 
@@ -53,6 +63,7 @@ class RemoteController {
  private:
   NodeClient* active_client();
   Task<Result<void>> pause(Instant deadline);
+  Task<void> learn_versions();
   Task<void> close_on(std::size_t shard);
   Task<void> disconnect_on(std::size_t shard, NodeAddress leader);
 
@@ -64,6 +75,8 @@ class RemoteController {
   const Settings settings_;
   std::vector<std::unique_ptr<NodeClients>> clients_;  // By shard; null before the first request there.
   std::atomic<bool> is_closed_{false};
+  mutable std::mutex versions_mutex_;
+  std::optional<ApiVersionTable> versions_;
 };
 
 }  // namespace muir::server
