@@ -69,11 +69,11 @@ ApiError problem_with_feature(std::string_view name, FeatureRange range, Feature
 ApiError problem_with_features(const DecideContext& context, const Request& request) {
   const auto& features = context.image().features;
   std::map<std::string_view, FeatureLevel> unverified(features.finalized().begin(), features.finalized().end());
-  unverified[kKRaftVersionFeature] = context.settings.kraft_version;
+  unverified[kKRaftVersionFeature] = context.request.kraft_version;
   bool has_metadata_version = false;
   for (const auto& feature : request.features) {
     const auto finalized =
-        feature.name == kKRaftVersionFeature ? context.settings.kraft_version : features.level_of(feature.name);
+        feature.name == kKRaftVersionFeature ? context.request.kraft_version : features.level_of(feature.name);
     const FeatureRange range{feature.min_supported_version, feature.max_supported_version};
     auto problem = problem_with_feature(feature.name, range, finalized);
     if (problem.failed()) return problem;

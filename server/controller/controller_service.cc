@@ -47,7 +47,14 @@ Task<Result<Committed>> ControllerService::decide_at_home(DecisionToMake to_make
   record(Measure::controller_queue, surroundings.now - queued_at);
   surroundings.wall_ms = shard_.clock().wall_ms();
   surroundings.next_offset = quorum_.log_end_offset();
+  const auto reported_voters = quorum_.reported_voters();
+  surroundings.kraft_version = quorum_.kraft_version();
+  surroundings.can_upgrade_kraft_version = reported_voters.has_value();
   Decision<> decision = to_make.make(controller_, surroundings);
+  if (decision.upgrades_kraft_version) {
+    const auto appended = quorum_.append_voters(*reported_voters);
+    if (!appended) co_return appended.error();
+  }
   Committed result{std::move(decision.texts), std::nullopt};
   if (!decision.records.empty()) {
     const auto appended = append(std::move(decision.records), decision.is_atomic);

@@ -36,7 +36,11 @@ class DecisionToMake {
                               void* response) {
     auto decision = (controller.*ControllerApi<Request>::kDecide)(surroundings, *static_cast<const Request*>(request));
     *static_cast<Response*>(response) = std::move(decision.response);
-    return {std::move(decision.records), decision.is_atomic, {}, std::move(decision.texts)};
+    return {std::move(decision.records),
+            decision.is_atomic,
+            decision.upgrades_kraft_version,
+            {},
+            std::move(decision.texts)};
   }
 
   Decision<> (*const decide_)(Controller&, const ControllerRequest&, const void* request, void* response);

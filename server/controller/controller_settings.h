@@ -26,7 +26,6 @@ struct ControllerSettings {
   std::chrono::milliseconds broker_session_timeout{9000};
   DelegationTokenConfig delegation_tokens;
   SupportedFeatures supported_features = default_supported_features();
-  FeatureLevel kraft_version = 1;  // Finalized by a control record, not by a FeatureLevelRecord.
 
   static ControllerSettings from(const BrokerConfig& config, const std::string& cluster_id);
 

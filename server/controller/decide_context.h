@@ -28,6 +28,8 @@ struct ControllerRequest {
   Offset next_offset;                        // Where the first record of the decision will go, if it is appended next.
   std::int16_t api_version = 0;              // Of the request.
   bool is_forwarded = false;                 // By a broker, in an Envelope.
+  bool can_upgrade_kraft_version = false;    // Every static voter has reported that it supports level 1.
+  FeatureLevel kraft_version = 1;            // Finalized by a control record, not by a FeatureLevelRecord.
   const Permissions* permissions = nullptr;  // Null: everything is allowed.
   // Host names of the request that nobody knows an address of; to find out takes I/O.  Null: none.
   const std::set<std::string, std::less<>>* unknown_hosts = nullptr;

@@ -39,8 +39,9 @@ struct NoResponse {};
 // holds the response holds this and the frame.
 template <class Response = NoResponse>
 struct Decision {
-  std::vector<OwnedBytes> records;  // Whole frames; empty for a refusal, a validation or a read.
-  bool is_atomic = true;            // All in one batch.  Otherwise the log may cut them into several.
+  std::vector<OwnedBytes> records;      // Whole frames; empty for a refusal, a validation or a read.
+  bool is_atomic = true;                // All in one batch.  Otherwise the log may cut them into several.
+  bool upgrades_kraft_version = false;  // The quorum has to become dynamic before the records are appended (KIP-853).
   Response response;
   Texts texts;
 };

@@ -242,5 +242,23 @@ TEST_F(FeatureUpdates, RefuseToLoseMetadata) {
             "it might delete metadata information.");
 }
 
+TEST_F(FeatureUpdates, UpgradeAStaticQuorumAfterAllVotersHaveReported) {
+  wire::UpdateFeaturesRequest request;
+  request.feature_updates.emplace_back().feature = kKRaftVersionFeature;
+  request.feature_updates[0].max_version_level = 1;
+  ControllerRequest surroundings = world.context(2);
+  EXPECT_FALSE(world.controller.update_features(surroundings, request).upgrades_kraft_version);  // It is dynamic.
+
+  surroundings.kraft_version = 0;
+  const auto refused = world.controller.update_features(surroundings, request);
+  EXPECT_EQ(refused.response.error_code, ErrorCode::INVALID_UPDATE_VERSION);
+  EXPECT_FALSE(refused.upgrades_kraft_version);
+
+  surroundings.can_upgrade_kraft_version = true;
+  EXPECT_TRUE(world.controller.update_features(surroundings, request).upgrades_kraft_version);
+  request.validate_only = true;
+  EXPECT_FALSE(world.controller.update_features(surroundings, request).upgrades_kraft_version);
+}
+
 }  // namespace
 }  // namespace muir::server

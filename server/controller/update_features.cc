@@ -95,7 +95,7 @@ ApiError problem_with_dependencies(const DecideContext& context, const Updates& 
 }
 
 FeatureLevel current_level(const DecideContext& context, std::string_view feature) {
-  if (feature == kKRaftVersionFeature) return context.settings.kraft_version;
+  if (feature == kKRaftVersionFeature) return context.request.kraft_version;
   return context.image().features.level_of(feature);
 }
 
@@ -123,9 +123,10 @@ ApiError problem_with(const DecideContext& context, const Updates& updates, std:
   if (feature == kMetadataVersionFeature) return problem_with_metadata_version(current, update);
   if (feature != kKRaftVersionFeature) return problem_with_dependencies(context, updates, feature, update.level);
   if (update.level < current) return invalid(feature, update.level, "Can't downgrade the version of this feature.");
-  if (update.level > current)
-    return invalid(feature, update.level, "This version cannot change it while the cluster runs.");
-  return {};
+  if (update.level == current || context.request.can_upgrade_kraft_version) return {};
+  return {ErrorCode::INVALID_UPDATE_VERSION,
+          fmt::format("Invalid upgrade of {} to KRAFT_VERSION_{} because not all of the voters support it", feature,
+                      update.level)};
 }
 
 void write(std::string_view feature, const Update& update, RecordBatch& records) {
@@ -196,7 +197,10 @@ Decision<wire::UpdateFeaturesResponse> decide_update_features(const DecideContex
       result.error_message = "NONE";  // As Kafka prints that there is none.
     }
   }
-  if (!request.validate_only) decision.records = records.take();
+  if (request.validate_only) return decision;
+  decision.records = records.take();
+  const auto kraft = updates.find(kKRaftVersionFeature);
+  decision.upgrades_kraft_version = kraft != updates.end() && kraft->second.level > context.request.kraft_version;
   return decision;
 }
 

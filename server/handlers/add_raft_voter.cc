@@ -16,7 +16,9 @@ using Response = wire::AddRaftVoterResponse;
 Task<Response> change(RequestContext& ctx, const Request& request) {
   const Instant deadline = ctx.services().clock.now() + std::chrono::milliseconds(std::max(0, request.timeout_ms));
   const storage::Voter voter{{NodeId{request.voter_id}, request.voter_directory_id}, voter_endpoints(request), {0, 1}};
-  const auto add = [&voter, deadline](MetadataQuorum& quorum) { return add_voter(quorum, voter, deadline); };
+  const auto add = [&](MetadataQuorum& quorum) {
+    return add_voter(quorum, voter, deadline, request.ack_when_committed);
+  };
   co_return co_await change_voters<Response>(ctx, request, add);
 }
 

@@ -6,6 +6,7 @@
 #include "server/metrics/shard_metrics.h"
 #include "server/process/registration_fields.h"
 #include "server/process/stop_signals.h"
+#include "server/quorum/unsupported_metadata.h"
 #include "server/runtime/log.h"
 #include "wire/schema/assign_replicas_to_dirs_request.h"
 #include "wire/schema/assign_replicas_to_dirs_response.h"
@@ -66,11 +67,23 @@ Task<Result<void>> BrokerLifecycle::send_registration(std::int64_t previous_epoc
     }
     // A former process of this broker keeps its registration until its session has expired.
     const bool may_pass = !reply || code == wire::ErrorCode::DUPLICATE_BROKER_REGISTRATION;
-    if (!may_pass) co_return refused("BrokerRegistration", code);
-    if (clock.now() >= deadline || is_stop_requested()) co_return refused("BrokerRegistration", code);
+    if (!may_pass || clock.now() >= deadline || is_stop_requested()) {
+      const Error error = refused("BrokerRegistration", code);
+      co_await explain_refusal(code);
+      co_return error;
+    }
     log_info("Waiting for the registration with the controller", field("why", wire::name(code)));
     co_await sleep_until(clock.now() + kRegistrationRetry);
   }
+}
+
+// The response has only an error code.  The controller's ApiVersions has the levels that it has checked.
+Task<void> BrokerLifecycle::explain_refusal(wire::ErrorCode code) {
+  if (code != wire::ErrorCode::UNSUPPORTED_VERSION) co_return;
+  const auto levels = co_await controller_.remote().finalized_features();
+  if (!levels) co_return;
+  for (const auto& [feature, level] : *levels)
+    if (const auto why = unsupported_level(feature, level)) log_error(*why);
 }
 
 void BrokerLifecycle::assigned_to_dir(const PartitionKey& key, const Uuid& directory) { assign(key, {directory}); }
@@ -216,17 +229,27 @@ Task<void> BrokerLifecycle::keep_alive() {
     heartbeat_now_ = false;
     const auto failed_since = std::exchange(untold_since_, std::nullopt);
     const auto response = co_await beat(false, false);
+    if (response && lacks_directories()) co_await register_again();
     if (response) continue;
     log_warn("Heartbeat failed", field("error", response.error().message()));
-    if (std::exchange(is_unknown_, false)) co_await register_again();
+    if (std::exchange(is_unknown_, false)) {  // UnregisterBroker has removed the registration.
+      log_warn("Registering again: the controller does not know this broker any more");
+      co_await register_again();
+    }
     if (failed_since) untold_since_ = failed_since;
     if (failed_since && *failed_since + config_.log_dir_failure_timeout_ms < clock.now() && on_untold) on_untold();
   }
 }
 
-// Somebody has removed this broker's registration (UnregisterBroker).
+// Returns whether this broker registered before an upgrade to the level that records directories (KIP-858).
+bool BrokerLifecycle::lacks_directories() const {
+  const MetadataImage& image = *metadata_.published();
+  const BrokerRegistration* const own = image.cluster.broker(config_.node_id);
+  return image.features.level_of(kMetadataVersionFeature) >= kDirectoryAssignmentLevel && own != nullptr &&
+         own->epoch == epoch_ && own->log_dirs.empty();
+}
+
 Task<void> BrokerLifecycle::register_again() {
-  log_warn("Registering again: the controller does not know this broker any more");
   const auto registered = co_await send_registration(epoch_);
   if (!registered) log_error("Failed to register again", field("error", registered.error().message()));
 }

@@ -64,7 +64,9 @@ class BrokerLifecycle {
   using Assignments = std::map<PartitionKey, Assignment>;
 
   Task<Result<void>> send_registration(std::int64_t previous_epoch);
+  Task<void> explain_refusal(wire::ErrorCode code);
   Task<void> register_again();
+  bool lacks_directories() const;
   void assign(const PartitionKey& key, Assignment assignment);
   Task<void> tell_assignments();
   void beat_soon();

@@ -44,23 +44,41 @@ Task<bool> ControllerServer::until_active() {
 
 Task<Result<void>> ControllerServer::register_with_cluster(ControllerChannel& channel,
                                                            std::vector<Endpoint> advertised) {
-  wire::ControllerRegistrationRequest request;
-  request.controller_id = shared_.config->node_id.value;
-  request.incarnation_id = Uuid::random();
-  add_listeners(request, advertised);
-  copy_features(supported_features(), request.features);
-  wire::ControllerRegistrationResponse response;
-  auto reply = co_await channel.send({request, response});
-  while (!reply && is_controller_missing(reply.error()) && !is_stop_requested()) {
+  channel_ = &channel;
+  advertised_ = std::move(advertised);
+  auto code = co_await send_registration();
+  while (!code && is_controller_missing(code.error()) && !is_stop_requested()) {
     log_info("Waiting for a majority of the controllers");
     co_await sleep_until(shared_.clock.now() + kRegistrationRetry);
-    reply = co_await channel.send({request, response});
+    code = co_await send_registration();
   }
-  if (!reply) co_return reply.error();
-  if (response.error_code == wire::ErrorCode::NONE) co_return ok();
+  if (!code) co_return code.error();
+  // Before metadata.version 15, the cluster does not record controllers.
+  if (*code == wire::ErrorCode::NONE || *code == wire::ErrorCode::UNSUPPORTED_VERSION) co_return ok();
   log_error("The controller rejected a request", field("request", "ControllerRegistration"),
-            field("error", wire::name(response.error_code)));
+            field("error", wire::name(*code)));
   co_return make_error_code(boost::system::errc::operation_not_permitted);
+}
+
+Task<void> ControllerServer::keep_registration() {
+  const MetadataImagePtr image = shared_.publisher.published();
+  if (image->features.level_of(kMetadataVersionFeature) < kControllerRegistrationLevel) co_return;
+  const auto* const known = image->cluster.controller(shared_.config->node_id);
+  if (known != nullptr && known->incarnation_id == incarnation_) co_return;
+  const auto code = co_await send_registration();
+  if (code && *code == wire::ErrorCode::NONE) log_info("Registered this controller again");
+}
+
+Task<Result<wire::ErrorCode>> ControllerServer::send_registration() {
+  wire::ControllerRegistrationRequest request;
+  request.controller_id = shared_.config->node_id.value;
+  request.incarnation_id = incarnation_;
+  add_listeners(request, advertised_);
+  copy_features(supported_features(), request.features);
+  wire::ControllerRegistrationResponse response;
+  const auto reply = co_await channel_->send({request, response});
+  if (!reply) co_return reply.error();
+  co_return response.error_code;
 }
 
 }  // namespace muir::server

@@ -34,14 +34,23 @@ class ControllerServer {
   // controller's error, which has been logged.  On the first shard.
   Task<Result<void>> register_with_cluster(ControllerChannel& channel, std::vector<Endpoint> advertised);
 
+  // Registers again if the metadata lacks the registration of this process: it was removed, or metadata.version did not
+  // allow it.  On the first shard, after register_with_cluster().
+  Task<void> keep_registration();
+
   // On the controller's shard.
   void stop() { service_.stop(); }
 
  private:
+  Task<Result<wire::ErrorCode>> send_registration();
+
   SharedServer& shared_;
   const BrokerConfigSchema schema_;
   Controller controller_;
   ControllerService service_;
+  const Uuid incarnation_ = Uuid::random();
+  ControllerChannel* channel_ = nullptr;  // Null before register_with_cluster().
+  std::vector<Endpoint> advertised_;
 };
 
 }  // namespace muir::server

@@ -180,6 +180,7 @@ ConfigResult<> Node::start_roles() {
 Task<void> Node::start_quorum(bool& has_quorum) {
   if (controller_) controller_->start();
   shared_.quorum->add_listener(shared_.publisher);
+  shared_.quorum->set_version_listener([this](std::int16_t version) { services_->kraft_version = version; });
   const auto ended = [this] {
     if (controller_) controller_->stop();  // Ends the wait for an active controller.
   };
@@ -220,7 +221,7 @@ Task<void> Node::join_cluster(ConfigResult<>& outcome) {
 
 Task<void> Node::join_quorum() {
   auto endpoints = listeners_.advertised(shared_.config->advertised_controller_listeners);
-  Shard::current()->tasks().spawn("membership in the quorum", membership_.keep(std::move(endpoints)));
+  Shard::current()->tasks().spawn("membership in the quorum", membership_.keep(std::move(endpoints), *controller_));
   co_return;
 }
 

@@ -1,5 +1,6 @@
 #include "server/process/quorum_membership.h"
 
+#include "server/metadata/supported_features.h"
 #include "server/process/registration_fields.h"
 #include "server/runtime/log.h"
 #include "wire/schema/add_raft_voter_request.h"
@@ -21,7 +22,7 @@ void log_result(std::string_view what, const Result<ResponseFrame>& reply, wire:
 
 }  // namespace
 
-Task<void> QuorumMembership::keep(std::vector<Endpoint> endpoints) {
+Task<void> QuorumMembership::keep(std::vector<Endpoint> endpoints, ControllerServer& controller) {
   endpoints_ = std::move(endpoints);
   while (!is_stopping_) {
     co_await check();
@@ -30,6 +31,7 @@ Task<void> QuorumMembership::keep(std::vector<Endpoint> endpoints) {
     sleeping_ = &sleep;
     co_await sleep;
     sleeping_ = nullptr;
+    if (!is_stopping_) co_await controller.keep_registration();
   }
 }
 
@@ -41,9 +43,12 @@ void QuorumMembership::stop() {
 Task<void> QuorumMembership::check() {
   if (shared_.active_controller.id() == shared_.config->node_id) co_return;
   const auto voter = co_await call(shared_.controller_shard, [this] { return known_voter(); });
-  if (voter && voter->key.directory_id.is_zero()) co_return;  // Only controller.quorum.voters changes a static quorum.
+  if (voter && voter->key.directory_id.is_zero()) {  // Of controller.quorum.voters.
+    if (reported_in_ != shared_.active_controller.get().epoch) co_await update();
+    co_return;
+  }
   if (voter && voter->key.directory_id == shared_.directories.metadata_directory_id) {
-    if (!has_own_endpoints(*voter)) co_await update(voter->kraft_versions);
+    if (!has_own_endpoints(*voter)) co_await update();
     co_return;
   }
   if (!shared_.config->controller_quorum_auto_join_enable) co_return;
@@ -67,10 +72,12 @@ bool QuorumMembership::has_own_endpoints(const storage::Voter& voter) const {
   return voter.endpoints.size() == endpoints_.size() && std::ranges::all_of(endpoints_, is_known);
 }
 
-Task<void> QuorumMembership::update(storage::KRaftVersionRange versions) {
+Task<void> QuorumMembership::update() {
+  const Epoch epoch = shared_.active_controller.get().epoch;
+  const FeatureRange versions = supported_features().at(std::string(kKRaftVersionFeature));
   wire::UpdateRaftVoterRequest request;
   request.cluster_id = shared_.directories.cluster_id;
-  request.current_leader_epoch = shared_.active_controller.get().epoch.value;
+  request.current_leader_epoch = epoch.value;
   request.voter_id = shared_.config->node_id.value;
   request.voter_directory_id = shared_.directories.metadata_directory_id;
   request.k_raft_version_feature.min_supported_version = versions.min;
@@ -78,7 +85,10 @@ Task<void> QuorumMembership::update(storage::KRaftVersionRange versions) {
   add_listeners(request, endpoints_);
   wire::UpdateRaftVoterResponse response;
   const auto reply = co_await shared_.remote_controller->send(MessagePair(request, response));
-  log_result("Reported new endpoints to the quorum of controllers", reply, response.error_code);
+  // The leader is of a release that cannot upgrade a static quorum.
+  const bool is_unwanted = reply && response.error_code == wire::ErrorCode::UNSUPPORTED_VERSION;
+  if (is_unwanted || (reply && response.error_code == wire::ErrorCode::NONE)) reported_in_ = epoch;
+  if (!is_unwanted) log_result("Reported new endpoints to the quorum of controllers", reply, response.error_code);
 }
 
 Task<void> QuorumMembership::add() {

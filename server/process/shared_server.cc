@@ -6,17 +6,30 @@
 
 #include <fmt/format.h>
 
+#include "server/metadata/errc.h"
 #include "server/process/authorizer_of.h"
 #include "server/process/data_shards.h"
 #include "server/process/inter_node_security.h"
 #include "server/process/start_refusals.h"
 #include "server/quorum/bootstrap_checkpoint.h"
 #include "server/quorum/quorum_messages.h"
+#include "server/quorum/unsupported_metadata.h"
 #include "server/runtime/log.h"
 #include "storage/log/log.h"
 #include "storage/log/log_directory.h"
 
 namespace muir::server {
+namespace {
+
+Result<void> check_committed(std::span<const ByteView> records, bool is_controller) {
+  const auto why = unsupported_record(records, is_controller);
+  if (!why) return ok();
+  log_error(*why);
+  return make_error_code(MetadataErrc::unsupported_version);
+}
+
+}  // namespace
+
 SharedServer::SharedServer(BrokerConfig configuration, StorageDirectories storage_directories)
     : config(std::make_shared<const BrokerConfig>(std::move(configuration))),
       directories(std::move(storage_directories)),
@@ -65,7 +78,7 @@ ConfigResult<> SharedServer::open_quorum() {
     return invalid_config(fmt::format("Cannot read bootstrap.checkpoint: {}", bootstrap.error().message()));
   }
   bootstrap_records = std::move(*bootstrap);
-  auto can_begin = check_bootstrap(disk, config->metadata_log_dir, bootstrap_records);
+  auto can_begin = check_bootstrap(disk, config->metadata_log_dir, bootstrap_records, config->is_controller);
   if (!can_begin) return can_begin;
   auto opened =
       MetadataQuorum::open(disk, MetadataQuorum::Params::from(*config, directories.metadata_directory_id), clock);
@@ -80,7 +93,9 @@ ConfigResult<> SharedServer::open_quorum() {
   quorum->set_room_listener([this](bool has_room) { note_disk_space(has_room); });
   auto has_voter = check_only_voter(quorum->voters(), *config, directories.metadata_directory_id);
   if (!has_voter) return has_voter;
-  return check_cluster(quorum->log());
+  quorum->set_record_check(
+      [this](std::span<const ByteView> records) { return check_committed(records, config->is_controller); });
+  return check_cluster(quorum->log(), config->is_controller);
 }
 
 // Beside other controllers, a node that cannot store metadata would act on outdated metadata, or block all changes.
@@ -147,8 +162,11 @@ void SharedServer::note_leader() {
   const bool is_news = leader.id != kNoNode && leader.id != active_controller.id();
   if (is_news && !quorum->is_only_voter())
     log_info("The metadata quorum has a leader", field("leader", leader.id.value), field("epoch", leader.epoch.value));
+  // The same node may lead again after a restart as another release.
+  const bool is_new_epoch = leader.id != kNoNode && leader.epoch != active_controller.get().epoch;
   active_controller.set(std::move(leader));
-  if (is_news) controller_shard.tasks().spawn("ask the new controller", remote_controller->leader_changed());
+  if (is_news || is_new_epoch)
+    controller_shard.tasks().spawn("ask the new controller", remote_controller->leader_changed());
 }
 
 Task<void> SharedServer::run_quorum(std::function<void()> ended) {

@@ -6,18 +6,12 @@
 #include <fmt/ranges.h>
 
 #include "server/quorum/stored_metadata.h"
+#include "server/quorum/unsupported_metadata.h"
 
 namespace muir::server {
 namespace {
 
 constexpr std::size_t kNamesMax = 20;  // The maximum number of topics in one error message.
-
-ConfigResult<> refuse_level(FeatureLevel level) {
-  return invalid_config(
-      fmt::format("The cluster has metadata.version {}, but this version supports only {} to {}: start "
-                  "the version that wrote it",
-                  level, kMetadataVersionMin, kMetadataVersionMax));
-}
 
 bool has_segments(storage::Disk& disk, const std::string& directory) {
   const auto names = disk.list(directory).get();
@@ -36,13 +30,13 @@ std::vector<std::string> tiered_topics(const MetadataImage& image) {
 
 }  // namespace
 
-ConfigResult<> check_cluster(MetadataLog& log) {
-  const auto stored = read_stored_metadata(log).run_inline();
+ConfigResult<> check_cluster(MetadataLog& log, bool is_controller) {
+  const auto stored = read_stored_metadata(log, is_controller).run_inline();
   if (!stored) {
     return invalid_config(
         fmt::format("Cannot apply the metadata in {}: {}", log.params().directory, stored.error().message()));
   }
-  if (stored->unsupported_level) return refuse_level(*stored->unsupported_level);
+  if (stored->unsupported) return invalid_config(*stored->unsupported);
   std::vector<std::string> tiered = tiered_topics(*stored->image);
   if (tiered.empty()) return {};
   const std::size_t count = tiered.size();
@@ -68,11 +62,11 @@ ConfigResult<> check_only_voter(const storage::VoterSet& voters, const BrokerCon
 }
 
 ConfigResult<> check_bootstrap(storage::Disk& disk, const std::string& metadata_log_dir,
-                               const std::optional<std::vector<OwnedBytes>>& bootstrap) {
+                               const std::optional<std::vector<OwnedBytes>>& bootstrap, bool is_controller) {
   if (!bootstrap || has_segments(disk, metadata_log_dir + "/__cluster_metadata-0")) return {};
   const std::vector<ByteView> records(bootstrap->begin(), bootstrap->end());
-  const auto level = unsupported_metadata_version(records);
-  return level ? refuse_level(*level) : ConfigResult<>{};
+  if (const auto why = unsupported_record(records, is_controller)) return invalid_config(*why);
+  return {};
 }
 
 }  // namespace muir::server

@@ -16,7 +16,7 @@ namespace muir::server {
 // Checks for clusters that this version must not run, before it changes anything.  The error is for the operator.
 
 // Rejects a newer metadata.version, records that cannot be applied, and topics with tiered storage.  Blocking.
-ConfigResult<> check_cluster(MetadataLog& log);
+ConfigResult<> check_cluster(MetadataLog& log, bool is_controller);
 
 // Rejects a controller that would wait for itself: the only voter has its node id but another directory id, and it
 // knows no other controller to ask.
@@ -25,6 +25,6 @@ ConfigResult<> check_only_voter(const storage::VoterSet& voters, const BrokerCon
 // Rejects a new cluster that would start at a newer metadata.version.  `bootstrap` applies only if `metadata_log_dir`
 // has no metadata log yet.  To be called before that log is opened, which creates it.
 ConfigResult<> check_bootstrap(storage::Disk& disk, const std::string& metadata_log_dir,
-                               const std::optional<std::vector<OwnedBytes>>& bootstrap);
+                               const std::optional<std::vector<OwnedBytes>>& bootstrap, bool is_controller);
 
 }  // namespace muir::server

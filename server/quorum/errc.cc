@@ -17,7 +17,7 @@ class QuorumCategory : public boost::system::error_category {
       case QuorumErrc::malformed_control_record:
         return "malformed control record in the metadata log";
       case QuorumErrc::unsupported_kraft_version:
-        return "unsupported kraft.version";
+        return "unsupported kraft.version: run a release of Muir or Apache Kafka that supports it on this node";
       case QuorumErrc::malformed_snapshot:
         return "malformed metadata snapshot";
       case QuorumErrc::missing_snapshot:

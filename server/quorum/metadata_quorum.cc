@@ -13,6 +13,7 @@ namespace {
 
 // So long after the last refusal there is said to be room again.
 constexpr std::chrono::seconds kRoomPause{10};
+constexpr std::int16_t kDynamicQuorumVersion = 1;  // Of kraft.version (KIP-853).
 
 void update_metrics(const storage::QuorumState& quorum, const Clock& clock) {
   if (shard_metrics() == nullptr) return;
@@ -140,6 +141,7 @@ Task<Result<void>> MetadataQuorum::carry_out(storage::Action action) {
   if (auto* advance = std::get_if<storage::AdvanceHighWatermark>(&action)) {
     high_watermark_ = advance->offset;
     log_->set_high_watermark(high_watermark_);
+    tell_version_(kraft_version());
     listeners_are_behind_ = true;
     const auto told = co_await bring_listeners_up_to_date();
     if (!told) co_return told.error();
@@ -200,7 +202,9 @@ Task<Result<void>> MetadataQuorum::write_queue() {
     CHECK(batch.end_offset == log_->end_offset());
     bytes_since_snapshot_ += batch.bytes.size();
     quorum_.appended(batch.end_offset, quorum_.epoch());
-    if (batch.voters) enqueue(quorum_.voters_appended(batch.base_offset, std::move(*batch.voters)));
+    if (!batch.is_control) continue;
+    const auto read = read_batch(batch.bytes);
+    CHECK(read && learn_voters(*read));  // append_voters() has built it.
   }
   co_return co_await sync_if_there_is_room();
 }
@@ -267,7 +271,7 @@ Result<AppendedRange> MetadataQuorum::append(Epoch epoch, std::vector<OwnedBytes
     if (!batch) return batch.error();
     const Offset end = next + static_cast<std::int64_t>(count);
     bytes += batch->size();
-    batches.push_back({next, end, std::move(*batch), std::nullopt});
+    batches.push_back({next, end, std::move(*batch)});
     next = end;
     rest = rest.subspan(count);
   }
@@ -282,18 +286,33 @@ Result<AppendedRange> MetadataQuorum::append(Epoch epoch, std::vector<OwnedBytes
   return range;
 }
 
-Result<AppendedRange> MetadataQuorum::append_voters(storage::VoterSet voters) {
+Result<AppendedRange> MetadataQuorum::append_voters(const storage::VoterSet& voters) {
   if (has_failed_) return QuorumErrc::log_failed;
   if (!leader_epoch_ || is_stopping_) return QuorumErrc::not_leader;
-  const std::vector<ControlRecord> records{kraft_voters_record(voters)};
+  std::vector<ControlRecord> records;
+  if (kraft_version() == 0) records.push_back(kraft_version_record(kDynamicQuorumVersion));
+  records.push_back(kraft_voters_record(voters));
   auto batch = build_control_batch(next_offset_, *leader_epoch_, clock_.wall_ms(), records);
   if (!batch) return batch.error();
-  const AppendedRange range{next_offset_, next_offset_ + 1};
+  const AppendedRange range{next_offset_, next_offset_ + std::ssize(records)};
   queued_bytes_ += batch->size();
-  queue_.push_back({range.base_offset, range.end_offset, std::move(*batch), std::move(voters)});
+  queue_.push_back({range.base_offset, range.end_offset, std::move(*batch), true});
   next_offset_ = range.end_offset;
   wake_();
   return range;
+}
+
+std::optional<storage::VoterSet> MetadataQuorum::reported_voters() const {
+  if (kraft_version() > 0) return std::nullopt;
+  const storage::QuorumConfig& own = params_.quorum;
+  std::vector<storage::Voter> reported{{own.local, own.local_endpoints, own.kraft_versions}};
+  for (const NodeId id : voters().ids()) {
+    if (id == own.local.id) continue;
+    const auto report = reports_.find(id);
+    if (report == reports_.end() || report->second.kraft_versions.max < kDynamicQuorumVersion) return std::nullopt;
+    reported.push_back(report->second);
+  }
+  return storage::VoterSet{std::move(reported)};
 }
 
 void MetadataQuorum::resign() {
@@ -331,6 +350,7 @@ void MetadataQuorum::fail_waiters(Error error) {
 }
 
 void MetadataQuorum::lose_leadership() {
+  reports_.clear();
   forget_queue();
   if (const auto led = std::exchange(leader_epoch_, std::nullopt)) {
     for (Listening& listening : listeners_)

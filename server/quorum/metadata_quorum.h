@@ -4,8 +4,10 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -85,6 +87,11 @@ class MetadataQuorum {
   void set_violation_listener(std::function<void(const std::string& what)> listener) { report_ = std::move(listener); }
   // For the operator: the disk is full, and changes are refused; later, there is room again.
   void set_room_listener(std::function<void(bool has_room)> listener) { room_changed_ = std::move(listener); }
+  // Told the kraft.version of the log each time the high watermark advances.
+  void set_version_listener(std::function<void(std::int16_t)> listener) { tell_version_ = std::move(listener); }
+  // Checks committed records before the listeners get them.  Its error ends run().
+  using RecordCheck = std::function<Result<void>(std::span<const ByteView> records)>;
+  void set_record_check(RecordCheck check) { check_records_ = std::move(check); }
   // What opening the log has found.
   const storage::LogRecovery& recovery() const;
   // Goes on with what there is to do.  Also to be called at next_deadline().
@@ -100,8 +107,14 @@ class MetadataQuorum {
   // names them.
   const storage::VoterSet& voters() const { return quorum_.voters().voters(); }
   std::optional<Offset> voters_offset() const { return quorum_.voters().voters_offset(); }
-  // Appends other voters, as the leader.  They count as soon as they are in the log (KIP-853).  Fails as append().
-  Result<AppendedRange> append_voters(storage::VoterSet voters);
+  // Appends other voters, as the leader.  They count as soon as they are in the log (KIP-853).  The first ones raise
+  // kraft.version from 0 to 1.  Fails as append().
+  Result<AppendedRange> append_voters(const storage::VoterSet& voters);
+  // At kraft.version 0 the log has no voters.  Each reports its directory and its endpoints to every new leader.
+  void note_report(storage::Voter voter) { reports_.insert_or_assign(voter.key.id, std::move(voter)); }
+  // Returns the voters for an upgrade to kraft.version 1.  Absent at that version, and until every voter has reported
+  // that it supports it.
+  std::optional<storage::VoterSet> reported_voters() const;
   // Lets another voter lead.  Does nothing if this one does not.
   void resign();
 
@@ -167,7 +180,7 @@ class MetadataQuorum {
     Offset base_offset;
     Offset end_offset;
     OwnedBytes bytes;
-    std::optional<storage::VoterSet> voters;  // That the batch consists of.
+    bool is_control = false;
   };
   struct CommitWaiter {
     Offset end;
@@ -183,7 +196,7 @@ class MetadataQuorum {
   Task<Result<void>> handle_messages();
   void handle(QuorumInbox::Message message);
   Task<Result<void>> append_fetched();
-  void learn_voters(const ReadBatch& batch);
+  Result<void> learn_voters(const ReadBatch& batch);
   Task<Result<void>> truncate(Offset end);
   Task<Result<void>> install_snapshot();
   void report(const storage::ReportViolation& violation) const;
@@ -239,6 +252,10 @@ class MetadataQuorum {
 
   std::uint64_t bytes_since_snapshot_ = 0;
   Instant last_snapshot_at_;
+
+  std::function<void(std::int16_t)> tell_version_ = [](std::int16_t) {};
+  RecordCheck check_records_ = [](std::span<const ByteView>) -> Result<void> { return ok(); };
+  std::map<NodeId, storage::Voter> reports_;  // Of static voters, in the epoch that this node leads.
 };
 
 }  // namespace muir::server

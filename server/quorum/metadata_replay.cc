@@ -37,6 +37,7 @@ Task<Result<void>> MetadataQuorum::bring_up_to_date(Listening& listening) {
     for (ByteView rest = *bytes; !rest.empty();) {
       const auto batch = read_batch(rest);
       if (!batch) co_return batch.error();
+      if (const auto checked = check_records_(batch->records); !checked) co_return checked.error();
       deliver(listening, *batch);
       rest = rest.subspan(batch->size_bytes);
     }
@@ -65,6 +66,7 @@ Task<Result<void>> MetadataQuorum::load_snapshot(Listening& listening, storage::
   const auto snapshot = co_await log_->read_snapshot(id);
   if (!snapshot) co_return snapshot.error();
   const std::vector<ByteView> records(snapshot->records.begin(), snapshot->records.end());
+  if (const auto checked = check_records_(records); !checked) co_return checked.error();
   listening.next = id.offset;
   listening.listener->on_load_snapshot({id, snapshot->last_contained_timestamp_ms, records});
   co_return ok();

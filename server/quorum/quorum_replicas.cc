@@ -128,7 +128,7 @@ Task<Result<void>> MetadataQuorum::append_fetched() {
     count_event(Event::metadata_records_fetched, static_cast<std::uint64_t>(batch->end_offset - batch->base_offset));
     bytes_since_snapshot_ += batch->size_bytes;
     quorum_.appended(batch->end_offset, batch->epoch);
-    learn_voters(*batch);
+    if (const auto learned = learn_voters(*batch); !learned) co_return learned.error();
     rest = rest.subspan(batch->size_bytes);
   }
   next_offset_ = log_->end_offset();
@@ -137,16 +137,21 @@ Task<Result<void>> MetadataQuorum::append_fetched() {
 }
 
 // A voter set counts as soon as it is in the log (KIP-853).
-void MetadataQuorum::learn_voters(const ReadBatch& batch) {
+Result<void> MetadataQuorum::learn_voters(const ReadBatch& batch) {
   for (std::size_t i = 0; i < batch.controls.size(); ++i) {
     const auto& control = batch.controls[i];
     const Offset at = batch.control_offsets[i];
     if (control.type == ControlType::kraft_version) {
-      if (const auto version = read_kraft_version(control.value)) quorum_.kraft_version_appended(at, *version);
+      const auto version = read_kraft_version(control.value);
+      if (!version) return version.error();
+      quorum_.kraft_version_appended(at, *version);
     } else if (control.type == ControlType::kraft_voters) {
-      if (auto voters = read_kraft_voters(control.value)) enqueue(quorum_.voters_appended(at, std::move(*voters)));
+      auto voters = read_kraft_voters(control.value);
+      if (!voters) return voters.error();
+      enqueue(quorum_.voters_appended(at, std::move(*voters)));
     }
   }
+  return ok();
 }
 
 Task<Result<void>> MetadataQuorum::truncate(Offset end) {

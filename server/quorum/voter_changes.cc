@@ -13,6 +13,8 @@ namespace {
 using wire::ErrorCode;
 
 constexpr std::chrono::milliseconds kCatchUpInterval{20};
+// An observer of Apache Kafka does not fetch while it asks to join, so it always lacks the newest records.
+constexpr std::chrono::milliseconds kLagMax{2000};
 
 std::string describe(const storage::ReplicaKey& replica) {
   return fmt::format("ReplicaKey(id={}, directoryId={})", replica.id.value, replica.directory_id.to_string());
@@ -40,9 +42,10 @@ VoterChange refusal_of(const MetadataQuorum& quorum, std::string_view what) {
   return {};
 }
 
-Task<VoterChange> append(MetadataQuorum& quorum, storage::VoterSet voters) {
-  const auto range = quorum.append_voters(std::move(voters));
+Task<VoterChange> append(MetadataQuorum& quorum, storage::VoterSet voters, bool ack_when_committed = true) {
+  const auto range = quorum.append_voters(voters);
   if (!range) co_return VoterChange{ErrorCode::NOT_LEADER_OR_FOLLOWER, ""};
+  if (!ack_when_committed) co_return VoterChange{};
   const auto committed = co_await quorum.committed(range->end_offset);
   if (!committed) co_return VoterChange{ErrorCode::NOT_LEADER_OR_FOLLOWER, ""};
   co_return VoterChange{};
@@ -51,12 +54,21 @@ Task<VoterChange> append(MetadataQuorum& quorum, storage::VoterSet voters) {
 bool has_caught_up(MetadataQuorum& quorum, const storage::ReplicaKey& replica) {
   const QuorumDescription description = quorum.describe();
   const auto found = std::ranges::find(description.observers, replica, &QuorumDescription::Replica::key);
-  return found != description.observers.end() && description.high_watermark <= found->log_end_offset;
+  if (found == description.observers.end()) return false;
+  const std::chrono::milliseconds lag{Shard::current()->clock().wall_ms() - found->last_caught_up_timestamp_ms};
+  return description.high_watermark <= found->log_end_offset || lag <= kLagMax;
+}
+
+VoterChange note_static_voter(MetadataQuorum& quorum, storage::Voter voter) {
+  if (voter.key.directory_id.is_zero() || voter.endpoints.empty()) return {ErrorCode::INVALID_REQUEST, ""};
+  if (quorum.voters().find(voter.key.id) == nullptr) return {ErrorCode::VOTER_NOT_FOUND, ""};
+  quorum.note_report(std::move(voter));
+  return {};
 }
 
 }  // namespace
 
-Task<VoterChange> add_voter(MetadataQuorum& quorum, storage::Voter voter, Instant deadline) {
+Task<VoterChange> add_voter(MetadataQuorum& quorum, storage::Voter voter, Instant deadline, bool ack_when_committed) {
   auto refusal = refusal_of(quorum, "adding");
   if (refusal.error != ErrorCode::NONE) co_return refusal;
   if (quorum.voters().find(voter.key.id) != nullptr) {
@@ -77,7 +89,7 @@ Task<VoterChange> add_voter(MetadataQuorum& quorum, storage::Voter voter, Instan
   if (refusal.error != ErrorCode::NONE) co_return refusal;
   auto voters = quorum.voters().with(voter);
   if (!voters) co_return VoterChange{ErrorCode::DUPLICATE_VOTER, ""};
-  co_return co_await append(quorum, std::move(*voters));
+  co_return co_await append(quorum, std::move(*voters), ack_when_committed);
 }
 
 Task<VoterChange> remove_voter(MetadataQuorum& quorum, storage::ReplicaKey replica) {
@@ -94,6 +106,7 @@ Task<VoterChange> remove_voter(MetadataQuorum& quorum, storage::ReplicaKey repli
 }
 
 Task<VoterChange> update_voter(MetadataQuorum& quorum, storage::Voter voter) {
+  if (quorum.is_leader() && quorum.kraft_version() == 0) co_return note_static_voter(quorum, std::move(voter));
   auto refusal = refusal_of(quorum, "updating");
   if (refusal.error != ErrorCode::NONE) co_return refusal;
   auto voters = quorum.voters().updated(voter);
