@@ -131,6 +131,7 @@ foreach(name growth recovery examples share_state)
 endforeach()
 set_tests_properties(compat/cluster/examples PROPERTIES SKIP_RETURN_CODE 77)
 muir_compat_test(cluster/security 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/cluster/secure_cluster_test.py)
+include(migration/levels.cmake)
 # Whole nodes on a simulated clock, network and disk.  `cluster_simulation 0 99999` is the long form.
 file(GLOB simulation CONFIGURE_DEPENDS simulation/*.cc)
 add_library(simulation OBJECT ${simulation})

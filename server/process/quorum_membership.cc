@@ -88,7 +88,7 @@ Task<void> QuorumMembership::update() {
   // The leader is of a release that cannot upgrade a static quorum.
   const bool is_unwanted = reply && response.error_code == wire::ErrorCode::UNSUPPORTED_VERSION;
   if (is_unwanted || (reply && response.error_code == wire::ErrorCode::NONE)) reported_in_ = epoch;
-  if (!is_unwanted) log_result("Reported new endpoints to the quorum of controllers", reply, response.error_code);
+  if (!is_unwanted) log_result("Reported the endpoints to the quorum of controllers", reply, response.error_code);
 }
 
 Task<void> QuorumMembership::add() {
