@@ -10,7 +10,6 @@
 
 #include "server/config/config_text.h"
 #include "server/config/key_table.h"
-#include "server/metadata/supported_features.h"
 #include "server/migration/remedies.h"
 #include "server/migration/settings_check.h"
 #include "server/net/listener_tls.h"
@@ -18,6 +17,7 @@
 #include "server/process/storage_directories.h"
 #include "server/quorum/bootstrap_checkpoint.h"
 #include "server/quorum/stored_metadata.h"
+#include "server/quorum/unsupported_metadata.h"
 #include "storage/disk/dry_run_disk.h"
 #include "storage/log/log_directory.h"
 
@@ -118,7 +118,8 @@ bool read_metadata(const BrokerConfig& config, const Uuid& directory_id, StoredC
   };
   const auto bootstrap = read_bootstrap_checkpoint(disk, config.metadata_log_dir).run_inline();
   if (!bootstrap) return fail("Cannot read bootstrap.checkpoint", bootstrap.error());
-  findings.require(check_bootstrap(disk, config.metadata_log_dir, *bootstrap), "metadata.version", kNewerRemedy);
+  findings.require(check_bootstrap(disk, config.metadata_log_dir, *bootstrap, config.is_controller), "metadata.version",
+                   kNewerRemedy);
   const auto log = MetadataLog::open(disk, params.log, system_clock());
   if (!log) return fail("Cannot open the metadata log in " + subject, log.error());
   if (const auto created = disk.open(subject + "/quorum-state.tmp", storage::OpenMode::replace).get(); !created)
@@ -127,7 +128,7 @@ bool read_metadata(const BrokerConfig& config, const Uuid& directory_id, StoredC
   cluster.is_only_voter = cluster.voters.is_only_voter(params.quorum.local);
   findings.require(check_only_voter(cluster.voters, config, directory_id), subject, "Restore meta.properties.");
 
-  const auto stored = read_stored_metadata(**log).run_inline();
+  const auto stored = read_stored_metadata(**log, config.is_controller).run_inline();
   if (stored) {
     cluster.image = stored->image;
     findings.require(check_tiered_topics(*cluster.image), "remote.storage.enable", remedy_for_key("remote."));
@@ -137,7 +138,7 @@ bool read_metadata(const BrokerConfig& config, const Uuid& directory_id, StoredC
                        fmt::format("{} Then run `muir config delete --broker {} {}`.", remedy_for_key(name), id, name));
     }
   }
-  findings.require(check_cluster(**log, config.node_id), subject, kNewerRemedy);
+  findings.require(check_cluster(**log, config), subject, kNewerRemedy);
   return stored.has_value();
 }
 
@@ -213,10 +214,8 @@ void check_image(const BrokerConfig& config, const MetadataImage& image, Finding
 }  // namespace
 
 void check_feature(const std::string& name, FeatureLevel level, Findings& findings) {
-  const auto supported = supported_features().find(name);
-  if (level == 0 || (supported != supported_features().end() && supported->second.contains(level))) return;
-  findings.add({Level::stops_start, name,
-                fmt::format("The cluster has {} {}, which this version does not support.", name, level), kNewerRemedy});
+  if (auto why = unsupported_level(name, level))
+    findings.add({Level::stops_start, name, std::move(*why), kNewerRemedy});
 }
 
 std::optional<StoredCluster> check_storage(const BrokerConfig& config, Findings& findings) {

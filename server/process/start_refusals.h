@@ -17,7 +17,7 @@ namespace muir::server {
 // Checks for clusters that this version must not run, before it changes anything.  The error is for the operator.
 
 // Rejects a newer metadata.version, records that cannot be applied, and what the next two functions reject.  Blocking.
-ConfigResult<> check_cluster(MetadataLog& log, NodeId node);
+ConfigResult<> check_cluster(MetadataLog& log, const BrokerConfig& config);
 
 // Rejects topics with tiered storage.
 ConfigResult<> check_tiered_topics(const MetadataImage& image);
@@ -36,6 +36,6 @@ ConfigResult<> check_only_voter(const storage::VoterSet& voters, const BrokerCon
 // Rejects a new cluster that would start at a newer metadata.version.  `bootstrap` applies only if `metadata_log_dir`
 // has no metadata log yet.  To be called before that log is opened, which creates it.
 ConfigResult<> check_bootstrap(storage::Disk& disk, const std::string& metadata_log_dir,
-                               const std::optional<std::vector<OwnedBytes>>& bootstrap);
+                               const std::optional<std::vector<OwnedBytes>>& bootstrap, bool is_controller);
 
 }  // namespace muir::server
