@@ -91,6 +91,7 @@ class CheckTest(unittest.TestCase):
             "alter.config.policy.class.name", "create.topic.policy.class.name", "ssl.engine.factory.class")}
         refused |= {"num.partitions": "\x1b[2J"}
         ignored = {key: "com.example.Plugin" for key in ("group.consumer.assignors", "group.share.assignors", "replica.selector.class")}
+        ignored |= {"group.share.enable": "true"}
         node.settings |= refused | ignored | KEY_STORE | {
             "log.dirs": ",".join(directories), "sasl.enabled.mechanisms": "PLAIN,GSSAPI", "ssl.keystore.password": "key-secret",
             "MIGHAgEA/key-secret": ""}

@@ -4,6 +4,7 @@
 # It stops at the first failure, and can be run again.  The inventory or -e sets these variables:
 #   kafka_bootstrap         HOST:PORT,... of several brokers
 #   kafka_command_config    a file on the nodes with an operator's client settings, if the cluster asks for a login
+#   kafka_opts              the KAFKA_OPTS of the unit, if they name a JAAS file or a krb5.conf
 #   kafka_unit, kafka_user, kafka_settings      unless they are kafka, kafka and /etc/kafka/server.properties
 - name: Replace the program of each node
   hosts: kafka
@@ -46,6 +47,7 @@
           when: program == 'muir'
           ansible.builtin.command:
             argv: [runuser, -u, "{{ kafka_user | default('kafka') }}", --, muir, migrate, check, "{{ settings }}"]
+          environment: {KAFKA_OPTS: "{{ kafka_opts | default('') }}"}
           changed_when: false
         - name: Read the state of the unit
           ansible.builtin.systemd: {name: "{{ unit }}"}

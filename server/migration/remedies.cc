@@ -9,8 +9,7 @@ namespace {
 
 constexpr std::string_view kReporters =
     "Set muir.admin.listener, and scrape /metrics with Prometheus. Tools that need the reporter's topic, such as "
-    "Cruise "
-    "Control, get no metrics of this node; `muir cluster balance` needs none.";
+    "Cruise Control, get no metrics of this node; `muir cluster balance` needs none.";
 constexpr std::string_view kNoTokens =
     "Nodes of Muir fetch no OAuth tokens. Let nodes log in to each other with SCRAM, PLAIN, GSSAPI or certificates. "
     "Clients can keep OAUTHBEARER.";
@@ -59,6 +58,8 @@ constexpr KeyFamily kFamilies[] = {
      "These are keys of Confluent Platform. Its features, such as RBAC, schema validation, audit logs and cluster "
      "links, do not exist in Muir.",
      "Make sure that nothing relies on them. Muir is tested with the data of Apache Kafka only."},
+    {"group.share.enable", Level::needs_change, "As in Kafka 4.4, only the feature share.version enables share groups.",
+     "If clients use share groups, run `kafka-features upgrade --feature share.version=1` first."},
     {"zookeeper.metadata.migration.enable", Level::needs_change,
      "Muir writes nothing to ZooKeeper, and cannot take part in a migration from it.",
      "Finalize the migration to KRaft first, and remove the key."},
