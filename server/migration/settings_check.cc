@@ -185,7 +185,8 @@ std::optional<BrokerConfig> load_usable(ConfigMap keys, const std::string& file,
   for (const Endpoint& listener : plain->listeners)
     if (speaks_sasl(listener.security_protocol)) remove_refused_mechanisms(*plain, listener, keys, findings);
   auto config = BrokerConfig::load(std::move(keys));
-  return findings.require(config, file, kCorrectIt) ? std::move(*config) : *plain;
+  if (!findings.require(config, file, kCorrectIt)) return *plain;
+  return std::move(*config);
 }
 
 // A line of a PEM key or of a JAAS setting that lacks its backslash is read as a key.
