@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "server/replica/partitions_testing.h"
+#include "storage/disk/held_disk_testing.h"
 #include "storage/log/cleaning_testing.h"
 
 namespace muir::server {
@@ -26,6 +27,11 @@ struct LogCleanerTest : ::testing::Test, testing::TestBroker {
 
   Task<bool> stopped() {
     co_await cleaner->stop();
+    co_return true;
+  }
+
+  Task<bool> released() {
+    held.release_all();
     co_return true;
   }
 
@@ -72,6 +78,7 @@ struct LogCleanerTest : ::testing::Test, testing::TestBroker {
   std::string checkpoint() { return text_of(disk.content("/data/cleaner-offset-checkpoint")); }
 
   storage::LogConfig compacted;
+  storage::HeldDisk held{disk};
   Pool pool{1};
   std::unique_ptr<LogManager> logs;
   std::unique_ptr<LogCleaner> cleaner;
@@ -93,6 +100,36 @@ TEST_F(LogCleanerTest, CleansTheFilthiestLogFirstAndNotesHowFarItCame) {
   ASSERT_TRUE(clean());
   EXPECT_EQ(checkpoint(), "0\n2\nt 0 32\nt 1 52\n");
   EXPECT_FALSE(clean());
+}
+
+TEST_F(LogCleanerTest, AReadThatTheCleanerOvertakesStillNamesItsAbortedTransactions) {
+  constexpr std::int64_t kFirst = 20;
+  log_disk = &held;
+  compacted.segment_bytes = 1 << 20;
+  compacted.index_interval_bytes = 1;
+  const auto partition = open_compacted(0);
+  put(partition, kFirst, kFirst), roll(partition);
+  OwnedBytes aborted = make_keyed({.records = {{"key", "value"}},
+                                   .producer_id = 7,
+                                   .producer_epoch = 0,
+                                   .base_sequence = 0,
+                                   .is_transactional = true});
+  OwnedBytes marker = storage::testing::make_marker(7, 0, true, 0);
+  for (OwnedBytes* batch : {&aborted, &marker})
+    ASSERT_FALSE(run(home(partition), partition->append(*batch, true, storage::AppendOrigin::coordinator)).error);
+  roll(partition);
+
+  held.hold_reads();
+  const auto pending = start(home(partition), partition->read({Offset{kFirst}, 1 << 20, true, {}, {}, Offset{0}, true},
+                                                              {FetchIsolation::txn_committed}));
+  EXPECT_FALSE(*pending);
+  held.stop_holding();
+  EXPECT_TRUE(clean());
+  run(home(partition), released());
+
+  ASSERT_TRUE(*pending && **pending);
+  EXPECT_EQ((**pending)->records.size_bytes, aborted.size() + marker.size());
+  EXPECT_EQ((**pending)->aborted_transactions, (std::vector<AbortedTransaction>{{ProducerId{7}, Offset{kFirst}}}));
 }
 
 TEST_F(LogCleanerTest, DropsTheCheckpointOfALogThatLeavesItsDirectory) {

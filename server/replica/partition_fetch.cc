@@ -32,8 +32,15 @@ void log_follower_without_keys(const TopicIdPartition& id, NodeId follower, Inst
             field("partition", id.to_string()), field("broker", follower.value), field("left_out", left_out));
 }
 
+std::vector<AbortedTransaction> as_told(const std::vector<storage::AbortedTxn>& txns) {
+  std::vector<AbortedTransaction> aborted;
+  for (const storage::AbortedTxn& txn : txns) aborted.push_back({txn.producer_id, txn.first_offset});
+  return aborted;
+}
+
 // What a read_committed reader of `slice` is told.  How far Kafka looks depends on the bytes that were asked for and
-// are there, not on the whole batches among them: it sends the beginning of the next one too.
+// are there, not on the whole batches among them: it sends the beginning of the next one too.  Must be called in the
+// turn in which the slice was read, so that the first look-up uses the indexes that belong to its records.
 Task<Result<std::vector<AbortedTransaction>>> aborted_transactions(storage::Log* log, storage::LogSlice slice,
                                                                    Offset from, std::uint64_t bytes_max, Offset upper) {
   storage::LogSlice widest = slice;
@@ -41,17 +48,18 @@ Task<Result<std::vector<AbortedTransaction>>> aborted_transactions(storage::Log*
   const auto any = co_await log->aborted_transactions_in(widest, from);
   if (!any) co_return any.error();
   if (any->empty()) co_return std::vector<AbortedTransaction>{};
-  if (slice.bytes.size_bytes < bytes_max) {
-    const auto available = co_await log->read(from, kAnySize, false, upper);
-    if (!available) co_return available.error();
-    if (available->segment == slice.segment)
-      slice.bytes.size_bytes = std::max(slice.bytes.size_bytes, std::min(bytes_max, available->bytes.size_bytes));
-  }
+  const bool is_short = slice.bytes.size_bytes < bytes_max;
+  const std::uint64_t wanted_bytes = is_short ? kAnySize : 1;
+  const auto available = co_await log->read(from, wanted_bytes, true, upper);
+  if (!available) co_return available.error();
+  // If the cleaner has replaced the segment meanwhile, the slice's position means nothing in the new one.  Readers
+  // ignore the transactions that begin after their records.
+  if (slice.bytes.file && available->bytes.file != slice.bytes.file) co_return as_told(*any);
+  if (is_short && available->segment == slice.segment)
+    slice.bytes.size_bytes = std::max(slice.bytes.size_bytes, std::min(bytes_max, available->bytes.size_bytes));
   const auto txns = co_await log->aborted_transactions_in(slice, from);
   if (!txns) co_return txns.error();
-  std::vector<AbortedTransaction> aborted;
-  for (const storage::AbortedTxn& txn : *txns) aborted.push_back({txn.producer_id, txn.first_offset});
-  co_return aborted;
+  co_return as_told(*txns);
 }
 
 }  // namespace

@@ -18,8 +18,10 @@ class HeldDisk final : public Disk {
   void hold() { is_holding_ = true; }
   // Holds the opening of files, too.
   void hold_opens() { is_holding_opens_ = true; }
+  // Holds reads, too.
+  void hold_reads() { is_holding_reads_ = true; }
   // Lets later calls pass.  What is held already stays held.
-  void stop_holding() { is_holding_ = is_holding_opens_ = false; }
+  void stop_holding() { is_holding_ = is_holding_opens_ = is_holding_reads_ = false; }
   void release_one() {
     Held& held = *held_.front();
     held_.pop_front();
@@ -54,7 +56,10 @@ class HeldDisk final : public Disk {
   class OpenFile final : public File {
    public:
     OpenFile(HeldDisk& disk, FilePtr file) : disk_(disk), file_(std::move(file)) {}
-    Io<std::size_t> read(std::uint64_t position, MutableByteView into) override { return file_->read(position, into); }
+    Io<std::size_t> read(std::uint64_t position, MutableByteView into) override {
+      if (disk_.is_holding_reads_) return read_later(&disk_, file_, position, into);
+      return file_->read(position, into);
+    }
     Io<> write(std::uint64_t position, std::span<const ByteView> parts) override {
       return file_->write(position, parts);
     }
@@ -86,6 +91,14 @@ class HeldDisk final : public Disk {
     co_return disk->open_now(path, mode);
   }
 
+  static Task<Result<std::size_t>> read_later(HeldDisk* disk, FilePtr file, std::uint64_t position,
+                                              MutableByteView into) {
+    Held held;
+    disk->held_.push_back(&held);
+    co_await held.answer;
+    co_return file->read(position, into).get();
+  }
+
   Io<> answer_later(Result<void> outcome) {
     ++syncs_;
     if (!is_holding_) return outcome;
@@ -101,6 +114,7 @@ class HeldDisk final : public Disk {
   Disk& disk_;
   bool is_holding_ = false;
   bool is_holding_opens_ = false;
+  bool is_holding_reads_ = false;
   std::size_t syncs_ = 0;
   std::deque<Held*> held_;
 };
