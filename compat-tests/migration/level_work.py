@@ -24,7 +24,7 @@ class LevelWork:
 
     def __init__(self, nodes: list[Node], cluster_id: str, sasl_address: str, level: int, name: str) -> None:
         self.nodes, self.cluster_id, self.sasl_address, self.level = nodes, cluster_id, sasl_address, level
-        self.name = name  # Of the topic, the user, and the prefix of groups.
+        self.name = name  # Names the topic and the user, and begins the names of the groups.
         self.features = finalized_levels(nodes[0].address)
         self.groups: dict[str, str] = {}  # The type of each.
         self.committed_groups: list[str] = []

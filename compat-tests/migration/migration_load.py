@@ -41,7 +41,7 @@ class MigrationLoad:
     def __init__(self, cluster: MigratingCluster, seed: int, client_settings: pathlib.Path | None) -> None:
         self.cluster = cluster
         self.transactions, self.applications = cluster.folder / "history.jsonl", cluster.folder / "applications.jsonl"
-        self.events: list[Event] = []  # Those of the applications, after `finish`.
+        self.events: list[Event] = []  # `finish` reads the applications' history into this list.
         self.progress = {f"the {who}s": Progress(self.transactions, f'"op":"committed","txn":"{who}'.encode())
                          for who in ("writer", "copier")}
         for who, text in (("the producer", '"op":"ok"'), ("the share group", '"op":"accepted"'),

@@ -101,7 +101,7 @@ class MigrationGuide(unittest.TestCase):
                          "libsasl2-modules-gssapi-mit")
         finally:
             subprocess.run(["umount", root.inside("/proc")], check=True)
-        root.run("dpkg", "--purge", "muir")  # What it depends on or recommends stays, so that the guide's command needs no network.
+        root.run("dpkg", "--purge", "muir")  # Its dependencies stay installed, so the guide's command needs no network.
         add_kafka(root)
         for file in self.package, DOCS / "migration" / "replace-nodes.yaml":
             shutil.copy(file, root.inside("/root"))

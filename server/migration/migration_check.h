@@ -13,7 +13,7 @@ namespace muir::server::migration {
 //
 // {"would_start", "is_running", "is_safe_to_stop", "node_id", "cluster_id",
 //  "findings": [{"level", "subject", "found", "remedy", "remove": [KEY], "set": {KEY: VALUE}}]}
-// What is not known is null.  The findings are in the order of Finding::Level.
+// Unknown values are null.  The findings are in the order of Finding::Level.
 boost::json::object check_migration(const ConfigurationSource& source, operations::ClusterConnection* cluster);
 
 }  // namespace muir::server::migration

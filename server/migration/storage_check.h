@@ -10,7 +10,7 @@
 
 namespace muir::server::migration {
 
-// What the directories of a node say about its cluster.
+// The state of a cluster, as stored in one node's directories.
 struct StoredCluster {
   std::string id;
   MetadataImagePtr image;  // Null if the metadata log cannot be read.

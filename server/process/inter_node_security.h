@@ -11,7 +11,7 @@ namespace muir::server {
 // How this node connects to the controllers, or to other brokers.
 struct NodeRoute {
   std::string listener;
-  std::string mechanism;   // Of SASL, if the listener uses it.
+  std::string mechanism;   // The SASL mechanism, if the listener uses SASL.
   bool is_needed = false;  // The node does not start if it cannot use the route.
 };
 

@@ -43,7 +43,7 @@ void QuorumMembership::stop() {
 Task<void> QuorumMembership::check() {
   if (shared_.active_controller.id() == shared_.config->node_id) co_return;
   const auto voter = co_await call(shared_.controller_shard, [this] { return known_voter(); });
-  if (voter && voter->key.directory_id.is_zero()) {  // Of controller.quorum.voters.
+  if (voter && voter->key.directory_id.is_zero()) {  // A static voter has no directory id.
     if (reported_in_ != shared_.active_controller.get().epoch) co_await update();
     co_return;
   }

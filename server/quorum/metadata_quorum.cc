@@ -13,7 +13,7 @@ namespace {
 
 // So long after the last refusal there is said to be room again.
 constexpr std::chrono::seconds kRoomPause{10};
-constexpr std::int16_t kDynamicQuorumVersion = 1;  // Of kraft.version (KIP-853).
+constexpr std::int16_t kDynamicQuorumVersion = 1;  // The level of kraft.version that KIP-853 adds.
 
 void update_metrics(const storage::QuorumState& quorum, const Clock& clock) {
   if (shard_metrics() == nullptr) return;

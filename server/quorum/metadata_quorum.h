@@ -255,7 +255,7 @@ class MetadataQuorum {
 
   std::function<void(std::int16_t)> tell_version_ = [](std::int16_t) {};
   RecordCheck check_records_ = [](std::span<const ByteView>) -> Result<void> { return ok(); };
-  std::map<NodeId, storage::Voter> reports_;  // Of static voters, in the epoch that this node leads.
+  std::map<NodeId, storage::Voter> reports_;  // Sent by static voters while this node leads.
 };
 
 }  // namespace muir::server

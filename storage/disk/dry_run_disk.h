@@ -34,7 +34,7 @@ class DryRunDisk final : public Disk {
   Result<> check_parent(const std::string& path) const;
 
   PosixDisk real_;
-  std::map<std::string, Entry> files_;  // Those that were opened or changed.  Null: the name was removed.
+  std::map<std::string, Entry> files_;  // Opened or changed files.  A null entry marks a removed file.
   std::set<std::string> new_directories_;
 };
 
