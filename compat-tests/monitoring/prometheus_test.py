@@ -33,8 +33,9 @@ STALLED_RECORDS = 12000
 
 
 class Prometheus:
-    def __init__(self, folder: pathlib.Path, ports: list[int]) -> None:
+    def __init__(self, folder: pathlib.Path, ports: list[int], small_disk: pathlib.Path) -> None:
         (self.port,) = free_ports(1)
+        self.small_disk = small_disk
         (folder / "alerts.yml").write_text(re.sub(r"(?m)^ +for: .*\n", "", (FILES / "alerts.yml").read_text()))
         (folder / "prometheus.yml").write_text(json.dumps({
             "global": {"scrape_interval": "1s", "evaluation_interval": "1s"}, "rule_files": ["alerts.yml"],
@@ -57,8 +58,17 @@ class Prometheus:
         return json.loads(text)["data"]["result"] if status == 200 else []
 
     def firing(self) -> set[str]:
-        """Leaves out the machine's own disk, which may be almost full."""
-        return {one["metric"]["alertname"] for one in self.query('ALERTS{alertstate="firing",dir!~".*/data"}')}
+        """Of the alerts about a directory, only those of the small disk count: the machine's own may be almost full."""
+        alerts = [one["metric"] for one in self.query('ALERTS{alertstate="firing"}')]
+        return {one["alertname"] for one in alerts
+                if "dir" not in one or pathlib.Path(one["dir"]).is_relative_to(self.small_disk)}
+
+    def expect_silence(self) -> None:
+        try:
+            wait_until("no alert fires in a healthy cluster", lambda: not self.firing(), SECONDS_MAX)
+        except AssertionError as error:
+            error.add_note(f"firing: {[one['metric'] for one in self.query('ALERTS')]}")
+            raise
 
     def expect(self, *alerts: str) -> None:
         wait_until(f"{alerts} fire", lambda: set(alerts) <= self.firing(), SECONDS_MAX)
@@ -141,10 +151,10 @@ def run(folder: pathlib.Path, small_disk: pathlib.Path) -> None:
         node.file.write_text(node.file.read_text() + f"log.dirs={node.data},{directory}\n")
         node.format_for(cluster.cluster_id, ["--ignore-formatted", "--no-initial-controllers"])
     cluster.node(1).settings["cordoned.log.dirs"] = str(small_disk / "logs")
-    with cluster, contextlib.closing(Prometheus(folder, ports)) as prometheus:
+    with cluster, contextlib.closing(Prometheus(folder, ports, small_disk)) as prometheus:
         prepare(cluster)
         check_dashboard(prometheus)
-        wait_until("no alert fires in a healthy cluster", lambda: not prometheus.firing(), SECONDS_MAX)
+        prometheus.expect_silence()
         inject_faults(cluster, prometheus, small_disk, spare)
         assert prometheus.fired == set(re.findall(r"alert: (\w+)", (FILES / "alerts.yml").read_text())), prometheus.fired
         wait_until("the node says so", lambda: get(f"http://127.0.0.1:{ports[2]}/healthz") == (503, "a log directory is offline\n"))
