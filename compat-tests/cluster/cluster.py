@@ -36,6 +36,15 @@ def new_directory_id() -> str:
     return base64.urlsafe_b64encode(uuid.uuid4().bytes).decode().rstrip("=")
 
 
+def accepts_connections(address: str) -> bool:
+    host, port = address.rsplit(":", 1)
+    try:
+        socket.create_connection((host, int(port)), timeout=5).close()
+    except OSError:
+        return False
+    return True
+
+
 class Node(Broker):
     """A node whose directories the cluster formats."""
 
@@ -78,12 +87,22 @@ class Node(Broker):
         """A listener with TLS does not answer the plain request of the base class; that it is open must do."""
         if "SSL" not in self.settings.get("listener.security.protocol.map", "") and not self.has_tls_in_file:
             return bool(super().answers())
-        host, port = self.address.rsplit(":", 1)
-        try:
-            socket.create_connection((host, int(port)), timeout=5).close()
-        except OSError:
-            return False
-        return True
+        return accepts_connections(self.address)
+
+
+def start_all(nodes: Sequence[Node]) -> None:
+    """Starts the nodes at once: none is ready before most of them run."""
+    for node in nodes:
+        node.launch()
+    for node in nodes:
+        node.wait_until_ready()
+
+
+def kill_all(nodes: Sequence[Node], shows_logs: bool = False) -> None:
+    for node in nodes:
+        if shows_logs:
+            print(f"-- the end of the log of node {node.node_id}, {node.kind}\n{node.log_tail()}")
+        node.kill()
 
 
 class Cluster:
@@ -127,17 +146,10 @@ class Cluster:
         return self
 
     def __exit__(self, failure: object, *_: object) -> None:
-        for node in self.all_nodes:
-            if failure:
-                print(f"-- the end of the log of node {node.node_id}\n{node.log_tail()}")
-            node.kill()
+        kill_all(self.all_nodes, shows_logs=bool(failure))
 
     def start(self) -> None:
-        """Starts all nodes at once: none is ready before most of them run."""
-        for node in self.all_nodes:
-            node.launch()
-        for node in self.all_nodes:
-            node.wait_until_ready()
+        start_all(self.all_nodes)
 
     def join(self) -> Node:
         """Starts one more node.  Its controller is no voter yet."""

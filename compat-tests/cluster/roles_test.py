@@ -4,6 +4,7 @@
 import collections
 import pathlib
 import signal
+import socket
 import sys
 import tempfile
 import threading
@@ -11,7 +12,7 @@ import time
 import unittest
 from collections.abc import Callable
 
-from cluster import Cluster, Node, wait_until
+from cluster import START_SECONDS_MAX, Cluster, Node, accepts_connections, kill_all, wait_until
 from cluster_load import PARTITIONS, TOPIC, Load
 from cluster_state import active_controller, partitions_of
 from free_ports import free_ports
@@ -138,6 +139,32 @@ class Roles(unittest.TestCase):
         with cluster:
             self.assertIn("Kafka Server started", broker.log.read_text())
         self.assertEqual(set(timed_out), {BROKER_REGISTRATION, BROKER_HEARTBEAT})
+
+    def launch_without_a_quorum(self, kind: str) -> tuple[Cluster, Node]:
+        """Returns a cluster of which only the returned node runs.  Its controller serves, and its broker cannot register."""
+        cluster = Cluster(self.folder / kind, QUICK_STOPS, [kind, "muir", "muir"])
+        self.addCleanup(kill_all, cluster.nodes)
+        node = cluster.nodes[0]
+        node.launch()
+        wait_until("the controller listens", lambda: accepts_connections(node.controller), START_SECONDS_MAX)
+        return cluster, node
+
+    def test_a_broker_refuses_connections_until_it_can_serve(self) -> None:
+        for kind in "kafka", "muir":
+            with self.subTest(kind):
+                cluster, node = self.launch_without_a_quorum(kind)
+                self.assertFalse(accepts_connections(node.address))
+                cluster.nodes[1].start()
+                node.wait_until_ready()
+                kill_all(cluster.nodes)
+
+    def test_a_broker_whose_port_is_taken_during_its_start_ends(self) -> None:
+        cluster, node = self.launch_without_a_quorum("muir")
+        with socket.create_server((node.machine.host, node.port)):
+            for other in cluster.nodes[1:]:
+                other.launch()
+            self.assertEqual(node.process.wait(START_SECONDS_MAX), 1)
+        self.assertIn(f"Cannot listen on PLAINTEXT://{node.address}: Address already in use", node.log.read_text())
 
     def stop_a_start_that_never_ends(self, changed_api: int, position: int, value: bytes) -> None:
         is_held = threading.Event()

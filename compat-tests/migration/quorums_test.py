@@ -24,7 +24,7 @@ from mixed_nodes import (KRAFT_VERSION, METADATA_TOPIC, MUIR, Fields, Node, call
                          must, update_features, wait_for_levels, wait_until)
 
 from broker_process import new_cluster_id
-from cluster import new_directory_id
+from cluster import kill_all, new_directory_id, start_all
 from free_ports import free_ports
 from machines import LOOPBACK
 
@@ -66,19 +66,13 @@ class Quorum:
     def __enter__(self) -> "Quorum":
         with contextlib.ExitStack() as on_failure:
             on_failure.push(self)
-            for node in self.nodes:
-                node.launch()
-            for node in self.nodes:
-                node.wait_until_ready()
+            start_all(self.nodes)
             self.check("started")
             on_failure.pop_all()
         return self
 
     def __exit__(self, failure: object, *_: object) -> None:
-        for node in self.nodes:
-            if failure:
-                print(f"-- the end of the log of node {node.node_id}, {node.kind}\n{node.log_tail()}")
-            node.kill()
+        kill_all(self.nodes, shows_logs=bool(failure))
 
     def describe(self, among: Sequence[Node] = ()) -> tuple[Node, Fields]:
         """Waits for a leader.  Returns it and its view of the quorum."""

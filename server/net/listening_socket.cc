@@ -4,7 +4,6 @@
 
 #include <netinet/in.h>
 #include <sys/socket.h>
-#include <unistd.h>
 
 #include "server/runtime/host_lookup.h"
 #include "server/runtime/printed_address.h"
@@ -56,16 +55,13 @@ bool is_passing(int error) {
          error == ENETUNREACH;
 }
 
-Result<int> bind_and_listen(Address address, const ListeningSocket::Options& options) {
-  const int fd = ::socket(address.ss_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-  if (fd < 0) return last_system_error();
-  set(fd, SOL_SOCKET, SO_REUSEADDR, 1);
-  if (address.ss_family == AF_INET6) set(fd, IPPROTO_IPV6, IPV6_V6ONLY, 0);
-  if (options.receive_buffer_bytes > 0) set(fd, SOL_SOCKET, SO_RCVBUF, options.receive_buffer_bytes);
-  if (::bind(fd, raw(address), size_of(address)) == 0 && ::listen(fd, options.backlog) == 0) return fd;
-  const Error error = last_system_error();
-  ::close(fd);
-  return error;
+Result<OwnedFd> bind_to(Address address) {
+  OwnedFd socket(::socket(address.ss_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
+  if (!socket) return last_system_error();
+  set(socket.get(), SOL_SOCKET, SO_REUSEADDR, 1);
+  if (address.ss_family == AF_INET6) set(socket.get(), IPPROTO_IPV6, IPV6_V6ONLY, 0);
+  if (::bind(socket.get(), raw(address), size_of(address)) != 0) return last_system_error();
+  return socket;
 }
 
 // Returns whether the error means that IPv6 is not available.
@@ -74,26 +70,32 @@ bool means_no_ipv6(const Error& error) {
   return is(EAFNOSUPPORT) || is(EADDRNOTAVAIL);
 }
 
-Result<int> listen_on_every_interface(std::uint16_t port, const ListeningSocket::Options& options) {
-  const auto both = bind_and_listen(with_port(every_interface(AF_INET6), port), options);
+Result<OwnedFd> bind_to_every_interface(std::uint16_t port) {
+  auto both = bind_to(with_port(every_interface(AF_INET6), port));
   if (both || !means_no_ipv6(both.error())) return both;
-  return bind_and_listen(with_port(every_interface(AF_INET), port), options);
+  return bind_to(with_port(every_interface(AF_INET), port));
 }
 
 }  // namespace
 
-Result<int> ListeningSocket::open(const Endpoint& endpoint, const Options& options) {
-  if (endpoint.host.empty()) return listen_on_every_interface(endpoint.port, options);
+Result<OwnedFd> ListeningSocket::bind(const Endpoint& endpoint) {
+  if (endpoint.host.empty()) return bind_to_every_interface(endpoint.port);
   const auto addresses = addresses_of(endpoint.host);
   if (addresses.empty()) return NetErrc::host_unknown;
-  if (is_every_interface(addresses.front())) return listen_on_every_interface(endpoint.port, options);
-  return bind_and_listen(with_port(addresses.front(), endpoint.port), options);
+  if (is_every_interface(addresses.front())) return bind_to_every_interface(endpoint.port);
+  return bind_to(with_port(addresses.front(), endpoint.port));
 }
 
-Result<int> ListeningSocket::reuse(OwnedFd socket, const Options& options) {
+Result<int> ListeningSocket::listen(OwnedFd socket, const Options& options) {
   if (options.receive_buffer_bytes > 0) set(socket.get(), SOL_SOCKET, SO_RCVBUF, options.receive_buffer_bytes);
   if (::listen(socket.get(), options.backlog) != 0) return last_system_error();
   return socket.release();
+}
+
+Result<int> ListeningSocket::open(const Endpoint& endpoint, const Options& options) {
+  auto bound = bind(endpoint);
+  if (!bound) return bound.error();
+  return listen(std::move(*bound), options);
 }
 
 OwnedFd ListeningSocket::release() {

@@ -20,16 +20,20 @@ class ListeningSocket {
     std::int32_t receive_buffer_bytes = -1;  // socket.receive.buffer.bytes; -1: the system's default.
   };
 
-  // Binds and listens, as Java does.  Without a host, or with `0.0.0.0` or `[::]`, it listens on all interfaces, with
-  // IPv4 and IPv6; with IPv4 only if the kernel has no IPv6.  If a name has several addresses, it uses the first IPv4
-  // address.  Blocks while it resolves a name.  Fails with host_unknown, or with the system's error, such as address in
-  // use.
+  // Returns a bound socket, which refuses connections until listen().  Binds as Java does: without a host, or with
+  // `0.0.0.0` or `[::]`, to all interfaces, with IPv4 and IPv6; with IPv4 only if the kernel has no IPv6.  If a name
+  // has several addresses, it uses the first IPv4 address.  Blocks while it resolves a name.  Fails with host_unknown,
+  // or with the system's error, such as address in use.
+  static Result<OwnedFd> bind(const Endpoint& endpoint);
+
+  // Lets connections wait in the queue of a bound socket, or applies the options to one that listens already.  Fails
+  // with address in use if another process has begun to listen there since bind().
+  static Result<int> listen(OwnedFd socket, const Options& options);
+
+  // Does bind() and listen().
   static Result<int> open(const Endpoint& endpoint, const Options& options);
 
-  // Returns a listening socket of an earlier process, with the options applied to it.
-  static Result<int> reuse(OwnedFd socket, const Options& options);
-
-  // Takes ownership of a descriptor that open() or reuse() returned.
+  // Takes ownership of a descriptor that listen() or open() returned.
   ListeningSocket(SocketPoll& poll, int fd) : socket_(poll, fd) {}
 
   struct Accepted {

@@ -73,6 +73,22 @@ TEST_F(ListeningSocketTest, FailsWhenThePortIsInUse) {
   ::close(*first);
 }
 
+TEST_F(ListeningSocketTest, RefusesConnectionsUntilItListens) {
+  auto bound = ListeningSocket::bind({.listener_name = "A", .host = "127.0.0.1", .port = 0});
+  ASSERT_TRUE(bound);
+  const std::uint16_t port = *ListeningSocket::port_of(bound->get());
+  const OwnedFd early(::socket(AF_INET, SOCK_STREAM, 0));
+  sockaddr_in address{.sin_family = AF_INET, .sin_port = htons(port), .sin_addr = {htonl(INADDR_LOOPBACK)}};
+  EXPECT_NE(::connect(early.get(), reinterpret_cast<sockaddr*>(&address), sizeof address), 0);
+  EXPECT_EQ(errno, ECONNREFUSED);
+
+  const auto fd = ListeningSocket::listen(std::move(*bound), {});
+
+  ASSERT_TRUE(fd);
+  ::close(connect(AF_INET, port));
+  ::close(*fd);
+}
+
 TEST_F(ListeningSocketTest, FailsWhenTheHostNameDoesNotResolve) {
   const auto fd = ListeningSocket::open({.listener_name = "A", .host = "no-such-host.invalid", .port = 0}, {});
   ASSERT_FALSE(fd);

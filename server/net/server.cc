@@ -1,6 +1,7 @@
 #include "server/net/server.h"
 
 #include <algorithm>
+#include <optional>
 #include <set>
 #include <utility>
 
@@ -68,8 +69,8 @@ Task<bool> has_loaded(const TenantCache& tenants) { co_return tenants.current() 
 }  // namespace
 
 struct NetServer::Listener {
-  Listener(SocketPoll& poll, int fd, Endpoint e, bool is_controller, SaslListener how_to_log_in)
-      : socket(poll, fd),
+  Listener(OwnedFd fd, Endpoint e, bool is_controller, SaslListener how_to_log_in)
+      : bound(std::move(fd)),
         endpoint(std::move(e)),
         is_controller_listener(is_controller),
         sasl(std::move(how_to_log_in)) {}
@@ -77,7 +78,8 @@ struct NetServer::Listener {
   const std::string& name() const { return endpoint.listener_name; }
   std::size_t kind() const { return index_of(is_controller_listener); }
 
-  ListeningSocket socket;
+  OwnedFd bound;  // The socket until it listens.  The poll would report it as ended.
+  std::optional<ListeningSocket> socket;
   const Endpoint endpoint;  // Has the port that is bound.
   const bool is_controller_listener;
   SaslListener sasl;          // Null if the listener does not use SASL.
@@ -180,22 +182,34 @@ NetServer::NetServer(Services& services, std::vector<Shard*> shards, Options opt
 
 NetServer::~NetServer() = default;
 
-Result<std::uint16_t> NetServer::listen(const Endpoint& endpoint, bool is_controller_listener, SaslListener sasl,
-                                        PassedListener passed) {
+Result<std::uint16_t> NetServer::bind(const Endpoint& endpoint, bool is_controller_listener, SaslListener sasl,
+                                      PassedListener passed) {
   const bool is_passed = static_cast<bool>(passed.socket);
-  const ListeningSocket::Options options{options_.backlog, options_.receive_buffer_bytes};
-  const auto fd =
-      is_passed ? ListeningSocket::reuse(std::move(passed.socket), options) : ListeningSocket::open(endpoint, options);
+  auto fd = is_passed ? Result<OwnedFd>(std::move(passed.socket)) : ListeningSocket::bind(endpoint);
   if (!fd) return fd.error();
-  const auto port = ListeningSocket::port_of(*fd);
+  const auto port = ListeningSocket::port_of(fd->get());
+  if (!port) return port;
   Endpoint bound = endpoint;
-  if (port) bound.port = *port;
+  bound.port = *port;
   quota_of(is_controller_listener).add_listener(endpoint.listener_name);
-  listeners_.push_back(std::make_unique<Listener>(shards_.front()->sockets(), *fd, std::move(bound),
-                                                  is_controller_listener, std::move(sasl)));
+  listeners_.push_back(
+      std::make_unique<Listener>(std::move(*fd), std::move(bound), is_controller_listener, std::move(sasl)));
   listeners_.back()->is_passed = is_passed;
   listeners_.back()->passed = std::move(passed.connections);
+  if (!is_passed && endpoint.port != 0) return port;
+  if (const auto listening = listen(endpoint.listener_name, *port); !listening) return listening.error();
   return port;
+}
+
+Result<void> NetServer::listen(std::string_view listener_name, std::uint16_t port) {
+  for (const auto& listener : listeners_) {
+    if (!listener->bound || listener->name() != listener_name || listener->endpoint.port != port) continue;
+    const auto fd =
+        ListeningSocket::listen(std::move(listener->bound), {options_.backlog, options_.receive_buffer_bytes});
+    if (!fd) return fd.error();
+    listener->socket.emplace(shards_.front()->sockets(), *fd);
+  }
+  return {};
 }
 
 void NetServer::start(Kind kind) {
@@ -204,7 +218,7 @@ void NetServer::start(Kind kind) {
   for (const auto& listener : listeners_)
     if (listener->kind() == index && !listener->is_started) count_passed(*listener);
   for (const auto& listener : listeners_) {
-    if (listener->kind() != index || std::exchange(listener->is_started, true)) continue;
+    if (listener->kind() != index || !listener->socket || std::exchange(listener->is_started, true)) continue;
     accepting_[index].spawn("accept " + listener->name(), accept_loop(*listener));
   }
 }
@@ -249,7 +263,7 @@ Task<void> NetServer::adopt(Listener& listener) {
 Task<void> NetServer::accept_loop(Listener& listener) {
   if (listener.is_passed) co_await adopt(listener);
   while (!is_stopping_[listener.kind()]) {
-    auto accepted = co_await listener.socket.accept();
+    auto accepted = co_await listener.socket->accept();
     if (accepted) {
       co_await until_allowed(listener);
       if (options_.proxy_protocol.listeners.contains(listener.name())) {
@@ -521,9 +535,9 @@ Task<void> NetServer::stop_accepting(std::size_t kind) {
   stopping_since_ = shards_.front()->clock().now();
   if (handover_ != nullptr && kind == kBroker) handover_->paused_at = stopping_since_;
   for (const auto& listener : listeners_) {
-    if (listener->kind() != kind) continue;
-    if (handover_ != nullptr) handover_of(listener->name()).socket = listener->socket.release();
-    listener->socket.close();
+    if (listener->kind() != kind || !listener->socket) continue;
+    if (handover_ != nullptr) handover_of(listener->name()).socket = listener->socket->release();
+    listener->socket->close();
     for (ProxyHeaderReader& reader : listener->before_header) reader.cancel();
     if (listener->sleeping != nullptr) listener->sleeping->wake();
   }

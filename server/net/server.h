@@ -58,17 +58,22 @@ class NetServer {
   NetServer(Services& services, std::vector<Shard*> shards, Options options);
   ~NetServer();
 
-  // Binds to an endpoint and returns the port.  Accepts no connection before start().  Call it before the shards run,
-  // or on the first shard.  Fails with the system's error, such as address in use.
-  // If `passed` has a socket, it is used instead, and start() adopts its connections.
-  Result<std::uint16_t> listen(const Endpoint& endpoint, bool is_controller_listener, SaslListener sasl = nullptr,
-                               PassedListener passed = {});
+  // Binds to an endpoint and returns the port, which refuses connections until listen().  Call it before the shards
+  // run, or on the first shard.  Fails with the system's error, such as address in use.
+  // If `passed` has a socket, it is used instead, and start() adopts its connections.  Such a socket listens at once,
+  // and so does one for port 0, as in Kafka.
+  Result<std::uint16_t> bind(const Endpoint& endpoint, bool is_controller_listener, SaslListener sasl = nullptr,
+                             PassedListener passed = {});
+
+  // Lets new connections to this bound port of a listener wait for start().  Call it as bind().
+  Result<void> listen(std::string_view listener_name, std::uint16_t port);
 
   // Which listeners a call concerns.  Other nodes need those of controllers before the broker serves clients, and until
   // it has handed over its leadership.
   enum class Kind { broker, controller };
 
-  // Begins to accept connections on the listeners that do not yet.  Call it on the first shard.
+  // Begins to accept connections on the listeners that listen, and do not accept yet.  Call it on the first
+  // shard.
   void start(Kind kind);
 
   // Replaces the limits of the Options.  If there are more connections than the new max.connections, those that have

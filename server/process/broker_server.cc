@@ -136,23 +136,24 @@ void BrokerServer::limit_open_files() {
   }
 }
 
-Task<void> BrokerServer::start(std::vector<Endpoint> advertised, ConfigResult<>& outcome) {
+Task<ConfigResult<>> BrokerServer::start(std::vector<Endpoint> advertised) {
   lifecycle_.set_cordoned_dirs(logs_->cordoned_dirs());
   const auto registered = co_await register_with_cluster(std::move(advertised));
-  if (!registered) {
-    outcome = invalid_config(fmt::format("Cannot register with the controller: {}", registered.error().message()));
-    co_return;
-  }
-  outcome = co_await load();
-  if (!outcome) co_return;
+  if (!registered)
+    co_return invalid_config(fmt::format("Cannot register with the controller: {}", registered.error().message()));
+  auto loaded = co_await load();
+  if (!loaded) co_return loaded;
   replicas_.start();
   share_coordinator_.start();
+  co_return ConfigResult<>{};
+}
+
+Task<ConfigResult<>> BrokerServer::unfence() {
   const auto unfenced = co_await lifecycle_.unfence();
-  if (!unfenced) {
-    outcome = invalid_config(fmt::format("The controller did not unfence this broker: {}", unfenced.error().message()));
-    co_return;
-  }
+  if (!unfenced)
+    co_return invalid_config(fmt::format("The controller did not unfence this broker: {}", unfenced.error().message()));
   Shard::current()->tasks().spawn("heartbeats", lifecycle_.keep_alive());
+  co_return ConfigResult<>{};
 }
 
 Task<Result<void>> BrokerServer::register_with_cluster(std::vector<Endpoint> advertised) {

@@ -43,9 +43,12 @@ class BrokerServer {
   // Limits the open files of logs to half of the process's file descriptors.  Blocks; called once the shards run.
   void limit_open_files();
 
-  // Registers with the endpoints that clients must use, loads the logs, follows the metadata, and returns when the
-  // controller has unfenced the broker.  On failure `outcome` is an error message for the operator.
-  Task<void> start(std::vector<Endpoint> advertised, ConfigResult<>& outcome);
+  // Registers with the endpoints that clients must use, loads the logs, and follows the metadata.  On failure returns
+  // an error message for the operator.
+  Task<ConfigResult<>> start(std::vector<Endpoint> advertised);
+
+  // After start().  Returns when the controller has unfenced the broker.  From then on clients are sent to it.
+  Task<ConfigResult<>> unfence();
 
   // Called on the first shard when start() begins to load the logs.  May be empty.
   std::function<void()> on_loading;

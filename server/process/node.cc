@@ -76,7 +76,7 @@ ConfigResult<> Node::start() {
            field("took_ms", took.count()));
   set_state(ProcessState::running);
   // The listeners start last, so that the log reports the start before the first client is served.
-  SharedServer::run_on(*shared_.shards.front(), [this] { return start_listeners(Kind::broker); });
+  SharedServer::run_on(*shared_.shards.front(), [this] { return start_broker_listeners(); });
   return broker_ ? start_balancer() : ConfigResult<>();
 }
 
@@ -168,10 +168,11 @@ ConfigResult<> Node::start_roles() {
   SharedServer::run_on(shared_.controller_shard, [this, &has_quorum] { return start_quorum(has_quorum); });
   if (!has_quorum) return invalid_config("The metadata log cannot be used: see the error in the broker's log");
   const bool needs_others = !shared_.quorum->is_only_voter();
-  if (needs_others) SharedServer::run_on(first, [this] { return start_listeners(Kind::controller); });
   ConfigResult<> outcome;
-  SharedServer::run_on(first, [this, &outcome] { return join_cluster(outcome); });
-  if (!needs_others) SharedServer::run_on(first, [this] { return start_listeners(Kind::controller); });
+  const auto listen_as_controller = [this, &outcome] { return start_controller_listeners(outcome); };
+  if (needs_others) SharedServer::run_on(first, listen_as_controller);
+  if (outcome) SharedServer::run_on(first, [this, &outcome] { return join_cluster(outcome); });
+  if (outcome && !needs_others) SharedServer::run_on(first, listen_as_controller);
   if (outcome && controller_) SharedServer::run_on(first, [this] { return join_quorum(); });
   if (outcome && tenants_) SharedServer::run_on(first, [this] { return tenants_->start(); });
   return outcome;
@@ -213,10 +214,18 @@ Task<void> Node::join_cluster(ConfigResult<>& outcome) {
       co_return;
     }
   }
-  if (broker_) co_return co_await broker_->start(listeners_.advertised(config.advertised_broker_listeners), outcome);
+  if (broker_) co_return co_await start_broker(outcome);
   MetadataPublisher& publisher = shared_.publisher;
   const auto image = co_await call(shared_.controller_shard, [&publisher] { return publisher.latest(); });
   Shard::current()->tasks().spawn("publish metadata", publisher.run(image));
+}
+
+// A client that is refused tries another broker, but one in the queue of a socket waits.  So the listeners open only
+// when the logs are loaded, and before anybody is sent to them.
+Task<void> Node::start_broker(ConfigResult<>& outcome) {
+  outcome = co_await broker_->start(listeners_.advertised(shared_.config->advertised_broker_listeners));
+  if (outcome) outcome = listeners_.listen(Kind::broker);
+  if (outcome) outcome = co_await broker_->unfence();
 }
 
 Task<void> Node::join_quorum() {
@@ -225,8 +234,14 @@ Task<void> Node::join_quorum() {
   co_return;
 }
 
-Task<void> Node::start_listeners(Kind kind) {
-  listeners_.start(kind);
+Task<void> Node::start_controller_listeners(ConfigResult<>& outcome) {
+  outcome = listeners_.listen(Kind::controller);
+  if (outcome) listeners_.start(Kind::controller);
+  co_return;
+}
+
+Task<void> Node::start_broker_listeners() {
+  listeners_.start(Kind::broker);
   co_return;
 }
 

@@ -66,8 +66,10 @@ class Node {
   Task<void> start_quorum(bool& has_quorum);
   Task<void> write_snapshots();
   Task<void> join_cluster(ConfigResult<>& outcome);
+  Task<void> start_broker(ConfigResult<>& outcome);
   Task<void> join_quorum();
-  Task<void> start_listeners(NetServer::Kind kind);
+  Task<void> start_controller_listeners(ConfigResult<>& outcome);
+  Task<void> start_broker_listeners();
   Task<void> reconfigure(DynamicBrokerConfig::ConfigPtr config);
   Task<void> stop_roles();
   Task<void> stop_quorum();

@@ -41,6 +41,17 @@ std::string own_host_name(const BrokerConfig& config) {
   return name;
 }
 
+NetServer::Kind kind_of(const Endpoint& endpoint, const BrokerConfig& config) {
+  const auto& of_controller = config.controller_listeners;
+  const bool is_controller = std::ranges::find(of_controller, endpoint) != of_controller.end();
+  return is_controller ? NetServer::Kind::controller : NetServer::Kind::broker;
+}
+
+ConfigError cannot_listen(const Endpoint& endpoint, const Error& why) {
+  return invalid_config(fmt::format("Cannot listen on {}://{}:{}: {}", endpoint.listener_name, endpoint.host,
+                                    endpoint.port, why.message()));
+}
+
 }  // namespace
 
 NodeListeners::NodeListeners(SharedServer& shared)
@@ -69,15 +80,10 @@ ConfigResult<> NodeListeners::open(Services& services) {
     PassedListener passed;
     if (inherited_ != nullptr)
       passed = inherited_->take(endpoint, admission_digest(config, shared_.directories.cluster_id, endpoint));
-    const bool is_controller =
-        std::ranges::find(config.controller_listeners, endpoint) != config.controller_listeners.end();
     const auto sasl = config.sasl_of_listener.find(endpoint.listener_name);
-    const auto port = net_->listen(endpoint, is_controller,
-                                   sasl == config.sasl_of_listener.end() ? nullptr : sasl->second, std::move(passed));
-    if (!port) {
-      return invalid_config(fmt::format("Cannot listen on {}://{}:{}: {}", endpoint.listener_name, endpoint.host,
-                                        endpoint.port, port.error().message()));
-    }
+    const auto port = net_->bind(endpoint, kind_of(endpoint, config) == NetServer::Kind::controller,
+                                 sasl == config.sasl_of_listener.end() ? nullptr : sasl->second, std::move(passed));
+    if (!port) return cannot_listen(endpoint, port.error());
     bound_.emplace_back(endpoint, *port);
   }
   host_name_ = own_host_name(config);
@@ -116,6 +122,15 @@ std::string NodeListeners::to_string() const {
   for (const auto& [endpoint, port] : bound_)
     listeners.push_back(fmt::format("{}://{}:{}", endpoint.listener_name, endpoint.host, port));
   return fmt::format("{}", fmt::join(listeners, ","));
+}
+
+ConfigResult<> NodeListeners::listen(NetServer::Kind kind) {
+  for (const auto& [endpoint, port] : bound_) {
+    if (kind_of(endpoint, *shared_.config) != kind) continue;
+    const auto listening = net_->listen(endpoint.listener_name, port);
+    if (!listening) return cannot_listen(endpoint, listening.error());
+  }
+  return {};
 }
 
 void NodeListeners::start(NetServer::Kind kind) {

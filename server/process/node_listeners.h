@@ -35,8 +35,8 @@ class NodeListeners {
   // Returns the bound ports.
   std::vector<std::uint16_t> ports() const;
 
-  // Binds every listener, but accepts no connections yet.  `services` outlives this.  Blocks; called before the shards
-  // run.  On failure returns an error message for the operator.
+  // Binds every listener.  They refuse connections until listen().  `services` outlives this.  Blocks; called before
+  // the shards run.  On failure returns an error message for the operator.
   ConfigResult<> open(Services& services);
 
   // Returns the endpoints to advertise for the `configured` ones: with the port that the system chose, and with this
@@ -49,6 +49,8 @@ class NodeListeners {
   const NetServer& net() const { return *net_; }  // After open().
 
   // These functions run on the first shard:
+  // Lets new connections wait for start().  Fails if another process has taken a port since open().
+  ConfigResult<> listen(NetServer::Kind kind);
   void start(NetServer::Kind kind);
   void set_ip_rates(const IpConnectionRates& rates) { net_->set_ip_rates(rates); }
   Task<void> reconfigure(std::shared_ptr<const BrokerConfig> config);

@@ -48,7 +48,9 @@ ConfigResult<> ProxyListeners::bind(const ProxySettings& settings) {
     for (const std::uint16_t port : route.addresses.ports()) {
       if (bound_.contains({endpoint.listener_name, port})) continue;
       endpoint.port = port;
-      const auto listening = net_->listen(endpoint, false, sasl == logins.end() ? nullptr : sasl->second);
+      const auto bound = net_->bind(endpoint, false, sasl == logins.end() ? nullptr : sasl->second);
+      if (!bound) return cannot_listen(route, port, bound.error());
+      const auto listening = net_->listen(endpoint.listener_name, port);
       if (!listening) return cannot_listen(route, port, listening.error());
       bound_.emplace(endpoint.listener_name, port);
     }
