@@ -38,5 +38,11 @@ TEST(ReplicationQuota, ReadsListsOfReplicas) {
   EXPECT_FALSE(names_replica({}, PartitionId{0}, NodeId{1}));
 }
 
+TEST(ReplicationQuota, ComparesTheNumbersOfAReplicaByValue) {
+  EXPECT_TRUE(names_replica({"", "05:002"}, PartitionId{5}, NodeId{2}));
+  EXPECT_FALSE(names_replica({"50:2", "5:20"}, PartitionId{5}, NodeId{2}));
+  EXPECT_FALSE(names_replica({"4294967296:2"}, PartitionId{0}, NodeId{2}));
+}
+
 }  // namespace
 }  // namespace muir::server
