@@ -15,6 +15,7 @@ import os
 import pathlib
 import random
 import shutil
+import subprocess
 import sys
 import tempfile
 import time
@@ -46,10 +47,15 @@ def suffer(scene: Scene, seconds: float) -> None:
                 break
 
 
+def copy_sparse(source: str, target: str) -> None:
+    """Each index of an active segment is a hole of 10 MiB."""
+    subprocess.run(["cp", "--sparse=always", "--preserve=timestamps", source, target], check=True)
+
+
 def keep_evidence(folder: pathlib.Path) -> None:
     """Copies the history, the logs of the nodes and their data, without the images of the disks."""
     kept = tempfile.mkdtemp(prefix="faults-evidence-")
-    shutil.copytree(folder, kept, ignore=shutil.ignore_patterns("image-*"), dirs_exist_ok=True)
+    shutil.copytree(folder, kept, ignore=shutil.ignore_patterns("image-*"), copy_function=copy_sparse, dirs_exist_ok=True)
     print(f"history, logs and data are in {kept}", flush=True)
 
 

@@ -8,19 +8,18 @@ import ssl
 import struct
 import subprocess
 import sys
-import time
 from collections.abc import Callable
 from typing import Any
 
 COMPAT = pathlib.Path(__file__).resolve().parent.parent
-sys.path.insert(0, str(COMPAT / "lib"))
+sys.path[:0] = [str(COMPAT / folder) for folder in ("lib", "cluster")]
 
 from broker_process import die_with_parent, muir_program  # noqa: E402
+from cluster import wait_until  # noqa: E402
 
 STORES = COMPAT.parent / "auth" / "tls" / "testdata"
 SECRETS = ("store-secret", "key-secret", "login-secret")
 SECONDS_MAX = 120
-POLL_SECONDS = 0.05
 CLUSTER_ID = "q1Sh-9_ISia_zwGINzRvyQ"
 FORMAT_KEYS = ("process.roles", "node.id", "broker.id", "log.dir", "log.dirs", "metadata.log.dir", "listeners", "advertised.listeners",
                "inter.broker.listener.name", "controller.listener.names", "controller.quorum.voters",
@@ -28,10 +27,7 @@ FORMAT_KEYS = ("process.roles", "node.id", "broker.id", "log.dir", "log.dirs", "
 
 
 def wait_for(what: str, condition: Callable[[], object]) -> None:
-    deadline = time.monotonic() + SECONDS_MAX
-    while not condition():
-        assert time.monotonic() < deadline, f"timed out waiting for {what}"
-        time.sleep(POLL_SECONDS)
+    wait_until(what, lambda: bool(condition()), SECONDS_MAX)
 
 
 def state_of(directory: pathlib.Path) -> dict[pathlib.Path, tuple[int, ...]]:
