@@ -39,6 +39,10 @@ def last_error(response: bytes) -> int:
     return int(struct.unpack(">h", response[-2:])[0])
 
 
+def result_of(produce_response: bytes) -> Any:
+    return produced(bytes(4) + produce_response)
+
+
 class Session:
     """The history of one script.  `addresses` are the nodes that its requests try in turn."""
 
@@ -146,22 +150,28 @@ class Producer:
         self.session.note("begin", client=self.client, txn=self.txn)
         self.session.call(ADD_PARTITIONS_TO_TXN, 1, self.identity + of_the_partition())
 
+    def _next_record(self) -> tuple[str, bytes]:
+        """Returns a new value, and the body of a Produce request with it."""
+        value = f"{self.client}:{self.sequence}"
+        batch = record_batch([value.encode()], time.time_ns() // 10**6, (self.producer_id, self.epoch, self.sequence), TRANSACTIONAL)
+        self.sequence += 1
+        self.session.note("send", client=self.client, txn=self.txn, partition=PARTITION, value=value)
+        return value, text(self.transactional_id) + struct.pack(">hi", -1, 30000) + of_the_partition(struct.pack(">i", len(batch)), batch)
+
     def send(self) -> Callable[[], None]:
         """Sends one record.  Returns a function that sends the same batch again, as after a lost response."""
-        def result_of(response: bytes) -> Any:
-            return produced(bytes(4) + response)
-
         def attempt() -> None:
             response = self.session.call(PRODUCE, PRODUCE_VERSION, body, lambda data: result_of(data).error)
             self.session.note("ok", value=value, offset=result_of(response).base_offset)
 
-        value = f"{self.client}:{self.sequence}"
-        batch = record_batch([value.encode()], time.time_ns() // 10**6, (self.producer_id, self.epoch, self.sequence), TRANSACTIONAL)
-        body = text(self.transactional_id) + struct.pack(">hi", -1, 30000) + of_the_partition(struct.pack(">i", len(batch)), batch)
-        self.sequence += 1
-        self.session.note("send", client=self.client, txn=self.txn, partition=PARTITION, value=value)
+        value, body = self._next_record()
         attempt()
         return attempt
+
+    def send_for_error(self, address: str) -> int:
+        """Sends one record that the broker has to refuse, and returns the error."""
+        with RawConnection(address, SECONDS_MAX) as connection:
+            return int(result_of(ask(connection, PRODUCE, PRODUCE_VERSION, self._next_record()[1])).error)
 
     def send_offset(self, start: int, offset: int) -> None:
         self.session.find_coordinator(GROUP, is_transactional=False)

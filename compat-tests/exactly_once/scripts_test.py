@@ -5,6 +5,7 @@ scripts_test.py --mutant NAME PROGRAM: runs the script for a deliberate bug of s
 it.  The checker must flag it.
 """
 
+import concurrent.futures
 import os
 import pathlib
 import signal
@@ -26,6 +27,8 @@ from scripted_client import TOPIC, Producer, Session  # noqa: E402
 from transactional_load import TRANSACTIONS, cluster_settings  # noqa: E402
 
 FETCH_WAIT_SECONDS = 0.1
+ARRIVAL_SECONDS = 0.7
+INVALID_TXN_STATE = 48
 # A node that is frozen for the time of a script stays in sync.  Each node is a transaction coordinator.
 THREE_NODES = {"replica.fetch.wait.max.ms": str(int(FETCH_WAIT_SECONDS * 1000)), "replica.lag.time.max.ms": "30000",
                "broker.session.timeout.ms": "4000", "transaction.state.log.num.partitions": "3"}
@@ -138,9 +141,39 @@ def commit_without_followers(cluster: Cluster, session: Session) -> None:
     successor.commit()
 
 
+def marker_during_verification(cluster: Cluster, session: Session) -> None:
+    """A marker of the former transaction arrives once more, while the leader verifies a record with a frozen coordinator.
+
+    With version 1 the leader cannot tell whose marker it is, so it refuses the record.  Apache Kafka does the same.
+    """
+    cluster.wait_until_whole(TOPIC, 1)
+    leader = cluster.node(partitions_of(session.addresses[0], TOPIC)[0].leader)
+    transactional_id = next(name for name in string.ascii_lowercase
+                            if session.find_coordinator(name, is_transactional=True) != leader.node_id)
+    coordinator = cluster.node(session.find_coordinator(transactional_id, is_transactional=True))
+    producer = Producer(session, transactional_id)
+    producer.begin()
+    producer.send()
+    producer.abort()
+    producer.begin()
+    session.addresses = [leader.address]
+    os.kill(coordinator.process.pid, signal.SIGSTOP)
+    with concurrent.futures.ThreadPoolExecutor() as threads:  # Both responses wait for the frozen node.
+        error = threads.submit(producer.send_for_error, leader.address)
+        time.sleep(ARRIVAL_SECONDS)
+        marker = threads.submit(producer.deliver_abort_marker, coordinator_epoch=0)
+        time.sleep(ARRIVAL_SECONDS)
+        os.kill(coordinator.process.pid, signal.SIGCONT)
+    marker.result()
+    assert error.result() == INVALID_TXN_STATE, error.result()
+    session.addresses = [node.address for node in cluster.nodes]
+    producer.abort()
+
+
 Script = Callable[[Cluster, Session], None]
 NODES: dict[Script, int] = {retry: 1, retry_after_restart: 1, read_while_open: 1, commit_after_abort: 1, late_marker: 1,
-                            offsets_across_restart: 1, abort_before_restart: 1, commit_without_followers: 3}
+                            offsets_across_restart: 1, abort_before_restart: 1, commit_without_followers: 3,
+                            marker_during_verification: 3}
 # The script that shows each bug, and the check that has to flag it.
 MUTANTS: dict[str, tuple[Script, str]] = {
     "forgets_producers_at_restart": (retry_after_restart, "C3"),

@@ -58,7 +58,7 @@ class TransactionalLoad:
         for topic in PARTITIONS:
             self._create(topic)
         self.process = subprocess.Popen(
-            [JAVA, "muir.compat.TransactionalLoad", str(self.path), str(seed), str(REQUEST_TIMEOUT_MS[version])],
+            [JAVA, "muir.compat.TransactionalLoad", str(self.path), str(seed), str(REQUEST_TIMEOUT_MS[version]), str(version)],
             stdin=subprocess.PIPE, preexec_fn=die_with_parent,
             env={**os.environ, "MUIR_BOOTSTRAP": cluster.bootstrap, "MUIR_JAVA_SIZING": JAVA_SIZING})
 

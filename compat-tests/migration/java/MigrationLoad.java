@@ -26,6 +26,7 @@ public final class MigrationLoad {
     static final int PARTITIONS = 6;
     static final Duration POLL = Duration.ofMillis(100);
     private static final String TRANSACTIONS_REQUEST_TIMEOUT_MS = "3000";
+    private static final String TRANSACTION_VERSION = "2";
     private static final int INTERVAL_MS = 40;  // Between two records of one partition.
     private static final int MEMBERS = 2;
     private static final Duration FINISH_MAX = Duration.ofSeconds(180);
@@ -46,7 +47,8 @@ public final class MigrationLoad {
         try (var history = new LoadHistory(folder.resolve("applications.jsonl").toString())) {
             var load = new MigrationLoad(history);
             Thread transactions = load.start("transactions", () -> {
-                TransactionalLoad.main(new String[] {folder.resolve("history.jsonl").toString(), args[1], TRANSACTIONS_REQUEST_TIMEOUT_MS});
+                TransactionalLoad.main(new String[] {folder.resolve("history.jsonl").toString(), args[1], TRANSACTIONS_REQUEST_TIMEOUT_MS,
+                                                     TRANSACTION_VERSION});
                 return null;
             });
             try (var counter = new EventCounter(load, folder.resolve("streams"), args[2])) {

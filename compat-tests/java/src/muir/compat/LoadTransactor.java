@@ -25,6 +25,8 @@ final class LoadTransactor {
     private static final int TRANSACTION_TIMEOUT_MS = 6000;
     /** For this long after a request may have timed out, TCP may still deliver it. */
     private static final Duration LATE_REQUEST_MAX = Duration.ofSeconds(30);
+    /** A transaction that takes this long has met a fault. */
+    private static final Duration DISTURBED_MIN = Duration.ofSeconds(1);
     // Of a thousand transactions.  The others commit.
     private static final int ABORTS = 100;
     private static final int THROWN_AWAY = 6;
@@ -79,7 +81,8 @@ final class LoadTransactor {
             body.run(transaction, producer);
             return end();
         } catch (KafkaException | IllegalStateException failure) {
-            note(failure);
+            if (mayFollowLateMarker(failure)) write(failure);
+            else note(failure);
             return failure instanceof TimeoutException ? replace(null) : abortAfterFailure();
         } finally {
             noteDuration();
@@ -182,15 +185,32 @@ final class LoadTransactor {
         if (now - beganNs >= Duration.ofMillis(slowMs).toNanos()) mayBeFencedUntilNs = now + LATE_REQUEST_MAX.toNanos();
     }
 
+    /**
+     * With version 1, a leader that was frozen may get the marker of the former transaction after a record of this one, and
+     * then refuses the record.  The client has to be able to abort: if it is not, that is noted as any other error.
+     */
+    private boolean mayFollowLateMarker(RuntimeException failure) {
+        return load.version == 1 && causeOf(failure) instanceof InvalidTxnStateException
+            && System.nanoTime() - beganNs >= DISTURBED_MIN.toNanos();
+    }
+
     /** An error that no fault explains would stop an application, so it is a complaint. */
     private void note(RuntimeException failure) {
-        noteDuration();
-        Throwable cause = failure;
-        while (cause.getCause() != null) cause = cause.getCause();
+        write(failure);
+        Throwable cause = causeOf(failure);
         boolean mayBeFenced = isFenced || System.nanoTime() - mayBeFencedUntilNs < 0;
-        history.write("error", "txn", transaction, "error", cause.getClass().getSimpleName(), "message", cause.getMessage());
         if (!ERRORS_OF_FAULTS.contains(cause.getClass()) && !(mayBeFenced && ERRORS_OF_FENCING.contains(cause.getClass()))) {
             history.broken(transaction == null ? name : transaction, cause);
         }
+    }
+
+    private void write(RuntimeException failure) {
+        noteDuration();
+        Throwable cause = causeOf(failure);
+        history.write("error", "txn", transaction, "error", cause.getClass().getSimpleName(), "message", cause.getMessage());
+    }
+
+    private static Throwable causeOf(Throwable failure) {
+        return failure.getCause() == null ? failure : causeOf(failure.getCause());
     }
 }

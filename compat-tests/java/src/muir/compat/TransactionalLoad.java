@@ -20,9 +20,9 @@ import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 
 /**
- * TransactionalLoad HISTORY SEED REQUEST_TIMEOUT_MS: transactional clients of the cluster at MUIR_BOOTSTRAP.  They work
+ * TransactionalLoad HISTORY SEED REQUEST_TIMEOUT_MS VERSION: transactional clients of the cluster at MUIR_BOOTSTRAP.  They work
  * until standard input is closed, and then everything is read once more.  exactly_once/transactional_load.py creates
- * the topics.  The clients use the version of transactions that the cluster's feature `transaction.version` names.
+ * the topics.  VERSION is the cluster's feature `transaction.version`, which the clients follow.
  * MUIR_CLIENT_SETTINGS may name a file with more settings, such as those of TLS and SASL.
  */
 public final class TransactionalLoad {
@@ -38,20 +38,23 @@ public final class TransactionalLoad {
 
     final LoadHistory history;
     final Duration requestTimeout;
+    final int version;
     private final String bootstrap = System.getenv("MUIR_BOOTSTRAP");
     private final Map<String, Object> givenSettings = givenSettings();
     private final Random seeds;
 
-    private TransactionalLoad(LoadHistory history, long seed, Duration requestTimeout) throws IOException {
+    private TransactionalLoad(LoadHistory history, long seed, Duration requestTimeout, int version) throws IOException {
         this.history = history;
         this.seeds = new Random(seed);
         this.requestTimeout = requestTimeout;
+        this.version = version;
     }
 
     public static void main(String[] args) throws Exception {
         System.setProperty("log.level", System.getProperty("log.level", "off"));  // The history has the errors.
         try (var history = new LoadHistory(args[0])) {
-            new TransactionalLoad(history, Long.parseLong(args[1]), Duration.ofMillis(Long.parseLong(args[2]))).run();
+            Duration requestTimeout = Duration.ofMillis(Long.parseLong(args[2]));
+            new TransactionalLoad(history, Long.parseLong(args[1]), requestTimeout, Integer.parseInt(args[3])).run();
         }
     }
 
