@@ -51,9 +51,8 @@ bool LeaderState::fetched(const ReplicaKey& replica, Offset offset, Offset leade
   progress.last_fetch = now;
   progress.end_offset = offset;
 
-  if (find_voter(replica) == nullptr) return false;
   heard_from(replica, now);
-  return update_high_watermark();
+  return find_voter(replica) != nullptr && update_high_watermark();
 }
 
 bool LeaderState::set_voters(const VoterSet& voters) {
@@ -137,8 +136,9 @@ bool LeaderState::update_high_watermark() {
   return true;
 }
 
+// The only voter needs nobody, so an observer's fetch moves its deadline.  That deadline counts once it adds a voter.
 void LeaderState::heard_from(const ReplicaKey& replica, Instant now) {
-  heard_.insert(replica.id);
+  if (find_voter(replica) != nullptr) heard_.insert(replica.id);
   // We count ourselves, if we are a voter.
   const std::size_t needed = voters_.size() / 2 + 1 - (find_voter(local_) != nullptr ? 1 : 0);
   if (heard_.size() < needed) return;
