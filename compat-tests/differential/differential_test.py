@@ -9,6 +9,7 @@ import argparse
 import concurrent.futures
 import contextlib
 import pathlib
+import re
 import sys
 import tempfile
 import time
@@ -138,6 +139,10 @@ class Run:
         served = advertised(self.player, self.brokers.muir)
         self.waiting |= {name: missing for name, apis in self.player.apis_of(traces).items() if (missing := not_served(apis, served))}
 
+    def play_in_order(self, traces):
+        for trace in traces:
+            self.play(trace)
+
     def play(self, trace):
         is_pending = trace.stem in self.waiting
         try:
@@ -163,6 +168,17 @@ def stage_of(trace):
     return next((stage for stage in STAGES if stage and trace.stem.startswith(stage + "-")), "")
 
 
+def sequences_of(traces):
+    """Splits traces into sequences that may be played at the same time.
+
+    Kafka verifies transactional writes in batches, and gives a whole batch the error codes of the version of its first
+    request.  So all traces with transactional writes are one sequence.  It is the longest, and comes first.
+    """
+    write = re.compile(r"\b(Produce|TxnOffsetCommit) v\d+ (.|\n[ \t])*transactionalId: (?!null)")
+    with_writes = [trace for trace in traces if write.search(trace.read_text(encoding="utf-8"))]
+    return [with_writes, *([trace] for trace in traces if trace not in with_writes)]
+
+
 def play_all(run, traces):
     by_stage = {stage: [trace for trace in traces if stage_of(trace) == stage] for stage in STAGES}
     with concurrent.futures.ThreadPoolExecutor(TRACES_AT_ONCE) as players:
@@ -170,8 +186,8 @@ def play_all(run, traces):
             if not by_stage[stage] or stage in RESTARTS and not run.brokers.restart(RESTARTS[stage]):
                 continue
             run.find_waiting(by_stage[stage])
-            together = players.map if stage == "" else map
-            list(together(run.play, by_stage[stage]))
+            sequences = sequences_of(by_stage[stage]) if stage == "" else [by_stage[stage]]
+            list(players.map(run.play_in_order, sequences))
 
 
 def selected(names):
