@@ -19,7 +19,7 @@ sys.path.insert(0, str(HERE.parent / "lib"))
 from test_cache import python_environment  # noqa: E402
 
 FIRST_RELEASE = "c225ea9"
-CHECKED_COMMIT = "f9f8490"  # All new files were clean here.  Move it forward when `changed-cpp` gets slow.
+CHECKED_COMMIT = "4ed711e"  # All new files were clean here.  Move it forward when `changed-cpp` gets slow.
 SKIPPED = 77
 TESTS = ("compat-tests/", "_test.py")
 
