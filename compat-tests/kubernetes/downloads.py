@@ -1,0 +1,40 @@
+"""The programs of a Kubernetes cluster, and the images of its pods.  Both are kept in the cache of the tests."""
+
+import pathlib
+import shutil
+
+from image import BASE, NAME, build, buildah, make_base
+from test_cache import CannotPrepare, kafka_jars, made_once, step
+
+HERE = pathlib.Path(__file__).resolve().parent
+KUBERNETES_VERSION = "1.34.3"
+FROM_CONDA_FORGE = [*(f"kubernetes-{part}={KUBERNETES_VERSION}" for part in ("server", "node", "client")), "coredns=1.8.4"]
+# These are only unpacked.  Their installation would start services, and could replace the runtime of a container engine.
+FROM_DEBIAN = ["containerd", "runc", "containernetworking-plugins", "etcd-server"]
+IMAGES = MUIR_IMAGE, KAFKA_IMAGE, PAUSE_IMAGE = "localhost/muir:test", "localhost/kafka:test", "localhost/pause:test"
+
+
+def programs() -> pathlib.Path:
+    """Returns a folder with the programs in bin and usr/bin, and the network plug-ins in usr/lib/cni."""
+    def make(folder: pathlib.Path) -> None:
+        if not shutil.which("micromamba"):
+            raise CannotPrepare("micromamba is not installed: it fetches Kubernetes from conda-forge")
+        step("micromamba", "create", "--yes", "--quiet", "--prefix", folder / "root", "--override-channels", "--channel",
+             "conda-forge", *FROM_CONDA_FORGE)
+        step("apt-get", "download", *FROM_DEBIAN, cwd=folder)
+        for package in folder.glob("*.deb"):
+            step("dpkg", "--extract", package, folder / "root")
+            package.unlink()
+    return made_once(f"kubernetes-{KUBERNETES_VERSION}", [], make) / "root"
+
+
+def export_images(folder: pathlib.Path) -> None:
+    """Builds Muir's image with build/muir and the others of IMAGES, and writes one archive for each into `folder`."""
+    make_base()
+    build("given")
+    jars = kafka_jars(HERE.parent / "java")
+    for stage in "kafka", "pause":
+        buildah("build", "--isolation", "chroot", "--pull-never", "--layers", "--build-arg", f"BASE={BASE}", "--target", stage,
+                "--file", HERE / "Dockerfile", "--tag", stage, jars)
+    for name, image in zip((NAME, "kafka", "pause"), IMAGES, strict=True):
+        buildah("push", "--quiet", name, f"docker-archive:{folder / name}.tar:{image}")

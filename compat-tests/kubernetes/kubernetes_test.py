@@ -1,0 +1,138 @@
+#!/usr/bin/env python3
+"""Runs docker/kubernetes.yaml, and the commands of docs/migration.md for Kubernetes, on a real cluster.  Needs root."""
+
+import contextlib
+import itertools
+import os
+import pathlib
+import re
+import subprocess
+import sys
+import tempfile
+import threading
+import unittest
+from collections.abc import Iterator
+
+HERE = pathlib.Path(__file__).resolve().parent
+sys.path[:0] = [str(HERE), str(HERE.parent / "lib"), str(HERE.parent / "container")]
+
+from downloads import KAFKA_IMAGE, MUIR_IMAGE  # noqa: E402
+from kubernetes import SECONDS_MAX, Cluster, apply, enter, kubectl, wait_until  # noqa: E402
+from timed_step import timed  # noqa: E402
+
+ROOT = HERE.parent.parent
+USER_OF_IMAGES = 1000
+KCAT_LOGIN = ["-Xsecurity.protocol=SASL_PLAINTEXT", "-Xsasl.mechanism=PLAIN", "-Xsasl.username=admin", "-Xsasl.password=secret"]
+CLIENT_PROPERTIES = """\
+security.protocol=SASL_PLAINTEXT
+sasl.mechanism=PLAIN
+sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required username="admin" password="secret";
+"""
+GUIDE = (ROOT / "docs/migration.md").read_text(encoding="utf-8").partition("\n## Kubernetes\n")[2]
+FUNCTIONS, THERE, BACK, BACK_EARLIER = re.findall(r"```sh\n(.*?)\n```", GUIDE, re.DOTALL)
+
+
+class KubernetesTest(unittest.TestCase):
+    cluster: Cluster
+
+    def setUp(self) -> None:
+        self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(dir=self.cluster.folder)))
+        self.addCleanup(kubectl, "delete", "statefulsets,pods,persistentvolumeclaims", "--all")
+
+    def start(self, name: str, manifests: str) -> None:
+        self.cluster.add_volumes(3, USER_OF_IMAGES)
+        apply(manifests)
+        kubectl("rollout", "status", f"statefulset/{name}")
+
+    def shell(self, commands: str, **variables: str) -> subprocess.CompletedProcess[str]:
+        """Runs `commands` with the guide's functions.  The shell reads them from its input, where kubectl must leave them."""
+        with timed(commands):
+            return subprocess.run(["bash"], input=f"{FUNCTIONS}\n{commands}\nstatus=$?; echo finished; exit $status\n", cwd=self.folder,
+                                  env={**os.environ, "MUIR_IMAGE": MUIR_IMAGE, "KAFKA_IMAGE": KAFKA_IMAGE, **variables}, text=True,
+                                  stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=3 * SECONDS_MAX, check=False)
+
+    def succeed(self, commands: str, **variables: str) -> None:
+        done = self.shell(commands, **variables)
+        self.assertEqual((done.returncode, done.stdout.splitlines()[-1:]), (0, ["finished"]), done.stdout)
+
+    @contextlib.contextmanager
+    def checked_load(self, *options: str) -> Iterator[None]:
+        """librdkafka produces numbers meanwhile.  Afterwards each must be stored once, and in order within its partition."""
+        kcat = ["kcat", *options, "-t", "numbers", "-q"]
+        producer = subprocess.Popen([*kcat, "-P", "-E", "-Xenable.idempotence=true", "-Xsticky.partitioning.linger.ms=0"],
+                                    stdin=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True, bufsize=1)
+        self.addCleanup(producer.kill)
+        numbers, is_over = itertools.count(), threading.Event()
+
+        def produce() -> None:
+            while not is_over.wait(0.02):
+                print(f"{next(numbers):0100}", file=producer.stdin)
+
+        writer = threading.Thread(target=produce)
+        writer.start()
+        try:
+            yield
+        finally:
+            is_over.set()
+            writer.join()
+        producer.communicate(timeout=SECONDS_MAX)
+        self.assertEqual(producer.returncode, 0)
+        lines = subprocess.check_output([*kcat, "-C", "-e", "-f", "%p %s\n"], text=True, timeout=SECONDS_MAX).splitlines()
+        records = [(int(partition), int(number)) for partition, number in map(str.split, lines)]
+        self.assertEqual(sorted(number for _, number in records), list(range(next(numbers))))
+        self.assertEqual(sorted(records, key=lambda record: record[0]), sorted(records))
+        self.assertGreater(len(records), 0)
+        print(f"{len(records)} records are stored once and in order", flush=True)
+
+    def test_the_guide_replaces_kafka_and_brings_it_back(self) -> None:
+        self.start("kafka", (HERE / "kafka.yaml").read_text(encoding="ascii"))
+        (self.folder / "client.properties").write_text(CLIENT_PROPERTIES)
+
+        def expect(commands: str, programs: str) -> None:
+            self.succeed(commands, BROKERS="kafka:9092", CLIENT_PROPERTIES="client.properties")
+            self.assertEqual([kubectl("exec", f"kafka-{index}", "-c", "kafka", "--", "cat", "/proc/1/comm").strip() for index in range(3)],
+                             programs.split())
+
+        with self.checked_load("-b", "kafka:9092", *KCAT_LOGIN):
+            expect("begin localhost/missing:test", "java java java")
+            self.succeed("partition 2")
+            wait_until("a pod does not start", lambda: "localhost/missing:test" in kubectl("get", "pods", "-o", "json"))
+            expect("undo 2", "java java java")
+            expect('begin "$MUIR_IMAGE" && replace 2 && replace 1', "java muir muir")
+            expect(BACK_EARLIER, "java java java")
+            expect(THERE, "muir muir muir")
+            expect(BACK, "java java java")
+
+    def test_the_guide_stops_at_a_refused_setting(self) -> None:
+        kubectl("run", "kafka", f"--image={KAFKA_IMAGE}", "--env=KAFKA_PROCESS_ROLES=broker,controller", "--env=KAFKA_NODE_ID=1",
+                "--env=KAFKA_CREATE_TOPIC_POLICY_CLASS_NAME=com.example.Policy", '--overrides={"spec":{"terminationGracePeriodSeconds":1}}',
+                "--", "sleep", "infinity")
+        kubectl("wait", "--for=condition=Ready", "pod/kafka", f"--timeout={SECONDS_MAX}s")
+        done = self.shell("check kafka")
+        self.assertIn("Stops the start:  create.topic.policy.class.name", done.stdout)
+        self.assertNotEqual(done.returncode, 0)
+
+    def test_the_guide_stops_if_muir_cluster_wait_fails(self) -> None:
+        (self.folder / "client.properties").write_text("security.protocol=UNKNOWN\n")
+        done = self.shell('begin "$MUIR_IMAGE"', BROKERS="kafka:9092", CLIENT_PROPERTIES="client.properties")
+        self.assertIn("security.protocol", done.stdout)
+        self.assertEqual(done.returncode, 2, done.stdout)
+
+    def test_the_manifests_keep_the_records_over_a_rolling_restart(self) -> None:
+        manifests = (ROOT / "docker/kubernetes.yaml").read_text(encoding="ascii")
+        self.start("muir", re.sub(r"image: \S+", f"image: {MUIR_IMAGE}", manifests).replace('cpu: "1"', "cpu: 100m"))
+        with self.checked_load("-b", "muir:9092"), timed("a rolling restart"):
+            kubectl("rollout", "restart", "statefulset/muir")
+            kubectl("rollout", "status", "statefulset/muir")
+            self.succeed("settle", BROKERS="muir:9092")
+        self.assertEqual(kubectl("get", "pods", "-o", "jsonpath={..restartCount}"), "0 0 0")
+
+
+if __name__ == "__main__":
+    KubernetesTest.cluster = Cluster(enter())
+    try:
+        with timed("start Kubernetes"):
+            KubernetesTest.cluster.start()
+        unittest.main(verbosity=2)
+    finally:
+        KubernetesTest.cluster.stop()
