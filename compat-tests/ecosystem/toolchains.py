@@ -7,7 +7,7 @@ import subprocess
 import urllib.request
 import zipfile
 
-from test_cache import CannotPrepare, expect_sha256, made_once, step
+from test_cache import CannotPrepare, expect_sha256, install_from_conda_forge, made_once
 
 GO_MIN = (1, 26)
 GO_VERSION = "v0.0.1-go1.26.8.linux-amd64"
@@ -67,5 +67,4 @@ def java_21() -> pathlib.Path:
 
 
 def install_openjdk(folder: pathlib.Path) -> None:
-    step("micromamba", "create", "--yes", "--quiet", "--prefix", folder / "env", "--override-channels", "--channel", "conda-forge",
-         f"openjdk={OPENJDK_VERSION}")
+    install_from_conda_forge(folder / "env", f"openjdk={OPENJDK_VERSION}")

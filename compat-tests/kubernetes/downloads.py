@@ -4,7 +4,7 @@ import pathlib
 import shutil
 
 from image import BASE, NAME, build, buildah, make_base
-from test_cache import CannotPrepare, kafka_jars, made_once, step
+from test_cache import CannotPrepare, install_from_conda_forge, kafka_jars, made_once, step
 
 HERE = pathlib.Path(__file__).resolve().parent
 KUBERNETES_VERSION = "1.34.3"
@@ -19,8 +19,7 @@ def programs() -> pathlib.Path:
     def make(folder: pathlib.Path) -> None:
         if not shutil.which("micromamba"):
             raise CannotPrepare("micromamba is not installed: it fetches Kubernetes from conda-forge")
-        step("micromamba", "create", "--yes", "--quiet", "--prefix", folder / "root", "--override-channels", "--channel",
-             "conda-forge", *FROM_CONDA_FORGE)
+        install_from_conda_forge(folder / "root", *FROM_CONDA_FORGE)
         step("apt-get", "download", *FROM_DEBIAN, cwd=folder)
         for package in folder.glob("*.deb"):
             step("dpkg", "--extract", package, folder / "root")

@@ -12,10 +12,9 @@ import socket
 import subprocess
 import sys
 import tempfile
-import time
-from collections.abc import Callable
 
 import downloads
+from cluster import wait_until
 from test_cache import step
 from timed_step import timed
 
@@ -27,16 +26,16 @@ SECONDS_MAX = 300
 # The kubelet would set these for the whole machine.  It gets files that already have its values.
 KERNEL_SETTINGS = {"vm/overcommit_memory": 1, "vm/panic_on_oom": 0, "kernel/panic": 10, "kernel/panic_on_oops": 1,
                    "kernel/keys/root_maxkeys": 1_000_000, "kernel/keys/root_maxbytes": 25_000_000}
-CONTAINERD = f"""\
+CONTAINERD = """\
 version = 2
-root = "{{folder}}/containerd"
+root = "{folder}/containerd"
 disabled_plugins = ["io.containerd.internal.v1.opt"]
 [plugins."io.containerd.grpc.v1.cri"]
-sandbox_image = "{downloads.PAUSE_IMAGE}"
+sandbox_image = "{pause_image}"
 disable_cgroup = true
 disable_apparmor = true
 restrict_oom_score_adj = true
-cni = {{{{ bin_dir = "{{programs}}/usr/lib/cni", conf_dir = "{{folder}}/network" }}}}
+cni = {{ bin_dir = "{programs}/usr/lib/cni", conf_dir = "{folder}/network" }}
 """
 COREDNS = f""".:53 {{
   bind {NODE_ADDRESS}
@@ -59,14 +58,6 @@ def enter() -> pathlib.Path:
             downloads.export_images(pathlib.Path(folder))
         signal.signal(signal.SIGINT, lambda *_: None)  # After Ctrl-C the test still has to remove its containers.
         sys.exit(subprocess.run([*UNSHARE, sys.executable, *sys.argv], env={**os.environ, FOLDER_VARIABLE: folder}, check=False).returncode)
-
-
-def wait_until(what: str, is_done: Callable[[], object]) -> None:
-    deadline = time.monotonic() + SECONDS_MAX
-    while not is_done():
-        if time.monotonic() > deadline:
-            raise TimeoutError(f"waited {SECONDS_MAX} s until {what}")
-        time.sleep(0.5)
 
 
 def kubectl(*words: object) -> str:
@@ -144,7 +135,7 @@ class Cluster:
                  f"--advertise-address={NODE_ADDRESS}", f"--service-cluster-ip-range={SERVICE_NETWORK}",
                  "--service-account-issuer=https://kubernetes.default.svc", "--service-account-key-file=accounts.key",
                  "--service-account-signing-key-file=accounts.key", "--kubelet-preferred-address-types=InternalIP")
-        wait_until("the API server is ready", lambda: kubectl_succeeds("get", "--raw", "/readyz"))
+        wait_until("the API server is ready", lambda: kubectl_succeeds("get", "--raw", "/readyz"), SECONDS_MAX)
         for name in "kube-controller-manager", "kube-scheduler":
             self.run(name, "--kubeconfig=kubeconfig", "--leader-elect=false", "--secure-port=0")
 
@@ -152,8 +143,9 @@ class Cluster:
         (self.folder / "network").mkdir()
         self.write_json("network/pods.conflist", {"cniVersion": "1.0.0", "name": "pods", "plugins": [
             {"type": "ptp", "ipam": {"type": "host-local", "subnet": POD_NETWORK, "routes": [{"dst": "0.0.0.0/0"}]}}]})
-        self.run("containerd", "--config", self.write("containerd.toml", CONTAINERD.format(folder=self.folder, programs=self.programs)))
-        wait_until("containerd listens", pathlib.Path(RUNTIME_SOCKET).exists)
+        settings = CONTAINERD.format(folder=self.folder, programs=self.programs, pause_image=downloads.PAUSE_IMAGE)
+        self.run("containerd", "--config", self.write("containerd.toml", settings))
+        wait_until("containerd listens", pathlib.Path(RUNTIME_SOCKET).exists, SECONDS_MAX)
         for archive in self.folder.glob("*.tar"):
             step("ctr", "--namespace", "k8s.io", "images", "import", archive)
 
@@ -170,8 +162,8 @@ class Cluster:
         self.run("kube-proxy", "--kubeconfig=kubeconfig", "--conntrack-max-per-core=0", "--conntrack-tcp-timeout-established=0",
                  "--conntrack-tcp-timeout-close-wait=0", "--oom-score-adj=0")
         self.run("coredns", "-conf", self.write("Corefile", COREDNS))
-        wait_until("the node is ready", lambda: kubectl_succeeds("wait", "--for=condition=Ready", "node/node"))
-        wait_until("pods can be created", lambda: kubectl_succeeds("get", "serviceaccount", "default"))
+        wait_until("the node is ready", lambda: kubectl_succeeds("wait", "--for=condition=Ready", "node/node"), SECONDS_MAX)
+        wait_until("pods can be created", lambda: kubectl_succeeds("get", "serviceaccount", "default"), SECONDS_MAX)
 
     def run(self, name: str, *arguments: object) -> None:
         with open(self.folder / f"{name}.log", "wb") as log:

@@ -14,10 +14,11 @@ import unittest
 from collections.abc import Iterator
 
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE), str(HERE.parent / "lib"), str(HERE.parent / "container")]
+sys.path[:0] = [str(HERE), *(str(HERE.parent / folder) for folder in ("lib", "cluster", "container"))]
 
+from cluster import wait_until  # noqa: E402
 from downloads import KAFKA_IMAGE, MUIR_IMAGE  # noqa: E402
-from kubernetes import SECONDS_MAX, Cluster, apply, enter, kubectl, wait_until  # noqa: E402
+from kubernetes import SECONDS_MAX, Cluster, apply, enter, kubectl  # noqa: E402
 from timed_step import timed  # noqa: E402
 
 ROOT = HERE.parent.parent
@@ -96,7 +97,7 @@ class KubernetesTest(unittest.TestCase):
         with self.checked_load("-b", "kafka:9092", *KCAT_LOGIN):
             expect("begin localhost/missing:test", "java java java")
             self.succeed("partition 2")
-            wait_until("a pod does not start", lambda: "localhost/missing:test" in kubectl("get", "pods", "-o", "json"))
+            wait_until("a pod does not start", lambda: "localhost/missing:test" in kubectl("get", "pods", "-o", "json"), SECONDS_MAX)
             expect("undo 2", "java java java")
             expect('begin "$MUIR_IMAGE" && replace 2 && replace 1', "java muir muir")
             expect(BACK_EARLIER, "java java java")

@@ -49,6 +49,10 @@ def step(*command, cwd=None, env=None, seconds=900):
     return done.stdout
 
 
+def install_from_conda_forge(prefix: pathlib.Path, *packages: str) -> None:
+    step("micromamba", "create", "--yes", "--quiet", "--prefix", prefix, "--override-channels", "--channel", "conda-forge", *packages)
+
+
 def expect_sha256(path, wanted):
     seen = hashlib.sha256(pathlib.Path(path).read_bytes()).hexdigest()
     if seen != wanted:
