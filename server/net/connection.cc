@@ -286,6 +286,7 @@ Task<Result<>> Connection::wait_for_answer() {
 Task<void> Connection::watch_peer() {
   for (int i = 0; i < 2; ++i) {
     const auto readable = co_await transport_->wait_readable();
+    CpuAccount::enter(payer_of(session_.throttle));
     if (!readable || is_reading_) co_return;
     if (transport_->is_closed_by_peer()) co_return close(NetErrc::closed_by_peer);
   }

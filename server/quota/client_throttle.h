@@ -85,7 +85,7 @@ class ClientThrottle {
   std::string client_id_;
   std::array<Part, kQuotaTypes> parts_;
   std::optional<QuotaLimits::Limit> mutations_;
-  const CpuAccountPtr account_ = CpuAccount::create();
+  const CpuAccountPtr account_ = CpuAccount::create(CpuAccount::WakeUps::charged);
   std::chrono::nanoseconds untaken_{0};
 };
 

@@ -62,6 +62,71 @@ TEST(CpuAccount, CanBeReadWhileItIsCurrent) {
   CpuAccount::leave();
 }
 
+constexpr auto kWaitTime = 20ms;
+
+// Plays one wait of an event loop that uses kWaitTime of CPU time.
+void wait_in_loop() {
+  const CpuAccount::LoopWait wait;
+  work_for(kWaitTime);
+}
+
+// Plays one short event, and returns how many waits the account is charged for.
+std::int64_t waits_charged_to(const CpuAccountPtr& account) {
+  CpuAccount::enter(account);
+  CpuAccount::leave();
+  return account->take() / kWaitTime;
+}
+
+// Returns an account that pays for wake-ups.  It has had an event, so the next waits are measured.
+CpuAccountPtr active_account() {
+  auto account = CpuAccount::create(CpuAccount::WakeUps::charged);
+  waits_charged_to(account);
+  return account;
+}
+
+TEST(CpuAccount, PaysOnceForTheWaitsBeforeItsEvent) {
+  const auto account = active_account();
+  const auto other = active_account();
+  wait_in_loop();
+  wait_in_loop();
+  EXPECT_EQ(waits_charged_to(account), 2);
+  EXPECT_EQ(waits_charged_to(other), 0);
+  EXPECT_EQ(waits_charged_to(account), 0);
+}
+
+TEST(CpuAccount, DoesNotPayForTheWaitBeforeAnEventWithoutAccount) {
+  const auto account = active_account();
+  wait_in_loop();
+  CpuAccount::leave();
+  EXPECT_EQ(waits_charged_to(account), 0);
+}
+
+TEST(CpuAccount, PaysForNoWaitByDefault) {
+  const auto account = active_account();
+  wait_in_loop();
+  EXPECT_EQ(waits_charged_to(CpuAccount::create()), 0);
+  EXPECT_EQ(waits_charged_to(account), 0);
+}
+
+TEST(CpuAccount, StopsMeasuringWaitsWhenItHasNoEvents) {
+  const auto account = active_account();
+  for (int i = 1; i < CpuAccount::LoopWait::kMeasuredMax; ++i) {
+    const CpuAccount::LoopWait wait;
+  }
+  wait_in_loop();
+  wait_in_loop();
+  EXPECT_EQ(waits_charged_to(account), 1);
+}
+
+TEST(CpuAccount, ShowsFlushedTimeToAnotherThread) {
+  const auto account = CpuAccount::create();
+  CpuAccount::enter(account);
+  work_for(3ms);
+  CpuAccount::flush();
+  std::thread([&] { EXPECT_GE(account->take(), 3ms); }).join();
+  CpuAccount::leave();
+}
+
 Task<void> work_there(std::chrono::nanoseconds time) {
   work_for(time);
   co_return;

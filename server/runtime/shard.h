@@ -167,8 +167,9 @@ class RemoteCall final : public Message {
       call.result_.emplace(co_await call.function_());
     }
     call.has_run_ = true;
+    CpuAccount::flush();
+    call.caller_.send(call);  // Waking the caller's shard is part of the call.
     CpuAccount::leave();
-    call.caller_.send(call);
   }
 
   Shard& home_;

@@ -29,6 +29,11 @@ int to_timeout(std::optional<Instant::duration> sleep) {
   return static_cast<int>(std::clamp<std::int64_t>(ms, 0, std::numeric_limits<int>::max()));
 }
 
+int wait_for_events(int epoll_fd, std::array<epoll_event, kEventsPerTurn>& events, int timeout) {
+  const CpuAccount::LoopWait wait;
+  return ::epoll_wait(epoll_fd, events.data(), kEventsPerTurn, timeout);
+}
+
 }  // namespace
 
 bool SocketWait::await_ready() const noexcept { return !socket_.is_open(); }
@@ -116,7 +121,7 @@ void SocketPoll::wake_up() {
 std::size_t SocketPoll::take_turn(std::optional<Instant::duration> sleep) {
   std::array<epoll_event, kEventsPerTurn> events;
   const int timeout = news_.empty() ? to_timeout(sleep) : 0;
-  const int count = ::epoll_wait(epoll_fd_, events.data(), kEventsPerTurn, timeout);
+  const int count = wait_for_events(epoll_fd_, events, timeout);
   for (int i = 0; i < count; ++i) {
     const epoll_event& event = events[static_cast<std::size_t>(i)];
     if (auto* socket = static_cast<WatchedSocket*>(event.data.ptr)) socket->happened(event.events);
