@@ -126,10 +126,14 @@ foreach(name tools roles disk_faults)
   muir_compat_test(cluster/${name} 600 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/cluster/${name}_test.py
                    $<TARGET_FILE:compat_load>)
 endforeach()
-foreach(name growth recovery examples share_state)
+# Every other cluster/NAME_test.py is the test compat/cluster/NAME.
+file(GLOB scripts CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}/cluster cluster/*_test.py)
+list(TRANSFORM scripts REPLACE "_test\\.py$" "")
+list(REMOVE_ITEM scripts faults tools roles disk_faults secure_cluster)
+foreach(name ${scripts})
   muir_compat_test(cluster/${name} 600 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/cluster/${name}_test.py)
+  set_tests_properties(compat/cluster/${name} PROPERTIES SKIP_RETURN_CODE 77)
 endforeach()
-set_tests_properties(compat/cluster/examples PROPERTIES SKIP_RETURN_CODE 77)
 muir_compat_test(cluster/security 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/cluster/secure_cluster_test.py)
 # Whole nodes on a simulated clock, network and disk.  `cluster_simulation 0 99999` is the long form.
 file(GLOB simulation CONFIGURE_DEPENDS simulation/*.cc)

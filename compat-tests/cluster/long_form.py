@@ -1,0 +1,7 @@
+"""Marks the test cases that take too long for `./dev test`.  `./dev suites cluster` runs them too."""
+
+import os
+import unittest
+
+IS_LONG = os.environ.get("LONG") == "1"
+long_form = unittest.skipUnless(IS_LONG, "runs with LONG=1")
