@@ -31,12 +31,11 @@ void CleanerCheckpoints::truncate(const std::string& dir, const storage::Partiti
   if (found != entries.end()) found->second.offset = std::min(found->second.offset, offset);
 }
 
-OffsetsByDir CleanerCheckpoints::to_write(const std::map<std::string, std::set<storage::PartitionName>>& hosted) {
+OffsetsByDir CleanerCheckpoints::to_write(const Exists& exists) {
   OffsetsByDir all;
-  for (auto& [dir, entries] : by_dir_) {
-    const auto here = hosted.find(dir);
-    std::erase_if(entries,
-                  [&](const auto& entry) { return here == hosted.end() || !here->second.contains(entry.first); });
+  for (auto& [path, entries] : by_dir_) {
+    const std::string& dir = path;
+    std::erase_if(entries, [&](const auto& entry) { return !exists(dir, entry.first); });
     for (const auto& [name, entry] : entries) all[dir].emplace(name, entry.offset);
   }
   return all;

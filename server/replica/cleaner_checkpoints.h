@@ -1,8 +1,8 @@
 #pragma once
 
+#include <functional>
 #include <map>
 #include <optional>
-#include <set>
 #include <string>
 
 #include "server/replica/log_manager.h"
@@ -19,14 +19,16 @@ class CleanerCheckpoints {
   // Below it the log was clean.  An entry of a topic that has since been created anew under its old name is nobody's.
   std::optional<Offset> find(const std::string& dir, const storage::PartitionName& name, const Uuid& topic_id);
 
-  bool contains(const std::string& dir, const storage::PartitionName& name) { return by_dir_[dir].contains(name); }
+  // Returns whether there was an entry.
+  bool erase(const std::string& dir, const storage::PartitionName& name) { return by_dir_[dir].erase(name) > 0; }
 
   void set(const std::string& dir, const storage::PartitionName& name, const Uuid& topic_id, Offset offset);
   // The log was cut at `offset`: nothing at or above it is clean.
   void truncate(const std::string& dir, const storage::PartitionName& name, Offset offset);
 
-  // What the files are to say: `hosted` are the partitions that exist.
-  OffsetsByDir to_write(const std::map<std::string, std::set<storage::PartitionName>>& hosted);
+  // What the files are to say.  Removes the entries of logs that do not exist.
+  using Exists = std::function<bool(const std::string& dir, const storage::PartitionName& name)>;
+  OffsetsByDir to_write(const Exists& exists);
 
  private:
   struct Entry {

@@ -82,7 +82,6 @@ LogCleaner::LogCleaner(Shard& shard, HostedReplicas& replicas, LogManager& logs,
       logs_(logs),
       pool_(pool),
       config_(std::move(config)),
-      throttled_(shard),
       throttle_(config_->log_cleaner_io_max_bytes_per_second) {}
 
 void LogCleaner::start() {
@@ -102,15 +101,13 @@ void LogCleaner::set_broker_config(std::shared_ptr<const BrokerConfig> config) {
 Task<void> LogCleaner::stop() {
   is_stopping_ = true;
   wake();
-  throttled_.stop();
   co_await tasks_.close();
 }
 
-// For log.cleaner.backoff.ms, or until somebody wakes it; false when it is time to stop.
-Task<bool> LogCleaner::sleep() {
+// For `time`, or until somebody wakes it; false when it is time to stop.
+Task<bool> LogCleaner::sleep(std::chrono::milliseconds time) {
   if (is_stopping_) co_return false;
-  const auto time = std::clamp(config_->log_cleaner_backoff_ms, std::chrono::milliseconds{1}, kSleepLongest);
-  Sleep sleep(shard_.timers(), shard_.clock().now() + time);
+  Sleep sleep(shard_.timers(), shard_.clock().now() + std::clamp(time, std::chrono::milliseconds{1}, kSleepLongest));
   sleeping_.insert(&sleep);
   co_await sleep;
   sleeping_.erase(&sleep);
@@ -125,7 +122,7 @@ void LogCleaner::wake() {
 
 // A thread above log.cleaner.threads, which has been lowered, sleeps.
 Task<void> LogCleaner::run(std::size_t thread) {
-  for (bool due = true; due; due = co_await sleep()) {
+  for (bool due = true; due; due = co_await sleep(config_->log_cleaner_backoff_ms)) {
     bool cleaned = thread < static_cast<std::size_t>(config_->log_cleaner_threads);
     while (cleaned && !is_stopping_) cleaned = co_await clean_filthiest();
     if (thread == 0 && !is_stopping_) co_await delete_old_segments();
@@ -269,7 +266,7 @@ Task<Result<void>> LogCleaner::carry_out(storage::CleaningRound& round, Partitio
     count_event(Event::cleaner_bytes, round.bytes_moved() - before);
     const auto wait = throttle_.observe(round.bytes_moved() - before, shard_.clock().now());
     if (wait > std::chrono::milliseconds{0}) {
-      const bool goes_on = co_await throttled_.sleep(wait);
+      const bool goes_on = co_await sleep(wait);
       if (!goes_on) co_return storage::Errc::closed;
     }
   }
@@ -310,13 +307,30 @@ Task<void> LogCleaner::load_checkpoints() {
 Task<void> LogCleaner::drop_checkpoint(std::string dir, storage::PartitionName name) {
   const auto turn = co_await choosing_.turn();
   co_await load_checkpoints();
-  hosted_[dir].erase(name);
-  if (checkpoints_.contains(dir, name)) co_await write_checkpoints();
+  if (checkpoints_.erase(dir, name)) co_await write_checkpoints();
 }
 
+void LogCleaner::logs_deleted(std::vector<std::string> log_directories) {
+  if (!is_stopping_) tasks_.spawn("cleaner checkpoint", drop_deleted(std::move(log_directories)));
+}
+
+// The file has no topic ids: after a restart an entry would count for a new topic of the same name.
+Task<void> LogCleaner::drop_deleted(std::vector<std::string> log_directories) {
+  const auto turn = co_await choosing_.turn();
+  co_await load_checkpoints();
+  bool has_changed = false;
+  for (const std::string& directory : log_directories)
+    has_changed |= checkpoints_.erase(LogManager::dir_of(directory), LogManager::partition_of(directory));
+  if (has_changed) co_await write_checkpoints();
+}
+
+// During the start, the LogManager has logs that are not hosted yet.
 Task<void> LogCleaner::write_checkpoints() {
   const auto turn = co_await writing_.turn();
-  co_await logs_.write_checkpoint(storage::kCleanerCheckpoint, checkpoints_.to_write(hosted_));
+  OffsetsByDir offsets = checkpoints_.to_write([this](const std::string& dir, const storage::PartitionName& name) {
+    return hosted_[dir].contains(name) || logs_.knows_log(dir, name);
+  });
+  co_await logs_.write_checkpoint(storage::kCleanerCheckpoint, std::move(offsets));
 }
 
 }  // namespace muir::server

@@ -11,7 +11,6 @@
 #include "server/config/broker_config.h"
 #include "server/replica/cleaner_checkpoints.h"
 #include "server/replica/hosted_replicas.h"
-#include "server/replica/periodic.h"
 #include "server/runtime/pool.h"
 #include "storage/log/cleaner_plan.h"
 #include "storage/log/cleaner_throttle.h"
@@ -44,6 +43,8 @@ class LogCleaner {
   Task<void> delete_old_segments();
   // Removes a log from the checkpoint of `dir`.  It is then cleaned from its start again.
   Task<void> drop_checkpoint(std::string dir, storage::PartitionName name);
+  // Does the same in the background for the logs that were in these directories.
+  void logs_deleted(std::vector<std::string> log_directories);
 
  private:
   struct Candidate {
@@ -68,7 +69,8 @@ class LogCleaner {
   Task<void> load_checkpoints();
   Task<void> write_checkpoints();
   Task<void> run(std::size_t thread);
-  Task<bool> sleep();
+  Task<void> drop_deleted(std::vector<std::string> log_directories);
+  Task<bool> sleep(std::chrono::milliseconds time);
   void wake();
   Task<bool> clean(Candidate candidate);
   Task<Result<void>> carry_out(storage::CleaningRound& round, PartitionKey key);
@@ -80,8 +82,7 @@ class LogCleaner {
   LogManager& logs_;
   Pool& pool_;
   std::shared_ptr<const BrokerConfig> config_;
-  Periodic throttled_;         // Sleeps within a round, as the throttle says.
-  std::set<Sleep*> sleeping_;  // Between rounds; new settings wake them.
+  std::set<Sleep*> sleeping_;  // Between rounds, or as the throttle says.  New settings wake them.
   TaskGroup tasks_;
   storage::CleanerThrottle throttle_;
   CleanerCheckpoints checkpoints_;

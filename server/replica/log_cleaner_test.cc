@@ -51,6 +51,11 @@ struct LogCleanerTest : ::testing::Test, testing::TestBroker {
     co_return true;
   }
 
+  Task<bool> throttled_to(std::string bytes_per_second) {
+    cleaner->set_broker_config(config_with({{"log.cleaner.io.max.bytes.per.second", bytes_per_second}}));
+    co_return true;
+  }
+
   static std::shared_ptr<const BrokerConfig> config_with(const ConfigMap& changes) {
     ConfigMap given = BrokerConfig::embedded_default();
     for (const auto& [key, value] : changes) given[key] = value;
@@ -141,6 +146,34 @@ TEST_F(LogCleanerTest, DropsTheCheckpointOfALogThatLeavesItsDirectory) {
   run(a, dropped(0));
 
   EXPECT_EQ(checkpoint(), "0\n1\nt 1 12\n");
+}
+
+TEST_F(LogCleanerTest, KeepsTheCheckpointOfALogThatIsLoadedAndNotHostedYet) {
+  const storage::PartitionName name{"t", PartitionId{5}};
+  ASSERT_TRUE(
+      storage::write_offset_checkpoint(disk, "/data", storage::kCleanerCheckpoint, {{name, Offset{7}}}).run_inline());
+  logs->note_offsets("/data", name, {});
+  const auto partition = open_compacted(0);
+  put(partition, 12), roll(partition);
+
+  ASSERT_TRUE(clean());
+
+  EXPECT_EQ(checkpoint(), "0\n2\nt 0 12\nt 5 7\n");
+}
+
+TEST_F(LogCleanerTest, AThrottledRoundGoesOnWhenTheRateIsRaised) {
+  Pool same_thread{0};
+  cleaner = std::make_unique<LogCleaner>(a, replicas, *logs, same_thread, config_with({}));
+  const auto partition = open_compacted(0);
+  put(partition, 12), roll(partition);
+  run(a, throttled_to("1"));
+  const auto cleaned = start(a, cleaner->clean_filthiest());
+  pass(std::chrono::milliseconds{10'000});
+  ASSERT_FALSE(*cleaned);
+
+  run(a, throttled_to("1e15"));
+
+  EXPECT_EQ(*cleaned, true);
 }
 
 TEST_F(LogCleanerTest, LeavesALogAloneThatIsCleanEnough) {
@@ -252,7 +285,8 @@ TEST(CleanerCheckpoints, WriteOnlyPartitionsThatExist) {
   const storage::PartitionName here{"t", PartitionId{0}}, gone{"t", PartitionId{1}};
   checkpoints.set("/a", here, kZeroUuid, Offset{5});
   checkpoints.set("/a", gone, kZeroUuid, Offset{6});
-  const auto written = checkpoints.to_write({{"/a", {here}}});
+  const auto written = checkpoints.to_write(
+      [&](const std::string& dir, const storage::PartitionName& name) { return dir == "/a" && name == here; });
   EXPECT_EQ(written.at("/a"), (storage::OffsetCheckpoint{{here, Offset{5}}}));
   checkpoints.truncate("/a", here, Offset{3});
   EXPECT_EQ(checkpoints.find("/a", here, kZeroUuid), Offset{3});

@@ -15,6 +15,8 @@ using std::chrono::milliseconds;
 // How much a shard copies before it turns to its other work.
 constexpr std::uint64_t kSliceBytes = 256 * 1024;
 constexpr milliseconds kRetryAfter{1000};
+// How often a throttled move checks whether the rate has changed.
+constexpr milliseconds kRateCheckInterval{250};
 // "<topic>-<partition>.<32 hex digits>-future" in 255 bytes.
 constexpr std::size_t kDirectoryNameMax = 255;
 constexpr std::size_t kFutureSuffixBytes = 1 + 32 + storage::kFutureDirSuffix.size();
@@ -45,6 +47,12 @@ Task<Partition::FuturePtr> give_up_at_home(std::shared_ptr<Partition> partition)
 LogDirMoves::LogDirMoves(Shard& shard, HostedReplicas& replicas, LogManager& logs, Pool& pool, LogDirMovesHost host)
     : shard_(shard), replicas_(replicas), logs_(logs), pool_(pool), host_(std::move(host)) {}
 
+void LogDirMoves::set_bytes_per_second(std::int64_t rate) {
+  if (std::exchange(bytes_per_second_, rate) == rate) return;
+  paid_until_ = {};
+  ++rate_changes_;
+}
+
 Result<std::string> LogDirMoves::check_dir(const TopicIdPartition& id, const std::string& dir) const {
   if (id.to_string().size() + kFutureSuffixBytes > kDirectoryNameMax) return ReplicaErrc::invalid_topic_exception;
   const auto found = logs_.dir_at(dir);
@@ -67,7 +75,6 @@ Task<Result<void>> LogDirMoves::alter(TopicIdPartition id, std::string dir) {
   if (!places->future.empty()) co_await cancel(id, places->partition, places->current);
   if (places->current == *path) co_return ok();
 
-  co_await host_.write_log_offsets();  // What the directory's checkpoints say of an earlier replica must not count.
   auto log = co_await logs_.create_future(pool_, id, *path, places->config);
   if (!log) co_return ReplicaErrc::kafka_storage_error;
   log_info("Moving replica to another log directory", field("partition", id.to_string()), field("to", *path));
@@ -171,9 +178,7 @@ Task<Result<void>> LogDirMoves::fill(PartitionPtr partition, FuturePtr future) {
     partition->log_moved();
     count_event(Event::move_steps);
     is_caught_up = step->is_caught_up;
-    const auto size_bytes = step->size_bytes;
-    const Instant next = co_await call(shard_, [this, size_bytes] { return budget(size_bytes); });
-    const bool goes_on = co_await future->sleep_until(Shard::current()->timers(), next);
+    const bool goes_on = co_await throttle(future, step->size_bytes);
     if (!goes_on) co_return ReplicaErrc::move_cancelled;
   }
   const auto flushed = co_await future->flush();
@@ -255,6 +260,18 @@ Task<bool> LogDirMoves::blame(PartitionPtr partition, FuturePtr future, Error er
   const std::string dir = LogManager::dir_of(future->log().directory());
   co_await call(shard_, [&] { return host_.dir_failed(dir); });
   co_return true;
+}
+
+// Waits until the next slice may be copied.  Returns false if the move was cancelled.
+Task<bool> LogDirMoves::throttle(FuturePtr future, std::uint64_t size_bytes) {
+  Shard& home = *Shard::current();
+  const std::uint64_t rate_changes = rate_changes_;
+  const Instant next = co_await call(shard_, [this, size_bytes] { return budget(size_bytes); });
+  for (;;) {
+    const Instant until = std::min(next, home.clock().now() + kRateCheckInterval);
+    const bool goes_on = co_await future->sleep_until(home.timers(), until);
+    if (!goes_on || home.clock().now() >= next || rate_changes_ != rate_changes) co_return goes_on;
+  }
 }
 
 // When the next slice may be copied.

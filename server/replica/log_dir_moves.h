@@ -1,5 +1,6 @@
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -33,8 +34,8 @@ class LogDirMoves {
   // Everything passed outlives it.
   LogDirMoves(Shard& shard, HostedReplicas& replicas, LogManager& logs, Pool& pool, LogDirMovesHost host);
 
-  // replica.alter.log.dirs.io.max.bytes.per.second, of all moves together.
-  void set_bytes_per_second(std::int64_t rate) { bytes_per_second_ = rate; }
+  // replica.alter.log.dirs.io.max.bytes.per.second, of all moves together.  Moves that wait for the former rate go on.
+  void set_bytes_per_second(std::int64_t rate);
 
   // The replica of `id` shall lie in `dir`, one of log.dirs, absolute.  Ends when that has begun.  Where it lies there
   // already, a move under way is cancelled.  Fails, in Kafka's order, with invalid_topic_exception (its name is too
@@ -61,6 +62,7 @@ class LogDirMoves {
   Task<Result<void>> swap(PartitionPtr partition, FuturePtr future);
   Task<void> drop_cleaner_checkpoint(const TopicIdPartition& id, const std::string& directory);
   Task<bool> blame(PartitionPtr partition, FuturePtr future, Error error);
+  Task<bool> throttle(FuturePtr future, std::uint64_t size_bytes);
   Task<Instant> budget(std::uint64_t size_bytes);
 
   Shard& shard_;
@@ -69,7 +71,8 @@ class LogDirMoves {
   Pool& pool_;
   const LogDirMovesHost host_;
   std::int64_t bytes_per_second_ = INT64_MAX;
-  Instant paid_until_{};  // When what was copied so far is in line with bytes_per_second_.
+  Instant paid_until_{};                        // When what was copied so far is in line with bytes_per_second_.
+  std::atomic<std::uint64_t> rate_changes_{0};  // Read on the shards of the moves.
 };
 
 }  // namespace muir::server

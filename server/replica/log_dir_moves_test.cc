@@ -188,6 +188,28 @@ OwnedBytes content(MovingBroker& broker, Offset start = Offset{0}) {
 
 void extend(OwnedBytes& all, const OwnedBytes& batch) { all.insert(all.end(), batch.begin(), batch.end()); }
 
+TEST_F(LogDirMovesTest, AThrottledMoveGoesOnWhenTheRateIsRaisedOrRemoved) {
+  auto broker = boot();
+  for (int i = 0; i < 20; ++i) broker->append();
+  for (const std::int64_t rate : {std::int64_t{1} << 20, std::int64_t{INT64_MAX}}) {
+    const std::string from = broker->dir();
+    broker->moves->set_bytes_per_second(1);
+    ASSERT_TRUE(broker->move_to(from == "/a" ? "/b" : "/a"));
+    const Offset copied = broker->partition->future()->log().log_end_offset();
+    broker->moves->set_bytes_per_second(1);
+    broker->pass(milliseconds{10'000});
+    ASSERT_EQ(broker->partition->future()->log().log_end_offset(), copied);
+
+    broker->moves->set_bytes_per_second(rate);
+    broker->pass(milliseconds{1000});
+
+    const auto& future = broker->partition->future();
+    EXPECT_TRUE(future == nullptr || future->log().log_end_offset() > copied);
+    broker->settle();
+    EXPECT_NE(broker->dir(), from);
+  }
+}
+
 TEST_F(LogDirMovesTest, AReplicaMovesWithEverythingThatItsLogKnows) {
   auto broker = boot();
   OwnedBytes expected;

@@ -36,7 +36,11 @@ bool start_thread(std::vector<std::thread>& threads, std::function<void()> work)
 
 }  // namespace
 
-Result<void> LogManager::load(const LogLoadPlan& plan) { return LogLoading(*this, plan).run(); }
+Result<void> LogManager::load(const LogLoadPlan& plan) {
+  const auto loaded = LogLoading(*this, plan).run();
+  if (loaded) note_loaded_logs();
+  return loaded;
+}
 
 Result<void> LogLoading::run() {
   for (auto& managed : manager_.dirs_)

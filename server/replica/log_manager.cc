@@ -72,12 +72,14 @@ std::optional<OpenedLog> LogManager::take_future(const PartitionKey& key) {
 }
 
 Task<void> LogManager::prepare(Pool& pool, std::vector<NewReplica> replicas) {
-  for (const Managed& managed : dirs_) {
+  for (Managed& managed : dirs_) {
     std::vector<storage::NewPartitionDirectory> directories;
     const std::string path = managed.dir.path;
     for (const NewReplica& replica : replicas) {
       if (!managed.open || replica.directory != managed.dir.id) continue;
       if (preferred_.contains({replica.id.topic.name, replica.id.key.partition})) continue;  // It goes elsewhere.
+      const auto forgotten = co_await forget_former_log(managed, replica.id);
+      if (!forgotten) break;  // create() reports it.
       const auto name = storage::partition_directory_name(replica.id.topic.name, replica.id.key.partition);
       directories.push_back({path + "/" + name, replica.id.key.topic_id, replica.first_epoch});
     }
@@ -100,6 +102,11 @@ Task<Result<OpenedLog>> LogManager::create(Pool& pool, TopicIdPartition id, Uuid
   Managed* const managed = choose(id, directory);
   if (managed == nullptr) co_return ReplicaErrc::kafka_storage_error;
   ++managed->partitions;
+  const auto forgotten = co_await forget_former_log(*managed, id);
+  if (!forgotten) {
+    --managed->partitions;
+    co_return forgotten.error();
+  }
 
   const std::string name = storage::partition_directory_name(id.topic.name, id.key.partition);
   storage::LogOpenParams params{managed->dir.path + "/" + name, std::move(config), id.key.topic_id, true};
@@ -124,7 +131,10 @@ Result<std::unique_ptr<storage::Log>> LogManager::open_log(storage::LogOpenParam
 }
 
 void LogManager::deleted(const std::string& log_directory, const std::string& renamed_to, Instant remove_at) {
-  if (Managed* const managed = find(dir_of(log_directory)); managed && managed->partitions > 0) --managed->partitions;
+  if (Managed* const managed = find(dir_of(log_directory))) {
+    if (managed->partitions > 0) --managed->partitions;
+    managed->known.remove(partition_of(log_directory));
+  }
   if (!renamed_to.empty()) doomed_.push_back({renamed_to, remove_at});
 }
 

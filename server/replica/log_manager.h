@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "server/replica/errc.h"
+#include "server/replica/known_offsets.h"
 #include "server/replica/log_dir.h"
 #include "server/replica/topic_id_partition.h"
 #include "server/runtime/pool.h"
@@ -119,6 +120,7 @@ class LogManager {
 
   // The directory of a log: "<log dir>/<topic>-<partition>".
   static std::string dir_of(const std::string& log_directory);
+  static storage::PartitionName partition_of(const std::string& log_directory);
   std::optional<Uuid> dir_id(const std::string& dir) const;
   std::vector<Uuid> online_dirs() const;
   std::vector<Uuid> cordoned_dirs() const;  // Of those that are online.
@@ -135,6 +137,15 @@ class LogManager {
 
   // Writes one checkpoint file (offset_checkpoint.h names them) in every directory that is online.
   Task<void> write_checkpoint(std::string_view name, OffsetsByDir offsets);
+  // Writes one file from the last known offsets of all logs.  Returns whether that succeeded in every directory that
+  // is online.  The caller holds the turn of checkpoint_order() since before it read what it passed to note_offsets().
+  Task<bool> write_offsets(OffsetFile file);
+  void note_offsets(const std::string& dir, const storage::PartitionName& name, const LogOffsets& offsets);
+  storage::AppendQueue& checkpoint_order() { return checkpoint_order_; }
+  // Returns whether `dir` has a log of this name that was loaded, or passed to note_offsets().
+  bool knows_log(const std::string& dir, const storage::PartitionName& name) const;
+  // Called when a checkpoint cannot be written for another reason than a lack of space or descriptors.  May be empty.
+  std::function<void(const std::string& dir)> on_checkpoint_failure;
   // After the last log is closed.  `dirty`: directories where one could not be.
   Task<void> mark_clean(std::int64_t broker_epoch, const std::vector<std::string>& dirty);
 
@@ -146,6 +157,7 @@ class LogManager {
     std::unique_ptr<LogDir> open;  // Nothing: offline.
     std::size_t partitions = 0;
     bool may_be_clean = false;  // It was, or everything in it has been recovered since.
+    KnownOffsets known;
   };
   struct PendingRemoval {
     std::string directory;
@@ -154,6 +166,11 @@ class LogManager {
 
   LogManager(storage::Disk& disk, LogManagerSettings settings, const Clock& clock);
   Result<std::unique_ptr<storage::Log>> open_log(storage::LogOpenParams params, const std::string& topic);  // Blocks.
+  void note_loaded_logs();                                                                                  // Blocks.
+  Task<Result<void>> write_file(Managed& managed, std::string_view name, storage::OffsetCheckpoint content);
+  Task<Result<void>> write_known(Managed& managed, OffsetFile file);
+  Task<Result<void>> forget_former_log(Managed& managed, const TopicIdPartition& id);
+  bool has_untaken_log(const Managed& managed) const;
   Managed* choose(const TopicIdPartition& id, const Uuid& directory);
   bool is_cordoned(const Managed& managed) const;
   Managed* find(const std::string& path);
@@ -167,6 +184,7 @@ class LogManager {
   std::unordered_map<PartitionKey, OpenedLog> futures_;                   // Loaded, and not taken.
   std::map<std::pair<std::string, PartitionId>, std::string> preferred_;  // By topic: may be known before its id is.
   std::vector<PendingRemoval> doomed_;
+  storage::AppendQueue checkpoint_order_;  // An older checkpoint must not replace a newer one.
 };
 
 }  // namespace muir::server

@@ -16,6 +16,8 @@ Task<Result<std::unique_ptr<storage::Log>>> LogManager::create_future(Pool& pool
                                                                       storage::LogConfig config) {
   Managed* const managed = find(dir);
   if (managed == nullptr || !managed->open) co_return ReplicaErrc::kafka_storage_error;
+  const auto forgotten = co_await forget_former_log(*managed, id);
+  if (!forgotten) co_return forgotten.error();
   const std::string name = storage::unique_directory_name(id.topic.name, id.key.partition, storage::kFutureDirSuffix);
   ++managed->partitions;
   storage::LogOpenParams params{managed->dir.path + "/" + name, std::move(config), id.key.topic_id, true};

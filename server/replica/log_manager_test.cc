@@ -1,5 +1,7 @@
 #include "server/replica/log_manager.h"
 
+#include <cerrno>
+
 #include <gtest/gtest.h>
 
 #include "server/replica/partitions_testing.h"
@@ -57,6 +59,28 @@ struct LogManagerTest : ::testing::Test, testing::TestShards {
   void append(storage::Log& log) {
     OwnedBytes batch = storage::testing::make_batch({});
     ASSERT_TRUE(log.append_as_leader(batch, Epoch{0}).run_inline());
+  }
+
+  // Gives partition 0 this offset in all checkpoints of `dir`.
+  void leave_checkpoints(const std::string& dir, std::int64_t offset) {
+    const storage::OffsetCheckpoint content{{{"t", PartitionId{0}}, Offset{offset}}};
+    for (const OffsetFile file : kOffsetFiles)
+      ASSERT_TRUE(storage::write_offset_checkpoint(disk, dir, name_of(file), content).run_inline());
+  }
+
+  // Returns the offset of partition 0 in each checkpoint of `dir`, or -1.
+  std::vector<std::int64_t> checkpointed(const std::string& dir) {
+    std::vector<std::int64_t> offsets;
+    for (const OffsetFile file : kOffsetFiles) {
+      const auto content = storage::read_offset_checkpoint(disk, dir, name_of(file)).run_inline().value();
+      const auto found = content.find({"t", PartitionId{0}});
+      offsets.push_back(found == content.end() ? -1 : found->second.value);
+    }
+    return offsets;
+  }
+
+  void write_all_offsets() {
+    for (const OffsetFile file : kOffsetFiles) ASSERT_TRUE(run(a, logs->write_offsets(file)));
   }
 };
 
@@ -123,6 +147,65 @@ TEST_F(LogManagerTest, ACleanStopIsRememberedOnceAndWithItsBrokerEpoch) {
   EXPECT_EQ(taken->high_watermark, Offset{1});
   EXPECT_EQ(taken->log->log_end_offset(), Offset{1});
   EXPECT_FALSE(logs->take(id_of(0).key));
+}
+
+TEST_F(LogManagerTest, CheckpointsKeepTheLogsThatNoPartitionHasYet) {
+  leave("/a/t-0", 5);
+  leave("/b/t-0.0123456789abcdef0123456789abcdef-future", 4);
+  leave_checkpoints("/a", 3);
+  leave_checkpoints("/b", 2);
+  boot();
+  const auto taken = logs->take(id_of(0).key);
+
+  write_all_offsets();
+
+  EXPECT_EQ(checkpointed("/a"), (std::vector<std::int64_t>{3, 3, 3}));
+  EXPECT_EQ(checkpointed("/b"), (std::vector<std::int64_t>{2, 2, 2}));
+}
+
+TEST_F(LogManagerTest, ANewLogDoesNotGetTheCheckpointsOfADeletedOne) {
+  leave("/a/t-0", 5);
+  leave_checkpoints("/a", 3);
+  boot();
+  const auto renamed = logs->take(id_of(0).key)->log->mark_deleted().run_inline();
+  logs->deleted("/a/t-0", renamed.value(), clock.now());
+
+  ASSERT_TRUE(create(0, kDirA));
+
+  EXPECT_EQ(checkpointed("/a"), (std::vector<std::int64_t>{-1, -1, -1}));
+}
+
+TEST_F(LogManagerTest, ANewLogDoesNotGetTheCheckpointsOfAStray) {
+  leave("/a/t-0", 5);
+  leave_checkpoints("/a", 3);
+  assigned.clear();
+  boot();
+
+  disk.fail_operation(disk.operations(), ENOSPC);
+  EXPECT_FALSE(create(0, kDirA)) << "the checkpoints could not be written";
+  ASSERT_TRUE(run(a, logs->create_future(pool, id_of(0), "/a", {})));
+
+  EXPECT_EQ(checkpointed("/a"), (std::vector<std::int64_t>{-1, -1, -1}));
+}
+
+TEST_F(LogManagerTest, ACheckpointThatFailsIsReportedUnlessSpaceOrDescriptorsAreLacking) {
+  boot();
+  std::vector<std::string> failed;
+  logs->on_checkpoint_failure = [&failed](const std::string& dir) { failed.push_back(dir); };
+  for (const int error : {ENOSPC, EMFILE, ENFILE, EROFS}) {
+    EXPECT_TRUE(failed.empty());
+    disk.fail_operation(disk.operations(), error);
+    EXPECT_FALSE(run(a, logs->write_offsets(OffsetFile::high_watermarks)));
+  }
+  EXPECT_EQ(failed, std::vector<std::string>{"/a"});
+}
+
+TEST_F(LogManagerTest, ADirectoryWithALogThatNoPartitionHasTakenIsNotMarkedClean) {
+  leave("/a/t-0", 5);
+  boot();
+  logs->mark_clean(77, {}).run_inline();
+  EXPECT_FALSE(storage::read_clean_shutdown(disk, "/a").run_inline()->was_clean);
+  EXPECT_TRUE(storage::read_clean_shutdown(disk, "/b").run_inline()->was_clean);
 }
 
 TEST_F(LogManagerTest, ADirectoryWithALogThatCouldNotBeClosedIsNotMarkedClean) {

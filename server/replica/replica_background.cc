@@ -22,10 +22,13 @@ constexpr milliseconds kCreationRetry{5000};
 
 constexpr std::size_t kLogsClosedAtOnce = 64;
 
+// In place of a number of moves: the checkpoint is written again even if no partition moves.
+constexpr std::uint64_t kNotWritten = UINT64_MAX;
+
 struct PartitionOffsets {
   std::string dir;
   storage::PartitionName partition;
-  Offset recovery_point, log_start_offset, high_watermark;
+  LogOffsets offsets;
 };
 
 Task<std::uint64_t> moves_at_home(ShardReplicas& replicas) { co_return replicas.moves(); }
@@ -33,9 +36,7 @@ Task<std::uint64_t> moves_at_home(ShardReplicas& replicas) { co_return replicas.
 PartitionOffsets offsets_of(const TopicIdPartition& id, const storage::Log& log) {
   return {LogManager::dir_of(log.directory()),
           {id.topic.name, id.key.partition},
-          log.recovery_point(),
-          log.log_start_offset(),
-          log.high_watermark()};
+          {log.recovery_point(), log.log_start_offset(), log.high_watermark()}};
 }
 
 // A future replica lies in another directory, under the same name in its checkpoints.
@@ -170,7 +171,7 @@ void ReplicaManager::start() {
                            std::min(config_->log_flush_offset_checkpoint_interval_ms,
                                     config_->log_flush_start_offset_checkpoint_interval_ms),
                            [this] { return write_log_offsets_if_moved(); }));
-  tasks.spawn("logs that a full disk refused",
+  tasks.spawn("logs that could not be created",
               periodic.run(kCreationRetry, kCreationRetry, [this] { return create_missing_logs(); }));
   tasks.spawn("removal of deleted partitions",
               periodic.run(kChoresInterval, kChoresInterval, [this] { return logs_.remove_deleted(pool_); }));
@@ -203,20 +204,15 @@ Task<void> ReplicaManager::start_on(std::size_t index) {
   });
 }
 
-Task<ReplicaManager::Checkpoints> ReplicaManager::collect_checkpoints() {
-  Checkpoints checkpoints;
+Task<void> ReplicaManager::collect_offsets() {
   for (std::size_t shard = 0; shard < replicas_.shards().size(); ++shard) {
     const auto all = co_await call(*replicas_.shards()[shard], [&] { return offsets_at_home(replicas_.on(shard)); });
     TurnBudget budget;
-    for (const PartitionOffsets& offsets : all) {
+    for (const PartitionOffsets& log : all) {
       if (budget.is_spent(1)) co_await budget.next();
-      checkpoints.recovery_points[offsets.dir][offsets.partition] = offsets.recovery_point;
-      checkpoints.high_watermarks[offsets.dir][offsets.partition] = offsets.high_watermark;
-      if (Offset{0} < offsets.log_start_offset)
-        checkpoints.log_start_offsets[offsets.dir][offsets.partition] = offsets.log_start_offset;
+      logs_.note_offsets(log.dir, log.partition, log.offsets);
     }
   }
-  co_return checkpoints;
 }
 
 // A checkpoint names every partition: with thousands that are idle it is not written for nothing.
@@ -238,23 +234,25 @@ Task<void> ReplicaManager::write_log_offsets_if_moved() {
 }
 
 Task<void> ReplicaManager::write_high_watermarks() {
-  const auto turn = co_await checkpoints_.turn();
-  auto checkpoints = co_await collect_checkpoints();
-  co_await logs_.write_checkpoint(storage::kReplicationCheckpoint, std::move(checkpoints.high_watermarks));
+  const auto turn = co_await logs_.checkpoint_order().turn();
+  co_await collect_offsets();
+  const bool is_written = co_await logs_.write_offsets(OffsetFile::high_watermarks);
+  if (!is_written) high_watermarks_written_at_ = kNotWritten;
 }
 
 Task<void> ReplicaManager::write_log_offsets() {
-  const auto turn = co_await checkpoints_.turn();
-  auto checkpoints = co_await collect_checkpoints();
-  co_await logs_.write_checkpoint(storage::kRecoveryPointCheckpoint, std::move(checkpoints.recovery_points));
-  co_await logs_.write_checkpoint(storage::kLogStartCheckpoint, std::move(checkpoints.log_start_offsets));
+  const auto turn = co_await logs_.checkpoint_order().turn();
+  co_await collect_offsets();
+  const bool has_recovery_points = co_await logs_.write_offsets(OffsetFile::recovery_points);
+  const bool has_log_starts = co_await logs_.write_offsets(OffsetFile::log_start_offsets);
+  if (!has_recovery_points || !has_log_starts) log_offsets_written_at_ = kNotWritten;
 }
 
 Task<void> ReplicaManager::stop() {
   const auto turn = co_await changes_.turn();  // An image that is being applied has not hosted all partitions yet.
   periodic_.back()->stop();
   withdrawals_.stop();
-  topics_without_space_.clear();
+  topics_without_log_.clear();
   co_await cleaner_->stop();
   for (std::size_t shard = 0; shard < replicas_.shards().size(); ++shard) {
     co_await call(*replicas_.shards()[shard], [&] { return fetchers_[shard]->close(); });

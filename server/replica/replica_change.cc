@@ -1,6 +1,7 @@
 #include "server/replica/replica_change.h"
 
 #include "server/replica/future_replica.h"
+#include "server/replica/storage_wait.h"
 #include "server/runtime/log.h"
 
 namespace muir::server {
@@ -74,6 +75,7 @@ Task<std::vector<DeletedLog>> apply_at_home(ShardReplicas& replicas, const Parti
   std::vector<DeletedLog> deleted;
   for (ReplicaChange& change : changes) {
     if (budget.is_spent(kChangeMicroseconds)) co_await budget.next();
+    StorageWait waiting(host.shard.clock().now());
     if (change.kind == ReplicaChange::Kind::host) {
       co_await host_replica(replicas, host, change, self);
       continue;

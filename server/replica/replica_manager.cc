@@ -6,6 +6,7 @@
 #include "server/replica/follower_fetchers.h"
 #include "server/replica/log_cleaner.h"
 #include "server/replica/log_config_of.h"
+#include "server/replica/storage_wait.h"
 #include "server/runtime/log.h"
 
 namespace muir::server {
@@ -41,6 +42,11 @@ ThrottledRoles throttled_roles(const TopicConfig& topic, PartitionId partition, 
           names_replica(topic.follower_replication_throttled_replicas, partition, self)};
 }
 
+// A replica that may be in an offline directory is not created.  The controller knows of that directory.
+bool has_failed_to_create_log(const ReplicaChange& change) {
+  return change.open_error && change.open_error != ReplicaErrc::kafka_storage_error;
+}
+
 }  // namespace
 
 ReplicaManager::ReplicaManager(Shard& shard, HostedReplicas& replicas, LogManager& logs, Pool& pool,
@@ -62,6 +68,9 @@ ReplicaManager::ReplicaManager(Shard& shard, HostedReplicas& replicas, LogManage
   for (Shard* const home : replicas_.shards()) periodic_.push_back(std::make_unique<Periodic>(*home));
   periodic_.push_back(std::make_unique<Periodic>(shard_));
   set_rates();
+  logs_.on_checkpoint_failure = [this](const std::string& dir) {
+    shard_.tasks().spawn("report a failed log directory", handle_dir_failure(dir));
+  };
 }
 
 void ReplicaManager::set_rates() {
@@ -193,6 +202,7 @@ Task<void> ReplicaManager::open_log(ReplicaChange& change) {
   if (auto loaded = logs_.take(change.id.key)) {
     change.log = std::move(*loaded);
   } else {
+    StorageWait waiting(shard_.clock().now());
     auto created =
         co_await logs_.create(pool_, change.id, change.directory, change.is_new, change.config, first_epoch_of(change));
     if (created)
@@ -200,7 +210,7 @@ Task<void> ReplicaManager::open_log(ReplicaChange& change) {
     else
       change.open_error = created.error();
   }
-  if (storage::is_disk_full(change.open_error)) topics_without_space_.insert(change.id.key.topic_id);
+  if (has_failed_to_create_log(change)) topics_without_log_.insert(change.id.key.topic_id);
   if (!change.log) co_return;
   change.future = logs_.take_future(change.id.key);
   hosted_.insert(change.id.key);
@@ -218,6 +228,7 @@ Task<void> ReplicaManager::prepare_directories(const std::vector<ReplicaChange*>
   for (const ReplicaChange* change : changes)
     if (change->is_new && !logs_.has_loaded(change->id.key))
       replicas.push_back({change->id, change->directory, first_epoch_of(*change)});
+  StorageWait waiting(shard_.clock().now());
   co_await logs_.prepare(pool_, std::move(replicas));
 }
 
@@ -255,6 +266,11 @@ Task<void> ReplicaManager::carry_out_on(std::size_t shard, std::vector<ReplicaCh
       *replicas_.shards()[shard], [&] { return apply_at_home(replicas_.on(shard), host, changes, config_->node_id); });
   for (const DeletedLog& log : deleted)
     logs_.deleted(log.directory, log.renamed_to, shard_.clock().now() + std::chrono::milliseconds(log.delay_ms));
+  if (deleted.empty()) co_return;
+  std::vector<std::string> directories;
+  directories.reserve(deleted.size());
+  for (const DeletedLog& log : deleted) directories.push_back(log.directory);
+  cleaner_->logs_deleted(std::move(directories));
 }
 
 Task<void> ReplicaManager::resume_moves(Changes& plan) {
@@ -270,7 +286,7 @@ void ReplicaManager::report_lost_directories(const Changes& plan) {
       const auto& isr = change.registration.isr;
       if (change.directory == kLostDirectory) {
         shard_.tasks().spawn("report a directory", withdrawals_.restore_directory(change.id.key));
-      } else if (storage::is_disk_full(change.open_error) && isr.size() > 1 && contains(isr, config_->node_id)) {
+      } else if (has_failed_to_create_log(change) && isr.size() > 1 && contains(isr, config_->node_id)) {
         shard_.tasks().spawn("leave an ISR", withdrawals_.withdraw(change.id));
       }
     }
@@ -278,10 +294,10 @@ void ReplicaManager::report_lost_directories(const Changes& plan) {
 }
 
 Task<void> ReplicaManager::create_missing_logs() {
-  if (topics_without_space_.empty()) co_return;
+  if (topics_without_log_.empty()) co_return;
   const auto turn = co_await changes_.turn();
   Changes plan(replicas_.shards().size());
-  for (const Uuid& id : std::exchange(topics_without_space_, {}))
+  for (const Uuid& id : std::exchange(topics_without_log_, {}))
     if (const TopicImage* topic = image_->topics.find(id)) plan_topic(MetadataImage(), *image_, *topic, plan);
   for (auto& changes : plan)
     std::erase_if(changes, [this](const ReplicaChange& change) { return hosted_.contains(change.id.key); });

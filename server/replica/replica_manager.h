@@ -86,9 +86,6 @@ class ReplicaManager final : public MetadataSubscriber {
 
  private:
   using Changes = std::vector<std::vector<ReplicaChange>>;  // By shard.
-  struct Checkpoints {
-    OffsetsByDir recovery_points, log_start_offsets, high_watermarks;
-  };
 
   PartitionHost host_on(std::size_t shard);
   void set_rates();
@@ -111,7 +108,7 @@ class ReplicaManager final : public MetadataSubscriber {
   Task<void> carry_out_on(std::size_t shard, std::vector<ReplicaChange>& changes);
   Task<void> reconfigure(const MetadataImage& image, const MetadataChanges* changes);
 
-  Task<Checkpoints> collect_checkpoints();
+  Task<void> collect_offsets();
   Task<bool> moved_since(std::uint64_t* seen);
   Task<void> write_high_watermarks_if_moved();
   Task<void> write_log_offsets_if_moved();
@@ -133,9 +130,8 @@ class ReplicaManager final : public MetadataSubscriber {
   MetadataImagePtr image_;          // As applied last; never null.
   std::vector<std::string> dirty_;  // The directories with a log that could not be closed.
   std::unordered_set<PartitionKey> hosted_;
-  std::unordered_set<Uuid> topics_without_space_;  // A full disk has refused the log of one of their partitions.
-  storage::AppendQueue checkpoints_;               // Orders writes: an older checkpoint must not replace a newer.
-  std::uint64_t high_watermarks_written_at_ = 0;   // After so many moves of all partitions.
+  std::unordered_set<Uuid> topics_without_log_;   // The log of one of their partitions could not be created.
+  std::uint64_t high_watermarks_written_at_ = 0;  // After so many moves of all partitions.
   std::uint64_t log_offsets_written_at_ = 0;
   std::unique_ptr<LogCleaner> cleaner_;
   const LeaderFetcher::Settings fetcher_settings_;

@@ -14,7 +14,11 @@ class CleanerThrottle {
  public:
   explicit CleanerThrottle(double bytes_per_second) : bytes_per_second_(bytes_per_second) {}
 
-  void set_rate(double bytes_per_second) { bytes_per_second_ = bytes_per_second; }
+  // The time that is owed at another rate does not count any more.
+  void set_rate(double bytes_per_second) {
+    if (bytes_per_second != bytes_per_second_) free_at_ = {};
+    bytes_per_second_ = bytes_per_second;
+  }
 
   // What a round does before it asks again: a tenth of a second's worth, within reason.
   std::uint64_t slice_bytes() const {
