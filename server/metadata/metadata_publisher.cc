@@ -105,7 +105,8 @@ Task<void> MetadataPublisher::publish(Update update) {
 }
 
 Task<void> MetadataPublisher::show(MetadataCache& cache, MetadataImagePtr image) {
-  cache.publish(std::move(image));
+  // A shard may be ahead: while a disk hangs, it gets images that the subscribers have not applied.
+  if (cache.image()->last_offset <= image->last_offset) cache.publish(std::move(image));
   co_return;
 }
 

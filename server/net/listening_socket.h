@@ -12,7 +12,7 @@
 
 namespace muir::server {
 
-// A socket that listens for client connections.  Owner: the NetServer, on its first shard.
+// A socket that listens for client connections.  Owner: the NetServer, on the shard that accepts.
 class ListeningSocket {
  public:
   struct Options {

@@ -12,7 +12,7 @@
 namespace muir::server {
 
 // Reads the header of the PROXY protocol from a new connection, and no byte after it.  The socket stays the caller's,
-// which gives it to another shard afterwards.  Owner: the NetServer, on its first shard.
+// which gives it to another shard afterwards.  Owner: the NetServer, on the shard that accepts.
 class ProxyHeaderReader final : public boost::intrusive::list_base_hook<>, private Timer {
  public:
   // The error is a reason for the log.  It is empty if there is nothing to log: the peer has closed the connection

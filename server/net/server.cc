@@ -1,6 +1,7 @@
 #include "server/net/server.h"
 
 #include <algorithm>
+#include <cerrno>
 #include <optional>
 #include <set>
 #include <utility>
@@ -13,6 +14,7 @@
 #include "server/metrics/shard_metrics.h"
 #include "server/net/drain.h"
 #include "server/net/pipeline.h"
+#include "server/net/shard_connections.h"
 #include "server/net/socket_options.h"
 #include "server/request/services.h"
 #include "server/request/tenancy.h"
@@ -21,6 +23,7 @@
 #include "server/tenant/tenant_cache.h"
 #include "server/transport/errc.h"
 #include "server/transport/tls_transport.h"
+#include "storage/disk/descriptor_reserve.h"
 
 namespace muir::server {
 
@@ -66,6 +69,16 @@ void choose_tenant(Services& services, Session& session) {
 
 Task<bool> has_loaded(const TenantCache& tenants) { co_return tenants.current() != nullptr; }
 
+Task<void> run_as_task(const std::function<void()>& work) {
+  work();
+  co_return;
+}
+
+Task<void> run_on(Shard& shard, std::function<void()> work) {
+  const auto run_there = [&work] { return run_as_task(work); };
+  co_await call(shard, run_there);
+}
+
 }  // namespace
 
 struct NetServer::Listener {
@@ -78,7 +91,14 @@ struct NetServer::Listener {
   const std::string& name() const { return endpoint.listener_name; }
   std::size_t kind() const { return index_of(is_controller_listener); }
 
-  OwnedFd bound;  // The socket until it listens.  The poll would report it as ended.
+  // Adds a socket that has begun to listen to the poll of the calling shard.  Returns whether the listener has one.
+  bool watch_socket() {
+    if (listening) socket.emplace(Shard::current()->sockets(), listening.release());
+    return socket.has_value();
+  }
+
+  OwnedFd bound;      // The socket until it listens.  The poll would report it as ended.
+  OwnedFd listening;  // From then until watch_socket().
   std::optional<ListeningSocket> socket;
   const Endpoint endpoint;  // Has the port that is bound.
   const bool is_controller_listener;
@@ -105,62 +125,12 @@ class NetServer::HeldSocket final : public Timer {
   std::list<HeldSocket>& all_;
 };
 
-// The connections of one shard, and the memory that they share.
-class NetServer::ShardConnections {
- public:
-  ShardConnections(Shard& s, RequestMemory::Limits request_limits, std::int64_t held_bytes_max)
-      : shard(s), requests(request_limits), held_answers(held_bytes_max) {}
-
-  struct Inactive {
-    Instant since;
-    std::uint64_t connection_id;
-  };
-
-  Task<void> close_all(std::size_t kind) {
-    for (Connection& connection : open)
-      if (index_of(connection.session().is_controller_listener) == kind) connection.close(NetErrc::closed_by_us);
-    co_await tasks[kind].close();
-  }
-
-  Task<void> drain(std::size_t kind, DrainRound& round) {
-    for (Connection& connection : open)
-      if (index_of(connection.session().is_controller_listener) == kind) round.visit(connection);
-    co_return;
-  }
-
-  // Returns the `count` connections that have been inactive for the longest time, on listeners whose connections
-  // `quota` allows to close.  The oldest comes first.
-  Task<std::vector<Inactive>> least_active(const ConnectionQuota& quota, std::size_t count) {
-    std::vector<Inactive> found;
-    for (const Connection& connection : open) {
-      const Session& session = connection.session();
-      if (!session.is_closed && !session.is_controller_listener && quota.may_be_closed(session.listener_name))
-        found.push_back({connection.last_active(), session.connection_id});
-    }
-    count = std::min(count, found.size());
-    std::ranges::partial_sort(found, found.begin() + static_cast<std::ptrdiff_t>(count), {}, &Inactive::since);
-    found.resize(count);
-    co_return found;
-  }
-
-  // Closes the connections with these ids.  Returns how many of them were still open.
-  Task<int> close_these(const std::set<std::uint64_t>& ids) {
-    int closed = 0;
-    for (Connection& connection : open) {
-      if (connection.session().is_closed || !ids.contains(connection.session().connection_id)) continue;
-      connection.close(NetErrc::too_many_connections);
-      ++closed;
-    }
-    co_return closed;
-  }
-
-  Shard& shard;
-  BufferPool pool;
-  RequestMemory requests;
-  UnsentResponses held_answers;
-  TlsWorkbench tls;
-  boost::intrusive::list<Connection> open;
-  std::array<TaskGroup, 2> tasks;  // By Kind.
+// An accepted connection on its way to a shard.
+struct NetServer::NewConnection {
+  int fd = -1;
+  Session session;
+  ListenerTls::Context tls;
+  std::optional<PassedConnection> passed;
 };
 
 NetServer::NetServer(Services& services, std::vector<Shard*> shards, Options options)
@@ -170,11 +140,15 @@ NetServer::NetServer(Services& services, std::vector<Shard*> shards, Options opt
       choose_tenant_([&services](Session& session) { choose_tenant(services, session); }),
       shards_(std::move(shards)),
       options_(options),
+      acceptor_(options.listener_shard != nullptr ? *options.listener_shard : *shards_.front()),
+      choice_(shards_, options.shard_wait_max),
       quota_(options.count, options.quota_windows, options.inter_broker_listener),
       controller_quota_(options.count, options.quota_windows),
       tls_(services.tls) {
   const auto share = [&](std::int64_t bytes) { return share_of(bytes, shards_.size()); };
-  for (Shard* shard : shards_) {
+  std::vector<Shard*> serving = shards_;
+  if (options.listener_shard != nullptr) serving.push_back(options.listener_shard);
+  for (Shard* shard : serving) {
     const RequestMemory::Limits limits{share(options.requests.bytes_max), share(options.requests.principal_bytes_max)};
     homes_.push_back(std::make_unique<ShardConnections>(*shard, limits, share(options.held_response_bytes_max)));
   }
@@ -207,18 +181,26 @@ Result<void> NetServer::listen(std::string_view listener_name, std::uint16_t por
     const auto fd =
         ListeningSocket::listen(std::move(listener->bound), {options_.backlog, options_.receive_buffer_bytes});
     if (!fd) return fd.error();
-    listener->socket.emplace(shards_.front()->sockets(), *fd);
+    listener->listening = OwnedFd(*fd);
   }
   return {};
 }
 
+// Calls from one shard run in their order.
+void NetServer::post(std::function<void()> work) {
+  Shard::current()->tasks().spawn("change the listeners", run_on(acceptor_, std::move(work)));
+}
+
 void NetServer::start(Kind kind) {
-  const auto index = static_cast<std::size_t>(kind);
+  post([this, kind] { start_accepting(static_cast<std::size_t>(kind)); });
+}
+
+void NetServer::start_accepting(std::size_t index) {
   // Passed connections are counted first, so that no new one takes their place.
   for (const auto& listener : listeners_)
     if (listener->kind() == index && !listener->is_started) count_passed(*listener);
   for (const auto& listener : listeners_) {
-    if (listener->kind() != index || !listener->socket || std::exchange(listener->is_started, true)) continue;
+    if (listener->kind() != index || !listener->watch_socket() || std::exchange(listener->is_started, true)) continue;
     accepting_[index].spawn("accept " + listener->name(), accept_loop(*listener));
   }
 }
@@ -242,7 +224,7 @@ void NetServer::count_passed(Listener& listener) {
 
 // Serves the passed connections.  If the process stops first, they remain in the listener.
 Task<void> NetServer::adopt(Listener& listener) {
-  const Clock& clock = shards_.front()->clock();
+  const Clock& clock = acceptor_.clock();
   const Instant deadline = clock.now() + kTenantsWaitMax;
   const TenantCache* const tenants = services_.tenants;
   const bool has_tenants = tenants != nullptr && tenants->has_listener(listener.name());
@@ -263,6 +245,10 @@ Task<void> NetServer::adopt(Listener& listener) {
 Task<void> NetServer::accept_loop(Listener& listener) {
   if (listener.is_passed) co_await adopt(listener);
   while (!is_stopping_[listener.kind()]) {
+    if (!storage::DescriptorReserve::refill()) {  // Files come first.
+      co_await accept_failed(listener, Error(EMFILE, boost::system::system_category()));
+      continue;
+    }
     auto accepted = co_await listener.socket->accept();
     if (accepted) {
       co_await until_allowed(listener);
@@ -278,7 +264,7 @@ Task<void> NetServer::accept_loop(Listener& listener) {
 }
 
 Task<void> NetServer::accept_failed(Listener& listener, Error why) {
-  const Instant now = shards_.front()->clock().now();
+  const Instant now = acceptor_.clock().now();
   ++accept_failures_.not_logged;
   if (now >= accept_failures_.next_line_at) {
     log_warn("Accepting a connection failed", field("listener", listener.name()), field("error", why.message()),
@@ -293,7 +279,7 @@ Task<void> NetServer::accept_failed(Listener& listener, Error why) {
 // queue.
 Task<void> NetServer::until_allowed(Listener& listener) {
   ConnectionQuota& quota = quota_of(listener.is_controller_listener);
-  Shard& shard = *shards_.front();
+  Shard& shard = acceptor_;
   const Instant now = shard.clock().now();
   const auto delay = quota.rate_delay(listener.name(), now);
   if (delay.count() > 0) {
@@ -326,23 +312,29 @@ void NetServer::visit_sessions(std::size_t shard, const std::function<void(const
 std::int64_t NetServer::request_bytes(std::size_t shard) const { return homes_[shard]->requests.used(); }
 
 void NetServer::set_limits(const ConnectionLimits& limits) {
-  quota_.set_limits(limits);
-  controller_quota_.set_limits(limits);
-  one_has_closed();
-  close_excess();
+  post([this, limits] {
+    quota_.set_limits(limits);
+    controller_quota_.set_limits(limits);
+    one_has_closed();
+    close_excess();
+  });
 }
 
 void NetServer::set_ip_rates(const IpConnectionRates& rates) {
-  quota_.set_ip_rates(rates);
-  controller_quota_.set_ip_rates(rates);
+  post([this, rates] {
+    quota_.set_ip_rates(rates);
+    controller_quota_.set_ip_rates(rates);
+  });
 }
 
 // A listener always keeps SASL, because its protocol does not change while the broker runs.
 void NetServer::set_sasl_listeners(const std::map<std::string, SaslListener, std::less<>>& listeners) {
-  for (const auto& listener : listeners_) {
-    const auto found = listeners.find(listener->name());
-    if (listener->sasl != nullptr && found != listeners.end()) listener->sasl = found->second;
-  }
+  post([this, listeners] {
+    for (const auto& listener : listeners_) {
+      const auto found = listeners.find(listener->name());
+      if (listener->sasl != nullptr && found != listeners.end()) listener->sasl = found->second;
+    }
+  });
 }
 
 void NetServer::hold(int fd, std::chrono::milliseconds time) {
@@ -350,7 +342,7 @@ void NetServer::hold(int fd, std::chrono::milliseconds time) {
     ::close(fd);
     return;
   }
-  Shard& shard = *shards_.front();
+  Shard& shard = acceptor_;
   shard.timers().arm(held_.emplace_back(fd, held_), shard.clock().now() + time);
 }
 
@@ -362,7 +354,7 @@ bool NetServer::may_open(const ListeningSocket::Accepted& accepted, const Listen
     return false;
   }
   ConnectionQuota& quota = quota_of(listener.is_controller_listener);
-  const Instant now = shards_.front()->clock().now();
+  const Instant now = acceptor_.clock().now();
   const auto throttle_time = quota.throttle_time(accepted.peer.host, now);
   if (throttle_time.count() > 0) {
     hold(accepted.fd, throttle_time);
@@ -389,7 +381,7 @@ Task<void> NetServer::expect_header(ListeningSocket::Accepted accepted, Listener
 }
 
 Task<void> NetServer::deal_after_header(ListeningSocket::Accepted accepted, Listener& listener) {
-  ProxyHeaderReader reader(*shards_.front(), accepted.fd);
+  ProxyHeaderReader reader(acceptor_, accepted.fd);
   listener.before_header.push_back(reader);
   auto header = co_await reader.read(options_.proxy_protocol.timeout);
   if (header) {
@@ -410,7 +402,7 @@ Task<void> NetServer::deal_after_header(ListeningSocket::Accepted accepted, List
 void NetServer::refuse_proxied(const ListeningSocket::Accepted& accepted, const Listener& listener,
                                std::string_view why) {
   std::uint64_t left_out = 0;
-  if (!why.empty() && header_refusals_limiter_.admits(shards_.front()->clock().now(), &left_out)) {
+  if (!why.empty() && header_refusals_limiter_.admits(acceptor_.clock().now(), &left_out)) {
     log_warn("Refused connection: the listener requires the PROXY protocol", field("why", why),
              field("peer", accepted.peer.host), field("listener", listener.name()),
              field("not_logged_before", left_out));
@@ -418,12 +410,12 @@ void NetServer::refuse_proxied(const ListeningSocket::Accepted& accepted, const 
   ::close(accepted.fd);
 }
 
-// Assigns a new or passed connection to the next shard in turn.
-Task<void> NetServer::deal(ListeningSocket::Accepted accepted, const Listener& listener,
-                           const PassedConnection* passed) {
+// Assigns a new or passed connection to a shard.  Only the data shards know tenants.
+Task<void> NetServer::deal(ListeningSocket::Accepted accepted, const Listener& listener, PassedConnection* passed) {
   if (passed == nullptr && !may_open(accepted, listener)) co_return;
   set_socket_options(accepted.fd, options_.send_buffer_bytes, speaks_tls(listener.endpoint.security_protocol));
-  Session session;
+  const auto connection = std::make_shared<NewConnection>();
+  Session& session = connection->session;
   session.connection_id = connections_made_++;
   session.listener_name = listener.name();
   session.security_protocol = listener.endpoint.security_protocol;
@@ -435,27 +427,35 @@ Task<void> NetServer::deal(ListeningSocket::Accepted accepted, const Listener& l
   session.is_authenticated = session.security_protocol == SecurityProtocol::PLAINTEXT;
   if (listener.sasl != nullptr) session.sasl = std::make_shared<SaslSession>(listener.sasl);
 
-  ShardConnections& home = *homes_[session.connection_id % homes_.size()];
-  const int fd = accepted.fd;
-  ListenerTls::Context tls = tls_.get()->of(listener.name());
-  co_await call(home.shard, [this, &home, fd, &session, &tls, passed] {
-    return begin_serving(home, fd, std::move(session), std::move(tls), passed);
-  });
-  close_excess();
+  connection->fd = accepted.fd;
+  connection->tls = tls_.get()->of(listener.name());
+  if (passed != nullptr) connection->passed = std::move(*passed);
+
+  const bool has_tenants = services_.tenants != nullptr && services_.tenants->has_listener(listener.name());
+  if (listener.is_controller_listener && !has_tenants) co_return begin_serving(*homes_.back(), *connection);
+  ShardChoice::Work serve_there = [this, connection](std::size_t shard) { begin_serving(*homes_[shard], *connection); };
+  const bool is_served = co_await choice_.run(std::move(serve_there));
+  if (is_served) co_return close_excess();
+  std::uint64_t left_out = 0;
+  if (refusals_pace_.admits(acceptor_.clock().now(), &left_out))
+    log_warn("Refused connection: no shard responds", field("client", accepted.peer.host),
+             field("not_logged_before", left_out));
+  ::close(accepted.fd);
+  quota_of(listener.is_controller_listener).closed(listener.name(), accepted.peer.host);
+  one_has_closed();
 }
 
-Task<void> NetServer::begin_serving(ShardConnections& home, int fd, Session session, ListenerTls::Context tls,
-                                    const PassedConnection* passed) {
-  const bool is_refused = passed != nullptr && !passed->restore(services_, session);
+void NetServer::begin_serving(ShardConnections& home, NewConnection& accepted) {
+  auto& [fd, session, tls, passed] = accepted;
+  const bool is_refused = passed && !passed->restore(services_, session);
   auto transport = tls ? tls_transport(home.shard, fd, std::move(tls), home.tls) : plain_transport(home.shard, fd);
   const Connection::Memory memory{home.pool, home.requests, home.held_answers};
   auto connection = std::make_unique<Connection>(begin_request_, std::move(session), std::move(transport), memory,
                                                  options_.connection, &choose_tenant_);
   if (is_refused) connection->close(NetErrc::unauthenticated);
-  if (passed != nullptr && !is_refused) connection->resume(passed->unread);
-  TaskGroup& tasks = home.tasks[index_of(connection->session().is_controller_listener)];
+  if (passed && !is_refused) connection->resume(passed->unread);
+  TaskGroup& tasks = home.tasks(connection->session().is_controller_listener);
   tasks.spawn("connection", serve(home, std::move(connection)));
-  co_return;
 }
 
 Task<void> NetServer::serve(ShardConnections& home, std::unique_ptr<Connection> connection) {
@@ -474,12 +474,13 @@ Task<void> NetServer::ended(std::unique_ptr<Connection> connection, Error why) {
                     why == NetErrc::too_many_connections};
   if (session.heartbeats_of != kNoNode && options_.heartbeats_ended && !is_stopping_[kController])
     options_.heartbeats_ended(session.heartbeats_of, session.heartbeat_epoch);
-  if (options_.connection_ended) co_await options_.connection_ended(session.connection_id);
+  if (options_.connection_ended && !session.is_controller_listener)
+    co_await options_.connection_ended(session.connection_id);
   count_event(ended.listener_name, ChannelEvent::closed);
   log_debug("Connection closed", field("client", ended.ip), tenant_field(session), field("why", why.message()));
   connection.reset();
   const auto forget_it = [this, &ended] { return forget(ended); };
-  co_await call(*shards_.front(), forget_it);
+  co_await call(acceptor_, forget_it);
 }
 
 Task<void> NetServer::forget(const Ended& ended) {
@@ -501,7 +502,10 @@ Task<void> NetServer::close_least_active() {
   while (!is_stopping_[kBroker] && quota_.excess() > 0) {
     const auto excess = static_cast<std::size_t>(quota_.excess());
     std::vector<ShardConnections::Inactive> candidates;
-    for (const auto& home : homes_) {
+    std::vector<ShardConnections*> responsive;
+    for (std::size_t shard = 0; shard < shards_.size(); ++shard)
+      if (!choice_.is_late(shard)) responsive.push_back(homes_[shard].get());
+    for (ShardConnections* const home : responsive) {
       const auto find = [&home, this, excess] { return home->least_active(quota_, excess); };
       const auto found = co_await call(home->shard, find);
       candidates.insert(candidates.end(), found.begin(), found.end());
@@ -511,7 +515,7 @@ Task<void> NetServer::close_least_active() {
     std::set<std::uint64_t> ids;
     for (const auto& candidate : candidates) ids.insert(candidate.connection_id);
     int closed = 0;
-    for (const auto& home : homes_) {
+    for (ShardConnections* const home : responsive) {
       const auto close = [&home, &ids] { return home->close_these(ids); };
       closed += co_await call(home->shard, close);
     }
@@ -532,10 +536,10 @@ PassedListener& NetServer::handover_of(const std::string& listener_name) {
 
 Task<void> NetServer::stop_accepting(std::size_t kind) {
   if (std::exchange(is_stopping_[kind], true)) co_return;
-  stopping_since_ = shards_.front()->clock().now();
+  stopping_since_ = acceptor_.clock().now();
   if (handover_ != nullptr && kind == kBroker) handover_->paused_at = stopping_since_;
   for (const auto& listener : listeners_) {
-    if (listener->kind() != kind || !listener->socket) continue;
+    if (listener->kind() != kind || !listener->watch_socket()) continue;
     if (handover_ != nullptr) handover_of(listener->name()).socket = listener->socket->release();
     listener->socket->close();
     for (ProxyHeaderReader& reader : listener->before_header) reader.cancel();
@@ -543,6 +547,7 @@ Task<void> NetServer::stop_accepting(std::size_t kind) {
   }
   one_has_closed();
   co_await accepting_[kind].close();
+  if (is_stopping_[kBroker]) co_await choice_.close();
   held_.clear();
   for (const auto& listener : listeners_)
     if (handover_ != nullptr && listener->kind() == kind)
@@ -550,14 +555,16 @@ Task<void> NetServer::stop_accepting(std::size_t kind) {
 }
 
 Task<std::int32_t> NetServer::drain(Kind kind, std::chrono::milliseconds patience) {
+  const auto drain_there = [this, kind, patience] { return drain(kind, patience); };
+  if (Shard::current() != &acceptor_) co_return co_await call(acceptor_, drain_there);
   const auto index = static_cast<std::size_t>(kind);
-  const Clock& clock = shards_.front()->clock();
+  const Clock& clock = acceptor_.clock();
   const Instant deadline = clock.now() + patience;
   co_await stop_accepting(index);
   for (;;) {
     DrainRound round{handover_ != nullptr, clock.now() < stopping_since_ + kLoginWaitMax};
     for (const auto& home : homes_) {
-      const auto visit = [&home, index, &round] { return home->drain(index, round); };
+      const auto visit = [&home, index, &round] { return home->drain(index == kController, round); };
       co_await call(home->shard, visit);
     }
     for (auto& released : round.released) handover_of(released.first).connections.push_back(std::move(released.second));
@@ -568,11 +575,13 @@ Task<std::int32_t> NetServer::drain(Kind kind, std::chrono::milliseconds patienc
 }
 
 Task<void> NetServer::stop(Kind kind) {
+  const auto stop_there = [this, kind] { return stop(kind); };
+  if (Shard::current() != &acceptor_) co_return co_await call(acceptor_, stop_there);
   const auto index = static_cast<std::size_t>(kind);
   co_await stop_accepting(index);
   for (const auto& home : homes_) {
     ShardConnections* connections = home.get();
-    co_await call(connections->shard, [connections, index] { return connections->close_all(index); });
+    co_await call(connections->shard, [connections, index] { return connections->close_all(index == kController); });
   }
 }
 

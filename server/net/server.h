@@ -17,18 +17,20 @@
 #include "server/net/handover.h"
 #include "server/net/listening_socket.h"
 #include "server/net/proxy_header_reader.h"
+#include "server/net/shard_choice.h"
 #include "server/runtime/log_rate_limiter.h"
 #include "server/runtime/shard.h"
 
 namespace muir::server {
 
+class ShardConnections;
 struct BrokerConfig;
 struct SaslListenerConfig;
 struct Services;
 
 // The listeners of a process and all their connections.  The listening sockets and the connection counts belong to the
-// first shard.  Each connection belongs to the shard that it is assigned to.  The object itself belongs to the thread
-// that starts the process.
+// listener shard, or to the first shard if there is none.  Each connection belongs to the shard that it is assigned to.
+// The object itself belongs to the thread that starts the process.
 class NetServer {
  public:
   struct Options {
@@ -45,8 +47,13 @@ class NetServer {
     ProxyProtocolConfig proxy_protocol;
     // Told, on the shard of the connection, that one with a broker's heartbeats has ended.  Null: nobody is told.
     std::function<void(NodeId broker, std::int64_t epoch)> heartbeats_ended;
-    // Called on the shard of a connection that has ended and has no request in progress.  May be empty.
+    // Called on the shard of a broker's connection that has ended and has no request in progress.  May be empty.
     std::function<Task<void>(std::uint64_t connection_id)> connection_ended;
+    // Accepts all connections, and serves those of the controller listeners (server/runtime/listener_shard.h).  Null
+    // if there are no such listeners.
+    Shard* listener_shard = nullptr;
+    // New connections are closed while no data shard has responded for so long.
+    std::chrono::milliseconds shard_wait_max{30'000};
 
     // `limits` is a separate parameter, because the host names in it must be resolved first.
     static Options from(const BrokerConfig& config, ConnectionLimits limits);
@@ -88,8 +95,10 @@ class NetServer {
   void set_sasl_listeners(const std::map<std::string, SaslListener, std::less<>>& listeners);
 
   // For the metrics: the open connections of a shard, and the memory of their requests.  Call them on that shard.
+  // The listener shard has the index after the data shards.
   void visit_sessions(std::size_t shard, const std::function<void(const Session&)>& visit) const;
   std::int64_t request_bytes(std::size_t shard) const;
+  Shard* listener_shard() const { return options_.listener_shard; }
   std::int64_t request_bytes_max() const { return options_.requests.bytes_max; }
 
   // Makes drain() leave the sockets open and move them to `handover`, which has an entry for each listener and outlives
@@ -106,7 +115,7 @@ class NetServer {
 
  private:
   struct Listener;
-  class ShardConnections;
+  struct NewConnection;
   class HeldSocket;
 
   // Limits the log lines about failures of accept(): the first is written immediately, then one per interval, with a
@@ -123,6 +132,8 @@ class NetServer {
     bool was_excess = false;  // Closed by close_least_active().
   };
 
+  void post(std::function<void()> work);
+  void start_accepting(std::size_t index);
   ConnectionQuota& quota_of(bool is_controller_listener);
   Task<void> accept_loop(Listener& listener);
   Task<void> accept_failed(Listener& listener, Error why);
@@ -132,11 +143,9 @@ class NetServer {
   Task<void> expect_header(ListeningSocket::Accepted accepted, Listener& listener);
   Task<void> deal_after_header(ListeningSocket::Accepted accepted, Listener& listener);
   void refuse_proxied(const ListeningSocket::Accepted& accepted, const Listener& listener, std::string_view why);
-  Task<void> deal(ListeningSocket::Accepted accepted, const Listener& listener,
-                  const PassedConnection* passed = nullptr);
+  Task<void> deal(ListeningSocket::Accepted accepted, const Listener& listener, PassedConnection* passed = nullptr);
   bool may_open(const ListeningSocket::Accepted& accepted, const Listener& listener);
-  Task<void> begin_serving(ShardConnections& home, int fd, Session session, ListenerTls::Context tls,
-                           const PassedConnection* passed);
+  void begin_serving(ShardConnections& home, NewConnection& accepted);
   Task<void> serve(ShardConnections& home, std::unique_ptr<Connection> connection);
   Task<void> ended(std::unique_ptr<Connection> connection, Error why);
   Task<void> forget(const Ended& ended);
@@ -153,13 +162,15 @@ class NetServer {
   const ChooseTenant choose_tenant_;
   std::vector<Shard*> shards_;
   const Options options_;
+  Shard& acceptor_;  // Uses all that follows, but for the connections of other shards.
+  ShardChoice choice_;
   ConnectionQuota quota_;             // For the broker's listeners.
   ConnectionQuota controller_quota_;  // For the controller's listeners, which Kafka counts separately.
   const CurrentTls& tls_;
   std::vector<std::unique_ptr<Listener>> listeners_;
-  std::vector<std::unique_ptr<ShardConnections>> homes_;
-  std::array<TaskGroup, 2> accepting_;  // By Kind.
-  std::list<HeldSocket> held_;          // Connections from addresses that open too many.
+  std::vector<std::unique_ptr<ShardConnections>> homes_;  // By the id of their shard.
+  std::array<TaskGroup, 2> accepting_;                    // By Kind.
+  std::list<HeldSocket> held_;                            // Connections from addresses that open too many.
   std::vector<Completion<bool>*> waiting_for_room_;
   bool is_closing_excess_ = false;
   int excess_closing_ = 0;  // Connections that close_least_active() has closed and forget() has not seen yet.

@@ -188,7 +188,7 @@ Task<Result<BrokerLifecycle::Beat>> BrokerLifecycle::beat(bool want_fence, bool 
   request.broker_id = config_.node_id.value;
   request.broker_epoch = epoch_;
   request.current_metadata_offset = metadata_.published()->last_offset.value;
-  request.want_fence = want_fence;
+  request.want_fence = want_fence || stays_fenced;
   request.want_shut_down = want_shutdown;
   request.offline_log_dirs.assign(offline_dirs_.begin(), offline_dirs_.end());
   // Below this level the controller may be of a release whose heartbeats lack the field.

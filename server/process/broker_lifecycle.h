@@ -50,6 +50,9 @@ class BrokerLifecycle {
   void set_cordoned_dirs(std::vector<Uuid> directories);  // Reported at once too (KIP-1066).
   std::function<void()> on_untold;
 
+  // While it is set, heartbeats ask the controller to fence this broker.  Set on any thread.
+  std::atomic<bool> stays_fenced{false};
+
   std::int64_t epoch() const { return epoch_; }  // On any thread.
 
  private:

@@ -8,6 +8,7 @@
 
 #include "server/encryption/key_slots.h"
 #include "server/process/share_delivery.h"
+#include "server/process/stall_watch.h"
 #include "server/process/stop_signals.h"
 #include "server/runtime/log.h"
 
@@ -81,6 +82,8 @@ BrokerServer::BrokerServer(SharedServer& shared, ControllerChannel& controller, 
   share_delivery_ =
       std::make_unique<ShareDelivery>(shared, hosted_, group_cluster_, controller, shares_,
                                       [this](Shard& shard) { return make_dialer(shard, "dead-letters"); });
+  stalls_ = std::make_unique<StallWatch>(shared, controller, disk_->calls(),
+                                         [this](bool is_fenced) { lifecycle_.stays_fenced = is_fenced; });
 }
 
 BrokerServer::~BrokerServer() = default;
@@ -153,6 +156,7 @@ Task<ConfigResult<>> BrokerServer::unfence() {
   if (!unfenced)
     co_return invalid_config(fmt::format("The controller did not unfence this broker: {}", unfenced.error().message()));
   Shard::current()->tasks().spawn("heartbeats", lifecycle_.keep_alive());
+  co_await stalls_->start(lifecycle_.epoch());
   co_return ConfigResult<>{};
 }
 
@@ -211,6 +215,7 @@ Task<void> BrokerServer::stop_coordinators() {
 }
 
 Task<void> BrokerServer::stop() {
+  co_await stalls_->stop();
   co_await topic_creation_.close();
   shared_.publisher.stop();
   if (has_loaded_) co_await replicas_.stop();

@@ -28,6 +28,7 @@
 namespace muir::server {
 
 class ShareDelivery;
+class StallWatch;
 
 // The broker of a node: its partitions and coordinators, and its registration with the controller.
 // Owner: the Node.  All tasks run on the first shard.
@@ -99,6 +100,7 @@ class BrokerServer {
   ShareGroupService share_groups_;
   ShareServices shares_;
   std::unique_ptr<ShareDelivery> share_delivery_;
+  std::unique_ptr<StallWatch> stalls_;
   BrokerServices services_;
   bool has_loaded_ = false;  // True once the logs are loaded.
 };

@@ -16,7 +16,7 @@ class DeadBrokerWatch {
   // Both outlive this object.
   DeadBrokerWatch(SharedServer& shared, ControllerService& controller) : shared_(shared), controller_(controller) {}
 
-  // The connection with the heartbeats of a broker has ended.  On any data shard.
+  // The connection with the heartbeats of a broker has ended.  On any shard.
   void heartbeats_ended(NodeId broker, std::int64_t epoch);
 
   // This node has become the active controller.  A broker may have ended together with the former one, and its

@@ -1,7 +1,10 @@
 #include "server/process/node.h"
 
+#include <algorithm>
+
 #include <fmt/format.h>
 #include <fmt/ranges.h>
+#include <unistd.h>
 
 #include "server/balancer/automatic_balancer.h"
 #include "server/config/delegation_token_config.h"
@@ -13,6 +16,7 @@
 #include "server/runtime/log.h"
 #include "server/telemetry/client_telemetry.h"
 #include "server/telemetry/handlers/telemetry_apis.h"
+#include "storage/disk/descriptor_reserve.h"
 
 namespace muir::server {
 
@@ -23,6 +27,11 @@ namespace {
 constexpr std::chrono::milliseconds kResignationMax{300};
 constexpr std::chrono::milliseconds kResignationInterval{2};
 constexpr std::chrono::seconds kSnapshotCheckInterval{1};
+constexpr std::chrono::seconds kDescriptorWaitInStop{10};
+
+std::size_t descriptors_to_reserve() {
+  return static_cast<std::size_t>(std::clamp(::sysconf(_SC_OPEN_MAX) / 32, 4L, 32L));
+}
 
 std::vector<Api> apis_to_serve(bool has_telemetry) {
   std::vector<Api> apis = all_apis();
@@ -35,7 +44,7 @@ std::vector<Api> apis_to_serve(bool has_telemetry) {
 Node::Node(BrokerConfig config, StorageDirectories directories)
     : shared_(std::move(config), std::move(directories)),
       listeners_(shared_),
-      quotas_(shared_.shards, shared_.pool, ClientQuotaManager::Settings::from(*shared_.config),
+      quotas_(shared_.serving_shards, shared_.pool, ClientQuotaManager::Settings::from(*shared_.config),
               [this](const IpConnectionRates& rates) { listeners_.set_ip_rates(rates); }),
       token_credentials_(delegation_token_config(*shared_.config).secret_key, *shared_.shards.front(),
                          shared_.login_pool),
@@ -71,6 +80,8 @@ ConfigResult<> Node::start() {
   has_started_ = true;
   if (admin_) admin_->begin_to_measure();
   if (auto started = start_roles(); !started) return started;
+  // Only now, because a start with too few descriptors must fail and not wait.
+  storage::DescriptorReserve::keep(descriptors_to_reserve());
   const auto took = std::chrono::duration_cast<std::chrono::milliseconds>(shared_.clock.now() - began);
   log_info("Kafka Server started", field("node", config.node_id.value), field("listeners", listeners_.to_string()),
            field("took_ms", took.count()));
@@ -287,6 +298,7 @@ Task<void> Node::stop_controller_listeners() { co_await listeners_.stop(Kind::co
 void Node::stop() {
   if (!has_started_) return;
   log_info("Shutting down");
+  storage::DescriptorReserve::stop_waiting_after(kDescriptorWaitInStop);
   balancer_.reset();
   Shard& first = *shared_.shards.front();
   set_state(ProcessState::handing_over);

@@ -21,6 +21,9 @@ namespace {
 // Most requests end within this time.  Those that wait in a coordinator end only when it stops.
 constexpr std::chrono::milliseconds kFirstDrainMax{100};
 
+// A new connection waits at least so long for a data shard, however short sessions are.
+constexpr std::chrono::milliseconds kShardWaitMin{5000};
+
 std::chrono::milliseconds drain_timeout(const BrokerConfig& config) {
   const auto values = KeyValues::parse(muir_keys(), config.effective());
   CHECK(values);  // BrokerConfig::load() has read the same keys.
@@ -70,6 +73,8 @@ ConfigResult<> NodeListeners::open(Services& services) {
   }
   auto options = NetServer::Options::from(config, std::move(limits));
   options.heartbeats_ended = heartbeats_ended_;
+  options.listener_shard = &shared_.listener_shard;
+  options.shard_wait_max = std::max(config.broker_session_timeout_ms, kShardWaitMin);
   if (services.broker_or_null != nullptr) {
     SharePartitions* const shares = services.broker().shares.partitions;
     options.connection_ended = [shares](std::uint64_t id) { return shares->connection_closed(id); };

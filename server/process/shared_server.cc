@@ -14,6 +14,7 @@
 #include "server/quorum/bootstrap_checkpoint.h"
 #include "server/quorum/quorum_messages.h"
 #include "server/quorum/unsupported_metadata.h"
+#include "server/runtime/listener_shard.h"
 #include "server/runtime/log.h"
 #include "storage/log/log.h"
 #include "storage/log/log_directory.h"
@@ -28,6 +29,11 @@ Result<void> check_committed(std::span<const ByteView> records, bool is_controll
   return make_error_code(MetadataErrc::unsupported_version);
 }
 
+std::vector<Shard*> followed_by(std::vector<Shard*> shards, Shard& last) {
+  shards.push_back(&last);
+  return shards;
+}
+
 }  // namespace
 
 SharedServer::SharedServer(BrokerConfig configuration, StorageDirectories storage_directories)
@@ -36,12 +42,14 @@ SharedServer::SharedServer(BrokerConfig configuration, StorageDirectories storag
       authorizer(authorizer_of(*config)),
       owned_shards(make_shards(*config)),
       shards(pointers(owned_shards)),
-      controller_shard(ShardId{static_cast<std::uint32_t>(shards.size())}, "controller", clock),
+      listener_shard(ShardId{static_cast<std::uint32_t>(shards.size())}, std::string(kListenerShardName), clock),
+      serving_shards(followed_by(shards, listener_shard)),
+      controller_shard(ShardId{static_cast<std::uint32_t>(serving_shards.size())}, "controller", clock),
       pool(kPoolThreads),
       request_pool(shards.size(), Pool::Standing::behind_shards),
       login_pool(kLoginThreads),
-      metadata(shards.size()),
-      publisher(controller_shard, shards, metadata) {}
+      metadata(serving_shards.size()),
+      publisher(controller_shard, serving_shards, metadata) {}
 
 SharedServer::~SharedServer() = default;
 
@@ -180,7 +188,7 @@ Task<void> SharedServer::run_quorum(std::function<void()> ended) {
 void SharedServer::start_shards() {
   try {
     controller_shard.start();
-    for (Shard* shard : shards) shard->start();
+    for (Shard* shard : serving_shards) shard->start();
   } catch (const std::system_error&) {
     stop_shards();
     throw;
@@ -190,6 +198,8 @@ void SharedServer::start_shards() {
 void SharedServer::stop_shards() {
   for (Shard* shard : shards) shard->stop();
   for (Shard* shard : shards) shard->join();
+  listener_shard.stop();
+  listener_shard.join();
   controller_shard.stop();
   controller_shard.join();
 }

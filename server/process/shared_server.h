@@ -64,6 +64,8 @@ struct SharedServer {
 
   const std::vector<std::unique_ptr<Shard>> owned_shards;
   const std::vector<Shard*> shards;  // The data shards.  The first also runs the tasks that exist once per broker.
+  Shard listener_shard;              // See server/runtime/listener_shard.h.
+  const std::vector<Shard*> serving_shards;  // All that serve requests: the data shards, then the listener shard.
   Shard controller_shard;
   Pool pool;          // For work that would block a shard.
   Pool request_pool;  // For large requests and responses.

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "server/runtime/listener_shard.h"
+
 namespace muir::server {
 namespace {
 
@@ -35,11 +37,14 @@ std::shared_ptr<QuotaShare> QuotaScope::share(const QuotaEntity& entity) {
   if (found != part.shares.end()) return found->second;
   part.forget_unused(Shard::current()->clock().now());
   const QuotaEntity key = part.shares.size() < entities_max_ ? entity : QuotaSensors::overflow_of(entity.type);
-  const std::size_t home = std::hash<QuotaEntity>{}(key) % shards_.size();
   auto& share = part.shares[key];
-  if (!share)
-    share = std::make_shared<QuotaShare>(key, *shards_[home], parts_[home]->sensors,
-                                         std::max<std::size_t>(1, shards_.size() - 1));
+  if (share) return share;
+  // The listener shard counts for itself, as a controller of Kafka does: it must not wait for a data shard.
+  const bool is_alone = is_listener_shard(*Shard::current());
+  const std::size_t sharing = is_alone ? 1 : shards_.size() - (is_listener_shard(*shards_.back()) ? 1 : 0);
+  const std::size_t home = is_alone ? shards_.size() - 1 : std::hash<QuotaEntity>{}(key) % sharing;
+  share =
+      std::make_shared<QuotaShare>(key, *shards_[home], parts_[home]->sensors, std::max<std::size_t>(1, sharing - 1));
   return share;
 }
 

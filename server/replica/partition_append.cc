@@ -8,6 +8,7 @@
 #include "server/replica/append_metrics.h"
 #include "server/replica/partition.h"
 #include "server/replica/same_payer.h"
+#include "server/replica/storage_wait.h"
 #include "server/runtime/end_of_turn.h"
 #include "wire/record/errc.h"
 
@@ -29,6 +30,7 @@ Task<Partition::Append> Partition::append(MutableByteView records, bool all_in_s
                                           storage::TransactionChecks checks) {
   const auto self = shared_from_this();
   const SamePayer payer;
+  StorageWait waiting(host_.shard.clock().now());
   const auto turn = co_await changes_.turn();
   payer.enter();
   QueuedAppend queued{{records, origin, checks}, all_in_sync};
@@ -48,6 +50,7 @@ Task<void> Partition::append_queued() {
   const auto self = shared_from_this();
   EndOfTurn end_of_turn;
   co_await end_of_turn;
+  StorageWait waiting(host_.shard.clock().now());
   const auto turn = co_await changes_.turn();
   const boost::container::small_vector<QueuedAppend*, kTypicalAppends> appends(queued_.begin(), queued_.end());
   queued_.clear();

@@ -7,6 +7,7 @@
 
 #include "server/metrics/shard_metrics.h"
 #include "server/replica/partition.h"
+#include "server/replica/storage_wait.h"
 
 namespace muir::server {
 namespace {
@@ -34,6 +35,7 @@ Task<void> Partition::flush_appended() {
     Offset end = log_->log_end_offset();
     const auto log = log_;
     const Instant began = host_.shard.clock().now();
+    StorageWait waiting(began);
     const auto flushed = co_await log->flush();
     record(Measure::log_flush, host_.shard.clock().now() - began);
     if (!flushed && log != log_) {

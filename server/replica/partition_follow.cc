@@ -4,6 +4,7 @@
 
 #include "server/metrics/shard_metrics.h"
 #include "server/replica/partition.h"
+#include "server/replica/storage_wait.h"
 
 namespace muir::server {
 namespace {
@@ -40,6 +41,7 @@ bool Partition::must_wait_to_follow() const {
 Task<Result<void>> Partition::append_fetched(ByteView records, Epoch leader_epoch, Offset leader_high_watermark,
                                              Offset leader_log_start) {
   const auto self = shared_from_this();
+  StorageWait waiting(host_.shard.clock().now());
   if (const auto start = start_of_split_batch(*log_, records)) {
     const auto restarted = co_await restart_at(*start, leader_epoch);
     if (!restarted) co_return restarted.error();
@@ -80,6 +82,7 @@ Task<Result<void>> Partition::truncate_to(Offset offset, Epoch leader_epoch) {
   const auto self = shared_from_this();
   const auto turn = co_await changes_.turn();
   if (!follows_in(leader_epoch)) co_return ReplicaErrc::not_leader_or_follower;
+  StorageWait waiting(host_.shard.clock().now());
   const auto truncated = co_await log_->truncate_to(offset);
   if (!truncated) co_return failed(truncated.error());
   state_.truncated(log_->log_end_offset());

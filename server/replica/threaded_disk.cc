@@ -12,6 +12,8 @@
 
 #include "server/config/processors.h"
 #include "server/runtime/yield_to_loop.h"
+#include "storage/disk/descriptor_reserve.h"
+#include "storage/disk/open_files.h"
 #include "storage/disk/page_cache.h"
 #include "storage/disk/unsynced_changes.h"
 
@@ -30,6 +32,14 @@ std::size_t aside_threads() { return std::max(1U, usable_processors() / 2); }
 
 // On a thread that is no shard's nobody else waits.
 bool may_block() { return Shard::current() == nullptr; }
+
+// Makes a call that is answered inline.  One that blocks a shard shows as a stall of that shard.
+template <class F>
+auto watched(DiskCalls& calls, F function) {
+  if (!may_block()) return function();
+  const DiskCalls::Call call(calls);
+  return function();
+}
 
 // A sync that its shard waits for.  Stands in the frame of the coroutine that awaits it.
 class SyncCall : public storage::SyncRequest, public Message {
@@ -144,8 +154,8 @@ Result<void> fill_cache(storage::File& file, std::uint64_t position, std::uint64
 
 class ThreadedFile final : public storage::File, public std::enable_shared_from_this<ThreadedFile> {
  public:
-  ThreadedFile(FilePtr file, storage::SyncThreads& threads, Pool& pool)
-      : file_(std::move(file)), threads_(threads), pool_(pool) {}
+  ThreadedFile(FilePtr file, storage::SyncThreads& threads, Pool& pool, DiskCalls& calls)
+      : file_(std::move(file)), threads_(threads), pool_(pool), calls_(calls) {}
   // A log closes a file with unsynced records only when it deletes it (ADR 071).
   ~ThreadedFile() override {
     if (const std::uint64_t bytes = unsynced_bytes_.load(std::memory_order_relaxed)) threads_.discarded(bytes);
@@ -162,7 +172,7 @@ class ThreadedFile final : public storage::File, public std::enable_shared_from_
     unsynced_bytes_.fetch_add(bytes, std::memory_order_relaxed);
     threads_.wrote(bytes);
     if (bytes > kWrittenAtOnceMax && !may_block()) return write_in_pieces(shared_from_this(), position, parts);
-    auto written = file_->write(position, parts);
+    auto written = watched(calls_, [&] { return file_->write(position, parts); });
     changes_.changed();
     return written;
   }
@@ -172,6 +182,7 @@ class ThreadedFile final : public storage::File, public std::enable_shared_from_
     if (!may_block()) return sync_on_thread(shared_from_this(), bytes);
     threads_.synced_alone(bytes);
     const auto covered = changes_.so_far();
+    const DiskCalls::Call call(calls_);
     auto synced = file_->sync_data().get();
     changes_.synced(covered, synced);
     return synced;
@@ -227,6 +238,7 @@ class ThreadedFile final : public storage::File, public std::enable_shared_from_
   }
   static Task<Result<void>> sync_on_thread(std::shared_ptr<ThreadedFile> self, std::uint64_t bytes) {
     const auto covered = self->changes_.so_far();
+    const DiskCalls::Call call(self->calls_);
     FileSync sync(self->threads_, *self->file_, bytes);
     const auto synced = co_await sync;
     self->changes_.synced(covered, synced);
@@ -236,11 +248,14 @@ class ThreadedFile final : public storage::File, public std::enable_shared_from_
   FilePtr file_;
   storage::SyncThreads& threads_;
   Pool& pool_;
+  DiskCalls& calls_;
   std::atomic<std::uint64_t> unsynced_bytes_{0};
   storage::UnsyncedChanges changes_;
 };
 
-Task<Result<void>> sync_directory_on_thread(storage::Disk* disk, storage::SyncThreads* threads, std::string path) {
+Task<Result<void>> sync_directory_on_thread(storage::Disk* disk, storage::SyncThreads* threads, DiskCalls* calls,
+                                            std::string path) {
+  const DiskCalls::Call call(*calls);
   DirectorySync sync(*threads, *disk, path);
   const auto synced = co_await sync;
   co_return synced;
@@ -273,10 +288,26 @@ storage::SyncThreads* ThreadedDisk::threads_of(const std::string& path) {
 }
 
 Io<FilePtr> ThreadedDisk::open(const std::string& path, storage::OpenMode mode) {
-  auto file = disk_.open(path, mode).get();
+  auto file = open_now(path, mode);
+  if (file || may_block() || !storage::DescriptorReserve::may_wait_after(file.error())) return file;
+  return open_with_next_descriptor(path, mode);
+}
+
+Result<FilePtr> ThreadedDisk::open_now(const std::string& path, storage::OpenMode mode) {
+  auto file = watched(calls_, [&] { return disk_.open(path, mode).get(); });
   storage::SyncThreads* const threads = threads_of(path);
   if (!file || threads == nullptr) return file;
-  return FilePtr{std::make_shared<ThreadedFile>(std::move(*file), *threads, pool_)};
+  return FilePtr{std::make_shared<ThreadedFile>(std::move(*file), *threads, pool_, calls_)};
+}
+
+Task<Result<FilePtr>> ThreadedDisk::open_with_next_descriptor(std::string path, storage::OpenMode mode) {
+  const DiskCalls::Call call(calls_);
+  for (;;) {
+    if (storage::OpenFiles* const files = storage::OpenFiles::of_this_thread()) co_await files->give_back_some();
+    auto file = open_now(path, mode);
+    if (file || !storage::DescriptorReserve::may_wait_after(file.error())) co_return file;
+    co_await sleep_until(Shard::current()->clock().now() + storage::DescriptorReserve::kRetryInterval);
+  }
 }
 
 Io<> ThreadedDisk::remove(const std::string& path) {
@@ -292,14 +323,18 @@ Io<> ThreadedDisk::aside(std::function<void()> work) {
 
 Io<> ThreadedDisk::sync_directory(const std::string& path) {
   storage::SyncThreads* const threads = threads_of(path);
-  if (may_block() || threads == nullptr) return disk_.sync_directory(path);
-  return sync_directory_on_thread(&disk_, threads, path);
+  if (may_block() || threads == nullptr) return watched(calls_, [&] { return disk_.sync_directory(path); });
+  return sync_directory_on_thread(&disk_, threads, &calls_, path);
 }
 
 Io<std::optional<storage::FileStatus>> ThreadedDisk::status(const std::string& path) { return disk_.status(path); }
 Io<std::vector<std::string>> ThreadedDisk::list(const std::string& directory) { return disk_.list(directory); }
-Io<> ThreadedDisk::rename(const std::string& from, const std::string& to) { return disk_.rename(from, to); }
-Io<> ThreadedDisk::create_directory(const std::string& path) { return disk_.create_directory(path); }
+Io<> ThreadedDisk::rename(const std::string& from, const std::string& to) {
+  return watched(calls_, [&] { return disk_.rename(from, to); });
+}
+Io<> ThreadedDisk::create_directory(const std::string& path) {
+  return watched(calls_, [&] { return disk_.create_directory(path); });
+}
 Io<> ThreadedDisk::remove_directory(const std::string& path) { return disk_.remove_directory(path); }
 Io<std::unique_ptr<storage::DiskLock>> ThreadedDisk::lock(const std::string& path) { return disk_.lock(path); }
 

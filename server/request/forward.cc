@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdint>
 
+#include "server/runtime/listener_shard.h"
 #include "server/tenant/store/tenant_store.h"
 
 namespace muir::server {
@@ -15,6 +16,7 @@ namespace {
 // client that creates a topic and uses it at once could get an error for an unknown topic.  After the limit the
 // response is sent anyway, because it is correct.
 constexpr std::chrono::milliseconds kPublishPatience{500};
+constexpr std::chrono::milliseconds kPublishPollInterval{1};
 
 bool changes_access(wire::ApiKey api) {
   return api == wire::ApiKey::CREATE_ACLS || api == wire::ApiKey::DELETE_ACLS ||
@@ -43,6 +45,20 @@ Task<Result<ControllerReply>> decide(RequestContext& ctx, ControllerMessages mes
   // A controller that is not active refuses: the broker or the tool then asks the active one.
   if (session.is_controller_listener) return controller.decide(messages, surroundings);
   return controller.forward(messages, surroundings, {session.principal, session.client_host, ctx.client_id});
+}
+
+// The listener shard must not wait for the first shard, which may wait for a disk.  It gets each image last, so it
+// watches its own.
+Task<void> until_published(RequestContext& ctx, Offset end) {
+  Services& services = ctx.services();
+  if (!is_listener_shard(*Shard::current())) {
+    const auto wait = [&services, end] { return services.node().publisher.until_published(end, kPublishPatience); };
+    co_return co_await call(*services.shards.front(), wait);
+  }
+  if (ctx.api_key == wire::ApiKey::BROKER_HEARTBEAT || ctx.api_key == wire::ApiKey::ALTER_PARTITION) co_return;
+  const Instant deadline = services.clock.now() + kPublishPatience;
+  while (services.metadata.image()->last_offset + 1 < end && services.clock.now() < deadline)
+    co_await sleep_until(services.clock.now() + kPublishPollInterval);
 }
 
 }  // namespace
@@ -97,12 +113,7 @@ Task<Result<void>> forward(RequestContext& ctx, ControllerMessages messages,
     ctx.throttle_time_ms = static_cast<std::int32_t>(std::min<std::int64_t>(mutations->throttle_ms(now), INT32_MAX));
   }
   if (!reply) co_return reply.error();
-  if (reply->end) {
-    MetadataPublisher& publisher = ctx.services().node().publisher;
-    const Offset end = *reply->end;
-    co_await call(*ctx.services().shards.front(),
-                  [&publisher, end] { return publisher.until_published(end, kPublishPatience); });
-  }
+  if (reply->end) co_await until_published(ctx, *reply->end);
   ctx.keep_alive(std::move(reply->memory));
   co_return ok();
 }

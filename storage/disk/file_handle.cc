@@ -1,15 +1,8 @@
 #include "storage/disk/file_handle.h"
 
-#include <cerrno>
+#include "storage/disk/descriptor_reserve.h"
 
 namespace muir::storage {
-namespace {
-
-bool is_shortage_of_descriptors(const Error& error) {
-  return error.category() == boost::system::system_category() && (error.value() == EMFILE || error.value() == ENFILE);
-}
-
-}  // namespace
 
 Task<Result<void>> FileHandle::rename_to(std::string path) {
   const auto renamed = co_await disk_->rename(path_, path);
@@ -44,7 +37,7 @@ Io<FilePtr> FileHandle::open_file() {
   auto opened = disk_->open(path_, mode_);
   if (!opened.await_ready()) return open_later(std::move(opened));
   auto file = opened.await_resume();
-  if (!file && files != nullptr && is_shortage_of_descriptors(file.error())) {
+  if (!file && files != nullptr && is_out_of_descriptors(file.error())) {
     files->give_back_unused();
     return open_later(disk_->open(path_, mode_));
   }

@@ -1,7 +1,9 @@
 #include "storage/disk/open_files.h"
 
+#include <algorithm>
 #include <utility>
 
+#include "storage/disk/descriptor_reserve.h"
 #include "storage/disk/file_handle.h"
 
 namespace muir::storage {
@@ -44,8 +46,10 @@ OpenFile* OpenFiles::find_victim(bool clean) {
   return nullptr;
 }
 
+// The number of files does not grow at the cost of the reserve.
 bool OpenFiles::make_room() {
-  while (files_.size() >= limit_) {
+  const std::size_t limit = DescriptorReserve::refill() ? limit_ : std::min(limit_, files_.size());
+  while (!files_.empty() && files_.size() >= limit) {
     OpenFile* const victim = find_victim(true);
     if (victim == nullptr) return false;
     victim->handle->release();
@@ -74,6 +78,12 @@ void OpenFiles::give_back_unused() {
     if (victim == nullptr) return;
     victim->handle->release();
   }
+}
+
+Task<void> OpenFiles::give_back_some() {
+  const std::size_t before = files_.size();
+  give_back_unused();
+  if (files_.size() == before) co_await make_room_by_sync();
 }
 
 }  // namespace muir::storage

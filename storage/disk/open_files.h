@@ -43,6 +43,11 @@ class OpenFiles {
   std::size_t size() const { return files_.size(); }
   std::size_t limit() const { return limit_; }
 
+  // The process has no descriptor left for others: gives back what it can at once.
+  void give_back_unused();
+  // Does the same.  If no file can go at once, syncs one and gives it back.
+  Task<void> give_back_some();
+
  private:
   friend class FileHandle;
   // A file that is synced to be given back.  Stands in the frame of make_room_by_sync().
@@ -56,8 +61,6 @@ class OpenFiles {
   // Gives files back until there is room for another; false when that needs a sync: then await make_room_by_sync().
   bool make_room();
   Task<void> make_room_by_sync();
-  // The process has no descriptor left for others: gives back what it can at once.
-  void give_back_unused();
   OpenFile* find_victim(bool clean);
 
   const std::size_t limit_;

@@ -4,6 +4,7 @@
 #include <array>
 #include <cerrno>
 #include <cstdio>
+#include <thread>
 
 #include <dirent.h>
 #include <fcntl.h>
@@ -13,6 +14,8 @@
 #include <sys/uio.h>
 #include <unistd.h>
 
+#include "storage/disk/descriptor_reserve.h"
+#include "storage/disk/open_files.h"
 #include "storage/disk/page_cache.h"
 #include "storage/disk/unsynced_changes.h"
 
@@ -182,10 +185,31 @@ int open_flags(OpenMode mode) {
   return O_RDONLY;
 }
 
+// Returns whether a call that has failed with `error` may find a descriptor now.  A thread with OpenFiles is a data
+// shard.  It must not block, because its connections may hold the descriptors.
+bool make_room_after(const Error& error) {
+  if (!is_out_of_descriptors(error)) return false;
+  if (DescriptorReserve::release_one()) return true;
+  if (OpenFiles::of_this_thread() != nullptr || !DescriptorReserve::may_wait_after(error)) return false;
+  std::this_thread::sleep_for(DescriptorReserve::kRetryInterval);
+  return true;
+}
+
 Result<Descriptor> open_descriptor(const std::string& path, int flags, mode_t mode = kFileMode) {
-  const int fd = uninterrupted([&] { return ::open(path.c_str(), flags | O_CLOEXEC, mode); });
-  if (fd < 0) return last_system_error();
-  return Descriptor{fd};
+  for (;;) {
+    const int fd = uninterrupted([&] { return ::open(path.c_str(), flags | O_CLOEXEC, mode); });
+    if (fd >= 0) return Descriptor{fd};
+    const Error error = last_system_error();
+    if (!make_room_after(error)) return error;
+  }
+}
+
+Result<DIR*> open_directory(const std::string& path) {
+  for (;;) {
+    if (DIR* const stream = ::opendir(path.c_str())) return stream;
+    const Error error = last_system_error();
+    if (!make_room_after(error)) return error;
+  }
 }
 
 // Best effort: a file of another user stays as it is.
@@ -215,8 +239,9 @@ Io<std::optional<FileStatus>> PosixDisk::status(const std::string& path) {
 }
 
 Io<std::vector<std::string>> PosixDisk::list(const std::string& directory) {
-  DIR* stream = ::opendir(directory.c_str());
-  if (stream == nullptr) return last_system_error();
+  const auto opened = open_directory(directory);
+  if (!opened) return opened.error();
+  DIR* const stream = *opened;
   std::vector<std::string> names;
   errno = 0;
   while (const dirent* entry = ::readdir(stream)) {

@@ -63,6 +63,7 @@ MetricsCollector::MetricsCollector(MetricSources sources)
       began_(sources_.services.clock.now()),
       shards_(sources_.services.shards),
       recent_(began_) {
+  if (Shard* const listeners = sources_.net.listener_shard()) shards_.push_back(listeners);
   if (sources_.services.node_or_null != nullptr) shards_.push_back(&sources_.services.node().controller_shard);
   metrics_.resize(shards_.size());
   for (std::size_t i = 0; i < sources_.services.shards.size(); ++i) {
@@ -116,10 +117,10 @@ Task<void> MetricsCollector::sample_shard(std::size_t index, ShardSample& sample
   sample.name = shards_[index]->name();
   sample.metrics = metrics_[index];
   sample.cpu_time = thread_cpu_time();
-  if (index >= services.shards.size()) co_return;
+  if (index >= services.shards.size() && shards_[index] != sources_.net.listener_shard()) co_return;
   sample.request_bytes = sources_.net.request_bytes(index);
   sources_.net.visit_sessions(index, [&sample](const Session& session) { count_software(session, sample); });
-  if (services.broker_or_null == nullptr) co_return;
+  if (services.broker_or_null == nullptr || index >= services.shards.size()) co_return;
   const FetchSessionCache& sessions = services.broker().fetcher.sessions(index);
   sample.fetch_sessions = sessions.size();
   sample.fetch_session_partitions = sessions.partitions();
@@ -152,6 +153,12 @@ Task<void> MetricsCollector::take(Sample& sample, bool wants_broker, bool wants_
     const auto at_home = [&] { return sample_shard(i, sample.shards[i]); };
     co_await call(*shards_[i], at_home);
   }
+  if (Shard* const listeners = sources_.net.listener_shard()) {
+    const auto on_listener_shard = [&] {
+      return sample_shard(services.shards.size(), sample.listener_shard.emplace());
+    };
+    co_await call(*listeners, on_listener_shard);
+  }
   if (services.node_or_null == nullptr) co_return;
   const auto on_controller_shard = [&] { return sample_quorum(sample); };
   co_await call(*shards_.back(), on_controller_shard);
@@ -180,6 +187,7 @@ void MetricsCollector::write(Exposition& out) {
   sample.request_bytes_max = sources_.net.request_bytes_max();
   recent_.begin(clock.now());
   for (ShardSample& shard : sample.shards) add_to_total(shard, sample.total, recent_);
+  if (sample.listener_shard) add_to_total(*sample.listener_shard, sample.total, recent_);
   if (sample.controller_shard) add_to_total(*sample.controller_shard, sample.total, recent_);
 
   Scrape scrape{sample, recent_, out};

@@ -124,7 +124,9 @@ class ChannelWriter {
 };
 
 void write_listeners(const Scrape& scrape) {
-  const std::vector<ShardSample>& shards = scrape.sample.shards;
+  std::vector<std::reference_wrapper<const ShardSample>> shards(scrape.sample.shards.begin(),
+                                                                scrape.sample.shards.end());
+  if (scrape.sample.listener_shard) shards.emplace_back(*scrape.sample.listener_shard);
   auto& software = scrape.out.gauge("kafka_server_socket_server_metrics_connections_software",
                                     "Open connections by the name and version of the client's software.");
   auto& expired = scrape.out.gauge("kafka_server_socket_server_metrics_expired_connections_killed_count",
@@ -134,13 +136,14 @@ void write_listeners(const Scrape& scrape) {
   std::uint64_t all_expired = 0;
   for (std::size_t i = 0; i < shards.size(); ++i) {
     const Labels processor{{"networkProcessor", fmt::to_string(i)}};
-    for (const auto& [listener, metrics] : shards[i].metrics.listeners) {
-      channels.push_back({processor.with("listener", listener), metrics, shards[i]});
+    const ShardSample& shard = shards[i];
+    for (const auto& [listener, metrics] : shard.metrics.listeners) {
+      channels.push_back({processor.with("listener", listener), metrics, shard});
       blocked_ns[listener] += metrics.events[ChannelEvent::blocked_ns];
       expired.add(channels.back().labels, metrics.events[ChannelEvent::expired_logins]);
       all_expired += metrics.events[ChannelEvent::expired_logins];
     }
-    for (const auto& [kind, count] : shards[i].software) {
+    for (const auto& [kind, count] : shard.software) {
       const auto& [listener, name, version] = kind;
       software.add(
           processor.with("listener", listener).with("clientSoftwareName", name).with("clientSoftwareVersion", version),
@@ -161,7 +164,7 @@ void write_queues(const Scrape& scrape) {
   out.gauge("kafka_network_requestchannel_requestqueuesize", "Always 0: the shard that reads a request serves it.", 0);
   auto& unsent = out.gauge("kafka_network_requestchannel_responsequeuesize", "Responses that are ready and not sent.");
   unsent.add({}, sample.total.levels[Level::unsent_responses]);
-  std::int64_t used = 0;
+  std::int64_t used = sample.listener_shard ? sample.listener_shard->request_bytes : 0;
   for (std::size_t i = 0; i < sample.shards.size(); ++i) {
     unsent.add({{"processor", fmt::to_string(i)}}, sample.shards[i].metrics.levels[Level::unsent_responses]);
     used += sample.shards[i].request_bytes;
@@ -203,6 +206,7 @@ void write_shards(const Scrape& scrape) {
                    "Recent fraction of time in which the average shard is idle, from 0 to 1.", idle_ratio);
   write_handler_pool(scrape, "", idle_ratio, cpu_time);
   if (sample.broker) write_handler_pool(scrape, "broker", idle_ratio, cpu_time);
+  if (sample.listener_shard) cpu.add({{"shard", "listeners"}}, seconds_of(sample.listener_shard->cpu_time));
   if (!sample.controller_shard) return;
   cpu.add({{"shard", "controller"}}, seconds_of(sample.controller_shard->cpu_time));
   if (sample.is_controller)

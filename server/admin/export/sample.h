@@ -92,6 +92,7 @@ struct Sample {
 
   // These are absent in a proxy.
   MetadataImagePtr image;
+  std::optional<ShardSample> listener_shard;
   std::optional<ShardSample> controller_shard;
   QuorumSample quorum;
   std::optional<BrokerSample> broker;

@@ -1,0 +1,78 @@
+#pragma once
+
+#include <algorithm>
+#include <set>
+#include <vector>
+
+#include "server/net/connection.h"
+#include "server/net/connection_quota.h"
+#include "server/net/drain.h"
+#include "server/runtime/shard.h"
+#include "server/transport/errc.h"
+#include "server/transport/tls_transport.h"
+
+namespace muir::server {
+
+// The connections of one shard, and the memory that they share.
+// Owner: the NetServer.  Used on that shard.
+class ShardConnections {
+ public:
+  ShardConnections(Shard& s, RequestMemory::Limits request_limits, std::int64_t held_bytes_max)
+      : shard(s), requests(request_limits), held_answers(held_bytes_max) {}
+
+  struct Inactive {
+    Instant since;
+    std::uint64_t connection_id;
+  };
+
+  Task<void> close_all(bool of_controller) {
+    for (Connection& connection : open)
+      if (connection.session().is_controller_listener == of_controller) connection.close(NetErrc::closed_by_us);
+    co_await tasks(of_controller).close();
+  }
+
+  Task<void> drain(bool of_controller, DrainRound& round) {
+    for (Connection& connection : open)
+      if (connection.session().is_controller_listener == of_controller) round.visit(connection);
+    co_return;
+  }
+
+  // Returns the `count` connections that have been inactive for the longest time, on listeners whose connections
+  // `quota` allows to close.  The oldest comes first.
+  Task<std::vector<Inactive>> least_active(const ConnectionQuota& quota, std::size_t count) {
+    std::vector<Inactive> found;
+    for (const Connection& connection : open) {
+      const Session& session = connection.session();
+      if (!session.is_closed && !session.is_controller_listener && quota.may_be_closed(session.listener_name))
+        found.push_back({connection.last_active(), session.connection_id});
+    }
+    count = std::min(count, found.size());
+    std::ranges::partial_sort(found, found.begin() + static_cast<std::ptrdiff_t>(count), {}, &Inactive::since);
+    found.resize(count);
+    co_return found;
+  }
+
+  // Closes the connections with these ids.  Returns how many of them were still open.
+  Task<int> close_these(const std::set<std::uint64_t>& ids) {
+    int closed = 0;
+    for (Connection& connection : open) {
+      if (connection.session().is_closed || !ids.contains(connection.session().connection_id)) continue;
+      connection.close(NetErrc::too_many_connections);
+      ++closed;
+    }
+    co_return closed;
+  }
+
+  TaskGroup& tasks(bool of_controller) { return of_controller ? controller_tasks : broker_tasks; }
+
+  Shard& shard;
+  BufferPool pool;
+  RequestMemory requests;
+  UnsentResponses held_answers;
+  TlsWorkbench tls;
+  boost::intrusive::list<Connection> open;
+  TaskGroup broker_tasks;
+  TaskGroup controller_tasks;
+};
+
+}  // namespace muir::server
