@@ -28,11 +28,22 @@ void add_default(std::string_view name, bool sensitive, Synonyms& out) {
                  ConfigSource::DEFAULT_CONFIG});
 }
 
+// Returns the key that a listener's key overrides, without the listener and the SASL mechanism.  Empty for other keys.
+std::string_view overridden_key(std::string_view name) {
+  constexpr std::string_view kOfMechanisms[] = {"sasl.jaas.config", "sasl.login.callback.handler.class",
+                                                "sasl.login.class", "sasl.server.callback.handler.class",
+                                                "connections.max.reauth.ms"};
+  const std::string_view base = strip_listener_prefix(name);
+  for (const std::string_view key : kOfMechanisms)
+    if (base.ends_with(key)) return key;
+  return base;
+}
+
 // `name` and the keys that share its meaning: a listener's key has the one without prefix as the second.
 std::vector<std::string_view> names_like(std::string_view name) {
   const auto known = broker_synonyms(name);
   if (!known.empty()) return {known.begin(), known.end()};
-  const std::string_view base = strip_listener_prefix(name);
+  const std::string_view base = overridden_key(name);
   if (base.empty()) return {name};
   return {name, base};
 }
@@ -55,7 +66,7 @@ Synonyms broker_layers(std::string_view name, const BrokerConfig& config, bool s
 // The row that types a broker key, through a listener's prefix if need be.
 const ConfigKey* typing_row(std::string_view name) {
   const ConfigKey* key = find_broker_key(name);
-  return key != nullptr ? key : find_broker_key(strip_listener_prefix(name));
+  return key != nullptr ? key : find_broker_key(overridden_key(name));
 }
 
 ConfigEntry broker_entry(const std::string& name, std::optional<std::string> value, Synonyms synonyms) {
@@ -66,7 +77,7 @@ ConfigEntry broker_entry(const std::string& name, std::optional<std::string> val
   entry.sensitive = key == nullptr || key->sensitive();  // Of an unknown key the worst is assumed.
   entry.value = entry.sensitive ? std::nullopt : std::move(value);
   entry.source = synonyms.empty() ? ConfigSource::DEFAULT_CONFIG : synonyms.front().source;
-  entry.read_only = own == nullptr || own->scope == Scope::read_only || is_dynamic_only(name);
+  entry.read_only = own == nullptr || own->scope == Scope::read_only;
   if (key != nullptr) entry.type = key->type;
   entry.synonyms = std::move(synonyms);
   return entry;

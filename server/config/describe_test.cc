@@ -1,5 +1,6 @@
 #include "server/config/describe.h"
 
+#include <algorithm>
 #include <map>
 
 #include <fmt/format.h>
@@ -86,6 +87,37 @@ TEST_F(Describe, BrokerAnswersAsApacheKafka) {
 
 TEST_F(Describe, ClusterDefaultsAnswerAsApacheKafka) {
   expect_as_recorded(describe_cluster_defaults(config_), "describe-cluster.tsv", 4);
+}
+
+std::string row_of(const std::vector<ConfigEntry>& entries, const std::string& name) {
+  const auto found = std::ranges::find(entries, name, &ConfigEntry::name);
+  return found == entries.end() ? "" : as_row(*found).substr(name.size() + 1);
+}
+
+TEST_F(Describe, ThrottleRatesAreNotReadOnly) {
+  for (const std::string name : {"leader.replication.throttled.rate", "follower.replication.throttled.rate",
+                                 "replica.alter.log.dirs.io.max.bytes.per.second"}) {
+    const auto config = config_.with_dynamic({{name, "7"}}, {{name, "9"}});
+    ASSERT_TRUE(config);
+    EXPECT_TRUE(row_of(describe_broker(*config), name).starts_with("9\tDYNAMIC_BROKER_CONFIG\tfalse\tfalse\tLONG"));
+    EXPECT_TRUE(
+        row_of(describe_cluster_defaults(*config), name).starts_with("7\tDYNAMIC_DEFAULT_BROKER_CONFIG\tfalse"));
+  }
+}
+
+TEST_F(Describe, KeysOfAMechanismHaveTheTypeAndSynonymsOfTheirKey) {
+  const std::string reauth = "listener.name.out.plain.connections.max.reauth.ms";
+  const std::string jaas = "listener.name.out.plain.sasl.jaas.config";
+  ConfigMap given = config_.given();
+  given[reauth] = "5000";
+  given[jaas] = "org.apache.kafka.common.security.plain.PlainLoginModule required user_a=\"secret\";";
+  const auto config = BrokerConfig::load(given);
+  ASSERT_TRUE(config) << config.error().message;
+  const auto entries = describe_broker(*config);
+  EXPECT_EQ(row_of(entries, reauth), "5000\tSTATIC_BROKER_CONFIG\ttrue\tfalse\tLONG\t" + reauth +
+                                         "=5000@STATIC_BROKER_CONFIG|connections.max.reauth.ms=0@DEFAULT_CONFIG");
+  EXPECT_EQ(row_of(entries, jaas),
+            "(null)\tSTATIC_BROKER_CONFIG\ttrue\ttrue\tPASSWORD\t" + jaas + "=(null)@STATIC_BROKER_CONFIG");
 }
 
 TEST_F(Describe, TopicAnswersAsApacheKafka) {

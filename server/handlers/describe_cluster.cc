@@ -24,9 +24,20 @@ std::string_view endpoint_name(std::int8_t type) { return type == kBrokers ? "BR
 
 Response refuse(RequestContext& ctx, ErrorCode error, std::string message) {
   Response response;
-  response.error_code = ctx.api_version == 0 ? ErrorCode::INVALID_REQUEST : error;
+  response.error_code = error;
   response.error_message = ctx.keep(std::move(message));
   return response;
+}
+
+// Version 0 does not have the error codes for endpoint types.
+Response refuse_endpoint(RequestContext& ctx, ErrorCode error, std::string message) {
+  return refuse(ctx, ctx.api_version == 0 ? ErrorCode::INVALID_REQUEST : error, std::move(message));
+}
+
+// A controller that has no metadata yet responds with an empty list, and the client asks again.
+bool controllers_cannot_register(const MetadataImage& image) {
+  const auto level = image.features.metadata_version();
+  return level && *level < kControllerRegistrationLevel;
 }
 
 void add_node(Response& response, NodeId id, const NodeEndpoint& endpoint, const BrokerRegistration* broker) {
@@ -64,17 +75,21 @@ void describe_controllers(RequestContext& ctx, Response& response) {
 // connection.  Versions 0-2; controllers since 1 (KIP-919), fenced brokers since 2 (KIP-1073).
 Task<Response> handle(RequestContext& ctx, const wire::DescribeClusterRequest& request) {
   const std::int8_t expected = ctx.session().is_controller_listener ? kControllers : kBrokers;
+  if (expected == kControllers && controllers_cannot_register(ctx.image()))
+    co_return refuse(ctx, ErrorCode::UNSUPPORTED_VERSION,
+                     "Direct-to-controller communication is not supported with the current MetadataVersion.");
   // A broker responds to every client, a controller only to its operators (KIP-919).
   if (expected == kControllers && !ctx.may_cluster(auth::Operation::ALTER))
     co_return refuse(ctx, ErrorCode::CLUSTER_AUTHORIZATION_FAILED, "Request needs ALTER permission.");
   if (request.endpoint_type != kBrokers && request.endpoint_type != kControllers) {
-    co_return refuse(ctx, ErrorCode::UNSUPPORTED_ENDPOINT_TYPE,
-                     fmt::format("Unsupported endpoint type {}", request.endpoint_type));
+    co_return refuse_endpoint(ctx, ErrorCode::UNSUPPORTED_ENDPOINT_TYPE,
+                              fmt::format("Unsupported endpoint type {}", request.endpoint_type));
   }
   if (request.endpoint_type != expected) {
-    co_return refuse(ctx, ErrorCode::MISMATCHED_ENDPOINT_TYPE,
-                     fmt::format("The request was sent to an endpoint of type {}, but we wanted an endpoint of type {}",
-                                 endpoint_name(expected), endpoint_name(request.endpoint_type)));
+    co_return refuse_endpoint(
+        ctx, ErrorCode::MISMATCHED_ENDPOINT_TYPE,
+        fmt::format("The request was sent to an endpoint of type {}, but we wanted an endpoint of type {}",
+                    endpoint_name(expected), endpoint_name(request.endpoint_type)));
   }
   Response response;
   response.cluster_id = ctx.services().cluster_id;
