@@ -1,0 +1,33 @@
+"""The program of the last release: the file that $MUIR_RELEASED names, or else a build of its commit in the test cache."""
+
+import os
+import pathlib
+import shutil
+import sys
+
+ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
+sys.path.insert(0, str(ROOT / "compat-tests" / "lib"))
+
+from test_cache import made_once, step  # noqa: E402
+
+COMMIT = "b86be3d"
+BUILD_SECONDS_MAX = 4 * 3600
+
+
+def build(folder: pathlib.Path) -> None:
+    print(f"Building {COMMIT} once, in {folder}.  MUIR_RELEASED=PROGRAM uses a program that exists.", flush=True)
+    source = folder / "source"
+    source.mkdir()
+    step("git", "archive", "--output", folder / "source.tar", COMMIT, cwd=ROOT)
+    step("tar", "-xf", folder / "source.tar", cwd=source)
+    step("cmake", "--preset", "release", cwd=source)
+    step("cmake", "--build", "--preset", "release", "--target", "muir", cwd=source, seconds=BUILD_SECONDS_MAX)
+    (source / "build" / "muir").rename(folder / "muir")
+    (folder / "source.tar").unlink()
+    shutil.rmtree(source)
+
+
+def released_program() -> pathlib.Path:
+    if given := os.environ.get("MUIR_RELEASED"):
+        return pathlib.Path(given).resolve(strict=True)
+    return pathlib.Path(made_once(f"muir-{COMMIT}", [], build)) / "muir"
