@@ -137,7 +137,7 @@ muir_library(server/admin/export DEPENDS wire/codec wire/schema server/metrics s
              server/coordinator/consumer server/coordinator/streams server/share server/share/partitions server/request
              server/net)
 muir_embedded_files(console_files server/admin/console/web)
-muir_library(server/admin/console DEPENDS wire/base wire/codec wire/schema auth/acl server/runtime server/config
+muir_library(server/admin/console DEPENDS wire/base wire/codec wire/schema auth/acl server/runtime server/config server/transport
              server/cli/client server/operations server/operations/records server/operations/access server/admin/http
              SOURCES ${console_files})
 muir_library(server/process DEPENDS wire/base wire/codec wire/schema storage/disk storage/log auth/acl auth/sasl

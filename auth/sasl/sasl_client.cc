@@ -7,6 +7,9 @@
 #include <utility>
 #include <vector>
 
+#include <sasl/sasl.h>
+#include <sasl/saslplug.h>
+
 #include "auth/sasl/client_ticket.h"
 #include "auth/sasl/cyrus_library.h"
 #include "auth/sasl/scram_credential.h"
@@ -34,7 +37,24 @@ OwnedBytes owned(const char* bytes, unsigned size) {
   return {view.begin(), view.end()};
 }
 
+std::string not_installed(const std::string& mechanism) {
+  return mechanism + ": the plug-in of Cyrus SASL is not installed: install the Debian package " +
+         (mechanism == "GSSAPI" ? "libsasl2-modules-gssapi-mit" : "libsasl2-modules");
+}
+
+void note_plugin(client_sasl_mechanism_t* /*mechanism*/, sasl_info_callback_stage_t stage, void* is_found) {
+  if (stage == SASL_INFO_LIST_MECH) *static_cast<bool*>(is_found) = true;
+}
+
 }  // namespace
+
+std::optional<std::string> missing_plugin(const std::string& mechanism) {
+  if (mechanism != "PLAIN" && mechanism != "GSSAPI" && !parse_scram_mechanism(mechanism)) return std::nullopt;
+  bool is_found = false;
+  if (cyrus::start_client() == nullptr) ::sasl_client_plugin_info(mechanism.c_str(), note_plugin, &is_found);
+  if (is_found) return std::nullopt;
+  return not_installed(mechanism);
+}
 
 struct SaslClient::Session {
   explicit Session(Login l) : login(std::move(l)) {
@@ -100,9 +120,7 @@ SaslClient::Result<SaslClient> SaslClient::begin(Login login) {
   const char* message = nullptr;
   unsigned size = 0;
   outcome = ::sasl_client_start(connection, session.login.mechanism.c_str(), nullptr, &message, &size, nullptr);
-  if (outcome == SASL_NOMECH)
-    return session.login.mechanism +
-           ": the plug-in of Cyrus SASL is not installed (Debian: libsasl2-modules, libsasl2-modules-gssapi-mit)";
+  if (outcome == SASL_NOMECH) return not_installed(session.login.mechanism);
   if (outcome != SASL_OK && outcome != SASL_CONTINUE) return session.problem(outcome);
   client.first_ = owned(message, size);
   client.is_complete_ = outcome == SASL_OK;

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -48,5 +49,9 @@ class SaslClient {
   OwnedBytes first_;
   bool is_complete_ = false;
 };
+
+// Returns which package to install if SaslClient has `mechanism`, but this system lacks its plug-in.  The first call
+// loads the plug-ins.
+std::optional<std::string> missing_plugin(const std::string& mechanism);
 
 }  // namespace muir::auth

@@ -6,7 +6,7 @@
 namespace muir::auth {
 
 TlsResult<std::shared_ptr<const TlsClient>> TlsClient::create(const TlsSettings& settings, bool checks_host) {
-  const std::shared_ptr<TlsClient> client(new TlsClient(checks_host));
+  const std::shared_ptr<TlsClient> client(new TlsClient(settings, checks_host));
   SSL_CTX* const context = client->context_.get();
   if (context == nullptr) return TlsError{"cannot create a TLS client: out of memory"};
   const auto chosen = choose_protocols(context, settings);
@@ -37,6 +37,8 @@ TlsResult<> TlsClient::set_key(const TlsSettings& settings) {
   const auto store = load_key_store(settings);
   if (!store) return store.error();
   if (!*store) return {};
+  for (const KeyEntry& one : (*store)->keys)
+    if (!one.chain.empty()) identity_.add(one);
   const KeyEntry& entry = (*store)->keys.front();
   if (entry.chain.empty()) return TlsError{"the key '" + entry.alias + "' has no certificate"};
   SSL_CTX* const context = context_.get();
@@ -53,8 +55,9 @@ SslPtr TlsClient::new_connection(const std::string& host) const {
   X509_VERIFY_PARAM* const expected = ::SSL_get0_param(connection.get());
   const bool is_ip = ::X509_VERIFY_PARAM_set1_ip_asc(expected, host.c_str()) == 1;
   if (is_ip && !checks_host_) ::X509_VERIFY_PARAM_set1_ip(expected, nullptr, 0);
-  if (!is_ip) ::SSL_set_tlsext_host_name(connection.get(), host.c_str());
-  if (!is_ip && checks_host_) ::SSL_set1_host(connection.get(), host.c_str());
+  const bool is_name = !is_ip && !host.empty();
+  if (is_name) ::SSL_set_tlsext_host_name(connection.get(), host.c_str());
+  if (is_name && checks_host_) ::SSL_set1_host(connection.get(), host.c_str());
   ::SSL_set_connect_state(connection.get());
   return connection;
 }

@@ -3,9 +3,11 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "auth/tls/openssl_handles.h"
 #include "auth/tls/peer_trust.h"
+#include "auth/tls/store_identity.h"
 #include "auth/tls/tls_error.h"
 #include "auth/tls/tls_settings.h"
 
@@ -19,18 +21,28 @@ class TlsClient {
   // Java.  `checks_host` is false if ssl.endpoint.identification.algorithm is empty.
   static TlsResult<std::shared_ptr<const TlsClient>> create(const TlsSettings& settings, bool checks_host);
 
-  // Returns the client's side of a connection to `host`, a name or an address, before its first byte.  Null if memory
-  // is short.
+  // Returns the client's side of a connection to `host`, a name or an address, before its first byte.  An empty `host`
+  // is compared with no certificate.  Null if memory is short.
   SslPtr new_connection(const std::string& host) const;
 
+  const TlsSettings& settings() const { return settings_; }
+
+  // Checks whether this may take the place of `before` in a running node, by the rules of StoreIdentity.
+  TlsResult<> check_successor_of(const TlsClient& before) const {
+    return identity_.check_successor_of(before.identity_, before.settings_, settings_);
+  }
+
  private:
-  explicit TlsClient(bool checks_host) : checks_host_(checks_host), context_(::SSL_CTX_new(::TLS_client_method())) {}
+  TlsClient(TlsSettings settings, bool checks_host)
+      : settings_(std::move(settings)), checks_host_(checks_host), context_(::SSL_CTX_new(::TLS_client_method())) {}
   TlsResult<> set_trust(const TlsSettings& settings);
   TlsResult<> set_key(const TlsSettings& settings);
 
+  const TlsSettings settings_;
   const bool checks_host_;
   std::optional<PeerTrust> trust_;  // Absent: the system's authorities.
   ContextPtr context_;
+  StoreIdentity identity_;
 };
 
 }  // namespace muir::auth

@@ -3,17 +3,14 @@
 #include <algorithm>
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 #include <openssl/err.h>
 #include <openssl/sha.h>
-#include <strings.h>
 
 #include "auth/tls/cipher_suites.h"
 #include "auth/tls/distinguished_name.h"
 #include "auth/tls/protocol_choice.h"
 #include "auth/tls/send_key.h"
 #include "auth/tls/stores.h"
-#include "auth/tls/subject_names.h"
 
 namespace muir::auth {
 namespace {
@@ -134,9 +131,8 @@ TlsResult<> TlsContext::set_key() {
 TlsResult<> TlsContext::use_keys(StoreContents store) {
   std::vector<KeyEntry> used;
   for (KeyEntry& entry : store.keys) {
-    X509* const own = entry.chain.empty() ? nullptr : entry.chain.front().get();
-    if (own == nullptr) return TlsError{fmt::format("the key '{}' has no certificate", entry.alias)};
-    identities_.push_back({entry.alias, distinguished_name(::X509_get_subject_name(own)), alternative_names(own)});
+    if (entry.chain.empty()) return TlsError{fmt::format("the key '{}' has no certificate", entry.alias)};
+    identity_.add(entry);
     const auto kind = [](const KeyEntry& one) { return ::EVP_PKEY_get_base_id(one.key.get()); };
     if (std::ranges::find(used, kind(entry), kind) != used.end()) continue;
     if (!is_strong_enough(entry.key.get(), Strength::java))
@@ -195,26 +191,7 @@ std::optional<Principal> TlsContext::principal_of(const SSL* connection) const {
 }
 
 TlsResult<> TlsContext::check_successor_of(const TlsContext& before) const {
-  const auto trusts = [](const TlsSettings::Store& store) { return store.location || store.certificates; };
-  if (!trusts(before.settings_.truststore) && trusts(settings_.truststore))
-    return TlsError{"Cannot add SSL truststore to an existing listener for which no truststore was configured."};
-  if (identities_.size() != before.identities_.size())
-    return TlsError{
-        fmt::format("Keystore entries do not match, existing store contains {} entries, new store contains {} entries",
-                    before.identities_.size(), identities_.size())};
-  for (std::size_t i = 0; i < identities_.size(); ++i) {
-    const Identity &old = before.identities_[i], &now = identities_[i];
-    if (!settings_.allow_dn_changes &&
-        ::strcasecmp(old.distinguished_name.c_str(), now.distinguished_name.c_str()) != 0)
-      return TlsError{fmt::format(
-          "Keystore DistinguishedName does not match:  existing={{alias={}, DN={}}}, new={{alias={}, DN={}}}",
-          old.alias, old.distinguished_name, now.alias, now.distinguished_name)};
-    if (!settings_.allow_san_changes && !std::ranges::includes(now.alternative_names, old.alternative_names))
-      return TlsError{fmt::format(
-          "Keystore SubjectAltNames do not match:  existing={{alias={}, SAN=[{}]}}, new={{alias={}, SAN=[{}]}}",
-          old.alias, fmt::join(old.alternative_names, ", "), now.alias, fmt::join(now.alternative_names, ", "))};
-  }
-  return {};
+  return identity_.check_successor_of(before.identity_, before.settings_, settings_);
 }
 
 }  // namespace muir::auth

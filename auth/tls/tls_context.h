@@ -12,6 +12,7 @@
 #include "auth/tls/peer_trust.h"
 #include "auth/tls/principal_mapper.h"
 #include "auth/tls/store_contents.h"
+#include "auth/tls/store_identity.h"
 #include "auth/tls/ticket_keys.h"
 #include "auth/tls/tls_settings.h"
 #include "wire/base/clock.h"
@@ -43,17 +44,10 @@ class TlsContext {
   // Whether there is a trust store, and no trusted certificate in it.
   bool has_empty_trust_store() const { return trust_ && trust_->is_empty(); }
 
-  // Whether this may take the place of `before` on a running listener (KIP-226): the same number of certificates, and
-  // no other names in them unless ssl.allow.dn.changes and ssl.allow.san.changes say so.
+  // Checks whether this may take the place of `before` on a running listener, by the rules of StoreIdentity.
   TlsResult<> check_successor_of(const TlsContext& before) const;
 
  private:
-  struct Identity {
-    std::string alias;
-    std::string distinguished_name;
-    std::vector<std::string> alternative_names;  // Sorted.
-  };
-
   TlsContext(TlsSettings settings, PrincipalMapper mapper, const Clock& clock);
   TlsResult<> set_protocols();
   void set_strength();
@@ -67,7 +61,7 @@ class TlsContext {
   TicketKeys ticket_keys_;
   std::optional<PeerTrust> trust_;  // None: the machine's own authorities.
   ContextPtr context_;
-  std::vector<Identity> identities_;
+  StoreIdentity identity_;
   std::optional<KeyChoice> key_choice_;
 };
 

@@ -166,7 +166,7 @@ class CheckTest(unittest.TestCase):
         node.launch()
         node.wait_until_it_responds()
 
-    def test_a_store_that_was_replaced_dynamically_is_reported(self) -> None:
+    def test_a_dynamic_store_is_reported_if_it_cannot_be_read(self) -> None:
         node = self.formatted_node()
         self.add_listener(node, "SSL")
         node.settings |= KEY_STORE
@@ -177,6 +177,8 @@ class CheckTest(unittest.TestCase):
         done = run_muir("config", "set", "-b", self.address_of(node), "--broker", "0",
                         f"listener.name.outside.ssl.keystore.location={renewed}")
         self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertEqual(node.check().subjects("needs_change"), set())
+        pathlib.Path(renewed).unlink()
         self.assertEqual(node.check().subjects("needs_change"), {"listener OUTSIDE (dynamic)"})
 
     def test_a_torn_metadata_log_is_not_repaired(self) -> None:

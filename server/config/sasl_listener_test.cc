@@ -4,6 +4,8 @@
 
 #include <gtest/gtest.h>
 
+#include "server/config/sasl_oauth.h"
+
 namespace muir::server {
 namespace {
 
@@ -126,27 +128,47 @@ ConfigMap with_validator(ConfigMap more) {
 
 bool names(const std::string& text, std::string_view key) { return text.find(key) != std::string::npos; }
 
+std::string claims_refusal(ConfigMap more) {
+  const auto checked = check_token_claims(BrokerConfig::load(with(std::move(more))).value());
+  return checked ? "" : checked.error().message;
+}
+
 // As Apache Kafka does it: the validator's class decides, and the keys may have a prefix.
 TEST(SaslListener, ValidatorNeedsAnAudienceAndAnIssuer) {
-  const std::string neither = refusal(with_validator({}));
+  const std::string neither = claims_refusal(with_validator({}));
   for (const auto key : {kHandler, kExpectedAudience, kAnyAudience, kExpectedIssuer, kAnyIssuer})
     EXPECT_TRUE(names(neither, key)) << key << neither;
-  const std::string no_issuer = refusal(with_validator({{std::string(kExpectedAudience), "kafka"}}));
+  const std::string no_issuer = claims_refusal(with_validator({{std::string(kExpectedAudience), "kafka"}}));
   EXPECT_TRUE(names(no_issuer, kExpectedIssuer) && !names(no_issuer, kExpectedAudience)) << no_issuer;
-  const std::string no_audience = refusal(with_validator({{std::string(kExpectedIssuer), "i"}}));
+  const std::string no_audience = claims_refusal(with_validator({{std::string(kExpectedIssuer), "i"}}));
   EXPECT_TRUE(names(no_audience, kExpectedAudience) && !names(no_audience, kExpectedIssuer)) << no_audience;
-  EXPECT_NE(refusal(with_validator({{std::string(kExpectedAudience), "kafka"}, {std::string(kExpectedIssuer), " "}})),
+  EXPECT_NE(
+      claims_refusal(with_validator({{std::string(kExpectedAudience), "kafka"}, {std::string(kExpectedIssuer), " "}})),
+      "");
+  EXPECT_NE(claims_refusal(with_validator({{std::string(kAnyAudience), "true"}, {std::string(kAnyIssuer), "false"}})),
             "");
-  EXPECT_NE(refusal(with_validator({{std::string(kAnyAudience), "true"}, {std::string(kAnyIssuer), "false"}})), "");
 
   for (const std::string prefix : {"", "listener.name.out.", "listener.name.out.oauthbearer."}) {
-    EXPECT_EQ(refusal(with_validator(
+    EXPECT_EQ(claims_refusal(with_validator(
                   {{prefix + std::string(kExpectedAudience), "kafka"}, {prefix + std::string(kExpectedIssuer), "i"}})),
               "");
-    EXPECT_EQ(refusal(with_validator(
+    EXPECT_EQ(claims_refusal(with_validator(
                   {{prefix + std::string(kAnyAudience), "true"}, {prefix + std::string(kAnyIssuer), "true"}})),
               "");
   }
+}
+
+// The level of the cluster decides whether such a node starts, so the settings load.
+TEST(SaslListener, ValidatorWithoutClaimsWarnsAndVerifiesAsTheFirstRelease) {
+  const auto config = BrokerConfig::load(with(with_validator({})));
+  ASSERT_TRUE(config) << config.error().message;
+  const auth::JwtRules& rules = config->sasl_of_listener.at("OUT")->oauth->rules;
+  EXPECT_TRUE(rules.audiences.empty() && !rules.any_audience && !rules.issuer);
+  EXPECT_TRUE(std::ranges::any_of(config->warnings(), [](const std::string& warning) {
+    return names(warning, kExpectedAudience) && names(warning, kExpectedIssuer) && names(warning, "4.4-IV0");
+  }));
+  const auto blank = BrokerConfig::load(with(with_validator({{std::string(kExpectedIssuer), " "}})));
+  EXPECT_EQ(blank->sasl_of_listener.at("OUT")->oauth->rules.issuer, "");
 }
 
 TEST(SaslListener, UnverifiedAudienceCountsOnlyWithoutAnExpectedOne) {

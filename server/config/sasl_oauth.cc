@@ -33,8 +33,14 @@ std::string lines_to_add(bool lacks_audience, bool lacks_issuer) {
   return lines;
 }
 
-ConfigResult<> read_verified_claims(const ListenerKeys& keys, std::string_view mechanism, auth::JwtRules& rules,
-                                    std::vector<std::string>& warnings) {
+bool names_validator(const ListenerKeys& keys) {
+  const std::string* handler = keys.find(kHandlerKey);
+  return handler != nullptr && trim(*handler) == kValidator;
+}
+
+// Fills the rules for audience and issuer.  Returns the lines that the settings lack, or an empty text.
+ConfigResult<std::string> read_verified_claims(const ListenerKeys& keys, std::string_view mechanism,
+                                               auth::JwtRules& rules) {
   const auto audiences = keys.value(mechanism, "sasl.oauthbearer.expected.audience");
   const auto issuer = keys.text(mechanism, "sasl.oauthbearer.expected.issuer");
   const auto any_audience = read_flag(keys, mechanism, "sasl.oauthbearer.allow.unverified.audience");
@@ -48,22 +54,25 @@ ConfigResult<> read_verified_claims(const ListenerKeys& keys, std::string_view m
   if (*issuer && !trim(**issuer).empty()) rules.issuer = trim(**issuer);
 
   const bool lacks_audience = rules.audiences.empty() && !*any_audience, lacks_issuer = !rules.issuer && !*any_issuer;
-  if (!lacks_audience && !lacks_issuer) return {};
-  const std::string* handler = keys.find(kHandlerKey);
-  if (handler != nullptr && trim(*handler) == kValidator)
-    return invalid_config(fmt::format("{}={} needs a rule that says which tokens are for this cluster.{}",
-                                      keys.name(kHandlerKey), kValidator, lines_to_add(lacks_audience, lacks_issuer)));
+  // The first release compared tokens with an issuer that is blank, too.
+  if (lacks_issuer && *issuer && names_validator(keys)) rules.issuer = "";
+  return lines_to_add(lacks_audience, lacks_issuer);
+}
+
+std::string warning_of_missing_claims(const ListenerKeys& keys, const std::string& lines) {
   // Kafka starts without these keys where no handler is named.
-  warnings.push_back(fmt::format("{} accepts tokens that its issuer created for other services.{}",
-                                 keys.name("oauthbearer"), lines_to_add(lacks_audience, lacks_issuer)));
-  return {};
+  const std::string_view limit =
+      names_validator(keys) ? ", and does not start with metadata.version 4.4-IV0 or later" : "";
+  return fmt::format("{} accepts tokens that its issuer created for other services{}.{}", keys.name("oauthbearer"),
+                     limit, lines);
 }
 
 ConfigResult<auth::JwtRules> read_jwt_rules(const ListenerKeys& keys, std::string_view mechanism,
                                             std::vector<std::string>& warnings) {
   auth::JwtRules rules;
-  const auto claims = read_verified_claims(keys, mechanism, rules, warnings);
-  if (!claims) return claims.error();
+  const auto lacking = read_verified_claims(keys, mechanism, rules);
+  if (!lacking) return lacking.error();
+  if (!lacking->empty()) warnings.push_back(warning_of_missing_claims(keys, *lacking));
   const auto subject = keys.text(mechanism, "sasl.oauthbearer.sub.claim.name");
   const auto scope = keys.text(mechanism, "sasl.oauthbearer.scope.claim.name");
   if (!subject) return subject.error();
@@ -103,6 +112,20 @@ ConfigResult<SaslListenerConfig::OAuth> read_oauth(const ListenerKeys& keys, std
   if (!retry) return retry.error();
   return SaslListenerConfig::OAuth{**url, std::move(*rules),
                                    std::make_shared<auth::KeyRing>(auth::KeyRing::Intervals{*refresh, *retry})};
+}
+
+ConfigResult<> check_token_claims(const BrokerConfig& config) {
+  for (const auto& [listener, sasl] : config.sasl_of_listener) {
+    const ListenerKeys keys(config.given(), listener);
+    if (!sasl->oauth || !names_validator(keys)) continue;
+    auth::JwtRules rules;
+    const auto lacking = read_verified_claims(keys, "OAUTHBEARER", rules);
+    if (!lacking) return lacking.error();
+    if (lacking->empty()) continue;
+    return invalid_config(fmt::format("{}={} needs a rule that says which tokens are for this cluster.{}",
+                                      keys.name(kHandlerKey), kValidator, *lacking));
+  }
+  return {};
 }
 
 }  // namespace muir::server

@@ -13,6 +13,7 @@
 #include "server/migration/remedies.h"
 #include "server/migration/settings_check.h"
 #include "server/net/listener_tls.h"
+#include "server/process/login_checks.h"
 #include "server/process/start_refusals.h"
 #include "server/process/storage_directories.h"
 #include "server/quorum/bootstrap_checkpoint.h"
@@ -132,6 +133,7 @@ bool read_metadata(const BrokerConfig& config, const Uuid& directory_id, StoredC
   if (stored) {
     cluster.image = stored->image;
     findings.require(check_tiered_topics(*cluster.image), "remote.storage.enable", remedy_for_key("remote."));
+    findings.require(check_logins(config, *cluster.image, *bootstrap), "SASL", "Do what the message says.");
     const std::string id = std::to_string(config.node_id.value);
     for (const auto& [name, value] : cluster.image->configs.of({ConfigResourceType::BROKER, id})) {
       findings.require(check_dynamic_classes({{name, value}}, config.node_id), name + " (dynamic)",
@@ -142,15 +144,16 @@ bool read_metadata(const BrokerConfig& config, const Uuid& directory_id, StoredC
   return stored.has_value();
 }
 
-// The start opens the stores of the file, and keeps them for its connections to other nodes.
+// The start opens the stores of the file, and keeps them if it cannot open the dynamic ones.
 void check_dynamic_stores(const BrokerConfig& file, const BrokerConfig& dynamic, Findings& findings) {
   for (const Endpoint& listener : file.listeners) {
     if (!speaks_tls(listener.security_protocol) || tls_settings(file, listener) == tls_settings(dynamic, listener))
       continue;
+    const auto tls = ListenerTls().with_reloaded(listener.listener_name, dynamic, system_clock());
+    if (tls) continue;
     findings.add({Level::needs_change, fmt::format("listener {} (dynamic)", listener.listener_name),
-                  "Its TLS settings differ from the file. Muir starts with those of the file, and keeps them for its "
-                  "connections to other nodes.",
-                  "Copy the dynamic ssl settings to the file."});
+                  "Muir would keep the stores of the file: " + tls.error().message,
+                  "Make the stores of the dynamic settings readable for Muir's user."});
   }
 }
 

@@ -59,6 +59,14 @@ TlsSettings tls_settings(const BrokerConfig& config, const Endpoint& listener) {
   return settings;
 }
 
+TlsSettings client_tls_settings(const BrokerConfig& config, const std::string& listener) {
+  return tls_settings(config, {listener, SecurityProtocol::SSL, "", 0});
+}
+
+ConfigError cannot_set_up_client(const std::string& listener, const auth::TlsError& why) {
+  return invalid_config(fmt::format("Cannot set up TLS for connections to the listener {}: {}", listener, why.message));
+}
+
 ConfigResult<ListenerTls> ListenerTls::load(const BrokerConfig& config, const Clock& clock) {
   return reload(config, {}, clock);
 }
@@ -66,25 +74,40 @@ ConfigResult<ListenerTls> ListenerTls::load(const BrokerConfig& config, const Cl
 ConfigResult<ListenerTls> ListenerTls::reload(const BrokerConfig& config, const ListenerTls& before,
                                               const Clock& clock) {
   ListenerTls tls;
-  for (const Endpoint& listener : config.listeners) {
-    if (!speaks_tls(listener.security_protocol)) continue;
-    const TlsSettings settings = tls_settings(config, listener);
-    std::vector<FileStamp> files = stamps_of(settings);  // Taken first, so that a later change is detected.
-    const auto old = before.served_.find(listener.listener_name);
-    if (old != before.served_.end() && old->second.files == files && old->second.context->settings() == settings) {
-      tls.served_.insert(*old);
-      continue;
-    }
-    auto context = auth::TlsContext::create(settings, listener.listener_name, clock);
-    if (!context)
-      return invalid_config(
-          fmt::format("Failed to set up TLS for the listener {}: {}", listener.listener_name, context.error().message));
-    if ((*context)->has_empty_trust_store())
-      log_warn("Trust store has no trusted certificate, or its password is missing",
-               field("listener", listener.listener_name), field("file", settings.truststore.location.value_or("")));
-    tls.served_[listener.listener_name] = {std::move(*context), std::move(files)};
+  for (const Endpoint& listener : config.listeners)
+    if (auto loaded = tls.read(listener, config, before, clock); !loaded) return loaded.error();
+  return tls;
+}
+
+ConfigResult<ListenerTls> ListenerTls::with_reloaded(std::string_view listener, const BrokerConfig& config,
+                                                     const Clock& clock) const {
+  ListenerTls tls = *this;
+  for (const Endpoint& endpoint : config.listeners) {
+    if (endpoint.listener_name != listener) continue;
+    if (auto loaded = tls.read(endpoint, config, *this, clock); !loaded) return loaded.error();
   }
   return tls;
+}
+
+ConfigResult<> ListenerTls::read(const Endpoint& listener, const BrokerConfig& config, const ListenerTls& before,
+                                 const Clock& clock) {
+  if (!speaks_tls(listener.security_protocol)) return {};
+  const TlsSettings settings = tls_settings(config, listener);
+  std::vector<FileStamp> files = stamps_of(settings);  // Taken first, so that a later change is detected.
+  const auto old = before.served_.find(listener.listener_name);
+  if (old != before.served_.end() && old->second.files == files && old->second.context->settings() == settings) {
+    served_.insert(*old);
+    return {};
+  }
+  auto context = auth::TlsContext::create(settings, listener.listener_name, clock);
+  if (!context)
+    return invalid_config(
+        fmt::format("Failed to set up TLS for the listener {}: {}", listener.listener_name, context.error().message));
+  if ((*context)->has_empty_trust_store())
+    log_warn("Trust store has no trusted certificate, or its password is missing",
+             field("listener", listener.listener_name), field("file", settings.truststore.location.value_or("")));
+  served_[listener.listener_name] = {std::move(*context), std::move(files)};
+  return {};
 }
 
 ListenerTls::Context ListenerTls::of(std::string_view listener) const {
@@ -100,13 +123,6 @@ ConfigResult<> ListenerTls::check_successor_of(const ListenerTls& before) const 
     if (!fits) return invalid_request(fits.error().message);
   }
   return {};
-}
-
-std::vector<std::string> ListenerTls::replaced_since(const ListenerTls& before) const {
-  std::vector<std::string> names;
-  for (const auto& [listener, served] : served_)
-    if (before.of(listener) != served.context) names.push_back(listener);
-  return names;
 }
 
 }  // namespace muir::server

@@ -8,7 +8,7 @@
 
 #include "auth/tls/tls_context.h"
 #include "server/config/broker_config.h"
-#include "server/net/file_stamp.h"
+#include "server/transport/file_stamp.h"
 #include "wire/base/clock.h"
 
 namespace muir::server {
@@ -16,6 +16,12 @@ namespace muir::server {
 // Returns the ssl.* settings of a listener.  On SASL_SSL, client certificates are requested only if the listener's own
 // ssl.client.auth says so, because SASL authenticates the client there (KIP-684).
 auth::TlsSettings tls_settings(const BrokerConfig& config, const Endpoint& listener);
+
+// Returns the ssl.* settings with which this node connects to the listener of that name on other nodes.
+auth::TlsSettings client_tls_settings(const BrokerConfig& config, const std::string& listener);
+
+// Returns the error for the operator if those settings cannot be used.
+ConfigError cannot_set_up_client(const std::string& listener, const auth::TlsError& why);
 
 // The TLS contexts of the listeners of a process, by listener name.  A value: changed settings create a new one.
 // Creating one reads files and derives keys, so it blocks: do it at start or on the thread pool.
@@ -30,14 +36,15 @@ class ListenerTls {
   // sessions of its clients.
   static ConfigResult<ListenerTls> reload(const BrokerConfig& config, const ListenerTls& before, const Clock& clock);
 
+  // Like reload(), for one listener.  The others keep their contexts.
+  ConfigResult<ListenerTls> with_reloaded(std::string_view listener, const BrokerConfig& config,
+                                          const Clock& clock) const;
+
   // Returns null for a listener without TLS.
   Context of(std::string_view listener) const;
 
   // Checks whether this may replace `before` while the listeners run.  The error has Kafka's words.
   ConfigResult<> check_successor_of(const ListenerTls& before) const;
-
-  // Returns the listeners whose context differs from the one in `before`.
-  std::vector<std::string> replaced_since(const ListenerTls& before) const;
 
   bool is_empty() const { return served_.empty(); }
 
@@ -46,6 +53,10 @@ class ListenerTls {
     Context context;
     std::vector<FileStamp> files;
   };
+
+  ConfigResult<> read(const Endpoint& listener, const BrokerConfig& config, const ListenerTls& before,
+                      const Clock& clock);
+
   std::map<std::string, Served, std::less<>> served_;
 };
 

@@ -3,10 +3,16 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "server/net/tls_change.h"
 #include "server/runtime/log.h"
 #include "server/runtime/shard.h"
 
 namespace muir::server {
+
+void TlsReload::begin_with(ConfigPtr config) {
+  config_ = std::move(config);
+  apply(TlsChange(*config_, tls_, clock_, TlsChange::Occasion::start));
+}
 
 Task<void> TlsReload::reload(ConfigPtr config) {
   config_ = std::move(config);
@@ -15,27 +21,32 @@ Task<void> TlsReload::reload(ConfigPtr config) {
 }
 
 Task<void> TlsReload::look() {
+  if (!has_tls()) co_return;
   const ConfigPtr config = config_;
-  const auto before = tls_.get();
-  if (before->is_empty()) co_return;
-  auto next = co_await pool_.run([&] { return ListenerTls::reload(*config, *before, clock_); });
-  if (config != config_) co_return;  // Newer settings have been loaded in the meantime.
-  const auto fits = next ? next->check_successor_of(*before) : ConfigResult<>(next.error());
-  if (!fits) {
-    refuse(fits.error().message);
-    co_return;
-  }
-  refused_.clear();
-  const auto replaced = next->replaced_since(*before);
-  if (replaced.empty()) co_return;
-  tls_.set(std::move(*next));
-  log_info("Reloaded TLS certificates and settings", field("listeners", fmt::format("{}", fmt::join(replaced, ","))));
+  const auto change =
+      co_await pool_.run([&] { return TlsChange(*config, tls_, clock_, TlsChange::Occasion::running); });
+  if (config == config_) apply(change);  // Otherwise newer settings have been loaded in the meantime.
 }
 
-void TlsReload::refuse(const std::string& why) {
-  if (why == refused_) return;
-  refused_ = why;
-  log_error("TLS of the listeners was not replaced", field("why", why));
+Task<void> TlsReload::look_at_upstreams() {
+  if (upstreams_.empty()) co_return;
+  const CurrentTls::Clients upstreams = upstreams_;
+  const auto follow_files = [&upstreams] {
+    for (const auto& [listener, stores] : upstreams) stores->follow_files("upstream of " + listener);
+    return true;
+  };
+  co_await pool_.run(follow_files);
+}
+
+void TlsReload::apply(const TlsChange& change) {
+  change.apply(tls_);
+  if (!change.replaced().empty())
+    log_info("Reloaded TLS certificates and settings",
+             field("listeners", fmt::format("{}", fmt::join(change.replaced(), ","))));
+  std::string why;
+  for (const TlsChange::Refusal& refusal : change.refusals()) why += (why.empty() ? "" : "; ") + refusal.why.message;
+  if (!why.empty() && why != refused_) log_error("TLS of the listeners was not replaced", field("why", why));
+  refused_ = std::move(why);
 }
 
 Task<void> TlsReload::watch(std::chrono::milliseconds interval) {
@@ -46,6 +57,7 @@ Task<void> TlsReload::watch(std::chrono::milliseconds interval) {
     sleeping_ = nullptr;
     if (is_stopping_) co_return;
     co_await look();
+    co_await look_at_upstreams();
   }
 }
 

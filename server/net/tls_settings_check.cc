@@ -1,7 +1,7 @@
 #include "server/net/tls_settings_check.h"
 
 #include "server/config/reconfiguration.h"
-#include "server/net/current_tls.h"
+#include "server/net/tls_change.h"
 #include "server/request/request_context.h"
 #include "server/request/services.h"
 #include "server/runtime/pool.h"
@@ -12,14 +12,14 @@ using wire::ErrorCode;
 
 Task<std::optional<ApiError>> check_tls(RequestContext& ctx, BrokerConfig wanted) {
   const Services& services = ctx.services();
-  const auto current = services.tls.get();
-  if (current->is_empty()) co_return std::nullopt;
+  if (services.tls.is_empty()) co_return std::nullopt;
   const auto fits = co_await services.pool.run([&]() -> ConfigResult<> {
-    const auto next = ListenerTls::reload(wanted, *current, services.clock);
-    if (!next) return refuse_stores("org.apache.kafka.common.KafkaException", next.error());
-    const auto successor = next->check_successor_of(*current);
-    if (!successor) return refuse_stores("org.apache.kafka.common.config.ConfigException", successor.error());
-    return {};
+    const TlsChange change(wanted, services.tls, services.clock, TlsChange::Occasion::request);
+    if (change.refusals().empty()) return {};
+    const TlsChange::Refusal& first = change.refusals().front();
+    return refuse_stores(first.is_unreadable ? "org.apache.kafka.common.KafkaException"
+                                             : "org.apache.kafka.common.config.ConfigException",
+                         first.why);
   });
   if (fits) co_return std::nullopt;
   co_return ApiError(ErrorCode::INVALID_REQUEST, fits.error().message);

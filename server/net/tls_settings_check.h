@@ -10,7 +10,7 @@ namespace muir::server {
 
 class RequestContext;
 
-// Returns why the TLS listeners cannot be served with the settings `wanted`, or nothing if they can.  Reads the key
+// Returns why this node cannot use the key and trust stores of `wanted`, or nothing if it can.  Reads the key
 // stores that have changed, on the thread pool.
 Task<std::optional<ApiError>> check_tls(RequestContext& ctx, BrokerConfig wanted);
 

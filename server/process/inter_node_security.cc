@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "auth/sasl/sasl_client.h"
 #include "server/config/config_text.h"
 #include "server/config/listener_values.h"
 #include "server/net/listener_tls.h"
@@ -22,6 +23,15 @@ ConfigMap login_keys(const BrokerConfig& config, const std::string& listener, co
   return keys;
 }
 
+SecurityProtocol protocol_of(const BrokerConfig& config, const NodeRoute& route) {
+  const auto known = config.listener_security_protocols.find(route.listener);
+  return known == config.listener_security_protocols.end() ? SecurityProtocol::PLAINTEXT : known->second;
+}
+
+ConfigError cannot_log_in(const NodeRoute& route, const std::string& why) {
+  return invalid_config(fmt::format("Cannot log in to other nodes on the listener {}: {}", route.listener, why));
+}
+
 }  // namespace
 
 NodeRoute route_to_controllers(const BrokerConfig& config, bool needs_others) {
@@ -34,30 +44,31 @@ NodeRoute route_to_brokers(const BrokerConfig& config, bool needs_others) {
           needs_others && config.is_broker};
 }
 
+ConfigResult<> check_sasl_plugin(const BrokerConfig& config, const NodeRoute& route) {
+  if (!speaks_sasl(protocol_of(config, route))) return {};
+  if (const auto missing = auth::missing_plugin(route.mechanism)) return cannot_log_in(route, *missing);
+  return {};
+}
+
 ConfigResult<std::shared_ptr<const NodeSecurity>> load_inter_node_security(const BrokerConfig& config,
                                                                            const NodeRoute& route) {
   const std::string& name = route.listener;
-  const auto known = config.listener_security_protocols.find(name);
-  const SecurityProtocol protocol =
-      known == config.listener_security_protocols.end() ? SecurityProtocol::PLAINTEXT : known->second;
+  const SecurityProtocol protocol = protocol_of(config, route);
   NodeSecuritySettings settings;
   settings.has_tls = speaks_tls(protocol);
   if (settings.has_tls) {
-    settings.tls = tls_settings(config, {name, protocol, "", 0});
+    settings.tls = client_tls_settings(config, name);
     settings.checks_host = !listener_value(config, name, "ssl.endpoint.identification.algorithm").value_or("").empty();
   }
   if (speaks_sasl(protocol)) {
     auto login =
         read_client_login(login_keys(config, name, route.mechanism), {to_lower(name) + ".KafkaServer", "KafkaServer"});
-    if (!login)
-      return invalid_config(
-          fmt::format("Cannot log in to other nodes on the listener {}: {}", name, login.error().message));
+    if (!login) return cannot_log_in(route, login.error().message);
+    if (auto plugin = check_sasl_plugin(config, route); !plugin) return plugin.error();
     settings.login = std::move(*login);
   }
   auto security = NodeSecurity::load(settings);
-  if (!security)
-    return invalid_config(
-        fmt::format("Cannot set up TLS for connections to the listener {}: {}", name, security.error().message));
+  if (!security) return cannot_set_up_client(name, security.error());
   return std::move(*security);
 }
 

@@ -19,6 +19,9 @@ struct NodeRoute {
 NodeRoute route_to_controllers(const BrokerConfig& config, bool needs_others);
 NodeRoute route_to_brokers(const BrokerConfig& config, bool needs_others);
 
+// Fails if the route needs a plug-in of Cyrus SASL that is not installed.  The error names the package.
+ConfigResult<> check_sasl_plugin(const BrokerConfig& config, const NodeRoute& route);
+
 // Loads the TLS and SASL settings of a route, which are those of its listener.  Blocking.
 ConfigResult<std::shared_ptr<const NodeSecurity>> load_inter_node_security(const BrokerConfig& config,
                                                                            const NodeRoute& route);

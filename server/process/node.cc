@@ -8,6 +8,7 @@
 #include "server/handlers/all_apis.h"
 #include "server/process/admin_listener.h"
 #include "server/process/broker_tenants.h"
+#include "server/process/login_checks.h"
 #include "server/process/version.h"
 #include "server/quorum/snapshot_writer.h"
 #include "server/runtime/log.h"
@@ -205,6 +206,7 @@ Task<void> Node::write_snapshots() {
 }
 
 Task<void> Node::join_cluster(ConfigResult<>& outcome) {
+  listeners_.watch_tls_files();  // A node may need new files to reach the controllers.
   const BrokerConfig& config = *shared_.config;
   if (controller_) {
     const auto registered = co_await controller_->register_with_cluster(
@@ -224,6 +226,7 @@ Task<void> Node::join_cluster(ConfigResult<>& outcome) {
 // when the logs are loaded, and before anybody is sent to them.
 Task<void> Node::start_broker(ConfigResult<>& outcome) {
   outcome = co_await broker_->start(listeners_.advertised(shared_.config->advertised_broker_listeners));
+  if (outcome) outcome = check_token_rules(*shared_.config, *shared_.publisher.published());
   if (outcome) outcome = listeners_.listen(Kind::broker);
   if (outcome) outcome = co_await broker_->unfence();
 }

@@ -55,7 +55,9 @@ ConfigError cannot_listen(const Endpoint& endpoint, const Error& why) {
 }  // namespace
 
 NodeListeners::NodeListeners(SharedServer& shared)
-    : shared_(shared), tls_reload_(shared.tls, shared.pool, shared.clock, shared.config) {}
+    : shared_(shared),
+      tls_reload_(shared.tls, shared.pool, shared.clock, shared.config),
+      dynamic_tls_(shared.config, tls_reload_) {}
 
 ConfigResult<> NodeListeners::open(Services& services) {
   const BrokerConfig& config = *shared_.config;
@@ -63,6 +65,8 @@ ConfigResult<> NodeListeners::open(Services& services) {
   auto tls = ListenerTls::load(config, shared_.clock);
   if (!tls) return tls.error();
   shared_.tls.set(std::move(*tls));
+  dynamic_tls_.open(*std::exchange(shared_.stored_image, nullptr));
+  shared_.publisher.subscribe(dynamic_tls_);
   auto limits = limits_.limits_of(config);
   if (!limits_.unknown_hosts().empty()) {
     return invalid_config(fmt::format("max.connections.per.ip.overrides names hosts that do not resolve: {}",
@@ -133,10 +137,14 @@ ConfigResult<> NodeListeners::listen(NetServer::Kind kind) {
   return {};
 }
 
-void NodeListeners::start(NetServer::Kind kind) {
+void NodeListeners::watch_tls_files() {
   const auto interval = shared_.config->muir_ssl_files_check_interval_ms;
   if (interval.count() > 0 && !std::exchange(is_watching_files_, true))
     Shard::current()->tasks().spawn("watch TLS files", tls_reload_.watch(interval));
+}
+
+void NodeListeners::start(NetServer::Kind kind) {
+  watch_tls_files();
   net_->start(kind);
 }
 
@@ -149,7 +157,6 @@ Task<void> NodeListeners::reconfigure(std::shared_ptr<const BrokerConfig> config
                field("hosts", fmt::format("{}", fmt::join(unknown, ","))));
   }
   net_->set_limits(limits_.limits_of(*config));
-  co_await tls_reload_.reload(config);
   net_->set_sasl_listeners(config->sasl_of_listener);
 }
 

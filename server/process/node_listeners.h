@@ -11,6 +11,7 @@
 #include "server/net/server.h"
 #include "server/net/tls_reload.h"
 #include "server/process/connection_limits.h"
+#include "server/process/dynamic_tls.h"
 #include "server/process/shared_server.h"
 
 namespace muir::server {
@@ -52,6 +53,8 @@ class NodeListeners {
   // Lets new connections wait for start().  Fails if another process has taken a port since open().
   ConfigResult<> listen(NetServer::Kind kind);
   void start(NetServer::Kind kind);
+  // Begins to check the files of key and trust stores for changes, unless start() has done that.
+  void watch_tls_files();
   void set_ip_rates(const IpConnectionRates& rates) { net_->set_ip_rates(rates); }
   Task<void> reconfigure(std::shared_ptr<const BrokerConfig> config);
   // Stops reading requests on the broker's listeners, and waits briefly for those in progress.
@@ -62,6 +65,7 @@ class NodeListeners {
  private:
   SharedServer& shared_;
   TlsReload tls_reload_;
+  DynamicTls dynamic_tls_;
   std::function<void(NodeId, std::int64_t)> heartbeats_ended_;
   ConnectionLimitsReader limits_;
   std::unique_ptr<NetServer> net_;

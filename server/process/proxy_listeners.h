@@ -34,6 +34,7 @@ class ProxyListeners {
   ConfigResult<> bind(const ProxySettings& settings);  // Binds the ports that are not bound yet.
   void start();                                        // Accepts connections on all bound ports.
   void set_ip_rates(const IpConnectionRates& rates) { net_->set_ip_rates(rates); }
+  void set_upstreams(CurrentTls::Clients stores) { tls_reload_.set_upstreams(std::move(stores)); }
   Task<void> reconfigure(std::shared_ptr<const BrokerConfig> config, ConnectionLimits limits);
   Task<void> stop();
 

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "auth/sasl/sasl_client.h"
 #include "server/process/admin_listener.h"
 #include "server/process/authorizer_of.h"
 #include "server/process/data_shards.h"
@@ -23,6 +24,13 @@ namespace {
 RequestMemory::Limits response_limits(const ProxySettings& settings, std::size_t shards) {
   const std::int64_t bytes = settings.queued_response_bytes_max / static_cast<std::int64_t>(shards);
   return {bytes, settings.routes.size() > 1 ? bytes - bytes / 4 : 0};
+}
+
+CurrentTls::Clients upstream_stores(const Routes& routes) {
+  CurrentTls::Clients all;
+  for (const auto& [listener, route] : routes)
+    if (const auto& stores = route->dialers.front()->security().stores()) all[listener] = stores;
+  return all;
 }
 
 void log_routes(const ProxySettings& settings) {
@@ -86,6 +94,8 @@ ConfigResult<RoutePtr> ProxyServer::make_route(const RouteSettings& settings) {
   if (!security)
     return invalid_config(fmt::format("Listener {}: cannot set up TLS by muir.proxy.upstream.ssl: {}", listener,
                                       security.error().message));
+  if (const auto missing = settings.login ? auth::missing_plugin(settings.login->mechanism) : std::nullopt)
+    return invalid_config(fmt::format("Listener {}: cannot log in to the upstream cluster: {}", listener, *missing));
   auto route = std::make_shared<Route>();
   route->settings = settings;
   const auto before = current_.routes.find(listener);
@@ -130,6 +140,7 @@ Task<void> ProxyServer::publish(const ProxySettings& settings, const Prepared& n
   changes.is_snapshot = true;
   co_await quotas_.apply(settings.access, changes);
   co_await listeners_.reconfigure(settings.config, next.limits);
+  listeners_.set_upstreams(upstream_stores(next.routes));
   listeners_.start();
 }
 

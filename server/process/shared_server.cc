@@ -10,6 +10,7 @@
 #include "server/process/authorizer_of.h"
 #include "server/process/data_shards.h"
 #include "server/process/inter_node_security.h"
+#include "server/process/login_checks.h"
 #include "server/process/start_refusals.h"
 #include "server/quorum/bootstrap_checkpoint.h"
 #include "server/quorum/quorum_messages.h"
@@ -95,7 +96,10 @@ ConfigResult<> SharedServer::open_quorum() {
   if (!has_voter) return has_voter;
   quorum->set_record_check(
       [this](std::span<const ByteView> records) { return check_committed(records, config->is_controller); });
-  return check_cluster(quorum->log(), *config);
+  auto stored = check_cluster(quorum->log(), *config);
+  if (!stored) return stored.error();
+  stored_image = std::move(*stored);
+  return check_logins(*config, *stored_image, bootstrap_records);
 }
 
 // Beside other controllers, a node that cannot store metadata would act on outdated metadata, or block all changes.
@@ -120,6 +124,9 @@ ConfigResult<> SharedServer::open_network() {
     auto loaded = load_inter_node_security(*config, route);
     if (!loaded && route.is_needed) return loaded.error();
     security = loaded ? std::move(*loaded) : NodeSecurity::unusable(loaded.error().message);
+    tls.add_client(route.listener, security->stores());
+    if (const auto plugin = check_sasl_plugin(*config, route); !plugin && config->is_broker)
+      log_warn("This node works only as long as it is alone", field("why", plugin.error().message));
     return {};
   };
   auto of_controllers = load(route_to_controllers(*config, needs_others), controller_security);

@@ -82,6 +82,7 @@ struct SharedServer {
   MetadataCache metadata;
   MetadataPublisher publisher;
   CurrentTls tls;
+  MetadataImagePtr stored_image;  // What open() has found in the metadata log.  Null after the listeners are opened.
 
  private:
   ConfigResult<> lock(const std::string& path, std::unique_ptr<storage::DiskLock>& held);

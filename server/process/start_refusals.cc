@@ -35,17 +35,18 @@ std::vector<std::string> tiered_topics(const MetadataImage& image) {
 
 }  // namespace
 
-ConfigResult<> check_cluster(MetadataLog& log, const BrokerConfig& config) {
+ConfigResult<MetadataImagePtr> check_cluster(MetadataLog& log, const BrokerConfig& config) {
   const auto stored = read_stored_metadata(log, config.is_controller).run_inline();
   if (!stored) {
     return invalid_config(
         fmt::format("Cannot apply the metadata in {}: {}", log.params().directory, stored.error().message()));
   }
   if (stored->unsupported) return invalid_config(*stored->unsupported);
-  if (auto tiered = check_tiered_topics(*stored->image); !tiered) return tiered;
+  if (auto tiered = check_tiered_topics(*stored->image); !tiered) return tiered.error();
   const NodeId node = config.node_id;
-  return check_dynamic_classes(stored->image->configs.of({ConfigResourceType::BROKER, std::to_string(node.value)}),
-                               node);
+  const auto& settings = stored->image->configs.of({ConfigResourceType::BROKER, std::to_string(node.value)});
+  if (auto classes = check_dynamic_classes(settings, node); !classes) return classes.error();
+  return stored->image;
 }
 
 ConfigResult<> check_tiered_topics(const MetadataImage& image) {

@@ -16,8 +16,9 @@ namespace muir::server {
 
 // Checks for clusters that this version must not run, before it changes anything.  The error is for the operator.
 
-// Rejects a newer metadata.version, records that cannot be applied, and what the next two functions reject.  Blocking.
-ConfigResult<> check_cluster(MetadataLog& log, const BrokerConfig& config);
+// Rejects a newer metadata.version, records that cannot be applied, and what the next two functions reject.
+// Returns the metadata in `log`, with the records that are not committed.  Blocking.
+ConfigResult<MetadataImagePtr> check_cluster(MetadataLog& log, const BrokerConfig& config);
 
 // Rejects topics with tiered storage.
 ConfigResult<> check_tiered_topics(const MetadataImage& image);

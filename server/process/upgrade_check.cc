@@ -17,6 +17,7 @@
 #include "server/net/listening_socket.h"
 #include "server/process/admin_listener.h"
 #include "server/process/connection_limits.h"
+#include "server/process/login_checks.h"
 #include "server/process/stop_signals.h"
 #include "server/process/storage_directories.h"
 #include "server/process/upgrade_state.h"
@@ -137,7 +138,9 @@ ConfigResult<> check(const ConfigurationSource& source, const std::string& reque
   if (!loaded) return loaded.error();
   const BrokerConfig& config = loaded->config;
   storage::PosixDisk disk(holds_credentials);
-  if (auto directories = open_storage_directories(disk, config); !directories) return directories.error();
+  const auto directories = open_storage_directories(disk, config);
+  if (!directories) return directories.error();
+  if (auto logins = check_logins_of_running_node(config, directories->metadata_directory_id); !logins) return logins;
   if (config.is_broker)
     if (auto tenants = configured_tenants(config); !tenants) return tenants.error();
   return check_listeners(config, {numbers->begin() + 1, numbers->end()});

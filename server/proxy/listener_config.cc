@@ -9,6 +9,7 @@
 
 #include "server/config/config_text.h"
 #include "server/config/key_table.h"
+#include "server/config/sasl_oauth.h"
 
 namespace muir::server {
 namespace {
@@ -70,6 +71,7 @@ ConfigResult<BrokerConfig> read_listener_config(const ProxyKeys& keys) {
     return parsed.error();
   auto config = BrokerConfig::load(as_broker(keys, *protocols));
   if (!config) return config.error();
+  if (auto claims = check_token_claims(*config); !claims) return claims.error();
   restore(config->listeners, *protocols);
   restore(config->broker_listeners, *protocols);
   restore(config->advertised_broker_listeners, *protocols);

@@ -11,6 +11,8 @@
 
 namespace muir::server {
 
+class ClientStores;
+
 // How this process proves who it is when it connects to another node, and whom it trusts.
 // Secret: never logged.
 struct NodeSecuritySettings {
@@ -20,7 +22,7 @@ struct NodeSecuritySettings {
   std::optional<ClientLogin> login;
 };
 
-// The same with the stores loaded.  Immutable; used from every shard at once.
+// The same with the stores loaded.  Only the stores can be replaced.  Used from every shard at once.
 class NodeSecurity {
  public:
   // Reads the stores, so it blocks.
@@ -30,13 +32,14 @@ class NodeSecurity {
   // others do not need them.
   static std::shared_ptr<const NodeSecurity> unusable(std::string why);
 
-  const std::string& problem() const { return problem_; }                     // Empty: it can be used.
-  const std::shared_ptr<const auth::TlsClient>& tls() const { return tls_; }  // Null: in plaintext.
+  const std::string& problem() const { return problem_; }  // Empty: it can be used.
+  std::shared_ptr<const auth::TlsClient> tls() const;      // For a connection that begins now.  Null: in plaintext.
+  const std::shared_ptr<ClientStores>& stores() const { return stores_; }  // Null: in plaintext.
   const std::optional<ClientLogin>& login() const { return login_; }
 
  private:
   std::string problem_;
-  std::shared_ptr<const auth::TlsClient> tls_;
+  std::shared_ptr<ClientStores> stores_;
   std::optional<ClientLogin> login_;
 };
 

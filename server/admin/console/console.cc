@@ -12,6 +12,7 @@
 #include "server/config/config_text.h"
 #include "server/config/settings_file.h"
 #include "server/runtime/log.h"
+#include "server/transport/client_stores.h"
 #include "wire/codec/utf8.h"
 
 namespace muir::server {
@@ -121,6 +122,7 @@ HttpResponse call_route(const ConsoleSettings& settings, const HttpRequest& requ
   auto values = arguments_of(request, name);
   if (!values) return error_response(values.error());
   ApiArguments arguments(std::move(*values));
+  if (settings.security && settings.security->stores()) settings.security->stores()->follow_files("console");
   const Dialer dialer = settings.security ? Dialer(settings.security) : Dialer();
   operations::ClusterConnection cluster(settings.bootstrap_servers, dialer, {.timeout = kRetryMax});
   ApiCall call{settings, dialer, cluster, name, arguments};

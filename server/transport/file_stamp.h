@@ -18,7 +18,7 @@ struct FileStamp {
   bool operator==(const FileStamp&) const = default;
 };
 
-// Returns the current stamps of the key store and trust store files of a listener.
+// Returns the current stamps of the key store and trust store files that `settings` name.
 std::vector<FileStamp> stamps_of(const auth::TlsSettings& settings);
 
 }  // namespace muir::server

@@ -1,4 +1,4 @@
-#include "server/net/file_stamp.h"
+#include "server/transport/file_stamp.h"
 
 #include <sys/stat.h>
 
