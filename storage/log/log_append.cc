@@ -235,7 +235,9 @@ Task<Result<void>> Log::gather(AppendBatches& batches, GatheredAppends& gathered
     if (!prepared) co_return failed(prepared.error());
   }
   for (const BatchHeader& header : batches.headers) epochs_.assign(header.leader_epoch, header.base_offset);
-  if (batches.bytes.size() > static_cast<std::size_t>(config_.segment_bytes)) co_return Errc::batch_list_too_large;
+  // A replica must take what its leader has, also after segment.bytes was lowered.  That gets a segment of its own.
+  const bool is_too_large = batches.bytes.size() > static_cast<std::size_t>(config_.segment_bytes);
+  if (is_too_large && batches.origin != AppendOrigin::replication) co_return Errc::batch_list_too_large;
   const std::size_t size = stored_bytes(batches.bytes.size(), batches.headers.size());
   if (gathered.is_empty() &&
       segments_.active()->should_roll(config_, info.max_timestamp, info.last_offset, size, clock_.wall_ms())) {
@@ -324,6 +326,7 @@ Task<Result<void>> Log::write_batches(std::span<const ByteView> parts, std::span
     if (!cut_back) offline_ = true;
     co_return cut_back ? error : Error{Errc::log_offline};
   }
+  active->note_written(clock_.wall_ms());
   for (const BatchHeader& header : headers) {
     positions_.remember(header.base_offset, active->base_offset(), position);
     position += header.size_bytes;

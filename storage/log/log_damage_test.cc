@@ -208,6 +208,51 @@ TEST(LogDamage, WhatHasLeftThePageCacheIsVerifiedAgain) {
   EXPECT_EQ(bench.read(base_of(0))->size(), 4 * batch_bytes) << "a long read ends before the damage";
 }
 
+// Writes to the file as another program does, so the bytes stay in the page cache.
+void overwrite(LogBench& bench, const std::string& path, std::uint64_t position) {
+  const ByteView bytes = as_bytes(std::string_view("damage"));
+  ASSERT_TRUE(bench.disk.open(path, OpenMode::read_write).get().value()->write(position, {&bytes, 1}).get());
+}
+
+TEST(LogDamage, WhatAnotherProgramHasWrittenIsVerified) {
+  for (const bool is_closed : {true, false}) {
+    for (const int age_ms : {20, 1'000, 60'000}) {
+      LogBench bench;
+      bench.open();
+      for (int i = 0; i < kBatches; ++i) ASSERT_TRUE(bench.append({.records = kRecords}));
+      if (is_closed) {
+        ASSERT_TRUE(bench.log->roll().run_inline());
+      }
+      const auto expected = read_all(bench);
+      bench.clock.advance(std::chrono::milliseconds(age_ms));
+      overwrite(bench, kFirstSegment + ".log", 4 * expected[0].size() + 70);
+      bench.clock.advance(std::chrono::milliseconds(OutsideChanges::kCheckIntervalMs));
+
+      EXPECT_EQ(bench.read(base_of(0))->size(), 4 * expected[0].size()) << is_closed << " " << age_ms;
+      EXPECT_EQ(refused_of(bench, expected, "overwritten"), 1) << is_closed << " " << age_ms;
+    }
+  }
+}
+
+TEST(LogDamage, AClosedSegmentThatWasCutAtOnceIsRefused) {
+  LogBench bench;
+  bench.open();
+  ASSERT_TRUE(bench.append({}));
+  ASSERT_TRUE(bench.log->roll().run_inline());
+  bench.disk.lose_last_bytes(kFirstSegment + ".log", 5);
+  EXPECT_TRUE(is_damage(bench.read(Offset{0}).error()));
+}
+
+TEST(LogDamage, ReadersLookAtTheStatusOfAFileOnceInAnInterval) {
+  LogBench bench;
+  bench.open();
+  ASSERT_TRUE(bench.append({}));
+  bench.clock.advance(std::chrono::seconds(1));
+  const std::uint64_t before = bench.disk.operations();
+  for (int i = 0; i < 10; ++i) ASSERT_TRUE(bench.log->read(Offset{0}, 1 << 20, true, Offset{1}).get());
+  EXPECT_LE(bench.disk.operations(), before + 1);
+}
+
 TEST(LogDamage, WhatIsFreshOrWasVerifiedCostsNoRead) {
   LogBench bench;
   bench.open();

@@ -20,7 +20,10 @@ Io<LogSlice> Log::read(Offset from, std::uint64_t bytes_max, bool at_least_one_b
   if (auto slice = read_from_memory(from, bytes_max, upper_bound)) {
     const std::size_t index = segments_.floor(from);
     const auto position = static_cast<std::uint32_t>(slice->bytes.position);
-    if (segments_[index]->is_fresh(position, clock_.wall_ms())) return std::move(*slice);
+    const Segment& segment = *segments_[index];
+    const std::int64_t now_ms = clock_.wall_ms();
+    if (segment.is_fresh(position, now_ms) && !segment.is_check_due(now_ms, index + 1 == segments_.size()))
+      return std::move(*slice);
   }
   return read_between_truncations(from, bytes_max, at_least_one_batch, upper_bound);
 }
@@ -92,6 +95,10 @@ Task<Result<LogSlice>> Log::hand_out(std::shared_ptr<Segment> segment, Offset se
                                      Offset asked) {
   const auto begin = static_cast<std::uint32_t>(slice.bytes.position);
   const auto end = static_cast<std::uint32_t>(begin + slice.bytes.size_bytes);
+  const bool is_active = segment == segments_.active();
+  const bool may_be_written = is_active && changes_.is_taken();
+  if (!may_be_written && segment->is_check_due(clock_.wall_ms(), is_active))
+    co_await segment->check_for_changes(clock_.wall_ms());
   if (!segment->is_fresh(begin, clock_.wall_ms())) {
     const auto good_end = co_await segment->verified_end(begin, end, segment_end_offset);
     if (!good_end) co_return read_failed(*segment, asked, good_end.error());

@@ -188,5 +188,23 @@ TEST_F(LogSettings, TheZerosOfAPreallocatedFileThatWasNotClosedAreCutOff) {
   }
 }
 
+TEST(LogSettings, AFollowerTakesMoreThanSegmentBytes) {
+  testing::LogBench bench;
+  bench.config.segment_bytes = 300;
+  bench.open();
+  OwnedBytes several;
+  for (int offset = 0; offset < 10; ++offset) {
+    const OwnedBytes batch = testing::make_batch({.base_offset = offset, .leader_epoch = 0});
+    several.insert(several.end(), batch.begin(), batch.end());
+  }
+  ASSERT_TRUE(bench.replicate(several));
+  ASSERT_TRUE(bench.replicate(testing::make_batch({.value_bytes = 1000, .base_offset = 10, .leader_epoch = 0})));
+  ASSERT_TRUE(bench.replicate(testing::make_batch({.base_offset = 11, .leader_epoch = 0})));
+
+  EXPECT_EQ(bench.log->segment_count(), 3u);
+  EXPECT_EQ(bench.read(Offset{0}).value(), several);
+  EXPECT_EQ(bench.append({.value_bytes = 1000}).error(), Errc::batch_list_too_large) << "a producer may not";
+}
+
 }  // namespace
 }  // namespace muir::storage::testing

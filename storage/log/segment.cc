@@ -82,6 +82,7 @@ std::shared_ptr<Segment> Segment::existing(Place place, const LogConfig& config,
   auto segment = std::make_shared<Segment>(place, config, now_ms);
   segment->size_bytes_ = static_cast<std::uint32_t>(status.size_bytes);
   segment->modified_ms_ = status.modified_ms;
+  segment->changes_.written(status.modified_ms);
   return segment;
 }
 

@@ -10,6 +10,7 @@
 #include "storage/log/fresh_tail.h"
 #include "storage/log/log_config.h"
 #include "storage/log/offset_index.h"
+#include "storage/log/outside_changes.h"
 #include "storage/log/time_index.h"
 #include "storage/log/transaction_index.h"
 #include "storage/log/verified_ranges.h"
@@ -89,6 +90,11 @@ class Segment {
 
   // Were the bytes from `position` on appended so lately that they are in memory as they were written?
   bool is_fresh(std::uint32_t position, std::int64_t now_ms) const { return fresh_.covers(position, now_ms); }
+  // An append has ended.
+  void note_written(std::int64_t now_ms) { changes_.written(now_ms); }
+  bool is_check_due(std::int64_t now_ms, bool is_active) const { return changes_.is_check_due(now_ms, is_active); }
+  // If another program has written to the file, nothing counts as fresh or verified any more.
+  Task<void> check_for_changes(std::int64_t now_ms);
   // Of the whole batches [begin, end), how far they are what was written: the end of a batch, which may be lower than
   // `end` also because not everything is verified at once.  Computes CRCs, unless it has since the bytes came into
   // memory.  `segment_end_offset`: where the next segment, or what is appended next, begins.  Fails with corrupt_batch
@@ -183,6 +189,7 @@ class Segment {
   std::int64_t created_ms_;
   std::int64_t modified_ms_;
   std::optional<std::int64_t> first_batch_timestamp_;  // Decides, with segment.ms, when to roll.
+  OutsideChanges changes_;
 };
 
 }  // namespace muir::storage

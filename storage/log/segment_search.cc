@@ -128,6 +128,17 @@ Task<Result<Segment::Boundary>> Segment::boundary_before(std::uint32_t start, st
   }
 }
 
+// A file that cannot be found by its name is still the one that was opened.
+Task<void> Segment::check_for_changes(std::int64_t now_ms) {
+  const std::uint32_t size_before = size_bytes_;
+  changes_.checked(now_ms);
+  const auto status = co_await disk_.status(file_.path());
+  if (!status || !*status || size_bytes_ != size_before) co_return;
+  if (!changes_.is_changed(**status, size_bytes_)) co_return;
+  verified_.remove(0, size_bytes_);
+  fresh_ = {};
+}
+
 Task<Result<std::uint32_t>> Segment::verified_end(std::uint32_t begin, std::uint32_t end, Offset segment_end_offset) {
   const auto file = co_await file_.get();
   if (!file) co_return file.error();
@@ -264,7 +275,9 @@ Task<Result<std::optional<Offset>>> Segment::indexed_offset_from(std::uint64_t p
 }
 
 Task<Result<std::uint32_t>> Segment::truncate_to(Offset offset, std::int64_t now_ms) {
-  const auto first_dropped = co_await locate(offset);
+  Result<std::optional<ScannedBatch>> first_dropped = std::optional(ScannedBatch{});
+  // To drop everything needs no search, which damage could make fail.
+  if (base_offset_ < offset) first_dropped = co_await locate(offset);
   if (!first_dropped) co_return first_dropped.error();
   const auto offsets = co_await offset_index_.table().make_resident();
   if (!offsets) co_return offsets.error();
