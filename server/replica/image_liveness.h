@@ -14,6 +14,7 @@ namespace muir::server {
 class ImageLiveness final : public storage::BrokerLiveness {
  public:
   void set(MetadataImagePtr image) { image_.store(std::move(image)); }
+  MetadataImagePtr image() const { return image_.load(); }
 
   std::optional<std::int64_t> alive_broker_epoch(NodeId broker) const override {
     const auto image = image_.load();

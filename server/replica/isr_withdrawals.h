@@ -2,7 +2,9 @@
 
 #include <chrono>
 #include <functional>
+#include <set>
 
+#include "server/metadata/metadata_image.h"
 #include "server/replica/hosted_replicas.h"
 #include "server/replica/log_manager.h"
 #include "server/replica/periodic.h"
@@ -24,6 +26,12 @@ class IsrWithdrawals {
 
   Task<void> withdraw(TopicIdPartition id);
 
+  // Keeps the controller from electing the replicas that have lost records since a clean stop, where it still would:
+  // as the last in-sync replica, or the last known leader.  They stay in LOST until another replica leads, all replicas
+  // are offline, or this broker restarts.  Called before the broker is unfenced.  Fails with request_timed_out.
+  Task<Result<void>> withhold_incomplete(MetadataImagePtr image, NodeId self);
+  bool is_withheld(const PartitionKey& key) const { return withheld_.contains(key); }
+
   // Called for an open replica that the metadata has in the directory LOST.
   Task<void> restore_directory(PartitionKey key);
 
@@ -32,10 +40,13 @@ class IsrWithdrawals {
  private:
   static constexpr std::chrono::seconds kRetryPause{1};
 
+  Task<bool> withhold(PartitionKey key);
+
   HostedReplicas& replicas_;
   const LogManager& logs_;
   const Assign assign_;
   Periodic pauses_;
+  std::set<PartitionKey> withheld_;
 };
 
 }  // namespace muir::server

@@ -172,7 +172,10 @@ Result<void> LogLoading::load(Dir& dir, const storage::FoundPartition& found) {
 }
 
 Result<void> LogLoading::open(Dir& dir, const storage::FoundPartition& found, const PartitionKey& key) {
-  auto log = manager_.open_log({found.path, plan_.config_of(found.name.topic), key.topic_id, dir.was_clean,
+  // The only replica keeps its end offset instead, so that no offset is given twice.
+  const bool must_cut = manager_.incomplete_.contains({found.name.topic, found.name.partition}) &&
+                        plan_.is_replicated && plan_.is_replicated(key);
+  auto log = manager_.open_log({found.path, plan_.config_of(found.name.topic), key.topic_id, dir.was_clean && !must_cut,
                                 offset_of(dir.checkpoints.recovery_points, found.name),
                                 offset_of(dir.checkpoints.log_start_offsets, found.name)},
                                found.name.topic);

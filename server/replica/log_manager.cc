@@ -45,11 +45,12 @@ Result<std::unique_ptr<LogManager>> LogManager::start(storage::Disk& disk, LogMa
     manager->dirs_.push_back({dir, opened ? std::move(*opened) : nullptr, 0, false});
   }
   if (manager->online_dirs().empty()) return ReplicaErrc::log_dirs_all_failed;
+  manager->find_incomplete_logs();
   return manager;
 }
 
 std::optional<std::int64_t> LogManager::broker_epoch_of_clean_stop() {
-  if (has_offline_dirs()) return std::nullopt;
+  if (has_offline_dirs() || !incomplete_.empty()) return std::nullopt;
   std::optional<std::int64_t> common;
   for (Managed& managed : dirs_) {
     const auto epoch = managed.open->broker_epoch_of_clean_stop();

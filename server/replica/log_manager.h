@@ -5,6 +5,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <unordered_map>
 #include <vector>
@@ -45,6 +46,9 @@ struct LogLoadPlan {
   std::function<storage::LogConfig(const std::string& topic)> config_of;
   // One line of progress, for a person; calls do not overlap.
   std::function<void(const std::string& dir, const std::string& partition, std::size_t done, std::size_t total)> loaded;
+  // Whether other brokers have the partition too.  Then an incomplete log is cut, and fetches its end again.  May be
+  // empty.
+  std::function<bool(const PartitionKey& key)> is_replicated;
 };
 
 // A log that is open, and what the checkpoint said about it.
@@ -65,8 +69,11 @@ class LogManager {
                                                    const Clock& clock);
 
   // The epoch at which this broker stopped, if all directories agree that it stopped cleanly; for its registration
-  // (KIP-966).  To be asked before load().
+  // (KIP-966).  Nothing if a log is incomplete.  To be asked before load().
   std::optional<std::int64_t> broker_epoch_of_clean_stop();
+
+  // The logs that have lost records since a clean stop, or are missing.
+  const std::set<storage::PartitionName>& incomplete_logs() const { return incomplete_; }
 
   // Opens every log in every directory, each directory's by its own threads.  A directory of which one log cannot be
   // read goes offline; the others go on.  Directories to be deleted are kept for deletion, those of partitions that are
@@ -154,6 +161,7 @@ class LogManager {
 
   LogManager(storage::Disk& disk, LogManagerSettings settings, const Clock& clock);
   Result<std::unique_ptr<storage::Log>> open_log(storage::LogOpenParams params, const std::string& topic);  // Blocks.
+  void find_incomplete_logs();
   Managed* choose(const TopicIdPartition& id, const Uuid& directory);
   bool is_cordoned(const Managed& managed) const;
   Managed* find(const std::string& path);
@@ -167,6 +175,7 @@ class LogManager {
   std::unordered_map<PartitionKey, OpenedLog> futures_;                   // Loaded, and not taken.
   std::map<std::pair<std::string, PartitionId>, std::string> preferred_;  // By topic: may be known before its id is.
   std::vector<PendingRemoval> doomed_;
+  std::set<storage::PartitionName> incomplete_;
 };
 
 }  // namespace muir::server

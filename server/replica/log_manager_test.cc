@@ -21,6 +21,7 @@ struct LogManagerTest : ::testing::Test, testing::TestShards {
   std::unique_ptr<LogManager> logs;
   std::set<int> assigned{0, 1, 2, 3};
   Uuid assigned_dir = kDirA;
+  bool is_replicated = false;
 
   Result<std::unique_ptr<LogManager>> start_manager(std::vector<std::string> cordoned = {}) {
     return LogManager::start(disk, {{{"/a", kDirA}, {"/b", kDirB}}, std::move(cordoned), 0}, clock);
@@ -31,6 +32,7 @@ struct LogManagerTest : ::testing::Test, testing::TestShards {
     plan.is_assigned_here = [this](const PartitionKey& key) { return assigned.contains(key.partition.value); };
     plan.directory_of = [this](const PartitionKey&) { return assigned_dir; };
     plan.config_of = [](const std::string&) { return storage::LogConfig{}; };
+    plan.is_replicated = [this](const PartitionKey&) { return is_replicated; };
     return logs->load(plan);
   }
 
@@ -123,6 +125,44 @@ TEST_F(LogManagerTest, ACleanStopIsRememberedOnceAndWithItsBrokerEpoch) {
   EXPECT_EQ(taken->high_watermark, Offset{1});
   EXPECT_EQ(taken->log->log_end_offset(), Offset{1});
   EXPECT_FALSE(logs->take(id_of(0).key));
+}
+
+// Both directories were stopped cleanly, with five records of partition 0 in the first.
+struct LogManagerLosses : LogManagerTest {
+  void SetUp() override {
+    for (const char* dir : {"/a", "/b"}) {
+      ASSERT_TRUE(disk.create_directory(dir).get());
+      ASSERT_TRUE(storage::write_clean_shutdown(disk, dir, 77).run_inline());
+    }
+    leave("/a/t-0", 5);
+    const storage::OffsetCheckpoint ends{{{"t", PartitionId{0}}, Offset{5}}};
+    ASSERT_TRUE(storage::write_offset_checkpoint(disk, "/a", storage::kRecoveryPointCheckpoint, ends).run_inline());
+  }
+
+  Offset end_after_a_torn_batch() {
+    disk.lose_last_bytes("/a/t-0/00000000000000000000.log", 3);
+    logs = *start_manager();
+    EXPECT_FALSE(logs->broker_epoch_of_clean_stop());
+    EXPECT_TRUE(load());
+    return logs->take(id_of(0).key)->log->log_end_offset();
+  }
+};
+
+TEST_F(LogManagerLosses, AReplicaEndsWhereItsRecordsDo) {
+  is_replicated = true;
+  EXPECT_EQ(end_after_a_torn_batch(), Offset{4});
+}
+
+TEST_F(LogManagerLosses, TheOnlyReplicaGivesNoOffsetTwice) { EXPECT_EQ(end_after_a_torn_batch(), Offset{5}); }
+
+TEST_F(LogManagerLosses, AMissingLogMakesTheStopUnclean) {
+  ASSERT_TRUE(storage::remove_partition_directory(disk, "/a/t-0").run_inline());
+  EXPECT_FALSE((*start_manager())->broker_epoch_of_clean_stop());
+}
+
+TEST_F(LogManagerLosses, ALogMayBeMovedToAnotherDirectory) {
+  ASSERT_TRUE(disk.rename("/a/t-0", "/b/t-0").get());
+  EXPECT_EQ((*start_manager())->broker_epoch_of_clean_stop(), 77);
 }
 
 TEST_F(LogManagerTest, ADirectoryWithALogThatCouldNotBeClosedIsNotMarkedClean) {

@@ -112,6 +112,12 @@ Task<Result<void>> ReplicaManager::load(MetadataImagePtr image) {
   plan.loaded = [](const std::string& dir, const std::string& partition, std::size_t done, std::size_t total) {
     log_debug("Loaded log", field("dir", dir), field("partition", partition), field("done", done), field("of", total));
   };
+  plan.is_replicated = [&](const PartitionKey& key) {
+    const auto* registration = image->topics.find(key.topic_id, key.partition);
+    return registration != nullptr && registration->replicas.size() > 1;
+  };
+  const auto withheld = co_await withdrawals_.withhold_incomplete(image, config_->node_id);
+  if (!withheld) co_return withheld;
   co_return co_await pool_.run([&] { return logs_.load(plan); });
 }
 
@@ -204,6 +210,7 @@ Task<void> ReplicaManager::open_log(ReplicaChange& change) {
   if (!change.log) co_return;
   change.future = logs_.take_future(change.id.key);
   hosted_.insert(change.id.key);
+  if (withdrawals_.is_withheld(change.id.key)) co_return;
   const auto dir = logs_.dir_id(LogManager::dir_of(change.log->log->directory()));
   if (dir && *dir != change.directory && events_.assigned_to_dir) events_.assigned_to_dir(change.id.key, *dir);
 }

@@ -71,6 +71,10 @@ class ReplicaManager final : public MetadataSubscriber {
   // Returns the settings of a topic, with the present defaults of this broker.
   TopicConfig topic_config(const MetadataImage& image, StoredTopicView topic) const;
 
+  // Returns the image that the partitions have or are being given, which reaches the requests only afterwards.  Null
+  // before the first.  May be called on any shard.
+  MetadataImagePtr newest_image() const { return liveness_.image(); }
+
   // Begins the background work.
   void start();
 
