@@ -39,7 +39,22 @@ Task<Result<void>> DamageRepairs::repair_segment(Partition& partition, const std
     co_await YieldToLoop();
   }
   repaired_bytes_ += repair.repaired_bytes();
+  if (outcome || outcome.error() != storage::Errc::corrupt_batch) co_return outcome;
+  const bool is_intact = co_await is_intact_elsewhere(partition, repair.damaged_offset());
+  if (is_intact) partition.copy_again_from(repair.base_offset());
   co_return outcome;
+}
+
+// If all replicas have the damage, it would cost the intact records behind it to copy the log again.
+Task<bool> DamageRepairs::is_intact_elsewhere(const Partition& partition, Offset offset) {
+  const std::vector<NodeId> isr = partition.state().registration().isr;
+  for (const NodeId replica : isr) {
+    if (replica == settings_.self) continue;
+    const OwnedBytes records = co_await fetch(partition, replica, offset);
+    const auto batch = wire::BatchView::parse(records);
+    if (batch ? batch->crc_is_valid() : batch.error() == wire::RecordErrc::old_format) co_return true;
+  }
+  co_return false;
 }
 
 // Fetches as a consumer, because followers serve no other replicas.

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "server/replica/leader_fetcher.h"
+#include "server/transport/node_clients.h"
 
 namespace muir::server {
 
@@ -22,7 +23,8 @@ class DamageRepairs {
   DamageRepairs(NodeDialer dialer, const ImageLiveness& cluster, const LeaderFetcher::Settings& settings)
       : clients_(std::move(dialer)), cluster_(cluster), settings_(settings) {}
 
-  // Repairs the segment in which the log of `partition` found damage last.  Returns whether to read again.
+  // Repairs the segment in which the log of `partition` found damage last.  Returns whether to read again.  If the
+  // repair fails and an in-sync replica has the records, the partition is told to copy them again.
   Task<bool> repair(std::shared_ptr<Partition> partition);
 
   // Returns when no repair runs any more.
@@ -30,6 +32,7 @@ class DamageRepairs {
 
  private:
   Task<Result<void>> repair_segment(Partition& partition, const std::string& file);
+  Task<bool> is_intact_elsewhere(const Partition& partition, Offset offset);
   Task<OwnedBytes> fetch(const Partition& partition, NodeId replica, Offset offset);
 
   NodeClients clients_;

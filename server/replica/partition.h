@@ -122,6 +122,18 @@ class Partition final : public std::enable_shared_from_this<Partition>, private 
   // Removes everything: the leader's log begins at `offset`, above the end of this one.
   Task<Result<void>> restart_at(Offset offset, Epoch leader_epoch);
 
+  // --- damage that could not be repaired (partition_recopy.cc)
+  // Leaves the ISR, in order to remove the records from `offset` on and to fetch them again.
+  void copy_again_from(Offset offset);
+  enum class Recopy {
+    none,          // Fetch as usual.
+    leaving_isr,   // Do not fetch: the leader would take this replica back into the ISR.
+    may_truncate,  // Call truncate_for_recopy().
+  };
+  // Returns what a follower has to do before its next fetch.  Gives up if the other replicas cannot do without it.
+  Recopy check_recopy();
+  Task<Result<void>> truncate_for_recopy();
+
   // --- ListOffsets, OffsetForLeaderEpoch, DeleteRecords
   // `timestamp`: a time, or one of the special values -1 to -6.  `isolation`: of a client; nothing for a replica or a
   // debugging consumer, who see all of the log.  Nothing when there is no such offset, which is no error.
@@ -198,6 +210,7 @@ class Partition final : public std::enable_shared_from_this<Partition>, private 
   Result<void> record_follower(const PartitionFetch& fetch, const FetchReader& reader, Offset leader_end_offset);
   Result<std::optional<storage::EpochEnd>> find_divergence(const PartitionFetch& fetch) const;
   Offset upper_bound(FetchIsolation isolation) const;
+  bool are_others_enough() const;
   bool follows_in(Epoch leader_epoch) const;
   bool has_led_since(Epoch leader_epoch) const { return state_.is_leader() && became_leader_in_ <= leader_epoch; }
   Task<void> append_queued();
@@ -232,6 +245,13 @@ class Partition final : public std::enable_shared_from_this<Partition>, private 
   OffsetWaits low_watermark_waits_;
   PartitionWatches watches_;
   std::uint64_t moves_ = 0;
+
+  struct PlannedRecopy {
+    Offset from;
+    std::int32_t partition_epoch = -1;  // In which the replica asked to leave the ISR.
+    Instant deadline{};
+  };
+  std::optional<PlannedRecopy> recopy_;
 };
 
 }  // namespace muir::server

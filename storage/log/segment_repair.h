@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -31,6 +32,10 @@ class SegmentRepair {
 
   bool is_finished() const { return at_.position >= size_bytes_; }
   std::uint64_t repaired_bytes() const { return repaired_bytes_; }
+
+  // After step() has failed with corrupt_batch: where the segment begins, and the first record that is not repaired.
+  Offset base_offset() const { return segment_->base_offset(); }
+  Offset damaged_offset() const { return std::max(at_.offset, log_.log_start_offset()); }
 
   // Verifies about kStepBytes more, and repairs the first damage in them durably.  Fails with corrupt_batch if no
   // source has batches that fit, with segments_changed if the segment was deleted, compacted or truncated, or as the
