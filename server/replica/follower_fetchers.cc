@@ -15,10 +15,10 @@ NodeDialer FollowerFetchers::make_dialer(std::string_view purpose) const {
 void FollowerFetchers::follow(const std::shared_ptr<Partition>& partition) {
   const auto position = partition->follow_position();
   if (!position || is_closed_) return;
-  if (!clients_) clients_ = std::make_unique<NodeClients>(make_dialer("fetcher"));
+  if (!dialer_) dialer_ = std::make_unique<NodeDialer>(make_dialer("fetcher"));
   auto& fetcher = by_leader_[position->leader];
   if (!fetcher) {
-    fetcher = std::make_unique<LeaderFetcher>(position->leader, cluster_, *clients_, settings_);
+    fetcher = std::make_unique<LeaderFetcher>(position->leader, cluster_, *dialer_, settings_);
     fetching_.spawn(fmt::format("fetch from broker {}", position->leader.value), fetcher->run());
   }
   fetcher->add(partition);
@@ -33,7 +33,6 @@ Task<bool> FollowerFetchers::repair(std::shared_ptr<Partition> partition) {
 Task<void> FollowerFetchers::close() {
   is_closed_ = true;
   for (const auto& [leader, fetcher] : by_leader_) fetcher->close();
-  if (clients_) clients_->close();
   if (repairs_) co_await repairs_->close();
   co_await fetching_.close();
 }

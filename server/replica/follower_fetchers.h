@@ -36,7 +36,7 @@ class FollowerFetchers {
   const ImageLiveness& cluster_;
   const LeaderFetcher::Settings& settings_;
   const std::shared_ptr<const NodeSecurity> security_;
-  std::unique_ptr<NodeClients> clients_;    // Null before the first partition follows.
+  std::unique_ptr<NodeDialer> dialer_;      // Null before the first partition follows.
   std::unique_ptr<DamageRepairs> repairs_;  // Null before the first repair.
   std::map<NodeId, std::unique_ptr<LeaderFetcher>> by_leader_;
   TaskGroup fetching_;

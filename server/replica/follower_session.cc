@@ -1,7 +1,9 @@
 #include "server/replica/follower_session.h"
 
+#include <algorithm>
 #include <limits>
 #include <utility>
+#include <vector>
 
 namespace muir::server {
 
@@ -21,18 +23,36 @@ void FollowerSession::add(const PartitionKey& key, const Wanted& wanted, std::in
   partition.partition_max_bytes = bytes_max;
 }
 
+// The leader fills its response in this order.  Without a session it cannot rotate the partitions, so those that got
+// records last go to the end here.
+void FollowerSession::write_all(const Partitions& wanted, std::int32_t bytes_max, wire::FetchRequest& request) {
+  std::erase_if(last_turns_, [&wanted](const auto& entry) { return !wanted.contains(entry.first); });
+  std::vector<std::pair<std::uint64_t, PartitionKey>> order;
+  order.reserve(wanted.size());
+  for (const auto& [key, one] : wanted) {
+    const auto turn = last_turns_.find(key);
+    order.emplace_back(turn == last_turns_.end() ? 0 : turn->second, key);
+  }
+  std::sort(order.begin(), order.end());
+  for (const auto& [turn, key] : order) add(key, wanted.at(key), bytes_max, request);
+}
+
+void FollowerSession::got_records(const PartitionKey& key) {
+  if (is_full_) last_turns_[key] = ++turns_;
+}
+
 void FollowerSession::write(const Partitions& wanted, std::int32_t partition_bytes_max, wire::FetchRequest& request) {
   request.session_id = id_;
   request.session_epoch = epoch_;
   const auto before = std::exchange(sent_, {});
-  const bool is_full = epoch_ == 0;
+  is_full_ = epoch_ == 0;
   for (const auto& [key, one] : wanted) {
     const auto known = before.find(key);
     const bool has_changed = known == before.end() || known->second != one.position;
-    if (is_full || has_changed) add(key, one, partition_bytes_max, request);
+    if (!is_full_ && has_changed) add(key, one, partition_bytes_max, request);
     sent_.emplace(key, one.position);
   }
-  if (is_full) return;
+  if (is_full_) return write_all(wanted, partition_bytes_max, request);
   for (const auto& [key, position] : before) {
     if (wanted.contains(key)) continue;
     if (request.forgotten_topics_data.empty() || request.forgotten_topics_data.back().topic_id != key.topic_id)

@@ -25,6 +25,9 @@ class FollowerSession {
   // The leader has responded.  `session_id` is 0 if it has no session for this follower.
   void accepted(std::int32_t session_id);
 
+  // The response has records of this partition.
+  void got_records(const PartitionKey& key);
+
   // The next request opens a new session.
   void reset();
 
@@ -32,11 +35,15 @@ class FollowerSession {
   const Partition::FollowPosition* sent(const PartitionKey& key) const;
 
  private:
+  void write_all(const Partitions& wanted, std::int32_t bytes_max, wire::FetchRequest& request);
   void add(const PartitionKey& key, const Wanted& wanted, std::int32_t bytes_max, wire::FetchRequest& request);
 
   std::int32_t id_ = 0;
   std::int32_t epoch_ = 0;  // 0: open a session.
   std::map<PartitionKey, Partition::FollowPosition> sent_;
+  bool is_full_ = false;                              // The last request named all partitions.
+  std::map<PartitionKey, std::uint64_t> last_turns_;  // When each got records for such a request, counted by `turns_`.
+  std::uint64_t turns_ = 0;
 };
 
 }  // namespace muir::server

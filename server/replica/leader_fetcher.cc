@@ -19,8 +19,12 @@ constexpr std::chrono::hours kUntilWoken{1};
 // A new leader refuses until it has read the same metadata, which usually takes milliseconds.
 constexpr std::chrono::milliseconds kFirstDelay{5};
 
-// How long a partition with a new leader waits for the response to a request that does not contain it.
-constexpr std::chrono::milliseconds kInterruptAfter{20};
+// A silent connection must be replaced long before the leader removes this follower from the ISR.
+std::chrono::milliseconds patience_of(const BrokerConfig& config) {
+  constexpr std::chrono::milliseconds kPatienceMin{250}, kPatienceMax{2000};
+  const auto limit = std::min(config.replica_lag_time_max_ms, config.broker_session_timeout_ms);
+  return std::clamp<std::chrono::milliseconds>(limit / 4, kPatienceMin, kPatienceMax);
+}
 
 }  // namespace
 
@@ -32,6 +36,7 @@ LeaderFetcher::Settings LeaderFetcher::Settings::from(const BrokerConfig& config
   settings.backoff = config.replica_fetch_backoff_ms;
   settings.timeout = config.replica_socket_timeout_ms;
   settings.setup_timeout = config.socket_connection_setup_timeout_ms;
+  settings.patience = patience_of(config);
   settings.bytes_min = config.replica_fetch_min_bytes;
   settings.partition_bytes_max = config.replica_fetch_max_bytes;
   settings.response_bytes_max = config.replica_fetch_response_max_bytes;
@@ -40,24 +45,29 @@ LeaderFetcher::Settings LeaderFetcher::Settings::from(const BrokerConfig& config
   return settings;
 }
 
+LeaderFetcher::LeaderFetcher(NodeId leader, const ImageLiveness& cluster, NodeDialer& dialer, const Settings& settings)
+    : leader_(leader),
+      cluster_(cluster),
+      settings_(settings),
+      link_(dialer, [this] { return cluster_.address_of(leader_, settings_.listener); },
+            {settings.patience, settings.timeout}) {}
+
+// A request of an earlier leader epoch may have gone to a process or an address that no longer responds.
 void LeaderFetcher::add(std::shared_ptr<Partition> partition) {
   const PartitionKey key = partition->id().key;
   delayed_.erase(key);
   const bool delays_producers = contains(partition->state().registration().isr, settings_.self);
+  const Partition::FollowPosition* const sent = session_.sent(key);
+  const bool is_requested = sent != nullptr && sent->leader_epoch == partition->state().leader_epoch();
   partitions_[key] = std::move(partition);
-  if (delays_producers && waiting_at_ != nullptr && session_.sent(key) == nullptr && !is_armed())
-    Shard::current()->timers().arm(*this, Shard::current()->clock().now() + kInterruptAfter);
+  has_new_partition_ |= !is_requested;
+  if (delays_producers && !is_requested && may_interrupt_) link_.interrupt();
   if (sleeping_ != nullptr) sleeping_->wake();
-}
-
-// The protocol has no other way to end a waiting fetch than to close its connection.
-void LeaderFetcher::fired() {
-  was_interrupted_ = true;
-  waiting_at_->disconnect();
 }
 
 void LeaderFetcher::close() {
   is_closed_ = true;
+  link_.close();
   if (sleeping_ != nullptr) sleeping_->wake();
 }
 
@@ -74,7 +84,9 @@ FollowerSession::Partitions LeaderFetcher::positions(Instant now) {
       one = partitions_.erase(one);
       continue;
     }
-    if (partition->must_wait_to_follow()) delay(key, settings_.backoff);
+    const Partition::Recopy recopy = partition->check_recopy();
+    if (recopy == Partition::Recopy::may_truncate) damaged_.push_back(key);
+    if (recopy != Partition::Recopy::none || partition->must_wait_to_follow()) delay(key, settings_.backoff);
     const auto delayed = delayed_.find(key);
     if (delayed == delayed_.end() || delayed->second.until <= now)
       wanted[key] = {*position, partition->id().topic.view()};
@@ -100,13 +112,23 @@ Task<void> LeaderFetcher::wait_until(Instant time) {
 
 Task<void> LeaderFetcher::run() {
   while (!is_closed_) co_await fetch();
+  co_await link_.drain();
+}
+
+// Runs between two requests, so that no response belongs to the log as it was before.
+Task<void> LeaderFetcher::discard_damaged_records() {
+  const std::vector<PartitionKey> keys = std::exchange(damaged_, {});
+  for (const PartitionKey& key : keys) {
+    const auto partition = partitions_.at(key);
+    const auto truncated = co_await partition->truncate_for_recopy();
+    if (truncated) delayed_.erase(key);
+  }
 }
 
 // The request after an interrupted one does not wait and is not interrupted, so that replication always advances.
-Task<NodeResult<Received<wire::FetchResponse>>> LeaderFetcher::request(NodeClient& client,
-                                                                       const FollowerSession::Partitions& wanted,
+Task<NodeResult<Received<wire::FetchResponse>>> LeaderFetcher::request(const FollowerSession::Partitions& wanted,
                                                                        Instant now) {
-  const bool may_wait = !std::exchange(was_interrupted_, false);
+  const bool may_wait = !link_.was_replaced();
   const auto wait = std::chrono::ceil<std::chrono::milliseconds>(end_of_next_delay(now, settings_.wait_max) - now);
   wire::FetchRequest request;
   request.replica_state.replica_id = settings_.self.value;
@@ -115,10 +137,10 @@ Task<NodeResult<Received<wire::FetchResponse>>> LeaderFetcher::request(NodeClien
   request.min_bytes = settings_.bytes_min;
   request.max_bytes = settings_.response_bytes_max;
   session_.write(wanted, settings_.partition_bytes_max, request);
-  if (may_wait) waiting_at_ = &client;
-  auto received = co_await client.call<Response>(request, settings_.timeout);
-  waiting_at_ = nullptr;
-  Timer::cancel();
+  may_interrupt_ = may_wait;
+  has_new_partition_ = false;
+  auto received = co_await link_.call<Response>(request, std::chrono::milliseconds{request.max_wait_ms});
+  may_interrupt_ = false;
   co_return std::move(received);
 }
 
@@ -138,11 +160,11 @@ Task<void> LeaderFetcher::fetch() {
   const Instant now = clock.now();
   const auto wanted = positions(now);
   update_metrics(false);
+  if (!damaged_.empty()) co_return co_await discard_damaged_records();
   if (wanted.empty()) co_return co_await wait_until(end_of_next_delay(now, kUntilWoken));
-  const auto address = cluster_.address_of(leader_, settings_.listener);
-  if (!address) co_return co_await wait_until(now + settings_.backoff);
+  if (!cluster_.address_of(leader_, settings_.listener)) co_return co_await wait_until(now + settings_.backoff);
 
-  const auto received = co_await request(clients_.of(*address), wanted, now);
+  const auto received = co_await request(wanted, now);
   if (is_closed_) co_return;
   if (received && received->message.error_code == ErrorCode::NONE) {
     session_.accepted(received->message.session_id);
@@ -152,11 +174,11 @@ Task<void> LeaderFetcher::fetch() {
   const bool has_no_session = received && (received->message.error_code == ErrorCode::FETCH_SESSION_ID_NOT_FOUND ||
                                            received->message.error_code == ErrorCode::INVALID_FETCH_SESSION_EPOCH);
   session_.reset();
-  if (has_no_session || was_interrupted_) co_return;
+  if (has_no_session || link_.was_replaced()) co_return;
   log_info("Failed to fetch from the leader of partitions: trying again", field("leader", leader_.value),
            field("partitions", wanted.size()),
            field("error", received ? std::string(wire::name(received->message.error_code)) : received.error().message));
-  co_await wait_until(clock.now() + settings_.backoff);
+  if (!has_new_partition_) co_await wait_until(clock.now() + settings_.backoff);
 }
 
 Task<void> LeaderFetcher::take(const Response& response) {
@@ -166,6 +188,7 @@ Task<void> LeaderFetcher::take(const Response& response) {
       const auto partition = partitions_.find(key);
       const Partition::FollowPosition* const sent = session_.sent(key);
       if (partition == partitions_.end() || sent == nullptr || is_closed_) continue;
+      if (!data.records.bytes.empty()) session_.got_records(key);
       co_await take(partition->second, data, sent->leader_epoch);
     }
   }
@@ -231,8 +254,6 @@ Task<Result<void>> LeaderFetcher::find_range(Partition& partition, Epoch leader_
 }
 
 Task<Result<Offset>> LeaderFetcher::leader_offset(const Partition& partition, Epoch leader_epoch, std::int64_t which) {
-  const auto address = cluster_.address_of(leader_, settings_.listener);
-  if (!address) co_return ReplicaErrc::request_timed_out;
   wire::ListOffsetsRequest request;
   request.replica_id = settings_.self.value;
   auto& topic = request.topics.emplace_back();
@@ -241,7 +262,7 @@ Task<Result<Offset>> LeaderFetcher::leader_offset(const Partition& partition, Ep
   wanted.partition_index = partition.id().key.partition.value;
   wanted.current_leader_epoch = leader_epoch.value;
   wanted.timestamp = which;
-  const auto received = co_await clients_.of(*address).call<wire::ListOffsetsResponse>(request, settings_.timeout);
+  const auto received = co_await link_.call<wire::ListOffsetsResponse>(request, std::chrono::milliseconds{0});
   const bool is_complete = received && received->message.topics.size() == 1 &&
                            received->message.topics[0].partitions.size() == 1 &&
                            received->message.topics[0].partitions[0].error_code == ErrorCode::NONE;

@@ -5,19 +5,20 @@
 #include <memory>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "server/config/broker_config.h"
 #include "server/replica/follower_session.h"
 #include "server/replica/image_liveness.h"
+#include "server/replica/leader_link.h"
 #include "server/replica/partition.h"
-#include "server/transport/node_clients.h"
 #include "wire/schema/fetch_response.h"
 
 namespace muir::server {
 
 // Copies the partitions of one shard that follow the same leader, with one request at a time for all of them.
 // Owner: the FollowerFetchers of the shard.
-class LeaderFetcher final : private Timer {
+class LeaderFetcher {
  public:
   struct Settings {
     NodeId self;
@@ -26,6 +27,7 @@ class LeaderFetcher final : private Timer {
     std::chrono::milliseconds backoff{};        // replica.fetch.backoff.ms
     std::chrono::milliseconds timeout{};        // replica.socket.timeout.ms
     std::chrono::milliseconds setup_timeout{};  // socket.connection.setup.timeout.ms
+    std::chrono::milliseconds patience{};       // As in LeaderLink::Settings.
     std::int32_t bytes_min = 1;                 // replica.fetch.min.bytes
     std::int32_t partition_bytes_max = 0;       // replica.fetch.max.bytes
     std::int32_t response_bytes_max = 0;        // replica.fetch.response.max.bytes
@@ -35,8 +37,7 @@ class LeaderFetcher final : private Timer {
   };
 
   // Everything passed outlives this object.
-  LeaderFetcher(NodeId leader, const ImageLiveness& cluster, NodeClients& clients, const Settings& settings)
-      : leader_(leader), cluster_(cluster), clients_(clients), settings_(settings) {}
+  LeaderFetcher(NodeId leader, const ImageLiveness& cluster, NodeDialer& dialer, const Settings& settings);
 
   // Copies the partition until it follows another leader, or none.
   void add(std::shared_ptr<Partition> partition);
@@ -54,12 +55,11 @@ class LeaderFetcher final : private Timer {
     std::chrono::milliseconds length{0};
   };
 
-  void fired() override;
   FollowerSession::Partitions positions(Instant now);
   Instant end_of_next_delay(Instant now, std::chrono::milliseconds wait_max) const;
   Task<void> wait_until(Instant time);
-  Task<NodeResult<Received<Response>>> request(NodeClient& client, const FollowerSession::Partitions& wanted,
-                                               Instant now);
+  Task<NodeResult<Received<Response>>> request(const FollowerSession::Partitions& wanted, Instant now);
+  Task<void> discard_damaged_records();
   Task<void> fetch();
   void update_metrics(bool has_fetched);
   Task<void> take(const Response& response);
@@ -70,15 +70,16 @@ class LeaderFetcher final : private Timer {
 
   const NodeId leader_;
   const ImageLiveness& cluster_;
-  NodeClients& clients_;
   const Settings& settings_;
+  LeaderLink link_;
   FollowerSession session_;
   std::map<PartitionKey, std::shared_ptr<Partition>> partitions_;
   std::map<PartitionKey, Delay> delayed_;
   std::map<PartitionKey, std::int64_t> lags_;  // In records, of the partitions that are behind.
   std::set<PartitionKey> failed_;              // Their last records could not be appended.
-  NodeClient* waiting_at_ = nullptr;           // Set while a request may wait for records at the leader.
-  bool was_interrupted_ = false;
+  std::vector<PartitionKey> damaged_;          // They have left the ISR to copy records again.
+  bool may_interrupt_ = false;                 // The request in progress may wait for records at the leader.
+  bool has_new_partition_ = false;             // Since the last request began.
   Sleep* sleeping_ = nullptr;
   bool is_closed_ = false;
 };

@@ -50,6 +50,9 @@ class NodeClient {
   // Fails all requests, also later ones.
   void close();
 
+  // Returns how much of the next response has arrived.
+  std::size_t arrived_bytes() const { return connection_ ? connection_->arrived_bytes() : 0; }
+
  private:
   static constexpr std::chrono::milliseconds kPauseMin{20};
   static constexpr std::chrono::milliseconds kPauseMax{500};

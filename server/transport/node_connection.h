@@ -56,6 +56,9 @@ class NodeConnection final : public std::enable_shared_from_this<NodeConnection>
   // Fails all requests.
   void close();
 
+  // Returns how much of the next response has arrived.
+  std::size_t arrived_bytes() const { return reader_.arrived_bytes(); }
+
   // Returns the transport of an idle connection.  This object must not be used afterwards.
   std::unique_ptr<Transport> release() { return std::move(transport_); }
 

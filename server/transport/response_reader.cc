@@ -17,7 +17,8 @@ Result<> ResponseReader::take(ByteView received) {
     received = received.subspan(count);
     if (size_bytes_ < kSizeBytes) return ok();
     const auto size = load_big_endian<std::int32_t>(size_.data());
-    if (size < 0 || static_cast<std::size_t>(size) > kResponseBytesMax) return NetErrc::frame_size_invalid;
+    if (size < 0 || (static_cast<std::size_t>(size) > kResponseBytesMax && !accepts_any_size_))
+      return NetErrc::frame_size_invalid;
     frame_ = ResponseFrame(static_cast<std::size_t>(size));
   }
   std::size_t count = std::min(frame_.size() - frame_bytes_, received.size());

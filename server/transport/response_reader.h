@@ -37,6 +37,12 @@ class ResponseReader {
   // `scratch` is memory that is free during the call.  Fails with NetErrc::frame_size_invalid, or as the transport.
   Result<std::optional<ResponseFrame>> next(Transport& transport, MutableByteView scratch);
 
+  // Returns how much of the next response has arrived.
+  std::size_t arrived_bytes() const { return size_bytes_ + frame_bytes_; }
+
+  // Lifts kResponseBytesMax for good.
+  void accept_any_size() { accepts_any_size_ = true; }
+
  private:
   static constexpr std::size_t kSizeBytes = 4;
 
@@ -50,6 +56,7 @@ class ResponseReader {
   std::size_t frame_bytes_ = 0;
   OwnedBytes rest_;            // Received after the last response.
   bool has_read_all_ = false;  // The last read returned less than it had room for: another read would return nothing.
+  bool accepts_any_size_ = false;
 };
 
 }  // namespace muir::server

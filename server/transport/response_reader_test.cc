@@ -52,6 +52,13 @@ TEST_F(ResponseReaderTest, PutsPiecesTogether) {
   }
 }
 
+TEST_F(ResponseReaderTest, AcceptsMoreThanItsLimitIfItIsTold) {
+  reader.accept_any_size();
+  transport.send(std::string("\x09\0\0\0", 4) + "first");
+  EXPECT_EQ(next(), "none");
+  EXPECT_EQ(reader.arrived_bytes(), 9u);
+}
+
 TEST_F(ResponseReaderTest, RefusesAnImpossibleSize) {
   transport.send(std::string("\xff\xff\xff\xff", 4));
   EXPECT_EQ(next(), make_error_code(NetErrc::frame_size_invalid).message());

@@ -50,7 +50,7 @@ constexpr KeyText kReplicationTexts[] = {
      "The size of the receive buffer of the connections on which followers fetch records. If it is not set, or -1, "
      "the kernel adapts the size."},
     {"replica.socket.timeout.ms",
-     "How long a follower waits for the response to a fetch request. It must be at least "
+     "How long a follower waits for the next byte of the response to a fetch request. It must be at least "
      "`replica.fetch.wait.max.ms`."},
     {"security.inter.broker.protocol",
      "The security protocol that brokers use among themselves: PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL. Only one "
