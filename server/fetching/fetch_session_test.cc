@@ -206,14 +206,17 @@ TEST_F(FetchSessions, AFullCacheAnswersSessionZeroUntilSomeoneIsStale) {
   EXPECT_EQ(cache.evictions(), 1u);
 }
 
-TEST_F(FetchSessions, AFollowerEvictsAConsumerButNotAFollower) {
-  const auto consumer = open({want(by_name("a", 0)), want(by_name("a", 1))});
+TEST_F(FetchSessions, FollowersHaveSlotsOfTheirOwn) {
+  const auto first = open({want(by_name("a", 0))}), second = open({want(by_name("a", 1))});
   const auto follower = open({want(by_name("b", 0))}, false, true);
 
   EXPECT_GT(open({want(by_name("c", 0))}, false, true), 0);
-  EXPECT_EQ(cache.find(consumer), nullptr);
-  EXPECT_NE(cache.find(follower), nullptr);
   EXPECT_EQ(open({want(by_name("d", 0)), want(by_name("d", 1))}, false, true), kNoFetchSession);
+  EXPECT_TRUE(cache.find(first) && cache.find(second) && cache.find(follower));
+
+  clock.advance(minutes(3));
+  EXPECT_GT(open({want(by_name("d", 0))}, false, true), 0);
+  EXPECT_TRUE(cache.find(first) && cache.find(second));
 }
 
 TEST_F(FetchSessions, ASettledSmallerSessionGivesWayToALargerOne) {
@@ -283,7 +286,25 @@ TEST(FetchSessionsOfTenants, NeverEvictAFollower) {
   ManualClock clock;
   FetchSessionCache cache(4, 0, 1, 42);
   for (int i = 0; i < 4; ++i) ASSERT_TRUE(cache.create(true, false, 1, clock.now()));
+  for (int i = 0; i < 4; ++i) ASSERT_TRUE(cache.create(false, false, 1, clock.now(), "acme"));
   EXPECT_FALSE(cache.create(false, false, 1000, clock.now(), "acme"));
+  EXPECT_EQ(cache.size(), 8u);
+}
+
+TEST(FetchSessionsOfShards, ShareTheSlotsAndEachKeepsItsPart) {
+  ManualClock clock;
+  const auto all = std::make_shared<std::atomic<std::size_t>>(0);
+  FetchSessionCache busy(8, 0, 4, 42, all), other(8, 1, 4, 43, all);
+  const auto fill = [&clock](FetchSessionCache& cache) {
+    std::vector<FetchSessionId> ids;
+    while (const auto session = cache.create(false, false, 1, clock.now())) ids.push_back(session->id());
+    return ids;
+  };
+  const auto ids = fill(busy);
+  EXPECT_EQ(ids.size(), 8u);
+  EXPECT_EQ(fill(other).size(), 2u);
+  for (const FetchSessionId id : ids) busy.remove(id);
+  EXPECT_EQ(fill(other).size(), 6u);
 }
 
 TEST(FetchSessionIds, TellTheirShard) {

@@ -32,9 +32,9 @@ FetchedPartition refused(FetchTarget target, const Error& error) {
 
 Fetcher::Fetcher(HostedReplicas& replicas, std::size_t session_slots, std::uint64_t seed) : replicas_(replicas) {
   const auto shards = static_cast<std::uint32_t>(replicas.shards().size());
-  const std::size_t slots = session_slots == 0 ? 0 : std::max<std::size_t>(1, session_slots / shards);
+  const auto all_consumers = std::make_shared<std::atomic<std::size_t>>(0);
   for (std::uint32_t shard = 0; shard < shards; ++shard)
-    sessions_.push_back(std::make_unique<FetchSessionCache>(slots, shard, shards, seed + shard));
+    sessions_.push_back(std::make_unique<FetchSessionCache>(session_slots, shard, shards, seed + shard, all_consumers));
 }
 
 Task<FetchOutcome> Fetcher::fetch(FetchQuery query, FetchAdmission admission, TopicNameOf topic_name_of,

@@ -52,7 +52,7 @@ struct FetchOutcome {
 // Shared by all shards; each touches only its own sessions.
 class Fetcher {
  public:
-  // `session_slots`: max.incremental.fetch.session.cache.slots, divided among the shards.  `replicas` outlives it.
+  // `session_slots`: max.incremental.fetch.session.cache.slots, for all shards together.  `replicas` outlives it.
   Fetcher(HostedReplicas& replicas, std::size_t session_slots, std::uint64_t seed);
 
   // On the connection's shard, one of HostedReplicas::shards().  `cancellation`, if any, ends the wait early.
