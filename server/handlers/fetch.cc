@@ -32,6 +32,11 @@ std::int32_t replica_of(const RequestContext& ctx, const Request& request) {
   return ctx.api_version < kFirstVersionWithReplicaState ? request.replica_id : request.replica_state.replica_id;
 }
 
+// A tenant has no followers, and must not get their privileges by claiming to be one.
+bool claims_to_follow(RequestContext& ctx, const Request& request) {
+  return ctx.session().tenant == nullptr && replica_of(ctx, request) >= 0;
+}
+
 // Returns the brokers in the rack of a consumer that it can reach by its listener.
 std::shared_ptr<const std::vector<NodeId>> brokers_near(RequestContext& ctx, std::string_view rack) {
   if (rack.empty() || !ctx.services().config.has_rack_aware_reads) return nullptr;
@@ -80,9 +85,11 @@ FetchSessionRequest session_of(RequestContext& ctx, const Request& request) {
   session.session_id = request.session_id;
   session.session_epoch = request.session_epoch;
   session.uses_topic_ids = ctx.api_version >= kFirstVersionWithTopicIds;
-  // A tenant has no followers, and must not get their privileges by claiming to be one.
   const Tenant* const tenant = ctx.session().tenant;
-  session.from_follower = tenant == nullptr && replica_of(ctx, request) >= 0;
+  // Only a broker may open a session in the slots of followers.
+  session.from_follower =
+      claims_to_follow(ctx, request) &&
+      (request.session_epoch != kInitialFetchEpoch || ctx.may_see(auth::Operation::CLUSTER_ACTION, auth::kCluster));
   if (tenant != nullptr) session.tenant = tenant->name();
   for (const auto& topic : request.topics) {
     for (const auto& request_partition : topic.partitions) {
@@ -113,7 +120,8 @@ class Admission {
     if (from_follower_ && !ctx_->may_cluster(auth::Operation::CLUSTER_ACTION)) {
       return HandlerErrc::topic_authorization_failed;
     }
-    if (target.topic.name.empty()) return ReplicaErrc::unknown_topic_id;
+    if (ctx_->api_version >= kFirstVersionWithTopicIds && target.topic.name.empty())
+      return ReplicaErrc::unknown_topic_id;
     if (!from_follower_ && !ctx_->may_topic(auth::Operation::READ, target.topic)) {
       return HandlerErrc::topic_authorization_failed;
     }
@@ -161,10 +169,8 @@ void describe(RequestContext& ctx, const FetchedPartition& fetched, Response& re
   }
   const bool is_wrong_broker =
       result.error_code == ErrorCode::NOT_LEADER_OR_FOLLOWER || result.error_code == ErrorCode::FENCED_LEADER_EPOCH;
-  const TopicImage* topic = ctx.image().topics.find(fetched.target.topic.view());
-  if (ctx.api_version >= 16 && is_wrong_broker && topic != nullptr) {
-    tell_current_leader(ctx, *topic, result.partition_index, result, response);
-  }
+  if (ctx.api_version >= 16 && is_wrong_broker)
+    tell_current_leader(ctx, fetched.target.topic_id, result.partition_index, result, response);
 }
 
 // Adds one partition of a response to the metrics.  `replica` is negative for a consumer.
@@ -242,7 +248,7 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
   query.session = session_of(ctx, request);
   query.reader = reader_of(ctx, request);
   query.max_wait = std::chrono::milliseconds(request.max_wait_ms);
-  if (query.session.from_follower) ctx.throttle = nullptr;  // Client quotas do not apply to replication.
+  if (claims_to_follow(ctx, request)) ctx.throttle = nullptr;  // Client quotas do not apply to replication.
   query.max_bytes =
       std::min<std::int64_t>({request.max_bytes, ctx.services().config.fetch_max_bytes, fetch_bytes_max(ctx)});
   query.min_bytes = std::min<std::int64_t>(request.min_bytes, query.max_bytes);

@@ -287,7 +287,7 @@ void describe(RequestContext& ctx, const Write& write, Response& response, Respo
     error.batch_index_error_message = ctx.keep(record.message);
   }
   if (ctx.api_version >= 10 && write.error == ErrorCode::NOT_LEADER_OR_FOLLOWER) {
-    tell_current_leader(ctx, *write.topic, write.index, result, response);
+    tell_current_leader(ctx, write.key.topic_id, write.index, result, response);
   }
 }
 

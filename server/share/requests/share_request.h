@@ -83,8 +83,7 @@ class SharePartitionResponses {
     partition.error_code = error;
     if (error != wire::ErrorCode::NOT_LEADER_OR_FOLLOWER && error != wire::ErrorCode::FENCED_LEADER_EPOCH)
       return partition;
-    if (const TopicImage* const topic = ctx_.find_topic(key.topic_id))
-      tell_current_leader(ctx_, *topic, key.partition.value, partition, response_);
+    tell_current_leader(ctx_, key.topic_id, key.partition.value, partition, response_);
     return partition;
   }
 
