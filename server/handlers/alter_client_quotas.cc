@@ -4,6 +4,7 @@
 #include "server/request/forward.h"
 #include "server/request/serve.h"
 #include "server/runtime/host_lookup.h"
+#include "server/runtime/host_resolver.h"
 #include "server/runtime/pool.h"
 #include "server/to_wire.h"
 #include "wire/schema/alter_client_quotas_request.h"
@@ -51,11 +52,15 @@ bool names_an_address(const Request& request) {
   });
 }
 
-// Returns the hosts that cannot be resolved.  Blocks, so it runs on a thread of the pool.
-Hosts unknown_among(Hosts hosts) {
-  std::size_t lookups = 0;
-  std::erase_if(hosts, [&](const std::string& host) { return ++lookups <= kHostLookupsMax && is_known_host(host); });
-  return hosts;
+// Returns the hosts that cannot be resolved.
+Task<Hosts> unknown_among(Hosts hosts, Pool& pool) {
+  constexpr std::chrono::milliseconds kLookUpTimeout{10'000};
+  auto host = hosts.begin();
+  for (std::size_t lookups = 0; lookups < kHostLookupsMax && host != hosts.end(); ++lookups) {
+    const ResolvedHost resolved = co_await HostResolver::of_process().resolve(*host, pool, kLookUpTimeout);
+    host = resolved.addresses.empty() ? std::next(host) : hosts.erase(host);
+  }
+  co_return hosts;
 }
 
 }  // namespace
@@ -71,11 +76,8 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
         ctx, request,
         {ErrorCode::POLICY_VIOLATION, "Only the operator of this cluster can set quotas of IP addresses."});
   }
-  Hosts unknown = host_names(request);
-  if (!unknown.empty()) {
-    const auto look_up = [&unknown] { return unknown_among(unknown); };
-    unknown = co_await ctx.services().pool.run(look_up);
-  }
+  Hosts names = host_names(request);
+  const Hosts unknown = co_await unknown_among(std::move(names), ctx.services().pool);
   auto response = co_await forward(ctx, request, &unknown);
   if (!response) co_return refuse(ctx, request, ApiError(to_wire(response.error())));
   co_return std::move(*response);

@@ -6,8 +6,10 @@
 #include "server/quota/tenant_scheduler.h"
 #include "server/quota/thread_busy_time.h"
 #include "server/runtime/host_lookup.h"
+#include "server/runtime/host_resolver.h"
 #include "server/runtime/log.h"
 #include "server/runtime/pool.h"
+#include "server/runtime/printed_address.h"
 #include "server/tenant/tenant.h"
 
 namespace muir::server {
@@ -210,8 +212,11 @@ void ClientQuotaManager::resolve(const ClientQuotasImage& quotas, const QuotaLim
 
 Task<std::string> ClientQuotaManager::address_of_host(std::string host) const {
   if (is_numeric_host(host)) co_return address_of(host);
-  const auto look_up = [&host] { return address_of(host); };
-  co_return co_await pool_.run(look_up);
+  // The metadata of this node waits for the result.
+  constexpr std::chrono::milliseconds kLookUpTimeout{2000};
+  const ResolvedHost resolved = co_await HostResolver::of_process().resolve(host, pool_, kLookUpTimeout);
+  if (resolved.addresses.empty()) co_return std::string();
+  co_return printed_address(resolved.addresses.front());
 }
 
 // Resolves the hosts of IP quotas and applies their connection rates.  A host name that no longer resolves limits no

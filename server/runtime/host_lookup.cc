@@ -17,12 +17,14 @@ struct FreeAddresses {
   void operator()(addrinfo* list) const { ::freeaddrinfo(list); }
 };
 
-std::unique_ptr<addrinfo, FreeAddresses> look_up(const std::string& host, int flags) {
+std::unique_ptr<addrinfo, FreeAddresses> look_up(const std::string& host, int flags, int* failure = nullptr) {
   addrinfo hints{};
   hints.ai_flags = flags;
   hints.ai_socktype = SOCK_STREAM;
   addrinfo* found = nullptr;
-  if (::getaddrinfo(host.c_str(), nullptr, &hints, &found) != 0) return nullptr;
+  const int error = ::getaddrinfo(host.c_str(), nullptr, &hints, &found);
+  if (failure != nullptr) *failure = error;
+  if (error != 0) return nullptr;
   return std::unique_ptr<addrinfo, FreeAddresses>(found);
 }
 
@@ -37,8 +39,15 @@ std::string name_of(const sockaddr_storage& address) {
 }  // namespace
 
 std::vector<sockaddr_storage> addresses_of(const std::string& host) {
+  return try_addresses_of(host).value_or(std::vector<sockaddr_storage>());
+}
+
+std::optional<std::vector<sockaddr_storage>> try_addresses_of(const std::string& host) {
+  int failure = 0;
+  const auto found = look_up(host, 0, &failure);
+  if (failure == EAI_AGAIN || failure == EAI_FAIL || failure == EAI_SYSTEM || failure == EAI_MEMORY)
+    return std::nullopt;
   std::vector<sockaddr_storage> addresses;
-  const auto found = look_up(host, 0);
   for (const addrinfo* one = found.get(); one != nullptr; one = one->ai_next) {
     if (one->ai_family != AF_INET && one->ai_family != AF_INET6) continue;
     std::memcpy(&addresses.emplace_back(), one->ai_addr, one->ai_addrlen);

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -8,7 +9,7 @@
 namespace muir::server {
 
 // Resolves host names and addresses as Java does.  All functions block for as long as the system's resolver takes,
-// unless the host is numeric: never call them on a shard, see Pool.
+// unless the host is numeric: never call them on a shard, see HostResolver.
 
 // Returns whether `host` is an IPv4 or IPv6 address.  Does not block.
 bool is_numeric_host(const std::string& host);
@@ -19,6 +20,9 @@ bool is_known_host(const std::string& host);
 // Returns the addresses of `host` in Java's order: IPv4 before IPv6, otherwise as the resolver returns them.  Empty if
 // the host is unknown.
 std::vector<sockaddr_storage> addresses_of(const std::string& host);
+
+// The same, but returns nothing if the resolver cannot tell now, usually because no name server has responded.
+std::optional<std::vector<sockaddr_storage>> try_addresses_of(const std::string& host);
 
 // Returns the first of addresses_of(), in the format of PeerAddress; empty if the host is unknown.
 std::string address_of(const std::string& host);
