@@ -43,21 +43,34 @@ void QuorumState::fetch(NodeId from, Actions& actions, Instant now) {
   send(from, QuorumFetchRequest{config_.local, epoch_, log_.end_offset(), log_.end().epoch}, actions, now);
 }
 
-// Whoever answers names the leader.
+// Returns when to ask another replica for the leader; nothing if there is no need.  An observer holds no election, so
+// only others can tell it that its leader was replaced.  It begins to ask before the voters can have elected a
+// successor, because its session as a broker runs from that moment.
+std::optional<Instant> QuorumState::next_search() const {
+  if (std::holds_alternative<UnattachedState>(state_)) return search_paused_until_;
+  const auto* follower = std::get_if<FollowerState>(&state_);
+  if (follower == nullptr || is_voter() || follower->fetching_snapshot) return std::nullopt;
+  return std::max(search_paused_until_, follower->fetch_deadline - config_.fetch_timeout / 2);
+}
+
+// Every replica names the leader in its response.  They are asked in turn, one for each retry backoff.  One that has
+// not responded yet is skipped, so that it delays nothing.
 void QuorumState::fetch_from_anybody(Actions& actions, Instant now) {
+  if (now < search_paused_until_) return;
+  search_paused_until_ = now + std::max(config_.retry_backoff, std::chrono::milliseconds{1});
   std::vector<NodeId> others;
   for (int i = 0; i < config_.bootstrap_servers; ++i) others.push_back(NodeId{-2 - i});
-  // An observer holds no election, so only the other voters can tell it that its leader was replaced.
   const auto* follower = std::get_if<FollowerState>(&state_);
   const NodeId failed_leader = follower != nullptr && !is_voter() ? follower->leader_id : kNoNode;
-  if (others.empty())
+  // The bootstrap servers may all be silent.  A voter need not care: a new leader tells it.
+  if (others.empty() || !is_voter())
     for (const NodeId id : voters_.voters().ids())
       if (id != config_.local.id && id != failed_leader) others.push_back(id);
-  if (others.empty()) return;
-  const bool waiting = std::ranges::any_of(others, [&](NodeId id) { return !pacing_.is_ready(id, now); });
-  if (waiting) return;  // One at a time.
-  next_bootstrap_server_ = (next_bootstrap_server_ + 1) % static_cast<int>(others.size());
-  fetch(others[static_cast<std::size_t>(next_bootstrap_server_)], actions, now);
+  for (std::size_t tried = 0; tried < others.size(); ++tried) {
+    next_bootstrap_server_ = (next_bootstrap_server_ + 1) % static_cast<int>(others.size());
+    const NodeId next = others[static_cast<std::size_t>(next_bootstrap_server_)];
+    if (pacing_.is_ready(next, now)) return fetch(next, actions, now);
+  }
 }
 
 // As a follower.
@@ -76,6 +89,8 @@ Actions QuorumState::receive(Answered request, const QuorumFetchResponse& respon
   if (follower == nullptr || (request.from >= NodeId{0} && request.from != follower->leader_id)) return actions;
   follower->fetch_deadline = now + config_.fetch_timeout;
   follower->has_fetched = true;
+  // The leader may also be asked as a bootstrap server.  That response is about the log as it was before this one.
+  pacing_.reset();
   take(response, request.from, actions);
   return actions;
 }

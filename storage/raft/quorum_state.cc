@@ -37,6 +37,7 @@ Actions QuorumState::tick(Instant now) {
       become_prospective(actions, now);
     else if (!follower->fetching_snapshot)
       fetch(follower->leader_id, actions, now);
+    if (const auto search = next_search(); search && *search <= now) fetch_from_anybody(actions, now);
   } else if (auto* candidate = std::get_if<CandidateState>(&state_)) {
     if (candidate->election_deadline <= now) become_prospective(actions, now);
   } else if (auto* prospective = std::get_if<ProspectiveState>(&state_)) {
@@ -66,10 +67,12 @@ Instant QuorumState::next_deadline(Instant now) const {
     if (other) next = std::min(next, *other);
   };
   sooner(pacing_.next(now));
+  sooner(next_search());
   if (const auto* unattached = std::get_if<UnattachedState>(&state_)) sooner(unattached->election_deadline);
   if (const auto* prospective = std::get_if<ProspectiveState>(&state_)) sooner(prospective->election_deadline);
   if (const auto* candidate = std::get_if<CandidateState>(&state_)) sooner(candidate->election_deadline);
-  if (const auto* follower = std::get_if<FollowerState>(&state_)) sooner(follower->fetch_deadline);
+  if (const auto* follower = std::get_if<FollowerState>(&state_); follower && is_voter())
+    sooner(follower->fetch_deadline);
   if (const auto* leader = std::get_if<LeaderState>(&state_)) sooner(leader->quorum_deadline());
   if (const auto* resigned = std::get_if<ResignedState>(&state_)) sooner(resigned->election_deadline);
   return std::max(next, now);

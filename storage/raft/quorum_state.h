@@ -170,6 +170,7 @@ class QuorumState {
   // Fetching (quorum_fetches.cc).
   void fetch(NodeId from, Actions& actions, Instant now);
   void fetch_from_anybody(Actions& actions, Instant now);
+  std::optional<Instant> next_search() const;
   void take(const QuorumFetchResponse& response, NodeId from, Actions& actions);
 
   void advance(Actions& actions);
@@ -187,6 +188,7 @@ class QuorumState {
   std::optional<Offset> high_watermark_;
   Offset leader_high_watermark_ = kNoOffset;  // What the leader we follow said last.
   int next_bootstrap_server_ = 0;
+  Instant search_paused_until_{};  // Of fetch_from_anybody().
 };
 
 }  // namespace muir::storage

@@ -116,6 +116,7 @@ void QuorumState::become_follower(Epoch epoch, NodeId leader, std::vector<Endpoi
   epoch_ = epoch;
   state_ = std::move(next);
   leader_high_watermark_ = kNoOffset;
+  search_paused_until_ = {};
   pacing_.reset();
   persist(actions);
   actions.push_back(LeaderChanged{epoch_, leader});
