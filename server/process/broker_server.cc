@@ -10,6 +10,7 @@
 #include "server/process/share_delivery.h"
 #include "server/process/stop_signals.h"
 #include "server/runtime/log.h"
+#include "server/transport/silence.h"
 
 namespace muir::server {
 namespace {
@@ -102,6 +103,7 @@ NodeDialer BrokerServer::make_dialer(Shard& shard, std::string_view purpose) {
   NodeDialer::Settings settings;
   settings.client_id = fmt::format("broker-{}-{}-{}", shared_.config->node_id.value, purpose, shard.id().value);
   settings.setup_timeout = shared_.config->socket_connection_setup_timeout_ms;
+  settings.silence_max = silence_max_between_brokers(shared_.config->broker_session_timeout_ms);
   return NodeDialer(shard, &shared_.pool, shared_.broker_security, std::move(settings));
 }
 

@@ -7,6 +7,7 @@
 #include "server/share/dead_letters/dead_letter_queue.h"
 #include "server/share/share_services.h"
 #include "server/tenant/handlers/tenant_apis.h"
+#include "server/transport/silence.h"
 
 namespace muir::server {
 namespace {
@@ -17,6 +18,7 @@ NodeDialer dialer_for(SharedServer& shared) {
   NodeDialer::Settings settings;
   settings.client_id = fmt::format("broker-{}-tenants", shared.config->node_id.value);
   settings.setup_timeout = shared.config->socket_connection_setup_timeout_ms;
+  settings.silence_max = silence_max_between_brokers(shared.config->broker_session_timeout_ms);
   return {*shared.shards.front(), &shared.pool, shared.broker_security, std::move(settings)};
 }
 

@@ -8,6 +8,7 @@
 #include "server/process/stop_signals.h"
 #include "server/quorum/bootstrap_checkpoint.h"
 #include "server/runtime/log.h"
+#include "server/transport/refusal.h"
 #include "wire/schema/controller_registration_request.h"
 #include "wire/schema/controller_registration_response.h"
 
@@ -57,7 +58,7 @@ Task<Result<void>> ControllerServer::register_with_cluster(ControllerChannel& ch
   if (*code == wire::ErrorCode::NONE || *code == wire::ErrorCode::UNSUPPORTED_VERSION) co_return ok();
   log_error("The controller rejected a request", field("request", "ControllerRegistration"),
             field("error", wire::name(*code)));
-  co_return make_error_code(boost::system::errc::operation_not_permitted);
+  co_return refusal_error(*code);
 }
 
 Task<void> ControllerServer::keep_registration() {

@@ -224,6 +224,7 @@ Task<void> Node::join_cluster(ConfigResult<>& outcome) {
 // when the logs are loaded, and before anybody is sent to them.
 Task<void> Node::start_broker(ConfigResult<>& outcome) {
   outcome = co_await broker_->start(listeners_.advertised(shared_.config->advertised_broker_listeners));
+  if (!outcome) outcome = invalid_config(shared_.with_link_failures(outcome.error().message));
   if (outcome) outcome = listeners_.listen(Kind::broker);
   if (outcome) outcome = co_await broker_->unfence();
 }

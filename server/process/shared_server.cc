@@ -15,6 +15,7 @@
 #include "server/quorum/quorum_messages.h"
 #include "server/quorum/unsupported_metadata.h"
 #include "server/runtime/log.h"
+#include "server/transport/silence.h"
 #include "storage/log/log.h"
 #include "storage/log/log_directory.h"
 
@@ -127,11 +128,15 @@ ConfigResult<> SharedServer::open_network() {
   auto of_brokers = load(route_to_brokers(*config, needs_others), broker_security);
   if (!of_brokers) return of_brokers;
 
+  // Heartbeats and votes must not wait for `pool`, which opens logs.
+  if (needs_others && controller_security->login()) controller_login_pool.emplace(1);
+  Pool& logins = controller_login_pool ? *controller_login_pool : pool;
   NodeDialer::Settings settings;
+  settings.silence_max = silence_max_in_quorum(config->controller_quorum_fetch_timeout_ms);
   settings.client_id = fmt::format("raft-client-{}", config->node_id.value);
   settings.setup_timeout = config->socket_connection_setup_timeout_ms;
   network = std::make_unique<NodeQuorumNetwork>(
-      *quorum, NodeDialer(controller_shard, &pool, controller_security, std::move(settings)),
+      *quorum, NodeDialer(controller_shard, &logins, controller_security, std::move(settings)),
       NodeQuorumNetwork::Settings::from(*config, directories.cluster_id));
   quorum_driver = std::make_unique<QuorumDriver>(controller_shard, *quorum);
   quorum->set_network(*network);
@@ -141,8 +146,10 @@ ConfigResult<> SharedServer::open_network() {
   RemoteController::Settings remote;
   remote.request_timeout = config->controller_socket_timeout_ms;
   remote.retry_backoff = config->controller_quorum_retry_backoff_ms;
-  remote_controller =
-      std::make_unique<RemoteController>(config->node_id, active_controller, shards, pool, controller_security, remote);
+  remote.silence_max =
+      silence_max_to_controller(config->broker_session_timeout_ms, config->broker_heartbeat_interval_ms);
+  remote_controller = std::make_unique<RemoteController>(config->node_id, active_controller, shards, logins,
+                                                         controller_security, remote);
   return {};
 }
 
@@ -209,6 +216,11 @@ void SharedServer::run_on(Shard& shard, std::function<Task<void>()> work) {
   start.work = &work;
   shard.send(start);
   start.done.get_future().wait();
+}
+
+std::string SharedServer::with_link_failures(const std::string& message) const {
+  const std::string reasons = active_controller.id() == kNoNode ? network->failures() : remote_controller->failures();
+  return reasons.empty() ? message : fmt::format("{} ({})", message, reasons);
 }
 
 void SharedServer::give_up(const std::string& why) const {

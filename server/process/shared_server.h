@@ -49,6 +49,9 @@ struct SharedServer {
   // Logs why the node cannot continue and reports it by on_fatal.  On any thread.
   void give_up(const std::string& why) const;
 
+  // Returns `message`, followed by the reasons why the active controller cannot be found or reached.  On any thread.
+  std::string with_link_failures(const std::string& message) const;
+
   // Called, on any thread, when the node cannot continue: its last log directory or the metadata log has failed.
   std::function<void()> on_fatal;
 
@@ -68,6 +71,7 @@ struct SharedServer {
   Pool pool;          // For work that would block a shard.
   Pool request_pool;  // For large requests and responses.
   Pool login_pool;    // For logins that wait for files, so that unauthenticated clients delay nothing else.
+  std::optional<Pool> controller_login_pool;  // For this node's logins at controllers, if they use SASL.
 
   std::optional<std::vector<OwnedBytes>> bootstrap_records;  // Those of bootstrap.checkpoint, if it exists.
   std::unique_ptr<MetadataQuorum> quorum;                    // Owner: the controller's shard.

@@ -6,14 +6,13 @@
 #include "server/quorum/quorum_messages.h"
 #include "server/runtime/log.h"
 #include "server/transport/connecting.h"
+#include "server/transport/refusal.h"
 #include "wire/schema/fetch_snapshot_request.h"
 #include "wire/schema/fetch_snapshot_response.h"
 
 namespace muir::server {
 namespace {
 
-// How long the leader waits for records before it responds to a fetch, as in Kafka.
-constexpr std::chrono::milliseconds kFetchWait{500};
 constexpr std::uint64_t kSnapshotBytesMaxInMemory = std::uint64_t{2} << 30;
 
 }  // namespace
@@ -46,7 +45,9 @@ std::optional<NodeAddress> NodeQuorumNetwork::address_of(NodeId node,
 
 void NodeQuorumNetwork::send(storage::SendRequest request, std::vector<storage::Endpoint> endpoints) {
   const auto address = address_of(request.to, endpoints);
-  if (!address) return quorum_.request_failed(request.to);
+  // A bootstrap server that is being asked already is usually the leader, which would send the same records twice.
+  if (!address || (request.to < NodeId{0} && clients_.of(*address).is_busy()))
+    return quorum_.request_failed(request.to);
   shard_.tasks().spawn("request to " + address->to_string(), exchange(*address, std::move(request)));
 }
 
@@ -63,7 +64,8 @@ Task<void> NodeQuorumNetwork::exchange(NodeAddress address, storage::SendRequest
     co_await exchange<wire::EndQuorumEpochResponse>(address, answered, to_message(*end, cluster));
   } else if (const auto* fetch = std::get_if<storage::QuorumFetchRequest>(&request.request)) {
     auto message = to_message(*fetch, cluster);
-    message.max_wait_ms = static_cast<std::int32_t>(kFetchWait.count());
+    // After a failure little of the fetch time-out is left, so the leader has to respond at once.
+    message.max_wait_ms = failed_.contains(request.to) ? 0 : static_cast<std::int32_t>(fetch_wait_.count());
     message.max_bytes = settings_.fetch_bytes_max;
     message.topics[0].partitions[0].high_watermark = quorum_.high_watermark().value;
     co_await exchange<wire::FetchResponse>(address, answered, std::move(message));
@@ -73,12 +75,20 @@ Task<void> NodeQuorumNetwork::exchange(NodeAddress address, storage::SendRequest
 
 template <class Response, class Request>
 Task<void> NodeQuorumNetwork::exchange(NodeAddress address, storage::Answered answered, Request request) {
-  const auto received = co_await clients_.of(address).call<Response>(request, settings_.request_timeout);
+  NodeClients& clients = std::is_same_v<Response, wire::FetchResponse> ? clients_ : election_clients_;
+  const auto received = co_await clients.of(address).call<Response>(request, settings_.request_timeout);
   if (!received) {
-    log_debug("Failed to reach a replica of the metadata log", field("node", answered.from.value),
-              field("error", received.error().message));
+    failed_.insert(answered.from);
     quorum_.request_failed(answered.from);
+    if (received.error().code == NodeErrc::closed_by_us) co_return;
+    note_failure(address, received.error().message);
     co_return co_await look_for_leader(std::move(address), answered.from);
+  }
+  failed_.erase(answered.from);
+  if (const wire::ErrorCode code = received->message.error_code; code == wire::ErrorCode::NONE) {
+    failures_.note_success(address);
+  } else {
+    note_failure(address, address.to_string() + " rejects this node: " + refusal_error(code).message());
   }
   OwnedBytes records;
   if constexpr (std::is_same_v<Response, wire::FetchResponse>) {
@@ -88,6 +98,16 @@ Task<void> NodeQuorumNetwork::exchange(NodeAddress address, storage::Answered an
     records.assign(bytes.begin(), bytes.end());
   }
   quorum_.responded(answered, read_response(received->message), std::move(records));
+}
+
+void NodeQuorumNetwork::note_failure(const NodeAddress& address, const std::string& reason) {
+  if (failures_.note_failure(address, reason, shard_.clock().now()))
+    log_warn("Failed to reach a controller of the metadata quorum: trying again", field("error", reason));
+}
+
+void NodeQuorumNetwork::close() {
+  election_clients_.close();
+  clients_.close();
 }
 
 // A leader whose machine refuses connections has ended.  Silence is no evidence.

@@ -1,18 +1,22 @@
 #pragma once
 
+#include <algorithm>
 #include <chrono>
+#include <set>
 #include <string>
 #include <vector>
 
 #include "server/quorum/metadata_quorum.h"
 #include "server/quorum/quorum_network.h"
+#include "server/transport/link_failures.h"
 #include "server/transport/node_clients.h"
 
 namespace muir::server {
 
 struct BrokerConfig;
 
-// Sends the requests of a MetadataQuorum to other nodes.
+// Sends the requests of a MetadataQuorum to other nodes.  Elections have connections of their own, because a fetch
+// waits at the leader, and a snapshot may take long.
 // Owner: the SharedServer; used on the controller's shard.
 class NodeQuorumNetwork final : public QuorumNetwork {
  public:
@@ -28,11 +32,13 @@ class NodeQuorumNetwork final : public QuorumNetwork {
     static Settings from(const BrokerConfig& config, std::string cluster_id);
   };
 
-  // `quorum` outlives this object.
+  // `quorum` outlives this object.  `dialer` has a `silence_max`.
   NodeQuorumNetwork(MetadataQuorum& quorum, NodeDialer dialer, Settings settings)
       : quorum_(quorum),
         shard_(dialer.shard()),
         pool_(dialer.pool()),
+        fetch_wait_(std::min(kFetchWaitMax, dialer.silence_max())),
+        election_clients_(dialer),
         clients_(std::move(dialer)),
         settings_(std::move(settings)) {}
 
@@ -42,22 +48,33 @@ class NodeQuorumNetwork final : public QuorumNetwork {
   // Whether requests other than fetches are in progress.
   bool is_busy() const { return requests_in_progress_ > 0; }
 
+  // Returns why other replicas cannot be used; empty if all requests succeed.  On any thread.
+  std::string failures() const { return failures_.reasons(); }
+
   // Fails all requests.
-  void close() { clients_.close(); }
+  void close();
 
  private:
+  // How long the leader waits for records before it responds to a fetch, as in Kafka.
+  static constexpr std::chrono::milliseconds kFetchWaitMax{500};
+
   std::optional<NodeAddress> address_of(NodeId node, const std::vector<storage::Endpoint>& endpoints) const;
   Task<void> exchange(NodeAddress address, storage::SendRequest request);
   template <class Response, class Request>
   Task<void> exchange(NodeAddress address, storage::Answered answered, Request request);
+  void note_failure(const NodeAddress& address, const std::string& reason);
   Task<void> look_for_leader(NodeAddress address, NodeId leader);
   Task<void> download(NodeAddress address, storage::OffsetAndEpoch id, Epoch epoch);
 
   MetadataQuorum& quorum_;
   Shard& shard_;
   Pool* const pool_;  // For host names.
-  NodeClients clients_;
+  const std::chrono::milliseconds fetch_wait_;
+  NodeClients election_clients_;
+  NodeClients clients_;  // For fetches and snapshots.
   const Settings settings_;
+  LinkFailures failures_;
+  std::set<NodeId> failed_;       // The replicas whose last request got no response.
   int requests_in_progress_ = 0;  // Without fetches, which wait for records.
 };
 

@@ -8,6 +8,7 @@ NodeDialer FollowerFetchers::make_dialer(std::string_view purpose) const {
   NodeDialer::Settings settings;
   settings.client_id = fmt::format("broker-{}-{}-{}", settings_.self.value, purpose, shard_.id().value);
   settings.setup_timeout = settings_.setup_timeout;
+  settings.silence_max = settings_.silence_max;
   settings.receive_buffer_bytes = settings_.receive_buffer_bytes;
   return {shard_, &pool_, security_, std::move(settings)};
 }

@@ -5,6 +5,7 @@
 #include "server/metrics/shard_metrics.h"
 #include "server/runtime/log.h"
 #include "server/runtime/log_rate_limiter.h"
+#include "server/transport/silence.h"
 #include "wire/schema/list_offsets_request.h"
 #include "wire/schema/list_offsets_response.h"
 
@@ -32,6 +33,7 @@ LeaderFetcher::Settings LeaderFetcher::Settings::from(const BrokerConfig& config
   settings.backoff = config.replica_fetch_backoff_ms;
   settings.timeout = config.replica_socket_timeout_ms;
   settings.setup_timeout = config.socket_connection_setup_timeout_ms;
+  settings.silence_max = silence_max_between_brokers(config.broker_session_timeout_ms);
   settings.bytes_min = config.replica_fetch_min_bytes;
   settings.partition_bytes_max = config.replica_fetch_max_bytes;
   settings.response_bytes_max = config.replica_fetch_response_max_bytes;

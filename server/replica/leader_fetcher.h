@@ -26,6 +26,7 @@ class LeaderFetcher final : private Timer {
     std::chrono::milliseconds backoff{};        // replica.fetch.backoff.ms
     std::chrono::milliseconds timeout{};        // replica.socket.timeout.ms
     std::chrono::milliseconds setup_timeout{};  // socket.connection.setup.timeout.ms
+    std::chrono::milliseconds silence_max{};    // See NodeDialer::Settings.
     std::int32_t bytes_min = 1;                 // replica.fetch.min.bytes
     std::int32_t partition_bytes_max = 0;       // replica.fetch.max.bytes
     std::int32_t response_bytes_max = 0;        // replica.fetch.response.max.bytes

@@ -1,8 +1,13 @@
 #include "server/request/remote_controller.h"
 
+#include <algorithm>
+#include <array>
+
 #include <arpa/inet.h>
 
 #include "server/replica/errc.h"
+#include "server/runtime/log.h"
+#include "server/transport/node_client_pool.h"
 #include "server/transport/request_frame.h"
 #include "wire/codec/reader.h"
 #include "wire/codec/writer.h"
@@ -16,6 +21,38 @@ namespace muir::server {
 namespace {
 
 constexpr std::int16_t kPrincipalVersion = 0;
+
+// The groups of requests that share connections.
+enum class Lane {
+  session,  // Keeps the broker alive.
+  isr,      // Producers with acks=all wait for it.
+  node,     // Other requests of the node itself that may be sent twice.
+  voters,   // Changes of the quorum, which wait for a controller to catch up.
+  clients,
+};
+constexpr std::size_t kVoterConnections = 2;
+constexpr std::size_t kClientConnections = 4;
+
+Lane lane_of(wire::ApiKey api) {
+  switch (api) {
+    case wire::ApiKey::BROKER_HEARTBEAT:
+    case wire::ApiKey::BROKER_REGISTRATION:
+      return Lane::session;
+    case wire::ApiKey::ALTER_PARTITION:
+      return Lane::isr;
+    case wire::ApiKey::ALLOCATE_PRODUCER_IDS:
+    case wire::ApiKey::API_VERSIONS:
+    case wire::ApiKey::ASSIGN_REPLICAS_TO_DIRS:
+    case wire::ApiKey::CONTROLLER_REGISTRATION:
+    case wire::ApiKey::UPDATE_RAFT_VOTER:
+      return Lane::node;
+    case wire::ApiKey::ADD_RAFT_VOTER:
+    case wire::ApiKey::REMOVE_RAFT_VOTER:
+      return Lane::voters;
+    default:
+      return Lane::clients;
+  }
+}
 
 // Returns the principal in the format of Kafka's DefaultKafkaPrincipalBuilder.
 Result<OwnedBytes> serialize(const auth::Principal& principal) {
@@ -52,6 +89,26 @@ wire::ApiVersionsRequest api_versions_request() {
 
 }  // namespace
 
+// The connections of one shard.  They are opened when a request needs them.
+class RemoteController::Connections {
+ public:
+  explicit Connections(const NodeDialer& dialer)
+      : lanes_{NodeClientPool(dialer, 1), NodeClientPool(dialer, 1), NodeClientPool(dialer, 1),
+               NodeClientPool(dialer, kVoterConnections), NodeClientPool(dialer, kClientConnections)} {}
+
+  NodeClientPool& of(Lane lane) { return lanes_[static_cast<std::size_t>(lane)]; }
+
+  void disconnect_others(const NodeAddress& address) {
+    for (NodeClientPool& lane : lanes_) lane.disconnect_others(address);
+  }
+  void close() {
+    for (NodeClientPool& lane : lanes_) lane.close();
+  }
+
+ private:
+  std::array<NodeClientPool, static_cast<std::size_t>(Lane::clients) + 1> lanes_;
+};
+
 RemoteController::RemoteController(NodeId self, const ActiveController& active, const std::vector<Shard*>& shards,
                                    Pool& pool, std::shared_ptr<const NodeSecurity> security, Settings settings)
     : self_(self),
@@ -60,15 +117,26 @@ RemoteController::RemoteController(NodeId self, const ActiveController& active, 
       pool_(pool),
       security_(std::move(security)),
       settings_(settings),
-      clients_(shards.size()) {}
+      connections_(shards.size()) {}
 
-// Returns null if no active controller is known.
-NodeClient* RemoteController::active_client() {
-  const ActiveController::Leader leader = active_.get();
-  if (leader.host.empty() || is_closed_) return nullptr;
-  auto& clients = clients_[Shard::current()->id().value];
-  if (!clients) clients = std::make_unique<NodeClients>(NodeDialer(*Shard::current(), &pool_, security_, {}));
-  return &clients->of({leader.host, leader.port});
+RemoteController::~RemoteController() = default;
+
+RemoteController::Connections& RemoteController::connections() {
+  auto& connections = connections_[Shard::current()->id().value];
+  if (!connections) {
+    NodeDialer::Settings dialing;
+    dialing.silence_max = settings_.silence_max;
+    connections = std::make_unique<Connections>(NodeDialer(*Shard::current(), &pool_, security_, std::move(dialing)));
+  }
+  return *connections;
+}
+
+void RemoteController::note_outcome(const NodeAddress& address, const NodeResult<ResponseFrame>& frame) {
+  if (frame) return failures_.note_success(address);
+  const NodeError& error = frame.error();
+  if (error.code == NodeErrc::closed_by_us || error.code == NodeErrc::unsupported_request) return;
+  if (failures_.note_failure(address, error.message, Shard::current()->clock().now()))
+    log_warn("Failed to reach the active controller: trying again", field("error", error.message));
 }
 
 // Waits before the next attempt.  Fails after the deadline.
@@ -80,11 +148,25 @@ Task<Result<void>> RemoteController::pause(Instant deadline) {
 }
 
 Task<Result<ResponseFrame>> RemoteController::send(MessagePair messages) {
+  return send_as(messages.api_key(), messages);
+}
+
+// `api` is that of the request, or of the one in its Envelope.
+Task<Result<ResponseFrame>> RemoteController::send_as(wire::ApiKey api, MessagePair messages) {
   const Instant deadline = Shard::current()->clock().now() + settings_.patience;
+  const Lane lane = lane_of(api);
+  // A second CreateTopics would fail because of the first, so such requests are not given up early.
+  std::optional<std::chrono::milliseconds> wait;
+  if (lane != Lane::voters && lane != Lane::clients) wait.emplace(0);
+  // A heartbeat extends the session when it arrives, so a slow response must not delay the next one either.
+  auto timeout = settings_.request_timeout;
+  if (api == wire::ApiKey::BROKER_HEARTBEAT) timeout = std::min(timeout, 2 * settings_.silence_max);
   for (;;) {
-    NodeClient* const client = active_client();
-    if (client != nullptr) {
-      auto frame = co_await client->exchange(messages, settings_.request_timeout);
+    const ActiveController::Leader leader = active_.get();
+    if (!leader.host.empty() && !is_closed_) {
+      const NodeAddress address{leader.host, leader.port};
+      auto frame = co_await connections().of(lane).exchange(address, messages, timeout, wait);
+      note_outcome(address, frame);
       if (frame && !is_worth_repeating(messages.error_code())) co_return std::move(*frame);
       if (!frame && frame.error().code == NodeErrc::unsupported_request) co_return frame.error().code;
     }
@@ -106,7 +188,7 @@ Task<Result<ResponseFrame>> RemoteController::forward(MessagePair messages, std:
   envelope.request_principal = *principal;
   envelope.client_host_address = address;
   wire::EnvelopeResponse response;
-  auto frame = co_await send(MessagePair(envelope, response));
+  auto frame = co_await send_as(messages.api_key(), MessagePair(envelope, response));
   if (!frame) co_return frame.error();
   const bool was_served = response.error_code == wire::ErrorCode::NONE;
   if (!was_served) co_return make_error_code(NodeErrc::malformed_response);
@@ -153,7 +235,7 @@ Task<void> RemoteController::leader_changed() {
 }
 
 Task<void> RemoteController::disconnect_on(std::size_t shard, NodeAddress leader) {
-  if (clients_[shard]) clients_[shard]->disconnect_others(leader);
+  if (connections_[shard]) connections_[shard]->disconnect_others(leader);
   if (shard == 0 && is_elsewhere()) Shard::current()->tasks().spawn("versions of the controller", learn_versions());
   co_return;
 }
@@ -165,7 +247,7 @@ Task<void> RemoteController::close() {
 }
 
 Task<void> RemoteController::close_on(std::size_t shard) {
-  if (clients_[shard]) clients_[shard]->close();
+  if (connections_[shard]) connections_[shard]->close();
   co_return;
 }
 

@@ -7,6 +7,7 @@
 
 #include <sys/socket.h>
 
+#include "server/runtime/host_resolver.h"
 #include "server/runtime/pool.h"
 #include "server/runtime/shard.h"
 #include "server/transport/node_address.h"
@@ -15,12 +16,20 @@
 // The steps to a TCP connection.
 namespace muir::server {
 
-// Returns the addresses of a host, on `pool` if it is not null and the host has to be looked up.
-Task<std::vector<sockaddr_storage>> resolve_host(std::string host, Pool* pool);
+// Returns the addresses of a host, as HostResolver::resolve().  Without a `pool`, blocks for as long as that takes.
+Task<ResolvedHost> resolve_host(std::string host, Pool* pool, std::chrono::milliseconds timeout,
+                                const bool* is_aborted = nullptr);
 
 // Returns a socket whose connect() is in progress; see connecting_transport().
 // Unless `receive_buffer_bytes` is positive, the kernel adapts the size of the buffer.
 Result<int> begin_to_connect(sockaddr_storage where, std::uint16_t port, int receive_buffer_bytes = -1);
+
+// Makes the kernel probe a connection that has been quiet for `quiet`, and end it if no probe is acknowledged for as
+// long again.  The probes also keep firewalls from dropping the state of an idle connection.
+void probe_when_quiet(int fd, std::chrono::milliseconds quiet);
+
+// Makes the kernel end a connection whose peer has not accepted sent bytes for `timeout`.
+void limit_retransmissions(int fd, std::chrono::milliseconds timeout);
 
 // Closes a transport whose peer does not respond.
 class SetupDeadline final : public Timer {
@@ -40,8 +49,8 @@ class SetupDeadline final : public Timer {
   bool has_passed_ = false;
 };
 
-// Whether somebody listens at an address of this node: connects, and closes the connection.  Returns false only if
-// the system there has refused the connection.  Silence and every other failure count as yes.
+// Returns whether a process may listen at this address: connects, and closes the connection.  Returns false only if
+// every current address of the host has refused the connection.  Silence and every other failure count as yes.
 Task<bool> may_listen(NodeAddress address, Pool* pool, std::chrono::milliseconds timeout);
 
 }  // namespace muir::server

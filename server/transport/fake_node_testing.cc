@@ -11,6 +11,11 @@
 #include "wire/schema/response_header.h"
 
 namespace muir::server {
+namespace {
+
+constexpr auto kApiVersions = static_cast<std::int16_t>(wire::ApiKey::API_VERSIONS);
+
+}  // namespace
 
 FakeNode::FakeNode(Shard& shard) : shard_(shard) {
   const int fd = ::socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
@@ -59,12 +64,12 @@ Task<void> FakeNode::accept_connections() {
     ++connections_made_;
     std::shared_ptr<Transport> transport = plain_transport(shard_, fd);
     open_.push_back(transport);
-    shard_.tasks().spawn("serve", serve(transport));
+    shard_.tasks().spawn("serve", serve(transport, connections_made_));
   }
 }
 
 // A request has the same frame as a response.
-Task<void> FakeNode::serve(std::shared_ptr<Transport> transport) {
+Task<void> FakeNode::serve(std::shared_ptr<Transport> transport, int number) {
   ResponseReader reader;
   OwnedBytes scratch(4096);
   for (;;) {
@@ -75,8 +80,11 @@ Task<void> FakeNode::serve(std::shared_ptr<Transport> transport) {
       if (!readable) break;
       continue;
     }
-    if (is_silent_) continue;
+    if (is_silent_ || number <= forgotten_) continue;
     OwnedBytes response = respond_to((*frame)->bytes());
+    const bool is_delayed =
+        delay_.count() > 0 && load_big_endian<std::int16_t>((*frame)->bytes().data()) != kApiVersions;
+    if (is_delayed) co_await sleep_until(shard_.clock().now() + delay_);
     const iovec piece{response.data(), response.size()};
     static_cast<void>(transport->try_write({&piece, 1}));
   }

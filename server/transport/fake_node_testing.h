@@ -1,5 +1,6 @@
 #pragma once
 
+#include <chrono>
 #include <deque>
 #include <functional>
 #include <map>
@@ -41,6 +42,12 @@ class FakeNode {
   // Does not respond to requests any more, or does again.
   void set_silent(bool is_silent) { is_silent_ = is_silent; }
 
+  // Does not respond on the connections that are open now, as behind a firewall that has dropped their state.
+  void forget_connections() { forgotten_ = connections_made_; }
+
+  // Holds each response back for this long, except those to ApiVersions.
+  void set_delay(std::chrono::milliseconds delay) { delay_ = delay; }
+
   void close_connections();
   int connections_made() const { return connections_made_; }
 
@@ -48,7 +55,7 @@ class FakeNode {
   using Handler = std::function<void(std::int16_t version, ByteView body, wire::Writer& writer)>;
 
   Task<void> accept_connections();
-  Task<void> serve(std::shared_ptr<Transport> transport);
+  Task<void> serve(std::shared_ptr<Transport> transport, int number);
   OwnedBytes respond_to(ByteView frame);
 
   Shard& shard_;
@@ -58,6 +65,8 @@ class FakeNode {
   std::map<std::int16_t, Handler> handlers_;
   bool is_silent_ = false;
   int connections_made_ = 0;
+  int forgotten_ = 0;  // The connections up to this number.
+  std::chrono::milliseconds delay_{0};
 };
 
 }  // namespace muir::server

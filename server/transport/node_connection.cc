@@ -16,7 +16,8 @@ NodeConnection::NodeConnection(Shard& shard, std::shared_ptr<NodeBuffers> buffer
       buffers_(std::move(buffers)),
       transport_(std::move(transport)),
       address_(std::move(address)),
-      client_id_(std::move(client_id)) {
+      client_id_(std::move(client_id)),
+      last_progress_(shard.clock().now()) {
   count_event(ChannelEvent::opened);
 }
 
@@ -30,6 +31,11 @@ NodeError NodeConnection::failed(NodeErrc errc, const std::string& what, const E
 }
 
 bool NodeConnection::is_open() { return !failure_ && (!waiting_.empty() || !transport_->is_closed_by_peer()); }
+
+std::optional<Instant::duration> NodeConnection::idle_time() const {
+  if (!waiting_.empty()) return std::nullopt;
+  return shard_.clock().now() - last_progress_;
+}
 
 void NodeConnection::close() {
   fail(node_error(NodeErrc::closed_by_us, "the connection to " + address_.to_string() + " was closed by this side"));
@@ -53,9 +59,16 @@ void NodeConnection::lost(const Error& why) {
                  : failed(NodeErrc::connection_lost, "connection lost", why));
 }
 
-void NodeConnection::arm() {
+Instant NodeConnection::next_deadline() const {
   Instant next = Instant::max();
+  if (!waiting_.empty() && waiting_.front()->silence_max.count() > 0)
+    next = last_progress_ + waiting_.front()->silence_max;
   for (const Waiting* waiting : waiting_) next = std::min(next, waiting->deadline);
+  return next;
+}
+
+void NodeConnection::arm() {
+  const Instant next = next_deadline();
   if (next == Instant::max()) {
     cancel();
   } else {
@@ -64,26 +77,26 @@ void NodeConnection::arm() {
 }
 
 void NodeConnection::fired() {
-  const Instant now = shard_.clock().now();
-  const bool is_late =
-      std::ranges::any_of(waiting_, [now](const Waiting* waiting) { return waiting->deadline <= now; });
+  const bool is_late = next_deadline() <= shard_.clock().now();
   if (is_late) return fail(node_error(NodeErrc::timed_out, address_.to_string() + " did not respond in time"));
   arm();
 }
 
 Task<NodeResult<ResponseFrame>> NodeConnection::exchange(MessagePair messages, std::chrono::milliseconds timeout,
-                                                         std::optional<std::int16_t> version_max) {
+                                                         std::optional<std::int16_t> version_max,
+                                                         std::chrono::milliseconds silence_max) {
   const std::int16_t version =
       std::min(versions_.of(messages.api_key()), version_max.value_or(messages.versions().max));
   if (version < messages.versions().min) {
     co_return node_error(NodeErrc::unsupported_request,
                          address_.to_string() + " does not serve " + std::string(messages.request_name()));
   }
-  co_return co_await exchange_in(version, messages, timeout);
+  co_return co_await exchange_in(version, messages, timeout, silence_max);
 }
 
 Task<NodeResult<ResponseFrame>> NodeConnection::exchange_in(std::int16_t version, MessagePair messages,
-                                                            std::chrono::milliseconds timeout) {
+                                                            std::chrono::milliseconds timeout,
+                                                            std::chrono::milliseconds silence_max) {
   wire::Writer writer;
   const std::int32_t id = ++last_correlation_id_;
   const auto begun = begin_request_frame(writer, messages.api_key(), version, id, client_id_);
@@ -92,7 +105,7 @@ Task<NodeResult<ResponseFrame>> NodeConnection::exchange_in(std::int16_t version
     const std::string what = "cannot encode " + std::string(messages.request_name());
     co_return failed(NodeErrc::unsupported_request, what, encoded.error());
   }
-  auto frame = co_await send_frame(writer, timeout);
+  auto frame = co_await send_frame(writer, timeout, silence_max);
   if (!frame) co_return frame.error();
   const auto body = read_response_header(frame->bytes(), messages.api_key(), version, id);
   if (!body) {
@@ -108,10 +121,13 @@ Task<NodeResult<ResponseFrame>> NodeConnection::exchange_in(std::int16_t version
   co_return std::move(*frame);
 }
 
-Task<NodeResult<ResponseFrame>> NodeConnection::send_frame(wire::Writer& writer, std::chrono::milliseconds timeout) {
+Task<NodeResult<ResponseFrame>> NodeConnection::send_frame(wire::Writer& writer, std::chrono::milliseconds timeout,
+                                                           std::chrono::milliseconds silence_max) {
   if (failure_) co_return *failure_;
   finish_request_frame(writer);
-  Waiting waiting{shard_.clock().now() + timeout, {}};
+  const Instant now = shard_.clock().now();
+  if (waiting_.empty()) last_progress_ = now;
+  Waiting waiting{now + timeout, silence_max, {}};
   waiting_.push_back(&waiting);
   arm();
   if (ShardMetrics* const metrics = shard_metrics()) metrics->outgoing.sent_bytes.add(writer.size());
@@ -155,6 +171,7 @@ Task<void> NodeConnection::send_rest(std::shared_ptr<NodeConnection> self) {
       self->lost(sent.error());
       break;
     }
+    self->last_progress_ = self->shard_.clock().now();
     self->unsent_.erase(self->unsent_.begin(), self->unsent_.begin() + static_cast<std::ptrdiff_t>(*sent));
   }
 }
@@ -166,6 +183,7 @@ Task<Result<ResponseFrame>> NodeConnection::next_response() {
     if (*frame) co_return std::move(**frame);
     const auto readable = co_await transport_->wait_readable();
     if (!readable) co_return readable.error();
+    last_progress_ = shard_.clock().now();
   }
 }
 

@@ -38,13 +38,16 @@ class NodeConnection final : public std::enable_shared_from_this<NodeConnection>
 
   // Sends the request in the highest version that both sides support, up to `version_max`, and waits for its response.
   // After `timeout` the connection is closed, because a late response would be taken for that of a later request.
+  // The same happens after `silence_max` without a byte while this response is the next one; zero sets no limit.
   // Returns the memory that the strings and records of the response are views of.
   Task<NodeResult<ResponseFrame>> exchange(MessagePair messages, std::chrono::milliseconds timeout,
-                                           std::optional<std::int16_t> version_max = std::nullopt);
+                                           std::optional<std::int16_t> version_max = std::nullopt,
+                                           std::chrono::milliseconds silence_max = {});
 
   // The same in exactly this version, without a check.
   Task<NodeResult<ResponseFrame>> exchange_in(std::int16_t version, MessagePair messages,
-                                              std::chrono::milliseconds timeout);
+                                              std::chrono::milliseconds timeout,
+                                              std::chrono::milliseconds silence_max = {});
 
   const NodeAddress& address() const { return address_; }
   const ApiVersionTable& versions() const { return versions_; }
@@ -52,6 +55,13 @@ class NodeConnection final : public std::enable_shared_from_this<NodeConnection>
 
   // Returns whether the next request has a chance.  An idle connection that the node has closed has none.
   bool is_open();
+
+  // Returns for how long no request has been in progress; nothing if one is.
+  std::optional<Instant::duration> idle_time() const;
+
+  // When the SASL session has to be renewed (KIP-368); Instant::max() if it does not expire.
+  Instant next_login() const { return next_login_; }
+  void set_next_login(Instant time) { next_login_ = time; }
 
   // Fails all requests.
   void close();
@@ -62,11 +72,13 @@ class NodeConnection final : public std::enable_shared_from_this<NodeConnection>
  private:
   struct Waiting {
     Instant deadline;
+    std::chrono::milliseconds silence_max;
     Completion<NodeResult<ResponseFrame>> response;
   };
 
   NodeError failed(NodeErrc errc, const std::string& what, const Error& why) const;
-  Task<NodeResult<ResponseFrame>> send_frame(wire::Writer& writer, std::chrono::milliseconds timeout);
+  Task<NodeResult<ResponseFrame>> send_frame(wire::Writer& writer, std::chrono::milliseconds timeout,
+                                             std::chrono::milliseconds silence_max);
   void send(ByteView bytes);
   Result<std::size_t> send_some(ByteView bytes);
   static Task<void> send_rest(std::shared_ptr<NodeConnection> self);
@@ -74,6 +86,7 @@ class NodeConnection final : public std::enable_shared_from_this<NodeConnection>
   Task<Result<ResponseFrame>> next_response();
   void fail(NodeError why);
   void lost(const Error& why);
+  Instant next_deadline() const;
   void arm();
   void fired() override;
 
@@ -86,6 +99,8 @@ class NodeConnection final : public std::enable_shared_from_this<NodeConnection>
   ResponseReader reader_;
   std::int32_t last_correlation_id_ = 0;
   std::vector<Waiting*> waiting_;  // Oldest first.
+  Instant last_progress_;          // When bytes last moved, or a request found the connection idle.
+  Instant next_login_ = Instant::max();
   bool is_reading_ = false;
   OwnedBytes unsent_;
   std::optional<NodeError> failure_;

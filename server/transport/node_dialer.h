@@ -28,6 +28,7 @@ class ConnectAttempt {
   friend class NodeDialer;
   Transport* transport_ = nullptr;        // While it is being established.
   NodeConnection* connection_ = nullptr;  // During the login.
+  bool is_aborted_ = false;               // Until the next attempt.
   bool is_cancelled_ = false;
 };
 
@@ -40,10 +41,13 @@ class NodeDialer {
     std::chrono::milliseconds setup_timeout{10'000};  // For connect() and the TLS handshake, for each address.
     std::chrono::milliseconds login_timeout{30'000};  // For each request of the login.
     int receive_buffer_bytes = -1;                    // -1: the kernel adapts it.
+    // How long a node may be silent before its connection counts as lost (silence.h).  It shortens the other time-outs.
+    // Zero: only those apply.
+    std::chrono::milliseconds silence_max{0};
   };
 
-  // Host names are resolved and keys derived on `pool`.  If it is null, they block the shard, which is right for a
-  // program with one user.  `shard` and `pool` outlive this object and its connections.
+  // Keys are derived on `pool`.  If it is null, that and the look-up of host names block the shard, which is right for
+  // a program with one user.  `shard` and `pool` outlive this object and its connections.
   NodeDialer(Shard& shard, Pool* pool, std::shared_ptr<const NodeSecurity> security, Settings settings)
       : shard_(shard), pool_(pool), security_(std::move(security)), settings_(std::move(settings)) {}
 
@@ -56,6 +60,13 @@ class NodeDialer {
   Task<NodeResult<std::unique_ptr<Transport>>> dial(NodeAddress address, ConnectAttempt& attempt,
                                                     std::optional<PeerAddress> client = {});
 
+  // Logs in again on a connection of this dialer, before its SASL session expires (KIP-368).
+  Task<NodeResult<>> renew_login(NodeConnection& connection);
+
+  // Checks by an ApiVersions request that an idle connection still works.  Requires a `silence_max`.
+  Task<NodeResult<>> probe(NodeConnection& connection);
+
+  std::chrono::milliseconds silence_max() const { return settings_.silence_max; }
   Shard& shard() const { return shard_; }
   Pool* pool() const { return pool_; }
   const NodeSecurity& security() const { return *security_; }
@@ -64,7 +75,7 @@ class NodeDialer {
   Task<NodeResult<std::unique_ptr<Transport>>> establish(const NodeAddress& address, sockaddr_storage where,
                                                          ConnectAttempt& attempt,
                                                          const std::optional<PeerAddress>& client);
-  Task<NodeResult<>> learn_versions(NodeConnection& connection);
+  Task<NodeResult<>> learn_versions(NodeConnection& connection, std::chrono::milliseconds timeout);
   Task<NodeResult<>> introduce(NodeConnection& connection, ConnectAttempt& attempt);
 
   Shard& shard_;

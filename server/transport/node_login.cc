@@ -1,5 +1,7 @@
 #include "server/transport/node_login.h"
 
+#include <algorithm>
+
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -14,6 +16,10 @@ namespace {
 
 using auth::SaslClient;
 using wire::ErrorCode;
+
+// A session is renewed after this part of its lifetime.
+constexpr int kRenewalPercent = 80;
+constexpr std::chrono::milliseconds kLifetimeMax = std::chrono::hours(24 * 365);
 
 // One login in progress.
 class LoginExchange {
@@ -107,9 +113,12 @@ class NodeChannel final : public LoginChannel {
 
 Task<NodeResult<>> log_in(NodeConnection& connection, const ClientLogin& login, Pool* pool,
                           std::chrono::milliseconds timeout) {
+  const Instant began = Shard::current()->clock().now();
   NodeChannel channel(connection, timeout);
   const auto lifetime = co_await log_in(channel, login, pool);
   if (!lifetime) co_return lifetime.error();
+  const Instant renewal = began + std::min(*lifetime, kLifetimeMax) * kRenewalPercent / 100;
+  connection.set_next_login(lifetime->count() > 0 ? renewal : Instant::max());
   co_return NodeResult<>();
 }
 

@@ -9,7 +9,8 @@
 namespace muir::server {
 
 // Authenticates a new connection by SASL.  By SCRAM and GSSAPI the node proves who it is, too.  Fails with the node's
-// own error message if it has sent one.  Keys are derived on `pool`, or on this thread if it is null.
+// own error message if it has sent one.  Keys are derived on `pool`, or on this thread if it is null.  Also renews the
+// session of a connection that has logged in before, and sets NodeConnection::next_login().
 Task<NodeResult<>> log_in(NodeConnection& connection, const ClientLogin& login, Pool* pool,
                           std::chrono::milliseconds timeout);
 
