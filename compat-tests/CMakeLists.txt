@@ -118,10 +118,12 @@ muir_compat_test(pipelined-appends 120 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOU
 set_tests_properties(compat/pipelined-appends PROPERTIES SKIP_RETURN_CODE 77)
 # A cluster under load meets every fault, and so does one of both kinds of nodes.  A fixed seed chooses the same each time.
 set(FAULTS_TEST ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/cluster/faults_test.py $<TARGET_FILE:compat_load>)
-muir_compat_test(cluster 900 ${CMAKE_COMMAND} -E env SEED=4 ${FAULTS_TEST} 300)
+muir_compat_test(cluster 900 ${CMAKE_COMMAND} -E env SEED=4 ${FAULTS_TEST} 0)
+muir_compat_test(cluster/dedicated 900 ${CMAKE_COMMAND} -E env SEED=5 "CONTROLLERS=muir muir muir" SHARDS=4 ${FAULTS_TEST} 0)
 muir_compat_test(cluster/mixed 600 ${CMAKE_COMMAND} -E env SEED=1 "KINDS=kafka kafka muir"
                  "FAULTS=kill_leader kill_controller restart_in_turn" ${FAULTS_TEST} 30)
-set_tests_properties(compat/cluster compat/cluster/mixed PROPERTIES SKIP_RETURN_CODE 77 RUN_SERIAL ON LABELS "compat;schedule")
+set_tests_properties(compat/cluster compat/cluster/dedicated compat/cluster/mixed
+                     PROPERTIES SKIP_RETURN_CODE 77 RUN_SERIAL ON LABELS "compat;schedule")
 foreach(name tools roles disk_faults)
   muir_compat_test(cluster/${name} 600 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/cluster/${name}_test.py
                    $<TARGET_FILE:compat_load>)

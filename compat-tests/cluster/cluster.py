@@ -59,7 +59,7 @@ class Node(Broker):
         self.metadata = (disk if machine.has_metadata_on_disk else self.directory) / "metadata"
         self.roles = roles
         self.port, self.controller_port = ports
-        self.controller = f"{machine.host}:{self.controller_port}"
+        self.controller = f"{machine.name}:{self.controller_port}"
 
     def write_settings(self, controllers: Sequence[str]) -> None:
         self.directory.mkdir(parents=True)
@@ -73,7 +73,7 @@ class Node(Broker):
 
     @property
     def address(self) -> str:
-        return f"{self.machine.host}:{self.port}" if "broker" in self.roles else self.controller
+        return f"{self.machine.name}:{self.port}" if "broker" in self.roles else self.controller
 
     def format(self) -> None:
         raise RuntimeError("the cluster formats its nodes")

@@ -20,7 +20,8 @@ from loaded_broker import Progress  # noqa: E402
 from raw_connection import RawConnection  # noqa: E402
 
 TOPIC, PARTITIONS, PRODUCERS = "under-load", 4, 3
-JAVA_SIZING = "-Xmx256m -XX:+UseSerialGC -XX:TieredStopAtLevel=1"  # Not that of the brokers in a benchmark.
+# Not that of the brokers in a benchmark.  A name can move to another machine, so its addresses are kept for a second.
+JAVA_SIZING = "-Xmx256m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Dsun.net.inetaddr.ttl=1"
 # For the cluster: short, so that a test does not wait for them.
 SESSION = {"broker.session.timeout.ms": "1000", "broker.heartbeat.interval.ms": "200",
            "replica.lag.time.max.ms": "3000"}

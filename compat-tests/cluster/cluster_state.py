@@ -65,6 +65,8 @@ def delete_topic(address: str, topic: str) -> int:
     with RawConnection(address, SECONDS_MAX) as connection:
         response = connection.call(
             request_header(DELETE_TOPICS, 1, 1) + struct.pack(">i", 1) + string(topic) + struct.pack(">i", 4000))
+    if response is None:
+        raise ConnectionError(f"{address} closed the connection")
     cursor = Cursor(response)
     cursor.take("iii"), cursor.string()
     return cursor.take("h")

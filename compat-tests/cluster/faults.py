@@ -1,75 +1,52 @@
-"""What can happen to a cluster.  Each fault harms it for a while, heals it, and returns."""
+"""Crashes, pauses, cut links and lost disks.  Each fault harms a cluster for a while, heals it, and returns."""
 
 import os
-import random
 import shutil
 import signal
 import subprocess
-import time
-from collections.abc import Callable
 
 from broker_process import muir_program
-from cluster import Cluster, Node, wait_until
-from cluster_load import PARTITIONS, TOPIC, Load
+from cluster import Node, wait_until
+from cluster_load import TOPIC
 from cluster_state import active_controller, delete_topic, partitions_of
 from kafka_messages import create_topic
-from machines import SeparateMachine
 from raw_connection import RawConnection
-
-RECORDS = 300  # Acknowledged after a fault has begun, and again after it has ended.
-SILENCE_SECONDS = (0.5, 4)  # Shorter and longer than the session of a broker.
-
-
-class Scene:
-    """A cluster under load on machines that can fail."""
-
-    def __init__(self, cluster: Cluster, load: Load, chance: random.Random) -> None:
-        self.cluster, self.load, self.chance = cluster, load, chance
-
-    def anybody(self) -> Node:
-        return self.chance.choice(self.cluster.nodes)
-
-    def wait_until_whole(self) -> None:
-        self.cluster.wait_until_whole(TOPIC, PARTITIONS)
-
-    def silence(self) -> None:
-        time.sleep(self.chance.uniform(*SILENCE_SECONDS))
-
-
-def machine_of(node: Node) -> SeparateMachine:
-    assert isinstance(node.machine, SeparateMachine)
-    return node.machine
+from scene import RECORDS, Scene, machine_of
 
 
 def lose(scene: Scene, node: Node) -> None:
+    scene.harm(node)
     node.kill()
     scene.load.wait_for_records(RECORDS)
     node.start()
 
 
 def kill_leader(scene: Scene) -> None:
-    lose(scene, scene.cluster.node(partitions_of(scene.anybody().address, TOPIC)[0].leader))
+    lose(scene, scene.cluster.node(partitions_of(scene.any_broker().address, TOPIC)[0].leader))
 
 
 def kill_controller(scene: Scene) -> None:
-    lose(scene, scene.cluster.node(active_controller(scene.anybody().address)))
+    lose(scene, scene.cluster.node(active_controller(scene.any_broker().address)))
 
 
 def kill_all(scene: Scene) -> None:
-    for node in scene.cluster.nodes:
+    scene.harm(*scene.cluster.all_nodes)
+    scene.has_too_few_replicas = True
+    for node in scene.cluster.all_nodes:
         node.kill()
     scene.cluster.start()
 
 
 def restart_in_turn(scene: Scene) -> None:
-    for node in scene.cluster.nodes:
+    for node in scene.cluster.all_nodes:
+        scene.harm(node)
         node.stop()
         node.start()
         scene.wait_until_whole()
 
 
 def freeze(scene: Scene) -> None:
-    node = scene.anybody()
+    node = scene.harm(scene.any_node())
     os.kill(node.process.pid, signal.SIGSTOP)
     scene.silence()
     os.kill(node.process.pid, signal.SIGCONT)
@@ -79,31 +56,33 @@ def cut(scene: Scene, directions: list[tuple[Node, Node]]) -> None:
     for sender, receiver in directions:
         machine_of(sender).stop_sending_to(receiver.machine)
     scene.silence()
-    for node in scene.cluster.nodes:
+    for node in scene.cluster.all_nodes:
         machine_of(node).heal()
 
 
 def cut_one_way(scene: Scene) -> None:
-    sender, receiver = scene.chance.sample(scene.cluster.nodes, 2)
+    sender, receiver = scene.chance.sample(scene.cluster.all_nodes, 2)
+    scene.harm(sender, receiver)
     cut(scene, [(sender, receiver)])
 
 
 def cut_pair(scene: Scene) -> None:
     """Two nodes do not reach each other, and the third reaches both: each has a majority."""
-    one, other = scene.chance.sample(scene.cluster.nodes, 2)
+    one, other = scene.chance.sample(scene.cluster.all_nodes, 2)
+    scene.harm(one, other)
     cut(scene, [(one, other), (other, one)])
 
 
 def isolate(scene: Scene) -> None:
     """One node reaches clients, but no other node."""
-    lonely = scene.anybody()
-    others = [node for node in scene.cluster.nodes if node is not lonely]
+    lonely = scene.harm(scene.any_node())
+    others = [node for node in scene.cluster.all_nodes if node is not lonely]
     cut(scene, [(lonely, node) for node in others] + [(node, lonely) for node in others])
 
 
 def wipe(scene: Scene) -> None:
     """The disk with the records is replaced by an empty one."""
-    node = scene.anybody()
+    node = scene.harm(scene.any_broker())
     node.kill()
     shutil.rmtree(node.data)
     node.data.mkdir()
@@ -112,7 +91,7 @@ def wipe(scene: Scene) -> None:
 
 
 def cut_power(scene: Scene) -> None:
-    node = scene.anybody()
+    node = scene.harm(scene.any_node())
     os.kill(node.process.pid, signal.SIGSTOP)
     machine_of(node).loop_disk.cut_power(node.kill)
     node.start()
@@ -126,15 +105,10 @@ def recreate_topic(scene: Scene) -> None:
         return done.stdout + done.stderr
 
     for text in "old\n" * 3, "new\n":
-        address = scene.anybody().address
+        address = scene.any_broker().address
         with RawConnection(address, 30) as connection:
             wait_until("the topic can be created", lambda: create_topic(connection, "recreated", replicas=3) == 0)
         assert muir("produce", given=text) == ""
         found = muir("consume", "-e")
         assert found.startswith(text) and found.count("\n") <= text.count("\n") + 1, f"expected {text!r}, found {found!r}"
         assert delete_topic(address, "recreated") == 0
-
-
-FAULTS: dict[str, Callable[[Scene], None]] = {
-    fault.__name__: fault for fault in (kill_leader, kill_controller, kill_all, restart_in_turn, freeze, cut_one_way,
-                                        cut_pair, isolate, wipe, cut_power, recreate_topic)}

@@ -1,13 +1,14 @@
 #!/usr/bin/env python3
-"""faults_test.py LOAD [SECONDS]: three nodes under load, and one fault after the other for a minute or SECONDS.
+"""faults_test.py LOAD [SECONDS]: three brokers under load, and one fault after the other for a minute or SECONDS.
 
 LOAD is the program compat_load, the consumer.  Each node has a network interface and a disk of its own.  After each
-fault all replicas are in sync again.  In the end the checker looks at all that clients did and saw, and the replicas
-are compared byte by byte.
+fault all replicas are in sync again.  In the end the checker looks at all that clients did and saw, the replicas are
+compared byte by byte, and availability.py judges the pauses and the fenced brokers.
 
-KINDS names the kind of each node, "muir muir muir" if not given.  With "kafka" among them, Apache Kafka judges both
-halves of the protocols between nodes.  FAULTS chooses among those of faults.py.  PAUSE is how many seconds the whole
-cluster works between two faults; without it, the next one follows at once.
+KINDS names the kind of each broker, "muir muir muir" if not given.  With "kafka" among them, Apache Kafka judges both
+halves of the protocols between nodes, and availability is not judged.  CONTROLLERS names the kinds of dedicated
+controllers; without it, each broker is a controller too.  SHARDS sets muir.shards.  FAULTS chooses among the faults.
+PAUSE is how many seconds the whole cluster works between two faults; without it, the next one follows at once.
 """
 
 import contextlib
@@ -19,32 +20,89 @@ import subprocess
 import sys
 import tempfile
 import time
+from collections.abc import Callable
 
-from cluster import Cluster
-from cluster_load import SESSION, Load
-from faults import FAULTS, RECORDS, Scene
+from cluster import BOTH_ROLES, Cluster, kill_all  # First: it makes the other modules available.
+
+import availability
+import faults
+import silent_faults
+import topic_deletion
+from availability import Harm, Probes, clock_time
+from cluster_load import Load
+from cluster_state import elect_preferred_leaders
 from loop_disk import is_possible
 from machines import SeparateMachine, make_bridge
+from name_server import NameServer
 from private_machine import SKIPPED, enter
+from scene import RECORDS
+from silent_faults import SceneWithNames
 
 RECORDS_PER_SECOND = 200  # For each producer.  The checker reads the history of an hour into memory.
+SESSION_SECONDS = 3
+# A follower that only its leader cannot hear leaves the ISR after replica.lag.time.max.ms, so that equals the session.
+SETTINGS = {"broker.session.timeout.ms": str(SESSION_SECONDS * 1000), "broker.heartbeat.interval.ms": "500",
+            "replica.lag.time.max.ms": str(SESSION_SECONDS * 1000), "offsets.topic.num.partitions": "6"}
+
+Fault = Callable[[SceneWithNames], None]
+FAULTS: list[Fault] = [
+    faults.kill_leader, faults.kill_controller, faults.kill_all, faults.restart_in_turn, faults.freeze, faults.cut_one_way,
+    faults.cut_pair, faults.isolate, faults.wipe, faults.cut_power, faults.recreate_topic, silent_faults.drop_all_packets,
+    silent_faults.drop_some_packets, silent_faults.forget_connections, silent_faults.lose_name, silent_faults.hang_lookups,
+    silent_faults.hang_disk, silent_faults.replace_hung_broker]
 
 
-def suffer(scene: Scene, seconds: float) -> None:
-    """Goes through all faults, in another order each time."""
-    chosen = os.environ.get("FAULTS", " ".join(FAULTS)).split()
+def chosen_faults(cluster: Cluster) -> list[Fault]:
+    by_name = {fault.__name__: fault for fault in FAULTS}
+    if not silent_faults.replaceable_brokers(cluster):
+        del by_name["replace_hung_broker"]
+    return [by_name[name] for name in os.environ.get("FAULTS", " ".join(by_name)).split()]
+
+
+def suffer_one(scene: SceneWithNames, fault: Fault) -> Harm:
+    """During every second fault, a topic is deleted."""
+    cluster, deletes_topic, delay = scene.cluster, scene.chance.random() < 0.5, scene.chance.uniform(0, 1)
+    scene.harmed, scene.has_too_few_replicas = set(), False
+    if deletes_topic:
+        topic_deletion.create_with_offsets(cluster)
+    began = time.time()
+    print(f"{clock_time(began)}: {fault.__name__}{' and a deletion' if deletes_topic else ''} ...", end="", flush=True)
+    with topic_deletion.deleting(cluster, delay) if deletes_topic else contextlib.nullcontext():
+        fault(scene)
+        harm = Harm(fault.__name__, began, time.time(), frozenset(scene.harmed), scene.has_too_few_replicas)
+    print(f" nodes {sorted(harm.nodes)} healed after {harm.healed - began:.1f} s,", end="", flush=True)
+    scene.load.wait_for_records(RECORDS)
+    scene.wait_until_whole()
+    cluster.wait_until_whole(availability.TOPIC, availability.PARTITIONS)
+    if deletes_topic:
+        topic_deletion.check_nothing_is_left(cluster)
+    print(f" whole after {time.time() - began:.1f} s", flush=True)
+    with contextlib.suppress(OSError):
+        elect_preferred_leaders(cluster.nodes[0].address)  # So that the next fault hits a leader.
+    return harm
+
+
+def suffer(scene: SceneWithNames, seconds: float) -> list[Harm]:
+    """Goes through all faults at least once, in another order each time."""
+    chosen, harms = chosen_faults(scene.cluster), []
     end = time.monotonic() + seconds
-    while time.monotonic() < end:
-        for name in scene.chance.sample(chosen, len(chosen)):
-            began = time.monotonic()
-            print(f"{began:.1f} s: {name} ...", end="", flush=True)
-            FAULTS[name](scene)
-            scene.load.wait_for_records(RECORDS)
-            scene.wait_until_whole()
-            print(f" over after {time.monotonic() - began:.1f} s", flush=True)
+    while True:
+        for fault in scene.chance.sample(chosen, len(chosen)):
+            harms.append(suffer_one(scene, fault))
             time.sleep(float(os.environ.get("PAUSE", "0")))
-            if time.monotonic() > end:
-                break
+            if len(harms) >= len(chosen) and time.monotonic() > end:
+                return harms
+
+
+def availability_complaints(cluster: Cluster, probes: Probes, harms: list[Harm]) -> list[str]:
+    pauses = sorted(availability.pauses(probes.stop(), harms))
+    longest = {pause.fault: pause.seconds for pause in pauses}
+    print("longest pauses:", ", ".join(f"{fault} {seconds:.1f} s" for fault, seconds in sorted(longest.items())))
+    if any(node.kind != "muir" for node in cluster.all_nodes):
+        return []
+    fencings = list(availability.fencings(cluster.all_nodes[0].metadata))
+    print(f"{len(harms)} faults, {len(fencings)} times a broker was fenced")
+    return list(availability.complaints(pauses, fencings, harms, SESSION_SECONDS))
 
 
 def copy_sparse(source: str, target: str) -> None:
@@ -59,6 +117,22 @@ def keep_evidence(folder: pathlib.Path) -> None:
     print(f"history, logs and data are in {kept}", flush=True)
 
 
+def make_scene(folder: pathlib.Path, stack: contextlib.ExitStack, seed: int) -> SceneWithNames:
+    """The metadata log of a broker with an even id is not on the disk of its records."""
+    brokers, controllers = os.environ.get("KINDS", "muir muir muir").split(), os.environ.get("CONTROLLERS", "").split()
+    roles = ["broker" if controllers else BOTH_ROLES] * len(brokers) + ["controller"] * len(controllers)
+    names = NameServer()
+    *machines, spare = (stack.enter_context(contextlib.closing(SeparateMachine(i + 1, folder))) for i in range(len(roles) + 1))
+    for machine in machines:
+        names.give_name(machine, f"node-{machine.number}.test")
+        machine.has_metadata_on_disk = machine.number % 2 == 1 or machine.number > len(brokers)
+    settings = {**SETTINGS, **({"muir.shards": os.environ["SHARDS"]} if "SHARDS" in os.environ else {})}
+    cluster = stack.enter_context(Cluster(folder, settings, brokers + controllers, machines, roles))
+    load = Load(sys.argv[1], folder, cluster, RECORDS_PER_SECOND)
+    load.wait_for_records(RECORDS)
+    return SceneWithNames(cluster, load, random.Random(seed), names, spare)
+
+
 def main() -> int:
     if not is_possible():
         print("skipped: needs root, loop devices and mkfs.ext4")
@@ -66,22 +140,21 @@ def main() -> int:
     enter()
     seconds = float(sys.argv[2]) if len(sys.argv) > 2 else 60
     seed = int(os.environ.get("SEED", time.time_ns() % 10**6))
-    kinds = os.environ.get("KINDS", "muir muir muir").split()
     print(f"seed {seed}", flush=True)
     make_bridge()
     in_memory = "/dev/shm" if os.access("/dev/shm", os.W_OK) else None
     with tempfile.TemporaryDirectory(prefix="faults-", dir=in_memory) as name, contextlib.ExitStack() as stack:
         folder = pathlib.Path(name)
-        machines = [SeparateMachine(i + 1, folder) for i in range(len(kinds))]
-        for machine in machines:
-            stack.callback(machine.close)
-        cluster = stack.enter_context(Cluster(folder, SESSION, kinds, machines))
-        load = Load(sys.argv[1], folder, cluster, RECORDS_PER_SECOND)
-        load.wait_for_records(RECORDS)
-        suffer(Scene(cluster, load, random.Random(seed)), seconds)
-        complaints = load.finish()
-        if complaints:
-            keep_evidence(folder)
+        scene = make_scene(folder, stack, seed)
+        complaints = ["the schedule did not end"]
+        try:
+            probes = Probes(scene.cluster)
+            harms = suffer(scene, seconds)
+            complaints = availability_complaints(scene.cluster, probes, harms) + scene.load.finish()
+        finally:
+            if complaints:
+                kill_all(scene.cluster.all_nodes)
+                keep_evidence(folder)
     print("\n".join(complaints[:20]) if complaints else "no complaints", flush=True)
     return 1 if complaints else 0
 

@@ -22,6 +22,12 @@ class Machine:
     runner: tuple[str, ...] = ()        # The command that runs another command there.
     disk: pathlib.Path | None = None  # Where data lies; None: in the folder of the node.
     has_metadata_on_disk = True  # Otherwise the metadata log is in the folder of the node.
+    dns_name: str | None = None
+
+    @property
+    def name(self) -> str:
+        """What settings and clients call this machine."""
+        return self.dns_name or self.host
 
 
 LOOPBACK = Machine()

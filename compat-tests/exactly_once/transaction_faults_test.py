@@ -25,6 +25,7 @@ from faults_test import keep_evidence  # noqa: E402
 from loop_disk import is_possible  # noqa: E402
 from machines import CLIENTS, SeparateMachine, make_bridge  # noqa: E402
 from private_machine import SKIPPED, enter  # noqa: E402
+from scene import Scene, machine_of  # noqa: E402
 from transactional_load import INPUT, OFFSETS, TOPICS, TRANSACTIONS, TransactionalLoad, cluster_settings  # noqa: E402
 
 # The topic whose leader is hit.  None stands for the active controller.
@@ -33,7 +34,7 @@ TARGET_WEIGHTS = (3, 3, 1, 1)
 PAUSE_SECONDS_MAX = 2
 
 
-class AimedScene(faults.Scene):
+class AimedScene(Scene):
     """A scene in which a fault that hits one node hits the target."""
 
     load: TransactionalLoad
@@ -49,7 +50,7 @@ class AimedScene(faults.Scene):
             return True
         wait_until("the target is known", is_found)
 
-    def anybody(self) -> Node:
+    def any_node(self) -> Node:
         return self.target
 
     def wait_until_whole(self) -> None:
@@ -80,9 +81,9 @@ def restart(scene: AimedScene) -> None:
 
 def cut_from_clients(scene: AimedScene) -> None:
     """Requests still arrive, and their responses are lost."""
-    faults.machine_of(scene.target).stop_sending_to(CLIENTS)
+    machine_of(scene.target).stop_sending_to(CLIENTS)
     scene.silence()
-    faults.machine_of(scene.target).heal()
+    machine_of(scene.target).heal()
 
 
 Fault = Callable[[AimedScene], None]

@@ -1,5 +1,6 @@
 """A small ext4 of its own in a file: what a test may fill up, and whose power it may cut.  Needs root and loop devices."""
 
+import contextlib
 import fcntl
 import os
 import pathlib
@@ -74,6 +75,19 @@ class LoopDisk:
         self.image.unlink()
         self.image = after
         self._mount()
+
+    @contextlib.contextmanager
+    def hanging(self):
+        """Every write to the file system blocks meanwhile.  Nothing is lost."""
+        _run("fsfreeze", "--freeze", self.mount_point)
+        try:
+            yield
+        finally:
+            _run("fsfreeze", "--unfreeze", self.mount_point)
+
+    def erase(self):
+        for entry in self.mount_point.iterdir():
+            shutil.rmtree(entry)
 
     def _mount(self):
         # Nothing reaches the image before it is synced, if it can be helped: that is what a cut is to lose.

@@ -6,7 +6,7 @@ packages_build=(g++ cmake ninja-build mold ccache pkg-config python3 "libboost$b
   "libboost-url$boost-dev" libfmt-dev libspdlog-dev libcli11-dev libre2-dev libxxhash-dev zlib1g-dev liblz4-dev libsnappy-dev libzstd-dev
   libssl-dev libkrb5-dev libsasl2-dev libprotozero-dev libbenchmark-dev)
 packages_test=(libgtest-dev libgmock-dev clang-19 libclang-rt-19-dev clang-format-19 universal-ctags git librdkafka-dev kcat
-  openjdk-17-jdk-headless maven openssl python3-venv python3-yaml strace e2fsprogs prometheus
+  openjdk-17-jdk-headless maven openssl python3-venv python3-yaml strace e2fsprogs iproute2 nftables prometheus
   krb5-kdc krb5-admin-server krb5-user libsasl2-modules libsasl2-modules-gssapi-mit sasl2-bin slapd)
 packages_lint=("clang-tidy-$clang_tidy")
 packages_package=(dpkg-dev file debootstrap systemd-container)

@@ -44,12 +44,18 @@ def enter() -> None:
 def be(host_name: str, hosts: list[str]) -> None:
     """From now on this machine has `host_name`, and the lines `hosts` in /etc/hosts."""
     subprocess.run(["hostname", host_name], check=True)
+    replace_file("/etc/hosts", hosts)
+
+
+def replace_file(path: str, lines: list[str]) -> None:
+    """From now on the file has `lines`, in the namespaces of this test only."""
+    assert os.environ.get(MARK), "the test has not entered namespaces of its own"
     with tempfile.NamedTemporaryFile("w", encoding="ascii") as file:
-        file.write("\n".join(hosts) + "\n")
+        file.write("\n".join(lines) + "\n")
         file.flush()
         os.chmod(file.name, 0o644)
-        subprocess.run(["umount", "/etc/hosts"], capture_output=True, check=False)  # Of an earlier call.
-        subprocess.run(["mount", "--bind", file.name, "/etc/hosts"], check=True)
+        subprocess.run(["umount", path], capture_output=True, check=False)  # Of an earlier call.
+        subprocess.run(["mount", "--bind", file.name, path], check=True)
 
 
 def forget_ipv6() -> None:

@@ -1,0 +1,76 @@
+"""Deletes a topic while a fault lasts.  Groups have offsets in it, so that every coordinator has to write."""
+
+import concurrent.futures
+import contextlib
+import struct
+import time
+from collections.abc import Callable, Iterator
+
+from cluster import Cluster, wait_until
+from cluster_state import delete_topic, partitions_of
+from group_messages import call, committed_offsets, coordinator_of, expect_no_error
+from kafka_messages import create_topic, string
+from raw_connection import RawConnection
+
+TOPIC, GROUPS = "deleted-during-a-fault", [f"group-{number}" for number in range(6)]
+OFFSET_COMMIT = 8
+UNKNOWN_TOPIC_OR_PARTITION, TOPIC_ALREADY_EXISTS = 3, 36
+SECONDS_MAX = 90
+
+
+def eventually(what: str, is_so: Callable[[], bool]) -> None:
+    def attempt() -> bool:
+        try:
+            return is_so()
+        except OSError:
+            return False
+    wait_until(what, attempt, SECONDS_MAX)
+
+
+def commit_offset(address: str, group: str) -> bool:
+    body = string(group) + struct.pack(">i", -1) + string("") + struct.pack(">qi", -1, 1) + string(TOPIC)
+    cursor = call(coordinator_of(address, group), OFFSET_COMMIT, 2, body + struct.pack(">iiq", 1, 0, 1) + string(""))
+    cursor.take("i"), cursor.string()
+    expect_no_error("OffsetCommit", cursor.take("iih")[2])
+    return True
+
+
+def create_with_offsets(cluster: Cluster) -> None:
+    address = cluster.nodes[0].address
+
+    def is_created() -> bool:
+        with RawConnection(address, 30) as connection:
+            return create_topic(connection, TOPIC, replicas=3) in (0, TOPIC_ALREADY_EXISTS)
+
+    eventually("the topic is created", is_created)
+    cluster.wait_until_whole(TOPIC, 1)
+    for group in GROUPS:
+        eventually(f"{group} has an offset", lambda group=group: commit_offset(address, group))
+
+
+def delete_after(cluster: Cluster, seconds: float) -> None:
+    def is_deleted_by(address: str) -> bool:
+        with contextlib.suppress(OSError):
+            return delete_topic(address, TOPIC) in (0, UNKNOWN_TOPIC_OR_PARTITION)
+        return False
+
+    time.sleep(seconds)
+    with concurrent.futures.ThreadPoolExecutor() as threads:  # One of the brokers may hang.
+        eventually("the topic is deleted", lambda: any(threads.map(is_deleted_by, [node.address for node in cluster.nodes])))
+
+
+def check_nothing_is_left(cluster: Cluster) -> None:
+    eventually("no broker knows the deleted topic",
+               lambda: not any(partitions_of(node.address, TOPIC) for node in cluster.nodes))
+    for group in GROUPS:
+        eventually(f"{group} has no offset in the deleted topic", lambda group=group: committed_offsets(
+            coordinator_of(cluster.nodes[0].address, group), group, TOPIC, 1) == {0: -1})
+
+
+@contextlib.contextmanager
+def deleting(cluster: Cluster, after_seconds: float) -> Iterator[None]:
+    """Deletes the topic of create_with_offsets() in the background, and waits for that at the end."""
+    with concurrent.futures.ThreadPoolExecutor(1) as thread:
+        deleted = thread.submit(delete_after, cluster, after_seconds)
+        yield
+        deleted.result()
