@@ -18,17 +18,22 @@ bool ControllerChannel::is_elsewhere(const Error& error) const {
   return error == QuorumErrc::not_leader && remote_.is_elsewhere();
 }
 
+// A controller in this process that does not lead is not asked: its thread may be busy with a sync or a snapshot.
 Task<Result<ControllerReply>> ControllerChannel::send(ControllerMessages messages, ControllerRequest surroundings) {
   surroundings.api_version = messages.elsewhere.versions().max;
-  auto reply = co_await decide(messages, surroundings);
-  if (reply || !is_elsewhere(reply.error())) co_return std::move(reply);
+  if (!is_leader_elsewhere()) {
+    auto reply = co_await decide(messages, surroundings);
+    if (reply || !is_elsewhere(reply.error())) co_return std::move(reply);
+  }
   co_return reply_of(co_await remote_.send(messages.elsewhere));
 }
 
 Task<Result<ControllerReply>> ControllerChannel::forward(ControllerMessages messages, ControllerRequest surroundings,
                                                          RemoteController::Client client) {
-  auto reply = co_await decide(messages, surroundings);
-  if (reply || !is_elsewhere(reply.error())) co_return std::move(reply);
+  if (!is_leader_elsewhere()) {
+    auto reply = co_await decide(messages, surroundings);
+    if (reply || !is_elsewhere(reply.error())) co_return std::move(reply);
+  }
   co_return reply_of(co_await remote_.forward(messages.elsewhere, surroundings.api_version, client));
 }
 
