@@ -24,7 +24,7 @@ constexpr milliseconds kPauseAfterFailedProbe{1000};
 // A firewall may have dropped a connection that was not used for so long.
 constexpr milliseconds kIdleAfter{5000};
 
-// The link ends requests itself, by their silence.  This only limits a response that never stops arriving.
+// The link judges silence itself, so the client is told that every request may wait this long.
 constexpr std::chrono::hours kResponseTimeMax{1};
 
 constexpr std::int16_t kProbeVersion = 3;
@@ -48,7 +48,7 @@ Task<NodeResult<ResponseFrame>> LeaderLink::exchange(MessagePair messages, milli
   dialer_.shard().timers().arm(*this, began + kCheckInterval);
 
   const auto client = client_;
-  auto frame = co_await client->exchange(messages, kResponseTimeMax);
+  auto frame = co_await client->exchange(messages, kResponseTimeMax, std::nullopt, kResponseTimeMax);
   const bool has_timed_out = !is_armed() && !is_closed_;
   cancel();
   end_probe();
