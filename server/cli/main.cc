@@ -53,7 +53,7 @@ server::Command add_broker(const server::Command& program, server::BrokerArgumen
       program.add_command("broker", "Start a broker; without FILE: on 127.0.0.1:9092, with its data in ./data");
   add_source_options(broker, arguments.source);
   broker.add_flag("--format-if-needed", arguments.format_if_needed,
-                  "Format the log directories before the first start, as `muir format --standalone` does");
+                  "Format the log directories before the first start; found a cluster only if this is its only node");
   broker.add("--check-upgrade", arguments.check_upgrade, "Used by a running broker to check its next program");
   broker.set_example("muir broker server.properties --format-if-needed --override log.retention.hours=24");
   return broker;

@@ -23,6 +23,7 @@ constexpr std::string_view kOfImage[] = {
     "KAFKA_CONTROLLER_PASSWORD",
     "KAFKA_CONTROLLER_USER",
     "KAFKA_ENABLE_KRAFT",
+    "KAFKA_INITIAL_CONTROLLERS",
     "KAFKA_INTER_BROKER_PASSWORD",
     "KAFKA_INTER_BROKER_USER",
     "KAFKA_KRAFT_CLUSTER_ID",
@@ -109,6 +110,8 @@ ConfigResult<EnvironmentSettings> read_bitnami_environment(Environment environme
   const std::string cluster_id =
       value_of(environment, "KAFKA_CLUSTER_ID", value_of(environment, "KAFKA_KRAFT_CLUSTER_ID"));
   if (!cluster_id.empty()) settings.cluster_id = cluster_id;
+  const std::string controllers = value_of(environment, "KAFKA_INITIAL_CONTROLLERS");
+  if (!controllers.empty()) settings.initial_controllers = controllers;
   settings.unused = unused_variables(environment, has_settings_file);
   settings.defaults = {{"log.dir", std::string(kDataDirectory)}};
   if (has_settings_file) return settings;

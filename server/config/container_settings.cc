@@ -1,5 +1,6 @@
 #include "server/config/container_settings.h"
 
+#include <algorithm>
 #include <utility>
 
 #include <fmt/format.h>
@@ -14,6 +15,9 @@
 
 namespace muir::server {
 namespace {
+
+// The nodes of apache/kafka have this id unless CLUSTER_ID is set, and many compose files rely on it.
+constexpr const char* kApacheClusterId = "5L6g3nShT-eMCtK--X86sw";
 
 // Where an image has its server.properties if somebody mounts one; empty: nowhere.
 std::string mounted_file(ImageFamily family, const Environment& environment) {
@@ -59,13 +63,28 @@ ConfigResult<ContainerSettings> read_container_settings(const std::string& famil
   auto variables = choice->family == ImageFamily::bitnami ? read_bitnami_environment(environment, files, !used.empty())
                                                           : read_kafka_environment(environment, files);
   if (!variables) return variables.error();
-  if (trim(*text + variables->lines.text()).empty()) variables->defaults.merge(single_node_defaults());
+  const bool has_no_settings = trim(*text + variables->lines.text()).empty();
+  if (has_no_settings) variables->defaults.merge(single_node_defaults());
   const std::string whole = write_properties(variables->defaults) + *text + "\n" + variables->lines.text();
   auto given = read_settings_text(used.empty() ? "the environment" : used, whole, overrides);
   if (!given) return invalid_config(variables->lines.name_variables(given.error().message));
   warn_of_unused(variables->unused, used, given->warnings);
-  return ContainerSettings{std::move(*given), std::move(variables->lines), describe(*choice),
-                           std::move(variables->cluster_id), std::move(variables->add_scram)};
+  ContainerSettings settings{std::move(*given),
+                             std::move(variables->lines),
+                             describe(*choice),
+                             std::move(variables->cluster_id),
+                             std::move(variables->add_scram),
+                             std::move(variables->initial_controllers)};
+  if (choice->family == ImageFamily::apache) settings.default_cluster_id = kApacheClusterId;
+  settings.has_default_quorum = has_no_settings && !overrides_quorum(overrides);
+  return settings;
+}
+
+bool overrides_quorum(const std::vector<std::string>& overrides) {
+  return std::ranges::any_of(overrides, [](const std::string& one) {
+    const std::string_view key = trim(std::string_view(one).substr(0, one.find('=')));
+    return key == "controller.quorum.bootstrap.servers" || key == "controller.quorum.auto.join.enable";
+  });
 }
 
 Environment process_environment() {

@@ -11,11 +11,12 @@ namespace muir::server {
 
 // What the environment variables of a container configure.
 struct EnvironmentSettings {
-  ConfigMap defaults;                     // Settings of the image, under those of a file and of variables.
-  VariableLines lines;                    // Settings of the variables, over a file.
-  std::optional<std::string> cluster_id;  // For the first start of a node.
-  std::vector<std::string> add_scram;     // The same: users as `muir format --add-scram` takes them.
-  std::vector<std::string> unused;        // Variables without an effect on this broker.
+  ConfigMap defaults;                              // Settings of the image, under those of a file and of variables.
+  VariableLines lines;                             // Settings of the variables, over a file.
+  std::optional<std::string> cluster_id;           // For the first start of a node.
+  std::vector<std::string> add_scram;              // The same: users as `muir format --add-scram` takes them.
+  std::vector<std::string> unused;                 // Variables without an effect on this broker.
+  std::optional<std::string> initial_controllers;  // For the first start, as `muir format` takes them.
 };
 
 // Whether a variable of the images steers their JVM or its logging.  Muir has neither, and reads of KAFKA_OPTS what it

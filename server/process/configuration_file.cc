@@ -58,7 +58,7 @@ ConfigResult<ContainerSettings> read_settings(const ConfigurationSource& source)
   }
   auto keys = with_overrides(BrokerConfig::embedded_default(), source.overrides);
   if (!keys) return keys.error();
-  return ContainerSettings{.given = {std::move(*keys), {}}};
+  return ContainerSettings{.given = {std::move(*keys), {}}, .has_default_quorum = !overrides_quorum(source.overrides)};
 }
 
 std::vector<std::string> LoadedConfiguration::warnings() const {
@@ -84,11 +84,13 @@ ConfigResult<LoadedConfiguration> load_configuration(const ConfigurationSource& 
   if (!config->sasl_of_listener.empty() && !LoginConfigFile::of_process().warning().empty())
     given.warnings.push_back(LoginConfigFile::of_process().warning());
   warn_of_missing_keys(*config, given.warnings);
-  return LoadedConfiguration{std::move(*config),
-                             std::move(given.warnings),
-                             std::move(read->variables),
-                             std::move(read->origin),
-                             {std::move(read->cluster_id), std::move(read->add_scram)}};
+  return LoadedConfiguration{
+      std::move(*config),
+      std::move(given.warnings),
+      std::move(read->variables),
+      std::move(read->origin),
+      {std::move(read->cluster_id), std::move(read->add_scram), std::move(read->initial_controllers),
+       std::move(read->default_cluster_id), read->has_default_quorum}};
 }
 
 int fail(const std::string& why) {

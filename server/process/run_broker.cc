@@ -23,9 +23,19 @@ namespace muir::server {
 namespace {
 
 ConfigResult<> format_if_needed(storage::Disk& disk, const LoadedConfiguration& loaded) {
-  const auto cluster_id = format_before_first_start(disk, loaded.config, system_clock(), loaded.new_cluster);
-  if (!cluster_id) return cluster_id.error();
-  if (*cluster_id) log_info("Formatted the log directories of a new cluster", field("cluster", **cluster_id));
+  const auto formatted = format_before_first_start(disk, loaded.config, system_clock(), loaded.new_cluster);
+  if (!formatted) return formatted.error();
+  if (!*formatted) return {};
+  const FirstFormat& done = **formatted;
+  if (done.is_only_node) {
+    log_info("Formatted the log directories of a new cluster", field("cluster", done.cluster_id));
+  } else {
+    log_info("Formatted the log directories of a node of a cluster", field("cluster", done.cluster_id));
+  }
+  if (done.must_join)
+    log_warn(
+        "This controller creates no quorum: it waits for that of the other controllers in "
+        "controller.quorum.bootstrap.servers");
   return {};
 }
 

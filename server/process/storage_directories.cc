@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "server/quorum/first_format.h"
 #include "server/runtime/log.h"
 #include "storage/log/meta_properties.h"
 
@@ -18,13 +19,11 @@ std::vector<std::string> all_directories(const BrokerConfig& config) {
   return paths;
 }
 
-ConfigResult<storage::MetaProperties> checked(const BrokerConfig& config, const std::string& path,
+ConfigResult<storage::MetaProperties> checked(storage::Disk& disk, const BrokerConfig& config, const std::string& path,
                                               const std::optional<storage::MetaProperties>& read) {
   if (!read) {
     return invalid_config(
-        fmt::format("No readable meta.properties files found in {}: format it with `muir format --standalone -t "
-                    "CLUSTER_ID -c FILE`",
-                    path));
+        fmt::format("No readable meta.properties files found in {}: {}", path, advice_to_format(disk, config)));
   }
   storage::MetaProperties properties = *read;
   if (properties.cluster_id.empty()) {
@@ -86,7 +85,7 @@ ConfigResult<StorageDirectories> open_storage_directories(storage::Disk& disk, c
       found.dirs.push_back({path, {}, true});
       continue;
     }
-    auto properties = checked(config, path, *read);
+    auto properties = checked(disk, config, path, *read);
     if (!properties) return properties.error();
     if (const auto misplaced = check_metadata_log(disk, config, path); !misplaced) return misplaced.error();
     if (found.cluster_id.empty()) found.cluster_id = properties->cluster_id;

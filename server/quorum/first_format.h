@@ -11,21 +11,38 @@
 
 namespace muir::server {
 
-// What a new cluster begins with besides the configuration.
+// What the first format of a node needs besides the configuration.
 struct NewCluster {
-  std::optional<std::string> id;       // None: a random one.
-  std::vector<std::string> add_scram;  // Users, as in FormatOptions.
+  std::optional<std::string> id;
+  std::vector<std::string> add_scram;              // Users, as in FormatOptions.
+  std::optional<std::string> initial_controllers;  // As in FormatOptions.  Ignored with controller.quorum.voters.
+  std::optional<std::string> default_id;           // Takes the place of `id`, with controller.quorum.voters only.
+  bool has_default_quorum = false;                 // The settings of the quorum are Muir's own for a single node.
 };
 
-// Formats the log directories of `config` before the first start of a node, as `muir format --standalone` does, for a
-// new cluster.  Returns its id, or nothing if every directory is formatted already.  Blocking.
+// What format_before_first_start() has done.
+struct FirstFormat {
+  std::string cluster_id;
+  bool is_only_node = false;  // The node has founded a cluster by itself.
+  bool must_join = false;     // It is a controller that needs a quorum of others.
+};
+
+// Formats the log directories of `config` before the first start of a node.  Returns nothing if every directory is
+// formatted already.  Blocking.
+//
+// The node founds a cluster, with a random id if none is given, only if its settings allow no other node: it is a
+// broker and a controller, and they name no controller but itself.  Every other node needs the id of its cluster.  A
+// controller becomes a voter only if the settings or `cluster` say who the voters are.  Otherwise it joins the quorum
+// of its bootstrap servers, or this fails and says what is missing: after the loss of its disk, it must not create a
+// second quorum beside that of the others.
 //
 // A directory with data is never formatted: if any log directory holds more than `format` writes, and another one is
 // not formatted, this fails and changes nothing.  A format that a crash has interrupted is completed under its cluster
-// id. With controller.quorum.voters it is `muir format` without --standalone, because the voters are in the
-// configuration.  A controller whose bootstrap servers are several is not formatted: if it has lost its disk, it would
-// create a second quorum beside theirs.  A node without a controller needs `cluster.id`.
-ConfigResult<std::optional<std::string>> format_before_first_start(storage::Disk& disk, const BrokerConfig& config,
+// id.
+ConfigResult<std::optional<FirstFormat>> format_before_first_start(storage::Disk& disk, const BrokerConfig& config,
                                                                    const Clock& clock, const NewCluster& cluster = {});
+
+// Returns how to format a directory of this node, as "format it with ...".  Blocking.
+std::string advice_to_format(storage::Disk& disk, const BrokerConfig& config);
 
 }  // namespace muir::server

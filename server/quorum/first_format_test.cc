@@ -1,6 +1,6 @@
 #include "server/quorum/first_format.h"
 
-#include <gtest/gtest.h>
+#include <gmock/gmock.h>
 
 #include "storage/disk/faulty_disk_testing.h"
 #include "storage/log/meta_properties.h"
@@ -8,18 +8,37 @@
 namespace muir::server {
 namespace {
 
-class FirstFormat : public testing::Test {
+using ::testing::HasSubstr;
+using ::testing::Not;
+
+constexpr const char* kId = "4L6g3nShT-eMCtK--X86sw";
+const QuorumAddress kOwn{-1, "127.0.0.1", 20401}, kOther{-1, "127.0.0.1", 20402};
+
+class FirstStart : public testing::Test {
  protected:
-  FirstFormat() {
+  FirstStart() {
     config_.node_id = NodeId{1};
     config_.is_broker = config_.is_controller = true;
     config_.log_dirs = {"/data/d1", "/data/d2"};
     config_.metadata_log_dir = "/data/d1";
     config_.controller_listener_names = {"CONTROLLER"};
     config_.advertised_controller_listeners = {{"CONTROLLER", SecurityProtocol::PLAINTEXT, "127.0.0.1", 20401}};
+    config_.controller_listeners = config_.advertised_controller_listeners;
+    config_.controller_quorum_bootstrap_servers = {kOwn};
   }
 
-  ConfigResult<std::optional<std::string>> format() { return format_before_first_start(disk_, config_, clock_); }
+  ConfigResult<std::optional<FirstFormat>> format(const NewCluster& cluster = {}) {
+    return format_before_first_start(disk_, config_, clock_, cluster);
+  }
+  // Returns the error message, and checks that nothing was written.
+  std::string refusal(const NewCluster& cluster = {}) {
+    const auto refused = format(cluster);
+    EXPECT_FALSE(properties("/data/d1") || properties("/data/d2"));
+    std::string message = refused ? "" : refused.error().message;
+    EXPECT_THAT(message, Not(HasSubstr("--standalone")));
+    return message;
+  }
+  bool has_voters() { return disk_.exists("/data/d1/__cluster_metadata-0"); }
   std::optional<storage::MetaProperties> properties(const std::string& directory) {
     return *storage::read_meta_properties(disk_, directory).run_inline();
   }
@@ -30,26 +49,26 @@ class FirstFormat : public testing::Test {
   ManualClock clock_;
 };
 
-TEST_F(FirstFormat, MakesANewClusterInEmptyDirectories) {
+TEST_F(FirstStart, MakesANewClusterInEmptyDirectories) {
   ASSERT_TRUE(disk_.create_directory("/data/d1/lost+found").get());
 
   const auto cluster = format();
 
   ASSERT_TRUE(cluster && *cluster);
-  EXPECT_EQ(properties("/data/d1")->cluster_id, **cluster);
-  EXPECT_EQ(properties("/data/d2")->cluster_id, **cluster);
+  EXPECT_EQ(properties("/data/d1")->cluster_id, (*cluster)->cluster_id);
+  EXPECT_EQ(properties("/data/d2")->cluster_id, (*cluster)->cluster_id);
   EXPECT_TRUE(disk_.exists("/data/d1/__cluster_metadata-0/00000000000000000000-0000000000.checkpoint"));
 }
 
-TEST_F(FirstFormat, TakesTheIdThatANewClusterIsToHave) {
+TEST_F(FirstStart, TakesTheIdThatANewClusterIsToHave) {
   const auto cluster = format_before_first_start(disk_, config_, clock_, {.id = "4L6g3nShT-eMCtK--X86sw"});
 
   ASSERT_TRUE(cluster && *cluster) << cluster.error().message;
-  EXPECT_EQ(**cluster, "4L6g3nShT-eMCtK--X86sw");
-  EXPECT_EQ(properties("/data/d2")->cluster_id, **cluster);
+  EXPECT_EQ((*cluster)->cluster_id, "4L6g3nShT-eMCtK--X86sw");
+  EXPECT_EQ(properties("/data/d2")->cluster_id, (*cluster)->cluster_id);
 }
 
-TEST_F(FirstFormat, LeavesFormattedDirectoriesAsTheyAre) {
+TEST_F(FirstStart, LeavesFormattedDirectoriesAsTheyAre) {
   ASSERT_TRUE(format());
   add_file("/data/d1/orders-0/00000000000000000000.log");
   const auto before = properties("/data/d1");
@@ -61,7 +80,7 @@ TEST_F(FirstFormat, LeavesFormattedDirectoriesAsTheyAre) {
   EXPECT_EQ(properties("/data/d1"), before);
 }
 
-TEST_F(FirstFormat, RefusesADirectoryWithData) {
+TEST_F(FirstStart, RefusesADirectoryWithData) {
   ASSERT_TRUE(disk_.create_directory("/data/d1/orders-0").get());
 
   const auto refused = format();
@@ -72,7 +91,7 @@ TEST_F(FirstFormat, RefusesADirectoryWithData) {
 }
 
 // An empty directory next to one in use is a disk that is not mounted, or a new one.
-TEST_F(FirstFormat, RefusesAnEmptyDirectoryOfAClusterInUse) {
+TEST_F(FirstStart, RefusesAnEmptyDirectoryOfAClusterInUse) {
   ASSERT_TRUE(format());
   ASSERT_TRUE(disk_.remove("/data/d1/meta.properties").get());
   ASSERT_TRUE(disk_.create_directory("/data/d2/orders-0").get());
@@ -84,7 +103,7 @@ TEST_F(FirstFormat, RefusesAnEmptyDirectoryOfAClusterInUse) {
   EXPECT_FALSE(properties("/data/d1"));
 }
 
-TEST_F(FirstFormat, RefusesAMetadataLogWithoutMetaProperties) {
+TEST_F(FirstStart, RefusesAMetadataLogWithoutMetaProperties) {
   ASSERT_TRUE(format());
   ASSERT_TRUE(disk_.remove("/data/d1/meta.properties").get());
   add_file("/data/d1/__cluster_metadata-0/00000000000000000000.log");
@@ -93,7 +112,7 @@ TEST_F(FirstFormat, RefusesAMetadataLogWithoutMetaProperties) {
   EXPECT_FALSE(properties("/data/d1"));
 }
 
-TEST_F(FirstFormat, NeedsNoVotersIfTheConfigurationNamesThem) {
+TEST_F(FirstStart, NeedsNoVotersIfTheConfigurationNamesThem) {
   config_.controller_quorum_voters = {{1, "127.0.0.1", 20401}};
 
   const auto cluster = format();
@@ -102,8 +121,8 @@ TEST_F(FirstFormat, NeedsNoVotersIfTheConfigurationNamesThem) {
   EXPECT_FALSE(disk_.exists("/data/d1/__cluster_metadata-0"));
 }
 
-TEST_F(FirstFormat, CreatesNoQuorumBesideThatOfOtherControllers) {
-  config_.controller_quorum_bootstrap_servers.resize(3);
+TEST_F(FirstStart, CreatesNoQuorumBesideThatOfOtherControllers) {
+  config_.controller_quorum_bootstrap_servers = {kOwn, kOther};
 
   const auto cluster = format_before_first_start(disk_, config_, clock_, {.id = "4L6g3nShT-eMCtK--X86sw"});
 
@@ -112,7 +131,7 @@ TEST_F(FirstFormat, CreatesNoQuorumBesideThatOfOtherControllers) {
   EXPECT_FALSE(properties("/data/d1"));
 }
 
-TEST_F(FirstFormat, FormatsABrokerOfADynamicQuorumIfTheClusterIdIsGiven) {
+TEST_F(FirstStart, FormatsABrokerOfADynamicQuorumIfTheClusterIdIsGiven) {
   config_.is_controller = false;
   config_.controller_quorum_bootstrap_servers.resize(3);
   ASSERT_FALSE(format());
@@ -122,7 +141,90 @@ TEST_F(FirstFormat, FormatsABrokerOfADynamicQuorumIfTheClusterIdIsGiven) {
   EXPECT_EQ(properties("/data/d1")->cluster_id, "4L6g3nShT-eMCtK--X86sw");
 }
 
-TEST_F(FirstFormat, CompletesAFormatThatACrashInterrupted) {
+TEST_F(FirstStart, JoinsTheQuorumOfTheOnlyBootstrapServer) {
+  config_.controller_quorum_bootstrap_servers = {kOther};
+  EXPECT_THAT(refusal(), HasSubstr("needs the id of its cluster"));
+
+  const auto done = format({.id = kId});
+
+  ASSERT_TRUE(done) << done.error().message;
+  EXPECT_TRUE((*done)->must_join);
+  EXPECT_FALSE(has_voters());
+}
+
+TEST_F(FirstStart, JoinsBesideSeveralControllersIfItIsToldTo) {
+  config_.controller_quorum_bootstrap_servers = {kOwn, kOther};
+  config_.controller_quorum_auto_join_enable = true;
+
+  ASSERT_TRUE(format({.id = kId}));
+
+  EXPECT_FALSE(has_voters());
+}
+
+// It may be the first controller of a cluster, with a new disk.
+TEST_F(FirstStart, CreatesNoQuorumIfItIsToJoinOne) {
+  config_.controller_quorum_auto_join_enable = true;
+  EXPECT_THAT(refusal({.id = kId}), HasSubstr("names only this node"));
+}
+
+TEST_F(FirstStart, InventsNoIdForANodeOfALargerCluster) {
+  config_.is_broker = false;
+  EXPECT_THAT(refusal(), HasSubstr("it is no broker"));
+  config_.is_broker = true;
+  config_.controller_quorum_voters = {{1, "127.0.0.1", 20401}, {2, "127.0.0.1", 20402}};
+  EXPECT_THAT(refusal(), HasSubstr("several voters"));
+}
+
+TEST_F(FirstStart, TakesTheDefaultIdOfAnImageForAStaticQuorumOnly) {
+  config_.is_controller = false;
+  EXPECT_THAT(refusal({.default_id = kId}), HasSubstr("it is no controller"));
+  config_.controller_quorum_voters = {{2, "127.0.0.1", 20402}};
+
+  ASSERT_TRUE(format({.default_id = kId}));
+
+  EXPECT_EQ(properties("/data/d1")->cluster_id, kId);
+}
+
+TEST_F(FirstStart, TakesTheInitialControllersOfAnImage) {
+  config_.controller_quorum_bootstrap_servers = {kOwn, kOther};
+  const std::string voters = "1@127.0.0.1:20401:JEXY6aqzQY-32P5TStzaFg,2@127.0.0.1:20402:MvDxzVmcRsaTz33bUuRU6A";
+  EXPECT_THAT(refusal({.initial_controllers = voters}), HasSubstr("several voters"));
+
+  ASSERT_TRUE(format({.id = kId, .initial_controllers = voters}));
+
+  EXPECT_TRUE(has_voters());
+  EXPECT_EQ(properties("/data/d1")->directory_id->to_string(), "JEXY6aqzQY-32P5TStzaFg");
+}
+
+TEST_F(FirstStart, FoundsAClusterWithTheDefaultQuorumOnAnotherPort) {
+  config_.controller_quorum_bootstrap_servers = {kOther};
+  ASSERT_TRUE(format({.has_default_quorum = true}));
+  EXPECT_TRUE(has_voters());
+}
+
+TEST_F(FirstStart, KnowsItsOwnListenerByAnotherName) {
+  config_.controller_listeners[0].host = config_.advertised_controller_listeners[0].host = "";
+  config_.controller_quorum_bootstrap_servers = {{-1, "localhost", 20401}};
+  ASSERT_TRUE(format());
+  EXPECT_TRUE(has_voters());
+}
+
+TEST_F(FirstStart, KnowsAnotherNodeWithTheSamePort) {
+  config_.controller_quorum_bootstrap_servers = {{-1, "127.0.0.2", 20401}};
+  EXPECT_THAT(refusal(), HasSubstr("not its own controller listener"));
+}
+
+TEST_F(FirstStart, AdvisesStandaloneOnlyForANewSingleNode) {
+  EXPECT_THAT(advice_to_format(disk_, config_), HasSubstr("--standalone"));
+  config_.controller_quorum_bootstrap_servers = {kOwn, kOther};
+  EXPECT_THAT(advice_to_format(disk_, config_), Not(HasSubstr("--standalone")));
+  config_.controller_quorum_bootstrap_servers = {kOwn};
+  ASSERT_TRUE(format({.id = kId}));
+  EXPECT_THAT(advice_to_format(disk_, config_),
+              HasSubstr("--no-initial-controllers --ignore-formatted -t " + std::string(kId)));
+}
+
+TEST_F(FirstStart, CompletesAFormatThatACrashInterrupted) {
   bool is_complete = false;
   for (std::uint64_t fail_at = 0; !is_complete; ++fail_at) {
     ASSERT_LT(fail_at, 200u);
