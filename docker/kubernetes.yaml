@@ -75,7 +75,7 @@ spec:
   serviceName: muir-nodes
   replicas: 3  # Each is a voter in KAFKA_CONTROLLER_QUORUM_VOTERS.
   podManagementPolicy: Parallel  # No node is ready before two are running.
-  minReadySeconds: 30  # Time for a restarted node to catch up before the next one stops.
+  minReadySeconds: 30  # A node is ready when it has caught up.  This is time for clients, before the next one stops.
   selector:
     matchLabels:
       app.kubernetes.io/name: muir

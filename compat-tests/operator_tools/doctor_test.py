@@ -60,7 +60,7 @@ class Doctor(unittest.TestCase):
         muir("config", "delete", "--topic", "sound", "unclean.leader.election.enable", *server)
         muir("config", "delete", "--broker", "2", "leader.replication.throttled.rate", *server)
         cluster.node(3).stop()
-        expected_rules = {"single-replica", "missing-broker", "offline-partitions", "under-replicated"}
+        expected_rules = {"single-replica", "missing-broker", "missing-controller", "offline-partitions", "under-replicated"}
         wait_until("the stopped broker is found", lambda: set(findings(*server)) == expected_rules)
 
     def test_a_file_alone(self) -> None:

@@ -11,6 +11,7 @@
 #include "server/operations/cluster.h"
 #include "server/operations/configs.h"
 #include "server/operations/json_values.h"
+#include "server/operations/liveness.h"
 
 namespace muir::server::doctor {
 namespace {
@@ -39,11 +40,15 @@ class Examination {
   OperationResult<> add_cluster(ClusterConnection& cluster) {
     auto layout = operations::read_layout(cluster, std::nullopt);
     if (!layout) return layout.error();
-    if (auto state = balancer::read_cluster_state(cluster, kDiskPercentMax)) {
-      state_ = std::move(*state);
-    } else {
-      errors_.push_back(state.error());
-      state_.layout = std::move(*layout);
+    const operations::Liveness liveness = operations::check_liveness(cluster, *layout);
+    errors_.insert(errors_.end(), liveness.errors.begin(), liveness.errors.end());
+    facts_.lacks_active_controller = !liveness.has_active_controller.value_or(true);
+    facts_.missing_controllers.assign(liveness.missing_controllers.begin(), liveness.missing_controllers.end());
+    state_.layout = std::move(*layout);
+    if (!facts_.lacks_active_controller) read_state(cluster);
+    for (const balancer::BrokerId id : liveness.silent_brokers) {
+      state_.layout.brokers.erase(id);
+      state_.missing_brokers.insert(id);
     }
     add_facts(cluster);
     for (const auto& [id, address] : state_.layout.brokers) add_broker(cluster, id);
@@ -75,6 +80,13 @@ class Examination {
   }
 
  private:
+  // Needs the active controller, which knows the reassignments.
+  void read_state(ClusterConnection& cluster) {
+    auto state = balancer::read_cluster_state(cluster, kDiskPercentMax);
+    if (!state) return errors_.push_back(state.error());
+    state_ = std::move(*state);
+  }
+
   void add_facts(ClusterConnection& cluster) {
     std::set<std::string> racks;
     for (const auto& [id, broker] : state_.load.brokers) {

@@ -27,6 +27,8 @@ struct ClusterFacts {
   std::int64_t rack_count = 0;
   std::int64_t brokers_without_rack = 0;
   std::vector<std::int32_t> missing_brokers;
+  std::vector<std::int32_t> missing_controllers;
+  bool lacks_active_controller = false;
   bool has_reassignments = false;
   bool has_offsets_topic = false;
   bool has_transactions_topic = false;

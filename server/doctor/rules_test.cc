@@ -90,6 +90,8 @@ void expect_rules(Kind kind, const std::vector<std::pair<std::string_view, std::
 
 TEST(DoctorRules, FindEachFaultOfACluster) {
   expect_rules(Kind::cluster, {{"missing-broker", {set(&ClusterFacts::missing_brokers, {2})}},
+                               {"no-active-controller", {set(&ClusterFacts::lacks_active_controller, true)}},
+                               {"missing-controller", {set(&ClusterFacts::missing_controllers, {2})}},
                                {"single-controller", {set(&ClusterFacts::voter_count, 1)}},
                                {"even-voters", {set(&ClusterFacts::voter_count, 4)}},
                                {"partial-racks", {set(&ClusterFacts::brokers_without_rack, 1)}},

@@ -5,6 +5,22 @@
 #include "server/runtime/log.h"
 
 namespace muir::server {
+namespace {
+
+// The first controller of a cluster stores its min.insync.replicas for all brokers (KIP-966).  So a later change of the
+// file has no effect, although the operator has never set a dynamic value.
+void warn_of_overridden_min_isr(const BrokerConfig& file, const BrokerConfig& before, const BrokerConfig& after) {
+  constexpr const char* kKey = "min.insync.replicas";
+  if (!file.given().contains(kKey) || !after.cluster_defaults().contains(kKey)) return;
+  const std::string in_file = file.value(kKey).value_or(""), in_force = after.value(kKey).value_or("");
+  if (in_force == in_file || in_force == before.value(kKey)) return;
+  log_warn(
+      "Ignored min.insync.replicas of this node's settings: the cluster has its own value. Change that with `muir "
+      "config set --broker-defaults min.insync.replicas=N`",
+      field("file", in_file), field("cluster", in_force));
+}
+
+}  // namespace
 
 DynamicBrokerConfig::DynamicBrokerConfig(ConfigPtr file, Apply apply)
     : file_(std::move(file)), apply_(std::move(apply)), current_(file_) {}
@@ -29,6 +45,7 @@ Task<void> DynamicBrokerConfig::change(const MetadataImage& image, bool rereads_
     co_return;
   }
   for (const std::string& warning : changed->warnings()) log_warn(warning);
+  warn_of_overridden_min_isr(*file_, *current_, *changed);
   current_ = std::make_shared<const BrokerConfig>(std::move(*changed));
   log_info("Applied changed dynamic settings of this broker", field("for_all", current_->cluster_defaults().size()),
            field("for_this_one", current_->this_broker().size()));

@@ -7,6 +7,7 @@
 
 #include "server/operations/cluster_layout.h"
 #include "server/operations/json_values.h"
+#include "server/operations/liveness.h"
 #include "server/operations/metadata_quorum.h"
 #include "wire/schema/api_versions_request.h"
 #include "wire/schema/api_versions_response.h"
@@ -157,25 +158,34 @@ JsonResult check_cluster_health(ClusterConnection& cluster) {
   if (!layout) return layout.error();
   json::array offline;
   json::array under_replicated;
-  std::set<std::int32_t> missing;
+  const Liveness liveness = check_liveness(cluster, *layout);
+  std::set<std::int32_t> missing = liveness.silent_brokers;
   std::int64_t partition_count = 0;
   for (const auto& [name, topic] : layout->topics) {
     for (const auto& [index, partition] : topic.partitions) {
       ++partition_count;
-      if (partition.is_offline()) offline.push_back(partition_of(name, index, partition));
+      if (partition.is_offline() || liveness.silent_brokers.contains(partition.leader))
+        offline.push_back(partition_of(name, index, partition));
       if (partition.is_under_replicated()) under_replicated.push_back(partition_of(name, index, partition));
       for (const std::int32_t replica : partition.replicas)
         if (!layout->brokers.contains(replica)) missing.insert(replica);
     }
   }
-  const bool is_healthy = offline.empty() && under_replicated.empty() && missing.empty();
+  const auto& [has_controller, controllers, silent_brokers, errors] = liveness;
+  const bool is_healthy = offline.empty() && under_replicated.empty() && missing.empty() &&
+                          has_controller.value_or(true) && controllers.empty();
+  json::array warnings;
+  add_warnings(warnings, errors);
   return json::object{{"is_healthy", is_healthy},
                       {"broker_count", std::ssize(layout->brokers)},
                       {"topic_count", std::ssize(layout->topics)},
                       {"partition_count", partition_count},
                       {"missing_brokers", json::array(missing.begin(), missing.end())},
+                      {"has_active_controller", has_controller ? json::value(*has_controller) : json::value()},
+                      {"missing_controllers", json::array(controllers.begin(), controllers.end())},
                       {"offline_partitions", std::move(offline)},
-                      {"under_replicated_partitions", std::move(under_replicated)}};
+                      {"under_replicated_partitions", std::move(under_replicated)},
+                      {"warnings", std::move(warnings)}};
 }
 
 }  // namespace muir::server::operations

@@ -22,6 +22,13 @@ bool is_temporary(ErrorCode code) {
          code == ErrorCode::NOT_LEADER_OR_FOLLOWER || code == ErrorCode::OFFSET_NOT_AVAILABLE;
 }
 
+// A broker holds a DescribeQuorum until there is an active controller, and that there is none is a result too.
+std::chrono::milliseconds timeout_for(wire::ApiKey api, std::chrono::milliseconds timeout) {
+  constexpr std::chrono::milliseconds kElectionMax{6000};
+  constexpr int kShare = 5;
+  return api == wire::ApiKey::DESCRIBE_QUORUM ? std::min(timeout, std::max(kElectionMax, timeout / kShare)) : timeout;
+}
+
 }  // namespace
 
 struct ClusterConnection::State {
@@ -65,7 +72,7 @@ OperationResult<std::shared_ptr<const void>> ClusterConnection::exchange(std::st
     return refused(ErrorCode::UNSUPPORTED_VERSION, "",
                    fmt::format("{} does not serve {}.", (*client)->address(), messages.request_name()));
   }
-  auto frame = (*client)->exchange(messages, timeout(), version_max);
+  auto frame = (*client)->exchange(messages, timeout_for(messages.api_key(), timeout()), version_max);
   if (frame) return std::make_shared<const ResponseFrame>(std::move(*frame));
   // The connection stays open only if the request could not be encoded, as with a name that is too long.
   return (*client)->is_open() ? invalid_argument(frame.error().message) : unreachable(frame.error().message);

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "server/config/config_text.h"
+#include "server/metadata/catch_up.h"
 #include "server/metadata/metadata_publisher.h"
 #include "server/net/listener_tls.h"
 #include "server/net/listening_socket.h"
@@ -63,7 +64,8 @@ AdminListener::AdminListener(const MetricSources& sources, const AdminSettings& 
     : services_(sources.services),
       settings_(settings),
       credentials_(tls_of(services_.config, settings), settings.users_file, services_.clock),
-      collector_(sources) {}
+      collector_(sources),
+      catch_up_(std::make_unique<CatchUp>(services_.config.node_id)) {}
 
 AdminListener::~AdminListener() = default;
 
@@ -116,15 +118,25 @@ ConfigResult<> AdminListener::check(const BrokerConfig& config, const std::vecto
 
 void AdminListener::set_state(ProcessState state) {
   if (state == ProcessState::running) collector_.set_readable(true);
+  if (state == ProcessState::running && collector_.image()) catch_up_->begin(*collector_.image());
   state_ = state;
   if (state > ProcessState::running) collector_.set_readable(false);
+}
+
+// A rolling restart stops the next broker as soon as this one is ready, so its replicas have to be in sync by then.
+std::vector<std::string> AdminListener::reasons_not_to_be_ready() const {
+  if (const ProcessState state = state_; state != ProcessState::running) return {describe(state)};
+  const MetadataImagePtr image = collector_.image();
+  const std::size_t replicas = image ? catch_up_->replicas_to_copy(*image) : 0;
+  if (replicas == 0) return {};
+  return {fmt::format("replicas that have not caught up since the start: {}", replicas)};
 }
 
 // Returns what is wrong with this process, without names of topics or paths: health checks need no authentication.
 std::vector<std::string> AdminListener::problems() const {
   if (const ProcessState state = state_; state != ProcessState::running) return {describe(state)};
   if (services_.node_or_null == nullptr) return {};
-  std::vector<std::string> problems;
+  std::vector<std::string> problems = reasons_not_to_be_ready();
   const MetadataImagePtr image = collector_.image();
   const auto metadata_age = services_.clock.now() - services_.node().publisher.published_at();
   if (services_.node().active_controller.id() == kNoNode || is_too_old(metadata_age, services_.config))
@@ -137,16 +149,17 @@ std::vector<std::string> AdminListener::problems() const {
   return problems;
 }
 
-// Readiness does not depend on other nodes: they could not reach one that Kubernetes has taken out of its service.
+// The failure of other nodes does not end readiness: they could not reach one that Kubernetes has taken out of its
+// service.  Strimzi compares the ISRs itself, and expects /v1/ready to follow the state of the broker.
 std::optional<HttpResponse> AdminListener::respond_to_health_check(const HttpRequest& request) const {
   if (request.method != "GET") return std::nullopt;
   const ProcessState state = state_;
-  const bool is_ready = state == ProcessState::running;
+  const bool is_running = state == ProcessState::running;
   if (request.path == Path{"livez"}) return verdict_on({});
-  if (request.path == Path{"readyz"}) return is_ready ? verdict_on({}) : verdict_on({describe(state)});
+  if (request.path == Path{"readyz"}) return verdict_on(reasons_not_to_be_ready());
   if (request.path == Path{"healthz"}) return verdict_on(problems());
   if (request.path == Path{"v1", "ready"})
-    return is_ready ? HttpResponse{.status = 204} : verdict_on({describe(state)});
+    return is_running ? HttpResponse{.status = 204} : verdict_on({describe(state)});
   if (request.path != Path{"v1", "broker-state"}) return std::nullopt;
   return HttpResponse{.content_type = "application/json",
                       .body = fmt::format(R"({{"brokerState":{}}})", static_cast<int>(state))};

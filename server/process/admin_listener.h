@@ -9,6 +9,8 @@
 
 namespace muir::server {
 
+class CatchUp;
+
 // The states of Kafka's brokers, with its numbers.  A controller and a proxy are never in recovery.
 enum class ProcessState : std::uint8_t { starting = 1, recovery = 2, running = 3, handing_over = 6, shutting_down = 7 };
 
@@ -46,6 +48,7 @@ class AdminListener {
   AdminListener(const MetricSources& sources, const AdminSettings& settings);
 
   std::optional<HttpResponse> respond_to_health_check(const HttpRequest& request) const;
+  std::vector<std::string> reasons_not_to_be_ready() const;
   std::vector<std::string> problems() const;
   HttpResponse respond(const HttpRequest& request);
   HttpResponse scrape(const HttpRequest& request);
@@ -54,6 +57,7 @@ class AdminListener {
   const AdminSettings settings_;
   AdminCredentials credentials_;
   MetricsCollector collector_;
+  const std::unique_ptr<CatchUp> catch_up_;
   HttpHandler console_;
   std::atomic<ProcessState> state_{ProcessState::starting};
   std::unique_ptr<HttpServer> http_;

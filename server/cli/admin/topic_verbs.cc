@@ -122,6 +122,8 @@ void show_health(const json::value& result, Report& report) {
                               [](const json::value& health) { return !health.at("is_healthy").as_bool(); }},
                              {"Brokers", "broker_count"},
                              {"Missing brokers", "missing_brokers"},
+                             {"Active controller", "has_active_controller"},
+                             {"Missing controllers", "missing_controllers"},
                              {"Topics", "topic_count"},
                              {"Partitions", "partition_count"},
                              {"Offline", "offline_partitions", count_text},

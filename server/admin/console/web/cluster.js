@@ -11,11 +11,14 @@ const NEARLY_FULL = 0.85;
 
 function healthTiles(health) {
   const [offline, underReplicated] = [health.offline_partitions.length, health.under_replicated_partitions.length];
-  const tone = health.is_healthy ? "good" : offline > 0 ? "bad" : "warning";
+  const lacksController = health.has_active_controller === false;
+  const tone = health.is_healthy ? "good" : offline > 0 || lacksController ? "bad" : "warning";
   return tiles([
     ["Cluster", health.is_healthy ? "Healthy" : "Degraded", tone],
     ["Brokers", health.broker_count],
     health.missing_brokers.length > 0 && ["Missing brokers", format.list(health.missing_brokers), "bad"],
+    lacksController && ["Active controller", "none", "bad"],
+    health.missing_controllers.length > 0 && ["Missing controllers", format.list(health.missing_controllers), "warning"],
     ["Topics", format.integer(health.topic_count)],
     ["Partitions", format.integer(health.partition_count)],
     ["Under-replicated", format.integer(underReplicated), underReplicated > 0 && "warning"],
@@ -39,7 +42,7 @@ export async function overviewScreen(view) {
       throw error;
     });
     const rows = [...health.offline_partitions, ...health.under_replicated_partitions];
-    replace(summary, healthTiles(health));
+    replace(summary, healthTiles(health), warnings(health));
     partitions.update([...new Map(rows.map((row) => [`${row.topic} ${row.partition}`, row])).values()]);
     problems.hidden = rows.length === 0;
   });

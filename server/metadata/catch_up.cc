@@ -1,0 +1,53 @@
+#include "server/metadata/catch_up.h"
+
+#include <algorithm>
+
+namespace muir::server {
+namespace {
+
+bool is_behind(const PartitionRegistration& partition, NodeId broker) {
+  const auto has = [broker](const Replicas& brokers) { return std::ranges::count(brokers, broker) > 0; };
+  return has(partition.replicas) && !has(partition.isr) && !has(partition.adding_replicas);
+}
+
+bool can_copy(const MetadataImage& image, const PartitionRegistration& partition, NodeId broker) {
+  const BrokerRegistration* const registration = image.cluster.broker(broker);
+  return partition.has_leader() && registration != nullptr &&
+         registration->has_online_dir(partition.directory_of(broker));
+}
+
+}  // namespace
+
+void CatchUp::begin(const MetadataImage& image) {
+  const std::lock_guard lock(mutex_);
+  for (const auto& [id, topic] : image.topics.by_id())
+    for (const auto& [index, partition] : topic->partitions)
+      if (is_behind(*partition, broker_)) pending_.emplace_back(id, index);
+}
+
+std::size_t CatchUp::replicas_to_copy(const MetadataImage& image) {
+  const std::lock_guard lock(mutex_);
+  std::size_t count = 0;
+  std::erase_if(pending_, [&](const std::pair<Uuid, PartitionId>& key) {
+    const PartitionRegistration* const partition = image.topics.find(key.first, key.second);
+    if (partition == nullptr || !is_behind(*partition, broker_)) return true;
+    if (can_copy(image, *partition, broker_)) ++count;
+    return false;
+  });
+  return count > 0 && is_awaited(image) ? 0 : count;
+}
+
+bool CatchUp::is_awaited(const MetadataImage& image) const {
+  for (const auto& [id, topic] : image.topics.by_id()) {
+    for (const auto& [index, partition] : topic->partitions) {
+      if (partition->leader != broker_) continue;
+      for (const NodeId other : partition->replicas) {
+        const bool is_copying = is_behind(*partition, other) && can_copy(image, *partition, other);
+        if (other > broker_ && is_copying && image.cluster.is_active(other)) return true;
+      }
+    }
+  }
+  return false;
+}
+
+}  // namespace muir::server
