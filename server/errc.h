@@ -12,6 +12,7 @@ enum class HandlerErrc {
   no_producer_ids,                 // The controller gave no block of ids: the client tries again.
   acks_zero_failed,                // A Produce without answer failed: closing the connection is the only way to say so.
   unknown_element,                 // A request with a code 0 where there must be a value: its connection is closed.
+  response_too_large,              // The response would take too much memory: the connection is closed.
 };
 
 inline const boost::system::error_category& handler_category() {
@@ -28,6 +29,8 @@ inline const boost::system::error_category& handler_category() {
           return "produce request without answer failed";
         case HandlerErrc::unknown_element:
           return "request contains unknown elements";
+        case HandlerErrc::response_too_large:
+          return "the response would take more memory than muir.decoded.request.max.bytes allows";
       }
       return "unknown";
     }

@@ -51,7 +51,7 @@ constexpr ConfigKey kMuirKeys[] = {
      "Whether clients may push the metrics that subscriptions ask for (KIP-714). `muir.admin.listener` exports them."},
     {"muir.decoded.request.max.bytes", LONG, kNull, at_least(65536), MEDIUM, read_only, honoured,
      "How much memory the arrays of one request may use after decoding. Without a value it is a sixteenth of the "
-     "memory that the process may have."},
+     "memory that the process may have. Responses may use four times as much while they are built."},
     {"muir.decompressed.batch.max.bytes", LONG, kNull, at_least(1024), MEDIUM, read_only, honoured,
      "The largest size of all records of one compressed batch together, after decompression. Without a value it is an "
      "eighth of the memory that the process may have, at most 256 MiB, but at least `max.decompressed.message.bytes` "

@@ -95,13 +95,25 @@ class Removal {
     for (const auto& [id, acl] : context.image().acls.all()) {
       if (!filter.matches(*acl)) continue;
       if (removed_.size() >= RecordBatch::kRecordsPerRequestMax) return false;
-      removed_.insert(id);
+      if (!removed_.insert(id).second) repeated_bytes_ += bytes_in_response(*acl);
+      if (repeats_too_much()) return false;
       tell(*acl, result);
     }
     return true;
   }
 
+  // Each filter lists all ACLs that it matches, also those that earlier filters have listed.
+  bool repeats_too_much() const { return repeated_bytes_ > kRepeatedBytesMax; }
+
  private:
+  // As for the responses that a broker builds: see server/request/response_memory.h.
+  static constexpr std::size_t kRepeatedBytesMax = 8 << 20;
+
+  static std::size_t bytes_in_response(const Acl& acl) {
+    return sizeof(wire::DeleteAclsResponse::DeleteAclsMatchingAcl) +
+           2 * (acl.resource_name.size() + acl.principal.size() + acl.host.size());
+  }
+
   void tell(const Acl& acl, wire::DeleteAclsResponse::DeleteAclsFilterResult& result) {
     auto& told = result.matching_acls.emplace_back();
     told.error_message.reset();
@@ -116,6 +128,7 @@ class Removal {
 
   Decision<wire::DeleteAclsResponse>& decision_;
   std::set<Uuid>& removed_;
+  std::size_t repeated_bytes_ = 0;
 };
 
 }  // namespace
@@ -161,7 +174,9 @@ Decision<wire::DeleteAclsResponse> decide_delete_acls(const DecideContext& conte
     refusal.response.filter_results.resize(request.filters.size());
     for (auto& refused : refusal.response.filter_results) {
       refused.error_code = ErrorCode::INVALID_REQUEST;
-      refused.error_message = "Cannot remove more than 10000 acls in a single delete operation.";
+      refused.error_message = removal.repeats_too_much()
+                                  ? "The filters match the same acls too often. Use fewer filters at once."
+                                  : "Cannot remove more than 10000 acls in a single delete operation.";
     }
     return refusal;
   }

@@ -3,6 +3,7 @@
 #include "server/coordinator/consumer/consumer_groups.h"
 #include "server/coordinator/group_coordinator.h"
 #include "server/metadata/metadata_cache.h"
+#include "server/request/response_list.h"
 #include "server/request/serve.h"
 #include "server/request/services.h"
 #include "wire/schema/consumer_group_describe_request.h"
@@ -76,7 +77,7 @@ bool may_describe(const RequestContext& ctx, const Response::Assignment& assignm
   });
 }
 
-Task<Described> describe(RequestContext& ctx, std::string_view id) {
+Task<Described> describe(RequestContext& ctx, std::string_view id, bool with_operations) {
   if (id.empty()) co_return refuse(id, ErrorCode::INVALID_GROUP_ID);
   auto decide = [id](GroupMachine& machine, Moment, Effects&) { return snapshot_of(machine, id); };
   const MetadataImagePtr image = ctx.services().metadata.image();
@@ -87,7 +88,6 @@ Task<Described> describe(RequestContext& ctx, std::string_view id) {
     co_return refuse(id, ErrorCode::GROUP_ID_NOT_FOUND, ctx.keep(fmt::format("Group {} {}.", id, reason)));
   }
   const auto snapshot = std::make_shared<Snapshot>(std::move(found.value));
-  ctx.keep_alive(snapshot);
   Described group = snapshot->group;
   group.group_id = id;
   for (const consumer::ConsumerGroup::Entry& entry : snapshot->members) {
@@ -98,6 +98,8 @@ Task<Described> describe(RequestContext& ctx, std::string_view id) {
                        "The group has described topic(s) that the client is not authorized to describe.");
     }
   }
+  ctx.keep_alive(snapshot);
+  if (with_operations) group.authorized_operations = ctx.authorized_operations({auth::ResourceType::GROUP, id});
   co_return group;
 }
 
@@ -119,14 +121,11 @@ Task<Response> handle(RequestContext& ctx, const wire::ConsumerGroupDescribeRequ
     }
   }
   constexpr std::size_t kDescriptionMicroseconds = 4;
-  for (const std::string_view id : authorized) {
-    if (ctx.budget.is_spent(kDescriptionMicroseconds)) co_await ctx.budget.next();
-    Described group = co_await describe(ctx, id);
-    if (request.include_authorized_operations && group.error_code == ErrorCode::NONE) {
-      group.authorized_operations = ctx.authorized_operations({auth::ResourceType::GROUP, id});
-    }
-    response.groups.push_back(std::move(group));
-  }
+  const auto describe_one = [&](std::string_view id) {
+    return describe(ctx, id, request.include_authorized_operations);
+  };
+  const auto leave_out = [](std::string_view id) { return refuse(id, ErrorCode::INVALID_REQUEST, kResponseIsFull); };
+  co_await describe_each(ctx, authorized, response, response.groups, kDescriptionMicroseconds, describe_one, leave_out);
   co_return response;
 }
 

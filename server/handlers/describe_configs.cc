@@ -14,6 +14,7 @@
 #include "server/controller/topic_rules.h"
 #include "server/metadata/metadata_cache.h"
 #include "server/request/effective_config.h"
+#include "server/request/response_list.h"
 #include "server/request/serve.h"
 #include "server/request/services.h"
 #include "server/request/tenant_administration.h"
@@ -33,10 +34,6 @@ using Described = Response::DescribeConfigsResult;
 using Entries = std::vector<const ConfigEntry*>;
 
 constexpr std::int8_t kUnknownType = 0;
-
-// Limits the memory for the descriptions of one request, as a multiple of the limit for its decoded arrays.  A resource
-// of five bytes can have a description of 200 KB.
-constexpr std::size_t kResponseShare = 4;
 
 // Estimated times, for TurnBudget.
 constexpr std::size_t kTopicMicroseconds = 8, kBrokerMicroseconds = 400;
@@ -208,16 +205,6 @@ std::optional<std::string_view> documentation_of(const Request& request, const D
   return text.empty() ? std::nullopt : std::optional(text);
 }
 
-std::size_t size_of(const Described& result) {
-  std::size_t bytes = result.configs.size() * sizeof(result.configs[0]);
-  for (const auto& config : result.configs) {
-    bytes += config.name.size() + config.value.value_or("").size() + config.documentation.value_or("").size();
-    for (const auto& synonym : config.synonyms)
-      bytes += sizeof synonym + synonym.name.size() + synonym.value.value_or("").size();
-  }
-  return bytes;
-}
-
 // Adds the entry to `result`, which holds views of it.
 void write(const ConfigEntry& entry, const Request& request, Described& result) {
   auto& config = result.configs.emplace_back();
@@ -248,12 +235,13 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
   if (!std::ranges::all_of(request.resources, names_known_type)) co_return refuse_all(ctx, request);
   const auto descriptions = std::make_shared<Descriptions>(ctx);
   ctx.keep_alive(descriptions);
-  std::size_t bytes_left = ctx.decoded_bytes_max() * kResponseShare;
+  ResponseList list(ctx, response, response.results);
   std::vector<Described> refused;  // Added after all others.
   for (const RequestResource& resource : request.resources) {
     if (ctx.budget.is_spent(type_of(resource) == ConfigResourceType::BROKER ? kBrokerMicroseconds : kTopicMicroseconds))
       co_await ctx.budget.next();
     const ErrorCode refusal = authorize(ctx, resource);
+    const bool has_room = refusal == ErrorCode::NONE && list.admit(resource.resource_name, resource.resource_type);
     Described& result = (refusal == ErrorCode::NONE ? response.results : refused).emplace_back();
     result.resource_type = resource.resource_type;
     result.resource_name = resource.resource_name;
@@ -261,9 +249,9 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
       refuse(ctx, result, refusal, *ApiError::with_default_message(refusal).message);
       continue;
     }
-    if (bytes_left == 0) {
-      refuse(ctx, result, ErrorCode::INVALID_REQUEST,
-             "The descriptions are larger than this broker allows for one request. Describe fewer resources at once.");
+    if (!has_room) {
+      result.error_code = ErrorCode::INVALID_REQUEST;
+      result.error_message = kResponseIsFull;
       continue;
     }
     std::set<std::string_view> wanted;
@@ -274,7 +262,8 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
     for (const ConfigEntry* const entry : entries) {
       if (wanted.empty() || wanted.contains(entry->name)) write(*entry, request, result);
     }
-    bytes_left -= std::min(bytes_left, size_of(result));
+    // Topics share their entries.  Those of other resources are kept, also if the request does not select them.
+    if (type_of(resource) != ConfigResourceType::TOPIC) list.add_hidden(entries.size() * sizeof(ConfigEntry));
   }
   std::ranges::move(refused, std::back_inserter(response.results));
   co_return response;

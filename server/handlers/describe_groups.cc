@@ -1,5 +1,6 @@
 #include "server/coordinator/group_coordinator.h"
 #include "server/metadata/metadata_cache.h"
+#include "server/request/response_list.h"
 #include "server/request/serve.h"
 #include "server/request/services.h"
 #include "wire/schema/describe_groups_request.h"
@@ -39,7 +40,16 @@ void fill_missing(RequestContext& ctx, StoredGroupView id, bool has_other_type, 
       ctx.keep("Group " + std::string(id.id) + (has_other_type ? " is not a classic group." : " not found."));
 }
 
-Task<void> describe(RequestContext& ctx, StoredGroupView id, bool with_operations, Described& group) {
+Described refuse(std::string_view group_id, ErrorCode error) {
+  Described group;
+  group.group_id = group_id;
+  group.error_code = error;
+  return group;
+}
+
+Task<Described> describe(RequestContext& ctx, StoredGroupView id, bool with_operations) {
+  Described group;
+  group.group_id = id.id;
   bool has_other_type = false;
   auto decide = [&](GroupMachine& machine, Moment, Effects&) {
     has_other_type = machine.kind_of(id.id) != nullptr;
@@ -57,6 +67,7 @@ Task<void> describe(RequestContext& ctx, StoredGroupView id, bool with_operation
   if (with_operations && group.error_code == ErrorCode::NONE) {
     group.authorized_operations = ctx.authorized_operations({auth::ResourceType::GROUP, id.id});
   }
+  co_return group;
 }
 
 }  // namespace
@@ -69,20 +80,16 @@ Task<wire::DescribeGroupsResponse> handle(RequestContext& ctx, const wire::Descr
     if (ctx.budget.is_spent(1)) co_await ctx.budget.next();
     if (ctx.may_group(auth::Operation::DESCRIBE, StoredGroupView(group_id))) {
       authorized.push_back(group_id);
-      continue;
+    } else {
+      response.groups.push_back(refuse(group_id, ErrorCode::GROUP_AUTHORIZATION_FAILED));
     }
-    auto& group = response.groups.emplace_back();
-    group.group_id = group_id;
-    group.error_code = ErrorCode::GROUP_AUTHORIZATION_FAILED;
   }
   constexpr std::size_t kDescriptionMicroseconds = 4;
-  for (const std::string_view group_id : authorized) {
-    if (ctx.budget.is_spent(kDescriptionMicroseconds)) co_await ctx.budget.next();
-    Described group;
-    group.group_id = group_id;
-    co_await describe(ctx, StoredGroupView(group_id), request.include_authorized_operations, group);
-    response.groups.push_back(std::move(group));
-  }
+  const auto describe_one = [&](std::string_view id) {
+    return describe(ctx, StoredGroupView(id), request.include_authorized_operations);
+  };
+  const auto leave_out = [](std::string_view id) { return refuse(id, ErrorCode::INVALID_REQUEST); };
+  co_await describe_each(ctx, authorized, response, response.groups, kDescriptionMicroseconds, describe_one, leave_out);
   co_return response;
 }
 

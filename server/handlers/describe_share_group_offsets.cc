@@ -2,6 +2,7 @@
 #include <utility>
 
 #include "server/metadata/metadata_image.h"
+#include "server/request/response_list.h"
 #include "server/request/serve.h"
 #include "server/request/services.h"
 #include "server/share/share_group_service.h"
@@ -109,14 +110,19 @@ Task<void> describe_named(RequestContext& ctx, const std::vector<RequestedTopic>
 Task<Response> handle(RequestContext& ctx, const Request& request) {
   Response response;
   constexpr std::size_t kGroupMicroseconds = 4;
+  ResponseList list(ctx, response, response.groups);
   for (const auto& requested : request.groups) {
     if (ctx.budget.is_spent(kGroupMicroseconds)) co_await ctx.budget.next();
+    const bool has_room = list.admit(requested.group_id);
     Group& group = response.groups.emplace_back();
     group.group_id = requested.group_id;
     if (!has_share_groups(ctx.image())) {
       group.error_code = ErrorCode::UNSUPPORTED_VERSION;
     } else if (!ctx.may_group(auth::Operation::DESCRIBE, StoredGroupView(requested.group_id))) {
       group.error_code = ErrorCode::GROUP_AUTHORIZATION_FAILED;
+    } else if (!has_room) {
+      group.error_code = ErrorCode::INVALID_REQUEST;
+      group.error_message = kResponseIsFull;
     } else if (requested.topics) {
       co_await describe_named(ctx, *requested.topics, group);
     } else {

@@ -1,4 +1,5 @@
 #include "server/coordinator/transaction_coordinator.h"
+#include "server/request/response_list.h"
 #include "server/request/serve.h"
 #include "server/request/services.h"
 #include "wire/schema/describe_transactions_request.h"
@@ -19,30 +20,22 @@ std::optional<TransactionMetadata> read(const TransactionMachine& machine, std::
   return metadata;
 }
 
-// Returns about how much memory the partitions take in the response.
-Task<std::size_t> list_partitions(RequestContext& ctx, const PartitionSet& partitions,
-                                  Response::TransactionState& result) {
-  constexpr std::size_t kTopicBytes = 512;
+Task<void> list_partitions(RequestContext& ctx, const PartitionSet& partitions, Response::TransactionState& result) {
   for (const TopicPartition& partition : partitions) {
     if (ctx.budget.is_spent(1)) co_await ctx.budget.next();
     if (result.topics.empty() || result.topics.back().topic != partition.topic)
       result.topics.push_back({.topic = ctx.keep(partition.topic)});
     result.topics.back().partitions.push_back(partition.index);
   }
-  const std::size_t bytes = result.topics.size() * kTopicBytes + partitions.size() * sizeof(std::int32_t);
   std::erase_if(result.topics, [&ctx](const auto& topic) {
     return !ctx.may_topic(auth::Operation::DESCRIBE, StoredTopicView(topic.topic));
   });
-  co_return bytes;
 }
 
-// `bytes` is the size of the response so far.  It has a limit, because a request may repeat the id of a large
-// transaction.
-Task<ErrorCode> describe(RequestContext& ctx, std::string_view id, Response::TransactionState& result,
-                         std::size_t& bytes) {
+Task<ErrorCode> fill(RequestContext& ctx, std::string_view id, Response::TransactionState& result) {
   if (!ctx.may(auth::Operation::DESCRIBE, {auth::ResourceType::TRANSACTIONAL_ID, id}))
     co_return ErrorCode::TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
-  if (bytes > ctx.decoded_bytes_max() || !is_valid_transactional_id(id)) co_return ErrorCode::INVALID_REQUEST;
+  if (!is_valid_transactional_id(id)) co_return ErrorCode::INVALID_REQUEST;
   const auto read_id = [id](TransactionMachine& machine, Moment, Effects&) { return read(machine, id); };
   const auto found =
       co_await ctx.services().broker().transactions.execute(ctx.services().metadata.image(), id, read_id);
@@ -54,8 +47,19 @@ Task<ErrorCode> describe(RequestContext& ctx, std::string_view id, Response::Tra
   result.transaction_start_time_ms = metadata.start_ms;
   result.producer_id = metadata.producer.id.value;
   result.producer_epoch = metadata.producer.epoch;
-  bytes += co_await list_partitions(ctx, metadata.partitions, result);
+  co_await list_partitions(ctx, metadata.partitions, result);
   co_return ErrorCode::NONE;
+}
+
+Task<Response::TransactionState> describe(RequestContext& ctx, std::string_view id) {
+  Response::TransactionState result;
+  result.transactional_id = id;
+  result.error_code = co_await fill(ctx, id, result);
+  co_return result;
+}
+
+Response::TransactionState leave_out(std::string_view id) {
+  return {.error_code = ErrorCode::INVALID_REQUEST, .transactional_id = id};
 }
 
 }  // namespace
@@ -63,13 +67,9 @@ Task<ErrorCode> describe(RequestContext& ctx, std::string_view id, Response::Tra
 // DescribeTransactions (API key 65): returns the state of transactional ids (KIP-664).  Version 0.
 Task<Response> handle(RequestContext& ctx, const wire::DescribeTransactionsRequest& request) {
   Response response;
-  std::size_t bytes = 0;
-  for (const std::string_view id : request.transactional_ids) {
-    if (ctx.budget.is_spent(1)) co_await ctx.budget.next();
-    auto& result = response.transaction_states.emplace_back();
-    result.transactional_id = id;
-    result.error_code = co_await describe(ctx, id, result, bytes);
-  }
+  const auto describe_one = [&ctx](std::string_view id) { return describe(ctx, id); };
+  co_await describe_each(ctx, request.transactional_ids, response, response.transaction_states, 1, describe_one,
+                         leave_out);
   co_return response;
 }
 

@@ -1,5 +1,8 @@
+#include <set>
+
 #include "server/coordinator/group_coordinator.h"
 #include "server/metadata/metadata_cache.h"
+#include "server/request/response_list.h"
 #include "server/request/serve.h"
 #include "server/request/services.h"
 #include "wire/schema/offset_fetch_request.h"
@@ -86,18 +89,20 @@ ResponseTopic to_response_topic(const FetchedOffsets::Topic& fetched) {
 }
 
 // Adds all offsets that a group has committed, except those of topics that the client may not see, or that have no id
-// although the version needs one.
-Task<void> add_visible(RequestContext& ctx, const FetchedOffsets& fetched, ResponseGroup& result) {
-  for (const auto& found : fetched.topics) {
+// although the version needs one.  Frees the others.
+Task<void> add_visible(RequestContext& ctx, FetchedOffsets& fetched, ResponseMemory& memory, ResponseGroup& result) {
+  for (auto& found : fetched.topics) {
     if (ctx.budget.is_spent(1)) co_await ctx.budget.next();
     const StoredTopicView name(found.name);
-    if (!ctx.may_topic(auth::Operation::DESCRIBE, name)) continue;
-    ResponseTopic topic = to_response_topic(found);
-    if (ctx.api_version >= kFirstWithTopicIds) {
-      const TopicImage* known = ctx.image().topics.find(name);
-      if (!known) continue;
-      topic.topic_id = known->id;
+    const bool by_id = ctx.api_version >= kFirstWithTopicIds;
+    const TopicImage* const known = by_id ? ctx.image().topics.find(name) : nullptr;
+    if (!ctx.may_topic(auth::Operation::DESCRIBE, name) || (by_id && known == nullptr)) {
+      found.partitions = std::vector<FetchedOffsets::Partition>();
+      memory.add(sizeof found + found.name.size());
+      continue;
     }
+    ResponseTopic topic = to_response_topic(found);
+    if (by_id) topic.topic_id = known->id;
     result.topics.push_back(std::move(topic));
   }
 }
@@ -107,7 +112,26 @@ ErrorCode known_to_consumers(ErrorCode error) {
   return error == ErrorCode::COORDINATOR_NOT_AVAILABLE ? ErrorCode::NOT_COORDINATOR : error;
 }
 
-Task<ResponseGroup> fetch(RequestContext& ctx, const RequestGroup& requested, bool require_stable) {
+// The coordinator copies the metadata of an offset each time that a request names its partition.  So the repetitions
+// are counted before, with the largest metadata that there can be.
+Task<bool> has_room_for_repetitions(RequestContext& ctx, const std::vector<OffsetFetchCommand::Topic>& topics,
+                                    ResponseMemory& memory) {
+  const auto metadata_bytes_max =
+      static_cast<std::size_t>(std::max(ctx.services().config.offset_metadata_max_bytes, 0));
+  std::set<std::pair<std::string_view, std::int32_t>> seen;
+  for (const auto& topic : topics) {
+    for (const std::int32_t index : topic.partitions) {
+      if (ctx.budget.is_spent(1)) co_await ctx.budget.next();
+      if (seen.emplace(topic.name, index).second) continue;
+      if (!memory.has_room(true)) co_return false;
+      memory.add(metadata_bytes_max, true);
+    }
+  }
+  co_return true;
+}
+
+Task<ResponseGroup> fetch(RequestContext& ctx, const RequestGroup& requested, bool require_stable,
+                          ResponseMemory& memory) {
   const StoredGroupView group(requested.group_id);
   if (!ctx.may_group(auth::Operation::DESCRIBE, group)) {
     co_return refuse(ctx, requested, ErrorCode::GROUP_AUTHORIZATION_FAILED);
@@ -116,7 +140,11 @@ Task<ResponseGroup> fetch(RequestContext& ctx, const RequestGroup& requested, bo
   OffsetFetchCommand command{std::string(group.id), std::nullopt, require_stable};
   if (requested.member_id) command.member_id = *requested.member_id;
   command.member_epoch = requested.member_epoch;
-  if (requested.topics) command.topics = co_await screen(ctx, *requested.topics, refused);
+  if (requested.topics) {
+    command.topics = co_await screen(ctx, *requested.topics, refused);
+    const bool has_room = co_await has_room_for_repetitions(ctx, *command.topics, memory);
+    if (!has_room) co_return refuse(ctx, requested, ErrorCode::INVALID_REQUEST);
+  }
   auto decide = [&command](GroupMachine& machine, Moment, Effects&) { return machine.fetch_offsets(command); };
   const MetadataImagePtr image = ctx.services().metadata.image();
   auto fetched = co_await ctx.services().broker().groups.execute(image, group.id, decide);
@@ -127,7 +155,7 @@ Task<ResponseGroup> fetch(RequestContext& ctx, const RequestGroup& requested, bo
   ResponseGroup result;
   result.group_id = requested.group_id;
   if (!requested.topics) {
-    co_await add_visible(ctx, *offsets, result);
+    co_await add_visible(ctx, *offsets, memory, result);
     co_return result;
   }
   for (const auto& topic : offsets->topics) {
@@ -179,12 +207,18 @@ Response to_single(const ResponseGroup& result) {
 Task<Response> handle(RequestContext& ctx, const Request& request) {
   if (ctx.api_version < kFirstBatched) {
     const RequestGroup requested = only_group(request);
-    const ResponseGroup result = co_await fetch(ctx, requested, request.require_stable);
+    const ResponseGroup result = co_await fetch(ctx, requested, request.require_stable, ResponseMemory::make(ctx));
     co_return to_single(result);
   }
   Response response;
+  ResponseList list(ctx, response, response.groups);
   for (const RequestGroup& requested : request.groups) {
-    ResponseGroup result = co_await fetch(ctx, requested, request.require_stable);
+    if (ctx.budget.is_spent(1)) co_await ctx.budget.next();
+    if (!list.admit(requested.group_id)) {
+      response.groups.push_back(refuse(ctx, requested, ErrorCode::INVALID_REQUEST));
+      continue;
+    }
+    ResponseGroup result = co_await fetch(ctx, requested, request.require_stable, list.memory());
     response.groups.push_back(std::move(result));
   }
   co_return response;

@@ -1,4 +1,5 @@
 #include "server/metadata/metadata_image.h"
+#include "server/request/response_list.h"
 #include "server/request/serve.h"
 #include "server/request/services.h"
 #include "server/share/share_group_service.h"
@@ -85,11 +86,11 @@ Task<Response> handle(RequestContext& ctx, const wire::ShareGroupDescribeRequest
     }
   }
   constexpr std::size_t kDescriptionMicroseconds = 4;
-  for (const std::string_view group_id : authorized) {
-    if (ctx.budget.is_spent(kDescriptionMicroseconds)) co_await ctx.budget.next();
-    Described group = co_await describe(ctx, group_id, request.include_authorized_operations);
-    response.groups.push_back(std::move(group));
-  }
+  const auto describe_one = [&](std::string_view id) {
+    return describe(ctx, id, request.include_authorized_operations);
+  };
+  const auto leave_out = [](std::string_view id) { return refuse(id, ErrorCode::INVALID_REQUEST, kResponseIsFull); };
+  co_await describe_each(ctx, authorized, response, response.groups, kDescriptionMicroseconds, describe_one, leave_out);
   co_return response;
 }
 

@@ -1,9 +1,9 @@
 #include <algorithm>
-#include <map>
 
 #include "server/coordinator/group_coordinator.h"
 #include "server/coordinator/streams/streams_groups.h"
 #include "server/metadata/metadata_cache.h"
+#include "server/request/response_list.h"
 #include "server/request/serve.h"
 #include "wire/schema/streams_group_describe_request.h"
 #include "wire/schema/streams_group_describe_response.h"
@@ -15,9 +15,6 @@ using streams::DescribedGroup;
 using wire::ErrorCode;
 using Request = wire::StreamsGroupDescribeRequest;
 using Response = wire::StreamsGroupDescribeResponse;
-
-// Limits how often one request may name the same group.  Each time costs a copy of the group.
-constexpr std::size_t kRepetitionsMax = 10;
 
 DescribedGroup refuse(std::string_view group_id, ErrorCode error) {
   DescribedGroup group;
@@ -76,13 +73,9 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
     }
   }
   constexpr std::size_t kDescriptionMicroseconds = 50;
-  std::map<std::string_view, std::size_t> repetitions;
-  for (const std::string_view group_id : authorized) {
-    if (ctx.budget.is_spent(kDescriptionMicroseconds)) co_await ctx.budget.next();
-    DescribedGroup group = refuse(group_id, ErrorCode::INVALID_REQUEST);
-    if (++repetitions[group_id] <= kRepetitionsMax) group = co_await describe(ctx, request, group_id);
-    response.groups.push_back(std::move(group));
-  }
+  const auto describe_one = [&](std::string_view id) { return describe(ctx, request, id); };
+  const auto leave_out = [](std::string_view id) { return refuse(id, ErrorCode::INVALID_REQUEST); };
+  co_await describe_each(ctx, authorized, response, response.groups, kDescriptionMicroseconds, describe_one, leave_out);
   co_return response;
 }
 

@@ -18,6 +18,7 @@
 #include "server/quota/client_throttle.h"
 #include "server/request/client_names.h"
 #include "server/request/large_request.h"
+#include "server/request/response_limit.h"
 #include "server/request/throttle.h"
 #include "server/runtime/log.h"
 #include "server/runtime/log_rate_limiter.h"
@@ -157,6 +158,7 @@ Result<> ForwardedRequest::decode_request() {
   auto decoded = wire::decode(request.table(), reader, ctx_.api_version, request.get());
   if (decoded) decoded = replace_invalid_text(request.table(), request.get(), replaced_, ctx_.decoded_bytes_max());
   decoded_bytes_ = reader.memory_taken() + replaced_.memory_taken;
+  if (decoded) decoded = reserve_results(ctx_, request.table(), request.get(), reader.memory_taken());
   if (decoded && has_tenant()) drop_unknown_tags(request.table(), request.get());
   return decoded;
 }

@@ -23,6 +23,17 @@ bool hides_log_start(const Error& error) {
          error == storage::Errc::batch_list_too_large || error == storage::Errc::corrupt_batch;
 }
 
+// Keeps the response in proportion to the request: a compressed batch of some hundred bytes can have thousands of
+// invalid records.  A batch without compression keeps all its errors.
+void limit_record_errors(storage::RecordRejection& rejection, std::size_t batch_bytes) {
+  constexpr std::size_t kRecordBytesMin = 7;
+  auto& errors = rejection.record_errors;
+  const std::size_t count_max = batch_bytes / kRecordBytesMin;
+  if (errors.size() <= count_max) return;
+  errors.erase(errors.begin() + static_cast<std::ptrdiff_t>(count_max), errors.end());
+  errors.shrink_to_fit();
+}
+
 }  // namespace
 
 Task<Partition::Append> Partition::append(MutableByteView records, bool all_in_sync, storage::AppendOrigin origin,
@@ -90,6 +101,7 @@ void Partition::set_result(QueuedAppend& queued) const {
   AppendResult& result = queued.result;
   if (result.error) {
     result.rejection = std::move(queued.append.rejection);
+    limit_record_errors(result.rejection, queued.append.records.size());
     result.info.log_start_offset = hides_log_start(result.error) ? kNoOffset : state_.log_start_offset();
     return;
   }

@@ -4,6 +4,7 @@
 #include "server/request/client_names.h"
 #include "server/request/encode_response.h"
 #include "server/request/large_request.h"
+#include "server/request/response_limit.h"
 #include "server/request/services.h"
 #include "server/request/throttle.h"
 #include "server/runtime/pool.h"
@@ -23,7 +24,7 @@ struct HandlerTypes<kHandle> {
 };
 
 // Serves an ordinary request: decode, check, handle, apply quotas, encode.  A request that fails `kCheck`, which may be
-// null, closes the connection like one that cannot be decoded.
+// null, closes the connection like one that cannot be decoded.  So does one whose response would be too large.
 template <auto kHandle, typename HandlerTypes<kHandle>::Check kCheck = nullptr>
 Task<Result<EncodedResponse>> serve(RequestContext& ctx, ByteView body) {
   typename HandlerTypes<kHandle>::Request request;
@@ -34,6 +35,7 @@ Task<Result<EncodedResponse>> serve(RequestContext& ctx, ByteView body) {
   const auto decode_it = [&] {
     decoded = decode(reader, ctx.api_version, request);  // Declared in wire/schema.
     if (decoded) decoded = replace_invalid_text(request, replaced, ctx.decoded_bytes_max());
+    if (decoded) decoded = reserve_results(ctx, request.table(), &request, reader.memory_taken());
     if (decoded) names.to_stored(request);
   };
   if (body.size() > kSmallBodyBytesMax) {

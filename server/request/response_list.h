@@ -1,0 +1,74 @@
+#pragma once
+
+#include <cstddef>
+#include <map>
+#include <optional>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "server/request/response_memory.h"
+#include "wire/base/task.h"
+
+namespace muir::server {
+
+// Watches the list of results of a response, and counts each in a ResponseMemory.  The handler calls admit() before it
+// appends a result.  Owner: the handler, whose request and response outlive it.
+class ResponseList {
+ public:
+  // `results` is a field of `response`.
+  template <class Response, class Entry>
+  ResponseList(RequestContext& ctx, const Response& response, const std::vector<Entry>& results)
+      : ResponseList(ctx, Response::table(), &response, &results) {}
+
+  // Counts the results that were appended since the last call.  Returns whether there is room for one more, about the
+  // thing with this name and type.
+  bool admit(std::string_view name, int type = 0);
+
+  // Returns the position of the first result about the same thing as the last admit(), if there is one.
+  std::optional<std::size_t> earlier() const { return earlier_; }
+
+  ResponseMemory& memory() { return memory_; }
+
+  // Counts memory that the next result keeps alive but does not show.
+  void add_hidden(std::size_t bytes) { memory_.add(bytes, earlier_.has_value()); }
+
+ private:
+  ResponseList(RequestContext& ctx, const wire::MessageTable& table, const void* response, const void* results);
+  void count_new_results();
+
+  ResponseMemory& memory_;
+  const void* const results_;
+  const wire::MessageTable& table_;
+  const std::size_t offset_;  // Of results_ in the response.
+  std::size_t counted_ = 0;
+  std::map<std::pair<int, std::string_view>, std::size_t> positions_;
+  std::optional<std::size_t> earlier_;
+};
+
+// Appends a result for each of `names` to `results`, a field of `response`.  `describe(name)` returns a Task of it,
+// which takes about `microseconds`, and is called once for each different name.  When the response is full, the result
+// is `refuse(name)`.
+template <class Response, class Entry, class Describe, class Refuse>
+Task<void> describe_each(RequestContext& ctx, const std::vector<std::string_view>& names, const Response& response,
+                         std::vector<Entry>& results, std::size_t microseconds, Describe describe, Refuse refuse) {
+  ResponseList list(ctx, response, results);
+  std::size_t spent = microseconds;
+  for (const std::string_view name : names) {
+    if (ctx.budget.is_spent(spent)) co_await ctx.budget.next();
+    spent = microseconds;
+    if (!list.admit(name)) {
+      results.push_back(refuse(name));
+    } else if (const auto earlier = list.earlier()) {
+      Entry copy = results[*earlier];
+      results.push_back(std::move(copy));
+      constexpr std::size_t kCopyMicroseconds = 50;
+      spent = kCopyMicroseconds;
+    } else {
+      Entry described = co_await describe(name);
+      results.push_back(std::move(described));
+    }
+  }
+}
+
+}  // namespace muir::server
