@@ -45,7 +45,7 @@ Task<NodeResult<ResponseFrame>> LeaderLink::exchange(MessagePair messages, milli
   heard_at_ = began;
   due_at_ = began + wait;
   arrived_bytes_ = 0;
-  dialer_.shard().timers().arm(*this, began + kCheckInterval);
+  dialer_.shard().timers().arm(*this, due_at_ + kCheckInterval);
 
   const auto client = client_;
   auto frame = co_await client->exchange(messages, kResponseTimeMax, std::nullopt, kResponseTimeMax);
