@@ -1,9 +1,11 @@
 #include "server/share/serve_share_state.h"
 
 #include <array>
+#include <set>
 
 #include <fmt/format.h>
 
+#include "server/request/response_memory.h"
 #include "server/request/services.h"
 #include "server/share/share_coordinator.h"
 #include "server/share/share_services.h"
@@ -26,12 +28,29 @@ void explain_coordinator_error(ShareStateCommand& command) {
                   command.operation == ShareStateOperation::read_summary ? " summary" : "", share_error_message(error));
 }
 
+// Each read copies the state of its partition.  So repetitions are counted before, as if the state were large.
+Task<bool> has_room_for_repetitions(RequestContext& ctx, const std::vector<ShareStateCommand>& commands) {
+  if (commands.size() < 2 || commands.front().operation != ShareStateOperation::read) co_return true;
+  constexpr std::size_t kLargeStateBytes = 128 << 10;
+  ResponseMemory& memory = ResponseMemory::make(ctx);
+  std::set<std::pair<Uuid, std::int32_t>> seen;
+  for (const ShareStateCommand& command : commands) {
+    if (ctx.budget.is_spent(1)) co_await ctx.budget.next();
+    if (seen.emplace(command.key.topic_id, command.key.partition).second) continue;
+    if (!memory.has_room(true)) co_return false;
+    memory.add(kLargeStateBytes, true);
+  }
+  co_return true;
+}
+
 }  // namespace
 
 Task<void> run_share_state_commands(RequestContext& ctx, std::vector<ShareStateCommand>& commands, bool is_authorized) {
-  if (is_authorized) co_await ctx.services().broker().shares.coordinator->run_all(commands);
+  const bool has_room = co_await has_room_for_repetitions(ctx, commands);
+  if (is_authorized && has_room) co_await ctx.services().broker().shares.coordinator->run_all(commands);
   for (ShareStateCommand& command : commands) {
     if (ctx.budget.is_spent(1)) co_await ctx.budget.next();
+    if (!has_room) command.result.error = ErrorCode::INVALID_REQUEST;
     if (!is_authorized) command.result.error = ErrorCode::CLUSTER_AUTHORIZATION_FAILED;
     explain_coordinator_error(command);
   }
