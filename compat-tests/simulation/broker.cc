@@ -28,12 +28,16 @@ void Broker::set_image(server::MetadataImagePtr image) {
   image_ = std::move(image);
 }
 
+bool Broker::knows_registration() const {
+  const server::BrokerRegistration* const own = image_->cluster.broker(process_.id());
+  return own != nullptr && own->epoch == epoch_;
+}
+
 void Broker::work() {
   const Instant now = process_.shard().clock().now();
   if (next_beat_ <= now) beat();
   if (next_check_ <= now) check_replicas();
-  const bool knows_registration = epoch_ >= 0 && image_->last_offset.value >= epoch_;
-  if (knows_registration && !is_following_ && followed_ != image_)
+  if (knows_registration() && !is_following_ && followed_ != image_)
     process_.shard().tasks().spawn("follow the metadata", follow_metadata());
   for (auto& [key, hosted] : partitions_) fetch(key, hosted);
 }
@@ -53,7 +57,7 @@ void Broker::beat() {
     next_beat_ = process_.shard().clock().now() + (is_settled ? kHeartbeatInterval : kRetry);
     if (response == nullptr) return;
     is_released_ = is_released_ || response->should_shut_down;
-    if (response->error_code == wire::ErrorCode::STALE_BROKER_EPOCH) previous_epoch_ = std::exchange(epoch_, -1);
+    if (response->error_code == wire::ErrorCode::STALE_BROKER_EPOCH) is_replaced_ = true;
   });
 }
 
@@ -90,7 +94,7 @@ void Broker::check_replicas() {
 
 Task<void> Broker::follow_metadata() {
   is_following_ = true;
-  while (followed_ != image_ && !process_.is_ending()) {
+  while (followed_ != image_ && knows_registration() && !process_.is_ending()) {
     followed_ = image_;
     const server::MetadataImagePtr image = followed_;
     for (const auto& [topic_id, topic] : image->topics.by_id()) {
@@ -197,7 +201,7 @@ void Broker::fetch(server::PartitionKey key, Hosted& hosted) {
   fetch.current_leader_epoch = position->leader_epoch;
   if (position->last_fetched_epoch != kNoEpoch) fetch.last_fetched_epoch = position->last_fetched_epoch;
   fetch.follower_log_start = position->log_start_offset;
-  server::FetchReader reader{server::FetchIsolation::log_end, true, process_.id(), liveness_.epoch_of(process_.id())};
+  server::FetchReader reader{server::FetchIsolation::log_end, true, process_.id(), epoch_};
   process_.cluster().ask<Fetched>(
       process_.self(), machine_of(position->leader),
       [key, fetch, reader](Process& leader) { return leader.broker().serve_fetch(key, fetch, reader); },

@@ -52,6 +52,8 @@ class Broker {
   void begin_shutdown() { is_shutting_down_ = true; }
   bool is_shutting_down() const { return is_shutting_down_; }
   bool is_released() const { return is_released_; }
+  // A delayed registration of a former process has replaced that of this one, which has to end.
+  bool is_replaced() const { return is_replaced_; }
   Task<void> close();
   // Called after close(), once the metadata log is closed too.
   Task<void> mark_clean();
@@ -59,6 +61,7 @@ class Broker {
   void stop();
 
  private:
+  bool knows_registration() const;
   void beat();
   void register_with_controller();
   void check_replicas();
@@ -84,6 +87,7 @@ class Broker {
   bool is_following_ = false;
   bool is_shutting_down_ = false;
   bool is_released_ = false;
+  bool is_replaced_ = false;
 };
 
 }  // namespace muir::simulation

@@ -101,6 +101,10 @@ void Cluster::stop(std::size_t index) {
 
 void Cluster::finish_stops() {
   for (std::size_t i = 0; i < size(); ++i) {
+    if (is_running(i) && machines_[i].process->broker().is_replaced()) {
+      kill(i);
+      restart_later(i);
+    }
     if (!is_running(i) || !machines_[i].process->broker().is_released()) continue;
     machines_[i].process->close_cleanly();
     end(i);
@@ -315,6 +319,7 @@ std::string Cluster::live_through_faults(milliseconds time) {
   const bool has_begun = run_until(
       [this] {
         if (!has_topic() && network_.chance(10)) create_topic();
+        finish_stops();
         return is_whole();
       },
       kPatience);

@@ -28,6 +28,7 @@ MUTANTS = {
             "if (about_to_join && false) committed = replica.end_offset();"}),
     "trusts_stale_broker_epochs": Mutant("storage/replication/partition_state.cc", {
         "*alive_epoch > fetch.broker_epoch)": "*alive_epoch > fetch.broker_epoch && false)",
+        "broker_epoch() > fetch.broker_epoch)": "broker_epoch() > fetch.broker_epoch && false)",
         "return *fetched_as == kAnyBrokerEpoch || *fetched_as == *alive_epoch;": "return true;",
         "proposal.isr.push_back({broker, epoch.value_or(kAnyBrokerEpoch)});":
             "proposal.isr.push_back({broker, epoch ? kAnyBrokerEpoch : kAnyBrokerEpoch});"}),

@@ -92,7 +92,10 @@ Task<void> MetadataPublisher::run(MetadataImagePtr image) {
 Task<void> MetadataPublisher::publish(Update update) {
   // Most images differ from the previous one only by a NoOp record.
   if (!update.changes.empty()) {
-    for (MetadataSubscriber* subscriber : subscribers_) co_await subscriber->apply(update.image, update.changes);
+    for (MetadataSubscriber* subscriber : subscribers_) {
+      co_await subscriber->apply(update.image, update.changes);
+      if (is_stopping_) co_return;  // A subscriber may have found that the image is meant for another process.
+    }
   }
   co_await show_to_all(update.image);
   published_ = std::move(update.image);

@@ -1,13 +1,17 @@
 #include "server/process/broker_lifecycle.h"
 
+#include <algorithm>
+
 #include "server/config/encryption_settings.h"
 #include "server/metadata/registration_fields.h"
 #include "server/metadata/supported_features.h"
 #include "server/metrics/shard_metrics.h"
 #include "server/process/registration_fields.h"
+#include "server/process/registration_refusal.h"
 #include "server/process/stop_signals.h"
 #include "server/quorum/unsupported_metadata.h"
 #include "server/runtime/log.h"
+#include "server/runtime/log_rate_limiter.h"
 #include "wire/schema/assign_replicas_to_dirs_request.h"
 #include "wire/schema/assign_replicas_to_dirs_response.h"
 #include "wire/schema/broker_heartbeat_request.h"
@@ -18,15 +22,19 @@
 namespace muir::server {
 namespace {
 
+using wire::ErrorCode;
+
 // The interval of heartbeats while this broker waits to be unfenced or to shut down.
 constexpr std::chrono::milliseconds kRetryInterval{10};
 constexpr std::chrono::seconds kPublishTimeout{1};
+constexpr std::chrono::seconds kWaitingLogInterval{5};
 constexpr int kShutdownBeatsMax = 500;
 constexpr std::size_t kAssignmentsPerRequestMax = 2250;
 
-Error refused(std::string_view what, wire::ErrorCode code) {
-  log_error("The controller rejected a request", field("request", what), field("error", wire::name(code)));
-  return make_error_code(boost::system::errc::operation_not_permitted);
+// Returns the error of a response, or the one that stands for the lack of a response.
+ErrorCode error_of(const Result<ControllerReply>& reply, ErrorCode in_response) {
+  if (reply) return in_response;
+  return reply.error() == NodeErrc::unsupported_request ? ErrorCode::UNSUPPORTED_VERSION : ErrorCode::REQUEST_TIMED_OUT;
 }
 
 }  // namespace
@@ -35,14 +43,38 @@ BrokerLifecycle::BrokerLifecycle(const BrokerConfig& config, std::string cluster
                                  MetadataPublisher& metadata)
     : config_(config), cluster_id_(std::move(cluster_id)), controller_(controller), metadata_(metadata) {}
 
-Task<Result<void>> BrokerLifecycle::register_broker(std::vector<Endpoint> advertised, std::vector<Uuid> log_dirs,
-                                                    std::optional<std::int64_t> epoch_of_clean_stop) {
+Task<ConfigResult<>> BrokerLifecycle::register_broker(std::vector<Endpoint> advertised, std::vector<Uuid> log_dirs,
+                                                      std::optional<std::int64_t> epoch_of_clean_stop) {
   advertised_ = std::move(advertised);
   log_dirs_ = std::move(log_dirs);
-  co_return co_await send_registration(epoch_of_clean_stop.value_or(-1));
+  const Clock& clock = Shard::current()->clock();
+  const Instant deadline = clock.now() + config_.initial_broker_registration_timeout_ms;
+  ErrorCode logged = ErrorCode::NONE;
+  Instant logged_at{};
+  for (;;) {
+    const auto response = co_await send_registration(epoch_of_clean_stop.value_or(-1));
+    const ErrorCode code = response.error_code;
+    if (code == ErrorCode::NONE) {
+      epoch_ = response.broker_epoch;
+      co_return ConfigResult<>{};
+    }
+    const std::string cause = cause_of_refusal(code, config_.node_id, cluster_id_);
+    // A former process of this broker keeps its registration until its session has expired.
+    const bool may_pass = code == ErrorCode::REQUEST_TIMED_OUT || code == ErrorCode::DUPLICATE_BROKER_REGISTRATION;
+    if (!may_pass || clock.now() >= deadline || is_stop_requested()) {
+      co_await explain_refusal(code);
+      co_return invalid_config(fmt::format("Cannot register with the controller ({}): {}", wire::name(code), cause));
+    }
+    if (std::exchange(logged, code) != code || clock.now() >= logged_at + kWaitingLogInterval) {
+      logged_at = clock.now();
+      log_info("Waiting for the registration with the controller", field("why", wire::name(code)),
+               field("cause", cause));
+    }
+    co_await sleep_until(clock.now() + kRegistrationRetry);
+  }
 }
 
-Task<Result<void>> BrokerLifecycle::send_registration(std::int64_t previous_epoch) {
+Task<wire::BrokerRegistrationResponse> BrokerLifecycle::send_registration(std::int64_t previous_epoch) {
   wire::BrokerRegistrationRequest request;
   request.broker_id = config_.node_id.value;
   request.cluster_id = cluster_id_;
@@ -55,26 +87,38 @@ Task<Result<void>> BrokerLifecycle::send_registration(std::int64_t previous_epoc
   if (config_.broker_rack) request.rack = *config_.broker_rack;
   request.log_dirs = log_dirs_;
   request.previous_broker_epoch = previous_epoch;
-  const Clock& clock = Shard::current()->clock();
-  const Instant deadline = clock.now() + config_.initial_broker_registration_timeout_ms;
-  for (;;) {
-    wire::BrokerRegistrationResponse response;
-    const auto reply = co_await controller_.send({request, response});
-    const wire::ErrorCode code = reply ? response.error_code : wire::ErrorCode::REQUEST_TIMED_OUT;
-    if (code == wire::ErrorCode::NONE) {
-      epoch_ = response.broker_epoch;
-      co_return ok();
-    }
-    // A former process of this broker keeps its registration until its session has expired.
-    const bool may_pass = !reply || code == wire::ErrorCode::DUPLICATE_BROKER_REGISTRATION;
-    if (!may_pass || clock.now() >= deadline || is_stop_requested()) {
-      const Error error = refused("BrokerRegistration", code);
-      co_await explain_refusal(code);
-      co_return error;
-    }
-    log_info("Waiting for the registration with the controller", field("why", wire::name(code)));
-    co_await sleep_until(clock.now() + kRegistrationRetry);
-  }
+  wire::BrokerRegistrationResponse response;
+  const auto reply = co_await controller_.send({request, response});
+  response.error_code = error_of(reply, response.error_code);
+  co_return response;
+}
+
+bool BrokerLifecycle::is_registered_in(const MetadataImage& image) const {
+  const BrokerRegistration* const own = image.cluster.broker(config_.node_id);
+  return own != nullptr && own->incarnation_id == incarnation_ && own->epoch == epoch_;
+}
+
+Task<void> BrokerLifecycle::verify_registration() {
+  const Instant now = Shard::current()->clock().now();
+  // The first call only sets the time: the registration usually is in one of the next batches.
+  const bool is_first = next_verification_ == Instant{};
+  if (now < next_verification_) co_return;
+  next_verification_ = now + config_.broker_heartbeat_interval_ms;
+  if (!is_first) co_await beat(true, false);
+}
+
+Task<void> BrokerLifecycle::apply(MetadataImagePtr image, const MetadataChanges&) {
+  if (image->last_offset.value >= epoch_ && !is_registered_in(*image)) replaced();
+  co_return;
+}
+
+// Later metadata assigns roles to the other process.  This one must not take them, for example to lead with its old
+// logs.
+void BrokerLifecycle::replaced() {
+  if (std::exchange(is_replaced_, true)) return;
+  metadata_.stop();
+  stop();
+  if (on_replaced) on_replaced(lost_registration_message("broker", config_.node_id));
 }
 
 // The response has only an error code.  The controller's ApiVersions has the levels that it has checked.
@@ -183,7 +227,7 @@ void BrokerLifecycle::beat_soon() {
   if (sleeping_ != nullptr) sleeping_->wake();
 }
 
-Task<Result<BrokerLifecycle::Beat>> BrokerLifecycle::beat(bool want_fence, bool want_shutdown) {
+Task<BrokerLifecycle::Beat> BrokerLifecycle::beat(bool want_fence, bool want_shutdown) {
   wire::BrokerHeartbeatRequest request;
   request.broker_id = config_.node_id.value;
   request.broker_epoch = epoch_;
@@ -196,46 +240,53 @@ Task<Result<BrokerLifecycle::Beat>> BrokerLifecycle::beat(bool want_fence, bool 
     request.cordoned_log_dirs = cordoned_dirs_;
   wire::BrokerHeartbeatResponse response;
   const auto reply = co_await controller_.send({request, response});
-  if (!reply) co_return reply.error();
-  is_unknown_ = response.error_code == wire::ErrorCode::STALE_BROKER_EPOCH ||
-                response.error_code == wire::ErrorCode::BROKER_ID_NOT_REGISTERED;
-  if (response.error_code != wire::ErrorCode::NONE) co_return refused("BrokerHeartbeat", response.error_code);
-  co_return Beat{response.is_fenced, response.should_shut_down};
+  const ErrorCode error = error_of(reply, response.error_code);
+  if (error == ErrorCode::STALE_BROKER_EPOCH || error == ErrorCode::BROKER_ID_NOT_REGISTERED) replaced();
+  co_return Beat{error, response.is_fenced, response.should_shut_down};
 }
 
-Task<Result<void>> BrokerLifecycle::unfence() {
+Task<ConfigResult<>> BrokerLifecycle::unfence() {
   for (;;) {
     // The controller unfences only a broker that has read its own registration.
     co_await metadata_.until_published(Offset{epoch_ + 1}, kPublishTimeout);
-    const auto response = co_await beat(false, false);
-    if (response && !response->is_fenced) co_return ok();
-    if (!response && !is_controller_missing(response.error())) co_return response.error();
-    if (is_stop_requested()) co_return make_error_code(boost::system::errc::operation_canceled);
-    if (!response) log_info("Waiting for a controller to unfence this broker");
-    co_await sleep_until(Shard::current()->clock().now() + (response ? kRetryInterval : kRegistrationRetry));
+    const Beat response = co_await beat(false, false);
+    const bool has_responded = response.error != ErrorCode::REQUEST_TIMED_OUT;
+    if (response.error == ErrorCode::NONE && !response.is_fenced) co_return ConfigResult<>{};
+    if (has_responded && response.error != ErrorCode::NONE)
+      co_return invalid_config(
+          fmt::format("The controller did not unfence this broker: {}", wire::name(response.error)));
+    if (is_stop_requested()) co_return invalid_config("Stopped before the controller had unfenced this broker");
+    if (!has_responded) log_info("Waiting for a controller to unfence this broker");
+    co_await sleep_until(Shard::current()->clock().now() + (has_responded ? kRetryInterval : kRegistrationRetry));
   }
 }
 
+// Waits only for its own heartbeat.  The time that one takes counts towards the interval, and a failed one is repeated
+// soon, so that a session survives the loss of several.
 Task<void> BrokerLifecycle::keep_alive() {
   const Clock& clock = Shard::current()->clock();
+  const std::chrono::milliseconds interval = config_.broker_heartbeat_interval_ms;
+  LogRateLimiter limiter;
+  Instant next = clock.now() + interval;
   while (!is_stopping_) {
-    const auto pause = heartbeat_now_ ? std::chrono::milliseconds{0} : config_.broker_heartbeat_interval_ms;
-    heartbeat_now_ = false;
-    Sleep sleep(Shard::current()->timers(), clock.now() + pause);
+    Sleep sleep(Shard::current()->timers(), heartbeat_now_ ? clock.now() : next);
     sleeping_ = &sleep;
     co_await sleep;
     sleeping_ = nullptr;
     if (is_stopping_) co_return;
     heartbeat_now_ = false;
+    next = clock.now() + interval;
     const auto failed_since = std::exchange(untold_since_, std::nullopt);
-    const auto response = co_await beat(false, false);
-    if (response && lacks_directories()) co_await register_again();
-    if (response) continue;
-    log_warn("Heartbeat failed", field("error", response.error().message()));
-    if (std::exchange(is_unknown_, false)) {  // UnregisterBroker has removed the registration.
-      log_warn("Registering again: the controller does not know this broker any more");
-      co_await register_again();
+    const Beat response = co_await beat(false, false);
+    if (is_stopping_) co_return;
+    if (response.error == ErrorCode::NONE) {
+      if (lacks_directories() && !std::exchange(is_reporting_directories_, true))
+        Shard::current()->tasks().spawn("report the log directories", report_directories());
+      continue;
     }
+    next = std::min<Instant>(next, clock.now() + kRegistrationRetry);
+    if (std::uint64_t left_out = 0; limiter.admits(clock.now(), &left_out))
+      log_warn("Heartbeat failed", field("error", wire::name(response.error)), field("left_out", left_out));
     if (failed_since) untold_since_ = failed_since;
     if (failed_since && *failed_since + config_.log_dir_failure_timeout_ms < clock.now() && on_untold) on_untold();
   }
@@ -249,9 +300,15 @@ bool BrokerLifecycle::lacks_directories() const {
          own->epoch == epoch_ && own->log_dirs.empty();
 }
 
-Task<void> BrokerLifecycle::register_again() {
-  const auto registered = co_await send_registration(epoch_);
-  if (!registered) log_error("Failed to register again", field("error", registered.error().message()));
+// Amends the registration, which keeps its epoch.  After a failure the next heartbeat begins another attempt.
+Task<void> BrokerLifecycle::report_directories() {
+  const auto response = co_await send_registration(epoch_);
+  is_reporting_directories_ = false;
+  if (response.error_code != ErrorCode::NONE) {
+    log_warn("Failed to report the log directories", field("error", wire::name(response.error_code)));
+  } else if (response.broker_epoch != epoch_) {
+    replaced();  // The registration was removed or replaced since the last heartbeat.
+  }
 }
 
 void BrokerLifecycle::stop() {
@@ -261,10 +318,10 @@ void BrokerLifecycle::stop() {
 
 Task<void> BrokerLifecycle::controlled_shutdown() {
   stop();
-  if (epoch_ < 0) co_return;
+  if (epoch_ < 0 || is_replaced_) co_return;
   for (int beats = 0; beats < kShutdownBeatsMax; ++beats) {
-    const auto response = co_await beat(false, true);
-    if (!response || response->should_shut_down) co_return;
+    const Beat response = co_await beat(false, true);
+    if (response.error != ErrorCode::NONE || response.should_shut_down) co_return;
     co_await sleep_until(Shard::current()->clock().now() + kRetryInterval);
   }
   log_warn("Controlled shutdown timed out: stopping without it");

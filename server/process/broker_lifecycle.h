@@ -18,19 +18,33 @@
 namespace muir::server {
 
 // Registers this broker with the controller, sends its heartbeats, and requests its controlled shutdown (KIP-631).
-// Owner: the first shard.
-class BrokerLifecycle {
+// A process has one registration.  If the cluster no longer has it, the process stops: its id may belong to another
+// one. Owner: the first shard.
+class BrokerLifecycle final : public MetadataSubscriber {
  public:
   BrokerLifecycle(const BrokerConfig& config, std::string cluster_id, ControllerChannel& controller,
                   MetadataPublisher& metadata);
 
-  // Registers this process with the endpoints that clients must use.  Fails if the controller rejects it; the error has
-  // been logged.
-  Task<Result<void>> register_broker(std::vector<Endpoint> advertised, std::vector<Uuid> log_dirs,
-                                     std::optional<std::int64_t> epoch_of_clean_stop);
+  // Registers this process with the endpoints that clients must use.  On failure returns an error message for the
+  // operator.
+  Task<ConfigResult<>> register_broker(std::vector<Endpoint> advertised, std::vector<Uuid> log_dirs,
+                                       std::optional<std::int64_t> epoch_of_clean_stop);
 
-  // Sends heartbeats until the controller unfences this broker.
-  Task<Result<void>> unfence();
+  // Returns whether the registration of this broker in `image` is that of this process.
+  bool is_registered_in(const MetadataImage& image) const;
+
+  // Asks the controller whether the registration is still valid, at most once in a heartbeat interval.  For a fenced
+  // broker that waits for its registration in the metadata.
+  Task<void> verify_registration();
+
+  // Stops the publisher if `image` lacks the registration of this process.
+  Task<void> apply(MetadataImagePtr image, const MetadataChanges& changes) override;
+
+  // Called once, with a message for the operator, when this process was replaced or unregistered.
+  std::function<void(const std::string&)> on_replaced;
+
+  // Sends heartbeats until the controller unfences this broker.  On failure returns an error message for the operator.
+  Task<ConfigResult<>> unfence();
 
   // Sends a heartbeat every broker.heartbeat.interval.ms, until stop().  One task.
   Task<void> keep_alive();
@@ -54,6 +68,7 @@ class BrokerLifecycle {
 
  private:
   struct Beat {
+    wire::ErrorCode error = wire::ErrorCode::NONE;  // REQUEST_TIMED_OUT: there was no response.
     bool is_fenced = true;
     bool should_shut_down = false;
   };
@@ -63,14 +78,15 @@ class BrokerLifecycle {
   };
   using Assignments = std::map<PartitionKey, Assignment>;
 
-  Task<Result<void>> send_registration(std::int64_t previous_epoch);
+  Task<wire::BrokerRegistrationResponse> send_registration(std::int64_t previous_epoch);
   Task<void> explain_refusal(wire::ErrorCode code);
-  Task<void> register_again();
+  Task<void> report_directories();
+  void replaced();
   bool lacks_directories() const;
   void assign(const PartitionKey& key, Assignment assignment);
   Task<void> tell_assignments();
   void beat_soon();
-  Task<Result<Beat>> beat(bool want_fence, bool want_shutdown);
+  Task<Beat> beat(bool want_fence, bool want_shutdown);
 
   const BrokerConfig& config_;
   const std::string cluster_id_;
@@ -79,7 +95,9 @@ class BrokerLifecycle {
   const Uuid incarnation_ = Uuid::random();
   std::vector<Endpoint> advertised_;  // As registered.
   std::vector<Uuid> log_dirs_;
-  bool is_unknown_ = false;  // The controller does not know this registration any more.
+  bool is_replaced_ = false;  // The cluster does not have this registration any more.
+  bool is_reporting_directories_ = false;
+  Instant next_verification_{};
   std::atomic<std::int64_t> epoch_{-1};
   Assignments assignments_;  // Not reported yet.
   bool is_telling_assignments_ = false;

@@ -56,7 +56,8 @@ BrokerServer::BrokerServer(SharedServer& shared, ControllerChannel& controller, 
                std::hash<Uuid>{}(Uuid::random())),
       group_cluster_([&shared] { return shared.metadata.image(); }, shared.config),
       groups_(hosted_, shared.config->node_id, GroupCoordinator::Settings::from(*shared.config), group_cluster_),
-      producer_ids_(shared.config->node_id, shared.metadata, controller),
+      producer_ids_(
+          shared.config->node_id, [this] { return lifecycle_.epoch(); }, controller),
       transactions_(*shared.config, transaction_dependencies()),
       topic_creation_(*shared.config, controller),
       share_coordinator_(*shared.config, hosted_, shared.metadata),
@@ -68,9 +69,11 @@ BrokerServer::BrokerServer(SharedServer& shared, ControllerChannel& controller, 
   lifecycle_.on_untold = [&shared] {
     shared.give_up("Shutting down because the controller could not be notified of a failed log directory in time");
   };
+  lifecycle_.on_replaced = [&shared](const std::string& why) { shared.give_up(why); };
   shares_.coordinator = &share_coordinator_;
   shares_.state = &share_state_;
   shares_.groups = &share_groups_;
+  shared.publisher.subscribe(lifecycle_);  // First, to keep the metadata of a successor from all others.
   // The coordinators need the partitions of an image.
   shared.publisher.subscribe(replicas_);
   shared.publisher.subscribe(groups_);
@@ -139,8 +142,8 @@ void BrokerServer::limit_open_files() {
 Task<ConfigResult<>> BrokerServer::start(std::vector<Endpoint> advertised) {
   lifecycle_.set_cordoned_dirs(logs_->cordoned_dirs());
   const auto registered = co_await register_with_cluster(std::move(advertised));
-  if (!registered)
-    co_return invalid_config(fmt::format("Cannot register with the controller: {}", registered.error().message()));
+  if (!registered) co_return registered;
+  replicas_.set_broker_epoch(lifecycle_.epoch());
   auto loaded = co_await load();
   if (!loaded) co_return loaded;
   replicas_.start();
@@ -150,13 +153,12 @@ Task<ConfigResult<>> BrokerServer::start(std::vector<Endpoint> advertised) {
 
 Task<ConfigResult<>> BrokerServer::unfence() {
   const auto unfenced = co_await lifecycle_.unfence();
-  if (!unfenced)
-    co_return invalid_config(fmt::format("The controller did not unfence this broker: {}", unfenced.error().message()));
+  if (!unfenced) co_return unfenced;
   Shard::current()->tasks().spawn("heartbeats", lifecycle_.keep_alive());
   co_return ConfigResult<>{};
 }
 
-Task<Result<void>> BrokerServer::register_with_cluster(std::vector<Endpoint> advertised) {
+Task<ConfigResult<>> BrokerServer::register_with_cluster(std::vector<Endpoint> advertised) {
   std::vector<Uuid> dirs = logs_->online_dirs();
   std::ranges::sort(dirs);
   const auto clean_epoch = co_await shared_.pool.run([this] { return logs_->broker_epoch_of_clean_stop(); });
@@ -168,8 +170,9 @@ Task<ConfigResult<>> BrokerServer::load() {
   // The logs that the metadata does not assign to this broker are put aside, so all of it must be known: everything up
   // to this broker's own registration.
   MetadataImagePtr image = co_await call(shared_.controller_shard, [&publisher] { return publisher.latest(); });
-  while (image->last_offset.value < lifecycle_.epoch()) {
+  while (!lifecycle_.is_registered_in(*image)) {
     if (is_stop_requested()) co_return invalid_config("Stopped before the metadata was read");
+    if (image->last_offset.value >= lifecycle_.epoch()) co_await lifecycle_.verify_registration();
     co_await sleep_until(shared_.clock.now() + kCatchUpInterval);
     image = co_await call(shared_.controller_shard, [&publisher] { return publisher.latest(); });
   }

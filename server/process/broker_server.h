@@ -77,7 +77,7 @@ class BrokerServer {
   ShareStateClient::Dependencies share_state_dependencies();
   NodeDialer make_dialer(Shard& shard, std::string_view purpose);
   void dir_failed(const Uuid& directory, bool is_last);
-  Task<Result<void>> register_with_cluster(std::vector<Endpoint> advertised);
+  Task<ConfigResult<>> register_with_cluster(std::vector<Endpoint> advertised);
   Task<ConfigResult<>> load();
 
   SharedServer& shared_;

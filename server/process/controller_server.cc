@@ -5,6 +5,7 @@
 #include "server/metadata/registration_fields.h"
 #include "server/metadata/supported_features.h"
 #include "server/process/registration_fields.h"
+#include "server/process/registration_refusal.h"
 #include "server/process/stop_signals.h"
 #include "server/quorum/bootstrap_checkpoint.h"
 #include "server/runtime/log.h"
@@ -13,6 +14,9 @@
 
 namespace muir::server {
 namespace {
+
+constexpr std::chrono::milliseconds kCatchUpInterval{5};
+constexpr std::chrono::seconds kCatchUpMax{1};
 
 ControllerService::Settings settings_of(const SharedServer& shared) {
   auto settings = ControllerService::Settings::from(*shared.config);
@@ -54,19 +58,41 @@ Task<Result<void>> ControllerServer::register_with_cluster(ControllerChannel& ch
   }
   if (!code) co_return code.error();
   // Before metadata.version 15, the cluster does not record controllers.
-  if (*code == wire::ErrorCode::NONE || *code == wire::ErrorCode::UNSUPPORTED_VERSION) co_return ok();
+  if (*code == wire::ErrorCode::UNSUPPORTED_VERSION) co_return ok();
+  if (*code == wire::ErrorCode::NONE) {
+    co_await wait_for_registration();
+    co_return ok();
+  }
   log_error("The controller rejected a request", field("request", "ControllerRegistration"),
             field("error", wire::name(*code)));
   co_return make_error_code(boost::system::errc::operation_not_permitted);
 }
 
-Task<void> ControllerServer::keep_registration() {
-  const MetadataImagePtr image = shared_.publisher.published();
-  if (image->features.level_of(kMetadataVersionFeature) < kControllerRegistrationLevel) co_return;
+// Only a process that has read its registration notices the loss of it.
+Task<void> ControllerServer::wait_for_registration() {
+  const Instant deadline = shared_.clock.now() + kCatchUpMax;
+  for (;;) {
+    co_await keep_registration();
+    if (has_seen_registration_ || shared_.clock.now() >= deadline) co_return;
+    co_await sleep_until(shared_.clock.now() + kCatchUpInterval);
+  }
+}
+
+Task<bool> ControllerServer::keep_registration() {
+  MetadataPublisher& publisher = shared_.publisher;
+  const MetadataImagePtr image = co_await call(shared_.controller_shard, [&publisher] { return publisher.latest(); });
+  if (image->features.level_of(kMetadataVersionFeature) < kControllerRegistrationLevel) co_return true;
   const auto* const known = image->cluster.controller(shared_.config->node_id);
-  if (known != nullptr && known->incarnation_id == incarnation_) co_return;
-  const auto code = co_await send_registration();
-  if (code && *code == wire::ErrorCode::NONE) log_info("Registered this controller again");
+  if (known != nullptr && known->incarnation_id == incarnation_) {
+    has_seen_registration_ = true;
+  } else if (has_seen_registration_) {
+    shared_.give_up(lost_registration_message("controller", shared_.config->node_id));
+    co_return false;
+  } else if (!is_registered_) {
+    const auto code = co_await send_registration();
+    if (code && *code == wire::ErrorCode::NONE) log_info("Registered this controller");
+  }
+  co_return true;
 }
 
 Task<Result<wire::ErrorCode>> ControllerServer::send_registration() {
@@ -78,6 +104,7 @@ Task<Result<wire::ErrorCode>> ControllerServer::send_registration() {
   wire::ControllerRegistrationResponse response;
   const auto reply = co_await channel_->send({request, response});
   if (!reply) co_return reply.error();
+  is_registered_ = response.error_code == wire::ErrorCode::NONE;
   co_return response.error_code;
 }
 

@@ -34,15 +34,16 @@ class ControllerServer {
   // controller's error, which has been logged.  On the first shard.
   Task<Result<void>> register_with_cluster(ControllerChannel& channel, std::vector<Endpoint> advertised);
 
-  // Registers again if the metadata lacks the registration of this process: it was removed, or metadata.version did not
-  // allow it.  On the first shard, after register_with_cluster().
-  Task<void> keep_registration();
+  // Registers if metadata.version did not allow it before.  Stops the node and returns false if this process was
+  // replaced or unregistered.  On the first shard, after register_with_cluster().
+  Task<bool> keep_registration();
 
   // On the controller's shard.
   void stop() { service_.stop(); }
 
  private:
   Task<Result<wire::ErrorCode>> send_registration();
+  Task<void> wait_for_registration();
 
   SharedServer& shared_;
   const BrokerConfigSchema schema_;
@@ -51,6 +52,8 @@ class ControllerServer {
   const Uuid incarnation_ = Uuid::random();
   ControllerChannel* channel_ = nullptr;  // Null before register_with_cluster().
   std::vector<Endpoint> advertised_;
+  bool is_registered_ = false;          // The active controller has accepted the registration,
+  bool has_seen_registration_ = false;  // and it has been in the metadata of this node.
 };
 
 }  // namespace muir::server

@@ -31,7 +31,9 @@ Task<void> QuorumMembership::keep(std::vector<Endpoint> endpoints, ControllerSer
     sleeping_ = &sleep;
     co_await sleep;
     sleeping_ = nullptr;
-    if (!is_stopping_) co_await controller.keep_registration();
+    if (is_stopping_) co_return;
+    const bool is_registered = co_await controller.keep_registration();
+    if (!is_registered) co_return;  // It must not take the place of its successor among the voters.
   }
 }
 

@@ -15,18 +15,16 @@ class ImageLiveness final : public storage::BrokerLiveness {
  public:
   void set(MetadataImagePtr image) { image_.store(std::move(image)); }
 
+  // The epoch that the controller gave to this process, or -1 before that.  The metadata does not tell it: there the id
+  // of this broker may belong to another process (KIP-903).
+  std::int64_t own_epoch() const { return own_epoch_; }
+  void set_own_epoch(std::int64_t epoch) { own_epoch_ = epoch; }
+
   std::optional<std::int64_t> alive_broker_epoch(NodeId broker) const override {
     const auto image = image_.load();
     const auto* registration = image ? image->cluster.broker(broker) : nullptr;
     if (registration == nullptr || registration->is_fenced) return std::nullopt;
     return registration->epoch;
-  }
-
-  // Returns the epoch of a broker's registration, or -1 if it has none.
-  std::int64_t epoch_of(NodeId broker) const {
-    const auto image = image_.load();
-    const auto* registration = image ? image->cluster.broker(broker) : nullptr;
-    return registration == nullptr ? -1 : registration->epoch;
   }
 
   // Returns where a broker listens, or nothing if it is not registered or has no such listener.
@@ -54,6 +52,7 @@ class ImageLiveness final : public storage::BrokerLiveness {
 
  private:
   std::atomic<MetadataImagePtr> image_;
+  std::atomic<std::int64_t> own_epoch_{-1};
 };
 
 }  // namespace muir::server

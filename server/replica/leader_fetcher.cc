@@ -110,7 +110,7 @@ Task<NodeResult<Received<wire::FetchResponse>>> LeaderFetcher::request(NodeClien
   const auto wait = std::chrono::ceil<std::chrono::milliseconds>(end_of_next_delay(now, settings_.wait_max) - now);
   wire::FetchRequest request;
   request.replica_state.replica_id = settings_.self.value;
-  request.replica_state.replica_epoch = cluster_.epoch_of(settings_.self);
+  request.replica_state.replica_epoch = cluster_.own_epoch();
   request.max_wait_ms = may_wait ? static_cast<std::int32_t>(wait.count()) : 0;
   request.min_bytes = settings_.bytes_min;
   request.max_bytes = settings_.response_bytes_max;

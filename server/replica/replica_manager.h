@@ -55,6 +55,9 @@ class ReplicaManager final : public MetadataSubscriber {
                  std::shared_ptr<const NodeSecurity> security, ReplicaManagerEvents events);
   ~ReplicaManager();
 
+  // Sets the epoch that followers fetch with: that of this process's registration.  Called before the first apply().
+  void set_broker_epoch(std::int64_t epoch) { liveness_.set_own_epoch(epoch); }
+
   // Opens every log in the directories, before the first apply().  `image`: the first that the broker has caught up
   // with.  Fails as LogManager::load().
   Task<Result<void>> load(MetadataImagePtr image);

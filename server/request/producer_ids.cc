@@ -2,7 +2,6 @@
 
 #include <utility>
 
-#include "server/metadata/metadata_cache.h"
 #include "server/request/controller_channel.h"
 
 namespace muir::server {
@@ -32,8 +31,7 @@ Task<Result<void>> ProducerIds::refill() {
 Task<Result<void>> ProducerIds::ask_controller() {
   wire::AllocateProducerIdsRequest request;
   request.broker_id = node_id_.value;
-  const BrokerRegistration* self = metadata_.image()->cluster.broker(node_id_);
-  request.broker_epoch = self == nullptr ? -1 : self->epoch;
+  request.broker_epoch = broker_epoch_();
   wire::AllocateProducerIdsResponse response;
   const auto reply = co_await controller_.send({request, response});
   if (!reply) co_return reply.error();

@@ -81,6 +81,9 @@ FollowerOutcome PartitionState::follower_fetched(const FollowerFetch& fetch, Ins
   const auto alive_epoch = brokers_->alive_broker_epoch(fetch.replica);
   if (fetch.broker_epoch != kAnyBrokerEpoch && alive_epoch && *alive_epoch > fetch.broker_epoch)
     return {FollowerVerdict::stale_broker_epoch, {}};
+  // The same while the metadata lacks the new incarnation, or shows it as fenced.
+  if (fetch.broker_epoch != kAnyBrokerEpoch && found->second.broker_epoch() > fetch.broker_epoch)
+    return {FollowerVerdict::stale_broker_epoch, {}};
 
   const Offset low_watermark_before = low_watermark();
   const Offset end_before = found->second.end_offset();
