@@ -59,7 +59,7 @@ if(MUIR_UNIT_TESTS)
   set_tests_properties(storage/log server/quorum PROPERTIES COST 100 TIMEOUT 600)  # The longest ones begin first.
 endif()
 muir_library(server/controller DEPENDS server/metrics wire/base wire/codec wire/schema auth/acl auth/sasl server/runtime server/config
-             server/metadata server/quorum)
+             server/metadata server/quorum TEST_DEPENDS storage/disk)
 muir_library(server/replica DEPENDS server/metrics wire/base wire/schema wire/record storage/disk storage/log storage/replication
              storage/encryption server/runtime server/transport server/config server/metadata)
 muir_library(server/fetching DEPENDS server/metrics wire/base server/runtime server/metadata server/replica)

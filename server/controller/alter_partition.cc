@@ -5,6 +5,8 @@
 #include <utility>
 #include <vector>
 
+#include "server/controller/unclean_election.h"
+
 namespace muir::server {
 namespace {
 
@@ -94,7 +96,7 @@ Answer alter(const DecideContext& context, const TopicImage& topic, NodeId sende
   if (problem == ErrorCode::INELIGIBLE_REPLICA) records.add(next_partition_epoch(topic, index), record_version);
   if (problem != ErrorCode::NONE) return failed(index.value, problem);
   PartitionChange change(*found, topic.id, index, context.cluster_for(topic, *found));
-  if (context.is_unclean_election_enabled(topic.name)) change.election(Election::unclean);
+  allow_unclean_by_setting(context, topic, index, change);
   change.target_isr(ids_in(members));
   change.target_recovery_state(static_cast<LeaderRecoveryState>(proposal.leader_recovery_state));
   const auto record = change.build();
@@ -123,6 +125,7 @@ Answer alter(const DecideContext& context, const TopicImage& topic, NodeId sende
 Decision<wire::AlterPartitionResponse> decide_alter_partition(const DecideContext& context, const Request& request) {
   Decision<wire::AlterPartitionResponse> decision;
   decision.is_atomic = false;
+  decision.reason = "a reassignment is complete";
   const NodeId sender{request.broker_id};
   if (stale_broker_epoch(context.image().cluster, sender, request.broker_epoch)) {
     decision.response.error_code = ErrorCode::STALE_BROKER_EPOCH;

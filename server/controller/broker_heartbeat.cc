@@ -1,5 +1,7 @@
 #include "server/controller/broker_heartbeat.h"
 
+#include <fmt/format.h>
+
 #include "server/controller/leader_updates.h"
 
 namespace muir::server {
@@ -22,6 +24,12 @@ void write_transition(const DecideContext& context, NodeId id, std::int64_t epoc
 
 bool is_fenced_in(BrokerControlState state) {
   return state == BrokerControlState::FENCED || state == BrokerControlState::SHUTDOWN_NOW;
+}
+
+std::string_view news_of(const wire::BrokerHeartbeatRequest& request, BrokerControlState current) {
+  if (request.want_shut_down) return "shuts down";
+  if (request.want_fence) return "has asked to be fenced";
+  return current == BrokerControlState::FENCED ? "was unfenced" : "has a failed log directory";
 }
 
 }  // namespace
@@ -53,6 +61,7 @@ Decision<wire::BrokerHeartbeatResponse> decide_broker_heartbeat(const DecideCont
   decision.response.is_caught_up = request.current_metadata_offset >= register_offset->value;
   decision.response.is_fenced = is_fenced_in(next);
   decision.response.should_shut_down = next == BrokerControlState::SHUTDOWN_NOW;
+  if (!records.empty()) decision.reason = fmt::format("broker {} {}", id.value, news_of(request, current));
   decision.records = records.take();
   return decision;
 }

@@ -19,16 +19,17 @@ void BrokerHeartbeats::rolled_back(const ClusterImage& cluster, Instant now) {
     Broker& known = brokers_[id];
     if (known.epoch != broker->epoch) registered(*broker);
     if (known.is_fenced != broker->is_fenced) changed(*broker);
-    if (!known.is_fenced && !known.last_contact) known.last_contact = now;
+    if (known.is_fenced || known.last_contact) continue;
+    known.last_contact = now;
+    known.is_lost = false;
   }
 }
 
 void BrokerHeartbeats::registered(const BrokerRegistration& broker) {
   auto& known = brokers_[broker.id];
-  const auto contact = known.epoch == broker.epoch ? known.last_contact : std::nullopt;
-  known = Broker{};
+  if (known.epoch != broker.epoch) known = Broker{};
   known.epoch = broker.epoch;
-  known.last_contact = contact;
+  known.controlled_shutdown_offset = -1;
   touch(broker.id, broker.is_fenced, -1);
 }
 
@@ -42,13 +43,21 @@ void BrokerHeartbeats::changed(const BrokerRegistration& broker) {
 
 void BrokerHeartbeats::contacted(NodeId id, std::int64_t epoch, Instant now) {
   const auto at = brokers_.find(id);
-  if (at != brokers_.end() && at->second.epoch == epoch) at->second.last_contact = now;
+  if (at == brokers_.end() || at->second.epoch != epoch) return;
+  at->second.last_contact = now;
+  at->second.was_heard = true;
+  at->second.is_lost = false;
+}
+
+void BrokerHeartbeats::keep_session(NodeId id, std::int64_t epoch, Instant now) {
+  const auto at = brokers_.find(id);
+  if (at != brokers_.end() && at->second.epoch == epoch && at->second.last_contact) at->second.last_contact = now;
 }
 
 void BrokerHeartbeats::lost(NodeId id, std::int64_t epoch) {
   const auto broker = brokers_.find(id);
   if (broker != brokers_.end() && broker->second.epoch == epoch && broker->second.last_contact)
-    broker->second.last_contact = Instant{};
+    broker->second.is_lost = true;
 }
 
 void BrokerHeartbeats::extend_sessions(Instant::duration time, Instant now) {
@@ -79,7 +88,7 @@ void BrokerHeartbeats::fence(NodeId id) {
 }
 
 bool BrokerHeartbeats::is_expired(const Broker& broker, Instant now) const {
-  return broker.last_contact && *broker.last_contact + session_timeout_ < now;
+  return broker.last_contact && (broker.is_lost || *broker.last_contact + session_timeout_ < now);
 }
 
 bool BrokerHeartbeats::has_valid_session(NodeId id, Instant now) const {

@@ -23,6 +23,8 @@ class BrokerHeartbeats {
     std::int64_t metadata_offset = -1;             // What the broker has applied; -1 until it has told.
     std::int64_t controlled_shutdown_offset = -1;  // Others must have applied this before it goes; -1: it is not going.
     std::optional<Instant> last_contact;           // Of this epoch; absent: it has no session.
+    bool was_heard = false;                        // This controller has received a heartbeat of this epoch.
+    bool is_lost = false;                          // Its process is known to have ended.
 
     bool is_shutting_down() const { return controlled_shutdown_offset >= 0; }
   };
@@ -61,11 +63,14 @@ class BrokerHeartbeats {
 
   // A heartbeat arrived.  Ignored if `epoch` is not the broker's.
   void contacted(NodeId id, std::int64_t epoch, Instant now);
+  // A heartbeat waits for its response, so the broker sends no other: a session that it has begins again.
+  void keep_session(NodeId id, std::int64_t epoch, Instant now);
   void touch(NodeId id, bool is_fenced, std::int64_t metadata_offset);
   void entered_controlled_shutdown(NodeId id, Offset offset);
   void fence(NodeId id);
 
   bool has_valid_session(NodeId id, Instant now) const;
+  bool was_heard(NodeId id) const { return brokers_.contains(id) && brokers_.at(id).was_heard; }
 
   // A broker whose session has expired, which then has none; one at a time, so that the effect of fencing it is seen
   // before the next is chosen.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -17,6 +18,13 @@ namespace {
 using wire::ErrorCode;
 using Request = wire::BrokerRegistrationRequest;
 
+// Returns whether the broker in the controller's own process registers, and no other has sent a heartbeat with its id.
+// The session then is that of a former process of this node, which has ended.
+bool succeeds_own_process(const DecideContext& context, NodeId id) {
+  return context.settings.has_own_broker && id == context.settings.node_id && context.request.principal == nullptr &&
+         !context.heartbeats.was_heard(id);
+}
+
 // Whether another process that holds this broker id may still be alive.
 ApiError problem_with_identity(const DecideContext& context, const Request& request) {
   if (request.cluster_id != context.settings.cluster_id) {
@@ -26,7 +34,7 @@ ApiError problem_with_identity(const DecideContext& context, const Request& requ
   const NodeId id{request.broker_id};
   const auto* existing = context.image().cluster.broker(id);
   if (existing != nullptr && context.heartbeats.has_valid_session(id, context.request.now) &&
-      existing->incarnation_id != request.incarnation_id) {
+      existing->incarnation_id != request.incarnation_id && !succeeds_own_process(context, id)) {
     return {ErrorCode::DUPLICATE_BROKER_REGISTRATION,
             "Another broker is registered with that broker id. If the broker was recently restarted this should "
             "self-resolve once the heartbeat manager expires the broker's session."};
@@ -95,6 +103,15 @@ ApiError problem_with(const DecideContext& context, const Request& request) {
   return problem;
 }
 
+// Returns a directory of the former registration that the request lacks, if the request has a new one as well.
+std::optional<Uuid> replaced_directory(const BrokerRegistration& former, const Request& request) {
+  const std::set<Uuid> before(former.log_dirs.begin(), former.log_dirs.end());
+  const std::set<Uuid> after(request.log_dirs.begin(), request.log_dirs.end());
+  const auto missing = std::ranges::find_if(before, [&](const Uuid& id) { return !after.contains(id); });
+  if (missing == before.end() || std::ranges::includes(before, after)) return std::nullopt;
+  return *missing;
+}
+
 wire::RegisterBrokerRecord record_of(const DecideContext& context, const Request& request) {
   wire::RegisterBrokerRecord record;
   record.broker_id = request.broker_id;
@@ -116,6 +133,7 @@ Decision<wire::BrokerRegistrationResponse> decide_broker_registration(const Deci
   const auto problem = problem_with(context, request);
   if (problem.failed()) {
     decision.response.error_code = problem.code;
+    decision.reason = problem.message.value_or("");
     return decision;
   }
   auto records = RecordBatch::unlimited();
@@ -130,7 +148,10 @@ Decision<wire::BrokerRegistrationResponse> decide_broker_registration(const Deci
     // Only v3 and later can tell of a clean shutdown.
     const bool is_clean = context.request.api_version >= 3 &&
                           (existing == nullptr ? -2 : existing->epoch) == request.previous_broker_epoch;
+    const auto missing = existing == nullptr ? std::nullopt : replaced_directory(*existing, request);
+    if (missing) assign_to_missing_directory(context, id, *missing, records);
     end_incarnation(context, id, is_clean, records);
+    decision.reason = fmt::format("a new process of broker {} has registered", id.value);
     record.broker_epoch = context.request.next_offset.value;
   }
   records.add(record, register_broker_record_version(context.metadata_version()));
@@ -156,6 +177,7 @@ Decision<wire::UnregisterBrokerResponse> decide_unregister_broker(const DecideCo
   }
   RecordBatch records;
   remove_broker(context, id, broker->epoch, records);
+  decision.reason = fmt::format("broker {} was unregistered", id.value);
   decision.response.error_code = records.problem().code;
   decision.response.error_message = decision.texts.keep(records.problem().message);
   if (!records.problem().failed()) decision.records = records.take();

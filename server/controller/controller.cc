@@ -1,5 +1,7 @@
 #include "server/controller/controller.h"
 
+#include <fmt/format.h>
+
 #include "server/controller/acl_control.h"
 #include "server/controller/alter_client_quotas.h"
 #include "server/controller/alter_configs.h"
@@ -106,7 +108,6 @@ Result<Activation> Controller::activate(const ControllerRequest& context, const 
   is_active_ = true;
   heartbeats_ = BrokerHeartbeats(settings_.broker_session_timeout);
   heartbeats_.begin(state_.image.cluster, context.now);
-  if (settings_.has_own_broker) heartbeats_.end_session(settings_.node_id);
   return decide_activation(context_for(context), bootstrap);
 }
 
@@ -235,6 +236,18 @@ Decision<wire::AssignReplicasToDirsResponse> Controller::assign_replicas_to_dirs
   return decide_assign_replicas_to_dirs(context_for(context), request);
 }
 
+LogEnds Controller::log_ends_wanted(const ControllerRequest& context, const wire::ElectLeadersRequest* request) {
+  if (request == nullptr) return server::log_ends_wanted(context_for(context));
+  return server::log_ends_wanted(context_for(context), *request);
+}
+
+bool Controller::is_settled(NodeId broker, std::int64_t epoch) const {
+  const auto* applied = image().cluster.broker(broker);
+  const auto* committed = committed_image().cluster.broker(broker);
+  return applied != nullptr && committed != nullptr && applied->epoch == epoch && applied->is_active() &&
+         *applied == *committed;
+}
+
 Housekeeping Controller::no_op() const {
   RecordBatch records;
   records.add(wire::NoOpRecord());
@@ -248,21 +261,25 @@ Housekeeping Controller::fence_stale_broker(const ControllerRequest& context) {
   const auto* broker = state_.image.cluster.broker(*expired);
   if (broker != nullptr && !broker->is_fenced) fence_broker(context_for(context), *expired, records);
   heartbeats_.fence(*expired);
-  return {.records = records.take(), .has_more = true};
+  std::string reason = heartbeats_.brokers().at(*expired).is_lost
+                           ? fmt::format("the process of broker {} has ended", expired->value)
+                           : fmt::format("broker {} has sent no heartbeat for {} ms", expired->value,
+                                         settings_.broker_session_timeout.count());
+  return {.records = records.take(), .has_more = true, .reason = std::move(reason)};
 }
 
 Housekeeping Controller::balance_leaders(const ControllerRequest& context) {
   RecordBatch records;
   server::balance_leaders(context_for(context), records);
   const bool has_more = records.size() >= kElectionsPerStepMax;
-  return {.records = records.take(), .has_more = has_more};
+  return {.records = records.take(), .has_more = has_more, .reason = "auto.leader.rebalance.enable"};
 }
 
 Housekeeping Controller::elect_unclean_leaders(const ControllerRequest& context) {
   RecordBatch records;
   server::elect_unclean_leaders(context_for(context), records);
   const bool has_more = records.size() >= kElectionsPerStepMax;
-  return {.records = records.take(), .has_more = has_more};
+  return {.records = records.take(), .has_more = has_more, .reason = "unclean.leader.election.enable"};
 }
 
 Housekeeping Controller::sweep_expired_tokens(const ControllerRequest& context) {

@@ -7,6 +7,7 @@
 #include <memory>
 #include <random>
 #include <span>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -78,6 +79,7 @@ struct Housekeeping {
   std::vector<OwnedBytes> records;
   bool is_atomic = false;
   bool has_more = false;  // Do it again as soon as these are applied.
+  std::string reason;     // For the log.
 };
 
 // The metadata state machine: requests in, records and answers out (KIP-500, KIP-631).  No I/O, no threads, no clock.
@@ -161,18 +163,27 @@ class Controller {
   Decision<wire::AssignReplicasToDirsResponse> assign_replicas_to_dirs(const ControllerRequest&,
                                                                        const wire::AssignReplicasToDirsRequest&);
 
+  // Returns the replicas whose log ends the shell reads, and passes on in the context, before it calls elect_leaders()
+  // with `request`.  Null: before elect_unclean_leaders().
+  LogEnds log_ends_wanted(const ControllerRequest& context, const wire::ElectLeadersRequest* request);
+  // Returns whether the broker is unfenced and all changes of its registration are committed.  The response to its
+  // heartbeat then depends on no other record.
+  bool is_settled(NodeId broker, std::int64_t epoch) const;
+
   // --- housekeeping; only while active
   // Every metadata.max.idle.interval.ms (500 ms): so that the high watermark moves and standbys know that we live.
   Housekeeping no_op() const;
   // Call it before fence_stale_broker() with the time in which this process received no heartbeats.
   void extend_sessions(Instant::duration time, Instant now) { heartbeats_.extend_sessions(time, now); }
+  // Call it before fence_stale_broker() for each heartbeat that waits for a commit, and when that wait ends.
+  void keep_session(NodeId broker, std::int64_t epoch, Instant now) { heartbeats_.keep_session(broker, epoch, now); }
   // The process of a broker has ended: the next fence_stale_broker() fences it.
   void broker_lost(NodeId broker, std::int64_t epoch) { heartbeats_.lost(broker, epoch); }
   // Every eighth of the session timeout: fences a broker that was not heard of.
   Housekeeping fence_stale_broker(const ControllerRequest& context);
   // Every leader.imbalance.check.interval.seconds, with auto.leader.rebalance.enable.
   Housekeeping balance_leaders(const ControllerRequest& context);
-  // Every unclean.leader.election.interval.ms.
+  // Every unclean.leader.election.interval.ms, and soon after a partition has lost its leader or got a candidate.
   Housekeeping elect_unclean_leaders(const ControllerRequest& context);
   // Every delegation.token.expiry.check.interval.ms.
   Housekeeping sweep_expired_tokens(const ControllerRequest& context);

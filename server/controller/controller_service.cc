@@ -16,22 +16,37 @@ constexpr std::chrono::seconds kIdleSleep{1};
 
 std::vector<ByteView> views_of(const std::vector<OwnedBytes>& frames) { return {frames.begin(), frames.end()}; }
 
+void log_refusal(const wire::BrokerRegistrationRequest& request, std::string_view reason, Instant now) {
+  std::uint64_t left_out = 0;
+  thread_local LogRateLimiter limiter;
+  if (!limiter.admits(now, &left_out)) return;
+  log_info("Rejected the registration of a broker", field("broker", request.broker_id), field("reason", reason),
+           field("left_out", left_out));
+}
+
 }  // namespace
 
 ControllerService::ControllerService(Shard& shard, MetadataQuorum& quorum, Controller& controller, Settings settings)
     : shard_(shard), quorum_(quorum), controller_(controller), settings_(std::move(settings)) {
-  const auto add = [&](std::chrono::milliseconds interval, Housekeeping (*chore)(ControllerService&)) {
+  using Self = ControllerService;
+  using Context = const ControllerRequest&;
+  const auto add = [&](std::chrono::milliseconds interval, Housekeeping (*chore)(Self&, Context)) {
     if (interval.count() > 0) chores_.push_back({interval, chore, Instant{}});
   };
-  add(settings_.no_op_interval, [](ControllerService& self) { return self.controller_.no_op(); });
-  add(settings_.fence_interval,
-      [](ControllerService& self) { return self.controller_.fence_stale_broker(self.surroundings()); });
+  add(settings_.no_op_interval, [](Self& self, Context) { return self.controller_.no_op(); });
+  add(settings_.fence_interval, [](Self& self, Context context) {
+    for (const auto& [broker, epoch] : self.waiting_heartbeats_)
+      self.controller_.keep_session(broker, epoch, context.now);
+    return self.controller_.fence_stale_broker(context);
+  });
   add(settings_.balance_interval,
-      [](ControllerService& self) { return self.controller_.balance_leaders(self.surroundings()); });
-  add(settings_.unclean_interval,
-      [](ControllerService& self) { return self.controller_.elect_unclean_leaders(self.surroundings()); });
+      [](Self& self, Context context) { return self.controller_.balance_leaders(context); });
+  add(settings_.unclean_interval, [](Self& self, Context) {
+    self.is_unclean_election_due_ = true;
+    return Housekeeping();
+  });
   add(settings_.token_sweep_interval,
-      [](ControllerService& self) { return self.controller_.sweep_expired_tokens(self.surroundings()); });
+      [](Self& self, Context context) { return self.controller_.sweep_expired_tokens(context); });
 }
 
 Task<Result<Committed>> ControllerService::submit(DecisionToMake decision, ControllerRequest surroundings) {
@@ -40,8 +55,14 @@ Task<Result<Committed>> ControllerService::submit(DecisionToMake decision, Contr
 }
 
 Task<Result<Committed>> ControllerService::decide_at_home(DecisionToMake to_make, ControllerRequest surroundings) {
+  const auto* const heartbeat = to_make.request_if<wire::BrokerHeartbeatRequest>();
+  LogEnds log_ends;
+  if (const auto* const election = to_make.request_if<wire::ElectLeadersRequest>())
+    log_ends = co_await log_ends_for(election);
+  surroundings.log_ends = &log_ends;
   // A failed commit makes room as well: its records are withdrawn.
-  while (is_active() && controller_.is_full()) static_cast<void>(co_await commit_up_to(applied_end_));
+  while (heartbeat == nullptr && is_active() && controller_.is_full())
+    static_cast<void>(co_await commit_up_to(applied_end_));
   if (!is_active()) co_return QuorumErrc::not_leader;
   const Instant queued_at = std::exchange(surroundings.now, shard_.clock().now());
   record(Measure::controller_queue, surroundings.now - queued_at);
@@ -51,23 +72,62 @@ Task<Result<Committed>> ControllerService::decide_at_home(DecisionToMake to_make
   surroundings.kraft_version = quorum_.kraft_version();
   surroundings.can_upgrade_kraft_version = reported_voters.has_value();
   Decision<> decision = to_make.make(controller_, surroundings);
+  const auto* const registration = to_make.request_if<wire::BrokerRegistrationRequest>();
+  if (registration != nullptr && decision.records.empty())
+    log_refusal(*registration, decision.reason, surroundings.now);
   if (decision.upgrades_kraft_version) {
     const auto appended = quorum_.append_voters(*reported_voters);
     if (!appended) co_return appended.error();
   }
   Committed result{std::move(decision.texts), std::nullopt};
   if (!decision.records.empty()) {
-    const auto appended = append(std::move(decision.records), decision.is_atomic);
+    const auto appended = append(std::move(decision.records), decision.is_atomic, decision.reason);
     if (!appended) co_return appended.error();
     result.end = applied_end_;
   }
   // A decision without records is a read, but it may have read uncommitted state.
   const Instant decided_at = shard_.clock().now();
   record(Measure::controller_processing, decided_at - surroundings.now);
-  const auto committed = co_await commit_up_to(applied_end_);
+  auto commit = heartbeat == nullptr ? commit_up_to(applied_end_) : commit_for(*heartbeat, result.end.has_value());
+  const auto committed = co_await std::move(commit);
   if (!committed) co_return committed.error();
   if (result.end) record(Measure::metadata_commit, shard_.clock().now() - decided_at);
   co_return std::move(result);
+}
+
+// A slow commit must not end a session: a broker sends its next heartbeat only after the response.
+Task<Result<void>> ControllerService::commit_for(const wire::BrokerHeartbeatRequest& heartbeat, bool has_records) {
+  const NodeId broker{heartbeat.broker_id};
+  const std::int64_t epoch = heartbeat.broker_epoch;
+  if (!has_records && controller_.is_settled(broker, epoch)) co_return ok();
+  const auto entry = waiting_heartbeats_.emplace(broker, epoch);
+  const auto committed = co_await commit_up_to(applied_end_);
+  waiting_heartbeats_.erase(entry);
+  controller_.keep_session(broker, epoch, shard_.clock().now());
+  co_return committed;
+}
+
+Task<LogEnds> ControllerService::log_ends_for(const wire::ElectLeadersRequest* request) {
+  if (!is_active()) co_return LogEnds();
+  LogEnds wanted = controller_.log_ends_wanted(surroundings(), request);
+  if (wanted.empty() || !read_log_ends) co_return std::move(wanted);
+  auto reading = read_log_ends(controller_.image(), std::move(wanted));
+  co_return co_await std::move(reading);
+}
+
+// A task of its own, because a broker that hangs must not delay the fencing.
+Task<void> ControllerService::elect_unclean_leaders() {
+  is_electing_ = true;
+  is_unclean_election_due_ = false;
+  const LogEnds log_ends = co_await log_ends_for(nullptr);
+  for (bool has_more = true; has_more && is_active() && !is_stopping_;) {
+    ControllerRequest context = surroundings();
+    context.log_ends = &log_ends;
+    Housekeeping work = controller_.elect_unclean_leaders(context);
+    has_more = work.has_more;
+    if (!append(std::move(work))) break;
+  }
+  is_electing_ = false;
 }
 
 ControllerRequest ControllerService::surroundings() const {
@@ -88,14 +148,31 @@ void ControllerService::apply(std::span<const ByteView> frames, Offset base_offs
   CHECK(applied);
 }
 
-Result<void> ControllerService::append(std::vector<OwnedBytes> records, bool is_atomic) {
+Result<void> ControllerService::append(std::vector<OwnedBytes> records, bool is_atomic, std::string_view reason) {
   // The log takes the frames.  Copies of them are applied, as a standby controller applies what it reads.
   const std::vector<OwnedBytes> frames = records;
   const auto range = quorum_.append(*epoch_, std::move(records), is_atomic);
   if (!range) return range.error();
-  apply(views_of(frames), range->base_offset);
+  const MetadataImage before = controller_.image();
+  const auto views = views_of(frames);
+  apply(views, range->base_offset);
   applied_end_ = range->end_offset;
+  if (election_log_.note(before, controller_.image(), views, reason, shard_.clock().now()))
+    is_unclean_election_due_ = true;
   return ok();
+}
+
+// Returns false after a failure, which it logs.
+bool ControllerService::append(Housekeeping work) {
+  if (work.records.empty()) return true;
+  const auto appended = append(std::move(work.records), work.is_atomic, work.reason);
+  std::uint64_t left_out = 0;
+  thread_local LogRateLimiter limiter;
+  if (!appended && limiter.admits(shard_.clock().now(), &left_out)) {
+    log_warn("Failed to append housekeeping records", field("error", appended.error().message()),
+             field("left_out", left_out));
+  }
+  return appended.has_value();
 }
 
 void ControllerService::on_load_snapshot(const LoadedSnapshot& snapshot) {
@@ -125,7 +202,8 @@ void ControllerService::on_leader(Epoch epoch) {
   }
   CHECK(activation);
   log_info("Became the active controller", field("epoch", epoch.value), field("records", activation->records.size()));
-  if (!activation->records.empty()) CHECK(append(activation->records, activation->is_atomic));
+  if (!activation->records.empty()) CHECK(append(activation->records, activation->is_atomic, ""));
+  is_unclean_election_due_ = true;  // The former controller may have left one undecided.
   for (Completion<bool>* waiting : std::exchange(waiting_until_active_, {})) waiting->complete(true);
   if (on_active) on_active();
   if (sleeping_ != nullptr) sleeping_->wake();
@@ -160,17 +238,15 @@ void ControllerService::do_due_chores(Instant now) {
   for (Due& due : chores_) {
     if (!is_active() || now < due.at) continue;
     due.at = now + due.interval;
-    Housekeeping work = due.chore(*this);
+    ControllerRequest context = surroundings();
+    context.now = now;  // Sessions are extended up to this time.  The thread may have stalled in a chore since.
+    Housekeeping work = due.chore(*this, context);
     if (work.has_more) due.at = now;
-    if (work.records.empty()) continue;
-    const auto appended = append(std::move(work.records), work.is_atomic);
-    std::uint64_t left_out = 0;
-    thread_local LogRateLimiter limiter;
-    if (!appended && limiter.admits(now, &left_out)) {
-      log_warn("Failed to append housekeeping records", field("error", appended.error().message()),
-               field("left_out", left_out));
-    }
+    append(std::move(work));
   }
+  if (is_active() && is_unclean_election_due_ && !is_electing_)
+    shard_.tasks().spawn("unclean elections", elect_unclean_leaders());
+  election_log_.flush(now);
 }
 
 Task<void> ControllerService::run_housekeeping() {

@@ -4,9 +4,13 @@
 #include <cstdint>
 #include <functional>
 #include <optional>
+#include <set>
+#include <string_view>
+#include <utility>
 #include <vector>
 
 #include "server/controller/controller_apis.h"
+#include "server/controller/election_log.h"
 #include "server/metadata/metadata_listener.h"
 #include "server/quorum/errc.h"
 #include "server/quorum/metadata_quorum.h"
@@ -23,11 +27,17 @@ class DecisionToMake {
   // Both outlive this object.  `request` is one of those in controller_apis.h.
   template <class Request, class Response>
   DecisionToMake(const Request& request, Response& response)
-      : decide_(decide_as<Request, Response>), request_(&request), response_(&response) {}
+      : decide_(decide_as<Request, Response>), api_key_(Request::kApiKey), request_(&request), response_(&response) {}
 
   // Calls the Controller's function for the request.  Returns the decision without its response.
   Decision<> make(Controller& controller, const ControllerRequest& surroundings) const {
     return decide_(controller, surroundings, request_, response_);
+  }
+
+  // Returns the request if it has this type, otherwise null.
+  template <class Request>
+  const Request* request_if() const {
+    return api_key_ == Request::kApiKey ? static_cast<const Request*>(request_) : nullptr;
   }
 
  private:
@@ -36,14 +46,12 @@ class DecisionToMake {
                               void* response) {
     auto decision = (controller.*ControllerApi<Request>::kDecide)(surroundings, *static_cast<const Request*>(request));
     *static_cast<Response*>(response) = std::move(decision.response);
-    return {std::move(decision.records),
-            decision.is_atomic,
-            decision.upgrades_kraft_version,
-            {},
-            std::move(decision.texts)};
+    return {std::move(decision.records), decision.is_atomic,        decision.upgrades_kraft_version, {},
+            std::move(decision.texts),   std::move(decision.reason)};
   }
 
   Decision<> (*const decide_)(Controller&, const ControllerRequest&, const void* request, void* response);
+  const wire::ApiKey api_key_;
   const void* const request_;
   void* const response_;
 };
@@ -55,7 +63,8 @@ struct Committed {
 };
 
 // Runs the controller: appends the decisions of the Controller to the log of the MetadataQuorum.
-// Steps of a request: decide, append, apply at once, wait until committed, respond.
+// Steps of a request: decide, append, apply at once, wait until committed, respond.  A heartbeat that changes nothing
+// waits for no commit.
 // Owner: the controller's shard; submit() may be called from any shard.
 class ControllerService final : public MetadataListener {
  public:
@@ -98,6 +107,10 @@ class ControllerService final : public MetadataListener {
   // Called each time this node becomes the active controller.  May be empty.
   std::function<void()> on_active;
 
+  // Returns `wanted` with the log ends that the brokers tell within a limited time.  It copies what it needs of the
+  // image. May be empty: unclean elections then know no log end.
+  std::function<Task<LogEnds>(const MetadataImage& image, LogEnds wanted)> read_log_ends;
+
   void on_load_snapshot(const LoadedSnapshot& snapshot) override;
   void on_committed(const CommittedBatch& batch) override;
   void on_leader(Epoch epoch) override;
@@ -107,13 +120,17 @@ class ControllerService final : public MetadataListener {
  private:
   struct Due {
     std::chrono::milliseconds interval;
-    Housekeeping (*chore)(ControllerService&);
+    Housekeeping (*chore)(ControllerService&, const ControllerRequest&);
     Instant at;
   };
 
   Task<Result<Committed>> decide_at_home(DecisionToMake to_make, ControllerRequest surroundings);
   ControllerRequest surroundings() const;
-  Result<void> append(std::vector<OwnedBytes> records, bool is_atomic);
+  Task<LogEnds> log_ends_for(const wire::ElectLeadersRequest* request);
+  Task<void> elect_unclean_leaders();
+  Task<Result<void>> commit_for(const wire::BrokerHeartbeatRequest& heartbeat, bool has_records);
+  Result<void> append(std::vector<OwnedBytes> records, bool is_atomic, std::string_view reason);
+  bool append(Housekeeping work);
   Task<Result<void>> commit_up_to(Offset end) { return quorum_.committed(end); }
   Task<QuorumDescription> describe_at_home();
   void apply(std::span<const ByteView> frames, Offset base_offset);
@@ -129,6 +146,10 @@ class ControllerService final : public MetadataListener {
   std::int64_t committed_timestamp_ms_ = 0;
   std::vector<Due> chores_;
   SnapshotWriter snapshots_{quorum_, shard_.clock()};
+  ElectionLog election_log_;
+  std::multiset<std::pair<NodeId, std::int64_t>> waiting_heartbeats_;  // By broker and epoch; they wait for a commit.
+  bool is_unclean_election_due_ = false;
+  bool is_electing_ = false;  // elect_unclean_leaders() runs.
   Sleep* sleeping_ = nullptr;
   bool is_stopping_ = false;
   std::vector<Completion<bool>*> waiting_until_active_;

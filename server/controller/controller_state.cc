@@ -44,6 +44,9 @@ void update_indexes(ControllerState& state, const RecordHead& head, Offset offse
   } else if (head.type == Type::UNREGISTER_BROKER_RECORD) {
     const auto record = decode_record<wire::UnregisterBrokerRecord>(head);
     if (record) state.register_broker_offsets.erase(NodeId{record->broker_id});
+  } else if (head.type == Type::REMOVE_TOPIC_RECORD) {
+    const auto record = decode_record<wire::RemoveTopicRecord>(head);
+    if (record) state.replaced_replicas.remove_topic(record->topic_id);
   }
 }
 
@@ -81,6 +84,10 @@ Result<> ControllerState::apply_image(ByteView frame, Offset offset, MetadataCha
   if (!head) return head.error();
   std::optional<std::string> removed;
   if (head->type == Type::REMOVE_TOPIC_RECORD) removed = name_of_removed(image, *head);
+  if (head->type == Type::PARTITION_CHANGE_RECORD) {
+    const auto change = decode_record<wire::PartitionChangeRecord>(*head);
+    if (change) replaced_replicas.note(image, *change);
+  }
   const auto applied = image.apply(frame, changes);
   if (!applied) return applied;
   if (removed) remove_colliding_name(*this, *removed);

@@ -4,6 +4,7 @@
 #include <set>
 #include <string>
 
+#include "server/controller/replaced_replicas.h"
 #include "server/metadata/metadata_image.h"
 #include "wire/base/bytes.h"
 #include "wire/base/ids.h"
@@ -18,6 +19,7 @@ struct ControllerState {
   // Names with '.' or '_' under the name that they have in a metric: two of them would be one there.
   BucketMap<std::string, Cow<std::set<std::string>>> colliding_names;
   BucketMap<NodeId, Offset> register_broker_offsets;  // Of each broker's last RegisterBroker record.
+  ReplacedReplicas replaced_replicas;
   // The state before the metadata transaction that is open (KIP-868); null if none is.
   std::shared_ptr<const ControllerState> before_transaction;
 

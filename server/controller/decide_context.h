@@ -13,6 +13,7 @@
 #include "server/controller/config_schema.h"
 #include "server/controller/controller_settings.h"
 #include "server/controller/controller_state.h"
+#include "server/controller/log_ends.h"
 #include "server/controller/mutation_quota.h"
 #include "server/controller/partition_change.h"
 #include "server/controller/permissions.h"
@@ -34,7 +35,8 @@ struct ControllerRequest {
   // Host names of the request that nobody knows an address of; to find out takes I/O.  Null: none.
   const std::set<std::string, std::less<>>* unknown_hosts = nullptr;
   MutationQuota* mutation_quota = nullptr;     // Null: there is none.
-  const auth::Principal* principal = nullptr;  // Who sent it.  Null: nobody who said so.
+  const auth::Principal* principal = nullptr;  // Who sent it.  Null: this process.
+  const LogEnds* log_ends = nullptr;  // For unclean elections; to read them takes I/O.  Null: no broker was asked.
 
   auth::Principal sender() const { return principal == nullptr ? auth::Principal{} : *principal; }
 };

@@ -44,6 +44,7 @@ struct Decision {
   bool upgrades_kraft_version = false;  // The quorum has to become dynamic before the records are appended (KIP-853).
   Response response;
   Texts texts;
+  std::string reason;  // For the log: why leaders change or a broker is fenced, or why a broker is refused.
 };
 
 }  // namespace muir::server

@@ -14,6 +14,11 @@ inline constexpr std::size_t kElectionsPerStepMax = 1000;
 Decision<wire::ElectLeadersResponse> decide_elect_leaders(const DecideContext& context,
                                                           const wire::ElectLeadersRequest& request);
 
+// Returns the replicas whose log ends the unclean elections of this request compare.
+LogEnds log_ends_wanted(const DecideContext& context, const wire::ElectLeadersRequest& request);
+// The same for elect_unclean_leaders().
+LogEnds log_ends_wanted(const DecideContext& context);
+
 // Gives leadership back to preferred replicas that are able to lead again (auto.leader.rebalance.enable).  Adds at most
 // kElectionsPerStepMax records; at that many there may be more to do.
 void balance_leaders(const DecideContext& context, RecordBatch& records);

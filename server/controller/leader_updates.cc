@@ -4,6 +4,8 @@
 #include <set>
 #include <utility>
 
+#include "server/controller/unclean_election.h"
+
 namespace muir::server {
 namespace {
 
@@ -43,7 +45,7 @@ void update_leaders(const DecideContext& context, const LeaderUpdate& update,
     for (const auto& [index, partition] : topic->partitions) {
       if (!concerns(topic_id, index, *partition)) continue;
       PartitionChange change(*partition, topic_id, index, context.cluster_for(*topic, *partition, may_lead));
-      if (context.is_unclean_election_enabled(topic->name)) change.election(Election::unclean);
+      allow_unclean_by_setting(context, *topic, index, change);
       change.unclean_shutdown(update.unclean);
       change.target_isr(without(partition->isr, {update.remove, update.unclean}));
       const auto record = change.build();
@@ -97,6 +99,22 @@ void end_incarnation(const DecideContext& context, NodeId broker, bool is_clean,
   }
   update_leaders(context, {.unclean = broker}, with_isr_member(broker), records);
   update_leaders(context, {.unclean = broker}, with_elr_member(broker), records);
+}
+
+void assign_to_missing_directory(const DecideContext& context, NodeId broker, const Uuid& missing,
+                                 RecordBatch& records) {
+  for (const auto& [topic_id, topic] : context.image().topics.by_id()) {
+    for (const auto& [index, partition] : topic->partitions) {
+      const auto replica = std::ranges::find(partition->replicas, broker);
+      if (replica == partition->replicas.end() || !is_reserved_directory(partition->directory_of(broker))) continue;
+      wire::PartitionChangeRecord record;
+      record.topic_id = topic_id;
+      record.partition_id = index.value;
+      record.directories = partition->directories;
+      (*record.directories)[static_cast<std::size_t>(replica - partition->replicas.begin())] = missing;
+      records.add(record, partition_change_record_version(context.metadata_version()));
+    }
+  }
 }
 
 void take_directories_offline(const DecideContext& context, NodeId broker, std::int64_t epoch,

@@ -26,6 +26,11 @@ void remove_broker(const DecideContext& context, NodeId broker, std::int64_t epo
 // and leaves the ELR too (KIP-966).
 void end_incarnation(const DecideContext& context, NodeId broker, bool is_clean, RecordBatch& records);
 
+// A new incarnation has another log directory in place of `missing`.  Its replicas whose directory is not known may
+// have been there, so they are assigned to it.  The broker then reports where they are, as for all that were there.
+void assign_to_missing_directory(const DecideContext& context, NodeId broker, const Uuid& missing,
+                                 RecordBatch& records);
+
 // Log directories failed.
 void take_directories_offline(const DecideContext& context, NodeId broker, std::int64_t epoch,
                               const std::vector<Uuid>& offline, RecordBatch& records);

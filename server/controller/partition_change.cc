@@ -30,6 +30,13 @@ PartitionChange::PartitionChange(const PartitionRegistration& partition, const U
     directories_[partition.replicas[i]] = partition.directories[i];
 }
 
+PartitionChange& PartitionChange::replaced(NodeId broker) {
+  replaced_broker_ = unclean_broker_ = broker;
+  isr_ = without(std::move(isr_), {broker});
+  elr_ = without(std::move(elr_), {broker});
+  return *this;
+}
+
 std::optional<wire::PartitionChangeRecord> PartitionChange::build() {
   wire::PartitionChangeRecord record;
   record.topic_id = topic_id_;
@@ -40,9 +47,9 @@ std::optional<wire::PartitionChangeRecord> PartitionChange::build() {
   elect(record);
   bump_epoch_for_reassignment(record);
   update_elr(record);
-  // Only ELR allows an empty ISR; an unclean election has set the ISR already.
-  if (!record.isr && (!isr_.empty() || cluster_.options.is_elr_enabled) && isr_ != partition_.isr)
-    record.isr = ids_of(isr_);
+  // Without ELR the last member stays in the ISR, unless it has lost its records.  An unclean election has set the ISR.
+  const bool may_be_empty = cluster_.options.is_elr_enabled || replaced_broker_ != kNoNode;
+  if (!record.isr && (!isr_.empty() || may_be_empty) && isr_ != partition_.isr) record.isr = ids_of(isr_);
   bump_epoch_for_isr_shrink(record);
   update_last_known_leader(record);
   set_assignment(record);
@@ -90,7 +97,7 @@ bool PartitionChange::may_be_elected(NodeId replica) const {
 
 bool PartitionChange::can_elect_last_known_leader() const {
   return cluster_.options.is_elr_enabled && elr_.empty() && isr_.empty() && partition_.last_known_elr.size() == 1 &&
-         cluster_.may_lead(partition_.last_known_elr.front());
+         partition_.last_known_elr.front() != replaced_broker_ && cluster_.may_lead(partition_.last_known_elr.front());
 }
 
 PartitionChange::Elected PartitionChange::elected() const {
@@ -101,11 +108,11 @@ PartitionChange::Elected PartitionChange::elected() const {
     if (may_be_elected(replica)) return {replica};
   }
   if (can_elect_last_known_leader()) return {partition_.last_known_elr.front(), true};
-  if (election_ == Election::unclean) {
-    const auto any = std::find_if(replicas_.begin(), replicas_.end(), cluster_.may_lead);
-    if (any != replicas_.end()) return {*any, true};
-  }
-  return {};
+  if (!choose_unclean_) return {};
+  Replicas running = replicas_;
+  std::erase_if(running, [this](NodeId id) { return !cluster_.may_lead(id); });
+  const NodeId chosen = choose_unclean_(running);
+  return {chosen, chosen != kNoNode};
 }
 
 void PartitionChange::elect(wire::PartitionChangeRecord& record) {
@@ -143,6 +150,8 @@ void PartitionChange::update_elr(wire::PartitionChangeRecord& record) {
 }
 
 void PartitionChange::update_last_known_leader(wire::PartitionChangeRecord& record) const {
+  if (contains(partition_.last_known_elr, replaced_broker_) && replaced_broker_ != kNoNode)
+    record.last_known_elr = ids_of(without(partition_.last_known_elr, {replaced_broker_}));
   if (!cluster_.options.is_elr_enabled) return;
   if (record.leader == kNoNode.value && partition_.last_known_elr.empty()) {
     record.last_known_elr = {partition_.leader.value};

@@ -15,7 +15,6 @@ namespace muir::server {
 enum class Election {
   preferred,  // The preferred replica if it may lead, else as online.
   online,     // Keep the leader if it may lead, else another member of the ISR (or of the ELR when the ISR is empty).
-  unclean,    // As online, but a replica that may have lost records rather than none.
 };
 
 // What becomes of one partition when its ISR, replicas or directories change: who leads it, who is eligible (KIP-966),
@@ -32,6 +31,10 @@ class PartitionChange {
   PartitionChange(const PartitionRegistration& partition, const Uuid& topic_id, PartitionId index, Cluster cluster);
 
   PartitionChange& election(Election election) { return election_ = election, *this; }
+  // If no replica is eligible, `choose` returns the leader among those that may lead, or kNoNode.
+  PartitionChange& unclean_election(std::function<NodeId(const Replicas&)> choose) {
+    return choose_unclean_ = std::move(choose), *this;
+  }
   PartitionChange& target_isr(Replicas isr) { return isr_ = std::move(isr), *this; }
   PartitionChange& target_replicas(Replicas replicas) { return replicas_ = std::move(replicas), *this; }
   PartitionChange& target_removing(Replicas removing) { return removing_ = std::move(removing), *this; }
@@ -39,6 +42,8 @@ class PartitionChange {
   PartitionChange& target_recovery_state(LeaderRecoveryState state) { return recovery_state_ = state, *this; }
   // This broker stopped without a clean shutdown: what it had acknowledged may be gone.
   PartitionChange& unclean_shutdown(NodeId broker) { return unclean_broker_ = broker, *this; }
+  // The replica of this broker begins again without records: it is not in sync, eligible or the last known leader.
+  PartitionChange& replaced(NodeId broker);
   PartitionChange& directory(NodeId broker, const Uuid& directory) { return directories_[broker] = directory, *this; }
 
   // The record, or nothing if nothing changes.  Call once.
@@ -74,6 +79,8 @@ class PartitionChange {
   Replicas elr_;
   LeaderRecoveryState recovery_state_;
   NodeId unclean_broker_ = kNoNode;
+  NodeId replaced_broker_ = kNoNode;
+  std::function<NodeId(const Replicas&)> choose_unclean_;
   std::map<NodeId, Uuid> directories_;
 };
 

@@ -11,6 +11,7 @@
 
 #include "server/controller/assignment.h"
 #include "server/controller/record_batch.h"
+#include "server/controller/unclean_election.h"
 
 namespace muir::server {
 namespace {
@@ -64,7 +65,8 @@ ApiError cancel(const Reassigned& it) {
       return {ErrorCode::INVALID_REPLICA_ASSIGNMENT,
               "Invalid replica assignment: addingReplicas contains all replicas."};
     }
-    isr.push_back(replicas.front());
+    const auto originals = without(replicas, it.context.state.replaced_replicas.of(it.topic.id, it.index));
+    isr.push_back(originals.empty() ? replicas.front() : originals.front());
     if (!may_be_unclean) {
       return {ErrorCode::INVALID_REPLICA_ASSIGNMENT,
               fmt::format("Unable to revert partition assignment for {}:{} because it would require an unclean leader "
@@ -73,7 +75,7 @@ ApiError cancel(const Reassigned& it) {
     }
   }
   auto change = it.change();
-  if (may_be_unclean) change.election(Election::unclean);
+  allow_unclean_by_setting(it.context, it.topic, it.index, change);
   change.target_isr(std::move(isr)).target_replicas(replicas).target_removing({}).target_adding({});
   it.add(change);
   return {};
@@ -143,6 +145,7 @@ Decision<AlterResponse> decide_alter_partition_reassignments(const DecideContext
                                                              const AlterRequest& request) {
   Decision<AlterResponse> decision;
   if (request.topics.empty()) return decision;  // Kafka's does not look at the rest: its message is "" and not null.
+  decision.reason = "a reassignment";
   auto& response = decision.response;
   response.error_message.reset();
   response.allow_replication_factor_change = request.allow_replication_factor_change;

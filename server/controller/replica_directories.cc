@@ -20,7 +20,13 @@ class DirectoryAssignment {
     const auto* partition = topic->partition(index);
     if (partition == nullptr) return ErrorCode::UNKNOWN_TOPIC_OR_PARTITION;
     if (!contains(partition->replicas, broker_)) return ErrorCode::NOT_LEADER_OR_FOLLOWER;
+    const bool was_missing = is_missing_directory(context_.image().cluster, broker_, partition->directory_of(broker_));
+    // The replica is offline already.  Its directory stays known, in case that returns.
+    if (was_missing && is_offline) return ErrorCode::NONE;
     PartitionChange change(*partition, topic_id, index, context_.cluster_for(*topic, *partition));
+    // The report may come after the new replica has caught up with a leader.
+    const bool has_caught_up = partition->has_leader() && contains(partition->isr, broker_);
+    if (was_missing && !has_caught_up) change.replaced(broker_);
     const auto record = change.directory(broker_, directory).build();
     if (record) records_.add(*record, partition_change_record_version(context_.metadata_version()));
     if (is_offline) failed_.emplace(topic_id, index);
@@ -48,6 +54,7 @@ Decision<wire::AssignReplicasToDirsResponse> decide_assign_replicas_to_dirs(
     const DecideContext& context, const wire::AssignReplicasToDirsRequest& request) {
   Decision<wire::AssignReplicasToDirsResponse> decision;
   decision.is_atomic = false;
+  decision.reason = "a broker has reported the directory of a replica";
   auto& response = decision.response;
   const NodeId id{request.broker_id};
   if (context.metadata_version() < kDirectoryAssignmentLevel) {

@@ -31,12 +31,6 @@ constexpr std::chrono::seconds kWaitingLogInterval{5};
 constexpr int kShutdownBeatsMax = 500;
 constexpr std::size_t kAssignmentsPerRequestMax = 2250;
 
-// Returns the error of a response, or the one that stands for the lack of a response.
-ErrorCode error_of(const Result<ControllerReply>& reply, ErrorCode in_response) {
-  if (reply) return in_response;
-  return reply.error() == NodeErrc::unsupported_request ? ErrorCode::UNSUPPORTED_VERSION : ErrorCode::REQUEST_TIMED_OUT;
-}
-
 }  // namespace
 
 BrokerLifecycle::BrokerLifecycle(const BrokerConfig& config, std::string cluster_id, ControllerChannel& controller,
@@ -89,7 +83,7 @@ Task<wire::BrokerRegistrationResponse> BrokerLifecycle::send_registration(std::i
   request.previous_broker_epoch = previous_epoch;
   wire::BrokerRegistrationResponse response;
   const auto reply = co_await controller_.send({request, response});
-  response.error_code = error_of(reply, response.error_code);
+  if (!reply) response.error_code = ErrorCode::REQUEST_TIMED_OUT;
   co_return response;
 }
 
@@ -240,7 +234,7 @@ Task<BrokerLifecycle::Beat> BrokerLifecycle::beat(bool want_fence, bool want_shu
     request.cordoned_log_dirs = cordoned_dirs_;
   wire::BrokerHeartbeatResponse response;
   const auto reply = co_await controller_.send({request, response});
-  const ErrorCode error = error_of(reply, response.error_code);
+  const ErrorCode error = reply ? response.error_code : ErrorCode::REQUEST_TIMED_OUT;
   if (error == ErrorCode::STALE_BROKER_EPOCH || error == ErrorCode::BROKER_ID_NOT_REGISTERED) replaced();
   co_return Beat{error, response.is_fenced, response.should_shut_down};
 }

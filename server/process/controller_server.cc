@@ -4,6 +4,7 @@
 
 #include "server/metadata/registration_fields.h"
 #include "server/metadata/supported_features.h"
+#include "server/process/log_end_survey.h"
 #include "server/process/registration_fields.h"
 #include "server/process/registration_refusal.h"
 #include "server/process/stop_signals.h"
@@ -34,7 +35,11 @@ ControllerServer::ControllerServer(SharedServer& shared)
       schema_(*shared.config),
       controller_(ControllerSettings::from(*shared.config, shared.directories.cluster_id), schema_, Uuid::random,
                   std::hash<Uuid>{}(Uuid::random())),
-      service_(shared.controller_shard, *shared.quorum, controller_, settings_of(shared)) {}
+      service_(shared.controller_shard, *shared.quorum, controller_, settings_of(shared)) {
+  service_.read_log_ends = [&shared](const MetadataImage& image, LogEnds wanted) {
+    return survey_log_ends(shared, image, std::move(wanted));
+  };
+}
 
 void ControllerServer::start() {
   shared_.quorum->add_listener(service_);

@@ -1,0 +1,168 @@
+#!/usr/bin/env python3
+"""A process that has lost its registration stops, and a replica on a new disk leads only if the operator says so."""
+
+import contextlib
+import os
+import pathlib
+import shutil
+import signal
+import sys
+import tempfile
+import time
+import unittest
+from typing import Any
+
+from cluster import Cluster, Node, start_all, wait_until
+from cluster_state import active_controller, partitions_of
+from machines import LOOPBACK
+
+sys.path[:0] = [str(pathlib.Path(__file__).resolve().parent.parent / name) for name in ("lib", "tenant")]
+
+from free_ports import free_ports  # noqa: E402
+from kafka_messages import offset_at, produce  # noqa: E402
+from record_batch import record_batch  # noqa: E402
+from schema_client import Client  # noqa: E402
+
+LATEST = -1
+SHORT_SESSION = {"broker.session.timeout.ms": "2000", "broker.heartbeat.interval.ms": "200"}
+LONG_SESSION = {"broker.session.timeout.ms": "60000", "broker.heartbeat.interval.ms": "100"}
+
+
+def must(node: Node, api: str, **request: Any) -> Any:
+    with contextlib.closing(Client(node.address)) as client:
+        return client.must(api, **request)
+
+
+def leader_of(node: Node, topic: str) -> int | None:
+    return next((one.leader for one in partitions_of(node.address, topic)), None)
+
+
+def in_sync(node: Node, topic: str) -> set[int]:
+    return {broker for one in partitions_of(node.address, topic) for broker in one.in_sync}
+
+
+def create(node: Node, topic: str, replicas: list[int], configs: dict[str, str] | None = None) -> None:
+    values = {"min.insync.replicas": "1", **(configs or {})}
+    must(node, "CreateTopics", timeout_ms=30000, topics=[{
+        "name": topic, "num_partitions": -1, "replication_factor": -1, "assignments": [{"broker_ids": replicas}],
+        "configs": [{"name": name, "value": value} for name, value in values.items()]}])
+    wait_until("the topic has a leader", lambda: leader_of(node, topic) == replicas[0])
+
+
+def append(node: Node, topic: str) -> None:
+    with contextlib.closing(Client(node.address)) as client:
+        batch = record_batch([b"acknowledged"], int(time.time() * 1000))
+        wait_until("the record is acknowledged", lambda: produce(client.connection, topic, 0, batch).error == 0)
+
+
+def wait_for_end_offset(node: Node, topic: str, end: int) -> None:
+    with contextlib.closing(Client(node.address)) as client:
+        wait_until(f"{topic} ends at {end}", lambda: offset_at(client.connection, topic, 0, LATEST) == (0, end))
+
+
+def wait_for_line(node: Node, text: str) -> None:
+    wait_until(f"node {node.node_id} logs {text!r}", lambda: text in node.log.read_text())
+
+
+def elect_unclean(node: Node, topic: str) -> None:
+    must(node, "ElectLeaders", election_type=1, topic_partitions=[{"topic": topic, "partitions": [0]}])
+
+
+class Replacement(unittest.TestCase):
+    def start(self, settings: dict[str, str], roles: list[str]) -> Cluster:
+        self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="replacement-")))
+        self.cluster = self.enterContext(Cluster(self.folder, settings, [None] * len(roles), roles=roles))
+        return self.cluster
+
+    def twin_of(self, node: Node, settings: dict[str, str]) -> Node:
+        """Returns a broker with the same id, another address and an empty disk."""
+        twin = Node(self.folder / "twin", LOOPBACK, node.node_id, None, settings, free_ports(2), "broker")
+        self.cluster.prepare(twin, [])
+        self.addCleanup(twin.kill)
+        return twin
+
+    def assert_stops(self, node: Node, message: str) -> None:
+        self.assertEqual(node.process.wait(90), 1, node.log_tail())
+        self.assertIn(message, node.log.read_text())
+
+    def test_a_replaced_broker_stops_when_it_wakes_up(self) -> None:
+        cluster = self.start(SHORT_SESSION, ["broker", "broker", "controller"])
+        (first, old), (controller,) = cluster.nodes, cluster.pure_controllers
+        create(first, "orders", [1, 2])
+        append(first, "orders")
+        os.kill(old.process.pid, signal.SIGSTOP)
+        wait_for_line(controller, 'reason="broker 2 has sent no heartbeat for 2000 ms"')
+        new = self.twin_of(old, SHORT_SESSION)
+        new.start()
+        create(new, "later", [2])
+
+        os.kill(old.process.pid, signal.SIGCONT)
+
+        self.assert_stops(old, "no longer registered as broker 2")
+        self.assertFalse((old.data / "later-0").exists(), "it has taken a role of its successor")
+        wait_until("the new broker is in sync", lambda: in_sync(first, "orders") == {1, 2})
+        first.stop()
+        wait_for_end_offset(new, "orders", 1)
+
+    def test_a_second_process_is_told_that_the_id_is_taken(self) -> None:
+        (running,) = self.start(LONG_SESSION, ["broker,controller"]).nodes
+        twin = self.twin_of(running, {"initial.broker.registration.timeout.ms": "300"})
+
+        twin.launch()
+
+        self.assert_stops(twin, "another process is registered with node.id=1")
+        wait_for_line(running, "Rejected the registration of a broker broker=1")
+        create(running, "orders", [1])
+
+    def test_unregistered_processes_stop(self) -> None:
+        cluster = self.start(LONG_SESSION, ["broker", "controller", "controller", "controller"])
+        (broker,) = cluster.nodes
+        wait_until("a controller is active", lambda: active_controller(broker.address) > 0)
+        active = cluster.node(active_controller(broker.address))
+        standby = next(node for node in cluster.pure_controllers if node is not active)
+        wait_for_line(standby, "Kafka Server started")
+
+        must(broker, "UnregisterController", controller_id=standby.node_id)
+        self.assert_stops(standby, f"no longer registered as controller {standby.node_id}")
+        must(cluster.node(active_controller(broker.address)), "UnregisterBroker", broker_id=1)
+        self.assert_stops(broker, "no longer registered as broker 1")
+
+    def test_unclean_elections_prefer_the_longest_log_to_a_new_disk(self) -> None:
+        cluster = self.start(LONG_SESSION, ["broker", "broker", "broker", "controller"])
+        (emptied, short, long), (controller,) = cluster.nodes, cluster.pure_controllers
+        topics = {"asked": [1, 2, 3], "hanging": [1, 2, 3], "by-setting": [1, 2, 3], "single": [1]}
+        for topic, replicas in topics.items():
+            create(emptied, topic, replicas)
+        for node in short, long, emptied:
+            for topic in topics:
+                append(emptied, topic)
+            node.stop()
+        shutil.rmtree(emptied.data)
+        emptied.format_for(cluster.cluster_id, ["--ignore-formatted"])
+        start_all(cluster.nodes)
+
+        for topic in topics:
+            wait_for_line(controller, f"request an unclean election partition={topic}-0 broker=1")
+            self.assertEqual(leader_of(emptied, topic), -1)
+
+        elect_unclean(emptied, "asked")
+        wait_for_end_offset(long, "asked", 2)
+        self.assertIn("WARN Elected an unclean leader, which may lack committed records partition=asked-0 leader=3",
+                      controller.log.read_text())
+        elect_unclean(emptied, "single")
+        wait_for_end_offset(emptied, "single", 0)
+
+        os.kill(short.process.pid, signal.SIGSTOP)
+        elect_unclean(emptied, "hanging")
+        os.kill(short.process.pid, signal.SIGCONT)
+        wait_for_end_offset(long, "hanging", 2)
+
+        must(emptied, "IncrementalAlterConfigs", resources=[{
+            "resource_type": 2, "resource_name": "by-setting",
+            "configs": [{"name": "unclean.leader.election.enable", "value": "true"}]}])
+        emptied.stop()  # A change of the brokers starts the election before its interval has passed.
+        wait_for_end_offset(long, "by-setting", 2)
+
+
+if __name__ == "__main__":
+    unittest.main()
