@@ -10,6 +10,7 @@
 #include "server/process/stop_signals.h"
 #include "server/quorum/bootstrap_checkpoint.h"
 #include "server/runtime/log.h"
+#include "server/transport/refusal.h"
 #include "wire/schema/controller_registration_request.h"
 #include "wire/schema/controller_registration_response.h"
 
@@ -70,7 +71,7 @@ Task<Result<void>> ControllerServer::register_with_cluster(ControllerChannel& ch
   }
   log_error("The controller rejected a request", field("request", "ControllerRegistration"),
             field("error", wire::name(*code)));
-  co_return make_error_code(boost::system::errc::operation_not_permitted);
+  co_return refusal_error(*code);
 }
 
 // Only a process that has read its registration notices the loss of it.
