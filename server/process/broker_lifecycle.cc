@@ -52,7 +52,10 @@ Task<ConfigResult<>> BrokerLifecycle::register_broker(std::vector<Endpoint> adve
       epoch_ = response.broker_epoch;
       co_return ConfigResult<>{};
     }
-    const std::string cause = cause_of_refusal(code, config_.node_id, cluster_id_);
+    std::string cause = cause_of_refusal(code, config_.node_id, cluster_id_);
+    if (const auto failures = controller_.remote().failures();
+        code == ErrorCode::REQUEST_TIMED_OUT && !failures.empty())
+      cause += ": " + failures;
     // A former process of this broker keeps its registration until its session has expired.
     const bool may_pass = code == ErrorCode::REQUEST_TIMED_OUT || code == ErrorCode::DUPLICATE_BROKER_REGISTRATION;
     if (!may_pass || clock.now() >= deadline || is_stop_requested()) {
