@@ -112,16 +112,31 @@ Task<ErrorCode> SharePartition::restore(Partition& partition) {
   }
   const ShareGroupSettings settings = host_.settings_of(key_.group_id);
   rules_ = settings.rules;
+  state_epoch_ = stored.state.state_epoch;
   if (stored.state.start_offset == kNoOffset.value) {
     const auto start = co_await find_start(partition, settings.start_timestamp(Shard::current()->clock().wall_ms()));
     if (!start) co_return to_wire(start.error());
+    const ErrorCode error = co_await store_start(*start);
+    if (error != ErrorCode::NONE) co_return error;
     stored.state.start_offset = start->value;
   }
-  state_epoch_ = stored.state.state_epoch;
   records_ = InFlightRecords::restore(stored.state, rules_);
   if (records_) co_return ErrorCode::NONE;
   log_failure("The stored state of a share partition is invalid", key_, stored);
   co_return ErrorCode::UNKNOWN_SERVER_ERROR;
+}
+
+// Without this, the next leader would choose a later start, and skip the records that were delivered but not finished.
+Task<ErrorCode> SharePartition::store_start(Offset start) {
+  if (is_closed_) co_return ErrorCode::NOT_LEADER_OR_FOLLOWER;  // A successor may have chosen an earlier one.
+  ShareState update;
+  update.state_epoch = state_epoch_;
+  update.leader_epoch = leader_epoch_.value;
+  update.start_offset = start.value;
+  update.delivery_complete_count = 0;
+  const ShareStateResult result = co_await host_.write_state(key_, std::move(update));
+  if (result.error != ErrorCode::NONE) log_failure("Failed to write the start of a share partition", key_, result);
+  co_return for_member(result.error);
 }
 
 Task<void> SharePartition::fetch(Partition& partition, ShareFetchRound& round, ShareFetchItem& item) {

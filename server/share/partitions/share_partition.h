@@ -79,6 +79,7 @@ class SharePartition final : public std::enable_shared_from_this<SharePartition>
 
   Task<void> load(std::shared_ptr<SharePartition> self, std::shared_ptr<Partition> partition);
   Task<wire::ErrorCode> restore(Partition& partition);
+  Task<wire::ErrorCode> store_start(Offset start);
   void take(const BatchesRead& read, ShareFetchRound& round, ShareFetchItem& item);
   void changed();
   void wake_if_readable();

@@ -37,7 +37,7 @@ struct FakeHost final : SharePartitionHost {
   }
 
   ShareGroupSettings settings{.auto_offset_reset = "earliest"};
-  ShareState stored;
+  ShareState stored{.start_offset = 0};
   ErrorCode read_error = ErrorCode::NONE;
   ErrorCode write_error = ErrorCode::NONE;  // Of the next write.
   milliseconds write_time{5};
@@ -164,13 +164,32 @@ TEST_F(SharePartitionsTest, AcquiresNothingUntilThereAreMinBytes) {
   EXPECT_EQ(acquired(cancelled), "");
 }
 
-TEST_F(SharePartitionsTest, BeginsAtTheEndOfTheLogByDefault) {
+TEST_F(SharePartitionsTest, BeginsAtTheEndOfTheLogByDefaultAndStoresThatBeforeItDelivers) {
   host.settings = {};
+  host.stored = {.state_epoch = 2};
   const auto partition = open_leader(0);
   append(partition, 3);
   const auto items = begin_fetch({0});
   append(partition);
+  EXPECT_EQ(acquired(items), "waits");
+  settle();
   EXPECT_EQ(acquired(items), "3-3:1");
+  EXPECT_EQ(host.writes, (std::vector<ShareState>{{2, 0, 3, 0, {}}}));
+}
+
+TEST_F(SharePartitionsTest, DeliversNothingUntilItsStartIsStored) {
+  host.stored = {};
+  host.write_error = ErrorCode::NOT_COORDINATOR;
+  append(open_leader(0), 3);
+  const auto failed = begin_fetch({0});
+  settle();
+  pass(milliseconds(60'001));
+  EXPECT_EQ(failed->value()[0].error, ErrorCode::COORDINATOR_NOT_AVAILABLE);
+  EXPECT_EQ(acquired(failed), "");
+  const auto items = begin_fetch({0});
+  settle();
+  EXPECT_EQ(acquired(items), "0-2:1");
+  EXPECT_EQ(host.writes.back().start_offset, 0);
 }
 
 TEST_F(SharePartitionsTest, DeliversAllRecordsOfACompressedMessageOfAnOldFormat) {
