@@ -47,6 +47,10 @@ NetServer::Kind kind_of(const Endpoint& endpoint, const BrokerConfig& config) {
   return is_controller ? NetServer::Kind::controller : NetServer::Kind::broker;
 }
 
+bool names_hosts(const std::map<std::string, std::int32_t, std::less<>>& overrides) {
+  return std::ranges::any_of(overrides, [](const auto& entry) { return !is_numeric_host(entry.first); });
+}
+
 ConfigError cannot_listen(const Endpoint& endpoint, const Error& why) {
   return invalid_config(fmt::format("Cannot listen on {}://{}:{}: {}", endpoint.listener_name, endpoint.host,
                                     endpoint.port, why.message()));
@@ -140,15 +144,26 @@ void NodeListeners::start(NetServer::Kind kind) {
   net_->start(kind);
 }
 
-Task<void> NodeListeners::reconfigure(std::shared_ptr<const BrokerConfig> config) {
-  if (limits_.needs_look_up(*config)) {
-    const auto look_up = [&] { return limits_.limits_of(*config); };
-    co_await shared_.pool.run(look_up);
-    if (const auto& unknown = limits_.unknown_hosts(); !unknown.empty())
-      log_warn("max.connections.per.ip.overrides names hosts that do not resolve: they get no limit of their own",
-               field("hosts", fmt::format("{}", fmt::join(unknown, ","))));
+// Runs in the background, because the metadata must not wait for a name server.
+Task<void> NodeListeners::follow_limits() {
+  is_following_limits_ = true;
+  while (next_limits_ != nullptr) {
+    const auto config = std::move(next_limits_);
+    if (limits_.needs_look_up(*config) && names_hosts(config->max_connections_per_ip_overrides)) {
+      const auto look_up = [&] { return limits_.limits_of(*config); };
+      co_await shared_.pool.run(look_up);
+      if (const auto& unknown = limits_.unknown_hosts(); !unknown.empty())
+        log_warn("max.connections.per.ip.overrides names hosts that do not resolve: they get no limit of their own",
+                 field("hosts", fmt::format("{}", fmt::join(unknown, ","))));
+    }
+    net_->set_limits(limits_.limits_of(*config));
   }
-  net_->set_limits(limits_.limits_of(*config));
+  is_following_limits_ = false;
+}
+
+Task<void> NodeListeners::reconfigure(std::shared_ptr<const BrokerConfig> config) {
+  next_limits_ = config;
+  if (!is_following_limits_) Shard::current()->tasks().spawn("apply connection limits", follow_limits());
   co_await tls_reload_.reload(config);
   net_->set_sasl_listeners(config->sasl_of_listener);
 }

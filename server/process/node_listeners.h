@@ -60,6 +60,8 @@ class NodeListeners {
   Task<void> stop(NetServer::Kind kind);
 
  private:
+  Task<void> follow_limits();
+
   SharedServer& shared_;
   TlsReload tls_reload_;
   std::function<void(NodeId, std::int64_t)> heartbeats_ended_;
@@ -69,6 +71,8 @@ class NodeListeners {
   Handover* inherited_ = nullptr;
   Handover* passing_ = nullptr;  // Null unless the node stops for an upgrade in place.
   bool is_watching_files_ = false;
+  std::shared_ptr<const BrokerConfig> next_limits_;  // Null unless follow_limits() has yet to apply them.
+  bool is_following_limits_ = false;
   std::string host_name_;  // Advertised instead of the wildcard address.
 };
 

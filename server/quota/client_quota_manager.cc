@@ -117,7 +117,10 @@ Task<void> ClientQuotaManager::apply(MetadataImagePtr image, const MetadataChang
     };
     co_await call(*shards_[i], use_there);
   }
-  if (changes_ips) co_await apply_ip_rates(*image);
+  if (changes_ips) {
+    next_ip_quotas_ = image;
+    if (!is_following_ip_rates_) Shard::current()->tasks().spawn("apply connection rates", follow_ip_rates());
+  }
   log_info("Client quotas changed", field("entities", quotas.all().size()));
 }
 
@@ -212,6 +215,16 @@ Task<std::string> ClientQuotaManager::address_of_host(std::string host) const {
   if (is_numeric_host(host)) co_return address_of(host);
   const auto look_up = [&host] { return address_of(host); };
   co_return co_await pool_.run(look_up);
+}
+
+// Runs in the background, because the metadata must not wait for a name server.
+Task<void> ClientQuotaManager::follow_ip_rates() {
+  is_following_ip_rates_ = true;
+  while (next_ip_quotas_ != nullptr) {
+    const MetadataImagePtr image = std::move(next_ip_quotas_);
+    co_await apply_ip_rates(*image);
+  }
+  is_following_ip_rates_ = false;
 }
 
 // Resolves the hosts of IP quotas and applies their connection rates.  A host name that no longer resolves limits no

@@ -58,6 +58,7 @@ class ClientQuotaManager final : public MetadataSubscriber {
   static void resolve(const ClientQuotasImage& quotas, const QuotaLimits* defaults, ClientThrottle& throttle);
   std::shared_ptr<TenantBudget> budget_of(const Tenant& tenant);
   Task<std::string> address_of_host(std::string host) const;
+  Task<void> follow_ip_rates();
   Task<void> apply_ip_rates(const MetadataImage& image);
 
   const std::vector<Shard*> shards_;
@@ -68,6 +69,8 @@ class ClientQuotaManager final : public MetadataSubscriber {
   std::vector<std::unique_ptr<ShardQuotas>> parts_;  // One part per shard.
   std::uint64_t version_ = 0;                        // The version applied last.  Used on the first shard.
   IpConnectionRates ip_rates_;
+  MetadataImagePtr next_ip_quotas_;  // Null unless follow_ip_rates() has yet to apply them.
+  bool is_following_ip_rates_ = false;
   std::mutex budgets_mutex_;  // Taken once for each connection of a tenant.
   std::unordered_map<const TenantUsage*, std::weak_ptr<TenantBudget>> budgets_;
 };

@@ -36,6 +36,8 @@ Task<Result<Places>> places_at_home(const ShardReplicas& replicas, PartitionKey 
   co_return places;
 }
 
+Task<void> ignore_result(Task<bool> task) { static_cast<void>(co_await task); }
+
 Task<Partition::FuturePtr> give_up_at_home(std::shared_ptr<Partition> partition) {
   co_return co_await partition->give_up_future();
 }
@@ -86,7 +88,10 @@ Task<void> LogDirMoves::cancel(TopicIdPartition id, PartitionPtr partition, std:
   log_info("Cancelled move of replica to another log directory", field("partition", id.to_string()),
            field("was_in", directory));
   const auto current = logs_.dir_id(current_dir);
-  if (future->is_assigned && current) static_cast<void>(co_await host_.assign(id.key, *current));
+  // The metadata waits for this function, so it must not wait for the controller.  A later assignment replaces this
+  // one.
+  if (future->is_assigned && current)
+    shard_.tasks().spawn("assign a replica", ignore_result(host_.assign(id.key, *current)));
 }
 
 namespace {
