@@ -23,8 +23,8 @@ struct CoordinatorOutcome {
 // Runs one `Machine`, which is a StateMachine, on each partition of an internal topic that this broker leads.  A key,
 // such as a group id, belongs to the partition that Java's hash of the key selects.
 //
-// execute(), execute_and_wait() and for_each() may be called on any shard.  All other functions are called on the first
-// shard, where the metadata is published.
+// execute(), execute_and_wait(), read() and for_each() may be called on any shard.  All other functions are called on
+// the first shard, where the metadata is published.
 template <class Machine>
 class CoordinatorHost : public MetadataSubscriber {
  public:
@@ -60,6 +60,16 @@ class CoordinatorHost : public MetadataSubscriber {
     const auto home = partitions_.find_home(*image, key);
     if (!home) co_return Outcome<R>{wire::ErrorCode::NOT_COORDINATOR, {}};
     auto there = [this, &home, &decide] { return wait_at_home<R, F>(*home, decide); };
+    co_return co_await call(partitions_.shard_of(*home), std::move(there));
+  }
+
+  // Like execute(), for `query(const Machine&) -> R`.  It is served also while too few replicas are in sync to commit,
+  // and may be called twice (StateMachinePartition::read).
+  template <class F, class R = std::invoke_result_t<F&, const Machine&>>
+  Task<Outcome<R>> read(MetadataImagePtr image, std::string_view key, F query) {
+    const auto home = partitions_.find_home(*image, key);
+    if (!home) co_return Outcome<R>{wire::ErrorCode::NOT_COORDINATOR, {}};
+    auto there = [this, &home, &query] { return read_at_home<F, R>(*home, query); };
     co_return co_await call(partitions_.shard_of(*home), std::move(there));
   }
 
@@ -102,6 +112,18 @@ class CoordinatorHost : public MetadataSubscriber {
       outcome.value = decide(machine_of(*hosted), now, effects);
     };
     outcome.error = co_await hosted->execute(std::move(run), transaction);
+    co_return outcome;
+  }
+
+  template <class F, class R>
+  Task<Outcome<R>> read_at_home(const CoordinatorPartitions::Home& home, F& query) {
+    const auto hosted = partitions_.find_hosted(home.key);
+    if (!hosted) co_return Outcome<R>{wire::ErrorCode::NOT_COORDINATOR, {}};
+    Outcome<R> outcome;
+    StateMachinePartition::Read run = [&](const StateMachine& machine) {
+      outcome.value = query(static_cast<const Machine&>(machine));
+    };
+    outcome.error = co_await hosted->read(std::move(run));
     co_return outcome;
   }
 

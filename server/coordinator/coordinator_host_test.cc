@@ -88,8 +88,7 @@ struct CoordinatorHostTest : ::testing::Test, testing::TestBroker {
       ASSERT_TRUE(next->topics.apply(record, changes));
     }
     image = std::move(next);
-    run(a, ended(coordinator.apply(image, changes)));
-    turns();
+    EXPECT_TRUE(*start(a, ended(coordinator.apply(image, changes))));
   }
 
   Pending<CoordinatorOutcome<int>> add(const std::string& name) {
@@ -136,6 +135,45 @@ TEST_F(CoordinatorHostTest, RestoresItsStateFromTheLogAfterARestart) {
 
   EXPECT_EQ(total(), 2);
   EXPECT_EQ((*add("x"))->value, 2);
+}
+
+TEST_F(CoordinatorHostTest, StaysLoadedWhileTheLeaderStays) {
+  const auto waiting = wait_for("x");
+
+  for (const int epoch : {1, 2}) {
+    for (const auto& partition : partitions) lead(partition, {NodeId{1}}, {NodeId{1}}, epoch);
+    publish(NodeId{1}, epoch);
+  }
+
+  EXPECT_FALSE(*waiting);
+  EXPECT_EQ((*add("x"))->error, ErrorCode::NONE);
+  ASSERT_TRUE(*waiting);
+  EXPECT_EQ((*waiting)->value, 1);
+}
+
+TEST_F(CoordinatorHostTest, LoadsAgainIfTheLeaderMayHaveMovedAwayAndBackBetweenTwoImages) {
+  add("x");
+  const auto waiting = wait_for("x");
+
+  for (const auto& partition : partitions) lead(partition, {NodeId{1}}, {NodeId{1}}, 2);
+  publish(NodeId{1}, 2);
+
+  ASSERT_TRUE(*waiting);
+  EXPECT_EQ((*waiting)->value, -1);
+  EXPECT_EQ((*add("x"))->value, 2);
+}
+
+TEST_F(CoordinatorHostTest, AppliesAnImageWhileACommandWaitsForAReplica) {
+  const std::vector<NodeId> both{NodeId{1}, NodeId{2}};
+  for (const auto& partition : partitions) lead(partition, both, both, 2);
+  const auto added = add("x");
+
+  publish(NodeId{1}, 2);
+
+  EXPECT_FALSE(*added);
+  EXPECT_EQ(total(), 1);
+  pass(std::chrono::seconds(6));
+  EXPECT_EQ((*added)->error, ErrorCode::COORDINATOR_NOT_AVAILABLE);
 }
 
 TEST_F(CoordinatorHostTest, ACommandCanWaitForALaterOne) {

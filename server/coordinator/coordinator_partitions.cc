@@ -8,6 +8,17 @@
 #include "wire/codec/java_string.h"
 
 namespace muir::server {
+namespace {
+
+using HostedPtr = std::shared_ptr<StateMachinePartition>;
+
+Task<void> load_and_keep(HostedPtr partition, HostedPtr predecessor) {
+  co_await partition->load(std::move(predecessor));
+}
+
+Task<void> unload_and_keep(HostedPtr partition) { co_await partition->unload(); }
+
+}  // namespace
 
 CoordinatorPartitions::CoordinatorPartitions(HostedReplicas& replicas, NodeId node_id, Settings settings,
                                              MakeMachine make_machine)
@@ -15,7 +26,8 @@ CoordinatorPartitions::CoordinatorPartitions(HostedReplicas& replicas, NodeId no
       node_id_(node_id),
       settings_(std::move(settings)),
       make_machine_(std::move(make_machine)),
-      hosted_(replicas.shards().size()) {}
+      hosted_(replicas.shards().size()),
+      unloading_(replicas.shards().size()) {}
 
 PartitionId CoordinatorPartitions::partition_of(const MetadataImage& image, std::string_view key) const {
   const TopicImage* topic = image.topics.find(settings_.topic.view());
@@ -58,7 +70,7 @@ Task<void> CoordinatorPartitions::follow(MetadataImagePtr image, const MetadataC
       if (registration->leader == node_id_) led[replicas_.shard_index(key)].emplace(key, registration->leader_epoch);
     }
   }
-  for (std::size_t shard = 0; shard < hosted_.size(); ++shard) {
+  for (std::size_t shard = 0; shard < hosted_.size() && !is_stopped_; ++shard) {
     const auto there = [this, shard, &led] { return follow_on(shard, led[shard]); };
     co_await call(*replicas_.shards()[shard], there);
   }
@@ -66,24 +78,34 @@ Task<void> CoordinatorPartitions::follow(MetadataImagePtr image, const MetadataC
 
 Task<void> CoordinatorPartitions::follow_on(std::size_t shard, const Led& led) {
   Hosted& here = hosted_[shard];
-  std::vector<std::shared_ptr<StateMachinePartition>> lost;
+  std::map<PartitionKey, HostedPtr> lost;
   for (auto hosted = here.begin(); hosted != here.end();) {
-    const auto still = led.find(hosted->first);
-    if (still != led.end() && still->second == hosted->second.leader_epoch) {
+    if (stays_loaded(hosted->first, hosted->second, led)) {
       ++hosted;
       continue;
     }
-    lost.push_back(hosted->second.partition);
+    lost.emplace(hosted->first, hosted->second.partition);
     hosted = here.erase(hosted);
   }
-  for (const auto& partition : lost) co_await partition->unload();
+  for (const auto& [key, partition] : lost) unloading_[shard].spawn("unload a coordinator", unload_and_keep(partition));
   for (const auto& [key, epoch] : led) {
-    if (!here.contains(key)) load(key, epoch);
+    if (!here.contains(key)) load(key, epoch, lost[key]);
   }
+  co_return;
+}
+
+bool CoordinatorPartitions::stays_loaded(const PartitionKey& key, Loaded& loaded, const Led& led) const {
+  const auto still = led.find(key);
+  if (still == led.end()) return false;
+  if (still->second == loaded.leader_epoch) return true;
+  const auto partition = replicas_.at_home_of(key).get(key);
+  if (!partition || !loaded.partition->continue_in(**partition, still->second)) return false;
+  loaded.leader_epoch = still->second;
+  return true;
 }
 
 // Requests that arrive while the partition loads get COORDINATOR_LOAD_IN_PROGRESS.
-void CoordinatorPartitions::load(PartitionKey key, Epoch leader_epoch) {
+void CoordinatorPartitions::load(PartitionKey key, Epoch leader_epoch, HostedPtr predecessor) {
   const auto partition = replicas_.at_home_of(key).get(key);
   if (!partition) {
     log_error("Bug: this broker leads a coordinator partition that it does not host",
@@ -92,14 +114,10 @@ void CoordinatorPartitions::load(PartitionKey key, Epoch leader_epoch) {
     return;
   }
   Shard& shard = *Shard::current();
-  auto loaded = std::make_shared<StateMachinePartition>(shard, *partition, make_machine_(), settings_.writes,
-                                                        settings_.on_change);
+  auto loaded =
+      std::make_shared<StateMachinePartition>(shard, *partition, make_machine_, settings_.writes, settings_.on_change);
   hosted_[replicas_.shard_index(key)].emplace(key, Loaded{leader_epoch, loaded});
-  shard.tasks().spawn("load a coordinator", load_and_keep(std::move(loaded)));
-}
-
-Task<void> CoordinatorPartitions::load_and_keep(std::shared_ptr<StateMachinePartition> partition) {
-  co_await partition->load();
+  shard.tasks().spawn("load a coordinator", load_and_keep(std::move(loaded), std::move(predecessor)));
 }
 
 Task<void> CoordinatorPartitions::for_each(Visit visit) const {
@@ -122,11 +140,16 @@ Task<void> CoordinatorPartitions::visit_on(std::size_t shard, const Visit& visit
 
 Task<void> CoordinatorPartitions::stop() {
   is_stopped_ = true;
-  const Led none;
   for (std::size_t shard = 0; shard < hosted_.size(); ++shard) {
-    const auto there = [this, shard, &none] { return follow_on(shard, none); };
+    const auto there = [this, shard] { return stop_on(shard); };
     co_await call(*replicas_.shards()[shard], there);
   }
+}
+
+Task<void> CoordinatorPartitions::stop_on(std::size_t shard) {
+  const Led none;
+  co_await follow_on(shard, none);
+  co_await unloading_[shard].close();
 }
 
 }  // namespace muir::server

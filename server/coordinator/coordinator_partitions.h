@@ -17,7 +17,8 @@
 namespace muir::server {
 
 // Runs a coordinator's state machine on each partition of one internal topic that this broker leads.  A partition is
-// loaded when this broker becomes its leader, and unloaded when the leadership ends.
+// loaded when this broker becomes its leader, and unloaded when the leadership ends.  It stays loaded in a new leader
+// epoch of the same broker.
 //
 // follow() and stop() are called on the first shard, one call at a time.  for_each() may be called on any shard.  A
 // machine is used only on its partition's shard.
@@ -29,7 +30,7 @@ class CoordinatorPartitions {
     LogWrites writes;
     StateMachinePartition::OnChange on_change;  // May be empty.
   };
-  using MakeMachine = std::function<std::unique_ptr<StateMachine>()>;
+  using MakeMachine = StateMachinePartition::MakeMachine;
 
   // A partition and the epoch in which this broker leads it.
   struct Home {
@@ -53,14 +54,14 @@ class CoordinatorPartitions {
   // Returns null if the partition is no longer hosted.  Called on the partition's shard.
   std::shared_ptr<StateMachinePartition> find_hosted(const PartitionKey& key) const;
 
-  // Loads and unloads partitions so that they match `image`.  Does not wait for loading to end.
+  // Loads and unloads partitions so that they match `image`.  Waits for neither.
   Task<void> follow(MetadataImagePtr image, const MetadataChanges& changes);
 
   // Calls `visit` for every hosted partition, on its shard, one after the other.
   using Visit = std::function<Task<void>(StateMachinePartition&)>;
   Task<void> for_each(Visit visit) const;
 
-  // Unloads every partition.  Later calls of follow() have no effect.
+  // Unloads every partition, and waits for their commands.  Later calls of follow() have no effect.
   Task<void> stop();
 
  private:
@@ -72,16 +73,18 @@ class CoordinatorPartitions {
   using Led = std::map<PartitionKey, Epoch>;
 
   Task<void> follow_on(std::size_t shard, const Led& led);
-  void load(PartitionKey key, Epoch leader_epoch);
-  static Task<void> load_and_keep(std::shared_ptr<StateMachinePartition> partition);
+  bool stays_loaded(const PartitionKey& key, Loaded& loaded, const Led& led) const;
+  void load(PartitionKey key, Epoch leader_epoch, std::shared_ptr<StateMachinePartition> predecessor);
+  Task<void> stop_on(std::size_t shard);
   Task<void> visit_on(std::size_t shard, const Visit& visit) const;
 
   HostedReplicas& replicas_;
   const NodeId node_id_;
   const Settings settings_;
   const MakeMachine make_machine_;
-  std::vector<Hosted> hosted_;  // One per shard, used only on that shard.
-  bool is_stopped_ = false;     // Used on the first shard.
+  std::vector<Hosted> hosted_;        // One per shard, used only on that shard.
+  std::vector<TaskGroup> unloading_;  // The same.
+  bool is_stopped_ = false;           // Used on the first shard.
 };
 
 }  // namespace muir::server

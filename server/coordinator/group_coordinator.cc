@@ -1,24 +1,17 @@
 #include "server/coordinator/group_coordinator.h"
 
 #include "server/coordinator/group_kinds.h"
-#include "server/runtime/log.h"
-#include "server/runtime/yield_to_loop.h"
 #include "wire/base/uuid.h"
 
 namespace muir::server {
 namespace {
 
-Task<void> delete_offsets_in(StateMachinePartition& partition, const Uuid& topic_id, std::string_view topic) {
-  if (!partition.is_active()) co_return;
-  auto& machine = static_cast<GroupMachine&>(partition.machine());
-  if (machine.offsets().of_topic(topic).empty()) co_return;
-  StateMachinePartition::Decide decide = [&](Moment, Effects& effects) {
-    machine.delete_topics_offsets(topic, topic_id, effects);
-  };
-  const auto error = co_await partition.execute(std::move(decide));
-  if (error != wire::ErrorCode::NONE) {
-    log_warn("Failed to delete offsets of deleted topic", field("topic", topic), field("error", wire::name(error)));
-  }
+Task<void> note_deleted_topics(StateMachinePartition& partition, const MetadataChanges& changes) {
+  DeletedTopics& deleted = static_cast<GroupMachine&>(partition.machine()).deleted_topics();
+  const Instant now = Shard::current()->clock().now();
+  for (const auto& [id, topic] : changes.deleted_topics) deleted.add(topic.name, now);
+  partition.rearm();
+  co_return;
 }
 
 }  // namespace
@@ -41,9 +34,16 @@ GroupCoordinator::Settings GroupCoordinator::Settings::from(const BrokerConfig& 
 GroupCoordinator::GroupCoordinator(HostedReplicas& replicas, NodeId node_id, Settings settings,
                                    const GroupCluster& cluster)
     : CoordinatorHost(replicas, node_id, {kOffsetsTopic, settings.num_partitions, settings.writes},
-                      [this] { return make_group_machine(settings_, cluster_); }),
+                      [this] { return make_machine(); }),
       settings_(settings.groups),
       cluster_(cluster) {}
+
+Task<CoordinatorOutcome<FetchedOffsets>> GroupCoordinator::fetch_offsets(const OffsetFetchCommand& command) {
+  const auto query = [&command](const GroupMachine& machine) { return machine.fetch_offsets(command); };
+  if (!command.require_stable) return read(cluster_.image(), command.group_id, query);
+  const auto decide = [query](GroupMachine& machine, Moment, Effects&) { return query(machine); };
+  return execute(cluster_.image(), command.group_id, decide);
+}
 
 Task<wire::ErrorCode> GroupCoordinator::end_transaction(PartitionKey key, TransactionMarker marker) {
   const auto hosted = partitions().find_hosted(key);
@@ -51,19 +51,34 @@ Task<wire::ErrorCode> GroupCoordinator::end_transaction(PartitionKey key, Transa
   co_return co_await hosted->end_transaction(marker);
 }
 
+// A partition that this image assigns is not told of the deletions: its last coordinator may have seen a new topic of
+// the same name already.  It finds stale offsets when it is loaded.
 Task<void> GroupCoordinator::apply(MetadataImagePtr image, const MetadataChanges& changes) {
-  co_await CoordinatorHost::apply(std::move(image), changes);
-  constexpr std::size_t kTopicMicroseconds = 8;
-  TurnBudget budget;
-  for (const auto& [id, name] : changes.deleted_topics) {
-    if (budget.is_spent(kTopicMicroseconds)) co_await budget.next();
-    co_await delete_offsets(id, name.name);
+  MetadataImagePtr previous = image;  // Freed without the lock.
+  {
+    const std::lock_guard lock(image_mutex_);
+    image_.swap(previous);
   }
+  if (!changes.deleted_topics.empty()) {
+    const auto note = [&changes](StateMachinePartition& partition) { return note_deleted_topics(partition, changes); };
+    co_await partitions().for_each(note);
+  }
+  co_await CoordinatorHost::apply(std::move(image), changes);
 }
 
-Task<void> GroupCoordinator::delete_offsets(const Uuid& topic_id, std::string_view topic) {
-  const auto visit = [&](StateMachinePartition& partition) { return delete_offsets_in(partition, topic_id, topic); };
-  co_await partitions().for_each(visit);
+std::unique_ptr<GroupMachine> GroupCoordinator::make_machine() const {
+  auto machine = make_group_machine(settings_, cluster_);
+  machine->deleted_topics().follow([this](std::string_view name) { return topic_id_of(name); });
+  return machine;
+}
+
+// Uses the newer of two images: a partition is loaded before its shard has the image that assigns it.
+Uuid GroupCoordinator::topic_id_of(std::string_view name) const {
+  const MetadataImagePtr of_shard = cluster_.image();
+  const std::lock_guard lock(image_mutex_);
+  const MetadataImage& newest = of_shard->last_offset > image_->last_offset ? *of_shard : *image_;
+  const TopicImage* const topic = newest.topics.find(StoredTopicView(name));
+  return topic != nullptr ? topic->id : kZeroUuid;
 }
 
 }  // namespace muir::server

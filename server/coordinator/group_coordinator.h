@@ -1,5 +1,8 @@
 #pragma once
 
+#include <memory>
+#include <mutex>
+
 #include "server/config/broker_config.h"
 #include "server/coordinator/coordinator_host.h"
 #include "server/coordinator/group/group_machine.h"
@@ -25,18 +28,24 @@ class GroupCoordinator final : public CoordinatorHost<GroupMachine> {
   const GroupSettings& settings() const { return settings_; }
   const GroupCluster& cluster() const { return cluster_; }
 
+  // Fails as execute().  Stable offsets wait for the commit of all records; others are served as by read().
+  Task<Outcome<FetchedOffsets>> fetch_offsets(const OffsetFetchCommand& command);
+
   // Commits or drops the pending offsets of a transaction in one partition of __consumer_offsets.  Called on the shard
   // of that partition.  Fails as execute().
   Task<wire::ErrorCode> end_transaction(PartitionKey key, TransactionMarker marker);
 
-  // Also deletes the offsets of deleted topics.
+  // Also hides the offsets of deleted topics.  Their tombstones are written in the background.
   Task<void> apply(MetadataImagePtr image, const MetadataChanges& changes) override;
 
  private:
-  Task<void> delete_offsets(const Uuid& topic_id, std::string_view topic);
+  std::unique_ptr<GroupMachine> make_machine() const;
+  Uuid topic_id_of(std::string_view name) const;
 
   const GroupSettings settings_;
   const GroupCluster& cluster_;
+  mutable std::mutex image_mutex_;
+  MetadataImagePtr image_ = std::make_shared<const MetadataImage>();  // Of the last call of apply().
 };
 
 }  // namespace muir::server

@@ -17,6 +17,7 @@ void run(StateMachine& machine, ByteView input) {
   Effects effects;
   machine.loaded(now, effects);
   for (int ticks = 0; ticks < 100 && machine.next_deadline(); ++ticks) {
+    effects.accept();
     testing::replay_own_records(machine, std::exchange(effects.records, {}));
     now.instant = std::max(now.instant, *machine.next_deadline());
     now.wall_ms += 86'400'000;

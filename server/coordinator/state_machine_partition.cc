@@ -1,9 +1,11 @@
 #include "server/coordinator/state_machine_partition.h"
 
+#include <algorithm>
 #include <span>
 
 #include "server/replica/same_payer.h"
 #include "server/runtime/log.h"
+#include "server/runtime/log_rate_limiter.h"
 #include "server/to_wire.h"
 #include "wire/record/batch_builder.h"
 #include "wire/record/compression.h"
@@ -55,11 +57,11 @@ Result<std::size_t> replay_old(StateMachine& machine, const wire::LegacyBatchVie
 }  // namespace
 
 StateMachinePartition::StateMachinePartition(Shard& shard, std::shared_ptr<Partition> partition,
-                                             std::unique_ptr<StateMachine> machine, LogWrites writes,
-                                             OnChange on_change)
+                                             MakeMachine make_machine, LogWrites writes, OnChange on_change)
     : shard_(shard),
       partition_(std::move(partition)),
-      machine_(std::move(machine)),
+      make_machine_(std::move(make_machine)),
+      machine_(make_machine_()),
       writes_(writes),
       on_change_(std::move(on_change)),
       leader_epoch_(partition_->state().leader_epoch()) {}
@@ -75,9 +77,14 @@ ErrorCode StateMachinePartition::refusal() const {
 
 // --- loading
 
-Task<void> StateMachinePartition::load() {
+Task<void> StateMachinePartition::load(std::shared_ptr<StateMachinePartition> predecessor) {
   const Instant began = shard_.clock().now();
-  const auto replayed = co_await replay_log();
+  if (predecessor) {
+    const auto turn = co_await predecessor->turns_.turn();  // Its last append may still be under way.
+  }
+  predecessor.reset();
+  loaded_end_ = appended_end_ = partition_->log().log_end_offset();
+  const auto replayed = co_await replay_log(*machine_, loaded_end_);
   if (state_ != State::loading) co_return;  // Unloaded meanwhile.
   const std::string name = partition_->id().to_string();
   if (!replayed) {
@@ -98,17 +105,23 @@ Task<void> StateMachinePartition::load() {
   if (on_change_) on_change_(*this);
 }
 
-Task<Result<void>> StateMachinePartition::replay_log() {
+// The leader may have moved away and back if an epoch is missing, even if the partition has seen nothing of that.
+bool StateMachinePartition::continue_in(const Partition& partition, Epoch leader_epoch) {
+  const bool has_stayed = &partition == partition_.get() && leader_epoch.value - 1 == leader_epoch_.value &&
+                          partition.state().is_leader() && partition.state().leader_epoch() == leader_epoch;
+  if (!has_stayed || state_ == State::failed) return false;
+  leader_epoch_ = leader_epoch;
+  return true;
+}
+
+Task<Result<void>> StateMachinePartition::replay_log(StateMachine& machine, Offset end) {
   Offset next = partition_->log().log_start_offset();
   for (;;) {
-    if (state_ != State::loading) co_return ok();
-    const Offset end = partition_->log().log_end_offset();
-    appended_end_ = end;
-    if (next >= end) co_return ok();
-    const auto bytes = co_await read(next, end);
+    if (state_ == State::unloaded || next >= end) co_return ok();
+    const auto bytes = co_await read_log(next, end);
     if (!bytes) co_return bytes.error();
     if (bytes->empty()) co_return ok();  // Compaction has removed everything from here to the end.
-    const auto replayed = replay_batches(*bytes);
+    const auto replayed = replay_batches(machine, *bytes);
     if (!replayed) co_return replayed.error();
     if (*replayed <= next) co_return make_error_code(wire::RecordErrc::truncated);  // No batch, or the same one again.
     next = *replayed;
@@ -116,13 +129,13 @@ Task<Result<void>> StateMachinePartition::replay_log() {
   }
 }
 
-Task<Result<OwnedBytes>> StateMachinePartition::read(Offset from, Offset end) {
+Task<Result<OwnedBytes>> StateMachinePartition::read_log(Offset from, Offset end) {
   const auto log = partition_->shared_log();
   const auto slice = co_await log->read(from, kLoadBytes, true, end);
   if (!slice) {
     const auto recovered = co_await partition_->recover_from_read(*log, slice.error());
     if (!recovered) co_return recovered.error();
-    co_return co_await read(from, end);
+    co_return co_await read_log(from, end);
   }
   OwnedBytes bytes(slice->bytes.size_bytes);
   if (bytes.empty()) co_return bytes;
@@ -132,11 +145,11 @@ Task<Result<OwnedBytes>> StateMachinePartition::read(Offset from, Offset end) {
   co_return bytes;
 }
 
-Result<Offset> StateMachinePartition::replay_batches(ByteView bytes) {
+Result<Offset> StateMachinePartition::replay_batches(StateMachine& machine, ByteView bytes) {
   Offset next = kNoOffset;
   while (!bytes.empty()) {
     if (const auto message = wire::LegacyBatchView::parse(bytes)) {
-      const auto unreadable = replay_old(*machine_, *message);
+      const auto unreadable = replay_old(machine, *message);
       if (!unreadable) return unreadable.error();
       unreadable_ += *unreadable;
       next = message->last_offset() + 1;
@@ -150,7 +163,7 @@ Result<Offset> StateMachinePartition::replay_batches(ByteView bytes) {
       if (is_cut && next != kNoOffset) break;
       return batch.error();
     }
-    const auto replayed = replay_batch(*batch);
+    const auto replayed = replay_batch(machine, *batch);
     if (!replayed) return replayed.error();
     next = batch->end_offset();
     bytes = bytes.subspan(batch->size_bytes());
@@ -158,7 +171,7 @@ Result<Offset> StateMachinePartition::replay_batches(ByteView bytes) {
   return next;
 }
 
-Result<void> StateMachinePartition::replay_batch(const wire::BatchView& batch) {
+Result<void> StateMachinePartition::replay_batch(StateMachine& machine, const wire::BatchView& batch) {
   wire::Decompressor decompressor;
   const auto records = decompressor.read_all(batch.compression(), batch.records(), kDecompressedBytesMax);
   if (!records) return records.error();
@@ -169,12 +182,12 @@ Result<void> StateMachinePartition::replay_batch(const wire::BatchView& batch) {
     if (batch.is_control()) {
       if (!record.key || record.key->size() < kControlKeyBytes) continue;
       const auto type = load_big_endian<std::int16_t>(record.key->data() + 2);
-      if (type <= kCommitMarker) machine_->replay_end_of_transaction(batch.producer_id(), type == kCommitMarker);
+      if (type <= kCommitMarker) machine.replay_end_of_transaction(batch.producer_id(), type == kCommitMarker);
       continue;
     }
     const ProducerId producer = batch.is_transactional() ? batch.producer_id() : kNoProducerId;
     const ReplayedRecord replayed{record.offset, producer, record.key.value_or(ByteView()), record.value};
-    if (!machine_->replay(replayed, false)) ++unreadable_;
+    if (!machine.replay(replayed, false)) ++unreadable_;
   }
   return ok();
 }
@@ -193,6 +206,46 @@ Task<ErrorCode> StateMachinePartition::execute(Decide decide, InTransaction tran
   }
   end_execution();
   co_return result;
+}
+
+Task<ErrorCode> StateMachinePartition::read(Read read) {
+  if (!is_stalled()) {
+    Decide decide = [this, &read](Moment, Effects&) { read(*machine_); };
+    const ErrorCode error = co_await execute(std::move(decide));
+    if (error != ErrorCode::COORDINATOR_NOT_AVAILABLE || !is_stalled()) co_return error;
+  }
+  ++executing_;
+  const ErrorCode error = co_await read_stalled(read);
+  end_execution();
+  co_return error;
+}
+
+// The high watermark does not move below min.insync.replicas.
+bool StateMachinePartition::is_stalled() const {
+  const storage::PartitionState& replicas = partition_->state();
+  return is_active() && !partition_->is_stopped() && replicas.is_under_min_isr() &&
+         replicas.high_watermark() < appended_end_;
+}
+
+// All records of former leaders count: they may have acknowledged more than the high watermark of this one shows.
+Task<ErrorCode> StateMachinePartition::read_stalled(const Read& read) {
+  const Offset end = std::max(partition_->state().high_watermark(), loaded_end_);
+  if (end == appended_end_) {
+    read(*machine_);
+    co_return ErrorCode::NONE;
+  }
+  if (committed_ == nullptr || committed_end_ != end) {
+    if (std::exchange(is_loading_committed_, true)) co_return ErrorCode::COORDINATOR_LOAD_IN_PROGRESS;
+    std::unique_ptr<StateMachine> machine = make_machine_();
+    const auto replayed = co_await replay_log(*machine, end);
+    is_loading_committed_ = false;
+    if (!is_active()) co_return ErrorCode::NOT_COORDINATOR;
+    if (!replayed) co_return ErrorCode::COORDINATOR_NOT_AVAILABLE;
+    committed_ = std::move(machine);
+    committed_end_ = end;
+  }
+  read(*committed_);
+  co_return ErrorCode::NONE;
 }
 
 Task<ErrorCode> StateMachinePartition::end_transaction(TransactionMarker marker) {
@@ -228,8 +281,28 @@ Task<ErrorCode> StateMachinePartition::decide_in_turn(const Decide& decide, Effe
   if (const ErrorCode refused = refusal(); refused != ErrorCode::NONE) co_return refused;
   decide(now(), effects);
   const auto appended = co_await append(effects, transaction);
-  if (state_ == State::active) rearm();
-  co_return appended ? ErrorCode::NONE : coordinator_to_wire(appended.error());
+  const ErrorCode error = appended ? ErrorCode::NONE : coordinator_to_wire(appended.error());
+  if (!appended) tell_refusal(effects, error);
+  rearm();
+  co_return error;
+}
+
+// The machine takes back what it has changed in memory, before another command can see it.
+void StateMachinePartition::tell_refusal(Effects& effects, ErrorCode refusal) {
+  while (const auto stored = std::exchange(effects.stored, nullptr)) {
+    effects.records.clear();
+    stored(refusal, now(), effects);
+  }
+}
+
+// Records below the high watermark were committed by enough replicas, however few are in sync now.
+Task<ErrorCode> StateMachinePartition::await_commit() {
+  const Instant deadline = shard_.clock().now() + writes_.commit_timeout;
+  const auto committed = co_await partition_->await_committed(appended_end_, leader_epoch_, deadline);
+  if (!committed && committed.error() != ReplicaErrc::not_enough_replicas_after_append)
+    co_return coordinator_to_wire(committed.error());
+  if (!is_stalled()) committed_.reset();
+  co_return ErrorCode::NONE;
 }
 
 // Calls the replies, waits for the commit, and continues with the effects that the machine then requests.
@@ -237,11 +310,7 @@ Task<ErrorCode> StateMachinePartition::settle(Effects effects, ErrorCode failure
   ErrorCode result = failure;
   for (bool is_first = true;; is_first = false) {
     for (auto& reply : effects.answers) reply();
-    if (failure == ErrorCode::NONE) {
-      const auto committed = co_await partition_->await_committed(appended_end_, partition_->state().leader_epoch(),
-                                                                  shard_.clock().now() + writes_.commit_timeout);
-      if (!committed) failure = coordinator_to_wire(committed.error());
-    }
+    if (failure == ErrorCode::NONE) failure = co_await await_commit();
     if (is_first) result = failure;
     if (!effects.stored) co_return result;
     const auto stored = std::exchange(effects.stored, nullptr);
@@ -253,20 +322,23 @@ Task<ErrorCode> StateMachinePartition::settle(Effects effects, ErrorCode failure
   }
 }
 
-Task<Result<void>> StateMachinePartition::append(const Effects& effects, const InTransaction& transaction) {
+Task<Result<void>> StateMachinePartition::append(Effects& effects, const InTransaction& transaction) {
   const std::span<const CoordinatorRecord> records = effects.records;
-  if (records.empty()) co_return ok();
-  if (effects.is_atomic) co_return co_await append_batch(records, transaction);
+  if (records.empty()) {
+    effects.accept();
+    co_return ok();
+  }
+  if (effects.is_atomic) co_return co_await append_batch(records, effects, transaction);
   for (auto rest = records; !rest.empty();) {
     const std::size_t count = records_in_next_batch(rest);
-    const auto appended = co_await append_batch(rest.first(count), transaction);
+    const auto appended = co_await append_batch(rest.first(count), effects, transaction);
     if (!appended) co_return appended.error();
     rest = rest.subspan(count);
   }
   co_return ok();
 }
 
-Task<Result<void>> StateMachinePartition::append_batch(std::span<const CoordinatorRecord> records,
+Task<Result<void>> StateMachinePartition::append_batch(std::span<const CoordinatorRecord> records, Effects& effects,
                                                        const InTransaction& transaction) {
   wire::BatchOptions options;
   options.compression = writes_.compression;
@@ -288,10 +360,12 @@ Task<Result<void>> StateMachinePartition::append_batch(std::span<const Coordinat
   }
   auto batch = builder.build();
   if (!batch) co_return batch.error();
+  if (!is_active()) co_return ReplicaErrc::not_leader_or_follower;  // A successor may have read the log.
   const auto appended =
       co_await partition_->append(*batch, true, storage::AppendOrigin::coordinator, transaction.checks);
   if (appended.error) co_return appended.error;
   appended_end_ = appended.end_offset();
+  effects.accept();
   Offset offset = appended.info.first_offset;
   for (const CoordinatorRecord& record : records) {
     if (budget.is_spent(1)) co_await budget.next();
@@ -306,6 +380,7 @@ Task<Result<void>> StateMachinePartition::append_batch(std::span<const Coordinat
 // --- time
 
 void StateMachinePartition::rearm() {
+  if (!is_active()) return;
   if (const auto deadline = machine_->next_deadline()) {
     shard_.timers().arm(*this, *deadline);
   } else {
@@ -321,9 +396,11 @@ Task<void> StateMachinePartition::run_timers() {
     if (!deadline || *deadline > shard_.clock().now()) break;
     const Decide tick = [this](Moment at, Effects& effects) { machine_->tick(at, effects); };
     const ErrorCode failure = co_await execute(tick);
-    if (failure != ErrorCode::NONE) {
+    thread_local LogRateLimiter limiter;  // Each member that has expired repeats its attempt.
+    std::uint64_t left_out = 0;
+    if (failure != ErrorCode::NONE && limiter.admits(shard_.clock().now(), &left_out)) {
       log_warn("Failed to write records of a coordinator timer", field("partition", partition_->id().to_string()),
-               field("error", name(failure)));
+               field("error", name(failure)), field("not_logged_before", left_out));
     }
   }
 }
@@ -332,6 +409,7 @@ Task<void> StateMachinePartition::unload() {
   if (state_ == State::unloaded) co_return;
   state_ = State::unloaded;
   cancel();
+  committed_.reset();
   {
     const auto turn = co_await turns_.turn();
     Effects effects;

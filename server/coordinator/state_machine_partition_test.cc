@@ -50,9 +50,32 @@ struct Notes final : StateMachine {
 
 struct StateMachinePartitionTest : ::testing::Test, testing::TestBroker {
   std::shared_ptr<StateMachinePartition> make(const std::shared_ptr<Partition>& on, LogWrites writes = {}) {
-    auto machine = std::make_unique<Notes>();
-    notes = machine.get();
-    return std::make_shared<StateMachinePartition>(home(on), on, std::move(machine), writes);
+    const auto make_notes = [] { return std::make_unique<Notes>(); };
+    auto coordinator = std::make_shared<StateMachinePartition>(home(on), on, make_notes, writes);
+    notes = &static_cast<Notes&>(coordinator->machine());
+    return coordinator;
+  }
+
+  // Returns a loaded coordinator on a partition that needs both replicas, and has them.
+  std::shared_ptr<StateMachinePartition> make_replicated() {
+    partition = open(1, {}, 2);
+    set_isr(kBoth);
+    auto coordinator = make(partition);
+    load(*coordinator);
+    return coordinator;
+  }
+  void set_isr(const std::vector<NodeId>& isr) {
+    const std::int32_t epoch = partition->state().partition_epoch() + 1;
+    EXPECT_TRUE(run(home(partition), partition->become_leader({NodeId{1}, Epoch{0}, epoch, kBoth, isr, {}, {}})));
+  }
+  void replicate() {
+    const FetchReader follower{FetchIsolation::log_end, true, NodeId{2}, 102};
+    EXPECT_TRUE(read(partition, partition->log().log_end_offset().value, follower));
+  }
+
+  Pending<ErrorCode> query(StateMachinePartition& coordinator, std::vector<std::string>& keys) {
+    const auto copy = [&keys](const StateMachine& machine) { keys = static_cast<const Notes&>(machine).keys; };
+    return start(home(partition), coordinator.read(copy));
   }
 
   void load(StateMachinePartition& coordinator) { run(home(partition), loaded(coordinator)); }
@@ -165,6 +188,95 @@ TEST_F(StateMachinePartitionTest, ChangesNothingIfTheLogRefusesTheRecords) {
   EXPECT_EQ(told, ErrorCode::COORDINATOR_NOT_AVAILABLE);
   EXPECT_TRUE(notes->keys.empty());
   unload(*coordinator);
+}
+
+TEST_F(StateMachinePartitionTest, MakesTheChangesOfAcceptedRecordsOnlyAndBeforeTheirReplay) {
+  const auto coordinator = make_replicated();
+  const auto decide = [this](Moment, Effects& effects) {
+    effects.records.push_back({bytes_of("record"), std::nullopt});
+    effects.if_accepted.emplace_back([this](Effects&) { notes->keys.emplace_back("accepted"); });
+  };
+  start(home(partition), coordinator->execute(decide));
+  replicate();
+  set_isr({NodeId{1}});
+
+  EXPECT_EQ(run(home(partition), coordinator->execute(decide)), ErrorCode::COORDINATOR_NOT_AVAILABLE);
+
+  EXPECT_EQ(notes->keys, (std::vector<std::string>{"accepted", "record"}));
+  unload(*coordinator);
+}
+
+TEST_F(StateMachinePartitionTest, TellsTheMachineOfARefusalBeforeTheNextCommand) {
+  const auto coordinator = make_replicated();
+  set_isr({NodeId{1}});
+  std::vector<std::string> events;
+  TaskGroup queued;
+  const auto next = [&events](Moment, Effects&) { events.emplace_back("next"); };
+  const auto refused = [&](Moment, Effects& effects) {
+    effects.records.push_back({bytes_of("lost"), std::nullopt});
+    effects.stored = [&events](std::optional<ErrorCode>, Moment, Effects&) { events.emplace_back("refused"); };
+    queued.spawn("next",
+                 testing::keep_result(coordinator->execute(next), std::make_shared<std::optional<ErrorCode>>()));
+  };
+
+  run(home(partition), coordinator->execute(refused));
+
+  EXPECT_EQ(events, (std::vector<std::string>{"refused", "next"}));
+  unload(*coordinator);
+}
+
+TEST_F(StateMachinePartitionTest, ServesCommandsWithoutRecordsWithTooFewReplicas) {
+  const auto coordinator = make_replicated();
+  write(*coordinator, "one");
+  replicate();
+  set_isr({NodeId{1}});
+  std::size_t seen = 0;
+
+  EXPECT_EQ(*read_keys(*coordinator, seen), ErrorCode::NONE);
+  EXPECT_EQ(*write(*coordinator, "two"), ErrorCode::COORDINATOR_NOT_AVAILABLE);
+  EXPECT_EQ(*read_keys(*coordinator, seen), ErrorCode::NONE);
+
+  EXPECT_EQ(seen, 1U);
+  unload(*coordinator);
+}
+
+TEST_F(StateMachinePartitionTest, ReadsOnlyCommittedRecordsWhileTheLastOnesLackReplicas) {
+  const auto coordinator = make_replicated();
+  write(*coordinator, "one");
+  replicate();
+  write(*coordinator, "two");
+  std::vector<std::string> early;
+  std::vector<std::string> keys;
+  const auto waiting = query(*coordinator, early);
+  set_isr({NodeId{1}});
+
+  EXPECT_EQ(*query(*coordinator, keys), ErrorCode::NONE);
+  EXPECT_EQ(keys, std::vector<std::string>{"one"});
+  pass(milliseconds(5'001));
+  EXPECT_EQ(*waiting, ErrorCode::NONE);
+  EXPECT_EQ(early, keys);
+
+  set_isr(kBoth);
+  replicate();
+  EXPECT_EQ(*query(*coordinator, keys), ErrorCode::NONE);
+  EXPECT_EQ(keys, (std::vector<std::string>{"one", "two"}));
+  unload(*coordinator);
+}
+
+TEST_F(StateMachinePartitionTest, ReadsAllRecordsOfFormerLeadersWithTooFewReplicas) {
+  const auto first = make_replicated();
+  write(*first, "one");
+  set_isr({NodeId{1}});
+  pass(milliseconds(5'001));
+  unload(*first);
+  const auto second = make(partition);
+  load(*second);
+  std::vector<std::string> keys;
+
+  EXPECT_EQ(*query(*second, keys), ErrorCode::NONE);
+
+  EXPECT_EQ(keys, std::vector<std::string>{"one"}) << "the high watermark of a new leader can be too low";
+  unload(*second);
 }
 
 TEST_F(StateMachinePartitionTest, RespondsWhenTheReplicasHaveTheRecords) {

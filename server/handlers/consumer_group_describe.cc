@@ -78,9 +78,9 @@ bool may_describe(const RequestContext& ctx, const Response::Assignment& assignm
 
 Task<Described> describe(RequestContext& ctx, std::string_view id) {
   if (id.empty()) co_return refuse(id, ErrorCode::INVALID_GROUP_ID);
-  auto decide = [id](GroupMachine& machine, Moment, Effects&) { return snapshot_of(machine, id); };
+  auto query = [id](const GroupMachine& machine) { return snapshot_of(machine, id); };
   const MetadataImagePtr image = ctx.services().metadata.image();
-  auto found = co_await ctx.services().broker().groups.execute(image, id, decide);
+  auto found = co_await ctx.services().broker().groups.read(image, id, query);
   if (found.error != ErrorCode::NONE) co_return refuse(id, found.error);
   if (found.value.type != GroupType::consumer) {
     const char* const reason = found.value.type ? "is not a consumer group" : "not found";

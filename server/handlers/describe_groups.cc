@@ -41,12 +41,12 @@ void fill_missing(RequestContext& ctx, StoredGroupView id, bool has_other_type, 
 
 Task<void> describe(RequestContext& ctx, StoredGroupView id, bool with_operations, Described& group) {
   bool has_other_type = false;
-  auto decide = [&](GroupMachine& machine, Moment, Effects&) {
+  auto query = [&](const GroupMachine& machine) {
     has_other_type = machine.kind_of(id.id) != nullptr;
     return machine.describe(id.id);
   };
   const MetadataImagePtr image = ctx.services().metadata.image();
-  auto found = co_await ctx.services().broker().groups.execute(image, id.id, decide);
+  auto found = co_await ctx.services().broker().groups.read(image, id.id, query);
   if (found.error != ErrorCode::NONE) {
     group.error_code = found.error;
   } else if (found.value) {

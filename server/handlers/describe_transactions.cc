@@ -43,9 +43,8 @@ Task<ErrorCode> describe(RequestContext& ctx, std::string_view id, Response::Tra
   if (!ctx.may(auth::Operation::DESCRIBE, {auth::ResourceType::TRANSACTIONAL_ID, id}))
     co_return ErrorCode::TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
   if (bytes > ctx.decoded_bytes_max() || !is_valid_transactional_id(id)) co_return ErrorCode::INVALID_REQUEST;
-  const auto read_id = [id](TransactionMachine& machine, Moment, Effects&) { return read(machine, id); };
-  const auto found =
-      co_await ctx.services().broker().transactions.execute(ctx.services().metadata.image(), id, read_id);
+  const auto read_id = [id](const TransactionMachine& machine) { return read(machine, id); };
+  const auto found = co_await ctx.services().broker().transactions.read(ctx.services().metadata.image(), id, read_id);
   if (found.error != ErrorCode::NONE) co_return found.error;
   if (!found.value) co_return ErrorCode::TRANSACTIONAL_ID_NOT_FOUND;
   const TransactionMetadata& metadata = *found.value;

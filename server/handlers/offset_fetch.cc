@@ -117,9 +117,7 @@ Task<ResponseGroup> fetch(RequestContext& ctx, const RequestGroup& requested, bo
   if (requested.member_id) command.member_id = *requested.member_id;
   command.member_epoch = requested.member_epoch;
   if (requested.topics) command.topics = co_await screen(ctx, *requested.topics, refused);
-  auto decide = [&command](GroupMachine& machine, Moment, Effects&) { return machine.fetch_offsets(command); };
-  const MetadataImagePtr image = ctx.services().metadata.image();
-  auto fetched = co_await ctx.services().broker().groups.execute(image, group.id, decide);
+  auto fetched = co_await ctx.services().broker().groups.fetch_offsets(command);
   if (fetched.error != ErrorCode::NONE) co_return refuse(ctx, requested, known_to_consumers(fetched.error));
   if (fetched.value.error != ErrorCode::NONE) co_return refuse(ctx, requested, fetched.value.error);
   const auto offsets = std::make_shared<FetchedOffsets>(std::move(fetched.value));

@@ -39,11 +39,11 @@ bool may_describe_topics(RequestContext& ctx, const Response::Topology& topology
 
 Task<DescribedGroup> describe(RequestContext& ctx, const Request& request, std::string_view group_id) {
   if (group_id.empty()) co_return refuse(group_id, ErrorCode::INVALID_GROUP_ID);
-  auto decide = [&](GroupMachine& machine, Moment, Effects&) {
+  auto query = [&](const GroupMachine& machine) {
     return machine.kind<streams::StreamsGroups>().describe(group_id, request.include_topology_description);
   };
   const MetadataImagePtr image = ctx.services().metadata.image();
-  const auto outcome = co_await ctx.services().broker().groups.execute(image, group_id, decide);
+  const auto outcome = co_await ctx.services().broker().groups.read(image, group_id, query);
   if (outcome.error != ErrorCode::NONE) co_return refuse(group_id, outcome.error);
   ctx.keep_alive(outcome.value);
   DescribedGroup group = std::move(outcome.value->group);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <string>
+#include <utility>
 
 #include "server/runtime/log.h"
 #include "server/share/concurrently.h"
@@ -66,7 +67,16 @@ Task<void> ShareCoordinator::run(ShareStateCommand& command) {
   const auto decide = [&command](ShareStateMachine& machine, Moment now, Effects& effects) {
     return machine.execute(command, now, effects);
   };
-  auto outcome = co_await execute(metadata_.image(), key, decide);
+  const auto summarize = [&command](const ShareStateMachine& machine) {
+    Effects none;
+    return machine.execute(command, Moment{}, none);
+  };
+  Outcome<ShareStateResult> outcome;
+  if (command.operation == ShareStateOperation::read_summary) {
+    outcome = co_await read(metadata_.image(), key, summarize);
+  } else {
+    outcome = co_await execute(metadata_.image(), key, decide);
+  }
   command.result =
       outcome.error == ErrorCode::NONE ? std::move(outcome.value) : ShareStateResult{outcome.error, {}, {}};
 }
@@ -84,14 +94,27 @@ Task<bool> ShareCoordinator::remove_if(ShareStateMachine::KeyFilter matches) {
 
 Task<void> ShareCoordinator::apply(MetadataImagePtr image, const MetadataChanges& changes) {
   co_await CoordinatorHost::apply(std::move(image), changes);
-  if (changes.deleted_topics.empty()) co_return;
-  const auto is_deleted = [&](const SharePartitionKey& key) { return changes.deleted_topics.contains(key.topic_id); };
-  co_await remove_if(is_deleted);
+  if (is_stopped_) co_return;
+  for (const auto& [id, name] : changes.deleted_topics) deleted_topics_.insert(id);
+  if (!is_removing_ && !deleted_topics_.empty())
+    background_.spawn("delete the share group state of deleted topics", remove_deleted_topics());
+}
+
+// States belong to topic ids, so a new topic of the same name is not affected.  If this fails, the machine deletes them
+// with its next cold snapshots.
+Task<void> ShareCoordinator::remove_deleted_topics() {
+  is_removing_ = true;
+  while (!deleted_topics_.empty()) {
+    const std::set<Uuid> topics = std::exchange(deleted_topics_, {});
+    const auto is_deleted = [&topics](const SharePartitionKey& key) { return topics.contains(key.topic_id); };
+    co_await remove_if(is_deleted);
+  }
+  is_removing_ = false;
 }
 
 void ShareCoordinator::start() {
-  pruning_.spawn("prune share group state",
-                 periodic_.run(prune_interval_, prune_interval_, [this] { return prune_all(); }));
+  background_.spawn("prune share group state",
+                    periodic_.run(prune_interval_, prune_interval_, [this] { return prune_all(); }));
 }
 
 Task<void> ShareCoordinator::prune_all() {
@@ -124,6 +147,7 @@ Task<void> ShareCoordinator::prune(PartitionKey key) {
 }
 
 Task<void> ShareCoordinator::stop_serving() {
+  is_stopped_ = true;
   periodic_.stop();
   co_await stop();
 }

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <chrono>
+#include <set>
 #include <vector>
 
 #include "server/config/broker_config.h"
@@ -25,7 +26,7 @@ class ShareCoordinator final : public CoordinatorHost<ShareStateMachine> {
   // Deletes the states whose keys match.  Returns true if there was none, and all partitions are loaded.
   Task<bool> remove_if(ShareStateMachine::KeyFilter matches);
 
-  // Also deletes the states of deleted topics.
+  // Also deletes the states of deleted topics, in the background.
   Task<void> apply(MetadataImagePtr image, const MetadataChanges& changes) override;
 
   // Begins to prune the log.
@@ -33,9 +34,10 @@ class ShareCoordinator final : public CoordinatorHost<ShareStateMachine> {
   // Ends every wait.  Later commands fail with NOT_COORDINATOR.
   Task<void> stop_serving();
   // Waits for the background tasks.  Called after stop_serving(), once the partitions are stopped.
-  Task<void> close() { return pruning_.close(); }
+  Task<void> close() { return background_.close(); }
 
  private:
+  Task<void> remove_deleted_topics();
   Task<void> prune_all();
   Task<void> prune(PartitionKey key);
 
@@ -44,7 +46,10 @@ class ShareCoordinator final : public CoordinatorHost<ShareStateMachine> {
   const ShareStateMachine::Settings settings_;
   const std::chrono::milliseconds prune_interval_;
   Periodic periodic_;
-  TaskGroup pruning_;
+  TaskGroup background_;
+  std::set<Uuid> deleted_topics_;  // The removal of their states has not begun.
+  bool is_removing_ = false;
+  bool is_stopped_ = false;
 };
 
 }  // namespace muir::server

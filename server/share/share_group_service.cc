@@ -115,8 +115,8 @@ Task<ErrorCode> ShareGroupService::complete(std::vector<ShareStateCommand>& comm
 }
 
 Task<ShareGroupDescription> ShareGroupService::describe(std::string_view group_id) {
-  const auto decide = [group_id](ShareGroups& groups, Moment, Effects&) { return groups.describe(group_id); };
-  auto outcome = co_await execute(group_id, decide);
+  const auto query = [group_id](const GroupMachine& machine) { return machine.kind<ShareGroups>().describe(group_id); };
+  auto outcome = co_await groups_.read(groups_.cluster().image(), group_id, query);
   co_return value_or_error(std::move(outcome));
 }
 
@@ -164,15 +164,14 @@ Task<ErrorCode> ShareGroupService::delete_group(std::string_view group_id) {
 
 Task<ErrorCode> ShareGroupService::list_partitions(std::string_view group_id,
                                                    std::vector<SharePartitionOffset>& partitions) {
-  const auto decide = [&](ShareGroups& groups, Moment, Effects&) {
-    const ShareGroup* const group = groups.find(group_id);
-    if (group == nullptr) return false;
-    for (const auto& [id, topic] : group->state_topics) {
-      for (const std::int32_t partition : topic.initialized) partitions.push_back({id, partition});
-    }
-    return true;
+  const auto query = [group_id](const GroupMachine& machine) {
+    const ShareGroup* const group = machine.kind<ShareGroups>().find(group_id);
+    return group != nullptr ? group->state_topics : StateTopics();
   };
-  const auto listed = co_await execute(group_id, decide);
+  const auto listed = co_await groups_.read(groups_.cluster().image(), group_id, query);
+  for (const auto& [id, topic] : listed.value) {
+    for (const std::int32_t partition : topic.initialized) partitions.push_back({id, partition});
+  }
   co_return listed.error;
 }
 

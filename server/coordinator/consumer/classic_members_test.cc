@@ -223,6 +223,38 @@ TEST(Downgrade, BeginsAClassicRebalanceWhenTheLastNewMemberLeaves) {
   EXPECT_EQ(harness.group().generation_id(), 3);
 }
 
+TEST(Downgrade, DoesNotHappenWithTheDeletionOfAnotherGroupAfterTheLogHasRefusedIt) {
+  Harness harness;
+  HeartbeatRequest other = Harness::first_request("y");
+  other.group_id = "other";
+  harness.send(other);
+  other.member_epoch = kLeaveEpoch;
+  harness.send(other);
+  harness.make_classic();
+  harness.send(Harness::first_request("x"));
+  harness.append_failure = ErrorCode::COORDINATOR_NOT_AVAILABLE;
+  harness.beat("x", kLeaveEpoch);
+  harness.append_failure.reset();
+  harness.run([&](Moment, Effects& effects) { harness.machine().delete_group("other", effects); });
+  ASSERT_EQ(harness.machine().list().size(), 1U);
+  EXPECT_EQ(harness.consumer_group().members().size(), 2U);
+}
+
+TEST(Upgrade, LeavesAClassicRebalanceAloneIfTheLogRefusesIt) {
+  Harness harness;
+  const std::string old = harness.make_classic();
+  JoinCommand second = harness.classic("");
+  second.requires_known_member_id = false;
+  const auto waiting = harness.join_any(second);
+  harness.append_failure = ErrorCode::COORDINATOR_NOT_AVAILABLE;
+  harness.send(Harness::first_request("x"));
+  harness.append_failure.reset();
+  EXPECT_TRUE(waiting->is_waiting());
+  harness.join_any(harness.classic(old));
+  ASSERT_FALSE(waiting->is_waiting());
+  EXPECT_EQ((*waiting)->error, ErrorCode::NONE);
+}
+
 TEST(Downgrade, NeedsNoRebalanceWhenAStaticMemberChangesItsProtocol) {
   Harness harness;
   HeartbeatRequest request = Harness::first_request("x");

@@ -78,7 +78,6 @@ const ConsumerGroup* ConsumerGroups::find(std::string_view group_id) const {
 
 Context ConsumerGroups::begin(Moment now) {
   now_ = now;
-  downgrade_.reset();
   MetadataImagePtr image = cluster_.image();
   if (image->last_offset != image_offset_) {
     image_offset_ = image->last_offset;
@@ -115,7 +114,9 @@ bool ConsumerGroups::try_downgrade(const Context& context, const ConsumerGroup& 
   records.push_back(classic.to_record(classic.assignments()));
   if (batch_bytes_of(records) > kDowngradeBytesMax) return false;
   effects.records = std::move(records);
-  downgrade_ = Downgrade{std::move(classic), needs_rebalance};
+  effects.if_accepted.emplace_back([this, next = Downgrade{std::move(classic), needs_rebalance}](Effects&) mutable {
+    downgrade_ = std::move(next);
+  });
   return true;
 }
 

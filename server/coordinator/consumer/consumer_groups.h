@@ -97,9 +97,8 @@ class ConsumerGroups final : public GroupKind {
   std::map<std::string, ConsumerGroup, std::less<>> groups_;
   GroupTimers timers_;
 
-  // These two belong to the newest command.
-  Moment now_;
-  std::optional<Downgrade> downgrade_;
+  Moment now_;                          // Of the newest command.
+  std::optional<Downgrade> downgrade_;  // Set only while its records, which the log has accepted, are replayed.
 
   // The topics of the newest image that a command has seen.
   Offset image_offset_ = kNoOffset;

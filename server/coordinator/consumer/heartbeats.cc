@@ -97,11 +97,15 @@ class Heartbeat {
 
   // Members that wait for a rebalance of the classic group have to join again.
   void move_members(ClassicGroup& classic, const ConsumerGroup& group) {
-    for (auto& [id, member] : classic.members()) {
-      classic.answer_join(member, {.error = ErrorCode::REBALANCE_IN_PROGRESS, .member_id = id}, effects_);
-      classic.answer_sync(member, {.error = ErrorCode::REBALANCE_IN_PROGRESS}, effects_);
+    for (const auto& [id, member] : classic.members()) {
       groups_.set_timer(ConsumerGroups::kSessionTimer, group, id, member.session_timeout);
     }
+    effects_.if_accepted.emplace_back([&classic](Effects& effects) {
+      for (auto& [id, member] : classic.members()) {
+        classic.answer_join(member, {.error = ErrorCode::REBALANCE_IN_PROGRESS, .member_id = id}, effects);
+        classic.answer_sync(member, {.error = ErrorCode::REBALANCE_IN_PROGRESS}, effects);
+      }
+    });
   }
 
   HeartbeatResult update(const ConsumerGroup& group, bool needs_group_epoch) {

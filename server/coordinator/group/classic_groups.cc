@@ -130,6 +130,7 @@ void ClassicGroups::expire(const GroupTimers::Key& key, Moment now, Effects& eff
     case GroupTimers::Kind::heartbeat:
       return expire_session(*group, key.member, now, effects);
     case GroupTimers::Kind::join:
+      if (group->is(ClassicState::empty)) return store_empty(*group, now, effects);
       return group->initial_delay ? end_initial_delay(*group, now, effects) : complete_join(*group, now, effects);
     case GroupTimers::Kind::sync:
       return expire_sync(*group, now, effects);

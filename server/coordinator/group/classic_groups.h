@@ -115,6 +115,7 @@ class ClassicGroups {
   void complete_join_if_all(ClassicGroup& group, Moment now, Effects& effects);
   void complete_join(ClassicGroup& group, Moment now, Effects& effects);
   void begin_generation(ClassicGroup& group, Moment now, Effects& effects);
+  void store_empty(const ClassicGroup& group, Moment now, Effects& effects);
   void remove_late_members(ClassicGroup& group);
   void end_initial_delay(ClassicGroup& group, Moment now, Effects& effects);
   void expire_sync(ClassicGroup& group, Moment now, Effects& effects);

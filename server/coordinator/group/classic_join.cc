@@ -120,8 +120,10 @@ void ClassicGroups::replace_static_member(ClassicGroup& group, JoinCommand& comm
 void ClassicGroups::store_static_member(ClassicGroup& group, const JoinCommand& command, ClassicMember before,
                                         std::optional<std::string> leader_before, Effects& effects) {
   effects.records.push_back(group.to_record(group.assignments()));
-  effects.stored = [this, command, before = std::move(before), leader_before](std::optional<ErrorCode> failure,
-                                                                              Moment now, Effects& then) {
+  const auto is_in_log = std::make_shared<bool>(false);
+  effects.if_accepted.emplace_back([is_in_log](Effects&) { *is_in_log = true; });
+  effects.stored = [this, command, before = std::move(before), leader_before, is_in_log](
+                       std::optional<ErrorCode> failure, Moment now, Effects& then) {
     ClassicGroup* group = find(command.group_id);
     ClassicMember* member = group ? group->find(command.member_id) : nullptr;
     if (!member) return;
@@ -137,6 +139,8 @@ void ClassicGroups::store_static_member(ClassicGroup& group, const JoinCommand& 
     result.leader = leader_before.value_or("");
     result.error = *failure;
     group->answer_join(*member, std::move(result), then);
+    // A record that has timed out can still be committed, so its member stays.
+    if (*is_in_log) return restart_session(*group, *member, now);
     group->update(*member, before.protocols, before.rebalance_timeout, before.session_timeout, nullptr, then);
     ClassicMember& old =
         group->replace_static_member(*command.group_instance_id, command.member_id, before.member_id, then);

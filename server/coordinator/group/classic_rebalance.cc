@@ -62,12 +62,16 @@ void ClassicGroups::complete_join(ClassicGroup& group, Moment now, Effects& effe
     return;
   }
   group.init_next_generation(now.wall_ms);
-  if (group.is(ClassicState::empty)) {
-    // If this record is lost, a restart restores the previous generation.  The sessions of its members then expire.
-    effects.records.push_back(group.to_record({}));
-    return;
-  }
+  if (group.is(ClassicState::empty)) return store_empty(group, now, effects);
   begin_generation(group, now, effects);
+}
+
+// Until the log accepts this record, a restart restores the previous generation and its members.
+void ClassicGroups::store_empty(const ClassicGroup& group, Moment now, Effects& effects) {
+  constexpr Milliseconds kRetryBackoff{500};
+  effects.records.push_back(group.to_record({}));
+  set_timer(GroupTimers::Kind::join, group, {}, now, kRetryBackoff);
+  effects.if_accepted.emplace_back([this, &group](Effects&) { cancel_timer(GroupTimers::Kind::join, group); });
 }
 
 void ClassicGroups::remove_late_members(ClassicGroup& group) {

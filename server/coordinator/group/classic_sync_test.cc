@@ -198,6 +198,34 @@ TEST(StaticMember, KeepsItsOldIdIfTheNewOneIsNotWritten) {
   EXPECT_EQ(harness.group().awaiting_join(), 0U);
 }
 
+TEST(StaticMember, HasTheIdOfTheLogIfTheNewOneIsWrittenButNotCommittedInTime) {
+  Harness harness;
+  const auto old = harness.make_stable({Harness::instance("i-1")})[0];
+  harness.holds_commits = true;
+  const auto response = harness.join(Harness::instance("i-1"));
+  harness.release(ErrorCode::COORDINATOR_NOT_AVAILABLE);
+  EXPECT_EQ((*response)->error, ErrorCode::COORDINATOR_NOT_AVAILABLE);
+  const std::string live = *harness.group().static_member("i-1");
+  harness.start();
+  EXPECT_EQ(*harness.group().static_member("i-1"), live);
+  EXPECT_NE(live, old);
+}
+
+TEST(EmptyGeneration, IsWrittenAgainUntilTheLogAcceptsIt) {
+  Harness harness;
+  const auto id = harness.make_stable(1)[0];
+  const std::size_t written = harness.log.size();
+  harness.append_failure = ErrorCode::COORDINATOR_NOT_AVAILABLE;
+  harness.leave({{id}});
+  harness.advance(milliseconds(5'000));
+  harness.append_failure.reset();
+  harness.advance(milliseconds(5'000));
+  EXPECT_EQ(harness.log.size(), written + 1);
+  harness.start();
+  EXPECT_TRUE(harness.group().is(ClassicState::empty));
+  EXPECT_EQ(harness.group().generation_id(), 2);
+}
+
 TEST(StaticMember, BeginsARebalanceWhenItRejoinsWithAnotherProtocol) {
   Harness harness;
   const auto ids = harness.make_stable({Harness::instance("i-1", "", {"range", "sticky"})});

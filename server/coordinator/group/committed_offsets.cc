@@ -102,18 +102,10 @@ std::set<std::pair<std::string, std::int32_t>> CommittedOffsets::pending_of(std:
   return result;
 }
 
-std::vector<CommittedOffsets::Commit> CommittedOffsets::of_topic(std::string_view topic) const {
-  std::vector<Commit> result;
-  const auto collect = [&](const OffsetTable& table) {
-    for (const auto& [group, topics] : table.groups()) {
-      const auto found = topics.find(topic);
-      if (found == topics.end()) continue;
-      for (const auto& [partition, offset] : found->second) result.push_back({group, partition, offset.topic_id});
-    }
-  };
-  collect(stable_);
-  for (const auto& [producer, table] : pending_) collect(table);
-  return result;
+std::vector<const OffsetTable*> CommittedOffsets::tables() const {
+  std::vector<const OffsetTable*> all{&stable_};
+  for (const auto& [producer, table] : pending_) all.push_back(&table);
+  return all;
 }
 
 }  // namespace muir::server

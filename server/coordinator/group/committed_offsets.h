@@ -64,13 +64,8 @@ class CommittedOffsets {
   // Returns the partitions for which the group has only pending offsets, each once.
   std::set<std::pair<std::string, std::int32_t>> pending_of(std::string_view group) const;
 
-  // A committed or pending offset of one topic.
-  struct Commit {
-    std::string group;
-    std::int32_t partition;
-    Uuid topic_id;
-  };
-  std::vector<Commit> of_topic(std::string_view topic) const;
+  // Returns the committed offsets, and those of each open transaction.
+  std::vector<const OffsetTable*> tables() const;
 
   bool operator==(const CommittedOffsets&) const = default;
 

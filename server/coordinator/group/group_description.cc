@@ -29,16 +29,30 @@ std::vector<GroupListing> GroupMachine::list() const {
 }
 
 FetchedOffsets::Partition GroupMachine::fetch_offset(const OffsetFetchCommand& command,
-                                                     const OffsetFetchCommand::Topic& topic,
-                                                     std::int32_t partition) const {
+                                                     const OffsetFetchCommand::Topic& topic, std::int32_t partition,
+                                                     const DeletedTopics::IsStale& is_stale) const {
   if (command.require_stable && offsets_.is_pending(command.group_id, topic.name, partition)) {
     return {partition, wire::ErrorCode::UNSTABLE_OFFSET_COMMIT, std::nullopt};
   }
   const CommittedOffset* found = offsets_.stable().find(command.group_id, topic.name, partition);
-  // The offset belongs to another topic that had this name before.
-  const bool is_stale = found && !found->topic_id.is_zero() && !topic.id.is_zero() && found->topic_id != topic.id;
-  if (!found || is_stale) return {partition, wire::ErrorCode::NONE, std::nullopt};
+  const bool has_other_id = found && !found->topic_id.is_zero() && !topic.id.is_zero() && found->topic_id != topic.id;
+  if (!found || has_other_id || is_stale(*found)) return {partition, wire::ErrorCode::NONE, std::nullopt};
   return {partition, wire::ErrorCode::NONE, *found};
+}
+
+std::vector<OffsetFetchCommand::Topic> GroupMachine::committed_partitions(std::string_view group_id) const {
+  std::vector<OffsetFetchCommand::Topic> all;
+  const OffsetTable::Topics* topics = offsets_.stable().topics_of(group_id);
+  if (topics == nullptr) return all;
+  for (const auto& [name, partitions] : *topics) {
+    const DeletedTopics::IsStale is_stale = deleted_topics_.test_of(name);
+    OffsetFetchCommand::Topic topic{name, kZeroUuid, {}};
+    for (const auto& [index, offset] : partitions) {
+      if (!is_stale(offset)) topic.partitions.push_back(index);
+    }
+    if (!topic.partitions.empty()) all.push_back(std::move(topic));
+  }
+  return all;
 }
 
 FetchedOffsets GroupMachine::fetch_offsets(const OffsetFetchCommand& command) const {
@@ -47,18 +61,13 @@ FetchedOffsets GroupMachine::fetch_offsets(const OffsetFetchCommand& command) co
     if (error != wire::ErrorCode::NONE) return {{}, error};
   }
   std::vector<OffsetFetchCommand::Topic> all;
-  if (const auto* topics = command.topics ? nullptr : offsets_.stable().topics_of(command.group_id)) {
-    for (const auto& [name, partitions] : *topics) {
-      auto& topic = all.emplace_back();
-      topic.name = name;
-      for (const auto& [index, offset] : partitions) topic.partitions.push_back(index);
-    }
-  }
+  if (!command.topics) all = committed_partitions(command.group_id);
   FetchedOffsets result;
   for (const auto& topic : command.topics ? *command.topics : all) {
     auto& fetched = result.topics.emplace_back(FetchedOffsets::Topic{topic.name, topic.id, {}});
+    const DeletedTopics::IsStale is_stale = deleted_topics_.test_of(topic.name);
     for (const std::int32_t partition : topic.partitions) {
-      fetched.partitions.push_back(fetch_offset(command, topic, partition));
+      fetched.partitions.push_back(fetch_offset(command, topic, partition, is_stale));
     }
   }
   return result;

@@ -48,6 +48,7 @@ GroupKind* GroupMachine::kind_of(std::string_view group_id) const {
 }
 
 bool GroupMachine::replay(const ReplayedRecord& record, bool is_live) {
+  end_offset_ = record.offset + 1;
   auto parsed = parse_group_record(record.key, record.value);
   if (!parsed) return false;
   wire::ReplacedTexts replaced;
@@ -75,6 +76,7 @@ void GroupMachine::replay_end_of_transaction(ProducerId producer, bool is_commit
 void GroupMachine::loaded(Moment now, Effects& effects) {
   now_ms_ = now.wall_ms;
   next_expiry_ = now.instant + settings_.retention_check_interval;
+  deleted_topics_.loaded(offsets_, now.instant);
   groups_.loaded(now, effects);
   for (const auto& [type, kind] : kinds_) kind->loaded(now, effects);
 }
@@ -83,11 +85,12 @@ void GroupMachine::unloaded(Effects& effects) {
   groups_.unloaded(effects);
   for (const auto& [type, kind] : kinds_) kind->unloaded(effects);
   offsets_ = CommittedOffsets();
+  deleted_topics_ = DeletedTopics();
   next_expiry_.reset();
 }
 
 std::optional<Instant> GroupMachine::next_deadline() const {
-  auto next = earlier(groups_.timers().next(), next_expiry_);
+  auto next = earlier(earlier(groups_.timers().next(), next_expiry_), deleted_topics_.next_deadline());
   for (const auto& [type, kind] : kinds_) next = earlier(next, kind->next_deadline());
   return next;
 }
@@ -98,6 +101,9 @@ void GroupMachine::tick(Moment now, Effects& effects) {
   for (const auto& [type, kind] : kinds_) {
     const auto deadline = kind->next_deadline();
     if (deadline && *deadline <= now.instant) return kind->tick(now, effects);
+  }
+  if (const auto removal = deleted_topics_.next_deadline(); removal && *removal <= now.instant) {
+    return deleted_topics_.remove_stale(offsets_, now.instant, effects);
   }
   if (!next_expiry_ || *next_expiry_ > now.instant) return;
   next_expiry_ = now.instant + settings_.retention_check_interval;

@@ -11,6 +11,7 @@
 
 #include "server/coordinator/group/classic_groups.h"
 #include "server/coordinator/group/committed_offsets.h"
+#include "server/coordinator/group/deleted_topics.h"
 #include "server/coordinator/group/group_kind.h"
 #include "server/coordinator/group/group_settings.h"
 #include "server/coordinator/state_machine/state_machine.h"
@@ -46,14 +47,13 @@ class GroupMachine final : public StateMachine {
   ClassicGroups& groups() { return groups_; }
   const ClassicGroups& groups() const { return groups_; }
   const CommittedOffsets& offsets() const { return offsets_; }
+  DeletedTopics& deleted_topics() { return deleted_topics_; }
 
   // --- commands (group_offsets.cc).  Their error codes are valid once the records are committed.
   PartitionCodes commit_offsets(const CommitCommand& command, Moment now, Effects& effects);
   PartitionCodes delete_offsets(std::string_view group_id, const std::vector<TopicPartitions>& topics,
                                 Effects& effects);
   wire::ErrorCode delete_group(std::string_view group_id, Effects& effects);
-  // Deletes the offsets that any group has committed for a deleted topic.
-  void delete_topics_offsets(std::string_view topic, const Uuid& topic_id, Effects& effects);
 
   // --- queries (group_description.cc)
   FetchedOffsets fetch_offsets(const OffsetFetchCommand& command) const;
@@ -72,7 +72,8 @@ class GroupMachine final : public StateMachine {
   bool is_subscribed_to(std::string_view group_id, std::string_view topic) const;
   wire::ErrorCode validate_offset_delete(std::string_view group_id) const;
   FetchedOffsets::Partition fetch_offset(const OffsetFetchCommand& command, const OffsetFetchCommand::Topic& topic,
-                                         std::int32_t partition) const;
+                                         std::int32_t partition, const DeletedTopics::IsStale& is_stale) const;
+  std::vector<OffsetFetchCommand::Topic> committed_partitions(std::string_view group_id) const;
   wire::ErrorCode validate_commit(const CommitCommand& command, Moment now);
   wire::ErrorCode validate_commit_of(const ClassicGroup& group, const CommitCommand& command) const;
   void remove_expired(Moment now, Effects& effects);
@@ -84,6 +85,8 @@ class GroupMachine final : public StateMachine {
   ClassicGroups groups_;
   std::map<GroupType, std::unique_ptr<GroupKind>> kinds_;
   CommittedOffsets offsets_;
+  DeletedTopics deleted_topics_;
+  Offset end_offset_{0};     // After the last replayed record.
   std::int64_t now_ms_ = 0;  // Time of the last event.  replay() uses it for new groups.
   std::optional<Instant> next_expiry_;
 };

@@ -167,7 +167,6 @@ class RandomGroups {
 
   void remove() {
     harness_.run([this](Moment at, Effects& effects) {
-      static_cast<void>(at);
       switch (pick(3)) {
         case 0:
           harness_.machine().delete_group(Harness::kGroup, effects);
@@ -176,7 +175,7 @@ class RandomGroups {
           harness_.machine().delete_offsets(Harness::kGroup, {{"views", {0, 1}}}, effects);
           return;
         default:
-          harness_.machine().delete_topics_offsets("clicks", Uuid(), effects);
+          harness_.machine().deleted_topics().add("clicks", at.instant);
       }
     });
   }

@@ -62,6 +62,10 @@ PartitionCodes GroupMachine::commit_offsets(const CommitCommand& command, Moment
   if (codes.error != ErrorCode::NONE) return codes;
   for (const CommitCommand::Topic& topic : command.topics) {
     auto& of_topic = codes.topics.emplace_back();
+    if (!deleted_topics_.admit_commit(topic.name, topic.id, end_offset_)) {
+      of_topic.assign(topic.partitions.size(), ErrorCode::UNKNOWN_TOPIC_OR_PARTITION);
+      continue;
+    }
     for (const CommitCommand::Partition& partition : topic.partitions) {
       if (wire::java_length(partition.metadata) > settings_.offset_metadata_max) {
         of_topic.push_back(ErrorCode::OFFSET_METADATA_TOO_LARGE);
@@ -134,14 +138,6 @@ ErrorCode GroupMachine::delete_group(std::string_view group_id, Effects& effects
     effects.records.push_back(group_metadata_tombstone(group_id));
   }
   return ErrorCode::NONE;
-}
-
-void GroupMachine::delete_topics_offsets(std::string_view topic, const Uuid& topic_id, Effects& effects) {
-  effects.is_atomic = false;
-  for (const auto& commit : offsets_.of_topic(topic)) {
-    if (!commit.topic_id.is_zero() && commit.topic_id != topic_id) continue;
-    effects.records.push_back(offset_commit_tombstone(commit.group, topic, commit.partition));
-  }
 }
 
 void GroupMachine::remove_expired(Moment now, Effects& effects) {

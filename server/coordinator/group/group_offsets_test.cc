@@ -282,31 +282,6 @@ TEST(DeleteGroup, AlsoDeletesItsOffsets) {
   EXPECT_FALSE(harness.groups().find(Harness::kGroup));
 }
 
-TEST(TopicDeletion, DeletesTheOffsetsOfThatTopic) {
-  Harness harness;
-  const Uuid id = Uuid::from_halves(0, 7);
-  const auto remove = [&](const char* topic, Uuid of) {
-    harness.run([&](Moment at, Effects& effects) {
-      static_cast<void>(at);
-      harness.machine().delete_topics_offsets(topic, of, effects);
-      EXPECT_FALSE(effects.is_atomic);
-    });
-  };
-  auto command = commit_of(5);
-  command.topics[0].id = id;
-  harness.commit(command);
-  harness.commit(commit_of(6, "views"));
-  harness.commit_in_transaction(ProducerId(1), "views", 0, 9);
-  remove("clicks", Uuid::from_halves(0, 8));
-  EXPECT_EQ(offset_in(harness), 5) << "the offset belongs to another topic of that name";
-  remove("clicks", id);
-  EXPECT_EQ(offset_in(harness), std::nullopt);
-  remove("views", id);
-  harness.end_transaction(ProducerId(1), true);
-  EXPECT_EQ(offset_in(harness, "views"), std::nullopt)
-      << "deletes offsets that were committed by name and in a transaction";
-}
-
 // --- expiry
 
 TEST(Expiry, CountsFromTheCommitInASimpleGroup) {

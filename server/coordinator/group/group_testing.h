@@ -244,6 +244,7 @@ class GroupTestHarness {
   void settle(Effects effects) {
     const auto failure = effects.records.empty() ? std::nullopt : append_failure;
     if (!failure) {
+      effects.accept();
       for (CoordinatorRecord& record : effects.records) {
         log.push_back({kNoProducerId, std::move(record), std::nullopt});
         replay(log.size() - 1, true);

@@ -94,6 +94,7 @@ class Coordinator {
     auto result = decide(effects);
     const bool fails = refuses_appends && !effects.records.empty();
     if (!fails) {
+      effects.accept();
       for (const CoordinatorRecord& record : effects.records) replay(*machine, log.emplace_back(record));
     }
     Effects none;

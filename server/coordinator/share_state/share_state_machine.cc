@@ -185,6 +185,11 @@ void ShareStateMachine::tick(Moment now, Effects& effects) {
       bytes += record.key.size() + record.value->size();
     }
   }
+  if (sweep_writes_snapshots_ && !effects.records.empty()) {
+    effects.stored = [this](std::optional<ErrorCode> failure, Moment, Effects&) {
+      if (failure) has_new_records_ = true;  // The next sweep writes the snapshots, so that the log can be pruned.
+    };
+  }
   sweep_position_ = at != entries_.end() ? std::optional(at->first) : std::nullopt;
   next_sweep_ = now.instant + (sweep_position_ ? std::chrono::milliseconds(1) : settings_.cold_snapshot_interval);
 }

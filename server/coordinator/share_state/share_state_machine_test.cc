@@ -69,7 +69,11 @@ class Coordinator {
   }
 
   void append(const Effects& effects) {
-    if (refuses_appends) return;
+    if (refuses_appends) {
+      Effects none;
+      if (effects.stored) effects.stored(ErrorCode::COORDINATOR_NOT_AVAILABLE, now_, none);
+      return;
+    }
     for (const CoordinatorRecord& record : effects.records) {
       log.push_back(record);
       replay(*machine, log.size() - 1);
@@ -204,6 +208,16 @@ TEST(ShareStateMachine, WritesColdSnapshotsOnceAndInPieces) {
   EXPECT_EQ(coordinator.log.size(), 1000U);
   EXPECT_EQ(coordinator.largest_tick, 200U);
   EXPECT_EQ(coordinator.machine->first_needed_offset(), Offset{500});
+}
+
+TEST(ShareStateMachine, RepeatsColdSnapshotsThatTheLogHasRefused) {
+  Coordinator coordinator;
+  coordinator.run(Operation::initialize);
+  coordinator.refuses_appends = true;
+  coordinator.advance(3 * kColdInterval);
+  coordinator.refuses_appends = false;
+  coordinator.advance(3 * kColdInterval);
+  EXPECT_EQ(coordinator.machine->first_needed_offset(), Offset{1});
 }
 
 TEST(ShareStateMachine, DeletesTheStateOfATopicWhoseDeletionItMissed) {

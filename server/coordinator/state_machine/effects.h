@@ -29,13 +29,21 @@ struct Moment {
 // The effects that a state machine requests after one command or one timer.  Records are appended unchanged, in one
 // batch unless `is_atomic` is false.  Replies are sent after the machine has finished, never while it runs.
 struct Effects {
-  // Called once.  `failure` is empty if the records are committed, else it is the error code for the client.
+  // Called once.  `failure` is empty if the records are committed, else it is the error code for the client.  If the
+  // log refuses the records, no other command runs before this call, and the records that it adds are refused too.
   using Stored = std::function<void(std::optional<wire::ErrorCode> failure, Moment now, Effects& effects)>;
 
   std::vector<CoordinatorRecord> records;
   bool is_atomic = true;
   Stored stored;
   std::vector<std::function<void()>> answers;
+  // Changes of memory that belong to the records.  They are dropped if the log refuses those.  They may add replies.
+  std::vector<std::function<void(Effects&)>> if_accepted;
+
+  // Makes the changes of `if_accepted`.  The runtime calls it before it replays the first record, or if there is none.
+  void accept() {
+    for (const auto& change : std::exchange(if_accepted, {})) change(*this);
+  }
 
   // Calls `reply` with `result` when the machine has finished.
   template <class Reply, class Result>

@@ -22,7 +22,7 @@ struct ReplayedRecord {
 // interface is what the runtime needs of every machine.  Pure: it does no I/O and has no clock of its own.
 //
 //   decide(command) -> Effects    the machine's own methods
-//   append                        done by the runtime
+//   append                        done by the runtime; Effects::if_accepted follows unless the log refuses
 //   replay(record)                the only way in which durable state changes, live and at load
 //   stored()                      called when the records are committed, or will never be
 //

@@ -137,7 +137,7 @@ MaybeRefusal StreamsGroups::update_description(const wire::StreamsGroupTopologyD
     refusal = Refusal{ErrorCode::STREAMS_TOPOLOGY_DESCRIPTION_UPDATE_FAILED,
                       fmt::format("A topology description may have at most {} bytes.", kDescriptionBytesMax)};
   } else {
-    refusal = descriptions_.store(request.group_id, request.topology_description);
+    refusal = descriptions_.store(request.group_id, request.topology_description, effects);
     if (!refusal) metadata.stored_description_epoch = epoch;
   }
   if (metadata != group.metadata) RecordWriter(request.group_id, effects).group_metadata(metadata);

@@ -380,6 +380,16 @@ TEST_F(ConfiguredStreamsGroupTest, FullGroupRefusesNewMembers) {
   EXPECT_EQ(error_of(TestMember("a").beat(broker)), ErrorCode::NONE);
 }
 
+TEST_F(ConfiguredStreamsGroupTest, DescriptionIsRequestedAgainIfTheLogHasRefusedItsRecord) {
+  EXPECT_TRUE(is_asked());
+  broker.refuses_appends = true;
+  push(1);
+  broker.refuses_appends = false;
+  EXPECT_EQ(broker.groups().describe(kGroup, true)->description, nullptr);
+  broker.advance(30s);
+  EXPECT_TRUE(is_asked());
+}
+
 // KIP-1331: the broker asks one member for the description, and asks again after a back-off until it has it.
 TEST_F(ConfiguredStreamsGroupTest, DescriptionIsRequestedUntilItIsStored) {
   EXPECT_TRUE(is_asked());

@@ -124,8 +124,9 @@ class TestCoordinator {
   void restart() { machine_ = load(log); }
 
   // Returns false if the log has refused the records.
-  bool append(const Effects& effects) {
-    if (refuses_appends) return effects.records.empty();
+  bool append(Effects& effects) {
+    if (refuses_appends && !effects.records.empty()) return false;
+    effects.accept();
     for (const CoordinatorRecord& record : effects.records) replay(*machine_, log.emplace_back(record), true);
     return true;
   }

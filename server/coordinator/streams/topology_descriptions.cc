@@ -83,10 +83,11 @@ bool TopologyDescriptions::should_request(std::string_view group_id, Instant now
   return true;
 }
 
-MaybeRefusal TopologyDescriptions::store(std::string_view group_id, const Pushed& pushed) {
+MaybeRefusal TopologyDescriptions::store(std::string_view group_id, const Pushed& pushed, Effects& effects) {
   auto description = std::make_shared<TopologyDescription>();
   if (auto refusal = copy_description(pushed, *description)) return refusal;
-  entries_[std::string(group_id)].description = std::move(description);
+  effects.if_accepted.emplace_back(
+      [this, id = std::string(group_id), description](Effects&) { entries_[id].description = description; });
   return std::nullopt;
 }
 

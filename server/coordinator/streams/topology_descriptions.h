@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "server/config/broker_config.h"
+#include "server/coordinator/state_machine/effects.h"
 #include "server/coordinator/streams/group.h"
 #include "server/coordinator/streams/reply.h"
 #include "wire/schema/streams_group_describe_response.h"
@@ -36,7 +37,8 @@ class TopologyDescriptions {
   // Returns whether to ask a member for the description now.  The waits between two requests double.
   bool should_request(std::string_view group_id, Instant now);
 
-  MaybeRefusal store(std::string_view group_id, const Pushed& pushed);
+  // The description is kept once the log accepts the records of `effects`.
+  MaybeRefusal store(std::string_view group_id, const Pushed& pushed, Effects& effects);
   void erase(const std::string& group_id) { entries_.erase(group_id); }
 
  private:

@@ -1,0 +1,52 @@
+#pragma once
+
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "server/coordinator/group/committed_offsets.h"
+#include "server/coordinator/state_machine/effects.h"
+#include "wire/base/clock.h"
+
+namespace muir::server {
+
+// Recognizes the committed offsets of deleted topics, and writes their tombstones.  Such an offset is stale: no client
+// gets it, also while the log refuses its tombstone and a new topic has the name.  Owner: GroupMachine.
+class DeletedTopics {
+ public:
+  // Returns the id of the topic that has this name in the newest metadata, or zero.
+  using TopicIdOf = std::function<Uuid(std::string_view)>;
+
+  // Tells whether an offset that is stored under one topic name is stale.
+  struct IsStale {
+    std::optional<Uuid> current_id;  // Nullopt if the metadata is unknown.
+    Offset deleted_at;               // Offsets without a topic id are stale if their record is before this one.
+
+    bool operator()(const CommittedOffset& offset) const;
+  };
+
+  // Without this call, no offset with a topic id is stale.
+  void follow(TopicIdOf topic_id_of) { topic_id_of_ = std::move(topic_id_of); }
+
+  // Notes that the topic with this name was deleted.  Called before any commit for another topic of that name.
+  void add(std::string_view name, Instant now);
+  // Adds the topics that were deleted before `offsets` were loaded.
+  void loaded(const CommittedOffsets& offsets, Instant now);
+
+  // Returns whether offsets may be committed for the topic.  If so, the next one is at `log_end` or later.
+  bool admit_commit(std::string_view name, const Uuid& id, Offset log_end);
+  IsStale test_of(std::string_view name) const;
+
+  std::optional<Instant> next_deadline() const { return next_removal_; }
+  // Adds the tombstones of stale offsets.  It is due again until none is left.
+  void remove_stale(const CommittedOffsets& offsets, Instant now, Effects& effects);
+
+ private:
+  TopicIdOf topic_id_of_;
+  std::map<std::string, Offset, std::less<>> deleted_at_;  // The names that may have stale offsets.
+  std::optional<Instant> next_removal_;
+};
+
+}  // namespace muir::server
