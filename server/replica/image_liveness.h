@@ -14,6 +14,7 @@ namespace muir::server {
 class ImageLiveness final : public storage::BrokerLiveness {
  public:
   void set(MetadataImagePtr image) { image_.store(std::move(image)); }
+  MetadataImagePtr image() const { return image_.load(); }
 
   // The epoch that the controller gave to this process, or -1 before that.  The metadata does not tell it: there the id
   // of this broker may belong to another process (KIP-903).
