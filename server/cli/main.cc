@@ -64,6 +64,8 @@ server::Command add_recover(const server::Command& program, server::RecoverQuoru
       program.add_command("recover-quorum", "Make this node the only controller, after most controllers were lost");
   add_source_options(recover, arguments.source);
   recover.add_flag("--execute", arguments.execute, "Do it; without this, only say what would be done");
+  recover.add_flag("--truncate-damaged", arguments.truncate_damaged,
+                   "Give up the first damaged record of the metadata log and all that follow");
   recover.set_example("muir recover-quorum server.properties");
   return recover;
 }

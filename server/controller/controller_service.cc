@@ -48,7 +48,7 @@ Task<Result<Committed>> ControllerService::decide_at_home(DecisionToMake to_make
   surroundings.wall_ms = shard_.clock().wall_ms();
   surroundings.next_offset = quorum_.log_end_offset();
   const auto reported_voters = quorum_.reported_voters();
-  surroundings.kraft_version = quorum_.kraft_version();
+  surroundings.kraft_version = quorum_.appended_kraft_version();
   surroundings.can_upgrade_kraft_version = reported_voters.has_value();
   Decision<> decision = to_make.make(controller_, surroundings);
   if (decision.upgrades_kraft_version) {

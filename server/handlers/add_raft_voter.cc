@@ -15,9 +15,9 @@ using Response = wire::AddRaftVoterResponse;
 // As the leader of the quorum.
 Task<Response> change(RequestContext& ctx, const Request& request) {
   const Instant deadline = ctx.services().clock.now() + std::chrono::milliseconds(std::max(0, request.timeout_ms));
-  const storage::Voter voter{{NodeId{request.voter_id}, request.voter_directory_id}, voter_endpoints(request), {0, 1}};
+  const storage::Voter voter{{NodeId{request.voter_id}, request.voter_directory_id}, voter_endpoints(request), {}};
   const auto add = [&](MetadataQuorum& quorum) {
-    return add_voter(quorum, voter, deadline, request.ack_when_committed);
+    return add_voter(quorum, voter_rules(ctx.services().config), voter, deadline, request.ack_when_committed);
   };
   co_return co_await change_voters<Response>(ctx, request, add);
 }

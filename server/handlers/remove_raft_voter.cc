@@ -13,7 +13,9 @@ using Response = wire::RemoveRaftVoterResponse;
 // As the leader of the quorum.
 Task<Response> change(RequestContext& ctx, const Request& request) {
   const storage::ReplicaKey replica{NodeId{request.voter_id}, request.voter_directory_id};
-  const auto remove = [&replica](MetadataQuorum& quorum) { return remove_voter(quorum, replica); };
+  const auto remove = [&](MetadataQuorum& quorum) {
+    return remove_voter(quorum, voter_rules(ctx.services().config), replica);
+  };
   co_return co_await change_voters<Response>(ctx, request, remove);
 }
 

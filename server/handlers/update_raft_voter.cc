@@ -6,6 +6,14 @@
 #include "wire/schema/update_raft_voter_response.h"
 
 namespace muir::server {
+namespace {
+
+// On the controller's shard.
+Task<VoterChange> change(MetadataQuorum& quorum, const VoterRules& rules, const storage::Voter& voter, Epoch epoch) {
+  co_return update_voter(quorum, rules, voter, epoch);
+}
+
+}  // namespace
 
 // UpdateRaftVoter (API key 82): changes the endpoints of a voter of the metadata log (KIP-853).  Version 0.
 Task<wire::UpdateRaftVoterResponse> handle(RequestContext& ctx, const wire::UpdateRaftVoterRequest& request) {
@@ -17,7 +25,8 @@ Task<wire::UpdateRaftVoterResponse> handle(RequestContext& ctx, const wire::Upda
       voter_endpoints(request),
       {request.k_raft_version_feature.min_supported_version, request.k_raft_version_feature.max_supported_version}};
   MetadataQuorum& quorum = ctx.services().node().quorum;
-  const auto update = [&quorum, &voter] { return update_voter(quorum, voter); };
+  const VoterRules rules = voter_rules(ctx.services().config);
+  const auto update = [&] { return change(quorum, rules, voter, Epoch{request.current_leader_epoch}); };
   const auto changed = co_await call(ctx.services().node().controller_shard, update);
   response.error_code = changed.error;
   const ActiveController::Leader leader = ctx.services().node().active_controller.get();

@@ -12,8 +12,11 @@
 #include "server/process/inter_node_security.h"
 #include "server/process/start_refusals.h"
 #include "server/quorum/bootstrap_checkpoint.h"
+#include "server/quorum/election_log.h"
+#include "server/quorum/log_inspection.h"
 #include "server/quorum/quorum_messages.h"
 #include "server/quorum/unsupported_metadata.h"
+#include "server/quorum/voter_probe.h"
 #include "server/runtime/log.h"
 #include "storage/log/log.h"
 #include "storage/log/log_directory.h"
@@ -82,10 +85,13 @@ ConfigResult<> SharedServer::open_quorum() {
   if (!can_begin) return can_begin;
   auto opened =
       MetadataQuorum::open(disk, MetadataQuorum::Params::from(*config, directories.metadata_directory_id), clock);
-  if (!opened)
-    return invalid_config(fmt::format("Cannot open the metadata log in {}/__cluster_metadata-0: {}",
-                                      config->metadata_log_dir, opened.error().message()));
+  if (!opened) {
+    const std::string directory = config->metadata_log_dir + "/__cluster_metadata-0";
+    return invalid_config(fmt::format("Cannot open the metadata log in {}: {}", directory,
+                                      explain_open_failure(disk, directory, opened.error())));
+  }
   quorum = std::move(*opened);
+  quorum->set_state_listener(ElectionLog());
   if (const auto& recovery = quorum->recovery(); recovery.bytes_cut > 0) {
     log_warn("Truncated the metadata log at an incomplete batch", field("file", recovery.cut_file),
              field("position", recovery.cut_position), field("bytes", recovery.bytes_cut));
@@ -135,6 +141,10 @@ ConfigResult<> SharedServer::open_network() {
       NodeQuorumNetwork::Settings::from(*config, directories.cluster_id));
   quorum_driver = std::make_unique<QuorumDriver>(controller_shard, *quorum);
   quorum->set_network(*network);
+  const auto timeout = config->controller_quorum_request_timeout_ms;
+  const NodeDialer::Settings of_probe{.setup_timeout = timeout, .login_timeout = timeout};
+  quorum->set_voter_probe(
+      make_voter_probe(NodeDialer(controller_shard, &pool, controller_security, of_probe), timeout));
   quorum->set_leader_listener([this] { note_leader(); });
   quorum->set_violation_listener(
       [](const std::string& what) { log_error("The metadata quorum is inconsistent", field("what", what)); });

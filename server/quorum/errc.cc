@@ -26,6 +26,10 @@ class QuorumCategory : public boost::system::error_category {
         return "malformed meta.properties";
       case QuorumErrc::malformed_record_frame:
         return "malformed metadata record frame";
+      case QuorumErrc::damaged_log:
+        return "the metadata log is damaged";
+      case QuorumErrc::voters_not_committed:
+        return "the voters of the metadata quorum are not committed yet";
       case QuorumErrc::committed_records_lost:
         return "the leader of the metadata quorum has lost committed records";
       case QuorumErrc::not_leader:

@@ -17,6 +17,7 @@ enum class QuorumErrc {
   missing_snapshot,            // The log begins above 0, but no snapshot says what was before.
   malformed_meta_properties,   // meta.properties lacks a key, or has a value that cannot be.
   malformed_record_frame,      // The value of a metadata record does not begin with frame version 1.
+  damaged_log,                 // Records that were on the disk are damaged or missing: see log_inspection.h.
 
   // What the leader has told.  The process stops: this replica, or the majority, has lost what was committed.
   committed_records_lost,
@@ -27,6 +28,7 @@ enum class QuorumErrc {
   too_many_records,  // The append queue is full.  Try again when some of it is committed.
   log_failed,        // A write or sync failed.  Nothing is appended any more; the process must stop and start again.
   invalid_snapshot,  // A snapshot above the high watermark, within a batch, or one that is there already.
+  voters_not_committed,  // The last change of the voters, or the leader's epoch, is not committed.  Try again later.
 };
 
 const boost::system::error_category& quorum_category() noexcept;

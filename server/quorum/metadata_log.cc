@@ -6,14 +6,13 @@
 
 #include "server/metrics/shard_metrics.h"
 #include "server/quorum/errc.h"
+#include "server/quorum/log_inspection.h"
 #include "server/quorum/quorum_state_file.h"
-#include "storage/log/clean_shutdown_file.h"
 #include "storage/log/log.h"
 
 namespace muir::server {
 namespace {
 
-constexpr std::uint64_t kReadBytes = 1 << 20;
 constexpr std::uint64_t kSnapshotPartBytesMax = 8 << 20;
 
 storage::LogConfig log_config(const MetadataLog::Params& params) {
@@ -30,7 +29,11 @@ storage::LogConfig log_config(const MetadataLog::Params& params) {
 }  // namespace
 
 MetadataLog::MetadataLog(storage::Disk& disk, Params params, const Clock& clock)
-    : disk_(disk), params_(std::move(params)), clock_(clock), found_voters_(params_.static_voters) {}
+    : disk_(disk),
+      params_(std::move(params)),
+      clock_(clock),
+      found_voters_(params_.static_voters),
+      synced_end_(disk, params_.directory) {}
 
 MetadataLog::~MetadataLog() = default;
 
@@ -38,7 +41,12 @@ const storage::LogRecovery& MetadataLog::recovery() const { return log_->recover
 Offset MetadataLog::end_offset() const { return log_->log_end_offset(); }
 Offset MetadataLog::start_offset() const { return log_->log_start_offset(); }
 void MetadataLog::set_high_watermark(Offset high_watermark) { log_->set_high_watermark(high_watermark); }
-Task<Result<void>> MetadataLog::close() { co_return co_await log_->close(); }
+
+Task<Result<void>> MetadataLog::close() {
+  const auto closed = co_await log_->close();
+  if (!closed) co_return closed;
+  co_return co_await synced_end_.remove();
+}
 
 Result<std::unique_ptr<MetadataLog>> MetadataLog::open(storage::Disk& disk, Params params, const Clock& clock) {
   std::unique_ptr<MetadataLog> opened(new MetadataLog(disk, std::move(params), clock));
@@ -46,17 +54,26 @@ Result<std::unique_ptr<MetadataLog>> MetadataLog::open(storage::Disk& disk, Para
   return opened;
 }
 
-Task<Result<void>> MetadataLog::load() {
+// Log::open() removes everything from the first damaged batch on, so the inspection comes first.
+Task<Result<void>> MetadataLog::open_segments() {
+  const auto inspection = co_await inspect_metadata_log(disk_, params_.directory);
+  if (!inspection) co_return inspection.error();
+  if (inspection->damage && !params_.truncates_damage) co_return QuorumErrc::damaged_log;
   storage::LogOpenParams open{
       .directory = params_.directory, .config = log_config(params_), .topic_id = kMetadataTopicId};
-  // Its CRCs are always walked.  Only a crash tears: what is no batch after a clean stop was committed once, and to cut
-  // it off would be to forget topics that were acknowledged.
-  const auto stop = co_await storage::read_clean_shutdown(disk_, storage::parent_directory(params_.directory));
-  was_clean_ = stop && stop->was_clean;
-  open.may_cut = !was_clean_;
   auto log = storage::Log::open(disk_, std::move(open), clock_);
   if (!log) co_return log.error();
   log_ = std::move(*log);
+  // Other logs may have gaps.  Here a power cut has kept a new segment, but not the end of the one before it.
+  if (!inspection->cut_at || end_offset() <= *inspection->cut_at) co_return ok();
+  const auto cut = co_await log_->truncate_to(*inspection->cut_at);
+  if (!cut) co_return cut.error();
+  co_return ok();
+}
+
+Task<Result<void>> MetadataLog::load() {
+  const auto opened = co_await open_segments();
+  if (!opened) co_return opened.error();
 
   const auto election = co_await read_quorum_state(disk_, params_.directory);
   if (!election) co_return election.error();
@@ -117,10 +134,32 @@ Task<Result<void>> MetadataLog::learn_snapshot(storage::OffsetAndEpoch id) {
 Task<Result<void>> MetadataLog::drop_log_behind_snapshot() {
   const auto latest = latest_snapshot();
   const Epoch last_epoch = log_->leader_epochs().latest_epoch().value_or(Epoch{0});
-  const bool is_behind =
-      latest && (last_epoch < latest->epoch || (last_epoch == latest->epoch && end_offset() < latest->offset));
+  const bool is_behind = latest && (last_epoch < latest->epoch || end_offset() < latest->offset);
   if (!is_behind || *latest == storage::kBootstrapSnapshotId) co_return ok();
-  co_return co_await log_->truncate_fully_and_start_at(latest->offset);
+  co_return co_await restart_at(*latest);
+}
+
+// Removes the log, and the snapshots before `id`.
+Task<Result<void>> MetadataLog::restart_at(storage::OffsetAndEpoch id) {
+  const auto restarted = co_await log_->truncate_fully_and_start_at(id.offset);
+  if (!restarted) co_return restarted.error();
+  while (snapshots_.begin()->first < id) {
+    const auto removed = co_await remove_oldest_snapshot();
+    if (!removed) co_return removed;
+  }
+  co_return ok();
+}
+
+Task<Result<void>> MetadataLog::remove_oldest_snapshot() {
+  const storage::OffsetAndEpoch id = snapshots_.begin()->first;
+  const auto removed = co_await disk_.remove(path_of(id));
+  if (removed) snapshots_.erase(id);
+  co_return removed;
+}
+
+storage::OffsetAndEpoch MetadataLog::position_at(Offset end) const {
+  const Epoch of_snapshot = latest_snapshot().value_or(storage::kBootstrapSnapshotId).epoch;
+  return {end, log_->leader_epochs().epoch_for_offset(Offset{end.value - 1}).value_or(of_snapshot)};
 }
 
 // The trimmed start is on no disk.  A segment that reaches below it brings back records without their epochs, which
@@ -163,16 +202,7 @@ Task<Result<void>> MetadataLog::load_voters() {
   while (next < end_offset()) {
     const auto bytes = co_await read(next, end_offset());
     if (!bytes) co_return bytes.error();
-    const auto first = bytes->empty() ? Result<ReadBatch>{ReadBatch{}} : read_batch(*bytes);
-    if (!first) co_return first.error();
-    if (bytes->empty() || next < first->base_offset) {
-      // Power failed with a new segment's name on the disk but not the end of the one before it.  Nothing above the
-      // hole was ever committed: that takes a sync of all below.
-      if (was_clean_) co_return storage::Errc::corrupt_segment;
-      const auto cut = co_await log_->truncate_to(next);
-      if (!cut) co_return cut.error();
-      break;
-    }
+    if (bytes->empty()) co_return QuorumErrc::damaged_log;
     for (ByteView rest = *bytes; !rest.empty();) {
       const auto batch = read_batch(rest);
       if (!batch) co_return batch.error();
@@ -217,13 +247,16 @@ Task<Result<void>> MetadataLog::append(MutableByteView batch, Epoch epoch) {
 // The NoOpRecords of an active controller bring it here twice a second: the moment for what has no hurry, the files of
 // trimmed segments whose file.delete.delay.ms is over.
 Task<Result<void>> MetadataLog::sync() {
+  const storage::OffsetAndEpoch end = position_at(end_offset());
   const auto flushed = co_await log_->flush();
   if (!flushed) co_return flushed;
+  const auto noted = co_await synced_end_.raise(end);
+  if (!noted) co_return noted;
   co_return co_await log_->do_chores();
 }
 
-Task<Result<OwnedBytes>> MetadataLog::read(Offset from, Offset upper_bound) {
-  const auto slice = co_await log_->read(from, kReadBytes, true, upper_bound);
+Task<Result<OwnedBytes>> MetadataLog::read(Offset from, Offset upper_bound, std::uint64_t bytes_max) {
+  const auto slice = co_await log_->read(from, bytes_max, true, upper_bound);
   if (!slice) co_return slice.error();
   OwnedBytes bytes(slice->bytes.size_bytes);
   if (bytes.empty()) co_return bytes;
@@ -266,6 +299,7 @@ Task<Result<MetadataLog::SnapshotPart>> MetadataLog::read_snapshot_part(storage:
                                                                         std::uint64_t position,
                                                                         std::uint64_t bytes_max) {
   if (!has_snapshot(id)) co_return QuorumErrc::missing_snapshot;
+  snapshots_[id].held_until = clock_.now() + kSnapshotHold;
   const auto file = co_await disk_.open(path_of(id), storage::OpenMode::read);
   if (!file) co_return file.error();
   const auto size = co_await (*file)->size();
@@ -285,19 +319,16 @@ Task<Result<MetadataLog::SnapshotPart>> MetadataLog::read_snapshot_part(storage:
 Task<Result<storage::VoterHistory>> MetadataLog::install_snapshot(storage::OffsetAndEpoch id, ByteView bytes) {
   const auto snapshot = parse_snapshot(bytes);
   if (!snapshot) co_return QuorumErrc::malformed_snapshot;
+  const auto lowered = co_await synced_end_.lower(id);
+  if (!lowered) co_return lowered.error();
   std::vector<OwnedBytes> whole;
   whole.emplace_back(bytes.begin(), bytes.end());
   const auto written = co_await write_snapshot_file(disk_, params_.directory, snapshot_file_name(id), std::move(whole));
   if (!written) co_return written.error();
   const auto learned = co_await learn_snapshot(id);
   if (!learned) co_return learned.error();
-  const auto restarted = co_await log_->truncate_fully_and_start_at(id.offset);
+  const auto restarted = co_await restart_at(id);
   if (!restarted) co_return restarted.error();
-  while (snapshots_.begin()->first < id) {
-    const auto removed = co_await disk_.remove(path_of(snapshots_.begin()->first));
-    if (!removed) co_return removed.error();
-    snapshots_.erase(snapshots_.begin());
-  }
   storage::VoterHistory voters(params_.static_voters);
   const Offset at{id.offset.value - 1};
   if (snapshot->kraft_version) voters.add(at, *snapshot->kraft_version);
@@ -306,14 +337,30 @@ Task<Result<storage::VoterHistory>> MetadataLog::install_snapshot(storage::Offse
 }
 
 Task<Result<void>> MetadataLog::truncate(Offset end) {
+  const auto lowered = co_await synced_end_.lower(position_at(end));
+  if (!lowered) co_return lowered;
   const auto truncated = co_await log_->truncate_to(end);
   if (!truncated) co_return truncated.error();
   co_return ok();
 }
 
+// The snapshots go last.  After a crash between the steps the log begins at one of them, and is discarded again.
+Task<Result<void>> MetadataLog::discard() {
+  const auto lowered = co_await synced_end_.lower(storage::kBootstrapSnapshotId);
+  if (!lowered) co_return lowered;
+  const auto emptied = co_await log_->truncate_fully_and_start_at(Offset{0});
+  if (!emptied) co_return emptied;
+  while (!snapshots_.empty()) {
+    const auto removed = co_await remove_oldest_snapshot();
+    if (!removed) co_return removed;
+  }
+  co_return co_await disk_.sync_directory(params_.directory);
+}
+
 Task<Result<std::optional<storage::OffsetAndEpoch>>> MetadataLog::trim() {
   std::optional<storage::OffsetAndEpoch> trimmed;
   while (snapshots_.size() > 1 && exceeds_retention(snapshots_.begin()->second)) {
+    if (hold_for_readers(snapshots_.begin()->second)) break;
     const storage::OffsetAndEpoch next = std::next(snapshots_.begin())->first;
     const auto done = co_await trim_to(next);
     if (!done) co_return done.error();
@@ -333,6 +380,14 @@ bool MetadataLog::exceeds_retention(const SnapshotFacts& oldest) const {
   return too_large || too_old;
 }
 
+// Returns whether the snapshot stays for now.
+bool MetadataLog::hold_for_readers(SnapshotFacts& snapshot) const {
+  const Instant now = clock_.now();
+  if (snapshot.held_until <= now) return false;
+  if (!snapshot.held_since) snapshot.held_since = now;
+  return now < *snapshot.held_since + kSnapshotHoldMax;
+}
+
 Task<Result<bool>> MetadataLog::trim_to(storage::OffsetAndEpoch id) {
   if (id.offset <= start_offset()) co_return false;
   const auto raised = co_await log_->increment_log_start_offset(id.offset);
@@ -340,9 +395,8 @@ Task<Result<bool>> MetadataLog::trim_to(storage::OffsetAndEpoch id) {
   const auto deleted = co_await log_->delete_old_segments();
   if (!deleted) co_return deleted.error();
   while (snapshots_.begin()->first < id) {
-    const auto removed = co_await disk_.remove(path_of(snapshots_.begin()->first));
+    const auto removed = co_await remove_oldest_snapshot();
     if (!removed) co_return removed.error();
-    snapshots_.erase(snapshots_.begin());
   }
   co_return true;
 }

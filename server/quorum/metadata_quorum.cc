@@ -71,6 +71,9 @@ Task<Result<void>> MetadataQuorum::run() {
 }
 
 Task<Result<void>> MetadataQuorum::serve() {
+  // A killed process may have left records that are only in memory, and consensus counts them as being on the disk.
+  const auto synced = co_await log_->sync();
+  if (!synced && synced.error() != storage::Errc::disk_full) co_return synced.error();
   enqueue(quorum_.start(clock_.now()));
   leader_changed_();  // A follower continues with the leader that it had before the restart.
   bool has_resigned = false;
@@ -126,6 +129,7 @@ Task<Result<void>> MetadataQuorum::carry_out_all() {
     if (!done) co_return done.error();
   }
   update_metrics(quorum_, clock_);
+  tell_state_(quorum_);
   co_return ok();
 }
 
@@ -138,15 +142,10 @@ Task<Result<void>> MetadataQuorum::carry_out(storage::Action action) {
     co_return co_await append_epoch_start(std::move(*opening));
   if (std::holds_alternative<storage::AppendFetched>(action)) co_return co_await append_fetched();
   if (auto* cut = std::get_if<storage::TruncateLog>(&action)) co_return co_await truncate(cut->end);
-  if (auto* advance = std::get_if<storage::AdvanceHighWatermark>(&action)) {
-    high_watermark_ = advance->offset;
-    log_->set_high_watermark(high_watermark_);
-    tell_version_(kraft_version());
-    listeners_are_behind_ = true;
-    const auto told = co_await bring_listeners_up_to_date();
-    if (!told) co_return told.error();
-    finish_waiters();
-  } else if (auto* lead = std::get_if<storage::BecameLeader>(&action)) {
+  if (std::holds_alternative<storage::DiscardLog>(action)) co_return co_await discard_log();
+  if (auto* advance = std::get_if<storage::AdvanceHighWatermark>(&action))
+    co_return co_await advance_high_watermark(advance->offset);
+  if (auto* lead = std::get_if<storage::BecameLeader>(&action)) {
     epoch_start_ = lead->start;
     leader_changed_();
   } else if (std::holds_alternative<storage::LeaderChanged>(action)) {
@@ -165,6 +164,18 @@ Task<Result<void>> MetadataQuorum::carry_out(storage::Action action) {
     report({halt->why});
     co_return QuorumErrc::committed_records_lost;
   }
+  co_return ok();
+}
+
+Task<Result<void>> MetadataQuorum::advance_high_watermark(Offset high_watermark) {
+  high_watermark_ = high_watermark;
+  log_->set_high_watermark(high_watermark_);
+  tell_version_(kraft_version());
+  listeners_are_behind_ = true;
+  const auto told = co_await bring_listeners_up_to_date();
+  if (!told) co_return told.error();
+  finish_waiters();
+  if (is_leader() && !quorum_.is_voter() && has_committed_voters()) resign();
   co_return ok();
 }
 
@@ -246,6 +257,7 @@ void MetadataQuorum::note_room(bool has_room) {
 void MetadataQuorum::forget_queue() {
   queue_.clear();
   queued_bytes_ = 0;
+  appended_voters_end_ = Offset{0};
   next_offset_ = log_->end_offset();
 }
 
@@ -289,6 +301,7 @@ Result<AppendedRange> MetadataQuorum::append(Epoch epoch, std::vector<OwnedBytes
 Result<AppendedRange> MetadataQuorum::append_voters(const storage::VoterSet& voters) {
   if (has_failed_) return QuorumErrc::log_failed;
   if (!leader_epoch_ || is_stopping_) return QuorumErrc::not_leader;
+  if (!has_committed_epoch() || !has_committed_voters()) return QuorumErrc::voters_not_committed;
   std::vector<ControlRecord> records;
   if (kraft_version() == 0) records.push_back(kraft_version_record(kDynamicQuorumVersion));
   records.push_back(kraft_voters_record(voters));
@@ -297,13 +310,30 @@ Result<AppendedRange> MetadataQuorum::append_voters(const storage::VoterSet& vot
   const AppendedRange range{next_offset_, next_offset_ + std::ssize(records)};
   queued_bytes_ += batch->size();
   queue_.push_back({range.base_offset, range.end_offset, std::move(*batch), true});
-  next_offset_ = range.end_offset;
+  next_offset_ = appended_voters_end_ = range.end_offset;
   wake_();
   return range;
 }
 
+bool MetadataQuorum::has_committed_voters() const {
+  return appended_voters_end_ <= high_watermark_ && voters_offset().value_or(kNoOffset) < high_watermark_;
+}
+
+std::int16_t MetadataQuorum::appended_kraft_version() const {
+  return Offset{0} < appended_voters_end_ ? std::max(kraft_version(), kDynamicQuorumVersion) : kraft_version();
+}
+
+Task<ProbedVoter> MetadataQuorum::probe_voter(storage::Endpoint endpoint) {
+  CHECK(probe_ && !is_probing_);
+  is_probing_ = true;
+  auto probing = probe_(std::move(endpoint));
+  ProbedVoter probed = co_await std::move(probing);
+  is_probing_ = false;
+  co_return probed;
+}
+
 std::optional<storage::VoterSet> MetadataQuorum::reported_voters() const {
-  if (kraft_version() > 0) return std::nullopt;
+  if (appended_kraft_version() > 0) return std::nullopt;
   const storage::QuorumConfig& own = params_.quorum;
   std::vector<storage::Voter> reported{{own.local, own.local_endpoints, own.kraft_versions}};
   for (const NodeId id : voters().ids()) {
@@ -332,6 +362,13 @@ Task<Result<void>> MetadataQuorum::committed(Offset end) {
   Completion<Result<void>> done;
   waiters_.push_back({end, &done});
   co_return co_await done;
+}
+
+Task<bool> MetadataQuorum::wait_for_progress(Instant deadline) {
+  if (inbox_.is_closed()) co_return false;
+  wake_();  // The driver has to learn the deadline.
+  co_await inbox_.wait_for_news(deadline);
+  co_return !inbox_.is_closed();
 }
 
 // A waiter that is resumed may wait again, or append.

@@ -32,6 +32,12 @@ struct AppendedRange {
   Offset end_offset;  // Exclusive.
 };
 
+// What a controller that is to become a voter has responded to ApiVersions.
+struct ProbedVoter {
+  std::string failure;                        // Why there is no response.  Empty: there is one.
+  storage::KRaftVersionRange kraft_versions;  // 0 to 0 if it names none.
+};
+
 // This node's replica of the metadata log: consensus (storage/raft) brought together with its files (MetadataLog).  It
 // has no thread and no timer: run() is one coroutine on the controller's thread that does everything that waits for the
 // disk, one thing at a time, in the order consensus demands; poll() lets it go on, and tells it the time.
@@ -83,6 +89,12 @@ class MetadataQuorum {
   void set_network(QuorumNetwork& network) { network_ = &network; }
   // Told on each change of the leader, or of what is known of it.
   void set_leader_listener(std::function<void()> listener) { leader_changed_ = std::move(listener); }
+  // Called after each event that may have changed this replica's role, vote or voters.
+  using StateListener = std::function<void(const storage::QuorumState&)>;
+  void set_state_listener(StateListener listener) { tell_state_ = std::move(listener); }
+  // How the leader contacts a new voter.  Before one is added.
+  using VoterProbe = std::function<Task<ProbedVoter>(storage::Endpoint)>;
+  void set_voter_probe(VoterProbe probe) { probe_ = std::move(probe); }
   // For the operator: another replica breaks the protocol, or committed records are lost.
   void set_violation_listener(std::function<void(const std::string& what)> listener) { report_ = std::move(listener); }
   // For the operator: the disk is full, and changes are refused; later, there is room again.
@@ -108,8 +120,17 @@ class MetadataQuorum {
   const storage::VoterSet& voters() const { return quorum_.voters().voters(); }
   std::optional<Offset> voters_offset() const { return quorum_.voters().voters_offset(); }
   // Appends other voters, as the leader.  They count as soon as they are in the log (KIP-853).  The first ones raise
-  // kraft.version from 0 to 1.  Fails as append().
+  // kraft.version from 0 to 1.  A leader that is not among them resigns when they are committed.  Fails as append(),
+  // and with voters_not_committed unless has_committed_epoch() and has_committed_voters(): otherwise two majorities
+  // could exist that have no voter in common.
   Result<AppendedRange> append_voters(const storage::VoterSet& voters);
+  // Whether this leader has committed a record of its own epoch.  No former leader can commit anything from then on.
+  bool has_committed_epoch() const { return is_leader() && epoch_start_ < high_watermark_; }
+  // Whether the newest voters are committed, including those that wait to be written.
+  bool has_committed_voters() const;
+  // Contacts a controller that is to become a voter.  One at a time.
+  Task<ProbedVoter> probe_voter(storage::Endpoint endpoint);
+  bool is_probing_voter() const { return is_probing_; }
   // At kraft.version 0 the log has no voters.  Each reports its directory and its endpoints to every new leader.
   void note_report(storage::Voter voter) { reports_.insert_or_assign(voter.key.id, std::move(voter)); }
   // Returns the voters for an upgrade to kraft.version 1.  Absent at that version, and until every voter has reported
@@ -121,6 +142,10 @@ class MetadataQuorum {
   // Ends when everything below `end` is committed.  Fails with not_leader when leadership went before that: whether the
   // records survive is then for the next leader to say.
   Task<Result<void>> committed(Offset end);
+  // Waits until the log end, the high watermark or the leader changes, or until `deadline`.  Returns false if this
+  // replica has ended.
+  Task<bool> wait_for_progress(Instant deadline);
+  const Clock& clock() const { return clock_; }
 
   // --- other replicas
   // Handles a request.  Returns when everything that the response promises is on the disk.
@@ -133,26 +158,34 @@ class MetadataQuorum {
   };
   // Serves a replica that follows this log.  Waits until `deadline` for records, or for a high watermark above
   // `known_high_watermark`.
-  Task<Fetched> fetch(storage::QuorumFetchRequest request, Offset known_high_watermark, Instant deadline);
+  Task<Fetched> fetch(storage::QuorumFetchRequest request, Offset known_high_watermark, Instant deadline,
+                      std::uint64_t bytes_max = MetadataLog::kReadBytesMax);
 
   // Returns the bytes of a snapshot from `position`, at most `bytes_max`, and its size.  Fails with missing_snapshot.
   Task<Result<MetadataLog::SnapshotPart>> read_snapshot(storage::OffsetAndEpoch id, std::uint64_t position,
                                                         std::uint64_t bytes_max) {
     co_return co_await log_->read_snapshot_part(id, position, bytes_max);
   }
+  // A replica that follows this leader has asked for a part of a snapshot.
+  void snapshot_requested(const storage::ReplicaKey& replica) { quorum_.snapshot_requested(replica, clock_.now()); }
 
   // What became of the requests that went to the QuorumNetwork.
   void responded(storage::Answered request, storage::QuorumResponse response, OwnedBytes records = {});
   void request_failed(NodeId to);
   // The process of another replica has ended: nobody listens at its address.
   void process_ended(NodeId replica);
+  // A part of a snapshot, or of a large response, has arrived: the time-outs begin again.
+  void part_arrived(NodeId from) { quorum_.part_arrived(from, clock_.now()); }
   void snapshot_arrived(storage::OffsetAndEpoch id, OwnedBytes bytes);
   void snapshot_failed(storage::OffsetAndEpoch id);
 
   std::int16_t kraft_version() const { return quorum_.voters().kraft_version(); }
+  // The same, including an upgrade that waits to be written.
+  std::int16_t appended_kraft_version() const;
   // Whether it can lead and commit without any other node.
   bool is_only_voter() const { return quorum_.voters().voters().is_only_voter(params_.quorum.local); }
   NodeId local_id() const { return params_.quorum.local.id; }
+  const storage::ReplicaKey& local_key() const { return params_.quorum.local; }
   bool is_leader() const { return leader_epoch_.has_value(); }  // And may append().
   Epoch epoch() const { return quorum_.epoch(); }
   // Who leads, as far as is known.  A leader that has resigned is none any more.
@@ -198,6 +231,8 @@ class MetadataQuorum {
   Task<Result<void>> append_fetched();
   Result<void> learn_voters(const ReadBatch& batch);
   Task<Result<void>> truncate(Offset end);
+  Task<Result<void>> discard_log();
+  Task<Result<void>> advance_high_watermark(Offset high_watermark);
   Task<Result<void>> install_snapshot();
   void report(const storage::ReportViolation& violation) const;
   Task<Result<void>> write_queue();
@@ -256,6 +291,10 @@ class MetadataQuorum {
   std::function<void(std::int16_t)> tell_version_ = [](std::int16_t) {};
   RecordCheck check_records_ = [](std::span<const ByteView>) -> Result<void> { return ok(); };
   std::map<NodeId, storage::Voter> reports_;  // Sent by static voters while this node leads.
+  Offset appended_voters_end_{0};             // Of the last append_voters() that was not withdrawn.
+  VoterProbe probe_;
+  bool is_probing_ = false;
+  StateListener tell_state_ = [](const storage::QuorumState&) {};
 };
 
 }  // namespace muir::server

@@ -322,6 +322,63 @@ TEST(MetadataSnapshots, LetTheFilesBelowThemGo) {
   EXPECT_EQ(deleted(), 0);
 }
 
+// Appends records and writes a snapshot, after which the retention is exceeded.
+void add_snapshot(QuorumWorld& world) {
+  for (int i = 0; i < 60; ++i) ASSERT_TRUE(world.append());
+  world.settle();
+  ASSERT_TRUE(world.snapshot());
+}
+
+TEST(MetadataSnapshots, StayWhileAReplicaReadsThem) {
+  QuorumWorld world;
+  world.format();
+  ASSERT_TRUE(world.start());
+  ASSERT_NO_FATAL_FAILURE(add_snapshot(world));
+  const storage::OffsetAndEpoch id = *world.quorum().log().latest_snapshot();
+
+  for (std::uint64_t position = 0; position < 5; ++position) {
+    ASSERT_TRUE(world.quorum().read_snapshot(id, position, 1).run_inline());
+    world.clock().advance(MetadataLog::kSnapshotHold / 2);
+    ASSERT_NO_FATAL_FAILURE(add_snapshot(world));
+    EXPECT_LE(world.quorum().log().start_offset(), id.offset);
+  }
+
+  world.clock().advance(MetadataLog::kSnapshotHold);
+  ASSERT_NO_FATAL_FAILURE(add_snapshot(world));
+  EXPECT_FALSE(world.quorum().log().has_snapshot(id));
+}
+
+TEST(MetadataSnapshots, AreNotKeptForEverByAReader) {
+  QuorumWorld world;
+  world.format();
+  ASSERT_TRUE(world.start());
+  ASSERT_NO_FATAL_FAILURE(add_snapshot(world));
+  const storage::OffsetAndEpoch id = *world.quorum().log().latest_snapshot();
+
+  for (int i = 0; i < 2; ++i) {
+    ASSERT_TRUE(world.quorum().read_snapshot(id, 0, 1).run_inline());
+    ASSERT_NO_FATAL_FAILURE(add_snapshot(world));
+    world.clock().advance(MetadataLog::kSnapshotHoldMax);
+  }
+
+  EXPECT_FALSE(world.quorum().log().has_snapshot(id));
+}
+
+TEST(MetadataQuorum, SendsNoMoreThanAFetchAllowsButOneBatch) {
+  QuorumWorld world;
+  world.format();
+  ASSERT_TRUE(world.start());
+  for (int i = 0; i < 3; ++i) ASSERT_TRUE(world.append());
+  world.settle();
+  MetadataLog& log = world.quorum().log();
+
+  const auto all = log.read(Offset{3}, log.end_offset()).run_inline();
+  const auto one = log.read(Offset{3}, log.end_offset(), 1).run_inline();
+
+  ASSERT_TRUE(all && one);
+  EXPECT_EQ(one->size() * 3, all->size());
+}
+
 TEST(MetadataSnapshots, AreRefusedWhereTheLogHasNoBatchEnd) {
   QuorumWorld world;
   world.format();

@@ -4,17 +4,15 @@
 
 #include "server/config/broker_config.h"
 #include "server/quorum/quorum_messages.h"
+#include "server/quorum/transfer_watch.h"
 #include "server/runtime/log.h"
 #include "server/transport/connecting.h"
-#include "wire/schema/fetch_snapshot_request.h"
-#include "wire/schema/fetch_snapshot_response.h"
 
 namespace muir::server {
 namespace {
 
 // How long the leader waits for records before it responds to a fetch, as in Kafka.
 constexpr std::chrono::milliseconds kFetchWait{500};
-constexpr std::uint64_t kSnapshotBytesMaxInMemory = std::uint64_t{2} << 30;
 
 }  // namespace
 
@@ -66,6 +64,7 @@ Task<void> NodeQuorumNetwork::exchange(NodeAddress address, storage::SendRequest
     message.max_wait_ms = static_cast<std::int32_t>(kFetchWait.count());
     message.max_bytes = settings_.fetch_bytes_max;
     message.topics[0].partitions[0].high_watermark = quorum_.high_watermark().value;
+    TransferWatch watch(quorum_, clients_.of(address), request.to, settings_.request_timeout);
     co_await exchange<wire::FetchResponse>(address, answered, std::move(message));
   }
   if (!is_fetch) --requests_in_progress_;
@@ -86,6 +85,7 @@ Task<void> NodeQuorumNetwork::exchange(NodeAddress address, storage::Answered an
     const bool has_partition = topics.size() == 1 && topics[0].partitions.size() == 1;
     const ByteView bytes = has_partition ? topics[0].partitions[0].records.bytes : ByteView();
     records.assign(bytes.begin(), bytes.end());
+    if (!records.empty()) download_.abandon();
   }
   quorum_.responded(answered, read_response(received->message), std::move(records));
 }
@@ -101,41 +101,7 @@ void NodeQuorumNetwork::fetch_snapshot(storage::FetchSnapshot request, std::vect
                                        Epoch epoch) {
   const auto address = address_of(request.from, endpoints);
   if (!address) return quorum_.snapshot_failed(request.id);
-  shard_.tasks().spawn("snapshot from " + address->to_string(), download(*address, request.id, epoch));
-}
-
-Task<void> NodeQuorumNetwork::download(NodeAddress address, storage::OffsetAndEpoch id, Epoch epoch) {
-  OwnedBytes bytes;
-  for (;;) {
-    wire::FetchSnapshotRequest request;
-    request.cluster_id = settings_.cluster_id;
-    request.replica_id = quorum_.local_id().value;
-    request.max_bytes = settings_.fetch_snapshot_bytes_max;
-    auto& topic = request.topics.emplace_back();
-    topic.name = "__cluster_metadata";
-    auto& partition = topic.partitions.emplace_back();
-    partition.current_leader_epoch = epoch.value;
-    partition.snapshot_id.end_offset = id.offset.value;
-    partition.snapshot_id.epoch = id.epoch.value;
-    partition.position = static_cast<std::int64_t>(bytes.size());
-    const auto received =
-        co_await clients_.of(address).call<wire::FetchSnapshotResponse>(request, settings_.request_timeout);
-    const bool has_part = received && received->message.topics.size() == 1 &&
-                          received->message.topics[0].partitions.size() == 1 &&
-                          received->message.topics[0].partitions[0].error_code == wire::ErrorCode::NONE;
-    if (!has_part) break;
-    const auto& part = received->message.topics[0].partitions[0];
-    const ByteView records = part.unaligned_records.bytes;
-    bytes.insert(bytes.end(), records.begin(), records.end());
-    if (std::cmp_equal(bytes.size(), part.size)) {
-      quorum_.snapshot_arrived(id, std::move(bytes));
-      co_return;
-    }
-    if (records.empty() || bytes.size() > kSnapshotBytesMaxInMemory) break;
-  }
-  log_warn("Failed to fetch a snapshot of the metadata: trying again", field("from", address.to_string()),
-           field("end_offset", id.offset.value));
-  quorum_.snapshot_failed(id);
+  download_.start({request.from, *address, request.id, epoch});
 }
 
 }  // namespace muir::server

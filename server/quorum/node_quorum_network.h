@@ -6,6 +6,7 @@
 
 #include "server/quorum/metadata_quorum.h"
 #include "server/quorum/quorum_network.h"
+#include "server/quorum/snapshot_download.h"
 #include "server/transport/node_clients.h"
 
 namespace muir::server {
@@ -51,7 +52,6 @@ class NodeQuorumNetwork final : public QuorumNetwork {
   template <class Response, class Request>
   Task<void> exchange(NodeAddress address, storage::Answered answered, Request request);
   Task<void> look_for_leader(NodeAddress address, NodeId leader);
-  Task<void> download(NodeAddress address, storage::OffsetAndEpoch id, Epoch epoch);
 
   MetadataQuorum& quorum_;
   Shard& shard_;
@@ -59,6 +59,8 @@ class NodeQuorumNetwork final : public QuorumNetwork {
   NodeClients clients_;
   const Settings settings_;
   int requests_in_progress_ = 0;  // Without fetches, which wait for records.
+  SnapshotDownload download_{
+      quorum_, clients_, {settings_.cluster_id, settings_.request_timeout, settings_.fetch_snapshot_bytes_max}};
 };
 
 }  // namespace muir::server

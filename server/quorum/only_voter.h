@@ -5,9 +5,9 @@
 
 namespace muir::server {
 
-// Makes `voter` the only voter of a metadata log that no process uses: whatever the log holds counts as committed from
-// then on.  For the time after a majority of the voters was lost for good.  Fails with unsupported_kraft_version if the
-// log does not name its voters, and with what the disk says.
+// Prepares a metadata log that no process uses for the time after a majority of the voters was lost for good: whatever
+// it holds counts as committed from then on.  Skips kEpochsSkippedByRecovery epochs.  If the log names its voters,
+// `voter` becomes the only one; at kraft.version 0 the configuration keeps naming them.  Fails with what the disk says.
 Task<Result<void>> make_only_voter(MetadataLog& log, storage::Voter voter, std::int64_t now_ms);
 
 }  // namespace muir::server

@@ -80,6 +80,70 @@ TEST(QuorumCluster, FillsAnOldReplicaFromASnapshot) {
   EXPECT_EQ(cluster.problem(), "");
 }
 
+TEST(QuorumCluster, ReplacesALeaderWhoseDiskHangs) {
+  for (std::uint64_t seed = 0; seed < 20; ++seed) {
+    SCOPED_TRACE(testing::Message() << "seed " << seed);
+    QuorumCluster cluster(3, seed);
+    ASSERT_TRUE(cluster.run_until([&] { return cluster.leader().has_value(); }, 10s));
+    cluster.run(1s);
+    const std::size_t first = *cluster.leader();
+    cluster.set_hanging(first, true);
+    ASSERT_TRUE(cluster.append());
+    ASSERT_TRUE(cluster.run_until([&] { return cluster.leader() != first; }, 5s));
+    ASSERT_TRUE(cluster.append());
+    cluster.set_hanging(first, false);
+    EXPECT_TRUE(cluster.run_until([&] { return all_have(cluster, 1); }, 5s));
+    EXPECT_EQ(cluster.acknowledged(), std::set{2});
+    EXPECT_EQ(cluster.problem(), "");
+  }
+}
+
+// Five voters.  Replica 0 misses `elections` elections and 50 records, which replica 1 has.  Then all stop.
+void leave_one_behind(QuorumCluster& cluster, int elections, bool has_snapshot) {
+  const auto has_leader = [&] { return cluster.leader().has_value(); };
+  ASSERT_TRUE(cluster.run_until(has_leader, 10s));
+  ASSERT_TRUE(cluster.append());
+  ASSERT_TRUE(cluster.run_until([&] { return all_have(cluster, 1); }, 2s));
+  // It was a follower, so that without an election the others continue its last epoch.
+  ASSERT_NE(cluster.leader(), 0U);
+  cluster.crash(0);
+  for (int i = 0; i < elections; ++i) {
+    const std::size_t leader = *cluster.leader();
+    cluster.crash(leader);
+    cluster.start(leader);
+    ASSERT_TRUE(cluster.run_until(has_leader, 20s));
+  }
+  for (std::size_t count = 2; count <= 51; ++count) {
+    ASSERT_TRUE(cluster.append());
+    ASSERT_TRUE(cluster.run_until([&] { return all_have(cluster, count); }, 5s));
+    ASSERT_TRUE(!has_snapshot || count % 10 != 0 || cluster.snapshot(1));
+  }
+  for (std::size_t i = 0; i < cluster.size(); ++i) cluster.crash(i);
+}
+
+TEST(QuorumRecovery, ReplacesTheLogOfAReplicaThatWasAhead) {
+  for (const int elections : {0, 1, 2, 5}) {
+    for (const bool has_snapshot : {false, true}) {
+      SCOPED_TRACE(testing::Message() << elections << " elections, snapshot " << has_snapshot);
+      QuorumCluster cluster(5, 3);
+      ASSERT_NO_FATAL_FAILURE(leave_one_behind(cluster, elections, has_snapshot));
+
+      cluster.recover(0);
+      cluster.start(0);
+      ASSERT_TRUE(cluster.append());
+      cluster.start(1);
+
+      const std::vector<int> expected{1, 52};
+      EXPECT_TRUE(cluster.run_until([&] { return cluster.state(1) == expected; }, 20s));
+      cluster.crash(1);
+      cluster.start(1);
+      EXPECT_TRUE(cluster.run_until([&] { return cluster.state(1) == expected; }, 20s));
+      EXPECT_FALSE(cluster.has_ended(1));
+      EXPECT_EQ(cluster.quorum(1).voters().ids(), std::vector{NodeId{1}});
+    }
+  }
+}
+
 // Crashes, cuts and lost messages in any order; then everything heals, and the cluster must go on.
 void run_story(std::uint64_t seed) {
   SCOPED_TRACE(testing::Message() << "seed " << seed);

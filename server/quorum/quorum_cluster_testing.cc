@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "server/quorum/number_frames_testing.h"
+#include "server/quorum/only_voter.h"
 
 namespace muir::server {
 namespace {
@@ -15,13 +16,13 @@ constexpr const char* kDirectory = "/data/__cluster_metadata-0";
 constexpr milliseconds kConnectionTimeout{300};  // After it, a lost request counts as failed.
 constexpr milliseconds kFetchWait{500};
 
-storage::Voter voter_of(std::size_t index) {
+}  // namespace
+
+storage::Voter QuorumCluster::voter_of(std::size_t index) {
   const auto id = static_cast<std::int32_t>(index + 1);
   return {
       {NodeId{id}, Uuid::from_halves(0x1000, index + 1)}, {{"CONTROLLER", fmt::format("host-{}", id), 9093}}, {0, 1}};
 }
-
-}  // namespace
 
 // One process at a time, on one disk.
 class QuorumCluster::Replica final : public MetadataListener, public QuorumNetwork {
@@ -61,7 +62,17 @@ class QuorumCluster::Replica final : public MetadataListener, public QuorumNetwo
     settle();
   }
 
+  void recover() {
+    MetadataLog::Params params;
+    params.directory = kDirectory;
+    const auto log = MetadataLog::open(disk_, params, cluster_.clock_);
+    CHECK(log);
+    CHECK(make_only_voter(**log, voter_of(index_), cluster_.clock_.wall_ms()).run_inline());
+    CHECK((*log)->close().run_inline());
+  }
+
   void settle() {
+    if (is_hanging) return;
     do {
       is_woken_ = false;
       quorum->poll();
@@ -69,6 +80,7 @@ class QuorumCluster::Replica final : public MetadataListener, public QuorumNetwo
   }
 
   void crash() {
+    is_hanging = false;
     disk_.fail_from(0);
     if (!has_ended) quorum->stop();
     settle();
@@ -108,6 +120,7 @@ class QuorumCluster::Replica final : public MetadataListener, public QuorumNetwo
   std::unique_ptr<MetadataQuorum> quorum;  // Null while it is not running.
   int life = 0;
   bool has_ended = true;
+  bool is_hanging = false;
   std::vector<int> state;
   storage::OffsetAndEpoch state_id;
   std::optional<Epoch> epoch_led;
@@ -147,6 +160,11 @@ void QuorumCluster::start(std::size_t replica) {
 void QuorumCluster::crash(std::size_t replica) {
   if (is_running(replica)) replicas_[replica]->crash();
 }
+
+MetadataQuorum& QuorumCluster::quorum(std::size_t replica) { return *replicas_[replica]->quorum; }
+void QuorumCluster::recover(std::size_t replica) { replicas_[replica]->recover(); }
+void QuorumCluster::set_hanging(std::size_t replica, bool is_hanging) { replicas_[replica]->is_hanging = is_hanging; }
+bool QuorumCluster::has_ended(std::size_t replica) const { return replicas_[replica]->has_ended; }
 
 const std::vector<int>& QuorumCluster::state(std::size_t replica) const { return replicas_[replica]->state; }
 int QuorumCluster::snapshots_loaded(std::size_t replica) const { return replicas_[replica]->snapshots_loaded; }

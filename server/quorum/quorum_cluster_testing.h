@@ -41,6 +41,15 @@ class QuorumCluster {
   bool append();
   bool snapshot(std::size_t replica);
 
+  // Of a replica that runs.
+  MetadataQuorum& quorum(std::size_t replica);
+  // Does what `muir recover-quorum --execute` does to a replica that does not run.
+  void recover(std::size_t replica);
+  // A replica whose thread waits for its disk handles nothing, but its connections stay open.
+  void set_hanging(std::size_t replica, bool is_hanging);
+  bool has_ended(std::size_t replica) const;
+  static storage::Voter voter_of(std::size_t replica);
+
   const std::vector<int>& state(std::size_t replica) const;
   const std::set<int>& acknowledged() const { return acknowledged_; }
   int snapshots_loaded(std::size_t replica) const;

@@ -4,6 +4,7 @@
 #include "server/metrics/shard_metrics.h"
 #include "server/quorum/errc.h"
 #include "server/quorum/metadata_quorum.h"
+#include "server/runtime/log.h"
 #include "storage/log/errc.h"
 
 namespace muir::server {
@@ -19,7 +20,7 @@ Task<storage::QuorumResponse> MetadataQuorum::receive(storage::QuorumRequest req
 }
 
 Task<MetadataQuorum::Fetched> MetadataQuorum::fetch(storage::QuorumFetchRequest request, Offset known_high_watermark,
-                                                    Instant deadline) {
+                                                    Instant deadline, std::uint64_t bytes_max) {
   for (;;) {
     auto received = co_await receive(request);
     Fetched fetched{std::get<storage::QuorumFetchResponse>(std::move(received)), {}, log_->start_offset()};
@@ -27,7 +28,7 @@ Task<MetadataQuorum::Fetched> MetadataQuorum::fetch(storage::QuorumFetchRequest 
     const bool is_redirected = response.diverging || response.snapshot;
     if (response.error != QuorumError::none || is_redirected) co_return fetched;
     if (request.offset < log_->end_offset()) {
-      auto records = co_await log_->read(request.offset, log_->end_offset());
+      auto records = co_await log_->read(request.offset, log_->end_offset(), bytes_max);
       if (records) fetched.records = std::move(*records);
       co_return fetched;
     }
@@ -158,6 +159,16 @@ Task<Result<void>> MetadataQuorum::truncate(Offset end) {
   const auto truncated = co_await log_->truncate(end);
   if (!truncated) co_return truncated.error();
   next_offset_ = log_->end_offset();
+  co_return ok();
+}
+
+Task<Result<void>> MetadataQuorum::discard_log() {
+  log_warn("Discarding the metadata log, because the quorum was recovered from a controller that had less of it",
+           field("end_offset", log_->end_offset().value), field("epoch", quorum_.epoch().value));
+  const auto discarded = co_await log_->discard();
+  if (!discarded) co_return discarded.error();
+  next_offset_ = log_->end_offset();
+  bytes_since_snapshot_ = 0;
   co_return ok();
 }
 

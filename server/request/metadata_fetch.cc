@@ -25,7 +25,9 @@ Task<wire::FetchResponse> fetch_metadata(RequestContext& ctx, const wire::FetchR
   const Instant deadline = ctx.services().clock.now() + wait;
   const Offset known{request.topics[0].partitions[0].high_watermark};
   MetadataQuorum& quorum = ctx.services().node().quorum;
-  const auto fetch = [&quorum, &read, known, deadline] { return quorum.fetch(*read, known, deadline); };
+  const auto bytes_max =
+      std::min(static_cast<std::uint64_t>(std::max(1, request.max_bytes)), MetadataLog::kReadBytesMax);
+  const auto fetch = [&] { return quorum.fetch(*read, known, deadline, bytes_max); };
   const auto fetched =
       std::make_shared<const MetadataQuorum::Fetched>(co_await call(ctx.services().node().controller_shard, fetch));
   ctx.keep_alive(fetched);

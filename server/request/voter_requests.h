@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "server/config/config_text.h"
 #include "server/quorum/voter_changes.h"
 #include "server/request/request_context.h"
 #include "server/request/services.h"
@@ -16,8 +17,13 @@ std::vector<storage::Endpoint> voter_endpoints(const Request& request) {
   std::vector<storage::Endpoint> endpoints;
   endpoints.reserve(request.listeners.size());
   for (const auto& listener : request.listeners)
-    endpoints.push_back({std::string(listener.name), std::string(listener.host), listener.port});
+    endpoints.push_back({to_upper(listener.name), std::string(listener.host), listener.port});
   return endpoints;
+}
+
+inline VoterRules voter_rules(const BrokerConfig& config) {
+  const auto& names = config.controller_listener_names;
+  return {names.empty() ? "" : names.front(), config.controller_quorum_request_timeout_ms};
 }
 
 // Returns the response to a client that may not change the voters.

@@ -50,6 +50,11 @@ class NodeClient {
   // Fails all requests, also later ones.
   void close();
 
+  // As NodeConnection::extend_while_receiving().
+  bool extend_while_receiving(std::chrono::milliseconds timeout) {
+    return connection_ && connection_->extend_while_receiving(timeout);
+  }
+
  private:
   static constexpr std::chrono::milliseconds kPauseMin{20};
   static constexpr std::chrono::milliseconds kPauseMax{500};

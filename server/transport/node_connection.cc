@@ -35,6 +35,14 @@ void NodeConnection::close() {
   fail(node_error(NodeErrc::closed_by_us, "the connection to " + address_.to_string() + " was closed by this side"));
 }
 
+bool NodeConnection::extend_while_receiving(std::chrono::milliseconds timeout) {
+  const std::size_t bytes = reader_.partial_bytes();
+  if (std::exchange(partial_bytes_seen_, bytes) == bytes || bytes == 0 || failure_) return false;
+  for (Waiting* waiting : waiting_) waiting->deadline = std::max(waiting->deadline, shard_.clock().now() + timeout);
+  arm();
+  return true;
+}
+
 // The requests that fail may drop the last references to this connection, except `self`.
 void NodeConnection::fail(NodeError why) {
   if (failure_) return;

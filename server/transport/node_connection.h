@@ -56,6 +56,10 @@ class NodeConnection final : public std::enable_shared_from_this<NodeConnection>
   // Fails all requests.
   void close();
 
+  // If more of an incomplete response has arrived since the last call, gives all requests `timeout` from now, and
+  // returns true.
+  bool extend_while_receiving(std::chrono::milliseconds timeout);
+
   // Returns the transport of an idle connection.  This object must not be used afterwards.
   std::unique_ptr<Transport> release() { return std::move(transport_); }
 
@@ -84,6 +88,7 @@ class NodeConnection final : public std::enable_shared_from_this<NodeConnection>
   const std::string client_id_;
   ApiVersionTable versions_;
   ResponseReader reader_;
+  std::size_t partial_bytes_seen_ = 0;  // By the last extend_while_receiving().
   std::int32_t last_correlation_id_ = 0;
   std::vector<Waiting*> waiting_;  // Oldest first.
   bool is_reading_ = false;

@@ -37,6 +37,9 @@ class ResponseReader {
   // `scratch` is memory that is free during the call.  Fails with NetErrc::frame_size_invalid, or as the transport.
   Result<std::optional<ResponseFrame>> next(Transport& transport, MutableByteView scratch);
 
+  // Returns how many bytes of an incomplete response have arrived.
+  std::size_t partial_bytes() const { return frame_bytes_; }
+
  private:
   static constexpr std::size_t kSizeBytes = 4;
 

@@ -68,6 +68,9 @@ struct TruncateLog {
   Offset end;
 };
 
+// Remove all records and snapshots.  The quorum was recovered from a controller that lacked some of them.
+struct DiscardLog {};
+
 struct FetchSnapshot {
   NodeId from;
   OffsetAndEpoch id;
@@ -83,8 +86,9 @@ struct Halt {
   std::string why;
 };
 
-using Action = std::variant<PersistElection, AppendEpochStart, SendRequest, SendResponse, BecameLeader, LeaderChanged,
-                            AdvanceHighWatermark, AppendFetched, TruncateLog, FetchSnapshot, ReportViolation, Halt>;
+using Action =
+    std::variant<PersistElection, AppendEpochStart, SendRequest, SendResponse, BecameLeader, LeaderChanged,
+                 AdvanceHighWatermark, AppendFetched, TruncateLog, DiscardLog, FetchSnapshot, ReportViolation, Halt>;
 using Actions = std::vector<Action>;
 
 }  // namespace muir::storage

@@ -42,6 +42,9 @@ class LeaderState {
   // A replica says that it holds everything below `offset`.  True: the high watermark moved.
   bool fetched(const ReplicaKey& replica, Offset offset, Offset leader_end, Instant now);
 
+  // A replica has shown that it follows this leader.
+  void heard_from(const ReplicaKey& replica, Instant now);
+
   // The newest voters of the log, as soon as they are in it.  True: the high watermark moved.
   bool set_voters(const VoterSet& voters);
 
@@ -61,7 +64,6 @@ class LeaderState {
   ReplicaProgress* find_voter(const ReplicaKey& replica);
   ReplicaProgress& find_or_add(const ReplicaKey& replica);
   bool update_high_watermark();
-  void heard_from(const ReplicaKey& replica, Instant now);
   void forget_silent_observers(Instant now);
 
   ReplicaKey local_;

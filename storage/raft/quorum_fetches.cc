@@ -1,7 +1,5 @@
 #include <algorithm>
 
-#include <fmt/format.h>
-
 #include "storage/raft/quorum_state.h"
 
 namespace muir::storage {
@@ -82,22 +80,9 @@ Actions QuorumState::receive(Answered request, const QuorumFetchResponse& respon
 
 void QuorumState::take(const QuorumFetchResponse& response, NodeId from, Actions& actions) {
   if (response.diverging) {
-    const Offset end = log_.truncation_for(*response.diverging);
-    if (high_watermark_ && end < *high_watermark_) {
-      actions.push_back(Halt{fmt::format("the leader asks to truncate to {}, below the high watermark {}", end.value,
-                                         high_watermark_->value)});
-      return;
-    }
-    log_.truncated_to(end);
-    voters_.truncate_to(end);
-    actions.push_back(TruncateLog{end});
+    truncate_for(*response.diverging, actions);
   } else if (response.snapshot) {
-    if (response.snapshot->offset < Offset{0} || response.snapshot->epoch < Epoch{0}) {
-      actions.push_back(ReportViolation{"a snapshot id without offset or epoch"});
-      return;
-    }
-    std::get<FollowerState>(state_).fetching_snapshot = response.snapshot;
-    actions.push_back(FetchSnapshot{from, *response.snapshot});
+    begin_snapshot(*response.snapshot, from, actions);
   } else {
     leader_high_watermark_ = std::max(leader_high_watermark_, response.high_watermark);
     actions.push_back(AppendFetched{});

@@ -26,6 +26,7 @@ Actions QuorumState::start(Instant now) {
 }
 
 Actions QuorumState::tick(Instant now) {
+  wait_for_transfer(now);
   Actions actions;
   if (auto* unattached = std::get_if<UnattachedState>(&state_)) {
     if (is_voter() && unattached->election_deadline && *unattached->election_deadline <= now)

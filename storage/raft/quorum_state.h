@@ -34,6 +34,10 @@ struct QuorumConfig {
   std::uint64_t seed = 0;     // Of the random part of election timeouts.
 };
 
+// The recovery of a quorum that has lost its majority skips so many epochs.  Its leader is then newer than any that a
+// replica has followed, and each replica can tell that an operator has accepted the loss of committed records.
+inline constexpr std::int32_t kEpochsSkippedByRecovery = 1'000'000;
+
 // Nobody is known to lead.  Entered with a vote given in this epoch, it is what Raft calls Voted.
 struct UnattachedState {
   std::optional<NodeId> leader_id;  // Won this epoch, but where it is reached is not known.
@@ -61,6 +65,7 @@ struct FollowerState {
   Instant fetch_deadline;
   bool has_fetched = false;                         // The leader has answered: others' pre-votes are refused.
   std::optional<OffsetAndEpoch> fetching_snapshot;  // The shell is busy with it; no records are fetched meanwhile.
+  Instant transfer_deadline{};                      // Until then a snapshot or a large response counts as arriving.
 };
 // Led this epoch, and will not lead or vote in it again.  A leader that restarts begins here: records that it lost
 // could otherwise get successors with the same offset and epoch.
@@ -68,6 +73,7 @@ struct ResignedState {
   std::vector<ReplicaKey> preferred_candidates;
   std::vector<NodeId> unacknowledged;  // Voters that have not answered our EndQuorumEpoch.
   Instant election_deadline;
+  bool has_lost_quorum = false;  // Otherwise it has resigned on purpose.
 };
 
 // One replica of the metadata quorum: KRaft consensus as a pure state machine (KIP-595, 630, 853, 996).  An event goes
@@ -97,6 +103,10 @@ class QuorumState {
   Actions request_failed(NodeId to, Instant now);
   // The process of another replica has ended.  If it led, we need not wait for the whole fetch timeout.
   void process_ended(NodeId replica, Instant now);
+  // A part of a snapshot, or of a large response, has arrived.  Its sender is slow, but not silent.
+  void part_arrived(NodeId from, Instant now);
+  // A replica has asked this leader for a part of a snapshot.  That keeps the leader in office, as a fetch does.
+  void snapshot_requested(const ReplicaKey& replica, Instant now);
 
   // The log has accepted records of `epoch`, ours or fetched ones, up to `end`.  They are not on the disk yet.
   void appended(Offset end, Epoch epoch);
@@ -127,6 +137,7 @@ class QuorumState {
   bool is_leader() const { return std::holds_alternative<LeaderState>(state_); }
   bool is_voter() const { return voters_.voters().is_voter(config_.local); }
   LeaderState* leader() { return std::get_if<LeaderState>(&state_); }
+  const ResignedState* resigned() const { return std::get_if<ResignedState>(&state_); }
   const LogSummary& log() const { return log_; }
   const VoterHistory& voters() const { return voters_; }
 
@@ -171,6 +182,11 @@ class QuorumState {
   void fetch(NodeId from, Actions& actions, Instant now);
   void fetch_from_anybody(Actions& actions, Instant now);
   void take(const QuorumFetchResponse& response, NodeId from, Actions& actions);
+
+  // Logs that differ from the leader's, and slow transfers (quorum_transfers.cc).
+  void truncate_for(OffsetAndEpoch diverging, Actions& actions);
+  void begin_snapshot(OffsetAndEpoch id, NodeId from, Actions& actions);
+  void wait_for_transfer(Instant now);
 
   void advance(Actions& actions);
   bool send(NodeId to, QuorumRequest request, Actions& actions, Instant now);

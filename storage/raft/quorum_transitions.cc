@@ -125,6 +125,7 @@ void QuorumState::become_follower(Epoch epoch, NodeId leader, std::vector<Endpoi
 void QuorumState::become_resigned(Actions& actions, Instant now) {
   auto& leader = std::get<LeaderState>(state_);
   ResignedState next{.preferred_candidates = leader.successors(), .election_deadline = random_election_deadline(now)};
+  next.has_lost_quorum = leader.has_lost_quorum(now);
   for (const ReplicaKey& voter : next.preferred_candidates) next.unacknowledged.push_back(voter.id);
   state_ = std::move(next);
   pacing_.reset();

@@ -34,6 +34,11 @@ class RequestPacing {
     return true;
   }
   void failed(NodeId peer, Instant now) { busy_until_[peer] = {now + retry_backoff_, 0}; }
+  // The response to the request in flight is arriving: the time-out begins again.
+  void extend(NodeId peer, Instant now) {
+    const auto busy = busy_until_.find(peer);
+    if (busy != busy_until_.end() && busy->second.request != 0) busy->second.until = now + request_timeout_;
+  }
   // Forgets what is in flight: its answers will not count.
   void reset() { busy_until_.clear(); }
 

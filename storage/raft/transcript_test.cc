@@ -74,6 +74,8 @@ class Replica {
     if (verb == "synced") return quorum_->synced(Offset{number("end")});
     if (verb == "failed") return quorum_->request_failed(NodeId{number("to")}, now_);
     if (verb == "process-ended") return quorum_->process_ended(NodeId{number("of")}, now_), Actions{};
+    if (verb == "part-arrived") return quorum_->part_arrived(sender, now_), Actions{};
+    if (verb == "snapshot-requested") return quorum_->snapshot_requested(replica_of(words.at("by")), now_), Actions{};
     if (verb == "appended") return quorum_->appended(position("end").offset, position("end").epoch), Actions{};
     if (verb == "snapshot") return quorum_->snapshot_written(position("id")), Actions{};
     if (verb == "snapshot-fetched") return quorum_->snapshot_fetched(position("id"), quorum_->voters());

@@ -102,6 +102,7 @@ struct ActionText {
   std::string operator()(const AdvanceHighWatermark& a) const { return fmt::format("commit {}", a.offset.value); }
   std::string operator()(const AppendFetched&) const { return "append fetched"; }
   std::string operator()(const TruncateLog& a) const { return fmt::format("truncate {}", a.end.value); }
+  std::string operator()(const DiscardLog&) const { return "discard-log"; }
   std::string operator()(const FetchSnapshot& a) const {
     return fmt::format("fetch-snapshot from={} {}", a.from.value, text_of(a.id));
   }
