@@ -149,7 +149,7 @@ ConfigResult<> SharedServer::open_network() {
   const auto timeout = config->controller_quorum_request_timeout_ms;
   const NodeDialer::Settings of_probe{.setup_timeout = timeout, .login_timeout = timeout};
   quorum->set_voter_probe(
-      make_voter_probe(NodeDialer(controller_shard, &pool, controller_security, of_probe), timeout));
+      make_voter_probe(NodeDialer(controller_shard, &logins, controller_security, of_probe), timeout));
   quorum->set_leader_listener([this] { note_leader(); });
   quorum->set_violation_listener(
       [](const std::string& what) { log_error("The metadata quorum is inconsistent", field("what", what)); });
