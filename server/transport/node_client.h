@@ -60,6 +60,11 @@ class NodeClient {
   // Fails all requests, also later ones.
   void close();
 
+  // As NodeConnection::extend_while_receiving().
+  bool extend_while_receiving(std::chrono::milliseconds timeout) {
+    return connection_ && connection_->extend_while_receiving(timeout);
+  }
+
   // Returns how much of the next response has arrived.
   std::size_t arrived_bytes() const { return connection_ ? connection_->arrived_bytes() : 0; }
 

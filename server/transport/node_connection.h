@@ -66,6 +66,10 @@ class NodeConnection final : public std::enable_shared_from_this<NodeConnection>
   // Fails all requests.
   void close();
 
+  // If more of an incomplete response has arrived since the last call, gives all requests `timeout` from now, and
+  // returns true.
+  bool extend_while_receiving(std::chrono::milliseconds timeout);
+
   // Returns how much of the next response has arrived.
   std::size_t arrived_bytes() const { return reader_.arrived_bytes(); }
 
@@ -100,6 +104,7 @@ class NodeConnection final : public std::enable_shared_from_this<NodeConnection>
   const std::string client_id_;
   ApiVersionTable versions_;
   ResponseReader reader_;
+  std::size_t partial_bytes_seen_ = 0;  // By the last extend_while_receiving().
   std::int32_t last_correlation_id_ = 0;
   std::vector<Waiting*> waiting_;  // Oldest first.
   Instant last_progress_;          // When bytes last moved, or a request found the connection idle.
