@@ -145,9 +145,7 @@ Task<ResponseGroup> fetch(RequestContext& ctx, const RequestGroup& requested, bo
     const bool has_room = co_await has_room_for_repetitions(ctx, *command.topics, memory);
     if (!has_room) co_return refuse(ctx, requested, ErrorCode::INVALID_REQUEST);
   }
-  auto decide = [&command](GroupMachine& machine, Moment, Effects&) { return machine.fetch_offsets(command); };
-  const MetadataImagePtr image = ctx.services().metadata.image();
-  auto fetched = co_await ctx.services().broker().groups.execute(image, group.id, decide);
+  auto fetched = co_await ctx.services().broker().groups.fetch_offsets(command);
   if (fetched.error != ErrorCode::NONE) co_return refuse(ctx, requested, known_to_consumers(fetched.error));
   if (fetched.value.error != ErrorCode::NONE) co_return refuse(ctx, requested, fetched.value.error);
   const auto offsets = std::make_shared<FetchedOffsets>(std::move(fetched.value));

@@ -8,6 +8,7 @@
 
 #include "server/quorum/metadata_quorum.h"
 #include "server/quorum/quorum_network.h"
+#include "server/quorum/snapshot_download.h"
 #include "server/transport/link_failures.h"
 #include "server/transport/node_clients.h"
 
@@ -64,7 +65,6 @@ class NodeQuorumNetwork final : public QuorumNetwork {
   Task<void> exchange(NodeAddress address, storage::Answered answered, Request request);
   void note_failure(const NodeAddress& address, const std::string& reason);
   Task<void> look_for_leader(NodeAddress address, NodeId leader);
-  Task<void> download(NodeAddress address, storage::OffsetAndEpoch id, Epoch epoch);
 
   MetadataQuorum& quorum_;
   Shard& shard_;
@@ -76,6 +76,8 @@ class NodeQuorumNetwork final : public QuorumNetwork {
   LinkFailures failures_;
   std::set<NodeId> failed_;       // The replicas whose last request got no response.
   int requests_in_progress_ = 0;  // Without fetches, which wait for records.
+  SnapshotDownload download_{
+      quorum_, clients_, {settings_.cluster_id, settings_.request_timeout, settings_.fetch_snapshot_bytes_max}};
 };
 
 }  // namespace muir::server

@@ -119,7 +119,10 @@ Task<void> ClientQuotaManager::apply(MetadataImagePtr image, const MetadataChang
     };
     co_await call(*shards_[i], use_there);
   }
-  if (changes_ips) co_await apply_ip_rates(*image);
+  if (changes_ips) {
+    next_ip_quotas_ = image;
+    if (!is_following_ip_rates_) Shard::current()->tasks().spawn("apply connection rates", follow_ip_rates());
+  }
   log_info("Client quotas changed", field("entities", quotas.all().size()));
 }
 
@@ -217,6 +220,16 @@ Task<std::string> ClientQuotaManager::address_of_host(std::string host) const {
   const ResolvedHost resolved = co_await HostResolver::of_process().resolve(host, pool_, kLookUpTimeout);
   if (resolved.addresses.empty()) co_return std::string();
   co_return printed_address(resolved.addresses.front());
+}
+
+// Runs in the background, because the metadata must not wait for a name server.
+Task<void> ClientQuotaManager::follow_ip_rates() {
+  is_following_ip_rates_ = true;
+  while (next_ip_quotas_ != nullptr) {
+    const MetadataImagePtr image = std::move(next_ip_quotas_);
+    co_await apply_ip_rates(*image);
+  }
+  is_following_ip_rates_ = false;
 }
 
 // Resolves the hosts of IP quotas and applies their connection rates.  A host name that no longer resolves limits no
