@@ -119,9 +119,9 @@ Task<VoterChange> commit(MetadataQuorum& quorum, storage::VoterSet voters, std::
   const Instant deadline = quorum.clock().now() + timeout;
   const auto range = quorum.append_voters(voters);
   if (!range) co_return error(ErrorCode::NOT_LEADER_OR_FOLLOWER);
-  for (bool is_running = true; is_running && quorum.epoch() == epoch;) {
+  for (bool is_running = true;;) {
     if (range->end_offset <= quorum.high_watermark() && quorum.voters() == voters) co_return error(ErrorCode::NONE);
-    if (!quorum.is_leader()) break;
+    if (!is_running || !quorum.is_leader() || quorum.epoch() != epoch) break;
     if (deadline <= quorum.clock().now())
       co_return error(ErrorCode::REQUEST_TIMED_OUT, "The new voters were not committed in time, but may still be");
     is_running = co_await quorum.wait_for_progress(deadline);
