@@ -173,6 +173,7 @@ Task<void> NodeListeners::reconfigure(std::shared_ptr<const BrokerConfig> config
   next_limits_ = config;
   if (!is_following_limits_) Shard::current()->tasks().spawn("apply connection limits", follow_limits());
   net_->set_sasl_listeners(config->sasl_of_listener);
+  co_return;
 }
 
 Task<void> NodeListeners::begin_draining() {
