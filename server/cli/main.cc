@@ -53,7 +53,7 @@ server::Command add_broker(const server::Command& program, server::BrokerArgumen
       program.add_command("broker", "Start a broker; without FILE: on 127.0.0.1:9092, with its data in ./data");
   add_source_options(broker, arguments.source);
   broker.add_flag("--format-if-needed", arguments.format_if_needed,
-                  "Format the log directories before the first start, as `muir format --standalone` does");
+                  "Format the log directories before the first start; found a cluster only if this is its only node");
   broker.add("--check-upgrade", arguments.check_upgrade, "Used by a running broker to check its next program");
   broker.set_example("muir broker server.properties --format-if-needed --override log.retention.hours=24");
   return broker;
@@ -64,6 +64,8 @@ server::Command add_recover(const server::Command& program, server::RecoverQuoru
       program.add_command("recover-quorum", "Make this node the only controller, after most controllers were lost");
   add_source_options(recover, arguments.source);
   recover.add_flag("--execute", arguments.execute, "Do it; without this, only say what would be done");
+  recover.add_flag("--truncate-damaged", arguments.truncate_damaged,
+                   "Give up the first damaged record of the metadata log and all that follow");
   recover.set_example("muir recover-quorum server.properties");
   return recover;
 }

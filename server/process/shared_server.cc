@@ -10,12 +10,17 @@
 #include "server/process/authorizer_of.h"
 #include "server/process/data_shards.h"
 #include "server/process/inter_node_security.h"
+#include "server/process/login_checks.h"
 #include "server/process/start_refusals.h"
 #include "server/quorum/bootstrap_checkpoint.h"
+#include "server/quorum/election_log.h"
+#include "server/quorum/log_inspection.h"
 #include "server/quorum/quorum_messages.h"
 #include "server/quorum/unsupported_metadata.h"
+#include "server/quorum/voter_probe.h"
 #include "server/runtime/listener_shard.h"
 #include "server/runtime/log.h"
+#include "server/transport/silence.h"
 #include "storage/log/log.h"
 #include "storage/log/log_directory.h"
 
@@ -90,10 +95,13 @@ ConfigResult<> SharedServer::open_quorum() {
   if (!can_begin) return can_begin;
   auto opened =
       MetadataQuorum::open(disk, MetadataQuorum::Params::from(*config, directories.metadata_directory_id), clock);
-  if (!opened)
-    return invalid_config(fmt::format("Cannot open the metadata log in {}/__cluster_metadata-0: {}",
-                                      config->metadata_log_dir, opened.error().message()));
+  if (!opened) {
+    const std::string directory = config->metadata_log_dir + "/__cluster_metadata-0";
+    return invalid_config(fmt::format("Cannot open the metadata log in {}: {}", directory,
+                                      explain_open_failure(disk, directory, opened.error())));
+  }
   quorum = std::move(*opened);
+  quorum->set_state_listener(ElectionLog());
   if (const auto& recovery = quorum->recovery(); recovery.bytes_cut > 0) {
     log_warn("Truncated the metadata log at an incomplete batch", field("file", recovery.cut_file),
              field("position", recovery.cut_position), field("bytes", recovery.bytes_cut));
@@ -103,7 +111,10 @@ ConfigResult<> SharedServer::open_quorum() {
   if (!has_voter) return has_voter;
   quorum->set_record_check(
       [this](std::span<const ByteView> records) { return check_committed(records, config->is_controller); });
-  return check_cluster(quorum->log(), *config);
+  auto stored = check_cluster(quorum->log(), *config);
+  if (!stored) return stored.error();
+  stored_image = std::move(*stored);
+  return check_logins(*config, *stored_image, bootstrap_records);
 }
 
 // Beside other controllers, a node that cannot store metadata would act on outdated metadata, or block all changes.
@@ -128,6 +139,9 @@ ConfigResult<> SharedServer::open_network() {
     auto loaded = load_inter_node_security(*config, route);
     if (!loaded && route.is_needed) return loaded.error();
     security = loaded ? std::move(*loaded) : NodeSecurity::unusable(loaded.error().message);
+    tls.add_client(route.listener, security->stores());
+    if (const auto plugin = check_sasl_plugin(*config, route); !plugin && config->is_broker)
+      log_warn("This node works only as long as it is alone", field("why", plugin.error().message));
     return {};
   };
   auto of_controllers = load(route_to_controllers(*config, needs_others), controller_security);
@@ -135,22 +149,32 @@ ConfigResult<> SharedServer::open_network() {
   auto of_brokers = load(route_to_brokers(*config, needs_others), broker_security);
   if (!of_brokers) return of_brokers;
 
+  // Heartbeats and votes must not wait for `pool`, which opens logs.
+  if (needs_others && controller_security->login()) controller_login_pool.emplace(1);
+  Pool& logins = controller_login_pool ? *controller_login_pool : pool;
   NodeDialer::Settings settings;
+  settings.silence_max = silence_max_in_quorum(config->controller_quorum_fetch_timeout_ms);
   settings.client_id = fmt::format("raft-client-{}", config->node_id.value);
   settings.setup_timeout = config->socket_connection_setup_timeout_ms;
   network = std::make_unique<NodeQuorumNetwork>(
-      *quorum, NodeDialer(controller_shard, &pool, controller_security, std::move(settings)),
+      *quorum, NodeDialer(controller_shard, &logins, controller_security, std::move(settings)),
       NodeQuorumNetwork::Settings::from(*config, directories.cluster_id));
   quorum_driver = std::make_unique<QuorumDriver>(controller_shard, *quorum);
   quorum->set_network(*network);
+  const auto timeout = config->controller_quorum_request_timeout_ms;
+  const NodeDialer::Settings of_probe{.setup_timeout = timeout, .login_timeout = timeout};
+  quorum->set_voter_probe(
+      make_voter_probe(NodeDialer(controller_shard, &logins, controller_security, of_probe), timeout));
   quorum->set_leader_listener([this] { note_leader(); });
   quorum->set_violation_listener(
       [](const std::string& what) { log_error("The metadata quorum is inconsistent", field("what", what)); });
   RemoteController::Settings remote;
   remote.request_timeout = config->controller_socket_timeout_ms;
   remote.retry_backoff = config->controller_quorum_retry_backoff_ms;
-  remote_controller =
-      std::make_unique<RemoteController>(config->node_id, active_controller, shards, pool, controller_security, remote);
+  remote.silence_max =
+      silence_max_to_controller(config->broker_session_timeout_ms, config->broker_heartbeat_interval_ms);
+  remote_controller = std::make_unique<RemoteController>(config->node_id, active_controller, shards, logins,
+                                                         controller_security, remote);
   return {};
 }
 
@@ -219,6 +243,11 @@ void SharedServer::run_on(Shard& shard, std::function<Task<void>()> work) {
   start.work = &work;
   shard.send(start);
   start.done.get_future().wait();
+}
+
+std::string SharedServer::with_link_failures(const std::string& message) const {
+  const std::string reasons = active_controller.id() == kNoNode ? network->failures() : remote_controller->failures();
+  return reasons.empty() ? message : fmt::format("{} ({})", message, reasons);
 }
 
 void SharedServer::give_up(const std::string& why) const {

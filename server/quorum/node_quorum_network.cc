@@ -4,19 +4,12 @@
 
 #include "server/config/broker_config.h"
 #include "server/quorum/quorum_messages.h"
+#include "server/quorum/transfer_watch.h"
 #include "server/runtime/log.h"
 #include "server/transport/connecting.h"
-#include "wire/schema/fetch_snapshot_request.h"
-#include "wire/schema/fetch_snapshot_response.h"
+#include "server/transport/refusal.h"
 
 namespace muir::server {
-namespace {
-
-// How long the leader waits for records before it responds to a fetch, as in Kafka.
-constexpr std::chrono::milliseconds kFetchWait{500};
-constexpr std::uint64_t kSnapshotBytesMaxInMemory = std::uint64_t{2} << 30;
-
-}  // namespace
 
 NodeQuorumNetwork::Settings NodeQuorumNetwork::Settings::from(const BrokerConfig& config, std::string cluster_id) {
   Settings settings;
@@ -46,7 +39,9 @@ std::optional<NodeAddress> NodeQuorumNetwork::address_of(NodeId node,
 
 void NodeQuorumNetwork::send(storage::SendRequest request, std::vector<storage::Endpoint> endpoints) {
   const auto address = address_of(request.to, endpoints);
-  if (!address) return quorum_.request_failed(request.to);
+  // A bootstrap server that is being asked already is usually the leader, which would send the same records twice.
+  if (!address || (request.to < NodeId{0} && clients_.of(*address).is_busy()))
+    return quorum_.request_failed(request.to);
   shard_.tasks().spawn("request to " + address->to_string(), exchange(*address, std::move(request)));
 }
 
@@ -63,9 +58,11 @@ Task<void> NodeQuorumNetwork::exchange(NodeAddress address, storage::SendRequest
     co_await exchange<wire::EndQuorumEpochResponse>(address, answered, to_message(*end, cluster));
   } else if (const auto* fetch = std::get_if<storage::QuorumFetchRequest>(&request.request)) {
     auto message = to_message(*fetch, cluster);
-    message.max_wait_ms = static_cast<std::int32_t>(kFetchWait.count());
+    // After a failure little of the fetch time-out is left, so the leader has to respond at once.
+    message.max_wait_ms = failed_.contains(request.to) ? 0 : static_cast<std::int32_t>(fetch_wait_.count());
     message.max_bytes = settings_.fetch_bytes_max;
     message.topics[0].partitions[0].high_watermark = quorum_.high_watermark().value;
+    TransferWatch watch(quorum_, clients_.of(address), request.to, settings_.request_timeout);
     co_await exchange<wire::FetchResponse>(address, answered, std::move(message));
   }
   if (!is_fetch) --requests_in_progress_;
@@ -73,12 +70,20 @@ Task<void> NodeQuorumNetwork::exchange(NodeAddress address, storage::SendRequest
 
 template <class Response, class Request>
 Task<void> NodeQuorumNetwork::exchange(NodeAddress address, storage::Answered answered, Request request) {
-  const auto received = co_await clients_.of(address).call<Response>(request, settings_.request_timeout);
+  NodeClients& clients = std::is_same_v<Response, wire::FetchResponse> ? clients_ : election_clients_;
+  const auto received = co_await clients.of(address).call<Response>(request, settings_.request_timeout);
   if (!received) {
-    log_debug("Failed to reach a replica of the metadata log", field("node", answered.from.value),
-              field("error", received.error().message));
+    failed_.insert(answered.from);
     quorum_.request_failed(answered.from);
+    if (received.error().code == NodeErrc::closed_by_us) co_return;
+    note_failure(address, received.error().message);
     co_return co_await look_for_leader(std::move(address), answered.from);
+  }
+  failed_.erase(answered.from);
+  if (const wire::ErrorCode code = received->message.error_code; code == wire::ErrorCode::NONE) {
+    failures_.note_success(address);
+  } else {
+    note_failure(address, address.to_string() + " rejects this node: " + refusal_error(code).message());
   }
   OwnedBytes records;
   if constexpr (std::is_same_v<Response, wire::FetchResponse>) {
@@ -86,8 +91,19 @@ Task<void> NodeQuorumNetwork::exchange(NodeAddress address, storage::Answered an
     const bool has_partition = topics.size() == 1 && topics[0].partitions.size() == 1;
     const ByteView bytes = has_partition ? topics[0].partitions[0].records.bytes : ByteView();
     records.assign(bytes.begin(), bytes.end());
+    if (!records.empty()) download_.abandon();
   }
   quorum_.responded(answered, read_response(received->message), std::move(records));
+}
+
+void NodeQuorumNetwork::note_failure(const NodeAddress& address, const std::string& reason) {
+  if (failures_.note_failure(address, reason, shard_.clock().now()))
+    log_warn("Failed to reach a controller of the metadata quorum: trying again", field("error", reason));
+}
+
+void NodeQuorumNetwork::close() {
+  election_clients_.close();
+  clients_.close();
 }
 
 // A leader whose machine refuses connections has ended.  Silence is no evidence.
@@ -101,41 +117,7 @@ void NodeQuorumNetwork::fetch_snapshot(storage::FetchSnapshot request, std::vect
                                        Epoch epoch) {
   const auto address = address_of(request.from, endpoints);
   if (!address) return quorum_.snapshot_failed(request.id);
-  shard_.tasks().spawn("snapshot from " + address->to_string(), download(*address, request.id, epoch));
-}
-
-Task<void> NodeQuorumNetwork::download(NodeAddress address, storage::OffsetAndEpoch id, Epoch epoch) {
-  OwnedBytes bytes;
-  for (;;) {
-    wire::FetchSnapshotRequest request;
-    request.cluster_id = settings_.cluster_id;
-    request.replica_id = quorum_.local_id().value;
-    request.max_bytes = settings_.fetch_snapshot_bytes_max;
-    auto& topic = request.topics.emplace_back();
-    topic.name = "__cluster_metadata";
-    auto& partition = topic.partitions.emplace_back();
-    partition.current_leader_epoch = epoch.value;
-    partition.snapshot_id.end_offset = id.offset.value;
-    partition.snapshot_id.epoch = id.epoch.value;
-    partition.position = static_cast<std::int64_t>(bytes.size());
-    const auto received =
-        co_await clients_.of(address).call<wire::FetchSnapshotResponse>(request, settings_.request_timeout);
-    const bool has_part = received && received->message.topics.size() == 1 &&
-                          received->message.topics[0].partitions.size() == 1 &&
-                          received->message.topics[0].partitions[0].error_code == wire::ErrorCode::NONE;
-    if (!has_part) break;
-    const auto& part = received->message.topics[0].partitions[0];
-    const ByteView records = part.unaligned_records.bytes;
-    bytes.insert(bytes.end(), records.begin(), records.end());
-    if (std::cmp_equal(bytes.size(), part.size)) {
-      quorum_.snapshot_arrived(id, std::move(bytes));
-      co_return;
-    }
-    if (records.empty() || bytes.size() > kSnapshotBytesMaxInMemory) break;
-  }
-  log_warn("Failed to fetch a snapshot of the metadata: trying again", field("from", address.to_string()),
-           field("end_offset", id.offset.value));
-  quorum_.snapshot_failed(id);
+  download_.start({request.from, *address, request.id, epoch});
 }
 
 }  // namespace muir::server

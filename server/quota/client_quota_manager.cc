@@ -6,8 +6,10 @@
 #include "server/quota/tenant_scheduler.h"
 #include "server/quota/thread_busy_time.h"
 #include "server/runtime/host_lookup.h"
+#include "server/runtime/host_resolver.h"
 #include "server/runtime/log.h"
 #include "server/runtime/pool.h"
+#include "server/runtime/printed_address.h"
 #include "server/tenant/tenant.h"
 
 namespace muir::server {
@@ -117,7 +119,10 @@ Task<void> ClientQuotaManager::apply(MetadataImagePtr image, const MetadataChang
     };
     co_await call(*shards_[i], use_there);
   }
-  if (changes_ips) co_await apply_ip_rates(*image);
+  if (changes_ips) {
+    next_ip_quotas_ = image;
+    if (!is_following_ip_rates_) Shard::current()->tasks().spawn("apply connection rates", follow_ip_rates());
+  }
   log_info("Client quotas changed", field("entities", quotas.all().size()));
 }
 
@@ -210,8 +215,21 @@ void ClientQuotaManager::resolve(const ClientQuotasImage& quotas, const QuotaLim
 
 Task<std::string> ClientQuotaManager::address_of_host(std::string host) const {
   if (is_numeric_host(host)) co_return address_of(host);
-  const auto look_up = [&host] { return address_of(host); };
-  co_return co_await pool_.run(look_up);
+  // The metadata of this node waits for the result.
+  constexpr std::chrono::milliseconds kLookUpTimeout{2000};
+  const ResolvedHost resolved = co_await HostResolver::of_process().resolve(host, pool_, kLookUpTimeout);
+  if (resolved.addresses.empty()) co_return std::string();
+  co_return printed_address(resolved.addresses.front());
+}
+
+// Runs in the background, because the metadata must not wait for a name server.
+Task<void> ClientQuotaManager::follow_ip_rates() {
+  is_following_ip_rates_ = true;
+  while (next_ip_quotas_ != nullptr) {
+    const MetadataImagePtr image = std::move(next_ip_quotas_);
+    co_await apply_ip_rates(*image);
+  }
+  is_following_ip_rates_ = false;
 }
 
 // Resolves the hosts of IP quotas and applies their connection rates.  A host name that no longer resolves limits no
