@@ -27,7 +27,8 @@ bool would_be_elected(const PartitionRegistration& partition, NodeId self) {
 // Returns whether the partition waits for a replica that may have more records than this one.
 Task<Result<bool>> awaits_other_replica(Partition& partition) {
   const auto& registration = partition.state().registration();
-  co_return registration.leader == kNoNode&& registration.offline_replicas.size() < registration.replicas.size();
+  const bool are_all_offline = registration.offline_replicas.size() == registration.replicas.size();
+  co_return !are_all_offline && registration.leader == kNoNode;
 }
 
 }  // namespace
