@@ -221,7 +221,8 @@ class Links(unittest.TestCase):
             with self.subTest(reason):
                 self.assertNotEqual(node.process.wait(60), 0)
                 lines = [line for line in node.log.read_text().splitlines() if reason in line]
-                self.assertEqual(sum("WARN" in line for line in lines), 1, node.log_tail())
+                # Of hundreds of attempts.  A reason is logged again after another one, such as a time-out.
+                self.assertIn(sum("WARN" in line for line in lines), range(1, 6), node.log_tail())
                 self.assertTrue(any("Cannot register" in line for line in lines), node.log_tail())
 
 
