@@ -12,6 +12,7 @@ from typing import Any
 
 from cluster import Cluster, Node, wait_until
 from cluster_state import active_controller, partitions_of
+from long_form import long_form
 
 from broker_process import Broker, muir_program
 from free_ports import free_ports
@@ -56,6 +57,7 @@ class Health(unittest.TestCase):
         wait_until("all brokers run", lambda: muir(cluster.nodes[0], "cluster", "health")[1].get("broker_count") == len(cluster.nodes))
         return cluster
 
+    @long_form
     def test_missing_controllers_are_reported_although_all_brokers_run(self) -> None:
         cluster = self.start("controller", "controller", "controller", "broker")
         (broker,) = cluster.nodes
@@ -86,7 +88,7 @@ class Health(unittest.TestCase):
         leader, follower = cluster.nodes
         connection = self.enterContext(RawConnection(leader.address, 60))
         self.assertEqual(create_topic(connection, "orders", 1, {"follower.replication.throttled.replicas": "*"}, 2), 0)
-        self.assertEqual(alter_broker_config(connection, {THROTTLE: "1000"}, str(follower.node_id))[0], 0)
+        self.assertEqual(alter_broker_config(connection, {THROTTLE: "1000"})[0], 0)
         cluster.wait_until_whole("orders", 1, 2)
         follower.stop()
         records = record_batch([b"x" * 90_000], int(time.time() * 1000))
@@ -96,7 +98,7 @@ class Health(unittest.TestCase):
         wait_until("it runs", lambda: get(follower, "/v1/ready")[0] == 204)
         self.assertEqual(get(follower, "/readyz"), (503, "replicas that have not caught up since the start: 1\n"))
         self.assertEqual([get(follower, "/livez")[0], get(follower, "/healthz")[0], get(leader, "/readyz")[0]], [200, 503, 200])
-        self.assertEqual(alter_broker_config(connection, {THROTTLE: None}, str(follower.node_id))[0], 0)
+        self.assertEqual(alter_broker_config(connection, {THROTTLE: None})[0], 0)
         wait_until("it is ready", lambda: get(follower, "/readyz")[0] == 200)
         self.assertIn(follower.node_id, partitions_of(follower.address, "orders")[0].in_sync)
 

@@ -10,6 +10,7 @@ import unittest
 from typing import Any
 
 from cluster import wait_until
+from long_form import IS_LONG
 from repeating_requests import RepeatingCodec, Requests
 
 import belongings
@@ -74,12 +75,16 @@ def peak_mib(pid: int) -> int:
     return int(re.findall(r"VmHWM:\s+(\d+)", pathlib.Path(f"/proc/{pid}/status").read_text())[0]) >> 10
 
 
-def send(address: str, name: str, version: int, request: dict[str, Any]) -> bytes | None:
-    """Returns the response, or None if the connection is closed."""
+def send(address: str, name: str, version: int, request: dict[str, Any]) -> bool:
+    """Returns when the response has been built.  Returns False if the connection is closed instead."""
     api = APIS[name]
     header = request_header(api.key, version, 1) + b"\0" * is_flexible(api.request, version)
     with RawConnection(address, 120) as connection:
-        return connection.call(header + RepeatingCodec(api.request, version).encode(request))
+        connection.send(header + RepeatingCodec(api.request, version).encode(request))
+        try:
+            return bool(connection.socket.recv(1))
+        except ConnectionResetError:
+            return False
 
 
 class ResponseLimit(unittest.TestCase):
@@ -102,20 +107,21 @@ class ResponseLimit(unittest.TestCase):
         wait_until("it is served", lambda: client.call("Metadata", 12) is not None)
         return client
 
-    def check_all_apis(self, address: str, *pids: int) -> None:
+    def check_all_apis(self, address: str, with_details: bool) -> None:
         client = self.connect(address)
         topic_id = create_large_objects(client)
-        self.check_descriptions(client)
-        before = {pid: peak_mib(pid) for pid in (self.broker.process.pid, *pids)}
+        if with_details:
+            self.check_descriptions(client)
+        pid = self.broker.process.pid
+        before = peak_mib(pid)
         # Those that only read come first, because the others may remove the large objects.
         for name in sorted(client.advertised, key=lambda name: not re.search("Describe|List|Fetch|Metadata|DeleteAcls", name)):
             versions = [version for version in client.advertised[name] if version in APIS[name].versions]
-            for version in {versions[0], versions[-1]}:
+            for version in versions if IS_LONG else {versions[0], versions[-1]} if with_details else versions[-1:]:
                 requests = Requests(APIS[name], version, values_for(name, topic_id, address))
                 for path, request in [*requests.repeating(TIMES), *requests.repeating(4 * TIMES, LONG_NAME)]:
                     send(address, name, version, request)
-                    growth = max(peak_mib(pid) - mib for pid, mib in before.items())
-                    self.assertLess(growth, GROWTH_MIB_MAX, f"{name} v{version} with a long {path}")
+                    self.assertLess(peak_mib(pid) - before, GROWTH_MIB_MAX, f"{name} v{version} with a long {path}")
         self.assertTrue(client.must("Metadata").brokers)
 
     def check_descriptions(self, client: Client) -> None:
@@ -128,15 +134,15 @@ class ResponseLimit(unittest.TestCase):
                 self.assertEqual((len(many), many[0], many[-1].error_code), (TIMES, few[0], "INVALID_REQUEST"))
         (topic,) = client.call("DescribeProducers", topics=[{"name": NAME, "partition_indexes": [0] * TIMES}]).topics
         self.assertEqual((len(topic.partitions[1].active_producers), topic.partitions[-1].error_code), (PRODUCERS + 1, "INVALID_REQUEST"))
-        for times, errors in (12, set()), (TIMES, {"INVALID_REQUEST"}):
+        for times, errors in (12, set()), (2 * TIMES, {"INVALID_REQUEST"}):
             topics = [{"name": NAME, "partition_indexes": [0] * times}]
             self.assertEqual(errors_in(client.call("OffsetFetch", 9, groups=[{"group_id": NAME, "topics": topics}])), errors)
 
     def test_every_api_of_a_broker(self) -> None:
-        self.check_all_apis(self.broker.address)
+        self.check_all_apis(self.broker.address, with_details=True)
 
     def test_every_api_of_a_tenant(self) -> None:
-        self.check_all_apis(self.tenants_address)
+        self.check_all_apis(self.tenants_address, with_details=IS_LONG)
 
     def test_a_proxy_limits_its_own_refusals(self) -> None:
         proxy = Proxy(self.folder / "proxy", self.broker.address, {**LIMITS, "authorizer.class.name": SETTINGS["authorizer.class.name"]})
@@ -144,7 +150,7 @@ class ResponseLimit(unittest.TestCase):
         client = self.connect(proxy.start())
         few, many = ({"topics": [{"name": "n" * 249, "partition_indexes": [0] * times}]} for times in (12, 100_000))
         self.assertEqual(errors_in(client.call("DescribeProducers", **few)), {"TOPIC_AUTHORIZATION_FAILED"})
-        self.assertIsNone(send(proxy.address, "DescribeProducers", 0, many))
+        self.assertFalse(send(proxy.address, "DescribeProducers", 0, many))
 
     def test_a_compressed_batch_has_a_short_list_of_invalid_records(self) -> None:
         client = self.connect(self.broker.address)

@@ -124,7 +124,8 @@ Task<bool> has_room_for_repetitions(RequestContext& ctx, const std::vector<Offse
       if (ctx.budget.is_spent(1)) co_await ctx.budget.next();
       if (seen.emplace(topic.name, index).second) continue;
       if (!memory.has_room(true)) co_return false;
-      memory.add(metadata_bytes_max, true);
+      constexpr std::size_t kCopies = 2;  // One is encoded.
+      memory.add(kCopies * metadata_bytes_max, true);
     }
   }
   co_return true;

@@ -1,9 +1,12 @@
 #include "server/request/response_limit.h"
 
+#include <algorithm>
+
 #include "server/errc.h"
 #include "server/request/response_memory.h"
 #include "server/request/response_size.h"
 #include "server/request/services.h"
+#include "wire/schema/fetch_request.h"
 #include "wire/schema/registry.h"
 
 namespace muir::server {
@@ -18,11 +21,20 @@ bool is_on_data_path(wire::ApiKey api) {
   return api == PRODUCE || api == FETCH || api == SHARE_FETCH || api == SHARE_ACKNOWLEDGE;
 }
 
+// A Fetch copies the name of a topic for each partition.  That is in proportion unless no topic can have the name.
+bool is_fetch_of_long_name(const wire::MessageTable& table, const void* request) {
+  if (&table != &wire::FetchRequest::table()) return false;
+  const auto& fetch = *static_cast<const wire::FetchRequest*>(request);
+  constexpr std::size_t kTopicNameBytesMax = 249;
+  const auto is_long = [](const auto& topic) { return topic.topic.size() > kTopicNameBytesMax; };
+  return std::ranges::any_of(fetch.topics, is_long) || std::ranges::any_of(fetch.forgotten_topics_data, is_long);
+}
+
 }  // namespace
 
 Result<> reserve_results(RequestContext& ctx, const wire::MessageTable& table, const void* request,
                          std::size_t decoded_bytes) {
-  if (decoded_bytes == 0 || is_on_data_path(ctx.api_key)) return ok();
+  if (decoded_bytes == 0 || (is_on_data_path(ctx.api_key) && !is_fetch_of_long_name(table, request))) return ok();
   const std::size_t bytes = bytes_of_results(*table.body, request);
   const std::size_t limit = ResponseMemory::bytes_max(ctx);
   const std::size_t in_proportion = ResponseMemory::kUnsharedBytes + kResultsToRequest * decoded_bytes;
