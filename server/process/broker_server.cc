@@ -7,6 +7,7 @@
 #include <sys/resource.h>
 
 #include "server/encryption/key_slots.h"
+#include "server/process/login_checks.h"
 #include "server/process/share_delivery.h"
 #include "server/process/stall_watch.h"
 #include "server/process/stop_signals.h"
@@ -182,6 +183,7 @@ Task<ConfigResult<>> BrokerServer::load() {
     co_await sleep_until(shared_.clock.now() + kCatchUpInterval);
     image = co_await call(shared_.controller_shard, [&publisher] { return publisher.latest(); });
   }
+  if (auto rules = check_token_rules(*shared_.config, *image); !rules) co_return rules;
   if (on_loading) on_loading();
   const auto loaded = co_await replicas_.load(image);
   if (!loaded) co_return invalid_config(fmt::format("Cannot load the logs: {}", loaded.error().message()));

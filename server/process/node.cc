@@ -11,7 +11,6 @@
 #include "server/handlers/all_apis.h"
 #include "server/process/admin_listener.h"
 #include "server/process/broker_tenants.h"
-#include "server/process/login_checks.h"
 #include "server/process/version.h"
 #include "server/quorum/snapshot_writer.h"
 #include "server/runtime/log.h"
@@ -238,7 +237,6 @@ Task<void> Node::join_cluster(ConfigResult<>& outcome) {
 Task<void> Node::start_broker(ConfigResult<>& outcome) {
   outcome = co_await broker_->start(listeners_.advertised(shared_.config->advertised_broker_listeners));
   if (!outcome) outcome = invalid_config(shared_.with_link_failures(outcome.error().message));
-  if (outcome) outcome = check_token_rules(*shared_.config, *shared_.publisher.published());
   if (outcome) outcome = listeners_.listen(Kind::broker);
   if (outcome) outcome = co_await broker_->unfence();
 }
