@@ -105,13 +105,17 @@ class Replacement(unittest.TestCase):
         wait_for_end_offset(new, "orders", 1)
 
     def test_a_second_process_is_told_that_the_id_is_taken(self) -> None:
-        (running,) = self.start(LONG_SESSION, ["broker,controller"]).nodes
-        twin = self.twin_of(running, {"initial.broker.registration.timeout.ms": "300"})
+        cluster = self.start(LONG_SESSION, ["broker", "controller"])
+        (running,), (controller,) = cluster.nodes, cluster.pure_controllers
+        twin, twin_of_controller = (self.twin_of(node, {"initial.broker.registration.timeout.ms": "300"})
+                                    for node in (running, controller))
 
         twin.launch()
+        twin_of_controller.launch()
 
         self.assert_stops(twin, "another process is registered with node.id=1")
-        wait_for_line(running, "Rejected the registration of a broker broker=1")
+        wait_for_line(controller, "Rejected the registration of a broker broker=1")
+        wait_for_line(twin_of_controller, "has the node.id 2 of this node")
         create(running, "orders", [1])
 
     def test_unregistered_processes_stop(self) -> None:

@@ -20,6 +20,7 @@
 #include "server/quorum/voter_probe.h"
 #include "server/runtime/listener_shard.h"
 #include "server/runtime/log.h"
+#include "server/runtime/log_rate_limiter.h"
 #include "server/transport/silence.h"
 #include "storage/log/log.h"
 #include "storage/log/log_directory.h"
@@ -166,8 +167,10 @@ ConfigResult<> SharedServer::open_network() {
   quorum->set_voter_probe(
       make_voter_probe(NodeDialer(controller_shard, &logins, controller_security, of_probe), timeout));
   quorum->set_leader_listener([this] { note_leader(); });
-  quorum->set_violation_listener(
-      [](const std::string& what) { log_error("The metadata quorum is inconsistent", field("what", what)); });
+  quorum->set_violation_listener([this, limiter = LogRateLimiter()](const std::string& what) mutable {
+    if (std::uint64_t left_out = 0; limiter.admits(clock.now(), &left_out))
+      log_error("The metadata quorum is inconsistent", field("what", what), field("left_out", left_out));
+  });
   RemoteController::Settings remote;
   remote.request_timeout = config->controller_socket_timeout_ms;
   remote.retry_backoff = config->controller_quorum_retry_backoff_ms;

@@ -44,7 +44,14 @@ std::vector<Endpoint> QuorumState::endpoints_of(const LeaderHint& hint) const {
 
 // Takes over what a message says of a newer epoch, or of who leads this one.  False: it cannot be true.
 bool QuorumState::follow(const LeaderHint& hint, Actions& actions, Instant now) {
-  if (!is_consistent(hint.epoch, hint.leader_id)) {
+  const bool can_be_true = is_consistent(hint.epoch, hint.leader_id);
+  if (!can_be_true && hint.leader_id == config_.local.id && hint.epoch > epoch_) {
+    actions.push_back(ReportViolation{fmt::format(
+        "the leader of epoch {} has the node.id {} of this node: the id is taken, or this node has lost its disk",
+        hint.epoch.value, config_.local.id.value)});
+    return false;
+  }
+  if (!can_be_true) {
     actions.push_back(ReportViolation{fmt::format("leader {} of epoch {} contradicts leader {} of epoch {}",
                                                   hint.leader_id.value_or(kNoNode).value, hint.epoch.value,
                                                   leader_id().value_or(kNoNode).value, epoch_.value)});
