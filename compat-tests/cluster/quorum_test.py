@@ -72,7 +72,8 @@ class Voters(QuorumCase):
 
         def add(port: int, name: str = "CONTROLLER") -> Fields:
             listeners = [{"name": name, "host": "127.0.0.1", "port": port}]
-            return call(leader, "AddRaftVoter", timeout_ms=30_000, listeners=listeners, **key_of(new))
+            return call(leader, "AddRaftVoter", cluster_id=cluster.cluster_id, timeout_ms=30_000, listeners=listeners,
+                        **key_of(new))
 
         closed_port = free_ports(1)[0]
         refused = add(closed_port)
