@@ -42,7 +42,8 @@ RECORDS_PER_SECOND = 200  # For each producer.  The checker reads the history of
 SESSION_SECONDS = 3
 # A follower that only its leader cannot hear leaves the ISR after replica.lag.time.max.ms, so that equals the session.
 SETTINGS = {"broker.session.timeout.ms": str(SESSION_SECONDS * 1000), "broker.heartbeat.interval.ms": "500",
-            "replica.lag.time.max.ms": str(SESSION_SECONDS * 1000), "offsets.topic.num.partitions": "6"}
+            "replica.lag.time.max.ms": str(SESSION_SECONDS * 1000), "offsets.topic.num.partitions": "6",
+            "auto.create.topics.enable": "false"}
 
 Fault = Callable[[SceneWithNames], None]
 FAULTS: list[Fault] = [
