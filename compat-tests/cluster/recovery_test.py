@@ -28,6 +28,7 @@ from kafka_messages import create_topic  # noqa: E402
 from raw_connection import RawConnection  # noqa: E402
 
 TOPIC, PARTITIONS = "kept", 4
+TOPIC_ALREADY_EXISTS = 36
 DYNAMIC, DAMAGED, MOST_LOST = "In a dynamic quorum", "The metadata log is damaged", "Most controllers are lost"
 
 
@@ -68,8 +69,10 @@ class RecoveryCase(unittest.TestCase):
         self.records.write()
 
     def create(self, topic: str) -> None:
+        """Repeats the request, because an election may be in progress."""
         with RawConnection(self.cluster.nodes[0].address, timeout=30) as connection:
-            self.assertEqual(create_topic(connection, topic, PARTITIONS, replicas=self.replicas), 0)
+            wait_until(f"{topic} is created", lambda: create_topic(
+                connection, topic, PARTITIONS, replicas=self.replicas) in (0, TOPIC_ALREADY_EXISTS))
 
     def wait_until_whole(self) -> None:
         self.cluster.wait_until_whole(TOPIC, PARTITIONS, self.replicas)
@@ -255,6 +258,7 @@ class BrokerThatWasAhead(RecoveryCase):
         self.assertIn("Discarding the metadata log", broker.log.read_text())
         self.assertNotIn("later", muir("topic", "list", "-b", broker.address))
         self.create("later")
+        self.cluster.wait_until_whole("later", PARTITIONS, self.replicas)
         self.records.write()
 
 

@@ -120,13 +120,14 @@ TEST(MetadataQuorum, CommitsWhatWasQueuedBeforeWhatHasNoRoom) {
   const auto for_one = world.disk().operations() - before;
   const auto now = world.disk().operations();
 
-  for (int i = 0; i < 4; ++i) ASSERT_TRUE(world.append());
+  const std::size_t queued = for_one + 1;  // Each needs at least one operation.
+  for (std::size_t i = 0; i < queued; ++i) ASSERT_TRUE(world.append());
   world.disk().fill_between(now + for_one, now + 1000);
   world.settle();
 
   ASSERT_TRUE(world.is_running());
   EXPECT_GT(world.acknowledged().size(), 2u);
-  EXPECT_LT(world.acknowledged().size(), 6u);
+  EXPECT_LT(world.acknowledged().size(), 2 + queued);
   EXPECT_EQ(world.withdrawals(), 1);
   EXPECT_EQ(world.state().size(), world.acknowledged().size());
   world.disk().heal();
