@@ -188,7 +188,7 @@ TEST_F(LogSettings, TheZerosOfAPreallocatedFileThatWasNotClosedAreCutOff) {
   }
 }
 
-TEST(LogSettings, AFollowerTakesMoreThanSegmentBytes) {
+TEST(LogOfAFollower, TakesMoreThanSegmentBytes) {
   testing::LogBench bench;
   bench.config.segment_bytes = 300;
   bench.open();
