@@ -33,6 +33,18 @@ TEST(ContainerSettings, VariablesOutweighTheMountedFileAndOverridesBoth) {
   EXPECT_EQ(settings.given.keys, expected);
 }
 
+TEST(ContainerSettings, OnlyApacheHasADefaultClusterId) {
+  EXPECT_EQ(read("auto", {{"KAFKA_NODE_ID", "2"}}).default_cluster_id, "5L6g3nShT-eMCtK--X86sw");
+  EXPECT_FALSE(read("auto", {{"KAFKA_CFG_NODE_ID", "2"}}).default_cluster_id);
+  EXPECT_FALSE(read("confluent", {{"KAFKA_NODE_ID", "2"}}).default_cluster_id);
+}
+
+TEST(ContainerSettings, TheQuorumIsTheDefaultUntilSomethingNamesAnother) {
+  EXPECT_TRUE(read("auto", {}, {}, {"listeners=PLAINTEXT://:1,CONTROLLER://:2"}).has_default_quorum);
+  EXPECT_FALSE(read("auto", {}, {}, {"controller.quorum.bootstrap.servers=other:9093"}).has_default_quorum);
+  EXPECT_FALSE(read("auto", {{"KAFKA_NODE_ID", "2"}}).has_default_quorum);
+}
+
 TEST(ContainerSettings, ANodeWithoutAnySettingsServesItsHost) {
   const auto settings = read("auto", {{"PATH", "/bin"}, {"KAFKA_HEAP_OPTS", "-Xmx1g"}});
   EXPECT_THAT(settings.given.keys, Contains(Pair("advertised.listeners", HasSubstr("PLAINTEXT://localhost:9092"))));

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "server/controller/topic_rules.h"
 #include "server/errc.h"
 #include "server/request/response_memory.h"
 #include "server/request/response_size.h"
@@ -25,7 +26,6 @@ bool is_on_data_path(wire::ApiKey api) {
 bool is_fetch_of_long_name(const wire::MessageTable& table, const void* request) {
   if (&table != &wire::FetchRequest::table()) return false;
   const auto& fetch = *static_cast<const wire::FetchRequest*>(request);
-  constexpr std::size_t kTopicNameBytesMax = 249;
   const auto is_long = [](const auto& topic) { return topic.topic.size() > kTopicNameBytesMax; };
   return std::ranges::any_of(fetch.topics, is_long) || std::ranges::any_of(fetch.forgotten_topics_data, is_long);
 }
