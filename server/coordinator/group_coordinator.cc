@@ -14,6 +14,17 @@ Task<void> note_deleted_topics(StateMachinePartition& partition, const MetadataC
   co_return;
 }
 
+void hide_stale(const DeletedTopics& deleted, const OffsetFetchCommand& command, FetchedOffsets& fetched) {
+  for (FetchedOffsets::Topic& topic : fetched.topics) {
+    const DeletedTopics::IsStale is_stale = deleted.test_of(topic.name);
+    for (FetchedOffsets::Partition& partition : topic.partitions) {
+      if (partition.committed && is_stale(*partition.committed)) partition.committed.reset();
+    }
+    if (!command.topics) std::erase_if(topic.partitions, [](const auto& partition) { return !partition.committed; });
+  }
+  if (!command.topics) std::erase_if(fetched.topics, [](const auto& topic) { return topic.partitions.empty(); });
+}
+
 }  // namespace
 
 GroupCoordinator::Settings GroupCoordinator::Settings::from(const BrokerConfig& config) {
@@ -39,10 +50,17 @@ GroupCoordinator::GroupCoordinator(HostedReplicas& replicas, NodeId node_id, Set
       cluster_(cluster) {}
 
 Task<CoordinatorOutcome<FetchedOffsets>> GroupCoordinator::fetch_offsets(const OffsetFetchCommand& command) {
-  const auto query = [&command](const GroupMachine& machine) { return machine.fetch_offsets(command); };
-  if (!command.require_stable) return read(cluster_.image(), command.group_id, query);
-  const auto decide = [query](GroupMachine& machine, Moment, Effects&) { return query(machine); };
-  return execute(cluster_.image(), command.group_id, decide);
+  const MetadataImagePtr image = cluster_.image();
+  const auto decide = [&command](GroupMachine& machine, Moment, Effects&) { return machine.fetch_offsets(command); };
+  if (command.require_stable) return execute(image, command.group_id, decide);
+  const auto query = [this, image, &command](const GroupMachine& machine) {
+    FetchedOffsets fetched = machine.fetch_offsets(command);
+    // A machine that has only the committed records is not told of deleted topics.
+    const auto hosted = partitions().find_hosted(partitions().find_home(*image, command.group_id)->key);
+    if (hosted && &machine_of(*hosted) != &machine) hide_stale(machine_of(*hosted).deleted_topics(), command, fetched);
+    return fetched;
+  };
+  return read(image, command.group_id, query);
 }
 
 Task<wire::ErrorCode> GroupCoordinator::end_transaction(PartitionKey key, TransactionMarker marker) {

@@ -6,6 +6,7 @@
 #include <limits>
 #include <set>
 #include <tuple>
+#include <vector>
 
 namespace muir::server {
 namespace {
@@ -25,6 +26,27 @@ void for_each_topic(const CommittedOffsets& offsets, const Visit& visit) {
   }
 }
 
+using OffsetKey = std::tuple<std::string_view, std::string_view, std::int32_t>;  // Group, topic and partition.
+
+// A key is in both sets if a transaction has a pending offset for it.
+struct FoundOffsets {
+  std::set<OffsetKey> stale, current;
+};
+
+// Returns the offsets that are stored under the names in `deleted_at`.
+FoundOffsets find_offsets(const CommittedOffsets& offsets, const std::map<std::string, Offset, std::less<>>& deleted_at,
+                          const DeletedTopics& topics) {
+  FoundOffsets found;
+  const auto add = [&](const std::string& group, const std::string& topic, const OffsetTable::Partitions& partitions) {
+    if (!deleted_at.contains(topic)) return;
+    const DeletedTopics::IsStale is_stale = topics.test_of(topic);
+    for (const auto& [index, offset] : partitions)
+      (is_stale(offset) ? found.stale : found.current).emplace(group, topic, index);
+  };
+  for_each_topic(offsets, add);
+  return found;
+}
+
 }  // namespace
 
 bool DeletedTopics::IsStale::operator()(const CommittedOffset& offset) const {
@@ -34,7 +56,7 @@ bool DeletedTopics::IsStale::operator()(const CommittedOffset& offset) const {
 
 void DeletedTopics::add(std::string_view name, Instant now) {
   deleted_at_.insert_or_assign(std::string(name), kAfterAllRecords);
-  if (!next_removal_) next_removal_ = now;
+  next_removal_ = now;
 }
 
 void DeletedTopics::loaded(const CommittedOffsets& offsets, Instant now) {
@@ -66,25 +88,29 @@ DeletedTopics::IsStale DeletedTopics::test_of(std::string_view name) const {
 }
 
 void DeletedTopics::remove_stale(const CommittedOffsets& offsets, Instant now, Effects& effects) {
-  using Key = std::tuple<std::string_view, std::string_view, std::int32_t>;
-  std::set<Key> stale, current;
-  const auto sort = [&](const std::string& group, const std::string& topic, const OffsetTable::Partitions& partitions) {
-    if (!deleted_at_.contains(topic)) return;
-    const IsStale is_stale = test_of(topic);
-    for (const auto& [index, offset] : partitions) (is_stale(offset) ? stale : current).emplace(group, topic, index);
-  };
-  for_each_topic(offsets, sort);
+  const FoundOffsets found = find_offsets(offsets, deleted_at_, *this);
   effects.is_atomic = false;
-  std::set<std::string_view> unfinished;
-  for (const Key& key : stale) {
+  for (const OffsetKey& key : found.stale) {
     const auto& [group, topic, partition] = key;
-    unfinished.insert(topic);
     // A tombstone removes the committed offset and the pending ones, so it waits for the end of their transactions.
-    if (!current.contains(key)) effects.records.push_back(offset_commit_tombstone(group, topic, partition));
+    if (!found.current.contains(key)) effects.records.push_back(offset_commit_tombstone(group, topic, partition));
   }
-  std::erase_if(deleted_at_, [&unfinished](const auto& deleted) { return !unfinished.contains(deleted.first); });
-  next_removal_.reset();
-  if (!deleted_at_.empty()) next_removal_ = now + kRetryInterval;
+  next_removal_ = now + kRetryInterval;
+  std::vector<std::string> names;
+  names.reserve(deleted_at_.size());
+  for (const auto& [name, offset] : deleted_at_) names.push_back(name);
+  // Until the tombstones are committed, a read of the committed records still finds the offsets.
+  effects.stored = [this, &offsets, names = std::move(names)](std::optional<wire::ErrorCode> failure, Moment,
+                                                              Effects&) {
+    if (failure) return;
+    std::set<std::string_view> unfinished;
+    const FoundOffsets left = find_offsets(offsets, deleted_at_, *this);
+    for (const auto& [group, topic, partition] : left.stale) unfinished.insert(topic);
+    for (const std::string& name : names) {
+      if (!unfinished.contains(name)) deleted_at_.erase(name);
+    }
+    if (deleted_at_.empty()) next_removal_.reset();
+  };
 }
 
 }  // namespace muir::server

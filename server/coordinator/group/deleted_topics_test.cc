@@ -90,6 +90,18 @@ TEST_P(DeletedTopicsTest, RepeatsRefusedTombstonesAndKeepsTheCommitsOfANewTopic)
   EXPECT_EQ(fetched(), "87");
 }
 
+TEST_P(DeletedTopicsTest, RecognizesTheOffsetsUntilTheirTombstonesAreCommitted) {
+  const CommittedOffset old = *harness.machine().offsets().stable().find(GroupTestHarness::kGroup, "clicks", 0);
+  harness.holds_commits = true;
+  replace_clicks(kNewId);
+  harness.advance(5s);
+  harness.release(ErrorCode::COORDINATOR_NOT_AVAILABLE);
+  EXPECT_TRUE(harness.machine().deleted_topics().test_of("clicks")(old));
+  harness.holds_commits = false;
+  harness.advance(1s);
+  EXPECT_EQ(harness.machine().deleted_topics().next_deadline(), std::nullopt);
+}
+
 TEST_P(DeletedTopicsTest, DeletesTheCommitsOfEachTopicThatHadTheName) {
   replace_clicks(kNewId);
   commit(1, 8);
