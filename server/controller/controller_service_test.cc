@@ -148,7 +148,7 @@ class ActiveControllerService : public testing::Test, private Message {
     params.log.directory = kDirectory;
     params.quorum.local = voter.key;
     params.quorum.local_endpoints = voter.endpoints;
-    quorum_ = std::move(MetadataQuorum::open(disk_, params, clock).value());
+    quorum_ = MetadataQuorum::open(disk_, params, clock).value();
     quorum_->set_waker([this] { is_woken_ = true; });
   }
 
