@@ -7,6 +7,7 @@
 #include "server/runtime/log.h"
 #include "storage/log/file_names.h"
 #include "storage/log/partition_metadata.h"
+#include "storage/log/unsynced_gap.h"
 
 namespace muir::server {
 namespace {
@@ -22,6 +23,19 @@ Offset offset_of(const storage::OffsetCheckpoint& offsets, const storage::Partit
 // What the name of an open log's directory says.
 storage::PartitionDirectory name_of(const std::string& directory) {
   return storage::parse_partition_directory(directory.substr(directory.find_last_of('/') + 1)).value();
+}
+
+Result<void> close_gap(storage::Disk& disk, storage::Log& log) {
+  const auto end = storage::cut_at_unsynced_gap(disk, log);
+  if (!end) {
+    log_error("Failed to check log for gaps", field("dir", log.directory()), field("error", end.error().message()));
+    return end.error();
+  }
+  if (*end) {
+    log_warn("Truncated log at a segment that has lost its end", field("dir", log.directory()),
+             field("log_end_offset", (*end)->value));
+  }
+  return ok();
 }
 
 // False if the system refuses it.
@@ -189,6 +203,12 @@ Result<void> LogLoading::open(Dir& dir, const storage::FoundPartition& found, co
   }
   OpenedLog opened{std::move(*log), offset_of(dir.checkpoints.high_watermarks, found.name)};
   const bool is_future = found.name.state == storage::PartitionDirectory::State::future;
+  const bool has_other_copy = is_future || (plan_.is_replicated && plan_.is_replicated(key));
+  // Without the checkpoint, all of the log would count as unsynced.
+  if (!dir.was_clean && has_other_copy && !dir.checkpoints.recovery_points.empty()) {
+    const auto closed = close_gap(manager_.disk_, *opened.log);
+    if (!closed) return closed;
+  }
   const std::lock_guard guard(mutex_);
   const auto point = dir.checkpoints.recovery_points.find({found.name.topic, found.name.partition});
   if (point != dir.checkpoints.recovery_points.end() && opened.log->recovery_point() < point->second) {

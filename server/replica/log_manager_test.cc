@@ -210,6 +210,50 @@ TEST_F(LogManagerTest, ADirectoryWithALogThatNoPartitionHasTakenIsNotMarkedClean
   EXPECT_TRUE(storage::read_clean_shutdown(disk, "/b").run_inline()->was_clean);
 }
 
+// A power cut has taken the second of two batches from the middle one of three segments.
+struct LogManagerGaps : LogManagerTest {
+  void SetUp() override {
+    is_replicated = true;
+    auto log = storage::Log::open(disk, {"/a/t-0", {}, id_of(0).key.topic_id, true}, clock);
+    for (int i = 0; i < 6; ++i) {
+      if (i % 2 == 0) static_cast<void>((*log)->roll().run_inline());
+      append(**log);
+    }
+    ASSERT_TRUE((*log)->close().run_inline());
+    disk.lose_last_bytes("/a/t-0/00000000000000000002.log", storage::testing::make_batch({}).size());
+  }
+
+  void leave_checkpoint(std::string_view file, std::int64_t offset) {
+    const storage::OffsetCheckpoint content{{{"t", PartitionId{0}}, Offset{offset}}};
+    ASSERT_TRUE(storage::write_offset_checkpoint(disk, "/a", file, content).run_inline());
+  }
+
+  std::int64_t end_with_recovery_point(std::int64_t recovery_point) {
+    leave_checkpoint(storage::kRecoveryPointCheckpoint, recovery_point);
+    boot();
+    return logs->take(id_of(0).key)->log->log_end_offset().value;
+  }
+};
+
+TEST_F(LogManagerGaps, AReplicaEndsAtTheGap) { EXPECT_EQ(end_with_recovery_point(1), 3); }
+
+TEST_F(LogManagerGaps, AReplicaEndsAtAGapBeforeAnEmptySegment) {
+  disk.put("/a/t-0/00000000000000000004.log", {});
+  EXPECT_EQ(end_with_recovery_point(2), 3);
+}
+
+TEST_F(LogManagerGaps, AGapBelowTheRecoveryPointStays) { EXPECT_EQ(end_with_recovery_point(4), 6); }
+
+TEST_F(LogManagerGaps, AGapInALogThatWasCompactedStays) {
+  leave_checkpoint(storage::kCleanerCheckpoint, 4);
+  EXPECT_EQ(end_with_recovery_point(1), 6);
+}
+
+TEST_F(LogManagerGaps, TheOnlyReplicaKeepsWhatFollowsTheGap) {
+  is_replicated = false;
+  EXPECT_EQ(end_with_recovery_point(1), 6);
+}
+
 // Both directories were stopped cleanly, with five records of partition 0 in the first.
 struct LogManagerLosses : LogManagerTest {
   void SetUp() override {

@@ -1,0 +1,55 @@
+#include "storage/log/unsynced_gap.h"
+
+#include "storage/log/offset_checkpoint.h"
+#include "storage/log/segment_batches.h"
+
+namespace muir::storage {
+namespace {
+
+Result<Offset> end_offset_of(Disk& disk, const CleanableLog& log, const CleanableSegment& segment) {
+  auto batches = SegmentBatches::open(disk, log, segment, BatchScanner::kSequentialChunkBytes);
+  if (!batches) return batches.error();
+  for (Offset end = segment.base_offset;;) {
+    const auto batch = batches->next();
+    if (!batch) return batch.error();
+    if (!*batch) return end;
+    end = (*batch)->last_offset() + 1;
+  }
+}
+
+// A gap that begins below the recovery point was there when the log was synced.
+Result<std::optional<Offset>> find_gap(Disk& disk, const Log& log) {
+  const CleanableLog files = log.cleanable();
+  for (std::size_t i = 0; i + 1 < files.segments.size(); ++i) {
+    const Offset next = files.segments[i + 1].base_offset;
+    if (next <= log.recovery_point() || next <= log.log_start_offset()) continue;
+    const auto end = end_offset_of(disk, files, files.segments[i]);
+    if (!end) return end.error();
+    if (*end < next && *end >= log.recovery_point()) return std::optional(*end);
+  }
+  return std::optional<Offset>();
+}
+
+bool may_have_been_cleaned(Disk& disk, const std::string& directory) {
+  const auto name = parse_partition_directory(directory.substr(directory.find_last_of('/') + 1));
+  const auto cleaned = read_offset_checkpoint(disk, parent_directory(directory), kCleanerCheckpoint).run_inline();
+  return !name || !cleaned || cleaned->contains({name->topic, name->partition});
+}
+
+}  // namespace
+
+Result<std::optional<Offset>> cut_at_unsynced_gap(Disk& disk, Log& log) {
+  if (log.config().cleanup_compact || log.segment_count() < 2) return std::optional<Offset>();
+  const auto gap = find_gap(disk, log);
+  if (!gap || !*gap) return gap;
+  if (may_have_been_cleaned(disk, log.directory())) return std::optional<Offset>();
+  if (**gap < log.log_start_offset()) {
+    const auto emptied = log.truncate_fully_and_start_at(log.log_start_offset()).run_inline();
+    if (!emptied) return emptied.error();
+  } else if (const auto truncated = log.truncate_to(**gap).run_inline(); !truncated) {
+    return truncated.error();
+  }
+  return std::optional(log.log_end_offset());
+}
+
+}  // namespace muir::storage

@@ -1,0 +1,16 @@
+#pragma once
+
+#include <optional>
+
+#include "storage/log/log.h"
+
+namespace muir::storage {
+
+// Ends a recovered log where a closed segment has lost its unsynced end between two batches, which recovery does not
+// notice.  A replica would continue after the gap, and never fetch these records again.  Returns the new end offset, or
+// nothing if there is no such gap.
+// Leaves a log alone that is or was compacted, because compaction leaves gaps too.  Blocking: `disk` must respond
+// inline.
+Result<std::optional<Offset>> cut_at_unsynced_gap(Disk& disk, Log& log);
+
+}  // namespace muir::storage
