@@ -23,6 +23,7 @@ from kafka_messages import (
     produced,
     string,
 )
+from long_form import long_form
 from raw_connection import RawConnection, request_header
 from record_batch import record_batch
 from record_reader import batches_of
@@ -98,27 +99,29 @@ class Durability(unittest.TestCase):
     def test_a_closed_segment_that_ends_early_between_two_batches_leaves_a_gap(self) -> None:
         self.assertEqual(self.offsets_after_second_segment_is_cut_to(len(LARGE)), [0, 1, 2, 4, 5])
 
+    @long_form
     def test_every_checkpoint_during_the_start_has_all_partitions(self) -> None:
-        partitions = 200
-        self.start({**RARELY, "muir.shards": "4"})
+        partitions = 3000  # So many take longer to host than the first checkpoint waits.
+        self.start({**RARELY, "muir.shards": "1"})
         self.create(partitions)
-        for partition in range(partitions):
+        for partition in range(0, partitions, 100):
             self.append(2, partition=partition)
             self.assertEqual(delete_records(self.connection, partition, 1), 0)
         self.node.stop()
         files = [self.node.data / name for name in CHECKPOINTS]
         complete = [file.read_text() for file in files]
-        self.assertEqual([text.count(TOPIC) for text in complete], [partitions] * len(files))
-        stopped_at = files[0].stat().st_mtime_ns
+        self.assertEqual([text.count(TOPIC) for text in complete], [partitions // 100, partitions, partitions])
+        stopped_at = [file.stat().st_mtime_ns for file in files]
 
         self.node.settings.update(OFTEN)
         self.node.launch()
         deadline = time.monotonic() + 60
-        while files[0].stat().st_mtime_ns == stopped_at:
+        while [file.stat().st_mtime_ns for file in files] == stopped_at:
             self.assertLess(time.monotonic(), deadline, "no checkpoint was written")
         self.node.kill()
 
-        self.assertEqual([file.read_text() for file in files], complete)
+        for file, text in zip(files, complete, strict=True):
+            self.assertEqual(set(text.splitlines()) - set(file.read_text().splitlines()), set(), file.name)
 
     def test_a_topic_that_is_created_again_keeps_its_records_in_a_crash(self) -> None:
         self.start(RARELY)

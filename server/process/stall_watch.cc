@@ -66,6 +66,8 @@ Task<void> StallWatch::check() {
   // The time in which the whole process was stopped says nothing about its disks.
   if (now - std::exchange(checked_at_, now) > session_ / 2) running_since_ = now;
   const Instant::duration stall = std::min(stall_at(now), now - running_since_);
+  // The controller's shard may hang since before it could pass on an image that was published.
+  if (image_->last_offset < shared_.metadata.image()->last_offset) image_ = shared_.metadata.image();
   const bool is_stalled = stall >= session_ / 2;
   if (is_stalled && !has_warned_) log_warn("A disk or a shard does not respond", field("ms", milliseconds_of(stall)));
   has_warned_ = is_stalled;

@@ -93,8 +93,7 @@ void LogCleaner::start() {
 void LogCleaner::set_broker_config(std::shared_ptr<const BrokerConfig> config) {
   config_ = std::move(config);
   throttle_.set_rate(config_->log_cleaner_io_max_bytes_per_second);
-  if (threads_ == 0 || is_stopping_) return;
-  start();
+  if (threads_ > 0 && !is_stopping_) start();
   wake();
 }
 

@@ -85,6 +85,7 @@ struct LogCleanerTest : ::testing::Test, testing::TestBroker {
   storage::LogConfig compacted;
   storage::HeldDisk held{disk};
   Pool pool{1};
+  Pool same_thread{0};
   std::unique_ptr<LogManager> logs;
   std::unique_ptr<LogCleaner> cleaner;
 };
@@ -162,7 +163,6 @@ TEST_F(LogCleanerTest, KeepsTheCheckpointOfALogThatIsLoadedAndNotHostedYet) {
 }
 
 TEST_F(LogCleanerTest, AThrottledRoundGoesOnWhenTheRateIsRaised) {
-  Pool same_thread{0};
   cleaner = std::make_unique<LogCleaner>(a, replicas, *logs, same_thread, config_with({}));
   const auto partition = open_compacted(0);
   put(partition, 12), roll(partition);
