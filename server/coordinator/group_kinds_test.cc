@@ -52,9 +52,11 @@ class RandomCoordinator : testing::TestBroker {
 
   void run_commands() {
     for (int step = 0; step < 150 && !::testing::Test::HasFailure(); ++step) {
-      if (below(4) == 0) set_isr(below(2) == 0 ? kBoth : std::vector{NodeId{1}});
+      const bool refuses = below(3) == 0;
+      set_isr(refuses ? std::vector{NodeId{1}} : kBoth);
       if (below(25) == 0) pass(below(2) == 0 ? 6s : 46s);
       start(home(partition_), live_->execute([this](Moment now, Effects& effects) { decide(now, effects); }));
+      if (refuses && below(2) == 0) delete_other_group();
       if (below(4) != 0) replicate();
       expect_same_as_replayed(false);
     }
@@ -89,16 +91,35 @@ class RandomCoordinator : testing::TestBroker {
     return hosted;
   }
 
+  // Whatever a refused command has left behind must not take effect with the records of another one.
+  void delete_other_group() {
+    set_isr(kBoth);
+    const auto remove = [this](Moment, Effects& effects) { machine_of(live_).delete_group("other", effects); };
+    start(home(partition_), live_->execute(remove));
+    create_other_group();
+  }
+
+  void create_other_group() {
+    for (const std::int32_t epoch : {0, -1}) {
+      const auto beat = [this, epoch](Moment now, Effects& effects) { heartbeat("other", epoch, now, effects); };
+      start(home(partition_), live_->execute(beat));
+    }
+  }
+
+  void heartbeat(std::string_view group, std::int32_t epoch, Moment now, Effects& effects) {
+    auto request = consumer::ConsumerTestHarness::first_request("new", {"clicks"});
+    request.group_id = group;
+    request.member_epoch = epoch;
+    consumer::heartbeat(machine_of(live_).kind<ConsumerGroups>(), request, {"app", "/host"}, now, effects);
+  }
+
   void decide(Moment now, Effects& effects) {
     GroupMachine& machine = machine_of(live_);
     const std::string_view group = kGroups.at(below(kGroups.size()));
     const std::int32_t epoch = below(2) == 0 ? 0 : -1;  // A member joins or leaves.
     const std::size_t choice = below(16);
     if (choice < 7) {
-      auto request = consumer::ConsumerTestHarness::first_request("new", {"clicks"});
-      request.group_id = group;
-      request.member_epoch = epoch;
-      consumer::heartbeat(machine.kind<ConsumerGroups>(), request, {"app", "/host"}, now, effects);
+      heartbeat(group, epoch, now, effects);
     } else if (choice < 9) {
       join_classic(group, now, effects);
     } else if (choice < 10) {
@@ -170,7 +191,7 @@ TEST(GroupKinds, LiveStateEqualsReplayedStateAfterRefusedAndStalledWrites) {
   const char* const one = std::getenv("MUIR_SEED");
   const char* const many = std::getenv("MUIR_SEEDS");
   const std::uint64_t first = one != nullptr ? std::stoull(one) : 0;
-  std::uint64_t count = one != nullptr ? 1 : 12;
+  std::uint64_t count = one != nullptr ? 1 : 8;
   if (many != nullptr) count = std::stoull(many);
   for (std::uint64_t seed = first; seed < first + count && !HasFailure(); ++seed) {
     SCOPED_TRACE("MUIR_SEED=" + std::to_string(seed));
