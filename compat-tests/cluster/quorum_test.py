@@ -2,6 +2,7 @@
 """The metadata quorum checks changes of its voters, works over slow links, and replaces a leader whose disk hangs."""
 
 import base64
+import concurrent.futures
 import contextlib
 import os
 import pathlib
@@ -103,6 +104,22 @@ class Voters(QuorumCase):
             error_code = client.connection.receive()[9:11]  # After the header and the throttle time.
             self.assertEqual(error_code, b"\0\0")
         self.assertEqual(leader.log.read_text().count("The voters of the metadata quorum have changed"), 1)
+
+
+class Forwarding(QuorumCase):
+    def test_a_request_is_sent_again_if_its_controller_resigns(self) -> None:
+        cluster = self.enterContext(Cluster(self.folder, ELECTIONS, [None] * 4, roles=["controller"] * 3 + ["broker"]))
+        leader = self.leader_of(cluster.pure_controllers)
+        others = [node for node in cluster.pure_controllers if node is not leader]
+        change = [{"resource_type": 4, "resource_name": "", "configs": [{"name": "log.retention.ms", "value": "1000"}]}]
+        for node in others:
+            os.kill(node.process.pid, signal.SIGSTOP)
+        with concurrent.futures.ThreadPoolExecutor() as threads:
+            response = threads.submit(call, cluster.nodes[0], "IncrementalAlterConfigs", resources=change)
+            wait_until("the leader resigns", lambda: active_controller(leader.address) != leader.node_id)
+            for node in others:
+                os.kill(node.process.pid, signal.SIGCONT)
+            self.assertEqual(response.result().responses[0].error_code, "NONE")
 
 
 class SlowLinks(QuorumCase):

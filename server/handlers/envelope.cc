@@ -5,6 +5,7 @@
 
 #include "server/net/pipeline.h"
 #include "server/quorum/active_controller.h"
+#include "server/request/enveloped_session.h"
 #include "server/request/serve.h"
 #include "server/request/services.h"
 #include "wire/schema/default_principal_data.h"
@@ -41,12 +42,11 @@ std::string read_address(ByteView bytes) {
 }
 
 // The session of the client whose request was passed on.
-std::shared_ptr<Session> session_of(const Session& broker, auth::Principal principal, std::string host) {
-  auto session = std::make_shared<Session>();
+std::shared_ptr<EnvelopedSession> session_of(const Session& broker, auth::Principal principal, std::string host) {
+  auto session = std::make_shared<EnvelopedSession>();
   session->listener_name = broker.listener_name;
   session->security_protocol = broker.security_protocol;
   session->is_controller_listener = true;
-  session->is_forwarded = true;
   session->is_authenticated = true;
   session->client_host = std::move(host);
   session->principal = std::move(principal);
@@ -72,6 +72,7 @@ Task<Response> handle(RequestContext& ctx, const wire::EnvelopeRequest& request)
   PendingResponse serving = std::move(*begun);
   auto served = co_await serving;
   if (!served) co_return refuse(ErrorCode::INVALID_REQUEST);
+  if (session->must_be_sent_again) co_return refuse(ErrorCode::NOT_CONTROLLER);  // The broker does that.
   const auto bytes = std::make_shared<const OwnedBytes>(served->writer.take());
   ctx.keep_alive(bytes);
   Response response;

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <cstdint>
 
+#include "server/quorum/errc.h"
+#include "server/request/enveloped_session.h"
 #include "server/runtime/listener_shard.h"
 #include "server/tenant/store/tenant_store.h"
 
@@ -112,6 +114,8 @@ Task<Result<void>> forward(RequestContext& ctx, ControllerMessages messages,
     const Instant now = ctx.services().clock.now();
     ctx.throttle_time_ms = static_cast<std::int32_t>(std::min<std::int64_t>(mutations->throttle_ms(now), INT32_MAX));
   }
+  if (!reply && reply.error() == QuorumErrc::not_leader && ctx.session().is_forwarded)
+    static_cast<EnvelopedSession&>(ctx.session()).must_be_sent_again = true;
   if (!reply) co_return reply.error();
   if (reply->end) co_await until_published(ctx, *reply->end);
   ctx.keep_alive(std::move(reply->memory));
