@@ -249,6 +249,13 @@ TEST_F(SecretFiles, AreCreatedForTheirOwnerOnly) {
   EXPECT_NE(mode("other") & std::filesystem::perms::group_read, std::filesystem::perms::none);
 }
 
+TEST_F(SecretFiles, StayReadOnly) {
+  ASSERT_TRUE(PosixDisk().open(root_ + "/secret", OpenMode::create).get());
+  std::filesystem::permissions(root_ + "/secret", std::filesystem::perms{0444});
+  ASSERT_TRUE(disk_.open(root_ + "/secret", OpenMode::read).get());
+  EXPECT_EQ(mode("secret"), std::filesystem::perms::owner_read);
+}
+
 TEST_F(SecretFiles, LoseWiderPermissionsWhenTheyAreOpened) {
   for (const OpenMode open_mode : {OpenMode::read, OpenMode::read_write, OpenMode::create, OpenMode::replace}) {
     ASSERT_TRUE(PosixDisk().open(root_ + "/secret", OpenMode::create).get());

@@ -212,10 +212,11 @@ Result<DIR*> open_directory(const std::string& path) {
   }
 }
 
-// Best effort: a file of another user stays as it is.
+// Only removes permissions, so a read-only file stays read-only.  Best effort: a file of another user stays as it is.
 void restrict_to_owner(int fd) {
   struct stat status;
-  if (::fstat(fd, &status) == 0 && (status.st_mode & (S_IRWXG | S_IRWXO)) != 0) ::fchmod(fd, kSecretFileMode);
+  if (::fstat(fd, &status) == 0 && (status.st_mode & (S_IRWXG | S_IRWXO)) != 0)
+    ::fchmod(fd, status.st_mode & kSecretFileMode);
 }
 
 }  // namespace

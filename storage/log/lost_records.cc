@@ -40,7 +40,8 @@ bool reaches(Disk& disk, const std::string& directory, Offset end) {
   const auto segment = Segment::existing({disk, directory, *base_offset}, LogConfig{}, **status, 0);
   const auto reaches_from = [&](std::uint32_t position) {
     const auto next = segment->read_next_offset_from(position).run_inline();
-    return next && end <= *next;
+    if (!next) return next.error() == std::errc::permission_denied;  // Loading takes the directory offline.
+    return end <= *next;
   };
   const std::uint32_t indexed =
       last_indexed_position(disk, directory + "/" + offset_file_name(*base_offset, kIndexSuffix));
