@@ -1,12 +1,10 @@
 """Several nodes that are one cluster.  By default each is a controller and a broker."""
 
-import base64
 import pathlib
 import socket
 import subprocess
 import sys
 import time
-import uuid
 from collections.abc import Callable, Sequence
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
@@ -31,9 +29,7 @@ default.replication.factor=3
 min.insync.replicas=2
 """
 
-
-def new_directory_id() -> str:
-    return base64.urlsafe_b64encode(uuid.uuid4().bytes).decode().rstrip("=")
+new_directory_id = new_cluster_id  # Both are UUIDs that do not begin with a dash.
 
 
 def accepts_connections(address: str) -> bool:

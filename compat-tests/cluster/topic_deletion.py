@@ -62,9 +62,15 @@ def delete_after(cluster: Cluster, seconds: float) -> None:
 def check_nothing_is_left(cluster: Cluster) -> None:
     eventually("no broker knows the deleted topic",
                lambda: not any(partitions_of(node.address, TOPIC) for node in cluster.nodes))
+
+    def has_no_offset(group: str) -> bool:
+        """Apache Kafka keeps the offsets if the group had no loaded coordinator at the moment of the deletion."""
+        coordinator = coordinator_of(cluster.nodes[0].address, group)
+        is_kafka = any(node.address == coordinator and node.kind != "muir" for node in cluster.nodes)
+        return is_kafka or committed_offsets(coordinator, group, TOPIC, 1) == {0: -1}
+
     for group in GROUPS:
-        eventually(f"{group} has no offset in the deleted topic", lambda group=group: committed_offsets(
-            coordinator_of(cluster.nodes[0].address, group), group, TOPIC, 1) == {0: -1})
+        eventually(f"{group} has no offset in the deleted topic", lambda group=group: has_no_offset(group))
 
 
 @contextlib.contextmanager
