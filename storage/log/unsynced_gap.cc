@@ -40,7 +40,7 @@ bool may_have_been_cleaned(Disk& disk, const std::string& directory) {
 
 Result<std::optional<Offset>> cut_at_unsynced_gap(Disk& disk, Log& log) {
   if (log.config().cleanup_compact || log.segment_count() < 2) return std::optional<Offset>();
-  const auto gap = find_gap(disk, log);
+  auto gap = find_gap(disk, log);
   if (!gap || !*gap) return gap;
   if (may_have_been_cleaned(disk, log.directory())) return std::optional<Offset>();
   if (**gap < log.log_start_offset()) {
