@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Coordinators while a replica hangs, their leader epoch changes, or their broker crashes."""
 
+import concurrent.futures
 import os
 import pathlib
 import signal
@@ -21,7 +22,7 @@ from record_batch import record_batch  # noqa: E402
 from schema_client import Client  # noqa: E402
 from share_member import Delivery, Member, join  # noqa: E402
 
-OFFSETS, SHARE_STATE = "__consumer_offsets", "__share_group_state"
+OFFSETS, SHARE_STATE, TRANSACTIONS = "__consumer_offsets", "__share_group_state", "__transaction_state"
 LAST_COMMIT_WITH_NAMES, LAST_COMMIT_WITH_RETENTION, LAST_FETCH_WITH_NAMES = 9, 4, 9
 LONGER_THAN_THE_TEST_MS = "600000"
 SETTINGS = {
@@ -114,6 +115,23 @@ class TwoBrokers(CoordinatorCase):
         self.client.must("OffsetCommit", LAST_COMMIT_WITH_NAMES, **self.commit_of("new", "scratch", 1))
         self.assertEqual(self.offsets_of("new", stable=True), {"orders": 7, "scratch": 1})
         self.assertEqual(self.offsets_of("old", stable=True), {})
+
+    def test_a_producer_is_fenced_only_after_the_followers_have_confirmed_the_coordinator(self) -> None:
+        self.create(TRANSACTIONS, [1, 2])
+        init = {"transactional_id": "app", "transaction_timeout_ms": 60000, "producer_id": -1, "producer_epoch": -1}
+        former, _ = (self.client.must("InitProducerId", **init) for _ in range(2))
+        commit = {"transactional_id": "app", "producer_id": former.producer_id, "committed": True,
+                  "producer_epoch": former.producer_epoch}
+        self.assertEqual(self.once("EndTxn", **commit).error_code, "PRODUCER_FENCED")
+
+        os.kill(self.follower_pid, signal.SIGSTOP)
+        time.sleep(0.1)  # Its last fetch arrives.
+        with concurrent.futures.ThreadPoolExecutor(1) as thread:
+            response = thread.submit(self.once, "EndTxn", **commit)
+            has_responded = bool(concurrent.futures.wait([response], timeout=0.7).done)
+            os.kill(self.follower_pid, signal.SIGCONT)
+            self.assertFalse(has_responded)
+            self.assertEqual(response.result().error_code, "PRODUCER_FENCED")
 
     def test_a_rebalance_outlasts_too_few_replicas_and_a_new_leader_epoch(self) -> None:
         self.client.must("OffsetCommit", LAST_COMMIT_WITH_NAMES, **self.commit_of("other", "orders", 7))

@@ -23,6 +23,8 @@ constexpr std::uint64_t kLoadBytes = 1 << 20;
 // The limit for a decompressed batch.  Batches that were appended here have passed a smaller limit.
 constexpr std::size_t kDecompressedBytesMax = std::size_t{256} << 20;
 
+constexpr std::chrono::milliseconds kConfirmationInterval{20};
+
 // A control record's key: int16 version, int16 type; type 1 commits (KIP-98).
 constexpr std::size_t kControlKeyBytes = 4;
 constexpr std::int16_t kCommitMarker = 1;
@@ -305,12 +307,25 @@ Task<ErrorCode> StateMachinePartition::await_commit() {
   co_return ErrorCode::NONE;
 }
 
+// A successor comes from the ISR, and no longer fetches from this broker.  Few commands wait here, so they poll.
+Task<ErrorCode> StateMachinePartition::confirm_leadership() {
+  const Instant began = shard_.clock().now();
+  while (is_active() && partition_->state().is_leader()) {
+    if (partition_->state().has_isr_fetched_since(began)) co_return ErrorCode::NONE;
+    const Instant now = shard_.clock().now();
+    if (now - began >= writes_.commit_timeout) co_return ErrorCode::COORDINATOR_NOT_AVAILABLE;
+    co_await sleep_until(now + kConfirmationInterval);
+  }
+  co_return ErrorCode::NOT_COORDINATOR;
+}
+
 // Calls the replies, waits for the commit, and continues with the effects that the machine then requests.
 Task<ErrorCode> StateMachinePartition::settle(Effects effects, ErrorCode failure) {
   ErrorCode result = failure;
   for (bool is_first = true;; is_first = false) {
     for (auto& reply : effects.answers) reply();
     if (failure == ErrorCode::NONE) failure = co_await await_commit();
+    if (failure == ErrorCode::NONE && effects.needs_confirmed_leader) failure = co_await confirm_leadership();
     if (is_first) result = failure;
     if (!effects.stored) co_return result;
     const auto stored = std::exchange(effects.stored, nullptr);

@@ -98,6 +98,7 @@ class StateMachinePartition final : public std::enable_shared_from_this<StateMac
   bool is_stalled() const;
   Task<wire::ErrorCode> read_stalled(const Read& read);
   Task<wire::ErrorCode> await_commit();
+  Task<wire::ErrorCode> confirm_leadership();
   void tell_refusal(Effects& effects, wire::ErrorCode refusal);
   Task<wire::ErrorCode> decide_in_turn(const Decide& decide, Effects& effects, InTransaction transaction);
   Task<wire::ErrorCode> mark_in_turn(TransactionMarker marker);

@@ -17,11 +17,19 @@ TransactionSettings settings_of(const BrokerConfig& config) {
           .allows_two_phase_commit = config.transaction_two_phase_commit_enable};
 }
 
+// Clients do not retry after these errors.  A coordinator that was replaced without knowing it must not return them.
+bool is_fatal_for_producer(ErrorCode error) {
+  return error == ErrorCode::PRODUCER_FENCED || error == ErrorCode::INVALID_PRODUCER_EPOCH ||
+         error == ErrorCode::INVALID_TXN_STATE || error == ErrorCode::INVALID_PRODUCER_ID_MAPPING;
+}
+
 template <class F>
 Task<ProducerGrant> grant_of(TransactionCoordinator& coordinator, MetadataImagePtr image, std::string_view id,
                              const F& decide, TransactionMachine::FreshId fresh_id) {
   const auto run = [&](TransactionMachine& machine, Moment now, Effects& effects) {
-    return decide(machine, fresh_id, now, effects);
+    const ProducerGrant grant = decide(machine, fresh_id, now, effects);
+    effects.needs_confirmed_leader = is_fatal_for_producer(grant.error);
+    return grant;
   };
   const auto outcome = co_await coordinator.execute(std::move(image), id, run);
   co_return outcome.error == ErrorCode::NONE ? outcome.value : ProducerGrant{outcome.error};
@@ -106,7 +114,9 @@ Task<ProducerGrant> TransactionCoordinator::end_transaction(TransactionalProduce
 Task<ErrorCode> TransactionCoordinator::add_partitions(TransactionalProducer who, const PartitionSet& partitions) {
   if (!is_valid_transactional_id(who.transactional_id)) co_return ErrorCode::INVALID_REQUEST;
   const auto decide = [&](TransactionMachine& machine, Moment now, Effects& effects) {
-    return machine.add_partitions(who, partitions, now, effects);
+    const ErrorCode error = machine.add_partitions(who, partitions, now, effects);
+    effects.needs_confirmed_leader = is_fatal_for_producer(error);
+    return error;
   };
   const auto outcome = co_await execute(dependencies_.metadata.image(), who.transactional_id, decide);
   co_return outcome.error == ErrorCode::NONE ? outcome.value : outcome.error;
@@ -116,8 +126,11 @@ Task<PartitionErrors> TransactionCoordinator::verify_partitions(TransactionalPro
                                                                 const PartitionSet& partitions) {
   if (!is_valid_transactional_id(who.transactional_id))
     co_return same_error_for(partitions, ErrorCode::INVALID_REQUEST);
-  const auto read = [&](TransactionMachine& machine, Moment, Effects&) {
-    return machine.verify_partitions(who, partitions);
+  const auto read = [&](TransactionMachine& machine, Moment, Effects& effects) {
+    PartitionErrors errors = machine.verify_partitions(who, partitions);
+    effects.needs_confirmed_leader =
+        std::ranges::any_of(errors, [](const auto& entry) { return is_fatal_for_producer(entry.second); });
+    return errors;
   };
   auto outcome = co_await execute(dependencies_.metadata.image(), who.transactional_id, read);
   if (outcome.error != ErrorCode::NONE) co_return same_error_for(partitions, outcome.error);

@@ -73,6 +73,13 @@ ReplicationEffects PartitionState::appended(Offset end, Instant now) {
   return effects;
 }
 
+bool PartitionState::has_isr_fetched_since(Instant time) const {
+  const auto confirms = [this, time](const auto& follower) {
+    return !isr_.maximal_contains(follower.first) || follower.second.last_fetch() >= time;
+  };
+  return is_leader() && std::ranges::all_of(followers_, confirms);
+}
+
 FollowerOutcome PartitionState::follower_fetched(const FollowerFetch& fetch, Instant now) {
   const auto found = is_leader() ? followers_.find(fetch.replica) : followers_.end();
   if (found == followers_.end()) return {FollowerVerdict::not_a_replica, {}};

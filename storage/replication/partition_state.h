@@ -93,6 +93,8 @@ class PartitionState {
   Commitment commitment(Offset end) const;
   // Fewer in-sync replicas than min.insync.replicas (which counts at most as much as there are replicas).
   bool is_under_min_isr() const;
+  // Every follower that could have been elected instead of this leader has fetched from it at `time` or later.
+  bool has_isr_fetched_since(Instant time) const;
 
   bool is_leader() const { return role_ == ReplicaRole::leader; }
   ReplicaRole role() const { return role_; }

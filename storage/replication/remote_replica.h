@@ -33,6 +33,7 @@ class RemoteReplica {
 
   Offset end_offset() const { return end_offset_; }              // -1 until it has fetched.
   Offset log_start_offset() const { return log_start_offset_; }  // -1 until it has fetched.
+  std::optional<Instant> last_fetch() const { return last_fetch_; }
   std::optional<Instant> last_caught_up() const { return last_caught_up_; }
   std::optional<std::int64_t> broker_epoch() const { return broker_epoch_; }
 

@@ -35,6 +35,8 @@ struct Effects {
 
   std::vector<CoordinatorRecord> records;
   bool is_atomic = true;
+  // The command writes nothing, and its result would harm the client if another broker were the coordinator by now.
+  bool needs_confirmed_leader = false;
   Stored stored;
   std::vector<std::function<void()>> answers;
   // Changes of memory that belong to the records.  They are dropped if the log refuses those.  They may add replies.
