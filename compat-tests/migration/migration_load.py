@@ -23,6 +23,7 @@ from transactional_load import FINISH_SECONDS_MAX, PARTITIONS, TABLE, count_work
 TOPICS = {**PARTITIONS, "events": 6, "counts": 3}  # As in the Java sources.
 PROGRESS_SECONDS_MAX = 180
 SHOWN_MAX = 20
+ERRORS_OF_OLD_STATE = ("ProducerFencedException", "InvalidTxnStateException")
 
 
 def classes() -> pathlib.Path:
@@ -42,6 +43,7 @@ class MigrationLoad:
         self.cluster = cluster
         self.transactions, self.applications = cluster.folder / "history.jsonl", cluster.folder / "applications.jsonl"
         self.events: list[Event] = []  # `finish` reads the applications' history into this list.
+        self.handovers: list[range] = []  # The times, in nanoseconds, in which Apache Kafka gave up coordinators.
         self.progress = {f"the {who}s": Progress(self.transactions, f'"op":"committed","txn":"{who}'.encode())
                          for who in ("writer", "copier")}
         for who, text in (("the producer", '"op":"ok"'), ("the share group", '"op":"accepted"'),
@@ -86,7 +88,7 @@ class MigrationLoad:
         self.process.communicate(timeout=FINISH_SECONDS_MAX)
         assert self.process.returncode == 0, f"the load ended with {self.process.returncode}"
         wait_until("the replicas are equal", self._are_replicas_equal)
-        history = History(read_events(self.transactions))
+        history = History([event for event in read_events(self.transactions) if not self._is_from_former_coordinator(event)])
         of_transactions = check_transactions.complaints(history)
         shortfalls = count_work(history, seconds)
         self.events = read_events(self.applications)
@@ -94,6 +96,11 @@ class MigrationLoad:
         print(*shortfalls, f"transactions: {check_transactions.report(of_transactions)}", check_applications.summary(self.events),
               "applications: " + ("\n".join(of_applications[:SHOWN_MAX]) or "no complaints"), sep="\n", flush=True)
         return not (of_transactions or shortfalls or of_applications)
+
+    def _is_from_former_coordinator(self, event: Event) -> bool:
+        """Until Apache Kafka has unloaded a partition that it no longer leads, it judges EndTxn by its old state."""
+        return (event["op"] == "broken" and any(error in event["why"] for error in ERRORS_OF_OLD_STATE)
+                and any(event["at"] in handover for handover in self.handovers))
 
     def _are_replicas_equal(self) -> bool:
         """Byte by byte, but for the compacted topic, which each replica cleans at its own time."""

@@ -36,6 +36,7 @@ ROWS = {  # A cluster of 4.1 has share groups only if the operator has asked for
 }
 # The longest time before a kill -9: after SIGTERM, and after the beginning of a start.  Each is about what the work takes.
 STOP_SECONDS, START_SECONDS = {"muir": 0.05, "kafka": 0.5}, {"muir": 0.3, "kafka": 5}
+UNLOADING_NS = 10**9  # How long after an election Apache Kafka may still act as the coordinator.
 
 
 @dataclasses.dataclass
@@ -59,11 +60,14 @@ class RollOver:
         if kind == "muir":
             self.cluster.check(node)
         print(f"{time.monotonic():.1f} s: node {node.node_id} ({node.roles}), {node.kind} to {kind}:", end="", flush=True)
-        for name, action in (("stop", lambda: self.stop(node)), ("start", lambda: self.start(node, kind)),
-                             ("in sync and leading", self.cluster.settle)):
-            began = time.monotonic()
+        others = [one for one in self.cluster.nodes if one is not node]
+        for name, action, former_leaders in (("stop", lambda: self.stop(node), [node]), ("start", lambda: self.start(node, kind), []),
+                                             ("in sync and leading", self.cluster.settle, others)):
+            began_ns = time.monotonic_ns()
             action()
-            print(f" {name} {time.monotonic() - began:.1f} s;", end="", flush=True)
+            if any(one.kind != "muir" for one in former_leaders):
+                self.load.handovers.append(range(began_ns, time.monotonic_ns() + UNLOADING_NS))
+            print(f" {name} {(time.monotonic_ns() - began_ns) / 1e9:.1f} s;", end="", flush=True)
         began, slowest = time.monotonic(), self.load.wait_for_progress()
         print(f" progress of all clients {time.monotonic() - began:.1f} s, mostly for {slowest}", flush=True)
         if self.security:
