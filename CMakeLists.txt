@@ -38,135 +38,166 @@ muir_library(auth/sasl DEPENDS wire/base wire/codec auth/principal LINK OpenSSL:
              PkgConfig::KERBEROS PkgConfig::SASL2)
 muir_library(auth/tls DEPENDS wire/base auth/acl auth/principal LINK OpenSSL::SSL OpenSSL::Crypto RE2)
 
-muir_library(server/metrics DEPENDS wire/base wire/codec)
-muir_library(server/runtime DEPENDS wire/base server/metrics LINK spdlog::spdlog OpenSSL::SSL PRIVATE_LINK Boost::url)
+# Floor 2
+muir_library(server/runtime/metrics DEPENDS wire/base wire/codec)
+muir_library(server/runtime DEPENDS wire/base server/runtime/metrics LINK spdlog::spdlog OpenSSL::SSL)
+muir_library(server/runtime/http DEPENDS wire/base server/runtime PRIVATE_LINK Boost::url)
+
+# Floor 3
 muir_library(server/config/documentation)
 muir_library(server/config DEPENDS wire/base wire/codec auth/sasl server/config/documentation LINK RE2)
-muir_library(server/transport DEPENDS server/metrics wire/base wire/codec wire/schema auth/acl auth/sasl auth/tls server/runtime
-             server/config)
-muir_library(server/metadata DEPENDS server/metrics wire/base wire/codec wire/schema storage/raft auth/acl auth/sasl server/runtime
-             server/config)
-muir_library(server/tenant DEPENDS wire/base wire/codec wire/schema auth/acl auth/sasl server/runtime server/config
-             server/metadata PRIVATE_LINK OpenSSL::Crypto RE2)
-muir_library(server/encryption DEPENDS storage/disk storage/encryption storage/log server/runtime
-             server/config server/tenant PRIVATE_LINK OpenSSL::Crypto)
-muir_library(server/audit DEPENDS wire/base wire/schema auth/acl server/runtime server/config server/tenant
-             TEST_DEPENDS server/metadata)
-muir_library(server/quota DEPENDS wire/base server/runtime server/config server/metadata server/tenant)
-muir_library(server/quorum DEPENDS server/metrics wire/base wire/codec wire/schema wire/record storage/disk storage/log storage/raft
-             auth/sasl server/runtime server/transport server/config server/metadata LINK Boost::json)
-if(MUIR_UNIT_TESTS)
-  set_tests_properties(storage/log server/quorum PROPERTIES COST 100 TIMEOUT 600)  # The longest ones begin first.
-endif()
-muir_library(server/controller DEPENDS server/metrics wire/base wire/codec wire/schema auth/acl auth/sasl server/runtime server/config
-             server/metadata server/quorum TEST_DEPENDS storage/disk)
-muir_library(server/replica DEPENDS server/metrics wire/base wire/schema wire/record storage/disk storage/log storage/replication
-             storage/encryption server/runtime server/transport server/config server/metadata)
-muir_library(server/fetching DEPENDS server/metrics wire/base server/runtime server/metadata server/replica)
-muir_library(server DEPENDS wire/base wire/codec wire/record storage/log server/runtime server/transport server/quorum
-             server/replica)
-muir_library(server/coordinator/state_machine DEPENDS wire/base wire/codec)
-muir_library(server/coordinator/group DEPENDS wire/base wire/codec wire/schema server/coordinator/state_machine)
-muir_library(server/coordinator/group_cluster DEPENDS wire/base server/config server/metadata)
-muir_library(server/coordinator/consumer DEPENDS wire/base wire/codec wire/schema server/config server/metadata
-             server/coordinator/state_machine server/coordinator/group server/coordinator/group_cluster PRIVATE_LINK RE2)
-muir_library(server/coordinator/streams DEPENDS wire/base wire/codec wire/schema server/config server/metadata
-             server/coordinator/state_machine server/coordinator/group server/coordinator/group_cluster)
-muir_library(server/coordinator/share_state DEPENDS wire/base wire/codec wire/schema server/coordinator/state_machine)
-muir_library(server/coordinator/share_group DEPENDS wire/base wire/schema server/metadata
-             server/coordinator/state_machine server/coordinator/group server/coordinator/group_cluster
-             server/coordinator/share_state)
-muir_library(server/coordinator/transaction DEPENDS wire/base wire/codec wire/schema server/coordinator/state_machine)
-muir_library(server/coordinator DEPENDS wire/base wire/codec wire/schema wire/record storage/log server/runtime server/config
-             server/coordinator/consumer server/coordinator/streams
-             server/transport server/metadata server/replica server server/coordinator/state_machine server/coordinator/group
-             server/coordinator/transaction server/coordinator/share_group server/coordinator/group_cluster
-             TEST_DEPENDS server/coordinator/share_state)
-muir_library(server/tenant/store DEPENDS wire/base wire/codec wire/schema wire/record auth/sasl server/runtime server/config
-             server/transport server/metadata server/controller server/replica server/tenant)
-muir_library(server/request DEPENDS server/metrics wire/base wire/codec wire/schema wire/record storage/disk auth/acl server/runtime server/transport
-             server/config server/metadata server/audit server/tenant server/quota server/quorum server/controller
-             server/replica server server/tenant/store)
-muir_library(server/share DEPENDS wire/base wire/schema server/runtime server/config server/transport server/metadata
-             server/replica server server/coordinator server/coordinator/share_state server/coordinator/share_group
+muir_library(server/config/container DEPENDS wire/base server/config)
+
+# Floor 4
+muir_library(server/metadata DEPENDS wire/base wire/codec wire/schema storage/raft auth/acl auth/sasl
+             server/runtime/metrics server/runtime server/config)
+muir_library(server/transport DEPENDS wire/base wire/codec wire/schema auth/acl auth/sasl auth/tls
+             server/runtime/metrics server/runtime server/config)
+
+# Floor 5
+muir_library(server/client/connection DEPENDS wire/base wire/codec auth/tls server/runtime server/config
+             server/transport)
+muir_library(server/client/admin DEPENDS wire/base wire/codec wire/schema auth/acl auth/sasl server/config
+             server/transport server/client/connection LINK Boost::json)
+muir_library(server/client/balancer DEPENDS wire/schema server/runtime server/config server/client/connection
+             server/client/admin)
+muir_library(server/client/doctor DEPENDS server/config server/client/connection server/client/admin
+             server/client/balancer)
+muir_library(server/client/records DEPENDS wire/base wire/codec wire/schema wire/record server/client/connection)
+muir_library(server/errors DEPENDS wire/base wire/codec wire/record storage/log server/runtime server/transport)
+muir_library(server/tenancy/tenant DEPENDS wire/base wire/codec wire/schema auth/acl auth/sasl server/runtime
+             server/config server/metadata PRIVATE_LINK OpenSSL::Crypto RE2)
+muir_library(server/tenancy/audit DEPENDS wire/base wire/schema auth/acl server/runtime server/config
+             server/tenancy/tenant TEST_DEPENDS server/metadata)
+muir_library(server/tenancy/quota DEPENDS wire/base server/runtime server/config server/metadata server/tenancy/tenant)
+
+# Floor 6
+muir_library(server/kraft/quorum DEPENDS wire/base wire/codec wire/schema wire/record storage/disk storage/log
+             storage/raft auth/sasl server/runtime/metrics server/runtime server/config server/metadata server/transport
+             server/errors LINK Boost::json)
+muir_library(server/kraft/controller DEPENDS wire/base wire/codec wire/schema auth/acl auth/sasl server/runtime/metrics
+             server/runtime server/config server/metadata server/errors server/kraft/quorum TEST_DEPENDS storage/disk)
+muir_library(server/kraft/channel DEPENDS wire/base wire/codec wire/schema auth/acl server/runtime server/config
+             server/transport server/errors server/kraft/quorum server/kraft/controller)
+muir_library(server/replica/encryption DEPENDS storage/disk storage/encryption storage/log server/runtime server/config
+             server/tenancy/tenant PRIVATE_LINK OpenSSL::Crypto)
+muir_library(server/replica/partitions DEPENDS wire/base wire/schema wire/record storage/disk storage/encryption
+             storage/log storage/replication server/runtime/metrics server/runtime server/config server/metadata
+             server/transport server/errors)
+muir_library(server/replica/fetching DEPENDS wire/base server/runtime/metrics server/runtime server/metadata
+             server/errors server/replica/partitions)
+muir_library(server/request DEPENDS wire/base wire/codec wire/schema wire/record storage/disk auth/acl
+             server/runtime/metrics server/runtime server/config server/metadata server/errors server/tenancy/tenant
+             server/tenancy/audit server/tenancy/quota)
+muir_library(server/request/login DEPENDS wire/base wire/codec wire/schema auth/acl auth/sasl server/runtime/metrics
+             server/runtime server/runtime/http server/config server/metadata server/tenancy/tenant server/tenancy/audit
              server/request)
-muir_library(server/share/in_flight DEPENDS wire/base wire/codec server/coordinator/share_state)
-muir_library(server/share/partitions DEPENDS server/metrics wire/base wire/codec storage/disk storage/log server/runtime server/metadata
-             server/replica server/fetching server server/coordinator/group_cluster server/share/in_flight
-             TEST_DEPENDS wire/record)
-muir_library(server/share/dead_letters DEPENDS wire/base wire/codec wire/schema wire/record server/runtime server/config
-             server/transport server/metadata server/tenant server/replica server server/request
-             server/coordinator/group_cluster server/share/in_flight)
-muir_library(server/share/requests DEPENDS server/tenant server/request server/share server/share/partitions)
-muir_library(server/tenant/upkeep DEPENDS server/share wire/base server/runtime server/metadata server/replica server/coordinator
-             server/coordinator/transaction server/tenant server/tenant/store server/audit server/request)
-muir_library(server/coordinator/requests DEPENDS server/metrics wire/base storage/log server/metadata server/replica server
-             server/coordinator server/coordinator/transaction server/request)
-muir_library(server/login DEPENDS server/metrics wire/base wire/codec wire/schema auth/acl auth/sasl server/runtime server/config
-             server/metadata server/tenant server/audit server/request)
-muir_library(server/net DEPENDS server/metrics wire/base wire/codec wire/schema auth/tls server/runtime server/transport server/config
-             server/tenant server/audit server/quota server/controller server/fetching server server/request server/login
-             storage/disk TEST_DEPENDS server/metadata)
-muir_handlers(server/handlers DEPENDS server/metrics wire/base wire/codec wire/schema wire/record storage/disk storage/log server/runtime server/config
-              server/metadata server/quota server/quorum server/controller server/replica server/fetching server server/coordinator
-              server/coordinator/requests server/tenant server/request server/login server/net
-              server/coordinator/consumer server/coordinator/streams
-              server/share
-              server/share/requests
-              TEST_DEPENDS auth/acl server/transport server/audit)
-muir_library(server/tenant/handlers DEPENDS wire/base wire/codec wire/schema server/runtime server/metadata server/tenant
-             server/request LINK server_handlers)
+
+# Floor 7
+muir_library(server/coordinator/machine DEPENDS wire/base wire/codec)
+muir_library(server/coordinator/group DEPENDS wire/base wire/codec wire/schema server/config server/metadata
+             server/coordinator/machine)
+muir_library(server/coordinator/consumer_group DEPENDS wire/base wire/codec wire/schema server/config server/metadata
+             server/coordinator/machine server/coordinator/group PRIVATE_LINK RE2)
+muir_library(server/coordinator/share_state DEPENDS wire/base wire/codec wire/schema server/coordinator/machine)
+muir_library(server/coordinator/share_group DEPENDS wire/base wire/schema server/metadata server/coordinator/machine
+             server/coordinator/group server/coordinator/share_state)
+muir_library(server/coordinator/streams_group DEPENDS wire/base wire/codec wire/schema server/config server/metadata
+             server/coordinator/machine server/coordinator/group)
+muir_library(server/coordinator/transaction DEPENDS wire/base wire/codec wire/schema server/coordinator/machine)
+muir_library(server/coordinator/host DEPENDS wire/base wire/codec wire/schema wire/record storage/log server/runtime
+             server/config server/metadata server/transport server/errors server/replica/partitions
+             server/coordinator/machine server/coordinator/group server/coordinator/consumer_group
+             server/coordinator/share_state server/coordinator/share_group server/coordinator/streams_group
+             server/coordinator/transaction)
+muir_library(server/net DEPENDS wire/base wire/codec wire/schema storage/disk auth/tls server/runtime/metrics
+             server/runtime server/config server/transport server/errors server/tenancy/tenant server/tenancy/audit
+             server/tenancy/quota server/replica/fetching server/request server/request/login TEST_DEPENDS
+             server/metadata)
+
+# Floor 8
+muir_library(server/broker/cluster DEPENDS wire/base wire/codec wire/schema server/runtime/metrics server/runtime
+             server/config server/metadata server/errors server/kraft/quorum server/kraft/channel
+             server/replica/partitions server/request)
+muir_library(server/broker/share DEPENDS wire/base wire/codec wire/schema wire/record storage/disk storage/log
+             server/runtime/metrics server/runtime server/config server/metadata server/transport server/errors
+             server/tenancy/tenant server/kraft/channel server/replica/partitions server/replica/fetching
+             server/coordinator/group server/coordinator/share_state server/coordinator/share_group
+             server/coordinator/host)
+muir_library(server/broker/telemetry DEPENDS wire/base wire/codec wire/record server/runtime/metrics server/config
+             PRIVATE_LINK RE2)
+muir_library(server/broker/tenants DEPENDS wire/base wire/codec wire/schema wire/record auth/sasl server/runtime
+             server/config server/metadata server/transport server/tenancy/tenant server/tenancy/audit
+             server/kraft/controller server/kraft/channel server/replica/partitions server/request
+             server/coordinator/transaction server/coordinator/host server/broker/share)
 muir_library(server/proxy/access DEPENDS wire/base wire/codec wire/schema auth/acl auth/sasl server/runtime
-             server/config server/metadata server/tenant server/quorum server/controller server/request server/handlers
-             TEST_DEPENDS server/audit server/quota server/login server/net)
-muir_library(server/proxy DEPENDS wire/base wire/codec wire/schema server/runtime server/config server/transport
-             server/metadata server/tenant server/quota server server/request server/login server/net
-             server/proxy/access)
-muir_library(server/cli/client DEPENDS wire/base wire/codec auth/tls server/runtime server/transport server/config)
-muir_library(server/operations DEPENDS wire/base wire/codec wire/schema auth/acl auth/sasl server/config server/transport
-             server/cli/client LINK Boost::json)
-muir_library(server/operations/records DEPENDS wire/base wire/schema wire/record server/cli/client)
-muir_library(server/operations/access DEPENDS wire/schema auth/acl server/config server/tenant server/cli/client)
-muir_library(server/balancer DEPENDS wire/schema server/runtime server/config server/cli/client server/operations)
-muir_library(server/doctor DEPENDS server/config server/operations server/balancer)
-muir_library(server/telemetry DEPENDS wire/base wire/codec wire/record server/metrics server/config PRIVATE_LINK RE2)
-muir_library(server/telemetry/handlers DEPENDS wire/schema server/metadata server/request server/telemetry)
-muir_library(server/admin/http DEPENDS wire/base wire/codec auth/tls server/runtime server/config PRIVATE_LINK Boost::url)
-muir_library(server/admin/export DEPENDS wire/codec wire/schema server/metrics server/config server/transport
-             server/metadata server/quorum server/controller server/replica server/fetching server/coordinator
-             server/coordinator/consumer server/coordinator/streams server/share server/share/partitions server/request
-             server/net)
+             server/config server/metadata server/errors server/tenancy/tenant server/kraft/quorum server/request
+             TEST_DEPENDS server/tenancy/audit server/tenancy/quota server/request/login server/net LINK
+             server_handlers)
+muir_library(server/proxy DEPENDS wire/base wire/codec wire/schema server/runtime server/config server/metadata
+             server/transport server/errors server/tenancy/tenant server/tenancy/quota server/request
+             server/request/login server/net server/proxy/access)
+
+# Floor 9
+muir_library(server/admin/http DEPENDS wire/base wire/codec auth/tls server/runtime server/config PRIVATE_LINK
+             Boost::url)
 muir_embedded_files(console_files server/admin/console/web)
-muir_library(server/admin/console DEPENDS wire/base wire/codec wire/schema auth/acl server/runtime server/config server/transport
-             server/cli/client server/operations server/operations/records server/operations/access server/admin/http
+muir_library(server/admin/console DEPENDS wire/base wire/codec wire/schema auth/acl server/runtime server/config
+             server/transport server/client/connection server/client/admin server/client/records server/admin/http
              SOURCES ${console_files})
+muir_library(server/admin/metrics DEPENDS wire/codec wire/schema server/runtime/metrics server/config server/metadata
+             server/transport server/kraft/quorum server/kraft/controller server/replica/partitions
+             server/replica/fetching server/request server/coordinator/consumer_group server/coordinator/streams_group
+             server/coordinator/host server/net server/broker/share)
+muir_library(server/handlers/steps DEPENDS wire/base wire/codec wire/schema storage/log server/runtime/metrics
+             server/runtime server/config server/metadata server/errors server/tenancy/tenant server/kraft/quorum
+             server/kraft/controller server/kraft/channel server/replica/partitions server/request
+             server/coordinator/transaction server/coordinator/host server/net server/broker/share
+             server/broker/tenants)
+muir_handlers(server/handlers DEPENDS wire/base wire/codec wire/schema wire/record storage/disk storage/log
+              server/runtime/metrics server/runtime server/config server/metadata server/errors server/tenancy/tenant
+              server/kraft/quorum server/kraft/controller server/kraft/channel server/replica/partitions
+              server/replica/fetching server/request server/request/login server/coordinator/consumer_group
+              server/coordinator/streams_group server/coordinator/host server/net server/broker/cluster
+              server/broker/share server/handlers/steps TEST_DEPENDS auth/acl server/transport server/tenancy/audit
+              server/tenancy/quota)
+muir_library(server/handlers/telemetry DEPENDS wire/schema server/metadata server/request server/broker/telemetry)
+muir_library(server/handlers/tenant DEPENDS wire/base wire/codec wire/schema server/runtime server/metadata
+             server/tenancy/tenant server/request server/handlers/steps LINK server_handlers)
+
+# Floor 10
 muir_library(server/process DEPENDS wire/base wire/codec wire/schema storage/disk storage/log auth/acl auth/sasl
-             server/metrics server/runtime server/transport server/config server/metadata server/audit server/quota
-             server/quorum server/controller server/replica server/fetching server/coordinator server/request
-             server/login server/net server/handlers server/encryption server/share server/share/partitions
-             server/share/dead_letters server/tenant server/tenant/store server/tenant/upkeep server/tenant/handlers
-             server/proxy server/proxy/access server/cli/client server/balancer server/telemetry
-             server/telemetry/handlers server/admin/http server/admin/export server/admin/console)
-muir_library(server/migration DEPENDS storage/disk storage/log storage/raft server/runtime server/config
-             server/metadata server/quorum server/tenant/store server/net server/operations server/process)
+             server/runtime server/runtime/http server/config server/config/container server/metadata server/transport
+             server/client/connection server/client/balancer server/tenancy/tenant server/tenancy/audit
+             server/tenancy/quota server/kraft/quorum server/kraft/controller server/kraft/channel
+             server/replica/encryption server/replica/partitions server/replica/fetching server/request
+             server/request/login server/coordinator/host server/net server/broker/cluster server/broker/share
+             server/broker/telemetry server/broker/tenants server/proxy/access server/proxy server/admin/http
+             server/admin/console server/admin/metrics server/handlers server/handlers/telemetry server/handlers/tenant)
+muir_library(server/process/migration DEPENDS storage/disk storage/log storage/raft server/runtime server/config
+             server/metadata server/client/connection server/client/admin server/kraft/quorum server/net
+             server/broker/tenants server/process)
+
+# Floor 11
 muir_library(server/cli/command_line DEPENDS wire/base wire/record PRIVATE_LINK CLI11::CLI11)
-muir_library(server/cli/admin DEPENDS wire/base wire/codec auth/sasl server/config server/cli/client server/operations
-             server/cli/command_line)
-muir_library(server/cli/bench DEPENDS wire/base wire/codec wire/schema wire/record server/transport server/cli/client
-             server/cli/command_line LINK Boost::json)
-muir_library(server/cli/records DEPENDS wire/base wire/codec wire/schema wire/record server/cli/client
-             TEST_DEPENDS server/operations/records)
-muir_library(server/cli/offline DEPENDS wire/base wire/codec wire/schema wire/record storage/log server/config
-             server/quorum server/process server/cli/command_line)
-muir_library(server/cli/upkeep DEPENDS wire/base server/config server/cli/client server/operations server/balancer
-             server/doctor server/migration server/cli/command_line server/cli/admin)
-muir_library(server/cli DEPENDS wire/base wire/codec wire/schema storage/disk storage/log server/config
-             server/quorum server/process server/cli/client server/cli/command_line server/cli/bench server/tenant
-             server/encryption server/operations/records server/operations/access server/cli/admin server/cli/offline
-             server/cli/upkeep server/cli/records)
-muir_runs_rarely(server/operations server/balancer server/doctor server/telemetry server/telemetry/handlers
-                 server/admin/http server/admin/export server/admin/console server/cli/command_line server/cli/admin
-                 server/cli/offline server/cli/upkeep server/migration)
+muir_library(server/cli/bench DEPENDS wire/base wire/codec wire/schema wire/record server/transport
+             server/client/connection server/cli/command_line LINK Boost::json)
+muir_library(server/cli/commands DEPENDS wire/base wire/codec storage/disk storage/log auth/sasl server/config
+             server/config/container server/client/connection server/client/admin server/client/balancer
+             server/client/doctor server/client/records server/tenancy/tenant server/kraft/quorum
+             server/replica/encryption server/process server/process/migration server/cli/command_line)
+muir_library(server/cli/dump DEPENDS wire/base wire/codec wire/schema wire/record storage/log server/config
+             server/kraft/quorum server/process server/cli/command_line)
+muir_library(server/cli DEPENDS wire/base server/config server/process server/cli/command_line server/cli/bench
+             server/cli/commands server/cli/dump)
+
+if(MUIR_UNIT_TESTS)
+  # The longest tests begin first.
+  set_tests_properties(storage/log server/kraft/quorum PROPERTIES COST 100 TIMEOUT 600)
+endif()
+muir_runs_rarely(server/client/admin server/client/balancer server/client/doctor server/broker/telemetry
+                 server/handlers/telemetry server/admin/http server/admin/metrics server/admin/console
+                 server/cli/command_line server/cli/dump server/process/migration)
 
 add_executable(muir server/cli/main.cc)
 target_link_libraries(muir PRIVATE server_cli)

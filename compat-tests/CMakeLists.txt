@@ -140,7 +140,8 @@ muir_compat_test(cluster/security 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOUR
 # Whole nodes on a simulated clock, network and disk.  `cluster_simulation 0 99999` is the long form.
 file(GLOB simulation CONFIGURE_DEPENDS simulation/*.cc)
 add_library(simulation OBJECT ${simulation})
-target_link_libraries(simulation PUBLIC server_controller_testing server_replica_testing server_quorum_testing)
+target_link_libraries(simulation PUBLIC server_kraft_controller_testing server_replica_partitions_testing
+                      server_kraft_quorum_testing)
 add_executable(cluster_simulation)
 target_link_libraries(cluster_simulation PRIVATE simulation)
 muir_compat_test(simulation 600 cluster_simulation 0 999)

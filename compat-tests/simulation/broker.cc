@@ -3,8 +3,8 @@
 #include <fmt/format.h>
 
 #include "compat-tests/simulation/ask.h"
-#include "server/replica/isr_messages.h"
-#include "server/replica/replica_change.h"
+#include "server/replica/partitions/isr_messages.h"
+#include "server/replica/partitions/replica_change.h"
 #include "storage/log/clean_shutdown_file.h"
 
 namespace muir::simulation {

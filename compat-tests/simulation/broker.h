@@ -6,8 +6,8 @@
 #include <optional>
 
 #include "compat-tests/simulation/cluster.h"
-#include "server/replica/image_liveness.h"
-#include "server/replica/partition.h"
+#include "server/replica/partitions/image_liveness.h"
+#include "server/replica/partitions/partition.h"
 #include "storage/disk/disk.h"
 
 namespace muir::simulation {

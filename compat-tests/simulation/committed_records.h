@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "server/replica/partition.h"
+#include "server/replica/partitions/partition.h"
 
 namespace muir::simulation {
 

@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "compat-tests/simulation/cluster.h"
-#include "server/quorum/snapshot_file.h"
+#include "server/kraft/quorum/snapshot_file.h"
 
 namespace muir::simulation {
 namespace {

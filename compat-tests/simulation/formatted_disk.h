@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <memory>
 
-#include "server/quorum/metadata_quorum.h"
+#include "server/kraft/quorum/metadata_quorum.h"
 #include "storage/disk/faulty_disk_testing.h"
 
 namespace muir::simulation {

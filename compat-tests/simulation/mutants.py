@@ -36,10 +36,10 @@ MUTANTS = {
         "return {std::min({leader.end_offset, local->end_offset, local_end}), true};": "return {local_end, true};"}),
     "keeps_the_leader_epoch": Mutant("server/metadata/partition_registration.cc", {
         "next.leader_epoch = Epoch{leader_epoch.value + 1};": "next.leader_epoch = leader_epoch;"}),
-    "forgets_its_vote": Mutant("server/quorum/metadata_quorum.cc", {
+    "forgets_its_vote": Mutant("server/kraft/quorum/metadata_quorum.cc", {
         "co_return co_await log_->persist(persist->election, voters.kraft_version(), voters.voters());":
             "static_cast<void>(persist);\n    static_cast<void>(voters);\n    co_return ok();"}),
-    "loads_half_a_snapshot": Mutant("server/quorum/metadata_replay.cc", {
+    "loads_half_a_snapshot": Mutant("server/kraft/quorum/metadata_replay.cc", {
         "records(snapshot->records.begin(), snapshot->records.end());":
             "records(snapshot->records.begin(), snapshot->records.begin() + snapshot->records.size() / 2);"}),
     "stops_without_a_flush": Mutant("storage/log/log.cc", {
@@ -53,20 +53,20 @@ TRANSACTION_MUTANTS = {
     "forgets_producers_at_restart": Mutant("storage/log/log_loader.cc", {
         "return replay.run().run_inline();":
             "const auto replayed = replay.run().run_inline();\n  log_.producers_.clear(log_.log_end_offset_);\n  return replayed;"}),
-    "reads_beyond_the_stable_offset": Mutant("server/replica/partition_fetch.cc", {
+    "reads_beyond_the_stable_offset": Mutant("server/replica/partitions/partition_fetch.cc", {
         "return log_->last_stable_offset();": "return state_.high_watermark();"}),
-    "skips_abort_markers": Mutant("server/coordinator/marker_writer.cc", {
+    "skips_abort_markers": Mutant("server/coordinator/host/marker_writer.cc", {
         "if (write.is_offsets_topic) {": "if (!write.marker.is_commit) co_return ErrorCode::NONE;\n  if (write.is_offsets_topic) {"}),
-    "applies_markers_to_newer_epochs": Mutant("server/coordinator/transaction_marker.cc", {
+    "applies_markers_to_newer_epochs": Mutant("server/coordinator/host/transaction_marker.cc", {
         "OwnedBytes batch = record.to_batch(":
             "if (const auto* const known = partition.log().producers().find(marker.producer.id))\n"
             "    marker.producer.epoch = std::max(marker.producer.epoch, known->producer_epoch);\n"
             "  OwnedBytes batch = record.to_batch("}),
     "misplaces_duplicates": Mutant("storage/log/log_append.cc", {"info.first_offset = original->first_offset();": ""}),
     # A coordinator responds while its record is only in its own log.
-    "responds_before_the_append": Mutant("server/coordinator/state_machine_partition.cc", {
+    "responds_before_the_append": Mutant("server/coordinator/host/state_machine_partition.cc", {
         "partition_->await_committed(appended_end_,": "partition_->await_committed(Offset{0},"}),
-    "drops_pending_offsets_on_replay": Mutant("server/coordinator/state_machine_partition.cc", {
+    "drops_pending_offsets_on_replay": Mutant("server/coordinator/host/state_machine_partition.cc", {
         "const ProducerId producer = batch.is_transactional() ?":
             "if (batch.is_transactional()) continue;\n    const ProducerId producer = batch.is_transactional() ?"}),
     "loses_the_aborted_index": Mutant("storage/log/segment_recovery.cc", {

@@ -10,11 +10,11 @@
 
 #include "compat-tests/simulation/broker.h"
 #include "compat-tests/simulation/cluster.h"
-#include "server/controller/controller_apis.h"
-#include "server/controller/controller_service.h"
-#include "server/controller/controller_testing.h"
-#include "server/quorum/quorum_driver.h"
-#include "server/quorum/quorum_network.h"
+#include "server/kraft/controller/controller_apis.h"
+#include "server/kraft/controller/controller_service.h"
+#include "server/kraft/controller/controller_testing.h"
+#include "server/kraft/quorum/quorum_driver.h"
+#include "server/kraft/quorum/quorum_network.h"
 #include "storage/disk/faulty_disk_testing.h"
 
 namespace muir::simulation {

@@ -3,7 +3,7 @@
 import re
 
 LAYERS = {"wire": 0, "storage": 1, "auth": 1, "server": 2}
-ASIO_FOLDERS = {"server/runtime", "server/net", "server/admin/http"}
+ASIO_FOLDERS = {"server/runtime", "server/runtime/http", "server/net", "server/admin/http"}
 INCLUDE = re.compile(r'^\s*#\s*include\s*(["<])([^">]+)[">]', re.MULTILINE)
 ASIO = re.compile(r"boost/(asio|beast)\b")
 

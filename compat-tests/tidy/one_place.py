@@ -2,7 +2,7 @@
 
 import re
 
-TO_WIRE = "server/to_wire.cc"
+TO_WIRE = "server/errors/to_wire.cc"
 STATEMENT = re.compile(r"[;{}]")
 STRING = re.compile(r'"(?:\\.|[^"\\\n])*"')
 COMMENT = re.compile(r"//[^\n]*|/\*.*?\*/", re.DOTALL)

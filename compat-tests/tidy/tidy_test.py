@@ -12,6 +12,7 @@ muir_library(wire/base)
 muir_library(wire/codec DEPENDS wire/base LINK Boost::json)
 muir_library(storage/log DEPENDS wire/base
              wire/codec)
+muir_library(server/errors)
 muir_library(server/net DEPENDS wire/base)
 muir_handlers(server/handlers DEPENDS wire/codec TEST_DEPENDS wire/base)
 muir_library(server)
@@ -24,7 +25,7 @@ GOOD = {
     "server/net/listener.cc": '#include <boost/asio/ip/tcp.hpp>\n\n#include "wire/base/result.h"\n',
     "server/handlers/produce.cc": '#include "wire/codec/reader.h"\nauto a() { return wire::ErrorCode::NONE; }\n',
     "server/handlers/produce_test.cc": '#include "wire/base/result.h"\n',
-    "server/to_wire.cc": "auto to_wire(Errc e) { switch (e) { case Errc::full: return ErrorCode::NONE; } }\n",
+    "server/errors/to_wire.cc": "auto to_wire(Errc e) { switch (e) { case Errc::full: return ErrorCode::NONE; } }\n",
 }
 
 
@@ -118,7 +119,7 @@ class Tidy(unittest.TestCase):
         self.assert_flags({"server/handlers/a.cc": line}, "server/handlers/a.cc", "to_wire")
 
     def test_flags_that_nothing_maps_errors(self):
-        self.assert_flags({"server/to_wire.cc": ""}, "to_wire")
+        self.assert_flags({"server/errors/to_wire.cc": ""}, "to_wire")
 
     def test_flags_a_second_place_that_names_the_release_of_kafka(self):
         constant = {"server/process/version.h": 'auto kKafkaVersion = "9.8.7";\n', "README.md": "Apache Kafka 9.8.7's\n"}

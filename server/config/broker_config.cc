@@ -49,7 +49,7 @@ void adopt_released_batch_limit(ConfigMap& given, std::vector<std::string>& warn
 }
 
 // Keys that begin with `muir.` are ours.  Of the others the operator may have some that another version knows.
-// The keys of a tenant have its name in them, and server/tenant checks them.
+// The keys of a tenant have its name in them, and server/tenancy/tenant checks them.
 ConfigResult<> check_own_names(const ConfigMap& given) {
   for (const auto& [name, value] : given)
     if (name.starts_with("muir.") && !name.starts_with("muir.tenant.") && find_broker_key(name) == nullptr)

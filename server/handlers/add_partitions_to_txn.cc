@@ -1,8 +1,8 @@
-#include "server/coordinator/requests/verification.h"
-#include "server/coordinator/transaction_coordinator.h"
+#include "server/coordinator/host/transaction_coordinator.h"
+#include "server/handlers/steps/topic_lookup.h"
+#include "server/handlers/steps/verification.h"
 #include "server/request/serve.h"
 #include "server/request/services.h"
-#include "server/request/topic_lookup.h"
 #include "wire/schema/add_partitions_to_txn_request.h"
 #include "wire/schema/add_partitions_to_txn_response.h"
 

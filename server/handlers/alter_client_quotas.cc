@@ -1,12 +1,12 @@
 #include <algorithm>
 
-#include "server/controller/api_error.h"
-#include "server/request/forward.h"
+#include "server/errors/api_error.h"
+#include "server/errors/to_wire.h"
+#include "server/handlers/steps/forward.h"
 #include "server/request/serve.h"
 #include "server/runtime/host_lookup.h"
 #include "server/runtime/host_resolver.h"
 #include "server/runtime/pool.h"
-#include "server/to_wire.h"
 #include "wire/schema/alter_client_quotas_request.h"
 #include "wire/schema/alter_client_quotas_response.h"
 
@@ -66,7 +66,7 @@ Task<Hosts> unknown_among(Hosts hosts, Pool& pool) {
 }  // namespace
 
 // AlterClientQuotas (API key 49): changes the quotas of users, client ids and IP addresses (KIP-546, KIP-612).
-// Versions 0-1.  Forwarded to the controller; server/quota applies the quotas.
+// Versions 0-1.  Forwarded to the controller; server/tenancy/quota applies the quotas.
 Task<Response> handle(RequestContext& ctx, const Request& request) {
   if (!ctx.may_cluster(auth::Operation::ALTER_CONFIGS)) {
     co_return refuse(ctx, request, ApiError::with_default_message(ErrorCode::CLUSTER_AUTHORIZATION_FAILED));

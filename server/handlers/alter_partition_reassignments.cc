@@ -1,7 +1,7 @@
-#include "server/controller/api_error.h"
-#include "server/request/forward.h"
+#include "server/errors/api_error.h"
+#include "server/errors/to_wire.h"
+#include "server/handlers/steps/forward.h"
 #include "server/request/serve.h"
-#include "server/to_wire.h"
 #include "wire/schema/alter_partition_reassignments_request.h"
 #include "wire/schema/alter_partition_reassignments_response.h"
 

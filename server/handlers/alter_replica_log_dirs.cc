@@ -3,10 +3,10 @@
 #include <utility>
 #include <vector>
 
-#include "server/replica/replica_manager.h"
+#include "server/errors/to_wire.h"
+#include "server/replica/partitions/replica_manager.h"
 #include "server/request/serve.h"
 #include "server/request/services.h"
-#include "server/to_wire.h"
 #include "wire/schema/alter_replica_log_dirs_request.h"
 #include "wire/schema/alter_replica_log_dirs_response.h"
 

@@ -1,10 +1,10 @@
 #include <set>
 #include <string_view>
 
-#include "server/controller/api_error.h"
-#include "server/request/forward.h"
+#include "server/errors/api_error.h"
+#include "server/errors/to_wire.h"
+#include "server/handlers/steps/forward.h"
 #include "server/request/serve.h"
-#include "server/to_wire.h"
 #include "wire/schema/alter_user_scram_credentials_request.h"
 #include "wire/schema/alter_user_scram_credentials_response.h"
 

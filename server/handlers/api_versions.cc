@@ -1,14 +1,14 @@
 #include <algorithm>
 
-#include "server/login/sasl_authentication.h"
-#include "server/login/sasl_session.h"
+#include "server/kraft/channel/controller_channel.h"
 #include "server/metadata/metadata_cache.h"
 #include "server/metadata/supported_features.h"
-#include "server/request/controller_channel.h"
+#include "server/request/login/sasl_authentication.h"
+#include "server/request/login/sasl_session.h"
 #include "server/request/serve.h"
 #include "server/request/services.h"
 #include "server/request/tenancy.h"
-#include "server/tenant/tenant.h"
+#include "server/tenancy/tenant/tenant.h"
 #include "wire/schema/api_versions_request.h"
 #include "wire/schema/api_versions_response.h"
 

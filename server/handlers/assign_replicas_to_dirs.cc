@@ -1,4 +1,4 @@
-#include "server/request/cluster_requests.h"
+#include "server/handlers/steps/cluster_requests.h"
 #include "server/request/serve.h"
 
 namespace muir::server {

@@ -1,7 +1,7 @@
 #include <fmt/core.h>
 
-#include "server/coordinator/consumer/consumer_groups.h"
-#include "server/coordinator/group_coordinator.h"
+#include "server/coordinator/consumer_group/consumer_groups.h"
+#include "server/coordinator/host/group_coordinator.h"
 #include "server/metadata/metadata_cache.h"
 #include "server/request/response_list.h"
 #include "server/request/serve.h"

@@ -1,10 +1,10 @@
 #include <algorithm>
 #include <string>
 
-#include "server/login/token_requests.h"
-#include "server/request/forward.h"
+#include "server/errors/to_wire.h"
+#include "server/handlers/steps/forward.h"
+#include "server/request/login/token_requests.h"
 #include "server/request/serve.h"
-#include "server/to_wire.h"
 #include "wire/schema/create_delegation_token_request.h"
 #include "wire/schema/create_delegation_token_response.h"
 

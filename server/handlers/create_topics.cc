@@ -1,7 +1,7 @@
-#include "server/request/forward.h"
+#include "server/errors/to_wire.h"
+#include "server/handlers/steps/forward.h"
 #include "server/request/response_memory.h"
 #include "server/request/serve.h"
-#include "server/to_wire.h"
 #include "wire/schema/create_topics_request.h"
 #include "wire/schema/create_topics_response.h"
 

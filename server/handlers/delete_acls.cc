@@ -1,4 +1,4 @@
-#include "server/request/change_acls.h"
+#include "server/handlers/steps/change_acls.h"
 #include "server/request/serve.h"
 #include "wire/schema/delete_acls_request.h"
 #include "wire/schema/delete_acls_response.h"

@@ -1,9 +1,9 @@
 #include <set>
 
+#include "server/broker/share/share_group_service.h"
+#include "server/broker/share/share_services.h"
 #include "server/request/serve.h"
 #include "server/request/services.h"
-#include "server/share/share_group_service.h"
-#include "server/share/share_services.h"
 #include "wire/schema/delete_groups_request.h"
 #include "wire/schema/delete_groups_response.h"
 

@@ -1,12 +1,12 @@
 #include <algorithm>
 
+#include "server/errors/to_wire.h"
+#include "server/handlers/steps/fan_out.h"
+#include "server/handlers/steps/topic_lookup.h"
 #include "server/metadata/internal_topics.h"
 #include "server/metadata/metadata_cache.h"
-#include "server/request/fan_out.h"
 #include "server/request/serve.h"
 #include "server/request/services.h"
-#include "server/request/topic_lookup.h"
-#include "server/to_wire.h"
 #include "wire/schema/delete_records_request.h"
 #include "wire/schema/delete_records_response.h"
 

@@ -1,6 +1,6 @@
-#include "server/request/forward.h"
+#include "server/errors/to_wire.h"
+#include "server/handlers/steps/forward.h"
 #include "server/request/serve.h"
-#include "server/to_wire.h"
 #include "wire/schema/delete_topics_request.h"
 #include "wire/schema/delete_topics_response.h"
 

@@ -2,9 +2,9 @@
 #include <string_view>
 #include <tuple>
 
-#include "server/controller/acl_codes.h"
+#include "server/handlers/steps/acl_requests.h"
+#include "server/kraft/controller/acl_codes.h"
 #include "server/metadata/metadata_image.h"
-#include "server/request/acl_requests.h"
 #include "server/request/serve.h"
 #include "server/request/services.h"
 #include "wire/schema/describe_acls_request.h"

@@ -2,9 +2,9 @@
 
 #include <fmt/format.h>
 
+#include "server/kraft/quorum/active_controller.h"
 #include "server/metadata/listener_view.h"
 #include "server/metadata/metadata_cache.h"
-#include "server/quorum/active_controller.h"
 #include "server/request/serve.h"
 #include "server/request/services.h"
 #include "wire/schema/describe_cluster_request.h"

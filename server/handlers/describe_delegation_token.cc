@@ -4,9 +4,9 @@
 #include <tuple>
 #include <vector>
 
-#include "server/login/token_credentials.h"
-#include "server/login/token_requests.h"
 #include "server/metadata/metadata_cache.h"
+#include "server/request/login/token_credentials.h"
+#include "server/request/login/token_requests.h"
 #include "server/request/serve.h"
 #include "server/request/services.h"
 #include "wire/schema/describe_delegation_token_request.h"

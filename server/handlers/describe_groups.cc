@@ -1,4 +1,4 @@
-#include "server/coordinator/group_coordinator.h"
+#include "server/coordinator/host/group_coordinator.h"
 #include "server/metadata/metadata_cache.h"
 #include "server/request/response_list.h"
 #include "server/request/serve.h"

@@ -3,9 +3,9 @@
 #include <map>
 #include <set>
 
-#include "server/replica/future_replica.h"
-#include "server/replica/hosted_replicas.h"
-#include "server/replica/log_manager.h"
+#include "server/replica/partitions/future_replica.h"
+#include "server/replica/partitions/hosted_replicas.h"
+#include "server/replica/partitions/log_manager.h"
 #include "server/request/serve.h"
 #include "server/request/services.h"
 #include "server/runtime/pool.h"

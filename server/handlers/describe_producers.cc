@@ -1,15 +1,15 @@
 #include <algorithm>
 #include <map>
 
-#include "server/controller/api_error.h"
-#include "server/controller/topic_rules.h"
+#include "server/errors/api_error.h"
+#include "server/errors/to_wire.h"
+#include "server/handlers/steps/fan_out.h"
+#include "server/handlers/steps/topic_lookup.h"
 #include "server/metadata/metadata_cache.h"
-#include "server/request/fan_out.h"
+#include "server/metadata/topic_rules.h"
 #include "server/request/response_memory.h"
 #include "server/request/serve.h"
 #include "server/request/services.h"
-#include "server/request/topic_lookup.h"
-#include "server/to_wire.h"
 #include "wire/schema/describe_producers_request.h"
 #include "wire/schema/describe_producers_response.h"
 

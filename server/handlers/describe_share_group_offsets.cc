@@ -1,12 +1,12 @@
 #include <map>
 #include <utility>
 
+#include "server/broker/share/share_group_service.h"
+#include "server/broker/share/share_services.h"
 #include "server/metadata/metadata_image.h"
 #include "server/request/response_list.h"
 #include "server/request/serve.h"
 #include "server/request/services.h"
-#include "server/share/share_group_service.h"
-#include "server/share/share_services.h"
 #include "wire/schema/describe_share_group_offsets_request.h"
 #include "wire/schema/describe_share_group_offsets_response.h"
 

@@ -1,10 +1,10 @@
 #include <algorithm>
 #include <set>
 
-#include "server/controller/topic_rules.h"
 #include "server/metadata/internal_topics.h"
 #include "server/metadata/listener_view.h"
 #include "server/metadata/metadata_cache.h"
+#include "server/metadata/topic_rules.h"
 #include "server/request/serve.h"
 #include "server/request/services.h"
 #include "wire/schema/describe_topic_partitions_request.h"

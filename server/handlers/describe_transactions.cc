@@ -1,4 +1,4 @@
-#include "server/coordinator/transaction_coordinator.h"
+#include "server/coordinator/host/transaction_coordinator.h"
 #include "server/request/response_list.h"
 #include "server/request/serve.h"
 #include "server/request/services.h"

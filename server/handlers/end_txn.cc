@@ -1,5 +1,5 @@
-#include "server/coordinator/requests/verification.h"
-#include "server/coordinator/transaction_coordinator.h"
+#include "server/coordinator/host/transaction_coordinator.h"
+#include "server/handlers/steps/verification.h"
 #include "server/request/serve.h"
 #include "server/request/services.h"
 #include "wire/schema/end_txn_request.h"

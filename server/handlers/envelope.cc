@@ -3,8 +3,8 @@
 
 #include <arpa/inet.h>
 
+#include "server/kraft/quorum/active_controller.h"
 #include "server/net/pipeline.h"
-#include "server/quorum/active_controller.h"
 #include "server/request/enveloped_session.h"
 #include "server/request/serve.h"
 #include "server/request/services.h"

@@ -1,6 +1,6 @@
 #include <algorithm>
 
-#include "server/request/cluster_requests.h"
+#include "server/handlers/steps/cluster_requests.h"
 #include "server/request/serve.h"
 #include "wire/schema/fetch_snapshot_request.h"
 #include "wire/schema/fetch_snapshot_response.h"

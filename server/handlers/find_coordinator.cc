@@ -1,13 +1,13 @@
 #include <charconv>
 
-#include "server/coordinator/group_coordinator.h"
-#include "server/coordinator/transaction_coordinator.h"
+#include "server/broker/cluster/auto_topic_creation.h"
+#include "server/broker/share/share_services.h"
+#include "server/coordinator/host/group_coordinator.h"
+#include "server/coordinator/host/share_coordinator.h"
+#include "server/coordinator/host/transaction_coordinator.h"
 #include "server/metadata/listener_view.h"
-#include "server/request/auto_topic_creation.h"
 #include "server/request/serve.h"
 #include "server/request/services.h"
-#include "server/share/share_coordinator.h"
-#include "server/share/share_services.h"
 #include "wire/schema/find_coordinator_request.h"
 #include "wire/schema/find_coordinator_response.h"
 

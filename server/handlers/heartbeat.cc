@@ -1,5 +1,5 @@
-#include "server/coordinator/consumer/classic_members.h"
-#include "server/coordinator/group_coordinator.h"
+#include "server/coordinator/consumer_group/classic_members.h"
+#include "server/coordinator/host/group_coordinator.h"
 #include "server/metadata/metadata_cache.h"
 #include "server/request/serve.h"
 #include "server/request/services.h"

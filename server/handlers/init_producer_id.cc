@@ -1,9 +1,9 @@
-#include "server/coordinator/requests/verification.h"
-#include "server/coordinator/transaction_coordinator.h"
-#include "server/request/producer_ids.h"
+#include "server/broker/cluster/producer_ids.h"
+#include "server/coordinator/host/transaction_coordinator.h"
+#include "server/errors/to_wire.h"
+#include "server/handlers/steps/verification.h"
 #include "server/request/serve.h"
 #include "server/request/services.h"
-#include "server/to_wire.h"
 #include "wire/schema/init_producer_id_request.h"
 #include "wire/schema/init_producer_id_response.h"
 

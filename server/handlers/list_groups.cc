@@ -1,7 +1,7 @@
 #include <algorithm>
 
 #include "server/config/config_text.h"
-#include "server/coordinator/group_coordinator.h"
+#include "server/coordinator/host/group_coordinator.h"
 #include "server/request/serve.h"
 #include "server/request/services.h"
 #include "wire/schema/list_groups_request.h"

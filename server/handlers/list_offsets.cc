@@ -1,13 +1,13 @@
 #include <algorithm>
 #include <map>
 
+#include "server/errors/to_wire.h"
+#include "server/handlers/steps/fan_out.h"
+#include "server/handlers/steps/topic_lookup.h"
 #include "server/metadata/metadata_cache.h"
-#include "server/replica/special_timestamp.h"
-#include "server/request/fan_out.h"
+#include "server/replica/partitions/special_timestamp.h"
 #include "server/request/serve.h"
 #include "server/request/services.h"
-#include "server/request/topic_lookup.h"
-#include "server/to_wire.h"
 #include "wire/schema/list_offsets_request.h"
 #include "wire/schema/list_offsets_response.h"
 

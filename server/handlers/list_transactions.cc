@@ -2,7 +2,7 @@
 
 #include <re2/re2.h>
 
-#include "server/coordinator/transaction_coordinator.h"
+#include "server/coordinator/host/transaction_coordinator.h"
 #include "server/request/serve.h"
 #include "server/request/services.h"
 #include "wire/schema/list_transactions_request.h"

@@ -1,13 +1,13 @@
 #include <set>
 
-#include "server/controller/topic_rules.h"
+#include "server/broker/cluster/auto_topic_creation.h"
 #include "server/metadata/internal_topics.h"
 #include "server/metadata/listener_view.h"
 #include "server/metadata/metadata_cache.h"
-#include "server/request/auto_topic_creation.h"
+#include "server/metadata/topic_rules.h"
 #include "server/request/serve.h"
 #include "server/request/services.h"
-#include "server/tenant/tenant.h"
+#include "server/tenancy/tenant/tenant.h"
 #include "wire/schema/metadata_request.h"
 #include "wire/schema/metadata_response.h"
 

@@ -1,4 +1,4 @@
-#include "server/coordinator/requests/offset_committer.h"
+#include "server/handlers/steps/offset_committer.h"
 #include "server/request/serve.h"
 #include "wire/schema/offset_commit_request.h"
 #include "wire/schema/offset_commit_response.h"

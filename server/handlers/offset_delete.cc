@@ -1,6 +1,6 @@
 #include <map>
 
-#include "server/coordinator/group_coordinator.h"
+#include "server/coordinator/host/group_coordinator.h"
 #include "server/metadata/metadata_cache.h"
 #include "server/request/serve.h"
 #include "server/request/services.h"

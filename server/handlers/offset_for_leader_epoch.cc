@@ -1,9 +1,9 @@
+#include "server/errors/to_wire.h"
+#include "server/handlers/steps/fan_out.h"
+#include "server/handlers/steps/topic_lookup.h"
 #include "server/metadata/metadata_cache.h"
-#include "server/request/fan_out.h"
 #include "server/request/serve.h"
 #include "server/request/services.h"
-#include "server/request/topic_lookup.h"
-#include "server/to_wire.h"
 #include "wire/schema/offset_for_leader_epoch_request.h"
 #include "wire/schema/offset_for_leader_epoch_response.h"
 

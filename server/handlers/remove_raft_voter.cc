@@ -1,6 +1,6 @@
-#include "server/request/cluster_requests.h"
+#include "server/handlers/steps/cluster_requests.h"
+#include "server/handlers/steps/voter_requests.h"
 #include "server/request/serve.h"
-#include "server/request/voter_requests.h"
 #include "wire/schema/remove_raft_voter_request.h"
 #include "wire/schema/remove_raft_voter_response.h"
 

@@ -1,7 +1,7 @@
-#include "server/login/token_requests.h"
-#include "server/request/forward.h"
+#include "server/errors/to_wire.h"
+#include "server/handlers/steps/forward.h"
+#include "server/request/login/token_requests.h"
 #include "server/request/serve.h"
-#include "server/to_wire.h"
 #include "wire/schema/renew_delegation_token_request.h"
 #include "wire/schema/renew_delegation_token_response.h"
 

@@ -1,8 +1,8 @@
-#include "server/login/sasl_authentication.h"
-#include "server/login/sasl_session.h"
-#include "server/metrics/shard_metrics.h"
+#include "server/request/login/sasl_authentication.h"
+#include "server/request/login/sasl_session.h"
 #include "server/request/serve.h"
 #include "server/request/services.h"
+#include "server/runtime/metrics/shard_metrics.h"
 #include "wire/schema/sasl_authenticate_request.h"
 #include "wire/schema/sasl_authenticate_response.h"
 

@@ -4,8 +4,8 @@
 #include <string_view>
 #include <vector>
 
-#include "server/login/sasl_authentication.h"
-#include "server/login/sasl_session.h"
+#include "server/request/login/sasl_authentication.h"
+#include "server/request/login/sasl_session.h"
 #include "server/request/serve.h"
 #include "server/request/services.h"
 #include "wire/codec/java_string.h"

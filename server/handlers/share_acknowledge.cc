@@ -1,5 +1,5 @@
+#include "server/handlers/steps/share_request.h"
 #include "server/request/serve.h"
-#include "server/share/requests/share_request.h"
 #include "wire/schema/share_acknowledge_request.h"
 #include "wire/schema/share_acknowledge_response.h"
 

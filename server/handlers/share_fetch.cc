@@ -1,8 +1,8 @@
 #include <algorithm>
 
-#include "server/metrics/shard_metrics.h"
+#include "server/handlers/steps/share_request.h"
 #include "server/request/serve.h"
-#include "server/share/requests/share_request.h"
+#include "server/runtime/metrics/shard_metrics.h"
 #include "wire/schema/share_fetch_request.h"
 #include "wire/schema/share_fetch_response.h"
 

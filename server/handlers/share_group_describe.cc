@@ -1,9 +1,9 @@
+#include "server/broker/share/share_group_service.h"
+#include "server/broker/share/share_services.h"
 #include "server/metadata/metadata_image.h"
 #include "server/request/response_list.h"
 #include "server/request/serve.h"
 #include "server/request/services.h"
-#include "server/share/share_group_service.h"
-#include "server/share/share_services.h"
 #include "wire/schema/share_group_describe_request.h"
 #include "wire/schema/share_group_describe_response.h"
 

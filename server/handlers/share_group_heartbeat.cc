@@ -1,11 +1,11 @@
 #include <set>
 
+#include "server/broker/share/share_group_service.h"
+#include "server/broker/share/share_services.h"
 #include "server/config/config_text.h"
 #include "server/metadata/metadata_image.h"
 #include "server/request/serve.h"
 #include "server/request/services.h"
-#include "server/share/share_group_service.h"
-#include "server/share/share_services.h"
 #include "wire/codec/java_string.h"
 #include "wire/schema/share_group_heartbeat_request.h"
 #include "wire/schema/share_group_heartbeat_response.h"

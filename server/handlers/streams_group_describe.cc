@@ -1,7 +1,7 @@
 #include <algorithm>
 
-#include "server/coordinator/group_coordinator.h"
-#include "server/coordinator/streams/streams_groups.h"
+#include "server/coordinator/host/group_coordinator.h"
+#include "server/coordinator/streams_group/streams_groups.h"
 #include "server/metadata/metadata_cache.h"
 #include "server/request/response_list.h"
 #include "server/request/serve.h"

@@ -4,14 +4,14 @@
 #include <fmt/format.h>
 
 #include "server/config/config_text.h"
-#include "server/controller/topic_rules.h"
-#include "server/coordinator/group_coordinator.h"
-#include "server/coordinator/streams/request_checks.h"
-#include "server/coordinator/streams/streams_groups.h"
+#include "server/coordinator/host/group_coordinator.h"
+#include "server/coordinator/streams_group/request_checks.h"
+#include "server/coordinator/streams_group/streams_groups.h"
+#include "server/handlers/steps/forward.h"
+#include "server/handlers/steps/streams_heartbeat.h"
 #include "server/metadata/internal_topics.h"
-#include "server/request/forward.h"
+#include "server/metadata/topic_rules.h"
 #include "server/request/serve.h"
-#include "server/request/streams_heartbeat.h"
 
 namespace muir::server {
 

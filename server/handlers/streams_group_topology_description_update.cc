@@ -1,6 +1,6 @@
 #include "server/config/config_text.h"
-#include "server/coordinator/group_coordinator.h"
-#include "server/coordinator/streams/streams_groups.h"
+#include "server/coordinator/host/group_coordinator.h"
+#include "server/coordinator/streams_group/streams_groups.h"
 #include "server/metadata/metadata_cache.h"
 #include "server/request/serve.h"
 #include "wire/schema/streams_group_topology_description_update_request.h"

@@ -11,17 +11,17 @@
 #include <random>
 
 #include "auth/acl/authorizer.h"
-#include "server/audit/audit_log.h"
 #include "server/config/broker_config.h"
 #include "server/handlers/all_apis.h"
-#include "server/login/sasl_session.h"
-#include "server/login/token_credentials.h"
 #include "server/metadata/metadata_cache.h"
 #include "server/net/connection.h"
 #include "server/net/pipeline.h"
-#include "server/quota/client_quota_manager.h"
+#include "server/request/login/sasl_session.h"
+#include "server/request/login/token_credentials.h"
 #include "server/request/services.h"
 #include "server/runtime/loggers.h"
+#include "server/tenancy/audit/audit_log.h"
+#include "server/tenancy/quota/client_quota_manager.h"
 #include "server/transport/errc.h"
 #include "server/transport/fake_transport_testing.h"
 

@@ -1,4 +1,4 @@
-#include "server/request/forward.h"
+#include "server/handlers/steps/forward.h"
 #include "server/request/serve.h"
 
 namespace muir::server {

@@ -1,6 +1,6 @@
-#include "server/request/forward.h"
+#include "server/errors/to_wire.h"
+#include "server/handlers/steps/forward.h"
 #include "server/request/serve.h"
-#include "server/to_wire.h"
 #include "wire/schema/update_features_request.h"
 #include "wire/schema/update_features_response.h"
 

@@ -1,7 +1,7 @@
-#include "server/quorum/active_controller.h"
-#include "server/request/cluster_requests.h"
+#include "server/handlers/steps/cluster_requests.h"
+#include "server/handlers/steps/voter_requests.h"
+#include "server/kraft/quorum/active_controller.h"
 #include "server/request/serve.h"
-#include "server/request/voter_requests.h"
 #include "wire/schema/update_raft_voter_request.h"
 #include "wire/schema/update_raft_voter_response.h"
 

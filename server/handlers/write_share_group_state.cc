@@ -1,5 +1,5 @@
+#include "server/handlers/steps/serve_share_state.h"
 #include "server/request/serve.h"
-#include "server/share/serve_share_state.h"
 #include "wire/schema/write_share_group_state_request.h"
 #include "wire/schema/write_share_group_state_response.h"
 

@@ -2,10 +2,10 @@
 #include <map>
 #include <tuple>
 
-#include "server/coordinator/transaction_coordinator.h"
+#include "server/coordinator/host/transaction_coordinator.h"
+#include "server/handlers/steps/topic_lookup.h"
 #include "server/request/serve.h"
 #include "server/request/services.h"
-#include "server/request/topic_lookup.h"
 #include "wire/schema/write_txn_markers_request.h"
 #include "wire/schema/write_txn_markers_response.h"
 

@@ -1,7 +1,7 @@
 #include "server/metadata/metadata_publisher.h"
 
-#include "server/metrics/shard_metrics.h"
 #include "server/runtime/log.h"
+#include "server/runtime/metrics/shard_metrics.h"
 
 namespace muir::server {
 

@@ -7,7 +7,7 @@
 namespace muir::server {
 
 // The name of a topic as it is stored: in the metadata log, in the image and in directory names.  A client may see
-// another name, that of its tenant; requests are translated before a handler sees them (server/tenant).
+// another name, that of its tenant; requests are translated before a handler sees them (server/tenancy/tenant).
 struct StoredTopicView {
   std::string_view name;
 

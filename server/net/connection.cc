@@ -2,16 +2,16 @@
 
 #include <algorithm>
 
-#include "server/fetching/fetch_cancellation.h"
-#include "server/metrics/shard_metrics.h"
 #include "server/net/handover.h"
 #include "server/net/pipeline.h"
-#include "server/quota/client_throttle.h"
+#include "server/replica/fetching/fetch_cancellation.h"
 #include "server/request/proxy_session.h"
 #include "server/request/tenant_field.h"
 #include "server/runtime/log.h"
 #include "server/runtime/log_rate_limiter.h"
+#include "server/runtime/metrics/shard_metrics.h"
 #include "server/runtime/socket_release.h"
+#include "server/tenancy/quota/client_throttle.h"
 #include "server/transport/errc.h"
 
 namespace muir::server {

@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "server/quota/ip_connection_rates.h"
+#include "server/tenancy/quota/ip_connection_rates.h"
 #include "wire/base/clock.h"
 
 namespace muir::server {

@@ -4,9 +4,9 @@
 
 #include <gtest/gtest.h>
 
-#include "server/fetching/fetch_cancellation.h"
 #include "server/metadata/metadata_image.h"
-#include "server/tenant/tenant.h"
+#include "server/replica/fetching/fetch_cancellation.h"
+#include "server/tenancy/tenant/tenant.h"
 #include "server/transport/errc.h"
 #include "server/transport/fake_transport_testing.h"
 #include "wire/schema/api_key.h"

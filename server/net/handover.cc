@@ -5,8 +5,8 @@
 
 #include "server/request/services.h"
 #include "server/request/tenancy.h"
-#include "server/tenant/tenant_cache.h"
-#include "server/tenant/tenant_session.h"
+#include "server/tenancy/tenant/tenant_cache.h"
+#include "server/tenancy/tenant/tenant_session.h"
 
 namespace muir::server {
 namespace {

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "server/config/endpoint.h"
-#include "server/login/sasl_session.h"
+#include "server/request/login/sasl_session.h"
 #include "server/request/session.h"
 #include "server/runtime/owned_fd.h"
 #include "server/transport/transport.h"

@@ -3,11 +3,9 @@
 #include <memory>
 #include <optional>
 
-#include "server/errc.h"
-#include "server/login/sasl_authentication.h"
-#include "server/login/sasl_session.h"
-#include "server/metrics/shard_metrics.h"
-#include "server/quota/client_quota_manager.h"
+#include "server/errors/handler_errc.h"
+#include "server/request/login/sasl_authentication.h"
+#include "server/request/login/sasl_session.h"
 #include "server/request/request_measures.h"
 #include "server/request/services.h"
 #include "server/request/tenancy.h"
@@ -15,6 +13,8 @@
 #include "server/request/tenant_field.h"
 #include "server/runtime/log.h"
 #include "server/runtime/log_rate_limiter.h"
+#include "server/runtime/metrics/shard_metrics.h"
+#include "server/tenancy/quota/client_quota_manager.h"
 #include "server/transport/errc.h"
 #include "wire/base/pooled.h"
 #include "wire/codec/reader.h"

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <span>
 
-#include "server/metrics/shard_metrics.h"
+#include "server/runtime/metrics/shard_metrics.h"
 
 namespace muir::server {
 

@@ -9,18 +9,18 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "server/audit/audit_log.h"
-#include "server/login/sasl_session.h"
-#include "server/metrics/shard_metrics.h"
 #include "server/net/drain.h"
 #include "server/net/pipeline.h"
 #include "server/net/shard_connections.h"
 #include "server/net/socket_options.h"
+#include "server/request/login/sasl_session.h"
 #include "server/request/services.h"
 #include "server/request/tenancy.h"
 #include "server/request/tenant_field.h"
 #include "server/runtime/log.h"
-#include "server/tenant/tenant_cache.h"
+#include "server/runtime/metrics/shard_metrics.h"
+#include "server/tenancy/audit/audit_log.h"
+#include "server/tenancy/tenant/tenant_cache.h"
 #include "server/transport/errc.h"
 #include "server/transport/tls_transport.h"
 #include "storage/disk/descriptor_reserve.h"

@@ -6,16 +6,16 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
+#include "server/broker/telemetry/client_telemetry.h"
 #include "server/config/config_text.h"
+#include "server/kraft/quorum/active_controller.h"
 #include "server/metadata/catch_up.h"
 #include "server/metadata/metadata_publisher.h"
 #include "server/net/listener_tls.h"
 #include "server/net/listening_socket.h"
 #include "server/process/console_settings.h"
 #include "server/process/version.h"
-#include "server/quorum/active_controller.h"
 #include "server/runtime/log.h"
-#include "server/telemetry/client_telemetry.h"
 
 namespace muir::server {
 namespace {

@@ -4,8 +4,8 @@
 #include <memory>
 #include <optional>
 
-#include "server/admin/export/metrics_collector.h"
 #include "server/admin/http/http_server.h"
+#include "server/admin/metrics/metrics_collector.h"
 
 namespace muir::server {
 

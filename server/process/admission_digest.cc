@@ -8,7 +8,7 @@
 #include "auth/sasl/digest.h"
 #include "server/config/proxy_protocol_config.h"
 #include "server/config/sasl_listener.h"
-#include "server/tenant/tenant_settings.h"
+#include "server/tenancy/tenant/tenant_settings.h"
 
 namespace muir::server {
 namespace {

@@ -6,12 +6,12 @@
 #include <fmt/format.h>
 #include <sys/resource.h>
 
-#include "server/encryption/key_slots.h"
 #include "server/process/login_checks.h"
 #include "server/process/share_delivery.h"
 #include "server/process/stall_watch.h"
-#include "server/process/stop_signals.h"
+#include "server/replica/encryption/key_slots.h"
 #include "server/runtime/log.h"
+#include "server/runtime/stop_signals.h"
 #include "server/transport/silence.h"
 
 namespace muir::server {

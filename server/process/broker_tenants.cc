@@ -4,9 +4,9 @@
 
 #include <fmt/format.h>
 
-#include "server/share/dead_letters/dead_letter_queue.h"
-#include "server/share/share_services.h"
-#include "server/tenant/handlers/tenant_apis.h"
+#include "server/broker/share/dead_letter_queue.h"
+#include "server/broker/share/share_services.h"
+#include "server/handlers/tenant/tenant_apis.h"
 #include "server/transport/silence.h"
 
 namespace muir::server {

@@ -4,10 +4,10 @@
 #include <optional>
 #include <vector>
 
+#include "server/broker/tenants/tenant_upkeep.h"
 #include "server/process/shared_server.h"
 #include "server/request/api_table.h"
 #include "server/request/services.h"
-#include "server/tenant/upkeep/tenant_upkeep.h"
 
 namespace muir::server {
 

@@ -8,7 +8,7 @@
 #include "server/config/login_config_file.h"
 #include "server/config/sasl_listener.h"
 #include "server/process/start_refusals.h"
-#include "server/runtime/url_fetch.h"
+#include "server/runtime/http/url_fetch.h"
 
 namespace muir::server {
 namespace {

@@ -5,10 +5,10 @@
 #include <vector>
 
 #include "server/config/broker_config.h"
-#include "server/config/container_settings.h"
+#include "server/config/container/container_settings.h"
+#include "server/config/container/variable_lines.h"
 #include "server/config/settings_file.h"
-#include "server/config/variable_lines.h"
-#include "server/quorum/first_format.h"
+#include "server/kraft/quorum/first_format.h"
 
 namespace muir::server {
 

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "server/cli/client/broker_client.h"
+#include "server/client/connection/broker_client.h"
 #include "server/config/config_text.h"
 #include "server/process/authorizer_of.h"
 

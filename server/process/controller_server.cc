@@ -2,14 +2,14 @@
 
 #include <functional>
 
+#include "server/broker/cluster/registration_refusal.h"
+#include "server/kraft/channel/registration_fields.h"
+#include "server/kraft/quorum/bootstrap_checkpoint.h"
 #include "server/metadata/registration_fields.h"
 #include "server/metadata/supported_features.h"
 #include "server/process/log_end_survey.h"
-#include "server/process/registration_fields.h"
-#include "server/process/registration_refusal.h"
-#include "server/process/stop_signals.h"
-#include "server/quorum/bootstrap_checkpoint.h"
 #include "server/runtime/log.h"
+#include "server/runtime/stop_signals.h"
 #include "server/transport/refusal.h"
 #include "wire/schema/controller_registration_request.h"
 #include "wire/schema/controller_registration_response.h"

@@ -3,11 +3,11 @@
 #include <vector>
 
 #include "server/config/endpoint.h"
-#include "server/controller/broker_config_schema.h"
-#include "server/controller/controller.h"
-#include "server/controller/controller_service.h"
+#include "server/kraft/channel/controller_channel.h"
+#include "server/kraft/controller/broker_config_schema.h"
+#include "server/kraft/controller/controller.h"
+#include "server/kraft/controller/controller_service.h"
 #include "server/process/shared_server.h"
-#include "server/request/controller_channel.h"
 #include "wire/base/result.h"
 #include "wire/base/task.h"
 

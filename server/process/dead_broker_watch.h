@@ -2,7 +2,7 @@
 
 #include <cstdint>
 
-#include "server/controller/controller_service.h"
+#include "server/kraft/controller/controller_service.h"
 #include "server/process/shared_server.h"
 
 namespace muir::server {

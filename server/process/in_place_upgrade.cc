@@ -16,11 +16,11 @@
 
 #include "server/process/configuration_file.h"
 #include "server/process/service_process.h"
-#include "server/process/stop_signals.h"
 #include "server/process/upgrade_check.h"
 #include "server/process/upgrade_reports.h"
 #include "server/process/version.h"
 #include "server/runtime/log.h"
+#include "server/runtime/stop_signals.h"
 
 namespace muir::server {
 namespace {

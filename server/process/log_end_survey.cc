@@ -6,8 +6,8 @@
 #include <utility>
 
 #include "server/process/shared_server.h"
-#include "server/replica/partition_read.h"
-#include "server/replica/special_timestamp.h"
+#include "server/replica/partitions/partition_read.h"
+#include "server/replica/partitions/special_timestamp.h"
 #include "server/runtime/log.h"
 #include "server/transport/node_clients.h"
 #include "wire/schema/list_offsets_request.h"

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "server/controller/log_ends.h"
+#include "server/kraft/controller/log_ends.h"
 #include "server/metadata/metadata_image.h"
 #include "wire/base/task.h"
 

@@ -3,10 +3,10 @@
 #include <algorithm>
 
 #include "server/config/sasl_oauth.h"
+#include "server/kraft/quorum/metadata_quorum.h"
+#include "server/kraft/quorum/stored_metadata.h"
 #include "server/metadata/record_codec.h"
 #include "server/process/inter_node_security.h"
-#include "server/quorum/metadata_quorum.h"
-#include "server/quorum/stored_metadata.h"
 #include "storage/disk/dry_run_disk.h"
 #include "wire/schema/feature_level_record.h"
 

@@ -6,16 +6,16 @@
 #include <fmt/ranges.h>
 #include <unistd.h>
 
-#include "server/balancer/automatic_balancer.h"
+#include "server/broker/telemetry/client_telemetry.h"
+#include "server/client/balancer/automatic_balancer.h"
 #include "server/config/delegation_token_config.h"
 #include "server/handlers/all_apis.h"
+#include "server/handlers/telemetry/telemetry_apis.h"
+#include "server/kraft/quorum/snapshot_writer.h"
 #include "server/process/admin_listener.h"
 #include "server/process/broker_tenants.h"
 #include "server/process/version.h"
-#include "server/quorum/snapshot_writer.h"
 #include "server/runtime/log.h"
-#include "server/telemetry/client_telemetry.h"
-#include "server/telemetry/handlers/telemetry_apis.h"
 #include "storage/disk/descriptor_reserve.h"
 
 namespace muir::server {

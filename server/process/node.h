@@ -5,7 +5,7 @@
 #include <optional>
 #include <string>
 
-#include "server/login/token_credentials.h"
+#include "server/kraft/channel/controller_channel.h"
 #include "server/metadata/dynamic_broker_config.h"
 #include "server/process/broker_server.h"
 #include "server/process/controller_server.h"
@@ -13,11 +13,11 @@
 #include "server/process/node_listeners.h"
 #include "server/process/quorum_membership.h"
 #include "server/process/shared_server.h"
-#include "server/quota/client_quota_manager.h"
-#include "server/replica/periodic.h"
+#include "server/replica/partitions/periodic.h"
 #include "server/request/api_table.h"
-#include "server/request/controller_channel.h"
+#include "server/request/login/token_credentials.h"
 #include "server/request/services.h"
+#include "server/tenancy/quota/client_quota_manager.h"
 
 namespace muir::server {
 

@@ -5,6 +5,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "server/broker/share/share_partitions.h"
+#include "server/broker/share/share_services.h"
 #include "server/config/key_table.h"
 #include "server/config/key_values.h"
 #include "server/config/sasl_kerberos.h"
@@ -12,8 +14,6 @@
 #include "server/request/services.h"
 #include "server/runtime/host_lookup.h"
 #include "server/runtime/log.h"
-#include "server/share/partitions/share_partitions.h"
-#include "server/share/share_services.h"
 
 namespace muir::server {
 namespace {

@@ -4,16 +4,16 @@
 #include <string>
 #include <vector>
 
-#include "server/audit/audit_log.h"
 #include "server/handlers/all_apis.h"
-#include "server/login/token_credentials.h"
 #include "server/metadata/metadata_cache.h"
 #include "server/process/proxy_listeners.h"
 #include "server/proxy/proxy_apis.h"
 #include "server/proxy/proxy_services.h"
-#include "server/quota/client_quota_manager.h"
+#include "server/request/login/token_credentials.h"
 #include "server/runtime/pool.h"
-#include "server/tenant/tenant_cache.h"
+#include "server/tenancy/audit/audit_log.h"
+#include "server/tenancy/quota/client_quota_manager.h"
+#include "server/tenancy/tenant/tenant_cache.h"
 
 namespace muir::server {
 

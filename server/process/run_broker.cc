@@ -7,16 +7,16 @@
 #include <unistd.h>
 
 #include "server/config/protection.h"
+#include "server/kraft/quorum/credential_files.h"
+#include "server/kraft/quorum/first_format.h"
 #include "server/process/configuration_file.h"
 #include "server/process/in_place_upgrade.h"
 #include "server/process/node.h"
 #include "server/process/service_process.h"
-#include "server/process/stop_signals.h"
 #include "server/process/upgrade_check.h"
 #include "server/process/upgrade_reports.h"
-#include "server/quorum/credential_files.h"
-#include "server/quorum/first_format.h"
 #include "server/runtime/log.h"
+#include "server/runtime/stop_signals.h"
 #include "storage/disk/posix_disk.h"
 
 namespace muir::server {

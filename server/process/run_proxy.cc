@@ -11,8 +11,8 @@
 #include "server/process/configuration_file.h"
 #include "server/process/proxy_server.h"
 #include "server/process/service_process.h"
-#include "server/process/stop_signals.h"
 #include "server/runtime/log.h"
+#include "server/runtime/stop_signals.h"
 
 namespace muir::server {
 namespace {

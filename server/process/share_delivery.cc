@@ -1,6 +1,6 @@
 #include "server/process/share_delivery.h"
 
-#include "server/share/share_state_client.h"
+#include "server/coordinator/host/share_state_client.h"
 
 namespace muir::server {
 namespace {

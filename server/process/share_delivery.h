@@ -1,10 +1,10 @@
 #pragma once
 
+#include "server/broker/share/dead_letter_queue.h"
+#include "server/broker/share/share_partition.h"
+#include "server/broker/share/share_partitions.h"
+#include "server/broker/share/share_services.h"
 #include "server/process/shared_server.h"
-#include "server/share/dead_letters/dead_letter_queue.h"
-#include "server/share/partitions/share_partition.h"
-#include "server/share/partitions/share_partitions.h"
-#include "server/share/share_services.h"
 
 namespace muir::server {
 

@@ -8,20 +8,20 @@
 #include <vector>
 
 #include "auth/acl/authorizer.h"
-#include "server/audit/audit_log.h"
 #include "server/config/broker_config.h"
+#include "server/kraft/channel/remote_controller.h"
+#include "server/kraft/quorum/active_controller.h"
+#include "server/kraft/quorum/credential_files.h"
+#include "server/kraft/quorum/metadata_quorum.h"
+#include "server/kraft/quorum/node_quorum_network.h"
+#include "server/kraft/quorum/quorum_driver.h"
 #include "server/metadata/metadata_cache.h"
 #include "server/metadata/metadata_publisher.h"
 #include "server/net/current_tls.h"
 #include "server/process/storage_directories.h"
-#include "server/quorum/active_controller.h"
-#include "server/quorum/credential_files.h"
-#include "server/quorum/metadata_quorum.h"
-#include "server/quorum/node_quorum_network.h"
-#include "server/quorum/quorum_driver.h"
-#include "server/request/remote_controller.h"
 #include "server/runtime/pool.h"
 #include "server/runtime/shard.h"
+#include "server/tenancy/audit/audit_log.h"
 #include "storage/disk/posix_disk.h"
 
 namespace muir::server {

@@ -3,8 +3,8 @@
 #include <cstdint>
 #include <set>
 
+#include "server/kraft/channel/controller_channel.h"
 #include "server/process/shared_server.h"
-#include "server/request/controller_channel.h"
 #include "server/transport/node_clients.h"
 
 namespace muir::server {

@@ -5,9 +5,9 @@
 #include <vector>
 
 #include "server/process/stall_heartbeats.h"
-#include "server/replica/disk_calls.h"
-#include "server/replica/periodic.h"
-#include "server/replica/stall_policy.h"
+#include "server/replica/partitions/disk_calls.h"
+#include "server/replica/partitions/periodic.h"
+#include "server/replica/partitions/stall_policy.h"
 
 namespace muir::server {
 

@@ -9,9 +9,9 @@
 #include "server/config/key_table.h"
 #include "server/config/login_config_file.h"
 #include "server/config/protection.h"
+#include "server/kraft/quorum/stored_metadata.h"
+#include "server/kraft/quorum/unsupported_metadata.h"
 #include "server/net/listener_tls.h"
-#include "server/quorum/stored_metadata.h"
-#include "server/quorum/unsupported_metadata.h"
 
 namespace muir::server {
 namespace {

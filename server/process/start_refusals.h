@@ -6,9 +6,9 @@
 
 #include "server/config/broker_config.h"
 #include "server/config/config_error.h"
+#include "server/kraft/quorum/metadata_log.h"
+#include "server/kraft/quorum/metadata_quorum.h"
 #include "server/metadata/metadata_image.h"
-#include "server/quorum/metadata_log.h"
-#include "server/quorum/metadata_quorum.h"
 #include "storage/disk/disk.h"
 #include "wire/base/bytes.h"
 

@@ -12,18 +12,18 @@
 #include <spawn.h>
 #include <sys/wait.h>
 
+#include "server/broker/tenants/tenant_change.h"
 #include "server/config/sasl_kerberos.h"
+#include "server/kraft/quorum/credential_files.h"
 #include "server/net/listener_tls.h"
 #include "server/net/listening_socket.h"
 #include "server/process/admin_listener.h"
 #include "server/process/connection_limits.h"
 #include "server/process/login_checks.h"
-#include "server/process/stop_signals.h"
 #include "server/process/storage_directories.h"
 #include "server/process/upgrade_state.h"
 #include "server/process/version.h"
-#include "server/quorum/credential_files.h"
-#include "server/tenant/store/tenant_change.h"
+#include "server/runtime/stop_signals.h"
 #include "storage/disk/posix_disk.h"
 
 namespace muir::server {

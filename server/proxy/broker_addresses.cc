@@ -1,6 +1,6 @@
 #include "server/proxy/broker_addresses.h"
 
-#include "server/tenant/tenant_settings.h"
+#include "server/tenancy/tenant/tenant_settings.h"
 
 namespace muir::server {
 namespace {

@@ -8,14 +8,13 @@
 
 #include <fmt/format.h>
 
-#include "server/errc.h"
+#include "server/errors/handler_errc.h"
 #include "server/proxy/access/request_access.h"
 #include "server/proxy/access_calls.h"
 #include "server/proxy/address_rewrite.h"
 #include "server/proxy/any_field.h"
 #include "server/proxy/client_hosts.h"
 #include "server/proxy/proxied_client.h"
-#include "server/quota/client_throttle.h"
 #include "server/request/client_names.h"
 #include "server/request/large_request.h"
 #include "server/request/response_limit.h"
@@ -23,7 +22,8 @@
 #include "server/runtime/log.h"
 #include "server/runtime/log_rate_limiter.h"
 #include "server/runtime/pool.h"
-#include "server/tenant/unknown_tags.h"
+#include "server/tenancy/quota/client_throttle.h"
+#include "server/tenancy/tenant/unknown_tags.h"
 #include "server/transport/request_frame.h"
 #include "wire/codec/any_message.h"
 #include "wire/codec/interpreter.h"

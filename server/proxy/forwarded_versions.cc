@@ -3,14 +3,14 @@
 #include <algorithm>
 #include <utility>
 
-#include "server/login/sasl_authentication.h"
-#include "server/login/sasl_session.h"
 #include "server/proxy/proxied_client.h"
 #include "server/request/encode_response.h"
+#include "server/request/login/sasl_authentication.h"
+#include "server/request/login/sasl_session.h"
 #include "server/request/tenancy.h"
 #include "server/request/throttle.h"
-#include "server/tenant/tenant.h"
-#include "server/tenant/unknown_tags.h"
+#include "server/tenancy/tenant/tenant.h"
+#include "server/tenancy/tenant/unknown_tags.h"
 #include "wire/codec/reader.h"
 #include "wire/schema/api_versions_request.h"
 #include "wire/schema/api_versions_response.h"

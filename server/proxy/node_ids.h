@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "server/config/config_error.h"
-#include "server/tenant/node_numbers.h"
+#include "server/tenancy/tenant/node_numbers.h"
 
 namespace muir::server {
 

@@ -5,7 +5,7 @@
 #include "server/request/tenant_field.h"
 #include "server/runtime/log.h"
 #include "server/runtime/log_rate_limiter.h"
-#include "server/tenant/tenant.h"
+#include "server/tenancy/tenant/tenant.h"
 #include "server/transport/errc.h"
 
 namespace muir::server {

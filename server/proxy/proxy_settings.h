@@ -10,7 +10,7 @@
 #include "server/metadata/metadata_image.h"
 #include "server/proxy/node_ids.h"
 #include "server/proxy/route_settings.h"
-#include "server/tenant/tenant_settings.h"
+#include "server/tenancy/tenant/tenant_settings.h"
 
 namespace muir::server {
 

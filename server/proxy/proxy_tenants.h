@@ -3,7 +3,7 @@
 #include <memory>
 
 #include "server/proxy/proxy_settings.h"
-#include "server/tenant/tenant_set.h"
+#include "server/tenancy/tenant/tenant_set.h"
 
 namespace muir::server {
 

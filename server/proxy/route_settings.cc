@@ -9,7 +9,7 @@
 
 #include "server/config/config_text.h"
 #include "server/proxy/proxy_keys.h"
-#include "server/tenant/tenant_settings.h"
+#include "server/tenancy/tenant/tenant_settings.h"
 #include "server/transport/client_tls.h"
 
 namespace muir::server {

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "server/request/request_context.h"
-#include "server/tenant/translation.h"
+#include "server/tenancy/tenant/translation.h"
 #include "wire/base/task.h"
 
 namespace muir::server {

@@ -1,11 +1,11 @@
 #include "server/request/request_context.h"
 
-#include "server/audit/audit_log.h"
 #include "server/metadata/internal_topics.h"
 #include "server/metadata/metadata_cache.h"
 #include "server/metadata/metadata_image.h"
 #include "server/request/services.h"
-#include "server/tenant/tenant.h"
+#include "server/tenancy/audit/audit_log.h"
+#include "server/tenancy/tenant/tenant.h"
 #include "wire/schema/registry.h"
 #include "wire/schema/response_header.h"
 

@@ -8,10 +8,10 @@
 #include <vector>
 
 #include "auth/acl/authorizer.h"
-#include "server/audit/audit_purpose.h"
 #include "server/metadata/topic_name.h"
 #include "server/request/session.h"
 #include "server/runtime/yield_to_loop.h"
+#include "server/tenancy/audit/audit_purpose.h"
 #include "storage/disk/disk.h"
 #include "wire/base/clock.h"
 #include "wire/base/result.h"

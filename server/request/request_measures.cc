@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "server/metrics/shard_metrics.h"
 #include "server/request/services.h"
+#include "server/runtime/metrics/shard_metrics.h"
 #include "wire/codec/error_code.h"
 #include "wire/codec/table.h"
 

@@ -4,11 +4,11 @@
 #include <memory>
 #include <optional>
 
-#include "server/controller/mutation_quota.h"
-#include "server/quota/client_quota_manager.h"
-#include "server/quota/quota_limits.h"
-#include "server/quota/quota_sensor.h"
+#include "server/metadata/mutation_quota.h"
 #include "server/request/request_context.h"
+#include "server/tenancy/quota/client_quota_manager.h"
+#include "server/tenancy/quota/quota_limits.h"
+#include "server/tenancy/quota/quota_sensor.h"
 
 namespace muir::server {
 

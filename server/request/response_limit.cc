@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "server/controller/topic_rules.h"
-#include "server/errc.h"
+#include "server/errors/handler_errc.h"
+#include "server/metadata/topic_rules.h"
 #include "server/request/response_memory.h"
 #include "server/request/response_size.h"
 #include "server/request/services.h"

@@ -3,7 +3,7 @@
 #include <memory>
 
 #include "server/request/response_shares.h"
-#include "server/tenant/tenant.h"
+#include "server/tenancy/tenant/tenant.h"
 
 namespace muir::server {
 namespace {

@@ -2,10 +2,10 @@
 
 #include <algorithm>
 
-#include "server/quota/client_quota_manager.h"
 #include "server/request/services.h"
 #include "server/request/tenancy.h"
-#include "server/tenant/tenant_session.h"
+#include "server/tenancy/quota/client_quota_manager.h"
+#include "server/tenancy/tenant/tenant_session.h"
 #include "wire/codec/reader.h"
 #include "wire/schema/registry.h"
 

@@ -3,9 +3,9 @@
 #include <chrono>
 #include <string_view>
 
-#include "server/quota/client_throttle.h"
-#include "server/quota/tenant_scheduler.h"
 #include "server/request/request_context.h"
+#include "server/tenancy/quota/client_throttle.h"
+#include "server/tenancy/quota/tenant_scheduler.h"
 #include "wire/base/task.h"
 
 namespace muir::server {

@@ -2,7 +2,7 @@
 
 #include "server/request/session.h"
 #include "server/runtime/log.h"
-#include "server/tenant/tenant.h"
+#include "server/tenancy/tenant/tenant.h"
 
 namespace muir::server {
 

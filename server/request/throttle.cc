@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <limits>
 
-#include "server/quota/client_throttle.h"
 #include "server/request/services.h"
 #include "server/request/tenant_capacity.h"
+#include "server/tenancy/quota/client_throttle.h"
 
 namespace muir::server {
 namespace {

@@ -4,7 +4,7 @@
 
 #include <pthread.h>
 
-#include "server/metrics/shard_metrics.h"
+#include "server/runtime/metrics/shard_metrics.h"
 #include "server/runtime/scheduling.h"
 
 namespace muir::server {

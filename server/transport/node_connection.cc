@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "server/metrics/shard_metrics.h"
+#include "server/runtime/metrics/shard_metrics.h"
 #include "server/transport/errc.h"
 #include "server/transport/request_frame.h"
 #include "wire/codec/reader.h"

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "server/metrics/shard_metrics.h"
+#include "server/runtime/metrics/shard_metrics.h"
 #include "server/runtime/printed_address.h"
 #include "server/transport/connecting.h"
 #include "server/transport/errc.h"

@@ -79,7 +79,7 @@ struct ResignedState {
 // One replica of the metadata quorum: KRaft consensus as a pure state machine (KIP-595, 630, 853, 996).  An event goes
 // in, actions come out, and they must be carried out in order.  It has no clock, no disk and no network; the log is
 // known by its summary.  With one voter it elects itself; more voters need nothing but messages.
-// Owner: the driver (server/quorum), on the controller's thread.
+// Owner: the driver (server/kraft/quorum), on the controller's thread.
 class QuorumState {
  public:
   // `saved` as read from quorum-state, `log` and `voters` as found in the log and its newest snapshot.

@@ -9,7 +9,7 @@
 
 #include <poll.h>
 
-#include "server/cli/client/broker_client.h"
+#include "server/client/connection/broker_client.h"
 
 namespace muir::compat {
 namespace {

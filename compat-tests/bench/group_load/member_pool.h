@@ -10,8 +10,8 @@
 
 #include "compat-tests/bench/group_load/group_member.h"
 #include "server/cli/bench/load_connection.h"
-#include "server/cli/client/dialer.h"
-#include "server/cli/client/socket.h"
+#include "server/client/connection/dialer.h"
+#include "server/client/connection/socket.h"
 
 namespace muir::compat {
 

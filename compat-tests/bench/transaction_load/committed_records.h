@@ -4,7 +4,7 @@
 #include <span>
 
 #include "server/cli/bench/target_topic.h"
-#include "server/cli/client/broker_client.h"
+#include "server/client/connection/broker_client.h"
 
 namespace muir::compat {
 

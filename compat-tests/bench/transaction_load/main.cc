@@ -19,7 +19,7 @@
 #include "server/cli/bench/cpu_usage.h"
 #include "server/cli/bench/latency_histogram.h"
 #include "server/cli/bench/load_connection.h"
-#include "server/cli/client/socket.h"
+#include "server/client/connection/socket.h"
 #include "wire/schema/find_coordinator_request.h"
 #include "wire/schema/find_coordinator_response.h"
 #include "wire/schema/init_producer_id_request.h"

@@ -1,11 +1,11 @@
 #include <charconv>
 
 #include "server/admin/console/api_call.h"
-#include "server/operations/access/acl_explanation.h"
-#include "server/operations/access/tenant_client.h"
-#include "server/operations/acls.h"
-#include "server/operations/quotas.h"
-#include "server/operations/users.h"
+#include "server/client/admin/acl_explanation.h"
+#include "server/client/admin/acls.h"
+#include "server/client/admin/quotas.h"
+#include "server/client/admin/tenant_client.h"
+#include "server/client/admin/users.h"
 #include "wire/schema/metadata_request.h"
 #include "wire/schema/metadata_response.h"
 

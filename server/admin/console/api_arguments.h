@@ -9,7 +9,7 @@
 
 #include <boost/json/value.hpp>
 
-#include "server/operations/operation_result.h"
+#include "server/client/connection/operation_result.h"
 
 namespace muir::server::console {
 

@@ -7,8 +7,8 @@
 
 #include "server/admin/console/api_arguments.h"
 #include "server/admin/console/console.h"
-#include "server/cli/client/client_error.h"
-#include "server/operations/cluster_connection.h"
+#include "server/client/connection/client_error.h"
+#include "server/client/connection/cluster_connection.h"
 
 namespace muir::server::console {
 

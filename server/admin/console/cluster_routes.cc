@@ -1,10 +1,10 @@
 #include <limits>
 
 #include "server/admin/console/api_call.h"
-#include "server/operations/cluster.h"
-#include "server/operations/configs.h"
-#include "server/operations/groups.h"
-#include "server/operations/topics.h"
+#include "server/client/admin/cluster.h"
+#include "server/client/admin/configs.h"
+#include "server/client/admin/groups.h"
+#include "server/client/admin/topics.h"
 
 namespace muir::server::console {
 namespace {

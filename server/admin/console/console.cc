@@ -8,7 +8,7 @@
 
 #include "server/admin/console/api_call.h"
 #include "server/admin/console/web_files.h"
-#include "server/cli/client/dialer.h"
+#include "server/client/connection/dialer.h"
 #include "server/config/config_text.h"
 #include "server/config/settings_file.h"
 #include "server/runtime/log.h"

@@ -8,9 +8,9 @@
 #include <fmt/format.h>
 
 #include "server/admin/console/api_call.h"
+#include "server/client/records/record_page.h"
+#include "server/client/records/record_sender.h"
 #include "server/config/config_text.h"
-#include "server/operations/records/record_page.h"
-#include "server/operations/records/record_sender.h"
 #include "wire/base/clock.h"
 #include "wire/codec/base64.h"
 #include "wire/codec/utf8.h"

@@ -10,8 +10,8 @@
 #include "server/cli/bench/load_run.h"
 #include "server/cli/bench/start_up.h"
 #include "server/cli/bench/workload.h"
-#include "server/cli/client/dialer.h"
 #include "server/cli/command_line/compression_option.h"
+#include "server/client/connection/dialer.h"
 
 namespace muir::server {
 namespace {

@@ -3,7 +3,7 @@
 #include <chrono>
 #include <string>
 
-#include "server/cli/client/client_error.h"
+#include "server/client/connection/client_error.h"
 
 namespace muir::server {
 

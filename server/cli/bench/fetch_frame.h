@@ -4,7 +4,7 @@
 
 #include "server/cli/bench/target_topic.h"
 #include "server/cli/bench/workload.h"
-#include "server/cli/client/client_error.h"
+#include "server/client/connection/client_error.h"
 #include "wire/base/bytes.h"
 
 namespace muir::server {

@@ -7,7 +7,7 @@
 #include <sys/socket.h>
 
 #include "server/cli/bench/cpu_usage.h"
-#include "server/cli/client/socket.h"
+#include "server/client/connection/socket.h"
 
 namespace muir::server {
 namespace {

@@ -4,7 +4,7 @@
 #include <cstdint>
 
 #include "server/cli/bench/workload.h"
-#include "server/cli/client/dialer.h"
+#include "server/client/connection/dialer.h"
 
 namespace muir::server {
 

@@ -5,8 +5,8 @@
 
 #include <fmt/format.h>
 
-#include "server/cli/client/broker_client.h"
-#include "server/cli/client/socket.h"
+#include "server/client/connection/broker_client.h"
+#include "server/client/connection/socket.h"
 
 namespace muir::server {
 ClientResult<> hold_idle_connections(const std::string& address, const Dialer& dialer, std::int32_t count,

@@ -4,8 +4,8 @@
 #include <cstdint>
 #include <string>
 
-#include "server/cli/client/client_error.h"
-#include "server/cli/client/dialer.h"
+#include "server/client/connection/client_error.h"
+#include "server/client/connection/dialer.h"
 
 namespace muir::server {
 

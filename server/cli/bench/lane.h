@@ -3,7 +3,7 @@
 #include <cstdint>
 #include <optional>
 
-#include "server/cli/client/client_error.h"
+#include "server/client/connection/client_error.h"
 #include "wire/base/bytes.h"
 #include "wire/base/clock.h"
 #include "wire/schema/api_key.h"

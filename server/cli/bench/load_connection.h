@@ -5,7 +5,7 @@
 
 #include "server/cli/bench/lane.h"
 #include "server/cli/bench/workload.h"
-#include "server/cli/client/client_error.h"
+#include "server/client/connection/client_error.h"
 #include "server/transport/transport.h"
 
 namespace muir::server {

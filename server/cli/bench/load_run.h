@@ -9,7 +9,7 @@
 #include "server/cli/bench/load_counts.h"
 #include "server/cli/bench/target_topic.h"
 #include "server/cli/bench/workload.h"
-#include "server/cli/client/socket.h"
+#include "server/client/connection/socket.h"
 
 namespace muir::server {
 

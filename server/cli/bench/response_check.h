@@ -2,7 +2,7 @@
 
 #include <cstdint>
 
-#include "server/cli/client/client_error.h"
+#include "server/client/connection/client_error.h"
 #include "wire/base/bytes.h"
 #include "wire/base/ids.h"
 

@@ -9,8 +9,8 @@
 #include "server/cli/bench/load_run.h"
 #include "server/cli/bench/response_check.h"
 #include "server/cli/bench/target_topic.h"
-#include "server/cli/client/broker_client.h"
-#include "server/cli/client/socket.h"
+#include "server/client/connection/broker_client.h"
+#include "server/client/connection/socket.h"
 
 namespace muir::server {
 namespace {

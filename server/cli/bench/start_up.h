@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "server/cli/bench/workload.h"
-#include "server/cli/client/client_error.h"
+#include "server/client/connection/client_error.h"
 
 namespace muir::server {
 

@@ -5,8 +5,8 @@
 #include <vector>
 
 #include "server/cli/bench/workload.h"
-#include "server/cli/client/broker_client.h"
-#include "server/cli/client/client_error.h"
+#include "server/client/connection/broker_client.h"
+#include "server/client/connection/client_error.h"
 #include "wire/base/ids.h"
 #include "wire/base/uuid.h"
 

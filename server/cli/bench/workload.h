@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <string>
 
-#include "server/cli/client/client_error.h"
+#include "server/client/connection/client_error.h"
 #include "wire/record/compression_type.h"
 
 namespace muir::server {

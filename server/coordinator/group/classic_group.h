@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "server/coordinator/group/classic_member.h"
-#include "server/coordinator/state_machine/effects.h"
+#include "server/coordinator/machine/effects.h"
 #include "wire/codec/error_code.h"
 
 namespace muir::server {

@@ -12,7 +12,7 @@
 #include "server/coordinator/group/group_record.h"
 #include "server/coordinator/group/group_settings.h"
 #include "server/coordinator/group/group_timers.h"
-#include "server/coordinator/state_machine/effects.h"
+#include "server/coordinator/machine/effects.h"
 #include "wire/base/uuid.h"
 
 namespace muir::server {

@@ -7,7 +7,7 @@
 #include <string_view>
 
 #include "server/coordinator/group/committed_offsets.h"
-#include "server/coordinator/state_machine/effects.h"
+#include "server/coordinator/machine/effects.h"
 #include "wire/base/clock.h"
 
 namespace muir::server {

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "server/coordinator/group/group_commands.h"
-#include "server/coordinator/state_machine/state_machine.h"
+#include "server/coordinator/machine/state_machine.h"
 
 namespace muir::server {
 

@@ -14,7 +14,7 @@
 #include "server/coordinator/group/deleted_topics.h"
 #include "server/coordinator/group/group_kind.h"
 #include "server/coordinator/group/group_settings.h"
-#include "server/coordinator/state_machine/state_machine.h"
+#include "server/coordinator/machine/state_machine.h"
 
 namespace muir::server {
 

@@ -1,6 +1,6 @@
 #include "server/coordinator/group/group_record.h"
 
-#include "server/coordinator/state_machine/record_coding.h"
+#include "server/coordinator/machine/record_coding.h"
 #include "wire/schema/group_metadata_key.h"
 #include "wire/schema/offset_commit_key.h"
 

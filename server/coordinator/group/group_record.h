@@ -5,7 +5,7 @@
 #include <string_view>
 #include <variant>
 
-#include "server/coordinator/state_machine/effects.h"
+#include "server/coordinator/machine/effects.h"
 #include "wire/base/bytes.h"
 #include "wire/base/result.h"
 #include "wire/codec/interpreter.h"

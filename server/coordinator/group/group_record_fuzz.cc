@@ -3,7 +3,7 @@
 #include <cstdlib>
 
 #include "server/coordinator/group/group_machine.h"
-#include "server/coordinator/state_machine/state_machine_testing.h"
+#include "server/coordinator/machine/state_machine_testing.h"
 
 using namespace muir;
 using namespace muir::server;

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "server/coordinator/state_machine/record_coding.h"
+#include "server/coordinator/machine/record_coding.h"
 #include "wire/schema/share_group_current_member_assignment_key.h"
 #include "wire/schema/share_group_current_member_assignment_value.h"
 #include "wire/schema/share_group_member_metadata_key.h"

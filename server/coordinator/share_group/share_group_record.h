@@ -5,8 +5,8 @@
 #include <string>
 #include <string_view>
 
+#include "server/coordinator/machine/state_machine.h"
 #include "server/coordinator/share_group/share_group.h"
-#include "server/coordinator/state_machine/state_machine.h"
 #include "wire/base/result.h"
 
 // The records of share groups in __consumer_offsets: docs/formats/share-group-state.md.

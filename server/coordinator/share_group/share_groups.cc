@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-#include "server/coordinator/group_cluster/topics_hash.h"
+#include "server/coordinator/group/topics_hash.h"
 #include "server/coordinator/share_group/share_group_record.h"
 #include "server/coordinator/share_group/share_group_view.h"
 

@@ -10,9 +10,9 @@
 #include <utility>
 #include <vector>
 
+#include "server/coordinator/group/group_cluster.h"
 #include "server/coordinator/group/group_machine.h"
 #include "server/coordinator/group/group_timers.h"
-#include "server/coordinator/group_cluster/group_cluster.h"
 #include "server/coordinator/share_group/share_commands.h"
 #include "server/coordinator/share_group/state_changes.h"
 

@@ -8,8 +8,8 @@
 #include <string_view>
 #include <vector>
 
+#include "server/coordinator/machine/effects.h"
 #include "server/coordinator/share_group/share_commands.h"
-#include "server/coordinator/state_machine/effects.h"
 #include "server/metadata/metadata_image.h"
 
 namespace muir::server {

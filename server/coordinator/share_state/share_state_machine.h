@@ -7,9 +7,9 @@
 #include <optional>
 #include <utility>
 
+#include "server/coordinator/machine/state_machine.h"
 #include "server/coordinator/share_state/share_state_command.h"
 #include "server/coordinator/share_state/share_state_record.h"
-#include "server/coordinator/state_machine/state_machine.h"
 
 namespace muir::server {
 

@@ -2,8 +2,8 @@
 
 #include <type_traits>
 
+#include "server/coordinator/machine/record_coding.h"
 #include "server/coordinator/share_state/state_batches.h"
-#include "server/coordinator/state_machine/record_coding.h"
 #include "wire/schema/share_snapshot_key.h"
 #include "wire/schema/share_snapshot_value.h"
 #include "wire/schema/share_update_key.h"

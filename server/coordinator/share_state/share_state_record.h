@@ -3,8 +3,8 @@
 #include <cstdint>
 #include <optional>
 
+#include "server/coordinator/machine/effects.h"
 #include "server/coordinator/share_state/share_state.h"
-#include "server/coordinator/state_machine/effects.h"
 #include "wire/base/result.h"
 
 // The records of __share_group_state: docs/formats/share-group-state.md.

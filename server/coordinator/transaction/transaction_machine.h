@@ -9,7 +9,7 @@
 #include <string_view>
 #include <vector>
 
-#include "server/coordinator/state_machine/state_machine.h"
+#include "server/coordinator/machine/state_machine.h"
 #include "server/coordinator/transaction/transaction_metadata.h"
 
 namespace muir::server {

@@ -1,6 +1,6 @@
 #include "server/coordinator/transaction/transaction_record.h"
 
-#include "server/coordinator/state_machine/record_coding.h"
+#include "server/coordinator/machine/record_coding.h"
 #include "wire/schema/transaction_log_key.h"
 #include "wire/schema/transaction_log_value.h"
 

@@ -3,7 +3,7 @@
 #include <optional>
 #include <string_view>
 
-#include "server/coordinator/state_machine/effects.h"
+#include "server/coordinator/machine/effects.h"
 #include "server/coordinator/transaction/transaction_metadata.h"
 #include "wire/base/result.h"
 

@@ -6,9 +6,9 @@
 
 #include "auth/acl/network.h"
 #include "auth/sasl/digest.h"
+#include "server/kraft/quorum/scram_argument.h"
 #include "server/proxy/access/acl_rule.h"
 #include "server/proxy/access/rule_words.h"
-#include "server/quorum/scram_argument.h"
 #include "wire/codec/base64.h"
 
 namespace muir::server {

@@ -2,7 +2,7 @@
 
 #include "server/config/config_error.h"
 #include "server/metadata/metadata_image.h"
-#include "server/tenant/tenant_settings.h"
+#include "server/tenancy/tenant/tenant_settings.h"
 
 namespace muir::server {
 

@@ -6,11 +6,11 @@
 
 #include <fmt/format.h>
 
-#include "server/controller/api_error.h"
+#include "server/errors/api_error.h"
 #include "server/proxy/access/upstream_lookup.h"
 #include "server/request/large_request.h"
-#include "server/tenant/tenant.h"
-#include "server/tenant/topic_rules.h"
+#include "server/tenancy/tenant/tenant.h"
+#include "server/tenancy/tenant/topic_rules.h"
 #include "wire/schema/registry.h"
 
 namespace muir::server {

@@ -2,13 +2,13 @@
 #include <numeric>
 #include <set>
 
-#include "server/handlers/describe_access.h"
 #include "server/metadata/config_resource.h"
 #include "server/proxy/access/api_check.h"
 #include "server/proxy/access/special_checks.h"
 #include "server/proxy/access/upstream_lookup.h"
-#include "server/tenant/broker_keys.h"
-#include "server/tenant/tenant.h"
+#include "server/request/describe_access.h"
+#include "server/tenancy/tenant/broker_keys.h"
+#include "server/tenancy/tenant/tenant.h"
 #include "wire/schema/alter_client_quotas_request.h"
 #include "wire/schema/alter_client_quotas_response.h"
 #include "wire/schema/alter_replica_log_dirs_request.h"

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "server/runtime/shard.h"
-#include "server/tenant/topic_rules.h"
+#include "server/tenancy/tenant/topic_rules.h"
 
 namespace muir::server {
 

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "server/tenant/tenant_settings.h"
+#include "server/tenancy/tenant/tenant_settings.h"
 
 namespace muir::server {
 namespace {

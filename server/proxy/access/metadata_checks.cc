@@ -7,7 +7,7 @@
 #include "server/proxy/access/new_topics.h"
 #include "server/proxy/access/special_checks.h"
 #include "server/proxy/access/upstream_lookup.h"
-#include "server/tenant/tenant.h"
+#include "server/tenancy/tenant/tenant.h"
 #include "wire/schema/create_topics_request.h"
 #include "wire/schema/create_topics_response.h"
 #include "wire/schema/describe_topic_partitions_request.h"

@@ -4,8 +4,8 @@
 
 #include "server/proxy/access/upstream_lookup.h"
 #include "server/request/services.h"
-#include "server/tenant/tenant.h"
-#include "server/tenant/topic_rules.h"
+#include "server/tenancy/tenant/tenant.h"
+#include "server/tenancy/tenant/topic_rules.h"
 #include "wire/schema/create_topics_request.h"
 
 namespace muir::server {

@@ -5,7 +5,7 @@
 #include "server/proxy/access/api_check.h"
 #include "server/proxy/access/special_checks.h"
 #include "server/request/transactional_records.h"
-#include "server/tenant/tenant.h"
+#include "server/tenancy/tenant/tenant.h"
 #include "wire/schema/fetch_request.h"
 #include "wire/schema/fetch_response.h"
 #include "wire/schema/produce_request.h"

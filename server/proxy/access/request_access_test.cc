@@ -7,18 +7,18 @@
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 
-#include "server/audit/audit_log.h"
-#include "server/login/token_credentials.h"
 #include "server/metadata/metadata_cache.h"
 #include "server/net/current_tls.h"
 #include "server/proxy/access/api_rules.h"
 #include "server/proxy/access/cluster_memory.h"
-#include "server/quota/client_quota_manager.h"
 #include "server/request/api_table.h"
+#include "server/request/login/token_credentials.h"
 #include "server/request/services.h"
 #include "server/runtime/loggers.h"
 #include "server/runtime/pool.h"
-#include "server/tenant/tenant.h"
+#include "server/tenancy/audit/audit_log.h"
+#include "server/tenancy/quota/client_quota_manager.h"
+#include "server/tenancy/tenant/tenant.h"
 #include "wire/codec/interpreter.h"
 #include "wire/codec/sample_message_testing.h"
 #include "wire/schema/registry.h"

@@ -20,7 +20,7 @@ import org.apache.kafka.server.quota.ControllerMutationQuotaManager;
 import org.apache.kafka.server.quota.QuotaType;
 
 /**
- * Writes what Apache Kafka's quota managers answer to random stories, for server/quota to answer the same:
+ * Writes what Apache Kafka's quota managers answer to random stories, for server/tenancy/quota to answer the same:
  * QuotaTranscripts rates|mutations|entities SEED.
  */
 public final class QuotaTranscripts {

@@ -1,0 +1,209 @@
+#include "server/admin/metrics/broker_sample.h"
+
+#include <algorithm>
+#include <set>
+#include <unordered_set>
+
+#include "server/broker/share/share_partitions.h"
+#include "server/broker/share/share_services.h"
+#include "server/coordinator/consumer_group/consumer_groups.h"
+#include "server/coordinator/host/group_coordinator.h"
+#include "server/coordinator/streams_group/streams_groups.h"
+#include "server/replica/partitions/future_replica.h"
+#include "server/replica/partitions/replica_manager.h"
+#include "server/transport/node_clients.h"
+#include "wire/schema/list_offsets_request.h"
+#include "wire/schema/list_offsets_response.h"
+
+namespace muir::server {
+namespace {
+
+constexpr std::chrono::seconds kLeaderPatience{1};
+constexpr std::chrono::seconds kAllLeadersPatience{3};
+constexpr std::chrono::minutes kLateTransactionPadding{5};  // As in Kafka.
+constexpr std::int64_t kLatestOffset = -1;
+
+bool has_transaction_before(const storage::Log& log, std::int64_t wall_ms) {
+  if (!log.producers().first_unstable_offset()) return false;
+  return std::ranges::any_of(log.producers().producers(), [wall_ms](const auto& entry) {
+    return entry.second.current_txn_first_offset && entry.second.last_timestamp < wall_ms;
+  });
+}
+
+PartitionSample sample_of(const Partition& partition, NodeId self, std::int64_t late_before_ms) {
+  const storage::PartitionState& state = partition.state();
+  const storage::PartitionRegistration& registration = state.registration();
+  const storage::Log& log = partition.log();
+  const auto& future = partition.future();
+  return {.topic_id = partition.id().key.topic_id,
+          .topic = partition.id().topic.name,
+          .partition = partition.id().key.partition,
+          .is_leader = state.is_leader(),
+          .is_in_sync = std::ranges::count(registration.isr, self) > 0,
+          .is_reassigning = !registration.adding_replicas.empty() || !registration.removing_replicas.empty(),
+          .has_late_transaction = has_transaction_before(log, late_before_ms),
+          // Replicas that a reassignment adds are not missing.
+          .replicas = std::ssize(registration.replicas) - std::ssize(registration.adding_replicas),
+          .in_sync = std::ssize(state.isr().committed()),
+          .log_start = log.log_start_offset(),
+          .log_end = log.log_end_offset(),
+          .high_watermark = state.high_watermark(),
+          .last_stable = log.last_stable_offset(),
+          .move_lag = future && !future->is_finished() ? log.log_end_offset() - future->log().log_end_offset() : 0,
+          .size_bytes = log.size_bytes(),
+          .retention_bytes = log.config().retention_bytes,
+          .segments = log.segment_count(),
+          .producers = log.producers().producers().size()};
+}
+
+Task<void> sample_partitions(const Services& services, std::size_t shard, std::vector<PartitionSample>& samples) {
+  const auto late_after = services.config.transaction_max_timeout_ms + kLateTransactionPadding;
+  const std::int64_t late_before_ms = services.clock.wall_ms() - late_after.count();
+  const auto partitions = services.broker().replicas.on(shard).all();
+  TurnBudget budget;
+  for (const auto& partition : partitions) {
+    if (budget.is_spent(1)) co_await budget.next();
+    if (!partition->is_stopped()) samples.push_back(sample_of(*partition, services.config.node_id, late_before_ms));
+  }
+}
+
+Task<void> add_min_isr(const Services& services, const MetadataImage& image, std::vector<PartitionSample>& partitions) {
+  std::map<Uuid, std::int64_t> by_topic;
+  TurnBudget budget;
+  for (PartitionSample& partition : partitions) {
+    if (budget.is_spent(1)) co_await budget.next();
+    const auto [known, is_new] = by_topic.try_emplace(partition.topic_id);
+    if (is_new) {
+      known->second =
+          services.broker().replica_manager.topic_config(image, StoredTopicView(partition.topic)).min_insync_replicas;
+    }
+    partition.in_sync_min = std::min(known->second, partition.replicas);
+  }
+}
+
+// Returns the partitions that the metadata assigns to this broker, and that it has not open.
+std::vector<PartitionKey> find_missing(const MetadataImage& image, NodeId self, const BrokerSample& sample) {
+  std::unordered_set<PartitionKey> hosted;
+  for (const PartitionSample& partition : sample.partitions) hosted.insert({partition.topic_id, partition.partition});
+  std::vector<PartitionKey> missing;
+  for (const auto& [topic_id, topic] : image.topics.by_id()) {
+    for (const auto& [index, partition] : topic->partitions) {
+      if (std::ranges::count(partition->replicas, self) > 0 && !hosted.contains({topic_id, index}))
+        missing.push_back({topic_id, index});
+    }
+  }
+  return missing;
+}
+
+// The others are just being created or deleted.
+Task<void> count_offline(HostedReplicas& replicas, const std::vector<PartitionKey>& missing, std::size_t& count) {
+  for (const PartitionKey& key : missing) {
+    if (&replicas.home_of(key) != Shard::current()) continue;
+    if (replicas.at_home_of(key).get(key).error() == ReplicaErrc::kafka_storage_error) ++count;
+  }
+  co_return;
+}
+
+std::size_t members_of(const GroupMachine& machine, const std::string& group_id) {
+  const auto type = machine.type_of(group_id);
+  if (type == GroupType::consumer) return machine.kind<consumer::ConsumerGroups>().find(group_id)->members().size();
+  if (type == GroupType::streams) return machine.kind<streams::StreamsGroups>().member_count(group_id);
+  const ClassicGroup* const group = machine.groups().find(group_id);
+  return group == nullptr ? 0 : group->members().size();
+}
+
+void add_groups(const GroupMachine& machine, std::map<std::string, GroupSample>& groups) {
+  for (const GroupListing& listed : machine.list()) {
+    if (listed.type != GroupType::share) groups[listed.group_id].members = members_of(machine, listed.group_id);
+  }
+  for (const auto& [group_id, topics] : machine.offsets().stable().groups()) {
+    GroupSample& group = groups[group_id];
+    for (const auto& [topic, partitions] : topics) {
+      for (const auto& [partition, committed] : partitions) group.offsets[{topic, partition}] = committed.offset;
+    }
+  }
+}
+
+// Takes the high watermarks that this broker knows.  Returns the other partitions by their leader.
+std::map<NodeId, std::set<TopicAndPartition>> find_unknown_ends(const MetadataImage& image, BrokerSample& sample) {
+  for (const PartitionSample& partition : sample.partitions) {
+    if (partition.is_in_sync)
+      sample.high_watermarks[{partition.topic, partition.partition.value}] = partition.high_watermark.value;
+  }
+  std::map<NodeId, std::set<TopicAndPartition>> unknown;
+  for (const auto& [group_id, group] : sample.groups) {
+    for (const auto& [key, offset] : group.offsets) {
+      const TopicImage* const topic = image.topics.find(StoredTopicView(key.first));
+      const PartitionRegistration* const partition =
+          topic == nullptr ? nullptr : topic->partition(PartitionId{key.second});
+      if (partition != nullptr && partition->has_leader() && !sample.high_watermarks.contains(key))
+        unknown[partition->leader].insert(key);
+    }
+  }
+  return unknown;
+}
+
+Task<void> ask_for_ends(NodeClient& leader, const std::set<TopicAndPartition>& wanted, BrokerSample& sample) {
+  wire::ListOffsetsRequest request;
+  request.replica_id = -1;  // As a consumer, who gets the high watermark.
+  for (const auto& [topic, index] : wanted) {
+    if (request.topics.empty() || request.topics.back().name != topic) request.topics.emplace_back().name = topic;
+    auto& partition = request.topics.back().partitions.emplace_back();
+    partition.partition_index = index;
+    partition.timestamp = kLatestOffset;
+  }
+  const auto received = co_await leader.call<wire::ListOffsetsResponse>(request, kLeaderPatience);
+  if (!received) co_return;
+  for (const auto& topic : received->message.topics) {
+    for (const auto& partition : topic.partitions) {
+      if (partition.error_code == wire::ErrorCode::NONE)
+        sample.high_watermarks[{std::string(topic.name), partition.partition_index}] = partition.offset;
+    }
+  }
+}
+
+}  // namespace
+
+Task<BrokerSample> sample_broker(const MetricSources& sources, MetadataImagePtr image) {
+  const Services& services = sources.services;
+  BrokerSample sample;
+  for (const auto& dir : services.broker().logs.dirs())
+    sample.dirs.push_back({dir.path, dir.is_online, dir.is_cordoned});
+  for (std::size_t shard = 0; shard < services.shards.size(); ++shard) {
+    const auto at_home = [&] { return sample_partitions(services, shard, sample.partitions); };
+    co_await call(*services.shards[shard], at_home);
+  }
+  co_await add_min_isr(services, *image, sample.partitions);
+  const auto find = [&] { return find_missing(*image, services.config.node_id, sample); };
+  const std::vector<PartitionKey> missing = co_await services.request_pool.run(find);
+  const auto count = [&] { return count_offline(services.broker().replicas, missing, sample.offline_replicas); };
+  for (Shard* const shard : services.shards) co_await call(*shard, count);
+  const auto usage = services.broker().shares.partitions->sessions().usage();
+  sample.share_sessions = usage.sessions;
+  sample.share_session_partitions = usage.partitions;
+  co_return sample;
+}
+
+Task<void> sample_groups(const MetricSources& sources, MetadataImagePtr image, BrokerSample& sample) {
+  const Services& services = sources.services;
+  const std::function<void(const GroupMachine&)> add = [&sample](const GroupMachine& machine) {
+    add_groups(machine, sample.groups);
+  };
+  co_await services.broker().groups.for_each(add);
+  const auto find = [&] { return find_unknown_ends(*image, sample); };
+  const auto unknown = co_await services.request_pool.run(find);
+
+  const NodeDialer::Settings settings{"muir-metrics", kLeaderPatience, kLeaderPatience};
+  NodeClients leaders(NodeDialer(*Shard::current(), &services.pool, sources.broker_security, settings));
+  const Instant deadline = services.clock.now() + kAllLeadersPatience;
+  for (const auto& [leader, wanted] : unknown) {
+    const BrokerRegistration* const broker = image->cluster.broker(leader);
+    const NodeEndpoint* const endpoint =
+        broker == nullptr ? nullptr : broker->listener(services.config.inter_broker_listener_name);
+    if (endpoint == nullptr || services.clock.now() >= deadline) continue;
+    const NodeAddress address{endpoint->host, endpoint->port};
+    co_await ask_for_ends(leaders.of(address), wanted, sample);
+  }
+}
+
+}  // namespace muir::server

@@ -1,0 +1,17 @@
+#pragma once
+
+#include "server/admin/metrics/metric_sources.h"
+#include "server/admin/metrics/sample.h"
+
+namespace muir::server {
+
+// These functions run on the first shard, and visit the others.
+
+// Reads the log directories, the replicas and the sessions of a broker.
+Task<BrokerSample> sample_broker(const MetricSources& sources, MetadataImagePtr image);
+
+// Adds the groups that this broker coordinates, and the ends of their partitions.  Asks the leaders of the partitions
+// that have no replica in sync here, and leaves out those that do not respond within a few seconds.
+Task<void> sample_groups(const MetricSources& sources, MetadataImagePtr image, BrokerSample& sample);
+
+}  // namespace muir::server

@@ -1,0 +1,104 @@
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <tuple>
+#include <utility>
+#include <vector>
+
+#include "server/kraft/quorum/quorum_description.h"
+#include "server/metadata/metadata_image.h"
+#include "server/runtime/metrics/shard_metrics.h"
+
+// The values of one scrape.  The shards copy them, and the thread of the HTTP request turns them into text.
+namespace muir::server {
+
+struct ShardSample {
+  std::string name;
+  ShardMetrics metrics;
+  std::chrono::nanoseconds cpu_time{};
+  std::int64_t request_bytes = 0;
+  std::map<std::tuple<std::string, std::string, std::string>, int> software;  // By listener, name and version.
+  std::size_t fetch_sessions = 0;
+  std::size_t fetch_session_partitions = 0;
+  std::uint64_t fetch_session_evictions = 0;
+  double idle_ratio = 1;  // Recently.
+};
+
+struct PartitionSample {
+  Uuid topic_id;
+  std::string topic;
+  PartitionId partition;
+  bool is_leader = false;
+  bool is_in_sync = false;
+  bool is_reassigning = false;
+  bool has_late_transaction = false;
+  std::int64_t replicas = 0;
+  std::int64_t in_sync = 0;
+  std::int64_t in_sync_min = 0;  // At most `replicas`.
+  Offset log_start;
+  Offset log_end;
+  Offset high_watermark;
+  Offset last_stable;
+  std::int64_t move_lag = 0;  // In records, of the copy in another log directory.
+  std::uint64_t size_bytes = 0;
+  std::int64_t retention_bytes = -1;
+  std::size_t segments = 0;
+  std::size_t producers = 0;
+};
+
+using TopicAndPartition = std::pair<std::string, std::int32_t>;
+
+struct GroupSample {
+  std::size_t members = 0;
+  std::map<TopicAndPartition, std::int64_t> offsets;
+};
+
+struct BrokerSample {
+  struct Dir {
+    std::string path;
+    bool is_online = false;
+    bool is_cordoned = false;
+  };
+  std::vector<Dir> dirs;
+  std::vector<PartitionSample> partitions;
+  std::size_t offline_replicas = 0;
+  std::size_t share_sessions = 0;
+  std::size_t share_session_partitions = 0;
+  std::map<std::string, GroupSample> groups;                  // That this broker coordinates.
+  std::map<TopicAndPartition, std::int64_t> high_watermarks;  // Lacks those whose leader did not respond.
+};
+
+struct QuorumSample {
+  QuorumDescription description;
+  Offset log_end;
+  bool is_active_controller = false;
+  bool has_uncommitted_voters = false;
+  bool ignores_static_voters = false;
+  std::int16_t kraft_version = 0;
+  std::map<NodeId, std::chrono::milliseconds> heartbeat_ages;  // Empty unless this is the active controller.
+};
+
+struct Sample {
+  std::chrono::nanoseconds uptime{};
+  std::int64_t wall_ms = 0;
+  std::vector<ShardSample> shards;  // The data shards.
+  ShardMetrics total;               // Sums the shards' events, levels, measures, requests and topics.
+  std::int64_t request_bytes_max = 0;
+
+  // These are absent in a proxy.
+  MetadataImagePtr image;
+  std::optional<ShardSample> listener_shard;
+  std::optional<ShardSample> controller_shard;
+  QuorumSample quorum;
+  std::optional<BrokerSample> broker;
+  bool is_controller = false;
+  std::uint64_t unclean_elections = 0;
+  std::uint64_t eligible_leader_elections = 0;
+};
+
+}  // namespace muir::server

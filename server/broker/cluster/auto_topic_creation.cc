@@ -1,0 +1,114 @@
+#include "server/broker/cluster/auto_topic_creation.h"
+
+#include <forward_list>
+
+#include "server/kraft/channel/controller_channel.h"
+#include "server/metadata/internal_topics.h"
+#include "server/runtime/log.h"
+#include "wire/schema/create_topics_request.h"
+#include "wire/schema/create_topics_response.h"
+
+namespace muir::server {
+namespace {
+
+// Returns `value` if the configuration file sets it.  Otherwise the controller chooses the default.
+template <class Int>
+Int explicit_or(const BrokerConfig& config, std::string_view key, Int value, Int otherwise) {
+  return config.given().contains(key) ? value : otherwise;
+}
+
+using CreatableTopic = wire::CreateTopicsRequest::CreatableTopic;
+using ConfigValues = std::forward_list<std::string>;  // The values that a request refers to.
+
+void set(CreatableTopic& topic, std::string_view name, std::string_view value) {
+  auto& config = topic.configs.emplace_back();
+  config.name = name;
+  config.value = value;
+}
+
+// Internal topics get the configuration that Kafka uses, with compaction and small segments, regardless of the broker's
+// defaults.
+void describe_offsets_topic(const BrokerConfig& config, ConfigValues& values, CreatableTopic& topic) {
+  topic.num_partitions = config.offsets_topic_num_partitions;
+  topic.replication_factor = config.offsets_topic_replication_factor;
+  set(topic, "compression.type", "producer");
+  set(topic, "cleanup.policy", "compact");
+  set(topic, "segment.bytes", values.emplace_front(std::to_string(config.offsets_topic_segment_bytes)));
+}
+
+void describe_transaction_state_topic(const BrokerConfig& config, ConfigValues& values, CreatableTopic& topic) {
+  topic.num_partitions = config.transaction_state_log_num_partitions;
+  topic.replication_factor = config.transaction_state_log_replication_factor;
+  set(topic, "compression.type", "uncompressed");
+  set(topic, "cleanup.policy", "compact");
+  set(topic, "min.insync.replicas", values.emplace_front(std::to_string(config.transaction_state_log_min_isr)));
+  set(topic, "segment.bytes", values.emplace_front(std::to_string(config.transaction_state_log_segment_bytes)));
+  set(topic, "unclean.leader.election.enable", "false");
+}
+
+// It is not compacted: the share coordinator deletes the records that it no longer needs.
+void describe_share_state_topic(const BrokerConfig& config, ConfigValues& values, CreatableTopic& topic) {
+  topic.num_partitions = config.share_coordinator_state_topic_num_partitions;
+  topic.replication_factor = config.share_coordinator_state_topic_replication_factor;
+  set(topic, "compression.type", "producer");
+  set(topic, "cleanup.policy", "delete");
+  set(topic, "retention.ms", "-1");
+  set(topic, "min.insync.replicas", values.emplace_front(std::to_string(config.share_coordinator_state_topic_min_isr)));
+  set(topic, "segment.bytes", values.emplace_front(std::to_string(config.share_coordinator_state_topic_segment_bytes)));
+}
+
+}  // namespace
+
+Task<void> AutoTopicCreation::begin(std::vector<StoredTopic> topics, std::optional<RequestMutations> mutations) {
+  std::erase_if(topics, [&](const StoredTopic& topic) { return !being_created_.insert(topic.name).second; });
+  if (!topics.empty()) creating_tasks_.spawn("create topics", create(std::move(topics), std::move(mutations)));
+  co_return;
+}
+
+Task<void> AutoTopicCreation::create(std::vector<StoredTopic> topics, std::optional<RequestMutations> mutations) {
+  const BrokerConfig& config = config_;
+  ConfigValues values;
+  wire::CreateTopicsRequest request;
+  request.timeout_ms = static_cast<std::int32_t>(config.request_timeout_ms.count());
+  for (const StoredTopic& name : topics) {
+    auto& topic = request.topics.emplace_back();
+    topic.name = name.name;
+    if (name == kOffsetsTopic) {
+      describe_offsets_topic(config, values, topic);
+      continue;
+    }
+    if (name == kTransactionStateTopic) {
+      describe_transaction_state_topic(config, values, topic);
+      continue;
+    }
+    if (name.name == "__share_group_state") {
+      describe_share_state_topic(config, values, topic);
+      continue;
+    }
+    topic.num_partitions = explicit_or(config, "num.partitions", config.num_partitions, -1);
+    topic.replication_factor = static_cast<std::int16_t>(
+        explicit_or(config, "default.replication.factor", config.default_replication_factor, -1));
+  }
+  ControllerRequest surroundings;
+  surroundings.is_forwarded = true;
+  if (mutations) surroundings.mutation_quota = &*mutations;
+  wire::CreateTopicsResponse response;
+  const auto reply = co_await controller_.send({request, response}, surroundings);
+  for (const StoredTopic& name : topics) being_created_.erase(name.name);
+  if (!reply) {
+    log_warn("Auto topic creation failed", field("error", reply.error().message()));
+    co_return;
+  }
+  for (const auto& topic : response.topics) {
+    if (topic.error_code == wire::ErrorCode::NONE) {
+      log_info("Created topic on demand", field("topic", topic.name));
+    } else if (topic.error_code == wire::ErrorCode::THROTTLING_QUOTA_EXCEEDED) {
+      log_debug("Auto topic creation is over the client's quota", field("topic", topic.name));
+    } else if (topic.error_code != wire::ErrorCode::TOPIC_ALREADY_EXISTS) {
+      log_warn("Auto topic creation failed", field("topic", topic.name), field("error", name(topic.error_code)),
+               field("why", topic.error_message.value_or("")));
+    }
+  }
+}
+
+}  // namespace muir::server

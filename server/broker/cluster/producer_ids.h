@@ -1,0 +1,41 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <utility>
+#include <vector>
+
+#include "server/errors/handler_errc.h"
+#include "wire/base/ids.h"
+#include "wire/base/task.h"
+
+namespace muir::server {
+
+class ControllerChannel;
+
+// Assigns producer ids (KIP-98) from the blocks that the controller allocates to this broker (KIP-730).  There is one
+// metadata record per thousand ids, so that no broker ever assigns an id twice, even if brokers are killed.
+// Owner: the first shard.
+class ProducerIds {
+ public:
+  // `broker_epoch` returns the epoch of this process's registration.  `controller` outlives this object.
+  ProducerIds(NodeId node_id, std::function<std::int64_t()> broker_epoch, ControllerChannel& controller)
+      : node_id_(node_id), broker_epoch_(std::move(broker_epoch)), controller_(controller) {}
+
+  // Returns a new id.  Waits for a new block when the last one is used up.  Fails with the controller's error.
+  Task<Result<ProducerId>> next();
+
+ private:
+  Task<Result<void>> refill();
+  Task<Result<void>> ask_controller();
+
+  const NodeId node_id_;
+  const std::function<std::int64_t()> broker_epoch_;
+  ControllerChannel& controller_;
+  std::int64_t next_ = 0;
+  std::int64_t end_ = 0;  // Exclusive.
+  bool is_refilling_ = false;
+  std::vector<Completion<Result<void>>*> waiting_;
+};
+
+}  // namespace muir::server

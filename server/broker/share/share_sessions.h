@@ -1,0 +1,116 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <mutex>
+#include <span>
+#include <string>
+#include <string_view>
+#include <unordered_map>
+#include <utility>
+#include <vector>
+
+#include "server/replica/partitions/topic_id_partition.h"
+#include "wire/codec/error_code.h"
+
+namespace muir::server {
+
+inline constexpr std::int32_t kInitialShareEpoch = 0;  // Opens a session.
+inline constexpr std::int32_t kFinalShareEpoch = -1;   // Closes it.
+
+// A partition that a member fetches.
+struct SessionPartition {
+  PartitionKey key;
+  bool was_known = false;     // Its topic existed when it was added.
+  bool must_respond = false;  // The next response contains it even without records: it is new, or it had an error.
+};
+
+// The session that a request names, and where the request comes from.
+struct ShareSessionRequest {
+  std::string_view group_id;
+  std::string_view member_id;
+  std::int32_t epoch = kInitialShareEpoch;
+  std::uint64_t connection_id = 0;
+  std::string_view tenant;  // Empty for a client without one.
+};
+
+// The work for the share partitions after sessions have ended.
+struct SessionCleanup {
+  struct Member {
+    std::string group_id;
+    std::string member_id;
+    std::vector<SessionPartition> partitions;
+  };
+
+  std::vector<Member> members;             // Their records are released.
+  std::vector<std::string> unused_groups;  // They have no session on this broker, so their state is unloaded.
+};
+
+// The share sessions of a broker (KIP-932): the partitions that each member fetches, and the epoch of its next request.
+// A session ends with its final request or with the connection that has opened it.
+//
+// When all slots are taken, no session is opened, unless another tenant has at least two sessions more: it loses one.
+// Owner: SharePartitions.  Any shard may call it, because a member may use several connections.
+class ShareSessions {
+ public:
+  static constexpr std::size_t kPartitionsMax = 10'000;  // Of one session.
+
+  struct Outcome {
+    wire::ErrorCode error = wire::ErrorCode::NONE;
+    std::vector<SessionPartition> partitions;  // To be fetched.  Each request begins with the next one.
+    SessionCleanup cleanup;
+  };
+
+  // `slots`: group.share.max.share.sessions.
+  explicit ShareSessions(std::size_t slots) : slots_(slots) {}
+
+  // Opens or continues a session for a ShareFetch.  Fails with SHARE_SESSION_NOT_FOUND, INVALID_SHARE_SESSION_EPOCH,
+  // SHARE_SESSION_LIMIT_REACHED, and with INVALID_REQUEST above kPartitionsMax.  With the final epoch it only checks.
+  Outcome begin_fetch(const ShareSessionRequest& request, std::span<const SessionPartition> added,
+                      std::span<const PartitionKey> forgotten);
+
+  // Notes that a response was sent, and which of its partitions had an error.
+  void end_fetch(const ShareSessionRequest& request, std::span<const PartitionKey> failed);
+
+  // Continues a session for a ShareAcknowledge, which cannot open one.  With the final epoch it only checks.
+  wire::ErrorCode begin_acknowledge(const ShareSessionRequest& request);
+
+  SessionCleanup close(const ShareSessionRequest& request);
+  SessionCleanup connection_closed(std::uint64_t connection_id);
+  void clear();
+
+  bool has_group(std::string_view group_id) const;
+
+  struct Usage {
+    std::size_t sessions = 0;
+    std::size_t partitions = 0;
+  };
+  Usage usage() const;
+
+ private:
+  struct Session {
+    std::int32_t epoch = kInitialShareEpoch + 1;
+    std::uint64_t connection_id = 0;
+    std::string tenant;
+    std::size_t fetches = 0;
+    std::vector<SessionPartition> partitions;
+  };
+  using Sessions = std::map<std::pair<std::string, std::string>, Session>;  // By group and member.
+
+  Sessions::iterator find(const ShareSessionRequest& request);
+  Sessions::iterator open(const ShareSessionRequest& request, SessionCleanup& cleanup);
+  wire::ErrorCode advance(Sessions::iterator session, std::int32_t epoch);
+  bool make_room(std::string_view tenant, SessionCleanup& cleanup);
+  Sessions::iterator end(Sessions::iterator session, SessionCleanup& cleanup);
+  void note_use(const ShareSessionRequest& request, SessionCleanup& cleanup);
+  void check_unused(std::string group_id, SessionCleanup& cleanup) const;
+  bool has_session_of(const std::string& group_id) const;
+
+  const std::size_t slots_;
+  mutable std::mutex mutex_;
+  Sessions sessions_;
+  // As in Kafka, the state of a group stays loaded after its last session until that connection closes.
+  std::unordered_map<std::uint64_t, std::string> last_group_of_connection_;
+};
+
+}  // namespace muir::server

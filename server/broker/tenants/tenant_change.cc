@@ -1,0 +1,199 @@
+#include "server/broker/tenants/tenant_change.h"
+
+#include <algorithm>
+#include <set>
+
+#include <fmt/format.h>
+
+#include "server/config/config_text.h"
+#include "server/config/topic_config.h"
+#include "server/metadata/internal_topics.h"
+#include "server/metadata/record_frame.h"
+#include "server/tenancy/tenant/encryption_check.h"
+#include "server/tenancy/tenant/owned_topics.h"
+
+namespace muir::server {
+namespace {
+
+using Kind = TenantChange::Kind;
+
+// All settings of a tenant are written in one batch.
+constexpr std::size_t kSettingsBytesMax = 128 << 10;
+
+ConfigResult<> check_against_broker(const TenantSettings& settings, const BrokerConfig& broker) {
+  const std::vector<std::string> listeners = tenant_listeners(broker);
+  for (const std::string& listener : settings.listeners) {
+    if (std::ranges::count(listeners, listener) == 0)
+      return invalid_config(fmt::format("The listener {} is not in muir.tenants.listeners", listener));
+  }
+  return validate_topic_configs({}, settings.topic_defaults, broker);
+}
+
+ConfigResult<> check_existence(const TenantChange& change, const TenantTable::Entry* entry) {
+  if (entry == nullptr && change.kind == Kind::alter)
+    return invalid_request(fmt::format("The tenant {} does not exist", change.name));
+  if (entry == nullptr) return {};
+  const auto state = change.settings.find("state");
+  const bool deletes = state != change.settings.end() && state->second == "deleted";
+  if (entry->is_deleted() && (!deletes || change.kind == Kind::create))
+    return invalid_request(fmt::format("The tenant {} is being deleted", change.name));
+  if (change.kind == Kind::create) return invalid_request(fmt::format("The tenant {} exists already", change.name));
+  return {};
+}
+
+// A new tenant must not get topics of the operator, which would also be deleted with it.
+ConfigResult<> check_new(const TenantSettings& settings, const MetadataImage& cluster, const BrokerConfig& broker) {
+  const std::string prefix = tenant_prefix(settings.name, settings.is_encrypted);
+  if (const auto topics = topics_with_prefix(cluster, prefix); !topics.empty()) {
+    return invalid_request(fmt::format("The topic {} exists already, and would belong to the tenant {}",
+                                       topics.front()->name.name, settings.name));
+  }
+  if (!settings.is_encrypted) return {};
+  return check_can_encrypt(cluster, broker, settings.name);
+}
+
+ConfigResult<> check_among_others(const TenantSettings& settings, const TenantTable& table) {
+  TenantSet::Tenants others;
+  for (const auto& [name, entry] : table.entries())
+    if (entry.tenant) others.emplace(name, entry.tenant);
+  return TenantSet(std::move(others)).check_addresses(settings);
+}
+
+ConfigResult<ConfigMap> changed_settings(const TenantChange& change, ConfigMap settings) {
+  for (const auto& [key, value] : change.settings) {
+    if (key == "secret") return invalid_config("The secret of a broker's tenant is generated, and cannot be changed");
+    if (value) {
+      settings.insert_or_assign(key, std::string(trim(*value)));
+    } else if (settings.erase(key) == 0) {
+      return invalid_config(fmt::format("The tenant {} has no setting {}", change.name, key));
+    }
+  }
+  std::size_t bytes = 0;
+  for (const auto& [key, value] : settings) bytes += key.size() + value.size();
+  if (bytes <= kSettingsBytesMax) return settings;
+  return invalid_config(fmt::format("The settings of a tenant may have {} bytes", kSettingsBytesMax));
+}
+
+ConfigResult<> add_credentials(const TenantChange& change, TenantRecords& records) {
+  for (const OwnedBytes& frame : change.credentials) {
+    const auto head = read_record_head(frame);
+    auto record = access_record(change.name, frame);
+    if (!record || head->type != MetadataRecordType::USER_SCRAM_CREDENTIAL_RECORD)
+      return invalid_request("A credential is not a UserScramCredentialRecord");
+    records.push_back(std::move(*record));
+  }
+  return {};
+}
+
+void add_differences(const std::string& name, const ConfigMap& before, const ConfigMap& after, TenantRecords& records) {
+  for (const auto& [key, value] : before)
+    if (!after.contains(key)) records.push_back(setting_record(name, key, std::nullopt));
+  for (const auto& [key, value] : after) {
+    const auto old = before.find(key);
+    if (old == before.end() || old->second != value) records.push_back(setting_record(name, key, value));
+  }
+}
+
+}  // namespace
+
+ConfigResult<TenantRecords> decide_tenant_change(const TenantChange& change, const TenantTable& table,
+                                                 const MetadataImage& cluster, const BrokerConfig& broker,
+                                                 const std::string& new_secret) {
+  const TenantTable::Entry* const entry = table.find(change.name);
+  if (auto checked = check_existence(change, entry); !checked) return checked.error();
+  const ConfigMap before = entry == nullptr ? ConfigMap() : entry->settings;
+  auto after = changed_settings(change, before);
+  if (!after) return after.error();
+  after->try_emplace("secret", new_secret);
+  const auto settings = TenantSettings::parse(change.name, *after);
+  if (!settings) return settings.error();
+  const bool is_deleted = settings->state == TenantState::deleting;
+  if (entry == nullptr && is_deleted) return TenantRecords();
+  if (entry != nullptr && entry->tenant && entry->tenant->settings().is_encrypted != settings->is_encrypted)
+    return invalid_config("The setting encryption cannot change after the tenant is created");
+
+  ConfigResult<> checked;
+  if (!is_deleted) checked = check_against_broker(*settings, broker);
+  if (checked && !is_deleted) checked = check_among_others(*settings, table);
+  if (checked && entry == nullptr) checked = check_new(*settings, cluster, broker);
+  // Users of a former tenant of this name must not get into the new one.
+  TenantRecords records = entry == nullptr ? table.removal_of(change.name) : TenantRecords();
+  if (checked) checked = add_credentials(change, records);
+  if (!checked) return checked.error();
+  add_differences(change.name, before, *after, records);
+  return records;
+}
+
+ConfigResult<std::vector<TenantChange>> configured_tenants(const BrokerConfig& broker) {
+  const std::vector<std::string> listeners = tenant_listeners(broker);
+  for (const std::string& listener : listeners) {
+    const bool is_known = std::ranges::count(broker.broker_listeners, listener, &Endpoint::listener_name) > 0;
+    if (is_known && listener != broker.inter_broker_listener_name) continue;
+    return invalid_value("muir.tenants.listeners", listener,
+                         is_known ? "The inter-broker listener cannot have tenants; add a listener for them"
+                                  : "This broker has no such listener for clients");
+  }
+  std::vector<TenantChange> changes;
+  for (auto& [name, keys] : tenant_keys_in(broker.given())) {
+    if (listeners.empty()) return invalid_config(fmt::format("muir.tenant.{}.* needs muir.tenants.listeners", name));
+    TenantChange& change = changes.emplace_back(TenantChange{.kind = Kind::configure, .name = name});
+    change.settings.insert(keys.begin(), keys.end());
+    auto all = changed_settings(change, {{"secret", "only for this check"}});
+    const auto settings = all ? TenantSettings::parse(name, *all) : all.error();
+    const auto checked = settings ? check_against_broker(*settings, broker) : settings.error();
+    if (!checked) return invalid_config(fmt::format("muir.tenant.{}.*: {}", name, checked.error().message));
+  }
+  return changes;
+}
+
+std::string what_deletion_waits_for(const TenantTable::Entry& entry, const MetadataImage& cluster) {
+  if (!entry.tenant) return "valid settings";
+  const std::string& prefix = entry.tenant->prefix();
+  if (const auto topics = count_topics(cluster, prefix).topics; topics > 0) return fmt::format("{} topics", topics);
+  if (!groups_with_configs(cluster, prefix).empty()) return "the settings of groups";
+  for (const StoredTopic& name : {kOffsetsTopic, kTransactionStateTopic}) {
+    const TopicImage* const topic = cluster.topics.find(name.view());
+    if (topic == nullptr) continue;
+    for (const auto& [index, partition] : topic->partitions) {
+      if (partition->leader == kNoNode) return fmt::format("a leader of {}-{}", name.name, index.value);
+      const auto usage = entry.usage.find(partition->leader.value);
+      if (usage == entry.usage.end() || usage->second.is_swept == 0)
+        return fmt::format("the groups and transactional ids on broker {}", partition->leader.value);
+    }
+  }
+  return {};
+}
+
+ConfigMap describe_tenant(const std::string& name, const TenantTable::Entry& entry, const MetadataImage& cluster) {
+  ConfigMap shown = entry.settings;
+  shown.erase("secret");
+  shown.try_emplace("state", "active");
+  if (!entry.tenant) {
+    const auto settings = TenantSettings::parse(name, entry.settings);
+    if (!settings) shown["problem"] = settings.error().message;
+    return shown;
+  }
+  shown["cluster.id"] = entry.tenant->cluster_id();
+  shown["prefix"] = entry.tenant->prefix();
+  std::set<std::string> users;
+  for (const auto& [key, credential] : entry.access.scram.all()) users.insert(key.user);
+  const TopicCounts counts = count_topics(cluster, entry.tenant->prefix());
+  const UsageFigures usage = entry.total_usage();
+  const std::pair<std::string_view, std::int64_t> figures[] = {
+      {"acls", std::ssize(entry.access.acls.all())},
+      {"connections", usage.connections},
+      {"cpu.microseconds", usage.cpu_microseconds},
+      {"fetched.bytes", usage.fetched_bytes},
+      {"partitions", counts.partitions},
+      {"produced.bytes", usage.produced_bytes},
+      {"requests", usage.requests},
+      {"stored.bytes", usage.stored_bytes},
+      {"topics", counts.topics},
+      {"users", std::ssize(users)},
+  };
+  for (const auto& [key, value] : figures) shown[fmt::format("usage.{}", key)] = std::to_string(value);
+  if (entry.is_deleted()) shown["waiting.for"] = what_deletion_waits_for(entry, cluster);
+  return shown;
+}
+
+}  // namespace muir::server

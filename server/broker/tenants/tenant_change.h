@@ -1,0 +1,43 @@
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "server/broker/tenants/tenant_table.h"
+#include "server/config/broker_config.h"
+
+namespace muir::server {
+
+// A change of one tenant that the operator wants.
+struct TenantChange {
+  enum class Kind : std::uint8_t {
+    create,    // Fails if the tenant exists.
+    alter,     // Fails if it does not exist.
+    configure  // Creates or alters it, from a broker's file.
+  };
+
+  Kind kind = Kind::alter;
+  std::string name;
+  std::map<std::string, std::optional<std::string>, std::less<>> settings;  // Without a value: back to the default.
+  std::vector<OwnedBytes> credentials;                                      // UserScramCredentialRecord frames.
+};
+
+// Checks a change and returns its records, which are none if it changes nothing.  `new_secret` is for a new tenant.
+// Pure.
+ConfigResult<TenantRecords> decide_tenant_change(const TenantChange& change, const TenantTable& table,
+                                                 const MetadataImage& cluster, const BrokerConfig& broker,
+                                                 const std::string& new_secret);
+
+// Checks `muir.tenants.listeners` and the keys `muir.tenant.NAME.*` of a broker's file.  Returns the changes that these
+// keys ask for.
+ConfigResult<std::vector<TenantChange>> configured_tenants(const BrokerConfig& broker);
+
+// Returns what is left of a deleted tenant outside of its records, in words, or an empty text if nothing is.
+std::string what_deletion_waits_for(const TenantTable::Entry& entry, const MetadataImage& cluster);
+
+// Returns what `muir tenant describe` shows of a tenant: its settings without the secret, and its usage.
+ConfigMap describe_tenant(const std::string& name, const TenantTable::Entry& entry, const MetadataImage& cluster);
+
+}  // namespace muir::server

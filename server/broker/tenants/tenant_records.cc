@@ -1,0 +1,128 @@
+#include "server/broker/tenants/tenant_records.h"
+
+#include <algorithm>
+#include <charconv>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "server/config/config_text.h"
+#include "server/metadata/record_codec.h"
+#include "wire/schema/access_control_entry_record.h"
+#include "wire/schema/client_quota_record.h"
+#include "wire/schema/remove_access_control_entry_record.h"
+#include "wire/schema/remove_user_scram_credential_record.h"
+#include "wire/schema/user_scram_credential_record.h"
+
+namespace muir::server {
+namespace {
+
+constexpr std::pair<std::string_view, std::int64_t UsageFigures::*> kFigures[] = {
+    {"requests", &UsageFigures::requests},
+    {"produced.bytes", &UsageFigures::produced_bytes},
+    {"fetched.bytes", &UsageFigures::fetched_bytes},
+    {"cpu.microseconds", &UsageFigures::cpu_microseconds},
+    {"stored.bytes", &UsageFigures::stored_bytes},
+    {"connections", &UsageFigures::connections},
+    {"swept", &UsageFigures::is_swept},
+};
+
+// The record that removes what another record names, and whether the other one is itself a removal.
+struct Removal {
+  Result<OwnedBytes> frame;
+  bool is_same = false;
+};
+
+Removal removal_of(const wire::AccessControlEntryRecord& record) {
+  return {encode_record(wire::RemoveAccessControlEntryRecord{.id = record.id}, 0)};
+}
+
+Removal removal_of(const wire::UserScramCredentialRecord& record) {
+  return {encode_record(wire::RemoveUserScramCredentialRecord{.name = record.name, .mechanism = record.mechanism}, 0)};
+}
+
+Removal removal_of(wire::ClientQuotaRecord record) {
+  const bool is_removal = std::exchange(record.remove, true);
+  record.value = 0;
+  std::ranges::sort(record.entity, {}, &wire::ClientQuotaRecord::EntityData::entity_type);
+  return {encode_record(record, 0), is_removal};
+}
+
+template <class Record>
+Removal removal_as(const RecordHead& head) {
+  const auto record = decode_record<Record>(head);
+  return record ? removal_of(*record) : Removal{record.error()};
+}
+
+Removal removal_of(const RecordHead& head, ByteView frame) {
+  switch (head.type) {
+    case MetadataRecordType::ACCESS_CONTROL_ENTRY_RECORD:
+      return removal_as<wire::AccessControlEntryRecord>(head);
+    case MetadataRecordType::USER_SCRAM_CREDENTIAL_RECORD:
+      return removal_as<wire::UserScramCredentialRecord>(head);
+    case MetadataRecordType::CLIENT_QUOTA_RECORD:
+      return removal_as<wire::ClientQuotaRecord>(head);
+    case MetadataRecordType::REMOVE_ACCESS_CONTROL_ENTRY_RECORD:
+    case MetadataRecordType::REMOVE_USER_SCRAM_CREDENTIAL_RECORD:
+      return {OwnedBytes(frame.begin(), frame.end()), true};
+    default:
+      return {make_error_code(MetadataErrc::malformed_record)};
+  }
+}
+
+}  // namespace
+
+std::optional<TenantKey> TenantKey::parse(std::string_view key) {
+  const std::size_t first = key.find('/');
+  const std::size_t second = first == std::string_view::npos ? first : key.find('/', first + 1);
+  if (second == std::string_view::npos) return std::nullopt;
+  return TenantKey{key.substr(0, first), key.substr(first + 1, second - first - 1), key.substr(second + 1)};
+}
+
+std::string TenantKey::to_string() const { return fmt::format("{}/{}/{}", tenant, kind, id); }
+
+UsageFigures UsageFigures::parse(std::string_view text) {
+  UsageFigures figures;
+  for (const std::string& part : split_list(text)) {
+    for (const auto& [name, member] : kFigures) {
+      if (part.starts_with(name) && part[name.size()] == '=')
+        std::from_chars(part.data() + name.size() + 1, part.data() + part.size(), figures.*member);
+    }
+  }
+  return figures;
+}
+
+std::string UsageFigures::to_string() const {
+  std::vector<std::string> parts;
+  for (const auto& [name, member] : kFigures) parts.push_back(fmt::format("{}={}", name, this->*member));
+  return join(parts, ",");
+}
+
+UsageFigures& UsageFigures::operator+=(const UsageFigures& other) {
+  for (const auto& [name, member] : kFigures) this->*member += other.*member;
+  return *this;
+}
+
+TenantRecord setting_record(std::string_view tenant, std::string_view key, std::optional<std::string> value) {
+  return {TenantKey{tenant, TenantKey::kSetting, key}.to_string(), std::move(value)};
+}
+
+TenantRecord usage_record(std::string_view tenant, std::int32_t node_id, const UsageFigures& figures) {
+  return {TenantKey{tenant, TenantKey::kUsage, std::to_string(node_id)}.to_string(), figures.to_string()};
+}
+
+TenantRecord node_record(std::int32_t number, std::int32_t node_id) {
+  return {TenantKey{"", TenantKey::kNode, std::to_string(number)}.to_string(), std::to_string(node_id)};
+}
+
+Result<TenantRecord> access_record(std::string_view tenant, ByteView frame) {
+  const auto head = read_record_head(frame);
+  if (!head) return head.error();
+  const Removal removal = removal_of(*head, frame);
+  if (!removal.frame) return removal.frame.error();
+  TenantRecord record{TenantKey{tenant, TenantKey::kAccess, as_text(*removal.frame)}.to_string(), std::nullopt};
+  if (!removal.is_same) record.value = as_text(frame);
+  return record;
+}
+
+}  // namespace muir::server

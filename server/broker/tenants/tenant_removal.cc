@@ -1,0 +1,122 @@
+#include "server/broker/tenants/tenant_removal.h"
+
+#include <vector>
+
+#include "server/broker/share/share_services.h"
+#include "server/coordinator/host/share_coordinator.h"
+#include "server/coordinator/host/transaction_coordinator.h"
+#include "server/coordinator/transaction/transaction_record.h"
+#include "server/kraft/channel/controller_channel.h"
+#include "server/runtime/log.h"
+#include "server/runtime/log_rate_limiter.h"
+#include "server/tenancy/tenant/owned_topics.h"
+
+namespace muir::server {
+namespace {
+
+// Limits one step, so that it stays below the controller's limit of records and does not delay the other work for long.
+constexpr std::size_t kRemovedAtOnceMax = 1000;
+constexpr std::int32_t kTimeoutMs = 10'000;
+
+void note_failure(std::string_view what, std::string_view why) {
+  static thread_local LogRateLimiter limiter;
+  std::uint64_t left_out = 0;
+  if (limiter.admits(Shard::current()->clock().now(), &left_out))
+    log_warn("Failed to remove a part of a deleted tenant", field("what", what), field("why", why));
+}
+
+Task<void> delete_topics(ControllerChannel& controller, const MetadataImage& image, const std::string& prefix) {
+  wire::DeleteTopicsRequest request;
+  request.timeout_ms = kTimeoutMs;
+  for (const TopicImage* const topic : topics_with_prefix(image, prefix))
+    if (request.topics.size() < kRemovedAtOnceMax) request.topics.emplace_back().topic_id = topic->id;
+  if (request.topics.empty()) co_return;
+  wire::DeleteTopicsResponse response;
+  const auto reply = co_await controller.send({request, response});
+  if (!reply) co_return note_failure("topics", reply.error().message());
+  for (const auto& result : response.responses) {
+    const bool is_removed =
+        result.error_code == wire::ErrorCode::NONE || result.error_code == wire::ErrorCode::UNKNOWN_TOPIC_ID;
+    if (!is_removed) co_return note_failure("topics", name(result.error_code));
+  }
+}
+
+Task<void> delete_group_configs(ControllerChannel& controller, const MetadataImage& image, const std::string& prefix) {
+  wire::AlterConfigsRequest request;
+  for (const std::string_view group : groups_with_configs(image, prefix)) {
+    if (request.resources.size() == kRemovedAtOnceMax / 10) break;  // A group can have several settings.
+    auto& resource = request.resources.emplace_back();
+    resource.resource_type = static_cast<std::int8_t>(ConfigResourceType::GROUP);
+    resource.resource_name = group;
+  }
+  if (request.resources.empty()) co_return;
+  wire::AlterConfigsResponse response;
+  const auto reply = co_await controller.send({request, response});
+  if (!reply) co_return note_failure("settings of groups", reply.error().message());
+  for (const auto& result : response.responses)
+    if (result.error_code != wire::ErrorCode::NONE)
+      co_return note_failure("settings of groups", name(result.error_code));
+}
+
+// Adds the transactional ids that have this prefix.
+void add_with_prefix(const TransactionMachine& machine, const std::string& prefix, std::vector<std::string>& keys) {
+  const auto& map = machine.entries();
+  for (auto at = map.lower_bound(prefix); at != map.end() && at->first.starts_with(prefix); ++at) {
+    if (keys.size() == kRemovedAtOnceMax) return;
+    keys.push_back(at->first);
+  }
+}
+
+Task<bool> sweep_groups(GroupCoordinator& groups, MetadataImagePtr image, const std::string& prefix) {
+  std::vector<std::string> ids;
+  const auto collect = [&](const GroupMachine& machine) {
+    for (GroupListing& group : machine.list()) {
+      if (ids.size() < kRemovedAtOnceMax && group.group_id.starts_with(prefix))
+        ids.push_back(std::move(group.group_id));
+    }
+  };
+  const bool are_loaded = co_await groups.for_each(collect);
+  for (const std::string& id : ids) {
+    const auto remove = [&id](GroupMachine& machine, Moment, Effects& effects) {
+      return machine.delete_group(id, effects);
+    };
+    co_await groups.execute(image, id, remove);
+  }
+  co_return are_loaded&& ids.empty();
+}
+
+Task<bool> sweep_transactions(TransactionCoordinator& transactions, MetadataImagePtr image, const std::string& prefix) {
+  std::vector<std::string> ids;
+  const auto collect = [&](const TransactionMachine& machine) { add_with_prefix(machine, prefix, ids); };
+  const bool are_loaded = co_await transactions.for_each(collect);
+  for (const std::string& id : ids) {
+    // Returns whether the id has an open transaction.
+    const auto remove = [&id](TransactionMachine& machine, Moment now, Effects& effects) {
+      const TransactionMachine::Entry* const entry = machine.find(id);
+      if (entry == nullptr) return false;
+      if (entry->metadata.has_expired(now.wall_ms, 0)) effects.records.push_back(transaction_tombstone(id));
+      return entry->metadata.state == TransactionState::ongoing;
+    };
+    const auto is_open = co_await transactions.execute(image, id, remove);
+    const InitCommand fence{.transactional_id = id, .timeout_ms = 1};
+    if (is_open.value) co_await transactions.init_producer_id(fence);
+  }
+  co_return are_loaded&& ids.empty();
+}
+
+}  // namespace
+
+Task<void> remove_from_metadata(ControllerChannel& controller, MetadataImagePtr image, std::string prefix) {
+  co_await delete_topics(controller, *image, prefix);
+  co_await delete_group_configs(controller, *image, prefix);
+}
+
+Task<bool> sweep_coordinators(BrokerServices& broker, MetadataImagePtr image, std::string prefix) {
+  const bool has_no_transactions = co_await sweep_transactions(broker.transactions, image, prefix);
+  const bool has_no_groups = co_await sweep_groups(broker.groups, image, prefix);
+  const auto is_owned = [&prefix](const SharePartitionKey& key) { return key.group_id.starts_with(prefix); };
+  const bool has_no_share_state = co_await broker.shares.coordinator->remove_if(is_owned);
+  co_return (has_no_transactions && has_no_groups && has_no_share_state);
+}
+
+}  // namespace muir::server

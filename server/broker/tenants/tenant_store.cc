@@ -1,0 +1,248 @@
+#include "server/broker/tenants/tenant_store.h"
+
+#include <utility>
+
+#include "auth/sasl/digest.h"
+#include "server/broker/tenants/access_decision.h"
+#include "server/metadata/internal_topics.h"
+#include "server/runtime/log.h"
+#include "server/runtime/pool.h"
+#include "wire/codec/base64.h"
+#include "wire/record/batch_builder.h"
+#include "wire/record/compression.h"
+
+namespace muir::server {
+namespace {
+
+constexpr std::chrono::seconds kPatience{10};
+constexpr std::chrono::milliseconds kRetryPause{50};
+constexpr std::chrono::milliseconds kPollPause{2};
+constexpr std::chrono::seconds kQuietFailures{5};  // Reads fail for a moment whenever the leader changes.
+constexpr std::size_t kBatchBytes = 512 << 10;
+constexpr std::size_t kDecompressedBytesMax = 16 << 20;
+constexpr std::size_t kSecretBytes = 32;
+
+// After so long without a read, compaction may have removed tombstones that this broker has not seen.
+constexpr std::chrono::hours kAbsenceMax{12};
+
+Task<void> show(TenantCache& cache, std::shared_ptr<const TenantSet> set) {
+  cache.publish(std::move(set));
+  co_return;
+}
+
+Result<std::vector<OwnedBytes>> to_batches(const TenantRecords& records, std::int64_t timestamp) {
+  std::vector<OwnedBytes> batches;
+  wire::BatchBuilder builder({});
+  for (const TenantRecord& record : records) {
+    wire::NewRecord added{.timestamp = timestamp, .key = as_bytes(record.key)};
+    if (record.value) added.value = as_bytes(*record.value);
+    if (const auto fits = builder.append(added); !fits) return fits.error();
+    if (builder.size_bytes() < kBatchBytes && &record != &records.back()) continue;
+    auto batch = builder.build();
+    if (!batch) return batch.error();
+    batches.push_back(std::move(*batch));
+    builder.restart({});
+  }
+  return batches;
+}
+
+bool has_room_for(const TenantTable::Entry& entry, const TenantRecords& records) {
+  std::size_t count = 0, bytes = 0;
+  for (const TenantRecord& record : records) {
+    if (!record.value || entry.access_records.contains(TenantKey::parse(record.key)->id)) continue;
+    ++count;
+    bytes += record.value->size();
+  }
+  if (count == 0) return true;
+  for (const auto& [id, value] : entry.access_records) bytes += value.size();
+  return count + entry.access_records.size() <= TenantStore::kAccessRecordsMax && bytes <= TenantStore::kAccessBytesMax;
+}
+
+}  // namespace
+
+// Ends the turn that take_turn() has given.
+class TenantStore::Turn {
+ public:
+  Turn(TenantStore& store, const std::string& tenant) : store_(store), tenant_(tenant) {}
+  Turn(const Turn&) = delete;
+  Turn& operator=(const Turn&) = delete;
+  ~Turn() { store_.changing_.erase(tenant_); }
+
+ private:
+  TenantStore& store_;
+  const std::string& tenant_;
+};
+
+TenantStore::TenantStore(Dependencies dependencies, const NodeDialer& dialer)
+    : dependencies_(dependencies),
+      shard_(dialer.shard()),
+      topic_(dependencies.config.node_id, dependencies.config.inter_broker_listener_name, dependencies.metadata,
+             dependencies.replicas, dialer) {}
+
+void TenantStore::stop() {
+  pauses_.stop();
+  topic_.close();
+}
+
+// --- following the topic
+
+Task<void> TenantStore::run() {
+  last_read_ = shard_.clock().now();
+  bool has_warned = false;
+  for (bool is_running = true; is_running;) {
+    const auto read = co_await read_once();
+    const Instant now = shard_.clock().now();
+    if (read) {
+      last_read_ = now;
+      if (std::exchange(has_warned, false)) log_info("Reading the tenants again");
+    } else if (now - last_read_ > kQuietFailures && !std::exchange(has_warned, true)) {
+      log_warn(is_loaded_ ? "Failed to read changes of the tenants"
+                          : "Failed to load the tenants: their clients are refused",
+               field("topic", kTenantsTopic.name), field("why", read.error()));
+    }
+    is_running = co_await pauses_.sleep(read ? std::chrono::milliseconds(0) : kRetryPause);
+  }
+}
+
+// Reads the topic again from its beginning.  The shards keep the old tenants until that is done.
+void TenantStore::restart() {
+  table_.clear();
+  topic_id_ = topic_.id();
+  read_end_ = published_end_ = Offset{0};
+  is_loaded_ = false;
+}
+
+Task<BasicResult<void, std::string>> TenantStore::read_once() {
+  if (topic_.id() != topic_id_ || (is_loaded_ && shard_.clock().now() - last_read_ > kAbsenceMax)) restart();
+  const auto read = co_await topic_.read(read_end_, is_loaded_);
+  if (!read) co_return read.error();
+  if (read->is_out_of_range) {
+    restart();
+    co_return std::string("the topic has lost records");
+  }
+  if (const auto applied = apply(read->batches); !applied) co_return applied.error().message();
+  // The state in the middle of the topic is outdated, or has only some settings of a tenant.
+  if (read_end_ >= read->high_watermark || read->batches.empty()) co_await publish();
+  co_return BasicResult<void, std::string>();
+}
+
+Result<> TenantStore::apply(ByteView batches) {
+  for (bool is_first = true; !batches.empty(); is_first = false) {
+    const auto batch = wire::BatchView::parse(batches);
+    if (!batch) return is_first ? Result<>(batch.error()) : ok();
+    wire::Decompressor decompressor;
+    const auto records = decompressor.read_all(batch->compression(), batch->records(), kDecompressedBytesMax);
+    if (!records) return records.error();
+    for (wire::RecordReader reader(*batch, *records); reader.has_next() && !batch->is_control();) {
+      wire::RecordView record;
+      if (const auto read = reader.next(record); !read) return read;
+      const auto value = record.value ? std::optional(as_text(*record.value)) : std::nullopt;
+      table_.apply(as_text(record.key.value_or(ByteView())), value);
+    }
+    read_end_ = batch->end_offset();
+    batches = batches.subspan(batch->size_bytes());
+  }
+  return ok();
+}
+
+Task<void> TenantStore::publish() {
+  if (const auto set = table_.take_set()) {
+    TenantCache& cache = dependencies_.cache;
+    for (Shard* const shard : dependencies_.replicas.shards()) {
+      const auto show_there = [&cache, &set] { return show(cache, set); };
+      co_await call(*shard, show_there);
+    }
+    if (!is_loaded_) log_info("Loaded the tenants", field("tenants", set->all().size()));
+  }
+  published_end_ = read_end_;
+  is_loaded_ = true;
+}
+
+// --- changes
+
+Task<bool> TenantStore::pause_before(Instant deadline) {
+  if (shard_.clock().now() >= deadline) co_return false;
+  co_return co_await pauses_.sleep(kPollPause);
+}
+
+// A batch may be appended twice, which changes nothing.
+Task<Result<>> TenantStore::append(OwnedBytes batch, Instant deadline) {
+  auto end = co_await topic_.append(batch);
+  while (!end) {
+    const bool is_running = co_await pauses_.sleep(kRetryPause);
+    if (!is_running || shard_.clock().now() >= deadline) {
+      log_debug("Failed to write a change of the tenants", field("why", end.error()));
+      co_return ReplicaErrc::request_timed_out;
+    }
+    end = co_await topic_.append(batch);
+  }
+  while (published_end_ < *end) {
+    const bool has_time = co_await pause_before(deadline);
+    if (!has_time) co_return ReplicaErrc::request_timed_out;
+  }
+  co_return ok();
+}
+
+Task<Result<>> TenantStore::write(TenantRecords records) {
+  auto batches = to_batches(records, shard_.clock().wall_ms());
+  if (!batches) co_return batches.error();
+  for (OwnedBytes& batch : *batches) {
+    const auto appended = co_await append(std::move(batch), shard_.clock().now() + kPatience);
+    if (!appended) co_return appended;
+  }
+  co_return ok();
+}
+
+// The high watermark of a new leader can be too low for a moment, so only a record of our own shows the real end.
+Task<Result<>> TenantStore::catch_up() { return write({{TenantKey{"", "barrier", ""}.to_string(), ""}}); }
+
+Task<Result<>> TenantStore::take_turn(const std::string& tenant) {
+  const Instant deadline = shard_.clock().now() + kPatience;
+  while (!changing_.insert(tenant).second) {
+    const bool is_running = co_await pauses_.sleep(kRetryPause);
+    if (!is_running || shard_.clock().now() >= deadline) co_return ReplicaErrc::request_timed_out;
+  }
+  const auto caught_up = co_await catch_up();
+  if (!caught_up) changing_.erase(tenant);
+  co_return caught_up;
+}
+
+Task<ConfigResult<>> TenantStore::change(TenantChange change) {
+  const ConfigError unavailable = invalid_request(
+      fmt::format("Timed out while writing to the topic {}. It needs offsets.topic.replication.factor brokers when it "
+                  "is created, and then a leader",
+                  kTenantsTopic.name));
+  const auto has_turn = co_await take_turn(change.name);
+  if (!has_turn) co_return unavailable;
+  const Turn turn(*this, change.name);
+  auto records = decide_tenant_change(change, table_, *dependencies_.metadata.published(), dependencies_.config,
+                                      wire::to_base64(auth::random_bytes(kSecretBytes)));
+  if (!records) co_return records.error();
+  if (records->empty()) co_return ConfigResult<>();
+  const bool is_new = table_.find(change.name) == nullptr;
+  const auto written = co_await write(std::move(*records));
+  if (!written) co_return unavailable;
+  log_info(is_new ? "Created tenant" : "Changed tenant", field("tenant", change.name));
+  co_return ConfigResult<>();
+}
+
+Task<Result<Texts>> TenantStore::change_access(std::string tenant, DecisionToMake decision,
+                                               ControllerRequest surroundings) {
+  const auto has_turn = co_await take_turn(tenant);
+  if (!has_turn) co_return has_turn.error();
+  const Turn turn(*this, tenant);
+  const TenantTable::Entry* entry = table_.find(tenant);
+  if (entry == nullptr || entry->is_deleted()) co_return ReplicaErrc::policy_violation;
+  MetadataImage access = entry->access;
+  access.features = dependencies_.metadata.published()->features;
+  const auto decide = [&] { return decide_access(tenant, access, dependencies_.config, decision, surroundings); };
+  auto decided = co_await dependencies_.pool.run(decide);
+  if (!decided) co_return decided.error();
+  entry = table_.find(tenant);
+  if (entry == nullptr || !has_room_for(*entry, decided->records)) co_return ReplicaErrc::policy_violation;
+  const auto written = co_await write(std::move(decided->records));
+  if (!written) co_return written.error();
+  co_return std::move(decided->texts);
+}
+
+}  // namespace muir::server

@@ -1,0 +1,86 @@
+#pragma once
+
+#include <chrono>
+#include <functional>
+#include <set>
+#include <string>
+
+#include "server/broker/tenants/tenant_change.h"
+#include "server/broker/tenants/tenant_table.h"
+#include "server/broker/tenants/tenant_topic.h"
+#include "server/kraft/controller/controller_service.h"
+#include "server/replica/partitions/periodic.h"
+#include "server/tenancy/tenant/tenant_cache.h"
+
+namespace muir::server {
+
+class Pool;
+
+// The tenants of a broker.  It follows the topic __muir_tenants, gives each new state to all shards, and writes changes
+// to the topic (ADR 110).  Every broker may write: a change first catches up with the topic, and of two changes of one
+// key at the same time the later one counts.
+// Owner: the broker.  All functions run on the first shard.
+class TenantStore {
+ public:
+  // Limits the ACLs, credentials and quotas of one tenant together, because every broker has them in memory.
+  static constexpr std::size_t kAccessRecordsMax = 10'000;
+  static constexpr std::size_t kAccessBytesMax = 4 << 20;
+
+  // All of these outlive the store.
+  struct Dependencies {
+    const BrokerConfig& config;
+    const MetadataPublisher& metadata;
+    HostedReplicas& replicas;
+    TenantCache& cache;
+    Pool& pool;
+  };
+
+  TenantStore(Dependencies dependencies, const NodeDialer& dialer);
+
+  // Follows the topic until stop().
+  Task<void> run();
+  void stop();
+
+  bool is_loaded() const { return is_loaded_; }
+  bool is_led_here() const { return topic_.is_led_here(); }
+  const TenantTable& table() const { return table_; }
+
+  // Appends records, and returns when this broker's shards have the result.  Fails with request_timed_out; the records
+  // may have been appended then.
+  Task<Result<>> write(TenantRecords records);
+
+  // Returns when the table has every change that was complete before the call.  Fails as write().
+  Task<Result<>> catch_up();
+
+  // Makes a change of the operator.  Fails with a message for the operator.
+  Task<ConfigResult<>> change(TenantChange change);
+
+  // Decides a tenant's request about its ACLs, SCRAM users or quotas as the controller would, and stores the result.
+  // Returns the texts that the response views.  Fails as write(), or with policy_violation beyond the limits above.
+  Task<Result<Texts>> change_access(std::string tenant, DecisionToMake decision, ControllerRequest surroundings);
+
+ private:
+  class Turn;
+
+  Task<BasicResult<void, std::string>> read_once();
+  Result<> apply(ByteView batches);
+  Task<void> publish();
+  void restart();
+  Task<Result<>> take_turn(const std::string& tenant);
+  Task<Result<>> append(OwnedBytes batch, Instant deadline);
+  Task<bool> pause_before(Instant deadline);
+
+  const Dependencies dependencies_;
+  Shard& shard_;
+  TenantTopic topic_;
+  TenantTable table_;
+  Periodic pauses_{shard_};
+  Uuid topic_id_;
+  Offset read_end_{0};       // The table has all records below it.
+  Offset published_end_{0};  // The shards have all records below it.
+  Instant last_read_{};
+  bool is_loaded_ = false;
+  std::set<std::string, std::less<>> changing_;  // The tenants for which a change is in progress.
+};
+
+}  // namespace muir::server

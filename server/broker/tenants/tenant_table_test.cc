@@ -1,0 +1,131 @@
+#include "server/broker/tenants/tenant_table.h"
+
+#include <map>
+#include <random>
+
+#include <fmt/format.h>
+#include <gtest/gtest.h>
+
+#include "server/metadata/record_codec.h"
+#include "wire/schema/access_control_entry_record.h"
+#include "wire/schema/client_quota_record.h"
+#include "wire/schema/remove_access_control_entry_record.h"
+#include "wire/schema/remove_user_scram_credential_record.h"
+#include "wire/schema/topic_record.h"
+#include "wire/schema/user_scram_credential_record.h"
+
+namespace muir::server {
+namespace {
+
+constexpr std::string_view kSecret = "a secret of some length";
+
+void add(TenantTable& table, const TenantRecord& record) { table.apply(record.key, record.value); }
+
+template <class Record>
+TenantRecord access(std::string_view tenant, const Record& record) {
+  return *access_record(tenant, *encode_record(record, 0));
+}
+
+TenantTable with_acme() {
+  TenantTable table;
+  add(table, setting_record("acme", "secret", std::string(kSecret)));
+  return table;
+}
+
+TenantRecord random_record(std::mt19937& random) {
+  const auto below = [&random](int limit) { return static_cast<int>(random() % static_cast<unsigned>(limit)); };
+  const std::string tenant = below(2) == 0 ? "acme" : "zenith";
+  const std::string name = fmt::format("name-{}", below(3));
+  const Uuid id = Uuid::from_halves(1, static_cast<std::uint64_t>(below(3)));
+  const bool removes = below(3) == 0;
+  switch (below(6)) {
+    case 0:
+      return setting_record(tenant, "secret", removes ? std::nullopt : std::optional(std::string(kSecret)));
+    case 1:
+      if (removes) return access(tenant, wire::RemoveAccessControlEntryRecord{.id = id});
+      return access(tenant, wire::AccessControlEntryRecord{id, 2, name, 3, "User:alice", "*", 2, 3});
+    case 2:
+      if (removes) return access(tenant, wire::RemoveUserScramCredentialRecord{.name = name, .mechanism = 1});
+      return access(tenant,
+                    wire::UserScramCredentialRecord{.name = name, .mechanism = 1, .iterations = 4096 + below(2)});
+    case 3:
+      return access(tenant, wire::ClientQuotaRecord{{{"user", name}}, "producer_byte_rate", 1.0 + below(3), removes});
+    case 4:
+      return usage_record(tenant, below(3), {.requests = below(100)});
+    default:
+      return node_record(1 + below(3), below(4));
+  }
+}
+
+TEST(TenantTable, IsTheSameAfterCompaction) {
+  for (unsigned seed = 0; seed < 200; ++seed) {
+    SCOPED_TRACE(seed);
+    std::mt19937 random(seed);
+    TenantTable live, compacted;
+    std::map<std::string, std::optional<std::string>> last;
+    for (int i = 0; i < 60; ++i) {
+      const TenantRecord record = random_record(random);
+      add(live, record);
+      last[record.key] = record.value;
+    }
+    for (const auto& [key, value] : last)
+      if (value) compacted.apply(key, value);
+    ASSERT_EQ(live.entries().size(), compacted.entries().size());
+    for (const auto& [name, entry] : live.entries()) {
+      const TenantTable::Entry& other = compacted.entries().at(name);
+      EXPECT_EQ(entry.settings, other.settings);
+      EXPECT_EQ(entry.usage, other.usage);
+      EXPECT_TRUE(entry.access.is_same_cluster(other.access));
+    }
+    for (std::int32_t id = 0; id < 4; ++id) EXPECT_EQ(live.nodes().number_of(id), compacted.nodes().number_of(id));
+  }
+}
+
+TEST(TenantTable, RemovalLeavesNothingOfTheTenant) {
+  TenantTable table = with_acme();
+  for (unsigned seed = 0; seed < 200; ++seed) {
+    std::mt19937 random(seed);
+    add(table, random_record(random));
+  }
+  add(table, access("acme", wire::UserScramCredentialRecord{.name = "alice", .mechanism = 1}));
+  ASSERT_FALSE(table.entries().at("acme").access_records.empty());
+  for (const TenantRecord& record : table.removal_of("acme")) add(table, record);
+  EXPECT_FALSE(table.entries().contains("acme"));
+  EXPECT_TRUE(table.entries().contains("zenith"));
+}
+
+TEST(TenantTable, LeavesOutATenantWithAnUnknownSetting) {
+  TenantTable table = with_acme();
+  EXPECT_EQ(table.take_set()->all().size(), 1u);
+  add(table, setting_record("acme", "restriction.of.a.later.version", "true"));
+  EXPECT_TRUE(table.take_set()->all().empty());
+}
+
+TEST(TenantTable, UsageMakesANewSetOnlyAtTheLimit) {
+  TenantTable table = with_acme();
+  add(table, setting_record("acme", "max.stored.bytes", "100"));
+  const auto counters = table.take_set()->all().at("acme")->usage();
+  add(table, usage_record("acme", 1, {.stored_bytes = 60}));
+  EXPECT_EQ(table.take_set(), nullptr);
+  add(table, usage_record("acme", 2, {.stored_bytes = 40}));
+  const auto full = table.take_set()->all().at("acme");
+  EXPECT_TRUE(full->is_storage_full());
+  EXPECT_EQ(full->usage(), counters);
+}
+
+TEST(TenantTable, ANodeWithTwoNumbersKeepsTheLowest) {
+  TenantTable table;
+  add(table, node_record(2, 500));
+  add(table, node_record(1, 500));
+  EXPECT_EQ(table.nodes().number_of(500), 1);
+  EXPECT_EQ(table.nodes().node_id_of(2), std::nullopt);
+  EXPECT_EQ(table.next_node_number(), 3);
+}
+
+TEST(AccessRecord, RefusesOtherMetadataRecords) {
+  EXPECT_FALSE(access_record("acme", *encode_record(wire::TopicRecord{.name = "orders"}, 0)));
+  EXPECT_FALSE(access_record("acme", as_bytes("")));
+}
+
+}  // namespace
+}  // namespace muir::server

@@ -1,0 +1,62 @@
+#pragma once
+
+#include <chrono>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "server/broker/tenants/tenant_store.h"
+#include "server/broker/tenants/usage_reports.h"
+#include "server/request/services.h"
+#include "wire/base/task_group.h"
+
+namespace muir::server {
+
+// The background work of a broker for its tenants: it creates their topic, applies the tenants of its file, numbers new
+// brokers, reports usage, and removes deleted tenants.  Every broker can do each of these, and none harms if two do it.
+// The leader of the topic does what concerns the whole cluster; the others do it if it is still undone after a while.
+// Owner: the broker.  All functions run on the first shard.
+class TenantUpkeep {
+ public:
+  // `services` are those of a broker with tenants, and outlive this object.
+  TenantUpkeep(Services& services, std::vector<TenantChange> configured);
+
+  // Also starts the store.  Called when the broker has joined the cluster.
+  void start();
+
+  // Returns when the tenants are loaded and those of the file are applied, or after `patience`.
+  Task<void> until_ready(std::chrono::milliseconds patience);
+
+  // Reports the usage a last time, and ends all work.
+  Task<void> stop();
+
+ private:
+  Task<void> run();
+  Task<void> create_topic();
+  Task<void> apply_configured();
+  Task<void> do_round();
+  Task<void> do_cluster_work();
+  Task<void> remove_audit_files();
+  TenantRecords unnumbered_brokers() const;
+  TenantRecords finished_deletions() const;
+  std::vector<std::shared_ptr<const Tenant>> deleted_tenants() const;
+  Task<void> report_usage();
+  const MetadataImagePtr& image() const;
+
+  Services& services_;
+  TenantStore& store_;
+  const std::vector<TenantChange> configured_;
+  const std::chrono::milliseconds usage_interval_;
+  UsageReports usage_;
+  Periodic pauses_;
+  TaskGroup following_;
+  TaskGroup working_;
+  std::set<std::string> swept_;
+  std::shared_ptr<const TenantSet> audited_;  // The tenants at the last remove_audit_files().
+  Instant next_report_{};
+  int rounds_undone_ = 0;  // For how many rounds the leader has left work undone.
+  bool is_ready_ = false;
+  bool has_warned_ = false;
+};
+
+}  // namespace muir::server

@@ -1,0 +1,37 @@
+#include "server/cli/commands/admin_commands.h"
+
+#include "server/cli/commands/access_verbs.h"
+#include "server/cli/commands/config_verbs.h"
+#include "server/cli/commands/group_verbs.h"
+#include "server/cli/commands/topic_verbs.h"
+
+namespace muir::server {
+namespace {
+
+Command add_subject(const Command& program, const std::string& name, const std::string& description) {
+  const Command subject = program.add_command(name, description);
+  subject.require_command();
+  return subject;
+}
+
+}  // namespace
+
+AdminCommands::AdminCommands(const Command& program, const Command& config, const Command& config_options,
+                             const Command& acl)
+    : verbs_(std::make_unique<Verbs>()), cluster_(add_subject(program, "cluster", "Show the state of a cluster")) {
+  add_cluster_verbs(*verbs_, cluster_);
+  add_topic_verbs(*verbs_, add_subject(program, "topic", "Manage topics"));
+  add_group_verbs(*verbs_, add_subject(program, "group", "Manage consumer, share and streams groups"));
+  add_user_verbs(*verbs_, add_subject(program, "user", "Manage SCRAM users"));
+  add_quota_verbs(*verbs_, add_subject(program, "quota", "Manage the quotas of clients"));
+  add_config_verbs(*verbs_, config, config_options);
+  add_acl_verbs(*verbs_, acl);
+}
+
+AdminCommands::~AdminCommands() = default;
+
+bool AdminCommands::was_chosen() const { return verbs_->was_chosen(); }
+
+int AdminCommands::run() const { return verbs_->run(); }
+
+}  // namespace muir::server

@@ -1,0 +1,43 @@
+#include "server/cli/commands/check_health.h"
+
+#include <algorithm>
+#include <chrono>
+
+#include <signal.h>
+
+#include "server/client/connection/broker_client.h"
+#include "server/client/connection/tls_greeting.h"
+
+namespace muir::server {
+namespace {
+
+constexpr std::chrono::seconds kTimeout{5};
+
+bool is_plaintext(const Endpoint& listener) { return !speaks_tls(listener.security_protocol); }
+
+// Returns an address at which this machine can reach one of its own listeners.
+std::string address_of(const Endpoint& listener) {
+  const bool is_every_interface = listener.host.empty() || listener.host == "0.0.0.0" || listener.host == "::";
+  return format_address(is_every_interface ? "127.0.0.1" : listener.host, listener.port);
+}
+
+ClientResult<> check_listener(const Endpoint& listener) {
+  if (!is_plaintext(listener)) return greet_over_tls(address_of(listener), kTimeout);
+  const auto client = BrokerClient::connect(address_of(listener));
+  return client ? ClientResult<>() : client.error();
+}
+
+}  // namespace
+
+int check_health(const ConfigurationSource& source) {
+  const auto loaded = load_configuration(source);
+  if (!loaded) return fail(loaded.error().message);
+  const auto& listeners = loaded->config.listeners;
+  const auto plaintext_listener = std::ranges::find_if(listeners, is_plaintext);
+  ::signal(SIGPIPE, SIG_IGN);
+  const auto responded =
+      check_listener(plaintext_listener == listeners.end() ? listeners.front() : *plaintext_listener);
+  return responded ? 0 : fail(responded.error().message);
+}
+
+}  // namespace muir::server

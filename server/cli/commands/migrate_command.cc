@@ -1,0 +1,134 @@
+#include "server/cli/commands/migrate_command.h"
+
+#include <cstdio>
+#include <filesystem>
+#include <map>
+#include <optional>
+
+#include <boost/json/serialize.hpp>
+#include <fmt/format.h>
+
+#include "server/cli/commands/terminal.h"
+#include "server/cli/commands/verbs.h"
+#include "server/client/connection/dialer.h"
+#include "server/config/config_text.h"
+#include "server/process/migration/migration_check.h"
+#include "wire/base/read_file.h"
+
+namespace muir::server {
+namespace {
+
+namespace json = boost::json;
+
+bool write_output(const std::string& text) {
+  return std::fwrite(text.data(), 1, text.size(), stdout) == text.size() && std::fflush(stdout) == 0;
+}
+
+std::string json_line(const json::value& value) { return escape_controls(json::serialize(value)) + "\n"; }
+
+bool stops_start(const json::value& finding) { return finding.at("level").as_string() == "stops_start"; }
+
+std::string removed_text(const json::value& keys) {
+  std::vector<std::string> names;
+  for (const json::value& key : keys.as_array()) names.push_back(cell_text(key));
+  return join(names, ", ");
+}
+
+void show_finding(const json::value& finding, Report& report) {
+  static const std::map<std::string, std::string_view> kTitles{{"stops_start", "Stops the start"},
+                                                               {"needs_change", "Needs a change"},
+                                                               {"unsafe_to_stop", "Unsafe to stop"},
+                                                               {"no_effect", "Has no effect"},
+                                                               {"not_checked", "Not checked"}};
+  std::vector<Column> lines{{kTitles.at(cell_text(finding.at("level"))), "subject", cell_text, stops_start},
+                            {"  found", "found"}};
+  if (!finding.at("remedy").is_null()) lines.push_back({"  remedy", "remedy"});
+  if (!finding.at("remove").as_array().empty()) lines.push_back({"  then remove", "remove", removed_text});
+  if (!finding.at("set").as_object().empty()) lines.push_back({"  then set", "set"});
+  report.add_fields(finding, lines);
+}
+
+std::string_view stop_verdict(const json::value& result) {
+  if (result.at("is_running").is_null()) return "";
+  if (!result.at("is_running").as_bool()) return " No process uses its directories.";
+  const json::value& is_safe = result.at("is_safe_to_stop");
+  if (is_safe.is_null()) return " Whether it is safe to stop the node now is not known.";
+  return is_safe.as_bool() ? " It is safe to stop the node now." : " It is not safe to stop the node now.";
+}
+
+std::string text_of(const json::value& result) {
+  Report report(output_has_colors());
+  json::array working;
+  std::map<std::string, int> counts;
+  for (const json::value& finding : result.at("findings").as_array()) {
+    const std::string level = cell_text(finding.at("level"));
+    ++counts[level];
+    if (level == "works")
+      working.push_back(finding);
+    else
+      show_finding(finding, report);
+  }
+  if (!working.empty()) report.add_table(working, {{"WORKS", "subject"}, {"FOUND", "found"}});
+  report.add_sentence(fmt::format("Muir would {}start on this node (stops the start: {}, needs a change: {}).{}",
+                                  result.at("would_start").as_bool() ? "" : "not ", counts["stops_start"],
+                                  counts["needs_change"], stop_verdict(result)));
+  return report.text();
+}
+
+}  // namespace
+
+MigrateCommand::MigrateCommand(const Command& program)
+    : command_(program.add_command("migrate", "Replace the nodes of an Apache Kafka cluster")) {
+  command_.require_command();
+  const Command check =
+      command_.add_command("check", "Say whether Muir would start in place of a Java node; changes nothing");
+  check.set_example("muir migrate check /etc/kafka/server.properties -b localhost:9092");
+  const Command settings = check.add_group("The settings of the node", 1, 2);
+  settings.add("FILE", file_, "Its server.properties");
+  settings.add("--env-config", env_config_, "Also the variables of an image: apache, confluent, bitnami or auto");
+  check.add("--override", overrides_, "KEY=VALUE, overrides the file; may be repeated").take_one_value();
+  const Command common = check.add_group("Connection and output", 0, 0);
+  common
+      .add("-b,--bootstrap-server", bootstrap_server_, "Brokers to ask about the quorum: HOST:PORT,...; default: none")
+      .not_empty();
+  common.add("--command-config", command_config_, "File with Kafka's client settings, for TLS and SASL");
+  common.add("--timeout-ms", timeout_ms_, "Maximum wait for each response").show_default();
+  common.add_choice("-o,--output", is_json_, {{"table", false}, {"json", true}}, "{table,json}",
+                    "Format of the result; default: table");
+  common.add_flag("--json", is_json_, "The same as --output json");
+}
+
+int MigrateCommand::reject(const std::string& why) const {
+  const operations::OperationError error = operations::invalid_argument(why);
+  if (is_json_) {
+    json::object result;
+    result["error"] = json::object{{"name", error.name()}, {"message", error.message}};
+    write_output(json_line(result));
+  }
+  fail(escape_controls(error.message));
+  return Verbs::kInvalidArgument;
+}
+
+int MigrateCommand::run() const {
+  std::error_code ignored;
+  if (file_) {
+    if (std::filesystem::is_other(*file_, ignored))
+      return reject(*file_ + " is read more than once: name a regular file.");
+    if (const auto text = read_named_file(*file_); !text) return reject(text.error().message);
+  }
+  if (const auto keys = with_overrides({}, overrides_); !keys) return reject("--override needs KEY=VALUE.");
+  if (timeout_ms_ <= 0) return reject("--timeout-ms must be at least 1.");
+  if (bootstrap_server_.empty() && !command_config_.empty())
+    return reject("--command-config needs --bootstrap-server.");
+  const auto dialer = Dialer::from_file(command_config_);
+  if (!dialer) return reject(dialer.error().message);
+  operations::ClusterConnection cluster(bootstrap_server_, *dialer, {std::chrono::milliseconds(timeout_ms_), {}});
+
+  const json::value result =
+      migration::check_migration({file_, overrides_, env_config_}, bootstrap_server_.empty() ? nullptr : &cluster);
+  if (!write_output(is_json_ ? json_line(result) : text_of(result)))
+    return fail("Failed to write the result: " + last_system_error().message());
+  return result.at("would_start").as_bool() ? Verbs::kDone : Verbs::kRefused;
+}
+
+}  // namespace muir::server

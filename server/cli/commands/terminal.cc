@@ -1,0 +1,132 @@
+#include "server/cli/commands/terminal.h"
+
+#include <chrono>
+#include <cstdio>
+#include <cstdlib>
+
+#include <fmt/format.h>
+#include <termios.h>
+#include <unistd.h>
+
+#include "wire/base/read_file.h"
+#include "wire/codec/utf8.h"
+
+namespace muir::server {
+namespace {
+
+constexpr std::chrono::milliseconds kProgressInterval{500};
+constexpr std::size_t kPasswordBytesMax = 4096;
+constexpr std::string_view kByteOrderMark = "\xEF\xBB\xBF";
+
+bool is_control(char32_t c) {
+  return c < 0x20 || (c >= 0x7F && c <= 0x9F) || c == 0x61C || c == 0x200E || c == 0x200F ||
+         (c >= 0x2028 && c <= 0x202E) || (c >= 0x2066 && c <= 0x2069);
+}
+
+std::string_view environment(const char* name) {
+  const char* const value = std::getenv(name);
+  return value == nullptr ? "" : value;
+}
+
+bool takes_escape_sequences(int fd) { return ::isatty(fd) == 1 && environment("TERM") != "dumb"; }
+
+operations::OperationResult<std::string> password_in(std::string_view text) {
+  if (is_utf_16(text)) return operations::invalid_argument("The password is in UTF-16. Save it as UTF-8.");
+  text = text.substr(0, text.find('\n'));
+  if (text.size() > kPasswordBytesMax)
+    return operations::invalid_argument(fmt::format("The password is longer than {} bytes.", kPasswordBytesMax));
+  if (text.starts_with(kByteOrderMark)) text.remove_prefix(kByteOrderMark.size());
+  if (text.ends_with('\r')) text.remove_suffix(1);
+  return std::string(text);
+}
+
+// Stops after the first byte that is too much for a password.
+std::string read_line() {
+  std::string line;
+  while (line.size() <= kPasswordBytesMax) {
+    const int c = std::getchar();
+    if (c == EOF || c == '\n') break;
+    line += static_cast<char>(c);
+  }
+  return line;
+}
+
+operations::OperationResult<std::string> ask_for_password(const termios& settings) {
+  termios hidden = settings;
+  hidden.c_lflag = (hidden.c_lflag & ~static_cast<tcflag_t>(ECHO)) | ECHONL;
+  if (::tcsetattr(STDIN_FILENO, TCSAFLUSH, &hidden) != 0)
+    return operations::invalid_argument("Failed to hide the input of the terminal. Use --password-file.");
+  std::fputs("Password: ", stderr);
+  const std::string password = read_line();
+  std::fputs("Password again: ", stderr);
+  const std::string repeated = read_line();
+  ::tcsetattr(STDIN_FILENO, TCSANOW, &settings);
+  if (password != repeated) return operations::invalid_argument("The two passwords differ.");
+  return password_in(password);
+}
+
+}  // namespace
+
+std::string escape_controls(std::string_view text) {
+  const std::string valid = wire::replace_invalid_utf8(text);
+  std::string escaped;
+  for (std::size_t at = 0; at < valid.size();) {
+    const auto first = static_cast<unsigned char>(valid[at]);
+    const std::size_t size = first < 0x80 ? 1 : first < 0xE0 ? 2 : first < 0xF0 ? 3 : 4;
+    char32_t code_point = size == 1 ? first : first & (0x7FU >> size);
+    for (std::size_t i = 1; i < size; ++i)
+      code_point = (code_point << 6) | (static_cast<unsigned char>(valid[at + i]) & 0x3FU);
+    if (is_control(code_point))
+      escaped += fmt::format("\\u{:04x}", static_cast<std::uint32_t>(code_point));
+    else
+      escaped.append(valid, at, size);
+    at += size;
+  }
+  return escaped;
+}
+
+bool output_has_colors() { return takes_escape_sequences(STDOUT_FILENO) && environment("NO_COLOR").empty(); }
+
+operations::OperationResult<std::string> read_password(const std::string& file) {
+  if (!file.empty()) {
+    const FileText text = read_named_file(file);
+    if (!text) return operations::invalid_argument(text.error().message);
+    return password_in(*text);
+  }
+  termios settings{};
+  if (::tcgetattr(STDIN_FILENO, &settings) == 0) return ask_for_password(settings);
+  return password_in(read_line());
+}
+
+ProgressLine::~ProgressLine() {
+  if (!thread_.joinable()) return;
+  {
+    const std::scoped_lock lock(mutex_);
+    is_done_ = true;
+  }
+  done_.notify_one();
+  thread_.join();
+}
+
+void ProgressLine::set(std::string_view text) {
+  const std::scoped_lock lock(mutex_);
+  text_ = text;
+  if (!thread_.joinable() && takes_escape_sequences(STDERR_FILENO))
+    thread_ = std::thread([this] { draw_until_done(); });
+}
+
+void ProgressLine::draw_until_done() {
+  const auto start = std::chrono::steady_clock::now();
+  bool is_drawn = false;
+  std::unique_lock lock(mutex_);
+  while (!done_.wait_for(lock, kProgressInterval, [this] { return is_done_; })) {
+    const auto elapsed = std::chrono::duration_cast<std::chrono::seconds>(std::chrono::steady_clock::now() - start);
+    // Wrapping is off while the line is written, because only one row is erased.
+    std::fputs(fmt::format("\r\x1b[K\x1b[?7l{} ({} s)\x1b[?7h", escape_controls(text_), elapsed.count()).c_str(),
+               stderr);
+    is_drawn = true;
+  }
+  if (is_drawn) std::fputs("\r\x1b[K", stderr);
+}
+
+}  // namespace muir::server

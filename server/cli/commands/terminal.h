@@ -1,0 +1,45 @@
+#pragma once
+
+#include <condition_variable>
+#include <mutex>
+#include <string>
+#include <string_view>
+#include <thread>
+
+#include "server/client/connection/operation_result.h"
+
+namespace muir::server {
+
+// Returns `text` with \uXXXX in place of each character that controls a terminal or the direction of text, and with
+// U+FFFD in place of what is not UTF-8.  JSON without line breaks keeps its meaning.
+std::string escape_controls(std::string_view text);
+
+// Returns whether the standard output is a terminal with colours, and NO_COLOR is not set.
+bool output_has_colors();
+
+// Returns the first line of `file`.  Without a file, asks twice on the terminal, or returns the first line of the
+// standard input if that is no terminal.
+operations::OperationResult<std::string> read_password(const std::string& file);
+
+// A line on the standard error that says what a command is waiting for, and for how long it has worked.  It appears on
+// a terminal only, after half a second, and is erased on destruction.  It has its own thread, because operations block.
+class ProgressLine {
+ public:
+  ProgressLine() = default;
+  ProgressLine(const ProgressLine&) = delete;
+  ProgressLine& operator=(const ProgressLine&) = delete;
+  ~ProgressLine();
+
+  void set(std::string_view text);  // The first call starts the time.
+
+ private:
+  void draw_until_done();
+
+  std::mutex mutex_;  // Guards the text and `is_done_`.
+  std::condition_variable done_;
+  std::string text_;
+  bool is_done_ = false;
+  std::thread thread_;
+};
+
+}  // namespace muir::server

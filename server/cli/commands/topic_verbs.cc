@@ -1,0 +1,199 @@
+#include "server/cli/commands/topic_verbs.h"
+
+#include <memory>
+
+#include <fmt/format.h>
+
+#include "server/client/admin/cluster.h"
+#include "server/client/admin/topics.h"
+
+namespace muir::server {
+namespace {
+
+namespace json = boost::json;
+using operations::ClusterConnection;
+using operations::JsonResult;
+
+struct TopicOptions {
+  operations::NewTopic topic;
+  std::vector<std::string> configs;
+  bool includes_internal = false;
+  bool is_confirmed = false;
+};
+
+bool is_offline(const json::value& partition) { return partition.at("leader").is_null(); }
+
+bool is_under_replicated(const json::value& partition) {
+  return partition.at("isr").as_array().size() < partition.at("replicas").as_array().size();
+}
+
+std::vector<Column> with_replicas(std::vector<Column> columns) {
+  columns.insert(columns.end(), {{"PARTITION", "partition"},
+                                 {"LEADER", "leader", cell_text, is_offline},
+                                 {"REPLICAS", "replicas"},
+                                 {"ISR", "isr", cell_text, is_under_replicated}});
+  return columns;
+}
+
+std::string count_text(const json::value& list) { return std::to_string(list.as_array().size()); }
+
+void show_topics(const json::value& result, Report& report) {
+  report.add_table(result.at("topics"),
+                   {{"TOPIC", "name"},
+                    {"PARTITIONS", "partition_count"},
+                    {"REPLICATION-FACTOR", "replication_factor"},
+                    {"UNDER-REPLICATED", "under_replicated_count", cell_text,
+                     [](const json::value& topic) { return topic.at("under_replicated_count").as_int64() > 0; }},
+                    {"OFFLINE", "offline_count", cell_text,
+                     [](const json::value& topic) { return topic.at("offline_count").as_int64() > 0; }}});
+}
+
+void show_topic(const json::value& result, Report& report) {
+  report.add_fields(result, {{"Topic", "name"},
+                             {"Id", "id"},
+                             {"Replication factor", "replication_factor"},
+                             {"Size", "size_bytes", bytes_text},
+                             {"Configuration", "configs"}});
+  std::vector<Column> columns = with_replicas({});
+  columns.insert(columns.end(),
+                 {{"START-OFFSET", "start_offset"}, {"END-OFFSET", "end_offset"}, {"SIZE", "size_bytes", bytes_text}});
+  report.add_table(result.at("partitions"), columns);
+}
+
+void show_created(const json::value& result, Report& report) {
+  report.add_sentence(fmt::format("Created the topic {}: partitions {}, replication factor {}.",
+                                  cell_text(result.at("name")), cell_text(result.at("partition_count")),
+                                  cell_text(result.at("replication_factor"))));
+}
+
+void show_deleted(const json::value& result, Report& report) {
+  report.add_sentence(fmt::format("Deleted the topic {}.", cell_text(result.at("name"))));
+}
+
+void show_grown(const json::value& result, Report& report) {
+  report.add_sentence(fmt::format("The topic {} now has {} partitions.", cell_text(result.at("name")),
+                                  cell_text(result.at("partition_count"))));
+}
+
+JsonResult create(ClusterConnection& cluster, TopicOptions& options) {
+  auto configs = parse_assignments(options.configs);
+  if (!configs) return configs.error();
+  options.topic.configs = std::move(*configs);
+  return create_topic(cluster, options.topic);
+}
+
+JsonResult remove(ClusterConnection& cluster, const TopicOptions& options) {
+  if (options.is_confirmed) return delete_topic(cluster, options.topic.name);
+  const auto topic = describe_topic(cluster, options.topic.name);
+  if (!topic) return topic.error();
+  return operations::invalid_argument(
+      fmt::format("This would delete the topic {} with all its records: partitions {}, size {}. Add --yes to do it.",
+                  options.topic.name, count_text(topic->at("partitions")), bytes_text(topic->at("size_bytes"))));
+}
+
+void show_cluster(const json::value& result, Report& report) {
+  report.add_fields(result, {{"Cluster id", "cluster_id"}});
+  report.add_table(
+      result.at("brokers"),
+      {{"BROKER", "id"},
+       {"HOST", "host"},
+       {"PORT", "port"},
+       {"RACK", "rack"},
+       {"FENCED", "is_fenced", cell_text, [](const json::value& broker) { return broker.at("is_fenced").as_bool(); }}});
+  if (const json::value& quorum = result.at("quorum"); !quorum.is_null()) {
+    report.add_fields(
+        quorum,
+        {{"Quorum leader", "leader_id"}, {"Leader epoch", "leader_epoch"}, {"High watermark", "high_watermark"}});
+    for (const auto& [title, key] : {std::pair("VOTER", "voters"), std::pair("OBSERVER", "observers")}) {
+      if (quorum.at(key).as_array().empty()) continue;
+      report.add_table(
+          quorum.at(key),
+          {{title, "id"}, {"DIRECTORY-ID", "directory_id"}, {"LOG-END-OFFSET", "log_end_offset"}, {"LAG", "lag"}});
+    }
+  }
+  report.add_table(result.at("features"), {{"FEATURE", "name"},
+                                           {"LEVEL", "level"},
+                                           {"SUPPORTED-MIN", "supported_min"},
+                                           {"SUPPORTED-MAX", "supported_max"}});
+}
+
+void show_health(const json::value& result, Report& report) {
+  report.add_fields(result, {{"Healthy", "is_healthy", cell_text,
+                              [](const json::value& health) { return !health.at("is_healthy").as_bool(); }},
+                             {"Brokers", "broker_count"},
+                             {"Missing brokers", "missing_brokers"},
+                             {"Active controller", "has_active_controller"},
+                             {"Missing controllers", "missing_controllers"},
+                             {"Topics", "topic_count"},
+                             {"Partitions", "partition_count"},
+                             {"Offline", "offline_partitions", count_text},
+                             {"Under-replicated", "under_replicated_partitions", count_text}});
+  for (const auto& [title, key] :
+       {std::pair("OFFLINE", "offline_partitions"), std::pair("UNDER-REPLICATED", "under_replicated_partitions")}) {
+    if (!result.at(key).as_array().empty()) report.add_table(result.at(key), with_replicas({{title, "topic"}}));
+  }
+}
+
+void show_log_dirs(const json::value& result, Report& report) {
+  report.add_table(result.at("log_dirs"),
+                   {{"BROKER", "broker_id"},
+                    {"PATH", "path"},
+                    {"REPLICAS", "replicas", count_text},
+                    {"SIZE", "size_bytes", bytes_text},
+                    {"USABLE", "usable_bytes", bytes_text},
+                    {"TOTAL", "total_bytes", bytes_text},
+                    {"CORDONED", "is_cordoned"},
+                    {"ERROR", "error", cell_text, [](const json::value& dir) { return !dir.at("error").is_null(); }}});
+}
+
+}  // namespace
+
+void add_topic_verbs(Verbs& verbs, const Command& topic) {
+  const auto options = std::make_shared<TopicOptions>();
+  const auto add_with_name = [&](Verb verb) {
+    const Command command = verbs.add(topic, std::move(verb));
+    command.add("NAME", options->topic.name, "Name of the topic").required().not_empty();
+    return command;
+  };
+  verbs
+      .add(topic, {"list", "List the topics", "muir topic list --internal",
+                   [options](ClusterConnection& cluster) { return list_topics(cluster, options->includes_internal); },
+                   show_topics})
+      .add_flag("--internal", options->includes_internal, "Include internal topics, such as __consumer_offsets");
+  add_with_name({"describe", "Show the partitions of a topic with their replicas, offsets and sizes",
+                 "muir topic describe orders",
+                 [options](ClusterConnection& cluster) { return describe_topic(cluster, options->topic.name); },
+                 show_topic});
+
+  const Command creation =
+      add_with_name({"create", "Create a topic", "muir topic create orders -p 6 -r 3 -c retention.ms=86400000",
+                     [options](ClusterConnection& cluster) { return create(cluster, *options); }, show_created});
+  creation.add("-p,--partitions", options->topic.partition_count, "Number of partitions; default: the cluster's");
+  creation.add("-r,--replication-factor", options->topic.replication_factor,
+               "Replicas per partition; default: the cluster's");
+  creation.add("-c,--config", options->configs, "KEY=VALUE, a setting of the topic; may be repeated").take_one_value();
+
+  add_with_name({"delete", "Delete a topic with its records", "muir topic delete orders --yes",
+                 [options](ClusterConnection& cluster) { return remove(cluster, *options); }, show_deleted})
+      .add_flag("--yes", options->is_confirmed, "Do it; without this, only say what would be deleted");
+  add_with_name({"add-partitions", "Add partitions to a topic; this changes the partition that a key is written to",
+                 "muir topic add-partitions orders --total 12",
+                 [options](ClusterConnection& cluster) {
+                   return add_partitions(cluster, options->topic.name, options->topic.partition_count);
+                 },
+                 show_grown})
+      .add("--total", options->topic.partition_count, "Number of partitions afterwards")
+      .required();
+}
+
+void add_cluster_verbs(Verbs& verbs, const Command& cluster) {
+  verbs.add(cluster, {"describe", "Show the brokers, the metadata quorum and the features", "muir cluster describe",
+                      operations::describe_cluster, show_cluster});
+  verbs.add(cluster, {"health",
+                      "Show missing brokers, and offline and under-replicated partitions; exit with 4 if there are any",
+                      "muir cluster health", operations::check_cluster_health, show_health});
+  verbs.add(cluster, {"log-dirs", "Show the log directories with their sizes; JSON also lists each replica",
+                      "muir cluster log-dirs --output json", operations::describe_log_dirs, show_log_dirs});
+}
+
+}  // namespace muir::server

@@ -1,0 +1,130 @@
+#include "server/client/admin/cluster_layout.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "server/client/admin/json_values.h"
+#include "server/transport/node_address.h"
+#include "wire/schema/list_offsets_request.h"
+#include "wire/schema/list_offsets_response.h"
+#include "wire/schema/metadata_request.h"
+#include "wire/schema/metadata_response.h"
+
+namespace muir::server::operations {
+namespace {
+
+using wire::ErrorCode;
+
+TopicLayout layout_of(const wire::MetadataResponse::MetadataResponseTopic& topic) {
+  TopicLayout layout{topic.error_code, topic.topic_id, topic.is_internal, {}};
+  for (const auto& partition : topic.partitions) {
+    PartitionLayout& added = layout.partitions[partition.partition_index];
+    added = {partition.leader_id, partition.leader_epoch, partition.replica_nodes, partition.isr_nodes,
+             partition.offline_replicas};
+    std::ranges::sort(added.isr);
+  }
+  return layout;
+}
+
+std::string subject_of(std::string_view topic, std::int32_t partition) {
+  return fmt::format("the offsets of {}-{}", topic, partition);
+}
+
+void ask_leader(ClusterConnection& cluster, const std::string& address, const wire::ListOffsetsRequest& request,
+                PartitionOffsets& found) {
+  const auto response = cluster.call<wire::ListOffsetsResponse>(address, request);
+  if (!response) return found.errors.push_back(response.error());
+  for (const auto& topic : response->topics) {
+    for (const auto& partition : topic.partitions) {
+      if (partition.error_code == ErrorCode::NONE)
+        found.offsets[{std::string(topic.name), partition.partition_index}] = partition.offset;
+      else
+        found.errors.push_back(refused(partition.error_code, subject_of(topic.name, partition.partition_index)));
+    }
+  }
+}
+
+}  // namespace
+
+std::string_view ClusterLayout::controller() const {
+  const auto found = brokers.find(controller_id);
+  return found == brokers.end() ? kAnyBroker : std::string_view(found->second);
+}
+
+OperationResult<const TopicLayout*> ClusterLayout::topic(const std::string& name) const {
+  const auto found = topics.find(name);
+  if (found == topics.end() || found->second.error_code == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION)
+    return refused(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION, "", fmt::format("The topic {} does not exist.", name));
+  if (found->second.error_code != ErrorCode::NONE) return refused(found->second.error_code, "topic " + name);
+  return &found->second;
+}
+
+const PartitionLayout* ClusterLayout::find(const PartitionKey& partition) const {
+  const auto of_topic = topics.find(partition.first);
+  if (of_topic == topics.end()) return nullptr;
+  const auto found = of_topic->second.partitions.find(partition.second);
+  return found == of_topic->second.partitions.end() ? nullptr : &found->second;
+}
+
+OperationResult<ClusterLayout> read_layout(ClusterConnection& cluster,
+                                           const std::optional<std::vector<std::string>>& topics) {
+  wire::MetadataRequest request;
+  request.allow_auto_topic_creation = false;
+  if (topics) {
+    for (const std::string& topic : *topics) request.topics->emplace_back().name = topic;
+  } else {
+    request.topics.reset();
+  }
+  const auto response = cluster.call<wire::MetadataResponse>(kAnyBroker, request);
+  if (!response) return response.error();
+  if (response->error_code != ErrorCode::NONE) return refused(response->error_code, "metadata");
+  ClusterLayout layout;
+  layout.controller_id = response->controller_id;
+  for (const auto& broker : response->brokers) {
+    const NodeAddress address{std::string(broker.host), static_cast<std::uint16_t>(broker.port)};
+    layout.brokers[broker.node_id] = address.to_string();
+  }
+  for (const auto& topic : response->topics) layout.topics[std::string(topic.name.value_or(""))] = layout_of(topic);
+  return layout;
+}
+
+std::int64_t PartitionOffsets::of(const PartitionKey& partition) const {
+  const auto found = offsets.find(partition);
+  return found == offsets.end() ? -1 : found->second;
+}
+
+PartitionOffsets read_offsets(ClusterConnection& cluster, const ClusterLayout& layout,
+                              const std::vector<PartitionKey>& partitions, std::int64_t timestamp) {
+  PartitionOffsets found;
+  std::map<std::int32_t, wire::ListOffsetsRequest> requests;  // By leader.
+  for (const PartitionKey& key : partitions) {
+    const PartitionLayout* const partition = layout.find(key);
+    if (partition == nullptr || !layout.brokers.contains(partition->leader)) {
+      const ErrorCode code = partition ? ErrorCode::LEADER_NOT_AVAILABLE : ErrorCode::UNKNOWN_TOPIC_OR_PARTITION;
+      found.errors.push_back(refused(code, subject_of(key.first, key.second)));
+      continue;
+    }
+    auto& topics = requests[partition->leader].topics;
+    if (topics.empty() || topics.back().name != key.first) topics.emplace_back().name = key.first;
+    topics.back().partitions.push_back({.partition_index = key.second, .timestamp = timestamp});
+  }
+  for (auto& [leader, request] : requests) {
+    cluster.report_progress(fmt::format("Reading offsets from broker {}", leader));
+    request.replica_id = -1;
+    request.timeout_ms = cluster.broker_timeout_ms();
+    ask_leader(cluster, layout.brokers.at(leader), request, found);
+  }
+  return found;
+}
+
+void add_warnings(json::array& warnings, const std::vector<OperationError>& errors) {
+  constexpr std::size_t kWarningsMax = 20;  // A failed broker may cause one for each of its partitions.
+  for (const OperationError& error : errors) {
+    if (warnings.size() >= kWarningsMax) return;
+    json::value text = json_text(error.to_string());
+    if (std::ranges::find(warnings, text) == warnings.end()) warnings.push_back(std::move(text));
+  }
+}
+
+}  // namespace muir::server::operations

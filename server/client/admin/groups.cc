@@ -1,0 +1,234 @@
+#include "server/client/admin/groups.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "server/client/admin/cluster_layout.h"
+#include "server/client/admin/group_state.h"
+#include "server/client/admin/json_values.h"
+#include "server/config/config_text.h"
+#include "wire/schema/delete_groups_request.h"
+#include "wire/schema/delete_groups_response.h"
+#include "wire/schema/list_groups_request.h"
+#include "wire/schema/list_groups_response.h"
+
+namespace muir::server::operations {
+namespace {
+
+using wire::ErrorCode;
+using Offsets = std::map<PartitionKey, std::int64_t>;
+
+json::value text_or_null(std::string_view text) { return text.empty() ? json::value() : json_text(text); }
+
+OperationError group_not_found(const std::string& group_id) {
+  return refused(ErrorCode::GROUP_ID_NOT_FOUND, "", fmt::format("The group {} does not exist.", group_id));
+}
+
+OperationError group_not_empty(const std::string& group_id) {
+  return refused(ErrorCode::NON_EMPTY_GROUP, "", fmt::format("The group {} has members. Stop them first.", group_id));
+}
+
+OperationResult<> list_groups_of(ClusterConnection& cluster, std::int32_t broker_id, const std::string& address,
+                                 json::array& groups) {
+  const auto response = cluster.call<wire::ListGroupsResponse>(address, wire::ListGroupsRequest());
+  if (!response) return response.error();
+  if (response->error_code != ErrorCode::NONE)
+    return refused(response->error_code, fmt::format("the groups of broker {}", broker_id));
+  for (const auto& group : response->groups) {
+    groups.push_back(
+        json::object{{"group_id", json_text(group.group_id)},
+                     {"type", json_text(group.group_type.empty() ? "classic" : to_lower(group.group_type))},
+                     {"state", text_or_null(group.group_state)},
+                     {"protocol_type", text_or_null(group.protocol_type)},
+                     {"coordinator_id", broker_id}});
+  }
+  return {};
+}
+
+json::array members_of(const GroupState& group) {
+  json::array members;
+  for (const GroupState::Member& member : group.members) {
+    std::map<std::string, std::vector<std::int32_t>> by_topic;
+    for (const auto& [topic, partition] : member.assignment) by_topic[topic].push_back(partition);
+    json::array assignment;
+    for (const auto& [topic, partitions] : by_topic)
+      assignment.push_back(json::object{{"topic", json_text(topic)}, {"partitions", json_numbers(partitions)}});
+    members.push_back(json::object{{"member_id", json_text(member.id)},
+                                   {"instance_id", json_text(member.instance_id)},
+                                   {"client_id", json_text(member.client_id)},
+                                   {"host", json_text(member.host)},
+                                   {"assignment", std::move(assignment)}});
+  }
+  return sorted_by(std::move(members), {"member_id"});
+}
+
+std::vector<std::string> topics_of(const std::vector<PartitionKey>& sorted_partitions) {
+  std::vector<std::string> topics;
+  for (const auto& [topic, partition] : sorted_partitions)
+    if (topics.empty() || topics.back() != topic) topics.push_back(topic);
+  return topics;
+}
+
+// Adds "offsets", "lag" and "warnings" to the description of a group.
+OperationResult<> add_offsets(ClusterConnection& cluster, const GroupState& group, json::object& described) {
+  std::map<PartitionKey, std::set<std::string>> readers;
+  for (const auto& [key, position] : group.positions) readers[key];
+  for (const GroupState::Member& member : group.members)
+    for (const PartitionKey& key : member.assignment) readers[key].insert(member.id);
+  std::vector<PartitionKey> keys;
+  keys.reserve(readers.size());
+  for (const auto& [key, ids] : readers) keys.push_back(key);
+  const auto layout = read_layout(cluster, topics_of(keys));
+  if (!layout) return layout.error();
+  const PartitionOffsets ends = read_offsets(cluster, *layout, keys, kLatestTimestamp);
+  json::array offsets;
+  std::optional<std::uint64_t> total_lag;
+  for (const auto& [key, ids] : readers) {
+    auto [offset, lag] = group.positions.contains(key) ? group.positions.at(key) : GroupState::Position();
+    const std::int64_t end = ends.of(key);
+    if (lag < 0 && offset >= 0 && end >= 0) lag = std::max<std::int64_t>(end - offset, 0);
+    if (lag >= 0) total_lag = total_lag.value_or(0) + static_cast<std::uint64_t>(lag);
+    json::array member_ids;
+    for (const std::string& id : ids) member_ids.push_back(json_text(id));
+    offsets.push_back(json::object{{"topic", json_text(key.first)},
+                                   {"partition", key.second},
+                                   {"offset", json_known(offset)},
+                                   {"end_offset", json_known(end)},
+                                   {"lag", json_known(lag)},
+                                   {"member_ids", std::move(member_ids)}});
+  }
+  described["lag"] = json_known(total_lag ? static_cast<std::int64_t>(*total_lag) : -1);
+  described["offsets"] = std::move(offsets);
+  add_warnings(described["warnings"].emplace_array(), ends.errors);
+  return {};
+}
+
+OperationResult<std::vector<PartitionKey>> select_partitions(const OffsetReset& reset, const ClusterLayout& layout) {
+  std::vector<PartitionKey> keys;
+  for (const auto& [name, partitions] : reset.topics) {
+    const auto topic = layout.topic(name);
+    if (!topic) return topic.error();
+    for (const std::int32_t index : partitions) {
+      if ((*topic)->partitions.contains(index)) continue;
+      return refused(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION, "",
+                     fmt::format("The topic {} has no partition {}.", name, index));
+    }
+    for (const auto& [index, partition] : (*topic)->partitions)
+      if (partitions.empty() || partitions.contains(index)) keys.emplace_back(name, index);
+  }
+  return keys;
+}
+
+OperationResult<Offsets> find_targets(ClusterConnection& cluster, const OffsetReset& reset) {
+  std::vector<std::string> names;
+  names.reserve(reset.topics.size());
+  for (const auto& [name, partitions] : reset.topics) names.push_back(name);
+  const auto layout = read_layout(cluster, names);
+  if (!layout) return layout.error();
+  const auto keys = select_partitions(reset, *layout);
+  if (!keys) return keys.error();
+  const bool is_by_time = reset.target == OffsetReset::Target::time;
+  const auto firsts = read_offsets(cluster, *layout, *keys, is_by_time ? reset.value : kEarliestTimestamp);
+  if (!firsts.errors.empty()) return firsts.errors.front();
+  const auto ends = read_offsets(cluster, *layout, *keys, kLatestTimestamp);
+  if (!ends.errors.empty()) return ends.errors.front();
+  Offsets targets;
+  for (const PartitionKey& key : *keys) {
+    const std::int64_t first = firsts.of(key);
+    const std::int64_t end = ends.of(key);
+    if (reset.target == OffsetReset::Target::offset)
+      targets[key] = std::min(std::max(reset.value, first), end);
+    else
+      targets[key] = reset.target == OffsetReset::Target::latest || first < 0 ? end : first;
+  }
+  return targets;
+}
+
+JsonResult try_reset(ClusterConnection& cluster, OffsetReset reset) {
+  const auto group = read_group(cluster, reset.group_id);
+  if (!group) return group.error();
+  if (!group->members.empty()) return group_not_empty(reset.group_id);
+  if (reset.topics.empty()) {
+    if (!group->exists()) return group_not_found(reset.group_id);
+    if (group->positions.empty()) return invalid_argument("The group has no offsets. Name the topics to reset.");
+    for (const auto& [key, position] : group->positions) reset.topics[key.first].insert(key.second);
+  }
+  const auto targets = find_targets(cluster, reset);
+  if (!targets) return targets.error();
+  if (!reset.is_dry_run) {
+    if (const auto written = write_offsets(cluster, reset.group_id, *group, *targets); !written) return written.error();
+  }
+  json::array offsets;
+  for (const auto& [key, target] : *targets) {
+    const auto old = group->positions.find(key);
+    offsets.push_back(json::object{{"topic", json_text(key.first)},
+                                   {"partition", key.second},
+                                   {"old_offset", json_known(old == group->positions.end() ? -1 : old->second.offset)},
+                                   {"new_offset", target}});
+  }
+  return json::object{
+      {"group_id", json_text(reset.group_id)}, {"is_dry_run", reset.is_dry_run}, {"offsets", std::move(offsets)}};
+}
+
+JsonResult try_delete(ClusterConnection& cluster, const std::string& group_id) {
+  const auto group = find_coordinator(cluster, group_id);
+  if (!group) return group.error();
+  const auto response =
+      cluster.call<wire::DeleteGroupsResponse>(group->coordinator, wire::DeleteGroupsRequest{{group_id}});
+  if (!response) return response.error();
+  if (response->results.size() != 1) return refused(ErrorCode::UNKNOWN_SERVER_ERROR, "group " + group_id);
+  const auto& result = response->results[0];
+  if (result.error_code == ErrorCode::GROUP_ID_NOT_FOUND) return group_not_found(group_id);
+  if (result.error_code == ErrorCode::NON_EMPTY_GROUP) return group_not_empty(group_id);
+  if (result.error_code != ErrorCode::NONE)
+    return refused(result.error_code, "group " + group_id, result.error_message);
+  return json::object{{"group_id", json_text(group_id)}};
+}
+
+}  // namespace
+
+JsonResult list_groups(ClusterConnection& cluster) {
+  const auto layout = read_layout(cluster, std::vector<std::string>());
+  if (!layout) return layout.error();
+  json::array groups;
+  std::vector<OperationError> errors;
+  for (const auto& broker : layout->brokers) {
+    const std::string awaited = fmt::format("the groups of broker {}", broker.first);
+    cluster.report_progress("Reading " + awaited);
+    const auto listed =
+        cluster.retry(awaited, [&] { return list_groups_of(cluster, broker.first, broker.second, groups); });
+    if (!listed) errors.push_back(listed.error());
+  }
+  if (!errors.empty() && errors.size() == layout->brokers.size()) return errors.front();
+  json::array warnings;
+  add_warnings(warnings, errors);
+  return json::object{{"groups", sorted_by(std::move(groups), {"group_id"})}, {"warnings", std::move(warnings)}};
+}
+
+JsonResult describe_group(ClusterConnection& cluster, const std::string& group_id) {
+  const auto group = cluster.retry("the coordinator of " + group_id, [&] { return read_group(cluster, group_id); });
+  if (!group) return group.error();
+  if (!group->exists()) return group_not_found(group_id);
+  json::object described{{"group_id", json_text(group_id)},
+                         {"type", group->type},
+                         {"state", json_text(group->state)},
+                         {"protocol_type", text_or_null(group->protocol_type)},
+                         {"assignor", text_or_null(group->assignor)},
+                         {"coordinator_id", group->coordinator_id},
+                         {"lag", nullptr},
+                         {"members", members_of(*group)}};
+  if (const auto added = add_offsets(cluster, *group, described); !added) return added.error();
+  return described;
+}
+
+JsonResult delete_group(ClusterConnection& cluster, const std::string& group_id) {
+  return cluster.retry("the coordinator of " + group_id, [&] { return try_delete(cluster, group_id); });
+}
+
+JsonResult reset_offsets(ClusterConnection& cluster, const OffsetReset& reset) {
+  if (reset.value < 0) return invalid_argument("An offset or a time must not be negative.");
+  return cluster.retry("the coordinator and the leaders", [&] { return try_reset(cluster, reset); });
+}
+
+}  // namespace muir::server::operations

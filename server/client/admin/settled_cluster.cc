@@ -1,0 +1,120 @@
+#include "server/client/admin/settled_cluster.h"
+
+#include <algorithm>
+#include <set>
+#include <thread>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "server/client/admin/cluster_layout.h"
+#include "server/client/admin/json_values.h"
+#include "server/client/admin/metadata_quorum.h"
+#include "wire/schema/elect_leaders_request.h"
+#include "wire/schema/elect_leaders_response.h"
+
+namespace muir::server::operations {
+namespace {
+
+using wire::ErrorCode;
+using Obstacle = OperationResult<std::string>;  // Empty if there is none.
+
+constexpr std::chrono::milliseconds kPollInterval{250};
+constexpr std::size_t kElectionsMax = 1000;  // In one request; a controller limits the records of one operation.
+
+Obstacle replicas_behind(const ClusterLayout& layout) {
+  std::set<std::int32_t> brokers;
+  std::size_t count = 0;
+  for (const auto& [name, topic] : layout.topics) {
+    for (const auto& [index, partition] : topic.partitions) {
+      const auto is_behind = [&layout, &one = partition](std::int32_t replica) {
+        return one.is_offline() || !layout.brokers.contains(replica) || !std::ranges::binary_search(one.isr, replica);
+      };
+      count += std::ranges::any_of(partition.replicas, is_behind) ? 1 : 0;
+      std::ranges::copy_if(partition.replicas, std::inserter(brokers, brokers.end()), is_behind);
+    }
+  }
+  if (count == 0) return std::string();
+  return fmt::format("partitions with replicas that are not in sync: {}, on the brokers {}", count,
+                     fmt::join(brokers, ", "));
+}
+
+// Asks for the preferred leader of each partition that has another one.
+Obstacle elect_preferred_leaders(ClusterConnection& cluster, const ClusterLayout& layout) {
+  wire::ElectLeadersRequest request{.timeout_ms = cluster.broker_timeout_ms()};
+  auto& topics = request.topic_partitions.emplace();
+  std::size_t count = 0;
+  for (const auto& [name, topic] : layout.topics) {
+    for (const auto& [index, partition] : topic.partitions) {
+      if (partition.replicas.empty() || partition.leader == partition.replicas.front()) continue;
+      if (++count > kElectionsMax) continue;
+      if (topics.empty() || topics.back().topic != name) topics.push_back({name});
+      topics.back().partitions.push_back(index);
+    }
+  }
+  if (count == 0) return std::string();
+  const auto response = cluster.call<wire::ElectLeadersResponse>(kAnyBroker, request);
+  if (!response) return response.error();
+  if (response->error_code != ErrorCode::NONE) return refused(response->error_code, "the election of leaders");
+  return fmt::format("partitions without their preferred leader: {}", count);
+}
+
+// Compares the time when each voter last had the whole log with the leader's time at the first look.  Offsets would not
+// do: an idle log does not grow, so a voter that has stopped has no lag.
+class VoterWatch {
+ public:
+  Obstacle voters_behind(ClusterConnection& cluster) {
+    const auto quorum = read_quorum(cluster);
+    if (!quorum) return quorum.error();
+    const auto& voters = quorum->current_voters;
+    if (quorum->leader_epoch != epoch_) {
+      epoch_ = quorum->leader_epoch;
+      since_ms_ = 0;
+      for (const auto& voter : voters) since_ms_ = std::max(since_ms_, voter.last_caught_up_timestamp);
+    }
+    std::set<std::int32_t> behind;
+    for (const auto& voter : voters)
+      if (voter.last_caught_up_timestamp < since_ms_) behind.insert(voter.replica_id);
+    if (behind.empty()) return std::string();
+    return fmt::format("controllers that have not caught up: {}", fmt::join(behind, ", "));
+  }
+
+ private:
+  std::int32_t epoch_ = -1;  // Each leader has its own clock.
+  std::int64_t since_ms_ = 0;
+};
+
+Obstacle find_obstacle(ClusterConnection& cluster, VoterWatch& voters, bool elects_leaders) {
+  if (auto found = voters.voters_behind(cluster); !found || !found->empty()) return found;
+  const auto layout = read_layout(cluster, std::nullopt);
+  if (!layout) return layout.error();
+  if (auto found = replicas_behind(*layout); !found->empty() || !elects_leaders) return found;
+  return elect_preferred_leaders(cluster, *layout);
+}
+
+bool is_permanent(const OperationError& error) {
+  return error.code == ErrorCode::CLUSTER_AUTHORIZATION_FAILED || error.code == ErrorCode::UNSUPPORTED_VERSION;
+}
+
+}  // namespace
+
+JsonResult wait_until_settled(ClusterConnection& cluster, const SettleOptions& options) {
+  const auto began = std::chrono::steady_clock::now();
+  VoterWatch voters;
+  for (std::string reported;; std::this_thread::sleep_for(kPollInterval)) {
+    const Obstacle obstacle = find_obstacle(cluster, voters, options.elects_leaders);
+    const auto waited = std::chrono::duration_cast<std::chrono::milliseconds>(std::chrono::steady_clock::now() - began);
+    const bool is_late = waited >= options.wait_max;
+    if (!obstacle && (is_late || is_permanent(obstacle.error()))) return obstacle.error();
+    const std::string text = obstacle ? *obstacle : obstacle.error().to_string();
+    if (text.empty() || is_late) {
+      return json::object{{"is_healthy", text.empty()},
+                          {"obstacle", text.empty() ? json::value() : json_text(text)},
+                          {"waited_ms", waited.count()}};
+    }
+    cluster.report_progress("Waiting: " + text);
+    if (std::exchange(reported, text) != text && options.on_obstacle) options.on_obstacle(text);
+  }
+}
+
+}  // namespace muir::server::operations

@@ -1,0 +1,36 @@
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "server/client/connection/broker_client.h"
+#include "server/config/config_error.h"
+
+namespace muir::server {
+
+// Describes and changes tenants through a listener of the operator.  Blocking; one thread.
+class TenantClient {
+ public:
+  // Pairs of key and value.  A key without a value is deleted.
+  using Changes = std::vector<std::pair<std::string, std::optional<std::string>>>;
+
+  explicit TenantClient(BrokerClient broker) : broker_(std::move(broker)) {}
+
+  static ClientResult<TenantClient> connect(const std::string& bootstrap_servers, const std::string& command_config);
+
+  // Returns the settings and figures of a tenant, or nothing if it does not exist.
+  ClientResult<std::optional<ConfigMap>> describe(std::string_view name);
+
+  // Returns the state of each tenant.
+  ClientResult<ConfigMap> list();
+
+  ClientResult<> alter(std::string_view name, const Changes& changes);
+
+ private:
+  BrokerClient broker_;
+};
+
+}  // namespace muir::server

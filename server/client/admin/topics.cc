@@ -1,0 +1,218 @@
+#include "server/client/admin/topics.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "server/client/admin/cluster_layout.h"
+#include "server/client/admin/configs.h"
+#include "server/client/admin/json_values.h"
+#include "wire/schema/create_partitions_request.h"
+#include "wire/schema/create_partitions_response.h"
+#include "wire/schema/create_topics_request.h"
+#include "wire/schema/create_topics_response.h"
+#include "wire/schema/delete_topics_request.h"
+#include "wire/schema/delete_topics_response.h"
+#include "wire/schema/describe_log_dirs_request.h"
+#include "wire/schema/describe_log_dirs_response.h"
+
+namespace muir::server::operations {
+namespace {
+
+using wire::ErrorCode;
+
+constexpr std::int16_t kDeleteByNameVersionMax = 5;
+
+std::int64_t replication_factor_of(const TopicLayout& topic) {
+  return topic.partitions.empty() ? 0 : std::ssize(topic.partitions.begin()->second.replicas);
+}
+
+std::vector<PartitionKey> keys_of(const std::string& name, const TopicLayout& topic, std::int32_t first = 0) {
+  std::vector<PartitionKey> keys;
+  for (const auto& [index, partition] : topic.partitions)
+    if (index >= first) keys.emplace_back(name, index);
+  return keys;
+}
+
+// Returns the size of each partition's log on its leader.
+std::map<std::int32_t, std::int64_t> read_sizes(ClusterConnection& cluster, const ClusterLayout& layout,
+                                                const std::string& name, json::array& warnings) {
+  std::map<std::int32_t, std::vector<std::int32_t>> led;
+  for (const auto& [index, partition] : layout.topics.at(name).partitions)
+    if (layout.brokers.contains(partition.leader)) led[partition.leader].push_back(index);
+  std::map<std::int32_t, std::int64_t> sizes;
+  for (const auto& [leader, partitions] : led) {
+    cluster.report_progress(fmt::format("Reading sizes from broker {}", leader));
+    wire::DescribeLogDirsRequest request;
+    request.topics->push_back({name, partitions});
+    const auto response = cluster.call<wire::DescribeLogDirsResponse>(layout.brokers.at(leader), request);
+    if (!response || response->error_code != ErrorCode::NONE) {
+      add_warnings(warnings, {response ? refused(response->error_code, "the sizes of the logs") : response.error()});
+      continue;
+    }
+    for (const auto& dir : response->results)
+      for (const auto& topic : dir.topics)
+        for (const auto& partition : topic.partitions)
+          if (topic.name == name && !partition.is_future_key)
+            sizes[partition.partition_index] = partition.partition_size;
+  }
+  return sizes;
+}
+
+json::value read_own_configs(ClusterConnection& cluster, const std::string& name, json::array& warnings) {
+  const auto described = describe_configs(cluster, {ConfigResource::Type::topic, name}, ConfigScope::own);
+  if (!described) {
+    add_warnings(warnings, {described.error()});
+    return nullptr;
+  }
+  json::object configs;
+  for (const json::value& config : described->at("configs").as_array())
+    configs[config.at("name").as_string()] = config.at("value");
+  return configs;
+}
+
+// Returns the only result of a response, unless it is an error.
+template <class Result>
+OperationResult<const Result*> only_result(const std::vector<Result>& results, const std::string& name) {
+  if (results.size() != 1) return refused(ErrorCode::UNKNOWN_SERVER_ERROR, "topic " + name);
+  if (results[0].error_code != ErrorCode::NONE)
+    return refused(results[0].error_code, "topic " + name, results[0].error_message);
+  return results.data();
+}
+
+// Waits until the topic has `count` partitions, and those from `first` on serve requests.  Returns warnings, because
+// the change itself has succeeded.
+json::array await_leaders(ClusterConnection& cluster, const std::string& name, std::int32_t first, std::int32_t count) {
+  const auto ready = cluster.retry("the leaders of topic " + name, [&]() -> OperationResult<> {
+    OperationError not_ready =
+        refused(ErrorCode::LEADER_NOT_AVAILABLE, "", fmt::format("Not all partitions of {} have a leader yet.", name));
+    const auto layout = read_layout(cluster, std::vector{name});
+    if (!layout) return layout.error();
+    const auto topic = layout->topic(name);
+    if (!topic) return topic.error().code == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION ? not_ready : topic.error();
+    if (std::ssize((*topic)->partitions) < count) return not_ready;
+    const auto ends = read_offsets(cluster, *layout, keys_of(name, **topic, first), kLatestTimestamp);
+    if (ends.errors.empty()) return {};
+    return ends.errors[0].code == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION ? not_ready : ends.errors[0];
+  });
+  json::array warnings;
+  if (!ready) add_warnings(warnings, {ready.error()});
+  return warnings;
+}
+
+}  // namespace
+
+JsonResult list_topics(ClusterConnection& cluster, bool includes_internal) {
+  const auto layout = read_layout(cluster, std::nullopt);
+  if (!layout) return layout.error();
+  json::array topics;
+  for (const auto& [name, topic] : layout->topics) {
+    if (topic.is_internal && !includes_internal) continue;
+    std::int64_t under_replicated = 0;
+    std::int64_t offline = 0;
+    for (const auto& [index, partition] : topic.partitions) {
+      under_replicated += partition.is_under_replicated() ? 1 : 0;
+      offline += partition.is_offline() ? 1 : 0;
+    }
+    topics.push_back(json::object{{"name", json_text(name)},
+                                  {"id", topic.id.to_string()},
+                                  {"is_internal", topic.is_internal},
+                                  {"partition_count", std::ssize(topic.partitions)},
+                                  {"replication_factor", replication_factor_of(topic)},
+                                  {"under_replicated_count", under_replicated},
+                                  {"offline_count", offline}});
+  }
+  return json::object{{"topics", std::move(topics)}};
+}
+
+JsonResult describe_topic(ClusterConnection& cluster, const std::string& name) {
+  const auto layout = read_layout(cluster, std::vector{name});
+  if (!layout) return layout.error();
+  const auto found = layout->topic(name);
+  if (!found) return found.error();
+  const TopicLayout& topic = **found;
+  const auto starts = read_offsets(cluster, *layout, keys_of(name, topic), kEarliestTimestamp);
+  const auto ends = read_offsets(cluster, *layout, keys_of(name, topic), kLatestTimestamp);
+  json::array warnings;
+  add_warnings(warnings, starts.errors);
+  add_warnings(warnings, ends.errors);
+  const auto sizes = read_sizes(cluster, *layout, name, warnings);
+  json::value configs = read_own_configs(cluster, name, warnings);
+  json::array partitions;
+  std::uint64_t total_bytes = 0;
+  bool has_all_sizes = true;
+  for (const auto& [index, partition] : topic.partitions) {
+    const std::int64_t size_bytes = sizes.contains(index) ? sizes.at(index) : -1;
+    has_all_sizes = has_all_sizes && size_bytes >= 0;
+    total_bytes += static_cast<std::uint64_t>(size_bytes);
+    partitions.push_back(json::object{{"partition", index},
+                                      {"leader", json_known(partition.leader)},
+                                      {"leader_epoch", json_known(partition.leader_epoch)},
+                                      {"replicas", json_numbers(partition.replicas)},
+                                      {"isr", json_numbers(partition.isr)},
+                                      {"offline_replicas", json_numbers(partition.offline_replicas)},
+                                      {"start_offset", json_known(starts.of({name, index}))},
+                                      {"end_offset", json_known(ends.of({name, index}))},
+                                      {"size_bytes", json_known(size_bytes)}});
+  }
+  return json::object{{"name", json_text(name)},
+                      {"id", topic.id.to_string()},
+                      {"is_internal", topic.is_internal},
+                      {"replication_factor", replication_factor_of(topic)},
+                      {"size_bytes", json_known(has_all_sizes ? static_cast<std::int64_t>(total_bytes) : -1)},
+                      {"configs", std::move(configs)},
+                      {"partitions", std::move(partitions)},
+                      {"warnings", std::move(warnings)}};
+}
+
+JsonResult create_topic(ClusterConnection& cluster, const NewTopic& topic) {
+  const auto layout = read_layout(cluster, std::vector<std::string>());
+  if (!layout) return layout.error();
+  wire::CreateTopicsRequest request{.timeout_ms = cluster.broker_timeout_ms()};
+  request.topics.push_back({topic.name, topic.partition_count, topic.replication_factor});
+  for (const auto& [key, value] : topic.configs) request.topics[0].configs.push_back({key, value});
+  cluster.report_progress("Creating topic " + topic.name);
+  const auto response = cluster.call<wire::CreateTopicsResponse>(layout->controller(), request);
+  if (!response) return response.error();
+  const auto result = only_result(response->topics, topic.name);
+  if (!result) return result.error();
+  // The response has no numbers if the principal may not describe the topic's configuration.
+  const std::int32_t count = std::max((*result)->num_partitions, topic.partition_count);
+  return json::object{
+      {"name", json_text(topic.name)},
+      {"id", (*result)->topic_id.to_string()},
+      {"partition_count", json_known(count)},
+      {"replication_factor", json_known(std::max((*result)->replication_factor, topic.replication_factor))},
+      {"warnings", await_leaders(cluster, topic.name, 0, count)}};
+}
+
+JsonResult delete_topic(ClusterConnection& cluster, const std::string& name) {
+  const auto layout = read_layout(cluster, std::vector<std::string>());
+  if (!layout) return layout.error();
+  const wire::DeleteTopicsRequest request{.topic_names = {name}, .timeout_ms = cluster.broker_timeout_ms()};
+  cluster.report_progress("Deleting topic " + name);
+  const auto response =
+      cluster.call<wire::DeleteTopicsResponse>(layout->controller(), request, kDeleteByNameVersionMax);
+  if (!response) return response.error();
+  if (const auto result = only_result(response->responses, name); !result) return result.error();
+  return json::object{{"name", json_text(name)}};
+}
+
+JsonResult add_partitions(ClusterConnection& cluster, const std::string& name, std::int32_t partition_count) {
+  const auto layout = read_layout(cluster, std::vector{name});
+  if (!layout) return layout.error();
+  const auto topic = layout->topic(name);
+  if (!topic) return topic.error();
+  wire::CreatePartitionsRequest request{.timeout_ms = cluster.broker_timeout_ms()};
+  request.topics.push_back({name, partition_count, std::nullopt});
+  cluster.report_progress("Adding partitions to topic " + name);
+  const auto response = cluster.call<wire::CreatePartitionsResponse>(layout->controller(), request);
+  if (!response) return response.error();
+  if (const auto result = only_result(response->results, name); !result) return result.error();
+  const auto first_new = static_cast<std::int32_t>((*topic)->partitions.size());
+  return json::object{{"name", json_text(name)},
+                      {"partition_count", partition_count},
+                      {"warnings", await_leaders(cluster, name, first_new, partition_count)}};
+}
+
+}  // namespace muir::server::operations

@@ -1,0 +1,31 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "server/client/connection/cluster_connection.h"
+
+namespace muir::server::operations {
+
+// {"users": [{"name", "credentials": [{"mechanism", "iterations"}]}]}
+JsonResult list_users(ClusterConnection& cluster);
+
+struct ScramUser {
+  std::string name;
+  std::string mechanism;  // SCRAM-SHA-256 or SCRAM-SHA-512; empty for both.
+};
+
+inline constexpr std::int32_t kDefaultScramIterations = 4096;
+
+// Creates a user or changes its password.  Only the salted hash of the password is sent.  Each mechanism is a request
+// of its own, so after a failure one of them may have changed.
+// {"name", "mechanisms": [NAME], "iterations"}
+JsonResult set_user(ClusterConnection& cluster, const ScramUser& user, std::string_view password,
+                    std::int32_t iterations = kDefaultScramIterations);
+
+// Deletes credentials.  Fails with RESOURCE_NOT_FOUND if the user has none of them.
+// {"name", "mechanisms": [NAME]}
+JsonResult delete_user(ClusterConnection& cluster, const ScramUser& user);
+
+}  // namespace muir::server::operations

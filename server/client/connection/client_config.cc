@@ -1,0 +1,35 @@
+#include "server/client/connection/client_config.h"
+
+#include <utility>
+
+#include "server/config/client_keys.h"
+#include "server/config/client_login.h"
+#include "server/config/config_text.h"
+#include "server/config/login_config_file.h"
+#include "server/config/settings_file.h"
+#include "server/transport/client_tls.h"
+
+namespace muir::server {
+
+ClientResult<ClientConfig> read_client_config(const std::string& file) {
+  auto given = read_settings_file(file);
+  if (!given) return client_error(given.error().message);
+  for (auto& [key, value] : given->keys) value = std::string(trim(value));
+  const ClientKeys settings{given->keys};
+  const std::string protocol = to_upper(settings.text("security.protocol", "PLAINTEXT"));
+  const bool has_sasl = protocol.starts_with("SASL_");
+  const std::string below = has_sasl ? protocol.substr(5) : protocol;
+  if (below != "SSL" && below != "PLAINTEXT")
+    return client_error(file + ": security.protocol is " + protocol +
+                        ": use PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL");
+  ClientConfig config{read_client_tls(given->keys, below == "SSL"), std::move(given->warnings)};
+  if (!has_sasl) return config;
+  auto login = read_client_login(given->keys, {"KafkaClient"});
+  if (!login) return client_error(file + ": " + login.error().message);
+  config.login = std::move(*login);
+  if (!settings.optional("sasl.jaas.config") && !LoginConfigFile::of_process().warning().empty())
+    config.warnings.push_back(LoginConfigFile::of_process().warning());
+  return config;
+}
+
+}  // namespace muir::server

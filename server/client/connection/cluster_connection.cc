@@ -1,0 +1,100 @@
+#include "server/client/connection/cluster_connection.h"
+
+#include <algorithm>
+#include <limits>
+#include <map>
+#include <thread>
+
+#include <fmt/format.h>
+
+#include "server/client/connection/broker_client.h"
+
+namespace muir::server::operations {
+namespace {
+
+using wire::ErrorCode;
+
+constexpr std::chrono::milliseconds kRetryPause{100};
+
+bool is_temporary(ErrorCode code) {
+  return code == ErrorCode::COORDINATOR_LOAD_IN_PROGRESS || code == ErrorCode::COORDINATOR_NOT_AVAILABLE ||
+         code == ErrorCode::NOT_COORDINATOR || code == ErrorCode::LEADER_NOT_AVAILABLE ||
+         code == ErrorCode::NOT_LEADER_OR_FOLLOWER || code == ErrorCode::OFFSET_NOT_AVAILABLE;
+}
+
+// A broker holds a DescribeQuorum until there is an active controller, and that there is none is a result too.
+std::chrono::milliseconds timeout_for(wire::ApiKey api, std::chrono::milliseconds timeout) {
+  constexpr std::chrono::milliseconds kElectionMax{6000};
+  constexpr int kShare = 5;
+  return api == wire::ApiKey::DESCRIBE_QUORUM ? std::min(timeout, std::max(kElectionMax, timeout / kShare)) : timeout;
+}
+
+}  // namespace
+
+struct ClusterConnection::State {
+  std::string bootstrap_servers;
+  Dialer dialer;
+  Settings settings;
+  std::map<std::string, BrokerClient, std::less<>> clients;  // By address.
+
+  OperationResult<BrokerClient*> client(std::string_view address) {
+    if (const auto known = clients.find(address); known != clients.end()) {
+      if (known->second.is_open()) return &known->second;
+      clients.erase(known);
+    }
+    if (settings.on_progress)
+      settings.on_progress(fmt::format("Connecting to {}", address == kAnyBroker ? bootstrap_servers : address));
+    auto connected = address == kAnyBroker ? BrokerClient::connect_to_any(bootstrap_servers, dialer)
+                                           : BrokerClient::connect(std::string(address), dialer);
+    if (!connected) return unreachable(connected.error().message);
+    return &clients.emplace(address, std::move(*connected)).first->second;
+  }
+};
+
+ClusterConnection::ClusterConnection(std::string bootstrap_servers, const Dialer& dialer, Settings settings)
+    : state_(std::make_unique<State>(State{std::move(bootstrap_servers), dialer, std::move(settings), {}})) {}
+
+ClusterConnection::ClusterConnection(ClusterConnection&&) noexcept = default;
+ClusterConnection& ClusterConnection::operator=(ClusterConnection&&) noexcept = default;
+ClusterConnection::~ClusterConnection() = default;
+
+OperationResult<std::int16_t> ClusterConnection::version_of(std::string_view address, wire::ApiKey key) {
+  const auto client = state_->client(address);
+  if (!client) return client.error();
+  return (*client)->versions().of(key);
+}
+
+OperationResult<std::shared_ptr<const void>> ClusterConnection::exchange(std::string_view address, MessagePair messages,
+                                                                         std::int16_t version_max) {
+  const auto client = state_->client(address);
+  if (!client) return client.error();
+  if ((*client)->versions().of(messages.api_key()) < messages.versions().min) {
+    return refused(ErrorCode::UNSUPPORTED_VERSION, "",
+                   fmt::format("{} does not serve {}.", (*client)->address(), messages.request_name()));
+  }
+  auto frame = (*client)->exchange(messages, timeout_for(messages.api_key(), timeout()), version_max);
+  if (frame) return std::make_shared<const ResponseFrame>(std::move(*frame));
+  // The connection stays open only if the request could not be encoded, as with a name that is too long.
+  return (*client)->is_open() ? invalid_argument(frame.error().message) : unreachable(frame.error().message);
+}
+
+bool ClusterConnection::pause_before_retry(const OperationError& error, std::chrono::steady_clock::time_point deadline,
+                                           std::string_view awaited) const {
+  if (!is_temporary(error.code) || std::chrono::steady_clock::now() >= deadline) return false;
+  report_progress(fmt::format("Waiting for {}", awaited));
+  std::this_thread::sleep_for(kRetryPause);
+  return true;
+}
+
+void ClusterConnection::report_progress(std::string_view text) const {
+  if (state_->settings.on_progress) state_->settings.on_progress(text);
+}
+
+std::chrono::milliseconds ClusterConnection::timeout() const { return state_->settings.timeout; }
+
+std::int32_t ClusterConnection::broker_timeout_ms() const {
+  return static_cast<std::int32_t>(
+      std::min<std::int64_t>(timeout().count() * 9 / 10, std::numeric_limits<std::int32_t>::max()));
+}
+
+}  // namespace muir::server::operations

@@ -1,0 +1,74 @@
+#include "server/client/connection/dialer.h"
+
+#include <charconv>
+#include <optional>
+
+#include <fmt/format.h>
+
+namespace muir::server {
+namespace {
+
+std::optional<NodeAddress> parse_address(const std::string& text) {
+  const auto colon = text.rfind(':');
+  if (colon == std::string::npos) return std::nullopt;
+  NodeAddress address{text.substr(0, colon), 0};
+  if (address.host.size() > 2 && address.host.front() == '[' && address.host.back() == ']')
+    address.host = address.host.substr(1, address.host.size() - 2);
+  const char* const end = text.data() + text.size();
+  const auto parsed = std::from_chars(text.data() + colon + 1, end, address.port);
+  if (parsed.ec != std::errc{} || parsed.ptr != end) return std::nullopt;
+  return address;
+}
+
+}  // namespace
+
+Dialer::Loop::Loop(std::shared_ptr<const NodeSecurity> security)
+    : shard(ShardId{0}, "client", system_clock()), dialer(shard, nullptr, std::move(security), {}) {}
+
+// The connections are closed, so their last tasks end soon.
+Dialer::Loop::~Loop() {
+  while (shard.tasks().size() > 0) shard.run_turn();
+}
+
+void Dialer::Loop::run() {
+  attempt.cancel();
+  for (const auto& known : connections)
+    if (const auto connection = known.lock()) connection->close();
+}
+
+Dialer::Dialer() : Dialer(std::make_shared<const NodeSecurity>()) {}
+
+Dialer::Dialer(std::shared_ptr<const NodeSecurity> security)
+    : security_(std::move(security)), loop_(std::make_shared<Loop>(security_)) {}
+
+ClientResult<Dialer> Dialer::create(const ClientConfig& config) {
+  auto security = NodeSecurity::load(config);
+  if (!security) return client_error(security.error().message);
+  return Dialer(std::move(*security));
+}
+
+ClientResult<Dialer> Dialer::from_file(const std::string& command_config) {
+  if (command_config.empty()) return Dialer();
+  const auto config = read_client_config(command_config);
+  if (!config) return config.error();
+  for (const std::string& warning : config->warnings) fmt::print(stderr, "muir: warning: {}\n", warning);
+  return create(*config);
+}
+
+NodeResult<std::shared_ptr<NodeConnection>> Dialer::connect(const std::string& address) const {
+  auto parsed = parse_address(address);
+  if (!parsed) return node_error(NodeErrc::unreachable, "an address must be HOST:PORT, not " + address);
+  if (loop_->is_interrupted) return node_error(NodeErrc::unreachable, "cannot connect to " + address + ": interrupted");
+  auto connection = wait_for(loop_->dialer.connect(std::move(*parsed), loop_->attempt));
+  if (!connection) return connection;
+  if (loop_->attempt.is_cancelled()) (*connection)->close();
+  std::erase_if(loop_->connections, [](const auto& known) { return known.expired(); });
+  loop_->connections.push_back(*connection);
+  return connection;
+}
+
+void Dialer::interrupt() const {
+  if (!loop_->is_interrupted.exchange(true)) loop_->shard.send(*loop_);
+}
+
+}  // namespace muir::server

@@ -1,0 +1,63 @@
+#pragma once
+
+#include <atomic>
+#include <chrono>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "server/client/connection/client_config.h"
+#include "server/client/connection/client_error.h"
+#include "server/runtime/shard.h"
+#include "server/transport/node_dialer.h"
+
+namespace muir::server {
+
+// Opens connections to brokers for a program that does one thing at a time.  The event loop of the connections runs
+// while the program waits for a response.  Copies share the loop, the settings and the certificates.
+// Used on one thread.
+class Dialer {
+ public:
+  Dialer();  // In plaintext, without a login.
+  explicit Dialer(std::shared_ptr<const NodeSecurity> security);
+
+  // Reads the key store and the trust store that the settings name.
+  static ClientResult<Dialer> create(const ClientConfig& config);
+
+  // Does the same with a file for Kafka's tools.  Without a file, connections are in plaintext.
+  static ClientResult<Dialer> from_file(const std::string& command_config);
+
+  const NodeSecurity& security() const { return *security_; }
+  bool has_tls() const { return security_->tls() != nullptr; }
+
+  // Connects to `address`, host:port or [host]:port, and logs in.
+  NodeResult<std::shared_ptr<NodeConnection>> connect(const std::string& address) const;
+
+  // Closes all connections and fails every later attempt to connect, so that blocked calls return.  May be called from
+  // any thread.
+  void interrupt() const;
+
+  // Runs the event loop until `task` has ended.
+  template <class T>
+  T wait_for(Task<T> task) const {
+    return loop_->shard.run(std::move(task));
+  }
+
+ private:
+  struct Loop final : Message {
+    explicit Loop(std::shared_ptr<const NodeSecurity> security);
+    ~Loop();
+    void run() override;  // Carries out interrupt().
+
+    Shard shard;
+    NodeDialer dialer;
+    ConnectAttempt attempt;
+    std::vector<std::weak_ptr<NodeConnection>> connections;
+    std::atomic<bool> is_interrupted{false};
+  };
+
+  std::shared_ptr<const NodeSecurity> security_;
+  std::shared_ptr<Loop> loop_;
+};
+
+}  // namespace muir::server

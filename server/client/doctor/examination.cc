@@ -1,0 +1,178 @@
+#include "server/client/doctor/examination.h"
+
+#include <algorithm>
+#include <set>
+
+#include <fmt/format.h>
+
+#include "server/client/admin/cluster.h"
+#include "server/client/admin/configs.h"
+#include "server/client/admin/json_values.h"
+#include "server/client/admin/liveness.h"
+#include "server/client/balancer/cluster_state.h"
+#include "server/client/doctor/rules.h"
+#include "server/config/settings_file.h"
+
+namespace muir::server::doctor {
+namespace {
+
+namespace json = boost::json;
+using operations::ClusterConnection;
+using operations::ConfigResource;
+using operations::json_text;
+using operations::OperationError;
+using operations::OperationResult;
+
+constexpr std::int32_t kDiskPercentMax = 85;  // The rule full-disk names this number.
+constexpr const char* kSeverityNames[] = {"error", "warning", "advice"};
+constexpr const char* kKindNames[] = {"cluster", "broker", "topic", "client"};
+
+// Collects the facts.  What may not be read is left out, with a warning.
+class Examination {
+ public:
+  OperationResult<> add_client(const std::string& file) {
+    const auto given = read_settings_file(file);
+    if (!given) return operations::invalid_argument(given.error().message);
+    subjects_.push_back({Subject::Kind::client, file, {{given->keys.begin(), given->keys.end()}}});
+    return {};
+  }
+
+  OperationResult<> add_cluster(ClusterConnection& cluster) {
+    auto layout = operations::read_layout(cluster, std::nullopt);
+    if (!layout) return layout.error();
+    const operations::Liveness liveness = operations::check_liveness(cluster, *layout);
+    errors_.insert(errors_.end(), liveness.errors.begin(), liveness.errors.end());
+    facts_.lacks_active_controller = !liveness.has_active_controller.value_or(true);
+    facts_.missing_controllers.assign(liveness.missing_controllers.begin(), liveness.missing_controllers.end());
+    state_.layout = std::move(*layout);
+    if (!facts_.lacks_active_controller) read_state(cluster);
+    for (const balancer::BrokerId id : liveness.silent_brokers) {
+      state_.layout.brokers.erase(id);
+      state_.missing_brokers.insert(id);
+    }
+    add_facts(cluster);
+    for (const auto& [id, address] : state_.layout.brokers) add_broker(cluster, id);
+    for (const auto& [name, topic] : state_.layout.topics)
+      if (auto added = add_topic(cluster, name, topic); !added) return added;
+    return {};
+  }
+
+  json::value result() const {
+    json::array findings;
+    bool is_healthy = true;
+    for (const Finding& finding : apply_rules(subjects_, facts_)) {
+      const Rule& rule = *finding.rule;
+      is_healthy = is_healthy && rule.severity == Severity::advice;
+      json::array names;
+      for (const std::string& name : finding.subjects) names.push_back(json_text(name));
+      findings.push_back(json::object{{"rule", json_text(rule.id)},
+                                      {"severity", kSeverityNames[static_cast<std::size_t>(rule.severity)]},
+                                      {"kind", kKindNames[static_cast<std::size_t>(finding.kind)]},
+                                      {"subjects", std::move(names)},
+                                      {"evidence", json_text(finding.evidence)},
+                                      {"reason", json_text(rule.reason)},
+                                      {"cure", json_text(rule.cure)}});
+    }
+    json::array warnings;
+    operations::add_warnings(warnings, errors_);
+    return json::object{
+        {"is_healthy", is_healthy}, {"findings", std::move(findings)}, {"warnings", std::move(warnings)}};
+  }
+
+ private:
+  // Needs the active controller, which knows the reassignments.
+  void read_state(ClusterConnection& cluster) {
+    auto state = balancer::read_cluster_state(cluster, kDiskPercentMax);
+    if (!state) return errors_.push_back(state.error());
+    state_ = std::move(*state);
+  }
+
+  void add_facts(ClusterConnection& cluster) {
+    std::set<std::string> racks;
+    for (const auto& [id, broker] : state_.load.brokers) {
+      if (broker.rack.empty())
+        ++facts_.brokers_without_rack;
+      else
+        racks.insert(broker.rack);
+    }
+    facts_.rack_count = std::ssize(racks);
+    facts_.missing_brokers.assign(state_.missing_brokers.begin(), state_.missing_brokers.end());
+    facts_.broker_count = std::ssize(state_.layout.brokers) + std::ssize(state_.missing_brokers);
+    facts_.has_reassignments = !state_.reassignments.empty();
+    facts_.has_offsets_topic = state_.layout.topics.contains("__consumer_offsets");
+    facts_.has_transactions_topic = state_.layout.topics.contains("__transaction_state");
+    for (const auto& move : balancer::plan_balance(state_.load, {})) facts_.unbalanced_bytes += move.copied_bytes();
+    const auto described = operations::describe_cluster(cluster);
+    if (!described) return errors_.push_back(described.error());
+    if (const auto* quorum = described->at("quorum").if_object())
+      facts_.voter_count = std::ssize(quorum->at("voters").as_array());
+    subjects_.push_back({Subject::Kind::cluster, std::string(described->at("cluster_id").as_string())});
+  }
+
+  // Returns no settings if they cannot be read.  The error is then the last of `errors_`.
+  std::optional<Settings> read_settings(ClusterConnection& cluster, const ConfigResource& resource) {
+    cluster.report_progress("Reading the configuration of " + resource.name);
+    const auto described = operations::describe_configs(cluster, resource, operations::ConfigScope::all);
+    if (!described) {
+      errors_.push_back(described.error());
+      return std::nullopt;
+    }
+    Settings settings;
+    for (const json::value& config : described->at("configs").as_array())
+      if (const auto* value = config.at("value").if_string())
+        settings.values.emplace(std::string(config.at("name").as_string()), std::string(*value));
+    return settings;
+  }
+
+  void add_broker(ClusterConnection& cluster, balancer::BrokerId id) {
+    Subject broker{Subject::Kind::broker, std::to_string(id)};
+    broker.settings = read_settings(cluster, {ConfigResource::Type::broker, broker.name}).value_or(Settings());
+    if (facts_.broker.values.empty()) facts_.broker = broker.settings;
+    const auto load = state_.load.brokers.find(id);
+    broker.has_full_disk = load != state_.load.brokers.end() && load->second.room_bytes.value_or(0) < 0;
+    subjects_.push_back(std::move(broker));
+  }
+
+  // Fails if the cluster does not respond, which would otherwise take a timeout for each topic.
+  OperationResult<> add_topic(ClusterConnection& cluster, const std::string& name,
+                              const operations::TopicLayout& layout) {
+    auto settings = read_settings(cluster, {ConfigResource::Type::topic, name});
+    if (!settings && errors_.back().cause == OperationError::Cause::unreachable) return errors_.back();
+    Subject topic{Subject::Kind::topic, name, std::move(settings).value_or(Settings())};
+    for (const auto& [index, partition] : layout.partitions) {
+      if (partition.is_offline()) ++topic.offline_partitions;
+      if (state_.reassignments.contains({name, index})) continue;  // Its replicas are the old and the new ones.
+      const auto replicas = std::ssize(partition.replicas);
+      if (topic.replication_factor == 0 || replicas < topic.replication_factor) topic.replication_factor = replicas;
+      if (!partition.is_offline() && partition.is_under_replicated()) ++topic.under_replicated_partitions;
+      if (is_in_one_rack(partition.replicas)) ++topic.single_rack_partitions;
+    }
+    subjects_.push_back(std::move(topic));
+    return {};
+  }
+
+  bool is_in_one_rack(const std::vector<balancer::BrokerId>& replicas) const {
+    const auto& brokers = state_.load.brokers;
+    return replicas.size() > 1 && std::ranges::all_of(replicas, [&](balancer::BrokerId id) {
+             return brokers.contains(id) && brokers.at(id).rack == brokers.at(replicas.front()).rack;
+           });
+  }
+
+  balancer::ClusterState state_;
+  ClusterFacts facts_;
+  std::vector<Subject> subjects_;
+  std::vector<OperationError> errors_;
+};
+
+}  // namespace
+
+operations::JsonResult examine(ClusterConnection* cluster, const std::string& client_file) {
+  Examination examination;
+  if (!client_file.empty())
+    if (const auto added = examination.add_client(client_file); !added) return added.error();
+  if (cluster != nullptr)
+    if (const auto added = examination.add_cluster(*cluster); !added) return added.error();
+  return examination.result();
+}
+
+}  // namespace muir::server::doctor

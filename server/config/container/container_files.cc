@@ -1,0 +1,41 @@
+#include "server/config/container/container_files.h"
+
+#include <filesystem>
+#include <utility>
+
+#include <fmt/format.h>
+
+namespace muir::server {
+
+ContainerFiles process_files() {
+  return {[](const std::string& path) {
+            std::error_code ignored;
+            return std::filesystem::exists(path, ignored);
+          },
+          [](const std::string& path) { return read_named_file(path); }};
+}
+
+ConfigResult<std::string> read_secret(const ContainerFiles& files, const std::string& variable,
+                                      const std::string& path) {
+  const auto text = files.read(path);
+  if (!text) return invalid_config(fmt::format("{}: {}", variable, text.error().message));
+  return text->substr(0, text->find_last_not_of("\r\n") + 1);
+}
+
+ConfigResult<> read_file_variables(Environment& environment, const ContainerFiles& files,
+                                   const std::function<bool(const std::string& name)>& can_come_from_file) {
+  constexpr std::string_view kSuffix = "_FILE";
+  const Environment given = environment;
+  for (const auto& [variable, path] : given) {
+    if (!variable.ends_with(kSuffix) || path.empty()) continue;
+    const std::string name = variable.substr(0, variable.size() - kSuffix.size());
+    if (!can_come_from_file(name)) continue;
+    auto secret = read_secret(files, variable, path);
+    if (!secret) return secret.error();
+    environment.erase(variable);
+    environment[name] = std::move(*secret);
+  }
+  return {};
+}
+
+}  // namespace muir::server

@@ -1,0 +1,83 @@
+#include "server/config/container/container_settings.h"
+
+#include <gmock/gmock.h>
+
+#include "server/config/broker_config.h"
+#include "server/config/container/container_files_testing.h"
+
+namespace muir::server {
+namespace {
+
+using ::testing::AllOf;
+using ::testing::Contains;
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
+using ::testing::Key;
+using ::testing::Not;
+using ::testing::Pair;
+
+constexpr const char* kMounted = "/mnt/shared/config/server.properties";
+
+ContainerSettings read(const std::string& family, const Environment& environment, const ConfigMap& files = {},
+                       const std::vector<std::string>& overrides = {}) {
+  auto settings = read_container_settings(family, environment, fake_files(files), {}, overrides);
+  EXPECT_TRUE(settings) << settings.error().message;
+  return settings ? std::move(*settings) : ContainerSettings{};
+}
+
+TEST(ContainerSettings, VariablesOutweighTheMountedFileAndOverridesBoth) {
+  const auto settings = read("apache", {{"KAFKA_NUM_PARTITIONS", "2"}, {"KAFKA_NODE_ID", "2"}},
+                             {{kMounted, "node.id=1\nnum.partitions=1\nbroker.rack=r"}}, {"node.id=3"});
+  const ConfigMap expected = {
+      {"node.id", "3"}, {"num.partitions", "2"}, {"broker.rack", "r"}, {"log.dir", "/var/lib/kafka/data"}};
+  EXPECT_EQ(settings.given.keys, expected);
+}
+
+TEST(ContainerSettings, OnlyApacheHasADefaultClusterId) {
+  EXPECT_EQ(read("auto", {{"KAFKA_NODE_ID", "2"}}).default_cluster_id, "5L6g3nShT-eMCtK--X86sw");
+  EXPECT_FALSE(read("auto", {{"KAFKA_CFG_NODE_ID", "2"}}).default_cluster_id);
+  EXPECT_FALSE(read("confluent", {{"KAFKA_NODE_ID", "2"}}).default_cluster_id);
+}
+
+TEST(ContainerSettings, TheQuorumIsTheDefaultUntilSomethingNamesAnother) {
+  EXPECT_TRUE(read("auto", {}, {}, {"listeners=PLAINTEXT://:1,CONTROLLER://:2"}).has_default_quorum);
+  EXPECT_FALSE(read("auto", {}, {}, {"controller.quorum.bootstrap.servers=other:9093"}).has_default_quorum);
+  EXPECT_FALSE(read("auto", {{"KAFKA_NODE_ID", "2"}}).has_default_quorum);
+}
+
+TEST(ContainerSettings, ANodeWithoutAnySettingsServesItsHost) {
+  const auto settings = read("auto", {{"PATH", "/bin"}, {"KAFKA_HEAP_OPTS", "-Xmx1g"}});
+  EXPECT_THAT(settings.given.keys, Contains(Pair("advertised.listeners", HasSubstr("PLAINTEXT://localhost:9092"))));
+  const auto config = BrokerConfig::load(settings.given.keys);
+  ASSERT_TRUE(config) << config.error().message;
+  EXPECT_THAT(config->log_dirs, ElementsAre("/var/lib/kafka/data"));
+}
+
+TEST(ContainerSettings, OneVariableEndsTheDefaults) {
+  EXPECT_THAT(read("apache", {{"KAFKA_NODE_ID", "1"}}).given.keys, Not(Contains(Key("process.roles"))));
+}
+
+TEST(ContainerSettings, BitnamiTakesAMountedFileAlone) {
+  const auto settings =
+      read("bitnami", {{"KAFKA_CFG_NODE_ID", "2"}}, {{"/bitnami/kafka/config/server.properties", "node.id=1"}});
+  EXPECT_THAT(settings.given.keys, Contains(Pair("node.id", "1")));
+  EXPECT_THAT(settings.given.warnings,
+              ElementsAre(AllOf(HasSubstr("KAFKA_CFG_NODE_ID"), HasSubstr("/bitnami/kafka/config"))));
+}
+
+TEST(ContainerSettings, SayWhoseVariablesWereRead) {
+  EXPECT_EQ(read("auto", {{"KAFKA_CFG_NODE_ID", "2"}}).origin, "bitnami because KAFKA_CFG_NODE_ID is set");
+  EXPECT_EQ(read("confluent", {}).origin, "confluent");
+}
+
+TEST(ContainerSettings, AFileThatCannotBeReadIsNamed) {
+  const auto missing = read_container_settings("apache", {}, fake_files(), "my.properties");
+  ASSERT_FALSE(missing);
+  EXPECT_THAT(missing.error().message, HasSubstr("my.properties"));
+  const auto malformed = read_container_settings("apache", {}, fake_files({{kMounted, "a=\\u1"}}));
+  ASSERT_FALSE(malformed);
+  EXPECT_THAT(malformed.error().message, AllOf(HasSubstr(kMounted), HasSubstr("line 1")));
+}
+
+}  // namespace
+}  // namespace muir::server

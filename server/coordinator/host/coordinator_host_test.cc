@@ -1,0 +1,200 @@
+#include "server/coordinator/host/coordinator_host.h"
+
+#include <gtest/gtest.h>
+
+#include "server/replica/partitions/partitions_testing.h"
+
+namespace muir::server {
+namespace {
+
+using testing::Pending;
+using wire::ErrorCode;
+
+const StoredTopic kCounters{"__counters"};
+
+// A minimal coordinator that counts how often each name was added.
+class Counters final : public StateMachine {
+ public:
+  int add(std::string_view name, Effects& effects) {
+    const ByteView key = as_bytes(name);
+    effects.records.push_back({OwnedBytes(key.begin(), key.end()), OwnedBytes{}});
+    const int next = count(name) + 1;
+    if (auto waiting = waiting_.extract(std::string(name))) effects.answer(std::move(waiting.mapped()), next);
+    return next;
+  }
+
+  // Calls `reply` when `name` is added the next time.
+  void wait_for(std::string_view name, std::function<void(int)> reply) {
+    waiting_.emplace(std::string(name), std::move(reply));
+  }
+
+  int count(std::string_view name) const {
+    const auto found = counts_.find(name);
+    return found == counts_.end() ? 0 : found->second;
+  }
+
+  bool replay(const ReplayedRecord& record, bool) override {
+    ++counts_[std::string(as_text(record.key))];
+    return true;
+  }
+  void replay_end_of_transaction(ProducerId, bool) override {}
+  void loaded(Moment, Effects&) override {}
+  void unloaded(Effects& effects) override {
+    for (auto& [name, reply] : std::exchange(waiting_, {})) effects.answer(std::move(reply), -1);
+  }
+  std::optional<Instant> next_deadline() const override { return std::nullopt; }
+  void tick(Moment, Effects&) override {}
+
+ private:
+  std::map<std::string, int, std::less<>> counts_;
+  std::map<std::string, std::function<void(int)>, std::less<>> waiting_;
+};
+
+class CounterCoordinator final : public CoordinatorHost<Counters> {
+ public:
+  using CoordinatorHost::CoordinatorHost;
+};
+
+// Two partitions of the coordinator's topic, on two shards.
+struct CoordinatorHostTest : ::testing::Test, testing::TestBroker {
+  CoordinatorHostTest() {
+    for (const auto& partition : partitions) lead(partition);
+    publish(NodeId{1});
+  }
+  ~CoordinatorHostTest() override { run(a, ended(coordinator.stop())); }
+
+  static Task<bool> ended(Task<void> task) {
+    co_await task;
+    co_return true;
+  }
+
+  // The metadata says that broker `leader` leads both partitions.
+  void publish(NodeId leader, int epoch = 0) {
+    auto next = std::make_shared<MetadataImage>();
+    MetadataChanges changes;
+    changes.is_snapshot = true;
+    wire::TopicRecord topic;
+    topic.name = kCounters.name;
+    topic.topic_id = topic_id;
+    ASSERT_TRUE(next->topics.apply(topic, changes));
+    for (std::int32_t index = 0; index < 2; ++index) {
+      wire::PartitionRecord record;
+      record.topic_id = topic_id;
+      record.partition_id = index;
+      record.replicas = {1, 2};
+      record.isr = {1, 2};
+      record.leader = leader.value;
+      record.leader_epoch = epoch;
+      ASSERT_TRUE(next->topics.apply(record, changes));
+    }
+    image = std::move(next);
+    EXPECT_TRUE(*start(a, ended(coordinator.apply(image, changes))));
+  }
+
+  Pending<CoordinatorOutcome<int>> add(const std::string& name) {
+    const auto decide = [name](Counters& counters, Moment, Effects& effects) { return counters.add(name, effects); };
+    return start(a, coordinator.execute(image, name, decide));
+  }
+
+  Pending<CoordinatorOutcome<int>> wait_for(const std::string& name) {
+    const auto decide = [name](Counters& counters, auto reply, Moment, Effects&) { counters.wait_for(name, reply); };
+    return start(a, coordinator.execute_and_wait<int>(image, name, decide));
+  }
+
+  int total() {
+    int sum = 0;
+    const auto read = [&sum](const Counters& counters) { sum += counters.count("x") + counters.count("y"); };
+    EXPECT_TRUE(run(a, coordinator.for_each(read)));
+    return sum;
+  }
+
+  std::vector<std::shared_ptr<Partition>> partitions{open(0), open(1)};
+  CounterCoordinator coordinator{replicas, NodeId{1}, {kCounters, 2, {}}, [] { return std::make_unique<Counters>(); }};
+  MetadataImagePtr image;
+};
+
+TEST_F(CoordinatorHostTest, RunsEachCommandOnThePartitionOfItsKey) {
+  ASSERT_NE(coordinator.partition_of(*image, "x"), coordinator.partition_of(*image, "y"));
+
+  EXPECT_EQ((*add("x"))->value, 1);
+  EXPECT_EQ((*add("x"))->value, 2);
+  EXPECT_EQ((*add("y"))->value, 1);
+
+  for (const char* const name : {"x", "y"}) {
+    const auto& partition = partitions[static_cast<std::size_t>(coordinator.partition_of(*image, name).value)];
+    EXPECT_EQ(partition->log().log_end_offset(), Offset{name[0] == 'x' ? 2 : 1});
+  }
+  EXPECT_EQ(total(), 3);
+}
+
+TEST_F(CoordinatorHostTest, RestoresItsStateFromTheLogAfterARestart) {
+  add("x");
+  add("y");
+
+  publish(NodeId{1}, 1);
+
+  EXPECT_EQ(total(), 2);
+  EXPECT_EQ((*add("x"))->value, 2);
+}
+
+TEST_F(CoordinatorHostTest, StaysLoadedWhileTheLeaderStays) {
+  const auto waiting = wait_for("x");
+
+  for (const int epoch : {1, 2}) {
+    for (const auto& partition : partitions) lead(partition, {NodeId{1}}, {NodeId{1}}, epoch);
+    publish(NodeId{1}, epoch);
+  }
+
+  EXPECT_FALSE(*waiting);
+  EXPECT_EQ((*add("x"))->error, ErrorCode::NONE);
+  ASSERT_TRUE(*waiting);
+  EXPECT_EQ((*waiting)->value, 1);
+}
+
+TEST_F(CoordinatorHostTest, LoadsAgainIfTheLeaderMayHaveMovedAwayAndBackBetweenTwoImages) {
+  add("x");
+  const auto waiting = wait_for("x");
+
+  for (const auto& partition : partitions) lead(partition, {NodeId{1}}, {NodeId{1}}, 2);
+  publish(NodeId{1}, 2);
+
+  ASSERT_TRUE(*waiting);
+  EXPECT_EQ((*waiting)->value, -1);
+  EXPECT_EQ((*add("x"))->value, 2);
+}
+
+TEST_F(CoordinatorHostTest, AppliesAnImageWhileACommandWaitsForAReplica) {
+  const std::vector<NodeId> both{NodeId{1}, NodeId{2}};
+  for (const auto& partition : partitions) lead(partition, both, both, 2);
+  const auto added = add("x");
+
+  publish(NodeId{1}, 2);
+
+  EXPECT_FALSE(*added);
+  EXPECT_EQ(total(), 1);
+  pass(std::chrono::seconds(6));
+  EXPECT_EQ((*added)->error, ErrorCode::COORDINATOR_NOT_AVAILABLE);
+}
+
+TEST_F(CoordinatorHostTest, ACommandCanWaitForALaterOne) {
+  const auto waiting = wait_for("x");
+  EXPECT_FALSE(*waiting);
+
+  add("x");
+
+  ASSERT_TRUE(*waiting);
+  EXPECT_EQ((*waiting)->value, 1);
+}
+
+TEST_F(CoordinatorHostTest, RefusesCommandsForPartitionsThatAnotherBrokerLeads) {
+  const auto waiting = wait_for("x");
+
+  publish(NodeId{2}, 1);
+
+  ASSERT_TRUE(*waiting) << "the wait ends when this broker loses the leadership";
+  EXPECT_EQ((*waiting)->value, -1);
+  EXPECT_EQ((*add("x"))->error, ErrorCode::NOT_COORDINATOR);
+}
+
+}  // namespace
+}  // namespace muir::server

@@ -1,0 +1,155 @@
+#include "server/coordinator/host/coordinator_partitions.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "server/runtime/log.h"
+#include "server/runtime/yield_to_loop.h"
+#include "wire/codec/java_string.h"
+
+namespace muir::server {
+namespace {
+
+using HostedPtr = std::shared_ptr<StateMachinePartition>;
+
+Task<void> load_and_keep(HostedPtr partition, HostedPtr predecessor) {
+  co_await partition->load(std::move(predecessor));
+}
+
+Task<void> unload_and_keep(HostedPtr partition) { co_await partition->unload(); }
+
+}  // namespace
+
+CoordinatorPartitions::CoordinatorPartitions(HostedReplicas& replicas, NodeId node_id, Settings settings,
+                                             MakeMachine make_machine)
+    : replicas_(replicas),
+      node_id_(node_id),
+      settings_(std::move(settings)),
+      make_machine_(std::move(make_machine)),
+      hosted_(replicas.shards().size()),
+      unloading_(replicas.shards().size()) {}
+
+PartitionId CoordinatorPartitions::partition_of(const MetadataImage& image, std::string_view key) const {
+  const TopicImage* topic = image.topics.find(settings_.topic.view());
+  const auto count = topic ? static_cast<std::int32_t>(topic->partitions.size()) : settings_.num_partitions;
+  return PartitionId{wire::coordinator_partition(key, count)};
+}
+
+NodeId CoordinatorPartitions::coordinator_of(const MetadataImage& image, std::string_view key) const {
+  const TopicImage* topic = image.topics.find(settings_.topic.view());
+  const PartitionRegistration* registration = topic ? topic->partition(partition_of(image, key)) : nullptr;
+  return registration ? registration->leader : kNoNode;
+}
+
+std::optional<CoordinatorPartitions::Home> CoordinatorPartitions::find_home(const MetadataImage& image,
+                                                                            std::string_view key) const {
+  const PartitionId partition = partition_of(image, key);
+  const TopicImage* topic = image.topics.find(settings_.topic.view());
+  const PartitionRegistration* registration = topic ? topic->partition(partition) : nullptr;
+  if (!registration || registration->leader != node_id_) return std::nullopt;
+  return Home{{topic->id, partition}, registration->leader_epoch};
+}
+
+std::shared_ptr<StateMachinePartition> CoordinatorPartitions::find_hosted(const PartitionKey& key) const {
+  const Hosted& here = hosted_[replicas_.shard_index(key)];
+  const auto found = here.find(key);
+  return found == here.end() ? nullptr : found->second.partition;
+}
+
+Task<void> CoordinatorPartitions::follow(MetadataImagePtr image, const MetadataChanges& changes) {
+  if (is_stopped_) co_return;
+  const TopicImage* topic = image->topics.find(settings_.topic.view());
+  const bool has_changed =
+      changes.is_snapshot || (topic && changes.changed_topics.contains(topic->id)) ||
+      std::ranges::any_of(changes.deleted_topics, [&](const auto& one) { return one.second == settings_.topic; });
+  if (!has_changed) co_return;
+  std::vector<Led> led(hosted_.size());
+  if (topic != nullptr) {
+    for (const auto& [index, registration] : topic->partitions) {
+      const PartitionKey key{topic->id, index};
+      if (registration->leader == node_id_) led[replicas_.shard_index(key)].emplace(key, registration->leader_epoch);
+    }
+  }
+  for (std::size_t shard = 0; shard < hosted_.size() && !is_stopped_; ++shard) {
+    const auto there = [this, shard, &led] { return follow_on(shard, led[shard]); };
+    co_await call(*replicas_.shards()[shard], there);
+  }
+}
+
+Task<void> CoordinatorPartitions::follow_on(std::size_t shard, const Led& led) {
+  Hosted& here = hosted_[shard];
+  std::map<PartitionKey, HostedPtr> lost;
+  for (auto hosted = here.begin(); hosted != here.end();) {
+    if (stays_loaded(hosted->first, hosted->second, led)) {
+      ++hosted;
+      continue;
+    }
+    lost.emplace(hosted->first, hosted->second.partition);
+    hosted = here.erase(hosted);
+  }
+  for (const auto& [key, partition] : lost) unloading_[shard].spawn("unload a coordinator", unload_and_keep(partition));
+  for (const auto& [key, epoch] : led) {
+    if (!here.contains(key)) load(key, epoch, lost[key]);
+  }
+  co_return;
+}
+
+bool CoordinatorPartitions::stays_loaded(const PartitionKey& key, Loaded& loaded, const Led& led) const {
+  const auto still = led.find(key);
+  if (still == led.end()) return false;
+  if (still->second == loaded.leader_epoch) return true;
+  const auto partition = replicas_.at_home_of(key).get(key);
+  if (!partition || !loaded.partition->continue_in(**partition, still->second)) return false;
+  loaded.leader_epoch = still->second;
+  return true;
+}
+
+// Requests that arrive while the partition loads get COORDINATOR_LOAD_IN_PROGRESS.
+void CoordinatorPartitions::load(PartitionKey key, Epoch leader_epoch, HostedPtr predecessor) {
+  const auto partition = replicas_.at_home_of(key).get(key);
+  if (!partition) {
+    log_error("Bug: this broker leads a coordinator partition that it does not host",
+              field("topic", settings_.topic.name), field("partition", key.partition.value),
+              field("error", partition.error().message()));
+    return;
+  }
+  Shard& shard = *Shard::current();
+  auto loaded =
+      std::make_shared<StateMachinePartition>(shard, *partition, make_machine_, settings_.writes, settings_.on_change);
+  hosted_[replicas_.shard_index(key)].emplace(key, Loaded{leader_epoch, loaded});
+  shard.tasks().spawn("load a coordinator", load_and_keep(std::move(loaded), std::move(predecessor)));
+}
+
+Task<void> CoordinatorPartitions::for_each(Visit visit) const {
+  for (std::size_t shard = 0; shard < hosted_.size(); ++shard) {
+    const auto there = [this, shard, &visit] { return visit_on(shard, visit); };
+    co_await call(*replicas_.shards()[shard], there);
+  }
+}
+
+Task<void> CoordinatorPartitions::visit_on(std::size_t shard, const Visit& visit) const {
+  std::vector<std::shared_ptr<StateMachinePartition>> partitions;  // The map may change during a visit.
+  for (const auto& [key, hosted] : hosted_[shard]) partitions.push_back(hosted.partition);
+  constexpr std::size_t kVisitMicroseconds = 32;  // For a hundred groups.
+  TurnBudget budget;
+  for (const auto& partition : partitions) {
+    if (budget.is_spent(kVisitMicroseconds)) co_await budget.next();
+    co_await visit(*partition);
+  }
+}
+
+Task<void> CoordinatorPartitions::stop() {
+  is_stopped_ = true;
+  for (std::size_t shard = 0; shard < hosted_.size(); ++shard) {
+    const auto there = [this, shard] { return stop_on(shard); };
+    co_await call(*replicas_.shards()[shard], there);
+  }
+}
+
+Task<void> CoordinatorPartitions::stop_on(std::size_t shard) {
+  const Led none;
+  co_await follow_on(shard, none);
+  co_await unloading_[shard].close();
+}
+
+}  // namespace muir::server

@@ -1,0 +1,90 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string_view>
+#include <vector>
+
+#include "server/coordinator/host/state_machine_partition.h"
+#include "server/metadata/metadata_changes.h"
+#include "server/metadata/metadata_image.h"
+#include "server/replica/partitions/hosted_replicas.h"
+#include "wire/base/task.h"
+
+namespace muir::server {
+
+// Runs a coordinator's state machine on each partition of one internal topic that this broker leads.  A partition is
+// loaded when this broker becomes its leader, and unloaded when the leadership ends.  It stays loaded in a new leader
+// epoch of the same broker.
+//
+// follow() and stop() are called on the first shard, one call at a time.  for_each() may be called on any shard.  A
+// machine is used only on its partition's shard.
+class CoordinatorPartitions {
+ public:
+  struct Settings {
+    StoredTopic topic;                 // For example __consumer_offsets.
+    std::int32_t num_partitions = 50;  // Assumed while the topic does not exist.
+    LogWrites writes;
+    StateMachinePartition::OnChange on_change;  // May be empty.
+  };
+  using MakeMachine = StateMachinePartition::MakeMachine;
+
+  // A partition and the epoch in which this broker leads it.
+  struct Home {
+    PartitionKey key;
+    Epoch leader_epoch;
+  };
+
+  // `replicas` outlives this.
+  CoordinatorPartitions(HostedReplicas& replicas, NodeId node_id, Settings settings, MakeMachine make_machine);
+
+  // Returns the partition whose coordinator is responsible for `key`, a group id or a transactional id.
+  PartitionId partition_of(const MetadataImage& image, std::string_view key) const;
+
+  // Returns the broker that leads the partition of `key`, or kNoNode.
+  NodeId coordinator_of(const MetadataImage& image, std::string_view key) const;
+
+  // Returns the partition of `key` if this broker leads it, else nullopt.
+  std::optional<Home> find_home(const MetadataImage& image, std::string_view key) const;
+  Shard& shard_of(const Home& home) const { return replicas_.home_of(home.key); }
+
+  // Returns null if the partition is no longer hosted.  Called on the partition's shard.
+  std::shared_ptr<StateMachinePartition> find_hosted(const PartitionKey& key) const;
+
+  // Loads and unloads partitions so that they match `image`.  Waits for neither.
+  Task<void> follow(MetadataImagePtr image, const MetadataChanges& changes);
+
+  // Calls `visit` for every hosted partition, on its shard, one after the other.
+  using Visit = std::function<Task<void>(StateMachinePartition&)>;
+  Task<void> for_each(Visit visit) const;
+
+  // Unloads every partition, and waits for their commands.  Later calls of follow() have no effect.
+  Task<void> stop();
+
+ private:
+  struct Loaded {
+    Epoch leader_epoch;
+    std::shared_ptr<StateMachinePartition> partition;
+  };
+  using Hosted = std::map<PartitionKey, Loaded>;  // The partitions of one shard.
+  using Led = std::map<PartitionKey, Epoch>;
+
+  Task<void> follow_on(std::size_t shard, const Led& led);
+  bool stays_loaded(const PartitionKey& key, Loaded& loaded, const Led& led) const;
+  void load(PartitionKey key, Epoch leader_epoch, std::shared_ptr<StateMachinePartition> predecessor);
+  Task<void> stop_on(std::size_t shard);
+  Task<void> visit_on(std::size_t shard, const Visit& visit) const;
+
+  HostedReplicas& replicas_;
+  const NodeId node_id_;
+  const Settings settings_;
+  const MakeMachine make_machine_;
+  std::vector<Hosted> hosted_;        // One per shard, used only on that shard.
+  std::vector<TaskGroup> unloading_;  // The same.
+  bool is_stopped_ = false;           // Used on the first shard.
+};
+
+}  // namespace muir::server

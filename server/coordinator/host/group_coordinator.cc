@@ -1,0 +1,102 @@
+#include "server/coordinator/host/group_coordinator.h"
+
+#include "server/coordinator/host/group_kinds.h"
+#include "wire/base/uuid.h"
+
+namespace muir::server {
+namespace {
+
+Task<void> note_deleted_topics(StateMachinePartition& partition, const MetadataChanges& changes) {
+  DeletedTopics& deleted = static_cast<GroupMachine&>(partition.machine()).deleted_topics();
+  const Instant now = Shard::current()->clock().now();
+  for (const auto& [id, topic] : changes.deleted_topics) deleted.add(topic.name, now);
+  partition.rearm();
+  co_return;
+}
+
+void hide_stale(const DeletedTopics& deleted, const OffsetFetchCommand& command, FetchedOffsets& fetched) {
+  for (FetchedOffsets::Topic& topic : fetched.topics) {
+    const DeletedTopics::IsStale is_stale = deleted.test_of(topic.name);
+    for (FetchedOffsets::Partition& partition : topic.partitions) {
+      if (partition.committed && is_stale(*partition.committed)) partition.committed.reset();
+    }
+    if (!command.topics) std::erase_if(topic.partitions, [](const auto& partition) { return !partition.committed; });
+  }
+  if (!command.topics) std::erase_if(fetched.topics, [](const auto& topic) { return topic.partitions.empty(); });
+}
+
+}  // namespace
+
+GroupCoordinator::Settings GroupCoordinator::Settings::from(const BrokerConfig& config) {
+  Settings settings;
+  settings.groups.session_timeout_min = config.group_min_session_timeout_ms;
+  settings.groups.session_timeout_max = config.group_max_session_timeout_ms;
+  settings.groups.initial_rebalance_delay = config.group_initial_rebalance_delay_ms;
+  settings.groups.group_max_size = config.group_max_size;
+  settings.groups.offset_metadata_max = static_cast<std::size_t>(config.offset_metadata_max_bytes);
+  settings.groups.offsets_retention = config.offsets_retention_minutes;
+  settings.groups.retention_check_interval = config.offsets_retention_check_interval_ms;
+  settings.writes.commit_timeout = config.offsets_commit_timeout_ms;
+  settings.writes.compression.type = static_cast<wire::CompressionType>(config.offsets_topic_compression_codec);
+  settings.num_partitions = config.offsets_topic_num_partitions;
+  return settings;
+}
+
+GroupCoordinator::GroupCoordinator(HostedReplicas& replicas, NodeId node_id, Settings settings,
+                                   const GroupCluster& cluster)
+    : CoordinatorHost(replicas, node_id, {kOffsetsTopic, settings.num_partitions, settings.writes},
+                      [this] { return make_machine(); }),
+      settings_(settings.groups),
+      cluster_(cluster) {}
+
+Task<CoordinatorOutcome<FetchedOffsets>> GroupCoordinator::fetch_offsets(const OffsetFetchCommand& command) {
+  const MetadataImagePtr image = cluster_.image();
+  const auto decide = [&command](GroupMachine& machine, Moment, Effects&) { return machine.fetch_offsets(command); };
+  if (command.require_stable) return execute(image, command.group_id, decide);
+  const auto query = [this, image, &command](const GroupMachine& machine) {
+    FetchedOffsets fetched = machine.fetch_offsets(command);
+    // A machine that has only the committed records is not told of deleted topics.
+    const auto hosted = partitions().find_hosted(partitions().find_home(*image, command.group_id)->key);
+    if (hosted && &machine_of(*hosted) != &machine) hide_stale(machine_of(*hosted).deleted_topics(), command, fetched);
+    return fetched;
+  };
+  return read(image, command.group_id, query);
+}
+
+Task<wire::ErrorCode> GroupCoordinator::end_transaction(PartitionKey key, TransactionMarker marker) {
+  const auto hosted = partitions().find_hosted(key);
+  if (!hosted) co_return wire::ErrorCode::NOT_COORDINATOR;
+  co_return co_await hosted->end_transaction(marker);
+}
+
+// A partition that this image assigns is not told of the deletions: its last coordinator may have seen a new topic of
+// the same name already.  It finds stale offsets when it is loaded.
+Task<void> GroupCoordinator::apply(MetadataImagePtr image, const MetadataChanges& changes) {
+  MetadataImagePtr previous = image;  // Freed without the lock.
+  {
+    const std::lock_guard lock(image_mutex_);
+    image_.swap(previous);
+  }
+  if (!changes.deleted_topics.empty()) {
+    const auto note = [&changes](StateMachinePartition& partition) { return note_deleted_topics(partition, changes); };
+    co_await partitions().for_each(note);
+  }
+  co_await CoordinatorHost::apply(std::move(image), changes);
+}
+
+std::unique_ptr<GroupMachine> GroupCoordinator::make_machine() const {
+  auto machine = make_group_machine(settings_, cluster_);
+  machine->deleted_topics().follow([this](std::string_view name) { return topic_id_of(name); });
+  return machine;
+}
+
+// Uses the newer of two images: a partition is loaded before its shard has the image that assigns it.
+Uuid GroupCoordinator::topic_id_of(std::string_view name) const {
+  const MetadataImagePtr of_shard = cluster_.image();
+  const std::lock_guard lock(image_mutex_);
+  const MetadataImage& newest = of_shard->last_offset > image_->last_offset ? *of_shard : *image_;
+  const TopicImage* const topic = newest.topics.find(StoredTopicView(name));
+  return topic != nullptr ? topic->id : kZeroUuid;
+}
+
+}  // namespace muir::server

@@ -1,0 +1,51 @@
+#pragma once
+
+#include <memory>
+#include <mutex>
+
+#include "server/config/broker_config.h"
+#include "server/coordinator/group/group_cluster.h"
+#include "server/coordinator/group/group_machine.h"
+#include "server/coordinator/host/coordinator_host.h"
+#include "server/metadata/internal_topics.h"
+
+namespace muir::server {
+
+// The group coordinator of this broker.  It manages groups and their committed offsets, in __consumer_offsets.
+class GroupCoordinator final : public CoordinatorHost<GroupMachine> {
+ public:
+  struct Settings {
+    GroupSettings groups;
+    LogWrites writes;
+    std::int32_t num_partitions = 50;  // offsets.topic.num.partitions
+
+    static Settings from(const BrokerConfig& config);
+  };
+
+  // `replicas` and `cluster` outlive this.
+  GroupCoordinator(HostedReplicas& replicas, NodeId node_id, Settings settings, const GroupCluster& cluster);
+
+  const GroupSettings& settings() const { return settings_; }
+  const GroupCluster& cluster() const { return cluster_; }
+
+  // Fails as execute().  Stable offsets wait for the commit of all records; others are served as by read().
+  Task<Outcome<FetchedOffsets>> fetch_offsets(const OffsetFetchCommand& command);
+
+  // Commits or drops the pending offsets of a transaction in one partition of __consumer_offsets.  Called on the shard
+  // of that partition.  Fails as execute().
+  Task<wire::ErrorCode> end_transaction(PartitionKey key, TransactionMarker marker);
+
+  // Also hides the offsets of deleted topics.  Their tombstones are written in the background.
+  Task<void> apply(MetadataImagePtr image, const MetadataChanges& changes) override;
+
+ private:
+  std::unique_ptr<GroupMachine> make_machine() const;
+  Uuid topic_id_of(std::string_view name) const;
+
+  const GroupSettings settings_;
+  const GroupCluster& cluster_;
+  mutable std::mutex image_mutex_;
+  MetadataImagePtr image_ = std::make_shared<const MetadataImage>();  // Of the last call of apply().
+};
+
+}  // namespace muir::server

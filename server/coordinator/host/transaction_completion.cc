@@ -1,0 +1,100 @@
+#include <algorithm>
+
+#include "server/coordinator/host/transaction_coordinator.h"
+#include "server/runtime/log.h"
+#include "server/runtime/log_rate_limiter.h"
+
+// How the coordinator completes a prepared transaction.
+namespace muir::server {
+namespace {
+
+using wire::ErrorCode;
+
+// The pause before a failed step is repeated.  It doubles with each failure.
+constexpr std::chrono::milliseconds kPauseMin{5};
+constexpr std::chrono::milliseconds kPauseMax{500};
+
+// Returns whether the error is expected while leaders change.
+bool is_transient(ErrorCode error) {
+  return error == ErrorCode::NOT_LEADER_OR_FOLLOWER || error == ErrorCode::LEADER_NOT_AVAILABLE ||
+         error == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION || error == ErrorCode::NETWORK_EXCEPTION;
+}
+
+void log_failure(const PreparedTransaction& prepared, const TopicPartition& partition, ErrorCode error) {
+  thread_local LogRateLimiter limiter;
+  std::uint64_t left_out = 0;
+  if (is_transient(error) || !limiter.admits(Shard::current()->clock().now(), &left_out)) return;
+  log_warn("Failed to write a transaction marker, will retry", field("transactional_id", prepared.transactional_id),
+           field("topic", partition.topic), field("partition", partition.index), field("error", name(error)),
+           field("not_logged_before", left_out));
+}
+
+bool exists_in(const MetadataImage& image, const TopicPartition& partition) {
+  const TopicImage* const topic = image.topics.find(StoredTopicView(partition.topic));
+  return topic != nullptr && topic->partition(PartitionId{partition.index}) != nullptr;
+}
+
+Task<bool> await_decision(StateMachinePartition& hosted) {
+  StateMachinePartition::Decide nothing = [](Moment, Effects&) {};
+  const ErrorCode error = co_await hosted.execute(std::move(nothing));
+  co_return error == ErrorCode::NONE;
+}
+
+Task<ProducerGrant> record_completion(StateMachinePartition& hosted, TransactionMachine& machine,
+                                      const PreparedTransaction& prepared, TransactionMachine::FreshId fresh_id) {
+  ProducerGrant grant;
+  StateMachinePartition::Decide decide = [&](Moment now, Effects& effects) {
+    grant = machine.complete(prepared, fresh_id, now, effects);
+  };
+  const ErrorCode error = co_await hosted.execute(std::move(decide));
+  co_return error == ErrorCode::NONE ? grant : ProducerGrant{error};
+}
+
+}  // namespace
+
+void TransactionCoordinator::start_completions(StateMachinePartition& hosted) {
+  for (PreparedTransaction& prepared : machine_of(hosted).take_prepared())
+    here().completing.spawn("complete", complete(hosted.shared_from_this(), std::move(prepared)));
+}
+
+// No marker is written before the decision is committed: a coordinator without it could decide otherwise.
+Task<void> TransactionCoordinator::complete(HostedPtr hosted, PreparedTransaction prepared) {
+  const Grant record = [&](TransactionMachine::FreshId id) {
+    return record_completion(*hosted, machine_of(*hosted), prepared, id);
+  };
+  PartitionSet unmarked = prepared.metadata.partitions;
+  bool is_decided = false;
+  for (auto pause = kPauseMin; hosted->is_active(); pause = std::min(2 * pause, kPauseMax)) {
+    if (!is_decided) is_decided = co_await await_decision(*hosted);
+    if (is_decided && !unmarked.empty()) co_await write_markers(*hosted, prepared, unmarked);
+    if (is_decided && unmarked.empty()) {
+      const ProducerGrant recorded = co_await with_fresh_id(record);
+      if (recorded.error == ErrorCode::NONE) co_return;
+    }
+    const bool is_running = co_await here().pauses.sleep(pause);
+    if (!is_running) co_return;
+  }
+}
+
+// Removes from `unmarked` the partitions that have their marker now, and those that were deleted.
+Task<void> TransactionCoordinator::write_markers(StateMachinePartition& hosted, const PreparedTransaction& prepared,
+                                                 PartitionSet& unmarked) {
+  const TransactionMetadata& metadata = prepared.metadata;
+  const TransactionMarker marker{metadata.producer, metadata.is_commit(), hosted.leader_epoch(),
+                                 metadata.client_version};
+  const auto errors = co_await here().channels.write_markers(dependencies_.metadata.image(), marker, unmarked);
+  unmarked.clear();
+  for (const auto& [partition, error] : errors) {
+    if (error == ErrorCode::NONE) continue;
+    unmarked.insert(unmarked.end(), partition);
+    log_failure(prepared, partition, error);
+  }
+  if (unmarked.empty()) co_return;
+  // The image of this shard may be older than the transaction, so it cannot show that a topic was deleted.
+  const auto read_newest = [this] { return newest_image(); };
+  const MetadataImagePtr newest = co_await call(*dependencies_.replicas.shards().front(), read_newest);
+  std::erase_if(unmarked, [&](const TopicPartition& partition) { return !exists_in(*newest, partition); });
+  machine_of(hosted).set_unmarked(prepared, unmarked);
+}
+
+}  // namespace muir::server

@@ -1,0 +1,125 @@
+#include "server/handlers/steps/forward.h"
+
+#include <algorithm>
+#include <cstdint>
+
+#include "server/broker/tenants/tenant_store.h"
+#include "server/errors/quorum_errc.h"
+#include "server/request/enveloped_session.h"
+#include "server/runtime/listener_shard.h"
+
+namespace muir::server {
+
+using auth::Operation;
+
+namespace {
+
+// Limits how long a response waits until this broker has applied the controller's decision.  Without this wait, a
+// client that creates a topic and uses it at once could get an error for an unknown topic.  After the limit the
+// response is sent anyway, because it is correct.
+constexpr std::chrono::milliseconds kPublishPatience{500};
+constexpr std::chrono::milliseconds kPublishPollInterval{1};
+
+bool changes_access(wire::ApiKey api) {
+  return api == wire::ApiKey::CREATE_ACLS || api == wire::ApiKey::DELETE_ACLS ||
+         api == wire::ApiKey::ALTER_USER_SCRAM_CREDENTIALS || api == wire::ApiKey::ALTER_CLIENT_QUOTAS;
+}
+
+// The controller knows neither the users of a tenant nor its ACLs.  The tenant's own store decides about those.  All
+// else has been authorized by this broker, which sends it as a request of its own.
+Task<Result<ControllerReply>> decide_for_tenant(RequestContext& ctx, ControllerMessages messages,
+                                                ControllerRequest surroundings) {
+  Services& services = ctx.services();
+  if (!changes_access(messages.elsewhere.api_key()))
+    co_return co_await services.node().controller.send(messages, surroundings);
+  TenantStore& store = *services.broker().tenant_store;
+  const std::string tenant = ctx.session().tenant->name();
+  const auto change = [&] { return store.change_access(tenant, messages.here, surroundings); };
+  auto texts = co_await call(*services.shards.front(), change);
+  if (!texts) co_return texts.error();
+  co_return ControllerReply{std::make_shared<const Texts>(std::move(*texts)), std::nullopt};
+}
+
+Task<Result<ControllerReply>> decide(RequestContext& ctx, ControllerMessages messages, ControllerRequest surroundings) {
+  const Session& session = ctx.session();
+  if (session.tenant != nullptr) return decide_for_tenant(ctx, messages, surroundings);
+  ControllerChannel& controller = ctx.services().node().controller;
+  // A controller that is not active refuses: the broker or the tool then asks the active one.
+  if (session.is_controller_listener) return controller.decide(messages, surroundings);
+  return controller.forward(messages, surroundings, {session.principal, session.client_host, ctx.client_id});
+}
+
+// The listener shard must not wait for the first shard, which may wait for a disk.  It gets each image last, so it
+// watches its own.
+Task<void> until_published(RequestContext& ctx, Offset end) {
+  Services& services = ctx.services();
+  if (!is_listener_shard(*Shard::current())) {
+    const auto wait = [&services, end] { return services.node().publisher.until_published(end, kPublishPatience); };
+    co_return co_await call(*services.shards.front(), wait);
+  }
+  if (ctx.api_key == wire::ApiKey::BROKER_HEARTBEAT || ctx.api_key == wire::ApiKey::ALTER_PARTITION) co_return;
+  const Instant deadline = services.clock.now() + kPublishPatience;
+  while (services.metadata.image()->last_offset + 1 < end && services.clock.now() < deadline)
+    co_await sleep_until(services.clock.now() + kPublishPollInterval);
+}
+
+}  // namespace
+
+// A client that may create topics in the whole cluster does not need the permission for the topic.  Only a denial for
+// the topic is written to the audit log.
+bool RequestPermissions::may_create_topic(std::string_view topic) const {
+  return may_cluster_quietly(Operation::CREATE) || may_topic(Operation::CREATE, topic);
+}
+
+// A client that may delete every topic may also know which topics exist.
+bool RequestPermissions::may_describe_topic_to_delete(std::string_view topic) const {
+  return may_cluster_quietly(Operation::DELETE) || may_topic(Operation::DESCRIBE, topic);
+}
+
+bool RequestPermissions::may_describe_topic_configs(std::string_view topic) const {
+  const auth::Resource resource{auth::ResourceType::TOPIC, topic};
+  return ctx_.may_in(*image_, Operation::DESCRIBE_CONFIGS, resource, AuditPurpose::filter);
+}
+
+bool RequestPermissions::may_delete_topic(std::string_view topic) const {
+  return may_cluster_quietly(Operation::DELETE) || may_topic(Operation::DELETE, topic);
+}
+
+bool RequestPermissions::may_alter_topic(std::string_view topic) const { return may_topic(Operation::ALTER, topic); }
+
+bool RequestPermissions::may_alter_configs(ConfigResourceType type, std::string_view name) const {
+  constexpr auto kOperation = Operation::ALTER_CONFIGS;
+  switch (type) {
+    case ConfigResourceType::TOPIC:
+      return may_topic(kOperation, name);
+    case ConfigResourceType::GROUP:
+      return may(kOperation, {auth::ResourceType::GROUP, name});
+    default:
+      return may(kOperation, auth::kCluster);
+  }
+}
+
+Task<Result<void>> forward(RequestContext& ctx, ControllerMessages messages,
+                           const std::set<std::string, std::less<>>* unknown_hosts, RequestMutations* mutations) {
+  const RequestPermissions permissions(ctx);
+  ControllerRequest surroundings;
+  surroundings.api_version = ctx.api_version;
+  surroundings.is_forwarded = ctx.session().is_forwarded || !ctx.session().is_controller_listener;
+  surroundings.permissions = &permissions;
+  surroundings.unknown_hosts = unknown_hosts;
+  surroundings.mutation_quota = mutations;
+  surroundings.principal = &ctx.session().principal;
+  auto reply = co_await decide(ctx, messages, surroundings);
+  if (mutations != nullptr) {
+    const Instant now = ctx.services().clock.now();
+    ctx.throttle_time_ms = static_cast<std::int32_t>(std::min<std::int64_t>(mutations->throttle_ms(now), INT32_MAX));
+  }
+  if (!reply && reply.error() == QuorumErrc::not_leader && ctx.session().is_forwarded)
+    static_cast<EnvelopedSession&>(ctx.session()).must_be_sent_again = true;
+  if (!reply) co_return reply.error();
+  if (reply->end) co_await until_published(ctx, *reply->end);
+  ctx.keep_alive(std::move(reply->memory));
+  co_return ok();
+}
+
+}  // namespace muir::server

@@ -1,0 +1,206 @@
+// Metadata, CreateTopics, CreatePartitions and DeleteTopics for tenants: their ACLs, defaults and limits.
+#include <algorithm>
+#include <map>
+#include <memory>
+
+#include "server/handlers/steps/forward.h"
+#include "server/handlers/steps/streams_heartbeat.h"
+#include "server/handlers/tenant/ordinary_handler.h"
+#include "server/handlers/tenant/tenant_apis.h"
+#include "server/handlers/tenant/topic_allowance.h"
+#include "server/request/serve.h"
+#include "server/runtime/log.h"
+#include "server/tenancy/tenant/encryption_check.h"
+#include "server/tenancy/tenant/topic_rules.h"
+#include "wire/schema/metadata_request.h"
+#include "wire/schema/metadata_response.h"
+
+namespace muir::server {
+namespace {
+
+using wire::ErrorCode;
+using NewTopic = wire::CreateTopicsRequest::CreatableTopic;
+
+std::int64_t partitions_of(const NewTopic& topic) {
+  return topic.assignments.empty() ? std::max(topic.num_partitions, 0) : std::ssize(topic.assignments);
+}
+
+std::optional<TenantRefusal> beyond_limits(RequestContext& ctx, TopicAllowance& allowance, TopicCounts more) {
+  auto why = allowance.take(more);
+  if (!why) return std::nullopt;
+  return TenantRefusal{ErrorCode::POLICY_VIOLATION, ctx.keep(std::move(*why))};
+}
+
+// Returns the refusal of all new partitions while a broker cannot encrypt them.  Only the log names that broker.
+std::optional<TenantRefusal> refusal_to_store(RequestContext& ctx) {
+  const Tenant& tenant = *ctx.session().tenant;
+  if (!tenant.settings().is_encrypted) return std::nullopt;
+  const auto checked = check_can_encrypt(ctx.image(), ctx.services().config, tenant.name());
+  if (checked) return std::nullopt;
+  log_warn("Refused topics of a tenant", field("tenant", tenant.name()), field("why", checked.error().message));
+  return TenantRefusal{ErrorCode::POLICY_VIOLATION, "Records cannot be encrypted at the moment."};
+}
+
+std::optional<TenantRefusal> admit(RequestContext& ctx, TopicAllowance& allowance, NewTopic& topic) {
+  if (!RequestPermissions(ctx).may_create_topic(topic.name))
+    return not_authorized(ctx, ErrorCode::TOPIC_AUTHORIZATION_FAILED, "Authorization failed.");
+  for (const auto& config : topic.configs)
+    if (const auto refusal = refusal_of_setting(ctx, config.name, config.value)) return refusal;
+  // With limits, the number of partitions has to be known here, so it is not left to the controller.
+  if (add_topic_defaults(ctx.session().tenant->settings(), topic) && allowance.has_limits())
+    topic.num_partitions = ctx.services().config.num_partitions;
+  if (ctx.image().topics.find(StoredTopicView(topic.name)) == nullptr)
+    return beyond_limits(ctx, allowance, {1, partitions_of(topic)});
+  return TenantRefusal{ErrorCode::TOPIC_ALREADY_EXISTS,
+                       ctx.keep(fmt::format("Topic '{}' already exists.", topic.name))};
+}
+
+Task<wire::CreateTopicsResponse> create_topics(RequestContext& ctx, const wire::CreateTopicsRequest& request) {
+  TopicAllowance allowance(*ctx.session().tenant, ctx.image());
+  wire::CreateTopicsRequest allowed{.timeout_ms = request.timeout_ms, .validate_only = request.validate_only};
+  std::map<std::string_view, TenantRefusal> refused;
+  const auto unstorable = refusal_to_store(ctx);
+  for (NewTopic topic : request.topics) {
+    if (ctx.budget.is_spent(2)) co_await ctx.budget.next();
+    auto refusal = admit(ctx, allowance, topic);
+    if (!refusal) refusal = unstorable;
+    if (refusal) refused.emplace(topic.name, *refusal);
+    if (!refusal) allowed.topics.push_back(std::move(topic));
+  }
+  std::erase_if(allowed.topics, [&refused](const NewTopic& topic) { return refused.contains(topic.name); });
+  wire::CreateTopicsResponse response;
+  if (!allowed.topics.empty()) response = co_await handle(ctx, allowed);
+  TopicAllowance::Expected created;
+  for (auto& topic : response.topics) {
+    if (topic.error_code != ErrorCode::NONE) continue;
+    if (!request.validate_only) created.emplace_back(topic.name, 1);
+    if (RequestPermissions(ctx).may_describe_topic_configs(topic.name)) continue;
+    topic = {.name = topic.name, .topic_id = topic.topic_id, .error_message = topic.error_message};
+    if (ctx.api_version >= 5) topic.topic_config_error_code = ErrorCode::TOPIC_AUTHORIZATION_FAILED;
+  }
+  co_await TopicAllowance::until_counted(ctx.services().metadata, std::move(created));
+  for (const auto& [name, refusal] : refused) {
+    response.topics.emplace_back().name = name;
+    refusal.set_in(response.topics.back());
+  }
+  co_return response;
+}
+
+// Topics are created on demand in the same way as by CreateTopics, so that the same limits apply.
+Task<wire::MetadataResponse> metadata(RequestContext& ctx, const wire::MetadataRequest& request) {
+  wire::MetadataRequest without_creation = request;
+  without_creation.allow_auto_topic_creation = false;
+  wire::MetadataResponse response = co_await handle(ctx, without_creation);
+  const bool may_create = request.allow_auto_topic_creation && ctx.services().config.auto_create_topics_enable &&
+                          ctx.session().tenant->settings().auto_create_topics_enable;
+  wire::CreateTopicsRequest creation;
+  for (const auto& topic : response.topics) {
+    if (may_create && topic.error_code == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION)
+      creation.topics.push_back(
+          {.name = *topic.name, .num_partitions = kUseDefault, .replication_factor = kUseDefault});
+  }
+  if (creation.topics.empty()) co_return response;
+  const wire::CreateTopicsResponse created = co_await create_topics(ctx, creation);
+  std::map<std::string_view, ErrorCode> refused;
+  for (const auto& topic : created.topics) {
+    if (topic.error_code == ErrorCode::TOPIC_AUTHORIZATION_FAILED || topic.error_code == ErrorCode::POLICY_VIOLATION)
+      refused.emplace(topic.name, topic.error_code);
+  }
+  for (auto& topic : response.topics)
+    if (topic.name && refused.contains(*topic.name)) topic.error_code = refused.at(*topic.name);
+  co_return response;
+}
+
+// The same holds for the internal topics of a streams group.
+Task<wire::StreamsGroupHeartbeatResponse> streams_heartbeat(RequestContext& ctx,
+                                                            const wire::StreamsGroupHeartbeatRequest& request) {
+  return serve_streams_heartbeat(ctx, request, create_topics);
+}
+
+Task<wire::CreatePartitionsResponse> create_partitions(RequestContext& ctx,
+                                                       const wire::CreatePartitionsRequest& request) {
+  TopicAllowance allowance(*ctx.session().tenant, ctx.image());
+  wire::CreatePartitionsRequest allowed{.timeout_ms = request.timeout_ms, .validate_only = request.validate_only};
+  std::map<std::string_view, TenantRefusal> refused;
+  std::map<std::string_view, std::size_t> counts;
+  const auto unstorable = refusal_to_store(ctx);
+  for (const auto& topic : request.topics) {
+    if (ctx.budget.is_spent(1)) co_await ctx.budget.next();
+    const TopicImage* const found = ctx.image().topics.find(StoredTopicView(topic.name));
+    std::optional<TenantRefusal> refusal;
+    if (!RequestPermissions(ctx).may_alter_topic(topic.name)) {
+      refusal = not_authorized(ctx, ErrorCode::TOPIC_AUTHORIZATION_FAILED, std::nullopt);
+    } else if (found == nullptr) {
+      refusal = {ErrorCode::UNKNOWN_TOPIC_OR_PARTITION, std::nullopt};
+    } else if (const std::int64_t more = topic.count - std::ssize(found->partitions); more > 0) {
+      refusal = unstorable ? unstorable : beyond_limits(ctx, allowance, {0, more});
+    }
+    if (refusal) refused.emplace(topic.name, *refusal);
+    if (!refusal) allowed.topics.push_back(topic);
+    counts[topic.name] = static_cast<std::size_t>(std::max(topic.count, 0));
+  }
+  std::erase_if(allowed.topics, [&refused](const auto& topic) { return refused.contains(topic.name); });
+  wire::CreatePartitionsResponse response;
+  if (!allowed.topics.empty()) response = co_await handle(ctx, allowed);
+  TopicAllowance::Expected grown;
+  for (const auto& result : response.results)
+    if (result.error_code == ErrorCode::NONE && !request.validate_only)
+      grown.emplace_back(result.name, counts[result.name]);
+  co_await TopicAllowance::until_counted(ctx.services().metadata, std::move(grown));
+  for (const auto& [name, refusal] : refused) {
+    response.results.emplace_back().name = name;
+    refusal.set_in(response.results.back());
+  }
+  co_return response;
+}
+
+// Returns the result for a topic that the client may not delete, or nothing.  It tells what Kafka tells.
+std::optional<wire::DeleteTopicsResponse::DeletableTopicResult> refusal_to_delete(
+    RequestContext& ctx, const wire::DeleteTopicsRequest::DeleteTopicState& topic) {
+  if (topic.name.has_value() != topic.topic_id.is_zero()) return std::nullopt;  // The controller refuses these.
+  wire::DeleteTopicsResponse::DeletableTopicResult result{.name = topic.name, .topic_id = topic.topic_id};
+  const TopicImage* const found =
+      topic.name ? ctx.image().topics.find(StoredTopicView(*topic.name)) : ctx.find_topic(topic.topic_id);
+  if (!topic.name && found == nullptr) {
+    result.error_code = ErrorCode::UNKNOWN_TOPIC_ID;
+    result.error_message = ctx.keep(*ApiError::with_default_message(result.error_code).message);
+    return result;
+  }
+  const std::string_view name = topic.name ? *topic.name : found->name.name;
+  const RequestPermissions permissions(ctx);
+  const bool may_describe = permissions.may_describe_topic_to_delete(name);
+  if (may_describe && permissions.may_delete_topic(name)) return std::nullopt;
+  const bool is_unknown = may_describe && found == nullptr;
+  const auto error = is_unknown ? ErrorCode::UNKNOWN_TOPIC_OR_PARTITION : ErrorCode::TOPIC_AUTHORIZATION_FAILED;
+  not_authorized(ctx, error, ctx.keep(*ApiError::with_default_message(error).message)).set_in(result);
+  if (may_describe) result.name = name;
+  return result;
+}
+
+// The broker sends the newest version to the controller, which has the names in the same list as the ids.
+Task<wire::DeleteTopicsResponse> delete_topics(RequestContext& ctx, const wire::DeleteTopicsRequest& request) {
+  auto topics = request.topics;
+  for (const std::string_view name : request.topic_names) topics.push_back({.name = name});
+  wire::DeleteTopicsRequest allowed{.timeout_ms = request.timeout_ms};
+  wire::DeleteTopicsResponse refused;
+  for (const auto& topic : topics) {
+    if (ctx.budget.is_spent(1)) co_await ctx.budget.next();
+    const auto refusal = refusal_to_delete(ctx, topic);
+    if (refusal) refused.responses.push_back(*refusal);
+    if (!refusal) allowed.topics.push_back(topic);
+  }
+  if (allowed.topics.empty()) co_return refused;
+  wire::DeleteTopicsResponse response = co_await handle(ctx, allowed);
+  response.responses.insert(response.responses.end(), refused.responses.begin(), refused.responses.end());
+  co_return response;
+}
+
+}  // namespace
+
+std::vector<Api> tenant_topic_apis() {
+  return {make_api<metadata>(Listeners::broker), make_api<create_topics>(Listeners::broker),
+          make_api<create_partitions>(Listeners::broker), make_api<delete_topics>(Listeners::broker),
+          make_api<streams_heartbeat>(Listeners::broker)};
+}
+
+}  // namespace muir::server

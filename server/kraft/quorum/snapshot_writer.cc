@@ -1,0 +1,24 @@
+#include "server/kraft/quorum/snapshot_writer.h"
+
+#include "server/runtime/log.h"
+
+namespace muir::server {
+namespace {
+
+// The pause after a failed attempt, for example on a full disk.
+constexpr std::chrono::seconds kRetryPause{10};
+
+}  // namespace
+
+Task<void> SnapshotWriter::write(const MetadataImage& image, storage::OffsetAndEpoch end, std::int64_t timestamp_ms) {
+  const auto written = co_await quorum_.write_snapshot(end, timestamp_ms, image.to_records());
+  if (written) {
+    log_info("Wrote a snapshot of the metadata", field("end_offset", end.offset.value),
+             field("epoch", end.epoch.value));
+  } else {
+    log_error("Failed to write a snapshot of the metadata", field("error", written.error().message()));
+    next_attempt_ = clock_.now() + kRetryPause;
+  }
+}
+
+}  // namespace muir::server

@@ -1,0 +1,41 @@
+#include "server/kraft/quorum/voter_probe.h"
+
+#include <memory>
+#include <utility>
+
+#include "server/metadata/metadata_version.h"
+#include "server/transport/node_client.h"
+#include "wire/schema/api_versions_request.h"
+#include "wire/schema/api_versions_response.h"
+
+namespace muir::server {
+namespace {
+
+Task<ProbedVoter> probe(std::shared_ptr<NodeDialer> dialer, storage::Endpoint endpoint,
+                        std::chrono::milliseconds timeout) {
+  NodeClient client(*dialer, NodeAddress{std::move(endpoint.host), endpoint.port});
+  wire::ApiVersionsRequest request;
+  request.client_software_name = "muir";
+  request.client_software_version = "1";
+  const auto received = co_await client.call<wire::ApiVersionsResponse>(request, timeout);
+  ProbedVoter probed;
+  if (!received) {
+    probed.failure = received.error().message;
+  } else if (received->message.error_code != wire::ErrorCode::NONE) {
+    probed.failure = wire::name(received->message.error_code);
+  } else {
+    for (const auto& feature : received->message.supported_features)
+      if (feature.name == kKRaftVersionFeature) probed.kraft_versions = {feature.min_version, feature.max_version};
+  }
+  co_return probed;
+}
+
+}  // namespace
+
+MetadataQuorum::VoterProbe make_voter_probe(NodeDialer dialer, std::chrono::milliseconds timeout) {
+  return [shared = std::make_shared<NodeDialer>(std::move(dialer)), timeout](storage::Endpoint endpoint) {
+    return probe(shared, std::move(endpoint), timeout);
+  };
+}
+
+}  // namespace muir::server

@@ -1,0 +1,14 @@
+#pragma once
+
+#include <chrono>
+
+#include "server/kraft/quorum/metadata_quorum.h"
+#include "server/transport/node_dialer.h"
+
+namespace muir::server {
+
+// Returns a probe that connects to a controller as the leader will once it is a voter, with TLS and SASL, and asks for
+// its API versions.  Each probe has a connection of its own.  `timeout` applies to the request.  On the dialer's shard.
+MetadataQuorum::VoterProbe make_voter_probe(NodeDialer dialer, std::chrono::milliseconds timeout);
+
+}  // namespace muir::server

@@ -1,0 +1,97 @@
+#include "server/process/migration/remedies.h"
+
+#include <utility>
+
+#include <fmt/format.h>
+
+namespace muir::server::migration {
+namespace {
+
+constexpr std::string_view kReporters =
+    "Set muir.admin.listener, and scrape /metrics with Prometheus. Tools that need the reporter's topic, such as "
+    "Cruise Control, get no metrics of this node; `muir cluster balance` needs none.";
+constexpr std::string_view kNoTokens =
+    "Nodes of Muir fetch no OAuth tokens. Let nodes log in to each other with SCRAM, PLAIN, GSSAPI or certificates. "
+    "Clients can keep OAUTHBEARER.";
+constexpr std::string_view kOwnValidator =
+    "Muir verifies tokens by sasl.oauthbearer.jwks.endpoint.url, sasl.oauthbearer.expected.issuer and "
+    "sasl.oauthbearer.expected.audience, and passwords by the JAAS settings, SCRAM or muir.sasl.plain.verifier. Other "
+    "checks of the class no longer apply.";
+constexpr std::string_view kOpenSsl = "TLS is done by the system's OpenSSL. Keys must be in JKS, PKCS12 or PEM files.";
+
+// By a part of the key.  The first match counts.
+constexpr std::pair<std::string_view, std::string_view> kRemedies[] = {
+    {"authorizer.class.name",
+     "Express the rules as ACLs and super.users, and switch the cluster to Kafka's StandardAuthorizer first. Do not "
+     "remove the key: every client could then do everything."},
+    {"principal.builder.class",
+     "Get the same principals from ssl.principal.mapping.rules or sasl.kerberos.principal.to.local.rules, or change "
+     "the ACLs and quotas to the default names."},
+    {".policy.class.name",
+     "The policy is no longer enforced. Limit with ACLs who may create topics and alter settings."},
+    {"client.quota.callback.class", "The limits of the class no longer apply. Set quotas with `muir quota set`."},
+    {"remote.",
+     "Muir cannot read remote segments. Set remote.storage.enable=false and remote.log.delete.on.disable=true on each "
+     "tiered topic, which deletes its remote data, or keep this cluster on Apache Kafka."},
+    {"sasl.server.callback.handler.class", kOwnValidator},
+    {"jwt.validator.class", kOwnValidator},
+    {"sasl.oauthbearer.", kNoTokens},
+    {"oauthbearer.sasl.", kNoTokens},
+    {"sasl.", "A node logs in to others with the user and password, or the keytab, of its JAAS settings."},
+    {"ssl.", kOpenSsl},
+    {"security.providers", kOpenSsl},
+    {"assignors", "Muir uses its built-in assignors. Remove the class, and its name from the settings of clients."},
+    {"replica.selector.class",
+     "Consumers read from the leader. To read from a replica in their rack, use Kafka's RackAwareReplicaSelector."},
+    {"topology.description", "Use Kafka's in-memory plug-in, or do without descriptions of topologies."},
+    {"zookeeper.connect", "Migrate the cluster to KRaft with Kafka 3.9, and run this check again."},
+    {"process.roles", "Name the file that the Java node was started with."},
+};
+
+constexpr KeyFamily kFamilies[] = {
+    {"metric.reporters", Level::needs_change, "Metric reporters are Java classes, and are not loaded.", kReporters},
+    {"kafka.metrics.reporters", Level::needs_change, "Metric reporters are Java classes, and are not loaded.",
+     kReporters},
+    {"confluent.tier.", Level::needs_change, "Muir cannot read segments in Confluent's tiered storage.",
+     "Do not replace this node while a topic has tiered segments."},
+    {"confluent.", Level::needs_change,
+     "These are keys of Confluent Platform. Its features, such as RBAC, schema validation, audit logs and cluster "
+     "links, do not exist in Muir.",
+     "Make sure that nothing relies on them. Muir is tested with the data of Apache Kafka only."},
+    {"group.share.enable", Level::needs_change, "As in Kafka 4.4, only the feature share.version enables share groups.",
+     "If clients use share groups, run `kafka-features upgrade --feature share.version=1` first."},
+    {"zookeeper.metadata.migration.enable", Level::needs_change,
+     "Muir writes nothing to ZooKeeper, and cannot take part in a migration from it.",
+     "Finalize the migration to KRaft first, and remove the key."},
+    {"zookeeper.", Level::no_effect, "A KRaft node does not use ZooKeeper.", "None."},
+    {"cruise.control.", Level::no_effect, "These keys belong to the metric reporter of Cruise Control.", "None."},
+    {"rsm.config.", Level::no_effect, "These keys belong to a plug-in for tiered storage.", "None."},
+    {"rlmm.config.", Level::no_effect, "These keys belong to a plug-in for tiered storage.", "None."},
+};
+
+}  // namespace
+
+std::string remedy_for_key(std::string_view key) {
+  for (const auto& [part, remedy] : kRemedies)
+    if (key.find(part) != std::string_view::npos) return std::string(remedy);
+  return "Remove the key.";
+}
+
+std::string remedy_for_mechanism(const std::string& mechanism, const ListenerKeys& listener) {
+  const std::string removal =
+      fmt::format("If no client uses {}, leave it out of {}.", mechanism, listener.name("sasl.enabled.mechanisms"));
+  if (mechanism == "OAUTHBEARER") {
+    return fmt::format(
+        "Set sasl.oauthbearer.jwks.endpoint.url, sasl.oauthbearer.expected.issuer and "
+        "sasl.oauthbearer.expected.audience. Options in the JAAS settings are not read. {}",
+        removal);
+  }
+  return fmt::format(
+      "Give the mechanism Kafka's own login module: in its sasl.jaas.config, or in the file that "
+      "KAFKA_OPTS=-Djava.security.auth.login.config=FILE names for Muir and for this check. {}",
+      removal);
+}
+
+std::span<const KeyFamily> key_families() { return kFamilies; }
+
+}  // namespace muir::server::migration

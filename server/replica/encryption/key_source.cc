@@ -1,0 +1,169 @@
+#include "server/replica/encryption/key_source.h"
+
+#include <array>
+#include <cerrno>
+#include <csignal>
+#include <filesystem>
+#include <thread>
+
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <openssl/crypto.h>
+#include <poll.h>
+#include <spawn.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+namespace muir::server {
+namespace {
+
+using SteadyClock = std::chrono::steady_clock;
+
+constexpr std::size_t kTextBytesMax = 256;
+constexpr int kPollMs = 20;
+constexpr std::chrono::milliseconds kExitPoll{1};
+
+// Tells when a wait must end.
+struct Limit {
+  SteadyClock::time_point deadline;
+  std::stop_token stop;
+
+  bool is_reached() const { return stop.stop_requested() || SteadyClock::now() >= deadline; }
+};
+
+// The text of a key while it is read from a descriptor.  Closes the descriptor and overwrites the text in the end.
+class KeyText {
+ public:
+  explicit KeyText(int fd) : fd_(fd) {}
+  KeyText(const KeyText&) = delete;
+  KeyText& operator=(const KeyText&) = delete;
+  ~KeyText() {
+    OPENSSL_cleanse(text_.data(), text_.size());
+    ::close(fd_);
+  }
+
+  // Reads to the end, or until the text is too long for a key.
+  Result<void> read(const Limit& limit) {
+    while (!is_too_long()) {
+      if (limit.is_reached()) return make_error_code(boost::system::errc::timed_out);
+      pollfd readable{fd_, POLLIN, 0};
+      if (::poll(&readable, 1, kPollMs) <= 0) continue;
+      const ssize_t count = ::read(fd_, text_.data() + size_, text_.size() - size_);
+      if (count == 0) break;
+      if (count < 0 && errno != EINTR && errno != EAGAIN) return last_system_error();
+      if (count > 0) size_ += static_cast<std::size_t>(count);
+    }
+    return ok();
+  }
+
+  bool is_too_long() const { return size_ == text_.size(); }
+
+  KeyReading parse(std::string_view origin) const {
+    const std::string_view text(text_.data(), size_);
+    if (!is_too_long() && text.find_first_not_of(" \t\r\n") == std::string_view::npos) return storage::TenantKeyPtr();
+    auto key = is_too_long() ? nullptr : storage::TenantKey::parse(text);
+    if (!key) return invalid_config(fmt::format("{} is not a key of 64 hexadecimal digits", origin));
+    return key;
+  }
+
+ private:
+  int fd_;
+  std::array<char, kTextBytesMax> text_{};
+  std::size_t size_ = 0;
+};
+
+// Starts a command in a process group of its own, with default signals, and no descriptor of this process except
+// `output` and stderr.
+Result<pid_t> spawn(std::vector<std::string> words, int output) {
+  std::vector<char*> arguments;
+  arguments.reserve(words.size() + 1);
+  for (std::string& word : words) arguments.push_back(word.data());
+  arguments.push_back(nullptr);
+
+  posix_spawn_file_actions_t files;
+  ::posix_spawn_file_actions_init(&files);
+  ::posix_spawn_file_actions_adddup2(&files, output, STDOUT_FILENO);
+  ::posix_spawn_file_actions_addopen(&files, STDIN_FILENO, "/dev/null", O_RDONLY, 0);
+  ::posix_spawn_file_actions_addclosefrom_np(&files, STDERR_FILENO + 1);
+  posix_spawnattr_t attributes;
+  ::posix_spawnattr_init(&attributes);
+  sigset_t signals;
+  ::sigemptyset(&signals);
+  ::posix_spawnattr_setsigmask(&attributes, &signals);
+  ::sigfillset(&signals);
+  ::posix_spawnattr_setsigdefault(&attributes, &signals);
+  ::posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF | POSIX_SPAWN_SETPGROUP);
+
+  pid_t pid = 0;
+  const int failure = ::posix_spawnp(&pid, arguments.front(), &files, &attributes, arguments.data(), environ);
+  ::posix_spawnattr_destroy(&attributes);
+  ::posix_spawn_file_actions_destroy(&files);
+  if (failure != 0) return Error{failure, boost::system::system_category()};
+  return pid;
+}
+
+// Returns the status of a child process, or nothing if it had to be killed.
+std::optional<int> wait_or_kill(pid_t pid, const Limit& limit) {
+  int status = 0;
+  for (; !limit.is_reached(); std::this_thread::sleep_for(kExitPoll)) {
+    const pid_t ended = ::waitpid(pid, &status, WNOHANG);
+    if (ended == pid) return status;
+    if (ended < 0 && errno != EINTR) return std::nullopt;  // The id is not of a child any more.
+  }
+  ::kill(-pid, SIGKILL);
+  while (::waitpid(pid, &status, 0) < 0 && errno == EINTR) {
+  }
+  return std::nullopt;
+}
+
+KeyReading read_key_command(const EncryptionSettings& settings, const std::string& tenant,
+                            const std::stop_token& stop) {
+  std::vector<std::string> words = settings.key_command;
+  words.push_back(tenant);
+  const std::string& program = settings.key_command.front();
+  std::array<int, 2> pipe{};
+  if (::pipe2(pipe.data(), O_CLOEXEC) != 0)
+    return invalid_config(fmt::format("failed to start {}: {}", program, last_system_error().message()));
+  KeyText text(pipe[0]);
+  const auto pid = spawn(std::move(words), pipe[1]);
+  ::close(pipe[1]);
+  if (!pid) return invalid_config(fmt::format("failed to start {}: {}", program, pid.error().message()));
+
+  const Limit limit{SteadyClock::now() + settings.command_timeout, stop};
+  const bool has_ended = text.read(limit) && !text.is_too_long();
+  const auto status = wait_or_kill(*pid, has_ended ? limit : Limit{});
+  if (!status && !text.is_too_long())
+    return invalid_config(fmt::format("{} did not end within {} ms", program, settings.command_timeout.count()));
+  if (status && WIFSIGNALED(*status))
+    return invalid_config(fmt::format("{} was ended by signal {}", program, WTERMSIG(*status)));
+  if (status && WEXITSTATUS(*status) != 0)
+    return invalid_config(fmt::format("{} ended with status {}", program, WEXITSTATUS(*status)));
+  return text.parse("the output of " + program);
+}
+
+}  // namespace
+
+std::string key_file_of(const EncryptionSettings& settings, const std::string& tenant) {
+  return fmt::format("{}/{}.key", settings.key_dir, tenant);
+}
+
+KeyReading read_key_file(const std::string& path) {
+  constexpr std::chrono::seconds kTimeout{10};
+  const int fd = ::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+  if (fd < 0 && errno == ENOENT) return storage::TenantKeyPtr();
+  if (fd < 0) return invalid_config(fmt::format("failed to open {}: {}", path, last_system_error().message()));
+  KeyText text(fd);
+  const auto read = text.read({SteadyClock::now() + kTimeout, {}});
+  if (!read) return invalid_config(fmt::format("failed to read {}: {}", path, read.error().message()));
+  return text.parse("the content of " + path);
+}
+
+KeyReading read_tenant_key(const EncryptionSettings& settings, const std::string& tenant, const std::stop_token& stop) {
+  if (!settings.key_command.empty()) return read_key_command(settings, tenant, stop);
+  std::error_code ignored;
+  if (!std::filesystem::is_directory(settings.key_dir, ignored))
+    return invalid_config(fmt::format("muir.encryption.key.dir {} is not a directory", settings.key_dir));
+  return read_key_file(key_file_of(settings, tenant));
+}
+
+}  // namespace muir::server

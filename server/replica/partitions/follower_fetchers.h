@@ -1,0 +1,46 @@
+#pragma once
+
+#include <map>
+#include <memory>
+
+#include "server/replica/partitions/damage_repairs.h"
+#include "server/replica/partitions/leader_fetcher.h"
+#include "server/runtime/pool.h"
+#include "wire/base/task_group.h"
+
+namespace muir::server {
+
+// Copies the partitions of one shard from their leaders, with one LeaderFetcher and one connection for each leader.
+// Owner: the ReplicaManager; used on the shard.
+class FollowerFetchers {
+ public:
+  // `shard`, `pool`, `cluster` and `settings` outlive this object.
+  FollowerFetchers(Shard& shard, Pool& pool, const ImageLiveness& cluster, const LeaderFetcher::Settings& settings,
+                   std::shared_ptr<const NodeSecurity> security)
+      : shard_(shard), pool_(pool), cluster_(cluster), settings_(settings), security_(std::move(security)) {}
+
+  // Copies the partition from its present leader, if it follows one.
+  void follow(const std::shared_ptr<Partition>& partition);
+
+  // As DamageRepairs::repair().
+  Task<bool> repair(std::shared_ptr<Partition> partition);
+
+  // Returns when nothing is copied any more.
+  Task<void> close();
+
+ private:
+  NodeDialer make_dialer(std::string_view purpose) const;
+
+  Shard& shard_;
+  Pool& pool_;
+  const ImageLiveness& cluster_;
+  const LeaderFetcher::Settings& settings_;
+  const std::shared_ptr<const NodeSecurity> security_;
+  std::unique_ptr<NodeDialer> dialer_;      // Null before the first partition follows.
+  std::unique_ptr<DamageRepairs> repairs_;  // Null before the first repair.
+  std::map<NodeId, std::unique_ptr<LeaderFetcher>> by_leader_;
+  TaskGroup fetching_;
+  bool is_closed_ = false;
+};
+
+}  // namespace muir::server

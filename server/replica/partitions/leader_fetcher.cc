@@ -1,0 +1,275 @@
+#include "server/replica/partitions/leader_fetcher.h"
+
+#include <algorithm>
+
+#include "server/runtime/log.h"
+#include "server/runtime/log_rate_limiter.h"
+#include "server/runtime/metrics/shard_metrics.h"
+#include "server/transport/silence.h"
+#include "wire/schema/list_offsets_request.h"
+#include "wire/schema/list_offsets_response.h"
+
+namespace muir::server {
+namespace {
+
+using wire::ErrorCode;
+
+constexpr std::int64_t kLatest = -1, kEarliestLocal = -4;  // Special timestamps of ListOffsets.
+constexpr std::chrono::hours kUntilWoken{1};
+
+// A new leader refuses until it has read the same metadata, which usually takes milliseconds.
+constexpr std::chrono::milliseconds kFirstDelay{5};
+
+// A silent connection must be replaced long before the leader removes this follower from the ISR.
+std::chrono::milliseconds patience_of(const BrokerConfig& config) {
+  constexpr std::chrono::milliseconds kPatienceMin{250}, kPatienceMax{2000};
+  const auto limit = std::min(config.replica_lag_time_max_ms, config.broker_session_timeout_ms);
+  return std::clamp<std::chrono::milliseconds>(limit / 4, kPatienceMin, kPatienceMax);
+}
+
+}  // namespace
+
+LeaderFetcher::Settings LeaderFetcher::Settings::from(const BrokerConfig& config) {
+  Settings settings;
+  settings.self = config.node_id;
+  settings.listener = config.inter_broker_listener_name;
+  settings.wait_max = config.replica_fetch_wait_max_ms;
+  settings.backoff = config.replica_fetch_backoff_ms;
+  settings.timeout = config.replica_socket_timeout_ms;
+  settings.setup_timeout = config.socket_connection_setup_timeout_ms;
+  settings.patience = patience_of(config);
+  settings.silence_max = silence_max_between_brokers(config.broker_session_timeout_ms);
+  settings.bytes_min = config.replica_fetch_min_bytes;
+  settings.partition_bytes_max = config.replica_fetch_max_bytes;
+  settings.response_bytes_max = config.replica_fetch_response_max_bytes;
+  if (config.effective().contains("replica.socket.receive.buffer.bytes"))
+    settings.receive_buffer_bytes = config.replica_socket_receive_buffer_bytes;
+  return settings;
+}
+
+LeaderFetcher::LeaderFetcher(NodeId leader, const ImageLiveness& cluster, NodeDialer& dialer, const Settings& settings)
+    : leader_(leader),
+      cluster_(cluster),
+      settings_(settings),
+      link_(dialer, [this] { return cluster_.address_of(leader_, settings_.listener); },
+            {settings.patience, settings.timeout}) {}
+
+// A request of an earlier leader epoch may have gone to a process or an address that no longer responds.
+void LeaderFetcher::add(std::shared_ptr<Partition> partition) {
+  const PartitionKey key = partition->id().key;
+  delayed_.erase(key);
+  const bool delays_producers = contains(partition->state().registration().isr, settings_.self);
+  const Partition::FollowPosition* const sent = session_.sent(key);
+  const bool is_requested = sent != nullptr && sent->leader_epoch == partition->state().leader_epoch();
+  partitions_[key] = std::move(partition);
+  has_new_partition_ |= !is_requested;
+  if (delays_producers && !is_requested && may_interrupt_) link_.interrupt();
+  if (sleeping_ != nullptr) sleeping_->wake();
+}
+
+void LeaderFetcher::close() {
+  is_closed_ = true;
+  link_.close();
+  if (sleeping_ != nullptr) sleeping_->wake();
+}
+
+// Returns what to fetch now.  Drops partitions that do not follow this leader any more.
+FollowerSession::Partitions LeaderFetcher::positions(Instant now) {
+  FollowerSession::Partitions wanted;
+  for (auto one = partitions_.begin(); one != partitions_.end();) {
+    const auto& [key, partition] = *one;
+    const auto position = partition->follow_position();
+    if (!position || position->leader != leader_) {
+      delayed_.erase(key);
+      lags_.erase(key);
+      failed_.erase(key);
+      one = partitions_.erase(one);
+      continue;
+    }
+    const Partition::Recopy recopy = partition->check_recopy();
+    if (recopy == Partition::Recopy::may_truncate) damaged_.push_back(key);
+    if (recopy != Partition::Recopy::none || partition->must_wait_to_follow()) delay(key, settings_.backoff);
+    const auto delayed = delayed_.find(key);
+    if (delayed == delayed_.end() || delayed->second.until <= now)
+      wanted[key] = {*position, partition->id().topic.view()};
+    ++one;
+  }
+  return wanted;
+}
+
+Instant LeaderFetcher::end_of_next_delay(Instant now, std::chrono::milliseconds wait_max) const {
+  Instant end = now + wait_max;
+  for (const auto& [key, delay] : delayed_)
+    if (now < delay.until) end = std::min(end, delay.until);
+  return end;
+}
+
+// Returns earlier if a partition is added.
+Task<void> LeaderFetcher::wait_until(Instant time) {
+  Sleep sleep(Shard::current()->timers(), time);
+  sleeping_ = &sleep;
+  co_await sleep;
+  sleeping_ = nullptr;
+}
+
+Task<void> LeaderFetcher::run() {
+  while (!is_closed_) co_await fetch();
+  co_await link_.drain();
+}
+
+// Runs between two requests, so that no response belongs to the log as it was before.
+Task<void> LeaderFetcher::discard_damaged_records() {
+  const std::vector<PartitionKey> keys = std::exchange(damaged_, {});
+  for (const PartitionKey& key : keys) {
+    const auto partition = partitions_.at(key);
+    const auto truncated = co_await partition->truncate_for_recopy();
+    if (truncated) delayed_.erase(key);
+  }
+}
+
+// The request after an interrupted one does not wait and is not interrupted, so that replication always advances.
+Task<NodeResult<Received<wire::FetchResponse>>> LeaderFetcher::request(const FollowerSession::Partitions& wanted,
+                                                                       Instant now) {
+  const bool may_wait = !link_.was_replaced();
+  const auto wait = std::chrono::ceil<std::chrono::milliseconds>(end_of_next_delay(now, settings_.wait_max) - now);
+  wire::FetchRequest request;
+  request.replica_state.replica_id = settings_.self.value;
+  request.replica_state.replica_epoch = cluster_.own_epoch();
+  request.max_wait_ms = may_wait ? static_cast<std::int32_t>(wait.count()) : 0;
+  request.min_bytes = settings_.bytes_min;
+  request.max_bytes = settings_.response_bytes_max;
+  session_.write(wanted, settings_.partition_bytes_max, request);
+  may_interrupt_ = may_wait;
+  has_new_partition_ = false;
+  auto received = co_await link_.call<Response>(request, std::chrono::milliseconds{request.max_wait_ms});
+  may_interrupt_ = false;
+  co_return std::move(received);
+}
+
+void LeaderFetcher::update_metrics(bool has_fetched) {
+  ShardMetrics* const shard = shard_metrics();
+  if (shard == nullptr) return;
+  if (partitions_.empty()) return static_cast<void>(shard->fetchers.erase(leader_));
+  FetcherMetrics& metrics = shard->fetchers[leader_];
+  if (has_fetched) ++metrics.fetches;
+  metrics.failed_partitions = failed_.size();
+  metrics.lag_max = 0;
+  for (const auto& [key, lag] : lags_) metrics.lag_max = std::max(metrics.lag_max, lag);
+}
+
+Task<void> LeaderFetcher::fetch() {
+  const Clock& clock = Shard::current()->clock();
+  const Instant now = clock.now();
+  const auto wanted = positions(now);
+  update_metrics(false);
+  if (!damaged_.empty()) co_return co_await discard_damaged_records();
+  if (wanted.empty()) co_return co_await wait_until(end_of_next_delay(now, kUntilWoken));
+  if (!cluster_.address_of(leader_, settings_.listener)) co_return co_await wait_until(now + settings_.backoff);
+
+  const auto received = co_await request(wanted, now);
+  if (is_closed_) co_return;
+  if (received && received->message.error_code == ErrorCode::NONE) {
+    session_.accepted(received->message.session_id);
+    co_await take(received->message);
+    co_return update_metrics(true);
+  }
+  const bool has_no_session = received && (received->message.error_code == ErrorCode::FETCH_SESSION_ID_NOT_FOUND ||
+                                           received->message.error_code == ErrorCode::INVALID_FETCH_SESSION_EPOCH);
+  session_.reset();
+  if (has_no_session || link_.was_replaced()) co_return;
+  log_info("Failed to fetch from the leader of partitions: trying again", field("leader", leader_.value),
+           field("partitions", wanted.size()),
+           field("error", received ? std::string(wire::name(received->message.error_code)) : received.error().message));
+  if (!has_new_partition_) co_await wait_until(clock.now() + settings_.backoff);
+}
+
+Task<void> LeaderFetcher::take(const Response& response) {
+  for (const auto& topic : response.responses) {
+    for (const auto& data : topic.partitions) {
+      const PartitionKey key{topic.topic_id, PartitionId{data.partition_index}};
+      const auto partition = partitions_.find(key);
+      const Partition::FollowPosition* const sent = session_.sent(key);
+      if (partition == partitions_.end() || sent == nullptr || is_closed_) continue;
+      if (!data.records.bytes.empty()) session_.got_records(key);
+      co_await take(partition->second, data, sent->leader_epoch);
+    }
+  }
+}
+
+// Each delay in a row is twice as long as the one before, up to replica.fetch.backoff.ms.
+void LeaderFetcher::delay(const PartitionKey& key, std::chrono::milliseconds length_min) {
+  Delay& delay = delayed_[key];
+  delay.length = std::min(std::max(2 * delay.length, length_min), settings_.backoff);
+  delay.until = Shard::current()->clock().now() + delay.length;
+}
+
+Task<void> LeaderFetcher::take(std::shared_ptr<Partition> partition, const Response::PartitionData& data,
+                               Epoch leader_epoch) {
+  const auto& diverging = data.diverging_epoch;
+  Result<void> taken = ok();
+  if (data.error_code == ErrorCode::OFFSET_OUT_OF_RANGE) {
+    taken = co_await find_range(*partition, leader_epoch);
+  } else if (data.error_code != ErrorCode::NONE) {
+    log_debug("The leader refused to send records", field("partition", partition->id().to_string()),
+              field("error", wire::name(data.error_code)));
+    co_return delay(partition->id().key, kFirstDelay);
+  } else if (diverging.epoch >= 0 || diverging.end_offset >= 0) {
+    const Offset before = partition->log().log_end_offset();
+    taken = co_await partition->truncate_diverged({Epoch{diverging.epoch}, Offset{diverging.end_offset}}, leader_epoch);
+    log_info("Truncated a replica to its leader's log", field("partition", partition->id().to_string()),
+             field("from", before.value), field("to", partition->log().log_end_offset().value));
+  } else {
+    taken = co_await partition->append_fetched(data.records.bytes, leader_epoch, Offset{data.high_watermark},
+                                               Offset{data.log_start_offset});
+  }
+  const PartitionKey& key = partition->id().key;
+  lags_.erase(key);
+  if (const auto lag = data.high_watermark - partition->state().log_end_offset().value; lag > 0) lags_[key] = lag;
+  if (taken) {
+    delayed_.erase(key);
+    failed_.erase(key);
+  }
+  if (taken || taken.error() == ReplicaErrc::not_leader_or_follower) co_return;
+  failed_.insert(key);
+  log_error("Failed to copy records of the leader", field("partition", partition->id().to_string()),
+            field("error", taken.error().message()));
+  delay(key, settings_.backoff);
+}
+
+// The leader does not have the offset that this replica needs next: it lost records, or has deleted old ones.
+Task<Result<void>> LeaderFetcher::find_range(Partition& partition, Epoch leader_epoch) {
+  const auto leader_end = co_await leader_offset(partition, leader_epoch, kLatest);
+  if (!leader_end) co_return leader_end.error();
+  const Offset own_end = partition.log().log_end_offset();
+  if (*leader_end < own_end) {
+    log_warn("Truncating a replica: its leader's log is shorter", field("partition", partition.id().to_string()),
+             field("from", own_end.value), field("to", leader_end->value));
+    co_return co_await partition.truncate_to(*leader_end, leader_epoch);
+  }
+  const auto leader_start = co_await leader_offset(partition, leader_epoch, kEarliestLocal);
+  if (!leader_start) co_return leader_start.error();
+  if (*leader_start <= own_end) co_return ok();
+  log_warn("Starting a replica anew: its leader has deleted the records that it needs next",
+           field("partition", partition.id().to_string()), field("from", own_end.value),
+           field("to", leader_start->value));
+  co_return co_await partition.restart_at(*leader_start, leader_epoch);
+}
+
+Task<Result<Offset>> LeaderFetcher::leader_offset(const Partition& partition, Epoch leader_epoch, std::int64_t which) {
+  wire::ListOffsetsRequest request;
+  request.replica_id = settings_.self.value;
+  auto& topic = request.topics.emplace_back();
+  topic.name = partition.id().topic.name;
+  auto& wanted = topic.partitions.emplace_back();
+  wanted.partition_index = partition.id().key.partition.value;
+  wanted.current_leader_epoch = leader_epoch.value;
+  wanted.timestamp = which;
+  const auto received = co_await link_.call<wire::ListOffsetsResponse>(request, std::chrono::milliseconds{0});
+  const bool is_complete = received && received->message.topics.size() == 1 &&
+                           received->message.topics[0].partitions.size() == 1 &&
+                           received->message.topics[0].partitions[0].error_code == ErrorCode::NONE;
+  if (!is_complete) co_return ReplicaErrc::request_timed_out;
+  co_return Offset{received->message.topics[0].partitions[0].offset};
+}
+
+}  // namespace muir::server

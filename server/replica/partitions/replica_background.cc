@@ -1,0 +1,300 @@
+// What the ReplicaManager does beside following the metadata: checkpoints, retention, flushes, failed directories, and
+// the clean stop.
+
+#include <algorithm>
+
+#include "server/replica/partitions/follower_fetchers.h"
+#include "server/replica/partitions/future_replica.h"
+#include "server/replica/partitions/log_cleaner.h"
+#include "server/replica/partitions/replica_manager.h"
+#include "server/runtime/log.h"
+
+namespace muir::server {
+namespace {
+
+using std::chrono::milliseconds;
+
+// What a log's chores, flush.ms among them, wait for at most when nobody asked for them.  Apache Kafka looks at
+// flush.ms every log.flush.scheduler.interval.ms, by default never; that can make it sooner here, not later.
+constexpr milliseconds kChoresInterval{1000};
+
+constexpr milliseconds kCreationRetry{5000};
+
+constexpr std::size_t kLogsClosedAtOnce = 64;
+
+// In place of a number of moves: the checkpoint is written again even if no partition moves.
+constexpr std::uint64_t kNotWritten = UINT64_MAX;
+
+struct PartitionOffsets {
+  std::string dir;
+  storage::PartitionName partition;
+  LogOffsets offsets;
+};
+
+Task<std::uint64_t> moves_at_home(ShardReplicas& replicas) { co_return replicas.moves(); }
+
+PartitionOffsets offsets_of(const TopicIdPartition& id, const storage::Log& log) {
+  return {LogManager::dir_of(log.directory()),
+          {id.topic.name, id.key.partition},
+          {log.recovery_point(), log.log_start_offset(), log.high_watermark()}};
+}
+
+// A future replica lies in another directory, under the same name in its checkpoints.
+Task<std::vector<PartitionOffsets>> offsets_at_home(ShardReplicas& replicas) {
+  std::vector<PartitionOffsets> all;
+  TurnBudget budget;
+  for (const auto& partition : replicas.all()) {
+    if (budget.is_spent(1)) co_await budget.next();
+    all.push_back(offsets_of(partition->id(), partition->log()));
+    if (partition->future()) all.push_back(offsets_of(partition->id(), partition->future()->log()));
+  }
+  co_return all;
+}
+
+Task<void> close_future(std::shared_ptr<Partition> partition, std::vector<std::string>& dirty) {
+  const auto future = partition->future();
+  if (future == nullptr) co_return;
+  const auto closed = co_await future->close();
+  if (closed) co_return;
+  log_error("Failed to close future log", field("dir", future->log().directory()),
+            field("error", closed.error().message()));
+  dirty.push_back(LogManager::dir_of(future->log().directory()));
+}
+
+// Compacted logs are the cleaner's, who knows which of them are being cleaned.
+Task<void> retain_at_home(ShardReplicas& replicas) {
+  TurnBudget budget;
+  for (const auto& partition : replicas.all()) {
+    if (budget.is_spent(1)) co_await budget.next();
+    if (!partition->log().config().cleanup_compact) co_await partition->apply_retention();
+  }
+}
+
+Task<void> do_chores_at_home(ShardReplicas& replicas) {
+  TurnBudget budget;
+  for (const auto& partition : replicas.take_those_with_timed_chores()) {
+    if (budget.is_spent(1)) co_await budget.next();
+    co_await partition->do_chores();
+  }
+}
+
+Task<void> forget_producers_at_home(ShardReplicas& replicas) {
+  TurnBudget budget;
+  for (const auto& partition : replicas.all()) {
+    if (budget.is_spent(1)) co_await budget.next();
+    partition->forget_expired_producers();
+  }
+}
+
+Task<void> check_isrs_at_home(ShardReplicas& replicas) {
+  TurnBudget budget;
+  for (const auto& partition : replicas.all()) {
+    if (budget.is_spent(1)) co_await budget.next();
+    partition->check_isr();
+  }
+}
+
+Task<void> close_those(std::vector<std::shared_ptr<Partition>>& left, std::vector<std::string>& dirty) {
+  while (!left.empty()) {
+    const auto partition = std::move(left.back());
+    left.pop_back();
+    const auto closed = co_await partition->close();
+    co_await close_future(partition, dirty);
+    if (closed) continue;
+    log_error("Failed to close log", field("partition", partition->id().to_string()),
+              field("error", closed.error().message()));
+    dirty.push_back(LogManager::dir_of(partition->log().directory()));
+  }
+}
+
+// Closes every log, many at once, so that they share their syncs; the directories of those that could not be.
+Task<std::vector<std::string>> close_at_home(ShardReplicas& replicas, Periodic& periodic) {
+  periodic.stop();
+  std::vector<std::string> dirty;
+  auto partitions = replicas.all();
+  for (const auto& partition : partitions) partition->stop(ReplicaErrc::not_leader_or_follower);
+  TaskGroup closing;
+  for (std::size_t i = std::min(partitions.size(), kLogsClosedAtOnce); i > 0; --i)
+    closing.spawn("close logs", close_those(partitions, dirty));
+  co_await closing.close();
+  co_return dirty;
+}
+
+// A replica that was to move into the failed directory or out of it, and stays where it is.
+struct StoppedMove {
+  PartitionKey key;
+  std::string dir;
+  bool was_assigned = false;  // The controller believes it to be elsewhere.
+};
+
+Task<std::vector<StoppedMove>> take_offline_at_home(ShardReplicas& replicas, std::string dir) {
+  std::vector<StoppedMove> stopped;
+  for (const auto& partition : replicas.all()) {
+    const auto future = partition->future();
+    if (LogManager::dir_of(partition->log().directory()) == dir) {
+      partition->stop(ReplicaErrc::kafka_storage_error);
+      replicas.mark_offline(partition->id().key);
+      if (future == nullptr) continue;
+      const auto closed = co_await future->close();  // The next start goes on with it.
+      if (!closed) log_warn("Failed to close future log", field("dir", future->log().directory()));
+      stopped.push_back({partition->id().key, dir, future->is_assigned});
+    } else if (future != nullptr && LogManager::dir_of(future->log().directory()) == dir) {
+      static_cast<void>(co_await partition->give_up_future());
+      stopped.push_back({partition->id().key, LogManager::dir_of(partition->log().directory()), future->is_assigned});
+    }
+  }
+  co_return stopped;
+}
+
+template <class Work>
+Task<void> spawn_periodic(Shard& shard, Periodic& periodic, const char* name, milliseconds first, milliseconds every,
+                          Work work) {
+  shard.tasks().spawn(name, periodic.run(first, every, std::move(work)));
+  co_return;
+}
+
+}  // namespace
+
+void ReplicaManager::start() {
+  for (std::size_t shard = 0; shard < replicas_.shards().size(); ++shard)
+    shard_.tasks().spawn("start", start_on(shard));
+
+  if (config_->log_cleaner_enable) cleaner_->start();
+  Periodic& periodic = *periodic_.back();
+  const auto delay = config_->log_initial_task_delay_ms;
+  auto& tasks = shard_.tasks();
+  tasks.spawn("high watermark checkpoint", periodic.run(config_->replica_high_watermark_checkpoint_interval_ms,
+                                                        config_->replica_high_watermark_checkpoint_interval_ms,
+                                                        [this] { return write_high_watermarks_if_moved(); }));
+  tasks.spawn("recovery point and log start checkpoint",
+              periodic.run(delay,
+                           std::min(config_->log_flush_offset_checkpoint_interval_ms,
+                                    config_->log_flush_start_offset_checkpoint_interval_ms),
+                           [this] { return write_log_offsets_if_moved(); }));
+  tasks.spawn("logs that could not be created",
+              periodic.run(kCreationRetry, kCreationRetry, [this] { return create_missing_logs(); }));
+  tasks.spawn("removal of deleted partitions",
+              periodic.run(kChoresInterval, kChoresInterval, [this] { return logs_.remove_deleted(pool_); }));
+}
+
+Task<void> ReplicaManager::start_on(std::size_t index) {
+  Shard& shard = *replicas_.shards()[index];
+  Periodic& periodic = *periodic_[index];
+  ShardReplicas& replicas = replicas_.on(index);
+  const auto delay = config_->log_initial_task_delay_ms;
+  const auto retention_every = config_->log_retention_check_interval_ms;
+  const auto chores_every = std::min(kChoresInterval, config_->log_flush_scheduler_interval_ms);
+  const auto expiry_every = config_->producer_id_expiration_check_interval_ms;
+  const auto isr_every = config_->replica_lag_time_max_ms / 2;
+  co_await call(shard, [&] {
+    return spawn_periodic(shard, periodic, "retention", delay, retention_every,
+                          [&replicas] { return retain_at_home(replicas); });
+  });
+  co_await call(shard, [&] {
+    return spawn_periodic(shard, periodic, "chores of logs", chores_every, chores_every,
+                          [&replicas] { return do_chores_at_home(replicas); });
+  });
+  co_await call(shard, [&] {
+    return spawn_periodic(shard, periodic, "expiry of producers", expiry_every, expiry_every,
+                          [&replicas] { return forget_producers_at_home(replicas); });
+  });
+  co_await call(shard, [&] {
+    return spawn_periodic(shard, periodic, "shrinking of ISRs", isr_every, isr_every,
+                          [&replicas] { return check_isrs_at_home(replicas); });
+  });
+}
+
+Task<void> ReplicaManager::collect_offsets() {
+  for (std::size_t shard = 0; shard < replicas_.shards().size(); ++shard) {
+    const auto all = co_await call(*replicas_.shards()[shard], [&] { return offsets_at_home(replicas_.on(shard)); });
+    TurnBudget budget;
+    for (const PartitionOffsets& log : all) {
+      if (budget.is_spent(1)) co_await budget.next();
+      logs_.note_offsets(log.dir, log.partition, log.offsets);
+    }
+  }
+}
+
+// A checkpoint names every partition: with thousands that are idle it is not written for nothing.
+Task<bool> ReplicaManager::moved_since(std::uint64_t* seen) {
+  std::uint64_t moves = 0;
+  for (std::size_t shard = 0; shard < replicas_.shards().size(); ++shard)
+    moves += co_await call(*replicas_.shards()[shard], [&] { return moves_at_home(replicas_.on(shard)); });
+  co_return std::exchange(*seen, moves) != moves;
+}
+
+Task<void> ReplicaManager::write_high_watermarks_if_moved() {
+  const bool moved = co_await moved_since(&high_watermarks_written_at_);
+  if (moved) co_await write_high_watermarks();
+}
+
+Task<void> ReplicaManager::write_log_offsets_if_moved() {
+  const bool moved = co_await moved_since(&log_offsets_written_at_);
+  if (moved) co_await write_log_offsets();
+}
+
+Task<void> ReplicaManager::write_high_watermarks() {
+  const auto turn = co_await logs_.checkpoint_order().turn();
+  co_await collect_offsets();
+  const bool is_written = co_await logs_.write_offsets(OffsetFile::high_watermarks);
+  if (!is_written) high_watermarks_written_at_ = kNotWritten;
+}
+
+Task<void> ReplicaManager::write_log_offsets() {
+  const auto turn = co_await logs_.checkpoint_order().turn();
+  co_await collect_offsets();
+  const bool has_recovery_points = co_await logs_.write_offsets(OffsetFile::recovery_points);
+  const bool has_log_starts = co_await logs_.write_offsets(OffsetFile::log_start_offsets);
+  if (!has_recovery_points || !has_log_starts) log_offsets_written_at_ = kNotWritten;
+}
+
+Task<void> ReplicaManager::stop() {
+  const auto turn = co_await changes_.turn();  // An image that is being applied has not hosted all partitions yet.
+  periodic_.back()->stop();
+  withdrawals_.stop();
+  topics_without_log_.clear();
+  co_await cleaner_->stop();
+  for (std::size_t shard = 0; shard < replicas_.shards().size(); ++shard) {
+    co_await call(*replicas_.shards()[shard], [&] { return fetchers_[shard]->close(); });
+    const auto more = co_await call(*replicas_.shards()[shard],
+                                    [&] { return close_at_home(replicas_.on(shard), *periodic_[shard]); });
+    dirty_.insert(dirty_.end(), more.begin(), more.end());
+  }
+  co_await write_high_watermarks();
+  co_await write_log_offsets();
+}
+
+Task<void> ReplicaManager::mark_clean(std::int64_t broker_epoch) { return logs_.mark_clean(broker_epoch, dirty_); }
+
+void ReplicaManager::log_failed_at_home(const std::shared_ptr<Partition>& partition, const Error& error) {
+  const std::string dir = LogManager::dir_of(partition->log().directory());
+  log_error("Log went offline", field("partition", partition->id().to_string()), field("dir", dir),
+            field("error", error.message()));
+  Shard::current()->tasks().spawn("report a failed log directory", report_dir_failure(dir));
+}
+
+Task<void> ReplicaManager::report_dir_failure(std::string dir) {
+  co_await call(shard_, [&] { return handle_dir_failure(dir); });
+}
+
+Task<void> ReplicaManager::handle_dir_failure(std::string dir) {
+  const auto id = logs_.dir_id(dir);
+  const auto online = logs_.online_dirs();
+  if (!id || std::ranges::find(online, *id) == online.end()) co_return;  // Known.
+  const auto others = logs_.dir_failed(dir);
+  log_error("Took log directory offline", field("dir", dir));
+  for (std::size_t shard = 0; shard < replicas_.shards().size(); ++shard) {
+    const auto stopped =
+        co_await call(*replicas_.shards()[shard], [&] { return take_offline_at_home(replicas_.on(shard), dir); });
+    for (const StoppedMove& move : stopped) {
+      const auto current = logs_.dir_id(move.dir);
+      if (!move.was_assigned || !current) continue;
+      const bool is_told = co_await events_.assign_to_dir(move.key, *current);
+      if (!is_told)
+        log_error("Failed to report the log directory of a replica to the controller", field("dir", move.dir));
+    }
+  }
+  if (events_.dir_failed) events_.dir_failed(*id, !others);
+}
+
+}  // namespace muir::server

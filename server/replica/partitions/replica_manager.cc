@@ -1,0 +1,393 @@
+#include "server/replica/partitions/replica_manager.h"
+
+#include <algorithm>
+#include <set>
+
+#include "server/replica/partitions/follower_fetchers.h"
+#include "server/replica/partitions/log_cleaner.h"
+#include "server/replica/partitions/log_config_of.h"
+#include "server/replica/partitions/storage_wait.h"
+#include "server/runtime/log.h"
+
+namespace muir::server {
+namespace {
+
+constexpr std::size_t kLogsOpenedAtOnce = 16;
+
+// What it takes to look at a topic and its settings.
+constexpr std::size_t kTopicMicroseconds = 4;
+
+// What holds for topics without settings of their own.  To work it out takes 50 microseconds.
+const TopicConfig& defaults_of(const BrokerConfigPtr& broker) {
+  thread_local BrokerConfigPtr known;
+  thread_local TopicConfig defaults;
+  if (known != broker) {
+    defaults = TopicConfig::resolve({}, *broker);
+    known = broker;
+  }
+  return defaults;
+}
+
+Replicas replicas_on_offline_dirs(const ClusterImage& cluster, const PartitionRegistration& partition) {
+  Replicas offline;
+  for (const NodeId id : partition.replicas) {
+    const BrokerRegistration* const broker = cluster.broker(id);
+    if (broker != nullptr && !broker->has_online_dir(partition.directory_of(id))) offline.push_back(id);
+  }
+  return offline;
+}
+
+ThrottledRoles throttled_roles(const TopicConfig& topic, PartitionId partition, NodeId self) {
+  return {names_replica(topic.leader_replication_throttled_replicas, partition, self),
+          names_replica(topic.follower_replication_throttled_replicas, partition, self)};
+}
+
+// A replica that may be in an offline directory is not created.  The controller knows of that directory.
+bool has_failed_to_create_log(const ReplicaChange& change) {
+  return change.open_error && change.open_error != ReplicaErrc::kafka_storage_error;
+}
+
+}  // namespace
+
+ReplicaManager::ReplicaManager(Shard& shard, HostedReplicas& replicas, LogManager& logs, Pool& pool,
+                               BrokerConfigPtr config, std::shared_ptr<const NodeSecurity> security,
+                               ReplicaManagerEvents events)
+    : shard_(shard),
+      replicas_(replicas),
+      logs_(logs),
+      pool_(pool),
+      config_(std::move(config)),
+      events_(std::move(events)),
+      moves_(shard_, replicas_, logs_, pool_, moves_host()),
+      withdrawals_(shard_, replicas_, logs_, events_.assign_to_dir),
+      image_(std::make_shared<const MetadataImage>()),
+      cleaner_(std::make_unique<LogCleaner>(shard, replicas, logs, pool, config_)),
+      fetcher_settings_(LeaderFetcher::Settings::from(*config_)) {
+  for (Shard* const home : replicas_.shards())
+    fetchers_.push_back(std::make_unique<FollowerFetchers>(*home, pool_, liveness_, fetcher_settings_, security));
+  for (Shard* const home : replicas_.shards()) periodic_.push_back(std::make_unique<Periodic>(*home));
+  periodic_.push_back(std::make_unique<Periodic>(shard_));
+  set_rates();
+  logs_.on_checkpoint_failure = [this](const std::string& dir) {
+    shard_.tasks().spawn("report a failed log directory", handle_dir_failure(dir));
+  };
+}
+
+void ReplicaManager::set_rates() {
+  moves_.set_bytes_per_second(config_->replica_alter_log_dirs_io_max_bytes_per_second);
+  quotas_.leader.set_bytes_per_second(config_->leader_replication_throttled_rate);
+  quotas_.follower.set_bytes_per_second(config_->follower_replication_throttled_rate);
+}
+
+LogDirMovesHost ReplicaManager::moves_host() {
+  LogDirMovesHost host;
+  host.assign = [this](PartitionKey key, Uuid directory) { return events_.assign_to_dir(key, directory); };
+  host.write_log_offsets = [this] { return write_log_offsets(); };
+  host.drop_cleaner_checkpoint = [this](std::string dir, storage::PartitionName name) {
+    return cleaner_->drop_checkpoint(std::move(dir), std::move(name));
+  };
+  host.dir_failed = [this](std::string dir) { return handle_dir_failure(std::move(dir)); };
+  return host;
+}
+
+Task<Result<void>> ReplicaManager::alter_log_dir(StoredTopic topic, PartitionId partition, std::string dir) {
+  const auto turn = co_await changes_.turn();
+  TopicIdPartition id{{kZeroUuid, partition}, topic};
+  if (const TopicImage* const known = image_->topics.find(topic.view())) id.key.topic_id = known->id;
+  const auto altered = co_await moves_.alter(std::move(id), std::move(dir));
+  co_return altered;
+}
+
+ReplicaManager::~ReplicaManager() = default;
+
+TopicConfig ReplicaManager::topic_config(const MetadataImage& image, StoredTopicView topic) const {
+  const ConfigMap& own = image.configs.of({ConfigResourceType::TOPIC, std::string(topic.name)});
+  return own.empty() ? defaults_of(config_) : TopicConfig::resolve(own, *config_);
+}
+
+Task<Result<void>> ReplicaManager::load(MetadataImagePtr image) {
+  LogLoadPlan plan;
+  plan.is_assigned_here = [&](const PartitionKey& key) {
+    const auto* registration = image->topics.find(key.topic_id, key.partition);
+    return registration != nullptr && contains(registration->replicas, config_->node_id);
+  };
+  plan.directory_of = [&](const PartitionKey& key) {
+    const auto* registration = image->topics.find(key.topic_id, key.partition);
+    return registration == nullptr ? kLostDirectory : registration->directory_of(config_->node_id);
+  };
+  plan.config_of = [&](const std::string& topic) {
+    return log_config_of(topic_config(*image, StoredTopicView(topic)), *config_);
+  };
+  plan.loaded = [](const std::string& dir, const std::string& partition, std::size_t done, std::size_t total) {
+    log_debug("Loaded log", field("dir", dir), field("partition", partition), field("done", done), field("of", total));
+  };
+  plan.is_replicated = [&](const PartitionKey& key) {
+    const auto* registration = image->topics.find(key.topic_id, key.partition);
+    return registration != nullptr && registration->replicas.size() > 1;
+  };
+  const auto withheld = co_await withdrawals_.withhold_incomplete(image, config_->node_id);
+  if (!withheld) co_return withheld;
+  co_return co_await pool_.run([&] { return logs_.load(plan); });
+}
+
+Task<void> ReplicaManager::apply(MetadataImagePtr image, const MetadataChanges& changes) {
+  const auto turn = co_await changes_.turn();
+  const MetadataImagePtr before = std::exchange(image_, image);
+  liveness_.set(image);
+
+  // Removals first: a topic that was created anew under its old name wants the same directory name.
+  Changes removals(replicas_.shards().size());
+  plan_removals(*before, *image, changes, removals);
+  co_await carry_out(removals);
+
+  TurnBudget budget;
+  Changes plan(replicas_.shards().size());
+  if (changes.is_snapshot) {
+    for (const auto& [id, topic] : image->topics.by_id()) {
+      if (budget.is_spent(kTopicMicroseconds)) co_await budget.next();
+      plan_topic(*before, *image, *topic, plan);
+    }
+  } else {
+    for (const Uuid& id : changes.changed_topics) {
+      if (budget.is_spent(kTopicMicroseconds)) co_await budget.next();
+      if (const TopicImage* topic = image->topics.find(id)) plan_topic(*before, *image, *topic, plan);
+    }
+  }
+  co_await open_logs(plan);
+  co_await carry_out(plan);
+  co_await resume_moves(plan);
+  report_lost_directories(plan);
+  co_await reconfigure(*image, &changes);
+}
+
+void ReplicaManager::plan_removals(const MetadataImage& before, const MetadataImage& after,
+                                   const MetadataChanges& changes, Changes& plan) {
+  std::set<Uuid> deleted;
+  for (const auto& [id, name] : changes.deleted_topics) deleted.insert(id);
+  if (changes.is_snapshot)
+    for (const auto& [id, topic] : before.topics.by_id())
+      if (after.topics.find(id) == nullptr) deleted.insert(id);
+
+  for (const Uuid& id : deleted) {
+    const TopicImage* const topic = before.topics.find(id);
+    if (topic == nullptr) continue;
+    for (const auto& [partition, registration] : topic->partitions) {
+      const PartitionKey key{id, partition};
+      hosted_.erase(key);
+      plan[replicas_.shard_index(key)].push_back({ReplicaChange::Kind::remove, {key, topic->name}});
+    }
+  }
+}
+
+void ReplicaManager::plan_topic(const MetadataImage& before, const MetadataImage& after, const TopicImage& topic,
+                                Changes& plan) {
+  const TopicConfig config = topic_config(after, topic.name);
+  for (const auto& [partition, now] : topic.partitions) {
+    const PartitionKey key{topic.id, partition};
+    const PartitionRegistration* const then = before.topics.find(topic.id, partition);
+    if (then != nullptr && *then == *now) continue;
+
+    ReplicaChange change{ReplicaChange::Kind::host, {key, topic.name}, replication_of(*now)};
+    if (contains(now->replicas, config_->node_id)) {
+      change.registration.offline_replicas = replicas_on_offline_dirs(after.cluster, *now);
+      change.config = log_config_of(config, *config_);
+      change.min_insync_replicas = config.min_insync_replicas;
+      change.throttled = throttled_roles(config, partition, config_->node_id);
+      // What was there when we started is not new, although we hear of it for the first time.
+      change.is_new = then == nullptr && before.last_offset != kNoOffset;
+      change.directory = now->directory_of(config_->node_id);
+    } else {
+      hosted_.erase(key);
+      change.kind = ReplicaChange::Kind::remote;
+    }
+    plan[replicas_.shard_index(key)].push_back(std::move(change));
+  }
+}
+
+Task<void> ReplicaManager::open_log(ReplicaChange& change) {
+  if (auto loaded = logs_.take(change.id.key)) {
+    change.log = std::move(*loaded);
+  } else {
+    StorageWait waiting(shard_.clock().now());
+    auto created =
+        co_await logs_.create(pool_, change.id, change.directory, change.is_new, change.config, first_epoch_of(change));
+    if (created)
+      change.log = std::move(*created);
+    else
+      change.open_error = created.error();
+  }
+  if (has_failed_to_create_log(change)) topics_without_log_.insert(change.id.key.topic_id);
+  if (!change.log) co_return;
+  change.future = logs_.take_future(change.id.key);
+  hosted_.insert(change.id.key);
+  if (withdrawals_.is_withheld(change.id.key)) co_return;
+  const auto dir = logs_.dir_id(LogManager::dir_of(change.log->log->directory()));
+  if (dir && *dir != change.directory && events_.assigned_to_dir) events_.assigned_to_dir(change.id.key, *dir);
+}
+
+std::optional<Epoch> ReplicaManager::first_epoch_of(const ReplicaChange& change) const {
+  if (change.registration.leader != config_->node_id) return std::nullopt;
+  return change.registration.leader_epoch;
+}
+
+Task<void> ReplicaManager::prepare_directories(const std::vector<ReplicaChange*>& changes) {
+  std::vector<LogManager::NewReplica> replicas;
+  for (const ReplicaChange* change : changes)
+    if (change->is_new && !logs_.has_loaded(change->id.key))
+      replicas.push_back({change->id, change->directory, first_epoch_of(*change)});
+  StorageWait waiting(shard_.clock().now());
+  co_await logs_.prepare(pool_, std::move(replicas));
+}
+
+Task<void> ReplicaManager::open_those(std::vector<ReplicaChange*>& left) {
+  while (!left.empty()) {
+    ReplicaChange& change = *left.back();
+    left.pop_back();
+    co_await open_log(change);
+  }
+}
+
+// A few at once keep the pool's threads busy, and do not need memory for thousands that wait for them.
+Task<void> ReplicaManager::open_logs(Changes& plan) {
+  std::vector<ReplicaChange*> left;
+  for (auto& changes : plan)
+    for (ReplicaChange& change : changes)
+      if (change.kind == ReplicaChange::Kind::host && !hosted_.contains(change.id.key)) left.push_back(&change);
+  co_await prepare_directories(left);
+  TaskGroup opening;
+  for (std::size_t i = std::min(left.size(), kLogsOpenedAtOnce); i > 0; --i)
+    opening.spawn("open logs", open_those(left));
+  co_await opening.close();
+}
+
+Task<void> ReplicaManager::carry_out(Changes& plan) {
+  TaskGroup shards;
+  for (std::size_t i = 0; i < plan.size(); ++i)
+    if (!plan[i].empty()) shards.spawn("apply metadata on a shard", carry_out_on(i, plan[i]));
+  co_await shards.close();
+}
+
+Task<void> ReplicaManager::carry_out_on(std::size_t shard, std::vector<ReplicaChange>& changes) {
+  const PartitionHost host = host_on(shard);
+  const auto deleted = co_await call(
+      *replicas_.shards()[shard], [&] { return apply_at_home(replicas_.on(shard), host, changes, config_->node_id); });
+  for (const DeletedLog& log : deleted)
+    logs_.deleted(log.directory, log.renamed_to, shard_.clock().now() + std::chrono::milliseconds(log.delay_ms));
+  if (deleted.empty()) co_return;
+  std::vector<std::string> directories;
+  directories.reserve(deleted.size());
+  for (const DeletedLog& log : deleted) directories.push_back(log.directory);
+  cleaner_->logs_deleted(std::move(directories));
+}
+
+Task<void> ReplicaManager::resume_moves(Changes& plan) {
+  for (auto& changes : plan)
+    for (ReplicaChange& change : changes)
+      if (change.future) co_await moves_.resume(change.id, std::move(*change.future));
+}
+
+// A replica whose log could not be created must not stay in the ISR.  One whose log is open is not lost.
+void ReplicaManager::report_lost_directories(const Changes& plan) {
+  for (const auto& changes : plan) {
+    for (const ReplicaChange& change : changes) {
+      const auto& isr = change.registration.isr;
+      if (change.directory == kLostDirectory) {
+        shard_.tasks().spawn("report a directory", withdrawals_.restore_directory(change.id.key));
+      } else if (has_failed_to_create_log(change) && isr.size() > 1 && contains(isr, config_->node_id)) {
+        shard_.tasks().spawn("leave an ISR", withdrawals_.withdraw(change.id));
+      }
+    }
+  }
+}
+
+Task<void> ReplicaManager::create_missing_logs() {
+  if (topics_without_log_.empty()) co_return;
+  const auto turn = co_await changes_.turn();
+  Changes plan(replicas_.shards().size());
+  for (const Uuid& id : std::exchange(topics_without_log_, {}))
+    if (const TopicImage* topic = image_->topics.find(id)) plan_topic(MetadataImage(), *image_, *topic, plan);
+  for (auto& changes : plan)
+    std::erase_if(changes, [this](const ReplicaChange& change) { return hosted_.contains(change.id.key); });
+  co_await open_logs(plan);
+  co_await carry_out(plan);
+  report_lost_directories(plan);
+}
+
+PartitionHost ReplicaManager::host_on(std::size_t shard) {
+  return {*replicas_.shards()[shard],
+          {config_->node_id, config_->replica_lag_time_max_ms},
+          liveness_,
+          events_.propose_isr ? events_.propose_isr : [](const auto&, const auto&) {},
+          [this](const auto& partition, const Error& error) { log_failed_at_home(partition, error); },
+          [&replicas = replicas_.on(shard)](const Partition& partition) { replicas.partition_moved(partition); },
+          [this] { return call(shard_, [this] { return write_log_offsets(); }); },
+          [&fetchers = *fetchers_[shard]](const auto& partition) { fetchers.follow(partition); },
+          &quotas_,
+          [&fetchers = *fetchers_[shard]](auto partition) { return fetchers.repair(std::move(partition)); },
+          [this](const TopicIdPartition& id) {
+            Shard::current()->tasks().spawn("leave an ISR",
+                                            call(shard_, [this, id] { return withdrawals_.withdraw(id); }));
+          },
+          [this](NodeId broker, std::int64_t epoch) { return liveness_.can_encrypt(broker, epoch); }};
+}
+
+Task<void> ReplicaManager::set_broker_config(BrokerConfigPtr config) {
+  config_ = std::move(config);
+  cleaner_->set_broker_config(config_);
+  logs_.set_cordoned(config_->cordoned_log_dirs);
+  set_rates();
+  const MetadataImagePtr image = image_;
+  co_await reconfigure(*image, nullptr);
+}
+
+namespace {
+
+struct NewConfig {
+  PartitionKey key;
+  storage::LogConfig config;
+  std::int32_t min_insync_replicas;
+  ThrottledRoles throttled;
+};
+
+Task<void> configure_at_home(ShardReplicas& replicas, const std::vector<NewConfig>& configs) {
+  TurnBudget budget;
+  for (const NewConfig& config : configs) {
+    if (budget.is_spent(1)) co_await budget.next();
+    const auto partition = replicas.get(config.key);
+    if (!partition) continue;
+    (*partition)->set_config(config.config, config.min_insync_replicas);
+    (*partition)->set_throttled(config.throttled);
+  }
+}
+
+}  // namespace
+
+// Of the topics whose settings changed; of all, without `changes`.
+Task<void> ReplicaManager::reconfigure(const MetadataImage& image, const MetadataChanges* changes) {
+  std::vector<const TopicImage*> topics;
+  if (changes == nullptr || changes->is_snapshot) {
+    for (const auto& [id, topic] : image.topics.by_id()) topics.push_back(&*topic);
+  } else {
+    for (const ConfigResource& resource : changes->configs)
+      if (resource.type == ConfigResourceType::TOPIC)
+        if (const TopicImage* topic = image.topics.find(StoredTopicView(resource.name))) topics.push_back(topic);
+  }
+  std::vector<std::vector<NewConfig>> by_shard(replicas_.shards().size());
+  TurnBudget budget;
+  for (const TopicImage* topic : topics) {
+    if (budget.is_spent(kTopicMicroseconds)) co_await budget.next();
+    const TopicConfig config = topic_config(image, topic->name);
+    for (const auto& [partition, registration] : topic->partitions) {
+      const PartitionKey key{topic->id, partition};
+      if (!hosted_.contains(key)) continue;
+      by_shard[replicas_.shard_index(key)].push_back({key, log_config_of(config, *config_), config.min_insync_replicas,
+                                                      throttled_roles(config, partition, config_->node_id)});
+    }
+  }
+  for (std::size_t shard = 0; shard < by_shard.size(); ++shard)
+    if (!by_shard[shard].empty())
+      co_await call(*replicas_.shards()[shard],
+                    [&] { return configure_at_home(replicas_.on(shard), by_shard[shard]); });
+}
+
+}  // namespace muir::server

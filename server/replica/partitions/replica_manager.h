@@ -1,0 +1,149 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <unordered_map>
+#include <unordered_set>
+#include <vector>
+
+#include "server/config/broker_config.h"
+#include "server/config/topic_config.h"
+#include "server/metadata/metadata_changes.h"
+#include "server/metadata/metadata_image.h"
+#include "server/metadata/metadata_subscriber.h"
+#include "server/replica/partitions/hosted_replicas.h"
+#include "server/replica/partitions/image_liveness.h"
+#include "server/replica/partitions/isr_withdrawals.h"
+#include "server/replica/partitions/leader_fetcher.h"
+#include "server/replica/partitions/log_dir_moves.h"
+#include "server/replica/partitions/log_manager.h"
+#include "server/replica/partitions/periodic.h"
+#include "server/replica/partitions/replica_change.h"
+#include "server/runtime/pool.h"
+
+namespace muir::server {
+
+class FollowerFetchers;
+class LogCleaner;
+class NodeSecurity;
+
+using BrokerConfigPtr = std::shared_ptr<const BrokerConfig>;
+
+// What the ReplicaManager tells the rest of the broker, each on its own shard (see there).
+struct ReplicaManagerEvents {
+  // On a partition's shard: send this to the controller (AlterPartition).
+  std::function<void(const std::shared_ptr<Partition>&, const storage::IsrProposal&)> propose_isr;
+  // On the manager's shard: the replica lies in another directory than the metadata says (AssignReplicasToDirs).
+  std::function<void(const PartitionKey&, const Uuid& directory)> assigned_to_dir;
+  // On the manager's shard: the replica is about to move to this directory; tell, and say whether the controller knows.
+  std::function<Task<bool>(PartitionKey, Uuid directory)> assign_to_dir;
+  // On the manager's shard: a log directory has failed (BrokerHeartbeat tells); `is_last`: the broker must stop.
+  std::function<void(const Uuid& directory, bool is_last)> dir_failed;
+};
+
+// Makes this broker's replicas what the metadata says: opens and deletes logs, makes leaders and followers, changes
+// settings, and does what they need in the background: checkpoints, retention, flushes, shrinking ISRs.
+//
+// Owner: one shard, the manager's (one of HostedReplicas::shards()), where all of it is called; partitions are touched
+// at home.  Settings: log.*.interval.ms, replica.lag.time.max.ms, replica.high.watermark.checkpoint.interval.ms.
+class ReplicaManager final : public MetadataSubscriber {
+ public:
+  // Everything passed outlives it.
+  // `security`: how this broker connects to the leaders that it follows.
+  ReplicaManager(Shard& shard, HostedReplicas& replicas, LogManager& logs, Pool& pool, BrokerConfigPtr config,
+                 std::shared_ptr<const NodeSecurity> security, ReplicaManagerEvents events);
+  ~ReplicaManager();
+
+  // Sets the epoch that followers fetch with: that of this process's registration.  Called before the first apply().
+  void set_broker_epoch(std::int64_t epoch) { liveness_.set_own_epoch(epoch); }
+
+  // Opens every log in the directories, before the first apply().  `image`: the first that the broker has caught up
+  // with.  Fails as LogManager::load().
+  Task<Result<void>> load(MetadataImagePtr image);
+
+  // All partitions match the image when the task ends.  One call at a time, in the order of the images.
+  Task<void> apply(MetadataImagePtr image, const MetadataChanges& changes) override;
+
+  // New broker settings: the defaults of all topics may have changed.
+  Task<void> set_broker_config(BrokerConfigPtr config);
+
+  // AlterReplicaLogDirs for one partition; see LogDirMoves::alter().
+  Task<Result<void>> alter_log_dir(StoredTopic topic, PartitionId partition, std::string dir);
+
+  // Returns the settings of a topic, with the present defaults of this broker.
+  TopicConfig topic_config(const MetadataImage& image, StoredTopicView topic) const;
+
+  // Returns the image that the partitions have or are being given, which reaches the requests only afterwards.  Null
+  // before the first.  May be called on any shard.
+  MetadataImagePtr newest_image() const { return liveness_.image(); }
+
+  // Begins the background work.
+  void start();
+
+  // A clean stop: nobody can use a partition any more, every log is synced and closed, and checkpoints are written.
+  Task<void> stop();
+
+  // Marks the directories where all of that succeeded (`.kafka_cleanshutdown`) with the broker's epoch.  Called once
+  // nothing else writes to them.
+  Task<void> mark_clean(std::int64_t broker_epoch);
+
+  // The log directory of a hosted partition has failed: everything in it goes offline.
+  Task<void> handle_dir_failure(std::string dir);
+
+ private:
+  using Changes = std::vector<std::vector<ReplicaChange>>;  // By shard.
+
+  PartitionHost host_on(std::size_t shard);
+  void set_rates();
+  LogDirMovesHost moves_host();
+  void log_failed_at_home(const std::shared_ptr<Partition>& partition, const Error& error);
+  Task<void> report_dir_failure(std::string dir);
+
+  void plan_removals(const MetadataImage& before, const MetadataImage& after, const MetadataChanges& changes,
+                     Changes& plan);
+  void plan_topic(const MetadataImage& before, const MetadataImage& after, const TopicImage& topic, Changes& plan);
+  Task<void> open_log(ReplicaChange& change);
+  std::optional<Epoch> first_epoch_of(const ReplicaChange& change) const;
+  Task<void> prepare_directories(const std::vector<ReplicaChange*>& changes);
+  Task<void> open_those(std::vector<ReplicaChange*>& left);
+  Task<void> open_logs(Changes& plan);
+  Task<void> carry_out(Changes& plan);
+  Task<void> resume_moves(Changes& plan);
+  void report_lost_directories(const Changes& plan);
+  Task<void> create_missing_logs();
+  Task<void> carry_out_on(std::size_t shard, std::vector<ReplicaChange>& changes);
+  Task<void> reconfigure(const MetadataImage& image, const MetadataChanges* changes);
+
+  Task<void> collect_offsets();
+  Task<bool> moved_since(std::uint64_t* seen);
+  Task<void> write_high_watermarks_if_moved();
+  Task<void> write_log_offsets_if_moved();
+  Task<void> write_high_watermarks();
+  Task<void> write_log_offsets();
+  Task<void> start_on(std::size_t shard);
+
+  Shard& shard_;
+  HostedReplicas& replicas_;
+  LogManager& logs_;
+  Pool& pool_;
+  BrokerConfigPtr config_;
+  ReplicaManagerEvents events_;
+  LogDirMoves moves_;
+  IsrWithdrawals withdrawals_;
+  storage::AppendQueue changes_;  // New metadata, or a move: one at a time, so that no partition goes amid the other.
+  ImageLiveness liveness_;
+  ReplicationQuotas quotas_;
+  MetadataImagePtr image_;          // As applied last; never null.
+  std::vector<std::string> dirty_;  // The directories with a log that could not be closed.
+  std::unordered_set<PartitionKey> hosted_;
+  std::unordered_set<Uuid> topics_without_log_;   // The log of one of their partitions could not be created.
+  std::uint64_t high_watermarks_written_at_ = 0;  // After so many moves of all partitions.
+  std::uint64_t log_offsets_written_at_ = 0;
+  std::unique_ptr<LogCleaner> cleaner_;
+  const LeaderFetcher::Settings fetcher_settings_;
+  std::vector<std::unique_ptr<FollowerFetchers>> fetchers_;  // By shard, touched there.
+  std::vector<std::unique_ptr<Periodic>> periodic_;          // By shard, touched there; the manager's own is the last.
+};
+
+}  // namespace muir::server

@@ -1,0 +1,175 @@
+#include "server/request/login/sasl_authentication.h"
+
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "auth/sasl/gssapi_exchange.h"
+#include "auth/sasl/oauth_bearer_exchange.h"
+#include "auth/sasl/plain_exchange.h"
+#include "auth/sasl/scram_exchange.h"
+#include "server/request/login/issuer_keys.h"
+#include "server/request/login/plain_verification.h"
+#include "server/request/login/sasl_session.h"
+#include "server/request/login/scram_lookup.h"
+#include "server/request/services.h"
+#include "server/request/tenancy.h"
+#include "server/request/tenant_field.h"
+#include "server/runtime/log.h"
+#include "server/runtime/metrics/shard_metrics.h"
+#include "server/runtime/pool.h"
+#include "server/tenancy/audit/audit_log.h"
+#include "server/tenancy/tenant/tenant_cache.h"
+#include "wire/base/check.h"
+
+namespace muir::server {
+namespace {
+
+constexpr std::string_view kVerifierUnavailable =
+    "Authentication failed: credentials for user could not be verified. The directory is unavailable; try again later.";
+
+auth::OAuthBearerExchange::Verify verify_token(Services& services, Session& session) {
+  using Claims = BasicResult<auth::JwtClaims, std::string>;
+  return [&services, &session](std::string_view token) -> Claims {
+    const auto& oauth = *session.sasl->config().oauth;
+    const auto keys = oauth.keys->keys();
+    if (keys == nullptr) return std::string("the keys of the token issuer are not available");
+    return auth::verify_jwt(token, *keys, oauth.rules, services.clock.wall_ms());
+  };
+}
+
+// The message is the same for every cause, so that a client cannot find out which users exist.
+std::string wrong_credentials(std::string_view what, std::string_view mechanism) {
+  return fmt::format("Authentication failed during {} due to invalid credentials with SASL mechanism {}", what,
+                     mechanism);
+}
+
+// Returns the message that a client gets for a wrong password or token.
+std::string wrong_password(std::string_view what, std::string_view mechanism) {
+  return mechanism == "PLAIN" ? "Authentication failed: Invalid username or password"
+                              : wrong_credentials(what, mechanism);
+}
+
+// Tells the tenant of the address, or else the one that lists the claimed user.  The tenant gets the client's message
+// and not the reason, which could reveal that the password is right for a user of another tenant.
+void audit_failure(Services& services, const Session& session, const std::string& user, std::string_view message) {
+  if (session.tenancy == nullptr) return;
+  const auto by_name = services.tenants->current()->by_principal({"User", user});
+  const Tenant* const tenant = session.tenant != nullptr ? session.tenant : by_name.get();
+  if (tenant == nullptr || tenant->settings().state == TenantState::deleting) return;
+  services.audit.attempted_login(*tenant, {user, session.client_host, session.sasl->mechanism(), message});
+}
+
+void count_login(const Session& session, bool has_raw_tokens, Instant now) {
+  ShardMetrics* const metrics = shard_metrics();
+  if (metrics == nullptr) return;
+  ChannelMetrics& listener = metrics->listener(session.listener_name);
+  const auto began_again_at = session.sasl->began_again_at();
+  ++listener.events[began_again_at ? ChannelEvent::renewed_logins : ChannelEvent::logins];
+  if (began_again_at) listener.login_renewal.add(microseconds_of(now - *began_again_at));
+  if (has_raw_tokens) ++listener.events[ChannelEvent::logins_without_renewal];
+}
+
+Task<SaslOutcome> refuse(Services& services, Session& session, std::string user, std::string message,
+                         std::string reason) {
+  if (message.empty()) message = wrong_credentials(session.sasl->what(), session.sasl->mechanism());
+  audit_failure(services, session, user, message);
+  co_await fail_authentication(session, std::move(reason));
+  SaslOutcome outcome;
+  outcome.has_failed = true;
+  outcome.is_retriable = message == kVerifierUnavailable;
+  outcome.message = std::move(message);
+  co_return outcome;
+}
+
+// Evaluates a message of PLAIN on a listener that has a verifier.  The users of the JAAS configuration, such as the
+// other brokers, do not depend on it.
+Task<auth::SaslStep> evaluate_with_verifier(Session& session, auth::PlainExchange& exchange, ByteView token) {
+  using Kind = auth::PasswordVerdict::Kind;
+  auto login = exchange.unknown_login(token);
+  if (!login) co_return exchange.evaluate(token);
+  auth::PasswordVerdict verdict = co_await verify_password(session, std::move(*login));
+  auth::SaslStep step = exchange.evaluate(token, verdict.kind == Kind::accepted);
+  if (verdict.kind != Kind::accepted) step.reason = std::move(verdict.reason);
+  if (verdict.kind == Kind::unavailable) step.message = kVerifierUnavailable;
+  co_return step;
+}
+
+Task<auth::SaslStep> evaluate(Services& services, Session& session, ByteView token) {
+  auth::SaslExchange& exchange = session.sasl->exchange();
+  auto* const plain = dynamic_cast<auth::PlainExchange*>(&exchange);
+  if (plain != nullptr && session.sasl->config().plain_verifier)
+    co_return co_await evaluate_with_verifier(session, *plain, token);
+  if (!exchange.may_wait()) co_return exchange.evaluate(token);
+  const auto step = [&exchange, token] { return exchange.evaluate(token); };
+  co_return co_await services.login_pool.run(step);
+}
+
+}  // namespace
+
+std::unique_ptr<auth::SaslExchange> begin_exchange(Services& services, Session& session, std::string_view mechanism) {
+  if (mechanism == "PLAIN") return std::make_unique<auth::PlainExchange>(session.sasl->config().plain_users);
+  if (mechanism == "OAUTHBEARER") return std::make_unique<auth::OAuthBearerExchange>(verify_token(services, session));
+  if (const auto& kerberos = session.sasl->config().kerberos; kerberos && mechanism == "GSSAPI")
+    return std::make_unique<auth::GssapiExchange>(kerberos->acceptor->new_context(), *kerberos->names);
+  const auto scram = auth::parse_scram_mechanism(mechanism);
+  CHECK(scram);  // The configuration enables no other mechanism.
+  return std::make_unique<auth::ScramExchange>(*scram, scram_lookup(services, session, *scram),
+                                               auth::ScramExchange::fresh_nonce());
+}
+
+Task<void> fail_authentication(Session& session, std::string reason) {
+  log_info("Failed authentication", field("client", session.client()), field("listener", session.listener_name),
+           tenant_field(session), field("mechanism", session.sasl->mechanism()), field("during", session.sasl->what()),
+           field("why", reason));
+  count_event(session.listener_name,
+              session.sasl->began_again_at() ? ChannelEvent::failed_renewed_logins : ChannelEvent::failed_logins);
+  const auto delay = session.sasl->config().failure_delay;
+  if (delay.count() > 0) co_await sleep_until(Shard::current()->clock().now() + delay);
+  session.is_closed = true;
+}
+
+Task<SaslOutcome> authenticate(Services& services, Session& session, ByteView token) {
+  if (const auto& oauth = session.sasl->config().oauth; oauth && session.sasl->mechanism() == "OAUTHBEARER") {
+    const auto message = auth::parse_oauth_bearer_message(as_text(token));
+    if (message) co_await refresh_issuer_keys(services, *oauth, message->token);
+  }
+  co_await find_token(services, session, token);
+  auth::SaslStep step = co_await evaluate(services, session, token);
+  const std::string user = session.sasl->exchange().claimed_user();
+  if (step.verdict == auth::SaslStep::Verdict::failure)
+    co_return co_await refuse(services, session, user, std::move(step.message), std::move(step.reason));
+  SaslOutcome outcome;
+  outcome.bytes = std::move(step.answer);
+  outcome.has_token = step.has_answer;
+  if (step.verdict == auth::SaslStep::Verdict::challenge) co_return outcome;
+
+  const auth::Principal principal{"User", session.sasl->exchange().identity().authorization_id};
+  const std::string_view what = session.sasl->what();
+  const bool has_raw_tokens = session.sasl->expects_raw_token();
+  const auto lifetime = session.sasl->complete(principal, services.clock);
+  if (!lifetime) {
+    const auth::Principal& before = *session.sasl->principal();
+    std::string message = fmt::format("Cannot change principals during re-authentication from {}.{}: {}.{}",
+                                      before.type, before.name, principal.type, principal.name);
+    std::string reason = message;
+    co_return co_await refuse(services, session, user, std::move(message), std::move(reason));
+  }
+  const bool is_by_scram = auth::parse_scram_mechanism(session.sasl->mechanism()).has_value();
+  if (const std::string_view why = admit_to_tenant(services, session, principal, is_by_scram); !why.empty()) {
+    // A principal of another tenant gets the response to a wrong password.
+    std::string message = why == kNotOfThisTenant ? wrong_password(what, session.sasl->mechanism()) : std::string(why);
+    co_return co_await refuse(services, session, user, std::move(message), std::string(why));
+  }
+  count_login(session, has_raw_tokens, services.clock.now());
+  session.become(principal);
+  session.is_authenticated = true;
+  outcome.session_lifetime_ms = *lifetime;
+  if (session.tenant != nullptr)
+    services.audit.attempted_login(*session.tenant, {principal.name, session.client_host, session.sasl->mechanism()});
+  log_debug("Authenticated", field("client", session.client()), field("principal", principal.to_string()),
+            tenant_field(session), field("mechanism", session.sasl->mechanism()));
+  co_return outcome;
+}
+
+}  // namespace muir::server

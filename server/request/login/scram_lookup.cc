@@ -1,0 +1,82 @@
+#include "server/request/login/scram_lookup.h"
+
+#include <string>
+#include <utility>
+
+#include "auth/sasl/made_up_credential.h"
+#include "server/metadata/metadata_cache.h"
+#include "server/request/login/sasl_session.h"
+#include "server/request/login/token_credentials.h"
+#include "server/request/login/token_requests.h"
+#include "server/request/services.h"
+#include "server/request/tenancy.h"
+#include "server/tenancy/tenant/tenant.h"
+
+namespace muir::server {
+namespace {
+
+using auth::ScramMechanism;
+
+// Returns the secret that the made-up credentials of unknown users are derived from.  It has to outlive the process and
+// be the same on all brokers, so that the salt of a user who does not exist never changes.  It is derived from the
+// operator's delegation token key if that is set, otherwise from the credentials of two users, so that no single user
+// knows it.  Without users nobody can authenticate, and any secret will do.
+OwnedBytes made_up_secret(const Services& services, const Session& session, const ScramImage& scram) {
+  if (session.tenant != nullptr) return session.tenant->derive_key("made-up credentials");
+  if (services.token_credentials.are_enabled()) return services.token_credentials.hmac_of("made-up credentials");
+  const auto& credentials = scram.all();
+  if (credentials.empty()) {
+    static const OwnedBytes of_this_process = auth::random_bytes(32);
+    return of_this_process;
+  }
+  OwnedBytes keys = (*credentials.begin()->second).server_key;
+  const OwnedBytes& last = (*credentials.last().second).server_key;
+  keys.insert(keys.end(), last.begin(), last.end());
+  return auth::hash(auth::Digest::sha_256, keys);
+}
+
+// A client that has chosen a tenant by its address logs in as a user of that tenant.
+MetadataImagePtr image_with_users(const Services& services, const Session& session) {
+  return has_tenant_by_address(session) ? session.tenant->access() : services.metadata.image();
+}
+
+}  // namespace
+
+auth::ScramLookup scram_lookup(Services& services, const Session& session, ScramMechanism mechanism) {
+  const auto number = static_cast<std::int8_t>(mechanism);
+  auth::ScramLookup lookup;
+  lookup.user = [&services, &session, number](std::string_view user) {
+    const auto image = image_with_users(services, session);
+    const auto& all = image->scram.all();
+    const ScramKey key{number, std::string(user)};
+    auto at = all.lower_bound(key);
+    if (at == all.end()) at = all.begin();  // Use the next user's credential instead, which takes the same time.
+    if (at == all.end()) return auth::ScramFound{};
+    const ScramCredential& stored = *at->second;
+    return auth::ScramFound{{stored.salt, stored.stored_key, stored.server_key, stored.iterations}, at->first == key};
+  };
+  lookup.token = [&session](std::string_view id) { return session.sasl->token(id); };
+  lookup.made_up = [&services, &session, mechanism, number](std::string_view user) {
+    const auto image = image_with_users(services, session);
+    const OwnedBytes secret = made_up_secret(services, session, image->scram);
+    const auth::ScramShape shape = image->scram.shapes().choose(number, auth::chance_of(mechanism, secret, user));
+    return auth::made_up_credential(mechanism, secret, user, shape);
+  };
+  return lookup;
+}
+
+Task<void> find_token(Services& services, Session& session, ByteView message) {
+  const auto mechanism = auth::parse_scram_mechanism(session.sasl->mechanism());
+  if (!mechanism || !services.token_credentials.are_enabled()) co_return;
+  if (session.tenancy != nullptr) co_return;  // Delegation tokens belong to the operator's cluster.
+  const auto first = auth::parse_scram_client_first(as_text(message));
+  if (!first || !first->is_token_authenticated) co_return;
+  const auto image = services.metadata.image();
+  const auto* token = image->delegation_tokens.all().find(first->user);
+  if (token == nullptr) co_return;
+  auth::ScramCredential credential = co_await services.token_credentials.find(*mechanism, first->user);
+  std::string owner(split_principal((*token)->owner).second);
+  session.sasl->set_token(first->user, {std::move(credential), std::move(owner), (*token)->expiration_timestamp});
+}
+
+}  // namespace muir::server

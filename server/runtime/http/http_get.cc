@@ -1,0 +1,68 @@
+#include "server/runtime/http/http_get.h"
+
+#include <cstdint>
+#include <utility>
+
+#include <boost/asio/buffer.hpp>
+#include <boost/beast/http/parser.hpp>
+#include <boost/beast/http/string_body.hpp>
+#include <fmt/format.h>
+
+#include "server/runtime/http/http_connection.h"
+
+namespace muir::server {
+namespace {
+
+namespace http = boost::beast::http;
+using Parser = http::response_parser<http::string_body>;
+using boost::system::error_code;
+
+constexpr std::uint32_t kHeaderBytesMax = 64 * 1024;
+
+// Reads the whole response.
+error_code read(HttpConnection& connection, Parser& parser) {
+  std::string received;  // And not parsed yet.
+  while (!parser.is_done()) {
+    const auto count = connection.read_some(received);
+    if (!count) return count.error();
+    error_code error;
+    if (*count == 0) {
+      if (!parser.got_some()) return http::error::end_of_stream;
+      parser.put_eof(error);
+      return error;
+    }
+    received.erase(0, parser.put(boost::asio::buffer(received), error));
+    if (error && error != http::error::need_more) return error;
+  }
+  return {};
+}
+
+}  // namespace
+
+BasicResult<HttpResponse, std::string> http_get(const boost::urls::url& url, std::size_t body_bytes_max,
+                                                std::chrono::steady_clock::time_point deadline) {
+  std::string target(url.encoded_path());
+  if (target.empty()) target = "/";
+  if (url.has_query()) target.append("?").append(std::string(url.encoded_query()));
+  const auto request =
+      fmt::format("GET {} HTTP/1.1\r\nHost: {}\r\nUser-Agent: muir\r\nAccept: */*\r\nConnection: close\r\n\r\n", target,
+                  std::string(url.encoded_host_and_port()));
+  const auto connection = HttpConnection::open(url, deadline);
+  if (!connection) return connection.error();
+  if (const auto sent = (*connection)->write(request); !sent)
+    return http_failure("the request cannot be sent", sent.error());
+
+  Parser parser;
+  parser.header_limit(kHeaderBytesMax);
+  parser.body_limit(body_bytes_max);
+  parser.eager(true);
+  const auto error = read(**connection, parser);
+  if (error == http::error::body_limit) return fmt::format("the document is larger than {} bytes", body_bytes_max);
+  if (error == http::error::partial_message) return std::string("the document was cut off");
+  if (error) return http_failure("the response cannot be read", error);
+  auto response = parser.release();
+  return HttpResponse{response.result_int(), std::string(response.reason()),
+                      std::string(response[http::field::location]), std::move(response.body())};
+}
+
+}  // namespace muir::server

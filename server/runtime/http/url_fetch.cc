@@ -1,0 +1,80 @@
+#include "server/runtime/http/url_fetch.h"
+
+#include <string_view>
+#include <utility>
+
+#include <boost/url/parse.hpp>
+#include <boost/url/url.hpp>
+#include <fmt/format.h>
+
+#include "server/runtime/http/http_get.h"
+#include "wire/base/read_file.h"
+
+namespace muir::server {
+namespace {
+
+namespace urls = boost::urls;
+
+template <class T>
+using OrReason = BasicResult<T, std::string>;
+
+OrReason<OwnedBytes> read_file(const std::string& path, std::size_t bytes_max, std::chrono::milliseconds time_limit) {
+  const auto text = read_named_file(path, time_limit);
+  if (!text) return text.error().message;
+  if (text->size() > bytes_max) return fmt::format("the file is larger than {} bytes", bytes_max);
+  const ByteView bytes = as_bytes(*text);
+  return OwnedBytes(bytes.begin(), bytes.end());
+}
+
+bool is_redirect(unsigned status) {
+  return status == 301 || status == 302 || status == 303 || status == 307 || status == 308;
+}
+
+// Replaces `url` by the location that a redirect names.
+OrReason<void> follow(const HttpResponse& redirect, urls::url& url) {
+  const auto reference = urls::parse_uri_reference(redirect.location);
+  urls::url next;
+  if (redirect.location.empty() || !reference || !urls::resolve(url, *reference, next))
+    return fmt::format("the server responded with status {} and no valid location", redirect.status);
+  const bool is_allowed = next.scheme_id() == urls::scheme::https ||
+                          (next.scheme_id() == urls::scheme::http && url.scheme_id() == urls::scheme::http);
+  if (!is_allowed)
+    return fmt::format("the server redirects from {} to {}, which is not followed", std::string(url.scheme()),
+                       std::string(next.scheme()));
+  url = std::move(next);
+  return {};
+}
+
+OrReason<OwnedBytes> fetch_http(urls::url url, std::size_t bytes_max, std::chrono::steady_clock::time_point deadline) {
+  for (int redirects = 0; redirects <= kRedirectsMax; ++redirects) {
+    const auto response = http_get(url, bytes_max, deadline);
+    if (!response) return response.error();
+    if (response->status == 200) {
+      const ByteView body = as_bytes(response->body);
+      return OwnedBytes(body.begin(), body.end());
+    }
+    if (!is_redirect(response->status))
+      return fmt::format("the server responded with status {} {}", response->status, response->reason);
+    if (const auto followed = follow(*response, url); !followed) return followed.error();
+  }
+  return fmt::format("the server redirects more than {} times", kRedirectsMax);
+}
+
+}  // namespace
+
+OrReason<OwnedBytes> fetch_url(const std::string& url, std::size_t bytes_max, std::chrono::milliseconds time_limit) {
+  const auto deadline = std::chrono::steady_clock::now() + time_limit;
+  const auto parsed = urls::parse_uri(url);
+  if (!parsed) return std::string("the URL is not valid");
+  switch (parsed->scheme_id()) {
+    case urls::scheme::file:
+      return read_file(std::string(parsed->encoded_path()), bytes_max, time_limit);
+    case urls::scheme::http:
+    case urls::scheme::https:
+      return fetch_http(urls::url(*parsed), bytes_max, deadline);
+    default:
+      return std::string("the URL's scheme is none of file, http and https");
+  }
+}
+
+}  // namespace muir::server

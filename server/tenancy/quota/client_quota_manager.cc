@@ -1,0 +1,264 @@
+#include "server/tenancy/quota/client_quota_manager.h"
+
+#include <random>
+
+#include "server/config/broker_config.h"
+#include "server/runtime/host_lookup.h"
+#include "server/runtime/host_resolver.h"
+#include "server/runtime/log.h"
+#include "server/runtime/pool.h"
+#include "server/runtime/printed_address.h"
+#include "server/tenancy/quota/tenant_scheduler.h"
+#include "server/tenancy/quota/thread_busy_time.h"
+#include "server/tenancy/tenant/tenant.h"
+
+namespace muir::server {
+namespace {
+
+constexpr std::string_view kConnectionRate = "connection_creation_rate";
+
+using Name = std::optional<std::string>;
+
+constexpr std::string_view kIp = "ip";  // An entity of type ip has no other part.
+
+bool is_of_ip(const ClientQuotaEntity& entity) { return entity.begin()->first == kIp; }
+
+// Returns whether there are quotas for users or client ids.  Entities are sorted by type, and `ip` lies between
+// `client-id` and `user`.
+bool has_quotas_of_clients(const ClientQuotasImage& quotas) {
+  const auto& all = quotas.all();
+  return !all.empty() && !(is_of_ip(all.begin()->first) && is_of_ip(all.last().first));
+}
+
+// Returns the first quota for an IP address.
+auto begin_of_ips(const ClientQuotasImage& quotas) {
+  return quotas.all().lower_bound(ClientQuotaEntity{{std::string(kIp), std::nullopt}});
+}
+
+// Returns whether both images have the same quotas for IP addresses.  Images share unchanged entries, so comparing
+// addresses in memory is enough for nearly all of them.
+bool have_same_ips(const ClientQuotasImage& a, const ClientQuotasImage& b) {
+  auto in_a = begin_of_ips(a);
+  auto in_b = begin_of_ips(b);
+  for (;; ++in_a, ++in_b) {
+    const bool a_ends = in_a == a.all().end() || !is_of_ip(in_a->first);
+    const bool b_ends = in_b == b.all().end() || !is_of_ip(in_b->first);
+    if (a_ends || b_ends) return a_ends && b_ends;
+    if (&*in_a != &*in_b && *in_a != *in_b) return false;
+  }
+}
+
+QuotaName name_of(const std::optional<Name>& part) {
+  if (!part) return {};
+  return *part ? QuotaName::given(**part) : QuotaName::any();
+}
+
+// Adds the quotas that are set for this pair.  nullopt: the entity has no such part; an empty Name: the default entity.
+void add_limits(const ClientQuotasImage& quotas, const std::optional<Name>& user, const std::optional<Name>& client_id,
+                QuotaLimits& limits) {
+  ClientQuotaEntity entity;
+  if (user) entity["user"] = *user;
+  if (client_id) entity["client-id"] = *client_id;
+  const auto* const found = quotas.all().find(entity);
+  if (found == nullptr) return;
+  for (const auto& [key, bound] : **found)
+    if (const auto type = quota_type_of(key)) limits.set(*type, name_of(user), name_of(client_id), bound);
+}
+
+// Returns the quotas of clients that have none of their own.
+QuotaLimits default_limits(const ClientQuotasImage& quotas) {
+  const Name any;
+  QuotaLimits limits;
+  add_limits(quotas, any, std::nullopt, limits);
+  add_limits(quotas, std::nullopt, any, limits);
+  add_limits(quotas, any, any, limits);
+  return limits;
+}
+
+}  // namespace
+
+// The quotas of one shard.
+struct ClientQuotaManager::ShardQuotas {
+  explicit ShardQuotas(Shard& shard) : tenants(shard, thread_busy_time, std::random_device{}()) {}
+
+  ClientQuotasImage quotas;
+  LimitsPtr limits;  // The default quotas.  Null if no client has a quota.
+  std::uint64_t version = 0;
+  TenantScheduler tenants;
+};
+
+ClientQuotaManager::Settings ClientQuotaManager::Settings::from(const BrokerConfig& config) {
+  return {{.client = {config.quota_window_num, config.quota_window_size_seconds * 1000},
+           .controller = {config.controller_quota_window_num, config.controller_quota_window_size_seconds * 1000}}};
+}
+
+ClientQuotaManager::ClientQuotaManager(std::vector<Shard*> shards, Pool& pool, Settings settings,
+                                       ApplyIpRates apply_ip_rates)
+    : shards_(std::move(shards)),
+      pool_(pool),
+      apply_ip_rates_(std::move(apply_ip_rates)),
+      settings_(settings),
+      scope_(std::make_shared<QuotaScope>(shards_, settings, QuotaSensors::kEntitiesMax)) {
+  for (Shard* shard : shards_) parts_.push_back(std::make_unique<ShardQuotas>(*shard));
+}
+
+ClientQuotaManager::~ClientQuotaManager() = default;
+
+Task<void> ClientQuotaManager::apply(MetadataImagePtr image, const MetadataChanges& changes) {
+  if (!changes.is_snapshot && !changes.client_quotas) co_return;
+  const ClientQuotasImage& quotas = image->client_quotas;
+  if (version_ == 0 && quotas.all().empty()) co_return;  // There have never been quotas.
+  const bool changes_ips = !have_same_ips(parts_.front()->quotas, quotas);
+  ++version_;
+  const LimitsPtr limits =
+      has_quotas_of_clients(quotas) ? std::make_shared<const QuotaLimits>(default_limits(quotas)) : nullptr;
+  for (std::size_t i = 0; i < shards_.size(); ++i) {
+    const auto use_there = [this, i, &quotas, &limits] {
+      parts_[i]->quotas = quotas;
+      return use(*parts_[i], limits, version_);
+    };
+    co_await call(*shards_[i], use_there);
+  }
+  if (changes_ips) {
+    next_ip_quotas_ = image;
+    if (!is_following_ip_rates_) Shard::current()->tasks().spawn("apply connection rates", follow_ip_rates());
+  }
+  log_info("Client quotas changed", field("entities", quotas.all().size()));
+}
+
+Task<void> ClientQuotaManager::use(ShardQuotas& on_shard, LimitsPtr limits, std::uint64_t version) {
+  on_shard.limits = std::move(limits);
+  on_shard.version = version;
+  co_return;
+}
+
+ClientThrottle* ClientQuotaManager::attend(std::shared_ptr<ClientThrottle>& cached, std::string_view user,
+                                           std::string_view client_id) {
+  ShardQuotas& on_shard = *parts_[Shard::current()->id().value];
+  if (!cached) {
+    if (on_shard.limits == nullptr) return nullptr;
+    cached = std::make_shared<ClientThrottle>();
+    cached->scope_ = scope_;
+  }
+  if (!cached->is_of(on_shard.version, user, client_id)) {
+    cached->version_ = on_shard.version;
+    cached->user_ = user;
+    cached->client_id_ = client_id;
+    resolve(on_shard.quotas, on_shard.limits.get(), *cached);
+  }
+  return on_shard.limits == nullptr ? nullptr : cached.get();
+}
+
+ClientThrottle* ClientQuotaManager::attend(std::shared_ptr<ClientThrottle>& cached,
+                                           const std::shared_ptr<const Tenant>& tenant, std::uint64_t version,
+                                           std::string_view user, std::string_view client_id) {
+  if (!cached) {
+    cached = std::make_shared<ClientThrottle>();
+    cached->share_ = parts_[Shard::current()->id().value]->tenants.share_of(budget_of(*tenant));
+    const std::shared_ptr<TenantBudget>& budget = cached->share_->meter().budget();
+    cached->scope_ = std::shared_ptr<QuotaScope>(budget, &budget->client_quotas);
+  }
+  ClientThrottle& throttle = *cached;
+  if (!throttle.is_of(version, user, client_id)) {
+    const TenantLimits& limits = tenant->settings().limits;
+    if (throttle.version_ != version) throttle.share_->budget().follow(limits, version);
+    if (throttle.request()) throttle.collect_time();
+    throttle.tenant_ = tenant;
+    throttle.version_ = version;
+    throttle.user_ = user;
+    throttle.client_id_ = client_id;
+    const ClientQuotasImage& quotas = tenant->access()->client_quotas;
+    const bool has_quotas = has_quotas_of_clients(quotas);
+    const QuotaLimits defaults = has_quotas ? default_limits(quotas) : QuotaLimits();
+    resolve(quotas, has_quotas ? &defaults : nullptr, throttle);
+    throttle.unlimited_in_ = has_quotas || has_rate_limit(limits) ? nullptr : tenant.get();
+    throttle.is_sampled_ = !throttle.request() && !limits.cpu_percent;
+    if (!throttle.request() && limits.cpu_percent) throttle.payer_ = throttle.share_->meter().exact_payer();
+  }
+  return throttle.unlimited_in_ == nullptr ? &throttle : nullptr;
+}
+
+std::shared_ptr<TenantBudget> ClientQuotaManager::budget_of(const Tenant& tenant) {
+  const std::lock_guard lock(budgets_mutex_);
+  if (auto budget = budgets_[tenant.usage().get()].lock()) return budget;
+  std::erase_if(budgets_, [](const auto& item) { return item.second.expired(); });
+  auto budget = std::make_shared<TenantBudget>(tenant.usage(), shards_, settings_);
+  budgets_[tenant.usage().get()] = budget;
+  return budget;
+}
+
+// `defaults` is null if no client has a quota.
+void ClientQuotaManager::resolve(const ClientQuotasImage& quotas, const QuotaLimits* defaults,
+                                 ClientThrottle& throttle) {
+  QuotaLimits limits;
+  if (defaults != nullptr) {
+    const Name any, user = throttle.user_, client_id = throttle.client_id_;
+    limits = *defaults;
+    add_limits(quotas, user, std::nullopt, limits);
+    add_limits(quotas, user, any, limits);
+    add_limits(quotas, user, client_id, limits);
+    add_limits(quotas, any, client_id, limits);
+    add_limits(quotas, std::nullopt, client_id, limits);
+  }
+  for (const QuotaType type : kAllQuotaTypes) {
+    auto limit = limits.resolve(type, throttle.user_, throttle.client_id_);
+    if (type == QuotaType::controller_mutation) {
+      throttle.mutations_ = std::move(limit);
+      continue;
+    }
+    ClientThrottle::Part part;
+    if (limit) part = {throttle.scope_->share(limit->entity), limit->bound};
+    throttle.parts_[static_cast<std::size_t>(type)] = std::move(part);
+  }
+  throttle.payer_ = throttle.request() ? throttle.account_.get() : nullptr;
+}
+
+Task<std::string> ClientQuotaManager::address_of_host(std::string host) const {
+  if (is_numeric_host(host)) co_return address_of(host);
+  // The metadata of this node waits for the result.
+  constexpr std::chrono::milliseconds kLookUpTimeout{2000};
+  const ResolvedHost resolved = co_await HostResolver::of_process().resolve(host, pool_, kLookUpTimeout);
+  if (resolved.addresses.empty()) co_return std::string();
+  co_return printed_address(resolved.addresses.front());
+}
+
+// Runs in the background, because the metadata must not wait for a name server.
+Task<void> ClientQuotaManager::follow_ip_rates() {
+  is_following_ip_rates_ = true;
+  while (next_ip_quotas_ != nullptr) {
+    const MetadataImagePtr image = std::move(next_ip_quotas_);
+    co_await apply_ip_rates(*image);
+  }
+  is_following_ip_rates_ = false;
+}
+
+// Resolves the hosts of IP quotas and applies their connection rates.  A host name that no longer resolves limits no
+// address.
+Task<void> ClientQuotaManager::apply_ip_rates(const MetadataImage& image) {
+  constexpr std::size_t kRateMicroseconds = 2;
+  TurnBudget budget;
+  IpConnectionRates rates;
+  const auto end = image.client_quotas.all().end();
+  for (auto at = begin_of_ips(image.client_quotas); at != end && is_of_ip(at->first); ++at) {
+    if (budget.is_spent(kRateMicroseconds)) co_await budget.next();
+    const Name& host = at->first.begin()->second;
+    const auto rate = at->second->find(kConnectionRate);
+    if (rate == at->second->end()) continue;
+    const auto bound = static_cast<std::int32_t>(rate->second);
+    if (!host) {
+      rates.of_any = bound;
+      continue;
+    }
+    const auto address = co_await address_of_host(*host);
+    if (address.empty()) {
+      log_warn("Ignored a connection quota: its host name does not resolve", field("host", *host));
+    } else {
+      rates.of_ip[address] = bound;
+    }
+  }
+  if (rates == ip_rates_) co_return;
+  ip_rates_ = rates;
+  apply_ip_rates_(std::move(rates));
+}
+
+}  // namespace muir::server

@@ -1,0 +1,78 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <mutex>
+#include <string>
+#include <string_view>
+#include <unordered_map>
+#include <vector>
+
+#include "server/metadata/metadata_publisher.h"
+#include "server/runtime/shard.h"
+#include "server/tenancy/quota/client_throttle.h"
+#include "server/tenancy/quota/ip_connection_rates.h"
+#include "server/tenancy/quota/quota_limits.h"
+#include "server/tenancy/quota/quota_scope.h"
+
+namespace muir::server {
+
+struct BrokerConfig;
+class Pool;
+class TenantBudget;
+struct TenantUsage;
+
+// Enforces the cluster's client quotas.  Follows the metadata and finds the quotas that apply to each connection.  Each
+// data shard has its own part.  The clients of a tenant get the tenant's limits and its own client quotas instead.
+// Created before the shards run; outlives every connection.
+class ClientQuotaManager final : public MetadataSubscriber {
+ public:
+  struct Settings : QuotaScope::Windows {
+    static Settings from(const BrokerConfig& config);
+  };
+  // Called on the first shard when the connection rates of IP addresses change.
+  using ApplyIpRates = std::function<void(IpConnectionRates)>;
+
+  // `pool` outlives this and resolves the host names of IP quotas.
+  ClientQuotaManager(std::vector<Shard*> shards, Pool& pool, Settings settings, ApplyIpRates apply_ip_rates);
+  ~ClientQuotaManager();
+
+  Task<void> apply(MetadataImagePtr image, const MetadataChanges& changes) override;
+
+  // Returns the quotas of a connection of `user` whose current request names `client_id`, or null if no client has a
+  // quota.  `cached` belongs to the connection; it is created or updated if necessary.  Call it on the connection's
+  // shard.
+  ClientThrottle* attend(std::shared_ptr<ClientThrottle>& cached, std::string_view user, std::string_view client_id);
+
+  // The same for a client of `tenant`, which is from this version of the TenantSet.  Returns null if the tenant has
+  // neither rate limits nor client quotas.  `cached` is never null afterwards, and has a tenant_share().
+  ClientThrottle* attend(std::shared_ptr<ClientThrottle>& cached, const std::shared_ptr<const Tenant>& tenant,
+                         std::uint64_t version, std::string_view user, std::string_view client_id);
+
+ private:
+  struct ShardQuotas;
+  using LimitsPtr = std::shared_ptr<const QuotaLimits>;
+
+  Task<void> use(ShardQuotas& on_shard, LimitsPtr limits, std::uint64_t version);
+  static void resolve(const ClientQuotasImage& quotas, const QuotaLimits* defaults, ClientThrottle& throttle);
+  std::shared_ptr<TenantBudget> budget_of(const Tenant& tenant);
+  Task<std::string> address_of_host(std::string host) const;
+  Task<void> follow_ip_rates();
+  Task<void> apply_ip_rates(const MetadataImage& image);
+
+  const std::vector<Shard*> shards_;
+  Pool& pool_;
+  const ApplyIpRates apply_ip_rates_;
+  const Settings settings_;
+  const std::shared_ptr<QuotaScope> scope_;          // For clients without a tenant.
+  std::vector<std::unique_ptr<ShardQuotas>> parts_;  // One part per shard.
+  std::uint64_t version_ = 0;                        // The version applied last.  Used on the first shard.
+  IpConnectionRates ip_rates_;
+  MetadataImagePtr next_ip_quotas_;  // Null unless follow_ip_rates() has yet to apply them.
+  bool is_following_ip_rates_ = false;
+  std::mutex budgets_mutex_;  // Taken once for each connection of a tenant.
+  std::unordered_map<const TenantUsage*, std::weak_ptr<TenantBudget>> budgets_;
+};
+
+}  // namespace muir::server
