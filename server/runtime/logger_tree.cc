@@ -10,7 +10,6 @@
 namespace muir::server {
 namespace {
 
-// Sorted.  A folder that is not listed uses the logger of its nearest listed parent.
 constexpr std::string_view kNames[] = {
     kRootLogger,
     "server",
@@ -32,16 +31,37 @@ constexpr std::string_view kNames[] = {
 };
 static_assert(std::ranges::is_sorted(kNames));
 
-// Code that has moved to another folder keeps its logger: the settings of operators name it.
-constexpr std::pair<std::string_view, std::string_view> kLoggersOfMovedCode[] = {
-    {"server/controller/controller_service.", "server.active_controller"},
-    {"server/login/", "server.handlers"},
+// The logger of each source file, by the longest beginning of its path.  The settings of operators name the loggers, so
+// code keeps its logger when it moves.
+constexpr std::pair<std::string_view, std::string_view> kLoggersByPath[] = {
+    {"server/", "server"},
+    {"server/broker/cluster/", "server.process"},
+    {"server/broker/cluster/auto_topic_creation.", "server.handlers"},
+    {"server/broker/tenants/", "server.tenant"},
+    {"server/config/", "server.config"},
+    {"server/coordinator/", "server.coordinator"},
+    {"server/coordinator/host/share_", "server"},
+    {"server/handlers/", "server.handlers"},
+    {"server/handlers/tenant/", "server.tenant"},
+    {"server/kraft/channel/", "server.handlers"},
+    {"server/kraft/controller/", "server.controller"},
+    {"server/kraft/controller/controller_service.", "server.active_controller"},
+    {"server/kraft/quorum/", "server.quorum"},
     {"server/metadata/", "server.publishing"},
+    {"server/net/", "server.net"},
     {"server/net/listener_tls.", "server"},
     {"server/net/tls_reload.", "server"},
-    {"server/quota/", "server.throttling"},
+    {"server/process/", "server.process"},
+    {"server/process/migration/", "server"},
+    {"server/replica/fetching/", "server.fetching"},
+    {"server/replica/partitions/", "server.replica"},
     {"server/request/", "server.handlers"},
+    {"server/runtime/", "server.runtime"},
+    {"server/tenancy/audit/", "server.audit"},
+    {"server/tenancy/quota/", "server.throttling"},
+    {"server/tenancy/tenant/", "server.tenant"},
 };
+static_assert(std::ranges::is_sorted(kLoggersByPath));
 
 // Returns the parent: "a.b.c" -> "a.b".  The parent of a name without a dot is root.
 std::string_view parent(std::string_view name) {
@@ -49,18 +69,13 @@ std::string_view parent(std::string_view name) {
   return dot == std::string_view::npos ? kRootLogger : name.substr(0, dot);
 }
 
-// "/home/x/server/net/server.cc" -> "server.net".  Empty for a file outside of server/.
-std::string logger_name(std::string_view file) {
-  const auto slash = file.rfind('/');
-  if (slash == std::string_view::npos) return "";
-  const std::string folder = "/" + std::string(file.substr(0, slash + 1));
-  const auto top = folder.rfind("/server/");
-  if (top == std::string::npos) return "";
-  const std::string_view path = file.substr(top);  // `folder` has a slash in front that `file` lacks.
-  for (const auto& [moved, logger] : kLoggersOfMovedCode)
-    if (path.starts_with(moved)) return std::string(logger);
-  std::string name = folder.substr(top + 1, folder.size() - top - 2);
-  std::ranges::replace(name, '/', '.');
+// "/home/x/server/net/server.cc" -> "server.net".  A file outside of server/ has the root logger.
+std::string_view logger_name(std::string_view file) {
+  const auto top = file.rfind("/server/");
+  const std::string_view path = top == std::string_view::npos ? file : file.substr(top + 1);
+  std::string_view name = kRootLogger;
+  for (const auto& [beginning, logger] : kLoggersByPath)
+    if (path.starts_with(beginning)) name = logger;  // A longer beginning comes later.
   return name;
 }
 
@@ -97,12 +112,7 @@ spdlog::logger& LoggerTree::named(std::string_view name) {
   return *found->logger;
 }
 
-spdlog::logger& LoggerTree::of_file(std::string_view file) {
-  const std::string folder = logger_name(file);
-  for (std::string_view name = folder; !name.empty() && name != kRootLogger; name = parent(name))
-    if (Named* const named = find(name)) return *named->logger;
-  return *find(kRootLogger)->logger;
-}
+spdlog::logger& LoggerTree::of_file(std::string_view file) { return named(logger_name(file)); }
 
 LogLevel LoggerTree::effective(const Named& named) {
   const Named* at = &named;

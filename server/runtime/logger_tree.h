@@ -24,7 +24,7 @@ class LoggerTree {
  public:
   static LoggerTree& instance();
 
-  // Returns the logger of the folder of `file`, or of the nearest parent folder that has one.
+  // Returns the logger of the source file `file`.
   spdlog::logger& of_file(std::string_view file);
 
   std::vector<std::pair<std::string_view, LogLevel>> levels();

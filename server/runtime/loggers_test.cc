@@ -65,11 +65,19 @@ TEST_F(Loggers, BelongToTheFolderOfTheSourceFile) {
 
 TEST_F(Loggers, KeepTheirNamesWhenCodeMoves) {
   for (const auto& [file, logger] :
-       {std::pair{"/src/server/quota/client_quota_manager.cc", "server.throttling"},
+       {std::pair{"/src/server/tenancy/quota/client_quota_manager.cc", "server.throttling"},
         std::pair{"server/metadata/metadata_publisher.cc", "server.publishing"},
-        std::pair{"../server/controller/controller_service.cc", "server.active_controller"},
-        std::pair{"../server/controller/controller.cc", "server.controller"},
-        std::pair{"../server/login/sasl_session.cc", "server.handlers"}})
+        std::pair{"../server/kraft/controller/controller_service.cc", "server.active_controller"},
+        std::pair{"../server/kraft/controller/controller.cc", "server.controller"},
+        std::pair{"../server/kraft/quorum/metadata_quorum.cc", "server.quorum"},
+        std::pair{"../server/request/login/sasl_session.cc", "server.handlers"},
+        std::pair{"../server/tenancy/audit/audit_log.cc", "server.audit"},
+        std::pair{"../server/broker/tenants/tenant_store.cc", "server.tenant"},
+        std::pair{"../server/broker/cluster/broker_lifecycle.cc", "server.process"},
+        std::pair{"../server/replica/partitions/partition.cc", "server.replica"},
+        std::pair{"../server/replica/fetching/fetcher.cc", "server.fetching"},
+        std::pair{"/home/server/muir/server/broker/share/share_partition.cc", "server"},
+        std::pair{"storage/log/log.cc", "root"}})
     EXPECT_EQ(LoggerTree::instance().of_file(file).name(), logger) << file;
 }
 
