@@ -11,8 +11,8 @@ namespace muir::auth {
 // The realm of /etc/krb5.conf, or of the file in KRB5_CONFIG; empty if it names none.  Reads files.
 std::string default_kerberos_realm();
 
-// Accepts clients of Kerberos as one service of this machine, by MIT's libgssapi_krb5 (docs/adr/094).  Owner: the
-// listener's configuration; used from threads that may wait, one exchange a call.
+// Accepts clients of Kerberos as one service of this machine, by MIT's libgssapi_krb5 (docs/internals/adr/094).  Owner:
+// the listener's configuration; used from threads that may wait, one exchange a call.
 class GssAcceptor {
  public:
   // Tickets for `principal` only, opened by its keys in the file `keytab` and in no other, whatever the environment

@@ -16,7 +16,7 @@ set(MUIR_DATADIR \"${CMAKE_INSTALL_DATADIR}\")" COMPONENT documentation)
 install(SCRIPT ${package_dir}/install_help.cmake COMPONENT documentation)
 install(DIRECTORY docs DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT documentation FILES_MATCHING PATTERN "*.md" PATTERN "*.webp"
         PATTERN adr EXCLUDE)
-install(DIRECTORY docs/monitoring DESTINATION ${CMAKE_INSTALL_DATADIR}/muir COMPONENT documentation)
+install(DIRECTORY docs/operate/monitoring DESTINATION ${CMAKE_INSTALL_DATADIR}/muir COMPONENT documentation)
 install(CODE "set(MUIR_BINDIR \"${CMAKE_INSTALL_BINDIR}\")
 set(MUIR_SYSCONFDIR \"${CMAKE_INSTALL_SYSCONFDIR}\")
 set(MUIR_LOCALSTATEDIR \"${CMAKE_INSTALL_LOCALSTATEDIR}\")" COMPONENT service)

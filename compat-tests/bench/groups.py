@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""./dev bench groups: the group coordinators of Muir and Apache Kafka, as ratios (docs/bench.md)."""
+"""./dev bench groups: the group coordinators of Muir and Apache Kafka, as ratios (docs/reference/performance.md)."""
 
 import argparse
 import contextlib

@@ -1,4 +1,4 @@
-"""The loads that are compared, and what is promised of each (docs/bench.md)."""
+"""The loads that are compared, and what is promised of each (docs/reference/performance.md)."""
 
 import dataclasses
 

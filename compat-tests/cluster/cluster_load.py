@@ -31,7 +31,7 @@ class Load:
     """Java producers, each of which sends `records_per_second`, and the librdkafka consumer of `program`.
 
     The producers of librdkafka cannot be checked for duplicates here: when leaders change they may start a new producer
-    epoch, and then send a stored batch again under new sequence numbers (docs/clusters.md).  Its consumer is the harder
+    epoch, and then send a stored batch again under new sequence numbers (docs/operate/clusters.md).  Its consumer is the harder
     test, because it keeps reading from a former leader.
     """
 

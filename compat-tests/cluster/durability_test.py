@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""What one node keeps after a crash or without descriptors, as docs/durability.md says."""
+"""What one node keeps after a crash or without descriptors, as docs/operate/durability.md says."""
 
 import os
 import pathlib

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Clusters start from the examples of docs/clusters.md, and with usual listeners.  Runs in a network of its own."""
+"""Clusters start from the examples of docs/operate/clusters.md, and with usual listeners.  Runs in a network of its own."""
 
 import contextlib
 import os
@@ -45,8 +45,8 @@ class Examples(unittest.TestCase):
         self.check_cluster_of("run-nodes muir 3")
 
     def test_the_three_files(self) -> None:
-        blocks = re.findall(r"```\n(.*?)```", (ROOT / "docs" / "clusters.md").read_text(), re.DOTALL)
-        self.check_cluster_of(next(block for block in blocks if "docs/cluster/" in block) + "wait")
+        blocks = re.findall(r"```\n(.*?)```", (ROOT / "docs" / "operate" / "clusters.md").read_text(), re.DOTALL)
+        self.check_cluster_of(next(block for block in blocks if "docs/operate/cluster/" in block) + "wait")
 
     def test_controllers_that_listen_on_every_interface_advertise_the_host_name(self) -> None:
         be("machine", ["127.0.0.1 machine localhost"])

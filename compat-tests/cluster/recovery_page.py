@@ -1,4 +1,4 @@
-"""Runs the commands of docs/recovery.md as they stand there."""
+"""Runs the commands of docs/operate/recovery.md as they stand there."""
 
 import os
 import pathlib
@@ -12,7 +12,7 @@ from kafka_tools import JAVA, PACKAGE
 
 from broker_process import muir_program
 
-PAGE = pathlib.Path(__file__).resolve().parents[2] / "docs" / "recovery.md"
+PAGE = pathlib.Path(__file__).resolve().parents[2] / "docs" / "operate" / "recovery.md"
 TOOLS = {"kafka-metadata-quorum": "MetadataQuorumCommand", "kafka-cluster": "ClusterTool",
          "kafka-leader-election": "LeaderElectionCommand"}
 SECONDS_MAX = 120

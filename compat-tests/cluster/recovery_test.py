@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""What docs/recovery.md tells operators to do after a loss works, and loses no record.
+"""What docs/operate/recovery.md tells operators to do after a loss works, and loses no record.
 
 The commands are taken from the page.  A run of all tests fails if the page has a block that none of them has run.
 """
@@ -35,7 +35,7 @@ DYNAMIC, DAMAGED, MOST_LOST = "In a dynamic quorum", "The metadata log is damage
 def tearDownModule() -> None:
     runs_all_tests = len(sys.argv) == 1
     missing = sorted(set(recovery_page.RECIPES) - recovery_page.followed)
-    assert not (runs_all_tests and missing), f"no test has run these blocks of docs/recovery.md: {missing}"
+    assert not (runs_all_tests and missing), f"no test has run these blocks of docs/operate/recovery.md: {missing}"
 
 
 def damage_metadata(node: Node, text: bytes) -> None:

@@ -1,2 +1,2 @@
-# The console: docs/console.md.  `./dev suites console` runs browser_test.py, which needs Chromium.
+# The console: docs/operate/console.md.  `./dev suites console` runs browser_test.py, which needs Chromium.
 muir_compat_test(console-api 600 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/api_test.py)

@@ -58,7 +58,7 @@ def in_order(value: Any) -> Any:
 
 
 def drop_topics_without_partitions(member: dict[str, Any]) -> None:
-    """Apache Kafka's assignors can leave such topics in an assignment, and Muir omits them (docs/deviations.md)."""
+    """Apache Kafka's assignors can leave such topics in an assignment, and Muir omits them (docs/reference/deviations.md)."""
     for assignment in (member.get("assignment"), member.get("target_assignment")):
         if assignment and "topic_partitions" in assignment:
             assignment["topic_partitions"] = [topic for topic in assignment["topic_partitions"] if topic["partitions"]]

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Runs docker/kubernetes.yaml, and the commands of docs/migration.md for Kubernetes, on a real cluster.  Needs root."""
+"""Runs docker/kubernetes.yaml, and the commands of docs/start/migration.md for Kubernetes, on a real cluster.  Needs root."""
 
 import contextlib
 import itertools
@@ -29,7 +29,7 @@ security.protocol=SASL_PLAINTEXT
 sasl.mechanism=PLAIN
 sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required username="admin" password="secret";
 """
-GUIDE = (ROOT / "docs/migration.md").read_text(encoding="utf-8").partition("\n## Kubernetes\n")[2]
+GUIDE = (ROOT / "docs/start/migration.md").read_text(encoding="utf-8").partition("\n## Kubernetes\n")[2]
 FUNCTIONS, THERE, BACK, BACK_EARLIER = re.findall(r"```sh\n(.*?)\n```", GUIDE, re.DOTALL)
 
 

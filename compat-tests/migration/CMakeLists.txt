@@ -1,4 +1,4 @@
-# Replacing Apache Kafka node by node: docs/migration.md.  These are the short forms; run-long has the others.
+# Replacing Apache Kafka node by node: docs/start/migration.md.  These are the short forms; run-long has the others.
 set(HERE ${CMAKE_CURRENT_SOURCE_DIR})
 
 muir_compat_test(migrate-check/predictions 600 ${Python3_EXECUTABLE} ${HERE}/predictions_test.py)

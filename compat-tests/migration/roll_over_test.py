@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """A cluster of Apache Kafka under load becomes Muir node by node, and goes back.  Then the checkers look at the histories.
 
-Each of three machines has a network namespace.  A step is that of docs/migration.md: check the node, stop it, start the
+Each of three machines has a network namespace.  A step is that of docs/start/migration.md: check the node, stop it, start the
 other program with the same server.properties on the same directories, and wait until it is in sync and leads.
 """
 

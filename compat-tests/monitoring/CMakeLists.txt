@@ -1,4 +1,4 @@
-# The admin listener and what is built on it: docs/monitoring.md.
+# The admin listener and what is built on it: docs/operate/monitoring.md.
 foreach(name metrics listener telemetry prometheus)
   muir_compat_test(monitoring/${name} 600 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py)
 endforeach()

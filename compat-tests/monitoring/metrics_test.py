@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The metrics of one node: Kafka's names, types and labels, their values after known traffic, and docs/metrics.md.
+"""The metrics of one node: Kafka's names, types and labels, their values after known traffic, and docs/reference/metrics.md.
 
 With MUIR_WRITE_DOCS=1 it writes that page.
 """
@@ -21,7 +21,7 @@ from schema_client import Client
 from workload import CONSUMED, GROUP, RECORDS, TOPIC
 
 HERE = pathlib.Path(__file__).resolve().parent
-PAGE = HERE.parent.parent / "docs" / "metrics.md"
+PAGE = HERE.parent.parent / "docs" / "reference" / "metrics.md"
 TOPICS = "kafka_server_brokertopicmetrics_"
 REQUESTS = "kafka_network_requestmetrics_"
 # The sizes of a registry in the JVM.
@@ -32,7 +32,7 @@ EXPORTERS_LABEL = "_objectname"
 INTRODUCTION = """\
 # Metrics
 
-All that `/metrics` of a node with both roles exports. [Monitoring](monitoring.md) says how to read them. The test
+All that `/metrics` of a node with both roles exports. [Monitoring](../operate/monitoring.md) says how to read them. The test
 `compat/monitoring/metrics` writes this page from the program's own descriptions if `MUIR_WRITE_DOCS=1` is set.
 
 A *summary* has recent quantiles under its name, and the number of all values as `NAME_count_total`.

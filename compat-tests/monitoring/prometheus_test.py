@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Debian's Prometheus scrapes three nodes: each query of the dashboard finds series, and each alert fires on a fault.
 
-The rules are those of docs/monitoring, without their waiting times.  Skipped (status 77) where nobody may mount.
+The rules are those of docs/operate/monitoring, without their waiting times.  Skipped (status 77) where nobody may mount.
 """
 
 import contextlib
@@ -25,7 +25,7 @@ from kafka_messages import produce
 from raw_connection import RawConnection
 from schema_client import Client
 
-FILES = pathlib.Path(__file__).resolve().parent.parent.parent / "docs" / "monitoring"
+FILES = pathlib.Path(__file__).resolve().parent.parent.parent / "docs" / "operate" / "monitoring"
 SKIPPED = 77
 SECONDS_MAX = 120
 SMALL_DISK_BYTES = 200 << 20

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The commands of docs/migration.md for bare machines and for Ansible replace three Kafka nodes, and bring them back.
+"""The commands of docs/start/migration.md for bare machines and for Ansible replace three Kafka nodes, and bring them back.
 
 migration_guide_test.py PACKAGE.deb: boots a new Debian with three units in a container without a network.  Needs root.
 """
@@ -20,7 +20,7 @@ from clean_root import CleanRoot  # noqa: E402
 from systemd_test import UNIT as PROBE_UNIT  # noqa: E402
 from test_cache import kafka_jars  # noqa: E402
 
-DOCS = HERE.parent.parent / "docs"
+DOCS = HERE.parent.parent / "docs" / "start"
 SECONDS_MAX = 1200
 UNITS = {1: "kafka", 2: "kafka-2", 3: "kafka-3"}  # The first has the names of the guide's examples.
 JAVA = "/usr/bin/java -Xmx512m -XX:TieredStopAtLevel=1 -cp '/opt/kafka/*'"

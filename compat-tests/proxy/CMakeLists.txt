@@ -1,4 +1,4 @@
-# The proxy: docs/proxy.md.
+# The proxy: docs/features/proxy.md.
 muir_compat_test(proxy/forwarding 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/forwarding_test.py)
 muir_compat_test(proxy/fake-upstream 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/fake_upstream_test.py)
 muir_compat_test(proxy/example 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/example_test.py)

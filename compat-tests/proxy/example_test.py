@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Runs the example at the start of docs/proxy.md as it stands, in a network of its own where its ports are free."""
+"""Runs the example at the start of docs/features/proxy.md as it stands, in a network of its own where its ports are free."""
 
 import os
 import pathlib
@@ -22,7 +22,7 @@ STOP_THE_PROXY = "trap 'kill $!; wait $!' EXIT\n"
 
 class Example(unittest.TestCase):
     def test_the_first_example_prints_its_record(self) -> None:
-        page = (HERE.parent.parent / "docs" / "proxy.md").read_text()
+        page = (HERE.parent.parent / "docs" / "features" / "proxy.md").read_text()
         script = re.findall(r"^```\w*\n(.*?)^```", page, re.MULTILINE | re.DOTALL)[0]
         folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="proxy-example-")))
         controller = f"127.0.0.1:{free_ports(1)[0]}"

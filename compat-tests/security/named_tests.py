@@ -1,12 +1,12 @@
 #!/usr/bin/env python3
-"""Every test that docs/security.md names is where the page says, and every row of a CVE names one."""
+"""Every test that docs/secure/security.md names is where the page says, and every row of a CVE names one."""
 
 import pathlib
 import re
 import sys
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
-PAGE = ROOT / "docs" / "security.md"
+PAGE = ROOT / "docs" / "secure" / "security.md"
 CVES_MIN = 15
 
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Runs the example at the beginning of docs/tenants.md as it stands, except for its ports."""
+"""Runs the example at the beginning of docs/features/tenants.md as it stands, except for its ports."""
 
 import os
 import pathlib
@@ -16,7 +16,7 @@ from free_ports import free_ports
 
 
 def example_blocks() -> list[str]:
-    text = (COMPAT.parent / "docs" / "tenants.md").read_text(encoding="utf-8")
+    text = (COMPAT.parent / "docs" / "features" / "tenants.md").read_text(encoding="utf-8")
     example = text.split("## An example\n", 1)[1].split("\n## ", 1)[0]
     ports = dict(zip(("9092", "9093", "9094"), free_ports(3), strict=True))
     return re.findall(r"```\n(.*?)```", re.sub(r"(?<=:)909[234]\b", lambda port: str(ports[port[0]]), example), re.S)

@@ -1,8 +1,8 @@
-"""The files that docs/life-of-a-request.md names exist."""
+"""The files that docs/internals/life-of-a-request.md names exist."""
 
 import re
 
-PAGE = "docs/life-of-a-request.md"
+PAGE = "docs/internals/life-of-a-request.md"
 PATH = re.compile(r"`([\w.-]+(?:/[\w.-]+)+)`")
 
 

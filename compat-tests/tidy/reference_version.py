@@ -1,4 +1,4 @@
-"""One constant names the release of Apache Kafka that this tree follows; docs/contributing.md says how to change it."""
+"""One constant names the release of Apache Kafka that this tree follows; docs/internals/contributing.md says how to change it."""
 
 import re
 from collections.abc import Iterator
@@ -8,7 +8,7 @@ from source_tree import SourceTree
 CONSTANT_FILE = "server/process/version.h"
 CONSTANT = re.compile(r'kKafkaVersion = "([^"]+)"')
 # Maven and readers need the number itself.
-COPIES = {"README.md", "compat-tests/java/pom.xml", "compat-tests/suites/smoke/pom.xml", "docs/ecosystem.md"}
+COPIES = {"README.md", "compat-tests/java/pom.xml", "compat-tests/suites/smoke/pom.xml", "docs/start/compatibility.md"}
 FILES_OF_JARS = "jars.sha256"
 CLIENTS = "compat-tests/ecosystem/"  # Clients have versions of their own, which may happen to be the same.
 WRITTEN = {".cc", ".h", ".py", ".sh", ".java", ".md", ".txt", ".xml", ".trace", ".schema", ".cmake", ".properties", ""}

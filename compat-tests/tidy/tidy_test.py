@@ -57,7 +57,7 @@ class Tidy(unittest.TestCase):
         self.assert_flags({"CMakeLists.txt": CMAKE + "muir_library(wire/idle DEPENDS wire/base)\n"}, "wire/idle", "includes")
 
     def test_flags_a_page_that_names_a_missing_file(self):
-        page = {"docs/life-of-a-request.md": "`wire/base/result.h`, then `wire/base/gone.h`\n"}
+        page = {"docs/internals/life-of-a-request.md": "`wire/base/result.h`, then `wire/base/gone.h`\n"}
         self.assert_flags(page, "wire/base/gone.h")
 
     def test_flags_an_include_not_spelled_from_the_root(self):

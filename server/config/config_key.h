@@ -15,7 +15,7 @@ enum class Importance : std::uint8_t { LOW, MEDIUM, HIGH };
 // When a broker key may change (KIP-226): never while the broker runs, for one broker, or also for the whole cluster.
 enum class Scope : std::uint8_t { read_only, per_broker, cluster_wide };
 
-// What this version does with a key.  Printed in docs/configuration.md.
+// What this version does with a key.  Printed in docs/reference/configuration.md.
 enum class Fate : std::uint8_t {
   honoured,  // It does here what it does in Kafka.
   waiting,   // Checked and reported; the part of the broker that it steers is not there yet, and nothing relies on it.

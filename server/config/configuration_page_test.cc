@@ -8,7 +8,7 @@
 namespace muir::server {
 namespace {
 
-constexpr const char* kPage = "docs/configuration.md";
+constexpr const char* kPage = "docs/reference/configuration.md";
 constexpr const char* kMark = "<!-- generated below: MUIR_WRITE_DOCS=1 build/asan/server_config_test -->\n";
 
 // The page is written by hand down to the mark and by the tables below it.

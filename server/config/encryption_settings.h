@@ -9,7 +9,8 @@
 
 namespace muir::server {
 
-// The keys `muir.encryption.*` of a broker: where the keys of encrypted tenants come from (docs/encryption.md).
+// The keys `muir.encryption.*` of a broker: where the keys of encrypted tenants come from
+// (docs/features/encryption.md).
 struct EncryptionSettings {
   // Returns nothing if the broker has no key source.  Fails if it has two.
   static ConfigResult<std::optional<EncryptionSettings>> from(const BrokerConfig& config);

@@ -12,7 +12,7 @@ namespace muir::server {
 namespace {
 
 constexpr std::int16_t kApiKeys = 1000;  // Larger than any API key of Kafka.
-constexpr std::string_view kPage = "docs/coverage.md";
+constexpr std::string_view kPage = "docs/reference/apis.md";
 
 std::string listeners(const Api& api) {
   if (api.listeners == Listeners::all) return "broker, controller";

@@ -12,7 +12,7 @@
 #include "server/transport/transport.h"
 #include "wire/base/bytes.h"
 
-// The sockets that a process passes to the next one in an upgrade in place (docs/formats/upgrade-state.md).
+// The sockets that a process passes to the next one in an upgrade in place (docs/internals/formats/upgrade-state.md).
 namespace muir::server {
 
 struct Services;

@@ -9,8 +9,8 @@
 
 namespace muir::server {
 
-// Replaces the program of a running broker, and keeps its process id and its sockets (docs/upgrades.md, ADR 116).
-// Owner: the main thread; outlives the Node.
+// Replaces the program of a running broker, and keeps its process id and its sockets (docs/operate/upgrades.md, ADR
+// 116). Owner: the main thread; outlives the Node.
 class InPlaceUpgrade {
  public:
   // Blocks SIGUSR2, and reads the state of the previous program, if there was one.  Call it before any other thread

@@ -9,7 +9,7 @@
 
 namespace muir::server {
 
-// The keys of a proxy's file, sorted by the part that reads them.  docs/proxy.md explains each.
+// The keys of a proxy's file, sorted by the part that reads them.  docs/features/proxy.md explains each.
 struct ProxyKeys {
   // Fails on an unknown key under `muir.proxy.`, and on a value that such a key does not allow.
   static ConfigResult<ProxyKeys> sort(const ConfigMap& file);

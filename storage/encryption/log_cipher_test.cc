@@ -83,7 +83,8 @@ TEST(EncryptionMetadata, IsRefusedAfterAnyFlippedBit) {
   }
 }
 
-// These bytes were made from docs/formats/encrypted-segment.md with Python's `cryptography`, not by this code.
+// These bytes were made from docs/internals/formats/encrypted-segment.md with Python's `cryptography`, not by this
+// code.
 TEST(LogCipher, FollowsTheDocumentedFormat) {
   EXPECT_EQ(cipher_of().metadata().format(),
             "version: 0\nkey_id: 5a81509290608a59\nplain_end_offset: 0\n"

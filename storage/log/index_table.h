@@ -13,7 +13,7 @@ namespace muir::storage {
 
 // A file of fixed-size entries that only grows at its end: what .index and .timeindex have in common.  Of a segment
 // that is written to, the entries are in memory and reach the file with write_out(); of any other, single entries are
-// read where they stand, so that it costs no memory.  Format: docs/formats/segment.md.
+// read where they stand, so that it costs no memory.  Format: docs/internals/formats/segment.md.
 //
 // Entry: kBytes, is_unused(bytes), decode(bytes, base_offset), encode(bytes, base_offset).
 template <class Entry>

@@ -81,7 +81,7 @@ struct TimestampedOffset {
 };
 
 // One replica of one partition: its batches in segments, their indexes, leader epochs and idempotent producers, as
-// files that Apache Kafka reads and writes too (docs/formats/log-directory.md).
+// files that Apache Kafka reads and writes too (docs/internals/formats/log-directory.md).
 //
 // Owner: one shard.  It is opened (and recovered) off it, on a pool thread, then handed over.  Every call that changes
 // the log waits its turn, so that appends keep their order however long the disk takes; reads see what has been

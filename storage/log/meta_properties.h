@@ -13,7 +13,8 @@ namespace muir::storage {
 
 inline constexpr std::string_view kMetaPropertiesFile = "meta.properties";
 
-// Whose log directory this is: written by `format`, checked at every start.  Format: docs/formats/log-directory.md.
+// Whose log directory this is: written by `format`, checked at every start.  Format:
+// docs/internals/formats/log-directory.md.
 struct MetaProperties {
   std::string cluster_id;
   NodeId node_id = kNoNode;

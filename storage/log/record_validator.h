@@ -50,15 +50,15 @@ using Validation = BasicResult<ValidatedBatch, RecordRejection>;
 
 // Decides whether the records of a producer, or of a coordinator of this broker, may be appended by a leader, and makes
 // of them the bytes to append.  The checks and their order are those of Kafka; what was tried on it is in
-// docs/formats/record-batch.md.  Pure but for its buffers, which it reuses: without compression nothing is allocated.
-// Owner: one shard, or one worker of the pool.
+// docs/internals/formats/record-batch.md.  Pure but for its buffers, which it reuses: without compression nothing is
+// allocated. Owner: one shard, or one worker of the pool.
 class RecordValidator {
  public:
   // A record of a compressed batch may have `config.max_decompressed_message_bytes`, or the error is invalid_record.
   // All its records together may have `config.decompressed_batch_max_bytes`, or what the target says if that is less:
-  // Kafka has no such limit (docs/deviations.md), and above it the error is record_too_large, which makes producers
-  // send smaller batches.  `records` are changed in place when they are accepted and only offset, epoch or timestamp
-  // differ; refused records stay as they were.  A torn batch behind the first is cut off, as Kafka does.
+  // Kafka has no such limit (docs/reference/deviations.md), and above it the error is record_too_large, which makes
+  // producers send smaller batches.  `records` are changed in place when they are accepted and only offset, epoch or
+  // timestamp differ; refused records stay as they were.  A torn batch behind the first is cut off, as Kafka does.
   Validation validate(MutableByteView records, const LogConfig& config, const AppendTarget& target);
 
  private:

@@ -20,7 +20,7 @@ namespace muir::storage {
 class LogCipher;
 
 // One segment of a partition's log: a file of whole record batches, oldest first, with its indexes.
-// Format: docs/formats/segment.md.
+// Format: docs/internals/formats/segment.md.
 // Owner: the Log holding it; used only on that Log's shard.  Only the newest segment of a log, the active one, grows.
 class Segment {
  public:

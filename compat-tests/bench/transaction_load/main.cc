@@ -1,5 +1,6 @@
-// The load of `./dev bench transactions` (docs/bench.md): transactional producers on one thread, against one broker.
-// Creates the topic, measures, verifies the log, deletes the topic, and prints the figures as one JSON object.
+// The load of `./dev bench transactions` (docs/reference/performance.md): transactional producers on one thread,
+// against one broker. Creates the topic, measures, verifies the log, deletes the topic, and prints the figures as one
+// JSON object.
 #include <algorithm>
 #include <array>
 #include <cerrno>

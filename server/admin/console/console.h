@@ -26,8 +26,8 @@ struct ConsoleSettings {
   ConfigResult<> read_client_file(const std::string& file);
 };
 
-// Returns the handler of the console's files and of /api/v1 (docs/console.md).  The console is a Kafka client: it opens
-// connections for each HTTP request, and keeps no state between requests.
+// Returns the handler of the console's files and of /api/v1 (docs/operate/console.md).  The console is a Kafka client:
+// it opens connections for each HTTP request, and keeps no state between requests.
 HttpHandler console_handler(ConsoleSettings settings);
 
 }  // namespace muir::server

@@ -10,7 +10,8 @@
 #include "server/runtime/metrics/recent_values.h"
 
 // The functions that give the values of a Sample their names.  Names that begin with kafka_ are those that the JMX
-// exporter gives Apache Kafka's metrics, or those of kafka_exporter.  docs/metrics.md is made from the help texts.
+// exporter gives Apache Kafka's metrics, or those of kafka_exporter.  docs/reference/metrics.md is made from the help
+// texts.
 namespace muir::server {
 
 inline constexpr double kMicrosecondsPerMs = 1000;

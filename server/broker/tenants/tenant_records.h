@@ -9,7 +9,7 @@
 #include "wire/base/bytes.h"
 #include "wire/base/result.h"
 
-// The records of the topic __muir_tenants.  Format: docs/formats/tenants-topic.md.
+// The records of the topic __muir_tenants.  Format: docs/internals/formats/tenants-topic.md.
 namespace muir::server {
 
 // One record.  The last one of each key counts, and one without a value removes its key.

@@ -6,7 +6,7 @@
 
 namespace muir::server {
 
-// `muir bench`: a load test for Muir or any other broker with Kafka's protocol; see docs/bench.md.
+// `muir bench`: a load test for Muir or any other broker with Kafka's protocol; see docs/reference/performance.md.
 class BenchCommand {
  public:
   // Adds the command to `program`, which outlives this.

@@ -10,7 +10,7 @@ namespace muir::server {
 // Returns the workload and its results as text, with a table.
 std::string to_text(const Workload& workload, const LoadReport& report);
 
-// Returns them as a JSON object on one line; docs/bench.md describes its fields.
+// Returns them as a JSON object on one line; docs/reference/performance.md describes its fields.
 std::string to_json(const Workload& workload, const LoadReport& report);
 
 }  // namespace muir::server

@@ -9,7 +9,7 @@
 
 namespace muir::server {
 
-// `muir migrate check`: docs/migrate-check.md.
+// `muir migrate check`: docs/start/migrate-check.md.
 class MigrateCommand {
  public:
   explicit MigrateCommand(const Command& program);

@@ -6,13 +6,13 @@ namespace muir::server {
 
 class Verbs;
 
-// `muir cluster wait`: docs/command-line.md.
+// `muir cluster wait`: docs/reference/command-line.md.
 void add_wait_verb(Verbs& verbs, const Command& cluster);
 
-// `muir cluster balance`: docs/balancing.md.
+// `muir cluster balance`: docs/operate/balancing.md.
 void add_balance_verb(Verbs& verbs, const Command& cluster);
 
-// `muir doctor`: docs/tools.md.
+// `muir doctor`: docs/reference/tools.md.
 void add_doctor_verb(Verbs& verbs, const Command& program);
 
 }  // namespace muir::server

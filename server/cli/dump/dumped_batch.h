@@ -21,7 +21,7 @@ class DumpedBatch {
   std::int64_t last_offset() const { return (current_ ? current_->last_offset() : legacy_->last_offset()).value; }
   std::int64_t max_timestamp() const { return current_ ? current_->max_timestamp() : legacy_->max_timestamp(); }
   bool is_control() const { return current_ && current_->is_control(); }
-  bool is_encrypted() const;  // Then its records cannot be visited: docs/encryption.md.
+  bool is_encrypted() const;  // Then its records cannot be visited: docs/features/encryption.md.
 
   // Returns the line of a batch that lies at `position` of its file.
   std::string describe(std::int64_t position) const;

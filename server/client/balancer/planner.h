@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-// Decides which replicas and leaders move, without I/O: docs/balancing.md.
+// Decides which replicas and leaders move, without I/O: docs/operate/balancing.md.
 namespace muir::server::balancer {
 
 using BrokerId = std::int32_t;

@@ -11,7 +11,7 @@
 namespace muir::server::balancer {
 
 // Sets and removes the replication throttles (KIP-73) of the balancer's moves.  Each value carries a mark, so that any
-// later run can remove it and no run changes a value of an operator: docs/balancing.md.
+// later run can remove it and no run changes a value of an operator: docs/operate/balancing.md.
 // Owner: one Executor.
 class Throttles {
  public:

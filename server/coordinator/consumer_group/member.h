@@ -12,7 +12,7 @@
 #include "wire/base/uuid.h"
 
 // Consumer groups (KIP-848): the coordinator computes the assignment, and each member moves to its part with its own
-// heartbeats.  See docs/consumer-groups.md.
+// heartbeats.  See docs/features/consumer-groups.md.
 namespace muir::server::consumer {
 
 // The member epochs with which a heartbeat joins or leaves a group.

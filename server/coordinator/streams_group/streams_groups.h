@@ -22,7 +22,7 @@ struct DescribeReply {
   std::shared_ptr<const TopologyDescription> description;  // Owns the strings of the group's description.
 };
 
-// The streams groups of one coordinator (KIP-1071): docs/streams-groups.md.  Owner: GroupMachine.
+// The streams groups of one coordinator (KIP-1071): docs/features/streams-groups.md.  Owner: GroupMachine.
 class StreamsGroups final : public GroupKind {
  public:
   static constexpr GroupType kType = GroupType::streams;

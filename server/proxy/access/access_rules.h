@@ -7,8 +7,8 @@
 namespace muir::server {
 
 // Returns an image with the ACLs, SCRAM users and client quotas of the keys `acl.LABEL`, `scram.LABEL` and
-// `quota.LABEL` (docs/proxy-access.md).  Other keys are ignored.  The same keys always give the same image.  Hashes
-// each password, which takes some milliseconds.  An error begins with its key, and never contains a password.
+// `quota.LABEL` (docs/features/proxy-access.md).  Other keys are ignored.  The same keys always give the same image.
+// Hashes each password, which takes some milliseconds.  An error begins with its key, and never contains a password.
 ConfigResult<MetadataImage> read_access_rules(const ConfigMap& keys);
 
 // Fails if the tenant has a setting that only a broker can enforce.

@@ -48,7 +48,7 @@ struct FetchOutcome {
 //
 // A request runs on the shard of its session, and on its connection's shard if it has none.  It reads each partition at
 // its home, all shards at once; if that does not satisfy it, it watches the partitions, reads again those that moved,
-// and so on until it has min.bytes, an error, or no more time (docs/adr/045).
+// and so on until it has min.bytes, an error, or no more time (docs/internals/adr/045).
 // Shared by all shards; each touches only its own sessions.
 class Fetcher {
  public:

@@ -22,8 +22,9 @@ struct DirCheckpoints {
   storage::OffsetCheckpoint high_watermarks;
 };
 
-// One of log.dirs: its lock, its checkpoints, and the marker of a clean stop.  Formats: docs/formats/log-directory.md.
-// What does not return a Task blocks: on a thread that may, with a disk that answers inline.
+// One of log.dirs: its lock, its checkpoints, and the marker of a clean stop.  Formats:
+// docs/internals/formats/log-directory.md. What does not return a Task blocks: on a thread that may, with a disk that
+// answers inline.
 class LogDir {
  public:
   // Creates the directory if need be and locks it (`.lock`) against other processes, Apache Kafka's among them.

@@ -28,7 +28,8 @@ struct ByEnum : std::array<Value, static_cast<std::size_t>(Key::kSize)> {
   }
 };
 
-// Counters that only grow.  docs/metrics.md describes them under the names that server/admin/metrics gives them.
+// Counters that only grow.  docs/reference/metrics.md describes them under the names that server/admin/metrics gives
+// them.
 enum class Event : std::uint8_t {
   loop_turns,
   replication_bytes_in,

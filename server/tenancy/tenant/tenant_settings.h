@@ -35,7 +35,7 @@ struct TenantLimits {
   bool operator==(const TenantLimits&) const = default;
 };
 
-// The settings of one tenant, parsed and checked.  docs/tenants.md explains each key.
+// The settings of one tenant, parsed and checked.  docs/features/tenants.md explains each key.
 struct TenantSettings {
   static constexpr std::size_t kNameBytesMax = 40;
   static constexpr std::string_view kNodeInHost = "{node}";
