@@ -12,6 +12,7 @@ set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 set(MUIR_SANITIZE "" CACHE STRING "Sanitizers to build with: address,undefined or thread")
 option(MUIR_FUZZ "Build the *_fuzz.cc files as libFuzzer programs (clang only)" OFF)
 set(MUIR_TESTS OFF CACHE STRING "Tests to build: OFF, unit (those beside the code), clients (compat-tests), or ON for all")
+set(MUIR_BATCH_SIZE 8 CACHE STRING "How many sources of a folder are compiled at once; 1 compiles each alone")
 
 include(cmake/muir.cmake)
 enable_testing()
@@ -195,9 +196,32 @@ if(MUIR_UNIT_TESTS)
   # The longest tests begin first.
   set_tests_properties(storage/log server/kraft/quorum PROPERTIES COST 100 TIMEOUT 600)
 endif()
-muir_runs_rarely(server/client/admin server/client/balancer server/client/doctor server/broker/telemetry
-                 server/handlers/telemetry server/admin/http server/admin/metrics server/admin/console
-                 server/cli/command_line server/cli/dump server/process/migration)
+muir_runs_rarely(server/config server/config/container server/config/documentation server/client/admin
+                 server/client/balancer server/client/doctor server/broker/telemetry server/handlers/telemetry
+                 server/admin/http server/admin/metrics server/admin/console server/process server/process/migration
+                 server/cli/command_line server/cli/commands server/cli/dump)
+# Tests link other objects in place of these: the mutants, and the simulation's socket_poll.cc.
+muir_compiled_alone(
+  server/coordinator/host/marker_writer.cc
+  server/coordinator/host/state_machine_partition.cc
+  server/coordinator/host/transaction_marker.cc
+  server/kraft/quorum/metadata_quorum.cc
+  server/kraft/quorum/metadata_replay.cc
+  server/metadata/partition_registration.cc
+  server/replica/partitions/partition_fetch.cc
+  server/runtime/socket_poll.cc
+  storage/log/log.cc
+  storage/log/log_append.cc
+  storage/log/log_loader.cc
+  storage/log/segment_recovery.cc
+  storage/raft/leader_state.cc
+  storage/replication/partition_state.cc
+  storage/replication/truncation.cc)
+# Beast, Asio and CLI11 need much memory.
+muir_compiled_alone(server/admin/http/http_parsing.cc server/cli/command_line/command_line.cc
+                    server/runtime/http/http_connection.cc server/runtime/http/http_get.cc)
+# These define macros for the headers that they include.
+muir_compiled_alone(server/coordinator/group/topics_hash.cc server/net/idle_connection_test.cc wire/base/frame_pool_test.cc)
 
 add_executable(muir server/cli/main.cc)
 target_link_libraries(muir PRIVATE server_cli)

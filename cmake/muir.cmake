@@ -75,6 +75,24 @@ if(NOT MUIR_SANITIZE AND NOT MUIR_FUZZ)
   add_link_options(-Wl,-z,relro,-z,now)
 endif()
 
+# Batches include their sources by absolute paths.  Messages and the compiler cache get the same names in every clone.
+add_compile_options(-fmacro-prefix-map=${CMAKE_SOURCE_DIR}/=)
+if(MUIR_BATCH_SIZE GREATER 1 AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+  add_compile_options(-Wno-subobject-linkage)  # In a batch, gcc takes each source for a header.
+endif()
+
+# muir_batched(target): compiles several sources of the target at once, so that their headers are parsed only once.
+function(muir_batched target)
+  if(MUIR_BATCH_SIZE GREATER 1)
+    set_target_properties(${target} PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE ${MUIR_BATCH_SIZE})
+  endif()
+endfunction()
+
+# muir_compiled_alone(source...): keeps sources out of the batches.
+function(muir_compiled_alone)
+  set_source_files_properties(${ARGN} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+endfunction()
+
 include_directories(${CMAKE_SOURCE_DIR} ${CMAKE_BINARY_DIR}/generated)
 
 # muir_precompiled(name header [option or library...]): a header that targets compiled with the same options share.
@@ -94,6 +112,8 @@ else()
   add_compile_options("SHELL:-Xclang -fno-pch-timestamp")
 endif()
 muir_precompiled(precompiled precompiled.h)
+muir_precompiled(precompiled_rare precompiled.h -O1)
+set_target_properties(precompiled_rare PROPERTIES EXCLUDE_FROM_ALL ON)
 if(MUIR_UNIT_TESTS)
   muir_precompiled(precompiled_test precompiled_test.h -O0 -U_FORTIFY_SOURCE GTest::gmock)
 endif()
@@ -176,6 +196,7 @@ function(muir_library folder)
   muir_header_for(header ${folder} ${ARG_DEPENDS})
   if(sources)
     add_library(${name} STATIC ${sources})
+    muir_batched(${name})
     if(name STREQUAL "server_handlers")
       target_precompile_headers(${name} PRIVATE ${CMAKE_SOURCE_DIR}/cmake/precompiled_${name}.h)
       target_compile_options(${name} PRIVATE $<$<STREQUAL:${header},precompiled_server>:-O0>)
@@ -193,6 +214,7 @@ function(muir_library folder)
   endif()
   if(tests AND MUIR_UNIT_TESTS)
     add_executable(${name}_test ${tests})
+    muir_batched(${name}_test)
     target_precompile_headers(${name}_test REUSE_FROM ${header}_test)
     # What is tested is optimised; its tests need not be.
     target_compile_options(${name}_test PRIVATE -O0 -U_FORTIFY_SOURCE)
@@ -223,9 +245,13 @@ endfunction()
 
 # muir_runs_rarely(folder...): compiles folders that serve no records with -O1, which takes two thirds of the time.
 function(muir_runs_rarely)
+  if(CMAKE_BUILD_TYPE STREQUAL "Debug")
+    return()
+  endif()
   foreach(folder ${ARGN})
     string(REPLACE "/" "_" name ${folder})
-    target_compile_options(${name} PRIVATE $<$<NOT:$<CONFIG:Debug>>:-O1>)
+    target_compile_options(${name} PRIVATE -O1)
+    target_precompile_headers(${name} REUSE_FROM precompiled_rare)
   endforeach()
 endfunction()
 
@@ -244,6 +270,7 @@ function(muir_messages folder)
   string(REPLACE "\n" ";" files "${files}")
   add_custom_command(OUTPUT ${files} COMMAND ${generate} ${arguments} DEPENDS ${schemas} ${scripts}
                      COMMENT "Generating the messages of ${folder}" VERBATIM)
+  muir_compiled_alone(${files})  # The generator has batched them.
   muir_library(${folder} ${ARGN} SOURCES ${files})
   if(NOT MUIR_UNIT_TESTS)
     return()
@@ -268,15 +295,17 @@ function(muir_handlers folder)
   set(table ${CMAKE_BINARY_DIR}/generated/${folder}/all_apis.cc)
   file(GLOB files CONFIGURE_DEPENDS RELATIVE ${CMAKE_SOURCE_DIR}/${folder} ${CMAKE_SOURCE_DIR}/${folder}/*.cc)
   list(FILTER files EXCLUDE REGEX "_(test|fuzz)\\.cc$")
-  list(TRANSFORM files REPLACE "\\.cc$" "_api()")
-  list(JOIN files ",\n          " calls)
-  list(TRANSFORM files PREPEND "Api ")
-  list(JOIN files ";\n" declarations)
+  list(TRANSFORM files REPLACE "\\.cc$" "_handler")
+  list(TRANSFORM files APPEND "::api()" OUTPUT_VARIABLE calls)
+  list(JOIN calls ",\n          " calls)
+  list(TRANSFORM files REPLACE ".+" "namespace \\0 { Api api()$<SEMICOLON> }" OUTPUT_VARIABLE declarations)
+  list(JOIN declarations "\n" declarations)
+  string(REPLACE "$<SEMICOLON>" ";" declarations "${declarations}")
   file(CONFIGURE OUTPUT ${table} CONTENT "#include \"${folder}/all_apis.h\"
 
 namespace muir::server {
 
-${declarations};
+${declarations}
 
 std::vector<Api> all_apis() {
   return {${calls}};

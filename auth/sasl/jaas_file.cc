@@ -10,7 +10,7 @@
 namespace muir::auth {
 namespace {
 
-constexpr std::string_view kSigns = "=;,{}";
+constexpr std::string_view kFileSigns = "=;,{}";
 
 // Replaces ${name}.  Nothing for a name that has no value; `${{...}}` and what is not closed stay as they are.
 std::optional<std::string> expand(std::string_view text, const JaasFile::Properties& properties) {
@@ -46,7 +46,7 @@ std::string expand_all(JaasOptions& options, const JaasFile::Properties& propert
 
 JaasFile::Result JaasFile::parse(std::string_view text, const Properties& properties) {
   const std::string decoded = wire::replace_invalid_utf8(text);
-  JaasTokens tokens(decoded, kSigns);
+  JaasTokens tokens(decoded, kFileSigns);
   const auto failure = [&tokens](std::string_view why) { return fmt::format("line {}: {}", tokens.line(), why); };
   JaasFile file;
   while (const auto name = tokens.next()) {

@@ -25,7 +25,7 @@ std::string failure_of(std::string text) {
   return file ? "" : file.error();
 }
 
-std::string value_of(const std::string& value) {
+std::string value_in_file(const std::string& value) {
   const auto file = parse("KafkaServer { P required a=" + value + "; };");
   return file ? file->find("KafkaServer", Module::plain)->options.at("a") : "refused: " + file.error();
 }
@@ -55,15 +55,15 @@ TEST(JaasFile, SectionHasALoginModuleForEachMechanism) {
 }
 
 TEST(JaasFile, LettersAreUtf8) {
-  EXPECT_EQ(value_of("\"p\xc3\xa4w\""), "p\xc3\xa4w");
-  EXPECT_EQ(value_of("\"p\xe4w\""), "p\xef\xbf\xbdw");
+  EXPECT_EQ(value_in_file("\"p\xc3\xa4w\""), "p\xc3\xa4w");
+  EXPECT_EQ(value_in_file("\"p\xe4w\""), "p\xef\xbf\xbdw");
 }
 
 TEST(JaasFile, PropertiesOfTheJvmAreReplaced) {
-  EXPECT_EQ(value_of("\"kafka/h@${realm}\""), "kafka/h@EXAMPLE.COM");
-  EXPECT_EQ(value_of("\"${/}etc${/}keytab\""), "/etc/keytab");
-  EXPECT_EQ(value_of("\"a$ $b pa${{x}}y ${c\""), "a$ $b pa${{x}}y ${c");
-  EXPECT_NE(value_of("\"${other}\"").find("KAFKA_OPTS does not define"), std::string::npos);
+  EXPECT_EQ(value_in_file("\"kafka/h@${realm}\""), "kafka/h@EXAMPLE.COM");
+  EXPECT_EQ(value_in_file("\"${/}etc${/}keytab\""), "/etc/keytab");
+  EXPECT_EQ(value_in_file("\"a$ $b pa${{x}}y ${c\""), "a$ $b pa${{x}}y ${c");
+  EXPECT_NE(value_in_file("\"${other}\"").find("KAFKA_OPTS does not define"), std::string::npos);
 }
 
 TEST(JaasFile, FailureNamesItsLineAndNoValue) {

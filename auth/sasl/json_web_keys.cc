@@ -25,11 +25,11 @@ namespace json = boost::json;
 constexpr int kRsaBitsMin = 2048;
 constexpr std::size_t kModulusBytesMax = 2048;
 
-enum class Kind : std::uint8_t { rsa_pkcs1, rsa_pss, ecdsa, eddsa };
+enum class SignatureKind : std::uint8_t { rsa_pkcs1, rsa_pss, ecdsa, eddsa };
 
 struct Algorithm {
   std::string_view name;
-  Kind kind;
+  SignatureKind kind;
   const EVP_MD* (*digest)();    // Null: a part of the algorithm.
   const char* curve;            // Of OpenSSL.
   std::string_view curve_name;  // Of a JWK.
@@ -38,16 +38,16 @@ struct Algorithm {
 
 // In the order of JwsAlgorithm.
 constexpr std::array kAlgorithms{
-    Algorithm{"RS256", Kind::rsa_pkcs1, EVP_sha256, nullptr, "", 0},
-    Algorithm{"RS384", Kind::rsa_pkcs1, EVP_sha384, nullptr, "", 0},
-    Algorithm{"RS512", Kind::rsa_pkcs1, EVP_sha512, nullptr, "", 0},
-    Algorithm{"PS256", Kind::rsa_pss, EVP_sha256, nullptr, "", 0},
-    Algorithm{"PS384", Kind::rsa_pss, EVP_sha384, nullptr, "", 0},
-    Algorithm{"PS512", Kind::rsa_pss, EVP_sha512, nullptr, "", 0},
-    Algorithm{"ES256", Kind::ecdsa, EVP_sha256, "prime256v1", "P-256", 32},
-    Algorithm{"ES384", Kind::ecdsa, EVP_sha384, "secp384r1", "P-384", 48},
-    Algorithm{"ES512", Kind::ecdsa, EVP_sha512, "secp521r1", "P-521", 66},
-    Algorithm{"EdDSA", Kind::eddsa, nullptr, nullptr, "", 0},
+    Algorithm{"RS256", SignatureKind::rsa_pkcs1, EVP_sha256, nullptr, "", 0},
+    Algorithm{"RS384", SignatureKind::rsa_pkcs1, EVP_sha384, nullptr, "", 0},
+    Algorithm{"RS512", SignatureKind::rsa_pkcs1, EVP_sha512, nullptr, "", 0},
+    Algorithm{"PS256", SignatureKind::rsa_pss, EVP_sha256, nullptr, "", 0},
+    Algorithm{"PS384", SignatureKind::rsa_pss, EVP_sha384, nullptr, "", 0},
+    Algorithm{"PS512", SignatureKind::rsa_pss, EVP_sha512, nullptr, "", 0},
+    Algorithm{"ES256", SignatureKind::ecdsa, EVP_sha256, "prime256v1", "P-256", 32},
+    Algorithm{"ES384", SignatureKind::ecdsa, EVP_sha384, "secp384r1", "P-384", 48},
+    Algorithm{"ES512", SignatureKind::ecdsa, EVP_sha512, "secp521r1", "P-521", 66},
+    Algorithm{"EdDSA", SignatureKind::eddsa, nullptr, nullptr, "", 0},
 };
 
 const Algorithm& row(JwsAlgorithm algorithm) { return kAlgorithms[static_cast<std::size_t>(algorithm)]; }
@@ -71,7 +71,7 @@ const unsigned char* raw(ByteView bytes) { return reinterpret_cast<const unsigne
 
 Number number(ByteView bytes) { return Number(BN_bin2bn(raw(bytes), static_cast<int>(bytes.size()), nullptr)); }
 
-std::string_view text_of(const json::object& object, std::string_view name) {
+std::string_view key_member(const json::object& object, std::string_view name) {
   const json::value* value = object.if_contains(name);
   const json::string* text = value == nullptr ? nullptr : value->if_string();
   return text == nullptr ? std::string_view() : std::string_view(*text);
@@ -96,7 +96,7 @@ OrReason<Key> known(Key key) {
 }
 
 OrReason<Key> rsa_key(const json::object& jwk) {
-  const OwnedBytes n_bytes = from_base64url(text_of(jwk, "n")), e_bytes = from_base64url(text_of(jwk, "e"));
+  const OwnedBytes n_bytes = from_base64url(key_member(jwk, "n")), e_bytes = from_base64url(key_member(jwk, "e"));
   if (n_bytes.empty() || e_bytes.empty()) return std::string("it has no `n` or no `e`");
   if (n_bytes.size() > kModulusBytesMax || e_bytes.size() > sizeof(std::uint64_t))
     return std::string("its `n` or `e` is too long");
@@ -123,13 +123,13 @@ bool append_coordinate(std::string_view text, std::size_t size, OwnedBytes& poin
 }
 
 OrReason<Key> ec_key(const json::object& jwk) {
-  const std::string_view name = text_of(jwk, "crv");
+  const std::string_view name = key_member(jwk, "crv");
   const auto curve = std::ranges::find(kAlgorithms, name, &Algorithm::curve_name);
-  if (curve == kAlgorithms.end() || curve->kind != Kind::ecdsa)
+  if (curve == kAlgorithms.end() || curve->kind != SignatureKind::ecdsa)
     return fmt::format("its curve is `crv`={}, not one of P-256, P-384 and P-521", name);
   OwnedBytes point{std::byte{POINT_CONVERSION_UNCOMPRESSED}};
-  if (!append_coordinate(text_of(jwk, "x"), curve->coordinate_bytes, point) ||
-      !append_coordinate(text_of(jwk, "y"), curve->coordinate_bytes, point))
+  if (!append_coordinate(key_member(jwk, "x"), curve->coordinate_bytes, point) ||
+      !append_coordinate(key_member(jwk, "y"), curve->coordinate_bytes, point))
     return std::string("its `x` or `y` is not a coordinate of its curve");
   const Builder builder(OSSL_PARAM_BLD_new());
   if (!builder) return std::string("out of memory");
@@ -140,17 +140,17 @@ OrReason<Key> ec_key(const json::object& jwk) {
 
 // An octet key pair (RFC 8037).
 OrReason<Key> okp_key(const json::object& jwk) {
-  const std::string_view curve = text_of(jwk, "crv");
+  const std::string_view curve = key_member(jwk, "crv");
   const int type = curve == "Ed25519" ? EVP_PKEY_ED25519 : curve == "Ed448" ? EVP_PKEY_ED448 : EVP_PKEY_NONE;
   if (type == EVP_PKEY_NONE) return fmt::format("its curve is `crv`={}, neither Ed25519 nor Ed448", curve);
-  const OwnedBytes x = from_base64url(text_of(jwk, "x"));
+  const OwnedBytes x = from_base64url(key_member(jwk, "x"));
   return known({EVP_PKEY_new_raw_public_key(type, nullptr, raw(x), x.size()), EVP_PKEY_free});
 }
 
 // Why a key may verify no signature, whatever its numbers; empty: it may.
 std::string reason_of_use(const json::object& jwk) {
-  if (jwk.contains("use") && text_of(jwk, "use") != "sig")
-    return fmt::format("it is not for signatures: `use`={}", text_of(jwk, "use"));
+  if (jwk.contains("use") && key_member(jwk, "use") != "sig")
+    return fmt::format("it is not for signatures: `use`={}", key_member(jwk, "use"));
   const json::value* operations = jwk.if_contains("key_ops");
   if (operations == nullptr) return {};
   const json::array* list = operations->if_array();
@@ -162,7 +162,7 @@ std::string reason_of_use(const json::object& jwk) {
 
 OrReason<Key> parse_key(const json::object& jwk) {
   if (std::string reason = reason_of_use(jwk); !reason.empty()) return reason;
-  const std::string_view type = text_of(jwk, "kty");
+  const std::string_view type = key_member(jwk, "kty");
   if (type == "RSA") return rsa_key(jwk);
   if (type == "EC") return ec_key(jwk);
   if (type == "OKP") return okp_key(jwk);
@@ -198,9 +198,9 @@ JsonWebKey::JsonWebKey(std::shared_ptr<evp_pkey_st> key, std::string id, std::op
 
 bool JsonWebKey::fits(JwsAlgorithm algorithm) const {
   const Algorithm& wanted = row(algorithm);
-  if (wanted.kind == Kind::eddsa)
+  if (wanted.kind == SignatureKind::eddsa)
     return EVP_PKEY_is_a(key_.get(), "ED25519") == 1 || EVP_PKEY_is_a(key_.get(), "ED448") == 1;
-  if (wanted.kind != Kind::ecdsa) return EVP_PKEY_is_a(key_.get(), "RSA") == 1;
+  if (wanted.kind != SignatureKind::ecdsa) return EVP_PKEY_is_a(key_.get(), "RSA") == 1;
   char curve[32] = {};
   std::size_t size = 0;
   return EVP_PKEY_is_a(key_.get(), "EC") == 1 && EVP_PKEY_get_group_name(key_.get(), curve, sizeof curve, &size) == 1 &&
@@ -213,11 +213,12 @@ bool JsonWebKey::verifies(JwsAlgorithm algorithm, ByteView signed_bytes, ByteVie
   const EVP_MD* const digest = wanted.digest == nullptr ? nullptr : wanted.digest();
   EVP_PKEY_CTX* key_context = nullptr;
   if (!context || EVP_DigestVerifyInit(context.get(), &key_context, digest, nullptr, key_.get()) != 1) return false;
-  if (wanted.kind == Kind::rsa_pss && (EVP_PKEY_CTX_set_rsa_padding(key_context, RSA_PKCS1_PSS_PADDING) != 1 ||
-                                       EVP_PKEY_CTX_set_rsa_pss_saltlen(key_context, RSA_PSS_SALTLEN_DIGEST) != 1))
+  if (wanted.kind == SignatureKind::rsa_pss &&
+      (EVP_PKEY_CTX_set_rsa_padding(key_context, RSA_PKCS1_PSS_PADDING) != 1 ||
+       EVP_PKEY_CTX_set_rsa_pss_saltlen(key_context, RSA_PSS_SALTLEN_DIGEST) != 1))
     return false;
   std::optional<std::vector<unsigned char>> der;
-  if (wanted.kind == Kind::ecdsa) {
+  if (wanted.kind == SignatureKind::ecdsa) {
     der = der_signature(signature, wanted.coordinate_bytes);
     if (!der) return false;
   }
@@ -237,10 +238,10 @@ BasicResult<JsonWebKeys, std::string> JsonWebKeys::parse(std::string_view text) 
   JsonWebKeys parsed;
   for (const json::value& value : *keys) {
     const json::object* jwk = value.if_object();
-    std::string id(jwk == nullptr ? std::string_view() : text_of(*jwk, "kid"));
+    std::string id(jwk == nullptr ? std::string_view() : key_member(*jwk, "kid"));
     auto key = jwk == nullptr ? OrReason<Key>(std::string("it is not a JSON object")) : parse_key(*jwk);
     if (key)
-      parsed.keys_.emplace_back(std::move(*key), std::move(id), parse_jws_algorithm(text_of(*jwk, "alg")));
+      parsed.keys_.emplace_back(std::move(*key), std::move(id), parse_jws_algorithm(key_member(*jwk, "alg")));
     else
       parsed.ignored_.push_back({std::move(id), key.error()});
   }

@@ -35,7 +35,7 @@ std::optional<json::object> object_of(std::string_view part) {
   return std::move(value.get_object());
 }
 
-std::optional<Jws> split(std::string_view token) {
+std::optional<Jws> split_token(std::string_view token) {
   const auto first = token.find('.');
   const auto second = first == std::string_view::npos ? first : token.find('.', first + 1);
   if (second == std::string_view::npos || token.find('.', second + 1) != std::string_view::npos) return std::nullopt;
@@ -127,7 +127,7 @@ OrReason<JwtClaims> check_claims(const json::object& claims, const JwtRules& rul
 
 OrReason<JwtClaims> verify_jwt(std::string_view token, const JsonWebKeys& keys, const JwtRules& rules,
                                std::int64_t now_ms) {
-  const auto jws = split(token);
+  const auto jws = split_token(token);
   if (!jws) return std::string("the token does not have three parts");
   const auto header = header_of(jws->header);
   if (!header) return std::string("the token's header cannot be read");

@@ -26,7 +26,7 @@ namespace {
 using Verdict = SaslStep::Verdict;
 
 constexpr std::size_t kUsers = 200;
-const OwnedBytes kSecret(32, std::byte{7});
+const OwnedBytes kTimingSecret(32, std::byte{7});
 
 std::string real_user(std::size_t i) { return fmt::format("real-user-{:04}", 2 * i); }
 // Among the real ones, as an attacker's guesses are: each before the real one of its number.
@@ -60,7 +60,9 @@ ScramExchange scram_exchange() {
     const auto found = scram_users().lower_bound(user);
     return ScramFound{found->second, found->first == user};
   };
-  lookup.made_up = [](std::string_view user) { return made_up_credential(ScramMechanism::sha_512, kSecret, user, {}); };
+  lookup.made_up = [](std::string_view user) {
+    return made_up_credential(ScramMechanism::sha_512, kTimingSecret, user, {});
+  };
   return ScramExchange(ScramMechanism::sha_512, std::move(lookup), "server-nonce");
 }
 

@@ -11,20 +11,20 @@ namespace {
 constexpr char kSeparator = '\x01';
 constexpr std::string_view kInvalidToken = "{\"status\":\"invalid_token\"}";
 
-bool is_letter(char c) { return (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z'); }
-bool is_value_char(char c) { return (c >= 0x20 && c <= 0x7e) || c == '\t' || c == '\r' || c == '\n'; }
+bool is_key_char(char c) { return (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z'); }
+bool is_extension_value_char(char c) { return (c >= 0x20 && c <= 0x7e) || c == '\t' || c == '\r' || c == '\n'; }
 bool is_token_char(char c) {
-  return is_letter(c) || (c >= '0' && c <= '9') || std::string_view("-_~+/.").find(c) != std::string_view::npos;
+  return is_key_char(c) || (c >= '0' && c <= '9') || std::string_view("-_~+/.").find(c) != std::string_view::npos;
 }
 
-bool equals_ignoring_case(std::string_view a, std::string_view lower) {
-  return std::ranges::equal(a, lower, {}, [](char c) { return is_letter(c) ? static_cast<char>(c | 0x20) : c; });
+bool matches_lower_case(std::string_view a, std::string_view lower) {
+  return std::ranges::equal(a, lower, {}, [](char c) { return is_key_char(c) ? static_cast<char>(c | 0x20) : c; });
 }
 
 // "Bearer token".
 std::optional<std::string_view> token_of(std::string_view auth) {
   const auto blank = auth.find(' ');
-  if (blank == std::string_view::npos || !equals_ignoring_case(auth.substr(0, blank), "bearer")) return std::nullopt;
+  if (blank == std::string_view::npos || !matches_lower_case(auth.substr(0, blank), "bearer")) return std::nullopt;
   const auto begin = auth.find_first_not_of(' ', blank);
   if (begin == std::string_view::npos) return std::nullopt;
   const std::string_view token = auth.substr(begin);
@@ -69,7 +69,8 @@ std::optional<OAuthBearerMessage> parse_oauth_bearer_message(std::string_view me
     const auto equals = pair.find('=');
     if (equals == std::string_view::npos || equals == 0 || equals + 1 == pair.size()) return std::nullopt;
     const std::string_view name = pair.substr(0, equals), value = pair.substr(equals + 1);
-    if (!std::ranges::all_of(name, is_letter) || !std::ranges::all_of(value, is_value_char)) return std::nullopt;
+    if (!std::ranges::all_of(name, is_key_char) || !std::ranges::all_of(value, is_extension_value_char))
+      return std::nullopt;
     if (name != "auth") continue;
     const auto token = token_of(value);
     if (!token || has_token) return std::nullopt;

@@ -13,12 +13,12 @@ namespace muir::auth {
 namespace {
 
 constexpr std::size_t kSaltBytes = 8;
-constexpr std::size_t kDigestBytes = 16;
+constexpr std::size_t kMd5Bytes = 16;
 constexpr std::size_t kKeyBytes = 24;       // Of the two digests; the initialization vector follows.
 constexpr long kIterationsMax = 5'000'000;  // As Java's.
 
 using Salt = std::array<std::byte, kSaltBytes>;
-using Derived = std::array<std::byte, 2 * kDigestBytes>;
+using Derived = std::array<std::byte, 2 * kMd5Bytes>;
 using ParametersPtr = std::unique_ptr<PBEPARAM, FreeWith<PBEPARAM_free>>;
 
 // Java has no characters above 127 in a password of this kind.
@@ -36,14 +36,14 @@ Derived derive(Salt salt, ByteView password, long iterations) {
   const std::unique_ptr<EVP_MD_CTX, FreeWith<EVP_MD_CTX_free>> context(::EVP_MD_CTX_new());
   Derived derived{};
   for (std::size_t i = 0; i < 2; ++i) {
-    std::byte* const digest = derived.data() + i * kDigestBytes;
+    std::byte* const digest = derived.data() + i * kMd5Bytes;
     ByteView hashed(salt.data() + i * kSaltBytes / 2, kSaltBytes / 2);
     for (long round = 0; round < iterations; ++round) {
       ::EVP_DigestInit_ex(context.get(), ::EVP_md5(), nullptr);
       ::EVP_DigestUpdate(context.get(), hashed.data(), hashed.size());
       ::EVP_DigestUpdate(context.get(), password.data(), password.size());
       ::EVP_DigestFinal_ex(context.get(), reinterpret_cast<unsigned char*>(digest), nullptr);
-      hashed = {digest, kDigestBytes};
+      hashed = {digest, kMd5Bytes};
     }
   }
   return derived;

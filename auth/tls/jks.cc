@@ -23,7 +23,7 @@ constexpr std::uint32_t kKeyTag = 1;
 constexpr std::uint32_t kCertificateTag = 2;
 constexpr std::uint32_t kSecretKeyTag = 3;  // In JCEKS only: a serialized Java object.
 constexpr std::uint32_t kEntriesMax = 100'000;
-constexpr std::uint32_t kChainMax = 1'000;
+constexpr std::uint32_t kStoredChainMax = 1'000;
 
 using Digest = std::array<std::byte, kDigestBytes>;
 
@@ -87,7 +87,7 @@ TlsResult<> read_key_entry(StoreCursor& cursor, const Header& header, const Pass
   cursor.skip(8);  // When it was made.
   const ByteView der = cursor.sized_bytes();
   const std::uint32_t count = cursor.number();
-  if (cursor.has_failed() || count > kChainMax) return broken();
+  if (cursor.has_failed() || count > kStoredChainMax) return broken();
   for (std::uint32_t i = 0; i < count; ++i) {
     auto certificate = read_certificate(cursor, header.version);
     if (!certificate) return certificate.error();

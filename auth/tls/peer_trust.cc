@@ -13,7 +13,7 @@ constexpr int kTriesMax = 32;
 constexpr int kSentKeyBitsMax = 8192, kSentDsaBitsMax = 3072;
 constexpr std::size_t kChainMax = 10;        // As Java's.
 constexpr std::size_t kSearchedPathMax = 6;  // Certificates of a path that is not sent in its order, as in Java.
-constexpr long kVersion3 = 2;
+constexpr long kX509Version3 = 2;
 
 bool is_named_issuer(const X509* issuer, const X509* certificate) {
   return ::X509_NAME_cmp(::X509_get_subject_name(issuer), ::X509_get_issuer_name(certificate)) == 0;
@@ -25,7 +25,7 @@ bool names_another_issuer(X509* certificate, X509* issuer) {
   const ASN1_OCTET_STRING* const own = ::X509_get0_subject_key_id(issuer);
   if (wanted != nullptr && own != nullptr && ::ASN1_OCTET_STRING_cmp(wanted, own) != 0) return true;
   const ASN1_INTEGER* const serial = ::X509_get0_authority_serial(certificate);
-  return serial != nullptr && ::X509_get_version(issuer) >= kVersion3 &&
+  return serial != nullptr && ::X509_get_version(issuer) >= kX509Version3 &&
          ::ASN1_INTEGER_cmp(serial, ::X509_get0_serialNumber(issuer)) != 0;
 }
 

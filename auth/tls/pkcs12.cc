@@ -107,7 +107,7 @@ auto with_password(const std::string& password, Attempt attempt) {
   return result || !password.empty() ? std::move(result) : attempt(nullptr, 0);
 }
 
-TlsResult<KeyPtr> open_key(const PKCS12_SAFEBAG* bag, const std::string& alias, const std::string& password) {
+TlsResult<KeyPtr> open_key_bag(const PKCS12_SAFEBAG* bag, const std::string& alias, const std::string& password) {
   if (::PKCS12_SAFEBAG_get_nid(bag) == NID_keyBag) {
     KeyPtr key(::EVP_PKCS82PKEY(::PKCS12_SAFEBAG_get0_p8inf(bag)));
     if (!key) return TlsError{fmt::format("the key '{}' has an unknown type", alias)};
@@ -134,7 +134,7 @@ TlsResult<> take_bag(PKCS12_SAFEBAG* bag, const Password& key_password, Found& f
     if (alias.empty()) alias = std::to_string(found.keys.size() + 1);  // As Java names it.
     Found::Key key{nullptr, alias, local_id_of(bag)};
     if (key_password) {
-      auto opened = open_key(bag, alias, *key_password);
+      auto opened = open_key_bag(bag, alias, *key_password);
       if (!opened) return opened.error();
       key.key = std::move(*opened);
     }
@@ -228,7 +228,7 @@ StoreContents assemble(Found found) {
   return contents;
 }
 
-bool has_password(PKCS12* store, const std::string& password) {
+bool opens_with(PKCS12* store, const std::string& password) {
   return with_password(password,
                        [&](const char* text, int size) { return ::PKCS12_verify_mac(store, text, size) == 1; });
 }
@@ -245,7 +245,7 @@ TlsResult<StoreContents> read_pkcs12(ByteView file, const Password& store_passwo
   allow_old_ciphers();
   const std::string password = store_password.value_or("");
   if (password.size() > kPasswordBytesMax) return TlsError{"the store's password is longer than 1024 bytes"};
-  if (store_password && ::PKCS12_mac_present(store.get()) != 0 && !has_password(store.get(), password))
+  if (store_password && ::PKCS12_mac_present(store.get()) != 0 && !opens_with(store.get(), password))
     return TlsError{fmt::format("the PKCS12 store's password is wrong ({})", openssl_reason())};
   auto found = take_safes(store.get(), store_password, key_password);
   if (!found) return found.error();

@@ -16,7 +16,7 @@ namespace muir::auth {
 namespace {
 
 constexpr std::size_t kHandshakeMessageBytesMax = 32 * 1024;  // As Java's; bounds the certificates of a client.
-constexpr int kChainMax = 10;                                 // As Java's.
+constexpr int kVerifiedChainMax = 10;                         // As Java's.
 constexpr int kStrictLevel = 2;  // OpenSSL's: 112 bits of security, and no SHA-1 in signatures.
 
 int verify_mode(TlsSettings::ClientAuth auth) {
@@ -155,7 +155,7 @@ TlsResult<> TlsContext::set_trust() {
   if (!store) return store.error();
   SSL_CTX* const context = context_.get();
   ::SSL_CTX_set_verify(context, verify_mode(settings_.client_auth), nullptr);
-  ::SSL_CTX_set_verify_depth(context, kChainMax);
+  ::SSL_CTX_set_verify_depth(context, kVerifiedChainMax);
   if (!*store) {
     ::SSL_CTX_set_default_verify_paths(context);
     return {};

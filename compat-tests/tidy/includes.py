@@ -3,6 +3,10 @@
 import re
 
 LAYERS = {"wire": 0, "storage": 1, "auth": 1, "server": 2}
+# A folder of server/ uses only itself and the folders on lower floors.
+FLOORS = {"runtime": 2, "config": 3, "metadata": 4, "transport": 4, "client": 5, "errors": 5, "tenancy": 5, "kraft": 6,
+          "replica": 6, "request": 6, "coordinator": 7, "net": 7, "broker": 8, "proxy": 8, "admin": 9, "handlers": 9,
+          "process": 10, "cli": 11}
 ASIO_FOLDERS = {"server/runtime", "server/runtime/http", "server/net", "server/admin/http"}
 INCLUDE = re.compile(r'^\s*#\s*include\s*(["<])([^">]+)[">]', re.MULTILINE)
 ASIO = re.compile(r"boost/(asio|beast)\b")
@@ -26,7 +30,20 @@ def check_graph(graph):
             here, there = folder.split("/")[0], target.split("/")[0]
             if here != there and LAYERS.get(here, 9) <= LAYERS.get(there, 9):
                 yield f"CMakeLists.txt: {folder} depends on {target}: arrows point wire <- storage, auth <- server"
+    yield from check_floors(graph)
     yield from cycles(graph)
+
+
+def check_floors(graph):
+    names = {folder: (folder.split("/") + [""])[1] for folder in graph if folder.split("/")[0] == "server"}
+    for folder, name in names.items():
+        if name not in FLOORS:
+            yield f"CMakeLists.txt: {folder} is on no floor of server/"
+            continue
+        for target in sorted(graph[folder]):
+            other = names.get(target, name)
+            if other != name and FLOORS.get(other, 0) >= FLOORS[name]:
+                yield f"CMakeLists.txt: {folder} on floor {FLOORS[name]} depends on {target} on floor {FLOORS[other]}"
 
 
 def cycles(graph):

@@ -7,6 +7,7 @@ import sys
 import doc_paths
 import includes
 import lengths
+import local_names
 import names
 import one_place
 import reference_version
@@ -21,6 +22,7 @@ def complaints(root, api_names=()):
     yield from doc_paths.check(tree)
     yield from includes.check(tree, graph)
     yield from lengths.check(tree)
+    yield from local_names.check(tree)
     yield from names.check(tree)
     yield from one_place.check(tree)
     yield from reference_version.check(tree)

@@ -13,9 +13,9 @@ muir_library(wire/codec DEPENDS wire/base LINK Boost::json)
 muir_library(storage/log DEPENDS wire/base
              wire/codec)
 muir_library(server/errors)
+muir_library(server/process)
 muir_library(server/net DEPENDS wire/base)
 muir_handlers(server/handlers DEPENDS wire/codec TEST_DEPENDS wire/base)
-muir_library(server)
 """
 GOOD = {
     "CMakeLists.txt": CMAKE,
@@ -74,11 +74,30 @@ class Tidy(unittest.TestCase):
         self.assert_flags({"CMakeLists.txt": CMAKE + lines}, "storage/odd", "auth/acl")
 
     def test_flags_a_circle_of_folders(self):
-        lines = "muir_library(server/a DEPENDS server/b)\nmuir_library(server/b DEPENDS server/a)\n"
+        lines = "muir_library(server/cli/a DEPENDS server/cli/b)\nmuir_library(server/cli/b DEPENDS server/cli/a)\n"
         self.assert_flags({"CMakeLists.txt": CMAKE + lines}, "circle")
 
     def test_flags_a_dependency_that_is_not_declared(self):
-        self.assert_flags({"CMakeLists.txt": CMAKE + "muir_library(server/a DEPENDS server/b)\n"}, "not declared")
+        self.assert_flags({"CMakeLists.txt": CMAKE + "muir_library(server/cli DEPENDS server/b)\n"}, "not declared")
+
+    def test_flags_a_dependency_on_the_same_or_a_higher_floor(self):
+        for folder in "server/coordinator/host", "server/config":
+            self.assert_flags({"CMakeLists.txt": CMAKE + f"muir_library({folder} DEPENDS server/net)\n"}, folder, "floor 7")
+
+    def test_flags_a_folder_without_a_floor(self):
+        self.assert_flags({"CMakeLists.txt": CMAKE + "muir_library(server/other)\n"}, "server/other", "no floor")
+
+    def test_flags_a_local_name_that_two_sources_of_a_folder_define(self):
+        for one, other in (("constexpr int kMax = 1;", "constexpr int kMax = 2;"), ("void f(int) {}", "void f(long) {}"),
+                           ("using Id = int;", "using Id = long;"), ("struct Walk {};", "class Walk {};")):
+            self.assert_flags({"wire/base/a.cc": f"namespace {{\n{one}\n}}\n", "wire/base/b.cc": f"namespace {{\n{other}\n}}\n"},
+                              "wire/base/a.cc", "wire/base/b.cc")
+
+    def test_passes_equal_local_names_that_never_meet(self):
+        local = "namespace {\nusing Id = int;\nconstexpr int kMax = 1;\n}\n"
+        self.assertEqual(self.complaints({"wire/base/a.cc": local, "wire/base/a_test.cc": local, "wire/codec/a.cc": local,
+                                          "wire/base/b.cc": f"namespace b {{\n{local}}}\n",
+                                          "wire/base/c.cc": "namespace {\nusing Id = int;\n}\n"}), [])
 
     def test_flags_asio_in_a_header(self):
         self.assert_flags({"server/net/a.h": "#include <boost/asio.hpp>\n"}, "server/net/a.h", "Asio")

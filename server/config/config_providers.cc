@@ -20,16 +20,16 @@ namespace {
 
 constexpr std::string_view kProviders = "config.providers";
 
-enum class Kind : std::uint8_t { file, directory, environment };
+enum class ProviderKind : std::uint8_t { file, directory, environment };
 
-constexpr std::pair<std::string_view, Kind> kClasses[] = {
-    {"org.apache.kafka.common.config.provider.FileConfigProvider", Kind::file},
-    {"org.apache.kafka.common.config.provider.DirectoryConfigProvider", Kind::directory},
-    {"org.apache.kafka.common.config.provider.EnvVarConfigProvider", Kind::environment},
+constexpr std::pair<std::string_view, ProviderKind> kClasses[] = {
+    {"org.apache.kafka.common.config.provider.FileConfigProvider", ProviderKind::file},
+    {"org.apache.kafka.common.config.provider.DirectoryConfigProvider", ProviderKind::directory},
+    {"org.apache.kafka.common.config.provider.EnvVarConfigProvider", ProviderKind::environment},
 };
 
 struct Provider {
-  Kind kind{};
+  ProviderKind kind{};
   std::vector<std::string> allowed_paths;   // Empty: every path.
   std::shared_ptr<re2::RE2> allowed_names;  // Null: every name.
 };
@@ -105,7 +105,7 @@ class Resolver {
     const auto at = providers_.find(name);
     if (at == providers_.end()) return std::optional<std::string>();
     const Provider& provider = at->second;
-    if (provider.kind == Kind::environment) {
+    if (provider.kind == ProviderKind::environment) {
       if (!path.empty())
         return invalid_config("Path is not supported for EnvVarConfigProvider, invalid value '" + path + "'");
       if (provider.allowed_names && !re2::RE2::FullMatch(key, *provider.allowed_names))
@@ -113,7 +113,7 @@ class Resolver {
       return sources_.environment(key);
     }
     if (path.empty() || !is_allowed(provider, path)) return std::optional<std::string>();
-    return provider.kind == Kind::directory ? read_entry(path, key) : read_property(path, key);
+    return provider.kind == ProviderKind::directory ? read_entry(path, key) : read_property(path, key);
   }
 
   // A file of the directory itself: no name leads out of it.

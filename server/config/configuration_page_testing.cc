@@ -72,8 +72,8 @@ std::string render_configuration_tables() {
   std::ranges::sort(honoured, {}, &ConfigKey::name);
   return broker_table("Keys of our own", copy(muir_keys())) +
          broker_table("Keys that stop the start unless they have their default", protecting) +
-         broker_table("Keys without meaning here", broker_keys_with(Fate::no_meaning)) +
-         broker_table("Keys that wait for their part of the broker", broker_keys_with(Fate::waiting)) +
+         broker_table("Ignored keys", broker_keys_with(Fate::no_meaning)) +
+         broker_table("Keys that are not implemented", broker_keys_with(Fate::waiting)) +
          broker_table("Keys that do what they do in Apache Kafka", honoured) +
          table("Topic keys", ResourceType::TOPIC, copy(topic_keys())) +
          table("Group keys", ResourceType::GROUP, copy(group_keys())) +

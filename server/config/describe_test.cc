@@ -14,7 +14,7 @@ namespace {
 
 // testdata/describe-*.tsv are the answers of Apache Kafka, started on testdata/server.properties and given the
 // dynamic settings below.
-const ConfigMap kClusterDefaults = {
+const ConfigMap kDescribedDefaults = {
     {"message.max.bytes", "2000000"},
     {"log.retention.ms", "7000"},
     {"log.cleaner.threads", "2"},
@@ -72,7 +72,7 @@ class Describe : public testing::Test {
     ASSERT_TRUE(given);
     const auto loaded = BrokerConfig::load(*given);
     ASSERT_TRUE(loaded) << loaded.error().message;
-    auto changed = loaded->with_dynamic(kClusterDefaults, kThisBroker);
+    auto changed = loaded->with_dynamic(kDescribedDefaults, kThisBroker);
     ASSERT_TRUE(changed) << changed.error().message;
     config_ = std::move(*changed);
   }

@@ -30,7 +30,7 @@ constexpr std::array<std::string_view, 3> kListenerClusterWide = {"max.connectio
                                                                   "num.network.threads"};
 
 template <std::size_t N>
-bool contains(const std::array<std::string_view, N>& names, std::string_view name) {
+bool is_among(const std::array<std::string_view, N>& names, std::string_view name) {
   return std::ranges::find(names, name) != names.end();
 }
 
@@ -39,11 +39,11 @@ bool is_read_only(std::string_view name) {
   return key != nullptr && key->scope == Scope::read_only;
 }
 
-bool is_security_without_listener(std::string_view name) { return contains(kOnlyByListener, name); }
+bool is_security_without_listener(std::string_view name) { return is_among(kOnlyByListener, name); }
 
 bool is_for_one_broker(std::string_view name) {
   const std::string_view of_listener = strip_listener_prefix(name);
-  if (!of_listener.empty()) return !contains(kListenerClusterWide, of_listener);
+  if (!of_listener.empty()) return !is_among(kListenerClusterWide, of_listener);
   const ConfigKey* key = find_broker_key(name);
   return key != nullptr && key->scope == Scope::per_broker;
 }

@@ -5,7 +5,7 @@
 namespace muir::server {
 namespace {
 
-BrokerConfig broker() {
+BrokerConfig dynamic_broker() {
   auto config = BrokerConfig::load(BrokerConfig::embedded_default());
   EXPECT_TRUE(config);
   return config ? *config : BrokerConfig{};
@@ -13,7 +13,7 @@ BrokerConfig broker() {
 
 TEST(DynamicConfig, KeyThatProtectsIsRefusedWhereKafkaWouldStoreIt) {
   const auto result = validate_broker_configs(
-      broker(), {{"listener.name.plaintext.ssl.engine.factory.class", "com.example.Engine"}}, true);
+      dynamic_broker(), {{"listener.name.plaintext.ssl.engine.factory.class", "com.example.Engine"}}, true);
   ASSERT_FALSE(result);
   EXPECT_EQ(result.error().kind, ConfigError::Kind::invalid_request);
   EXPECT_NE(result.error().message.find("TLS is OpenSSL's"), std::string::npos);
@@ -29,7 +29,7 @@ TEST(DynamicConfig, StoredKeyThatProtectsIsAWarningWithoutItsSecret) {
 }
 
 TEST(DynamicConfig, LayersAreCheckedTogether) {
-  const auto config = broker();
+  const auto config = dynamic_broker();
   const ConfigMap many_threads = {{"log.cleaner.threads", "100"}};
   const auto crowded = config.with_dynamic(many_threads, {});
   ASSERT_TRUE(crowded);
@@ -38,7 +38,7 @@ TEST(DynamicConfig, LayersAreCheckedTogether) {
 }
 
 TEST(DynamicConfig, StoredAssignmentIntervalIsBentIntoItsBounds) {
-  const auto changed = broker().with_dynamic({{"group.consumer.assignment.interval.ms", "99999"}}, {});
+  const auto changed = dynamic_broker().with_dynamic({{"group.consumer.assignment.interval.ms", "99999"}}, {});
   ASSERT_TRUE(changed) << changed.error().message;
   EXPECT_EQ(changed->value("group.consumer.assignment.interval.ms"), "15000");
 }

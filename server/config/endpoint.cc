@@ -35,7 +35,7 @@ std::optional<Address> parse_host_port(const std::string& text) {
   return Address{host, *port};
 }
 
-bool is_ipv4(const std::string& host) {
+bool is_ipv4_literal(const std::string& host) {
   in_addr address{};
   return inet_pton(AF_INET, host.c_str(), &address) == 1;
 }
@@ -71,7 +71,7 @@ bool may_share_port(const std::vector<const Endpoint*>& group) {
   if (group.size() == 1) return true;
   if (group.size() != 2) return false;
   const std::string &a = group[0]->host, &b = group[1]->host;
-  return (is_ipv4(a) && is_ipv6(b)) || (is_ipv6(a) && is_ipv4(b));
+  return (is_ipv4_literal(a) && is_ipv6(b)) || (is_ipv6(a) && is_ipv4_literal(b));
 }
 
 ConfigResult<> check_distinct(const std::vector<Endpoint>& endpoints, const std::vector<std::string>& entries,

@@ -9,7 +9,7 @@ const ProtocolMap kProtocols = {{"PLAINTEXT", SecurityProtocol::PLAINTEXT},
                                 {"INTERNAL", SecurityProtocol::PLAINTEXT},
                                 {"SSL", SecurityProtocol::SSL}};
 
-std::string failure_of(const std::vector<std::string>& entries) {
+std::string failure_of_endpoints(const std::vector<std::string>& entries) {
   const auto endpoints = parse_endpoints(entries, kProtocols, true);
   return endpoints ? "" : endpoints.error().message;
 }
@@ -24,29 +24,29 @@ TEST(Endpoint, HasNameProtocolHostAndPort) {
 }
 
 TEST(Endpoint, WhatIsNoEndpointIsRefused) {
-  EXPECT_EQ(failure_of({"localhost:9092"}),
+  EXPECT_EQ(failure_of_endpoints({"localhost:9092"}),
             "Error creating broker listeners from '[localhost:9092]': Unable to parse localhost:9092 to a broker "
             "endpoint");
-  EXPECT_NE(failure_of({"PLAINTEXT://host"}), "");
-  EXPECT_NE(failure_of({"PLAINTEXT://host:65536"}), "");
-  EXPECT_NE(failure_of({"PLAINTEXT://host:-1"}), "");
-  EXPECT_NE(failure_of({"PLAINTEXT://ho st:1"}), "");
-  EXPECT_EQ(failure_of({"CLIENTS://:1"}),
+  EXPECT_NE(failure_of_endpoints({"PLAINTEXT://host"}), "");
+  EXPECT_NE(failure_of_endpoints({"PLAINTEXT://host:65536"}), "");
+  EXPECT_NE(failure_of_endpoints({"PLAINTEXT://host:-1"}), "");
+  EXPECT_NE(failure_of_endpoints({"PLAINTEXT://ho st:1"}), "");
+  EXPECT_EQ(failure_of_endpoints({"CLIENTS://:1"}),
             "Error creating broker listeners from '[CLIENTS://:1]': No security protocol defined for listener CLIENTS");
 }
 
 TEST(Endpoint, NameAndPortOccurOnce) {
-  EXPECT_EQ(failure_of({"SSL://:1", "ssl://:2"}),
+  EXPECT_EQ(failure_of_endpoints({"SSL://:1", "ssl://:2"}),
             "Error creating broker listeners from '[SSL://:1, ssl://:2]': Each listener must have a different name, "
             "listeners: [SSL://:1, ssl://:2]");
-  EXPECT_NE(failure_of({"SSL://:1", "PLAINTEXT://:1"}), "");
-  EXPECT_NE(failure_of({"SSL://127.0.0.1:1", "PLAINTEXT://127.0.0.2:1"}), "");
-  EXPECT_EQ(failure_of({"SSL://:0", "PLAINTEXT://:0"}), "") << "port 0 is any port";
+  EXPECT_NE(failure_of_endpoints({"SSL://:1", "PLAINTEXT://:1"}), "");
+  EXPECT_NE(failure_of_endpoints({"SSL://127.0.0.1:1", "PLAINTEXT://127.0.0.2:1"}), "");
+  EXPECT_EQ(failure_of_endpoints({"SSL://:0", "PLAINTEXT://:0"}), "") << "port 0 is any port";
 }
 
 TEST(Endpoint, Ipv4AndIpv6MayShareAPort) {
-  EXPECT_EQ(failure_of({"SSL://127.0.0.1:1", "PLAINTEXT://[::1]:1"}), "");
-  EXPECT_NE(failure_of({"SSL://127.0.0.1:1", "PLAINTEXT://[::1]:1", "INTERNAL://:1"}), "");
+  EXPECT_EQ(failure_of_endpoints({"SSL://127.0.0.1:1", "PLAINTEXT://[::1]:1"}), "");
+  EXPECT_NE(failure_of_endpoints({"SSL://127.0.0.1:1", "PLAINTEXT://[::1]:1", "INTERNAL://:1"}), "");
 }
 
 TEST(Endpoint, AdvertisedPortsMayRepeat) {

@@ -37,7 +37,7 @@ constexpr GroupBound kBounds[] = {
 
 #undef MUIR_INTERVALS
 
-std::string broken(const GroupBound& bound) {
+std::string describe_broken_bound(const GroupBound& bound) {
   if (bound.strict) return fmt::format("{} must be less than {}", bound.low, bound.high);
   if (bound.low_first) return fmt::format("{} must be less than or equal to {}", bound.low, bound.high);
   return fmt::format("{} must be greater than or equal to {}", bound.high, bound.low);
@@ -48,7 +48,7 @@ std::string broken(const GroupBound& bound) {
 ConfigResult<> check_group_bounds(const KeyValues& values) {
   for (const GroupBound& bound : kBounds) {
     const std::int32_t low = values.int32(bound.low), high = values.int32(bound.high);
-    if (bound.strict ? low >= high : low > high) return invalid_config(broken(bound));
+    if (bound.strict ? low >= high : low > high) return invalid_config(describe_broken_bound(bound));
   }
   if (const auto& assignors = values.list("group.share.assignors"); assignors.size() != 1)
     return invalid_config(

@@ -8,17 +8,17 @@ using enum Importance;
 using enum Scope;
 using enum Fate;
 
-constexpr std::string_view kStreamsAssignment = "tasks are assigned on the shard of the group";
+constexpr std::string_view kTasksOnShards = "tasks are assigned on the shard of the group";
 
-constexpr std::string_view kShards = "its shards do this work, see `muir.shards`";
+constexpr std::string_view kGroupsOnShards = "its shards do this work, see `muir.shards`";
 constexpr std::string_view kWrites = "each write is handed to the log at once";
 constexpr std::string_view kLoads = "the log is read in pieces of a fixed size";
 
 // The group coordinator.  Columns: name, type, default, rule, importance, scope, fate, note, sample, internal.
 constexpr ConfigKey kGroupCoordinatorKeys[] = {
     {"group.consumer.assignment.interval.ms", INT, "1000", at_least(0), MEDIUM, cluster_wide},
-    {"group.consumer.assignor.offload.enable", BOOLEAN, "true", any_value(), MEDIUM, cluster_wide, no_meaning, kShards,
-     "", true},
+    {"group.consumer.assignor.offload.enable", BOOLEAN, "true", any_value(), MEDIUM, cluster_wide, no_meaning,
+     kGroupsOnShards, "", true},
     {"group.consumer.assignors", LIST, "uniform,range", non_empty_list(), MEDIUM, read_only, honoured,
      "Java classes other than those of `uniform` and `range` are ignored."},
     {"group.consumer.heartbeat.interval.ms", INT, "5000", at_least(1), MEDIUM, read_only},
@@ -35,12 +35,12 @@ constexpr ConfigKey kGroupCoordinatorKeys[] = {
      true},
     {"group.consumer.session.timeout.ms", INT, "45000", at_least(1), MEDIUM, read_only},
     {"group.coordinator.append.linger.ms", INT, "-1", at_least(-1), MEDIUM, read_only, no_meaning, kWrites},
-    {"group.coordinator.background.threads", INT, "2", at_least(1), HIGH, read_only, no_meaning, kShards},
+    {"group.coordinator.background.threads", INT, "2", at_least(1), HIGH, read_only, no_meaning, kGroupsOnShards},
     {"group.coordinator.cached.buffer.max.bytes", INT, "1048588", at_least(524288), MEDIUM, cluster_wide, no_meaning,
      kWrites},
     {"group.coordinator.rebalance.protocols", LIST, "classic,consumer,streams",
      non_empty_list_of("consumer,classic,share,streams"), MEDIUM, read_only},
-    {"group.coordinator.threads", INT, "4", at_least(1), HIGH, read_only, no_meaning, kShards},
+    {"group.coordinator.threads", INT, "4", at_least(1), HIGH, read_only, no_meaning, kGroupsOnShards},
     {"group.initial.rebalance.delay.ms", INT, "3000", any_value(), MEDIUM, read_only},
     {"group.max.session.timeout.ms", INT, "1800000", any_value(), MEDIUM, read_only},
     {"group.max.size", INT, "2147483647", at_least(1), MEDIUM, read_only},
@@ -62,7 +62,7 @@ constexpr ConfigKey kGroupCoordinatorKeys[] = {
     {"group.streams.acceptable.recovery.lag", LONG, "10000", at_least(0), MEDIUM, read_only, honoured, "", "", true},
     {"group.streams.assignment.interval.ms", INT, "1000", at_least(0), MEDIUM, cluster_wide, honoured},
     {"group.streams.assignor.offload.enable", BOOLEAN, "true", any_value(), MEDIUM, cluster_wide, no_meaning,
-     kStreamsAssignment, "", true},
+     kTasksOnShards, "", true},
     {"group.streams.assignors", LIST, "sticky", any_value(), MEDIUM, read_only, honoured},
     {"group.streams.heartbeat.interval.ms", INT, "5000", at_least(1), MEDIUM, read_only, honoured},
     {"group.streams.initial.rebalance.delay.ms", INT, "3000", at_least(0), MEDIUM, read_only, honoured},

@@ -32,7 +32,7 @@ std::string print_list_flags(const Rule& rule) {
 }
 
 // A row as testdata/keys.tsv has it, which was printed from Kafka's own definitions.
-std::string as_row(std::string_view resource, const ConfigKey& key) {
+std::string key_as_row(std::string_view resource, const ConfigKey& key) {
   return fmt::format("{}\t{}\t{}\t{}\t{}\t{}\t{}\t{}\t{}", resource, key.name, kTypes[static_cast<int>(key.type)],
                      print_default(key), describe_rule(key.rule), print_list_flags(key.rule),
                      kImportances[static_cast<int>(key.importance)], key.internal,
@@ -42,7 +42,7 @@ std::string as_row(std::string_view resource, const ConfigKey& key) {
 TEST(KeyTable, EveryRowIsApacheKafkasDefinition) {
   std::map<std::string, std::string> ours, theirs;
   const auto put = [&](std::string_view resource, std::span<const ConfigKey> keys) {
-    for (const ConfigKey& key : keys) ours[fmt::format("{} {}", resource, key.name)] = as_row(resource, key);
+    for (const ConfigKey& key : keys) ours[fmt::format("{} {}", resource, key.name)] = key_as_row(resource, key);
   };
   put("broker", broker_keys());
   put("topic", topic_keys());

@@ -12,7 +12,7 @@ namespace {
 
 constexpr std::string_view kAnyIpv4 = "0.0.0.0";
 
-bool contains(const std::vector<std::string>& names, std::string_view name) {
+bool has_name(const std::vector<std::string>& names, std::string_view name) {
   return std::ranges::find(names, name) != names.end();
 }
 
@@ -55,13 +55,13 @@ Endpoint advertised_by_default(Endpoint endpoint, bool is_first, const BrokerCon
 
 void advertise(const std::vector<Endpoint>& advertised, bool given, BrokerConfig& config) {
   for (const Endpoint& endpoint : given ? advertised : config.listeners)
-    if (!contains(config.controller_listener_names, endpoint.listener_name))
+    if (!has_name(config.controller_listener_names, endpoint.listener_name))
       config.advertised_broker_listeners.push_back(endpoint);
   bool is_first = true;
   for (const std::string& name : config.controller_listener_names) {
     const Endpoint* chosen = find_listener(advertised, name);
     const Endpoint* listening = find_listener(config.controller_listeners, name);
-    if (chosen != nullptr && contains(config.controller_listener_names, chosen->listener_name))
+    if (chosen != nullptr && has_name(config.controller_listener_names, chosen->listener_name))
       config.advertised_controller_listeners.push_back(*chosen);
     else if (listening != nullptr)
       config.advertised_controller_listeners.push_back(advertised_by_default(*listening, is_first, config));
@@ -97,7 +97,7 @@ ConfigResult<> read_listeners(const KeyValues& values, bool protocol_map_given, 
   if (!listeners) return listeners.error();
   config.listeners = std::move(*listeners);
   for (const Endpoint& listener : config.listeners) {
-    const bool of_controller = contains(config.controller_listener_names, listener.listener_name);
+    const bool of_controller = has_name(config.controller_listener_names, listener.listener_name);
     (of_controller ? config.controller_listeners : config.broker_listeners).push_back(listener);
   }
 

@@ -12,7 +12,7 @@ using Module = auth::JaasEntry::Module;
 
 const std::vector<std::string> kSections = {"internal.KafkaServer", "KafkaServer"};
 
-std::string written(std::string_view text) {
+std::string written_login_file(std::string_view text) {
   const std::string path = ::testing::TempDir() + "jaas.conf";
   std::ofstream(path, std::ios::binary) << text;
   return path;
@@ -26,7 +26,7 @@ std::string section(const std::string& name, const std::string& user) {
   return name + " { org.apache.kafka.common.security.plain.PlainLoginModule required user_" + user + "=x; };\n";
 }
 
-std::string failure_of(const std::string& path) {
+std::string failure_of_login_file(const std::string& path) {
   const auto found = named(path).find(kSections, Module::plain);
   return found ? "" : found.error().message;
 }
@@ -36,9 +36,10 @@ TEST(LoginConfigFile, PropertiesAreThoseOfTheCommandLine) {
 }
 
 TEST(LoginConfigFile, FirstSectionThatIsThereCounts) {
-  const std::string both = written(section("KafkaServer", "all") + section("internal.KafkaServer", "internal"));
+  const std::string both =
+      written_login_file(section("KafkaServer", "all") + section("internal.KafkaServer", "internal"));
   EXPECT_EQ((*named(both).find(kSections, Module::plain))->options, (auth::JaasOptions{{"user_internal", "x"}}));
-  const std::string general = written(section("KafkaServer", "all"));
+  const std::string general = written_login_file(section("KafkaServer", "all"));
   for (const std::string& spelled : {general, "file:" + general, "file://" + general, "=" + general})
     EXPECT_EQ((*named(spelled).find(kSections, Module::plain))->options, (auth::JaasOptions{{"user_all", "x"}}));
   EXPECT_FALSE(*named(general).find(kSections, Module::kerberos));
@@ -49,18 +50,20 @@ TEST(LoginConfigFile, NoneIsNamedWithoutTheProperty) {
 }
 
 TEST(LoginConfigFile, WarnsOfLettersThatAreLost) {
-  EXPECT_THAT(named(written("// p\xe4w\n")).warning(), HasSubstr("is not UTF-8"));
-  EXPECT_EQ(named(written("// p\xc3\xa4w\n")).warning(), "");
+  EXPECT_THAT(named(written_login_file("// p\xe4w\n")).warning(), HasSubstr("is not UTF-8"));
+  EXPECT_EQ(named(written_login_file("// p\xc3\xa4w\n")).warning(), "");
 }
 
 TEST(LoginConfigFile, FailureNamesTheFileAndTheCause) {
-  EXPECT_THAT(failure_of("/no/jaas.conf"), HasSubstr("cannot read /no/jaas.conf: No such file"));
-  EXPECT_THAT(failure_of(::testing::TempDir()), HasSubstr("it is a directory"));
-  EXPECT_THAT(failure_of(written("")), HasSubstr("'internal.KafkaServer' or 'KafkaServer'"));
-  EXPECT_THAT(failure_of(written("\xef\xbb\xbf" + section("KafkaServer", "a"))), HasSubstr("byte-order mark"));
-  EXPECT_THAT(failure_of(written("\xef\xbb\xbf// x\n" + section("KafkaServer", "a"))), HasSubstr("byte-order mark"));
-  EXPECT_THAT(failure_of(written("\xff\xfe" + std::string("K\0", 2))), HasSubstr("UTF-16"));
-  EXPECT_THAT(failure_of(written("KafkaServer {\n x")), HasSubstr("line 2"));
+  EXPECT_THAT(failure_of_login_file("/no/jaas.conf"), HasSubstr("cannot read /no/jaas.conf: No such file"));
+  EXPECT_THAT(failure_of_login_file(::testing::TempDir()), HasSubstr("it is a directory"));
+  EXPECT_THAT(failure_of_login_file(written_login_file("")), HasSubstr("'internal.KafkaServer' or 'KafkaServer'"));
+  EXPECT_THAT(failure_of_login_file(written_login_file("\xef\xbb\xbf" + section("KafkaServer", "a"))),
+              HasSubstr("byte-order mark"));
+  EXPECT_THAT(failure_of_login_file(written_login_file("\xef\xbb\xbf// x\n" + section("KafkaServer", "a"))),
+              HasSubstr("byte-order mark"));
+  EXPECT_THAT(failure_of_login_file(written_login_file("\xff\xfe" + std::string("K\0", 2))), HasSubstr("UTF-16"));
+  EXPECT_THAT(failure_of_login_file(written_login_file("KafkaServer {\n x")), HasSubstr("line 2"));
 }
 
 }  // namespace

@@ -8,10 +8,10 @@ using enum Importance;
 using enum Scope;
 using enum Fate;
 
-constexpr std::string_view kNoRetrieval = "a single node needs no token of its own; remove the key";
+constexpr std::string_view kNoRetrieval = "nodes do not authenticate to each other with tokens; remove the key";
 constexpr std::string_view kNoValidator =
     "classes other than Kafka's DefaultJwtValidator and BrokerJwtValidator are not loaded; remove the key";
-constexpr std::string_view kNoClass = "classes are not loaded; remove the key";
+constexpr std::string_view kNoOauthClass = "classes are not loaded; remove the key";
 
 // OAuth bearer tokens.  Columns: name, type, default, rule, importance, scope, fate, note, sample, internal.
 constexpr ConfigKey kOauthKeys[] = {
@@ -44,7 +44,7 @@ constexpr ConfigKey kOauthKeys[] = {
     {"sasl.oauthbearer.jwks.endpoint.url", STRING, kNull, any_value(), MEDIUM, read_only, honoured,
      "An `https:`, `http:` or `file:` URL. OAUTHBEARER needs it, since Muir never accepts unsigned tokens."},
     {"sasl.oauthbearer.jwt.retriever.class", CLASS, "org.apache.kafka.common.security.oauthbearer.DefaultJwtRetriever",
-     any_value(), MEDIUM, read_only, protects, kNoClass, "com.example.Retriever"},
+     any_value(), MEDIUM, read_only, protects, kNoOauthClass, "com.example.Retriever"},
     {"sasl.oauthbearer.jwt.validator.class", CLASS, "org.apache.kafka.common.security.oauthbearer.DefaultJwtValidator",
      any_value(), MEDIUM, read_only, protects, kNoValidator, "com.example.Validator"},
     {"sasl.oauthbearer.scope", STRING, kNull, any_value(), MEDIUM, read_only, waiting},

@@ -9,7 +9,7 @@
 namespace muir::server {
 namespace {
 
-ConfigResult<BrokerConfig> load_with(const std::string& key, const std::string& value) {
+ConfigResult<BrokerConfig> load_with_key(const std::string& key, const std::string& value) {
   auto given = BrokerConfig::embedded_default();
   given[key] = value;
   return BrokerConfig::load(given);
@@ -19,7 +19,7 @@ TEST(Protection, EverySampleStopsTheStartWithKeyAndRemedyOnOneLine) {
   const auto keys = protected_keys();
   ASSERT_GE(keys.size(), 20u);
   for (const ProtectedKey& protecting : keys) {
-    const auto config = load_with(protecting.key, protecting.sample);
+    const auto config = load_with_key(protecting.key, protecting.sample);
     ASSERT_FALSE(config) << protecting.key;
     const auto& [kind, message] = config.error();
     EXPECT_EQ(kind, ConfigError::Kind::unprotected) << message;
@@ -41,17 +41,17 @@ TEST(Protection, ListsWhatAUserWouldTrustIn) {
 }
 
 TEST(Protection, SafeValueDoesNotStop) {
-  EXPECT_TRUE(load_with("authorizer.class.name", ""));
-  EXPECT_TRUE(load_with("ssl.provider", ""));
-  EXPECT_TRUE(load_with("remote.log.storage.system.enable", "FALSE"));
-  EXPECT_TRUE(load_with("authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer"));
-  EXPECT_TRUE(load_with("sasl.enabled.mechanisms", "GSSAPI"));
-  EXPECT_TRUE(load_with("max.connection.creation.rate", "100"));
+  EXPECT_TRUE(load_with_key("authorizer.class.name", ""));
+  EXPECT_TRUE(load_with_key("ssl.provider", ""));
+  EXPECT_TRUE(load_with_key("remote.log.storage.system.enable", "FALSE"));
+  EXPECT_TRUE(load_with_key("authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer"));
+  EXPECT_TRUE(load_with_key("sasl.enabled.mechanisms", "GSSAPI"));
+  EXPECT_TRUE(load_with_key("max.connection.creation.rate", "100"));
 }
 
 TEST(Protection, MechanismPrefixDoesNotHideAKey) {
   const auto config =
-      load_with("listener.name.plaintext.scram-sha-512.sasl.server.callback.handler.class", "com.example.Handler");
+      load_with_key("listener.name.plaintext.scram-sha-512.sasl.server.callback.handler.class", "com.example.Handler");
   ASSERT_FALSE(config);
   EXPECT_EQ(config.error().kind, ConfigError::Kind::unprotected);
 }

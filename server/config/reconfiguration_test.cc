@@ -5,7 +5,7 @@
 namespace muir::server {
 namespace {
 
-BrokerConfig with(const ConfigMap& dynamic) {
+BrokerConfig reconfigured_with(const ConfigMap& dynamic) {
   const auto config = BrokerConfig::load(BrokerConfig::embedded_default());
   EXPECT_TRUE(config);
   const auto changed = config->would_be(dynamic, {});
@@ -14,7 +14,7 @@ BrokerConfig with(const ConfigMap& dynamic) {
 }
 
 std::string refusal(const ConfigMap& current, const ConfigMap& next) {
-  const auto result = check_reconfiguration(with(current), with(next));
+  const auto result = check_reconfiguration(reconfigured_with(current), reconfigured_with(next));
   return result ? "" : result.error().message;
 }
 

@@ -13,7 +13,7 @@ namespace muir::server {
 namespace {
 
 // Java's classes read `true` in any case.
-bool is_true(const auth::JaasEntry& jaas, std::string_view option) {
+bool is_option_true(const auth::JaasEntry& jaas, std::string_view option) {
   const auto at = jaas.options.find(option);
   return at != jaas.options.end() && to_lower(at->second) == "true";
 }
@@ -65,7 +65,7 @@ ConfigResult<SaslListenerConfig::Kerberos> read_kerberos(const ListenerKeys& key
     return invalid_config(fmt::format("{} must be set: it defines the principal and the keytab of GSSAPI", key));
   const std::string principal = option_of(*jaas, "principal");
   std::string keytab = keytab_path(option_of(*jaas, "keyTab"));
-  const bool has_keys = is_true(*jaas, "useKeyTab") && is_true(*jaas, "storeKey") && !keytab.empty();
+  const bool has_keys = is_option_true(*jaas, "useKeyTab") && is_option_true(*jaas, "storeKey") && !keytab.empty();
   if (!has_keys || principal.empty() || principal == "*")
     return invalid_config(fmt::format(
         "{} is not valid: a broker needs useKeyTab=true storeKey=true keyTab=\"...\" principal=\"...\"", key));

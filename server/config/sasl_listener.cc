@@ -32,7 +32,7 @@ constexpr std::array kKnownMechanisms{
     KnownMechanism{"SCRAM-SHA-512", Module::scram},
 };
 
-ConfigError unprotected(std::string message) { return {ConfigError::Kind::unprotected, std::move(message)}; }
+ConfigError unprotected_listener(std::string message) { return {ConfigError::Kind::unprotected, std::move(message)}; }
 
 std::vector<std::string> sections_of(const ListenerKeys& keys) {
   return {keys.listener() + ".KafkaServer", "KafkaServer"};
@@ -71,7 +71,7 @@ ConfigResult<> read_mechanism(const ListenerKeys& keys, const ListenerKeys& file
                               SaslListenerConfig& to, std::vector<std::string>& warnings) {
   const auto known = std::ranges::find(kKnownMechanisms, name, &KnownMechanism::name);
   if (known == kKnownMechanisms.end())
-    return unprotected(
+    return unprotected_listener(
         fmt::format("sasl.enabled.mechanisms={} is not supported by this version: the supported mechanisms are {}",
                     name, fmt::join(std::views::transform(kKnownMechanisms, &KnownMechanism::name), ", ")));
   auto jaas = read_jaas(keys, *known);

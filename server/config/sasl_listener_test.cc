@@ -11,7 +11,7 @@ namespace {
 
 constexpr std::string_view kPlain = "org.apache.kafka.common.security.plain.PlainLoginModule required ";
 
-ConfigMap with(ConfigMap more) {
+ConfigMap sasl_settings_with(ConfigMap more) {
   auto given = BrokerConfig::embedded_default();
   given["listeners"] = "PLAINTEXT://127.0.0.1:9092,OUT://127.0.0.1:9094,CONTROLLER://127.0.0.1:9093";
   given["listener.security.protocol.map"] = "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,OUT:SASL_PLAINTEXT";
@@ -19,13 +19,13 @@ ConfigMap with(ConfigMap more) {
   return given;
 }
 
-std::string refusal(ConfigMap more) {
-  const auto config = BrokerConfig::load(with(std::move(more)));
+std::string sasl_refusal(ConfigMap more) {
+  const auto config = BrokerConfig::load(sasl_settings_with(std::move(more)));
   return config ? "" : config.error().message;
 }
 
 TEST(SaslListener, ReadsMechanismsAndUsersOfItsOwnKeys) {
-  const auto config = BrokerConfig::load(with({
+  const auto config = BrokerConfig::load(sasl_settings_with({
       {"sasl.enabled.mechanisms", "SCRAM-SHA-256"},
       {"listener.name.out.sasl.enabled.mechanisms", "PLAIN,SCRAM-SHA-512"},
       {"listener.name.out.plain.sasl.jaas.config",
@@ -46,41 +46,41 @@ TEST(SaslListener, ReadsMechanismsAndUsersOfItsOwnKeys) {
 }
 
 TEST(SaslListener, MechanismThatIsNotThereStopsTheStart) {
-  EXPECT_NE(refusal({{"sasl.enabled.mechanisms", "SCRAM-SHA-1"}}).find("SCRAM-SHA-1"), std::string::npos);
-  EXPECT_NE(refusal({{"sasl.enabled.mechanisms", ""}}), "");
+  EXPECT_NE(sasl_refusal({{"sasl.enabled.mechanisms", "SCRAM-SHA-1"}}).find("SCRAM-SHA-1"), std::string::npos);
+  EXPECT_NE(sasl_refusal({{"sasl.enabled.mechanisms", ""}}), "");
 }
 
 TEST(SaslListener, TicketsNeedAKeytabAndAServiceName) {
   constexpr auto kJaas = "listener.name.out.gssapi.sasl.jaas.config";
   const std::string module = "com.sun.security.auth.module.Krb5LoginModule required ";
   const std::string whole = module + "useKeyTab=true storeKey=true keyTab=\"/k\" principal=\"kafka/h@R\"";
-  EXPECT_NE(refusal({{"sasl.kerberos.service.name", "kafka"}}).find(kJaas), std::string::npos);
+  EXPECT_NE(sasl_refusal({{"sasl.kerberos.service.name", "kafka"}}).find(kJaas), std::string::npos);
   for (const std::string& options :
        {std::string("useKeyTab=true storeKey=true keyTab=\"/k\""), std::string("useTicketCache=true"),
         std::string("useKeyTab=true keyTab=\"/k\" principal=\"kafka/h@R\""),
         std::string("useKeyTab=true storeKey=true keyTab=\"/k\" principal=\"*\"")})
-    EXPECT_NE(refusal({{"sasl.kerberos.service.name", "kafka"}, {kJaas, module + options + ";"}}).find(kJaas),
+    EXPECT_NE(sasl_refusal({{"sasl.kerberos.service.name", "kafka"}, {kJaas, module + options + ";"}}).find(kJaas),
               std::string::npos)
         << options;
-  EXPECT_NE(refusal({{kJaas, whole + ";"}}).find("No serviceName defined"), std::string::npos);
-  EXPECT_NE(refusal({{kJaas, whole + " serviceName=\"other\";"}, {"sasl.kerberos.service.name", "kafka"}})
+  EXPECT_NE(sasl_refusal({{kJaas, whole + ";"}}).find("No serviceName defined"), std::string::npos);
+  EXPECT_NE(sasl_refusal({{kJaas, whole + " serviceName=\"other\";"}, {"sasl.kerberos.service.name", "kafka"}})
                 .find("Conflicting serviceName values"),
             std::string::npos);
-  EXPECT_EQ(refusal({{kJaas, whole + " serviceName=\"kafka\";"}}), "");
-  EXPECT_NE(refusal({{kJaas, whole + ";"},
-                     {"listener.name.out.sasl.kerberos.service.name", "kafka"},
-                     {"sasl.kerberos.principal.to.local.rules", "RULE:[1:$1"}})
+  EXPECT_EQ(sasl_refusal({{kJaas, whole + " serviceName=\"kafka\";"}}), "");
+  EXPECT_NE(sasl_refusal({{kJaas, whole + ";"},
+                          {"listener.name.out.sasl.kerberos.service.name", "kafka"},
+                          {"sasl.kerberos.principal.to.local.rules", "RULE:[1:$1"}})
                 .find("Invalid rule: RULE:[1:$1"),
             std::string::npos);
 }
 
 TEST(SaslListener, TicketsAreReadAsTheListenerSays) {
-  const auto config = BrokerConfig::load(
-      with({{"listener.name.out.gssapi.sasl.jaas.config",
-             "com.sun.security.auth.module.Krb5LoginModule required useKeyTab=true storeKey=TRUE isInitiator=false "
-             "keyTab=\"FILE:/etc/k\" principal=\"kafka/h@R\";"},
-            {"listener.name.out.sasl.kerberos.service.name", "kafka"},
-            {"listener.name.out.sasl.kerberos.principal.to.local.rules", "RULE:[1:$1](b.*)/U, RULE:[2:$2]"}}));
+  const auto config = BrokerConfig::load(sasl_settings_with(
+      {{"listener.name.out.gssapi.sasl.jaas.config",
+        "com.sun.security.auth.module.Krb5LoginModule required useKeyTab=true storeKey=TRUE isInitiator=false "
+        "keyTab=\"FILE:/etc/k\" principal=\"kafka/h@R\";"},
+       {"listener.name.out.sasl.kerberos.service.name", "kafka"},
+       {"listener.name.out.sasl.kerberos.principal.to.local.rules", "RULE:[1:$1](b.*)/U, RULE:[2:$2]"}}));
   ASSERT_TRUE(config) << config.error().message;
   const auto& kerberos = *config->sasl_of_listener.at("OUT")->kerberos;
   EXPECT_EQ(kerberos.acceptor->principal(), "kafka/h@R");
@@ -90,11 +90,12 @@ TEST(SaslListener, TicketsAreReadAsTheListenerSays) {
 }
 
 TEST(SaslListener, TokensNeedTheKeysOfAnIssuer) {
-  EXPECT_NE(refusal({{"sasl.enabled.mechanisms", "OAUTHBEARER"}}).find("sasl.oauthbearer.jwks.endpoint.url"),
+  EXPECT_NE(sasl_refusal({{"sasl.enabled.mechanisms", "OAUTHBEARER"}}).find("sasl.oauthbearer.jwks.endpoint.url"),
             std::string::npos);
-  EXPECT_NE(refusal({{"sasl.enabled.mechanisms", "OAUTHBEARER"}, {"sasl.oauthbearer.jwks.endpoint.url", "ftp://x/y"}}),
-            "");
-  const auto config = BrokerConfig::load(with({
+  EXPECT_NE(
+      sasl_refusal({{"sasl.enabled.mechanisms", "OAUTHBEARER"}, {"sasl.oauthbearer.jwks.endpoint.url", "ftp://x/y"}}),
+      "");
+  const auto config = BrokerConfig::load(sasl_settings_with({
       {"sasl.enabled.mechanisms", "OAUTHBEARER"},
       {"listener.name.out.oauthbearer.sasl.server.callback.handler.class",
        "org.apache.kafka.common.security.oauthbearer.OAuthBearerValidatorCallbackHandler"},
@@ -129,7 +130,7 @@ ConfigMap with_validator(ConfigMap more) {
 bool names(const std::string& text, std::string_view key) { return text.find(key) != std::string::npos; }
 
 std::string claims_refusal(ConfigMap more) {
-  const auto checked = check_token_claims(BrokerConfig::load(with(std::move(more))).value());
+  const auto checked = check_token_claims(BrokerConfig::load(sasl_settings_with(std::move(more))).value());
   return checked ? "" : checked.error().message;
 }
 
@@ -160,20 +161,22 @@ TEST(SaslListener, ValidatorNeedsAnAudienceAndAnIssuer) {
 
 // The level of the cluster decides whether such a node starts, so the settings load.
 TEST(SaslListener, ValidatorWithoutClaimsWarnsAndVerifiesAsTheFirstRelease) {
-  const auto config = BrokerConfig::load(with(with_validator({})));
+  const auto config = BrokerConfig::load(sasl_settings_with(with_validator({})));
   ASSERT_TRUE(config) << config.error().message;
   const auth::JwtRules& rules = config->sasl_of_listener.at("OUT")->oauth->rules;
   EXPECT_TRUE(rules.audiences.empty() && !rules.any_audience && !rules.issuer);
   EXPECT_TRUE(std::ranges::any_of(config->warnings(), [](const std::string& warning) {
     return names(warning, kExpectedAudience) && names(warning, kExpectedIssuer) && names(warning, "4.4-IV0");
   }));
-  const auto blank = BrokerConfig::load(with(with_validator({{std::string(kExpectedIssuer), " "}})));
+  const auto blank = BrokerConfig::load(sasl_settings_with(with_validator({{std::string(kExpectedIssuer), " "}})));
   EXPECT_EQ(blank->sasl_of_listener.at("OUT")->oauth->rules.issuer, "");
 }
 
 TEST(SaslListener, UnverifiedAudienceCountsOnlyWithoutAnExpectedOne) {
   const auto rules = [](ConfigMap more) {
-    return BrokerConfig::load(with(with_validator(std::move(more))))->sasl_of_listener.at("OUT")->oauth->rules;
+    return BrokerConfig::load(sasl_settings_with(with_validator(std::move(more))))
+        ->sasl_of_listener.at("OUT")
+        ->oauth->rules;
   };
   EXPECT_TRUE(rules({{std::string(kAnyAudience), "true"}, {std::string(kAnyIssuer), "true"}}).any_audience);
   const auto both = rules({{std::string(kAnyAudience), "true"},
@@ -187,7 +190,7 @@ TEST(SaslListener, UnverifiedAudienceCountsOnlyWithoutAnExpectedOne) {
 
 // Files of earlier versions: Apache Kafka starts on them too.
 TEST(SaslListener, WithoutTheValidatorItIsAWarning) {
-  const auto config = BrokerConfig::load(with(
+  const auto config = BrokerConfig::load(sasl_settings_with(
       {{"sasl.enabled.mechanisms", "OAUTHBEARER"}, {"sasl.oauthbearer.jwks.endpoint.url", "file:///etc/keys.json"}}));
   ASSERT_TRUE(config) << config.error().message;
   EXPECT_FALSE(config->sasl_of_listener.at("OUT")->oauth->rules.any_audience);
@@ -199,7 +202,7 @@ TEST(SaslListener, WithoutTheValidatorItIsAWarning) {
 
 // CVE-2025-27817: no client leads the broker to a URL.
 TEST(SaslListener, DynamicSettingsDoNotNameAnIssuer) {
-  const auto config = BrokerConfig::load(with(
+  const auto config = BrokerConfig::load(sasl_settings_with(
       {{"sasl.enabled.mechanisms", "OAUTHBEARER"}, {"sasl.oauthbearer.jwks.endpoint.url", "file:///etc/keys.json"}}));
   ASSERT_TRUE(config);
   const auto changed = config->with_dynamic(
@@ -210,12 +213,12 @@ TEST(SaslListener, DynamicSettingsDoNotNameAnIssuer) {
 }
 
 TEST(SaslListener, JaasMustFitItsMechanismAndIsNotShown) {
-  EXPECT_NE(refusal({{"sasl.enabled.mechanisms", "PLAIN"}}).find("listener.name.out.plain.sasl.jaas.config"),
+  EXPECT_NE(sasl_refusal({{"sasl.enabled.mechanisms", "PLAIN"}}).find("listener.name.out.plain.sasl.jaas.config"),
             std::string::npos);
   for (const std::string line :
        {"com.example.Evil required password=hunter2;", "broken hunter2",
         "org.apache.kafka.common.security.plain.PlainLoginModule required password=hunter2;"}) {
-    const std::string why = refusal(
+    const std::string why = sasl_refusal(
         {{"sasl.enabled.mechanisms", "SCRAM-SHA-256"}, {"listener.name.out.scram-sha-256.sasl.jaas.config", line}});
     EXPECT_NE(why, "") << line;
     EXPECT_EQ(why.find("hunter2"), std::string::npos) << why;
@@ -223,12 +226,12 @@ TEST(SaslListener, JaasMustFitItsMechanismAndIsNotShown) {
 }
 
 TEST(SaslListener, BrokersMustBeAbleToLogInToEachOther) {
-  EXPECT_NE(refusal({{"inter.broker.listener.name", "OUT"}, {"sasl.enabled.mechanisms", "SCRAM-SHA-256"}})
+  EXPECT_NE(sasl_refusal({{"inter.broker.listener.name", "OUT"}, {"sasl.enabled.mechanisms", "SCRAM-SHA-256"}})
                 .find("sasl.mechanism.inter.broker.protocol must be included in sasl.enabled.mechanisms"),
             std::string::npos);
-  EXPECT_EQ(refusal({{"inter.broker.listener.name", "OUT"},
-                     {"sasl.mechanism.inter.broker.protocol", "SCRAM-SHA-256"},
-                     {"sasl.enabled.mechanisms", "SCRAM-SHA-256"}}),
+  EXPECT_EQ(sasl_refusal({{"inter.broker.listener.name", "OUT"},
+                          {"sasl.mechanism.inter.broker.protocol", "SCRAM-SHA-256"},
+                          {"sasl.enabled.mechanisms", "SCRAM-SHA-256"}}),
             "");
 }
 

@@ -21,7 +21,7 @@ GivenSettings read(std::string_view text, const std::vector<std::string>& overri
   return given ? *given : GivenSettings{};
 }
 
-std::string failure_of(const std::string& path) {
+std::string failure_of_file(const std::string& path) {
   const auto given = read_settings_file(path);
   return given ? "" : given.error().message;
 }
@@ -60,12 +60,12 @@ TEST(SettingsFile, EncodingKeyGivesTheReadingOfTheFirstRelease) {
 
 TEST(SettingsFile, FailureNamesTheFileAndTheCause) {
   const std::string path = written("\xff\xfe" + std::string("n\0=\0", 4));
-  EXPECT_THAT(failure_of(path), HasSubstr(path));
-  EXPECT_THAT(failure_of(path), HasSubstr("UTF-16"));
-  EXPECT_THAT(failure_of(written("\xef\xbb\xbfnode.id=1\n")), HasSubstr("byte-order mark"));
-  EXPECT_THAT(failure_of(written("a=\\u00\n")), HasSubstr("line 1"));
-  EXPECT_THAT(failure_of(::testing::TempDir()), HasSubstr("it is a directory"));
-  EXPECT_THAT(failure_of("/no/such/file"), HasSubstr("cannot read /no/such/file: No such file"));
+  EXPECT_THAT(failure_of_file(path), HasSubstr(path));
+  EXPECT_THAT(failure_of_file(path), HasSubstr("UTF-16"));
+  EXPECT_THAT(failure_of_file(written("\xef\xbb\xbfnode.id=1\n")), HasSubstr("byte-order mark"));
+  EXPECT_THAT(failure_of_file(written("a=\\u00\n")), HasSubstr("line 1"));
+  EXPECT_THAT(failure_of_file(::testing::TempDir()), HasSubstr("it is a directory"));
+  EXPECT_THAT(failure_of_file("/no/such/file"), HasSubstr("cannot read /no/such/file: No such file"));
 }
 
 }  // namespace

@@ -8,8 +8,8 @@ using enum Importance;
 using enum Scope;
 using enum Fate;
 
-constexpr std::string_view kWrites = "each write is handed to the log at once";
-constexpr std::string_view kNoPurgatory = "the memory of completed requests is freed at once";
+constexpr std::string_view kShareStateWrites = "each write is handed to the log at once";
+constexpr std::string_view kNoSharePurgatory = "the memory of completed requests is freed at once";
 
 // Share groups and their coordinator.  Columns: name, type, default, rule, importance, scope, fate, note, sample,
 // internal.
@@ -30,9 +30,9 @@ constexpr ConfigKey kShareKeys[] = {
     {"group.share.persister.class.name", STRING, "org.apache.kafka.server.share.persister.DefaultStatePersister",
      any_value(), MEDIUM, read_only, no_meaning, "the state is always kept by the share coordinator", "", true},
     {"group.share.record.lock.duration.ms", INT, "30000", between(1000, 3600000), MEDIUM, read_only, honoured},
-    {"share.coordinator.append.linger.ms", INT, "-1", at_least(-1), MEDIUM, read_only, no_meaning, kWrites},
+    {"share.coordinator.append.linger.ms", INT, "-1", at_least(-1), MEDIUM, read_only, no_meaning, kShareStateWrites},
     {"share.coordinator.cached.buffer.max.bytes", INT, "1048588", at_least(524288), MEDIUM, cluster_wide, no_meaning,
-     kWrites},
+     kShareStateWrites},
     {"share.coordinator.cold.partition.snapshot.interval.ms", INT, "300000", at_least(1), LOW, read_only, honoured, "",
      "", true},
     {"share.coordinator.load.buffer.size", INT, "5242880", at_least(1), HIGH, read_only, no_meaning,
@@ -49,7 +49,7 @@ constexpr ConfigKey kShareKeys[] = {
      "its shards do this work, see `muir.shards`"},
     {"share.coordinator.write.timeout.ms", INT, "5000", at_least(1), HIGH, read_only},
     {"share.fetch.purgatory.purge.interval.requests", INT, "1000", any_value(), MEDIUM, read_only, no_meaning,
-     kNoPurgatory},
+     kNoSharePurgatory},
 };
 
 }  // namespace

@@ -8,7 +8,7 @@ using enum Importance;
 using enum Scope;
 using enum Fate;
 
-constexpr std::string_view kShards = "its shards do this work, see `muir.shards`";
+constexpr std::string_view kSocketsOnShards = "its shards do this work, see `muir.shards`";
 
 // Listeners and connections.  Columns: name, type, default, rule, importance, scope, fate, note, sample, internal.
 constexpr ConfigKey kSocketKeys[] = {
@@ -23,7 +23,7 @@ constexpr ConfigKey kSocketKeys[] = {
     {"max.connections", INT, "2147483647", at_least(0), MEDIUM, cluster_wide, honoured},
     {"max.connections.per.ip", INT, "2147483647", at_least(0), MEDIUM, cluster_wide, honoured},
     {"max.connections.per.ip.overrides", STRING, "", any_value(), MEDIUM, cluster_wide, honoured},
-    {"num.network.threads", INT, "3", at_least(1), HIGH, cluster_wide, no_meaning, kShards},
+    {"num.network.threads", INT, "3", at_least(1), HIGH, cluster_wide, no_meaning, kSocketsOnShards},
     {"queued.max.request.bytes", LONG, "-1", any_value(), MEDIUM, read_only, honoured,
      "In Muir -1 means a quarter of the memory that the process may have."},
     {"queued.max.requests", INT, "500", at_least(1), HIGH, read_only, no_meaning,

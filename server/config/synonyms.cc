@@ -7,8 +7,8 @@
 namespace muir::server {
 namespace {
 
-constexpr std::int64_t kMinute = 60'000;
-constexpr std::int64_t kHour = 60 * kMinute;
+constexpr std::int64_t kMinuteMs = 60'000;
+constexpr std::int64_t kHourMs = 60 * kMinuteMs;
 
 // Columns: topic key, broker key, milliseconds per unit of the broker's.
 constexpr TopicSynonym kTopicSynonyms[] = {
@@ -39,14 +39,14 @@ constexpr TopicSynonym kTopicSynonyms[] = {
     {"remote.copy.lag.ms", "log.remote.copy.lag.ms"},
     {"retention.bytes", "log.retention.bytes"},
     {"retention.ms", "log.retention.ms"},
-    {"retention.ms", "log.retention.minutes", kMinute},
-    {"retention.ms", "log.retention.hours", kHour},
+    {"retention.ms", "log.retention.minutes", kMinuteMs},
+    {"retention.ms", "log.retention.hours", kHourMs},
     {"segment.bytes", "log.segment.bytes"},
     {"segment.index.bytes", "log.index.size.max.bytes"},
     {"segment.jitter.ms", "log.roll.jitter.ms"},
-    {"segment.jitter.ms", "log.roll.jitter.hours", kHour},
+    {"segment.jitter.ms", "log.roll.jitter.hours", kHourMs},
     {"segment.ms", "log.roll.ms"},
-    {"segment.ms", "log.roll.hours", kHour},
+    {"segment.ms", "log.roll.hours", kHourMs},
     {"unclean.leader.election.enable", "unclean.leader.election.enable"},
 };
 

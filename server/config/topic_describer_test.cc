@@ -5,7 +5,7 @@
 namespace muir::server {
 namespace {
 
-BrokerConfig broker() {
+BrokerConfig described_broker() {
   auto config = BrokerConfig::load(BrokerConfig::embedded_default());
   EXPECT_TRUE(config);
   auto changed = config->with_dynamic({{"log.retention.ms", "7000"}}, {{"message.max.bytes", "2000000"}});
@@ -19,7 +19,7 @@ void expect_same(const std::vector<const ConfigEntry*>& described, const std::ve
 }
 
 TEST(TopicDescriber, DescribesEachTopicAsIfItWereTheOnlyOne) {
-  const BrokerConfig config = broker();
+  const BrokerConfig config = described_broker();
   const ConfigMap topics[] = {
       {},
       {{"retention.ms", "1"}, {"cleanup.policy", "compact,delete"}},
@@ -33,7 +33,7 @@ TEST(TopicDescriber, DescribesEachTopicAsIfItWereTheOnlyOne) {
 }
 
 TEST(TopicDescriber, DescribesASettingOfSeveralTopicsOnce) {
-  TopicDescriber describer(broker());
+  TopicDescriber describer(described_broker());
   const ConfigMap topic{{"retention.ms", "1"}};
   EXPECT_EQ(describer.describe(topic), describer.describe(topic));
 }

@@ -5,7 +5,7 @@
 #include "wire/schema/add_offsets_to_txn_request.h"
 #include "wire/schema/add_offsets_to_txn_response.h"
 
-namespace muir::server {
+namespace muir::server::add_offsets_to_txn_handler {
 namespace {
 
 using wire::ErrorCode;
@@ -34,6 +34,6 @@ Task<wire::AddOffsetsToTxnResponse> handle(RequestContext& ctx, const Request& r
   co_return response;
 }
 
-Api add_offsets_to_txn_api() { return make_api<handle>(Listeners::broker); }
+Api api() { return make_api<handle>(Listeners::broker); }
 
-}  // namespace muir::server
+}  // namespace muir::server::add_offsets_to_txn_handler

@@ -6,7 +6,7 @@
 #include "wire/schema/add_partitions_to_txn_request.h"
 #include "wire/schema/add_partitions_to_txn_response.h"
 
-namespace muir::server {
+namespace muir::server::add_partitions_to_txn_handler {
 namespace {
 
 using wire::ErrorCode;
@@ -118,6 +118,6 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
   co_return response;
 }
 
-Api add_partitions_to_txn_api() { return make_api<handle>(Listeners::broker); }
+Api api() { return make_api<handle>(Listeners::broker); }
 
-}  // namespace muir::server
+}  // namespace muir::server::add_partitions_to_txn_handler

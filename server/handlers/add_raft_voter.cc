@@ -6,7 +6,7 @@
 #include "wire/schema/add_raft_voter_request.h"
 #include "wire/schema/add_raft_voter_response.h"
 
-namespace muir::server {
+namespace muir::server::add_raft_voter_handler {
 namespace {
 
 using Request = wire::AddRaftVoterRequest;
@@ -31,6 +31,6 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
   return ask_quorum_leader<Response>(ctx, request, [&ctx, &request] { return change(ctx, request); });
 }
 
-Api add_raft_voter_api() { return make_api<handle>(Listeners::all); }
+Api api() { return make_api<handle>(Listeners::all); }
 
-}  // namespace muir::server
+}  // namespace muir::server::add_raft_voter_handler

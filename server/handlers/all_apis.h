@@ -7,7 +7,7 @@
 namespace muir::server {
 
 // Returns the API of every handler in this folder.  CMake generates the function from the names of the files:
-// heartbeat.cc defines `Api heartbeat_api()`.
+// heartbeat.cc defines `Api heartbeat_handler::api()`.
 std::vector<Api> all_apis();
 
 }  // namespace muir::server

@@ -10,7 +10,7 @@
 #include "wire/schema/alter_client_quotas_request.h"
 #include "wire/schema/alter_client_quotas_response.h"
 
-namespace muir::server {
+namespace muir::server::alter_client_quotas_handler {
 namespace {
 
 using wire::ErrorCode;
@@ -83,6 +83,6 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
   co_return std::move(*response);
 }
 
-Api alter_client_quotas_api() { return make_api<handle>(Listeners::all); }
+Api api() { return make_api<handle>(Listeners::all); }
 
-}  // namespace muir::server
+}  // namespace muir::server::alter_client_quotas_handler

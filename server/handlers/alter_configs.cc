@@ -8,7 +8,7 @@
 #include "wire/schema/alter_configs_request.h"
 #include "wire/schema/alter_configs_response.h"
 
-namespace muir::server {
+namespace muir::server::alter_configs_handler {
 namespace {
 
 using Request = wire::AlterConfigsRequest;
@@ -59,6 +59,6 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
   co_return response;
 }
 
-Api alter_configs_api() { return make_api<handle>(Listeners::all); }
+Api api() { return make_api<handle>(Listeners::all); }
 
-}  // namespace muir::server
+}  // namespace muir::server::alter_configs_handler

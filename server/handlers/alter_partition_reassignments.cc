@@ -5,7 +5,7 @@
 #include "wire/schema/alter_partition_reassignments_request.h"
 #include "wire/schema/alter_partition_reassignments_response.h"
 
-namespace muir::server {
+namespace muir::server::alter_partition_reassignments_handler {
 namespace {
 
 using wire::ErrorCode;
@@ -44,6 +44,6 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
   co_return std::move(*response);
 }
 
-Api alter_partition_reassignments_api() { return make_api<handle>(Listeners::all); }
+Api api() { return make_api<handle>(Listeners::all); }
 
-}  // namespace muir::server
+}  // namespace muir::server::alter_partition_reassignments_handler

@@ -10,7 +10,7 @@
 #include "wire/schema/alter_replica_log_dirs_request.h"
 #include "wire/schema/alter_replica_log_dirs_response.h"
 
-namespace muir::server {
+namespace muir::server::alter_replica_log_dirs_handler {
 namespace {
 
 using wire::ErrorCode;
@@ -51,6 +51,6 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
   co_return response;
 }
 
-Api alter_replica_log_dirs_api() { return make_api<handle>(Listeners::broker); }
+Api api() { return make_api<handle>(Listeners::broker); }
 
-}  // namespace muir::server
+}  // namespace muir::server::alter_replica_log_dirs_handler

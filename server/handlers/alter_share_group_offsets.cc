@@ -9,7 +9,7 @@
 #include "wire/schema/alter_share_group_offsets_request.h"
 #include "wire/schema/alter_share_group_offsets_response.h"
 
-namespace muir::server {
+namespace muir::server::alter_share_group_offsets_handler {
 namespace {
 
 using wire::ErrorCode;
@@ -85,6 +85,6 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
   co_return response;
 }
 
-Api alter_share_group_offsets_api() { return make_api<handle>(Listeners::broker); }
+Api api() { return make_api<handle>(Listeners::broker); }
 
-}  // namespace muir::server
+}  // namespace muir::server::alter_share_group_offsets_handler

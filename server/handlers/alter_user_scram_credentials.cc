@@ -8,7 +8,7 @@
 #include "wire/schema/alter_user_scram_credentials_request.h"
 #include "wire/schema/alter_user_scram_credentials_response.h"
 
-namespace muir::server {
+namespace muir::server::alter_user_scram_credentials_handler {
 namespace {
 
 using wire::ErrorCode;
@@ -42,6 +42,6 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
   co_return std::move(*response);
 }
 
-Api alter_user_scram_credentials_api() { return make_api<handle>(Listeners::all); }
+Api api() { return make_api<handle>(Listeners::all); }
 
-}  // namespace muir::server
+}  // namespace muir::server::alter_user_scram_credentials_handler

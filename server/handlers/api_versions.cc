@@ -12,7 +12,7 @@
 #include "wire/schema/api_versions_request.h"
 #include "wire/schema/api_versions_response.h"
 
-namespace muir::server {
+namespace muir::server::api_versions_handler {
 namespace {
 
 using Response = wire::ApiVersionsResponse;
@@ -172,11 +172,11 @@ Task<Result<PendingResponse>> begin_any_version(RequestContext& ctx, ByteView bo
 
 }  // namespace
 
-Api api_versions_api() {
+Api api() {
   Api api = make_api<handle>(Listeners::all);
   api.before_authentication = true;
   api.begin = begin_any_version;
   return api;
 }
 
-}  // namespace muir::server
+}  // namespace muir::server::api_versions_handler

@@ -1,7 +1,7 @@
 #include "server/handlers/steps/cluster_requests.h"
 #include "server/request/serve.h"
 
-namespace muir::server {
+namespace muir::server::broker_heartbeat_handler {
 
 // BrokerHeartbeat (API key 63): keeps a broker's registration alive, and requests its fencing or shutdown (KIP-631).
 // Versions 0-2; failed directories since 1 (KIP-858), cordoned ones since 2 (KIP-1066).
@@ -13,6 +13,6 @@ Task<wire::BrokerHeartbeatResponse> handle(RequestContext& ctx, const wire::Brok
   co_return response;
 }
 
-Api broker_heartbeat_api() { return make_api<handle>(Listeners::controller); }
+Api api() { return make_api<handle>(Listeners::controller); }
 
-}  // namespace muir::server
+}  // namespace muir::server::broker_heartbeat_handler

@@ -9,7 +9,7 @@
 #include "wire/schema/consumer_group_describe_request.h"
 #include "wire/schema/consumer_group_describe_response.h"
 
-namespace muir::server {
+namespace muir::server::consumer_group_describe_handler {
 namespace {
 
 using wire::ErrorCode;
@@ -129,6 +129,6 @@ Task<Response> handle(RequestContext& ctx, const wire::ConsumerGroupDescribeRequ
   co_return response;
 }
 
-Api consumer_group_describe_api() { return make_api<handle>(Listeners::broker); }
+Api api() { return make_api<handle>(Listeners::broker); }
 
-}  // namespace muir::server
+}  // namespace muir::server::consumer_group_describe_handler

@@ -7,7 +7,7 @@
 #include "wire/schema/consumer_group_heartbeat_request.h"
 #include "wire/schema/consumer_group_heartbeat_response.h"
 
-namespace muir::server {
+namespace muir::server::consumer_group_heartbeat_handler {
 namespace {
 
 using consumer::ConsumerGroups;
@@ -88,6 +88,6 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
   co_return to_response(ctx, std::move(beat.value));
 }
 
-Api consumer_group_heartbeat_api() { return make_api<handle>(Listeners::broker); }
+Api api() { return make_api<handle>(Listeners::broker); }
 
-}  // namespace muir::server
+}  // namespace muir::server::consumer_group_heartbeat_handler

@@ -1,7 +1,7 @@
 #include "server/handlers/steps/cluster_requests.h"
 #include "server/request/serve.h"
 
-namespace muir::server {
+namespace muir::server::controller_registration_handler {
 
 // ControllerRegistration (API key 70): tells the active controller the endpoints of another one (KIP-919).  Version 0.
 Task<wire::ControllerRegistrationResponse> handle(RequestContext& ctx,
@@ -9,6 +9,6 @@ Task<wire::ControllerRegistrationResponse> handle(RequestContext& ctx,
   return decide_for_node(ctx, request);
 }
 
-Api controller_registration_api() { return make_api<handle>(Listeners::controller); }
+Api api() { return make_api<handle>(Listeners::controller); }
 
-}  // namespace muir::server
+}  // namespace muir::server::controller_registration_handler

@@ -23,10 +23,13 @@ std::string listeners(const Api& api) {
 std::string render() {
   const ApiTable apis(all_apis());
   std::string page =
-      "# Coverage\n\n"
-      "Every API of Apache Kafka and what of it Muir serves; what is not served is not advertised either.\n"
-      "Written from the handlers (`server/handlers`) by `MUIR_WRITE_DOCS=1 build/asan/server_handlers_test`;\n"
-      "a test holds the two together. With `muir.client.telemetry.enable`, brokers also serve the keys 71 and 72.\n\n"
+      "# APIs\n\n"
+      "<!-- generated: MUIR_WRITE_DOCS=1 build/asan/server_handlers_test -->\n\n"
+      "Muir serves every API of Apache Kafka, at the versions that Kafka serves by default. Three rows need a "
+      "remark:\n\n"
+      "- Brokers serve the keys 71 and 72 only with `muir.client.telemetry.enable`. Kafka also serves them only if\n"
+      "  something receives the metrics.\n"
+      "- Version 6 of InitProducerId (KIP-939) is unstable in Kafka, which does not advertise it by default.\n\n"
       "| Key | API | Kafka's versions | Served | Listener |\n|--|--|--|--|--|\n";
   int served = 0;
   int all = 0;

@@ -3,7 +3,7 @@
 #include "wire/schema/create_acls_request.h"
 #include "wire/schema/create_acls_response.h"
 
-namespace muir::server {
+namespace muir::server::create_acls_handler {
 
 using Request = wire::CreateAclsRequest;
 using Response = wire::CreateAclsResponse;
@@ -13,6 +13,6 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
   return change_acls(ctx, request, &Response::results, request.creations.size());
 }
 
-Api create_acls_api() { return make_api<handle, check_codes>(Listeners::all); }
+Api api() { return make_api<handle, check_codes>(Listeners::all); }
 
-}  // namespace muir::server
+}  // namespace muir::server::create_acls_handler

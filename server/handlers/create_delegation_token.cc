@@ -8,7 +8,7 @@
 #include "wire/schema/create_delegation_token_request.h"
 #include "wire/schema/create_delegation_token_response.h"
 
-namespace muir::server {
+namespace muir::server::create_delegation_token_handler {
 namespace {
 
 using wire::ErrorCode;
@@ -66,6 +66,6 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
   co_return std::move(*response);
 }
 
-Api create_delegation_token_api() { return make_api<handle>(Listeners::all); }
+Api api() { return make_api<handle>(Listeners::all); }
 
-}  // namespace muir::server
+}  // namespace muir::server::create_delegation_token_handler

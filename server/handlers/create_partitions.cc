@@ -4,7 +4,7 @@
 #include "wire/schema/create_partitions_request.h"
 #include "wire/schema/create_partitions_response.h"
 
-namespace muir::server {
+namespace muir::server::create_partitions_handler {
 namespace {
 
 // Clients understand THROTTLING_QUOTA_EXCEEDED from this version on (KIP-599).
@@ -26,6 +26,6 @@ Task<wire::CreatePartitionsResponse> handle(RequestContext& ctx, const wire::Cre
   co_return refusal;
 }
 
-Api create_partitions_api() { return make_api<handle>(Listeners::all); }
+Api api() { return make_api<handle>(Listeners::all); }
 
-}  // namespace muir::server
+}  // namespace muir::server::create_partitions_handler

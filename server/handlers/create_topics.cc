@@ -5,7 +5,7 @@
 #include "wire/schema/create_topics_request.h"
 #include "wire/schema/create_topics_response.h"
 
-namespace muir::server {
+namespace muir::server::create_topics_handler {
 namespace {
 
 // Clients understand THROTTLING_QUOTA_EXCEEDED from this version on (KIP-599).
@@ -41,6 +41,6 @@ Task<wire::CreateTopicsResponse> handle(RequestContext& ctx, const wire::CreateT
   co_return refuse(request, to_wire(response.error()));
 }
 
-Api create_topics_api() { return make_api<handle>(Listeners::all); }
+Api api() { return make_api<handle>(Listeners::all); }
 
-}  // namespace muir::server
+}  // namespace muir::server::create_topics_handler

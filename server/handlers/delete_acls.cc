@@ -3,7 +3,7 @@
 #include "wire/schema/delete_acls_request.h"
 #include "wire/schema/delete_acls_response.h"
 
-namespace muir::server {
+namespace muir::server::delete_acls_handler {
 
 using Request = wire::DeleteAclsRequest;
 using Response = wire::DeleteAclsResponse;
@@ -14,6 +14,6 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
   return change_acls(ctx, request, &Response::filter_results, request.filters.size());
 }
 
-Api delete_acls_api() { return make_api<handle, check_codes>(Listeners::all); }
+Api api() { return make_api<handle, check_codes>(Listeners::all); }
 
-}  // namespace muir::server
+}  // namespace muir::server::delete_acls_handler

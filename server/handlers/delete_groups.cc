@@ -7,7 +7,7 @@
 #include "wire/schema/delete_groups_request.h"
 #include "wire/schema/delete_groups_response.h"
 
-namespace muir::server {
+namespace muir::server::delete_groups_handler {
 
 using wire::ErrorCode;
 
@@ -38,6 +38,6 @@ Task<wire::DeleteGroupsResponse> handle(RequestContext& ctx, const wire::DeleteG
   co_return response;
 }
 
-Api delete_groups_api() { return make_api<handle>(Listeners::broker); }
+Api api() { return make_api<handle>(Listeners::broker); }
 
-}  // namespace muir::server
+}  // namespace muir::server::delete_groups_handler

@@ -10,7 +10,7 @@
 #include "wire/schema/delete_records_request.h"
 #include "wire/schema/delete_records_response.h"
 
-namespace muir::server {
+namespace muir::server::delete_records_handler {
 namespace {
 
 using wire::ErrorCode;
@@ -81,6 +81,6 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
   co_return response;
 }
 
-Api delete_records_api() { return make_api<handle>(Listeners::broker); }
+Api api() { return make_api<handle>(Listeners::broker); }
 
-}  // namespace muir::server
+}  // namespace muir::server::delete_records_handler

@@ -9,7 +9,7 @@
 #include "wire/schema/delete_share_group_offsets_request.h"
 #include "wire/schema/delete_share_group_offsets_response.h"
 
-namespace muir::server {
+namespace muir::server::delete_share_group_offsets_handler {
 namespace {
 
 using wire::ErrorCode;
@@ -76,6 +76,6 @@ Task<Response> handle(RequestContext& ctx, const wire::DeleteShareGroupOffsetsRe
   co_return response;
 }
 
-Api delete_share_group_offsets_api() { return make_api<handle>(Listeners::broker); }
+Api api() { return make_api<handle>(Listeners::broker); }
 
-}  // namespace muir::server
+}  // namespace muir::server::delete_share_group_offsets_handler

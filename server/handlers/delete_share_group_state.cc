@@ -3,7 +3,7 @@
 #include "wire/schema/delete_share_group_state_request.h"
 #include "wire/schema/delete_share_group_state_response.h"
 
-namespace muir::server {
+namespace muir::server::delete_share_group_state_handler {
 
 // DeleteShareGroupState (API key 86): a group coordinator deletes the state of share partitions.  Version 0.
 Task<wire::DeleteShareGroupStateResponse> handle(RequestContext& ctx,
@@ -11,6 +11,6 @@ Task<wire::DeleteShareGroupStateResponse> handle(RequestContext& ctx,
   return serve_share_state<wire::DeleteShareGroupStateResponse>(ctx, ShareStateOperation::remove, request);
 }
 
-Api delete_share_group_state_api() { return make_api<handle>(Listeners::broker); }
+Api api() { return make_api<handle>(Listeners::broker); }
 
-}  // namespace muir::server
+}  // namespace muir::server::delete_share_group_state_handler

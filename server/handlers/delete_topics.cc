@@ -4,7 +4,7 @@
 #include "wire/schema/delete_topics_request.h"
 #include "wire/schema/delete_topics_response.h"
 
-namespace muir::server {
+namespace muir::server::delete_topics_handler {
 namespace {
 
 // Clients understand THROTTLING_QUOTA_EXCEEDED from this version on (KIP-599).
@@ -30,6 +30,6 @@ Task<wire::DeleteTopicsResponse> handle(RequestContext& ctx, const wire::DeleteT
   co_return refusal;
 }
 
-Api delete_topics_api() { return make_api<handle>(Listeners::all); }
+Api api() { return make_api<handle>(Listeners::all); }
 
-}  // namespace muir::server
+}  // namespace muir::server::delete_topics_handler

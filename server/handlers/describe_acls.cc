@@ -10,7 +10,7 @@
 #include "wire/schema/describe_acls_request.h"
 #include "wire/schema/describe_acls_response.h"
 
-namespace muir::server {
+namespace muir::server::describe_acls_handler {
 namespace {
 
 using wire::ErrorCode;
@@ -57,6 +57,6 @@ Task<Response> handle(RequestContext& ctx, const wire::DescribeAclsRequest& requ
   co_return response;
 }
 
-Api describe_acls_api() { return make_api<handle, check_codes>(Listeners::all); }
+Api api() { return make_api<handle, check_codes>(Listeners::all); }
 
-}  // namespace muir::server
+}  // namespace muir::server::describe_acls_handler

@@ -9,7 +9,7 @@
 #include "wire/schema/describe_client_quotas_request.h"
 #include "wire/schema/describe_client_quotas_response.h"
 
-namespace muir::server {
+namespace muir::server::describe_client_quotas_handler {
 namespace {
 
 using wire::ErrorCode;
@@ -119,6 +119,6 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
   co_return response;
 }
 
-Api describe_client_quotas_api() { return make_api<handle>(Listeners::broker); }
+Api api() { return make_api<handle>(Listeners::broker); }
 
-}  // namespace muir::server
+}  // namespace muir::server::describe_client_quotas_handler

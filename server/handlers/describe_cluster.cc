@@ -10,7 +10,7 @@
 #include "wire/schema/describe_cluster_request.h"
 #include "wire/schema/describe_cluster_response.h"
 
-namespace muir::server {
+namespace muir::server::describe_cluster_handler {
 namespace {
 
 using wire::ErrorCode;
@@ -109,6 +109,6 @@ Task<Response> handle(RequestContext& ctx, const wire::DescribeClusterRequest& r
   co_return response;
 }
 
-Api describe_cluster_api() { return make_api<handle>(Listeners::all); }
+Api api() { return make_api<handle>(Listeners::all); }
 
-}  // namespace muir::server
+}  // namespace muir::server::describe_cluster_handler

@@ -22,7 +22,7 @@
 #include "wire/schema/describe_configs_request.h"
 #include "wire/schema/describe_configs_response.h"
 
-namespace muir::server {
+namespace muir::server::describe_configs_handler {
 namespace {
 
 using wire::ErrorCode;
@@ -269,6 +269,6 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
   co_return response;
 }
 
-Api describe_configs_api() { return make_api<handle>(Listeners::all); }
+Api api() { return make_api<handle>(Listeners::all); }
 
-}  // namespace muir::server
+}  // namespace muir::server::describe_configs_handler

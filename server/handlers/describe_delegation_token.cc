@@ -12,7 +12,7 @@
 #include "wire/schema/describe_delegation_token_request.h"
 #include "wire/schema/describe_delegation_token_response.h"
 
-namespace muir::server {
+namespace muir::server::describe_delegation_token_handler {
 namespace {
 
 using wire::ErrorCode;
@@ -92,6 +92,6 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
   co_return response;
 }
 
-Api describe_delegation_token_api() { return make_api<handle>(Listeners::all); }
+Api api() { return make_api<handle>(Listeners::all); }
 
-}  // namespace muir::server
+}  // namespace muir::server::describe_delegation_token_handler

@@ -6,7 +6,7 @@
 #include "wire/schema/describe_groups_request.h"
 #include "wire/schema/describe_groups_response.h"
 
-namespace muir::server {
+namespace muir::server::describe_groups_handler {
 namespace {
 
 using wire::ErrorCode;
@@ -93,6 +93,6 @@ Task<wire::DescribeGroupsResponse> handle(RequestContext& ctx, const wire::Descr
   co_return response;
 }
 
-Api describe_groups_api() { return make_api<handle>(Listeners::broker); }
+Api api() { return make_api<handle>(Listeners::broker); }
 
-}  // namespace muir::server
+}  // namespace muir::server::describe_groups_handler

@@ -14,7 +14,7 @@
 #include "wire/schema/describe_log_dirs_request.h"
 #include "wire/schema/describe_log_dirs_response.h"
 
-namespace muir::server {
+namespace muir::server::describe_log_dirs_handler {
 namespace {
 
 using wire::ErrorCode;
@@ -153,6 +153,6 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
   co_return response;
 }
 
-Api describe_log_dirs_api() { return make_api<handle>(Listeners::broker); }
+Api api() { return make_api<handle>(Listeners::broker); }
 
-}  // namespace muir::server
+}  // namespace muir::server::describe_log_dirs_handler

@@ -13,7 +13,7 @@
 #include "wire/schema/describe_producers_request.h"
 #include "wire/schema/describe_producers_response.h"
 
-namespace muir::server {
+namespace muir::server::describe_producers_handler {
 namespace {
 
 using wire::ErrorCode;
@@ -119,6 +119,6 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
   co_return co_await respond(ctx, request, lookups);
 }
 
-Api describe_producers_api() { return make_api<handle>(Listeners::broker); }
+Api api() { return make_api<handle>(Listeners::broker); }
 
-}  // namespace muir::server
+}  // namespace muir::server::describe_producers_handler

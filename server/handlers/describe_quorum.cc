@@ -4,7 +4,7 @@
 #include "wire/schema/describe_quorum_request.h"
 #include "wire/schema/describe_quorum_response.h"
 
-namespace muir::server {
+namespace muir::server::describe_quorum_handler {
 namespace {
 
 using wire::ErrorCode;
@@ -99,6 +99,6 @@ Task<Response> handle(RequestContext& ctx, const wire::DescribeQuorumRequest& re
   return refuse_all();
 }
 
-Api describe_quorum_api() { return make_api<handle>(Listeners::all); }
+Api api() { return make_api<handle>(Listeners::all); }
 
-}  // namespace muir::server
+}  // namespace muir::server::describe_quorum_handler

@@ -10,7 +10,7 @@
 #include "wire/schema/describe_share_group_offsets_request.h"
 #include "wire/schema/describe_share_group_offsets_response.h"
 
-namespace muir::server {
+namespace muir::server::describe_share_group_offsets_handler {
 namespace {
 
 using wire::ErrorCode;
@@ -132,6 +132,6 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
   co_return response;
 }
 
-Api describe_share_group_offsets_api() { return make_api<handle>(Listeners::broker); }
+Api api() { return make_api<handle>(Listeners::broker); }
 
-}  // namespace muir::server
+}  // namespace muir::server::describe_share_group_offsets_handler

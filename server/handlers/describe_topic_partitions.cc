@@ -10,7 +10,7 @@
 #include "wire/schema/describe_topic_partitions_request.h"
 #include "wire/schema/describe_topic_partitions_response.h"
 
-namespace muir::server {
+namespace muir::server::describe_topic_partitions_handler {
 namespace {
 
 using wire::ErrorCode;
@@ -147,6 +147,6 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
   co_return response;
 }
 
-Api describe_topic_partitions_api() { return make_api<handle>(Listeners::broker); }
+Api api() { return make_api<handle>(Listeners::broker); }
 
-}  // namespace muir::server
+}  // namespace muir::server::describe_topic_partitions_handler

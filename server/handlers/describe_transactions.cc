@@ -5,7 +5,7 @@
 #include "wire/schema/describe_transactions_request.h"
 #include "wire/schema/describe_transactions_response.h"
 
-namespace muir::server {
+namespace muir::server::describe_transactions_handler {
 namespace {
 
 using wire::ErrorCode;
@@ -72,6 +72,6 @@ Task<Response> handle(RequestContext& ctx, const wire::DescribeTransactionsReque
   co_return response;
 }
 
-Api describe_transactions_api() { return make_api<handle>(Listeners::broker); }
+Api api() { return make_api<handle>(Listeners::broker); }
 
-}  // namespace muir::server
+}  // namespace muir::server::describe_transactions_handler

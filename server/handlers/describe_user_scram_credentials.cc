@@ -6,7 +6,7 @@
 #include "wire/schema/describe_user_scram_credentials_request.h"
 #include "wire/schema/describe_user_scram_credentials_response.h"
 
-namespace muir::server {
+namespace muir::server::describe_user_scram_credentials_handler {
 namespace {
 
 using wire::ErrorCode;
@@ -82,6 +82,6 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
   co_return response;
 }
 
-Api describe_user_scram_credentials_api() { return make_api<handle>(Listeners::all); }
+Api api() { return make_api<handle>(Listeners::all); }
 
-}  // namespace muir::server
+}  // namespace muir::server::describe_user_scram_credentials_handler

@@ -4,7 +4,7 @@
 #include "wire/schema/elect_leaders_request.h"
 #include "wire/schema/elect_leaders_response.h"
 
-namespace muir::server {
+namespace muir::server::elect_leaders_handler {
 namespace {
 
 using wire::ErrorCode;
@@ -38,6 +38,6 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
   co_return std::move(*response);
 }
 
-Api elect_leaders_api() { return make_api<handle>(Listeners::all); }
+Api api() { return make_api<handle>(Listeners::all); }
 
-}  // namespace muir::server
+}  // namespace muir::server::elect_leaders_handler

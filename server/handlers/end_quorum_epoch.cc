@@ -1,7 +1,7 @@
 #include "server/handlers/steps/cluster_requests.h"
 #include "server/request/serve.h"
 
-namespace muir::server {
+namespace muir::server::end_quorum_epoch_handler {
 
 // EndQuorumEpoch (API key 54): announces that the leader of the metadata log resigns (KIP-595).
 // Versions 0-1; endpoints and directories since 1 (KIP-853).
@@ -9,6 +9,6 @@ Task<wire::EndQuorumEpochResponse> handle(RequestContext& ctx, const wire::EndQu
   return serve_replica<storage::EndQuorumEpochResponse, wire::EndQuorumEpochResponse>(ctx, request);
 }
 
-Api end_quorum_epoch_api() { return make_api<handle>(Listeners::controller); }
+Api api() { return make_api<handle>(Listeners::controller); }
 
-}  // namespace muir::server
+}  // namespace muir::server::end_quorum_epoch_handler

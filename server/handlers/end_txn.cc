@@ -5,7 +5,7 @@
 #include "wire/schema/end_txn_request.h"
 #include "wire/schema/end_txn_response.h"
 
-namespace muir::server {
+namespace muir::server::end_txn_handler {
 namespace {
 
 constexpr std::int16_t kFirstWithFenced = 2;
@@ -32,6 +32,6 @@ Task<wire::EndTxnResponse> handle(RequestContext& ctx, const wire::EndTxnRequest
   co_return response;
 }
 
-Api end_txn_api() { return make_api<handle>(Listeners::broker); }
+Api api() { return make_api<handle>(Listeners::broker); }
 
-}  // namespace muir::server
+}  // namespace muir::server::end_txn_handler

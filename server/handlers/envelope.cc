@@ -12,7 +12,7 @@
 #include "wire/schema/envelope_request.h"
 #include "wire/schema/envelope_response.h"
 
-namespace muir::server {
+namespace muir::server::envelope_handler {
 namespace {
 
 using wire::ErrorCode;
@@ -80,6 +80,6 @@ Task<Response> handle(RequestContext& ctx, const wire::EnvelopeRequest& request)
   co_return response;
 }
 
-Api envelope_api() { return make_api<handle>(Listeners::controller); }
+Api api() { return make_api<handle>(Listeners::controller); }
 
-}  // namespace muir::server
+}  // namespace muir::server::envelope_handler

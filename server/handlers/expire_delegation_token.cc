@@ -5,7 +5,7 @@
 #include "wire/schema/expire_delegation_token_request.h"
 #include "wire/schema/expire_delegation_token_response.h"
 
-namespace muir::server {
+namespace muir::server::expire_delegation_token_handler {
 namespace {
 
 using wire::ErrorCode;
@@ -24,6 +24,6 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
   co_return std::move(*response);
 }
 
-Api expire_delegation_token_api() { return make_api<handle>(Listeners::all); }
+Api api() { return make_api<handle>(Listeners::all); }
 
-}  // namespace muir::server
+}  // namespace muir::server::expire_delegation_token_handler

@@ -17,7 +17,7 @@
 #include "wire/schema/fetch_request.h"
 #include "wire/schema/fetch_response.h"
 
-namespace muir::server {
+namespace muir::server::fetch_handler {
 namespace {
 
 using wire::ErrorCode;
@@ -285,6 +285,6 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
   co_return response;
 }
 
-Api fetch_api() { return make_api<handle>(Listeners::all); }
+Api api() { return make_api<handle>(Listeners::all); }
 
-}  // namespace muir::server
+}  // namespace muir::server::fetch_handler

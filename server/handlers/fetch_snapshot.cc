@@ -5,7 +5,7 @@
 #include "wire/schema/fetch_snapshot_request.h"
 #include "wire/schema/fetch_snapshot_response.h"
 
-namespace muir::server {
+namespace muir::server::fetch_snapshot_handler {
 namespace {
 
 using wire::ErrorCode;
@@ -66,6 +66,6 @@ Task<Response> handle(RequestContext& ctx, const wire::FetchSnapshotRequest& req
   co_return response;
 }
 
-Api fetch_snapshot_api() { return make_api<handle>(Listeners::controller); }
+Api api() { return make_api<handle>(Listeners::controller); }
 
-}  // namespace muir::server
+}  // namespace muir::server::fetch_snapshot_handler

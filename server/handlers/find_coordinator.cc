@@ -11,7 +11,7 @@
 #include "wire/schema/find_coordinator_request.h"
 #include "wire/schema/find_coordinator_response.h"
 
-namespace muir::server {
+namespace muir::server::find_coordinator_handler {
 namespace {
 
 using auth::Operation;
@@ -141,6 +141,6 @@ Task<Response> handle(RequestContext& ctx, const wire::FindCoordinatorRequest& r
   co_return response;
 }
 
-Api find_coordinator_api() { return make_api<handle>(Listeners::broker); }
+Api api() { return make_api<handle>(Listeners::broker); }
 
-}  // namespace muir::server
+}  // namespace muir::server::find_coordinator_handler

@@ -6,7 +6,7 @@
 #include "wire/schema/heartbeat_request.h"
 #include "wire/schema/heartbeat_response.h"
 
-namespace muir::server {
+namespace muir::server::heartbeat_handler {
 
 using wire::ErrorCode;
 
@@ -39,6 +39,6 @@ Task<wire::HeartbeatResponse> handle(RequestContext& ctx, const wire::HeartbeatR
   co_return response;
 }
 
-Api heartbeat_api() { return make_api<handle>(Listeners::broker); }
+Api api() { return make_api<handle>(Listeners::broker); }
 
-}  // namespace muir::server
+}  // namespace muir::server::heartbeat_handler

@@ -10,7 +10,7 @@
 #include "wire/schema/incremental_alter_configs_request.h"
 #include "wire/schema/incremental_alter_configs_response.h"
 
-namespace muir::server {
+namespace muir::server::incremental_alter_configs_handler {
 namespace {
 
 using Request = wire::IncrementalAlterConfigsRequest;
@@ -90,6 +90,6 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
   co_return response;
 }
 
-Api incremental_alter_configs_api() { return make_api<handle>(Listeners::all); }
+Api api() { return make_api<handle>(Listeners::all); }
 
-}  // namespace muir::server
+}  // namespace muir::server::incremental_alter_configs_handler

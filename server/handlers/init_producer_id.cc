@@ -7,7 +7,7 @@
 #include "wire/schema/init_producer_id_request.h"
 #include "wire/schema/init_producer_id_response.h"
 
-namespace muir::server {
+namespace muir::server::init_producer_id_handler {
 namespace {
 
 using auth::Operation;
@@ -59,11 +59,11 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
   co_return response;
 }
 
-Api init_producer_id_api() {
+Api api() {
   Api api = make_api<handle>(Listeners::broker);
   api.version_max = 5;
   api.has_unstable_version = true;  // Two-phase commit (KIP-939).
   return api;
 }
 
-}  // namespace muir::server
+}  // namespace muir::server::init_producer_id_handler

@@ -3,7 +3,7 @@
 #include "wire/schema/initialize_share_group_state_request.h"
 #include "wire/schema/initialize_share_group_state_response.h"
 
-namespace muir::server {
+namespace muir::server::initialize_share_group_state_handler {
 
 // InitializeShareGroupState (API key 83): a group coordinator creates or resets the state of share partitions.  Version
 // 0.
@@ -12,6 +12,6 @@ Task<wire::InitializeShareGroupStateResponse> handle(RequestContext& ctx,
   return serve_share_state<wire::InitializeShareGroupStateResponse>(ctx, ShareStateOperation::initialize, request);
 }
 
-Api initialize_share_group_state_api() { return make_api<handle>(Listeners::broker); }
+Api api() { return make_api<handle>(Listeners::broker); }
 
-}  // namespace muir::server
+}  // namespace muir::server::initialize_share_group_state_handler

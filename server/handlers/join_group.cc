@@ -6,7 +6,7 @@
 #include "wire/schema/join_group_request.h"
 #include "wire/schema/join_group_response.h"
 
-namespace muir::server {
+namespace muir::server::join_group_handler {
 namespace {
 
 using wire::ErrorCode;
@@ -88,6 +88,6 @@ Task<Response> handle(RequestContext& ctx, const wire::JoinGroupRequest& request
   co_return to_response(ctx, std::move(joined.value));
 }
 
-Api join_group_api() { return make_api<handle>(Listeners::broker); }
+Api api() { return make_api<handle>(Listeners::broker); }
 
-}  // namespace muir::server
+}  // namespace muir::server::join_group_handler

@@ -6,7 +6,7 @@
 #include "wire/schema/leave_group_request.h"
 #include "wire/schema/leave_group_response.h"
 
-namespace muir::server {
+namespace muir::server::leave_group_handler {
 namespace {
 
 using wire::ErrorCode;
@@ -59,6 +59,6 @@ Task<Response> handle(RequestContext& ctx, const wire::LeaveGroupRequest& reques
   co_return response;
 }
 
-Api leave_group_api() { return make_api<handle>(Listeners::broker); }
+Api api() { return make_api<handle>(Listeners::broker); }
 
-}  // namespace muir::server
+}  // namespace muir::server::leave_group_handler

@@ -7,7 +7,7 @@
 #include "wire/schema/list_config_resources_request.h"
 #include "wire/schema/list_config_resources_response.h"
 
-namespace muir::server {
+namespace muir::server::list_config_resources_handler {
 namespace {
 
 using wire::ErrorCode;
@@ -76,6 +76,6 @@ Task<Response> handle(RequestContext& ctx, const wire::ListConfigResourcesReques
   co_return response;
 }
 
-Api list_config_resources_api() { return make_api<handle>(Listeners::broker); }
+Api api() { return make_api<handle>(Listeners::broker); }
 
-}  // namespace muir::server
+}  // namespace muir::server::list_config_resources_handler

@@ -7,7 +7,7 @@
 #include "wire/schema/list_groups_request.h"
 #include "wire/schema/list_groups_response.h"
 
-namespace muir::server {
+namespace muir::server::list_groups_handler {
 namespace {
 
 using wire::ErrorCode;
@@ -60,6 +60,6 @@ Task<Response> handle(RequestContext& ctx, const wire::ListGroupsRequest& reques
   co_return response;
 }
 
-Api list_groups_api() { return make_api<handle>(Listeners::broker); }
+Api api() { return make_api<handle>(Listeners::broker); }
 
-}  // namespace muir::server
+}  // namespace muir::server::list_groups_handler

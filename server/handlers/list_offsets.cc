@@ -11,7 +11,7 @@
 #include "wire/schema/list_offsets_request.h"
 #include "wire/schema/list_offsets_response.h"
 
-namespace muir::server {
+namespace muir::server::list_offsets_handler {
 namespace {
 
 using wire::ErrorCode;
@@ -135,6 +135,6 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
   co_return response;
 }
 
-Api list_offsets_api() { return make_api<handle>(Listeners::broker); }
+Api api() { return make_api<handle>(Listeners::broker); }
 
-}  // namespace muir::server
+}  // namespace muir::server::list_offsets_handler

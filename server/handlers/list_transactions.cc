@@ -8,7 +8,7 @@
 #include "wire/schema/list_transactions_request.h"
 #include "wire/schema/list_transactions_response.h"
 
-namespace muir::server {
+namespace muir::server::list_transactions_handler {
 namespace {
 
 using wire::ErrorCode;
@@ -103,6 +103,6 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
   co_return response;
 }
 
-Api list_transactions_api() { return make_api<handle>(Listeners::broker); }
+Api api() { return make_api<handle>(Listeners::broker); }
 
-}  // namespace muir::server
+}  // namespace muir::server::list_transactions_handler

@@ -11,7 +11,7 @@
 #include "wire/schema/metadata_request.h"
 #include "wire/schema/metadata_response.h"
 
-namespace muir::server {
+namespace muir::server::metadata_handler {
 namespace {
 
 using auth::Operation;
@@ -215,6 +215,6 @@ Task<Response> handle(RequestContext& ctx, const wire::MetadataRequest& request)
   co_return response;
 }
 
-Api metadata_api() { return make_api<handle>(Listeners::broker); }
+Api api() { return make_api<handle>(Listeners::broker); }
 
-}  // namespace muir::server
+}  // namespace muir::server::metadata_handler

@@ -3,7 +3,7 @@
 #include "wire/schema/offset_commit_request.h"
 #include "wire/schema/offset_commit_response.h"
 
-namespace muir::server {
+namespace muir::server::offset_commit_handler {
 namespace {
 
 using Request = wire::OffsetCommitRequest;
@@ -29,6 +29,6 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
   co_return co_await committer.respond(codes);
 }
 
-Api offset_commit_api() { return make_api<handle>(Listeners::broker); }
+Api api() { return make_api<handle>(Listeners::broker); }
 
-}  // namespace muir::server
+}  // namespace muir::server::offset_commit_handler

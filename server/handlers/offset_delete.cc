@@ -7,7 +7,7 @@
 #include "wire/schema/offset_delete_request.h"
 #include "wire/schema/offset_delete_response.h"
 
-namespace muir::server {
+namespace muir::server::offset_delete_handler {
 namespace {
 
 using wire::ErrorCode;
@@ -88,6 +88,6 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
   co_return response_topics.take();
 }
 
-Api offset_delete_api() { return make_api<handle>(Listeners::broker); }
+Api api() { return make_api<handle>(Listeners::broker); }
 
-}  // namespace muir::server
+}  // namespace muir::server::offset_delete_handler

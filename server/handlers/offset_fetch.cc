@@ -8,7 +8,7 @@
 #include "wire/schema/offset_fetch_request.h"
 #include "wire/schema/offset_fetch_response.h"
 
-namespace muir::server {
+namespace muir::server::offset_fetch_handler {
 namespace {
 
 using wire::ErrorCode;
@@ -223,6 +223,6 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
   co_return response;
 }
 
-Api offset_fetch_api() { return make_api<handle>(Listeners::broker); }
+Api api() { return make_api<handle>(Listeners::broker); }
 
-}  // namespace muir::server
+}  // namespace muir::server::offset_fetch_handler

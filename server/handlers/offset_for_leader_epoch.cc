@@ -7,7 +7,7 @@
 #include "wire/schema/offset_for_leader_epoch_request.h"
 #include "wire/schema/offset_for_leader_epoch_response.h"
 
-namespace muir::server {
+namespace muir::server::offset_for_leader_epoch_handler {
 namespace {
 
 using wire::ErrorCode;
@@ -78,6 +78,6 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
   co_return response;
 }
 
-Api offset_for_leader_epoch_api() { return make_api<handle>(Listeners::broker); }
+Api api() { return make_api<handle>(Listeners::broker); }
 
-}  // namespace muir::server
+}  // namespace muir::server::offset_for_leader_epoch_handler

@@ -28,7 +28,7 @@
 #include "wire/schema/produce_request.h"
 #include "wire/schema/produce_response.h"
 
-namespace muir::server {
+namespace muir::server::produce_handler {
 namespace {
 
 using wire::ErrorCode;
@@ -384,7 +384,7 @@ Task<Result<PendingResponse>> begin_produce(RequestContext& ctx, ByteView body) 
 }  // namespace
 
 // Produce (API key 0): appends records to partitions.  Versions 3-13; topic ids since 13 (KIP-516).
-Api produce_api() {
+Api api() {
   return {.key = Request::kApiKey,
           .version_min = Request::kVersions.min,
           .version_max = Request::kVersions.max,
@@ -392,4 +392,4 @@ Api produce_api() {
           .begin = begin_produce};
 }
 
-}  // namespace muir::server
+}  // namespace muir::server::produce_handler

@@ -3,7 +3,7 @@
 #include "wire/schema/read_share_group_state_request.h"
 #include "wire/schema/read_share_group_state_response.h"
 
-namespace muir::server {
+namespace muir::server::read_share_group_state_handler {
 
 // ReadShareGroupState (API key 84): a leader loads the state of share partitions, and fences earlier leaders.  Version
 // 0.
@@ -11,6 +11,6 @@ Task<wire::ReadShareGroupStateResponse> handle(RequestContext& ctx, const wire::
   return serve_share_state<wire::ReadShareGroupStateResponse>(ctx, ShareStateOperation::read, request);
 }
 
-Api read_share_group_state_api() { return make_api<handle>(Listeners::broker); }
+Api api() { return make_api<handle>(Listeners::broker); }
 
-}  // namespace muir::server
+}  // namespace muir::server::read_share_group_state_handler

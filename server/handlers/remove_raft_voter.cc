@@ -4,7 +4,7 @@
 #include "wire/schema/remove_raft_voter_request.h"
 #include "wire/schema/remove_raft_voter_response.h"
 
-namespace muir::server {
+namespace muir::server::remove_raft_voter_handler {
 namespace {
 
 using Request = wire::RemoveRaftVoterRequest;
@@ -28,6 +28,6 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
   return ask_quorum_leader<Response>(ctx, request, [&ctx, &request] { return change(ctx, request); });
 }
 
-Api remove_raft_voter_api() { return make_api<handle>(Listeners::all); }
+Api api() { return make_api<handle>(Listeners::all); }
 
-}  // namespace muir::server
+}  // namespace muir::server::remove_raft_voter_handler

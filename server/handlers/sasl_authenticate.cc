@@ -6,7 +6,7 @@
 #include "wire/schema/sasl_authenticate_request.h"
 #include "wire/schema/sasl_authenticate_response.h"
 
-namespace muir::server {
+namespace muir::server::sasl_authenticate_handler {
 
 using wire::ErrorCode;
 
@@ -34,10 +34,10 @@ Task<wire::SaslAuthenticateResponse> handle(RequestContext& ctx, const wire::Sas
   co_return response;
 }
 
-Api sasl_authenticate_api() {
+Api api() {
   Api api = make_api<handle>(Listeners::all);
   api.before_authentication = true;
   return api;
 }
 
-}  // namespace muir::server
+}  // namespace muir::server::sasl_authenticate_handler

@@ -12,7 +12,7 @@
 #include "wire/schema/sasl_handshake_request.h"
 #include "wire/schema/sasl_handshake_response.h"
 
-namespace muir::server {
+namespace muir::server::sasl_handshake_handler {
 
 using wire::ErrorCode;
 
@@ -60,10 +60,10 @@ Task<wire::SaslHandshakeResponse> handle(RequestContext& ctx, const wire::SaslHa
   co_return response;
 }
 
-Api sasl_handshake_api() {
+Api api() {
   Api api = make_api<handle>(Listeners::all);
   api.before_authentication = true;
   return api;
 }
 
-}  // namespace muir::server
+}  // namespace muir::server::sasl_handshake_handler

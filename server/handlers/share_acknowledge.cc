@@ -3,7 +3,7 @@
 #include "wire/schema/share_acknowledge_request.h"
 #include "wire/schema/share_acknowledge_response.h"
 
-namespace muir::server {
+namespace muir::server::share_acknowledge_handler {
 
 // ShareAcknowledge (API key 79): accepts, releases, rejects or renews records that a member of a share group has
 // acquired (KIP-932), and may close its session.  Versions 1-2; renewal since 2 (KIP-1222).
@@ -33,6 +33,6 @@ Task<wire::ShareAcknowledgeResponse> handle(RequestContext& ctx, const wire::Sha
   co_return response;
 }
 
-Api share_acknowledge_api() { return make_api<handle>(Listeners::broker); }
+Api api() { return make_api<handle>(Listeners::broker); }
 
-}  // namespace muir::server
+}  // namespace muir::server::share_acknowledge_handler

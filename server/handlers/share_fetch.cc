@@ -6,7 +6,7 @@
 #include "wire/schema/share_fetch_request.h"
 #include "wire/schema/share_fetch_response.h"
 
-namespace muir::server {
+namespace muir::server::share_fetch_handler {
 namespace {
 
 using wire::ErrorCode;
@@ -176,6 +176,6 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
   co_return response;
 }
 
-Api share_fetch_api() { return make_api<handle>(Listeners::broker); }
+Api api() { return make_api<handle>(Listeners::broker); }
 
-}  // namespace muir::server
+}  // namespace muir::server::share_fetch_handler

@@ -7,7 +7,7 @@
 #include "wire/schema/share_group_describe_request.h"
 #include "wire/schema/share_group_describe_response.h"
 
-namespace muir::server {
+namespace muir::server::share_group_describe_handler {
 namespace {
 
 using wire::ErrorCode;
@@ -94,6 +94,6 @@ Task<Response> handle(RequestContext& ctx, const wire::ShareGroupDescribeRequest
   co_return response;
 }
 
-Api share_group_describe_api() { return make_api<handle>(Listeners::broker); }
+Api api() { return make_api<handle>(Listeners::broker); }
 
-}  // namespace muir::server
+}  // namespace muir::server::share_group_describe_handler

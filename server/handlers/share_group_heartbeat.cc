@@ -10,7 +10,7 @@
 #include "wire/schema/share_group_heartbeat_request.h"
 #include "wire/schema/share_group_heartbeat_response.h"
 
-namespace muir::server {
+namespace muir::server::share_group_heartbeat_handler {
 namespace {
 
 using wire::ErrorCode;
@@ -86,6 +86,6 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
   co_return response_of(ctx, request, std::move(result));
 }
 
-Api share_group_heartbeat_api() { return make_api<handle>(Listeners::broker); }
+Api api() { return make_api<handle>(Listeners::broker); }
 
-}  // namespace muir::server
+}  // namespace muir::server::share_group_heartbeat_handler

@@ -8,7 +8,7 @@
 #include "wire/schema/streams_group_describe_request.h"
 #include "wire/schema/streams_group_describe_response.h"
 
-namespace muir::server {
+namespace muir::server::streams_group_describe_handler {
 namespace {
 
 using streams::DescribedGroup;
@@ -79,6 +79,6 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
   co_return response;
 }
 
-Api streams_group_describe_api() { return make_api<handle>(Listeners::broker); }
+Api api() { return make_api<handle>(Listeners::broker); }
 
-}  // namespace muir::server
+}  // namespace muir::server::streams_group_describe_handler

@@ -13,10 +13,11 @@
 #include "server/metadata/topic_rules.h"
 #include "server/request/serve.h"
 
-namespace muir::server {
-
+namespace muir::server::create_topics_handler {
 Task<wire::CreateTopicsResponse> handle(RequestContext& ctx, const wire::CreateTopicsRequest& request);
+}
 
+namespace muir::server::streams_group_heartbeat_handler {
 namespace {
 
 using wire::ErrorCode;
@@ -183,12 +184,9 @@ Task<Response> serve_streams_heartbeat(RequestContext& ctx, const Request& reque
 // StreamsGroupHeartbeat (API key 88): a member joins, stays in or leaves a streams group, and gets its tasks
 // (KIP-1071).  Versions 0-1.  Creates the internal topics of the topology.
 Task<Response> handle(RequestContext& ctx, const Request& request) {
-  return serve_streams_heartbeat(ctx, request, handle);
+  return serve_streams_heartbeat(ctx, request, create_topics_handler::handle);
 }
 
-Api streams_group_heartbeat_api() {
-  constexpr Task<Response> (*kHandle)(RequestContext&, const Request&) = handle;
-  return make_api<kHandle>(Listeners::broker);
-}
+Api api() { return make_api<handle>(Listeners::broker); }
 
-}  // namespace muir::server
+}  // namespace muir::server::streams_group_heartbeat_handler

@@ -6,7 +6,7 @@
 #include "wire/schema/streams_group_topology_description_update_request.h"
 #include "wire/schema/streams_group_topology_description_update_response.h"
 
-namespace muir::server {
+namespace muir::server::streams_group_topology_description_update_handler {
 namespace {
 
 using streams::Refusal;
@@ -52,6 +52,6 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
   co_return response;
 }
 
-Api streams_group_topology_description_update_api() { return make_api<handle>(Listeners::broker); }
+Api api() { return make_api<handle>(Listeners::broker); }
 
-}  // namespace muir::server
+}  // namespace muir::server::streams_group_topology_description_update_handler

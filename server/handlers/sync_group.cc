@@ -6,7 +6,7 @@
 #include "wire/schema/sync_group_request.h"
 #include "wire/schema/sync_group_response.h"
 
-namespace muir::server {
+namespace muir::server::sync_group_handler {
 namespace {
 
 using wire::ErrorCode;
@@ -71,6 +71,6 @@ Task<Response> handle(RequestContext& ctx, const wire::SyncGroupRequest& request
   co_return response;
 }
 
-Api sync_group_api() { return make_api<handle>(Listeners::broker); }
+Api api() { return make_api<handle>(Listeners::broker); }
 
-}  // namespace muir::server
+}  // namespace muir::server::sync_group_handler

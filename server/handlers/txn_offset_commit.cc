@@ -7,7 +7,7 @@
 #include "wire/schema/txn_offset_commit_request.h"
 #include "wire/schema/txn_offset_commit_response.h"
 
-namespace muir::server {
+namespace muir::server::txn_offset_commit_handler {
 namespace {
 
 using wire::ErrorCode;
@@ -88,6 +88,6 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
   co_return co_await committer.respond(codes);
 }
 
-Api txn_offset_commit_api() { return make_api<handle>(Listeners::broker); }
+Api api() { return make_api<handle>(Listeners::broker); }
 
-}  // namespace muir::server
+}  // namespace muir::server::txn_offset_commit_handler

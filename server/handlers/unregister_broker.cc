@@ -1,7 +1,7 @@
 #include "server/handlers/steps/forward.h"
 #include "server/request/serve.h"
 
-namespace muir::server {
+namespace muir::server::unregister_broker_handler {
 
 // UnregisterBroker (API key 64): removes the registration of a broker that will not come back (KIP-631).  Version 0.
 // Forwarded to the controller.
@@ -9,6 +9,6 @@ Task<wire::UnregisterBrokerResponse> handle(RequestContext& ctx, const wire::Unr
   return forward_cluster_change(ctx, request);
 }
 
-Api unregister_broker_api() { return make_api<handle>(Listeners::all); }
+Api api() { return make_api<handle>(Listeners::all); }
 
-}  // namespace muir::server
+}  // namespace muir::server::unregister_broker_handler

@@ -1,7 +1,7 @@
 #include "server/handlers/steps/forward.h"
 #include "server/request/serve.h"
 
-namespace muir::server {
+namespace muir::server::unregister_controller_handler {
 
 // UnregisterController (API key 94): removes the registration of a controller that will not come back.  Version 0.
 // Forwarded to the controller.
@@ -9,6 +9,6 @@ Task<wire::UnregisterControllerResponse> handle(RequestContext& ctx, const wire:
   return forward_cluster_change(ctx, request);
 }
 
-Api unregister_controller_api() { return make_api<handle>(Listeners::all); }
+Api api() { return make_api<handle>(Listeners::all); }
 
-}  // namespace muir::server
+}  // namespace muir::server::unregister_controller_handler

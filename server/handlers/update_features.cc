@@ -4,7 +4,7 @@
 #include "wire/schema/update_features_request.h"
 #include "wire/schema/update_features_response.h"
 
-namespace muir::server {
+namespace muir::server::update_features_handler {
 namespace {
 
 using wire::ErrorCode;
@@ -29,6 +29,6 @@ Task<Response> handle(RequestContext& ctx, const wire::UpdateFeaturesRequest& re
   co_return std::move(*response);
 }
 
-Api update_features_api() { return make_api<handle>(Listeners::all); }
+Api api() { return make_api<handle>(Listeners::all); }
 
-}  // namespace muir::server
+}  // namespace muir::server::update_features_handler

@@ -5,7 +5,7 @@
 #include "wire/schema/update_raft_voter_request.h"
 #include "wire/schema/update_raft_voter_response.h"
 
-namespace muir::server {
+namespace muir::server::update_raft_voter_handler {
 namespace {
 
 // On the controller's shard.
@@ -37,6 +37,6 @@ Task<wire::UpdateRaftVoterResponse> handle(RequestContext& ctx, const wire::Upda
   co_return response;
 }
 
-Api update_raft_voter_api() { return make_api<handle>(Listeners::controller); }
+Api api() { return make_api<handle>(Listeners::controller); }
 
-}  // namespace muir::server
+}  // namespace muir::server::update_raft_voter_handler

@@ -3,7 +3,7 @@
 #include "wire/schema/write_share_group_state_request.h"
 #include "wire/schema/write_share_group_state_response.h"
 
-namespace muir::server {
+namespace muir::server::write_share_group_state_handler {
 
 // WriteShareGroupState (API key 85): a leader stores changes of share partitions.  Versions 0-1; the count of finished
 // records since 1 (KIP-1226).
@@ -11,6 +11,6 @@ Task<wire::WriteShareGroupStateResponse> handle(RequestContext& ctx, const wire:
   return serve_share_state<wire::WriteShareGroupStateResponse>(ctx, ShareStateOperation::write, request);
 }
 
-Api write_share_group_state_api() { return make_api<handle>(Listeners::broker); }
+Api api() { return make_api<handle>(Listeners::broker); }
 
-}  // namespace muir::server
+}  // namespace muir::server::write_share_group_state_handler

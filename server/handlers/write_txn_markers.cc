@@ -9,7 +9,7 @@
 #include "wire/schema/write_txn_markers_request.h"
 #include "wire/schema/write_txn_markers_response.h"
 
-namespace muir::server {
+namespace muir::server::write_txn_markers_handler {
 namespace {
 
 using wire::ErrorCode;
@@ -70,6 +70,6 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
   co_return co_await respond(ctx, results);
 }
 
-Api write_txn_markers_api() { return make_api<handle>(Listeners::broker); }
+Api api() { return make_api<handle>(Listeners::broker); }
 
-}  // namespace muir::server
+}  // namespace muir::server::write_txn_markers_handler

@@ -13,7 +13,7 @@
 namespace muir::server {
 namespace {
 
-OwnedBytes topic(std::string_view name, std::uint64_t id) {
+OwnedBytes topic_record(std::string_view name, std::uint64_t id) {
   wire::TopicRecord record;
   record.name = name;
   record.topic_id = Uuid::from_halves(0, id);
@@ -43,7 +43,7 @@ struct Reader {
 TEST(MetadataLoader, PublishesTheChangesOfABatch) {
   Reader reader;
 
-  ASSERT_TRUE(reader.read({topic("a", 101), topic("b", 102)}));
+  ASSERT_TRUE(reader.read({topic_record("a", 101), topic_record("b", 102)}));
 
   ASSERT_EQ(reader.images.size(), 1u);
   EXPECT_EQ(reader.images[0]->last_offset, Offset{1});
@@ -53,8 +53,8 @@ TEST(MetadataLoader, PublishesTheChangesOfABatch) {
 
 TEST(MetadataLoader, PublishesATransactionOnlyAtItsEnd) {
   Reader reader;
-  ASSERT_TRUE(reader.read({topic("a", 101), frame_of(wire::BeginTransactionRecord()), topic("b", 102)}));
-  ASSERT_TRUE(reader.read({topic("c", 103)}));
+  ASSERT_TRUE(reader.read({topic_record("a", 101), frame_of(wire::BeginTransactionRecord()), topic_record("b", 102)}));
+  ASSERT_TRUE(reader.read({topic_record("c", 103)}));
   EXPECT_TRUE(reader.sees("a"));
   EXPECT_FALSE(reader.sees("b"));
   EXPECT_FALSE(reader.sees("c"));
@@ -69,9 +69,9 @@ TEST(MetadataLoader, PublishesATransactionOnlyAtItsEnd) {
 
 TEST(MetadataLoader, DiscardsAnAbortedTransaction) {
   Reader reader;
-  ASSERT_TRUE(reader.read({topic("a", 101), frame_of(wire::BeginTransactionRecord()), topic("b", 102)}));
+  ASSERT_TRUE(reader.read({topic_record("a", 101), frame_of(wire::BeginTransactionRecord()), topic_record("b", 102)}));
 
-  ASSERT_TRUE(reader.read({frame_of(wire::AbortTransactionRecord()), topic("c", 103)}));
+  ASSERT_TRUE(reader.read({frame_of(wire::AbortTransactionRecord()), topic_record("c", 103)}));
 
   EXPECT_FALSE(reader.sees("b"));
   EXPECT_TRUE(reader.sees("c"));
@@ -87,8 +87,8 @@ TEST(MetadataLoader, RejectsNestedAndUnmatchedTransactions) {
 
 TEST(MetadataLoader, ReplacesTheImageByASnapshot) {
   Reader reader;
-  ASSERT_TRUE(reader.read({topic("a", 101), topic("b", 102)}));
-  const std::vector<OwnedBytes> frames{topic("b", 102), topic("c", 103)};
+  ASSERT_TRUE(reader.read({topic_record("a", 101), topic_record("b", 102)}));
+  const std::vector<OwnedBytes> frames{topic_record("b", 102), topic_record("c", 103)};
   const std::vector<ByteView> snapshot(frames.begin(), frames.end());
 
   ASSERT_TRUE(reader.loader.load_snapshot(Offset{50}, Epoch{3}, 9, snapshot));

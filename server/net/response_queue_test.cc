@@ -35,7 +35,7 @@ Task<Result<EncodedResponse>> later(When& when) {
 
 Task<Result<EncodedResponse>> ready(EncodedResponse response) { co_return response; }
 
-std::string framed(std::string_view body) {
+std::string framed_response(std::string_view body) {
   std::string frame(4, '\0');
   store_big_endian(reinterpret_cast<std::byte*>(frame.data()), static_cast<std::int32_t>(body.size()));
   return frame + std::string(body);
@@ -78,7 +78,7 @@ TEST_F(ResponseQueueTest, SendsResponsesInTheOrderOfTheirRequests) {
   EXPECT_EQ(peer.received(), "");
   complete(first, std::string("first"));
 
-  EXPECT_EQ(peer.received(), framed("first") + framed("second") + framed("third"));
+  EXPECT_EQ(peer.received(), framed_response("first") + framed_response("second") + framed_response("third"));
 }
 
 TEST_F(ResponseQueueTest, SendsNothingForASilentResponse) {
@@ -86,7 +86,7 @@ TEST_F(ResponseQueueTest, SendsNothingForASilentResponse) {
   push(silence());
   push(now("after"));
 
-  EXPECT_EQ(peer.received(), framed("before") + framed("after"));
+  EXPECT_EQ(peer.received(), framed_response("before") + framed_response("after"));
   EXPECT_TRUE(responses.is_drained());
 }
 
@@ -113,7 +113,7 @@ TEST_F(ResponseQueueTest, SendsTheResponsesBeforeAFailure) {
   push(later(second));
   complete(second, Result<std::string>(NetErrc::request_malformed));
 
-  EXPECT_EQ(peer.received(), framed("first"));
+  EXPECT_EQ(peer.received(), framed_response("first"));
 }
 
 TEST_F(ResponseQueueTest, DrainedWaitsUntilTheLastByteIsSent) {
@@ -129,7 +129,7 @@ TEST_F(ResponseQueueTest, DrainedWaitsUntilTheLastByteIsSent) {
   ASSERT_TRUE(waited);
   EXPECT_TRUE(waited->has_value());
   EXPECT_FALSE(responses.is_writing());
-  EXPECT_EQ(peer.received(), framed("nine byte"));
+  EXPECT_EQ(peer.received(), framed_response("nine byte"));
 }
 
 TEST_F(ResponseQueueTest, HasRoomWaitsAtTheLimitForTheFirstResponse) {
@@ -211,7 +211,7 @@ struct SlicedResponsesTest : ResponseQueueTest {
     std::string slice;
     for (int i = 0; i < 100; ++i) slice += static_cast<char>('a' + i % 26);
     const std::string size_100("\0\0\0\x64", 4), size_3("\0\0\0\3", 4);
-    return framed("head" + size_100 + slice + "between" + size_3 + "abc" + (has_tail ? "tail" : ""));
+    return framed_response("head" + size_100 + slice + "between" + size_3 + "abc" + (has_tail ? "tail" : ""));
   }
 };
 

@@ -7,7 +7,7 @@ namespace muir::server {
 namespace {
 
 // How often run() looks for a shard while all are late.
-constexpr std::chrono::milliseconds kPollInterval{10};
+constexpr std::chrono::milliseconds kChoiceInterval{10};
 
 }  // namespace
 
@@ -29,7 +29,7 @@ Task<bool> ShardChoice::run(Work work) {
     const Instant now = here.clock().now();
     if (are_all_late_since(now - wait_max_)) co_return offer->is_taken.exchange(true);
     const auto shard = next_responsive();
-    Sleep sleep(here.timers(), now + (shard ? kPatience : kPollInterval));
+    Sleep sleep(here.timers(), now + (shard ? kPatience : kChoiceInterval));
     offer->waiting = &sleep;
     if (shard) asking_.spawn("offer a connection", ask(*shard, offer));
     const bool has_timed_out = co_await sleep;

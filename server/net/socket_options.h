@@ -11,7 +11,7 @@ void set_socket_options(int fd, std::optional<std::int32_t> send_buffer_bytes, b
 
 // Returns the size of the send buffer if the operator has set none; -1 leaves it to the kernel.  A large buffer saves
 // calls of sendfile.  With TLS or BBR it costs more than it saves, so those get Kafka's default
-// (docs/operate/tuning.md).
+// (docs/operate/capacity.md).
 std::int32_t default_send_buffer_bytes(std::string_view congestion_control, bool has_tls);
 
 }  // namespace muir::server

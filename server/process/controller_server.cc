@@ -17,7 +17,7 @@
 namespace muir::server {
 namespace {
 
-constexpr std::chrono::milliseconds kCatchUpInterval{5};
+constexpr std::chrono::milliseconds kControllerCatchUpInterval{5};
 constexpr std::chrono::seconds kCatchUpMax{1};
 
 ControllerService::Settings settings_of(const SharedServer& shared) {
@@ -80,7 +80,7 @@ Task<void> ControllerServer::wait_for_registration() {
   for (;;) {
     co_await keep_registration();
     if (has_seen_registration_ || shared_.clock.now() >= deadline) co_return;
-    co_await sleep_until(shared_.clock.now() + kCatchUpInterval);
+    co_await sleep_until(shared_.clock.now() + kControllerCatchUpInterval);
   }
 }
 

@@ -8,7 +8,7 @@
 namespace muir::server {
 namespace {
 
-ConfigError cannot_listen(const RouteSettings& route, std::uint16_t port, const Error& why) {
+ConfigError cannot_listen_for_route(const RouteSettings& route, std::uint16_t port, const Error& why) {
   const Endpoint& listener = route.listener;
   const std::string_view remedy =
       port == listener.port ? "" : "; it is a broker's port, see muir.proxy.broker.first.port and muir.proxy.node.ids";
@@ -49,9 +49,9 @@ ConfigResult<> ProxyListeners::bind(const ProxySettings& settings) {
       if (bound_.contains({endpoint.listener_name, port})) continue;
       endpoint.port = port;
       const auto bound = net_->bind(endpoint, false, sasl == logins.end() ? nullptr : sasl->second);
-      if (!bound) return cannot_listen(route, port, bound.error());
+      if (!bound) return cannot_listen_for_route(route, port, bound.error());
       const auto listening = net_->listen(endpoint.listener_name, port);
-      if (!listening) return cannot_listen(route, port, listening.error());
+      if (!listening) return cannot_listen_for_route(route, port, listening.error());
       bound_.emplace(endpoint.listener_name, port);
     }
   }

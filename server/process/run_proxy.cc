@@ -72,7 +72,7 @@ int next_signal(const sigset_t& signals, std::chrono::milliseconds interval) {
   return ::sigtimedwait(&signals, nullptr, &limit);
 }
 
-int start_and_serve(const ProxyArguments& arguments) {
+int start_and_serve_proxy(const ProxyArguments& arguments) {
   sigset_t signals = stop_signals();
   sigaddset(&signals, SIGHUP);
   sigaddset(&signals, SIGUSR2);
@@ -101,7 +101,7 @@ int start_and_serve(const ProxyArguments& arguments) {
 }  // namespace
 
 int run_proxy(const ProxyArguments& arguments) {
-  return fail_without_threads([&arguments] { return start_and_serve(arguments); });
+  return fail_without_threads([&arguments] { return start_and_serve_proxy(arguments); });
 }
 
 }  // namespace muir::server

@@ -7,9 +7,9 @@
 #include <fmt/format.h>
 
 #include "server/kraft/quorum/bootstrap_checkpoint.h"
-#include "server/kraft/quorum/election_log.h"
 #include "server/kraft/quorum/log_inspection.h"
 #include "server/kraft/quorum/quorum_messages.h"
+#include "server/kraft/quorum/role_log.h"
 #include "server/kraft/quorum/unsupported_metadata.h"
 #include "server/kraft/quorum/voter_probe.h"
 #include "server/metadata/errc.h"
@@ -102,7 +102,7 @@ ConfigResult<> SharedServer::open_quorum() {
                                       explain_open_failure(disk, directory, opened.error())));
   }
   quorum = std::move(*opened);
-  quorum->set_state_listener(ElectionLog());
+  quorum->set_state_listener(RoleLog());
   if (const auto& recovery = quorum->recovery(); recovery.bytes_cut > 0) {
     log_warn("Truncated the metadata log at an incomplete batch", field("file", recovery.cut_file),
              field("position", recovery.cut_position), field("bytes", recovery.bytes_cut));

@@ -9,7 +9,7 @@ namespace muir::server {
 namespace {
 
 // The other pool may be waiting for the disk.
-NodeDialer dialer_of(SharedServer& shared) {
+NodeDialer heartbeat_dialer_of(SharedServer& shared) {
   NodeDialer::Settings settings;
   settings.client_id = fmt::format("broker-{}-stalled", shared.config->node_id.value);
   settings.setup_timeout = shared.config->broker_session_timeout_ms / 2;
@@ -20,7 +20,7 @@ NodeDialer dialer_of(SharedServer& shared) {
 }  // namespace
 
 StallHeartbeats::StallHeartbeats(SharedServer& shared, ControllerChannel& controller)
-    : shared_(shared), channel_(controller), clients_(dialer_of(shared)) {}
+    : shared_(shared), channel_(controller), clients_(heartbeat_dialer_of(shared)) {}
 
 void StallHeartbeats::send(const MetadataImage& image, std::int64_t broker_epoch, bool wants_fence) {
   const Heartbeat heartbeat{broker_epoch, image.last_offset, wants_fence};

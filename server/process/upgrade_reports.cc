@@ -16,7 +16,7 @@ namespace muir::server {
 namespace {
 
 constexpr const char* kFileName = "muir-upgrade-reports";
-constexpr int kPollMs = 10;
+constexpr int kReportPollMs = 10;
 
 std::string_view prefix_of(UpgradeEvent event) {
   constexpr std::array<std::string_view, 3> kPrefixes{"began ", "succeeded ", "failed "};
@@ -97,7 +97,7 @@ ConfigResult<std::string> request_upgrade(std::int32_t pid, std::chrono::seconds
   const auto deadline = std::chrono::steady_clock::now() + timeout;
   while (std::chrono::steady_clock::now() < deadline) {
     pollfd end{process.get(), POLLIN, 0};
-    const bool has_ended = ::poll(&end, 1, kPollMs) > 0;
+    const bool has_ended = ::poll(&end, 1, kReportPollMs) > 0;
     if (auto found = outcome.poll()) return std::move(*found);
     if (has_ended) return invalid_config(fmt::format("Process {} has ended during the upgrade: see its log", pid));
   }

@@ -12,9 +12,18 @@
 // calls them too.
 namespace muir::server {
 
+namespace describe_acls_handler {
 Task<wire::DescribeAclsResponse> handle(RequestContext& ctx, const wire::DescribeAclsRequest& request);
+}
+using describe_acls_handler::handle;
+namespace describe_client_quotas_handler {
 Task<wire::DescribeClientQuotasResponse> handle(RequestContext& ctx, const wire::DescribeClientQuotasRequest& request);
+}
+using describe_client_quotas_handler::handle;
+namespace describe_user_scram_credentials_handler {
 Task<wire::DescribeUserScramCredentialsResponse> handle(RequestContext& ctx,
                                                         const wire::DescribeUserScramCredentialsRequest& request);
+}
+using describe_user_scram_credentials_handler::handle;
 
 }  // namespace muir::server

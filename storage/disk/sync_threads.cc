@@ -37,7 +37,7 @@ int open_for_syncfs(const std::string& directory) {
   return -1;
 }
 
-Result<void> sync_file_system(int directory) {
+Result<void> sync_file_system_of(int directory) {
   while (::syncfs(directory) != 0)
     if (errno != EINTR) return sync_failure(last_system_error());
   return ok();
@@ -138,7 +138,7 @@ void SyncThreads::sync_round(std::unique_lock<std::mutex>& lock) {
 
   unsynced_bytes_.store(0, std::memory_order_relaxed);
   const auto began = SteadyClock::now();
-  const auto outcome = sync_file_system(directory_);
+  const auto outcome = sync_file_system_of(directory_);
   const auto took = SteadyClock::now() - began;
   for (SyncRequest* request : round) request->synced(outcome);
 

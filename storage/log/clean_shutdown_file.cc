@@ -10,9 +10,9 @@
 namespace muir::storage {
 namespace {
 
-constexpr std::uint64_t kFileBytesMax = 64 << 10;
+constexpr std::uint64_t kCleanShutdownBytesMax = 64 << 10;
 
-std::string path_in(const std::string& log_dir) { return log_dir + "/" + std::string(kCleanShutdownFile); }
+std::string clean_shutdown_path(const std::string& log_dir) { return log_dir + "/" + std::string(kCleanShutdownFile); }
 
 }  // namespace
 
@@ -30,22 +30,22 @@ std::string format_clean_shutdown(std::int64_t broker_epoch) {
 }
 
 Task<Result<CleanShutdown>> read_clean_shutdown(Disk& disk, std::string log_dir) {
-  const std::string path = path_in(log_dir);
-  const auto bytes = co_await read_file(disk, path, kFileBytesMax);
+  const std::string path = clean_shutdown_path(log_dir);
+  const auto bytes = co_await read_file(disk, path, kCleanShutdownBytesMax);
   if (!bytes) co_return bytes.error();
   if (!*bytes) co_return CleanShutdown{};
   co_return CleanShutdown{true, parse_clean_shutdown(as_text(**bytes))};
 }
 
 Task<Result<void>> write_clean_shutdown(Disk& disk, std::string log_dir, std::int64_t broker_epoch) {
-  const std::string path = path_in(log_dir);
+  const std::string path = clean_shutdown_path(log_dir);
   const std::string text = format_clean_shutdown(broker_epoch);
   const auto written = co_await write_text(disk, path, text);
   co_return written;
 }
 
 Task<Result<void>> remove_clean_shutdown(Disk& disk, std::string log_dir) {
-  const std::string path = path_in(log_dir);
+  const std::string path = clean_shutdown_path(log_dir);
   const auto removed = co_await disk.remove(path);
   if (!removed) co_return removed;
   const auto named = co_await disk.sync_directory(log_dir);

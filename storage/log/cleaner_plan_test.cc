@@ -9,12 +9,13 @@
 namespace muir::storage {
 namespace {
 
-constexpr std::int64_t kNow = 1'000'000;
+constexpr std::int64_t kPlanTime = 1'000'000;
 
 // Five segments of 100 bytes and 10 offsets, the last of them active.
 CleanableLog five_segments() {
   CleanableLog log;
-  for (int i = 0; i < 5; ++i) log.segments.push_back({Offset{i * 10}, 100, 8, 12, kNow - 100 + i, kNow - 100 + i * 10});
+  for (int i = 0; i < 5; ++i)
+    log.segments.push_back({Offset{i * 10}, 100, 8, 12, kPlanTime - 100 + i, kPlanTime - 100 + i * 10});
   log.log_end_offset = Offset{50};
   log.last_stable_offset = Offset{50};
   log.config.segment_bytes = 1000;
@@ -22,7 +23,7 @@ CleanableLog five_segments() {
 }
 
 TEST(CleanerPlan, CleansFromTheCheckpointToTheActiveSegment) {
-  const auto offsets = cleanable_offsets(five_segments(), Offset{20}, kNow);
+  const auto offsets = cleanable_offsets(five_segments(), Offset{20}, kPlanTime);
   EXPECT_EQ(offsets.first_dirty, Offset{20});
   EXPECT_EQ(offsets.first_uncleanable, Offset{40});
   EXPECT_FALSE(offsets.checkpoint_is_wrong);
@@ -31,7 +32,7 @@ TEST(CleanerPlan, CleansFromTheCheckpointToTheActiveSegment) {
 TEST(CleanerPlan, NeverPassesTheFirstUnstableOffset) {
   CleanableLog log = five_segments();
   log.last_stable_offset = Offset{25};
-  const auto offsets = cleanable_offsets(log, std::nullopt, kNow);
+  const auto offsets = cleanable_offsets(log, std::nullopt, kPlanTime);
   EXPECT_EQ(offsets.first_uncleanable, Offset{25});
   EXPECT_EQ(dirtiness(log, offsets).first_uncleanable, Offset{20});  // Whole segments only.
 }
@@ -40,7 +41,7 @@ TEST(CleanerPlan, BeginsAnewWhereTheCheckpointLiesOutsideTheLog) {
   CleanableLog log = five_segments();
   log.log_start_offset = Offset{10};
   for (const Offset checkpoint : {Offset{5}, Offset{51}}) {
-    const auto offsets = cleanable_offsets(log, checkpoint, kNow);
+    const auto offsets = cleanable_offsets(log, checkpoint, kPlanTime);
     EXPECT_TRUE(offsets.checkpoint_is_wrong);
     EXPECT_EQ(offsets.first_dirty, Offset{10});
   }
@@ -50,23 +51,23 @@ TEST(CleanerPlan, BeginsAnewWhereTheCheckpointLiesOutsideTheLog) {
 TEST(CleanerPlan, LeavesYoungRecordsAlone) {
   CleanableLog log = five_segments();
   log.config.min_compaction_lag_ms = 85;
-  EXPECT_EQ(cleanable_offsets(log, std::nullopt, kNow).first_uncleanable, Offset{20});
+  EXPECT_EQ(cleanable_offsets(log, std::nullopt, kPlanTime).first_uncleanable, Offset{20});
 }
 
 // max.compaction.lag.ms (KIP-354): the oldest dirty record says how late cleaning is; times that are none do not count.
 TEST(CleanerPlan, IsOverdueWhenTheOldestDirtyRecordIs) {
   LogConfig config;
-  const std::vector<std::int64_t> first{0, -1, kNow - 500, kNow - 700};
-  EXPECT_EQ(compaction_delay_ms(config, first, kNow), 0);
+  const std::vector<std::int64_t> first{0, -1, kPlanTime - 500, kPlanTime - 700};
+  EXPECT_EQ(compaction_delay_ms(config, first, kPlanTime), 0);
   config.max_compaction_lag_ms = 600;
-  EXPECT_EQ(compaction_delay_ms(config, first, kNow), 100);
+  EXPECT_EQ(compaction_delay_ms(config, first, kPlanTime), 100);
   config.max_compaction_lag_ms = 700;
-  EXPECT_EQ(compaction_delay_ms(config, first, kNow), 0);
+  EXPECT_EQ(compaction_delay_ms(config, first, kPlanTime), 0);
 }
 
 TEST(CleanerPlan, MeasuresDirtInBytes) {
   const CleanableLog log = five_segments();
-  const auto dirt = dirtiness(log, cleanable_offsets(log, Offset{30}, kNow));
+  const auto dirt = dirtiness(log, cleanable_offsets(log, Offset{30}, kPlanTime));
   EXPECT_EQ(dirt.clean_bytes, 300u);
   EXPECT_EQ(dirt.cleanable_bytes, 100u);
   EXPECT_DOUBLE_EQ(dirt.ratio(), 0.25);

@@ -16,7 +16,7 @@ namespace {
 using testing::kTestTime;
 using testing::test_key;
 
-const std::string kFirstSegment = "/data/t-0/00000000000000000000.log";
+const std::string kFirstLogFile = "/data/t-0/00000000000000000000.log";
 const std::string kMetadata = "/data/t-0/encryption.metadata";
 constexpr std::string_view kMark = "vvvvvvvv";                      // Every value contains it.
 constexpr std::size_t kStoredBytes = 78 + kEncryptionTrailerBytes;  // A batch of one record.
@@ -41,11 +41,11 @@ struct EncryptedLog : testing::CleaningBench {
 
   // Changes a byte in the records of a batch, and corrects the CRC.
   void tamper(std::size_t batch_index) {
-    OwnedBytes bytes = disk.content(kFirstSegment);
+    OwnedBytes bytes = disk.content(kFirstLogFile);
     const MutableByteView batch = MutableByteView(bytes).subspan(batch_index * kStoredBytes, kStoredBytes);
     batch[wire::kBatchHeaderBytes] ^= std::byte{1};
     store_big_endian(batch.data() + 17, wire::crc32c(batch.subspan(21)));
-    disk.put(kFirstSegment, bytes);
+    disk.put(kFirstLogFile, bytes);
   }
 
   void remove_metadata() { ASSERT_TRUE(disk.remove(kMetadata).get()); }
@@ -199,7 +199,7 @@ TEST(LogEncryption, SurvivesAPowerCutAtEveryPointOfTheFirstAppend) {
     const bool is_durable = bench.append({}) && bench.log->flush().run_inline();
     bench.disk.heal();
     bench.crash();
-    EXPECT_TRUE(bench.disk.content(kFirstSegment).empty() || !bench.disk.content(kMetadata).empty()) << point;
+    EXPECT_TRUE(bench.disk.content(kFirstLogFile).empty() || !bench.disk.content(kMetadata).empty()) << point;
     bench.open();
     const std::size_t kept = bench.records().size();
     EXPECT_TRUE(kept == 1 || !is_durable) << point;
@@ -215,7 +215,7 @@ TEST(LogEncryption, GivesAFollowerTheSameBatchesUnderAnotherDataKey) {
   leader.append_singles(3);
   ASSERT_TRUE(follower.replicate(leader.all_bytes()));
   EXPECT_EQ(follower.all_bytes(), leader.all_bytes());
-  EXPECT_NE(wrapped_key_of(follower.disk.content(kFirstSegment)), wrapped_key_of(leader.disk.content(kFirstSegment)));
+  EXPECT_NE(wrapped_key_of(follower.disk.content(kFirstLogFile)), wrapped_key_of(leader.disk.content(kFirstLogFile)));
   EXPECT_TRUE(follower.leaks().empty());
 }
 
@@ -292,10 +292,10 @@ TEST(LogEncryption, IsNotTouchedWithoutAKeySlot) {
   bench.open();
   bench.append_singles(2);
   bench.log.reset();
-  bench.disk.lose_last_bytes(kFirstSegment, 5);
+  bench.disk.lose_last_bytes(kFirstLogFile, 5);
   bench.key_slot = nullptr;
   EXPECT_EQ(bench.try_open().error(), EncryptionErrc::no_key_source);
-  EXPECT_EQ(bench.disk.content(kFirstSegment).size(), 2 * kStoredBytes - 5);
+  EXPECT_EQ(bench.disk.content(kFirstLogFile).size(), 2 * kStoredBytes - 5);
 }
 
 TEST(LogEncryption, DoesNotBecomeAPlainLogWhileItIsEmpty) {
@@ -315,14 +315,14 @@ TEST(LogEncryption, ReportsATamperedBatchAndRepairsItFromAnotherReplica) {
   }
   bench.close();
   bench.tamper(1);
-  bench.disk.flip_bit(kFirstSegment, 3 * kStoredBytes + 15, 6);  // The leader epoch, which the CRC does not cover.
+  bench.disk.flip_bit(kFirstLogFile, 3 * kStoredBytes + 15, 6);  // The leader epoch, which the CRC does not cover.
   bench.open(true);
   EXPECT_EQ(testing::records_of(bench.read(Offset{0}).value()).size(), 1);
   EXPECT_EQ(bench.read(Offset{1}).error(), Errc::corrupt_batch);
   EXPECT_EQ(bench.log->corruption().position, kStoredBytes);
   EXPECT_EQ(bench.log->offset_for_timestamp(kTestTime + 1).run_inline().error(), Errc::corrupt_batch);
 
-  SegmentRepair repair(*bench.log, kFirstSegment, {[&](Offset from) { return other.fetch(from); }});
+  SegmentRepair repair(*bench.log, kFirstLogFile, {[&](Offset from) { return other.fetch(from); }});
   while (!repair.is_finished()) ASSERT_TRUE(repair.step().run_inline());
   EXPECT_EQ(repair.repaired_bytes(), 2 * kStoredBytes);
   EXPECT_EQ(bench.read(Offset{0}).value(), other.all_bytes());
@@ -335,9 +335,9 @@ TEST(LogEncryption, ReportsAnInjectedPlainBatch) {
     bench.open();
     bench.append_singles(1);
     bench.log.reset();
-    OwnedBytes bytes = bench.disk.content(kFirstSegment);
+    OwnedBytes bytes = bench.disk.content(kFirstLogFile);
     std::ranges::copy(testing::make_batch({.base_offset = 1, .leader_epoch = 0}), std::back_inserter(bytes));
-    bench.disk.put(kFirstSegment, bytes);
+    bench.disk.put(kFirstLogFile, bytes);
     if (!has_metadata) bench.remove_metadata();
     bench.open();
     EXPECT_EQ(testing::records_of(bench.read(Offset{0}).value()).size(), 1);
@@ -351,7 +351,7 @@ TEST(LogEncryption, ServesOlderPlainRecordsAndEncryptsNewOnes) {
   bench.open();
   bench.append_singles(2);
   bench.close();
-  const std::size_t plain_bytes = bench.disk.content(kFirstSegment).size();
+  const std::size_t plain_bytes = bench.disk.content(kFirstLogFile).size();
   bench.key_slot = slot;
   for (std::size_t records = 2; records < 4; ++records) {
     bench.open(true);
@@ -359,7 +359,7 @@ TEST(LogEncryption, ServesOlderPlainRecordsAndEncryptsNewOnes) {
     bench.append_singles(1);
     bench.close();
   }
-  const OwnedBytes content = bench.disk.content(kFirstSegment);
+  const OwnedBytes content = bench.disk.content(kFirstLogFile);
   EXPECT_EQ(content.size(), plain_bytes + 2 * kStoredBytes);
   EXPECT_FALSE(EncryptedLog::has_mark(ByteView(content).subspan(plain_bytes)));
 }

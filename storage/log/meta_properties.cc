@@ -8,10 +8,12 @@
 namespace muir::storage {
 namespace {
 
-constexpr std::uint64_t kFileBytesMax = 64 << 10;
+constexpr std::uint64_t kMetaPropertiesBytesMax = 64 << 10;
 constexpr std::string_view kBlank = " \t\f";
 
-std::string path_in(const std::string& log_dir) { return log_dir + "/" + std::string(kMetaPropertiesFile); }
+std::string meta_properties_path(const std::string& log_dir) {
+  return log_dir + "/" + std::string(kMetaPropertiesFile);
+}
 
 // Java's properties escape ':', '=', '#', '!' and white space by a backslash; cluster ids may end in "==".
 std::string unescape(std::string_view text) {
@@ -95,8 +97,8 @@ std::string format_meta_properties(const MetaProperties& properties) {
 }
 
 Task<Result<std::optional<MetaProperties>>> read_meta_properties(Disk& disk, std::string log_dir) {
-  const std::string path = path_in(log_dir);
-  const auto bytes = co_await read_file(disk, path, kFileBytesMax);
+  const std::string path = meta_properties_path(log_dir);
+  const auto bytes = co_await read_file(disk, path, kMetaPropertiesBytesMax);
   if (!bytes) co_return bytes.error();
   if (!*bytes) co_return std::optional<MetaProperties>{};
   auto properties = parse_meta_properties(as_text(**bytes));
@@ -105,7 +107,7 @@ Task<Result<std::optional<MetaProperties>>> read_meta_properties(Disk& disk, std
 }
 
 Task<Result<void>> write_meta_properties(Disk& disk, std::string log_dir, MetaProperties properties) {
-  const std::string path = path_in(log_dir);
+  const std::string path = meta_properties_path(log_dir);
   const std::string text = format_meta_properties(properties);
   const auto written = co_await write_text(disk, path, text);
   co_return written;

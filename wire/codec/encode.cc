@@ -9,7 +9,9 @@ namespace muir::wire {
 namespace detail {
 namespace {
 
-const void* at(const void* object, std::size_t offset) { return static_cast<const std::byte*>(object) + offset; }
+const void* field_to_encode(const void* object, std::size_t offset) {
+  return static_cast<const std::byte*>(object) + offset;
+}
 
 template <class T>
 T load(const void* from) {
@@ -91,7 +93,7 @@ void write_field(Writer& writer, const FieldTable& field, Context context, const
 }
 
 bool is_written_as_tag(const FieldTable& field, Context context, const void* object) {
-  return field.tagged.contains(context.version) && !is_default(field, at(object, field.offset));
+  return field.tagged.contains(context.version) && !is_default(field, field_to_encode(object, field.offset));
 }
 
 const FieldTable* next_tagged(const StructTable& table, Context context, const void* object, std::int64_t after) {
@@ -103,7 +105,7 @@ const FieldTable* next_tagged(const StructTable& table, Context context, const v
 }
 
 const UnknownTags& unknown_tags_of(const StructTable& table, const void* object) {
-  return *static_cast<const UnknownTags*>(at(object, table.unknown_tags_offset));
+  return *static_cast<const UnknownTags*>(field_to_encode(object, table.unknown_tags_offset));
 }
 
 }  // namespace
@@ -130,7 +132,7 @@ void write_tagged_fields(Writer& writer, const StructTable& table, Context conte
       return writer.fail(Errc::tag_out_of_order);
     writer.write_uvarint(static_cast<std::uint32_t>(field->tag));
     const std::size_t begin = writer.bytes().size();
-    write_field(writer, *field, context, at(object, field->offset));
+    write_field(writer, *field, context, field_to_encode(object, field->offset));
     writer.insert_uvarint_size(begin);
   }
   write_unknown_below(std::int64_t{1} << 32);
@@ -138,7 +140,7 @@ void write_tagged_fields(Writer& writer, const StructTable& table, Context conte
 
 void write_struct(Writer& writer, const StructTable& table, Context context, const void* object) {
   for (const FieldTable& field : table.fields) {
-    const void* from = at(object, field.offset);
+    const void* from = field_to_encode(object, field.offset);
     if (!field.versions.contains(context.version)) {
       if (!field.ignorable && !is_default(field, from)) return writer.fail(Errc::unsupported_field);
     } else if (!field.tagged.contains(context.version)) {

@@ -10,7 +10,9 @@
 namespace muir::wire::detail {
 namespace {
 
-const void* at(const void* object, std::size_t offset) { return static_cast<const std::byte*>(object) + offset; }
+const void* field_to_compare(const void* object, std::size_t offset) {
+  return static_cast<const std::byte*>(object) + offset;
+}
 
 std::size_t size_of(FieldType type) {
   switch (type) {
@@ -80,17 +82,19 @@ bool is_default_number(const FieldTable& field, const void* value) {
 }
 
 bool is_default_struct(const StructTable& table, const void* object) {
-  return as<UnknownTags>(at(object, table.unknown_tags_offset)).empty() &&
-         std::ranges::all_of(table.fields,
-                             [&](const FieldTable& field) { return is_default(field, at(object, field.offset)); });
+  return as<UnknownTags>(field_to_compare(object, table.unknown_tags_offset)).empty() &&
+         std::ranges::all_of(table.fields, [&](const FieldTable& field) {
+           return is_default(field, field_to_compare(object, field.offset));
+         });
 }
 
 }  // namespace
 
 bool equal(const StructTable& table, const void* a, const void* b) {
-  return as<UnknownTags>(at(a, table.unknown_tags_offset)) == as<UnknownTags>(at(b, table.unknown_tags_offset)) &&
+  return as<UnknownTags>(field_to_compare(a, table.unknown_tags_offset)) ==
+             as<UnknownTags>(field_to_compare(b, table.unknown_tags_offset)) &&
          std::ranges::all_of(table.fields, [&](const FieldTable& field) {
-           return equal_fields(field, at(a, field.offset), at(b, field.offset));
+           return equal_fields(field, field_to_compare(a, field.offset), field_to_compare(b, field.offset));
          });
 }
 

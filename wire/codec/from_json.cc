@@ -13,7 +13,7 @@
 namespace muir::wire {
 namespace {
 
-void* at(void* object, std::size_t offset) { return static_cast<std::byte*>(object) + offset; }
+void* field_to_fill(void* object, std::size_t offset) { return static_cast<std::byte*>(object) + offset; }
 
 class JsonReader {
  public:
@@ -27,7 +27,7 @@ class JsonReader {
     for (const FieldTable& field : table.fields) {
       const boost::json::value* value = object->if_contains(field.json_name);
       if (value != nullptr)
-        read_field(field, *value, at(out, field.offset));
+        read_field(field, *value, field_to_fill(out, field.offset));
       else if (field.versions.contains(version_) && !field.tagged.contains(version_))
         fail();
     }

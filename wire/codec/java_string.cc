@@ -5,7 +5,7 @@
 namespace muir::wire {
 namespace {
 
-constexpr std::uint32_t kReplacement = 0xFFFD;
+constexpr std::uint32_t kReplacementCodePoint = 0xFFFD;
 
 // How many bytes the character that begins with `lead` has; 0 if none begins so.
 std::size_t size_of(unsigned char lead) {
@@ -35,15 +35,15 @@ struct Character {
 Character first_of(std::string_view text) {
   const auto byte = [text](std::size_t i) { return static_cast<unsigned char>(text[i]); };
   const std::size_t size = size_of(byte(0));
-  if (size == 0) return {kReplacement, 1};
+  if (size == 0) return {kReplacementCodePoint, 1};
   std::uint32_t point = size == 1 ? byte(0) : byte(0) & (0x7FU >> size);
   for (std::size_t i = 1; i < size; ++i) {
     const bool goes_on = i < text.size() && (i == 1 ? may_follow(byte(0), byte(1)) : (byte(i) & 0xC0) == 0x80);
-    if (!goes_on) return {kReplacement, i};
+    if (!goes_on) return {kReplacementCodePoint, i};
     point = point << 6 | (byte(i) & 0x3FU);
   }
   const bool is_surrogate = point >= 0xD800 && point <= 0xDFFF;
-  return {is_surrogate ? kReplacement : point, size};
+  return {is_surrogate ? kReplacementCodePoint : point, size};
 }
 
 // Calls `unit` with each UTF-16 unit.

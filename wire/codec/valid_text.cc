@@ -11,7 +11,7 @@
 namespace muir::wire {
 namespace {
 
-constexpr std::size_t kStringBytesMax = std::numeric_limits<std::int16_t>::max();
+constexpr std::size_t kTextBytesMax = std::numeric_limits<std::int16_t>::max();
 constexpr std::size_t kMemoryPerText = sizeof(std::string) + sizeof(void*);  // Beside its characters.
 
 // Most structs that stand in long arrays have no string, and need not be walked.
@@ -63,7 +63,7 @@ class Walk {
 Result<void> replace_invalid_text(std::string_view& text, ReplacedTexts& replaced) {
   if (is_ascii(text) || is_valid_utf8(text)) return ok();
   std::string valid = replace_invalid_utf8(text);
-  if (valid.size() > kStringBytesMax) return Errc::length_out_of_range;
+  if (valid.size() > kTextBytesMax) return Errc::length_out_of_range;
   replaced.memory_taken += kMemoryPerText + valid.size();
   text = replaced.texts.emplace_front(std::move(valid));
   return ok();

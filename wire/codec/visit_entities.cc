@@ -8,10 +8,10 @@
 namespace muir::wire {
 namespace {
 
-std::byte* at(void* object, std::size_t offset) { return static_cast<std::byte*>(object) + offset; }
+std::byte* entity_at(void* object, std::size_t offset) { return static_cast<std::byte*>(object) + offset; }
 
 template <class Int>
-std::int64_t load(const void* from) {
+std::int64_t load_id(const void* from) {
   Int value;
   std::memcpy(&value, from, sizeof value);
   return value;
@@ -27,15 +27,15 @@ void store(void* out, std::int64_t value) {
 std::optional<std::int64_t> load_number(FieldType type, const void* from) {
   switch (type) {
     case FieldType::int8:
-      return load<std::int8_t>(from);
+      return load_id<std::int8_t>(from);
     case FieldType::int16:
-      return load<std::int16_t>(from);
+      return load_id<std::int16_t>(from);
     case FieldType::uint16:
-      return load<std::uint16_t>(from);
+      return load_id<std::uint16_t>(from);
     case FieldType::int32:
-      return load<std::int32_t>(from);
+      return load_id<std::int32_t>(from);
     case FieldType::int64:
-      return load<std::int64_t>(from);
+      return load_id<std::int64_t>(from);
     default:
       return std::nullopt;
   }
@@ -63,9 +63,9 @@ struct Scope {
   const Scope* outer;
 };
 
-class Walk {
+class EntityWalk {
  public:
-  Walk(std::int16_t version, EntityVisitor& visitor) : version_(version), visitor_(visitor) {}
+  EntityWalk(std::int16_t version, EntityVisitor& visitor) : version_(version), visitor_(visitor) {}
 
   // Returns whether the visitor has dropped the struct.
   bool structure(const Scope& scope) {
@@ -73,7 +73,7 @@ class Walk {
     for (const FieldTable& field : scope.table->fields) {
       if (!field.versions.contains(version_)) continue;
       if (field.kind != EntityKind::opaque || (field.structure && field.structure->names_entities))
-        is_dropped |= visit_field(scope, field, at(scope.object, field.offset));
+        is_dropped |= visit_field(scope, field, entity_at(scope.object, field.offset));
     }
     return is_dropped;
   }
@@ -137,7 +137,7 @@ class Walk {
     if (field.selector.empty()) return {};
     for (const Scope* scope = &innermost; scope != nullptr; scope = scope->outer)
       for (const FieldTable& other : scope->table->fields)
-        if (other.name == field.selector) return read_selector(other, at(scope->object, other.offset));
+        if (other.name == field.selector) return read_selector(other, entity_at(scope->object, other.offset));
     return {};
   }
 
@@ -156,7 +156,7 @@ class Walk {
 
 void visit_entities(const MessageTable& table, std::int16_t version, void* message, EntityVisitor& visitor) {
   if (!table.body->names_entities) return;
-  Walk(version, visitor).structure(Scope{table.body, message, nullptr});
+  EntityWalk(version, visitor).structure(Scope{table.body, message, nullptr});
 }
 
 }  // namespace muir::wire

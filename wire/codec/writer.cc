@@ -11,7 +11,7 @@
 namespace muir::wire {
 namespace {
 
-constexpr std::size_t kStringBytesMax = std::numeric_limits<std::int16_t>::max();
+constexpr std::size_t kWrittenStringBytesMax = std::numeric_limits<std::int16_t>::max();
 constexpr std::size_t kLengthMax = std::numeric_limits<std::int32_t>::max() - 1;  // Room for the + 1 of a varint.
 constexpr std::size_t kUvarintBytesMax = 5;
 constexpr std::size_t kFirstBytes = 128;
@@ -51,7 +51,7 @@ void Writer::grow(std::size_t bytes) {
 }
 
 void Writer::write_string(std::string_view text, bool flexible) {
-  if (text.size() > kStringBytesMax) return fail(Errc::length_out_of_range);
+  if (text.size() > kWrittenStringBytesMax) return fail(Errc::length_out_of_range);
   if (flexible)
     write_uvarint(static_cast<std::uint32_t>(text.size()) + 1);
   else

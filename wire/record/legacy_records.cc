@@ -11,7 +11,7 @@ constexpr std::size_t kKeyAtV0 = 18, kKeyAtV1 = 26;  // Its length: behind CRC, 
 constexpr std::size_t kPieceBytes = 64 * 1024;
 
 // Four bytes of length, then that many; a negative length is null.
-bool take_sized(ByteView& rest, NullableBytes& out) {
+bool take_legacy_bytes(ByteView& rest, NullableBytes& out) {
   if (rest.size() < 4) return false;
   const auto size = load_big_endian<std::int32_t>(rest.data());
   rest = rest.subspan(4);
@@ -29,7 +29,7 @@ Result<RecordView> record_of(const LegacyBatchView& message) {
   record.timestamp = message.max_timestamp();
   record.size_bytes = message.size_bytes();
   ByteView rest = message.bytes().subspan(message.magic() == 0 ? kKeyAtV0 : kKeyAtV1);
-  if (!take_sized(rest, record.key) || !take_sized(rest, record.value)) return RecordErrc::bad_record;
+  if (!take_legacy_bytes(rest, record.key) || !take_legacy_bytes(rest, record.value)) return RecordErrc::bad_record;
   return record;
 }
 

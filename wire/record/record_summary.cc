@@ -36,7 +36,7 @@ Int take_long_varint(Walk& walk) {
 }
 
 template <class Int>
-inline Int take_varint(Walk& walk) {
+inline Int walk_varint(Walk& walk) {
   using Bits = std::make_unsigned_t<Int>;
   if (walk.at == walk.end) return take_long_varint<Int>(walk);
   const auto first = std::to_integer<Bits>(walk.at[0]);
@@ -54,7 +54,7 @@ inline Int take_varint(Walk& walk) {
 
 // A size and so many bytes; whether they are not null.
 inline bool skip_sized(Walk& walk) {
-  const auto size = take_varint<std::int32_t>(walk);
+  const auto size = walk_varint<std::int32_t>(walk);
   if (size < 0) return false;
   if (static_cast<std::size_t>(size) > walk.left()) [[unlikely]] {
     walk.is_sound = false;
@@ -88,15 +88,15 @@ struct Findings {
 // Checks the record at the front of `section`, one byte after the other.  Returns its size, or 0 if it is invalid.
 __attribute__((noinline)) std::size_t take_any_record(ByteView section, std::int32_t index, Findings& found) {
   Walk walk{section.data(), section.data() + section.size()};
-  const auto size = take_varint<std::int32_t>(walk);
+  const auto size = walk_varint<std::int32_t>(walk);
   if (size <= 0 || static_cast<std::size_t>(size) > walk.left()) return 0;
   walk.end = walk.at + size;
   ++walk.at;  // Attributes: none are defined.
-  const auto timestamp_delta = take_varint<std::int64_t>(walk);
-  const auto offset_delta = take_varint<std::int32_t>(walk);
+  const auto timestamp_delta = walk_varint<std::int64_t>(walk);
+  const auto offset_delta = walk_varint<std::int32_t>(walk);
   found.add(timestamp_delta, skip_sized(walk));
   skip_sized(walk);
-  skip_headers(walk, take_varint<std::int32_t>(walk));
+  skip_headers(walk, walk_varint<std::int32_t>(walk));
   const bool is_valid = walk.is_sound && walk.at == walk.end && offset_delta == index;
   return is_valid ? static_cast<std::size_t>(walk.end - section.data()) : 0;
 }
@@ -164,7 +164,7 @@ void take_run(Position& position, Findings& findings) {
     if (used >= size || size > end - at) break;
     if (used + 1 != size || at[used] != std::byte{0}) {
       Walk headers{at + used, at + size};
-      skip_headers(headers, take_varint<std::int32_t>(headers));
+      skip_headers(headers, walk_varint<std::int32_t>(headers));
       if (!headers.is_sound || headers.at != headers.end) break;
     }
     found.add(unzigzag(varint_in<L::kTimestampAt, kTimestampBytes>(word)), key_size >= 0);

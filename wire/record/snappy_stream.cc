@@ -10,17 +10,17 @@
 namespace muir::wire {
 namespace {
 
-constexpr std::size_t kBlockBytes = 32 * 1024;  // Of plain bytes, as snappy-java's writer cuts them.
-constexpr std::size_t kExpansionMax = 64;       // No element of the format yields more bytes from one.
+constexpr std::size_t kSnappyBlockBytes = 32 * 1024;  // Of plain bytes, as snappy-java's writer cuts them.
+constexpr std::size_t kExpansionMax = 64;             // No element of the format yields more bytes from one.
 
 // How a stream of snappy-java begins: a magic, then its version and the oldest one that can read it.
-constexpr std::array<std::byte, 8> kMagic = {std::byte{0x82}, std::byte{'S'}, std::byte{'N'}, std::byte{'A'},
-                                             std::byte{'P'},  std::byte{'P'}, std::byte{'Y'}, std::byte{0}};
+constexpr std::array<std::byte, 8> kSnappyMagic = {std::byte{0x82}, std::byte{'S'}, std::byte{'N'}, std::byte{'A'},
+                                                   std::byte{'P'},  std::byte{'P'}, std::byte{'Y'}, std::byte{0}};
 constexpr std::int32_t kMagicHead = static_cast<std::int32_t>(0x82534e41);
 constexpr std::size_t kHeaderBytes = 16;
 constexpr std::int32_t kVersion = 1;
 
-bool starts_with_magic(ByteView bytes) { return std::ranges::equal(bytes.first(kMagic.size()), kMagic); }
+bool starts_with_magic(ByteView bytes) { return std::ranges::equal(bytes.first(kSnappyMagic.size()), kSnappyMagic); }
 
 // Reads the stream of snappy-java: a header, then blocks with their size in front.  Without that header the bytes are
 // one bare block, as librdkafka and other clients once wrote.  Streams may follow each other, and an end within a size
@@ -99,11 +99,11 @@ void append_int(OwnedBytes& out, std::int32_t value) {
 std::unique_ptr<DecompressionStream> make_snappy_stream() { return std::make_unique<SnappyStream>(); }
 
 Result<> snappy_compress(ByteView plain, OwnedBytes& out) {
-  out.insert(out.end(), kMagic.begin(), kMagic.end());
+  out.insert(out.end(), kSnappyMagic.begin(), kSnappyMagic.end());
   append_int(out, kVersion);
   append_int(out, kVersion);
-  for (; !plain.empty(); plain = plain.subspan(std::min(plain.size(), kBlockBytes))) {
-    const ByteView block = plain.first(std::min(plain.size(), kBlockBytes));
+  for (; !plain.empty(); plain = plain.subspan(std::min(plain.size(), kSnappyBlockBytes))) {
+    const ByteView block = plain.first(std::min(plain.size(), kSnappyBlockBytes));
     const std::size_t at = out.size();
     out.resize(at + 4 + snappy::MaxCompressedLength(block.size()));
     std::size_t size = 0;

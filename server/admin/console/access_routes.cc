@@ -154,7 +154,7 @@ JsonResult set_tenant_state(ApiCall& call) {
   return json::object{{"name", call.name}, {"state", state}};
 }
 
-constexpr ApiRoute kRoutes[] = {
+constexpr ApiRoute kAccessRoutes[] = {
     {"GET", "users", without_arguments<operations::list_users>},
     {"PUT", "users/*", set_user},
     {"DELETE", "users/*", without_arguments<delete_user>},
@@ -171,6 +171,6 @@ constexpr ApiRoute kRoutes[] = {
 
 }  // namespace
 
-std::span<const ApiRoute> access_routes() { return kRoutes; }
+std::span<const ApiRoute> access_routes() { return kAccessRoutes; }
 
 }  // namespace muir::server::console

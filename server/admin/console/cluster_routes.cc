@@ -76,7 +76,7 @@ JsonResult reset_offsets(ApiCall& call) {
   return operations::reset_offsets(call.cluster, reset);
 }
 
-constexpr ApiRoute kRoutes[] = {
+constexpr ApiRoute kClusterRoutes[] = {
     {"GET", "cluster", without_arguments<operations::describe_cluster>},
     {"GET", "cluster/health", without_arguments<operations::check_cluster_health>},
     {"GET", "log-dirs", without_arguments<operations::describe_log_dirs>},
@@ -97,6 +97,6 @@ constexpr ApiRoute kRoutes[] = {
 
 }  // namespace
 
-std::span<const ApiRoute> cluster_routes() { return kRoutes; }
+std::span<const ApiRoute> cluster_routes() { return kClusterRoutes; }
 
 }  // namespace muir::server::console

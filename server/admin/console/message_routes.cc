@@ -26,7 +26,7 @@ constexpr std::int64_t kMessagesDefault = 50, kMessagesMax = 500;
 constexpr std::int64_t kFieldBytesDefault = 64 << 10, kFieldBytesMax = 1 << 20;
 constexpr std::size_t kPageBytesMax = 4 << 20;  // A page ends after the message that exceeds it.
 constexpr std::size_t kHeadersMax = 100;
-constexpr std::int32_t kPartitionsMax = 256;  // So that the cursor fits into the target of a request.
+constexpr std::int32_t kCursorPartitionsMax = 256;  // So that the cursor fits into the target of a request.
 constexpr std::int32_t kIndexMax = std::numeric_limits<std::int32_t>::max();
 
 // Returns at most `bytes_max` of `text`, without a part of a UTF-8 sequence at the end.
@@ -161,9 +161,9 @@ JsonResult read_messages(ApiCall& call) {
   const std::int64_t field_bytes = call.arguments.integer("bytes", 1, kFieldBytesMax).value_or(kFieldBytesDefault);
   auto topic = connect_to_topic(call, partition);
   if (!topic) return topic.error();
-  if (!partition && topic->partition_count() > kPartitionsMax)
+  if (!partition && topic->partition_count() > kCursorPartitionsMax)
     return operations::invalid_argument(
-        fmt::format("topic {} has more than {} partitions: choose one partition", call.name, kPartitionsMax));
+        fmt::format("topic {} has more than {} partitions: choose one partition", call.name, kCursorPartitionsMax));
   request.partitions.resize(partition ? 1 : static_cast<std::size_t>(topic->partition_count()));
   std::iota(request.partitions.begin(), request.partitions.end(), partition.value_or(0));
   MessagePage page(static_cast<std::size_t>(field_bytes));
@@ -233,13 +233,13 @@ JsonResult produce(ApiCall& call) {
   return json::object{{"partition", sender->last_batch().partition}, {"offset", sender->last_batch().offset}};
 }
 
-constexpr ApiRoute kRoutes[] = {
+constexpr ApiRoute kMessageRoutes[] = {
     {"GET", "topics/*/messages", read_messages},
     {"POST", "topics/*/messages", produce},
 };
 
 }  // namespace
 
-std::span<const ApiRoute> message_routes() { return kRoutes; }
+std::span<const ApiRoute> message_routes() { return kMessageRoutes; }
 
 }  // namespace muir::server::console

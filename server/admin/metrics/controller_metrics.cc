@@ -132,7 +132,7 @@ void write_brokers(const Scrape& scrape) {
     ages.add({{"broker", fmt::to_string(id.value)}}, age.count());
 }
 
-void write_partitions(const Scrape& scrape) {
+void write_cluster_partitions(const Scrape& scrape) {
   const Sample& sample = scrape.sample;
   std::size_t partitions = 0, offline = 0, not_preferred = 0;
   for (const auto& [topic_id, topic] : sample.image->topics.by_id()) {
@@ -193,7 +193,7 @@ void write_controller_metrics(const Scrape& scrape) {
   scrape.summary("kafka_controller_controllereventmanager_eventqueueprocessingtimems", "Time to decide a request.",
                  Measure::controller_processing);
   write_brokers(scrape);
-  write_partitions(scrape);
+  write_cluster_partitions(scrape);
 }
 
 }  // namespace muir::server

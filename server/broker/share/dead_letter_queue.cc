@@ -23,7 +23,7 @@ constexpr milliseconds kProduceTimeout{30'000};
 constexpr milliseconds kResponseTimeout{35'000};
 constexpr std::uint64_t kOriginalsBytesMax = 1 << 20;
 
-Instant now() { return Shard::current()->clock().now(); }
+Instant shard_time() { return Shard::current()->clock().now(); }
 
 DeadLetterResult<> result_of_produce(ErrorCode error) {
   switch (error) {
@@ -58,7 +58,8 @@ Task<OwnedBytes> read_originals(Partition& source, Offset offset) {
 Task<Result<void>> append_here(Partition& partition, MutableByteView batch) {
   const auto appended = co_await partition.append(batch, true, storage::AppendOrigin::client);
   if (appended.error) co_return appended.error;
-  co_return co_await partition.await_committed(appended.end_offset(), appended.leader_epoch, now() + kProduceTimeout);
+  co_return co_await partition.await_committed(appended.end_offset(), appended.leader_epoch,
+                                               shard_time() + kProduceTimeout);
 }
 
 Task<void> close_here(NodeClients& clients) {
@@ -69,7 +70,7 @@ Task<void> close_here(NodeClients& clients) {
 void log_loss(std::string_view group_id, const Partition& source, OffsetRange offsets, std::string_view why) {
   static thread_local LogRateLimiter limiter;
   std::uint64_t left_out = 0;
-  if (!limiter.admits(now(), &left_out)) return;
+  if (!limiter.admits(shard_time(), &left_out)) return;
   log_error("Archived records without writing them to the dead-letter topic", field("group", group_id),
             field("partition", source.id().to_string()), field("first_offset", offsets.first.value),
             field("last_offset", offsets.end.value - 1), field("why", why), field("not_logged_before", left_out));
@@ -84,17 +85,17 @@ DeadLetterQueue::DeadLetterQueue(Dependencies dependencies) : dependencies_(std:
 
 Task<std::optional<Offset>> DeadLetterQueue::write(std::string group_id, std::shared_ptr<Partition> source,
                                                    std::vector<DeadLetters> letters) {
-  const Instant deadline = now() + kRetryTime;
+  const Instant deadline = shard_time() + kRetryTime;
   const auto is_responsible = [&] { return !is_stopped_ && !source->is_stopped() && source->state().is_leader(); };
   for (milliseconds pause = kPauseMin; is_responsible(); pause = std::min(pause * 2, kPauseMax)) {
     const auto end = co_await write_once(group_id, *source, letters);
     if (end) co_return *end;
     if (!is_responsible()) break;
-    if (!end.error().is_transient || now() >= deadline) {
+    if (!end.error().is_transient || shard_time() >= deadline) {
       log_loss(group_id, *source, {letters.front().offsets.first, letters.back().offsets.end}, end.error().why);
       co_return letters.back().offsets.end;
     }
-    co_await sleep_until(now() + pause);
+    co_await sleep_until(shard_time() + pause);
   }
   co_return std::nullopt;
 }

@@ -14,7 +14,7 @@ namespace {
 
 using std::chrono::steady_clock;
 
-constexpr std::chrono::seconds kTimeout{20};
+constexpr std::chrono::seconds kHandshakeTimeout{20};
 
 using SessionPtr = std::unique_ptr<SSL_SESSION, auth::FreeWith<SSL_SESSION_free>>;
 
@@ -46,7 +46,7 @@ class HandshakeLoop {
       : workload_(workload), dialer_(dialer), resumes_(resumes) {}
 
   ClientResult<> once() {
-    const auto socket = connect_to(workload_.bootstrap, kTimeout);
+    const auto socket = connect_to(workload_.bootstrap, kHandshakeTimeout);
     if (!socket) return socket.error();
     const auth::SslPtr tls = dialer_.security().tls()->new_connection(host_of(workload_.bootstrap));
     if (!tls) return client_error("cannot create a TLS client: out of memory");

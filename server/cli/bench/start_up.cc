@@ -17,8 +17,8 @@ namespace {
 
 using std::chrono::steady_clock;
 
-constexpr std::chrono::microseconds kRetry{200};
-constexpr std::chrono::seconds kTimeout{60};
+constexpr std::chrono::microseconds kConnectInterval{200};
+constexpr std::chrono::seconds kStartTimeout{60};
 
 // A child process.  The destructor stops it with SIGTERM and waits for its end.
 class Child {
@@ -60,8 +60,8 @@ ClientResult<BrokerClient> first_connection(Child& child, const std::string& add
     auto client = BrokerClient::connect(address);
     if (client) return client;
     if (child.has_ended()) return client_error("the broker exited during its start");
-    if (steady_clock::now() - began > kTimeout) return client.error();
-    std::this_thread::sleep_for(kRetry);
+    if (steady_clock::now() - began > kStartTimeout) return client.error();
+    std::this_thread::sleep_for(kConnectInterval);
   }
 }
 

@@ -52,7 +52,7 @@ JsonResult add(ClusterConnection& cluster, const AclOptions& options) {
   return add_acls(cluster, acls);
 }
 
-JsonResult remove(ClusterConnection& cluster, const AclOptions& options) {
+JsonResult run_acl_removal(ClusterConnection& cluster, const AclOptions& options) {
   const auto filter = fields_of(options);
   if (!filter) return filter.error();
   if (options.is_confirmed) return remove_acls(cluster, *filter);
@@ -156,10 +156,10 @@ void add_acl_verbs(Verbs& verbs, const Command& acl) {
   addition.add("--host", options->fields.host, "IP address of the client; default: all hosts").not_empty();
   addition.add("--permission", options->fields.permission, "allow or deny; default: allow").not_empty();
 
-  const Command removal =
-      verbs.add(acl, {"remove", "Remove the ACLs that match",
-                      "muir acl remove --principal User:alice --resource topic:orders --yes",
-                      [options](ClusterConnection& cluster) { return remove(cluster, *options); }, show_removed});
+  const Command removal = verbs.add(
+      acl,
+      {"remove", "Remove the ACLs that match", "muir acl remove --principal User:alice --resource topic:orders --yes",
+       [options](ClusterConnection& cluster) { return run_acl_removal(cluster, *options); }, show_removed});
   add_filter_options(removal.add_group("Filter", 1, 0), *options);
   removal.add_flag("--yes", options->is_confirmed, "Do it; without this, only say how many ACLs match");
 }

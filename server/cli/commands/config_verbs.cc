@@ -51,7 +51,7 @@ JsonResult set(ClusterConnection& cluster, const ConfigOptions& options) {
   return alter_configs(cluster, *resource, operations::ConfigChanges(values->begin(), values->end()));
 }
 
-JsonResult remove(ClusterConnection& cluster, const ConfigOptions& options) {
+JsonResult remove_configs(ClusterConnection& cluster, const ConfigOptions& options) {
   const auto resource = options.resource();
   if (!resource) return resource.error();
   operations::ConfigChanges changes;
@@ -162,7 +162,8 @@ void add_config_verbs(Verbs& verbs, const Command& config, const Command& own_op
       .required();
   add_with_resource({"delete", "Delete configuration keys, so that they have their defaults again",
                      "muir config delete --topic orders retention.ms",
-                     [options](ClusterConnection& cluster) { return remove(cluster, *options); }, show_config_change})
+                     [options](ClusterConnection& cluster) { return remove_configs(cluster, *options); },
+                     show_config_change})
       .add("KEY", options->words, "Name of a key")
       .required();
 }

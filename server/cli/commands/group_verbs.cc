@@ -102,7 +102,7 @@ JsonResult reset(ClusterConnection& cluster, const GroupOptions& options) {
   return reset_offsets(cluster, reset);
 }
 
-JsonResult remove(ClusterConnection& cluster, const GroupOptions& options) {
+JsonResult remove_groups(ClusterConnection& cluster, const GroupOptions& options) {
   if (options.is_confirmed) return delete_group(cluster, options.group_id);
   const auto group = describe_group(cluster, options.group_id);
   if (!group) return group.error();
@@ -148,7 +148,7 @@ void show_group(const json::value& result, Report& report) {
                                           {"MEMBERS", "member_ids"}});
 }
 
-void show_deleted(const json::value& result, Report& report) {
+void show_deleted_groups(const json::value& result, Report& report) {
   report.add_sentence(fmt::format("Deleted the group {}.", cell_text(result.at("group_id"))));
 }
 
@@ -194,7 +194,7 @@ void add_group_verbs(Verbs& verbs, const Command& group) {
                [options](ClusterConnection& cluster) { return describe_group(cluster, options->group_id); },
                show_group});
   add_with_id({"delete", "Delete a group without members, and its offsets", "muir group delete billing --yes",
-               [options](ClusterConnection& cluster) { return remove(cluster, *options); }, show_deleted})
+               [options](ClusterConnection& cluster) { return remove_groups(cluster, *options); }, show_deleted_groups})
       .add_flag("--yes", options->is_confirmed, "Do it; without this, only say what would be deleted");
   const Command command =
       add_with_id({"reset-offsets", "Move the offsets of a group without members",

@@ -66,7 +66,7 @@ void show_created(const json::value& result, Report& report) {
                                   cell_text(result.at("replication_factor"))));
 }
 
-void show_deleted(const json::value& result, Report& report) {
+void show_deleted_topics(const json::value& result, Report& report) {
   report.add_sentence(fmt::format("Deleted the topic {}.", cell_text(result.at("name"))));
 }
 
@@ -82,7 +82,7 @@ JsonResult create(ClusterConnection& cluster, TopicOptions& options) {
   return create_topic(cluster, options.topic);
 }
 
-JsonResult remove(ClusterConnection& cluster, const TopicOptions& options) {
+JsonResult remove_topics(ClusterConnection& cluster, const TopicOptions& options) {
   if (options.is_confirmed) return delete_topic(cluster, options.topic.name);
   const auto topic = describe_topic(cluster, options.topic.name);
   if (!topic) return topic.error();
@@ -174,7 +174,8 @@ void add_topic_verbs(Verbs& verbs, const Command& topic) {
   creation.add("-c,--config", options->configs, "KEY=VALUE, a setting of the topic; may be repeated").take_one_value();
 
   add_with_name({"delete", "Delete a topic with its records", "muir topic delete orders --yes",
-                 [options](ClusterConnection& cluster) { return remove(cluster, *options); }, show_deleted})
+                 [options](ClusterConnection& cluster) { return remove_topics(cluster, *options); },
+                 show_deleted_topics})
       .add_flag("--yes", options->is_confirmed, "Do it; without this, only say what would be deleted");
   add_with_name({"add-partitions", "Add partitions to a topic; this changes the partition that a key is written to",
                  "muir topic add-partitions orders --total 12",

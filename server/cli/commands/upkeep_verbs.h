@@ -12,7 +12,7 @@ void add_wait_verb(Verbs& verbs, const Command& cluster);
 // `muir cluster balance`: docs/operate/balancing.md.
 void add_balance_verb(Verbs& verbs, const Command& cluster);
 
-// `muir doctor`: docs/reference/tools.md.
+// `muir doctor`: docs/reference/command-line.md.
 void add_doctor_verb(Verbs& verbs, const Command& program);
 
 }  // namespace muir::server

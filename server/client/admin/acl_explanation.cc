@@ -1,5 +1,7 @@
 #include "server/client/admin/acl_explanation.h"
 
+#include <algorithm>
+
 #include <fmt/format.h>
 
 #include "auth/acl/acl_fields.h"
@@ -92,6 +94,7 @@ ClientResult<AclExplanation> explain_access(BrokerClient& broker, const auth::Au
     index.add(acl);
     explanation.acls.push_back({in_words(acl), why_not(acl, query.subject(), query.operation, query.resource())});
   }
+  std::ranges::sort(explanation.acls, {}, &AclExplanation::Candidate::acl);
   const auth::Decision decision = authorizer.decide(index, query.subject(), query.operation, query.resource());
   explanation.is_allowed = decision.is_allowed;
   explanation.reason = reason(decision, query);

@@ -34,7 +34,7 @@ struct AclExplanation {
 
   bool is_allowed = false;
   std::string reason;
-  std::vector<Candidate> acls;  // All ACLs that match the resource.
+  std::vector<Candidate> acls;  // All ACLs that match the resource, in alphabetical order.
 };
 
 // Reads the ACLs of the resource from `broker`, and lets `authorizer` decide with them.

@@ -17,7 +17,7 @@ namespace {
 
 using wire::ErrorCode;
 
-constexpr std::string_view kSubject = "the ACLs";
+constexpr std::string_view kAclSubject = "the ACLs";
 
 // Sets `value` to the enumerator from `first` to `last` that `text` names.  An empty text keeps the value.
 template <class Enum>
@@ -108,7 +108,8 @@ JsonResult list_acls(ClusterConnection& cluster, const AclFields& filter) {
   const auto response =
       cluster.call<wire::DescribeAclsResponse>(kAnyBroker, filter_of<wire::DescribeAclsRequest>(*parsed));
   if (!response) return response.error();
-  if (response->error_code != ErrorCode::NONE) return refused(response->error_code, kSubject, response->error_message);
+  if (response->error_code != ErrorCode::NONE)
+    return refused(response->error_code, kAclSubject, response->error_message);
   std::vector<auth::Acl> acls;
   for (const auto& resource : response->resources)
     for (const auto& entry : resource.acls) acls.push_back(auth::acl_of(resource, entry));
@@ -130,9 +131,9 @@ JsonResult add_acls(ClusterConnection& cluster, const std::vector<AclFields>& ac
   }
   const auto response = cluster.call<wire::CreateAclsResponse>(kAnyBroker, request);
   if (!response) return response.error();
-  if (response->results.size() != added.size()) return refused(ErrorCode::UNKNOWN_SERVER_ERROR, kSubject);
+  if (response->results.size() != added.size()) return refused(ErrorCode::UNKNOWN_SERVER_ERROR, kAclSubject);
   for (const auto& result : response->results)
-    if (result.error_code != ErrorCode::NONE) return refused(result.error_code, kSubject, result.error_message);
+    if (result.error_code != ErrorCode::NONE) return refused(result.error_code, kAclSubject, result.error_message);
   return result_of(added);
 }
 
@@ -146,9 +147,9 @@ JsonResult remove_acls(ClusterConnection& cluster, const AclFields& filter) {
   if (!response) return response.error();
   std::vector<auth::Acl> removed;
   for (const auto& result : response->filter_results) {
-    if (result.error_code != ErrorCode::NONE) return refused(result.error_code, kSubject, result.error_message);
+    if (result.error_code != ErrorCode::NONE) return refused(result.error_code, kAclSubject, result.error_message);
     for (const auto& acl : result.matching_acls) {
-      if (acl.error_code != ErrorCode::NONE) return refused(acl.error_code, kSubject, acl.error_message);
+      if (acl.error_code != ErrorCode::NONE) return refused(acl.error_code, kAclSubject, acl.error_message);
       removed.push_back(auth::acl_of(acl, acl));
     }
   }

@@ -59,7 +59,8 @@ OperationResult<std::string> address_for(ClusterConnection& cluster, const Confi
 
 // Returns the only result of a response, unless it is an error.
 template <class Result>
-OperationResult<const Result*> only_result(const std::vector<Result>& results, const ConfigResource& resource) {
+OperationResult<const Result*> only_resource_result(const std::vector<Result>& results,
+                                                    const ConfigResource& resource) {
   const std::string subject = fmt::format("the configuration of {} {}", type_name(resource.type), resource.name);
   if (results.size() != 1) return refused(ErrorCode::UNKNOWN_SERVER_ERROR, subject);
   if (results[0].error_code != ErrorCode::NONE)
@@ -76,7 +77,7 @@ JsonResult describe_configs(ClusterConnection& cluster, const ConfigResource& re
   request.resources.push_back({static_cast<std::int8_t>(resource.type), resource.name, std::nullopt});
   const auto response = cluster.call<wire::DescribeConfigsResponse>(*address, request);
   if (!response) return response.error();
-  const auto result = only_result(response->results, resource);
+  const auto result = only_resource_result(response->results, resource);
   if (!result) return result.error();
   json::array configs;
   for (const auto& config : (*result)->configs) {
@@ -107,7 +108,7 @@ JsonResult alter_configs(ClusterConnection& cluster, const ConfigResource& resou
   }
   const auto response = cluster.call<wire::IncrementalAlterConfigsResponse>(*address, request);
   if (!response) return response.error();
-  if (const auto result = only_result(response->responses, resource); !result) return result.error();
+  if (const auto result = only_resource_result(response->responses, resource); !result) return result.error();
   return json::object{{"resource_type", type_name(resource.type)},
                       {"resource_name", json_text(resource.name)},
                       {"set", std::move(set)},

@@ -15,7 +15,7 @@ namespace {
 
 using wire::ErrorCode;
 
-constexpr std::string_view kSubject = "the quotas";
+constexpr std::string_view kQuotaSubject = "the quotas";
 constexpr std::int8_t kMatchName = 0;
 constexpr std::int8_t kMatchDefault = 1;
 
@@ -41,7 +41,8 @@ JsonResult list_quotas(ClusterConnection& cluster, const QuotaEntity& filter) {
   for (const auto& [type, name] : filter) request.components.push_back({type, name ? kMatchName : kMatchDefault, name});
   const auto response = cluster.call<wire::DescribeClientQuotasResponse>(kAnyBroker, request);
   if (!response) return response.error();
-  if (response->error_code != ErrorCode::NONE) return refused(response->error_code, kSubject, response->error_message);
+  if (response->error_code != ErrorCode::NONE)
+    return refused(response->error_code, kQuotaSubject, response->error_message);
   std::map<QuotaEntity, std::map<std::string_view, double>> sorted;
   if (response->entries) {
     for (const auto& entry : *response->entries) {
@@ -77,9 +78,9 @@ JsonResult alter_quotas(ClusterConnection& cluster, const QuotaEntity& entity, c
   }
   const auto response = cluster.call<wire::AlterClientQuotasResponse>(kAnyBroker, request);
   if (!response) return response.error();
-  if (response->entries.size() != 1) return refused(ErrorCode::UNKNOWN_SERVER_ERROR, kSubject);
+  if (response->entries.size() != 1) return refused(ErrorCode::UNKNOWN_SERVER_ERROR, kQuotaSubject);
   const auto& result = response->entries[0];
-  if (result.error_code != ErrorCode::NONE) return refused(result.error_code, kSubject, result.error_message);
+  if (result.error_code != ErrorCode::NONE) return refused(result.error_code, kQuotaSubject, result.error_message);
   return json::object{{"entity", entity_of(entity)}, {"set", std::move(set)}, {"deleted", std::move(deleted)}};
 }
 

@@ -43,7 +43,7 @@ struct ListChange {
   Entries entries;
 };
 
-bool contains(const Entries& entries, const std::string& entry) {
+bool has_entry(const Entries& entries, const std::string& entry) {
   return std::ranges::find(entries, entry) != entries.end();
 }
 
@@ -181,7 +181,7 @@ OperationResult<> Throttles::set_replicas(std::span<const Move> moves) {
     for (const BrokerId id : brokers) {
       const std::string entry = entry_of(partition.second, id);
       const std::string mark = entry_of(kMarkOffset + partition.second % kMarkOffset, id);
-      if (contains(present, "*") || (contains(present, entry) && !contains(present, mark))) continue;
+      if (has_entry(present, "*") || (has_entry(present, entry) && !has_entry(present, mark))) continue;
       Entries& entries = changes[{partition.first, key}].entries;
       entries.insert(entries.end(), {entry, mark});
     }
@@ -212,7 +212,7 @@ OperationResult<std::set<PartitionKey>> Throttles::remove_replicas(const std::se
     }
     if (removed.empty()) continue;
     const bool is_all =
-        std::ranges::all_of(entries, [&](const std::string& entry) { return contains(removed, entry); });
+        std::ranges::all_of(entries, [&](const std::string& entry) { return has_entry(removed, entry); });
     changes[list] = {is_all ? Operation::remove_key : Operation::subtract, std::move(removed)};
   }
   if (const auto changed = change_lists(cluster_, changes); !changed) return changed.error();

@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-// The rules of `muir doctor`, without I/O: docs/reference/tools.md.
+// The rules of `muir doctor`, without I/O: docs/reference/command-line.md.
 namespace muir::server::doctor {
 
 // The keys and values of a broker, a topic or a client.

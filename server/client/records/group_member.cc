@@ -29,7 +29,7 @@ using wire::ErrorCode;
 constexpr std::string_view kProtocolType = "consumer", kAssignor = "range";
 constexpr std::int32_t kSessionTimeoutMs = 45'000, kRebalanceTimeoutMs = 60'000;  // Kafka's defaults: 45 s, 5 min.
 constexpr std::chrono::seconds kHeartbeatInterval{3};
-constexpr std::chrono::milliseconds kRetry{100};
+constexpr std::chrono::milliseconds kCoordinatorBackoff{100};
 constexpr std::chrono::seconds kCoordinatorMax{60};  // A cluster that has just started serves groups within this time.
 constexpr std::chrono::minutes kJoinMax{6};  // Members that still process records may delay a rebalance: 5 min in Java.
 
@@ -49,7 +49,7 @@ ClientResult<BrokerClient*> GroupMember::coordinator() {
     if (*found) return &coordinator_.emplace(std::move(**found));
     if (steady_clock::now() - began > kCoordinatorMax)
       return client_error(fmt::format("group {} has no coordinator: {}", group_, why_not));
-    std::this_thread::sleep_for(kRetry);
+    std::this_thread::sleep_for(kCoordinatorBackoff);
   }
 }
 
@@ -81,7 +81,7 @@ ClientResult<> GroupMember::recover(std::string_view request, ErrorCode error) {
       coordinator_.reset();
       [[fallthrough]];
     case ErrorCode::COORDINATOR_LOAD_IN_PROGRESS:
-      std::this_thread::sleep_for(kRetry);
+      std::this_thread::sleep_for(kCoordinatorBackoff);
       return {};
     case ErrorCode::UNKNOWN_MEMBER_ID:
       member_id_.clear();
@@ -123,7 +123,7 @@ ClientResult<std::vector<std::int32_t>> GroupMember::join() {
 ClientResult<std::optional<std::vector<std::int32_t>>> GroupMember::join_again(const ClientError& error) {
   if (steady_clock::now() > join_deadline_) return error;
   coordinator_.reset();
-  std::this_thread::sleep_for(kRetry);
+  std::this_thread::sleep_for(kCoordinatorBackoff);
   return std::optional<std::vector<std::int32_t>>();
 }
 

@@ -21,12 +21,12 @@ using wire::ErrorCode;
 constexpr std::size_t kBatchBytes = 512 * 1024;  // Below the default max.message.bytes.
 constexpr std::chrono::seconds kDeliveryMax{120};
 constexpr std::chrono::seconds kReplacementMax{15};  // How long the cluster may take to replace a lost leader.
-constexpr std::chrono::milliseconds kRetry{100};
+constexpr std::chrono::milliseconds kProduceBackoff{100};
 constexpr std::int32_t kRequestTimeoutMs = 30'000;
 constexpr std::int16_t kAllInSyncReplicas = -1;
 
 // Returns whether another leader, or the same one later, may accept the batch.
-bool is_retriable(ErrorCode error) {
+bool is_retriable_for_produce(ErrorCode error) {
   switch (error) {
     case ErrorCode::NOT_LEADER_OR_FOLLOWER:
     case ErrorCode::LEADER_NOT_AVAILABLE:
@@ -63,7 +63,7 @@ ClientResult<> RecordSender::become_idempotent() {
   wire::InitProducerIdRequest request;
   request.transactional_id = std::nullopt;
   request.transaction_timeout_ms = kRequestTimeoutMs;
-  for (const auto began = steady_clock::now();; std::this_thread::sleep_for(kRetry)) {
+  for (const auto began = steady_clock::now();; std::this_thread::sleep_for(kProduceBackoff)) {
     const auto waited = steady_clock::now() - began;
     const auto broker = topic_.broker(topic_.leader_of(0));
     if (broker && (*broker)->versions().of(wire::ApiKey::INIT_PRODUCER_ID) < 0) return {};
@@ -72,7 +72,7 @@ ClientResult<> RecordSender::become_idempotent() {
     if (!response) {
       if (waited > kReplacementMax || !topic_.may_retry()) return response.error();
       static_cast<void>(topic_.refresh());
-    } else if (!is_retriable(response->error_code)) {
+    } else if (!is_retriable_for_produce(response->error_code)) {
       if (response->error_code != ErrorCode::NONE) return {};
       producer_id_ = ProducerId{response->producer_id};
       producer_epoch_ = response->producer_epoch;
@@ -137,7 +137,7 @@ ClientResult<> RecordSender::flush() {
     const auto waited = std::chrono::floor<std::chrono::seconds>(steady_clock::now() - began);
     if (waited >= kDeliveryMax || !topic_.may_retry())
       return client_error(fmt::format("topic {} accepted no records for {} s", topic_.topic(), waited.count()));
-    std::this_thread::sleep_for(kRetry);
+    std::this_thread::sleep_for(kProduceBackoff);
     // If this fails because the cluster is unreachable, the next attempt refreshes again.
     static_cast<void>(topic_.refresh());
   }
@@ -182,7 +182,7 @@ ClientResult<bool> RecordSender::send_to(const std::string& leader) {
         const auto found = partitions_.find(result.index);
         if (found != partitions_.end()) acknowledge(found->second);
         last_batch_ = {result.index, result.base_offset};
-      } else if (is_retriable(result.error_code)) {
+      } else if (is_retriable_for_produce(result.error_code)) {
         is_complete = false;
       } else {
         return client_error(fmt::format("partition {} of topic {} rejected the records: {} {}", result.index,

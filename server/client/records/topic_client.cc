@@ -14,7 +14,7 @@ namespace {
 using std::chrono::steady_clock;
 using wire::ErrorCode;
 
-constexpr std::chrono::milliseconds kRetry{100};
+constexpr std::chrono::milliseconds kMetadataBackoff{100};
 constexpr std::chrono::seconds kCreationMax{10};  // Limits the wait for a topic that the request created.
 constexpr std::chrono::seconds kElectionMax{60};  // Limits the wait for the partitions' leaders.
 
@@ -54,7 +54,7 @@ ClientResult<> TopicClient::refresh() {
     if (waited > kElectionMax || !may_retry())
       return client_error(fmt::format("a partition of topic {} has no leader", topic_),
                           ErrorCode::LEADER_NOT_AVAILABLE);
-    std::this_thread::sleep_for(kRetry);
+    std::this_thread::sleep_for(kMetadataBackoff);
   }
 }
 

@@ -21,12 +21,12 @@ constexpr std::int64_t kLatest = -1, kEarliest = -2;
 constexpr std::int8_t kReadCommitted = 1;
 constexpr std::int32_t kPartitionBytes = 1 << 20;
 constexpr int kWaitMs = 500;
-constexpr std::chrono::milliseconds kRetry{100};
+constexpr std::chrono::milliseconds kFetchBackoff{100};
 constexpr int kTriesMax = 100;
 constexpr std::chrono::seconds kSilenceMax{120};  // The brokers may be unreachable for this long, as during a restart.
 
 // Returns whether another leader, or the same one later, may accept the request.
-bool is_retriable(ErrorCode error) {
+bool is_retriable_for_fetch(ErrorCode error) {
   return error == ErrorCode::NOT_LEADER_OR_FOLLOWER || error == ErrorCode::LEADER_NOT_AVAILABLE ||
          error == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION || error == ErrorCode::UNKNOWN_TOPIC_ID ||
          error == ErrorCode::OFFSET_NOT_AVAILABLE || error == ErrorCode::FENCED_LEADER_EPOCH ||
@@ -122,7 +122,7 @@ ClientResult<> TopicReader::ask_for_offsets(const std::string& leader, const std
     for (const auto& partition : of_topic.partitions) {
       if (partition.error_code == ErrorCode::NONE)
         offsets[partition.partition_index] = partition.offset;
-      else if (!is_retriable(partition.error_code))
+      else if (!is_retriable_for_fetch(partition.error_code))
         return client_error(fmt::format("partition {} of topic {}: {}", partition.partition_index, topic_.topic(),
                                         name(partition.error_code)),
                             partition.error_code);
@@ -163,7 +163,7 @@ wire::FetchRequest TopicReader::request_for(const std::string& leader) const {
 ClientResult<bool> TopicReader::look_up_leaders() {
   if (!topic_.may_retry())
     return client_error(fmt::format("the leaders of topic {} did not respond in time", topic_.topic()));
-  std::this_thread::sleep_for(kRetry);
+  std::this_thread::sleep_for(kFetchBackoff);
   const auto refreshed = topic_.refresh();
   const auto now = std::chrono::steady_clock::now();
   if (refreshed)
@@ -181,14 +181,14 @@ ClientResult<bool> TopicReader::fetch(const std::string& leader, const Consumer&
   wire::FetchRequest request = request_for(leader);
   request.max_wait_ms = wait_ms;
   const auto response = (*broker)->call<wire::FetchResponse>(request);
-  if (!response || is_retriable(response->error_code)) return look_up_leaders();
+  if (!response || is_retriable_for_fetch(response->error_code)) return look_up_leaders();
   if (response->error_code != ErrorCode::NONE)
     return client_error(fmt::format("Fetch from {} failed: {}", leader, name(response->error_code)));
   bool has_other_leader = false;
   std::vector<std::int32_t> out_of_range;
   for (const auto& topic : response->responses) {
     for (const auto& data : topic.partitions) {
-      if (is_retriable(data.error_code)) {
+      if (is_retriable_for_fetch(data.error_code)) {
         has_other_leader = true;
       } else if (data.error_code == ErrorCode::OFFSET_OUT_OF_RANGE) {
         out_of_range.push_back(data.partition_index);

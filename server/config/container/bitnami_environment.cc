@@ -8,9 +8,9 @@
 namespace muir::server {
 namespace {
 
-constexpr std::string_view kPrefix = "KAFKA_";
+constexpr std::string_view kBitnamiPrefix = "KAFKA_";
 constexpr std::string_view kSettingPrefix = "KAFKA_CFG_";
-constexpr std::string_view kDataDirectory = "/bitnami/kafka/data";
+constexpr std::string_view kBitnamiDataDirectory = "/bitnami/kafka/data";
 
 // Variables of the image that are no settings of Kafka.  Those without an effect here have none that anybody would
 // miss.
@@ -53,7 +53,7 @@ std::string setting_of(std::string_view variable) {
   return name;
 }
 
-bool can_come_from_file(const std::string& variable) {
+bool has_bitnami_file_form(const std::string& variable) {
   return (variable != "KAFKA_TLS_TRUSTSTORE" && is_of_image(variable)) ||
          (variable.starts_with(kSettingPrefix) && is_known_setting(setting_of(variable)));
 }
@@ -63,8 +63,8 @@ bool can_come_from_file(const std::string& variable) {
 std::string current_name(std::string_view variable) {
   const auto old_name = std::ranges::find(kOldNames, variable, [](const auto& names) { return names.first; });
   if (old_name != std::end(kOldNames)) return std::string(old_name->second);
-  if (!variable.starts_with(kPrefix) || variable.starts_with(kSettingPrefix) || is_of_image(variable)) return {};
-  const std::string_view rest = variable.substr(kPrefix.size());
+  if (!variable.starts_with(kBitnamiPrefix) || variable.starts_with(kSettingPrefix) || is_of_image(variable)) return {};
+  const std::string_view rest = variable.substr(kBitnamiPrefix.size());
   return is_known_setting(setting_name(rest)) ? std::string(kSettingPrefix) + std::string(rest) : "";
 }
 
@@ -82,13 +82,13 @@ void use_current_names(Environment& environment) {
 std::vector<std::string> unused_variables(const Environment& environment, bool has_settings_file) {
   std::vector<std::string> unused;
   for (const auto& [variable, value] : environment)
-    if (variable.starts_with(kPrefix) && !is_of_image(variable) &&
+    if (variable.starts_with(kBitnamiPrefix) && !is_of_image(variable) &&
         (has_settings_file || !variable.starts_with(kSettingPrefix)))
       unused.push_back(variable);
   return unused;
 }
 
-ConfigResult<> add_settings(const Environment& environment, VariableLines& lines) {
+ConfigResult<> add_bitnami_settings(const Environment& environment, VariableLines& lines) {
   for (const auto& [variable, value] : environment) {
     if (!variable.starts_with(kSettingPrefix)) continue;
     if (const auto added = lines.add(variable, setting_of(variable), value); !added) return added;
@@ -105,7 +105,7 @@ std::string bitnami_settings_file(const Environment& environment) {
 ConfigResult<EnvironmentSettings> read_bitnami_environment(Environment environment, const ContainerFiles& files,
                                                            bool has_settings_file) {
   EnvironmentSettings settings;
-  if (const auto read = read_file_variables(environment, files, can_come_from_file); !read) return read.error();
+  if (const auto read = read_file_variables(environment, files, has_bitnami_file_form); !read) return read.error();
   use_current_names(environment);
   const std::string cluster_id =
       value_of(environment, "KAFKA_CLUSTER_ID", value_of(environment, "KAFKA_KRAFT_CLUSTER_ID"));
@@ -113,14 +113,14 @@ ConfigResult<EnvironmentSettings> read_bitnami_environment(Environment environme
   const std::string controllers = value_of(environment, "KAFKA_INITIAL_CONTROLLERS");
   if (!controllers.empty()) settings.initial_controllers = controllers;
   settings.unused = unused_variables(environment, has_settings_file);
-  settings.defaults = {{"log.dir", std::string(kDataDirectory)}};
+  settings.defaults = {{"log.dir", std::string(kBitnamiDataDirectory)}};
   if (has_settings_file) return settings;
 
   for (const auto& [key, value] : single_node_defaults())
     if (key.ends_with(".replication.factor") || key.ends_with(".min.isr")) settings.defaults[key] = value;
   if (const auto added = add_bitnami_tls(environment, files, settings.lines); !added) return added.error();
   if (const auto added = add_bitnami_sasl(environment, settings); !added) return added.error();
-  if (const auto added = add_settings(environment, settings.lines); !added) return added.error();
+  if (const auto added = add_bitnami_settings(environment, settings.lines); !added) return added.error();
   return settings;
 }
 

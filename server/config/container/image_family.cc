@@ -45,7 +45,7 @@ std::string_view to_text(ImageFamily family) {
 
 ConfigResult<FamilyChoice> choose_family(std::string_view name, const Environment& environment) {
   if (name == "auto") return guess_family(environment);
-  const auto family = std::ranges::find(kFamilies, name, to_text);
+  const auto family = std::ranges::find(kFamilies, name, [](ImageFamily one) { return to_text(one); });
   if (family == std::end(kFamilies))
     return invalid_config(fmt::format("--env-config {} is not valid: use apache, confluent, bitnami or auto", name));
   return FamilyChoice{*family, {}};

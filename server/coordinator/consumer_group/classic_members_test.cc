@@ -10,8 +10,8 @@ using namespace std::chrono_literals;
 using wire::ErrorCode;
 
 // A cluster with the topic `a`, of four partitions.
-struct Harness : ConsumerTestHarness {
-  explicit Harness(const std::string& policy = "bidirectional", GroupSettings classic = {})
+struct ClassicHarness : ConsumerTestHarness {
+  explicit ClassicHarness(const std::string& policy = "bidirectional", GroupSettings classic = {})
       : ConsumerTestHarness({{"group.consumer.migration.policy", policy}}, classic) {
     set_topic("a", 4);
   }
@@ -44,9 +44,9 @@ struct Harness : ConsumerTestHarness {
 };
 
 TEST(Upgrade, KeepsTheGenerationAndThePartitionsOfClassicMembers) {
-  Harness harness;
+  ClassicHarness harness;
   const std::string old = harness.make_classic();
-  EXPECT_EQ(harness.say(Harness::first_request("x")), "2: ");
+  EXPECT_EQ(harness.say(ClassicHarness::first_request("x")), "2: ");
   EXPECT_EQ(harness.machine().list().size(), 1);
   EXPECT_EQ(harness.member_of(old).metadata.rack_id, "rack");
   EXPECT_EQ(harness.commit(harness.commit_of(old, 1, "a3")).error, ErrorCode::NONE);
@@ -61,9 +61,9 @@ TEST(Upgrade, KeepsTheGenerationAndThePartitionsOfClassicMembers) {
 }
 
 TEST(Upgrade, LetsACooperativeMemberRevokeBetweenTwoJoins) {
-  Harness harness;
+  ClassicHarness harness;
   const std::string old = harness.make_classic();
-  harness.send(Harness::first_request("x"));
+  harness.send(ClassicHarness::first_request("x"));
   EXPECT_EQ(harness.rejoin(old, "a0 a1 a2 a3"), 1);
   EXPECT_EQ(*harness.sync_as(old, 1).assignment, *harness.assignment("a0 a1"));
   EXPECT_EQ(harness.beat("x", 2), "2");
@@ -73,50 +73,51 @@ TEST(Upgrade, LetsACooperativeMemberRevokeBetweenTwoJoins) {
 }
 
 TEST(Upgrade, EndsTheWaitingRequestsOfAFirstRebalance) {
-  Harness harness;
+  ClassicHarness harness;
   const auto [old, waiting] = harness.come(harness.classic(""));
-  EXPECT_EQ(harness.say(Harness::first_request("x")), "2: a2 a3");
+  EXPECT_EQ(harness.say(ClassicHarness::first_request("x")), "2: a2 a3");
   EXPECT_EQ((*waiting)->error, ErrorCode::REBALANCE_IN_PROGRESS);
   EXPECT_EQ(harness.rejoin(old), 2);
 }
 
 TEST(Upgrade, ByAStaticMemberBeginsAnEpochOnlyIfAPartitionHasNoOwner) {
   for (const bool is_complete : {true, false}) {
-    Harness harness;
+    ClassicHarness harness;
     JoinCommand command = harness.classic("");
     command.group_instance_id = "i";
     harness.make_classic(command, harness.assignment(is_complete ? "a0 a1 a2 a3" : "a0"));
-    HeartbeatRequest request = Harness::first_request("x");
+    HeartbeatRequest request = ClassicHarness::first_request("x");
     request.instance_id = "i";
     EXPECT_EQ(harness.say(request), is_complete ? "1: a0 a1 a2 a3" : "2: a0 a1 a2 a3");
   }
 }
 
 TEST(Upgrade, IsRefusedWithKafkasReason) {
-  Harness disabled("downgrade");
+  ClassicHarness disabled("downgrade");
   disabled.make_classic();
   EXPECT_EQ(disabled.why_no_upgrade(), "because online upgrade is disabled.");
 
-  Harness connect;
-  JoinCommand worker = Harness::member();
+  ClassicHarness connect;
+  JoinCommand worker = ClassicHarness::member();
   worker.protocol_type = "connect";
   connect.make_classic(worker, share({}));
   EXPECT_EQ(connect.why_no_upgrade(), "because the group does not use the consumer embedded protocol.");
 
-  Harness malformed;
-  malformed.make_classic(Harness::member(), share(Harness::bytes_of("x")));
+  ClassicHarness malformed;
+  malformed.make_classic(ClassicHarness::member(), share(ClassicHarness::bytes_of("x")));
   EXPECT_EQ(malformed.why_no_upgrade(), "because the embedded consumer protocol is malformed.");
 
-  Harness custom;
-  const OwnedBytes data = Harness::bytes_of("data");
-  custom.make_classic(Harness::member(), share(encode_value(0, wire::ConsumerProtocolAssignment{.user_data = data})));
+  ClassicHarness custom;
+  const OwnedBytes data = ClassicHarness::bytes_of("data");
+  custom.make_classic(ClassicHarness::member(),
+                      share(encode_value(0, wire::ConsumerProtocolAssignment{.user_data = data})));
   EXPECT_TRUE(custom.why_no_upgrade().starts_with("because an unsupported custom assignor is in use."));
 }
 
 TEST(EmptyGroup, ChangesItsTypeUnderAnyPolicyAndKeepsItsOffsets) {
-  Harness harness("disabled");
+  ClassicHarness harness("disabled");
   harness.commit(harness.commit_of("", -1, "a0"));
-  EXPECT_EQ(harness.say(Harness::first_request("x")), "2: a0 a1 a2 a3");
+  EXPECT_EQ(harness.say(ClassicHarness::first_request("x")), "2: a0 a1 a2 a3");
   EXPECT_EQ((*harness.join_any(harness.classic("")))->error, ErrorCode::INCONSISTENT_GROUP_PROTOCOL);
   harness.beat("x", kLeaveEpoch);
   EXPECT_EQ((*harness.join_any(harness.classic("unknown")))->error, ErrorCode::UNKNOWN_MEMBER_ID);
@@ -124,12 +125,12 @@ TEST(EmptyGroup, ChangesItsTypeUnderAnyPolicyAndKeepsItsOffsets) {
   EXPECT_EQ((*harness.join_any(harness.classic("")))->error, ErrorCode::MEMBER_ID_REQUIRED);
   harness.start();
   EXPECT_TRUE(harness.is_classic());
-  EXPECT_NE(harness.machine().offsets().stable().find(Harness::kGroup, "a", 0), nullptr);
+  EXPECT_NE(harness.machine().offsets().stable().find(ClassicHarness::kGroup, "a", 0), nullptr);
 }
 
 TEST(ClassicMember, JoinsAConsumerGroupAndRejoinsWhenItsPartitionsAreFree) {
-  Harness harness;
-  harness.send(Harness::first_request("x"));
+  ClassicHarness harness;
+  harness.send(ClassicHarness::first_request("x"));
   const JoinResult first = **harness.join_any(harness.classic(""));
   EXPECT_EQ(first.error, ErrorCode::MEMBER_ID_REQUIRED);
   const JoinResult joined = **harness.join_any(harness.classic(first.member_id));
@@ -144,32 +145,32 @@ TEST(ClassicMember, JoinsAConsumerGroupAndRejoinsWhenItsPartitionsAreFree) {
 }
 
 TEST(ClassicMember, IsCheckedLikeAMemberOfAClassicGroup) {
-  Harness harness;
-  harness.send(Harness::first_request("x"));
+  ClassicHarness harness;
+  harness.send(ClassicHarness::first_request("x"));
   harness.rejoin("c");
-  EXPECT_EQ((*harness.join_any(Harness::member("", {"sticky"})))->error, ErrorCode::INCONSISTENT_GROUP_PROTOCOL);
-  JoinCommand malformed = Harness::member("d");
+  EXPECT_EQ((*harness.join_any(ClassicHarness::member("", {"sticky"})))->error, ErrorCode::INCONSISTENT_GROUP_PROTOCOL);
+  JoinCommand malformed = ClassicHarness::member("d");
   malformed.protocols.front().metadata = share({});
   EXPECT_EQ((*harness.join_any(malformed))->error, ErrorCode::INCONSISTENT_GROUP_PROTOCOL);
-  EXPECT_EQ((*harness.join_any(Harness::instance("i", "c")))->error, ErrorCode::UNKNOWN_MEMBER_ID);
+  EXPECT_EQ((*harness.join_any(ClassicHarness::instance("i", "c")))->error, ErrorCode::UNKNOWN_MEMBER_ID);
   EXPECT_EQ(harness.heartbeat_any("x", 2), ErrorCode::UNKNOWN_MEMBER_ID);
   EXPECT_EQ(harness.heartbeat_any("c", 2), ErrorCode::ILLEGAL_GENERATION);
-  EXPECT_EQ((*harness.sync_any({Harness::kGroup, "c", std::nullopt, 3, "consumer", "sticky"}))->error,
+  EXPECT_EQ((*harness.sync_any({ClassicHarness::kGroup, "c", std::nullopt, 3, "consumer", "sticky"}))->error,
             ErrorCode::INCONSISTENT_GROUP_PROTOCOL);
-  harness.send(Harness::first_request("y"));
+  harness.send(ClassicHarness::first_request("y"));
   EXPECT_EQ(harness.sync_as("c", 3).error, ErrorCode::REBALANCE_IN_PROGRESS);
 }
 
 TEST(ClassicMember, IsRemovedIfItDoesNotSyncOrJoinAgainInTime) {
   for (const bool syncs : {false, true}) {
-    Harness harness;
-    harness.send(Harness::first_request("x"));
+    ClassicHarness harness;
+    harness.send(ClassicHarness::first_request("x"));
     JoinCommand command = harness.classic("c");
     command.rebalance_timeout = 5s;
     harness.join_any(command);
     if (syncs) {
       harness.sync_as("c", 3);
-      harness.send(Harness::first_request("y"));
+      harness.send(ClassicHarness::first_request("y"));
       harness.heartbeat_any("c", 3);
     }
     harness.advance(4'999ms);
@@ -180,8 +181,8 @@ TEST(ClassicMember, IsRemovedIfItDoesNotSyncOrJoinAgainInTime) {
 }
 
 TEST(ClassicMember, GetsAResponseAfterTheCommitOrWhenTheCoordinatorIsUnloaded) {
-  Harness harness;
-  harness.send(Harness::first_request("x"));
+  ClassicHarness harness;
+  harness.send(ClassicHarness::first_request("x"));
   harness.holds_commits = true;
   const auto failed = harness.join_any(harness.classic("c"));
   EXPECT_TRUE(failed->is_waiting());
@@ -195,8 +196,8 @@ TEST(ClassicMember, GetsAResponseAfterTheCommitOrWhenTheCoordinatorIsUnloaded) {
 }
 
 TEST(LeaveGroup, RemovesMembersOfEitherProtocolInOneEpoch) {
-  Harness harness;
-  HeartbeatRequest request = Harness::first_request("x");
+  ClassicHarness harness;
+  HeartbeatRequest request = ClassicHarness::first_request("x");
   request.instance_id = "i";
   harness.send(request);
   harness.rejoin("c");
@@ -208,13 +209,13 @@ TEST(LeaveGroup, RemovesMembersOfEitherProtocolInOneEpoch) {
 }
 
 TEST(Downgrade, BeginsAClassicRebalanceWhenTheLastNewMemberLeaves) {
-  Harness harness;
+  ClassicHarness harness;
   const std::string old = harness.make_classic();
-  harness.send(Harness::first_request("x"));
+  harness.send(ClassicHarness::first_request("x"));
   harness.rejoin(old);
   harness.append_failure = ErrorCode::COORDINATOR_NOT_AVAILABLE;
   harness.beat("x", kLeaveEpoch);
-  EXPECT_EQ(harness.groups().find(Harness::kGroup), nullptr);
+  EXPECT_EQ(harness.groups().find(ClassicHarness::kGroup), nullptr);
   harness.append_failure.reset();
   harness.beat("x", kLeaveEpoch);
   ASSERT_TRUE(harness.is_classic());
@@ -224,14 +225,14 @@ TEST(Downgrade, BeginsAClassicRebalanceWhenTheLastNewMemberLeaves) {
 }
 
 TEST(Downgrade, DoesNotHappenWithTheDeletionOfAnotherGroupAfterTheLogHasRefusedIt) {
-  Harness harness;
-  HeartbeatRequest other = Harness::first_request("y");
+  ClassicHarness harness;
+  HeartbeatRequest other = ClassicHarness::first_request("y");
   other.group_id = "other";
   harness.send(other);
   other.member_epoch = kLeaveEpoch;
   harness.send(other);
   harness.make_classic();
-  harness.send(Harness::first_request("x"));
+  harness.send(ClassicHarness::first_request("x"));
   harness.append_failure = ErrorCode::COORDINATOR_NOT_AVAILABLE;
   harness.beat("x", kLeaveEpoch);
   harness.append_failure.reset();
@@ -241,13 +242,13 @@ TEST(Downgrade, DoesNotHappenWithTheDeletionOfAnotherGroupAfterTheLogHasRefusedI
 }
 
 TEST(Upgrade, LeavesAClassicRebalanceAloneIfTheLogRefusesIt) {
-  Harness harness;
+  ClassicHarness harness;
   const std::string old = harness.make_classic();
   JoinCommand second = harness.classic("");
   second.requires_known_member_id = false;
   const auto waiting = harness.join_any(second);
   harness.append_failure = ErrorCode::COORDINATOR_NOT_AVAILABLE;
-  harness.send(Harness::first_request("x"));
+  harness.send(ClassicHarness::first_request("x"));
   harness.append_failure.reset();
   EXPECT_TRUE(waiting->is_waiting());
   harness.join_any(harness.classic(old));
@@ -256,8 +257,8 @@ TEST(Upgrade, LeavesAClassicRebalanceAloneIfTheLogRefusesIt) {
 }
 
 TEST(Downgrade, NeedsNoRebalanceWhenAStaticMemberChangesItsProtocol) {
-  Harness harness;
-  HeartbeatRequest request = Harness::first_request("x");
+  ClassicHarness harness;
+  HeartbeatRequest request = ClassicHarness::first_request("x");
   request.instance_id = "i";
   harness.send(request);
   JoinCommand command = harness.classic("");
@@ -269,8 +270,8 @@ TEST(Downgrade, NeedsNoRebalanceWhenAStaticMemberChangesItsProtocol) {
 }
 
 TEST(Downgrade, IsLeftOutIfThePolicyOrALimitForbidsIt) {
-  const auto is_downgraded = [](Harness harness, std::size_t metadata_bytes) {
-    harness.send(Harness::first_request("x"));
+  const auto is_downgraded = [](ClassicHarness harness, std::size_t metadata_bytes) {
+    harness.send(ClassicHarness::first_request("x"));
     for (const char* id : {"c", "d"}) {
       JoinCommand command = harness.classic(id);
       OwnedBytes padded = *command.protocols.front().metadata;
@@ -282,10 +283,10 @@ TEST(Downgrade, IsLeftOutIfThePolicyOrALimitForbidsIt) {
     EXPECT_EQ(harness.beat("x", 2), harness.is_classic() ? "GROUP_ID_NOT_FOUND" : "UNKNOWN_MEMBER_ID");
     return harness.is_classic();
   };
-  EXPECT_TRUE(is_downgraded(Harness("downgrade"), 100));
-  EXPECT_FALSE(is_downgraded(Harness("upgrade"), 100));
-  EXPECT_FALSE(is_downgraded(Harness("downgrade", {.group_max_size = 1}), 100));
-  EXPECT_FALSE(is_downgraded(Harness("downgrade"), 500'000));
+  EXPECT_TRUE(is_downgraded(ClassicHarness("downgrade"), 100));
+  EXPECT_FALSE(is_downgraded(ClassicHarness("upgrade"), 100));
+  EXPECT_FALSE(is_downgraded(ClassicHarness("downgrade", {.group_max_size = 1}), 100));
+  EXPECT_FALSE(is_downgraded(ClassicHarness("downgrade"), 500'000));
 }
 
 }  // namespace

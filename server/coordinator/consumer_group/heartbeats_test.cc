@@ -12,8 +12,8 @@ using namespace std::chrono_literals;
 using wire::ErrorCode;
 
 // A cluster with the topics `a`, of four partitions, and `b`, of two.
-struct Harness : ConsumerTestHarness {
-  explicit Harness(ConfigMap overrides = {}) : ConsumerTestHarness(std::move(overrides)) {
+struct HeartbeatHarness : ConsumerTestHarness {
+  explicit HeartbeatHarness(ConfigMap overrides = {}) : ConsumerTestHarness(std::move(overrides)) {
     set_topic("a", 4);
     set_topic("b", 2);
   }
@@ -55,7 +55,7 @@ struct Harness : ConsumerTestHarness {
 };
 
 TEST(Join, CreatesTheGroupAndAssignsAllPartitionsAtOnce) {
-  Harness harness;
+  HeartbeatHarness harness;
   EXPECT_EQ(harness.join("x", {"b", "missing", "a", "b"}), "2: a0 a1 a2 a3 b0 b1");
   EXPECT_EQ(harness.types_since(0), "5 3 7 6 8");
   EXPECT_EQ(harness.consumer_group().state(), "Stable");
@@ -63,16 +63,16 @@ TEST(Join, CreatesTheGroupAndAssignsAllPartitionsAtOnce) {
 }
 
 TEST(Join, GetsAnIdFromTheCoordinatorOnlyInVersion0) {
-  Harness harness;
+  HeartbeatHarness harness;
   EXPECT_EQ(harness.join(""), "INVALID_REQUEST");
   harness.version = 0;
-  EXPECT_EQ(harness.send(Harness::first_request("")).member_id.size(), 22);
+  EXPECT_EQ(harness.send(HeartbeatHarness::first_request("")).member_id.size(), 22);
 }
 
 TEST(Join, RefusesIncompleteAndOversizedRequests) {
-  Harness harness;
+  HeartbeatHarness harness;
   const auto why = [&](const std::function<void(HeartbeatRequest&)>& change) {
-    HeartbeatRequest request = Harness::first_request("x");
+    HeartbeatRequest request = HeartbeatHarness::first_request("x");
     change(request);
     return harness.send(request).refusal.value_or(Refusal()).message;
   };
@@ -97,14 +97,14 @@ TEST(Join, RefusesIncompleteAndOversizedRequests) {
 }
 
 TEST(Join, IsRefusedByAFullGroupUnlessTheMemberBelongsToIt) {
-  Harness harness(ConfigMap{{"group.consumer.max.size", "1"}});
+  HeartbeatHarness harness(ConfigMap{{"group.consumer.max.size", "1"}});
   harness.join("x");
   EXPECT_EQ(harness.join("y"), "GROUP_MAX_SIZE_REACHED");
   EXPECT_EQ(harness.join("x"), "2: a0 a1 a2 a3");
 }
 
 TEST(Heartbeat, NeedsAKnownGroupAndMember) {
-  Harness harness;
+  HeartbeatHarness harness;
   EXPECT_EQ(harness.beat("x", 1), "GROUP_ID_NOT_FOUND");
   EXPECT_EQ(harness.beat("x", kLeaveEpoch), "GROUP_ID_NOT_FOUND");
   harness.join("x");
@@ -113,21 +113,21 @@ TEST(Heartbeat, NeedsAKnownGroupAndMember) {
 }
 
 TEST(Heartbeat, WritesNothingIfNothingChangesAndRepeatsTheAssignmentOnlyForAFullRequest) {
-  Harness harness;
+  HeartbeatHarness harness;
   harness.join("x");
   harness.set_topic("other", 1);
   const std::size_t written = harness.log.size();
   EXPECT_EQ(harness.beat("x", 2), "2");
-  HeartbeatRequest full = Harness::first_request("x");
+  HeartbeatRequest full = HeartbeatHarness::first_request("x");
   full.member_epoch = 2;
   EXPECT_EQ(harness.say(full), "2: a0 a1 a2 a3");
   EXPECT_EQ(harness.log.size(), written);
 }
 
 TEST(Heartbeat, StoresARackWithoutARebalance) {
-  Harness harness;
+  HeartbeatHarness harness;
   harness.join("x");
-  HeartbeatRequest request = Harness::request("x", 2);
+  HeartbeatRequest request = HeartbeatHarness::request("x", 2);
   request.rack_id = "north";
   EXPECT_EQ(harness.say(request), "2");
   EXPECT_EQ(harness.member_of("x").metadata.rack_id, "north");
@@ -135,7 +135,7 @@ TEST(Heartbeat, StoresARackWithoutARebalance) {
 
 // KIP-848: a partition goes to its new owner only after the old one has confirmed the revocation.
 TEST(Reconciliation, HandsAPartitionOverAfterItsRevocation) {
-  Harness harness;
+  HeartbeatHarness harness;
   harness.begin_handover();
   EXPECT_EQ(harness.beat("x", 2, "a0 a1 a3"), "2");
   EXPECT_EQ(harness.beat("y", 3), "3");
@@ -147,7 +147,7 @@ TEST(Reconciliation, HandsAPartitionOverAfterItsRevocation) {
 
 // KIP-848: the previous epoch is accepted if the response was lost, and the member owns nothing that it has lost.
 TEST(Reconciliation, FencesEveryEpochButThePresentAndThePreviousOne) {
-  Harness harness;
+  HeartbeatHarness harness;
   harness.begin_handover();
   harness.beat("x", 2, "a0 a1");
   EXPECT_EQ(harness.beat("x", 2, "a0 a1"), "3");
@@ -159,14 +159,14 @@ TEST(Reconciliation, FencesEveryEpochButThePresentAndThePreviousOne) {
 }
 
 TEST(Reconciliation, ReturnsAPartitionToAMemberThatHasJustRevokedIt) {
-  Harness harness;
+  HeartbeatHarness harness;
   harness.begin_handover();
   EXPECT_EQ(harness.beat("y", kLeaveEpoch), "-1");
   EXPECT_EQ(harness.beat("x", 2, "a0 a1"), "4: a0 a1 a2 a3");
 }
 
 TEST(Reconciliation, RemovesAMemberThatDoesNotRevokeInTimeEvenAfterALoad) {
-  Harness harness;
+  HeartbeatHarness harness;
   harness.begin_handover();
   harness.start();
   harness.advance(19'999ms);
@@ -177,7 +177,7 @@ TEST(Reconciliation, RemovesAMemberThatDoesNotRevokeInTimeEvenAfterALoad) {
 }
 
 TEST(Reconciliation, FollowsAddedPartitionsAndRecreatedTopics) {
-  Harness harness;
+  HeartbeatHarness harness;
   harness.join("x", {"b"});
   harness.set_topic("b", 3);
   EXPECT_EQ(harness.beat("x", 2), "3: b0 b1 b2");
@@ -189,10 +189,10 @@ TEST(Reconciliation, FollowsAddedPartitionsAndRecreatedTopics) {
 
 // KIP-1263: a group gets at most one target assignment in each interval.
 TEST(AssignmentInterval, DelaysTheNextTargetButNotTheRevocationOfUnsubscribedTopics) {
-  Harness harness;
+  HeartbeatHarness harness;
   harness.set_group_config("consumer.assignment.interval.ms", "1000");
   EXPECT_EQ(harness.join("x", {"a", "b"}), "2: a0 a1 a2 a3 b0 b1");
-  HeartbeatRequest fewer = Harness::request("x", 2);
+  HeartbeatRequest fewer = HeartbeatHarness::request("x", 2);
   fewer.subscribed_topic_names = {"a"};
   EXPECT_EQ(harness.say(fewer), "2: a0 a1 a2 a3");
   EXPECT_EQ(harness.join("y", {"b"}), "2: ");
@@ -204,7 +204,7 @@ TEST(AssignmentInterval, DelaysTheNextTargetButNotTheRevocationOfUnsubscribedTop
 }
 
 TEST(AssignmentInterval, DoesNotDelayTheFirstMemberOfAnEmptyGroup) {
-  Harness harness(ConfigMap{{"group.consumer.assignment.interval.ms", "1000"}});
+  HeartbeatHarness harness(ConfigMap{{"group.consumer.assignment.interval.ms", "1000"}});
   harness.join("x");
   const std::size_t written = harness.log.size();
   harness.beat("x", kLeaveEpoch);
@@ -213,30 +213,31 @@ TEST(AssignmentInterval, DoesNotDelayTheFirstMemberOfAnEmptyGroup) {
 }
 
 TEST(Assignor, IsTheOneThatMostMembersRequest) {
-  Harness harness;
+  HeartbeatHarness harness;
   harness.join("x", {"a", "b"});
   harness.join("y", {"a", "b"});
   EXPECT_EQ(harness.text_of(*harness.member_of("y").target), "a3 b0 b1");
-  HeartbeatRequest request = Harness::request("y", 3);
+  HeartbeatRequest request = HeartbeatHarness::request("y", 3);
   request.server_assignor = "range";
   EXPECT_EQ(harness.say(request), "4");
   EXPECT_EQ(harness.text_of(*harness.member_of("y").target), "a2 a3 b1");
 }
 
 TEST(Assignor, RangeOrdersStaticMembersByTheirInstances) {
-  Harness harness(ConfigMap{{"group.consumer.assignors", "org.apache.kafka.coordinator.group.assignor.RangeAssignor"}});
+  HeartbeatHarness harness(
+      ConfigMap{{"group.consumer.assignors", "org.apache.kafka.coordinator.group.assignor.RangeAssignor"}});
   harness.join("w");
-  harness.send(Harness::as_instance(Harness::first_request("x"), "second"));
-  harness.send(Harness::as_instance(Harness::first_request("y"), "first"));
+  harness.send(HeartbeatHarness::as_instance(HeartbeatHarness::first_request("x"), "second"));
+  harness.send(HeartbeatHarness::as_instance(HeartbeatHarness::first_request("y"), "first"));
   EXPECT_EQ(harness.text_of(*harness.member_of("y").target), "a0 a1");
   EXPECT_EQ(harness.text_of(*harness.member_of("x").target), "a2");
 }
 
 TEST(Session, LastsAsLongAsTheGroupsConfigurationSays) {
-  Harness harness;
+  HeartbeatHarness harness;
   harness.set_group_config("consumer.session.timeout.ms", "50000");
   harness.set_group_config("consumer.heartbeat.interval.ms", "7000");
-  EXPECT_EQ(harness.send(Harness::first_request("x")).heartbeat_interval, 7s);
+  EXPECT_EQ(harness.send(HeartbeatHarness::first_request("x")).heartbeat_interval, 7s);
   harness.advance(49'999ms);
   EXPECT_EQ(harness.beat("x", 2), "2");
   harness.advance(50s);
@@ -244,7 +245,7 @@ TEST(Session, LastsAsLongAsTheGroupsConfigurationSays) {
 }
 
 TEST(Session, EndsLaterIfTheRecordsAreNotWritten) {
-  Harness harness;
+  HeartbeatHarness harness;
   harness.join("x");
   harness.append_failure = ErrorCode::COORDINATOR_NOT_AVAILABLE;
   harness.advance(50s);
@@ -256,92 +257,93 @@ TEST(Session, EndsLaterIfTheRecordsAreNotWritten) {
 
 // KIP-848: a static member that leaves with epoch -2 gets its partitions back without a rebalance.
 TEST(StaticMember, TakesOverTheInstanceOnlyAfterItWasReleased) {
-  Harness harness;
-  const auto say = [&](const HeartbeatRequest& request) { return harness.say(Harness::as_instance(request)); };
-  EXPECT_EQ(say(Harness::first_request("x")), "2: a0 a1 a2 a3");
-  EXPECT_EQ(say(Harness::first_request("y")), "UNRELEASED_INSTANCE_ID");
-  EXPECT_EQ(say(Harness::request("x", kStaticLeaveEpoch)), "-2");
+  HeartbeatHarness harness;
+  const auto say = [&](const HeartbeatRequest& request) { return harness.say(HeartbeatHarness::as_instance(request)); };
+  EXPECT_EQ(say(HeartbeatHarness::first_request("x")), "2: a0 a1 a2 a3");
+  EXPECT_EQ(say(HeartbeatHarness::first_request("y")), "UNRELEASED_INSTANCE_ID");
+  EXPECT_EQ(say(HeartbeatHarness::request("x", kStaticLeaveEpoch)), "-2");
   const std::size_t written = harness.log.size();
-  EXPECT_EQ(say(Harness::first_request("y")), "2: a0 a1 a2 a3");
+  EXPECT_EQ(say(HeartbeatHarness::first_request("y")), "2: a0 a1 a2 a3");
   EXPECT_EQ(harness.types_since(written), "-8 -7 -5 5 7 8 8");
-  EXPECT_EQ(say(Harness::request("x", 2)), "FENCED_INSTANCE_ID");
-  EXPECT_EQ(say(Harness::request("x", kLeaveEpoch)), "FENCED_INSTANCE_ID");
-  EXPECT_EQ(harness.say(Harness::as_instance(Harness::request("y", 2), "other")), "UNKNOWN_MEMBER_ID");
-  EXPECT_EQ(say(Harness::request("y", kLeaveEpoch)), "-1");
+  EXPECT_EQ(say(HeartbeatHarness::request("x", 2)), "FENCED_INSTANCE_ID");
+  EXPECT_EQ(say(HeartbeatHarness::request("x", kLeaveEpoch)), "FENCED_INSTANCE_ID");
+  EXPECT_EQ(harness.say(HeartbeatHarness::as_instance(HeartbeatHarness::request("y", 2), "other")),
+            "UNKNOWN_MEMBER_ID");
+  EXPECT_EQ(say(HeartbeatHarness::request("y", kLeaveEpoch)), "-1");
   EXPECT_EQ(harness.consumer_group().state(), "Empty");
 }
 
 TEST(StaticMember, KeepsItsPartitionsUntilItsSessionEnds) {
-  Harness harness;
-  harness.send(Harness::as_instance(Harness::first_request("x")));
-  harness.send(Harness::as_instance(Harness::request("x", kStaticLeaveEpoch)));
-  EXPECT_EQ(harness.say(Harness::as_instance(Harness::first_request("x"))), "2: a0 a1 a2 a3");
-  harness.send(Harness::as_instance(Harness::request("x", kStaticLeaveEpoch)));
+  HeartbeatHarness harness;
+  harness.send(HeartbeatHarness::as_instance(HeartbeatHarness::first_request("x")));
+  harness.send(HeartbeatHarness::as_instance(HeartbeatHarness::request("x", kStaticLeaveEpoch)));
+  EXPECT_EQ(harness.say(HeartbeatHarness::as_instance(HeartbeatHarness::first_request("x"))), "2: a0 a1 a2 a3");
+  harness.send(HeartbeatHarness::as_instance(HeartbeatHarness::request("x", kStaticLeaveEpoch)));
   harness.advance(44s);
   EXPECT_EQ(harness.join("y"), "3: ");
-  EXPECT_EQ(harness.say(Harness::as_instance(Harness::first_request("y"))), "UNRELEASED_INSTANCE_ID");
+  EXPECT_EQ(harness.say(HeartbeatHarness::as_instance(HeartbeatHarness::first_request("y"))), "UNRELEASED_INSTANCE_ID");
   harness.advance(1s);
   EXPECT_EQ(harness.beat("y", 3), "4: a0 a1 a2 a3");
 }
 
 TEST(Regex, MatchesWholeNamesAndBeginsAnEpochWhenItIsResolved) {
-  Harness harness;
+  HeartbeatHarness harness;
   harness.set_topic("bb", 1);
-  EXPECT_EQ(harness.say(Harness::by_regex("x", "b")), "1: ");
+  EXPECT_EQ(harness.say(HeartbeatHarness::by_regex("x", "b")), "1: ");
   EXPECT_EQ(harness.beat("x", 1), "2: b0 b1");
-  EXPECT_EQ(harness.say(Harness::by_regex("y", "b")), "3: ");
+  EXPECT_EQ(harness.say(HeartbeatHarness::by_regex("y", "b")), "3: ");
 }
 
 TEST(Regex, IsResolvedWithTheRightsOfItsOwnMember) {
-  Harness harness;
-  harness.send(Harness::by_regex("x", "[ab]"), "a");
-  harness.send(Harness::by_regex("y", "a|b"), "b");
+  HeartbeatHarness harness;
+  harness.send(HeartbeatHarness::by_regex("x", "[ab]"), "a");
+  harness.send(HeartbeatHarness::by_regex("y", "a|b"), "b");
   EXPECT_EQ(harness.beat("x", 1), "3: b0 b1");
   EXPECT_EQ(harness.text_of(*harness.member_of("y").target), "a0 a1 a2 a3");
 }
 
 TEST(Regex, NoticesNewTopicsAfterTenSecondsAndNewRightsAfterTheRefreshInterval) {
-  Harness harness(ConfigMap{{"group.consumer.regex.refresh.interval.ms", "30000"}});
-  harness.send(Harness::by_regex("x", "[bc]"));
+  HeartbeatHarness harness(ConfigMap{{"group.consumer.regex.refresh.interval.ms", "30000"}});
+  harness.send(HeartbeatHarness::by_regex("x", "[bc]"));
   harness.set_topic("c", 1);
   harness.advance(10s);
-  EXPECT_FALSE(harness.send(Harness::request("x", 1)).lookup);
+  EXPECT_FALSE(harness.send(HeartbeatHarness::request("x", 1)).lookup);
   harness.advance(1ms);
   EXPECT_EQ(harness.beat("x", 2), "2");
   EXPECT_EQ(harness.beat("x", 2), "3: b0 b1 c0");
   harness.advance(30s);
-  EXPECT_FALSE(harness.send(Harness::request("x", 3), "b").lookup);
+  EXPECT_FALSE(harness.send(HeartbeatHarness::request("x", 3), "b").lookup);
   harness.advance(1ms);
-  harness.send(Harness::request("x", 3), "b");
+  harness.send(HeartbeatHarness::request("x", 3), "b");
   EXPECT_EQ(harness.beat("x", 3), "3: c0");
 }
 
 TEST(Regex, GivesThePartitionsOfAMemberToOthersIfItsNewPatternMatchesNothing) {
-  Harness harness;
+  HeartbeatHarness harness;
   harness.join("x");
-  harness.send(Harness::by_regex("y", "a"));
+  harness.send(HeartbeatHarness::by_regex("y", "a"));
   harness.beat("x", 2, "");
   EXPECT_EQ(harness.text_of(*harness.member_of("y").target), "a2 a3");
-  harness.send(Harness::by_regex("y", "nothing"));
+  harness.send(HeartbeatHarness::by_regex("y", "nothing"));
   EXPECT_EQ(harness.beat("x", 3), "4: a0 a1 a2 a3");
 }
 
 TEST(Regex, IsDeletedWithItsLastMember) {
-  Harness harness;
-  harness.send(Harness::by_regex("x", "a"));
-  harness.send(Harness::by_regex("y", "a"));
+  HeartbeatHarness harness;
+  harness.send(HeartbeatHarness::by_regex("x", "a"));
+  harness.send(HeartbeatHarness::by_regex("y", "a"));
   harness.beat("x", kLeaveEpoch);
   EXPECT_EQ(harness.consumer_group().resolved_regexes().size(), 1);
-  harness.send(Harness::by_regex("y", ""));
+  harness.send(HeartbeatHarness::by_regex("y", ""));
   EXPECT_TRUE(harness.consumer_group().resolved_regexes().empty());
   EXPECT_TRUE(harness.consumer_group().topics().empty());
 }
 
 TEST(Regex, IsRefusedIfRe2DoesNotCompileIt) {
-  Harness harness;
-  EXPECT_EQ(harness.send(Harness::by_regex("x", "(a")).refusal->message,
+  HeartbeatHarness harness;
+  EXPECT_EQ(harness.send(HeartbeatHarness::by_regex("x", "(a")).refusal->message,
             "SubscribedTopicRegex `(a` is not a valid regular expression: missing closing ).");
-  EXPECT_EQ(harness.say(Harness::by_regex("x", "(a)\\1")), "INVALID_REGULAR_EXPRESSION");
+  EXPECT_EQ(harness.say(HeartbeatHarness::by_regex("x", "(a)\\1")), "INVALID_REGULAR_EXPRESSION");
   EXPECT_TRUE(harness.log.empty());
   std::string large;
   for (int i = 0; i < 100; ++i) large += "[a-z]{1000}";
@@ -351,7 +353,7 @@ TEST(Regex, IsRefusedIfRe2DoesNotCompileIt) {
 
 // KIP-1251: a commit is valid if the member has owned its partitions since the epoch of the commit.
 TEST(OffsetCommit, AcceptsAnOlderEpochForPartitionsThatTheMemberOwnedThen) {
-  Harness harness;
+  HeartbeatHarness harness;
   harness.begin_handover();
   EXPECT_EQ(harness.commit_as("x", 2, "a3"), ErrorCode::NONE);
   harness.beat("x", 2, "a0 a1");
@@ -364,7 +366,7 @@ TEST(OffsetCommit, AcceptsAnOlderEpochForPartitionsThatTheMemberOwnedThen) {
 }
 
 TEST(OffsetCommit, NeedsAMemberAndVersion9UnlessTheGroupIsEmpty) {
-  Harness harness;
+  HeartbeatHarness harness;
   harness.join("x");
   EXPECT_EQ(harness.commit_as("", -1, "a0"), ErrorCode::UNKNOWN_MEMBER_ID);
   CommitCommand old = harness.commit_of("x", 2, "a0");
@@ -377,7 +379,7 @@ TEST(OffsetCommit, NeedsAMemberAndVersion9UnlessTheGroupIsEmpty) {
 
 // KIP-1319: TxnOffsetCommit has STALE_MEMBER_EPOCH since version 6.
 TEST(TxnOffsetCommit, GetsAnErrorThatItsVersionHas) {
-  Harness harness;
+  HeartbeatHarness harness;
   harness.join("x");
   const auto commit = [&](std::string_view id, std::int32_t epoch, std::int16_t version) {
     CommitCommand command = harness.commit_of(id, epoch, "a0");
@@ -392,10 +394,10 @@ TEST(TxnOffsetCommit, GetsAnErrorThatItsVersionHas) {
 }
 
 TEST(OffsetFetch, ChecksTheEpochOfAMemberThatNamesItself) {
-  Harness harness;
+  HeartbeatHarness harness;
   harness.join("x");
   const auto fetch = [&](std::optional<std::string> id, std::int32_t epoch) {
-    return harness.machine().fetch_offsets({Harness::kGroup, std::nullopt, false, std::move(id), epoch}).error;
+    return harness.machine().fetch_offsets({HeartbeatHarness::kGroup, std::nullopt, false, std::move(id), epoch}).error;
   };
   EXPECT_EQ(fetch(std::nullopt, -1), ErrorCode::NONE);
   EXPECT_EQ(fetch("x", 2), ErrorCode::NONE);
@@ -405,14 +407,15 @@ TEST(OffsetFetch, ChecksTheEpochOfAMemberThatNamesItself) {
 }
 
 TEST(Deletion, SparesSubscribedTopicsAndGroupsWithMembers) {
-  Harness harness;
-  harness.send(Harness::by_regex("x", "a"));
+  HeartbeatHarness harness;
+  harness.send(HeartbeatHarness::by_regex("x", "a"));
   harness.commit_as("x", 1, "a0 b0");
   harness.run([&](Moment, Effects& effects) {
-    const PartitionCodes codes = harness.machine().delete_offsets(Harness::kGroup, {{"a", {0}}, {"b", {0}}}, effects);
+    const PartitionCodes codes =
+        harness.machine().delete_offsets(HeartbeatHarness::kGroup, {{"a", {0}}, {"b", {0}}}, effects);
     EXPECT_EQ(codes.topics[0][0], ErrorCode::GROUP_SUBSCRIBED_TO_TOPIC);
     EXPECT_EQ(codes.topics[1][0], ErrorCode::NONE);
-    EXPECT_EQ(harness.machine().delete_group(Harness::kGroup, effects), ErrorCode::NON_EMPTY_GROUP);
+    EXPECT_EQ(harness.machine().delete_group(HeartbeatHarness::kGroup, effects), ErrorCode::NON_EMPTY_GROUP);
   });
   harness.beat("x", kLeaveEpoch);
   const std::size_t written = harness.log.size();
@@ -422,14 +425,14 @@ TEST(Deletion, SparesSubscribedTopicsAndGroupsWithMembers) {
 }
 
 TEST(Load, AcceptsTheRecordsOfOlderAndNewerBrokers) {
-  Harness harness;
+  HeartbeatHarness harness;
   harness.join("x");
   // The value has no epochs of partitions, and a state that does not exist yet.
   const wire::ConsumerGroupCurrentMemberAssignmentValue value{2, 0, 9, {{harness.id_of("a"), {1}}}};
   harness.log.back().record.value = encode_value(0, value);
   std::vector<CoordinatorRecord> records;
-  RecordWriter(Harness::kGroup, records).write_tombstone(RecordType::partition_metadata);
-  harness.log.push_back({kNoProducerId, {records[0].key, Harness::bytes_of("any")}});
+  RecordWriter(HeartbeatHarness::kGroup, records).write_tombstone(RecordType::partition_metadata);
+  harness.log.push_back({kNoProducerId, {records[0].key, HeartbeatHarness::bytes_of("any")}});
   harness.start();
   EXPECT_EQ(harness.member_of("x").current.assigned.begin()->second, 2);
   EXPECT_EQ(harness.beat("x", 2, "a1"), "FENCED_MEMBER_EPOCH");
@@ -439,8 +442,8 @@ TEST(Load, AcceptsTheRecordsOfOlderAndNewerBrokers) {
 }
 
 TEST(Load, SkipsTruncatedRecords) {
-  Harness harness;
-  harness.send(Harness::by_regex("x", "a"));
+  HeartbeatHarness harness;
+  harness.send(HeartbeatHarness::by_regex("x", "a"));
   harness.beat("x", 1);
   for (const auto& entry : harness.log) {
     const ByteView key = entry.record.key, value = *entry.record.value;
@@ -451,16 +454,16 @@ TEST(Load, SkipsTruncatedRecords) {
 
 TEST(LargeGroup, HasTenThousandMembersWhoseHeartbeatsWriteNothing) {
   constexpr int kMembers = 10'000;
-  Harness harness(ConfigMap{{"group.consumer.assignment.interval.ms", "1000"}});
+  HeartbeatHarness harness(ConfigMap{{"group.consumer.assignment.interval.ms", "1000"}});
   harness.set_topic("large", 2 * kMembers);
   std::vector<std::string> ids;
   for (int i = 0; i < kMembers; ++i) {
-    ASSERT_FALSE(harness.send(Harness::first_request(ids.emplace_back(std::to_string(i)), {"large"})).refusal);
+    ASSERT_FALSE(harness.send(HeartbeatHarness::first_request(ids.emplace_back(std::to_string(i)), {"large"})).refusal);
   }
   harness.advance(1s);
   const auto beat = [&](const std::string& id) {
     const CurrentAssignment& current = harness.member_of(id).current;
-    HeartbeatRequest request = Harness::request(id, current.epoch);
+    HeartbeatRequest request = HeartbeatHarness::request(id, current.epoch);
     request.topic_partitions = by_topic<ReportedTopic>(partitions_of(current.assigned));
     harness.send(request);
   };

@@ -24,7 +24,7 @@ struct Pair {
   }
 };
 
-ErrorCode error_of(const ToldPtr<SyncResult>& response) { return (*response)->error; }
+ErrorCode sync_error_of(const ToldPtr<SyncResult>& response) { return (*response)->error; }
 
 TEST(SyncGroup, RespondsWhenTheLeadersAssignmentIsCommitted) {
   Pair pair;
@@ -49,7 +49,7 @@ TEST(SyncGroup, ReturnsNoPartitionsToAMemberWithoutAnAssignment) {
   Harness& harness = pair.harness;
   const auto follower = harness.sync(harness.assign(pair.follower));
   harness.sync(harness.assign(pair.leader, {pair.leader, "unknown"}));
-  EXPECT_EQ(error_of(follower), ErrorCode::NONE);
+  EXPECT_EQ(sync_error_of(follower), ErrorCode::NONE);
   EXPECT_TRUE((*follower)->assignment->empty());
   EXPECT_FALSE(harness.group().has("unknown"));
 }
@@ -60,8 +60,8 @@ TEST(SyncGroup, BeginsARebalanceIfTheAssignmentIsNotWritten) {
   const auto follower = harness.sync(harness.assign(pair.follower));
   harness.append_failure = ErrorCode::NOT_COORDINATOR;
   const auto leader = harness.sync(harness.assign(pair.leader, {pair.leader, pair.follower}));
-  EXPECT_EQ(error_of(leader), ErrorCode::NOT_COORDINATOR);
-  EXPECT_EQ(error_of(follower), ErrorCode::NOT_COORDINATOR);
+  EXPECT_EQ(sync_error_of(leader), ErrorCode::NOT_COORDINATOR);
+  EXPECT_EQ(sync_error_of(follower), ErrorCode::NOT_COORDINATOR);
   EXPECT_TRUE((*follower)->assignment->empty());
   EXPECT_EQ((*follower)->protocol_type, std::nullopt);
   EXPECT_TRUE(harness.group().is(ClassicState::preparing_rebalance));
@@ -73,7 +73,7 @@ TEST(SyncGroup, IgnoresAnAssignmentThatIsCommittedAfterItsGenerationEnded) {
   harness.holds_commits = true;
   const auto leader = harness.sync(harness.assign(pair.leader, {pair.leader, pair.follower}));
   const auto third = harness.come().second;
-  EXPECT_EQ(error_of(leader), ErrorCode::REBALANCE_IN_PROGRESS);
+  EXPECT_EQ(sync_error_of(leader), ErrorCode::REBALANCE_IN_PROGRESS);
   harness.release();
   EXPECT_EQ(leader->times, 1);
   EXPECT_TRUE(harness.group().is(ClassicState::preparing_rebalance));
@@ -85,45 +85,45 @@ TEST(SyncGroup, ChecksInKafkasOrder) {
   SyncCommand unknown;
   unknown.group_id = Harness::kGroup;
   unknown.member_id = "unknown";
-  EXPECT_EQ(error_of(harness.sync(unknown)), ErrorCode::UNKNOWN_MEMBER_ID) << "no group";
+  EXPECT_EQ(sync_error_of(harness.sync(unknown)), ErrorCode::UNKNOWN_MEMBER_ID) << "no group";
   const auto ids = harness.make_stable({Harness::instance("i-1"), Harness::member()});
   const std::string one = *harness.group().static_member("i-1");
 
-  EXPECT_EQ(error_of(harness.sync(unknown)), ErrorCode::UNKNOWN_MEMBER_ID);
+  EXPECT_EQ(sync_error_of(harness.sync(unknown)), ErrorCode::UNKNOWN_MEMBER_ID);
   auto fenced = harness.assign("another");
   fenced.group_instance_id = "i-1";
   fenced.generation_id = 99;
-  EXPECT_EQ(error_of(harness.sync(fenced)), ErrorCode::FENCED_INSTANCE_ID);
+  EXPECT_EQ(sync_error_of(harness.sync(fenced)), ErrorCode::FENCED_INSTANCE_ID);
   auto old = harness.assign(one);
   old.generation_id = 0;
   old.protocol_name = "sticky";
-  EXPECT_EQ(error_of(harness.sync(old)), ErrorCode::ILLEGAL_GENERATION);
+  EXPECT_EQ(sync_error_of(harness.sync(old)), ErrorCode::ILLEGAL_GENERATION);
   auto other = harness.assign(one);
   other.protocol_name = "sticky";
-  EXPECT_EQ(error_of(harness.sync(other)), ErrorCode::INCONSISTENT_GROUP_PROTOCOL);
+  EXPECT_EQ(sync_error_of(harness.sync(other)), ErrorCode::INCONSISTENT_GROUP_PROTOCOL);
   other.protocol_name = "range";
   other.protocol_type = "connect";
-  EXPECT_EQ(error_of(harness.sync(other)), ErrorCode::INCONSISTENT_GROUP_PROTOCOL);
+  EXPECT_EQ(sync_error_of(harness.sync(other)), ErrorCode::INCONSISTENT_GROUP_PROTOCOL);
   other.protocol_type = "consumer";
   const auto response = harness.sync(other);
-  EXPECT_EQ(error_of(response), ErrorCode::NONE);
+  EXPECT_EQ(sync_error_of(response), ErrorCode::NONE);
   EXPECT_EQ(*(*response)->assignment, Harness::bytes_of("of " + one)) << "a stable group returns the assignment again";
 
   const auto joining = harness.join(Harness::member(ids[0] == one ? ids[1] : ids[0], {"range", "sticky"}));
   EXPECT_TRUE(joining->is_waiting());
-  EXPECT_EQ(error_of(harness.sync(harness.assign(one))), ErrorCode::REBALANCE_IN_PROGRESS);
+  EXPECT_EQ(sync_error_of(harness.sync(harness.assign(one))), ErrorCode::REBALANCE_IN_PROGRESS);
   harness.leave({{ids[0], std::nullopt}, {ids[1], std::nullopt}});
-  EXPECT_EQ(error_of(harness.sync(harness.assign(one))), ErrorCode::UNKNOWN_MEMBER_ID) << "empty";
+  EXPECT_EQ(sync_error_of(harness.sync(harness.assign(one))), ErrorCode::UNKNOWN_MEMBER_ID) << "empty";
 }
 
 TEST(SyncGroup, EndsAnEarlierSyncOfTheSameMember) {
   Pair pair;
   const auto first = pair.harness.sync(pair.harness.assign(pair.follower));
   const auto second = pair.harness.sync(pair.harness.assign(pair.follower));
-  EXPECT_EQ(error_of(first), ErrorCode::REBALANCE_IN_PROGRESS);
+  EXPECT_EQ(sync_error_of(first), ErrorCode::REBALANCE_IN_PROGRESS);
   EXPECT_TRUE(second->is_waiting());
   pair.harness.unload();
-  EXPECT_EQ(error_of(second), ErrorCode::NOT_COORDINATOR);
+  EXPECT_EQ(sync_error_of(second), ErrorCode::NOT_COORDINATOR);
 }
 
 TEST(SyncGroup, RestartsTheSessionOfAMemberThatWaited) {
@@ -135,7 +135,7 @@ TEST(SyncGroup, RestartsTheSessionOfAMemberThatWaited) {
     harness.heartbeat(pair.leader, 1);
   }
   harness.sync(harness.assign(pair.leader, {pair.follower}));
-  EXPECT_EQ(error_of(follower), ErrorCode::NONE);
+  EXPECT_EQ(sync_error_of(follower), ErrorCode::NONE);
   harness.advance(milliseconds(9'999));
   EXPECT_TRUE(harness.group().has(pair.follower)) << "a new session began with the response";
   harness.advance(milliseconds(1));
@@ -242,7 +242,7 @@ TEST(StaticMember, BeginsARebalanceWhenItRejoinsWhileTheLeaderAssigns) {
   harness.advance(milliseconds(6'000));
   const auto waiting = harness.sync(harness.assign(second));
   const auto response = harness.join(Harness::instance("i-2"));
-  EXPECT_EQ(error_of(waiting), ErrorCode::FENCED_INSTANCE_ID);
+  EXPECT_EQ(sync_error_of(waiting), ErrorCode::FENCED_INSTANCE_ID);
   EXPECT_TRUE(response->is_waiting());
   EXPECT_TRUE(harness.group().is(ClassicState::preparing_rebalance));
   EXPECT_TRUE(harness.group().has(first));

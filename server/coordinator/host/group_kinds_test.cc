@@ -22,9 +22,9 @@ using consumer::ConsumerGroups;
 using Hosted = std::shared_ptr<StateMachinePartition>;
 
 constexpr std::array<std::string_view, 3> kGroups{"one", "two", "three"};
-const std::vector<NodeId> kBoth{NodeId{1}, NodeId{2}};
+const std::vector<NodeId> kBothNodes{NodeId{1}, NodeId{2}};
 
-Task<bool> ended(Task<void> task) {
+Task<bool> has_ended(Task<void> task) {
   co_await task;
   co_return true;
 }
@@ -46,27 +46,27 @@ class RandomCoordinator : testing::TestBroker {
  public:
   explicit RandomCoordinator(std::uint64_t seed) : random_(seed) {
     topics_.set("clicks", 2);
-    set_isr(kBoth);
+    set_isr(kBothNodes);
     live_ = load();
   }
 
   void run_commands() {
     for (int step = 0; step < 150 && !::testing::Test::HasFailure(); ++step) {
       const bool refuses = below(3) == 0;
-      set_isr(refuses ? std::vector{NodeId{1}} : kBoth);
+      set_isr(refuses ? std::vector{NodeId{1}} : kBothNodes);
       if (below(25) == 0) pass(below(2) == 0 ? 6s : 46s);
       start(home(partition_), live_->execute([this](Moment now, Effects& effects) { decide(now, effects); }));
       if (refuses && below(2) == 0) delete_other_group();
       if (below(4) != 0) replicate();
       expect_same_as_replayed(false);
     }
-    set_isr(kBoth);
+    set_isr(kBothNodes);
     for (int round = 0; round < 8; ++round) {
       pass(61s);  // All members expire.
       replicate();
     }
     expect_same_as_replayed(true);
-    run(home(partition_), ended(live_->unload()));
+    run(home(partition_), has_ended(live_->unload()));
     EXPECT_EQ(unanswered_, 0);
   }
 
@@ -74,7 +74,8 @@ class RandomCoordinator : testing::TestBroker {
   std::size_t below(std::size_t count) { return random_() % count; }
 
   void set_isr(const std::vector<NodeId>& isr) {
-    EXPECT_TRUE(run(home(partition_), partition_->become_leader({NodeId{1}, Epoch{0}, ++epoch_, kBoth, isr, {}, {}})));
+    EXPECT_TRUE(
+        run(home(partition_), partition_->become_leader({NodeId{1}, Epoch{0}, ++epoch_, kBothNodes, isr, {}, {}})));
   }
 
   void replicate() {
@@ -87,13 +88,13 @@ class RandomCoordinator : testing::TestBroker {
   Hosted load() {
     const auto make_machine = [this] { return make_group_machine(settings_, cluster_); };
     auto hosted = std::make_shared<StateMachinePartition>(home(partition_), partition_, make_machine, LogWrites{});
-    run(home(partition_), ended(hosted->load()));
+    run(home(partition_), has_ended(hosted->load()));
     return hosted;
   }
 
   // Whatever a refused command has left behind must not take effect with the records of another one.
   void delete_other_group() {
-    set_isr(kBoth);
+    set_isr(kBothNodes);
     const auto remove = [this](Moment, Effects& effects) { machine_of(live_).delete_group("other", effects); };
     start(home(partition_), live_->execute(remove));
     create_other_group();
@@ -174,7 +175,7 @@ class RandomCoordinator : testing::TestBroker {
       const auto* const stored = replayed.kind<ConsumerGroups>().find(id);
       EXPECT_TRUE(consumers == nullptr || (stored != nullptr && *consumers == *stored)) << id;
     }
-    run(home(partition_), ended(second->unload()));
+    run(home(partition_), has_ended(second->unload()));
   }
 
   std::mt19937_64 random_;

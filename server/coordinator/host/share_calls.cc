@@ -24,7 +24,7 @@ namespace {
 
 using Commands = std::map<std::pair<Uuid, std::int32_t>, ShareStateCommand*>;  // Of one request.
 
-void log_failure(std::string_view request, const NodeClient& client, std::string_view why) {
+void log_failed_share_call(std::string_view request, const NodeClient& client, std::string_view why) {
   thread_local LogRateLimiter limiter;
   std::uint64_t left_out = 0;
   if (!limiter.admits(Shard::current()->clock().now(), &left_out)) return;
@@ -45,7 +45,7 @@ Task<bool> send(NodeClient& client, const Commands& commands, std::chrono::milli
   }
   const auto response = co_await client.call<Response>(request, timeout);
   if (!response) {
-    log_failure(Request::kName, client, response.error().message);
+    log_failed_share_call(Request::kName, client, response.error().message);
     co_return false;
   }
   for (const auto& topic : response->message.results) {
@@ -112,7 +112,7 @@ Task<bool> EndOffsetCall::exchange(NodeClient& client, const std::vector<EndOffs
   }
   const auto response = co_await client.call<wire::ListOffsetsResponse>(request, timeout);
   if (!response) {
-    log_failure(wire::ListOffsetsRequest::kName, client, response.error().message);
+    log_failed_share_call(wire::ListOffsetsRequest::kName, client, response.error().message);
     co_return false;
   }
   for (const auto& topic : response->message.topics) {

@@ -11,8 +11,8 @@ namespace {
 using wire::ErrorCode;
 
 // The pause before a failed step is repeated.  It doubles with each failure.
-constexpr std::chrono::milliseconds kPauseMin{5};
-constexpr std::chrono::milliseconds kPauseMax{500};
+constexpr std::chrono::milliseconds kCompletionPauseMin{5};
+constexpr std::chrono::milliseconds kCompletionPauseMax{500};
 
 // Returns whether the error is expected while leaders change.
 bool is_transient(ErrorCode error) {
@@ -20,7 +20,7 @@ bool is_transient(ErrorCode error) {
          error == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION || error == ErrorCode::NETWORK_EXCEPTION;
 }
 
-void log_failure(const PreparedTransaction& prepared, const TopicPartition& partition, ErrorCode error) {
+void log_failed_marker(const PreparedTransaction& prepared, const TopicPartition& partition, ErrorCode error) {
   thread_local LogRateLimiter limiter;
   std::uint64_t left_out = 0;
   if (is_transient(error) || !limiter.admits(Shard::current()->clock().now(), &left_out)) return;
@@ -64,7 +64,7 @@ Task<void> TransactionCoordinator::complete(HostedPtr hosted, PreparedTransactio
   };
   PartitionSet unmarked = prepared.metadata.partitions;
   bool is_decided = false;
-  for (auto pause = kPauseMin; hosted->is_active(); pause = std::min(2 * pause, kPauseMax)) {
+  for (auto pause = kCompletionPauseMin; hosted->is_active(); pause = std::min(2 * pause, kCompletionPauseMax)) {
     if (!is_decided) is_decided = co_await await_decision(*hosted);
     if (is_decided && !unmarked.empty()) co_await write_markers(*hosted, prepared, unmarked);
     if (is_decided && unmarked.empty()) {
@@ -87,7 +87,7 @@ Task<void> TransactionCoordinator::write_markers(StateMachinePartition& hosted, 
   for (const auto& [partition, error] : errors) {
     if (error == ErrorCode::NONE) continue;
     unmarked.insert(unmarked.end(), partition);
-    log_failure(prepared, partition, error);
+    log_failed_marker(prepared, partition, error);
   }
   if (unmarked.empty()) co_return;
   // The image of this shard may be older than the transaction, so it cannot show that a topic was deleted.

@@ -11,7 +11,7 @@ using namespace std::chrono_literals;
 using testing::Pending;
 using wire::ErrorCode;
 
-const std::vector<NodeId> kBoth{NodeId{1}, NodeId{2}};
+const std::vector<NodeId> kBothReplicas{NodeId{1}, NodeId{2}};
 const Uuid kStateTopicId = Uuid::from_halves(1, 1);
 const Uuid kOrdersId = Uuid::from_halves(2, 2);
 const PartitionSet kOrders{{"orders", 1}, {"orders", 2}};
@@ -118,7 +118,7 @@ TEST_F(TransactionCoordinatorTest, WritesOneMarkerWithTheNextEpochToEachPartitio
 
 TEST_F(TransactionCoordinatorTest, WritesNoMarkerBeforeTheReplicasHaveTheDecision) {
   begin_transaction();
-  lead(state, kBoth, kBoth, 1);
+  lead(state, kBothReplicas, kBothReplicas, 1);
 
   const auto committed = commit();
   pass(6s);

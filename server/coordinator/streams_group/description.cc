@@ -8,10 +8,10 @@
 namespace muir::server::streams {
 namespace {
 
-using Response = wire::StreamsGroupDescribeResponse;
+using DescribeResponse = wire::StreamsGroupDescribeResponse;
 using HeartbeatResponse = wire::StreamsGroupHeartbeatResponse;
 
-std::string_view key_of(const Response::KeyValue& pair) { return pair.key; }
+std::string_view key_of(const DescribeResponse::KeyValue& pair) { return pair.key; }
 
 std::vector<std::string_view> describe_names(std::vector<std::string_view> names, KeptTexts& keep) {
   std::ranges::sort(names);
@@ -20,49 +20,50 @@ std::vector<std::string_view> describe_names(std::vector<std::string_view> names
 }
 
 // `ready` is null unless the partition counts are known.
-std::vector<Response::TopicInfo> describe_topics(const std::vector<InternalTopic>& topics,
-                                                 const ConfiguredTopology* ready, KeptTexts& keep) {
-  std::vector<Response::TopicInfo> described;
+std::vector<DescribeResponse::TopicInfo> describe_topics(const std::vector<InternalTopic>& topics,
+                                                         const ConfiguredTopology* ready, KeptTexts& keep) {
+  std::vector<DescribeResponse::TopicInfo> described;
   for (const InternalTopic& topic : topics) {
-    Response::TopicInfo& info = described.emplace_back();
+    DescribeResponse::TopicInfo& info = described.emplace_back();
     info.name = keep(topic.name);
     info.partitions = ready == nullptr ? topic.partitions : ready->internal_partitions.at(topic.name);
     info.replication_factor = topic.replication_factor;
     for (const auto& config : topic.topic_configs) info.topic_configs.push_back({keep(config.key), keep(config.value)});
     if (ready != nullptr) sort_as_java_map(info.topic_configs, key_of);
   }
-  std::ranges::sort(described, {}, &Response::TopicInfo::name);
+  std::ranges::sort(described, {}, &DescribeResponse::TopicInfo::name);
   return described;
 }
 
-Response::Topology describe_topology(const Group& group, KeptTexts& keep) {
+DescribeResponse::Topology describe_topology(const Group& group, KeptTexts& keep) {
   const ConfiguredTopology* ready = group.transient.topics.configured.get();
   if (ready != nullptr && !ready->is_ready()) ready = nullptr;
-  Response::Topology described;
+  DescribeResponse::Topology described;
   described.epoch = group.topology->epoch();
   auto& subtopologies = described.subtopologies.emplace();
   for (const Subtopology& one : group.topology->subtopologies()) {
-    Response::Subtopology& subtopology = subtopologies.emplace_back();
+    DescribeResponse::Subtopology& subtopology = subtopologies.emplace_back();
     subtopology.subtopology_id = keep(one.subtopology_id);
     subtopology.source_topics = describe_names(one.source_topics, keep);
     subtopology.repartition_sink_topics = describe_names(one.repartition_sink_topics, keep);
     subtopology.state_changelog_topics = describe_topics(one.state_changelog_topics, ready, keep);
     subtopology.repartition_source_topics = describe_topics(one.repartition_source_topics, ready, keep);
   }
-  std::ranges::sort(subtopologies, {}, &Response::Subtopology::subtopology_id);
+  std::ranges::sort(subtopologies, {}, &DescribeResponse::Subtopology::subtopology_id);
   return described;
 }
 
-std::vector<Response::TaskOffset> describe_offsets(const TaskOffsets& offsets, KeptTexts& keep) {
-  std::vector<Response::TaskOffset> described;
+std::vector<DescribeResponse::TaskOffset> describe_offsets(const TaskOffsets& offsets, KeptTexts& keep) {
+  std::vector<DescribeResponse::TaskOffset> described;
   described.reserve(offsets.size());
   for (const auto& [task, offset] : offsets) described.push_back({keep(task.subtopology), task.partition, offset});
   return described;
 }
 
-Response::Member describe_member(const Group& group, const std::string& id, const Member& member, KeptTexts& keep) {
+DescribeResponse::Member describe_member(const Group& group, const std::string& id, const Member& member,
+                                         KeptTexts& keep) {
   const MemberMetadata& metadata = member.metadata;
-  Response::Member described;
+  DescribeResponse::Member described;
   described.member_id = keep(id);
   described.member_epoch = member.current.epoch;
   if (metadata.instance_id) described.instance_id = keep(*metadata.instance_id);
@@ -72,15 +73,15 @@ Response::Member describe_member(const Group& group, const std::string& id, cons
   described.topology_epoch = metadata.topology_epoch;
   described.process_id = keep(metadata.process_id);
   if (const auto& endpoint = metadata.user_endpoint)
-    described.user_endpoint = Response::Endpoint{keep(endpoint->host), endpoint->port};
+    described.user_endpoint = DescribeResponse::Endpoint{keep(endpoint->host), endpoint->port};
   for (const auto& [key, value] : metadata.client_tags) described.client_tags.push_back({keep(key), keep(value)});
   sort_as_java_map(described.client_tags, key_of);
   if (const auto reported = group.transient.reported.find(id); reported != group.transient.reported.end()) {
     described.task_offsets = describe_offsets(reported->second.offsets, keep);
     described.task_end_offsets = describe_offsets(reported->second.end_offsets, keep);
   }
-  set_tasks<Response::TaskIds>(described.assignment, member.current.assigned, keep);
-  set_tasks<Response::TaskIds>(described.target_assignment, group.target_of(id), keep);
+  set_tasks<DescribeResponse::TaskIds>(described.assignment, member.current.assigned, keep);
+  set_tasks<DescribeResponse::TaskIds>(described.target_assignment, group.target_of(id), keep);
   return described;
 }
 

@@ -54,7 +54,7 @@ ApiError problem_with_change(const Change& change) {
   return ApiError(ErrorCode::UNKNOWN_SERVER_ERROR);  // Kafka returns the same code for an unknown operation.
 }
 
-void carry_out(const Change& change) {
+void change_level(const Change& change) {
   if (static_cast<ConfigOperation>(change.config_operation) == ConfigOperation::DELETE) {
     unset_logger_level(change.name);
     log_warn("Removed log level", field("logger", change.name));
@@ -73,7 +73,7 @@ ApiError alter_loggers(const Resource& resource, NodeId this_node, bool validate
     problem = problem_with_change(change);
   }
   if (problem.failed() || validate_only) return problem;
-  for (const Change& change : resource.configs) carry_out(change);
+  for (const Change& change : resource.configs) change_level(change);
   return {};
 }
 

@@ -11,10 +11,13 @@ namespace muir::server {
 
 using CreateTopicsHandler = Task<wire::CreateTopicsResponse> (*)(RequestContext&, const wire::CreateTopicsRequest&);
 
+namespace streams_group_heartbeat_handler {
+
 // Handles StreamsGroupHeartbeat, and creates missing internal topics by `create_topics`.  Tenants pass their own
 // handler, which applies their limits.  Defined in server/handlers/streams_group_heartbeat.cc.
 Task<wire::StreamsGroupHeartbeatResponse> serve_streams_heartbeat(RequestContext& ctx,
                                                                   const wire::StreamsGroupHeartbeatRequest& request,
                                                                   CreateTopicsHandler create_topics);
 
+}  // namespace streams_group_heartbeat_handler
 }  // namespace muir::server

@@ -32,16 +32,43 @@ namespace muir::server {
 
 // The handlers of server/handlers that those of tenants call for the part of a request that the tenant may have done.
 // A controller on another node does not know the tenant's ACLs, so the caller has to authorize that part.
+namespace alter_configs_handler {
 Task<wire::AlterConfigsResponse> handle(RequestContext& ctx, const wire::AlterConfigsRequest& request);
+}
+using alter_configs_handler::handle;
+namespace create_partitions_handler {
 Task<wire::CreatePartitionsResponse> handle(RequestContext& ctx, const wire::CreatePartitionsRequest& request);
+}
+using create_partitions_handler::handle;
+namespace create_topics_handler {
 Task<wire::CreateTopicsResponse> handle(RequestContext& ctx, const wire::CreateTopicsRequest& request);
+}
+using create_topics_handler::handle;
+namespace delete_topics_handler {
 Task<wire::DeleteTopicsResponse> handle(RequestContext& ctx, const wire::DeleteTopicsRequest& request);
+}
+using delete_topics_handler::handle;
+namespace describe_configs_handler {
 Task<wire::DescribeConfigsResponse> handle(RequestContext& ctx, const wire::DescribeConfigsRequest& request);
+}
+using describe_configs_handler::handle;
+namespace describe_log_dirs_handler {
 Task<wire::DescribeLogDirsResponse> handle(RequestContext& ctx, const wire::DescribeLogDirsRequest& request);
+}
+using describe_log_dirs_handler::handle;
+namespace elect_leaders_handler {
 Task<wire::ElectLeadersResponse> handle(RequestContext& ctx, const wire::ElectLeadersRequest& request);
+}
+using elect_leaders_handler::handle;
+namespace incremental_alter_configs_handler {
 Task<wire::IncrementalAlterConfigsResponse> handle(RequestContext& ctx,
                                                    const wire::IncrementalAlterConfigsRequest& request);
+}
+using incremental_alter_configs_handler::handle;
+namespace metadata_handler {
 Task<wire::MetadataResponse> handle(RequestContext& ctx, const wire::MetadataRequest& request);
+}
+using metadata_handler::handle;
 
 // The reason why one element of a tenant's request is not passed to such a handler.
 struct TenantRefusal {

@@ -114,7 +114,7 @@ Task<wire::MetadataResponse> metadata(RequestContext& ctx, const wire::MetadataR
 // The same holds for the internal topics of a streams group.
 Task<wire::StreamsGroupHeartbeatResponse> streams_heartbeat(RequestContext& ctx,
                                                             const wire::StreamsGroupHeartbeatRequest& request) {
-  return serve_streams_heartbeat(ctx, request, create_topics);
+  return streams_group_heartbeat_handler::serve_streams_heartbeat(ctx, request, create_topics);
 }
 
 Task<wire::CreatePartitionsResponse> create_partitions(RequestContext& ctx,

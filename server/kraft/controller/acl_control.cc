@@ -19,7 +19,7 @@ namespace {
 using auth::Acl;
 using wire::ErrorCode;
 
-ApiError invalid(std::string message) { return {ErrorCode::INVALID_REQUEST, std::move(message)}; }
+ApiError invalid_acl(std::string message) { return {ErrorCode::INVALID_REQUEST, std::move(message)}; }
 
 // Codes that this version does not know have the name of UNKNOWN.
 template <class Enum>
@@ -28,27 +28,28 @@ bool is_filter_only(Enum value) {
 }
 
 ApiError problem_with_host(const std::string& host, FeatureLevel metadata_version) {
-  if (host.empty()) return invalid("Host pattern cannot be null or empty");
+  if (host.empty()) return invalid_acl("Host pattern cannot be null or empty");
   if (!auth::Network::is_network(host)) return {};
   if (metadata_version < kAclNetworkLevel)
     return {ErrorCode::UNSUPPORTED_VERSION, "CIDR-based ACL host patterns require metadata version 4.4-IV1 or higher."};
   const auto network = auth::Network::parse(host);
-  return network ? ApiError{} : invalid(fmt::format("Invalid CIDR notation '{}': {}", host, network.error()));
+  return network ? ApiError{} : invalid_acl(fmt::format("Invalid CIDR notation '{}': {}", host, network.error()));
 }
 
 // The first two are the broker's checks, the rest the controller's; in this order.
-ApiError problem_with(const Acl& acl, FeatureLevel metadata_version) {
+ApiError problem_with_acl(const Acl& acl, FeatureLevel metadata_version) {
   if (acl.resource_type == auth::ResourceType::CLUSTER && acl.resource_name != auth::kClusterName)
-    return invalid(fmt::format("The only valid name for the CLUSTER resource is {}", auth::kClusterName));
-  if (acl.resource_name.empty()) return invalid("Invalid empty resource name");
+    return invalid_acl(fmt::format("The only valid name for the CLUSTER resource is {}", auth::kClusterName));
+  if (acl.resource_name.empty()) return invalid_acl("Invalid empty resource name");
   if (is_filter_only(acl.resource_type))
-    return invalid(fmt::format("Invalid resourceType {}", name(acl.resource_type)));
+    return invalid_acl(fmt::format("Invalid resourceType {}", name(acl.resource_type)));
   if (acl.pattern_type != auth::PatternType::LITERAL && acl.pattern_type != auth::PatternType::PREFIXED)
-    return invalid(fmt::format("Invalid patternType {}", name(acl.pattern_type)));
-  if (is_filter_only(acl.operation)) return invalid(fmt::format("Invalid operation {}", name(acl.operation)));
-  if (is_filter_only(acl.permission)) return invalid(fmt::format("Invalid permissionType {}", name(acl.permission)));
+    return invalid_acl(fmt::format("Invalid patternType {}", name(acl.pattern_type)));
+  if (is_filter_only(acl.operation)) return invalid_acl(fmt::format("Invalid operation {}", name(acl.operation)));
+  if (is_filter_only(acl.permission))
+    return invalid_acl(fmt::format("Invalid permissionType {}", name(acl.permission)));
   if (acl.principal.find(':') == std::string::npos)
-    return invalid(
+    return invalid_acl(
         fmt::format("Could not parse principal from `{}` (no colon is present separating the principal type "
                     "from the principal name)",
                     acl.principal));
@@ -62,7 +63,7 @@ Uuid new_acl_id(const DecideContext& context) {
   }
 }
 
-wire::AccessControlEntryRecord record_of(const Uuid& id, const Acl& acl) {
+wire::AccessControlEntryRecord acl_record(const Uuid& id, const Acl& acl) {
   wire::AccessControlEntryRecord record;
   record.id = id;
   record.resource_type = static_cast<std::int8_t>(acl.resource_type);
@@ -75,11 +76,11 @@ wire::AccessControlEntryRecord record_of(const Uuid& id, const Acl& acl) {
   return record;
 }
 
-ApiError problem_with(const auth::AclFilter& filter) {
+ApiError problem_with_acl(const auth::AclFilter& filter) {
   if (filter.resource_type == auth::ResourceType::UNKNOWN || filter.pattern_type == auth::PatternType::UNKNOWN)
-    return invalid("Unknown patternFilter.");
+    return invalid_acl("Unknown patternFilter.");
   if (filter.operation == auth::Operation::UNKNOWN || filter.permission == auth::Permission::UNKNOWN)
-    return invalid("Unknown entryFilter.");
+    return invalid_acl("Unknown entryFilter.");
   return {};
 }
 
@@ -141,10 +142,10 @@ Decision<wire::CreateAclsResponse> decide_create_acls(const DecideContext& conte
   std::vector<ApiError> results;
   for (const auto& creation : request.creations) {
     const Acl acl = auth::acl_of(creation, creation);
-    const ApiError& problem = results.emplace_back(problem_with(acl, context.metadata_version()));
+    const ApiError& problem = results.emplace_back(problem_with_acl(acl, context.metadata_version()));
     if (problem.failed() || context.image().acls.index().contains(acl) || created.contains(acl)) continue;
     created.add(acl);
-    records.add(record_of(new_acl_id(context), acl));
+    records.add(acl_record(new_acl_id(context), acl));
   }
   const ApiError& all = records.problem();
   for (ApiError& error : results) {
@@ -165,7 +166,7 @@ Decision<wire::DeleteAclsResponse> decide_delete_acls(const DecideContext& conte
   for (const auto& asked : request.filters) {
     const auth::AclFilter filter = acl_filter(asked);
     auto& result = decision.response.filter_results.emplace_back();
-    const ApiError problem = problem_with(filter);
+    const ApiError problem = problem_with_acl(filter);
     result.error_code = problem.code;
     result.error_message = decision.texts.keep(problem.message);
     if (problem.failed()) continue;

@@ -39,7 +39,7 @@ Filter everything() {
 }
 
 template <class Result>
-std::string text_of(const Result& result) {
+std::string text_of_acl_result(const Result& result) {
   if (result.error_code == wire::ErrorCode::NONE) return "NONE";
   return fmt::format("{}: {}", name(result.error_code), result.error_message.value_or("null"));
 }
@@ -51,7 +51,7 @@ struct AclRequests : ::testing::Test {
     auto decision = world.controller.create_acls(world.context(3), request);
     records = decision.records.size();
     std::vector<std::string> results;
-    for (const auto& result : world.run(std::move(decision)).results) results.push_back(text_of(result));
+    for (const auto& result : world.run(std::move(decision)).results) results.push_back(text_of_acl_result(result));
     return results;
   }
   // For each filter its error, or how many ACLs it matched.
@@ -62,7 +62,7 @@ struct AclRequests : ::testing::Test {
     records = decision.records.size();
     std::vector<std::string> results;
     for (const auto& result : world.run(std::move(decision)).filter_results) {
-      const auto error = text_of(result);
+      const auto error = text_of_acl_result(result);
       results.push_back(error == "NONE" ? std::to_string(result.matching_acls.size()) : error);
     }
     return results;

@@ -20,7 +20,7 @@ namespace muir::server {
 namespace {
 
 using wire::ErrorCode;
-using Request = wire::AlterClientQuotasRequest;
+using QuotasRequest = wire::AlterClientQuotasRequest;
 
 constexpr std::string_view kUser = "user";
 constexpr std::string_view kClientId = "client-id";
@@ -40,7 +40,7 @@ constexpr QuotaKey kUserQuotas[] = {{"producer_byte_rate", QuotaType::int64},
                                     {"controller_mutation_rate", QuotaType::real}};
 constexpr QuotaKey kIpQuotas[] = {{"connection_creation_rate", QuotaType::int32}};
 
-ApiError invalid(std::string message) { return {ErrorCode::INVALID_REQUEST, std::move(message)}; }
+ApiError invalid_quota(std::string message) { return {ErrorCode::INVALID_REQUEST, std::move(message)}; }
 
 // As Kafka prints it: {client-id=a, user=b}, the default of a type being null.
 std::string to_text(const ClientQuotaEntity& entity) {
@@ -51,31 +51,31 @@ std::string to_text(const ClientQuotaEntity& entity) {
 }
 
 ApiError problem_with_entity(const DecideContext& context, const ClientQuotaEntity& entity) {
-  if (entity.empty()) return invalid("Invalid empty client quota entity");
+  if (entity.empty()) return invalid_quota("Invalid empty client quota entity");
   for (const auto& [type, name] : entity) {
     if (type != kUser && type != kClientId && type != kIp)
-      return invalid("Unhandled client quota entity type: " + type);
-    if (name && name->empty()) return invalid(fmt::format("Empty {} not supported", type));
+      return invalid_quota("Unhandled client quota entity type: " + type);
+    if (name && name->empty()) return invalid_quota(fmt::format("Empty {} not supported", type));
   }
   const auto ip = entity.find(std::string(kIp));
   if (ip == entity.end()) return {};
   if (entity.size() > 1)
-    return invalid("Invalid quota entity combination, IP entity shouldnot be combined with User or ClientId");
+    return invalid_quota("Invalid quota entity combination, IP entity shouldnot be combined with User or ClientId");
   const auto* unknown = context.request.unknown_hosts;
   if (ip->second && unknown != nullptr && unknown->contains(*ip->second))
-    return invalid(*ip->second + " is not a valid IP or resolvable host.");
+    return invalid_quota(*ip->second + " is not a valid IP or resolvable host.");
   return {};
 }
 
 ApiError problem_with_range(std::string_view key, QuotaType type, double value) {
   if (type == QuotaType::real) return {};
   if (type == QuotaType::int32 && value > std::numeric_limits<std::int32_t>::max())
-    return invalid(fmt::format("Proposed value for {} is too large for an INT.", key));
+    return invalid_quota(fmt::format("Proposed value for {} is too large for an INT.", key));
   if (type == QuotaType::int64 && value > static_cast<double>(std::numeric_limits<std::int64_t>::max()))
-    return invalid(fmt::format("Proposed value for {} is too large for a LONG.", key));
+    return invalid_quota(fmt::format("Proposed value for {} is too large for a LONG.", key));
   constexpr double kFractionMax = 1e-6;
   if (std::abs(std::fmod(value, 1.0)) > kFractionMax)
-    return invalid(fmt::format("{} cannot be a fractional value.", key));
+    return invalid_quota(fmt::format("{} cannot be a fractional value.", key));
   return {};
 }
 
@@ -84,17 +84,17 @@ ApiError problem_with_quota(const ClientQuotaEntity& entity, std::string_view ke
       entity.contains(std::string(kIp)) ? std::span<const QuotaKey>(kIpQuotas) : std::span<const QuotaKey>(kUserQuotas);
   for (const QuotaKey& known : keys) {
     if (known.name != key) continue;
-    if (!std::isfinite(value)) return invalid(fmt::format("Quota {} must be a finite number", key));
-    if (value <= 0.0) return invalid(fmt::format("Quota {} must be greater than 0", key));
+    if (!std::isfinite(value)) return invalid_quota(fmt::format("Quota {} must be a finite number", key));
+    if (value <= 0.0) return invalid_quota(fmt::format("Quota {} must be greater than 0", key));
     return problem_with_range(key, known.type, value);
   }
-  return invalid(fmt::format("Invalid configuration key {}", key));
+  return invalid_quota(fmt::format("Invalid configuration key {}", key));
 }
 
 // What one entry of the request comes to: an error, or records.
 class Alteration {
  public:
-  Alteration(const DecideContext& context, const Request::EntryData& entry) : context_(context) {
+  Alteration(const DecideContext& context, const QuotasRequest::EntryData& entry) : context_(context) {
     for (const auto& part : entry.entity) {
       auto& name = entity_[std::string(part.entity_type)];
       name = part.entity_name ? std::optional(std::string(*part.entity_name)) : std::nullopt;
@@ -155,7 +155,7 @@ class Alteration {
 }  // namespace
 
 Decision<wire::AlterClientQuotasResponse> decide_alter_client_quotas(const DecideContext& context,
-                                                                     const Request& request) {
+                                                                     const QuotasRequest& request) {
   Decision<wire::AlterClientQuotasResponse> decision;
   std::vector<std::pair<ClientQuotaEntity, ApiError>> results;  // One an entity, in the order of the request.
   std::map<ClientQuotaEntity, std::size_t> places;              // Of the entities in `results`.
@@ -167,7 +167,7 @@ Decision<wire::AlterClientQuotasResponse> decide_alter_client_quotas(const Decid
     ApiError& outcome = results[place->second].second;
     // A key that is named twice is told in the words for an entity that is, as Kafka does.
     if (!is_first || alteration.names_key_twice()) {
-      outcome = invalid("Ignoring duplicate entity " + to_text(alteration.entity()));
+      outcome = invalid_quota("Ignoring duplicate entity " + to_text(alteration.entity()));
       continue;
     }
     outcome = alteration.problem();

@@ -10,18 +10,18 @@
 namespace muir::server {
 namespace {
 
-using Request = wire::AlterClientQuotasRequest;
+using QuotasRequest = wire::AlterClientQuotasRequest;
 using Entity = std::vector<std::pair<std::string_view, std::optional<std::string_view>>>;
 
 struct ClientQuotaRequests : ::testing::Test {
-  static Request::EntryData entry(const Entity& entity, std::string_view key, std::optional<double> value) {
-    Request::EntryData entry;
+  static QuotasRequest::EntryData entry(const Entity& entity, std::string_view key, std::optional<double> value) {
+    QuotasRequest::EntryData entry;
     for (const auto& [type, name] : entity) entry.entity.push_back({.entity_type = type, .entity_name = name});
     entry.ops.push_back({.key = key, .value = value.value_or(0), .remove = !value});
     return entry;
   }
-  std::vector<std::string> alter(const std::vector<Request::EntryData>& entries, bool validate_only = false) {
-    Request request;
+  std::vector<std::string> alter(const std::vector<QuotasRequest::EntryData>& entries, bool validate_only = false) {
+    QuotasRequest request;
     request.entries = entries;
     request.validate_only = validate_only;
     auto context = world.context(1);

@@ -8,8 +8,9 @@
 namespace muir::server {
 namespace {
 
-wire::IncrementalAlterConfigsRequest request_for(std::int8_t type, std::string_view name, std::string_view key,
-                                                 std::optional<std::string_view> value, std::int8_t operation = 0) {
+wire::IncrementalAlterConfigsRequest config_request_for(std::int8_t type, std::string_view name, std::string_view key,
+                                                        std::optional<std::string_view> value,
+                                                        std::int8_t operation = 0) {
   wire::IncrementalAlterConfigsRequest request;
   auto& resource = request.resources.emplace_back();
   resource.resource_type = type;
@@ -42,36 +43,38 @@ std::string answer(const wire::IncrementalAlterConfigsRequest& request) {
 }
 
 TEST(AlterConfigsScreening, LeavesTopicsGroupsAndClientMetricsToTheController) {
-  for (const std::int8_t type : {2, 16, 32}) EXPECT_EQ(answer(request_for(type, "x", "k", "v")), "to the controller");
+  for (const std::int8_t type : {2, 16, 32})
+    EXPECT_EQ(answer(config_request_for(type, "x", "k", "v")), "to the controller");
 }
 
 TEST(AlterConfigsScreening, RefusesSettingsWithoutAValueUnlessTheyAreDeleted) {
-  EXPECT_EQ(answer(request_for(2, "t", "retention.ms", std::nullopt)),
+  EXPECT_EQ(answer(config_request_for(2, "t", "retention.ms", std::nullopt)),
             "INVALID_REQUEST: Null value not supported for : retention.ms");
-  EXPECT_EQ(answer(request_for(2, "t", "retention.ms", std::nullopt, 1)), "to the controller");
+  EXPECT_EQ(answer(config_request_for(2, "t", "retention.ms", std::nullopt, 1)), "to the controller");
 }
 
 TEST(AlterConfigsScreening, RefusesRepetitions) {
-  auto keys = request_for(2, "t", "retention.ms", "1");
+  auto keys = config_request_for(2, "t", "retention.ms", "1");
   keys.resources[0].configs.push_back(keys.resources[0].configs[0]);
   EXPECT_EQ(answer(keys), "INVALID_REQUEST: Error due to duplicate config keys");
-  auto resources = request_for(2, "t", "retention.ms", "1");
+  auto resources = config_request_for(2, "t", "retention.ms", "1");
   resources.resources.push_back(resources.resources[0]);
   EXPECT_EQ(answer(resources), "INVALID_REQUEST: Each resource must appear at most once.");
 }
 
 TEST(AlterConfigsScreening, AcceptsBrokerSettingsForThisBrokerOrAll) {
-  EXPECT_EQ(answer(request_for(4, "", "k", "v")), "to the controller");
-  EXPECT_EQ(answer(request_for(4, "1", "k", "v")), "to the controller");
-  EXPECT_EQ(answer(request_for(4, "2", "k", "v")), "INVALID_REQUEST: Unexpected broker id, expected 1, but received 2");
-  EXPECT_EQ(answer(request_for(4, "x", "k", "v")), "INVALID_REQUEST: Node id must be an integer, but it is: x");
-  EXPECT_EQ(answer(request_for(4, "1", "k", "v", 9)), "INVALID_REQUEST: Unknown operations type 9");
-  EXPECT_EQ(answer(request_for(3, "1", "k", "v")), "INVALID_REQUEST: Unknown resource type 3");
+  EXPECT_EQ(answer(config_request_for(4, "", "k", "v")), "to the controller");
+  EXPECT_EQ(answer(config_request_for(4, "1", "k", "v")), "to the controller");
+  EXPECT_EQ(answer(config_request_for(4, "2", "k", "v")),
+            "INVALID_REQUEST: Unexpected broker id, expected 1, but received 2");
+  EXPECT_EQ(answer(config_request_for(4, "x", "k", "v")), "INVALID_REQUEST: Node id must be an integer, but it is: x");
+  EXPECT_EQ(answer(config_request_for(4, "1", "k", "v", 9)), "INVALID_REQUEST: Unknown operations type 9");
+  EXPECT_EQ(answer(config_request_for(3, "1", "k", "v")), "INVALID_REQUEST: Unknown resource type 3");
 }
 
 // Loggers are this broker's alone, and AlterConfigs has never known them.
 TEST(AlterConfigsScreening, AnswersForLoggersByItself) {
-  EXPECT_EQ(answer(request_for(8, "1", "root", "DEBUG")), "INVALID_CONFIG: no such logger");
+  EXPECT_EQ(answer(config_request_for(8, "1", "root", "DEBUG")), "INVALID_CONFIG: no such logger");
   wire::AlterConfigsRequest legacy;
   auto& resource = legacy.resources.emplace_back();
   resource.resource_type = 8;
@@ -81,7 +84,7 @@ TEST(AlterConfigsScreening, AnswersForLoggersByItself) {
 }
 
 TEST(AlterConfigsScreening, ChecksNothingOfABrokerForAClientThatMayNotAlterIt) {
-  const auto request = request_for(4, "not a broker id", "k", "v");
+  const auto request = config_request_for(4, "not a broker id", "k", "v");
   const auto never = [](const auto&, const auto&) -> std::optional<ApiError> {
     ADD_FAILURE() << "the settings were checked";
     return std::nullopt;
@@ -94,9 +97,9 @@ TEST(AlterConfigsScreening, ChecksNothingOfABrokerForAClientThatMayNotAlterIt) {
 }
 
 TEST(AlterConfigsScreening, PutsBothHalvesInTheOrderOfTheRequest) {
-  auto request = request_for(4, "2", "k", "v");
-  request.resources.push_back(request_for(2, "t", "k", "v").resources[0]);
-  request.resources.push_back(request_for(2, "lost", "k", "v").resources[0]);
+  auto request = config_request_for(4, "2", "k", "v");
+  request.resources.push_back(config_request_for(2, "t", "k", "v").resources[0]);
+  request.resources.push_back(config_request_for(2, "lost", "k", "v").resources[0]);
   const auto screened = screen_one(request);
   wire::IncrementalAlterConfigsResponse controller;
   auto& result = controller.responses.emplace_back();

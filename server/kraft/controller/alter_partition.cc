@@ -11,8 +11,8 @@ namespace muir::server {
 namespace {
 
 using wire::ErrorCode;
-using Request = wire::AlterPartitionRequest;
-using Proposal = Request::PartitionData;
+using IsrRequest = wire::AlterPartitionRequest;
+using Proposal = IsrRequest::PartitionData;
 using Answer = wire::AlterPartitionResponse::PartitionData;
 
 struct Member {
@@ -49,8 +49,8 @@ bool may_join_isr(const ClusterImage& cluster, const Member& member) {
 }
 
 // Kafka's checks, in its order: first whether the leader and we speak of the same state, then what it proposes.
-ErrorCode problem_with(const DecideContext& context, NodeId sender, const PartitionRegistration* partition,
-                       const Proposal& proposal, const std::vector<Member>& members) {
+ErrorCode problem_with_proposal(const DecideContext& context, NodeId sender, const PartitionRegistration* partition,
+                                const Proposal& proposal, const std::vector<Member>& members) {
   if (partition == nullptr) return ErrorCode::UNKNOWN_TOPIC_OR_PARTITION;
   // It knows more than we do: we are no longer the active controller.
   if (proposal.leader_epoch > partition->leader_epoch.value) return ErrorCode::NOT_CONTROLLER;
@@ -86,12 +86,12 @@ wire::PartitionChangeRecord next_partition_epoch(const TopicImage& topic, Partit
   return record;
 }
 
-Answer alter(const DecideContext& context, const TopicImage& topic, NodeId sender, const Proposal& proposal,
-             RecordBatch& records) {
+Answer alter_isr(const DecideContext& context, const TopicImage& topic, NodeId sender, const Proposal& proposal,
+                 RecordBatch& records) {
   const PartitionId index{proposal.partition_index};
   const auto* found = topic.partition(index);
   const auto members = members_of(proposal, context.request.api_version);
-  const auto problem = problem_with(context, sender, found, proposal, members);
+  const auto problem = problem_with_proposal(context, sender, found, proposal, members);
   const auto record_version = partition_change_record_version(context.metadata_version());
   if (problem == ErrorCode::INELIGIBLE_REPLICA) records.add(next_partition_epoch(topic, index), record_version);
   if (problem != ErrorCode::NONE) return failed(index.value, problem);
@@ -122,7 +122,7 @@ Answer alter(const DecideContext& context, const TopicImage& topic, NodeId sende
 
 }  // namespace
 
-Decision<wire::AlterPartitionResponse> decide_alter_partition(const DecideContext& context, const Request& request) {
+Decision<wire::AlterPartitionResponse> decide_alter_partition(const DecideContext& context, const IsrRequest& request) {
   Decision<wire::AlterPartitionResponse> decision;
   decision.is_atomic = false;
   decision.reason = "a reassignment is complete";
@@ -138,7 +138,7 @@ Decision<wire::AlterPartitionResponse> decide_alter_partition(const DecideContex
     const auto* topic = context.image().topics.find(asked.topic_id);
     for (const auto& proposal : asked.partitions) {
       answered.partitions.push_back(topic == nullptr ? failed(proposal.partition_index, ErrorCode::UNKNOWN_TOPIC_ID)
-                                                     : alter(context, *topic, sender, proposal, records));
+                                                     : alter_isr(context, *topic, sender, proposal, records));
     }
   }
   decision.records = records.take();

@@ -14,9 +14,9 @@ namespace muir::server {
 namespace {
 
 using wire::ErrorCode;
-using Request = wire::AlterUserScramCredentialsRequest;
-using Deletion = Request::ScramCredentialDeletion;
-using Upsertion = Request::ScramCredentialUpsertion;
+using ScramRequest = wire::AlterUserScramCredentialsRequest;
+using ScramDeletion = ScramRequest::ScramCredentialDeletion;
+using Upsertion = ScramRequest::ScramCredentialUpsertion;
 
 ApiError problem_with_target(std::string_view user, std::int8_t mechanism) {
   if (user.empty()) return {ErrorCode::UNACCEPTABLE_CREDENTIAL, "Username must not be empty"};
@@ -24,7 +24,7 @@ ApiError problem_with_target(std::string_view user, std::int8_t mechanism) {
   return {};
 }
 
-ApiError problem_with(const DecideContext& context, const Deletion& deletion) {
+ApiError problem_with_credential(const DecideContext& context, const ScramDeletion& deletion) {
   auto problem = problem_with_target(deletion.name, deletion.mechanism);
   if (problem.failed()) return problem;
   const ScramKey key{deletion.mechanism, std::string(deletion.name)};
@@ -33,7 +33,7 @@ ApiError problem_with(const DecideContext& context, const Deletion& deletion) {
   return {};
 }
 
-ApiError problem_with(const DecideContext&, const Upsertion& upsertion) {
+ApiError problem_with_credential(const DecideContext&, const Upsertion& upsertion) {
   auto problem = problem_with_target(upsertion.name, upsertion.mechanism);
   if (problem.failed()) return problem;
   if (upsertion.iterations < auth::kScramIterationsMin)
@@ -48,7 +48,7 @@ class Alterations {
  public:
   explicit Alterations(const DecideContext& context) : context_(context) {}
 
-  void add(const Deletion& deletion) {
+  void add(const ScramDeletion& deletion) {
     if (is_new(deletion.name)) file(deletion, deletions_);
   }
   void add(const Upsertion& upsertion) {
@@ -72,7 +72,7 @@ class Alterations {
   void file(const Alteration& alteration, std::map<std::string_view, const Alteration*>& among) {
     auto problem = context_.metadata_version() < kScramLevel
                        ? ApiError(ErrorCode::UNSUPPORTED_VERSION, "The current metadata.version does not support SCRAM")
-                       : problem_with(context_, alteration);
+                       : problem_with_credential(context_, alteration);
     if (problem.failed())
       errors_[alteration.name] = std::move(problem);
     else
@@ -80,12 +80,12 @@ class Alterations {
   }
 
   const DecideContext& context_;
-  std::map<std::string_view, const Deletion*> deletions_;
+  std::map<std::string_view, const ScramDeletion*> deletions_;
   std::map<std::string_view, const Upsertion*> upsertions_;
   std::map<std::string_view, ApiError> errors_;
 };
 
-void add_record(const Deletion& deletion, RecordBatch& records) {
+void add_record(const ScramDeletion& deletion, RecordBatch& records) {
   wire::RemoveUserScramCredentialRecord record;
   record.name = deletion.name;
   record.mechanism = deletion.mechanism;
@@ -109,9 +109,9 @@ void add_record(const Upsertion& upsertion, RecordBatch& records) {
 }  // namespace
 
 Decision<wire::AlterUserScramCredentialsResponse> decide_alter_user_scram_credentials(const DecideContext& context,
-                                                                                      const Request& request) {
+                                                                                      const ScramRequest& request) {
   Alterations alterations(context);
-  for (const Deletion& deletion : request.deletions) alterations.add(deletion);
+  for (const ScramDeletion& deletion : request.deletions) alterations.add(deletion);
   for (const Upsertion& upsertion : request.upsertions) alterations.add(upsertion);
   RecordBatch records;
   for (const auto& [user, deletion] : alterations.deletions()) add_record(*deletion, records);

@@ -9,11 +9,11 @@
 namespace muir::server {
 namespace {
 
-using Request = wire::AlterUserScramCredentialsRequest;
+using ScramRequest = wire::AlterUserScramCredentialsRequest;
 
 struct ScramRequests : ::testing::Test {
-  static Request::ScramCredentialUpsertion set(std::string_view user, std::int8_t mechanism = 1,
-                                               std::int32_t iterations = 4096) {
+  static ScramRequest::ScramCredentialUpsertion set(std::string_view user, std::int8_t mechanism = 1,
+                                                    std::int32_t iterations = 4096) {
     static const OwnedBytes salt(16, std::byte{1}), salted_password(32, std::byte{2});
     return {.name = user,
             .mechanism = mechanism,
@@ -21,12 +21,12 @@ struct ScramRequests : ::testing::Test {
             .salt = salt,
             .salted_password = salted_password};
   }
-  static Request::ScramCredentialDeletion remove(std::string_view user, std::int8_t mechanism = 1) {
+  static ScramRequest::ScramCredentialDeletion remove(std::string_view user, std::int8_t mechanism = 1) {
     return {.name = user, .mechanism = mechanism};
   }
-  std::vector<std::string> alter(std::vector<Request::ScramCredentialDeletion> deletions,
-                                 std::vector<Request::ScramCredentialUpsertion> upsertions) {
-    Request request;
+  std::vector<std::string> alter(std::vector<ScramRequest::ScramCredentialDeletion> deletions,
+                                 std::vector<ScramRequest::ScramCredentialUpsertion> upsertions) {
+    ScramRequest request;
     request.deletions = std::move(deletions);
     request.upsertions = std::move(upsertions);
     std::vector<std::string> results;

@@ -16,7 +16,7 @@ namespace muir::server {
 namespace {
 
 using wire::ErrorCode;
-using Request = wire::BrokerRegistrationRequest;
+using RegistrationRequest = wire::BrokerRegistrationRequest;
 
 // Returns whether the broker in the controller's own process registers, and no other has sent a heartbeat with its id.
 // The session then is that of a former process of this node, which has ended.
@@ -26,7 +26,7 @@ bool succeeds_own_process(const DecideContext& context, NodeId id) {
 }
 
 // Whether another process that holds this broker id may still be alive.
-ApiError problem_with_identity(const DecideContext& context, const Request& request) {
+ApiError problem_with_identity(const DecideContext& context, const RegistrationRequest& request) {
   if (request.cluster_id != context.settings.cluster_id) {
     return {ErrorCode::INCONSISTENT_CLUSTER_ID, fmt::format("Expected cluster ID {}, but got cluster ID {}",
                                                             context.settings.cluster_id, request.cluster_id)};
@@ -44,20 +44,20 @@ ApiError problem_with_identity(const DecideContext& context, const Request& requ
   return {};
 }
 
-ApiError invalid(std::string message) { return {ErrorCode::INVALID_REGISTRATION, std::move(message)}; }
+ApiError invalid_registration(std::string message) { return {ErrorCode::INVALID_REGISTRATION, std::move(message)}; }
 
-ApiError problem_with_directories(const DecideContext& context, const Request& request) {
+ApiError problem_with_directories(const DecideContext& context, const RegistrationRequest& request) {
   if (context.metadata_version() < kDirectoryAssignmentLevel) return {};
-  if (request.log_dirs.empty()) return invalid("No directories specified in request");
+  if (request.log_dirs.empty()) return invalid_registration("No directories specified in request");
   if (std::any_of(request.log_dirs.begin(), request.log_dirs.end(), is_reserved_directory))
-    return invalid("Reserved directory ID in request");
+    return invalid_registration("Reserved directory ID in request");
   const std::set<Uuid> distinct(request.log_dirs.begin(), request.log_dirs.end());
-  if (distinct.size() != request.log_dirs.size()) return invalid("Duplicate directory ID in request");
+  if (distinct.size() != request.log_dirs.size()) return invalid_registration("Duplicate directory ID in request");
   for (const auto& [id, broker] : context.image().cluster.brokers()) {
     if (id == NodeId{request.broker_id}) continue;
     for (const auto& directory : broker->log_dirs) {
       if (distinct.contains(directory)) {
-        return invalid(
+        return invalid_registration(
             fmt::format("Broker {} is already registered with directory {}", id.value, directory.to_string()));
       }
     }
@@ -74,7 +74,7 @@ ApiError problem_with_feature(std::string_view name, FeatureRange range, Feature
 }
 
 // Every finalized feature has to lie within what the broker supports, also those that it does not mention.
-ApiError problem_with_features(const DecideContext& context, const Request& request) {
+ApiError problem_with_features(const DecideContext& context, const RegistrationRequest& request) {
   const auto& features = context.image().features;
   std::map<std::string_view, FeatureLevel> unverified(features.finalized().begin(), features.finalized().end());
   unverified[kKRaftVersionFeature] = context.request.kraft_version;
@@ -88,7 +88,7 @@ ApiError problem_with_features(const DecideContext& context, const Request& requ
     unverified.erase(feature.name);
     has_metadata_version |= feature.name == kMetadataVersionFeature;
   }
-  if (!has_metadata_version) return invalid("Request features do not contain 'metadata.version'");
+  if (!has_metadata_version) return invalid_registration("Request features do not contain 'metadata.version'");
   for (const auto& [name, level] : unverified) {
     auto problem = level == 0 ? ApiError() : problem_with_feature(name, {0, 0}, level);
     if (problem.failed()) return problem;
@@ -96,7 +96,7 @@ ApiError problem_with_features(const DecideContext& context, const Request& requ
   return {};
 }
 
-ApiError problem_with(const DecideContext& context, const Request& request) {
+ApiError problem_with_registration(const DecideContext& context, const RegistrationRequest& request) {
   auto problem = problem_with_identity(context, request);
   if (!problem.failed()) problem = problem_with_directories(context, request);
   if (!problem.failed()) problem = problem_with_features(context, request);
@@ -104,7 +104,7 @@ ApiError problem_with(const DecideContext& context, const Request& request) {
 }
 
 // Returns a directory of the former registration that the request lacks, if the request has a new one as well.
-std::optional<Uuid> replaced_directory(const BrokerRegistration& former, const Request& request) {
+std::optional<Uuid> replaced_directory(const BrokerRegistration& former, const RegistrationRequest& request) {
   const std::set<Uuid> before(former.log_dirs.begin(), former.log_dirs.end());
   const std::set<Uuid> after(request.log_dirs.begin(), request.log_dirs.end());
   const auto missing = std::ranges::find_if(before, [&](const Uuid& id) { return !after.contains(id); });
@@ -112,7 +112,7 @@ std::optional<Uuid> replaced_directory(const BrokerRegistration& former, const R
   return *missing;
 }
 
-wire::RegisterBrokerRecord record_of(const DecideContext& context, const Request& request) {
+wire::RegisterBrokerRecord registration_record(const DecideContext& context, const RegistrationRequest& request) {
   wire::RegisterBrokerRecord record;
   record.broker_id = request.broker_id;
   record.is_migrating_zk_broker = request.is_migrating_zk_broker;
@@ -127,17 +127,17 @@ wire::RegisterBrokerRecord record_of(const DecideContext& context, const Request
 }  // namespace
 
 Decision<wire::BrokerRegistrationResponse> decide_broker_registration(const DecideContext& context,
-                                                                      const Request& request) {
+                                                                      const RegistrationRequest& request) {
   Decision<wire::BrokerRegistrationResponse> decision;
   decision.is_atomic = false;
-  const auto problem = problem_with(context, request);
+  const auto problem = problem_with_registration(context, request);
   if (problem.failed()) {
     decision.response.error_code = problem.code;
     decision.reason = problem.message.value_or("");
     return decision;
   }
   auto records = RecordBatch::unlimited();
-  auto record = record_of(context, request);
+  auto record = registration_record(context, request);
   const NodeId id{request.broker_id};
   const auto* existing = context.image().cluster.broker(id);
   if (existing != nullptr && existing->incarnation_id == request.incarnation_id) {

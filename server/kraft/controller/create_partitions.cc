@@ -15,28 +15,32 @@ namespace muir::server {
 namespace {
 
 using wire::ErrorCode;
-using Request = wire::CreatePartitionsRequest;
-using Response = wire::CreatePartitionsResponse;
-using Topic = Request::CreatePartitionsTopic;
+using PartitionsRequest = wire::CreatePartitionsRequest;
+using PartitionsResponse = wire::CreatePartitionsResponse;
+using GrowingTopic = PartitionsRequest::CreatePartitionsTopic;
 
 struct NewPartitions {
   std::vector<PartitionRegistration> partitions;
   ApiError error;
 };
 
-NewPartitions refuse(ErrorCode code, std::string message) { return {{}, ApiError(code, std::move(message))}; }
+NewPartitions refuse_partitions(ErrorCode code, std::string message) {
+  return {{}, ApiError(code, std::move(message))};
+}
 
-NewPartitions assigned(const DecideContext& context, const Topic& topic, std::int64_t first, std::size_t factor) {
+NewPartitions assigned(const DecideContext& context, const GrowingTopic& topic, std::int64_t first,
+                       std::size_t factor) {
   NewPartitions added;
   for (const auto& assignment : *topic.assignments) {
     const auto problem = problem_with_assignment(context.image().cluster, assignment.broker_ids, factor);
     if (problem) return {{}, *problem};
     auto partition = new_partition(context, replicas_of(assignment.broker_ids));
     if (!partition) {
-      return refuse(ErrorCode::INVALID_REPLICA_ASSIGNMENT,
-                    fmt::format("All brokers specified in the manual partition assignment for partition {} are fenced "
-                                "or in controlled shutdown.",
-                                first + static_cast<std::int64_t>(added.partitions.size())));
+      return refuse_partitions(
+          ErrorCode::INVALID_REPLICA_ASSIGNMENT,
+          fmt::format("All brokers specified in the manual partition assignment for partition {} are fenced "
+                      "or in controlled shutdown.",
+                      first + static_cast<std::int64_t>(added.partitions.size())));
     }
     added.partitions.push_back(std::move(*partition));
   }
@@ -45,35 +49,37 @@ NewPartitions assigned(const DecideContext& context, const Topic& topic, std::in
 
 NewPartitions placed(const DecideContext& context, std::int32_t count, std::size_t factor) {
   auto placement = place_replicas(context.usable_brokers(), count, static_cast<std::int32_t>(factor), context.random);
-  if (placement.problem) return refuse(ErrorCode::INVALID_REPLICATION_FACTOR, placement.problem->message);
+  if (placement.problem) return refuse_partitions(ErrorCode::INVALID_REPLICATION_FACTOR, placement.problem->message);
   NewPartitions added;
   for (auto& replicas : placement.partitions) {
     auto partition = new_partition(context, std::move(replicas));
     if (!partition) {
-      return refuse(ErrorCode::INVALID_REPLICATION_FACTOR,
-                    fmt::format("Unable to replicate the partition {} time(s): All brokers are currently fenced or in "
-                                "controlled shutdown.",
-                                factor));
+      return refuse_partitions(
+          ErrorCode::INVALID_REPLICATION_FACTOR,
+          fmt::format("Unable to replicate the partition {} time(s): All brokers are currently fenced or in "
+                      "controlled shutdown.",
+                      factor));
     }
     added.partitions.push_back(std::move(*partition));
   }
   return added;
 }
 
-NewPartitions partitions_for(const DecideContext& context, const Topic& topic, const TopicImage& existing) {
+NewPartitions partitions_for(const DecideContext& context, const GrowingTopic& topic, const TopicImage& existing) {
   const auto current = static_cast<std::int64_t>(existing.partitions.size());
   if (topic.count == current)
-    return refuse(ErrorCode::INVALID_PARTITIONS, fmt::format("Topic already has {} partition(s).", current));
+    return refuse_partitions(ErrorCode::INVALID_PARTITIONS, fmt::format("Topic already has {} partition(s).", current));
   if (topic.count < current) {
-    return refuse(ErrorCode::INVALID_PARTITIONS,
-                  fmt::format("The topic {} currently has {} partition(s); {} would not be an increase.", topic.name,
-                              current, topic.count));
+    return refuse_partitions(ErrorCode::INVALID_PARTITIONS,
+                             fmt::format("The topic {} currently has {} partition(s); {} would not be an increase.",
+                                         topic.name, current, topic.count));
   }
   const auto additional = topic.count - current;
   if (topic.assignments && static_cast<std::int64_t>(topic.assignments->size()) != additional) {
-    return refuse(ErrorCode::INVALID_REPLICA_ASSIGNMENT,
-                  fmt::format("Attempted to add {} additional partition(s), but only {} assignment(s) were specified.",
-                              additional, topic.assignments->size()));
+    return refuse_partitions(
+        ErrorCode::INVALID_REPLICA_ASSIGNMENT,
+        fmt::format("Attempted to add {} additional partition(s), but only {} assignment(s) were specified.",
+                    additional, topic.assignments->size()));
   }
   auto refused = context.charge_mutation(static_cast<std::size_t>(additional));
   if (refused.failed()) return {{}, std::move(refused)};
@@ -83,7 +89,7 @@ NewPartitions partitions_for(const DecideContext& context, const Topic& topic, c
   return placed(context, static_cast<std::int32_t>(additional), factor);
 }
 
-ApiError create(const DecideContext& context, const Topic& topic, RecordBatch& records) {
+ApiError create(const DecideContext& context, const GrowingTopic& topic, RecordBatch& records) {
   const auto* existing = context.image().topics.find(StoredTopicView{topic.name});
   if (existing == nullptr) return ApiError(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION);
   const auto added = partitions_for(context, topic, *existing);
@@ -97,7 +103,7 @@ ApiError create(const DecideContext& context, const Topic& topic, RecordBatch& r
   return {};
 }
 
-std::int64_t additional_partitions(const DecideContext& context, const Topic& topic) {
+std::int64_t additional_partitions(const DecideContext& context, const GrowingTopic& topic) {
   const auto* existing = context.image().topics.find(StoredTopicView{topic.name});
   if (existing == nullptr) return 0;
   return std::max<std::int64_t>(0, topic.count - static_cast<std::int64_t>(existing->partitions.size()));
@@ -105,8 +111,8 @@ std::int64_t additional_partitions(const DecideContext& context, const Topic& to
 
 }  // namespace
 
-Decision<Response> decide_create_partitions(const DecideContext& context, const Request& request) {
-  Decision<Response> decision;
+Decision<PartitionsResponse> decide_create_partitions(const DecideContext& context, const PartitionsRequest& request) {
+  Decision<PartitionsResponse> decision;
   const auto answer = [&](std::string_view name, const ApiError& error) {
     auto& result = decision.response.results.emplace_back();
     result.name = name;

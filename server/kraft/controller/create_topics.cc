@@ -18,10 +18,10 @@ namespace muir::server {
 namespace {
 
 using wire::ErrorCode;
-using Request = wire::CreateTopicsRequest;
-using Response = wire::CreateTopicsResponse;
-using Topic = Request::CreatableTopic;
-using TopicResult = Response::CreatableTopicResult;
+using CreateRequest = wire::CreateTopicsRequest;
+using CreateResponse = wire::CreateTopicsResponse;
+using NewTopic = CreateRequest::CreatableTopic;
+using TopicResult = CreateResponse::CreatableTopicResult;
 
 constexpr std::string_view kClusterMetadataTopic = "__cluster_metadata";
 
@@ -39,62 +39,64 @@ struct Layout {
   ApiError error;
 };
 
-Layout refuse(ErrorCode code, std::string message) { return {{}, ApiError(code, std::move(message))}; }
+Layout refuse_layout(ErrorCode code, std::string message) { return {{}, ApiError(code, std::move(message))}; }
 
-Layout lay_out_by_hand(const DecideContext& context, const Topic& topic) {
+Layout lay_out_by_hand(const DecideContext& context, const NewTopic& topic) {
   if (topic.replication_factor != -1) {
-    return refuse(ErrorCode::INVALID_REQUEST,
-                  "A manual partition assignment was specified, but replication factor was not set to -1.");
+    return refuse_layout(ErrorCode::INVALID_REQUEST,
+                         "A manual partition assignment was specified, but replication factor was not set to -1.");
   }
   if (topic.num_partitions != -1) {
-    return refuse(ErrorCode::INVALID_REQUEST,
-                  "A manual partition assignment was specified, but numPartitions was not set to -1.");
+    return refuse_layout(ErrorCode::INVALID_REQUEST,
+                         "A manual partition assignment was specified, but numPartitions was not set to -1.");
   }
   Layout layout;
   std::optional<std::size_t> replication_factor;
   for (const auto& assignment : topic.assignments) {
     const auto index = assignment.partition_index;
     if (layout.partitions.contains(index)) {
-      return refuse(ErrorCode::INVALID_REPLICA_ASSIGNMENT,
-                    fmt::format("Found multiple manual partition assignments for partition {}", index));
+      return refuse_layout(ErrorCode::INVALID_REPLICA_ASSIGNMENT,
+                           fmt::format("Found multiple manual partition assignments for partition {}", index));
     }
     const auto problem = problem_with_assignment(context.image().cluster, assignment.broker_ids, replication_factor);
     if (problem) return {{}, *problem};
     replication_factor = assignment.broker_ids.size();
     auto partition = new_partition(context, replicas_of(assignment.broker_ids));
     if (!partition) {
-      return refuse(ErrorCode::INVALID_REPLICA_ASSIGNMENT,
-                    fmt::format("All brokers specified in the manual partition assignment for partition {} are fenced "
-                                "or in controlled shutdown.",
-                                index));
+      return refuse_layout(
+          ErrorCode::INVALID_REPLICA_ASSIGNMENT,
+          fmt::format("All brokers specified in the manual partition assignment for partition {} are fenced "
+                      "or in controlled shutdown.",
+                      index));
     }
     layout.partitions.emplace(index, std::move(*partition));
   }
   std::int32_t expected = 0;
   for (const auto& [index, partition] : layout.partitions) {
     if (index != expected++) {
-      return refuse(ErrorCode::INVALID_REPLICA_ASSIGNMENT,
-                    "partitions should be a consecutive 0-based integer sequence");
+      return refuse_layout(ErrorCode::INVALID_REPLICA_ASSIGNMENT,
+                           "partitions should be a consecutive 0-based integer sequence");
     }
   }
   return layout;
 }
 
-Layout lay_out(const DecideContext& context, const Topic& topic) {
+Layout lay_out(const DecideContext& context, const NewTopic& topic) {
   if (!topic.assignments.empty()) return lay_out_by_hand(context, topic);
   if (topic.replication_factor < -1 || topic.replication_factor == 0) {
-    return refuse(ErrorCode::INVALID_REPLICATION_FACTOR,
-                  "Replication factor must be larger than 0, or -1 to use the default value.");
+    return refuse_layout(ErrorCode::INVALID_REPLICATION_FACTOR,
+                         "Replication factor must be larger than 0, or -1 to use the default value.");
   }
   if (topic.num_partitions < -1 || topic.num_partitions == 0) {
-    return refuse(ErrorCode::INVALID_PARTITIONS, "Number of partitions was set to an invalid non-positive value.");
+    return refuse_layout(ErrorCode::INVALID_PARTITIONS,
+                         "Number of partitions was set to an invalid non-positive value.");
   }
   const auto count = topic.num_partitions == -1 ? context.settings.num_partitions : topic.num_partitions;
   const auto factor =
       topic.replication_factor == -1 ? context.settings.default_replication_factor : topic.replication_factor;
   const auto unplaceable = [&](std::string_view why) {
-    return refuse(ErrorCode::INVALID_REPLICATION_FACTOR,
-                  fmt::format("Unable to replicate the partition {} time(s): {}", factor, why));
+    return refuse_layout(ErrorCode::INVALID_REPLICATION_FACTOR,
+                         fmt::format("Unable to replicate the partition {} time(s): {}", factor, why));
   };
   auto placement = place_replicas(context.usable_brokers(), count, factor, context.random);
   if (placement.problem) return unplaceable(placement.problem->message);
@@ -107,7 +109,7 @@ Layout lay_out(const DecideContext& context, const Topic& topic) {
   return layout;
 }
 
-bool has_too_many_partitions(const Request& request, std::int32_t default_partitions) {
+bool has_too_many_partitions(const CreateRequest& request, std::int32_t default_partitions) {
   std::int64_t total = 0;
   for (const auto& topic : request.topics) {
     if (!topic.assignments.empty()) {
@@ -123,7 +125,7 @@ bool has_too_many_partitions(const Request& request, std::int32_t default_partit
 
 // Checks of the name, in Kafka's order: a colliding name is told so even if it is invalid as well, and an existing one
 // even if it collides.
-ApiError problem_with_name(const ControllerState& state, std::string_view name) {
+ApiError problem_with_new_name(const ControllerState& state, std::string_view name) {
   ApiError error;
   if (auto why = topic_name_problem(name)) error = ApiError(ErrorCode::INVALID_TOPIC_EXCEPTION, std::move(*why));
   if (has_collision_chars(name)) {
@@ -139,7 +141,7 @@ ApiError problem_with_name(const ControllerState& state, std::string_view name) 
 }
 
 // The topic's settings; an error names those without a value.
-ApiError creation_configs(const Topic& topic, ConfigOperations& operations) {
+ApiError creation_configs(const NewTopic& topic, ConfigOperations& operations) {
   std::string nulls;
   for (const auto& config : topic.configs) {
     if (config.value) {
@@ -154,12 +156,12 @@ ApiError creation_configs(const Topic& topic, ConfigOperations& operations) {
 
 class TopicCreation {
  public:
-  TopicCreation(const DecideContext& context, const Topic& topic) : context_(context), topic_(topic) {}
+  TopicCreation(const DecideContext& context, const NewTopic& topic) : context_(context), topic_(topic) {}
 
   // Adds the topic's records and returns its result, or says why it cannot be created.
   TopicResult create(RecordBatch& records, Texts& texts) {
     ConfigOperations operations;
-    auto error = problem_with_name(context_.state, topic_.name);
+    auto error = problem_with_new_name(context_.state, topic_.name);
     if (!error.failed()) error = creation_configs(topic_, operations);
     ConfigOutcome configs;
     const ConfigResource resource{ConfigResourceType::TOPIC, std::string(topic_.name)};
@@ -219,11 +221,11 @@ class TopicCreation {
   }
 
   const DecideContext& context_;
-  const Topic& topic_;
+  const NewTopic& topic_;
 };
 
 // Names that occur more than once; none of them is created.
-std::set<std::string_view> duplicates(const Request& request) {
+std::set<std::string_view> duplicates(const CreateRequest& request) {
   std::set<std::string_view> seen;
   std::set<std::string_view> twice;
   for (const auto& topic : request.topics) {
@@ -232,7 +234,7 @@ std::set<std::string_view> duplicates(const Request& request) {
   return twice;
 }
 
-ApiError problem_with_request(const DecideContext& context, const Topic& topic) {
+ApiError problem_with_request(const DecideContext& context, const NewTopic& topic) {
   if (topic.name == kClusterMetadataTopic)
     return {ErrorCode::INVALID_REQUEST, "Creation of internal topic __cluster_metadata is prohibited."};
   if (!context.permissions().may_create_topic(topic.name))
@@ -241,19 +243,19 @@ ApiError problem_with_request(const DecideContext& context, const Topic& topic) 
 }
 
 // What every topic of the request is answered when the request as a whole is refused.
-Response refuse_all(const Request& request, const ApiError& error, Texts& texts) {
-  Response response;
+CreateResponse refuse_all_creations(const CreateRequest& request, const ApiError& error, Texts& texts) {
+  CreateResponse response;
   for (const auto& topic : request.topics) response.topics.push_back(failed_result(topic.name, error, texts));
   return response;
 }
 
 }  // namespace
 
-Decision<Response> decide_create_topics(const DecideContext& context, const Request& request) {
-  Decision<Response> decision;
+Decision<CreateResponse> decide_create_topics(const DecideContext& context, const CreateRequest& request) {
+  Decision<CreateResponse> decision;
   const auto twice = duplicates(request);
   std::vector<TopicResult> refused;
-  Request effective;  // What is left for the controller proper.
+  CreateRequest effective;  // What is left for the controller proper.
   for (const auto name : twice) {
     const ApiError error(ErrorCode::INVALID_REQUEST, "Duplicate topic name.");
     refused.push_back(failed_result(name, error, decision.texts));
@@ -271,13 +273,13 @@ Decision<Response> decide_create_topics(const DecideContext& context, const Requ
   auto& answered = decision.response.topics;
   if (has_too_many_partitions(effective, context.settings.num_partitions)) {
     const ApiError error(ErrorCode::POLICY_VIOLATION, "Excessively large number of partitions per request.");
-    decision.response = refuse_all(request, error, decision.texts);
+    decision.response = refuse_all_creations(request, error, decision.texts);
     return decision;
   }
   for (const auto& topic : effective.topics)
     answered.push_back(TopicCreation(context, topic).create(records, decision.texts));
   if (records.problem().failed()) {
-    decision.response = refuse_all(request, records.problem(), decision.texts);
+    decision.response = refuse_all_creations(request, records.problem(), decision.texts);
     return decision;
   }
   answered.insert(answered.end(), refused.begin(), refused.end());

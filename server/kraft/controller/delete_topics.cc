@@ -13,8 +13,8 @@ namespace muir::server {
 namespace {
 
 using wire::ErrorCode;
-using Request = wire::DeleteTopicsRequest;
-using Response = wire::DeleteTopicsResponse;
+using DeleteRequest = wire::DeleteTopicsRequest;
+using DeleteResponse = wire::DeleteTopicsResponse;
 
 // Things that were given: those given once, and those given again.
 template <class T>
@@ -39,7 +39,7 @@ class Deletion {
  public:
   explicit Deletion(const DecideContext& context) : context_(context) {}
 
-  Decision<Response> decide(const Request& request) {
+  Decision<DeleteResponse> decide(const DeleteRequest& request) {
     collect(request);
     for (const auto name : names_.again())
       answer(name, kZeroUuid, ApiError(ErrorCode::INVALID_REQUEST, "Duplicate topic name."));
@@ -52,7 +52,7 @@ class Deletion {
   }
 
  private:
-  void collect(const Request& request) {
+  void collect(const DeleteRequest& request) {
     for (const auto name : request.topic_names) names_.add(name);
     for (const auto& topic : request.topics) {
       const bool has_id = !topic.topic_id.is_zero();
@@ -127,15 +127,15 @@ class Deletion {
   }
 
   const DecideContext& context_;
-  Decision<Response> decision_;
+  Decision<DeleteResponse> decision_;
   Given<std::string_view> names_;
   Given<Uuid> ids_;
   std::map<Uuid, std::string_view> doomed_;
 };
 
 // With delete.topic.enable=false.
-Decision<Response> refuse_all(const Request& request, std::int16_t version) {
-  Decision<Response> decision;
+Decision<DeleteResponse> refuse_all_deletions(const DeleteRequest& request, std::int16_t version) {
+  Decision<DeleteResponse> decision;
   const auto code = version < 3 ? ErrorCode::INVALID_REQUEST : ErrorCode::TOPIC_DELETION_DISABLED;
   const auto answer = [&](std::optional<std::string_view> name, const Uuid& id) {
     auto& result = decision.response.responses.emplace_back();
@@ -150,8 +150,8 @@ Decision<Response> refuse_all(const Request& request, std::int16_t version) {
 
 }  // namespace
 
-Decision<Response> decide_delete_topics(const DecideContext& context, const Request& request) {
-  if (!context.settings.delete_topic_enable) return refuse_all(request, context.request.api_version);
+Decision<DeleteResponse> decide_delete_topics(const DecideContext& context, const DeleteRequest& request) {
+  if (!context.settings.delete_topic_enable) return refuse_all_deletions(request, context.request.api_version);
   return Deletion(context).decide(request);
 }
 

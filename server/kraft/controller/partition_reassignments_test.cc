@@ -12,7 +12,9 @@ namespace {
 using wire::ErrorCode;
 using Answer = std::pair<ErrorCode, std::string>;
 
-Replicas ids(std::initializer_list<std::int32_t> values) { return replicas_of(std::vector<std::int32_t>(values)); }
+Replicas replica_ids(std::initializer_list<std::int32_t> values) {
+  return replicas_of(std::vector<std::int32_t>(values));
+}
 
 class PartitionReassignments : public testing::Test {
  protected:
@@ -71,24 +73,24 @@ class PartitionReassignments : public testing::Test {
 TEST_F(PartitionReassignments, AddTheNewReplicasFirstAndTakeTheOldOnesAwayWhenTheNewAreInSync) {
   EXPECT_EQ(alter({{4, 2, 3}}), Answer());
 
-  EXPECT_EQ(world.partition("t").replicas, ids({4, 2, 3, 1}));
-  EXPECT_EQ(world.partition("t").adding_replicas, ids({4}));
-  EXPECT_EQ(world.partition("t").removing_replicas, ids({1}));
+  EXPECT_EQ(world.partition("t").replicas, replica_ids({4, 2, 3, 1}));
+  EXPECT_EQ(world.partition("t").adding_replicas, replica_ids({4}));
+  EXPECT_EQ(world.partition("t").removing_replicas, replica_ids({1}));
   EXPECT_EQ(world.partition("t").leader, NodeId{1});
 
   set_isr({1, 2, 3, 4});
-  EXPECT_EQ(world.partition("t").replicas, ids({4, 2, 3}));
+  EXPECT_EQ(world.partition("t").replicas, replica_ids({4, 2, 3}));
   EXPECT_EQ(world.partition("t").leader, NodeId{4});
   EXPECT_FALSE(world.partition("t").is_reassigning());
 }
 
 TEST_F(PartitionReassignments, AreCompleteAtOnceWhereNothingHasToBeCopied) {
   EXPECT_EQ(alter({{3, 1, 2}}), Answer());
-  EXPECT_EQ(world.partition("t").replicas, ids({3, 1, 2}));
+  EXPECT_EQ(world.partition("t").replicas, replica_ids({3, 1, 2}));
   EXPECT_EQ(world.partition("t").leader, NodeId{1}) << "the preferred leader is a matter of an election";
 
   EXPECT_EQ(alter({{3, 1}}), Answer());
-  EXPECT_EQ(world.partition("t").replicas, ids({3, 1}));
+  EXPECT_EQ(world.partition("t").replicas, replica_ids({3, 1}));
   EXPECT_FALSE(world.partition("t").is_reassigning());
 }
 
@@ -119,7 +121,7 @@ TEST_F(PartitionReassignments, CanBeTakenBack) {
 
   EXPECT_EQ(alter(std::nullopt), Answer());
 
-  EXPECT_EQ(world.partition("t").replicas, ids({2, 3, 1}));
+  EXPECT_EQ(world.partition("t").replicas, replica_ids({2, 3, 1}));
   EXPECT_FALSE(world.partition("t").is_reassigning());
 }
 

@@ -13,7 +13,7 @@ namespace {
 
 using wire::ErrorCode;
 
-Replicas ids(std::initializer_list<std::int32_t> values) { return replicas_of(std::vector<std::int32_t>(values)); }
+Replicas node_ids(std::initializer_list<std::int32_t> values) { return replicas_of(std::vector<std::int32_t>(values)); }
 
 class PartitionRequests : public testing::Test {
  protected:
@@ -55,7 +55,7 @@ TEST_F(PartitionRequests, ShrinkAndExpandTheIsrWithoutANewLeaderEpoch) {
   EXPECT_EQ(shrunk.error_code, ErrorCode::NONE);
   EXPECT_EQ(shrunk.partition_epoch, 1);
   EXPECT_EQ(shrunk.leader_epoch, 0);
-  EXPECT_EQ(world.partition("t").isr, ids({1, 2}));
+  EXPECT_EQ(world.partition("t").isr, node_ids({1, 2}));
 
   const auto expanded = send(proposal({1, 2, 3}));
   EXPECT_EQ(expanded.isr, (std::vector<std::int32_t>{1, 2, 3}));
@@ -114,11 +114,11 @@ TEST_F(PartitionRequests, EndAReassignmentWhenTheNewReplicasAreInSync) {
   world.append({frame_of(change, 2)});
 
   EXPECT_EQ(send(proposal({1, 2})).error_code, ErrorCode::NONE);
-  EXPECT_EQ(world.partition("t").replicas, ids({1, 2, 3})) << "broker 3 is not in sync yet";
+  EXPECT_EQ(world.partition("t").replicas, node_ids({1, 2, 3})) << "broker 3 is not in sync yet";
   EXPECT_EQ(send(proposal({1, 2, 3})).error_code, ErrorCode::NEW_LEADER_ELECTED);
 
   const auto& partition = world.partition("t");
-  EXPECT_EQ(partition.replicas, ids({2, 3}));
+  EXPECT_EQ(partition.replicas, node_ids({2, 3}));
   EXPECT_EQ(partition.leader, NodeId{2});
   EXPECT_FALSE(partition.is_reassigning());
 }
@@ -180,7 +180,7 @@ TEST_F(PartitionRequests, RememberInWhichDirectoryAReplicaLies) {
   EXPECT_EQ(answered.at(0).error_code, ErrorCode::NONE);
   EXPECT_EQ(answered.at(1).error_code, ErrorCode::UNKNOWN_TOPIC_OR_PARTITION);
   EXPECT_EQ(world.partition("t").directory_of(NodeId{3}), directory);
-  EXPECT_EQ(world.partition("t").isr, ids({1, 2})) << "that directory is not among its online ones";
+  EXPECT_EQ(world.partition("t").isr, node_ids({1, 2})) << "that directory is not among its online ones";
 }
 
 TEST_F(PartitionRequests, HandOutProducerIdsInBlocksThatNeverMeet) {

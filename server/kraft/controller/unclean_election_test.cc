@@ -13,7 +13,9 @@ namespace {
 using wire::ErrorCode;
 using Ends = std::map<std::int32_t, std::int64_t>;  // By broker.
 
-Replicas ids(std::initializer_list<std::int32_t> values) { return replicas_of(std::vector<std::int32_t>(values)); }
+Replicas broker_ids(std::initializer_list<std::int32_t> values) {
+  return replicas_of(std::vector<std::int32_t>(values));
+}
 Uuid original_disk(std::int32_t broker) { return Uuid::from_halves(9, 1000 + static_cast<std::uint64_t>(broker)); }
 Uuid new_disk(std::int32_t broker) { return Uuid::from_halves(8, 1000 + static_cast<std::uint64_t>(broker)); }
 Uuid second_disk(std::int32_t broker) { return Uuid::from_halves(7, 1000 + static_cast<std::uint64_t>(broker)); }
@@ -273,7 +275,7 @@ TEST_P(LostDisks, TheOnlyReplicaWaitsForARequest) {
   elect_by_request({});
 
   EXPECT_EQ(leader(), 1);
-  EXPECT_EQ(partition().isr, ids({1}));
+  EXPECT_EQ(partition().isr, broker_ids({1}));
 }
 
 TEST_P(LostDisks, TheSettingElectsAReplacedReplicaOnlyIfAllAre) {
@@ -353,7 +355,7 @@ TEST_P(LostDisks, ADeletedTopicLeavesNoReplacedReplica) {
   ControllerState state;
   MetadataChanges changes;
   for (const auto& frame : fixture.log) ASSERT_TRUE(state.apply(frame, Offset{0}, changes));
-  EXPECT_EQ(state.replaced_replicas.of(removal.topic_id, PartitionId{0}), ids({1}));
+  EXPECT_EQ(state.replaced_replicas.of(removal.topic_id, PartitionId{0}), broker_ids({1}));
 
   ASSERT_TRUE(state.apply(frame_of(removal), Offset{1}, changes));
 

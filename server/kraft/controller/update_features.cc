@@ -14,7 +14,7 @@ namespace muir::server {
 namespace {
 
 using wire::ErrorCode;
-using Request = wire::UpdateFeaturesRequest;
+using FeaturesRequest = wire::UpdateFeaturesRequest;
 
 enum class UpgradeType : std::int8_t { UNKNOWN = 0, UPGRADE = 1, SAFE_DOWNGRADE = 2, UNSAFE_DOWNGRADE = 3 };
 
@@ -24,7 +24,7 @@ struct Update {
 };
 using Updates = std::map<std::string, Update, std::less<>>;
 
-constexpr std::string_view kMinIsr = "min.insync.replicas";
+constexpr std::string_view kMinIsrKey = "min.insync.replicas";
 
 // Whether records of `level` differ from those of the level below: going back below it would lose something.
 bool changes_metadata(FeatureLevel level) {
@@ -32,7 +32,7 @@ bool changes_metadata(FeatureLevel level) {
   return std::find(std::begin(kChanging), std::end(kChanging), level) != std::end(kChanging);
 }
 
-ApiError invalid(std::string_view feature, FeatureLevel level, std::string_view why) {
+ApiError invalid_update(std::string_view feature, FeatureLevel level, std::string_view why) {
   return {ErrorCode::INVALID_UPDATE_VERSION,
           fmt::format("Invalid update version {} for feature {}. {}", level, feature, why)};
 }
@@ -89,9 +89,9 @@ ApiError problem_with_dependencies(const DecideContext& context, const Updates& 
   const auto at = updates.find(kMetadataVersionFeature);
   const auto metadata_version = at == updates.end() ? context.metadata_version() : at->second.level;
   if (metadata_version >= kElrLevel) return {};
-  return invalid(feature, level,
-                 fmt::format("{} could not be set to {} because it depends on metadata.version level {}", feature,
-                             level, kElrLevel));
+  return invalid_update(feature, level,
+                        fmt::format("{} could not be set to {} because it depends on metadata.version level {}",
+                                    feature, level, kElrLevel));
 }
 
 FeatureLevel current_level(const DecideContext& context, std::string_view feature) {
@@ -101,28 +101,30 @@ FeatureLevel current_level(const DecideContext& context, std::string_view featur
 
 ApiError problem_with_direction(std::string_view feature, FeatureLevel current, const Update& update) {
   if (update.level < current && update.type == UpgradeType::UPGRADE) {
-    return invalid(feature, update.level,
-                   "Can't downgrade the version of this feature without setting the upgrade type to either safe or "
-                   "unsafe downgrade.");
+    return invalid_update(
+        feature, update.level,
+        "Can't downgrade the version of this feature without setting the upgrade type to either safe or "
+        "unsafe downgrade.");
   }
   if (update.level > current && update.type != UpgradeType::UPGRADE)
-    return invalid(feature, update.level, "Can't downgrade to a newer version.");
+    return invalid_update(feature, update.level, "Can't downgrade to a newer version.");
   return {};
 }
 
-ApiError problem_with(const DecideContext& context, const Updates& updates, std::string_view feature,
-                      const Update& update) {
+ApiError problem_with_update(const DecideContext& context, const Updates& updates, std::string_view feature,
+                             const Update& update) {
   if (update.type == UpgradeType::UNKNOWN)
-    return invalid(feature, update.level, "The controller does not support the given upgrade type.");
-  if (update.level < 0) return invalid(feature, update.level, "A feature version cannot be less than 0.");
+    return invalid_update(feature, update.level, "The controller does not support the given upgrade type.");
+  if (update.level < 0) return invalid_update(feature, update.level, "A feature version cannot be less than 0.");
   const auto why = unsupported(context, feature, update.level);
-  if (why) return invalid(feature, update.level, *why);
+  if (why) return invalid_update(feature, update.level, *why);
   const auto current = current_level(context, feature);
   auto problem = problem_with_direction(feature, current, update);
   if (problem.failed()) return problem;
   if (feature == kMetadataVersionFeature) return problem_with_metadata_version(current, update);
   if (feature != kKRaftVersionFeature) return problem_with_dependencies(context, updates, feature, update.level);
-  if (update.level < current) return invalid(feature, update.level, "Can't downgrade the version of this feature.");
+  if (update.level < current)
+    return invalid_update(feature, update.level, "Can't downgrade the version of this feature.");
   if (update.level == current || context.request.can_upgrade_kraft_version) return {};
   return {ErrorCode::INVALID_UPDATE_VERSION,
           fmt::format("Invalid upgrade of {} to KRAFT_VERSION_{} because not all of the voters support it", feature,
@@ -141,9 +143,9 @@ void write(std::string_view feature, const Update& update, RecordBatch& records)
   records.add(record);
 }
 
-ApiError decide(const DecideContext& context, const Updates& updates, RecordBatch& records) {
+ApiError decide_updates(const DecideContext& context, const Updates& updates, RecordBatch& records) {
   for (const auto& [feature, update] : updates) {
-    auto problem = problem_with(context, updates, feature, update);
+    auto problem = problem_with_update(context, updates, feature, update);
     if (problem.failed()) return problem;
   }
   const auto elr = updates.find(kElrFeature);
@@ -157,21 +159,23 @@ ApiError decide(const DecideContext& context, const Updates& updates, RecordBatc
 void write_elr_safety_records(const DecideContext& context, RecordBatch& records) {
   wire::ConfigRecord record;
   record.resource_type = static_cast<std::int8_t>(ConfigResourceType::BROKER);
-  record.name = kMinIsr;
-  if (!context.cluster_configs().contains(kMinIsr)) {
+  record.name = kMinIsrKey;
+  if (!context.cluster_configs().contains(kMinIsrKey)) {
     const auto value = std::to_string(context.schema.static_min_insync_replicas());
     record.value = value;
     records.add(record);
   }
   record.value.reset();
   for (const auto& [resource, configs] : context.image().configs.all()) {
-    if (resource.type != ConfigResourceType::BROKER || resource.name.empty() || !configs->contains(kMinIsr)) continue;
+    if (resource.type != ConfigResourceType::BROKER || resource.name.empty() || !configs->contains(kMinIsrKey))
+      continue;
     record.resource_name = resource.name;
     records.add(record);
   }
 }
 
-Decision<wire::UpdateFeaturesResponse> decide_update_features(const DecideContext& context, const Request& request) {
+Decision<wire::UpdateFeaturesResponse> decide_update_features(const DecideContext& context,
+                                                              const FeaturesRequest& request) {
   Decision<wire::UpdateFeaturesResponse> decision;
   Updates updates;
   for (const auto& update : request.feature_updates) {
@@ -180,7 +184,7 @@ Decision<wire::UpdateFeaturesResponse> decide_update_features(const DecideContex
         update.max_version_level, is_known ? static_cast<UpgradeType>(update.upgrade_type) : UpgradeType::UNKNOWN};
   }
   RecordBatch records;
-  const auto error = decide(context, updates, records);
+  const auto error = decide_updates(context, updates, records);
   auto& response = decision.response;
   response.error_code = error.code;
   response.error_message.reset();

@@ -47,7 +47,7 @@ bool has_data(storage::Disk& disk, const std::string& directory) {
   });
 }
 
-Findings look_at(storage::Disk& disk, const BrokerConfig& config) {
+Findings inspect_directories(storage::Disk& disk, const BrokerConfig& config) {
   std::set<std::string> directories(config.log_dirs.begin(), config.log_dirs.end());
   directories.insert(config.metadata_log_dir);
   Findings found;
@@ -121,7 +121,7 @@ std::optional<std::string> known_cluster_id(const BrokerConfig& config, const Ne
 }  // namespace
 
 std::string advice_to_format(storage::Disk& disk, const BrokerConfig& config) {
-  const auto cluster_id = look_at(disk, config).cluster_id;
+  const auto cluster_id = inspect_directories(disk, config).cluster_id;
   const Part part = part_of(config, {});
   const std::string rest =
       fmt::format("{}-t {} -c FILE", cluster_id ? "--ignore-formatted " : "", cluster_id.value_or("CLUSTER_ID"));
@@ -137,7 +137,7 @@ std::string advice_to_format(storage::Disk& disk, const BrokerConfig& config) {
 
 ConfigResult<std::optional<FirstFormat>> format_before_first_start(storage::Disk& disk, const BrokerConfig& config,
                                                                    const Clock& clock, const NewCluster& cluster) {
-  const Findings found = look_at(disk, config);
+  const Findings found = inspect_directories(disk, config);
   if (!found.unformatted) return std::optional<FirstFormat>{};
   if (found.with_data)
     return invalid_config(

@@ -12,11 +12,11 @@ namespace {
 
 namespace json = boost::json;
 
-constexpr std::string_view kFileName = "/quorum-state";
+constexpr std::string_view kQuorumStateFileName = "/quorum-state";
 constexpr std::int32_t kNone = -1;  // No leader, no vote.
 
 template <class Int>
-std::optional<Int> integer(const json::object& object, std::string_view key) {
+std::optional<Int> integer_member(const json::object& object, std::string_view key) {
   const json::value* value = object.if_contains(key);
   if (value == nullptr || !value->is_int64()) return std::nullopt;
   const std::int64_t number = value->get_int64();
@@ -44,13 +44,13 @@ Result<storage::ElectionState> parse_quorum_state(std::string_view text) {
   if (error.failed() || !root.is_object()) return QuorumErrc::malformed_quorum_state;
   const json::object& object = root.get_object();
 
-  const auto version = integer<std::int16_t>(object, "data_version");
+  const auto version = integer_member<std::int16_t>(object, "data_version");
   if (!version) return QuorumErrc::malformed_quorum_state;
   if (*version < 0 || 1 < *version) return QuorumErrc::unsupported_quorum_state;
 
-  const auto leader = integer<std::int32_t>(object, "leaderId");
-  const auto epoch = integer<std::int32_t>(object, "leaderEpoch");
-  const auto voted = integer<std::int32_t>(object, "votedId");
+  const auto leader = integer_member<std::int32_t>(object, "leaderId");
+  const auto epoch = integer_member<std::int32_t>(object, "leaderEpoch");
+  const auto voted = integer_member<std::int32_t>(object, "votedId");
   const auto directory = voted_directory(object, *version);
   if (!leader || !epoch || !voted || !directory) return QuorumErrc::malformed_quorum_state;
   if (*epoch < 0 || *leader < kNone || *voted < kNone) return QuorumErrc::malformed_quorum_state;
@@ -82,7 +82,7 @@ std::string format_quorum_state(const storage::ElectionState& election, std::int
 }
 
 Task<Result<std::optional<storage::ElectionState>>> read_quorum_state(storage::Disk& disk, std::string directory) {
-  const auto bytes = co_await storage::read_file(disk, directory.append(kFileName), kQuorumStateBytesMax);
+  const auto bytes = co_await storage::read_file(disk, directory.append(kQuorumStateFileName), kQuorumStateBytesMax);
   if (!bytes) co_return bytes.error();
   if (!*bytes) co_return std::optional<storage::ElectionState>{};
   const auto election = parse_quorum_state(as_text(**bytes));
@@ -92,7 +92,7 @@ Task<Result<std::optional<storage::ElectionState>>> read_quorum_state(storage::D
 
 Task<Result<void>> write_quorum_state(storage::Disk& disk, std::string directory, std::string text) {
   const ByteView bytes = as_bytes(text);
-  co_return co_await storage::write_atomically(disk, directory.append(kFileName),
+  co_return co_await storage::write_atomically(disk, directory.append(kQuorumStateFileName),
                                                OwnedBytes(bytes.begin(), bytes.end()));
 }
 

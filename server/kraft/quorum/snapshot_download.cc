@@ -14,14 +14,14 @@ using wire::ErrorCode;
 
 constexpr std::int64_t kSnapshotBytesMaxInMemory = std::int64_t{2} << 30;
 
-ErrorCode error_of(const wire::FetchSnapshotResponse& response) {
+ErrorCode snapshot_error_of(const wire::FetchSnapshotResponse& response) {
   if (response.error_code != ErrorCode::NONE) return response.error_code;
   if (response.topics.size() != 1 || response.topics[0].partitions.size() != 1) return ErrorCode::INVALID_REQUEST;
   return response.topics[0].partitions[0].error_code;
 }
 
-void add_partition(wire::FetchSnapshotRequest& request, const SnapshotDownload::Source& source,
-                   const Uuid& directory_id, std::int64_t position) {
+void add_snapshot_partition(wire::FetchSnapshotRequest& request, const SnapshotDownload::Source& source,
+                            const Uuid& directory_id, std::int64_t position) {
   auto& topic = request.topics.emplace_back();
   topic.name = "__cluster_metadata";
   auto& partition = topic.partitions.emplace_back();
@@ -74,7 +74,7 @@ Task<SnapshotDownload::Step> SnapshotDownload::fetch_part(Source source) {
   request.cluster_id = settings_.cluster_id;
   request.replica_id = quorum_.local_id().value;
   request.max_bytes = settings_.part_bytes_max;
-  add_partition(request, source, quorum_.local_key().directory_id, std::ssize(bytes_));
+  add_snapshot_partition(request, source, quorum_.local_key().directory_id, std::ssize(bytes_));
   NodeClient& client = clients_.of(source.address);
   TransferWatch watch(quorum_, client, source.node, settings_.request_timeout);
   const auto received = co_await client.call<wire::FetchSnapshotResponse>(request, settings_.request_timeout);
@@ -82,7 +82,7 @@ Task<SnapshotDownload::Step> SnapshotDownload::fetch_part(Source source) {
     failure_ = received.error().message;
     co_return Step::failed;
   }
-  if (const ErrorCode error = error_of(received->message); error != ErrorCode::NONE) {
+  if (const ErrorCode error = snapshot_error_of(received->message); error != ErrorCode::NONE) {
     failure_ = wire::name(error);
     if (error == ErrorCode::SNAPSHOT_NOT_FOUND || error == ErrorCode::POSITION_OUT_OF_RANGE) bytes_.clear();
     co_return Step::failed;

@@ -12,8 +12,8 @@ using storage::OffsetAndEpoch;
 using storage::Voter;
 using storage::VoterSet;
 
-constexpr const char* kDir = "/data/__cluster_metadata-0";
-constexpr OffsetAndEpoch kId{Offset{1234}, Epoch{5}};
+constexpr const char* kSnapshotDir = "/data/__cluster_metadata-0";
+constexpr OffsetAndEpoch kSnapshotId{Offset{1234}, Epoch{5}};
 
 Snapshot small_snapshot() {
   Snapshot snapshot{
@@ -24,20 +24,20 @@ Snapshot small_snapshot() {
 
 OwnedBytes bytes_of(const Snapshot& snapshot) {
   OwnedBytes bytes;
-  const auto batches = build_snapshot(snapshot, kId, 7);
+  const auto batches = build_snapshot(snapshot, kSnapshotId, 7);
   for (const auto& batch : *batches) bytes.insert(bytes.end(), batch.begin(), batch.end());
   return bytes;
 }
 
 TEST(SnapshotFile, IsNamedByItsEnd) {
-  EXPECT_EQ(snapshot_file_name(kId), "00000000000000001234-0000000005.checkpoint");
+  EXPECT_EQ(snapshot_file_name(kSnapshotId), "00000000000000001234-0000000005.checkpoint");
   const auto found = parse_snapshot_name("00000000000000001234-0000000005.checkpoint");
   ASSERT_TRUE(found);
-  EXPECT_EQ(found->id, kId);
+  EXPECT_EQ(found->id, kSnapshotId);
   EXPECT_EQ(found->state, SnapshotName::State::complete);
   EXPECT_EQ(parse_snapshot_name("00000000000000001234-0000000005-8937.checkpoint.part")->state,
             SnapshotName::State::partial);
-  EXPECT_EQ(parse_snapshot_name(deleted_snapshot_file_name(kId))->state, SnapshotName::State::deleted);
+  EXPECT_EQ(parse_snapshot_name(deleted_snapshot_file_name(kSnapshotId))->state, SnapshotName::State::deleted);
   for (const char* other :
        {"bootstrap.checkpoint", "quorum-state", "00000000000000001234.snapshot", ".checkpoint",
         "0000000000000000123x-0000000005.checkpoint", "00000000000000001234-0000000005x.checkpoint"})
@@ -60,7 +60,7 @@ TEST(SnapshotFile, SplitsWhatDoesNotFitOneBatch) {
   Snapshot snapshot;
   for (int i = 0; i < 20; ++i) snapshot.records.push_back(OwnedBytes(1 << 20, static_cast<std::byte>(i)));
 
-  const auto batches = build_snapshot(snapshot, kId, 7);
+  const auto batches = build_snapshot(snapshot, kSnapshotId, 7);
 
   ASSERT_TRUE(batches);
   EXPECT_EQ(batches->size(), 2u + 3u);  // Header, footer, and seven, seven and six records.
@@ -83,17 +83,18 @@ TEST(SnapshotFile, IsWrittenWholeOrNotAtAll) {
   for (std::uint64_t fail_at = 0; !undisturbed; ++fail_at) {
     ASSERT_LT(fail_at, 100u);
     storage::FaultyDisk disk{fail_at};
-    ASSERT_TRUE(disk.create_directory(kDir).get());
-    ASSERT_TRUE(disk.sync_directory(kDir).get());
+    ASSERT_TRUE(disk.create_directory(kSnapshotDir).get());
+    ASSERT_TRUE(disk.sync_directory(kSnapshotDir).get());
     disk.fail_from(disk.operations() + fail_at);
 
-    const auto name = snapshot_file_name(kId);
-    undisturbed =
-        write_snapshot_file(disk, kDir, name, *build_snapshot(small_snapshot(), kId, 7)).run_inline().has_value();
+    const auto name = snapshot_file_name(kSnapshotId);
+    undisturbed = write_snapshot_file(disk, kSnapshotDir, name, *build_snapshot(small_snapshot(), kSnapshotId, 7))
+                      .run_inline()
+                      .has_value();
     disk.heal();
     disk.crash();
 
-    const std::string path = std::string(kDir) + "/" + name;
+    const std::string path = std::string(kSnapshotDir) + "/" + name;
     EXPECT_TRUE(!undisturbed || disk.exists(path));
     if (!disk.exists(path)) continue;
     const auto read = read_snapshot_file(disk, path).run_inline();

@@ -13,8 +13,8 @@
 namespace muir::server {
 namespace {
 
-constexpr std::size_t kOffsetDigits = 20;
-constexpr std::size_t kEpochDigits = 10;
+constexpr std::size_t kSyncedOffsetDigits = 20;
+constexpr std::size_t kSyncedEpochDigits = 10;
 constexpr std::uint64_t kFileBytesMax = 4096;
 
 // Every position has the same length, so that one write within one sector replaces another.
@@ -29,9 +29,9 @@ storage::OffsetAndEpoch decode(const OwnedBytes& bytes) {
   storage::OffsetAndEpoch end = storage::kBootstrapSnapshotId;
   if (bytes.size() != encode(end).size()) return end;
   const char* const offset = reinterpret_cast<const char*>(bytes.data());
-  const char* const epoch = offset + kOffsetDigits + 1;
-  std::from_chars(offset, offset + kOffsetDigits, end.offset.value);
-  std::from_chars(epoch, epoch + kEpochDigits, end.epoch.value);
+  const char* const epoch = offset + kSyncedOffsetDigits + 1;
+  std::from_chars(offset, offset + kSyncedOffsetDigits, end.offset.value);
+  std::from_chars(epoch, epoch + kSyncedEpochDigits, end.epoch.value);
   return encode(end) == bytes ? end : storage::kBootstrapSnapshotId;
 }
 

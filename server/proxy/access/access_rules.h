@@ -7,7 +7,7 @@
 namespace muir::server {
 
 // Returns an image with the ACLs, SCRAM users and client quotas of the keys `acl.LABEL`, `scram.LABEL` and
-// `quota.LABEL` (docs/features/proxy-access.md).  Other keys are ignored.  The same keys always give the same image.
+// `quota.LABEL` (docs/features/proxy.md).  Other keys are ignored.  The same keys always give the same image.
 // Hashes each password, which takes some milliseconds.  An error begins with its key, and never contains a password.
 ConfigResult<MetadataImage> read_access_rules(const ConfigMap& keys);
 

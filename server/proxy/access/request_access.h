@@ -10,7 +10,7 @@ namespace muir::server {
 class ApiCheck;
 
 // Authorizes one request in a proxy.  The upstream cluster sees only the proxy's principal, so this class makes every
-// check that a broker would make, and returns the same errors (docs/features/proxy-access.md).  All messages have
+// check that a broker would make, and returns the same errors (docs/features/proxy.md).  All messages have
 // stored names. Owner: the request, on its connection's shard.
 class RequestAccess {
  public:

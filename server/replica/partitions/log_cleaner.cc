@@ -43,7 +43,7 @@ Task<Result<void>> replace_at_home(Partition& partition, storage::SegmentSwap sw
   co_return ok();
 }
 
-Task<void> retain_at_home(ShardReplicas& replicas, const std::unordered_set<PartitionKey>& except) {
+Task<void> retain_compacted_at_home(ShardReplicas& replicas, const std::unordered_set<PartitionKey>& except) {
   for (const auto& partition : replicas.all()) {
     if (!partition->log().config().cleanup_compact || except.contains(partition->id().key)) continue;
     co_await partition->apply_retention();
@@ -131,7 +131,7 @@ Task<void> LogCleaner::run(std::size_t thread) {
 Task<void> LogCleaner::delete_old_segments() {
   for (std::size_t shard = 0; shard < replicas_.shards().size(); ++shard) {
     const std::unordered_set<PartitionKey> except = in_progress_;
-    co_await call(*replicas_.shards()[shard], [&] { return retain_at_home(replicas_.on(shard), except); });
+    co_await call(*replicas_.shards()[shard], [&] { return retain_compacted_at_home(replicas_.on(shard), except); });
   }
 }
 

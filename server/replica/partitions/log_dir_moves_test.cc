@@ -12,8 +12,8 @@ namespace {
 
 using std::chrono::milliseconds;
 
-const Uuid kDirA = Uuid::from_halves(9, 1);
-const Uuid kDirB = Uuid::from_halves(9, 2);
+const Uuid kSourceDirId = Uuid::from_halves(9, 1);
+const Uuid kTargetDirId = Uuid::from_halves(9, 2);
 const TopicIdPartition kId{{Uuid::from_halves(7, 7), PartitionId{0}}, StoredTopic{"t"}};
 
 Task<bool> ended(Task<void> task) {
@@ -31,7 +31,7 @@ struct MovingBroker : testing::TestShards {
   ~MovingBroker() { stop(); }
 
   Result<void> start() {
-    auto started = LogManager::start(disk, {{{"/a", kDirA}, {"/b", kDirB}}, {}, 0}, clock);
+    auto started = LogManager::start(disk, {{{"/a", kSourceDirId}, {"/b", kTargetDirId}}, {}, 0}, clock);
     if (!started) return started.error();
     logs = std::move(*started);
     LogLoadPlan plan;
@@ -163,7 +163,7 @@ struct LogDirMovesTest : ::testing::Test {
 
   ManualClock clock{storage::testing::kTestTime};
   storage::FaultyDisk disk{0, clock};
-  Uuid assigned = kDirA;
+  Uuid assigned = kSourceDirId;
 };
 
 // Everything that can be read from `start` on.
@@ -223,7 +223,7 @@ TEST_F(LogDirMovesTest, AReplicaMovesWithEverythingThatItsLogKnows) {
   broker->settle();
 
   EXPECT_EQ(broker->dir(), "/b");
-  EXPECT_EQ(assigned, kDirB);
+  EXPECT_EQ(assigned, kTargetDirId);
   EXPECT_EQ(broker->partition->future(), nullptr);
   const storage::Log& log = broker->partition->log();
   EXPECT_EQ(log.log_start_offset(), Offset{3});
@@ -250,7 +250,7 @@ TEST_F(LogDirMovesTest, AMoveIsCancelledByGoingBack) {
   broker->settle();
 
   EXPECT_EQ(broker->dir(), "/a");
-  EXPECT_EQ(assigned, kDirA);
+  EXPECT_EQ(assigned, kSourceDirId);
   EXPECT_EQ(count("/b", "-future"), 0u);
   EXPECT_EQ(count("/b", "-delete"), 1u);
 }
@@ -284,7 +284,7 @@ TEST_F(LogDirMovesTest, AWishForAPartitionThatIsNotHereYetIsRemembered) {
   const auto refused = broker->run(broker->a, broker->moves->alter(later, "/b"));
   EXPECT_EQ(refused.error(), ReplicaErrc::unknown_topic_or_partition);
 
-  const auto created = broker->run(broker->a, broker->logs->create(broker->pool, later, kDirA, true, {}));
+  const auto created = broker->run(broker->a, broker->logs->create(broker->pool, later, kSourceDirId, true, {}));
 
   EXPECT_EQ(created->log->directory(), "/b/later-0");
 }
@@ -364,7 +364,7 @@ TEST(LogDirMovesFault, ACrashAtAnyOperationLeavesOneWholeLog) {
     SCOPED_TRACE("operation " + std::to_string(number));
     ManualClock clock{storage::testing::kTestTime};
     storage::FaultyDisk disk{number, clock};
-    Uuid assigned = kDirA;
+    Uuid assigned = kSourceDirId;
     const Disturbed disturbed = disturb(disk, assigned, number, true);
     was_reached = disturbed.was_reached;
     disk.heal();
@@ -381,7 +381,7 @@ TEST(LogDirMovesFault, AFailureOfAnyOneOperationLeavesOneWholeLog) {
     SCOPED_TRACE("operation " + std::to_string(number));
     ManualClock clock{storage::testing::kTestTime};
     storage::FaultyDisk disk{number, clock};
-    Uuid assigned = kDirA;
+    Uuid assigned = kSourceDirId;
     const Disturbed disturbed = disturb(disk, assigned, number, false);
     was_reached = disturbed.was_reached;
     disk.heal();

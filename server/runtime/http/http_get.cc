@@ -39,8 +39,8 @@ error_code read(HttpConnection& connection, Parser& parser) {
 
 }  // namespace
 
-BasicResult<HttpResponse, std::string> http_get(const boost::urls::url& url, std::size_t body_bytes_max,
-                                                std::chrono::steady_clock::time_point deadline) {
+BasicResult<HttpGetResponse, std::string> http_get(const boost::urls::url& url, std::size_t body_bytes_max,
+                                                   std::chrono::steady_clock::time_point deadline) {
   std::string target(url.encoded_path());
   if (target.empty()) target = "/";
   if (url.has_query()) target.append("?").append(std::string(url.encoded_query()));
@@ -61,8 +61,8 @@ BasicResult<HttpResponse, std::string> http_get(const boost::urls::url& url, std
   if (error == http::error::partial_message) return std::string("the document was cut off");
   if (error) return http_failure("the response cannot be read", error);
   auto response = parser.release();
-  return HttpResponse{response.result_int(), std::string(response.reason()),
-                      std::string(response[http::field::location]), std::move(response.body())};
+  return HttpGetResponse{response.result_int(), std::string(response.reason()),
+                         std::string(response[http::field::location]), std::move(response.body())};
 }
 
 }  // namespace muir::server

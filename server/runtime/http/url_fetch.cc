@@ -31,7 +31,7 @@ bool is_redirect(unsigned status) {
 }
 
 // Replaces `url` by the location that a redirect names.
-OrReason<void> follow(const HttpResponse& redirect, urls::url& url) {
+OrReason<void> follow(const HttpGetResponse& redirect, urls::url& url) {
   const auto reference = urls::parse_uri_reference(redirect.location);
   urls::url next;
   if (redirect.location.empty() || !reference || !urls::resolve(url, *reference, next))

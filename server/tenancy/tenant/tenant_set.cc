@@ -11,7 +11,7 @@ namespace {
 
 using TenantPtr = TenantSet::TenantPtr;
 
-constexpr std::string_view kDigits = "0123456789";
+constexpr std::string_view kDecimalDigits = "0123456789";
 
 std::uint64_t next_version() {
   static std::atomic<std::uint64_t> last{0};
@@ -29,10 +29,10 @@ TenantPtr only_one(const std::vector<TenantPtr>& found) { return found.size() ==
 // Returns every pattern that `host` matches, with one sequence of its digits replaced by the placeholder.
 std::vector<std::string> patterns_of(std::string_view host) {
   std::vector<std::string> patterns;
-  for (std::size_t begin = host.find_first_of(kDigits); begin != std::string_view::npos;) {
-    const std::size_t end = std::min(host.find_first_not_of(kDigits, begin), host.size());
+  for (std::size_t begin = host.find_first_of(kDecimalDigits); begin != std::string_view::npos;) {
+    const std::size_t end = std::min(host.find_first_not_of(kDecimalDigits, begin), host.size());
     patterns.push_back(fmt::format("{}{}{}", host.substr(0, begin), TenantSettings::kNodeInHost, host.substr(end)));
-    begin = host.find_first_of(kDigits, end);
+    begin = host.find_first_of(kDecimalDigits, end);
   }
   return patterns;
 }

@@ -10,7 +10,7 @@ namespace muir::server {
 // Logs the part that this node takes in elections of the metadata quorum, and changes of the voters.  A request for
 // pre-votes is repeated while there is no majority, so it is logged once in each epoch.
 // Owner: the MetadataQuorum, as its state listener.
-class ElectionLog {
+class RoleLog {
  public:
   void operator()(const storage::QuorumState& quorum);
 

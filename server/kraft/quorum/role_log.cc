@@ -1,4 +1,4 @@
-#include "server/kraft/quorum/election_log.h"
+#include "server/kraft/quorum/role_log.h"
 
 #include <string>
 #include <utility>
@@ -19,7 +19,7 @@ LogField voters_field(const storage::QuorumState& quorum) {
 
 }  // namespace
 
-void ElectionLog::operator()(const storage::QuorumState& quorum) {
+void RoleLog::operator()(const storage::QuorumState& quorum) {
   log_voters(quorum);
   const storage::ElectionState election = quorum.election();
   const bool is_new_epoch = election.epoch != election_.epoch;
@@ -37,7 +37,7 @@ void ElectionLog::operator()(const storage::QuorumState& quorum) {
 }
 
 // The voters of the format tool are copied into the log by the first leader, which is no change.
-void ElectionLog::log_voters(const storage::QuorumState& quorum) {
+void RoleLog::log_voters(const storage::QuorumState& quorum) {
   const auto offset = quorum.voters().voters_offset();
   const auto before = std::exchange(voters_offset_, offset);
   if (role_.empty() || offset == before || before == storage::VoterHistory::kBeforeTheLog) return;
@@ -45,7 +45,7 @@ void ElectionLog::log_voters(const storage::QuorumState& quorum) {
            field("offset", offset.value_or(kNoOffset).value));
 }
 
-void ElectionLog::log_role(const storage::QuorumState& quorum) {
+void RoleLog::log_role(const storage::QuorumState& quorum) {
   const LogField epoch = field("epoch", quorum.epoch().value);
   const std::string_view role = quorum.state_name();
   if (role == "prospective" && std::exchange(asked_for_votes_in_, quorum.epoch()) != quorum.epoch()) {
