@@ -1,12 +1,14 @@
 #!/usr/bin/env python3
-"""Every test that docs/secure/security.md names is where the page says, and every row of a CVE names one."""
+"""Every test that docs/internals/testing-security.md names is where the page says, and every CVE of the manual has one."""
 
 import pathlib
 import re
 import sys
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
-PAGE = ROOT / "docs" / "secure" / "security.md"
+PAGE = ROOT / "docs" / "internals" / "testing-security.md"
+USERS_PAGE = ROOT / "docs" / "secure" / "security.md"
+CVE = re.compile(r"CVE-\d+-\d+")
 CVES_MIN = 15
 
 
@@ -18,6 +20,8 @@ def complaints(page, root):
     rows = [line for line in page.splitlines() if re.match(r"\| (CVE-|\(none\))", line)]
     if len(rows) < CVES_MIN:
         yield f"only {len(rows)} rows are read"
+    for cve in sorted(set(CVE.findall(USERS_PAGE.read_text(encoding="utf-8"))) ^ set(CVE.findall("\n".join(rows)))):
+        yield f"{cve} is in only one of {USERS_PAGE.name} and {PAGE.name}"
     for row in rows:
         tests = named_tests(row)
         if not tests:

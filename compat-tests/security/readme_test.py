@@ -1,23 +1,24 @@
 #!/usr/bin/env python3
-"""The secure set-up that the README shows: its file and its commands, word for word but for ports, and who gets in."""
+"""The code blocks of the README and of docs/start and docs/secure run as they stand, except for addresses."""
 
 import json
 import os
 import pathlib
 import re
-import shlex
 import subprocess
 import sys
 import tempfile
-import time
 import unittest
 
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path[:0] = [str(HERE), str(HERE.parent / "lib")]
 
+import private_machine  # noqa: E402
 from broker_process import die_with_parent, muir_program  # noqa: E402
 from free_ports import free_ports  # noqa: E402
+from kdc import Kdc  # noqa: E402
 from logins import rdkafka_logins  # noqa: E402
+from manual_pages import Block, Reader, blocks_of  # noqa: E402
 from test_cache import python_environment  # noqa: E402
 
 SECONDS_MAX = 60
@@ -29,59 +30,189 @@ admin = AdminClient(json.loads(sys.argv[1]))
 for done in admin.alter_user_scram_credentials([wanted]).values():
     done.result()
 """
+ROOT = HERE.parent.parent
+README, INSTALL, CONTAINERS = "README.md", "docs/start/install.md", "docs/start/containers.md"
+MIGRATION, MIGRATE_CHECK = "docs/start/migration.md", "docs/start/migrate-check.md"
+AUTHENTICATION, ACLS, QUOTAS = "docs/secure/authentication.md", "docs/secure/acls.md", "docs/secure/quotas.md"
+SECURITY = "docs/secure/security.md"
+
+# The sections whose blocks each test follows.
+FOLLOWED: dict[str, tuple[str, ...]] = {
+    "first record": (README, "Run it"),
+    "path": (INSTALL, "From the source"),
+    "first steps": (INSTALL, "First steps"),
+    "own settings": (INSTALL, "Use your own settings"),
+    "secure node": (AUTHENTICATION, "A secure node"),
+    "user": (AUTHENTICATION, "Add a user"),
+    "certificates": (AUTHENTICATION, "Client certificates"),
+    "plain": (AUTHENTICATION, "Passwords in the settings"),
+    "ldap": (AUTHENTICATION, "Passwords in LDAP, PAM or sasldb"),
+    "kerberos": (AUTHENTICATION, "Kerberos"),
+    "oauth": (AUTHENTICATION, "OAuth tokens"),
+    "acls": (ACLS, "Give permissions", "Find out why", "Remove permissions"),
+    "quotas": (QUOTAS, "Set a quota"),
+    "balancer": (SECURITY, "Behind a load balancer"),
+}
+# The blocks that cannot run here: their page, their first words, the test that covers them, and how.
+AS_IT_STANDS = "runs it as it stands"
+ELSEWHERE = [
+    (README, "./dev run\n", "first_screen_test.py", AS_IT_STANDS),
+    (README, "./dev test quick", None, "it would run this test"),
+    (INSTALL, "./dev run\n", "first_screen_test.py", "runs the same block of the README"),
+    (INSTALL, "./dev package", "systemd_test.py", "installs the package, and checks the service under systemd"),
+    (INSTALL, "cmake --install", "package_test.py", "installs below /opt/muir, and runs the command of the unit"),
+    (INSTALL, "adduser", "package_test.py", "runs that unit with the package's user, but without systemd"),
+    (CONTAINERS, "docker compose -f docker/compose.yaml up", None, "no test has Docker; image_test.py runs the image"),
+    (CONTAINERS, "echo hello | docker compose", None, "no test has Docker; image_test.py runs both commands in the image"),
+    (CONTAINERS, "services:", "variables_test.py", "starts a broker with such variables and files"),
+    (MIGRATION, "systemctl mask muir", "migration_guide_test.py", AS_IT_STANDS),
+    (MIGRATION, "runuser -u kafka", "migration_guide_test.py", AS_IT_STANDS),
+    (MIGRATION, "muir cluster wait", "migration_guide_test.py", AS_IT_STANDS),
+    (MIGRATION, 'ansible-playbook -i inventory replace-nodes.yaml -e kafka_bootstrap="$BROKERS" -e program=muir',
+     "migration_guide_test.py", AS_IT_STANDS),
+    (MIGRATION, 'ansible-playbook -i inventory replace-nodes.yaml -e kafka_bootstrap="$BROKERS" -e program=kafka',
+     "migration_guide_test.py", AS_IT_STANDS),
+    (MIGRATION, "check() {", "kubernetes_test.py", AS_IT_STANDS),
+    (MIGRATION, "check kafka-0", "kubernetes_test.py", AS_IT_STANDS),
+    (MIGRATION, 'begin "$KAFKA_IMAGE"', "kubernetes_test.py", AS_IT_STANDS),
+    (MIGRATION, "undo 1", "kubernetes_test.py", AS_IT_STANDS),
+    (MIGRATE_CHECK, "sudo -u kafka", "migration_guide_test.py", "runs the check by runuser"),
+    (AUTHENTICATION, "ldap_servers:", "plain_verifier_test.py", "runs saslauthd with such settings"),
+]
 
 
-def section():
-    """What the README shows: the commands for a key, the broker's settings, its commands, the client's settings, its command."""
-    readme = (HERE.parent.parent / "README.md").read_text(encoding="utf-8")
-    blocks = re.findall(r"```\n(.*?)```", readme.split("## Secure it\n", 1)[1].split("\n## ", 1)[0], re.S)
-    return blocks[:5]
+def blocks_to_follow(page: str, text: str) -> list[Block]:
+    """Each entry of ELSEWHERE takes exactly one block out."""
+    blocks = blocks_of(text)
+    for start in (start for name, start, *_ in ELSEWHERE if name == page):
+        found = [block for block in blocks if block.text.startswith(start)]
+        assert len(found) == 1, f"{page} has {len(found)} blocks that begin with {start!r}"
+        blocks.remove(found[0])
+    return blocks
 
 
-class Readme(unittest.TestCase):
-    def setUp(self):
+def unclaimed(page: str, text: str) -> list[Block]:
+    headings = {heading for name, *headings in FOLLOWED.values() if name == page for heading in headings}
+    return [block for block in blocks_to_follow(page, text) if block.heading not in headings]
+
+
+def client_python() -> pathlib.Path:
+    return python_environment("ecosystem-python", HERE.parent / "ecosystem/python/requirements.txt") / "bin/python"
+
+
+class Claims(unittest.TestCase):
+    def test_each_block_is_followed_or_listed(self) -> None:
+        for path in [ROOT / README, *ROOT.glob("docs/start/*.md"), *ROOT.glob("docs/secure/*.md")]:
+            page = str(path.relative_to(ROOT))
+            self.assertEqual(unclaimed(page, path.read_text(encoding="utf-8")), [], f"{page}: add it to FOLLOWED or ELSEWHERE")
+
+    def test_a_new_block_is_noticed(self) -> None:
+        text = (ROOT / MIGRATION).read_text(encoding="utf-8")
+        for block in ("```sh\nmuir new\n```\n", "```\nmuir new\n```\n", "    muir new\n"):
+            self.assertEqual([found.text.strip() for found in unclaimed(MIGRATION, f"{text}\n{block}")], ["muir new"])
+
+    def test_the_claiming_tests_exist(self) -> None:
+        for test in {test for _, _, test, _ in ELSEWHERE if test}:
+            self.assertTrue(list((ROOT / "compat-tests").rglob(test)), test)
+        for name in FOLLOWED:
+            self.assertIn(f'self.follow("{name}")', pathlib.Path(__file__).read_text(encoding="utf-8"))
+
+
+class Manual(unittest.TestCase):
+    def setUp(self) -> None:
         self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="readme-")))
-        self.python = python_environment("ecosystem-python", HERE.parent / "ecosystem/python/requirements.txt") / "bin/python"
-        self.port, controller_port = free_ports(2)
-        self.trusted = str(self.folder / "broker.crt")
-        make_key, properties, commands, client, self.produce = (
-            block.replace(":9094", f":{self.port}").replace(":9095", f":{controller_port}") for block in section())
-        format_, broker = commands.splitlines()
-        subprocess.run(make_key, shell=True, cwd=self.folder, check=True, capture_output=True)
-        (self.folder / "secure.properties").write_text(properties)
-        (self.folder / "client.properties").write_text(client)
-        self.log = open(self.folder / "broker.log", "wb")
-        self.addCleanup(self.log.close)
-        subprocess.run(self.command(format_), shell=True, cwd=self.folder, check=True, capture_output=True)
-        self.broker = subprocess.Popen(shlex.split(self.command(broker)), cwd=self.folder, stdout=self.log, stderr=self.log,
-                                       preexec_fn=die_with_parent)
-        self.addCleanup(self.broker.wait)
-        self.addCleanup(self.broker.terminate)
+        self.reader = Reader(self.folder, muir_program(), die_with_parent)
+        self.addCleanup(self.reader.stop_broker)
 
-    @staticmethod
-    def command(line):
-        return line.replace("build/muir", os.path.abspath(muir_program()))
+    def follow(self, name: str) -> str:
+        page, *headings = FOLLOWED[name]
+        blocks = [block for block in blocks_to_follow(page, (ROOT / page).read_text(encoding="utf-8")) if block.heading in headings]
+        self.assertEqual({block.heading for block in blocks}, set(headings))
+        return "".join(self.reader.follow(block) for block in blocks)
+
+
+@unittest.skipUnless(os.environ.get(private_machine.MARK), "the default ports need a network namespace")
+class Start(Manual):
+    def test_the_readme_prints_its_first_record(self) -> None:
+        self.reader.run("muir broker")  # What `./dev run` executes after the build.
+        self.assertEqual(self.follow("first record"), "hello\n")
+
+    def test_the_first_steps_print_what_the_page_shows(self) -> None:
+        self.follow("path")
+        self.reader.run("muir broker")
+        self.follow("first steps")
+
+    def test_a_broker_starts_with_the_settings_of_the_page(self) -> None:
+        self.follow("own settings")
+        described = self.reader.run("muir config describe --broker 1 --all | grep hours")
+        self.assertRegex(described, r"log\.retention\.hours +STATIC_BROKER_CONFIG +24\n")
+        self.follow("first steps")
+
+
+class Secure(Manual):
+    def setUp(self) -> None:
+        super().setUp()
+        self.python = client_python()
+        self.port, controller_port, self.third_port, issuer_port = free_ports(4)
+        self.trusted = str(self.folder / "broker.crt")
+        self.reader.replacements = {
+            ":9094": f":{self.port}", ":9095": f":{controller_port}", "EXTERNAL://:": "EXTERNAL://localhost:",
+            ":9096": f":{self.third_port}", "login.example.com": f"localhost:{issuer_port}", "kafka.example.com": "localhost",
+            "/run/saslauthd": str(self.folder)}
+        self.follow("secure node")
+
+    def as_admin(self, command: str) -> str:
+        return self.reader.run(f"muir {command} -b localhost:{self.port} --command-config admin.properties")
+
+    def assert_serves_with(self, setting: str) -> None:
+        """The broker has restarted with the page's lines, and still has its record and its first user."""
+        self.assertRegex(self.as_admin("config describe --broker 1 --all"), setting)
+        self.assertEqual(self.as_admin("consume -t greetings -e"), "hello\n")
+
+    def test_acls_decide_and_denials_are_logged_as_the_page_shows(self) -> None:
+        self.follow("user")
+        self.follow("acls")
+        line = re.search(r"```text\n(.*)", (ROOT / ACLS).read_text(encoding="utf-8"))
+        assert line
+        self.assertIn(line[1], self.reader.log.read_text())
+
+    def test_quotas_are_set_and_listed(self) -> None:
+        self.follow("quotas")
+
+    def test_a_certificate_authenticates_its_user(self) -> None:
+        self.follow("certificates")
+
+    def test_a_user_of_the_settings_authenticates(self) -> None:
+        self.follow("plain")
+        self.as_admin("acl add --principal User:bob --operation Read --resource topic:greetings")
+        self.reader.follow(Block("", "console", (
+            "$ sed 's/SCRAM-SHA-512/PLAIN/; s/scram.Scram/plain.Plain/; s/admin/bob/g' admin.properties > bob.properties\n"
+            "$ muir consume -t greetings -e -b localhost:9094 --command-config bob.properties\nhello\n")))
+
+    def test_the_broker_accepts_the_settings_for_ldap(self) -> None:
+        self.follow("ldap")
+        self.assert_serves_with("SCRAM-SHA-512,PLAIN")
+
+    def test_the_broker_accepts_the_settings_for_kerberos(self) -> None:
+        kdc = Kdc(self.folder / "kdc")
+        kdc.keytab("kafka", "kafka/localhost").rename(self.folder / "kafka.keytab")
+        self.reader.environment.update(kdc.environment())
+        self.follow("kerberos")
+        self.assert_serves_with("SCRAM-SHA-512,GSSAPI")
+
+    def test_the_broker_accepts_the_settings_for_oauth(self) -> None:
+        self.follow("oauth")
+        self.assert_serves_with("SCRAM-SHA-512,OAUTHBEARER")
+
+    def test_the_broker_accepts_the_settings_for_a_load_balancer(self) -> None:
+        self.follow("balancer")
+        self.assert_serves_with(f"EXTERNAL://localhost:{self.third_port}")
 
     def settings(self, user, password, **more):
         return {"bootstrap.servers": f"localhost:{self.port}", "security.protocol": "SASL_SSL", "ssl.ca.location": self.trusted,
                 "sasl.mechanism": "SCRAM-SHA-512", "sasl.username": user, "sasl.password": password, **more}
 
-    def wait_until_started(self):
-        deadline = time.monotonic() + SECONDS_MAX
-        while b"Kafka Server started" not in (self.folder / "broker.log").read_bytes():
-            self.assertIsNone(self.broker.poll(), (self.folder / "broker.log").read_text())
-            self.assertLess(time.monotonic(), deadline)
-            time.sleep(0.02)
-
-    def test_takes_the_first_record(self):
-        self.wait_until_started()
-        subprocess.run(self.command(self.produce), shell=True, cwd=self.folder, check=True, timeout=SECONDS_MAX)
-        consume = self.command(self.produce.strip().replace("echo hello | ", "").replace(" produce ", " consume -e "))
-        read = subprocess.run(consume, shell=True, cwd=self.folder, check=True, timeout=SECONDS_MAX, capture_output=True)
-        self.assertEqual(read.stdout, b"hello\n")
-
     def test_lets_in_whom_it_says(self):
-        self.wait_until_started()
         subprocess.run([self.python, "-c", ADD_ALICE, json.dumps(self.settings("admin", "admin-secret"))], check=True,
                        timeout=SECONDS_MAX)
         kinds = ("admin", "produce")  # A consumer of librdkafka goes on asking for what it may not see.
@@ -96,7 +227,6 @@ class Readme(unittest.TestCase):
             self.assertIn("TOPIC_AUTHORIZATION_FAILED", told["alice", kind])
 
     def test_explains_to_the_administrator_why_somebody_may_not(self):
-        self.wait_until_started()
         answers = {name: self.explain(password) for name, password in (("right", "admin-secret"), ("wrong", "secret"))}
         self.assertEqual(answers["right"].returncode, 1, answers["right"].stderr)
         self.assertRegex(answers["right"].stdout, "^DENIED: .* unless it is a super user")
@@ -106,7 +236,6 @@ class Readme(unittest.TestCase):
         self.assertNotIn("secret", answers["wrong"].stderr)
 
     def test_explains_who_is_in_super_users_where_it_is_told_of_them(self):
-        self.wait_until_started()
         said = self.explain("admin-secret", "User:admin", "--config", str(self.folder / "secure.properties"))
         self.assertEqual(said.returncode, 0, said.stderr)
         self.assertIn("it is in super.users", said.stdout)
@@ -123,4 +252,6 @@ class Readme(unittest.TestCase):
 
 
 if __name__ == "__main__":
+    client_python()  # May download, which the namespace does not allow.
+    private_machine.try_to_enter()
     unittest.main()
