@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""./dev bench: Muir, Apache Kafka and the floor of the machine under the same load, as ratios (docs/reference/performance.md).
+"""./dev bench: Muir, Apache Kafka and the floor of the machine under the same load, as ratios (docs/internals/benchmarks.md).
 
   ./dev bench [--quick] [--pairs N] [--seconds S] [--warm-up S] [ROW ...]      rows whose names contain one of the words; all without
 """

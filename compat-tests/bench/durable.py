@@ -4,7 +4,7 @@ are no longer in memory beside a producer, and the tail of latency while segment
 
   ./dev bench --durable [--pairs N] [--seconds S] [ROW ...]      rows whose names contain one of the words; all without
 
-Muir beside Apache Kafka as it comes, Apache Kafka set up for a machine of two processors, and the floor (docs/reference/performance.md).
+Muir beside Apache Kafka as it comes, Apache Kafka set up for a machine of two processors, and the floor (docs/internals/benchmarks.md).
 """
 
 import argparse

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""./dev bench groups: the group coordinators of Muir and Apache Kafka, as ratios (docs/reference/performance.md)."""
+"""./dev bench groups: the group coordinators of Muir and Apache Kafka, as ratios (docs/internals/benchmarks.md)."""
 
 import argparse
 import contextlib

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""./dev bench proxy [ROW ...]: the cost of the proxy, of tenants and of encryption at rest (docs/reference/performance.md).
+"""./dev bench proxy [ROW ...]: the cost of the proxy, of tenants and of encryption at rest (docs/internals/benchmarks.md).
 
   produce fetch   the proxy's processor time, passing through and with a tenant
   latency         the time that the proxy adds to a small request

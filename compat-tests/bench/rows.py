@@ -1,4 +1,4 @@
-"""The loads that are compared, and what is promised of each (docs/reference/performance.md)."""
+"""The loads that are compared, and what is promised of each (docs/internals/benchmarks.md)."""
 
 import dataclasses
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""./dev bench transactions: Muir and Apache Kafka under 100 transactional producers, as ratios (docs/reference/performance.md)."""
+"""./dev bench transactions: Muir and Apache Kafka under 100 transactional producers, as ratios (docs/internals/benchmarks.md)."""
 
 import argparse
 import dataclasses

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""./dev bench --against PROGRAM: the processor time of this build as a multiple of another build's (docs/reference/performance.md).
+"""./dev bench --against PROGRAM: the processor time of this build as a multiple of another build's (docs/internals/benchmarks.md).
 
 Two runs of ./dev bench cannot show that, because the speed of a machine drifts.  Here both builds take turns in one run.
 With --set, --directory or --congestion-control, which apply to this build only, PROGRAM may be the same build.

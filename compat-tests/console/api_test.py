@@ -86,7 +86,7 @@ class Defaults(WithNode):
             self.assertNotRegex(body.decode(), r"innerHTML|outerHTML|insertAdjacentHTML|document\.write|DOMParser|eval\(")
 
     def test_every_route_is_documented(self) -> None:
-        page = (COMPAT.parent / "docs" / "operate" / "console.md").read_text().replace("NAME", "*")
+        page = (COMPAT.parent / "docs" / "reference" / "http-api.md").read_text().replace("NAME", "*")
         self.assertEqual([route for route in ROUTES if f"`{route[0]} {route[1]}`" not in page], [])
 
 

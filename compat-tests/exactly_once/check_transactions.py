@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """check_transactions.py HISTORY: prints what is wrong with what transactional clients did and saw.
 
-history.py describes the format, and docs/internals/history-checker.md the checks.
+history.py describes the format, and docs/internals/testing.md the checks.
 """
 
 import bisect

@@ -81,7 +81,7 @@ class Doctor(unittest.TestCase):
 
     def test_the_manual_names_every_rule(self) -> None:
         rules = re.findall(r'^    \{"([a-z-]+)", (?:error|warning|advice)', (ROOT / "server/client/doctor/rules.cc").read_text(), re.MULTILINE)
-        manual = (ROOT / "docs/reference/tools.md").read_text()
+        manual = (ROOT / "docs/reference/command-line.md").read_text()
         self.assertTrue(rules)
         self.assertEqual([rule for rule in rules if f"`{rule}`" not in manual], [])
 
