@@ -93,8 +93,8 @@ class ProxyTest(unittest.TestCase):
 
 class Acls(ProxyTest):
     def test_the_example_of_the_manual_is_accepted(self) -> None:
-        page = (HERE.parent.parent / "docs" / "features" / "proxy-access.md").read_text(encoding="utf-8")
-        lines = page.split("```properties\n")[1].split("```")[0].splitlines()
+        page = (HERE.parent.parent / "docs" / "features" / "proxy.md").read_text(encoding="utf-8")
+        lines = page.split("## Access rules\n")[1].split("```properties\n")[1].split("```")[0].splitlines()
         self.start({key: value for key, _, value in (line.partition("=") for line in lines) if key})
         self.play(f"user: {metadata('orders')} => TOPIC_AUTHORIZATION_FAILED")
 

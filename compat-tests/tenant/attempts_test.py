@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Runs the attempts of one tenant against its neighbour that docs/features/tenant-isolation.md lists."""
+"""Runs the attempts of one tenant against its neighbour that docs/internals/tenant-isolation.md lists."""
 
 import sys
 

@@ -45,7 +45,7 @@ class Detectors(unittest.TestCase):
         self.assertLessEqual({"difference", "damage", *(f"leak of a {what}" for what in leaks)}, kinds)
 
     def test_the_page_names_the_test_of_each_attempt(self) -> None:
-        page = (ROOT / "docs" / "features" / "tenant-isolation.md").read_text(encoding="utf-8")
+        page = (ROOT / "docs" / "internals" / "tenant-isolation.md").read_text(encoding="utf-8")
         rows = re.findall(r"^\| (\d+) \|.*`(test_\w+)` \|$", page, re.MULTILINE)
         sources = "".join(path.read_text(encoding="utf-8")
                           for path in pathlib.Path(__file__).parent.glob("*_attempts.py"))
