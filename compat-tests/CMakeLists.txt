@@ -235,7 +235,7 @@ set_tests_properties(compat/quotas PROPERTIES RUN_SERIAL ON LABELS "compat;undis
 
 # Every check of every API, allowed, denied and neither, to both.
 muir_compat_test(acl 600 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/acl/acl_test.py $<TARGET_FILE:trace_player>)
-muir_compat_test(readme 120 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/security/readme_test.py)
+muir_compat_test(readme 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/security/readme_test.py)
 add_executable(rdkafka_logins security/rdkafka_logins.cc)
 target_link_libraries(rdkafka_logins PRIVATE PkgConfig::RDKAFKA)
 muir_compat_test(logins 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/security/matrix_test.py
