@@ -217,7 +217,7 @@ muir_compat_test(suites/java-smoke 600 ${SUITES} java-smoke=producer-acks-all,co
 muir_compat_test(ecosystem 900 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/ecosystem/clients.py --quick)
 muir_compat_test(ecosystem/spring 900 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/ecosystem/scenarios/spring.py)
 
-# The same requests to Apache Kafka and to Muir, answers compared: docs/internals/differential-traces.md.
+# The same requests to Apache Kafka and to Muir, answers compared: docs/internals/testing.md.
 add_library(differential differential/answer.cc differential/canonical.cc differential/connection.cc differential/hex.cc
             differential/own_address.cc differential/player.cc differential/read_batches.cc differential/recorder.cc
             differential/request.cc differential/rules.cc differential/trace.cc differential/value.cc

@@ -8,7 +8,7 @@
 
 #include <boost/json/value.hpp>
 
-// A trace: what to send to a broker, line by line.  The notation is described in docs/internals/differential-traces.md.
+// A trace: what to send to a broker, line by line.  The notation is described in docs/internals/testing.md.
 namespace muir::compat {
 
 struct Capture {

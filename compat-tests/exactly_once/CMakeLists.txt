@@ -1,4 +1,4 @@
-# The history checker for transactions and the workloads that it judges: docs/internals/history-checker.md.
+# The history checker for transactions and the workloads that it judges: docs/internals/testing.md.
 set(HERE ${CMAKE_CURRENT_SOURCE_DIR})
 
 muir_compat_test(exactly-once/checker 60 ${Python3_EXECUTABLE} ${HERE}/check_transactions_test.py)

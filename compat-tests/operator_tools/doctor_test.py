@@ -80,7 +80,8 @@ class Doctor(unittest.TestCase):
             self.assertTrue(done.returncode == INVALID_ARGUMENT and named in done.stderr, done)
 
     def test_the_manual_names_every_rule(self) -> None:
-        rules = re.findall(r'^    \{"([a-z-]+)", (?:error|warning|advice)', (ROOT / "server/client/doctor/rules.cc").read_text(), re.MULTILINE)
+        source = (ROOT / "server/client/doctor/rules.cc").read_text()
+        rules = re.findall(r'^    \{"([a-z-]+)", (?:error|warning|advice)', source, re.MULTILINE)
         manual = (ROOT / "docs/reference/command-line.md").read_text()
         self.assertTrue(rules)
         self.assertEqual([rule for rule in rules if f"`{rule}`" not in manual], [])

@@ -97,9 +97,11 @@ class Reader:
         for command, shown in COMMAND_AND_OUTPUT.findall(session):
             pattern = ".*".join(map(re.escape, shown.strip().split("...")))
             deadline = time.monotonic() + SECONDS_MAX
-            while not re.fullmatch(pattern, (done := self._shell(command)).stdout.strip(), re.DOTALL):
-                assert time.monotonic() < deadline, f"$ {command}\nThe page shows:\n{shown}\nIt printed:\n{done.stdout}"
+            first = done = self._shell(command)
+            while not re.fullmatch(pattern, done.stdout.strip(), re.DOTALL):
+                assert time.monotonic() < deadline, f"$ {command}\nThe page shows:\n{shown}\nIt printed:\n{first.stdout}"
                 time.sleep(0.2)
+                done = self._shell(command)
             assert (done.returncode != 0) == bool(re.search("_FAILED|DENIED", shown)), f"{command}: exit code {done.returncode}"
 
     def _shell(self, script: str) -> subprocess.CompletedProcess[str]:

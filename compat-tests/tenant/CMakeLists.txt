@@ -1,4 +1,4 @@
-# One tenant against another: docs/features/tenant-isolation.md.  `./dev suites tenants` also runs them in front of Apache Kafka.
+# One tenant against another: docs/internals/tenant-isolation.md.  `./dev suites tenants` also runs them in front of Apache Kafka.
 foreach(target broker proxy)
   foreach(name generated attempts)
     muir_compat_test(isolation/${name}/${target} 600 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py ${target})
