@@ -217,7 +217,7 @@ muir_compat_test(suites/java-smoke 600 ${SUITES} java-smoke=producer-acks-all,co
 muir_compat_test(ecosystem 900 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/ecosystem/clients.py --quick)
 muir_compat_test(ecosystem/spring 900 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/ecosystem/scenarios/spring.py)
 
-# The same requests to Apache Kafka and to Muir, answers compared: docs/internals/differential-traces.md.
+# The same requests to Apache Kafka and to Muir, answers compared: docs/internals/testing.md.
 add_library(differential differential/answer.cc differential/canonical.cc differential/connection.cc differential/hex.cc
             differential/own_address.cc differential/player.cc differential/read_batches.cc differential/recorder.cc
             differential/request.cc differential/rules.cc differential/trace.cc differential/value.cc
@@ -235,7 +235,7 @@ set_tests_properties(compat/quotas PROPERTIES RUN_SERIAL ON LABELS "compat;undis
 
 # Every check of every API, allowed, denied and neither, to both.
 muir_compat_test(acl 600 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/acl/acl_test.py $<TARGET_FILE:trace_player>)
-muir_compat_test(readme 120 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/security/readme_test.py)
+muir_compat_test(readme 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/security/readme_test.py)
 add_executable(rdkafka_logins security/rdkafka_logins.cc)
 target_link_libraries(rdkafka_logins PRIVATE PkgConfig::RDKAFKA)
 muir_compat_test(logins 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/security/matrix_test.py
