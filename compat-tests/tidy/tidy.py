@@ -4,6 +4,7 @@
 import pathlib
 import sys
 
+import doc_links
 import doc_paths
 import includes
 import lengths
@@ -18,6 +19,7 @@ HERE = pathlib.Path(__file__).resolve().parent
 def complaints(root, api_names=()):
     tree = SourceTree(root)
     graph = folder_graph((tree.root / "CMakeLists.txt").read_text(encoding="utf-8"))
+    yield from doc_links.check(tree)
     yield from doc_paths.check(tree)
     yield from includes.check(tree, graph)
     yield from lengths.check(tree)

@@ -60,6 +60,30 @@ class Tidy(unittest.TestCase):
         page = {"docs/internals/life-of-a-request.md": "`wire/base/result.h`, then `wire/base/gone.h`\n"}
         self.assert_flags(page, "wire/base/gone.h")
 
+    def test_passes_links_that_lead_somewhere(self):
+        self.assertEqual(self.complaints({
+            "README.md": "[a](docs/a.md#muir-bench-and-kip-848), [b](docs/a.md#limits-1), [c](docs), [d](https://example.com/x.md)\n",
+            "docs/a.md": "# `muir bench`, and [KIP-848](../README.md)\n## Limits\n## Limits\n[up](#limits), `[no](link.md)`\n"
+                         "```\n[no](link.md)\n```\n",
+            "wire/base/a.cc": "// See docs/a.md#limits, v1:docs/old.md and https://example.com/docs/other.md.\n"}), [])
+
+    def test_flags_a_link_to_a_missing_file(self):
+        for link in ("[a](b.md)", "![a](b.md)", "[a\nb](b.md#c)", "[a]: b.md", '<img src="b.md">'):
+            self.assert_flags({"docs/a.md": f"{link}\n", "b.md": ""}, "docs/a.md", "b.md", "does not exist")
+
+    def test_flags_a_link_that_leaves_the_tree(self):
+        self.assert_flags({"README.md": "[a](..)\n"}, "README.md", "does not exist")
+
+    def test_flags_a_link_to_a_missing_heading(self):
+        page = {"docs/a.md": "# Limits\n```sh\n# Comment\n```\n"}
+        for link in ("docs/a.md#limit", "docs/a.md#limits-1", "docs/a.md#comment", "#limits"):
+            self.assert_flags({**page, "README.md": f"[a]({link})\n"}, "README.md", link, "heading")
+
+    def test_flags_a_source_that_names_a_missing_page(self):
+        for name in ("wire/base/a.cc", "wire/base/CMakeLists.txt", "dev", "README.md"):
+            self.assert_flags({name: "// See `docs/start/a.md`.\n"}, name, "docs/start/a.md")
+        self.assert_flags({"docs/a.md": "# A\n", "wire/base/a.cc": "// See docs/a.md#b.\n"}, "docs/a.md#b", "heading")
+
     def test_flags_an_include_not_spelled_from_the_root(self):
         self.assert_flags({"wire/base/a.cc": '#include "result.h"\n'}, "result.h", "root")
 
