@@ -15,8 +15,6 @@ import contextlib
 import os
 import pathlib
 import random
-import shutil
-import subprocess
 import sys
 import tempfile
 import time
@@ -37,6 +35,7 @@ from name_server import NameServer
 from private_machine import SKIPPED, enter
 from scene import RECORDS
 from silent_faults import SceneWithNames
+from evidence import keep_evidence
 
 RECORDS_PER_SECOND = 200  # For each producer.  The checker reads the history of an hour into memory.
 SESSION_SECONDS = 3
@@ -104,18 +103,6 @@ def availability_complaints(cluster: Cluster, probes: Probes, harms: list[Harm])
     fencings = list(availability.fencings(cluster.all_nodes[0].metadata))
     print(f"{len(harms)} faults, {len(fencings)} times a broker was fenced")
     return list(availability.complaints(pauses, fencings, harms, SESSION_SECONDS))
-
-
-def copy_sparse(source: str, target: str) -> None:
-    """Each index of an active segment is a hole of 10 MiB."""
-    subprocess.run(["cp", "--sparse=always", "--preserve=timestamps", source, target], check=True)
-
-
-def keep_evidence(folder: pathlib.Path) -> None:
-    """Copies the history, the logs of the nodes and their data, without the images of the disks."""
-    kept = tempfile.mkdtemp(prefix="faults-evidence-")
-    shutil.copytree(folder, kept, ignore=shutil.ignore_patterns("image-*"), copy_function=copy_sparse, dirs_exist_ok=True)
-    print(f"history, logs and data are in {kept}", flush=True)
 
 
 def make_scene(folder: pathlib.Path, stack: contextlib.ExitStack, seed: int) -> SceneWithNames:

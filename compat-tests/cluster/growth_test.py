@@ -19,7 +19,7 @@ sys.path.append(str(DISK_TESTS))
 from kafka_messages import create_topic  # noqa: E402
 from raw_connection import RawConnection  # noqa: E402
 from remote import Remote  # noqa: E402
-from swap_test import compare  # noqa: E402
+from dumps import compare  # noqa: E402
 
 SINGLE = {**SESSION, "offsets.topic.replication.factor": "1", "offsets.topic.num.partitions": "3",
           "default.replication.factor": "1", "min.insync.replicas": "1", "group.initial.rebalance.delay.ms": "0"}

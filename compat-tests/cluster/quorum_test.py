@@ -23,7 +23,7 @@ from static_cluster import StaticCluster
 sys.path += [str(pathlib.Path(__file__).resolve().parent.parent / folder) for folder in ("tenant", "fault")]
 
 from free_ports import free_ports  # noqa: E402
-from injected_errors_test import Injection  # noqa: E402
+from injection import Injection  # noqa: E402
 from schema_client import Client  # noqa: E402
 from schema_messages import Fields  # noqa: E402
 

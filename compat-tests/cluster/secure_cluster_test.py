@@ -16,15 +16,7 @@ sys.path.append(str(pathlib.Path(__file__).resolve().parent.parent / "security")
 
 from kdc import Kdc  # noqa: E402
 from logins import keytab_login  # noqa: E402
-
-PLAIN = "org.apache.kafka.common.security.plain.PlainLoginModule required"
-SCRAM = "org.apache.kafka.common.security.scram.ScramLoginModule required"
-
-
-def sasl_settings(mechanism: str, login: str) -> dict[str, str]:
-    return {"sasl.enabled.mechanisms": mechanism, "sasl.mechanism.inter.broker.protocol": mechanism,
-            "sasl.mechanism.controller.protocol": mechanism, "sasl.kerberos.service.name": "node",
-            **{f"listener.name.{name}.{mechanism.lower()}.sasl.jaas.config": login for name in ("plaintext", "controller")}}
+from node_logins import PLAIN, SCRAM, sasl_settings  # noqa: E402
 
 
 def make_certificate(folder: pathlib.Path) -> None:

@@ -13,7 +13,7 @@ from collections.abc import Sequence
 
 from cluster import Cluster, Node, wait_until
 from kept_records import muir
-from secure_cluster_test import PLAIN, SCRAM, sasl_settings
+from node_logins import PLAIN, SCRAM, sasl_settings
 
 sys.path += [str(pathlib.Path(__file__).resolve().parent.parent / folder) for folder in ("security", "tenant")]
 

@@ -12,7 +12,7 @@ import unittest
 
 from image import Image  # First: it knows where the others are.
 import private_machine
-from image_test import DATA, ImageContainer
+from image_container import DATA, ImageContainer
 from timed_step import timed
 
 

@@ -19,7 +19,9 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
 from broker_process import Broker, default_kind  # noqa: E402
 from kafka_version import KAFKA_RELEASE  # noqa: E402
 from remote import Remote  # noqa: E402
-from swap_test import CODECS, IdempotentProducer, compare  # noqa: E402
+from dumps import compare  # noqa: E402
+from idempotent_producer import IdempotentProducer  # noqa: E402
+from compression_types import CODECS  # noqa: E402
 
 RELEASES = pathlib.Path(__file__).resolve().parent / "releases"
 SETTINGS = {"group.initial.rebalance.delay.ms": "0", "offsets.topic.num.partitions": "5",

@@ -24,14 +24,13 @@ from kafka_messages import init_producer_id, produce  # noqa: E402
 from raw_connection import RawConnection  # noqa: E402
 from record_batch import NO_PRODUCER, record  # noqa: E402
 from remote import Remote  # noqa: E402
+from cleaned_logs import GZIP, checkpointed_in, contents_of, first_difference  # noqa: E402
 
 OURS, THEIRS = default_kind(), "kafka"
 TOPIC, KEYS, BATCHES, RECORDS = "compacted", 300, 160, 100
 VALUE_BYTES = 200
-GZIP = 1
 CLEANING = {"log.cleaner.backoff.ms": "100", "log.initial.task.delay.ms": "100"}
 CLEAN_SECONDS_MAX = 120
-HORIZON, ATTRIBUTES_KEPT = 0x40, 0x7F
 
 
 def keyed_batch(records, timestamp_ms, producer=NO_PRODUCER, attributes=0):
@@ -86,12 +85,6 @@ def active_base_offset(broker):
     return max(int(path.stem) for path in folder_of(broker).glob("*.log"))
 
 
-def checkpointed_in(data, topic):
-    file = data / "cleaner-offset-checkpoint"
-    lines = file.read_text().splitlines()[2:] if file.exists() else []
-    return {name: int(offset) for name, _, offset in map(str.split, lines)}.get(topic, 0)
-
-
 def checkpointed(broker):
     return checkpointed_in(broker.data, TOPIC)
 
@@ -108,63 +101,8 @@ def clean(broker):
     return wanted
 
 
-def varint(data, at):
-    value = shift = 0
-    while True:
-        byte = data[at]
-        value |= (byte & 0x7F) << shift
-        at, shift = at + 1, shift + 7
-        if byte < 0x80:
-            return (value >> 1) ^ -(value & 1), at
-
-
-def sized(data, at):
-    size, at = varint(data, at)
-    return (None, at) if size < 0 else (bytes(data[at:at + size]), at + size)
-
-
-def records_of(base_offset, body, count):
-    at = 0
-    for _ in range(count):
-        size, at = varint(body, at)
-        end = at + size
-        _, after = varint(body, at + 1)
-        delta, after = varint(body, after)
-        key, after = sized(body, after)
-        value, _ = sized(body, after)
-        yield base_offset + delta, key, value
-        at = end
-
-
 def contents(broker):
     return contents_of(folder_of(broker))
-
-
-def contents_of(folder):
-    """(headers of the batches, records) of the whole log, as they stand on the disk."""
-    headers, records = [], []
-    for path in sorted(folder.glob("*.log")):
-        data, at = path.read_bytes(), 0
-        while at < len(data):
-            base, size, epoch, magic, crc = struct.unpack_from(">qiibI", data, at)
-            attributes, delta, base_time, max_time, *producer, count = struct.unpack_from(">hiqqqhii", data, at + 21)
-            rest = data[at + 21:at + 12 + size]
-            assert crc32c(rest) == crc, f"{path} at {at}: CRC"
-            body = data[at + 61:at + 12 + size]
-            if attributes & 7 == GZIP:
-                body = gzip.decompress(body)
-            horizon = bool(attributes & HORIZON)
-            headers.append((base, base + delta, epoch, magic, attributes & ATTRIBUTES_KEPT, max_time, *producer, count,
-                            None if horizon else base_time))
-            records.extend(records_of(base, body, count))
-            at += 12 + size
-    return headers, records
-
-
-def first_difference(one, other):
-    pairs = list(zip(one, other))
-    different = next(((a, b) for a, b in pairs if a != b), None)
-    return f"{len(one)} and {len(other)}; first difference: {str(different)[:600]}"
 
 
 def serve(remote, broker, kind, folder, last):

@@ -15,11 +15,11 @@ import time
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
 
 from broker_process import Broker, default_kind  # noqa: E402
-from compaction_test import checkpointed_in, contents_of  # noqa: E402
+from cleaned_logs import checkpointed_in, contents_of  # noqa: E402
 from kafka_messages import Cursor, string  # noqa: E402
 from raw_connection import RawConnection, request_header  # noqa: E402
 from remote import Remote  # noqa: E402
-from swap_test import compare  # noqa: E402
+from dumps import compare  # noqa: E402
 
 TOPIC, PARTITIONS, COMMITS = "read", 8, 60
 OFFSETS = "__consumer_offsets"

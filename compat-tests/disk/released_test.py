@@ -19,7 +19,7 @@ from raw_connection import RawConnection  # noqa: E402
 from raw_login import log_in  # noqa: E402
 from released_directory import ADMIN, ALICE, OPEN_TOPIC, ReleasedDirectory  # noqa: E402
 from remote import Remote  # noqa: E402
-from swap_test import compare  # noqa: E402
+from dumps import compare  # noqa: E402
 
 NO_CLEANER = {"log.cleaner.enable": "false"}  # It would compact further than the released version had.
 LOGINS = ((ADMIN, "SCRAM-SHA-512"), (ALICE, "SCRAM-SHA-256"), (ALICE, "SCRAM-SHA-512"))

@@ -6,7 +6,6 @@ with its offset, timestamp, key, value and headers, every group and the offsets 
 kafka-dump-log must read every file without a complaint.  Turns end in a clean stop or in kill -9.
 """
 
-import difflib
 import pathlib
 import sys
 import tempfile
@@ -15,63 +14,17 @@ import time
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
 
 from broker_process import Broker, default_kind  # noqa: E402
-from kafka_messages import LATEST, init_producer_id, offset_at, produce  # noqa: E402
-from raw_connection import RawConnection  # noqa: E402
-from record_batch import record_batch  # noqa: E402
 from remote import Remote  # noqa: E402
+from dumps import compare  # noqa: E402
+from idempotent_producer import IdempotentProducer  # noqa: E402
+from compression_types import CODECS  # noqa: E402
 
 OURS, THEIRS = default_kind(), "kafka"
 TURNS = [(OURS, "stop"), (THEIRS, "stop"), (OURS, "kill"), (THEIRS, "kill"), (OURS, "kill"), (OURS, "stop"),
          (THEIRS, "stop"), (OURS, "stop")]
-CODECS = ["none", "gzip", "snappy", "lz4", "zstd"]
 # Small enough that every turn makes a new snapshot of the metadata.
 SETTINGS = {"metadata.log.max.record.bytes.between.snapshots": "1000", "group.initial.rebalance.delay.ms": "0",
             "offsets.topic.num.partitions": "5"}
-REMEMBERED_BATCHES = 1  # All that a producer snapshot holds.
-OUT_OF_ORDER_SEQUENCE_NUMBER = 45
-COORDINATOR_LOAD_IN_PROGRESS = 14
-
-
-class IdempotentProducer:
-    """Its id and sequence numbers live here, over all restarts of the broker."""
-
-    def __init__(self):
-        self.identity, self.sequence, self.acknowledged = None, 0, []
-
-    def check(self, address):
-        with RawConnection(address, timeout=30) as connection:
-            if self.identity is None:
-                self.identity = self._initialise(connection)
-            self._repeat(connection)
-            for _ in range(3):
-                answer = self._send(connection, self.sequence)
-                assert answer.error == 0, f"sequence {self.sequence}: {answer}"
-                self.acknowledged.append((self.sequence, answer.base_offset))
-                self.sequence += 1
-            answer = self._send(connection, self.sequence + 3)
-            assert answer.error == OUT_OF_ORDER_SEQUENCE_NUMBER, f"a gap in the sequence: {answer}"
-
-    @staticmethod
-    def _initialise(connection):
-        deadline = time.monotonic() + 30
-        while True:
-            error, producer_id, epoch = init_producer_id(connection)
-            if error == 0:
-                return producer_id, epoch
-            assert error == COORDINATOR_LOAD_IN_PROGRESS and time.monotonic() < deadline, f"InitProducerId: error {error}"
-
-    def _repeat(self, connection):
-        """What was acknowledged before is answered with its old offset, and not written again."""
-        before = offset_at(connection, "idempotent", 0, LATEST)
-        for sequence, offset in self.acknowledged[-REMEMBERED_BATCHES:]:
-            answer = self._send(connection, sequence)
-            assert (answer.error, answer.base_offset) == (0, offset), f"sequence {sequence} again, was at {offset}: {answer}"
-        after = offset_at(connection, "idempotent", 0, LATEST)
-        assert before == after, f"repeated batches were written again: {before} {after}"
-
-    def _send(self, connection, sequence):
-        batch = record_batch([f"sequence {sequence}".encode()], int(time.time() * 1000), (*self.identity, sequence))
-        return produce(connection, "idempotent", 0, batch)
 
 
 def write_more(remote, address, turn):
@@ -100,14 +53,6 @@ def write_more(remote, address, turn):
     remote.ask("commit", address, "readers", f"turn-{turn}", 2, turn)
     for topic in ("recompressed", "appended", "growing", f"turn-{turn}"):
         remote.ask("write", address, topic, turn + 1 if topic == "growing" else 1, 50, turn, "compression.type=lz4")
-
-
-def compare(before, after, what):
-    old, new = before.read_text().splitlines(), after.read_text().splitlines()
-    if old == new:
-        return len(new)
-    difference = list(difflib.unified_diff(old, new, "before", "after", lineterm="", n=1))
-    raise AssertionError(f"{what}: {len(difference)} lines differ\n" + "\n".join(line[:300] for line in difference[:30]))
 
 
 def take_turn(remote, folder, producer, turn):

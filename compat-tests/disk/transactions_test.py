@@ -20,7 +20,7 @@ from broker_process import Broker, default_kind  # noqa: E402
 from kafka_messages import LATEST, Cursor, offset_at, string  # noqa: E402
 from raw_connection import RawConnection, request_header  # noqa: E402
 from remote import Remote  # noqa: E402
-from swap_test import compare  # noqa: E402
+from dumps import compare  # noqa: E402
 
 TOPIC, PARTITIONS, ROUNDS = "transactions", 2, 12
 SETTINGS = {"group.initial.rebalance.delay.ms": "0", "transaction.state.log.num.partitions": "2"}

@@ -22,7 +22,8 @@ from log_dirs import alter, make_broker, wait_until_in  # noqa: E402
 from log_state import checkpoint  # noqa: E402
 from raw_connection import RawConnection  # noqa: E402
 from remote import Remote  # noqa: E402
-from swap_test import IdempotentProducer, compare  # noqa: E402
+from dumps import compare  # noqa: E402
+from idempotent_producer import IdempotentProducer  # noqa: E402
 from turns_model import Model  # noqa: E402
 
 OURS, THEIRS = default_kind(), "kafka"

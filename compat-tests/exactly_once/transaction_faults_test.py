@@ -21,7 +21,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
 import faults  # noqa: E402
 from cluster import Cluster, Node, wait_until  # noqa: E402
 from cluster_state import active_controller, partitions_of  # noqa: E402
-from faults_test import keep_evidence  # noqa: E402
+from evidence import keep_evidence  # noqa: E402
 from loop_disk import is_possible  # noqa: E402
 from machines import CLIENTS, SeparateMachine, make_bridge  # noqa: E402
 from private_machine import SKIPPED, enter  # noqa: E402

@@ -14,8 +14,6 @@ open one, and the kernel refuses only the former for lack of space.
 import os
 import pathlib
 import random
-import re
-import subprocess
 import shutil
 import sys
 import tempfile
@@ -23,9 +21,10 @@ import time
 import typing
 
 from loaded_broker import PROGRESS_SECONDS_MAX, LoadedBroker  # First: it knows where the others are.
-from broker_process import die_with_parent, wait_for_end
+from broker_process import wait_for_end
 from kafka_messages import create_topic
 from raw_connection import RawConnection
+from injection import Injection
 
 SKIPPED = 77
 RECORDS = 300  # What is acknowledged before and after.
@@ -59,51 +58,6 @@ FAULTS = (
     Fault("a file cannot be opened", ("openat:error=EIO:when={}",), STOPS, "", SMALL_SEGMENTS),
     Fault("a sync of the metadata log fails", ("fdatasync:error=EIO:when=1",), STOPS, "__cluster_metadata-0/*.log"),
 )
-
-
-class Injection:
-    """strace on a running process, until the `with` block ends."""
-
-    def __init__(self, pid, calls, files, report):
-        self.report = report
-        report.touch()
-        command = ["strace", "-f", "-qq", "-o", str(report), "-p", str(pid)]
-        command += ["-e", "trace=" + ",".join(call.split(":")[0] for call in calls)]
-        for call in calls:
-            command += ["-e", "inject=" + call]
-        for file in files:
-            command += ["-P", str(file)]
-        self.pid = pid
-        self.process = subprocess.Popen(command, preexec_fn=die_with_parent, stderr=subprocess.DEVNULL)
-
-    def __enter__(self):
-        deadline = time.monotonic() + 30
-        # The first fault may end the broker, and strace with it, before all threads were seen to be traced.
-        while self._untraced() and self.count() == 0:
-            assert self.process.poll() is None or self.count() > 0, f"strace ended with {self.process.returncode}"
-            assert time.monotonic() < deadline, "strace did not attach in 30 s"
-            time.sleep(0.01)
-        return self
-
-    def __exit__(self, *_):
-        self.process.terminate()
-        self.process.wait(timeout=30)
-
-    def _untraced(self):
-        threads = pathlib.Path(f"/proc/{self.pid}/task").glob("*/status")
-        try:
-            return any("TracerPid:\t0" in thread.read_text() for thread in threads)
-        except (FileNotFoundError, ProcessLookupError):  # A thread has just ended.
-            return True
-
-    def count(self):
-        return len(re.findall(r"\(INJECTED\)", self.report.read_text()))
-
-    def wait_for_fault(self):
-        deadline = time.monotonic() + PROGRESS_SECONDS_MAX
-        while self.count() == 0:
-            assert time.monotonic() < deadline, "no call was made to fail"
-            time.sleep(0.02)
 
 
 def ask_for_topic(address, name):

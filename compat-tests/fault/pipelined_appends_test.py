@@ -11,7 +11,8 @@ import tempfile
 import time
 import unittest
 
-from injected_errors_test import SKIPPED, Injection  # First: it knows where the others are.
+from injection import Injection  # First: it knows where the others are.
+from private_machine import SKIPPED  # First: it knows where the others are.
 from broker_process import Broker
 from kafka_messages import PRODUCE, PRODUCE_VERSION, create_topic, produce, produce_request, produced, string
 from loaded_broker import NOT_READY

@@ -20,7 +20,7 @@ from migration_load import MigrationLoad  # First: it makes the other modules av
 
 from check_applications import longest_pauses
 from cluster import Node
-from faults_test import keep_evidence
+from evidence import keep_evidence
 from machines import NetworkedMachine, make_bridge
 from migrating_cluster import Layout, MigratingCluster
 from private_machine import enter

@@ -21,7 +21,7 @@ HERE = pathlib.Path(__file__).resolve().parent
 sys.path[:0] = [str(HERE.parent / folder) for folder in ("lib", "tenant", "disk")]
 
 from broker_process import Broker, muir_program  # noqa: E402
-from live_groups_test import SETTINGS, Application  # noqa: E402
+from live_groups import SETTINGS, Application  # noqa: E402
 from record_batch import record_batch  # noqa: E402
 from remote import JAVA, Remote  # noqa: E402
 from schema_client import Client  # noqa: E402

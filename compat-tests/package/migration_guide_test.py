@@ -17,7 +17,7 @@ sys.path[:0] = [str(HERE), str(HERE.parent / "lib")]
 
 from broker_process import new_cluster_id  # noqa: E402
 from clean_root import CleanRoot  # noqa: E402
-from systemd_test import UNIT as PROBE_UNIT  # noqa: E402
+from probe_unit import UNIT as PROBE_UNIT  # noqa: E402
 from test_cache import kafka_jars  # noqa: E402
 
 DOCS = HERE.parent.parent / "docs" / "start"

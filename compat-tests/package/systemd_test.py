@@ -13,6 +13,7 @@ import unittest
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent))
 
 from clean_root import CleanRoot  # noqa: E402
+from probe_unit import UNIT  # noqa: E402
 
 SECONDS_MAX = 120
 # Each line that it prints is a fact that the test knows.
@@ -27,17 +28,6 @@ echo "after kill -9: $(muir consume -t greetings -e)"
 systemctl stop muir
 echo "stopped: $(state Result) $(state ExecMainStatus)"
 systemctl poweroff --no-block
-"""
-UNIT = """\
-[Unit]
-After=muir.service
-[Service]
-Type=oneshot
-ExecStart=/root/probe
-StandardOutput=file:/root/found
-StandardError=journal
-[Install]
-WantedBy=multi-user.target
 """
 
 

@@ -17,8 +17,8 @@ from typing import Any
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path[:0] = [str(HERE.parent / name) for name in ("lib", "differential", "acl")]
 
-import acl_test  # noqa: E402
-from acl_test import ADMIN_HOST, ALLOW, CASES_PER_TRACE, SETTINGS, Case, Comparison  # noqa: E402
+import acl_cases  # noqa: E402
+from acl_cases import ADMIN_HOST, ALLOW, CASES_PER_TRACE, SETTINGS, Case, Comparison  # noqa: E402
 from broker_process import Broker, default_kind  # noqa: E402
 from checks import ALL, CHECKS, CLUSTER, DESCRIBE, GROUP, OPERATIONS, TOPIC, TRANSACTIONAL_ID  # noqa: E402
 from kafka_checks import KAFKA_CHECKS  # noqa: E402
@@ -39,7 +39,7 @@ WARM_UP = ("admin: AlterShareGroupOffsets v0 {groupId: warm-up, topics: [{topicN
            "partitions: [{partitionIndex: 0, startOffset: 0}]}]} quiet within 30000 until ok\n")
 # Kafka sends ListOffsets to itself to compute the lag of a share group.
 ACL_OF_BROKER = "CreateAcls v3 {{creations: [{}]}} => NONE\n".format(
-    acl_test.acl_text((TOPIC, "*", LITERAL, "User:ANONYMOUS", DESCRIBE, ALLOW), acl_test.BROKER_HOST))
+    acl_cases.acl_text((TOPIC, "*", LITERAL, "User:ANONYMOUS", DESCRIBE, ALLOW), acl_cases.BROKER_HOST))
 
 # Where the client has the permission, the proxy must respond to these checks with POLICY_VIOLATION instead.
 EXCEPTIONS = {
@@ -75,22 +75,22 @@ class Side:
         return responses
 
     def play_cases(self, address: str) -> Responses:
-        self.play(address, acl_test.loading(self.cases))
+        self.play(address, acl_cases.loading(self.cases))
         if default_kind() != "muir":
             self.play(address, f'admin: from "{ADMIN_HOST}"\nadmin: topic warm-up 1\n{WARM_UP}')
-        traces = (acl_test.cases_trace(self.cases[first:first + CASES_PER_TRACE])
+        traces = (acl_cases.cases_trace(self.cases[first:first + CASES_PER_TRACE])
                   for first in range(0, len(self.cases), CASES_PER_TRACE))
         return [response for trace in traces for response in self.play(address, trace)]
 
     def as_broker(self) -> Responses:
         with Broker(self.folder, settings=BROKER_SETTINGS | {"super.users": "User:ANONYMOUS"}) as broker:
-            self.play(broker.address, acl_test.administration(self.cases) + ACL_OF_BROKER)
+            self.play(broker.address, acl_cases.administration(self.cases) + ACL_OF_BROKER)
         with Broker(self.folder, settings=BROKER_SETTINGS) as broker:
             return self.play_cases(broker.address)
 
     def as_proxy(self) -> Responses:
         settings = {key: value for key, value in BROKER_SETTINGS.items() if key != AUTHORIZER}
-        without_acls = [line for line in acl_test.administration(self.cases).splitlines() if "CreateAcls" not in line]
+        without_acls = [line for line in acl_cases.administration(self.cases).splitlines() if "CreateAcls" not in line]
         with Broker(self.folder, settings=settings) as broker:
             self.play(broker.address, "\n".join(without_acls) + "\n")
         with Broker(self.folder, settings=settings) as broker:  # The other broker restarts too, which changes epochs.
@@ -117,7 +117,7 @@ def report(cases: list[Case], of_broker: Responses, of_proxy: Responses) -> bool
         for difference in comparison.differing[case.number] if case in unexpected else []:
             print("  " + difference.replace("    kafka ", "    broker ").replace("    muir  ", "    proxy  "))
     silent = [case for case in cases if not comparison.answered[case.number]]
-    vain = acl_test.verdicts_that_change_nothing(cases, comparison)
+    vain = acl_cases.verdicts_that_change_nothing(cases, comparison)
     for name in vain:
         print(f"IN VAIN {name}: the same response, allowed and denied")
     print(f"cases: {len(cases) - len(different) - len(silent)} of {len(cases)} equal, "
@@ -133,7 +133,7 @@ def main() -> int:
     is_muir = default_kind() == "muir"
     if not is_muir:
         CHECKS.extend(KAFKA_CHECKS)
-    cases = [Case(number, *what) for number, what in enumerate(acl_test.all_cases(), 1)
+    cases = [Case(number, *what) for number, what in enumerate(acl_cases.all_cases(), 1)
              if any(part in what[0].name for part in options.only)]
     player = Player(options.player)
     with (tempfile.TemporaryDirectory(prefix="proxy-acl-") as folder,

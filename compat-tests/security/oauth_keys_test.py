@@ -16,7 +16,7 @@ HERE = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE))
 
 from issuer import Issuer  # noqa: E402
-from oauth_test import INVALID, PREFIX, OAuthBroker, TokenLogins  # noqa: E402
+from oauth_broker import INVALID, PREFIX, OAuthBroker, TokenLogins  # noqa: E402
 from broker_process import default_kind  # noqa: E402
 
 GROUP = "00000000-0000-0000-0000-000000000000"

@@ -18,7 +18,7 @@ HERE = pathlib.Path(__file__).resolve().parent
 sys.path[:0] = [str(HERE.parent), str(HERE.parent.parent / "lib"), str(HERE.parent.parent / "security")]
 
 from remote import JAVA, Remote  # noqa: E402
-from swap_test import CODECS  # noqa: E402
+from compression_types import CODECS  # noqa: E402
 
 from released_directory import ALICE, OPEN_TOPIC, ReleasedDirectory  # noqa: E402
 

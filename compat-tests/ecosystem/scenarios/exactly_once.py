@@ -6,7 +6,7 @@ import random
 
 import scenario
 from applications import Application
-from exactly_once_test import Run
+from application_run import Run
 
 
 def check(kind: type[Application], folder: pathlib.Path) -> str:

@@ -1,0 +1,47 @@
+"""Runs the image of docker/Dockerfile without a container engine.  Needs root."""
+
+import os
+import pathlib
+import signal
+import subprocess
+from container import SECONDS_MAX, Container
+from image import Image
+
+DATA = "/var/lib/kafka/data"
+# Binds VOLUME=PATH, ... and runs the rest as USER, alone in a process namespace as the first process.
+ENTER = """
+set -e
+root=$1 user=$2 directory=$3
+shift 3
+mount -t proc proc "$root/proc"
+while [ "$1" != -- ]; do mount --bind "${1%%=*}" "$root${1#*=}"; shift; done
+shift
+exec chroot --userspec="$user" "$root" /usr/bin/env --chdir="$directory" "$@"
+"""
+
+
+class ImageContainer(Container):
+    """A container of the image, with folders of this machine mounted."""
+
+    def __init__(self, image: Image, volumes: dict[pathlib.Path, str], variables: dict[str, str], log: pathlib.Path) -> None:
+        self.image = image
+        root = image.new_root()
+        (root / "etc/hosts").write_text("127.0.0.1 localhost kafka\n")
+        mounts = [f"{folder}={path}" for folder, path in volumes.items()]
+        enter = ["unshare", "--mount", "--pid", "--fork", "--kill-child", "sh", "-c", ENTER, "sh", str(root), image.user,
+                 image.directory, *mounts, "--"]
+        super().__init__([*enter, "muir"], {**image.environment, **variables}, log)
+        self.enter = enter
+
+    def start_command(self) -> list[str]:
+        return [*self.enter, *self.image.command]
+
+    def is_healthy(self) -> bool:
+        return subprocess.run([*self.enter, *self.image.health], env=self.variables, capture_output=True, timeout=SECONDS_MAX,
+                              check=False).returncode == 0
+
+    def stop(self) -> int:
+        assert self.process is not None
+        first = pathlib.Path(f"/proc/{self.process.pid}/task/{self.process.pid}/children").read_text().split()[0]
+        os.kill(int(first), signal.SIGTERM)
+        return self.process.wait(timeout=SECONDS_MAX)

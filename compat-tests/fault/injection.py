@@ -1,0 +1,53 @@
+"""Makes system calls of a running process fail or wait."""
+
+import pathlib
+import re
+import subprocess
+import time
+from loaded_broker import PROGRESS_SECONDS_MAX  # First: it knows where the others are.
+from broker_process import die_with_parent
+
+
+class Injection:
+    """strace on a running process, until the `with` block ends."""
+
+    def __init__(self, pid, calls, files, report):
+        self.report = report
+        report.touch()
+        command = ["strace", "-f", "-qq", "-o", str(report), "-p", str(pid)]
+        command += ["-e", "trace=" + ",".join(call.split(":")[0] for call in calls)]
+        for call in calls:
+            command += ["-e", "inject=" + call]
+        for file in files:
+            command += ["-P", str(file)]
+        self.pid = pid
+        self.process = subprocess.Popen(command, preexec_fn=die_with_parent, stderr=subprocess.DEVNULL)
+
+    def __enter__(self):
+        deadline = time.monotonic() + 30
+        # The first fault may end the broker, and strace with it, before all threads were seen to be traced.
+        while self._untraced() and self.count() == 0:
+            assert self.process.poll() is None or self.count() > 0, f"strace ended with {self.process.returncode}"
+            assert time.monotonic() < deadline, "strace did not attach in 30 s"
+            time.sleep(0.01)
+        return self
+
+    def __exit__(self, *_):
+        self.process.terminate()
+        self.process.wait(timeout=30)
+
+    def _untraced(self):
+        threads = pathlib.Path(f"/proc/{self.pid}/task").glob("*/status")
+        try:
+            return any("TracerPid:\t0" in thread.read_text() for thread in threads)
+        except (FileNotFoundError, ProcessLookupError):  # A thread has just ended.
+            return True
+
+    def count(self):
+        return len(re.findall(r"\(INJECTED\)", self.report.read_text()))
+
+    def wait_for_fault(self):
+        deadline = time.monotonic() + PROGRESS_SECONDS_MAX
+        while self.count() == 0:
+            assert time.monotonic() < deadline, "no call was made to fail"
+            time.sleep(0.02)
