@@ -1,5 +1,8 @@
 # The tests that look at the whole: the tree's own rules, and the running broker seen by real clients and real tools.
 
+# Where the scripts find their modules.  harness/environment.sh sets the same for everything that ctest does not start.
+set(TEST_ENVIRONMENT PYTHONPATH=${CMAKE_CURRENT_SOURCE_DIR}:${PROJECT_SOURCE_DIR}/wire/generator)
+
 add_test(NAME tidy COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/tidy/tidy.py)
 add_test(NAME tidy/self COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/tidy/tidy_test.py)
 set_tests_properties(tidy tidy/self PROPERTIES TIMEOUT 60 LABELS tidy)
@@ -7,20 +10,23 @@ add_test(NAME lint/python COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_D
 set_tests_properties(lint/python PROPERTIES TIMEOUT 300 LABELS tidy SKIP_RETURN_CODE 77)
 add_test(NAME lint/cpp COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/tidy/lint.py changed-cpp)
 set_tests_properties(lint/cpp PROPERTIES TIMEOUT 1200 LABELS "compat;tidy" PROCESSORS 2 SKIP_RETURN_CODE 77)
-add_test(NAME suites/verdicts COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/suites/verdicts_test.py)
+add_test(NAME suites/verdicts COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/clients/suites/verdicts_test.py)
 set_tests_properties(suites/verdicts PROPERTIES TIMEOUT 60 LABELS compat)
 add_test(NAME format COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/tidy/format-check)
 set_tests_properties(format PROPERTIES TIMEOUT 120 LABELS format)
 add_test(NAME compat/named-tests COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/security/named_tests.py)
 set_tests_properties(compat/named-tests PROPERTIES TIMEOUT 60 LABELS compat)
-add_test(NAME compat/check-history COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/fault/check_history_test.py)
+add_test(NAME compat/check-history COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/faults/node/check_history_test.py)
 set_tests_properties(compat/check-history PROPERTIES TIMEOUT 60 LABELS compat)
 
-add_test(NAME compat/external-project COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/package/external_project_test.py)
+add_test(NAME compat/external-project COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/install/package/external_project_test.py)
 set_tests_properties(compat/external-project PROPERTIES TIMEOUT 300 LABELS compat)
 
 add_test(NAME compat/bench-ratios COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/bench/ratios_test.py)
 set_tests_properties(compat/bench-ratios PROPERTIES TIMEOUT 60 LABELS compat)
+
+get_directory_property(tests_without_broker TESTS)
+set_tests_properties(${tests_without_broker} PROPERTIES ENVIRONMENT "${TEST_ENVIRONMENT}")
 
 # What follows runs the broker, build/muir unless the environment names another in MUIR.  With BROKER_KIND=kafka in the
 # environment the same tests run against Apache Kafka, and pass: that is what they are measured by.
@@ -28,13 +34,13 @@ if(NOT TARGET muir)
   return()
 endif()
 
-set(BROKER ${CMAKE_CURRENT_SOURCE_DIR}/lib/broker)
-set(JAVA ${CMAKE_CURRENT_SOURCE_DIR}/lib/java)
+set(BROKER ${CMAKE_CURRENT_SOURCE_DIR}/harness/broker)
+set(JAVA ${CMAKE_CURRENT_SOURCE_DIR}/harness/run-java)
 
 # muir_compat_test(name SECONDS command...)
 function(muir_compat_test name seconds)
   add_test(NAME compat/${name} COMMAND ${ARGN})
-  set_tests_properties(compat/${name} PROPERTIES TIMEOUT ${seconds} LABELS compat)
+  set_tests_properties(compat/${name} PROPERTIES TIMEOUT ${seconds} LABELS compat ENVIRONMENT "${TEST_ENVIRONMENT}")
 endfunction()
 
 muir_compat_test(java-tools 240 ${BROKER} run -- ${JAVA} -J-Dlog.level=off muir.compat.Tools)
@@ -53,9 +59,9 @@ muir_compat_test(librdkafka 180 ${BROKER} run --set auto.create.topics.enable=fa
                  --set transaction.abort.timed.out.transaction.cleanup.interval.ms=500 -- $<TARGET_FILE:librdkafka_test>)
 
 # Our serializers against Kafka's, and our schemas against those in its artifacts: no broker runs.
-set(AGAINST_KAFKA ${CMAKE_CURRENT_SOURCE_DIR}/golden/against-kafka)
-add_executable(golden_samples golden/samples.cc)
-add_executable(golden_schemas golden/schemas.cc)
+set(AGAINST_KAFKA ${CMAKE_CURRENT_SOURCE_DIR}/protocol/golden/against-kafka)
+add_executable(golden_samples protocol/golden/samples.cc)
+add_executable(golden_schemas protocol/golden/schemas.cc)
 foreach(program golden_samples golden_schemas)
   target_link_libraries(${program} PRIVATE wire_schema wire_codec fmt::fmt Boost::json)
 endforeach()
@@ -79,7 +85,7 @@ foreach(subject invalid-text=invalid_text min-bytes=min_bytes timestamps=timesta
 endforeach()
 
 # One data shard, so that each client's requests meet those of the other.
-add_executable(large_requests_test fairness/bystander.cc fairness/large_requests_test.cc)
+add_executable(large_requests_test protocol/fairness/bystander.cc protocol/fairness/large_requests_test.cc)
 target_link_libraries(large_requests_test PRIVATE wire_schema wire_codec wire_record fmt::fmt GTest::gtest_main)
 muir_compat_test(large-requests 600 ${BROKER} run --set muir.shards=1 --set message.max.bytes=200000000
                  --set socket.request.max.bytes=200000000 --set muir.queued.principal.request.max.bytes=400000000
@@ -87,23 +93,23 @@ muir_compat_test(large-requests 600 ${BROKER} run --set muir.shards=1 --set mess
                  --set authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer
                  --set super.users=User:ANONYMOUS -- $<TARGET_FILE:large_requests_test>)
 
-muir_compat_test(slow-disk 240 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/disk/slow_disk_test.py)
-muir_compat_test(directory-swap 400 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/disk/swap_test.py)
-muir_compat_test(directory-swap/turns 400 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/disk/turns_test.py)
-muir_compat_test(directory-swap/groups 400 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/disk/live_groups_test.py)
-muir_compat_test(compaction 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/disk/compaction_test.py)
+muir_compat_test(slow-disk 240 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/storage/disk/slow_disk_test.py)
+muir_compat_test(directory-swap 400 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/storage/disk/swap_test.py)
+muir_compat_test(directory-swap/turns 400 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/storage/disk/turns_test.py)
+muir_compat_test(directory-swap/groups 400 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/storage/disk/live_groups_test.py)
+muir_compat_test(compaction 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/storage/disk/compaction_test.py)
 
-muir_compat_test(offsets-compaction 240 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/disk/offsets_compaction_test.py)
-muir_compat_test(released-directories 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/disk/released_test.py)
+muir_compat_test(offsets-compaction 240 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/storage/disk/offsets_compaction_test.py)
+muir_compat_test(released-directories 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/storage/disk/released_test.py)
 
-muir_compat_test(directory-swap/moved 240 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/disk/moved_test.py)
-muir_compat_test(transactions-on-disk 400 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/disk/transactions_test.py)
-muir_compat_test(old-formats 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/disk/old_formats_test.py)
-muir_compat_test(refusals 180 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/disk/refusals_test.py)
+muir_compat_test(directory-swap/moved 240 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/storage/disk/moved_test.py)
+muir_compat_test(transactions-on-disk 400 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/storage/disk/transactions_test.py)
+muir_compat_test(old-formats 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/storage/disk/old_formats_test.py)
+muir_compat_test(refusals 180 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/storage/disk/refusals_test.py)
 # The oldest release here; `./dev suites adoption` takes over directories of all.
-muir_compat_test(adoption 400 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/disk/adoption_test.py 3.9)
+muir_compat_test(adoption 400 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/storage/disk/adoption_test.py 3.9)
 
-add_executable(compat_load fault/history.cc fault/load.cc)
+add_executable(compat_load faults/node/history.cc faults/node/load.cc)
 target_link_libraries(compat_load PRIVATE PkgConfig::RDKAFKA fmt::fmt Threads::Threads)
 # Each in its short form; `./dev suites faults` runs the long ones.
 foreach(fault kill-9=kill_test power-cut=power_cut_test injected-errors=injected_errors_test full-disk=full_disk_test
@@ -111,13 +117,13 @@ foreach(fault kill-9=kill_test power-cut=power_cut_test injected-errors=injected
   string(REPLACE "=" ";" fault ${fault})
   list(GET fault 0 name)
   list(GET fault 1 script)
-  muir_compat_test(${name} 600 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/fault/${script}.py $<TARGET_FILE:compat_load>)
+  muir_compat_test(${name} 600 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/faults/node/${script}.py $<TARGET_FILE:compat_load>)
   set_tests_properties(compat/${name} PROPERTIES RUN_SERIAL ON SKIP_RETURN_CODE 77)
 endforeach()
-muir_compat_test(pipelined-appends 120 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/fault/pipelined_appends_test.py)
+muir_compat_test(pipelined-appends 120 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/faults/node/pipelined_appends_test.py)
 set_tests_properties(compat/pipelined-appends PROPERTIES SKIP_RETURN_CODE 77)
 # A cluster under load meets every fault, and so does one of both kinds of nodes.  A fixed seed chooses the same each time.
-set(FAULTS_TEST ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/cluster/faults_test.py $<TARGET_FILE:compat_load>)
+set(FAULTS_TEST ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/faults/cluster/faults_test.py $<TARGET_FILE:compat_load>)
 muir_compat_test(cluster 900 ${CMAKE_COMMAND} -E env SEED=4 ${FAULTS_TEST} 0)
 muir_compat_test(cluster/dedicated 900 ${CMAKE_COMMAND} -E env SEED=5 "CONTROLLERS=muir muir muir" SHARDS=4 ${FAULTS_TEST} 0)
 muir_compat_test(cluster/mixed 600 ${CMAKE_COMMAND} -E env SEED=1 "KINDS=kafka kafka muir"
@@ -125,20 +131,20 @@ muir_compat_test(cluster/mixed 600 ${CMAKE_COMMAND} -E env SEED=1 "KINDS=kafka k
 set_tests_properties(compat/cluster compat/cluster/dedicated compat/cluster/mixed
                      PROPERTIES SKIP_RETURN_CODE 77 RUN_SERIAL ON LABELS "compat;schedule")
 foreach(name tools roles disk_faults)
-  muir_compat_test(cluster/${name} 600 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/cluster/${name}_test.py
+  muir_compat_test(cluster/${name} 600 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/faults/cluster/${name}_test.py
                    $<TARGET_FILE:compat_load>)
 endforeach()
-# Every other cluster/NAME_test.py is the test compat/cluster/NAME.
-file(GLOB scripts CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}/cluster cluster/*_test.py)
+# Every other faults/cluster/NAME_test.py is the test compat/cluster/NAME.
+file(GLOB scripts CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}/faults/cluster faults/cluster/*_test.py)
 list(TRANSFORM scripts REPLACE "_test\\.py$" "")
 list(REMOVE_ITEM scripts faults tools roles disk_faults secure_cluster)
 foreach(name ${scripts})
-  muir_compat_test(cluster/${name} 600 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/cluster/${name}_test.py)
+  muir_compat_test(cluster/${name} 600 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/faults/cluster/${name}_test.py)
   set_tests_properties(compat/cluster/${name} PROPERTIES SKIP_RETURN_CODE 77)
 endforeach()
-muir_compat_test(cluster/security 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/cluster/secure_cluster_test.py)
+muir_compat_test(cluster/security 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/faults/cluster/secure_cluster_test.py)
 # Whole nodes on a simulated clock, network and disk.  `cluster_simulation 0 99999` is the long form.
-file(GLOB simulation CONFIGURE_DEPENDS simulation/*.cc)
+file(GLOB simulation CONFIGURE_DEPENDS faults/simulation/*.cc)
 add_library(simulation OBJECT ${simulation})
 target_link_libraries(simulation PUBLIC server_kraft_controller_testing server_replica_partitions_testing
                       server_kraft_quorum_testing)
@@ -146,7 +152,7 @@ add_executable(cluster_simulation)
 target_link_libraries(cluster_simulation PRIVATE simulation)
 muir_compat_test(simulation 600 cluster_simulation 0 999)
 # The same with a deliberate bug in one source, whose object is linked instead of that in the library.
-set(MUTANTS ${CMAKE_CURRENT_SOURCE_DIR}/simulation/mutants.py)
+set(MUTANTS ${CMAKE_CURRENT_SOURCE_DIR}/faults/simulation/mutants.py)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${MUTANTS})
 # muir_mutants(command names): a program mutant_NAME for each bug that this command of mutants.py lists.  Sets `names`.
 function(muir_mutants command names)
@@ -169,24 +175,24 @@ foreach(name ${mutants})
   target_link_libraries(mutant_${name} PRIVATE simulation)
   muir_compat_test(mutants/${name} 300 ${Python3_EXECUTABLE} ${MUTANTS} run $<TARGET_FILE:mutant_${name}> 2000)
 endforeach()
-muir_compat_test(bit-flips 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/fault/bit_flips_test.py)
+muir_compat_test(bit-flips 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/faults/node/bit_flips_test.py)
 
-muir_compat_test(bad-input 120 ${BROKER} run -- ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/input/bad_input_test.py)
-muir_compat_test(protected-keys 180 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/input/protected_keys_test.py)
+muir_compat_test(bad-input 120 ${BROKER} run -- ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/protocol/input/bad_input_test.py)
+muir_compat_test(protected-keys 180 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/protocol/input/protected_keys_test.py)
 muir_compat_test(handler-files 60 ${BROKER} run -- ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/tidy/handler_files_test.py)
 set_tests_properties(compat/handler-files PROPERTIES LABELS "compat;tidy")
-muir_compat_test(many-partitions 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/partitions/many_partitions_test.py)
-muir_compat_test(released-settings 120 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/input/released_settings_test.py)
-muir_compat_test(start-up 240 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/input/start_up_test.py)
-muir_compat_test(connection-limits 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/input/connection_limits_test.py)
-muir_compat_test(addresses 240 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/input/addresses_test.py)
+muir_compat_test(many-partitions 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/storage/partitions/many_partitions_test.py)
+muir_compat_test(released-settings 120 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/protocol/input/released_settings_test.py)
+muir_compat_test(start-up 240 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/protocol/input/start_up_test.py)
+muir_compat_test(connection-limits 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/protocol/input/connection_limits_test.py)
+muir_compat_test(addresses 240 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/protocol/input/addresses_test.py)
 set_tests_properties(compat/addresses PROPERTIES SKIP_RETURN_CODE 77)
-muir_compat_test(busy-connections 180 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/input/busy_connections_test.py)
-muir_compat_test(settings-files 240 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/input/settings_files_test.py)
-muir_compat_test(container-variables 120 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/container/variables_test.py)
+muir_compat_test(busy-connections 180 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/protocol/input/busy_connections_test.py)
+muir_compat_test(settings-files 240 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/protocol/input/settings_files_test.py)
+muir_compat_test(container-variables 120 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/install/container/variables_test.py)
 muir_compat_test(container-settings 120 ${CMAKE_COMMAND} -E env LC_ALL=C.UTF-8 ${JAVA} muir.compat.ContainerEnvironments $<TARGET_FILE:muir>)
-muir_compat_test(client-settings 120 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/input/client_settings_test.py)
-muir_compat_test(attacks 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/attacks/attacks.py)
+muir_compat_test(client-settings 120 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/protocol/input/client_settings_test.py)
+muir_compat_test(attacks 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/security/attacks/attacks.py)
 set_tests_properties(compat/attacks PROPERTIES RUN_SERIAL ON LABELS "compat;undisturbed" SKIP_RETURN_CODE 77)
 muir_compat_test(cves 180 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/security/cves_test.py)
 muir_compat_test(tls 600 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/security/tls_test.py)
@@ -195,8 +201,8 @@ muir_compat_test(key-stores 180 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR
 muir_compat_test(old-clients 180 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/security/old_clients_test.py)
 muir_compat_test(tls-reload 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/security/reload_test.py)
 muir_compat_test(produce-consume 120 ${BROKER} run --set group.initial.rebalance.delay.ms=0
-                 -- ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/cli/produce_consume_test.py)
-muir_compat_test(cli 600 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/cli/commands_test.py)
+                 -- ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/operations/cli/produce_consume_test.py)
+muir_compat_test(cli 600 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/operations/cli/commands_test.py)
 muir_compat_test(bench-driver 120 ${BROKER} run -- ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/bench/driver_test.py)
 add_executable(transaction_load bench/transaction_load/committed_records.cc bench/transaction_load/main.cc
                bench/transaction_load/transaction_lane.cc)
@@ -208,33 +214,33 @@ add_executable(group_load bench/group_load/group_member.cc bench/group_load/grou
 target_link_libraries(group_load PRIVATE server_cli_bench)
 muir_compat_test(bench-groups 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/bench/group_load_test.py
                  $<TARGET_FILE:group_load>)
-muir_compat_test(negotiation 60 ${BROKER} run -- ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/input/negotiation_test.py)
+muir_compat_test(negotiation 60 ${BROKER} run -- ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/protocol/input/negotiation_test.py)
 
 # Suites that nobody here wrote, as far as they take no minutes; `./dev suites` runs all.
-set(SUITES ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/suites/suites.py)
+set(SUITES ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/clients/suites/suites.py)
 muir_compat_test(suites/kafka-python 600 ${SUITES} kafka-python)
 muir_compat_test(suites/java-smoke 600 ${SUITES} java-smoke=producer-acks-all,consumer-classic,consumer-perf,producer-perf-zstd)
-muir_compat_test(ecosystem 900 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/ecosystem/clients.py --quick)
-muir_compat_test(ecosystem/spring 900 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/ecosystem/scenarios/spring.py)
+muir_compat_test(ecosystem 900 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/clients/ecosystem/client_rounds.py --quick)
+muir_compat_test(ecosystem/spring 900 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/clients/ecosystem/scenarios/spring.py)
 
 # The same requests to Apache Kafka and to Muir, answers compared: docs/internals/testing.md.
-add_library(differential differential/answer.cc differential/canonical.cc differential/connection.cc differential/hex.cc
-            differential/own_address.cc differential/player.cc differential/read_batches.cc differential/recorder.cc
-            differential/request.cc differential/rules.cc differential/trace.cc differential/value.cc
-            differential/write_batches.cc)
+add_library(differential protocol/differential/answer.cc protocol/differential/canonical.cc protocol/differential/connection.cc protocol/differential/hex.cc
+            protocol/differential/own_address.cc protocol/differential/player.cc protocol/differential/read_batches.cc protocol/differential/recorder.cc
+            protocol/differential/request.cc protocol/differential/rules.cc protocol/differential/trace.cc protocol/differential/value.cc
+            protocol/differential/write_batches.cc)
 target_link_libraries(differential PUBLIC wire_schema wire_codec wire_record fmt::fmt Boost::json)
-add_executable(trace_player differential/player_main.cc)
+add_executable(trace_player protocol/differential/player_main.cc)
 target_link_libraries(trace_player PRIVATE differential)
-add_executable(trace_recorder differential/recorder_main.cc)
+add_executable(trace_recorder protocol/differential/recorder_main.cc)
 target_link_libraries(trace_recorder PRIVATE differential Threads::Threads)
-muir_compat_test(differential 400 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/differential/differential_test.py
+muir_compat_test(differential 400 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/protocol/differential/differential_test.py
                  $<TARGET_FILE:trace_player>)
 
-muir_compat_test(quotas 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/quota/quota_test.py)
+muir_compat_test(quotas 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/protocol/quota/quota_test.py)
 set_tests_properties(compat/quotas PROPERTIES RUN_SERIAL ON LABELS "compat;undisturbed")
 
 # Every check of every API, allowed, denied and neither, to both.
-muir_compat_test(acl 600 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/acl/acl_test.py $<TARGET_FILE:trace_player>)
+muir_compat_test(acl 600 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/protocol/acl/acl_test.py $<TARGET_FILE:trace_player>)
 muir_compat_test(readme 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/security/readme_test.py)
 add_executable(rdkafka_logins security/rdkafka_logins.cc)
 target_link_libraries(rdkafka_logins PRIVATE PkgConfig::RDKAFKA)
@@ -252,21 +258,21 @@ muir_compat_test(proxy-protocol 240 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE
 muir_compat_test(oauth 240 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/security/oauth_test.py)
 muir_compat_test(oauth-keys 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/security/oauth_keys_test.py)
 
-add_subdirectory(encryption)
-add_subdirectory(console)
-add_subdirectory(hazard)
-add_subdirectory(operator_tools)
-add_subdirectory(tenant)
+add_subdirectory(tenants/encryption)
+add_subdirectory(operations/console)
+add_subdirectory(protocol/hazard)
+add_subdirectory(operations/operator_tools)
+add_subdirectory(tenants/isolation)
 add_subdirectory(proxy)
-add_subdirectory(proxy_acl)
-add_subdirectory(exactly_once)
-add_subdirectory(proxy_suites)
-add_subdirectory(transactions)
-add_subdirectory(share_delivery)
-add_subdirectory(streams_groups)
-add_subdirectory(groups)
-add_subdirectory(tenant_lifecycle)
-add_subdirectory(upgrade)
-add_subdirectory(tenant_capacity)
-add_subdirectory(monitoring)
-add_subdirectory(migration)
+add_subdirectory(proxy/acl)
+add_subdirectory(faults/exactly_once)
+add_subdirectory(proxy/suites)
+add_subdirectory(clients/transactions)
+add_subdirectory(clients/share_delivery)
+add_subdirectory(clients/streams_groups)
+add_subdirectory(clients/groups)
+add_subdirectory(tenants/lifecycle)
+add_subdirectory(operations/upgrade)
+add_subdirectory(tenants/capacity)
+add_subdirectory(operations/monitoring)
+add_subdirectory(operations/migration)

@@ -7,7 +7,7 @@ COPY build/muir /src/build/muir
 
 FROM debian:12-slim AS compiled
 WORKDIR /src
-COPY compat-tests/lib/packages.sh .
+COPY compat-tests/harness/packages.sh .
 RUN bash -euc '. ./packages.sh; install_packages build'
 COPY . .
 RUN cmake --preset release \

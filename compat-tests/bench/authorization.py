@@ -7,16 +7,12 @@ import re
 import shutil
 import struct
 import subprocess
-import sys
 import tempfile
 
-HERE = pathlib.Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parent / "lib"))
-
-from broker_process import Broker  # noqa: E402
-from kafka_messages import Cursor, create_topic, string  # noqa: E402
-from raw_connection import RawConnection, request_header  # noqa: E402
-from subjects import MUIR  # noqa: E402
+from harness.broker_process import Broker
+from harness.kafka_messages import Cursor, create_topic, string
+from harness.raw_connection import RawConnection, request_header
+from subjects import MUIR
 
 AUTHORIZER = {"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer"}
 CREATE_ACLS, TOPIC, LITERAL, WRITE, DESCRIBE, ALLOW = 30, 2, 3, 4, 8, 3

@@ -21,10 +21,10 @@ import partitions
 import small_things
 import steady_machine
 import tls
+from harness.paths import ROOT
 from rows import FILLING, ROWS
 from subjects import KAFKA_HEAP, MUIR, SETTINGS, TUNED, BrokerSubject, FloorSubject, KafkaSubject, fetch_kafka
 
-ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
 FLOOR_MOVED_MAX = 0.15
 WARM_UP_SECONDS = 60
 QUICK = {"pairs": 3, "seconds": 1.5, "warm_up": 20, "touched": 4 << 30, "settle": 20, "starts": 3,

@@ -17,18 +17,15 @@ import time
 
 import ratios
 import steady_machine
+from harness.broker_process import muir_program
+from harness.cluster.cluster import Cluster, wait_until
+from harness.cluster.cluster_load import PARTITIONS, TOPIC, Load
+from harness.cluster.cluster_state import active_controller, partitions_of
+from harness.kafka_messages import create_topic
+from harness.paths import ROOT
+from harness.raw_connection import RawConnection
 from subjects import TUNED, fetch_kafka, kafka_sizing, wait_until_deleted
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "cluster"))
-
-from broker_process import muir_program  # noqa: E402
-from cluster import Cluster, wait_until  # noqa: E402
-from cluster_load import PARTITIONS, TOPIC, Load  # noqa: E402
-from cluster_state import active_controller, partitions_of  # noqa: E402
-from kafka_messages import create_topic  # noqa: E402
-from raw_connection import RawConnection  # noqa: E402
-
-ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
 KINDS = ("muir", "kafka")
 CLUSTERS = {"muir": ("muir", {}), "kafka": ("kafka", {}), "kafka-tuned": ("kafka", TUNED)}  # Their kind and settings.
 BACKED_BYTES = 10 << 30  # Six heaps, and three copies of the records.

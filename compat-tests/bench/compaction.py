@@ -11,20 +11,15 @@ matter, so a busy machine disturbs little.  The first rounds are practice, for t
 import argparse
 import json
 import os
-import pathlib
 import statistics
 import struct
 import subprocess
-import sys
 import tempfile
 import time
 
-HERE = pathlib.Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parent / "lib"))
-
-import subjects  # noqa: E402
-from kafka_messages import create_topic, string  # noqa: E402
-from raw_connection import RawConnection, request_header  # noqa: E402
+import subjects
+from harness.kafka_messages import create_topic, string
+from harness.raw_connection import RawConnection, request_header
 
 INCREMENTAL_ALTER_CONFIGS, TOPIC_RESOURCE, SET = 44, 2, 0
 SEGMENT_BYTES = 32 << 20

@@ -4,13 +4,9 @@
 import json
 import os
 import subprocess
-import sys
 import unittest
-import pathlib
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
-
-from broker_process import muir_program  # noqa: E402
+from harness.broker_process import muir_program
 
 
 def bench(*options):

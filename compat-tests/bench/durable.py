@@ -12,19 +12,17 @@ import dataclasses
 import datetime
 import json
 import os
-import pathlib
 import subprocess
 import sys
 import time
 
 import ratios
 import steady_machine
+from harness.kafka_messages import create_topic
+from harness.paths import ROOT
+from harness.raw_connection import RawConnection
 from subjects import MUIR, SETTINGS, TUNED, BenchFailed, BrokerSubject, FloorSubject, KafkaSubject, fetch_kafka
 
-from kafka_messages import create_topic
-from raw_connection import RawConnection
-
-ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
 # Retention looks often enough to be at work within a block.
 OFTEN = {"log.retention.check.interval.ms": "1000", "log.initial.task.delay.ms": "1000"}
 RATE_MIN = {(100, 1): 5.0, (100, 100): 4.0}  # By producers and partitions, as a multiple of Kafka's.

@@ -3,18 +3,15 @@
 
 import concurrent.futures
 import json
-import pathlib
 import subprocess
 import sys
 import tempfile
 import unittest
 from typing import Any
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
-
-from broker_process import Broker  # noqa: E402
-from group_messages import configure_group  # noqa: E402
-from groups import PROTOCOLS, SESSION_MS, SETTINGS, SHORT_SESSIONS  # noqa: E402
+from groups import PROTOCOLS, SESSION_MS, SETTINGS, SHORT_SESSIONS
+from harness.broker_process import Broker
+from harness.group_messages import configure_group
 
 PROGRAM = sys.argv.pop(1)
 MEMBERS = 5

@@ -12,10 +12,9 @@ from typing import Any
 import ratios
 import steady_machine
 from bench import machine, store, tell
+from harness.group_messages import configure_group
 from subjects import BUILD, BenchFailed, BrokerSubject, KafkaSubject, fetch_kafka
 from transactions import TOUCHED_BYTES, Block, Figure, judge, tell_results
-
-from group_messages import configure_group  # isort: skip (subjects adds its folder to the path)
 
 LOAD = str(BUILD / "group_load")
 PROTOCOLS = ("classic", "consumer")

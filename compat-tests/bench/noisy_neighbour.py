@@ -15,12 +15,9 @@ import sys
 import tempfile
 from typing import Any
 
-HERE = pathlib.Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parent / "tenant_capacity"))
-
-from capacity_broker import CapacityBroker  # noqa: E402
-from ratios import median_interval, order, pairwise  # noqa: E402
-from subjects import MUIR, BenchFailed  # noqa: E402
+from harness.tenants.capacity_broker import CapacityBroker
+from ratios import median_interval, order, pairwise
+from subjects import MUIR, BenchFailed
 
 RATIO_MAX = 1.5
 LIMIT = 5_000_000  # Bytes per second, in each direction.

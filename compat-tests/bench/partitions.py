@@ -3,19 +3,14 @@ is back with them.  Each measures Apache Kafka and Muir one after the other, on 
 
 import contextlib
 import os
-import pathlib
 import subprocess
-import sys
 import tempfile
 import time
 
-HERE = pathlib.Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parent / "lib"))
-
-import many_partitions as many  # noqa: E402
-from broker_process import Broker  # noqa: E402
-from raw_connection import RawConnection  # noqa: E402
-from subjects import KAFKA_HEAP, MUIR  # noqa: E402
+from harness import many_partitions as many
+from harness.broker_process import Broker
+from harness.raw_connection import RawConnection
+from subjects import KAFKA_HEAP, MUIR
 
 PARTITIONS = int(os.environ.get("BENCH_PARTITIONS", "10000"))
 PARTITIONS_A_TOPIC = 10

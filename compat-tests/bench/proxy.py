@@ -25,10 +25,9 @@ import bench
 import compare
 import ratios
 import steady_machine
+from harness.proxy_process import Proxy
 from rows import FILLING, Row
 from subjects import BrokerSubject, Subject
-
-from proxy_process import Proxy  # After subjects, which makes it available.
 
 HERE = pathlib.Path(__file__).resolve().parent
 DIRECT, PASSING, RENAMING = "direct", "passing through", "with a tenant"

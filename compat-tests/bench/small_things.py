@@ -1,20 +1,15 @@
 """Rows that are no ratio: how soon a broker is there, and how much memory it holds."""
 
 import json
-import pathlib
 import statistics
 import subprocess
-import sys
 import tempfile
 import time
 
-HERE = pathlib.Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parent / "lib"))
-
-from broker_process import Broker, command_of  # noqa: E402
-from kafka_messages import create_topic  # noqa: E402
-from raw_connection import RawConnection  # noqa: E402
-from subjects import MUIR, SETTINGS, BrokerSubject  # noqa: E402
+from harness.broker_process import Broker, command_of
+from harness.kafka_messages import create_topic
+from harness.raw_connection import RawConnection
+from subjects import MUIR, SETTINGS, BrokerSubject
 
 START_UP_MS_MAX = 100
 RESIDENT_MIB_MAX = 40

@@ -8,17 +8,14 @@ import pathlib
 import signal
 import socket
 import subprocess
-import sys
 import time
 
-HERE = pathlib.Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parent / "lib"))
+from control_group import ControlGroup
+from harness.broker_process import Broker
+from harness.free_ports import free_ports
+from harness.paths import HARNESS, ROOT
 
-from broker_process import Broker  # noqa: E402
-from control_group import ControlGroup  # noqa: E402
-from free_ports import free_ports  # noqa: E402
-
-BUILD = HERE.parent.parent / "build"
+BUILD = ROOT / "build"
 MUIR = os.environ.get("MUIR", str(BUILD / "muir"))
 FLOOR = str(BUILD / "bench_floor")
 KAFKA_HEAP = "1g"
@@ -35,7 +32,7 @@ DELETION_SECONDS_MAX = 30
 
 def fetch_kafka():
     """Downloads Apache Kafka if it is missing.  Call it before the network is left."""
-    subprocess.run([HERE.parent / "lib" / "kafka-jars"], check=True, stdout=subprocess.DEVNULL)
+    subprocess.run([HARNESS / "kafka-jars"], check=True, stdout=subprocess.DEVNULL)
 
 
 def wait_until_deleted(directories, topic):

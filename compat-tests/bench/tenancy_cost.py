@@ -16,12 +16,9 @@ import subprocess
 import sys
 import tempfile
 
-HERE = pathlib.Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parent / "tenant_capacity"))
-
-from authorization import control, under_callgrind  # noqa: E402
-from capacity_broker import CapacityBroker  # noqa: E402
-from subjects import MUIR  # noqa: E402
+from authorization import control, under_callgrind
+from harness.tenants.capacity_broker import CapacityBroker
+from subjects import MUIR
 
 SHARE_MAX = 0.03
 SHORT_RUN_REQUESTS = 200

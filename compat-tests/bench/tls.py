@@ -2,18 +2,13 @@
 
 import pathlib
 import subprocess
-import sys
 import time
 
 import ratios
+from harness.security.certificates import Authority
+from harness.security.secure_broker import SecureBroker
 from rows import Row
 from subjects import MUIR, SETTINGS, TUNED, BenchFailed, Subject, kafka_sizing
-
-HERE = pathlib.Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parent / "security"))
-
-from certificates import Authority  # noqa: E402
-from secure_broker import SecureBroker  # noqa: E402
 
 PRODUCE_OF_KAFKA_MAX, CONSUME_OF_KAFKA_MAX = 0.4, 0.45
 HANDSHAKES_OF_KAFKA_MIN = 3.0

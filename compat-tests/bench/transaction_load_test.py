@@ -3,17 +3,14 @@
 
 import json
 import os
-import pathlib
 import subprocess
 import sys
 import time
 import unittest
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
-
-from kafka_messages import create_topic, produce  # noqa: E402
-from raw_connection import RawConnection  # noqa: E402
-from record_batch import record_batch  # noqa: E402
+from harness.kafka_messages import create_topic, produce
+from harness.raw_connection import RawConnection
+from harness.record_batch import record_batch
 
 PROGRAM = sys.argv.pop(1)
 ADDRESS = os.environ["MUIR_BOOTSTRAP"]

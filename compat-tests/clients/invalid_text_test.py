@@ -2,19 +2,15 @@
 """Strings of requests that are not UTF-8: everywhere the client is told, and its names are found under, what Java makes of them."""
 
 import os
-import pathlib
 import struct
-import sys
 import time
 import typing
 import unittest
 import uuid
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
-
-import kafka_messages as kafka  # noqa: E402
-from raw_connection import RawConnection  # noqa: E402
-from request_fields import NO_ID, NO_TAGS, array, ask, compact_array, compact_text, text  # noqa: E402
+from harness import kafka_messages as kafka
+from harness.raw_connection import RawConnection
+from harness.request_fields import NO_ID, NO_TAGS, array, ask, compact_array, compact_text, text
 
 BOOTSTRAP = os.environ["MUIR_BOOTSTRAP"]
 OFFSET_COMMIT, OFFSET_FETCH, FIND_COORDINATOR, JOIN_GROUP, DESCRIBE_GROUPS, LIST_GROUPS, DELETE_GROUPS = 8, 9, 10, 11, 15, 16, 42

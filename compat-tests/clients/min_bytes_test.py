@@ -2,21 +2,17 @@
 """How long a Fetch waits for fetch.min.bytes: not at all where Apache Kafka finds enough bytes, in the response or not."""
 
 import os
-import pathlib
 import struct
-import sys
 import time
 import typing
 import unittest
 import uuid
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
-
-import kafka_messages as kafka  # noqa: E402
-from raw_connection import RawConnection  # noqa: E402
-from record_batch import record_batch  # noqa: E402
-from record_reader import batches_of  # noqa: E402
-from request_fields import array, ask, text  # noqa: E402
+from harness import kafka_messages as kafka
+from harness.raw_connection import RawConnection
+from harness.record_batch import record_batch
+from harness.record_reader import batches_of
+from harness.request_fields import array, ask, text
 
 BOOTSTRAP = os.environ["MUIR_BOOTSTRAP"]
 FETCH_VERSION = 11

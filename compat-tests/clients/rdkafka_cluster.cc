@@ -51,7 +51,7 @@ std::vector<RdKafka::TopicPartition*> partitions_of(const std::string& topic, in
 
 std::string bootstrap() {
   const char* address = std::getenv("MUIR_BOOTSTRAP");
-  if (address == nullptr) throw std::runtime_error("MUIR_BOOTSTRAP is not set: run by compat-tests/lib/broker run");
+  if (address == nullptr) throw std::runtime_error("MUIR_BOOTSTRAP is not set: run by compat-tests/harness/broker run");
   return address;
 }
 

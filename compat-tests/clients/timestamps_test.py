@@ -3,21 +3,17 @@
 
 import gzip
 import os
-import pathlib
 import struct
-import sys
 import time
 import typing
 import unittest
 import uuid
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
-
-import kafka_messages as kafka  # noqa: E402
-from crc32c import crc32c  # noqa: E402
-from raw_connection import RawConnection  # noqa: E402
-from record_batch import varint  # noqa: E402
-from request_fields import NO_TAGS, array, ask, compact_array, compact_text, text  # noqa: E402
+from harness import kafka_messages as kafka
+from harness.crc32c import crc32c
+from harness.raw_connection import RawConnection
+from harness.record_batch import varint
+from harness.request_fields import NO_TAGS, array, ask, compact_array, compact_text, text
 
 BOOTSTRAP = os.environ["MUIR_BOOTSTRAP"]
 LATEST, EARLIEST, GREATEST, EARLIEST_LOCAL, LATEST_TIERED, EARLIEST_PENDING = -1, -2, -3, -4, -5, -6

@@ -2,22 +2,18 @@
 """Requests and fetch sessions that name a topic by the id that it had before it was deleted and created again."""
 
 import os
-import pathlib
 import struct
-import sys
 import threading
 import time
 import typing
 import unittest
 import uuid
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
-
-import kafka_messages as kafka  # noqa: E402
-from raw_connection import RawConnection  # noqa: E402
-from record_batch import record_batch  # noqa: E402
-from record_reader import batches_of  # noqa: E402
-from request_fields import NO_ID, NO_TAGS, ask, compact_array, compact_text, uvarint  # noqa: E402
+from harness import kafka_messages as kafka
+from harness.raw_connection import RawConnection
+from harness.record_batch import record_batch
+from harness.record_reader import batches_of
+from harness.request_fields import NO_ID, NO_TAGS, ask, compact_array, compact_text, uvarint
 
 BOOTSTRAP = os.environ["MUIR_BOOTSTRAP"]
 OFFSET_COMMIT, OFFSET_FETCH, DELETE_TOPICS = 8, 9, 20

@@ -1,5 +1,5 @@
 """Starts, stops and kills one broker: `muir`, the program under test, `kafka`, Apache Kafka itself, or `kafka-3.9`, an
-earlier release of it (compat-tests/disk/releases).
+earlier release of it (compat-tests/harness/releases).
 
 Both get the same server.properties, so that a test written against the one runs against the other.
 """
@@ -14,10 +14,10 @@ import subprocess
 import time
 import uuid
 
-from free_ports import free_ports
-from raw_connection import RawConnection, api_versions_request
+from harness.free_ports import free_ports
+from harness.paths import HARNESS, ROOT
+from harness.raw_connection import RawConnection, api_versions_request
 
-COMPAT = pathlib.Path(__file__).resolve().parent.parent
 START_SECONDS_MAX = float(os.environ.get("BROKER_START_SECONDS", "90"))
 STOP_SECONDS_MAX = float(os.environ.get("BROKER_STOP_SECONDS", "60"))
 POLL_SECONDS = 0.03
@@ -39,7 +39,7 @@ transaction.state.log.min.isr=1
 
 
 def muir_program():
-    return os.environ.get("MUIR", str(COMPAT.parent / "build" / "muir"))
+    return os.environ.get("MUIR", str(ROOT / "build" / "muir"))
 
 
 def default_kind():
@@ -58,10 +58,10 @@ def command_of(kind):
     if kind == "muir":
         return [muir_program(), "format"], [muir_program(), "broker"]
     if kind == "kafka":
-        java = str(COMPAT / "lib" / "java")
+        java = str(HARNESS / "run-java")
         return [java, "kafka.tools.StorageTool", "format"], [java, "kafka.Kafka"]
     if kind.startswith("kafka-"):
-        old = [str(COMPAT / "lib" / "old-kafka"), kind.removeprefix("kafka-")]
+        old = [str(HARNESS / "old-kafka"), kind.removeprefix("kafka-")]
         return [*old, "kafka.tools.StorageTool", "format"], [*old, "kafka.Kafka"]
     raise ValueError(f"no such kind of broker: {kind}")
 

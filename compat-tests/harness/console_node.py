@@ -4,23 +4,18 @@ import base64
 import http.client
 import json
 import pathlib
-import sys
 import tempfile
 import time
 import urllib.parse
 from typing import Any
 
-COMPAT = pathlib.Path(__file__).resolve().parent.parent
-sys.path.insert(0, str(COMPAT / "tenant_lifecycle"))
-
-from hosting import Host  # noqa: E402
-
-from belongings import first_heartbeat, topic  # noqa: E402
-from broker_process import Broker  # noqa: E402
-from cluster import wait_until  # noqa: E402
-from free_ports import free_ports  # noqa: E402
-from record_batch import record_batch  # noqa: E402
-from schema_client import Client, errors_in  # noqa: E402
+from harness.broker_process import Broker
+from harness.cluster.cluster import wait_until
+from harness.free_ports import free_ports
+from harness.record_batch import record_batch
+from harness.schema_client import Client, errors_in
+from harness.tenants.belongings import first_heartbeat, topic
+from harness.tenants.hosting import Host
 
 SECONDS_MAX = 120
 MARKUP = "<script>window.injected=1</script><img/src=x>"

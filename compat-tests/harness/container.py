@@ -3,14 +3,11 @@
 import pathlib
 import signal
 import subprocess
-import sys
 import time
 import unittest
 from collections.abc import Sequence
 
-sys.path.append(str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
-
-from broker_process import die_with_parent  # noqa: E402
+from harness.broker_process import die_with_parent
 
 SECONDS_MAX = 60
 POLL_SECONDS = 0.05

@@ -4,8 +4,8 @@ import struct
 import typing
 from collections.abc import Callable
 
-from kafka_messages import INCREMENTAL_ALTER_CONFIGS, Cursor, string
-from raw_connection import RawConnection, request_header
+from harness.kafka_messages import INCREMENTAL_ALTER_CONFIGS, Cursor, string
+from harness.raw_connection import RawConnection, request_header
 
 OFFSET_FETCH, FIND_COORDINATOR, DESCRIBE_GROUPS = 9, 10, 15
 CONSUMER_GROUP_DESCRIBE, SHARE_GROUP_DESCRIBE, DESCRIBE_SHARE_GROUP_OFFSETS = 69, 77, 90

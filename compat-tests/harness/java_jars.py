@@ -2,11 +2,12 @@
 
 import pathlib
 
-from test_cache import kafka_jars, made_once, step
+from harness.paths import COMPAT, HARNESS
+from harness.test_cache import kafka_jars, made_once, step
 
-HERE = pathlib.Path(__file__).resolve().parent
-SMOKE = HERE / "smoke"  # Programs and tools of the release that Muir follows.
-INTEGRATION = HERE / "java"  # The newest integration tests, which may be of an earlier release.
+SMOKE = COMPAT / "clients" / "suites" / "smoke"  # Programs and tools of the release that Muir follows.
+INTEGRATION = COMPAT / "clients" / "suites" / "java"  # The newest integration tests, which may be of an earlier release.
+LOG_SETTINGS = HARNESS / "java" / "log4j2.properties"
 
 
 def jars(folder: pathlib.Path) -> pathlib.Path:
@@ -27,5 +28,5 @@ def java(folder: pathlib.Path, *arguments: str, memory: str = "512m", path: tupl
     """The command that runs a class on the jars of `folder`, behind those of `path`."""
     classes = ":".join([*map(str, path), f"{jars(folder)}/*"])
     return ["java", f"-Xmx{memory}", "-XX:TieredStopAtLevel=1", "-XX:+EnableDynamicAgentLoading", "-Dlog.level=error",
-            f"-Dlog4j2.configurationFile={HERE.parent}/java/log4j2.properties",
-            f"-Dlog4j.configurationFile={HERE.parent}/java/log4j2.properties", "-cp", classes, *arguments]
+            f"-Dlog4j2.configurationFile={LOG_SETTINGS}",
+            f"-Dlog4j.configurationFile={LOG_SETTINGS}", "-cp", classes, *arguments]

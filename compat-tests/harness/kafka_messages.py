@@ -3,7 +3,7 @@
 import struct
 import typing
 
-from raw_connection import RawConnection, request_header
+from harness.raw_connection import RawConnection, request_header
 
 PRODUCE, FETCH, LIST_OFFSETS, METADATA, CREATE_TOPICS, INIT_PRODUCER_ID = 0, 1, 2, 3, 19, 22
 INCREMENTAL_ALTER_CONFIGS, BROKER_RESOURCE = 44, 4

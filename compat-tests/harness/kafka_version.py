@@ -1,9 +1,10 @@
 """The release of Apache Kafka that the tests compare with, as server/process/version.h names it."""
 
-import pathlib
 import re
 
-SOURCE = pathlib.Path(__file__).resolve().parents[2] / "server" / "process" / "version.h"
+from harness.paths import ROOT
+
+SOURCE = ROOT / "server" / "process" / "version.h"
 CONSTANT = re.compile(r'kKafkaVersion = "((\d+\.\d+)\.\d+)"')
 
 

@@ -6,18 +6,14 @@ judge() has the checker look at all that clients did and saw.
 
 import json
 import os
-import pathlib
 import signal
 import subprocess
-import sys
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
-
-import check_history  # noqa: E402
-from broker_process import Broker, die_with_parent  # noqa: E402
-from kafka_messages import LATEST, create_topic, offset_at  # noqa: E402
-from raw_connection import RawConnection  # noqa: E402
+from harness.broker_process import Broker, die_with_parent
+from harness.history import check_history
+from harness.kafka_messages import LATEST, create_topic, offset_at
+from harness.raw_connection import RawConnection
 
 TOPIC, PARTITIONS, PRODUCERS = "under-load", 4, 3
 PROGRESS_SECONDS_MAX = 90

@@ -3,8 +3,8 @@
 import struct
 import time
 
-import kafka_messages as kafka
-from raw_connection import request_header
+from harness import kafka_messages as kafka
+from harness.raw_connection import request_header
 
 PATIENCE_SECONDS = 600.0
 TIMEOUT_MS = 120_000

@@ -6,8 +6,8 @@ import socket
 import subprocess
 import time
 
-from broker_process import POLL_SECONDS, START_SECONDS_MAX, STOP_SECONDS_MAX, die_with_parent, muir_program
-from free_ports import TRIES_MAX, free_ports, is_reserved
+from harness.broker_process import POLL_SECONDS, START_SECONDS_MAX, STOP_SECONDS_MAX, die_with_parent, muir_program
+from harness.free_ports import TRIES_MAX, free_ports, is_reserved
 
 Settings = dict[str, str | int]
 

@@ -2,7 +2,7 @@
 
 import struct
 
-from crc32c import crc32c
+from harness.crc32c import crc32c
 
 NO_PRODUCER = (-1, -1, -1)
 

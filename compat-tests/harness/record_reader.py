@@ -2,8 +2,8 @@
 
 import struct
 
-import kafka_messages
-from crc32c import crc32c
+from harness import kafka_messages
+from harness.crc32c import crc32c
 
 HEADER = struct.Struct(">qiibIhiqqqhii")
 

@@ -3,7 +3,7 @@
 import struct
 from collections.abc import Iterable
 
-from raw_connection import RawConnection, request_header
+from harness.raw_connection import RawConnection, request_header
 
 NO_TAGS = b"\x00"
 NO_ID = bytes(16)

@@ -7,9 +7,8 @@ import time
 from collections.abc import Callable
 from typing import Any
 
-from schema_messages import APIS, Api, Codec, Fields, is_flexible
-
-from raw_connection import RawConnection, request_header
+from harness.raw_connection import RawConnection, request_header
+from harness.schema_messages import APIS, Api, Codec, Fields, is_flexible
 
 WAIT_SECONDS_MAX = 120.0
 POLL_SECONDS = 0.005

@@ -1,19 +1,15 @@
 """Encodes and decodes every request and response from the files in wire/schema, without the product's codec."""
 
 import dataclasses
-import pathlib
 import re
 import struct
-import sys
 from collections.abc import Iterator
 from typing import Any
 
-ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
-sys.path[:0] = [str(ROOT / "wire" / "generator"), str(ROOT / "compat-tests" / "lib")]
-
-from kafka_messages import Cursor  # noqa: E402
-from notation import Field, Message, Struct, Versions, parse  # noqa: E402
-from request_fields import NO_ID, uvarint  # noqa: E402
+from harness.kafka_messages import Cursor
+from harness.paths import ROOT
+from harness.request_fields import NO_ID, uvarint
+from notation import Field, Message, Struct, Versions, parse
 
 NUMBERS = {"bool": "?", "int8": "b", "int16": "h", "uint16": "H", "int32": "i", "uint32": "I", "int64": "q",
            "float64": "d"}

@@ -1,15 +1,10 @@
 """A member of a share group that sends each request itself."""
 
-import pathlib
-import sys
 import time
 import typing
 from typing import Any
 
-HERE = pathlib.Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE.parent / folder) for folder in ("lib", "cluster", "tenant", "encryption")]
-
-from schema_client import Client  # noqa: E402
+from harness.schema_client import Client
 
 ACCEPT, RELEASE, REJECT = 1, 2, 3
 GROUP_RESOURCE, GROUP_COORDINATOR = 32, 0

@@ -60,7 +60,7 @@ def expect_sha256(path, wanted):
 
 
 def kafka_jars(folder):
-    """The folder of jars that lib/kafka-jars fetched for a pom.xml."""
+    """The folder of jars that harness/kafka-jars fetched for a pom.xml."""
     done = subprocess.run([pathlib.Path(__file__).parent / "kafka-jars", folder], capture_output=True, text=True, check=False)
     if done.returncode != 0:
         raise CannotPrepare(done.stderr)

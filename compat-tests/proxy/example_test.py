@@ -5,16 +5,13 @@ import os
 import pathlib
 import re
 import subprocess
-import sys
 import tempfile
 import unittest
 
-HERE = pathlib.Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parent / "lib"))
-
-import private_machine  # noqa: E402
-from broker_process import Broker, muir_program  # noqa: E402
-from free_ports import free_ports  # noqa: E402
+from harness import private_machine
+from harness.broker_process import Broker, muir_program
+from harness.free_ports import free_ports
+from harness.paths import ROOT
 
 SECONDS_MAX = 120
 STOP_THE_PROXY = "trap 'kill $!; wait $!' EXIT\n"
@@ -22,7 +19,7 @@ STOP_THE_PROXY = "trap 'kill $!; wait $!' EXIT\n"
 
 class Example(unittest.TestCase):
     def test_the_first_example_prints_its_record(self) -> None:
-        page = (HERE.parent.parent / "docs" / "features" / "proxy.md").read_text()
+        page = (ROOT / "docs" / "features" / "proxy.md").read_text()
         script = re.findall(r"^```\w*\n(.*?)^```", page, re.MULTILINE | re.DOTALL)[0]
         folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="proxy-example-")))
         controller = f"127.0.0.1:{free_ports(1)[0]}"

@@ -2,22 +2,17 @@
 """The proxy in front of brokers that the test plays itself: it sees every byte, and can send wrong ones."""
 
 import concurrent.futures
-import pathlib
 import select
 import socket
 import struct
-import sys
 import tempfile
 import unittest
 
-HERE = pathlib.Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE), str(HERE.parent / "lib"), str(HERE.parent / "security")]
-
-from kafka_messages import FETCH, METADATA, PRODUCE, Cursor, produce_request, string  # noqa: E402
-from polling import SECONDS_MAX, wait_until  # noqa: E402
-from proxy_process import Proxy, Settings  # noqa: E402
-from proxy_requests import compact  # noqa: E402
-from raw_connection import API_VERSIONS, RawConnection, api_versions_request, request_header  # noqa: E402
+from harness.kafka_messages import FETCH, METADATA, PRODUCE, Cursor, produce_request, string
+from harness.polling import SECONDS_MAX, wait_until
+from harness.proxy_process import Proxy, Settings
+from harness.raw_connection import API_VERSIONS, RawConnection, api_versions_request, request_header
+from proxy.proxy_requests import compact
 
 FIND_COORDINATOR, HEARTBEAT, DESCRIBE_GROUPS, SASL_HANDSHAKE, SASL_AUTHENTICATE = 10, 12, 15, 17, 36
 TXN_OFFSET_COMMIT, VOTE, DESCRIBE_TRANSACTIONS, SHARE_FETCH = 28, 52, 65, 78

@@ -5,24 +5,20 @@ import pathlib
 import ssl
 import struct
 import subprocess
-import sys
 import tempfile
 import time
 import unittest
 
-HERE = pathlib.Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE), str(HERE.parent / "lib"), str(HERE.parent / "security")]
-
-from broker_process import Broker  # noqa: E402
-from certificates import Authority  # noqa: E402
-from kafka_messages import FETCH, Cursor, create_topic, produce_request, string  # noqa: E402
-from polling import SECONDS_MAX, wait_until  # noqa: E402
-from proxy_process import RELOADED, Proxy, ProxyRefusal, Settings  # noqa: E402
-from proxy_requests import is_closed, metadata  # noqa: E402
-from raw_connection import RawConnection, request_header  # noqa: E402
-from raw_login import SASL_AUTHENTICATION_FAILED, handshake, log_in, metadata_request  # noqa: E402
-from record_batch import record_batch  # noqa: E402
-from secure_broker import SecureBroker  # noqa: E402
+from harness.broker_process import Broker
+from harness.kafka_messages import FETCH, Cursor, create_topic, produce_request, string
+from harness.polling import SECONDS_MAX, wait_until
+from harness.proxy_process import RELOADED, Proxy, ProxyRefusal, Settings
+from harness.raw_connection import RawConnection, request_header
+from harness.record_batch import record_batch
+from harness.security.certificates import Authority
+from harness.security.raw_login import SASL_AUTHENTICATION_FAILED, handshake, log_in, metadata_request
+from harness.security.secure_broker import SecureBroker
+from proxy.proxy_requests import is_closed, metadata
 
 NODE_ID = 2**30 + 7
 UNSUPPORTED_VERSION = 35

@@ -3,8 +3,8 @@
 import struct
 import typing
 
-from kafka_messages import METADATA, Cursor
-from raw_connection import RawConnection, request_header
+from harness.kafka_messages import METADATA, Cursor
+from harness.raw_connection import RawConnection, request_header
 
 
 class Metadata(typing.NamedTuple):

@@ -9,15 +9,11 @@ from __future__ import annotations
 import pathlib
 import socket
 import ssl
-import sys
 import tempfile
 import unittest
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent))
-sys.path.insert(1, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
-
-from certificate_maker import AUTHORITY, CertificateMaker
-from secure_broker import SecureBroker
+from harness.security.certificate_maker import AUTHORITY, CertificateMaker
+from harness.security.secure_broker import SecureBroker
 
 SECONDS_MAX = 30.0
 

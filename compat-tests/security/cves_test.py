@@ -5,22 +5,17 @@ for each.  A tenant, alice, logs in and may read and write one topic; the operat
 import os
 import pathlib
 import struct
-import sys
 import tempfile
 import time
 import unittest
 
-HERE = pathlib.Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE))
-sys.path.insert(0, str(HERE.parent / "attacks"))
-
-import bombs  # noqa: E402
-from secured_broker import PASSWORD, SecuredBroker  # noqa: E402
-import kafka_messages as kafka  # noqa: E402
-from kafka_messages import Cursor, string  # noqa: E402
-from raw_connection import RawConnection, request_header  # noqa: E402
-from raw_login import authenticate, handshake, plain  # noqa: E402
-from record_batch import record_batch  # noqa: E402
+from harness import kafka_messages as kafka
+from harness.kafka_messages import Cursor, string
+from harness.raw_connection import RawConnection, request_header
+from harness.record_batch import record_batch
+from harness.security.raw_login import authenticate, handshake, plain
+from harness.security.secured_broker import PASSWORD, SecuredBroker
+from security.attacks import bombs
 
 TOPIC, TRANSACTION_OF_BOB = "of-alice", "of-bob"
 CREATE_ACLS, INCREMENTAL_ALTER_CONFIGS, DESCRIBE_CONFIGS, OFFSET_FOR_LEADER_EPOCH = 30, 44, 32, 23

@@ -4,15 +4,11 @@
 import pathlib
 import stat
 import subprocess
-import sys
 import tempfile
 import unittest
 
-HERE = pathlib.Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE))
-
-from secured_broker import SecuredBroker  # noqa: E402
-from broker_process import START_SECONDS_MAX, Broker, command_of, default_kind, new_cluster_id  # noqa: E402
+from harness.broker_process import START_SECONDS_MAX, Broker, command_of, default_kind, new_cluster_id
+from harness.security.secured_broker import SecuredBroker
 
 CONTROLLER = "127.0.0.1:9093:JEXY6aqzQY-32P5TStzaFg"
 STANDALONE, JOIN, VOTERS = ["--standalone"], ["--no-initial-controllers"], ["--initial-controllers", f"1@{CONTROLLER}"]

@@ -10,25 +10,23 @@ import pathlib
 import select
 import struct
 import subprocess
-import sys
 import tempfile
 import time
 import unittest
 import unittest.mock
 
+from harness.broker_process import muir_program
+from harness.kafka_messages import Cursor
+from harness.paths import COMPAT
+from harness.raw_connection import RawConnection, request_header
+from harness.security.kdc import Kdc
+from harness.security.logins import KINDS, all_ok, java_logins, keytab_login, run
+from harness.security.raw_login import SASL_AUTHENTICATE, SASL_AUTHENTICATION_FAILED, authenticate, handshake, metadata_request
+from harness.security.secure_broker import SecureBroker
+from harness.test_cache import python_environment
+from security.gss_client import INTEGRITY, GssClient
+
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE))
-
-from gss_client import INTEGRITY, GssClient  # noqa: E402
-from kdc import Kdc  # noqa: E402
-from logins import KINDS, all_ok, java_logins, keytab_login, run  # noqa: E402
-from broker_process import muir_program  # noqa: E402
-from kafka_messages import Cursor  # noqa: E402
-from raw_connection import RawConnection, request_header  # noqa: E402
-from raw_login import SASL_AUTHENTICATE, SASL_AUTHENTICATION_FAILED, authenticate, handshake, metadata_request  # noqa: E402
-from secure_broker import SecureBroker  # noqa: E402
-from test_cache import python_environment  # noqa: E402
-
 LIFETIME_MS = 600_000
 SKEW_SECONDS = 2
 TICKET_SECONDS = 3
@@ -180,7 +178,7 @@ class Gssapi(unittest.TestCase):
         self.assertEqual(self.log_in(self.connect(), client())[0], 0)
 
     def test_rules_make_the_principals(self):
-        python = python_environment("ecosystem-python", HERE.parent / "ecosystem" / "python" / "requirements.txt")
+        python = python_environment("ecosystem-python", COMPAT / "clients/ecosystem/python/requirements.txt")
         cases = {f"{principal.replace('/', '.')}@right": principal for principal in USERS}
         # Not that of the rules, but the principal's own.
         acls = [f"User:{USERS[principal]}=java-{name.replace('@', '.')}" for name, principal in cases.items()]

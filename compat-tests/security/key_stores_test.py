@@ -10,17 +10,13 @@ import os
 import pathlib
 import re
 import subprocess
-import sys
 import tempfile
 import unittest
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent))
-sys.path.insert(1, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
-
-from broker_process import default_kind
-from certificate_maker import AUTHORITY, CertificateMaker
-from certificates import PASSWORD, run
-from secure_broker import SecureBroker
+from harness.broker_process import default_kind
+from harness.security.certificate_maker import AUTHORITY, CertificateMaker
+from harness.security.certificates import PASSWORD, run
+from harness.security.secure_broker import SecureBroker
 
 SECONDS_MAX = 30.0
 

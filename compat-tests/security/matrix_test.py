@@ -18,16 +18,12 @@ import tempfile
 import time
 import unittest
 
-HERE = pathlib.Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE))
-
-from certificates import Authority  # noqa: E402
-from kdc import Kdc  # noqa: E402
-from logins import (JAVA, KINDS, OAUTH_LOGIN_HANDLER, OAUTH_MODULE, OAUTH_VALIDATOR, PLAIN_MODULE, SCRAM_MODULE,  # noqa: E402
-                    all_ok, java_logins, keytab_login, rdkafka_logins, run,
-                    system_rdkafka_logins)
-from secure_broker import SecureBroker  # noqa: E402
-from token_issuer import TokenIssuer  # noqa: E402
+from harness.security.certificates import Authority
+from harness.security.kdc import Kdc
+from harness.security.logins import (JAVA, KINDS, OAUTH_LOGIN_HANDLER, OAUTH_MODULE, OAUTH_VALIDATOR, PLAIN_MODULE, SCRAM_MODULE, all_ok,
+                                     java_logins, keytab_login, rdkafka_logins, run, system_rdkafka_logins)
+from harness.security.secure_broker import SecureBroker
+from security.token_issuer import TokenIssuer
 
 PASSWORD = "wonder land="
 MECHANISMS = ("PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512", "OAUTHBEARER", "GSSAPI")

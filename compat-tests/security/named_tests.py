@@ -1,11 +1,11 @@
 #!/usr/bin/env python3
 """Every test that docs/internals/testing-security.md names is where the page says, and every CVE of the manual has one."""
 
-import pathlib
 import re
 import sys
 
-ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
+from harness.paths import ROOT
+
 PAGE = ROOT / "docs" / "internals" / "testing-security.md"
 USERS_PAGE = ROOT / "docs" / "secure" / "security.md"
 CVE = re.compile(r"CVE-\d+-\d+")

@@ -2,11 +2,12 @@
 
 import unittest
 import unittest.mock
-from issuer import Issuer
-from raw_login import authenticate, handshake, metadata_request
-from raw_connection import RawConnection
-from logins import OAUTH_MODULE, OAUTH_VALIDATOR
-from secured_broker import SecuredBroker
+
+from harness.raw_connection import RawConnection
+from harness.security.issuer import Issuer
+from harness.security.logins import OAUTH_MODULE, OAUTH_VALIDATOR
+from harness.security.raw_login import authenticate, handshake, metadata_request
+from harness.security.secured_broker import SecuredBroker
 
 INVALID = '{"status":"invalid_token"}'
 PREFIX = "listener.name.sasl_plaintext.oauthbearer"

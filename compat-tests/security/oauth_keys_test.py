@@ -6,18 +6,14 @@ import http.server
 import json
 import os
 import pathlib
-import sys
 import tempfile
 import threading
 import unittest
 import unittest.mock
 
-HERE = pathlib.Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE))
-
-from issuer import Issuer  # noqa: E402
-from oauth_broker import INVALID, PREFIX, OAuthBroker, TokenLogins  # noqa: E402
-from broker_process import default_kind  # noqa: E402
+from harness.broker_process import default_kind
+from harness.security.issuer import Issuer
+from security.oauth_broker import INVALID, PREFIX, OAuthBroker, TokenLogins
 
 GROUP = "00000000-0000-0000-0000-000000000000"
 IS_MUIR = default_kind() == "muir"

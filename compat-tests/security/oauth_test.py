@@ -5,21 +5,17 @@ import http.server
 import os
 import pathlib
 import ssl
-import sys
 import tempfile
 import threading
 import time
 import unittest
 import unittest.mock
 
-HERE = pathlib.Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE))
-
-from certificates import Authority  # noqa: E402
-from issuer import Issuer  # noqa: E402
-from raw_login import SASL_AUTHENTICATION_FAILED  # noqa: E402
-from logins import OAUTH_LOGIN_HANDLER, OAUTH_MODULE, all_ok, java_logins  # noqa: E402
-from oauth_broker import INVALID, OAuthBroker, TokenLogins  # noqa: E402
+from harness.security.certificates import Authority
+from harness.security.issuer import Issuer
+from harness.security.logins import OAUTH_LOGIN_HANDLER, OAUTH_MODULE, all_ok, java_logins
+from harness.security.raw_login import SASL_AUTHENTICATION_FAILED
+from security.oauth_broker import INVALID, OAuthBroker, TokenLogins
 
 ROTATION_SECONDS_MAX = 20
 

@@ -9,19 +9,15 @@ from __future__ import annotations
 import pathlib
 import re
 import subprocess
-import sys
 import tempfile
 import time
 import unittest
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent))
-sys.path.insert(1, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
-
-from broker_process import default_kind
-from certificate_maker import CertificateMaker
-from certificates import PASSWORD, run
-from free_ports import free_ports
-from secure_broker import SecureBroker
+from harness.broker_process import default_kind
+from harness.free_ports import free_ports
+from harness.security.certificate_maker import CertificateMaker
+from harness.security.certificates import PASSWORD, run
+from harness.security.secure_broker import SecureBroker
 
 SECONDS_MAX = 30.0
 ANY = "-cipher ALL:@SECLEVEL=0"

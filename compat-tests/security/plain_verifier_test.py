@@ -5,20 +5,16 @@ import concurrent.futures
 import pathlib
 import select
 import struct
-import sys
 import tempfile
 import unittest
 
-HERE = pathlib.Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE), str(HERE.parent / "lib")]
-
-from directory import add_to_sasldb, ldap_daemons  # noqa: E402
-from kafka_messages import Cursor, alter_broker_config, create_topic, string  # noqa: E402
-from polling import SECONDS_MAX, wait_until  # noqa: E402
-from raw_connection import RawConnection, request_header  # noqa: E402
-from raw_login import SASL_AUTHENTICATE, SASL_AUTHENTICATION_FAILED, authenticate, handshake, log_in, plain  # noqa: E402
-from secure_broker import SecureBroker, java_clients  # noqa: E402
-from secured_broker import PLAIN_MODULE, add_scram  # noqa: E402
+from harness.kafka_messages import Cursor, alter_broker_config, create_topic, string
+from harness.polling import SECONDS_MAX, wait_until
+from harness.raw_connection import RawConnection, request_header
+from harness.security.raw_login import SASL_AUTHENTICATE, SASL_AUTHENTICATION_FAILED, authenticate, handshake, log_in, plain
+from harness.security.secure_broker import SecureBroker, java_clients
+from harness.security.secured_broker import PLAIN_MODULE, add_scram
+from security.directory import add_to_sasldb, ldap_daemons
 
 KEY = "muir.sasl.plain.verifier"
 NETWORK_EXCEPTION, DESCRIBE_CONFIGS, BROKER_RESOURCE = 13, 32, 4

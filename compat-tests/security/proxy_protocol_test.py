@@ -6,19 +6,15 @@ import select
 import socket
 import ssl
 import struct
-import sys
 import tempfile
 import time
 import unittest
 
-HERE = pathlib.Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE), str(HERE.parent / "lib")]
-
-from certificates import Authority  # noqa: E402
-from kafka_messages import Cursor, string  # noqa: E402
-from polling import SECONDS_MAX, wait_until  # noqa: E402
-from raw_connection import RawConnection, api_versions_request, request_header  # noqa: E402
-from secure_broker import SecureBroker  # noqa: E402
+from harness.kafka_messages import Cursor, string
+from harness.polling import SECONDS_MAX, wait_until
+from harness.raw_connection import RawConnection, api_versions_request, request_header
+from harness.security.certificates import Authority
+from harness.security.secure_broker import SecureBroker
 
 CREATE_ACLS, DESCRIBE_CONFIGS = 30, 32
 TOPIC, LITERAL, ALL, ALLOW = 2, 3, 2, 3

@@ -8,7 +8,8 @@ import threading
 import time
 
 from confluent_kafka import Consumer, Producer, TopicPartition
-from rdkafka_clients import read
+
+from security.rdkafka_clients import read
 
 SECONDS_MAX = 30
 

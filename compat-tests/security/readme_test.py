@@ -6,20 +6,17 @@ import os
 import pathlib
 import re
 import subprocess
-import sys
 import tempfile
 import unittest
 
-HERE = pathlib.Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE), str(HERE.parent / "lib")]
-
-import private_machine  # noqa: E402
-from broker_process import die_with_parent, muir_program  # noqa: E402
-from free_ports import free_ports  # noqa: E402
-from kdc import Kdc  # noqa: E402
-from logins import rdkafka_logins  # noqa: E402
-from manual_pages import Block, Reader, blocks_of  # noqa: E402
-from test_cache import python_environment  # noqa: E402
+from harness import private_machine
+from harness.broker_process import die_with_parent, muir_program
+from harness.free_ports import free_ports
+from harness.paths import COMPAT, ROOT
+from harness.security.kdc import Kdc
+from harness.security.logins import rdkafka_logins
+from harness.test_cache import python_environment
+from security.manual_pages import Block, Reader, blocks_of
 
 SECONDS_MAX = 60
 ADD_ALICE = """
@@ -30,7 +27,6 @@ admin = AdminClient(json.loads(sys.argv[1]))
 for done in admin.alter_user_scram_credentials([wanted]).values():
     done.result()
 """
-ROOT = HERE.parent.parent
 README, INSTALL, CONTAINERS = "README.md", "docs/start/install.md", "docs/start/containers.md"
 MIGRATION, MIGRATE_CHECK = "docs/start/migration.md", "docs/start/migrate-check.md"
 AUTHENTICATION, ACLS, QUOTAS = "docs/secure/authentication.md", "docs/secure/acls.md", "docs/secure/quotas.md"
@@ -97,7 +93,7 @@ def unclaimed(page: str, text: str) -> list[Block]:
 
 
 def client_python() -> pathlib.Path:
-    return python_environment("ecosystem-python", HERE.parent / "ecosystem/python/requirements.txt") / "bin/python"
+    return python_environment("ecosystem-python", COMPAT / "clients/ecosystem/python/requirements.txt") / "bin/python"
 
 
 class Claims(unittest.TestCase):

@@ -10,19 +10,17 @@ import shutil
 import socket
 import ssl
 import subprocess
-import sys
 import tempfile
 import time
 import unittest
 
+from harness.broker_process import default_kind
+from harness.paths import COMPAT
+from harness.security.certificates import PASSWORD, Authority
+from harness.security.secure_broker import SecureBroker, write_properties
+from harness.test_cache import python_environment
+
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE), str(HERE.parent / "lib")]
-
-from broker_process import default_kind  # noqa: E402
-from certificates import PASSWORD, Authority  # noqa: E402
-from secure_broker import SecureBroker, write_properties  # noqa: E402
-from test_cache import python_environment  # noqa: E402
-
 SECONDS_MAX = 60.0
 LISTENER = "listener.name.outside."
 LOCATION = LISTENER + "ssl.keystore.location"
@@ -46,7 +44,7 @@ class Reload(unittest.TestCase):
     def setUp(self):
         self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="reload-")))
         self.authority = Authority(self.folder / "authority")
-        self.python = python_environment("ecosystem-python", HERE.parent / "ecosystem/python/requirements.txt") / "bin/python"
+        self.python = python_environment("ecosystem-python", COMPAT / "clients/ecosystem/python/requirements.txt") / "bin/python"
         self.old, self.new = self.authority.server("old"), self.authority.server("new")
         self.store = self.folder / "served.p12"
         shutil.copy(self.old.key_store("PKCS12"), self.store)

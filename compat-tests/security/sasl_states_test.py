@@ -4,19 +4,15 @@
 import pathlib
 import re
 import struct
-import sys
 import tempfile
 import time
 import unittest
 
-HERE = pathlib.Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE))
-
-from raw_login import (ILLEGAL_SASL_STATE, SASL_AUTHENTICATION_FAILED, UNSUPPORTED_SASL_MECHANISM, Scram,  # noqa: E402
-                       authenticate, handshake, metadata_request, plain)
-from kafka_messages import Cursor  # noqa: E402
-from raw_connection import RawConnection, api_versions_request, request_header  # noqa: E402
-from secured_broker import PASSWORD, SecuredBroker  # noqa: E402
+from harness.kafka_messages import Cursor
+from harness.raw_connection import RawConnection, api_versions_request, request_header
+from harness.security.raw_login import (ILLEGAL_SASL_STATE, SASL_AUTHENTICATION_FAILED, UNSUPPORTED_SASL_MECHANISM, Scram, authenticate,
+                                        handshake, metadata_request, plain)
+from harness.security.secured_broker import PASSWORD, SecuredBroker
 
 DESCRIBE_TOKENS, DESCRIBE_USERS = 41, 50
 LIFETIME_MS = 1200

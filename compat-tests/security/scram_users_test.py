@@ -3,18 +3,14 @@
 
 import base64
 import pathlib
-import sys
 import tempfile
 import unittest
 
-HERE = pathlib.Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE))
-
-from raw_login import Scram, authenticate, handshake  # noqa: E402
-from raw_connection import RawConnection  # noqa: E402
-from logins import JAVA, run  # noqa: E402
-from secured_broker import SecuredBroker  # noqa: E402
-from broker_process import default_kind  # noqa: E402
+from harness.broker_process import default_kind
+from harness.raw_connection import RawConnection
+from harness.security.logins import JAVA, run
+from harness.security.raw_login import Scram, authenticate, handshake
+from harness.security.secured_broker import SecuredBroker
 
 MECHANISM = "SCRAM-SHA-512"
 

@@ -7,19 +7,15 @@ import hashlib
 import hmac
 import pathlib
 import ssl
-import sys
 import tempfile
 import unittest
 
-HERE = pathlib.Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE))
-
-import raw_tokens  # noqa: E402
-from certificates import KEY_PASSWORD, PASSWORD as STORE_PASSWORD, Authority  # noqa: E402
-from raw_login import Scram, authenticate, handshake, log_in  # noqa: E402
-from raw_connection import RawConnection  # noqa: E402
-from logins import JAVA, run  # noqa: E402
-from secured_broker import PASSWORD, SecuredBroker  # noqa: E402
+from harness.raw_connection import RawConnection
+from harness.security import raw_tokens
+from harness.security.certificates import KEY_PASSWORD, PASSWORD as STORE_PASSWORD, Authority
+from harness.security.logins import JAVA, run
+from harness.security.raw_login import Scram, authenticate, handshake, log_in
+from harness.security.secured_broker import PASSWORD, SecuredBroker
 
 LISTENER = "listener.name.sasl_plaintext."  # Its name is all that is plain about it.
 SECRET_KEY = "planted-secret-key"

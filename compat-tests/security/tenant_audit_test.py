@@ -4,22 +4,18 @@
 import pathlib
 import ssl
 import subprocess
-import sys
 import tempfile
 import unittest
 
-HERE = pathlib.Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE), str(HERE.parent / "lib")]
-
-from broker_process import muir_program  # noqa: E402
-from certificates import Authority  # noqa: E402
-from kafka_messages import create_topic  # noqa: E402
-from polling import SECONDS_MAX, wait_until  # noqa: E402
-from proxy_process import Proxy  # noqa: E402
-from raw_connection import RawConnection  # noqa: E402
-from raw_login import SASL_AUTHENTICATION_FAILED, log_in  # noqa: E402
-from secure_broker import SecureBroker  # noqa: E402
-from secured_broker import PLAIN_MODULE  # noqa: E402
+from harness.broker_process import muir_program
+from harness.kafka_messages import create_topic
+from harness.polling import SECONDS_MAX, wait_until
+from harness.proxy_process import Proxy
+from harness.raw_connection import RawConnection
+from harness.security.certificates import Authority
+from harness.security.raw_login import SASL_AUTHENTICATION_FAILED, log_in
+from harness.security.secure_broker import SecureBroker
+from harness.security.secured_broker import PLAIN_MODULE
 
 SCRAM = "SCRAM-SHA-256"
 TOPIC_AUTHORIZATION_FAILED = 29

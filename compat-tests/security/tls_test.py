@@ -9,19 +9,17 @@ import re
 import socket
 import ssl
 import subprocess
-import sys
 import tempfile
 import time
 import unittest
 
+from harness.broker_process import default_kind
+from harness.paths import COMPAT
+from harness.security.certificates import KEY_PASSWORD, Authority
+from harness.security.secure_broker import SecureBroker, java_clients, write_properties
+from harness.test_cache import python_environment
+
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE), str(HERE.parent / "lib")]
-
-from broker_process import default_kind  # noqa: E402
-from certificates import KEY_PASSWORD, Authority  # noqa: E402
-from secure_broker import SecureBroker, java_clients, write_properties  # noqa: E402
-from test_cache import python_environment  # noqa: E402
-
 SECONDS_MAX = 30.0
 RDKAFKA_SECONDS_MAX = 240
 LISTENERS = {"JKS12": "SSL", "PKCS": "SSL", "PEMFILE": "SSL", "INLINE": "SSL", "MUTUAL": "SSL", "ASKING": "SSL"}
@@ -66,7 +64,7 @@ class Tls(unittest.TestCase):
                 **{key.replace("_", "."): value for key, value in more.items()}}
 
     def rdkafka_clients(self, cases):
-        environment = python_environment("ecosystem-python", HERE.parent / "ecosystem" / "python" / "requirements.txt")
+        environment = python_environment("ecosystem-python", COMPAT / "clients/ecosystem/python/requirements.txt")
         files = [str(write_properties(self.folder / f"{name}.conf", settings)) for name, settings in cases.items()]
         done = subprocess.run([environment / "bin" / "python", HERE / "rdkafka_clients.py", *files], capture_output=True,
                               text=True, timeout=RDKAFKA_SECONDS_MAX, check=False)

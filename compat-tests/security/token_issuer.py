@@ -2,14 +2,11 @@
 
 import pathlib
 import subprocess
-import sys
+
+from harness.broker_process import die_with_parent
+from harness.test_cache import made_once, step
 
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parent / "lib"))
-
-from broker_process import die_with_parent  # noqa: E402
-from test_cache import made_once, step  # noqa: E402
-
 STOP_SECONDS_MAX = 20
 
 

@@ -3,23 +3,19 @@
 
 import base64
 import pathlib
-import sys
 import tempfile
 import time
 import unittest
 
-HERE = pathlib.Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE))
-
-import raw_tokens  # noqa: E402
-from raw_login import SASL_AUTHENTICATION_FAILED, log_in, metadata_request  # noqa: E402
-from kafka_messages import create_topic  # noqa: E402
-from raw_connection import RawConnection  # noqa: E402
-from raw_tokens import (AUTH_DISABLED, AUTHORIZATION_FAILED, EXPIRED, INVALID_PRINCIPAL_TYPE, NONE, NOT_FOUND,  # noqa: E402
-                        OWNER_MISMATCH, REQUEST_NOT_ALLOWED, UNKNOWN_SERVER_ERROR, create, describe, expire, renew)
-from logins import JAVA, KINDS, all_ok, outcomes, run  # noqa: E402
-from broker_process import default_kind  # noqa: E402
-from secured_broker import PASSWORD, SCRAM_MODULE, SecuredBroker  # noqa: E402
+from harness.broker_process import default_kind
+from harness.kafka_messages import create_topic
+from harness.raw_connection import RawConnection
+from harness.security import raw_tokens
+from harness.security.logins import JAVA, KINDS, all_ok, outcomes, run
+from harness.security.raw_login import SASL_AUTHENTICATION_FAILED, log_in, metadata_request
+from harness.security.raw_tokens import (AUTH_DISABLED, AUTHORIZATION_FAILED, EXPIRED, INVALID_PRINCIPAL_TYPE, NONE, NOT_FOUND,
+                                         OWNER_MISMATCH, REQUEST_NOT_ALLOWED, UNKNOWN_SERVER_ERROR, create, describe, expire, renew)
+from harness.security.secured_broker import PASSWORD, SCRAM_MODULE, SecuredBroker
 
 HOUR_MS, DAY_MS = 3_600_000, 86_400_000
 MAX_LIFETIME_MS = 7 * DAY_MS

@@ -7,13 +7,11 @@ import re
 import struct
 import sys
 
+import one_place
+from harness.raw_connection import RawConnection, api_versions_request
+from source_tree import SourceTree
+
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parent / "lib"))
-
-import one_place  # noqa: E402
-from raw_connection import RawConnection, api_versions_request  # noqa: E402
-from source_tree import SourceTree  # noqa: E402
-
 ROOT = HERE.parent.parent
 
 

@@ -12,12 +12,10 @@ import shutil
 import subprocess
 import sys
 
+from harness.test_cache import python_environment
+
 HERE = pathlib.Path(__file__).resolve().parent
 ROOT = HERE.parent.parent
-sys.path.insert(0, str(HERE.parent / "lib"))
-
-from test_cache import python_environment  # noqa: E402
-
 FIRST_RELEASE = "c225ea9"
 CHECKED_COMMIT = "4ed711e"  # All new files were clean here.  Move it forward when `changed-cpp` gets slow.
 SKIPPED = 77

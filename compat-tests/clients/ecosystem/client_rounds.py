@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""clients.py [--quick] [NAME...]: one round of every client, or of the named ones, against one fresh broker.  See README.md.
+"""client_rounds.py [--quick] [NAME...]: one round of every client, or of the named ones, against one fresh broker.  See README.md.
 
 --quick takes those that need nothing built; BROKER_KIND=kafka runs them against Apache Kafka.
 """
@@ -13,13 +13,11 @@ import sys
 import tempfile
 import time
 
+from clients.ecosystem import toolchains
+from harness.broker_process import Broker, default_kind
+from harness.test_cache import CannotPrepare, kafka_jars, made_once, python_environment, step
+
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parent / "lib"))
-
-import toolchains  # noqa: E402
-from broker_process import Broker, default_kind  # noqa: E402
-from test_cache import CannotPrepare, kafka_jars, made_once, python_environment, step  # noqa: E402
-
 SECONDS_MAX = 180
 SETTINGS = {"group.initial.rebalance.delay.ms": "0"}
 OK = re.compile(r"^ok .*", re.MULTILINE)

@@ -7,7 +7,7 @@ import subprocess
 import urllib.request
 import zipfile
 
-from test_cache import CannotPrepare, expect_sha256, install_from_conda_forge, made_once
+from harness.test_cache import CannotPrepare, expect_sha256, install_from_conda_forge, made_once
 
 GO_MIN = (1, 26)
 GO_VERSION = "v0.0.1-go1.26.8.linux-amd64"

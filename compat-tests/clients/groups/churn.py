@@ -10,14 +10,14 @@ import random
 import time
 from collections.abc import Callable, Sequence
 
-from churned_group import DEAD_LETTER_TOPIC, TOPIC, ChurnedGroup
-from cluster import Cluster
-from group_history import NONE, History
-from group_messages import configure_group
-from kafka_messages import create_topic
-from member_hosts import Host
-from raw_connection import RawConnection
-from topic_records import NumberWriter
+from clients.groups.churned_group import DEAD_LETTER_TOPIC, TOPIC, ChurnedGroup
+from clients.groups.group_history import NONE, History
+from clients.groups.member_hosts import Host
+from clients.groups.topic_records import NumberWriter
+from harness.cluster.cluster import Cluster
+from harness.group_messages import configure_group
+from harness.kafka_messages import create_topic
+from harness.raw_connection import RawConnection
 
 HEARTBEATS_IN_SESSION = 7
 # A record may be acquired in one round of a member and acknowledged in the next, so a round must be well below half a lock.

@@ -16,12 +16,9 @@ import sys
 import tempfile
 from collections.abc import Callable
 
-COMPAT = pathlib.Path(__file__).resolve().parent.parent
-sys.path[:0] = [str(COMPAT / folder) for folder in ("lib", "cluster", "ecosystem")]
-
-from broker_process import default_kind  # noqa: E402
-from churn import Churn, broker_settings  # noqa: E402
-from cluster import Cluster  # noqa: E402
+from clients.groups.churn import Churn, broker_settings
+from harness.broker_process import default_kind
+from harness.cluster.cluster import Cluster
 
 CLIENTS = ("java", "librdkafka", "franz-go")
 # The protocol of each group's first members, its clients if not all, and its largest size.

@@ -5,14 +5,14 @@ import itertools
 import random
 from collections.abc import Sequence
 
-import group_messages
-from cluster import Cluster
-from group_checker import GroupChecker
-from group_history import NONE, History
-from kafka_messages import LATEST, Cursor, offset_at
-from member_hosts import Host
-from raw_connection import RawConnection
-from topic_records import leaders_of, read_topic
+from clients.groups.group_checker import GroupChecker
+from clients.groups.group_history import NONE, History
+from clients.groups.member_hosts import Host
+from clients.groups.topic_records import leaders_of, read_topic
+from harness import group_messages
+from harness.cluster.cluster import Cluster
+from harness.kafka_messages import LATEST, Cursor, offset_at
+from harness.raw_connection import RawConnection
 
 TOPIC = "numbers"
 DEAD_LETTER_TOPIC = "dlq.numbers"

@@ -2,8 +2,8 @@
 
 import collections
 
-from group_history import NONE, Event
-from group_messages import Description
+from clients.groups.group_history import NONE, Event
+from harness.group_messages import Description
 
 Place = tuple[int, int]  # Partition and offset.
 NEVER = -2  # A step so early that it is not recent in any run.

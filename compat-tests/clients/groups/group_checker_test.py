@@ -2,15 +2,12 @@
 """The checker finds each fault in a history that has it, and none in what the protocols allow."""
 
 import pathlib
-import sys
 import tempfile
 import unittest
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
-
-from group_checker import GroupChecker  # noqa: E402
-from group_history import Event, History  # noqa: E402
-from group_messages import Description  # noqa: E402
+from clients.groups.group_checker import GroupChecker
+from clients.groups.group_history import Event, History
+from harness.group_messages import Description
 
 REJECTED = "processed g a 0 9 5; rejected g a 0 9"
 TWO_STEPS = "stable g -; stable g -"

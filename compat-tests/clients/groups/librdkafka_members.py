@@ -9,7 +9,8 @@ import time
 import traceback
 
 from confluent_kafka import AcknowledgeType, Consumer, KafkaException, Message, ShareConsumer, TopicPartition
-from group_history import History
+
+from clients.groups.group_history import History
 
 BOOTSTRAP, HISTORY_PATH, TOPIC, SESSION_MS, HEARTBEAT_MS, STALL_MS = sys.argv[1:]
 HISTORY = History(pathlib.Path(HISTORY_PATH))

@@ -14,16 +14,17 @@ import signal
 import subprocess
 from collections.abc import Callable, Sequence
 
-import toolchains
-from broker_process import COMPAT, die_with_parent
-from test_cache import kafka_jars, made_once, python_environment, step
+from clients.ecosystem import toolchains
+from harness.broker_process import die_with_parent
+from harness.paths import COMPAT, HARNESS
+from harness.test_cache import kafka_jars, made_once, python_environment, step
 
 HERE = pathlib.Path(__file__).resolve().parent
 
 
 def java_command(main_class: str) -> list[str]:
-    """Runs a class of java/, which may use those of compat-tests/java."""
-    shared = COMPAT / "java"
+    """Runs a class of java/, which may use those of compat-tests/harness/java."""
+    shared = HARNESS / "java"
     jars, sources = kafka_jars(shared), sorted((HERE / "java").glob("*.java"))
 
     def build(folder: pathlib.Path) -> None:
@@ -36,12 +37,12 @@ def java_command(main_class: str) -> list[str]:
 
 def librdkafka_command() -> list[str]:
     """Debian's librdkafka has neither KIP-848 nor share groups, so this is the one inside confluent-kafka."""
-    environment = python_environment("ecosystem-python", COMPAT / "ecosystem" / "python" / "requirements.txt")
+    environment = python_environment("ecosystem-python", COMPAT / "clients/ecosystem/python/requirements.txt")
     return [str(environment / "bin" / "python"), str(HERE / "librdkafka_members.py")]
 
 
 def franz_go_command() -> list[str]:
-    module = COMPAT / "ecosystem" / "go"
+    module = COMPAT / "clients" / "ecosystem" / "go"
 
     def build(folder: pathlib.Path) -> None:
         environment = {**os.environ, "GOFLAGS": "-mod=readonly", "GOTOOLCHAIN": "local", "CGO_ENABLED": "0"}

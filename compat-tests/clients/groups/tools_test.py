@@ -1,14 +1,11 @@
 #!/usr/bin/env python3
 """tools_test.py [PATTERN]: Kafka's tools on consumer groups, share groups and their feature levels (java/GroupTypeTools.java)."""
 
-import pathlib
 import subprocess
 import sys
 
-COMPAT = pathlib.Path(__file__).resolve().parent.parent
-sys.path[:0] = [str(COMPAT / folder) for folder in ("lib", "ecosystem")]
-
-from member_hosts import java_command  # noqa: E402
+from clients.groups.member_hosts import java_command
+from harness.paths import HARNESS
 
 SETTINGS = [
     "group.initial.rebalance.delay.ms=0", "offsets.topic.num.partitions=3", "share.coordinator.state.topic.num.partitions=3",
@@ -18,5 +15,5 @@ SETTINGS = [
 ]
 
 if __name__ == "__main__":
-    broker = [str(COMPAT / "lib" / "broker"), "run", *(f"--set={setting}" for setting in SETTINGS)]
+    broker = [str(HARNESS / "broker"), "run", *(f"--set={setting}" for setting in SETTINGS)]
     sys.exit(subprocess.run([*broker, "--", *java_command("GroupTypeTools"), *sys.argv[1:]], check=False).returncode)

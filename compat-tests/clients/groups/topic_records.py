@@ -7,13 +7,13 @@ import time
 import typing
 from collections.abc import Iterator
 
-from cluster import Cluster
-from cluster_state import partitions_of
-from group_history import NONE, History
-from kafka_messages import Cursor, fetch, produce
-from raw_connection import RawConnection
-from record_batch import record_batch
-from record_reader import HEADER
+from clients.groups.group_history import NONE, History
+from harness.cluster.cluster import Cluster
+from harness.cluster.cluster_state import partitions_of
+from harness.kafka_messages import Cursor, fetch, produce
+from harness.raw_connection import RawConnection
+from harness.record_batch import record_batch
+from harness.record_reader import HEADER
 
 BATCH_RECORDS = 4
 BATCH_INTERVAL_SECONDS = 0.04

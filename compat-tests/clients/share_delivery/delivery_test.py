@@ -6,15 +6,13 @@ import re
 import tempfile
 import unittest
 
-from share_member import ACCEPT, REJECT, RELEASE, Delivery, Member, configure_group, join
-
-# isort: split
-from broker_process import Broker
-from cluster import Cluster, wait_until
-from cluster_state import partitions_of
-from marked_records import (TENANT, TOPIC, create_tenant, create_topic_on, files_with_marks, kcat, key_settings, marked,
-                            new_key, tenant_listener, write)
-from schema_client import Client
+from harness.broker_process import Broker
+from harness.cluster.cluster import Cluster, wait_until
+from harness.cluster.cluster_state import partitions_of
+from harness.disk.marked_records import (TENANT, TOPIC, create_tenant, create_topic_on, files_with_marks, kcat, key_settings, marked,
+                                         new_key, tenant_listener, write)
+from harness.schema_client import Client
+from harness.share_member import ACCEPT, REJECT, RELEASE, Delivery, Member, configure_group, join
 
 SETTINGS = {"share.coordinator.state.topic.num.partitions": "1", "offsets.topic.num.partitions": "1",
             "share.coordinator.state.topic.replication.factor": "1", "share.coordinator.state.topic.min.isr": "1",

@@ -11,14 +11,12 @@ import subprocess
 import sys
 import tempfile
 
+from harness.broker_process import Broker, default_kind, die_with_parent
+from harness.java_jars import SMOKE, jars, java
+from harness.paths import HARNESS
+from harness.test_cache import made_once, step
+
 HERE = pathlib.Path(__file__).resolve().parent
-COMPAT = HERE.parent
-sys.path[:0] = [str(COMPAT / "lib"), str(COMPAT / "suites")]
-
-from broker_process import Broker, default_kind, die_with_parent  # noqa: E402
-from java_jars import SMOKE, jars, java  # noqa: E402
-from test_cache import made_once, step  # noqa: E402
-
 SECONDS_MAX = 900
 TURN = "^turn"
 SETTINGS = {
@@ -31,7 +29,7 @@ SETTINGS = {
 
 
 def classes() -> pathlib.Path:
-    shared = COMPAT / "java" / "src" / "muir" / "compat"
+    shared = HARNESS / "java/src/muir/compat"
     sources = [*sorted(HERE.glob("*.java")), *(shared / f"{name}.java" for name in ("Checks", "Target", "Tool"))]
 
     def compile_into(folder: pathlib.Path) -> None:

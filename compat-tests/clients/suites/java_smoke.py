@@ -6,9 +6,9 @@ import subprocess
 import tempfile
 import time
 
-from java_jars import SMOKE, jars, java
-from suite import Suite
-from verdicts import Verdict
+from clients.suites.suite import Suite
+from clients.suites.verdicts import Verdict
+from harness.java_jars import SMOKE, jars, java
 
 TOOLS = "org.apache.kafka.tools."
 RECORDS = 20_000

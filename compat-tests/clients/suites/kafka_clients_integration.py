@@ -3,9 +3,9 @@
 import pathlib
 import tempfile
 
-from java_jars import INTEGRATION, harness, jars, java
-from suite import Suite, lines_of
-from verdicts import Verdict
+from clients.suites.suite import Suite, lines_of
+from clients.suites.verdicts import Verdict
+from harness.java_jars import INTEGRATION, harness, jars, java
 
 PREFIX = "org.apache.kafka."
 

@@ -4,9 +4,9 @@ import pathlib
 import re
 import xml.etree.ElementTree as tree
 
-from suite import Suite, lines_of
-from test_cache import expect_sha256, made_once, python_environment, step
-from verdicts import Verdict
+from clients.suites.suite import Suite, lines_of
+from clients.suites.verdicts import Verdict
+from harness.test_cache import expect_sha256, made_once, python_environment, step
 
 HERE = pathlib.Path(__file__).resolve().parent
 VERSION = "3.0.12"

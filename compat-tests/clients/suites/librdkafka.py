@@ -6,11 +6,11 @@ import pathlib
 import re
 import stat
 
-from java_jars import SMOKE, jars
-from kafka_version import KAFKA_VERSION
-from suite import Suite, lines_of
-from test_cache import expect_sha256, made_once, step
-from verdicts import Verdict
+from clients.suites.suite import Suite, lines_of
+from clients.suites.verdicts import Verdict
+from harness.java_jars import SMOKE, jars
+from harness.kafka_version import KAFKA_VERSION
+from harness.test_cache import expect_sha256, made_once, step
 
 PACKAGE, VERSION = "@confluentinc/kafka-javascript", "1.10.1"  # librdkafka 2.15.1
 ARCHIVE_SHA256 = "ada7d703bb1d3237e2292bfabf438d663b6160c9f1ac2a2406b5dc4257c81b66"

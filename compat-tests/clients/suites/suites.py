@@ -14,17 +14,15 @@ import sys
 import tempfile
 import time
 
+from clients.suites import verdicts
+from clients.suites.java_smoke import JavaSmoke
+from clients.suites.kafka_clients_integration import KafkaClientsIntegration
+from clients.suites.kafka_python import KafkaPython
+from clients.suites.librdkafka import Librdkafka
+from harness.broker_process import Broker, default_kind
+from harness.test_cache import CACHE, CannotPrepare
+
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parent / "lib"))
-
-import verdicts  # noqa: E402
-from broker_process import Broker, default_kind  # noqa: E402
-from java_smoke import JavaSmoke  # noqa: E402
-from kafka_clients_integration import KafkaClientsIntegration  # noqa: E402
-from kafka_python import KafkaPython  # noqa: E402
-from librdkafka import Librdkafka  # noqa: E402
-from test_cache import CACHE, CannotPrepare  # noqa: E402
-
 SUITES = (JavaSmoke, KafkaPython, Librdkafka, KafkaClientsIntegration)
 QUICK = (JavaSmoke.name, KafkaPython.name)
 PROGRESS_SECONDS = 20

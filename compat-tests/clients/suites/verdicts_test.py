@@ -3,7 +3,7 @@
 
 import unittest
 
-from verdicts import FAIL, PASS, SKIP, Listed, Verdict, judge, pending
+from clients.suites.verdicts import FAIL, PASS, SKIP, Listed, Verdict, judge, pending
 
 BASELINE = {"a", "b", "c"}
 

@@ -6,4 +6,4 @@ muir_compat_test(transactions/java 300 ${BROKER} run --set group.initial.rebalan
                  -- ${JAVA} -J-Dlog.level=off muir.compat.TransactionTools)
 muir_compat_test(transactions/copier 400 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/exactly_once_test.py copier)
 muir_compat_test(directory-swap/transactions 400 ${Python3_EXECUTABLE}
-                 ${CMAKE_CURRENT_SOURCE_DIR}/../disk/open_transactions_test.py)
+                 ${CMAKE_CURRENT_SOURCE_DIR}/../../storage/disk/open_transactions_test.py)

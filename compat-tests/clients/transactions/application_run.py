@@ -7,9 +7,10 @@ import signal
 import subprocess
 import time
 from collections.abc import Callable, Iterator
-from applications import Application
-from broker_process import die_with_parent
-from numbered_records import Input, Record, count_in_order, last_offsets, read
+
+from clients.transactions.applications import Application
+from clients.transactions.numbered_records import Input, Record, count_in_order, last_offsets, read
+from harness.broker_process import die_with_parent
 
 KILLS_MAX = 20
 KILL_DELAY_SECONDS_MAX = 0.5

@@ -4,9 +4,9 @@ import json
 import pathlib
 import urllib.request
 
-from free_ports import free_ports
-from java_jars import SMOKE, jars, java
-from test_cache import kafka_jars, made_once, step
+from harness.free_ports import free_ports
+from harness.java_jars import SMOKE, jars, java
+from harness.test_cache import kafka_jars, made_once, step
 
 HERE = pathlib.Path(__file__).resolve().parent
 REST_SECONDS_MAX = 30

@@ -16,15 +16,12 @@ import sys
 import tempfile
 import time
 
-COMPAT = pathlib.Path(__file__).resolve().parent.parent
-sys.path[:0] = [str(COMPAT / "lib"), str(COMPAT / "suites")]
-
-from applications import APPLICATIONS  # noqa: E402
-from broker_process import Broker, default_kind  # noqa: E402
-from kafka_messages import create_topic  # noqa: E402
-from raw_connection import RawConnection  # noqa: E402
-from test_cache import CannotPrepare  # noqa: E402
-from application_run import Run  # noqa: E402
+from clients.transactions.application_run import Run
+from clients.transactions.applications import APPLICATIONS
+from harness.broker_process import Broker, default_kind
+from harness.kafka_messages import create_topic
+from harness.raw_connection import RawConnection
+from harness.test_cache import CannotPrepare
 
 SETTINGS = {"group.initial.rebalance.delay.ms": "0", "offsets.topic.num.partitions": "3", "transaction.state.log.num.partitions": "3"}
 PARTITIONS = 3

@@ -12,11 +12,11 @@ import time
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
-from cluster import Cluster
-from kafka_messages import Cursor, create_topic, produce
-from raw_connection import RawConnection
-from record_batch import record_batch
-from record_reader import HEADER, values_of
+from harness.cluster.cluster import Cluster
+from harness.kafka_messages import Cursor, create_topic, produce
+from harness.raw_connection import RawConnection
+from harness.record_batch import record_batch
+from harness.record_reader import HEADER, values_of
 
 TOPIC, PARTITIONS = "probed", 3
 GRACE_SECONDS = 3

@@ -3,7 +3,7 @@
 
 import unittest
 
-from availability import Fencing, Harm, complaints, fenced_broker, pauses
+from faults.cluster.availability import Fencing, Harm, complaints, fenced_broker, pauses
 
 SESSION_SECONDS = 3
 FREEZE = Harm("freeze", began=10, healed=20, nodes=frozenset({1}), has_too_few_replicas=False)

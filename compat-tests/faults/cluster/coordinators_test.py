@@ -5,22 +5,18 @@ import concurrent.futures
 import os
 import pathlib
 import signal
-import sys
 import tempfile
 import time
 import unittest
 from typing import Any
 
-HERE = pathlib.Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE.parent / folder) for folder in ("lib", "tenant", "share_delivery")]
-
-from broker_process import Broker  # noqa: E402
-from cluster import BOTH_ROLES, Cluster, wait_until  # noqa: E402
-from cluster_state import partitions_of  # noqa: E402
-from kafka_messages import produce  # noqa: E402
-from record_batch import record_batch  # noqa: E402
-from schema_client import Client  # noqa: E402
-from share_member import Delivery, Member, join  # noqa: E402
+from harness.broker_process import Broker
+from harness.cluster.cluster import BOTH_ROLES, Cluster, wait_until
+from harness.cluster.cluster_state import partitions_of
+from harness.kafka_messages import produce
+from harness.record_batch import record_batch
+from harness.schema_client import Client
+from harness.share_member import Delivery, Member, join
 
 OFFSETS, SHARE_STATE, TRANSACTIONS = "__consumer_offsets", "__share_group_state", "__transaction_state"
 LAST_COMMIT_WITH_NAMES, LAST_COMMIT_WITH_RETENTION, LAST_FETCH_WITH_NAMES = 9, 4, 9

@@ -10,15 +10,15 @@ import sys
 import tempfile
 import unittest
 
-from cluster import Cluster, Node, wait_until
-from cluster_load import PARTITIONS, TOPIC, Load
-from cluster_state import active_controller, partitions_of
-from kafka_messages import create_topic, produce
-from loop_disk import LoopDisk, fill, is_possible, shut_down
-from machines import LOOPBACK, Machine
-from raw_connection import RawConnection
-from record_batch import record_batch
-from record_reader import read_partition
+from harness.cluster.cluster import Cluster, Node, wait_until
+from harness.cluster.cluster_load import PARTITIONS, TOPIC, Load
+from harness.cluster.cluster_state import active_controller, partitions_of
+from harness.cluster.machines import LOOPBACK, Machine
+from harness.disk.loop_disk import LoopDisk, fill, is_possible, shut_down
+from harness.kafka_messages import create_topic, produce
+from harness.raw_connection import RawConnection
+from harness.record_batch import record_batch
+from harness.record_reader import read_partition
 
 OTHERS = os.environ.get("OTHERS", "muir")
 CORRUPT_MESSAGE, KAFKA_STORAGE_ERROR = 2, 56

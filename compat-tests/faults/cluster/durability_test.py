@@ -9,24 +9,13 @@ import tempfile
 import time
 import unittest
 
-from cluster import Cluster, wait_until
-from cluster_state import delete_topic
-from kafka_messages import (
-    EARLIEST,
-    LATEST,
-    Cursor,
-    create_topic,
-    fetch,
-    offset_at,
-    produce,
-    produce_request,
-    produced,
-    string,
-)
-from long_form import long_form
-from raw_connection import RawConnection, request_header
-from record_batch import record_batch
-from record_reader import batches_of
+from faults.cluster.long_form import long_form
+from harness.cluster.cluster import Cluster, wait_until
+from harness.cluster.cluster_state import delete_topic
+from harness.kafka_messages import EARLIEST, LATEST, Cursor, create_topic, fetch, offset_at, produce, produce_request, produced, string
+from harness.raw_connection import RawConnection, request_header
+from harness.record_batch import record_batch
+from harness.record_reader import batches_of
 
 TOPIC = "orders"
 METADATA, DELETE_RECORDS = 3, 21

@@ -10,12 +10,12 @@ import subprocess
 import tempfile
 import unittest
 
-from cluster import Cluster, wait_until
-from cluster_state import partitions_of
-from kept_records import KeptRecords, muir, muir_program
-from private_machine import be, enter
+from harness.cluster.cluster import Cluster, wait_until
+from harness.cluster.cluster_state import partitions_of
+from harness.cluster.kept_records import KeptRecords, muir, muir_program
+from harness.paths import ROOT
+from harness.private_machine import be, enter
 
-ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
 ADDRESSES = [f"127.0.0.1:{port}" for port in (9092, 9093, 9094)]
 
 

@@ -20,22 +20,18 @@ import tempfile
 import time
 from collections.abc import Callable
 
-from cluster import BOTH_ROLES, Cluster, kill_all  # First: it makes the other modules available.
-
-import availability
-import faults
-import silent_faults
-import topic_deletion
-from availability import Harm, Probes, clock_time
-from cluster_load import Load
-from cluster_state import elect_preferred_leaders
-from loop_disk import is_possible
-from machines import SeparateMachine, make_bridge
-from name_server import NameServer
-from private_machine import SKIPPED, enter
-from scene import RECORDS
-from silent_faults import SceneWithNames
-from evidence import keep_evidence
+from faults.cluster import availability, node_faults, silent_faults, topic_deletion
+from faults.cluster.availability import Harm, Probes, clock_time
+from faults.cluster.name_server import NameServer
+from faults.cluster.scene import RECORDS
+from faults.cluster.silent_faults import SceneWithNames
+from harness.cluster.cluster import BOTH_ROLES, Cluster, kill_all
+from harness.cluster.cluster_load import Load
+from harness.cluster.cluster_state import elect_preferred_leaders
+from harness.cluster.evidence import keep_evidence
+from harness.cluster.machines import SeparateMachine, make_bridge
+from harness.disk.loop_disk import is_possible
+from harness.private_machine import SKIPPED, enter
 
 RECORDS_PER_SECOND = 200  # For each producer.  The checker reads the history of an hour into memory.
 SESSION_SECONDS = 3
@@ -46,10 +42,10 @@ SETTINGS = {"broker.session.timeout.ms": str(SESSION_SECONDS * 1000), "broker.he
 
 Fault = Callable[[SceneWithNames], None]
 FAULTS: list[Fault] = [
-    faults.kill_leader, faults.kill_controller, faults.kill_all, faults.restart_in_turn, faults.freeze, faults.cut_one_way,
-    faults.cut_pair, faults.isolate, faults.wipe, faults.cut_power, faults.recreate_topic, silent_faults.drop_all_packets,
-    silent_faults.drop_some_packets, silent_faults.forget_connections, silent_faults.lose_name, silent_faults.hang_lookups,
-    silent_faults.hang_disk, silent_faults.replace_hung_broker]
+    node_faults.kill_leader, node_faults.kill_controller, node_faults.kill_all, node_faults.restart_in_turn, node_faults.freeze,
+    node_faults.cut_one_way, node_faults.cut_pair, node_faults.isolate, node_faults.wipe, node_faults.cut_power,
+    node_faults.recreate_topic, silent_faults.drop_all_packets, silent_faults.drop_some_packets, silent_faults.forget_connections,
+    silent_faults.lose_name, silent_faults.hang_lookups, silent_faults.hang_disk, silent_faults.replace_hung_broker]
 
 
 def chosen_faults(cluster: Cluster) -> list[Fault]:

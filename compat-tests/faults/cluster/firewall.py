@@ -4,7 +4,7 @@ import contextlib
 import subprocess
 from collections.abc import Iterator, Sequence
 
-from machines import Machine
+from harness.cluster.machines import Machine
 
 
 @contextlib.contextmanager

@@ -7,11 +7,10 @@ import subprocess
 import tempfile
 import unittest
 
-from cluster import new_directory_id, wait_until
-from long_form import long_form
-
-from broker_process import die_with_parent, muir_program
-from free_ports import free_ports
+from faults.cluster.long_form import long_form
+from harness.broker_process import die_with_parent, muir_program
+from harness.cluster.cluster import new_directory_id, wait_until
+from harness.free_ports import free_ports
 
 CLUSTER_ID, APACHES_ID = "4L6g3nShT-eMCtK--X86sw", "5L6g3nShT-eMCtK--X86sw"
 BOTH = "broker,controller"

@@ -6,25 +6,22 @@ import os
 import pathlib
 import shutil
 import signal
-import sys
 import tempfile
 import unittest
 from collections.abc import Iterator
 
-sys.path[:0] = [str(pathlib.Path(__file__).resolve().parent.parent / name) for name in ("lib", "tenant")]
-
-from cluster import Cluster, Node, wait_until  # noqa: E402
-from cluster_state import PartitionState, partitions_of  # noqa: E402
-from free_ports import free_ports  # noqa: E402
-from kafka_messages import fetch, produce  # noqa: E402
-from long_form import long_form  # noqa: E402
-from raw_connection import RawConnection  # noqa: E402
-from record_batch import record_batch  # noqa: E402
-from record_reader import read_partition  # noqa: E402
-from replicas import log_of  # noqa: E402
-from schema_client import Client  # noqa: E402
-from schema_messages import APIS, Codec  # noqa: E402
-from unsteady_link import Link, unsteady_link  # noqa: E402
+from faults.cluster.long_form import long_form
+from faults.cluster.unsteady_link import Link, unsteady_link
+from harness.cluster.cluster import Cluster, Node, wait_until
+from harness.cluster.cluster_state import PartitionState, partitions_of
+from harness.cluster.replicas import log_of
+from harness.free_ports import free_ports
+from harness.kafka_messages import fetch, produce
+from harness.raw_connection import RawConnection
+from harness.record_batch import record_batch
+from harness.record_reader import read_partition
+from harness.schema_client import Client
+from harness.schema_messages import APIS, Codec
 
 CORRUPT_MESSAGE, UNCLEAN_ELECTION = 2, 1
 VALUES = [b"%03d" % number * 30 for number in range(40)]

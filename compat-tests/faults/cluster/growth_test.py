@@ -3,24 +3,21 @@
 
 import pathlib
 import re
-import sys
 import tarfile
 import tempfile
 import unittest
 
-from cluster import Cluster
-from cluster_load import SESSION
-from kafka_tools import KafkaTools
-from kept_records import muir
+from harness.cluster.cluster import Cluster
+from harness.cluster.cluster_load import SESSION
+from harness.cluster.kafka_tools import KafkaTools
+from harness.cluster.kept_records import muir
+from harness.disk.dumps import compare
+from harness.disk.remote import Remote
+from harness.kafka_messages import create_topic
+from harness.paths import COMPAT
+from harness.raw_connection import RawConnection
 
-DISK_TESTS = pathlib.Path(__file__).resolve().parent.parent / "disk"
-sys.path.append(str(DISK_TESTS))
-
-from kafka_messages import create_topic  # noqa: E402
-from raw_connection import RawConnection  # noqa: E402
-from remote import Remote  # noqa: E402
-from dumps import compare  # noqa: E402
-
+DISK_TESTS = COMPAT / "storage" / "disk"
 SINGLE = {**SESSION, "offsets.topic.replication.factor": "1", "offsets.topic.num.partitions": "3",
           "default.replication.factor": "1", "min.insync.replicas": "1", "group.initial.rebalance.delay.ms": "0"}
 VALUES = [str(i) for i in range(3000)]

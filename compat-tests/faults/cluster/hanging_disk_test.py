@@ -11,15 +11,15 @@ import time
 import unittest
 from collections.abc import Iterator, Sequence
 
-from cluster import Cluster, Node, wait_until
-from cluster_state import active_controller, partitions_of
-from kafka_messages import create_topic, produce, produce_request
-from long_form import long_form
-from loop_disk import LoopDisk, is_possible
-from machines import Machine
-from raw_connection import RawConnection
-from record_batch import record_batch
-from record_reader import read_partition
+from faults.cluster.long_form import long_form
+from harness.cluster.cluster import Cluster, Node, wait_until
+from harness.cluster.cluster_state import active_controller, partitions_of
+from harness.cluster.machines import Machine
+from harness.disk.loop_disk import LoopDisk, is_possible
+from harness.kafka_messages import create_topic, produce, produce_request
+from harness.raw_connection import RawConnection
+from harness.record_batch import record_batch
+from harness.record_reader import read_partition
 
 TOPIC, PARTITIONS = "orders", 6
 SESSION_SECONDS = 3

@@ -10,15 +10,14 @@ import time
 import unittest
 from typing import Any
 
-from cluster import Cluster, Node, wait_until
-from cluster_state import active_controller, partitions_of
-from long_form import long_form
-
-from broker_process import Broker, muir_program
-from free_ports import free_ports
-from kafka_messages import alter_broker_config, create_topic, produce
-from raw_connection import RawConnection
-from record_batch import record_batch
+from faults.cluster.long_form import long_form
+from harness.broker_process import Broker, muir_program
+from harness.cluster.cluster import Cluster, Node, wait_until
+from harness.cluster.cluster_state import active_controller, partitions_of
+from harness.free_ports import free_ports
+from harness.kafka_messages import alter_broker_config, create_topic, produce
+from harness.raw_connection import RawConnection
+from harness.record_batch import record_batch
 
 UNHEALTHY = 4
 THROTTLE = "follower.replication.throttled.rate"

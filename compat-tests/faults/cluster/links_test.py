@@ -13,16 +13,15 @@ import time
 import unittest
 from collections.abc import Iterator
 
-from cluster import Cluster, Node, kill_all, wait_until  # First: it makes the other modules available.
-
-from broker_process import new_cluster_id
-from cluster_state import PartitionState, active_controller, partitions_of
-from free_ports import free_ports
-from kafka_messages import create_topic, produce
-from long_form import long_form
-from machines import LOOPBACK, Machine
-from raw_connection import RawConnection
-from record_batch import record_batch
+from faults.cluster.long_form import long_form
+from harness.broker_process import new_cluster_id
+from harness.cluster.cluster import Cluster, Node, kill_all, wait_until
+from harness.cluster.cluster_state import PartitionState, active_controller, partitions_of
+from harness.cluster.machines import LOOPBACK, Machine
+from harness.free_ports import free_ports
+from harness.kafka_messages import create_topic, produce
+from harness.raw_connection import RawConnection
+from harness.record_batch import record_batch
 
 TOPIC, SESSION_SECONDS = "orders", 3
 # The time-outs of requests are so long that a test fails if it depends on one of them.

@@ -6,8 +6,8 @@ import struct
 import threading
 from collections.abc import Iterator
 
-from machines import CLIENTS, Machine
-from private_machine import replace_file
+from harness.cluster.machines import CLIENTS, Machine
+from harness.private_machine import replace_file
 
 HEADER = struct.Struct(">HHHHHH")
 TYPE_A, CLASS_INTERNET = 1, 1

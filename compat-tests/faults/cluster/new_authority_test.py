@@ -6,23 +6,18 @@ Afterwards the old authority is not trusted, so every new connection proves that
 
 import pathlib
 import subprocess
-import sys
 import tempfile
 import unittest
 from collections.abc import Sequence
 
-from cluster import Cluster, Node, wait_until
-from kept_records import KeptRecords, muir
-from long_form import long_form
-
-sys.path += [str(pathlib.Path(__file__).resolve().parent.parent / folder) for folder in ("security", "console")]
-
-from certificate_maker import AUTHORITY, CertificateMaker  # noqa: E402
-from console_node import ConsoleNode  # noqa: E402
-
-from broker_process import muir_program  # noqa: E402
-from free_ports import free_ports  # noqa: E402
-from proxy_process import Proxy  # noqa: E402
+from faults.cluster.long_form import long_form
+from harness.broker_process import muir_program
+from harness.cluster.cluster import Cluster, Node, wait_until
+from harness.cluster.kept_records import KeptRecords, muir
+from harness.console_node import ConsoleNode
+from harness.free_ports import free_ports
+from harness.proxy_process import Proxy
+from harness.security.certificate_maker import AUTHORITY, CertificateMaker
 
 RELOADED = "Reloaded TLS certificates"
 UPSTREAM_RELOADED = "Reloaded the TLS certificates of outgoing connections"

@@ -5,13 +5,13 @@ import shutil
 import signal
 import subprocess
 
-from broker_process import muir_program
-from cluster import Node, wait_until
-from cluster_load import TOPIC
-from cluster_state import active_controller, delete_topic, partitions_of
-from kafka_messages import create_topic
-from raw_connection import RawConnection
-from scene import RECORDS, Scene, machine_of
+from faults.cluster.scene import RECORDS, Scene, machine_of
+from harness.broker_process import muir_program
+from harness.cluster.cluster import Node, wait_until
+from harness.cluster.cluster_load import TOPIC
+from harness.cluster.cluster_state import active_controller, delete_topic, partitions_of
+from harness.kafka_messages import create_topic
+from harness.raw_connection import RawConnection
 
 
 def lose(scene: Scene, node: Node) -> None:

@@ -9,23 +9,19 @@ import pathlib
 import re
 import shutil
 import signal
-import sys
 import tempfile
 import unittest
 from typing import Any
 
-from cluster import Cluster, Node, wait_until
-from cluster_state import active_controller
-from long_form import long_form
-from slow_link import SlowLink
-from static_cluster import StaticCluster
-
-sys.path += [str(pathlib.Path(__file__).resolve().parent.parent / folder) for folder in ("tenant", "fault")]
-
-from free_ports import free_ports  # noqa: E402
-from injection import Injection  # noqa: E402
-from schema_client import Client  # noqa: E402
-from schema_messages import Fields  # noqa: E402
+from faults.cluster.long_form import long_form
+from faults.cluster.slow_link import SlowLink
+from faults.cluster.static_cluster import StaticCluster
+from faults.node.injection import Injection
+from harness.cluster.cluster import Cluster, Node, wait_until
+from harness.cluster.cluster_state import active_controller
+from harness.free_ports import free_ports
+from harness.schema_client import Client
+from harness.schema_messages import Fields
 
 ELECTIONS = {"controller.quorum.election.timeout.ms": "500", "controller.quorum.fetch.timeout.ms": "1000",
              "controller.quorum.request.timeout.ms": "1000"}

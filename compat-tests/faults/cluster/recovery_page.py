@@ -1,18 +1,17 @@
 """Runs the commands of docs/operate/recovery.md as they stand there."""
 
 import os
-import pathlib
 import re
 import shlex
 import subprocess
 import textwrap
 
-from cluster import Cluster, Node  # First: it makes the other modules available.
-from kafka_tools import JAVA, PACKAGE
+from harness.broker_process import muir_program
+from harness.cluster.cluster import Cluster, Node
+from harness.cluster.kafka_tools import JAVA, PACKAGE
+from harness.paths import ROOT
 
-from broker_process import muir_program
-
-PAGE = pathlib.Path(__file__).resolve().parents[2] / "docs" / "operate" / "recovery.md"
+PAGE = ROOT / "docs" / "operate" / "recovery.md"
 TOOLS = {"kafka-metadata-quorum": "MetadataQuorumCommand", "kafka-cluster": "ClusterTool",
          "kafka-leader-election": "LeaderElectionCommand"}
 SECONDS_MAX = 120

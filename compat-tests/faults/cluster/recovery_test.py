@@ -12,20 +12,17 @@ import tempfile
 import time
 import unittest
 
-import recovery_page
-from cluster import Cluster, Node, start_all, wait_until
-from cluster_load import SESSION
-from cluster_state import active_controller, partitions_of
-from kafka_tools import KafkaTools
-from kept_records import KeptRecords, muir
-from long_form import long_form
-from replicas import differences
-from static_cluster import StaticCluster, name_voters
-
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
-
-from kafka_messages import create_topic  # noqa: E402
-from raw_connection import RawConnection  # noqa: E402
+from faults.cluster import recovery_page
+from faults.cluster.long_form import long_form
+from faults.cluster.static_cluster import StaticCluster, name_voters
+from harness.cluster.cluster import Cluster, Node, start_all, wait_until
+from harness.cluster.cluster_load import SESSION
+from harness.cluster.cluster_state import active_controller, partitions_of
+from harness.cluster.kafka_tools import KafkaTools
+from harness.cluster.kept_records import KeptRecords, muir
+from harness.cluster.replicas import differences
+from harness.kafka_messages import create_topic
+from harness.raw_connection import RawConnection
 
 TOPIC, PARTITIONS = "kept", 4
 TOPIC_ALREADY_EXISTS = 36

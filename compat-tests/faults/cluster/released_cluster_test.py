@@ -7,21 +7,17 @@ the metadata.  The nodes must serve what that version served, and finish the wor
 
 import json
 import pathlib
-import sys
 import tarfile
 import tempfile
 import unittest
 
-from long_form import long_form
+from faults.cluster.long_form import long_form
+from harness.broker_process import muir_program
+from harness.paths import COMPAT
+from harness.released.cluster_contents import check_contents, continue_work, describe_contents, wait_until_in_sync
+from harness.released.released_cluster import ReleasedCluster
 
-RELEASED = pathlib.Path(__file__).resolve().parent.parent / "disk" / "released"
-sys.path.insert(0, str(RELEASED))
-
-from cluster_contents import check_contents, continue_work, describe_contents, wait_until_in_sync  # noqa: E402
-from released_cluster import ReleasedCluster  # noqa: E402
-
-from broker_process import muir_program  # noqa: E402
-
+RELEASED = COMPAT / "storage" / "disk" / "released"
 PROGRAM = pathlib.Path(muir_program())
 
 

@@ -1,14 +1,10 @@
 """Generates, from the schema of any API, small requests that name the same things many times."""
 
 import dataclasses
-import pathlib
-import sys
 from collections.abc import Iterator
 from typing import Any
 
-sys.path.append(str(pathlib.Path(__file__).resolve().parent.parent / "tenant"))
-
-from schema_messages import Api, Codec, Field, Struct, default_of, has  # noqa: E402
+from harness.schema_messages import Api, Codec, Field, Struct, default_of, has
 
 NAMES = {"topic_name", "group", "transactional_id", "coordinator_key", "config_resource_name", "acl_resource_name"}
 

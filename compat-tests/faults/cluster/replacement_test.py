@@ -6,22 +6,18 @@ import os
 import pathlib
 import shutil
 import signal
-import sys
 import tempfile
 import time
 import unittest
 from typing import Any
 
-from cluster import Cluster, Node, start_all, wait_until
-from cluster_state import active_controller, partitions_of
-from machines import LOOPBACK
-
-sys.path[:0] = [str(pathlib.Path(__file__).resolve().parent.parent / name) for name in ("lib", "tenant")]
-
-from free_ports import free_ports  # noqa: E402
-from kafka_messages import offset_at, produce  # noqa: E402
-from record_batch import record_batch  # noqa: E402
-from schema_client import Client  # noqa: E402
+from harness.cluster.cluster import Cluster, Node, start_all, wait_until
+from harness.cluster.cluster_state import active_controller, partitions_of
+from harness.cluster.machines import LOOPBACK
+from harness.free_ports import free_ports
+from harness.kafka_messages import offset_at, produce
+from harness.record_batch import record_batch
+from harness.schema_client import Client
 
 LATEST = -1
 SHORT_SESSION = {"broker.session.timeout.ms": "2000", "broker.heartbeat.interval.ms": "200"}

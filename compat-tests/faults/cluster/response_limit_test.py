@@ -9,19 +9,18 @@ import tempfile
 import unittest
 from typing import Any
 
-from cluster import wait_until
-from long_form import IS_LONG
-from repeating_requests import RepeatingCodec, Requests
-
-import belongings
-from broker_process import Broker
-from crc32c import crc32c
-from free_ports import free_ports
-from proxy_process import Proxy
-from raw_connection import RawConnection, request_header
-from record_batch import NO_PRODUCER, record, record_batch
-from schema_client import Client, errors_in
-from schema_messages import APIS, is_flexible
+from faults.cluster.long_form import IS_LONG
+from faults.cluster.repeating_requests import RepeatingCodec, Requests
+from harness.broker_process import Broker
+from harness.cluster.cluster import wait_until
+from harness.crc32c import crc32c
+from harness.free_ports import free_ports
+from harness.proxy_process import Proxy
+from harness.raw_connection import RawConnection, request_header
+from harness.record_batch import NO_PRODUCER, record, record_batch
+from harness.schema_client import Client, errors_in
+from harness.schema_messages import APIS, is_flexible
+from harness.tenants import belongings
 
 LIMITS = {"muir.decoded.request.max.bytes": str(4 << 20)}  # So a response may take 16 MiB.
 GROWTH_MIB_MAX = 80  # The heap keeps what earlier requests have freed.  Without a limit, single requests take 200 and more.

@@ -12,13 +12,13 @@ import time
 import unittest
 from collections.abc import Callable
 
-from cluster import START_SECONDS_MAX, Cluster, Node, accepts_connections, kill_all, wait_until
-from cluster_load import PARTITIONS, TOPIC, Load
-from cluster_state import active_controller, partitions_of
-from free_ports import free_ports
-from kafka_tools import KafkaTools
-from kept_records import KeptRecords
-from relay import relay
+from harness.cluster.cluster import START_SECONDS_MAX, Cluster, Node, accepts_connections, kill_all, wait_until
+from harness.cluster.cluster_load import PARTITIONS, TOPIC, Load
+from harness.cluster.cluster_state import active_controller, partitions_of
+from harness.cluster.kafka_tools import KafkaTools
+from harness.cluster.kept_records import KeptRecords
+from harness.cluster.relay import relay
+from harness.free_ports import free_ports
 
 QUICK_STOPS = {"broker.heartbeat.interval.ms": "200", "broker.session.timeout.ms": "3000"}
 NO_EXPIRY = {**QUICK_STOPS, "broker.session.timeout.ms": "600000", "replica.lag.time.max.ms": "600000"}

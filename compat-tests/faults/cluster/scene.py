@@ -3,9 +3,9 @@
 import random
 import time
 
-from cluster import Cluster, Node
-from cluster_load import PARTITIONS, TOPIC, Load
-from machines import SeparateMachine
+from harness.cluster.cluster import Cluster, Node
+from harness.cluster.cluster_load import PARTITIONS, TOPIC, Load
+from harness.cluster.machines import SeparateMachine
 
 RECORDS = 300  # Acknowledged after a fault has begun, and again after it has ended.
 

@@ -9,14 +9,11 @@ import tempfile
 import unittest
 import unittest.mock
 
-from cluster import Cluster
-from kept_records import KeptRecords
-
-sys.path.append(str(pathlib.Path(__file__).resolve().parent.parent / "security"))
-
-from kdc import Kdc  # noqa: E402
-from logins import keytab_login  # noqa: E402
-from node_logins import PLAIN, SCRAM, sasl_settings  # noqa: E402
+from faults.cluster.node_logins import PLAIN, SCRAM, sasl_settings
+from harness.cluster.cluster import Cluster
+from harness.cluster.kept_records import KeptRecords
+from harness.security.kdc import Kdc
+from harness.security.logins import keytab_login
 
 
 def make_certificate(folder: pathlib.Path) -> None:

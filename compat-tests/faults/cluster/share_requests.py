@@ -3,8 +3,8 @@
 import struct
 import typing
 
-from kafka_messages import Cursor
-from raw_connection import RawConnection, request_header
+from harness.kafka_messages import Cursor
+from harness.raw_connection import RawConnection, request_header
 
 DELETE_GROUPS, SHARE_GROUP_HEARTBEAT, READ_STATE, WRITE_STATE, DESCRIBE_OFFSETS, ALTER_OFFSETS = 42, 76, 84, 85, 90, 91
 SECONDS_MAX = 60

@@ -6,20 +6,17 @@ KINDS="kafka muir muir" chooses the nodes.  The first one is killed.
 
 import os
 import pathlib
-import sys
 import tempfile
 import time
 import typing
 from collections.abc import Callable
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
-
-import share_requests as share  # noqa: E402
-from cluster import Cluster, Node, wait_until  # noqa: E402
-from cluster_state import partitions_of  # noqa: E402
-from kafka_messages import EARLIEST, create_topic, offset_at, produce  # noqa: E402
-from raw_connection import RawConnection, request_header  # noqa: E402
-from record_batch import record_batch  # noqa: E402
+from faults.cluster import share_requests as share
+from harness.cluster.cluster import Cluster, Node, wait_until
+from harness.cluster.cluster_state import partitions_of
+from harness.kafka_messages import EARLIEST, create_topic, offset_at, produce
+from harness.raw_connection import RawConnection, request_header
+from harness.record_batch import record_batch
 
 GROUP, TOPIC, STATE_TOPIC = "queue", "jobs", "__share_group_state"
 PARTITIONS, STATE_PARTITIONS, RECORDS = 12, 3, 10

@@ -6,12 +6,12 @@ import random
 import signal
 import subprocess
 
-from cluster import Cluster, Node, wait_until
-from cluster_load import Load
-from firewall import dropping, open_connections, sent_by
-from machines import SeparateMachine
-from name_server import NameServer
-from scene import Scene, machine_of
+from faults.cluster.firewall import dropping, open_connections, sent_by
+from faults.cluster.name_server import NameServer
+from faults.cluster.scene import Scene, machine_of
+from harness.cluster.cluster import Cluster, Node, wait_until
+from harness.cluster.cluster_load import Load
+from harness.cluster.machines import SeparateMachine
 
 LOSS_PERCENT = 10
 STOP_SECONDS_MAX = 60

@@ -6,7 +6,7 @@ import socketserver
 import threading
 import time
 
-from relay import Server
+from harness.cluster.relay import Server
 
 PART_BYTES = 4096
 

@@ -6,26 +6,21 @@ Also the responses of a controller's listener that depend on the level of the cl
 
 import pathlib
 import subprocess
-import sys
 import tempfile
 import unittest
 from collections.abc import Sequence
 
-from cluster import Cluster, Node, wait_until
-from kept_records import muir
-from node_logins import PLAIN, SCRAM, sasl_settings
-
-sys.path += [str(pathlib.Path(__file__).resolve().parent.parent / folder) for folder in ("security", "tenant")]
-
-from issuer import Issuer  # noqa: E402
-from logins import OAUTH_MODULE, OAUTH_VALIDATOR, keytab_login  # noqa: E402
-from raw_login import authenticate, handshake  # noqa: E402
-from schema_client import Client  # noqa: E402
-
-from broker_process import muir_program  # noqa: E402
-from free_ports import free_ports  # noqa: E402
-from proxy_process import Proxy, ProxyRefusal  # noqa: E402
-from raw_connection import RawConnection  # noqa: E402
+from faults.cluster.node_logins import PLAIN, SCRAM, sasl_settings
+from harness.broker_process import muir_program
+from harness.cluster.cluster import Cluster, Node, wait_until
+from harness.cluster.kept_records import muir
+from harness.free_ports import free_ports
+from harness.proxy_process import Proxy, ProxyRefusal
+from harness.raw_connection import RawConnection
+from harness.schema_client import Client
+from harness.security.issuer import Issuer
+from harness.security.logins import OAUTH_MODULE, OAUTH_VALIDATOR, keytab_login
+from harness.security.raw_login import authenticate, handshake
 
 BOTH = "broker,controller"
 PLAIN_LOGIN = f'{PLAIN} username="node" password="secret" user_node="secret";'

@@ -3,7 +3,7 @@
 import re
 from collections.abc import Sequence
 
-from cluster import Cluster, Node
+from harness.cluster.cluster import Cluster, Node
 
 
 def name_voters(node: Node, voters: Sequence[Node]) -> None:

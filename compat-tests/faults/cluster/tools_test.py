@@ -12,10 +12,10 @@ import sys
 import tempfile
 import unittest
 
-from cluster import Cluster, wait_until
-from cluster_load import PARTITIONS, SESSION, TOPIC, Load
-from cluster_state import partitions_of
-from kafka_tools import JAVA, PACKAGE, KafkaTools
+from harness.cluster.cluster import Cluster, wait_until
+from harness.cluster.cluster_load import PARTITIONS, SESSION, TOPIC, Load
+from harness.cluster.cluster_state import partitions_of
+from harness.cluster.kafka_tools import JAVA, PACKAGE, KafkaTools
 
 ELR = "eligible.leader.replicas.version"
 

@@ -6,11 +6,11 @@ import struct
 import time
 from collections.abc import Callable, Iterator
 
-from cluster import Cluster, wait_until
-from cluster_state import delete_topic, partitions_of
-from group_messages import call, committed_offsets, coordinator_of, expect_no_error
-from kafka_messages import create_topic, string
-from raw_connection import RawConnection
+from harness.cluster.cluster import Cluster, wait_until
+from harness.cluster.cluster_state import delete_topic, partitions_of
+from harness.group_messages import call, committed_offsets, coordinator_of, expect_no_error
+from harness.kafka_messages import create_topic, string
+from harness.raw_connection import RawConnection
 
 TOPIC, GROUPS = "deleted-during-a-fault", [f"group-{number}" for number in range(6)]
 OFFSET_COMMIT = 8

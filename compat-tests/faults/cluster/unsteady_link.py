@@ -8,7 +8,7 @@ import threading
 import time
 from collections.abc import Iterator
 
-from relay import Server
+from harness.cluster.relay import Server
 
 PIECE_BYTES = 8192
 

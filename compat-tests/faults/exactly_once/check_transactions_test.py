@@ -4,8 +4,8 @@
 import unittest
 from typing import Any
 
-from check_transactions import CHECKS, complaints
-from history import FINAL, FINAL_UNCOMMITTED, Event, History
+from harness.history.check_transactions import CHECKS, complaints
+from harness.history.history import FINAL, FINAL_UNCOMMITTED, Event, History
 
 Events = list[Event]
 A, B, TABLE = "a-0", "b-0", "table-0"

@@ -5,21 +5,17 @@ They speak version 1 of transactions, in which consecutive transactions share an
 
 import contextlib
 import itertools
-import pathlib
 import struct
-import sys
 import time
 from collections.abc import Callable
 from typing import Any
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
-
-from history import FINAL, FINAL_UNCOMMITTED, Event  # noqa: E402
-from kafka_messages import FETCH, INIT_PRODUCER_ID, PRODUCE, PRODUCE_VERSION, Cursor, produced  # noqa: E402
-from raw_connection import RawConnection  # noqa: E402
-from record_batch import record_batch  # noqa: E402
-from record_reader import HEADER, values_of  # noqa: E402
-from request_fields import NO_TAGS, array, ask, compact_array, compact_text, text  # noqa: E402
+from harness.history.history import FINAL, FINAL_UNCOMMITTED, Event
+from harness.kafka_messages import FETCH, INIT_PRODUCER_ID, PRODUCE, PRODUCE_VERSION, Cursor, produced
+from harness.raw_connection import RawConnection
+from harness.record_batch import record_batch
+from harness.record_reader import HEADER, values_of
+from harness.request_fields import NO_TAGS, array, ask, compact_array, compact_text, text
 
 OFFSET_FETCH, FIND_COORDINATOR, ADD_PARTITIONS_TO_TXN, ADD_OFFSETS_TO_TXN = 9, 10, 24, 25
 END_TXN, WRITE_TXN_MARKERS, TXN_OFFSET_COMMIT = 26, 27, 28

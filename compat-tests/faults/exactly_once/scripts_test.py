@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """scripts_test.py [SCRIPT ...]: short transactional workloads, each on a new cluster.  The checker must find nothing.
 
-scripts_test.py --mutant NAME PROGRAM: runs the script for a deliberate bug of simulation/mutants.py on a broker that has
+scripts_test.py --mutant NAME PROGRAM: runs the script for a deliberate bug of faults/simulation/mutants.py on a broker that has
 it.  The checker must flag it.
 """
 
@@ -15,16 +15,14 @@ import tempfile
 import time
 from collections.abc import Callable
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "cluster"))
-
-from check_transactions import Complaint, complaints, report  # noqa: E402
-from cluster import Cluster, wait_until  # noqa: E402
-from cluster_state import partitions_of  # noqa: E402
-from history import History  # noqa: E402
-from kafka_messages import create_topic  # noqa: E402
-from raw_connection import RawConnection  # noqa: E402
-from scripted_client import TOPIC, Producer, Session  # noqa: E402
-from transactional_load import TRANSACTIONS, cluster_settings  # noqa: E402
+from faults.exactly_once.scripted_client import TOPIC, Producer, Session
+from harness.cluster.cluster import Cluster, wait_until
+from harness.cluster.cluster_state import partitions_of
+from harness.history.check_transactions import Complaint, complaints, report
+from harness.history.history import History
+from harness.history.transactional_load import TRANSACTIONS, cluster_settings
+from harness.kafka_messages import create_topic
+from harness.raw_connection import RawConnection
 
 FETCH_WAIT_SECONDS = 0.1
 ARRIVAL_SECONDS = 0.7

@@ -15,18 +15,15 @@ import tempfile
 import time
 from collections.abc import Callable
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "cluster"))
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
-
-import faults  # noqa: E402
-from cluster import Cluster, Node, wait_until  # noqa: E402
-from cluster_state import active_controller, partitions_of  # noqa: E402
-from evidence import keep_evidence  # noqa: E402
-from loop_disk import is_possible  # noqa: E402
-from machines import CLIENTS, SeparateMachine, make_bridge  # noqa: E402
-from private_machine import SKIPPED, enter  # noqa: E402
-from scene import Scene, machine_of  # noqa: E402
-from transactional_load import INPUT, OFFSETS, TOPICS, TRANSACTIONS, TransactionalLoad, cluster_settings  # noqa: E402
+from faults.cluster import node_faults as faults
+from faults.cluster.scene import Scene, machine_of
+from harness.cluster.cluster import Cluster, Node, wait_until
+from harness.cluster.cluster_state import active_controller, partitions_of
+from harness.cluster.evidence import keep_evidence
+from harness.cluster.machines import CLIENTS, SeparateMachine, make_bridge
+from harness.disk.loop_disk import is_possible
+from harness.history.transactional_load import INPUT, OFFSETS, TOPICS, TRANSACTIONS, TransactionalLoad, cluster_settings
+from harness.private_machine import SKIPPED, enter
 
 # The topic whose leader is hit.  None stands for the active controller.
 TARGETS = {"transaction coordinator": TRANSACTIONS, "group coordinator": OFFSETS, "leader": INPUT, "controller": None}

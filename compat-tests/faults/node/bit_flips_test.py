@@ -15,13 +15,11 @@ import sys
 import tempfile
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
-
-from broker_process import Broker  # noqa: E402
-from kafka_messages import create_topic, fetch, offset_at, produce  # noqa: E402
-from raw_connection import RawConnection  # noqa: E402
-from record_batch import record_batch  # noqa: E402
-from record_reader import Broken, batches_of  # noqa: E402
+from harness.broker_process import Broker
+from harness.kafka_messages import create_topic, fetch, offset_at, produce
+from harness.raw_connection import RawConnection
+from harness.record_batch import record_batch
+from harness.record_reader import Broken, batches_of
 
 TOPIC, PARTITIONS, BATCHES, BATCH_RECORDS = "flipped", 2, 60, 3
 SETTINGS = {"log.roll.ms": "20", "log.index.interval.bytes": "512", "log.initial.task.delay.ms": "1000000",

@@ -3,7 +3,7 @@
 
 import unittest
 
-from check_history import complaints
+from harness.history.check_history import complaints
 
 
 def send(value, partition=0):

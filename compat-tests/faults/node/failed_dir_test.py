@@ -13,13 +13,11 @@ import sys
 import tempfile
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
-
-from kafka_messages import EARLIEST, LATEST, create_topic, offset_at, produce  # noqa: E402
-from log_dirs import alter, describe, leader_of, make_broker  # noqa: E402
-from loop_disk import shut_down  # noqa: E402
-from raw_connection import RawConnection  # noqa: E402
-from record_batch import record_batch  # noqa: E402
+from harness.disk.log_dirs import alter, describe, leader_of, make_broker
+from harness.disk.loop_disk import shut_down
+from harness.kafka_messages import EARLIEST, LATEST, create_topic, offset_at, produce
+from harness.raw_connection import RawConnection
+from harness.record_batch import record_batch
 
 SKIPPED = 77
 TOPIC, PARTITIONS = "lies-in-two", 6

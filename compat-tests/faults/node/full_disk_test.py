@@ -11,12 +11,12 @@ import sys
 import tempfile
 import time
 
-from loaded_broker import NOT_READY, PARTITIONS, TOPIC, LoadedBroker  # First: it knows where the others are.
-from kafka_messages import create_topic, produce
-from loop_disk import LoopDisk, fill, is_possible
-from raw_connection import RawConnection
-from record_batch import record_batch
-from record_reader import read_partition
+from harness.disk.loop_disk import LoopDisk, fill, is_possible
+from harness.kafka_messages import create_topic, produce
+from harness.loaded_broker import NOT_READY, PARTITIONS, TOPIC, LoadedBroker
+from harness.raw_connection import RawConnection
+from harness.record_batch import record_batch
+from harness.record_reader import read_partition
 
 SKIPPED = 77
 DISK_MIB = 64

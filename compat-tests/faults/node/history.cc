@@ -1,4 +1,4 @@
-#include "compat-tests/fault/history.h"
+#include "compat-tests/faults/node/history.h"
 
 #include <chrono>
 #include <stdexcept>

@@ -20,11 +20,11 @@ import tempfile
 import time
 import typing
 
-from loaded_broker import PROGRESS_SECONDS_MAX, LoadedBroker  # First: it knows where the others are.
-from broker_process import wait_for_end
-from kafka_messages import create_topic
-from raw_connection import RawConnection
-from injection import Injection
+from faults.node.injection import Injection
+from harness.broker_process import wait_for_end
+from harness.kafka_messages import create_topic
+from harness.loaded_broker import PROGRESS_SECONDS_MAX, LoadedBroker
+from harness.raw_connection import RawConnection
 
 SKIPPED = 77
 RECORDS = 300  # What is acknowledged before and after.

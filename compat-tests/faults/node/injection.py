@@ -4,8 +4,9 @@ import pathlib
 import re
 import subprocess
 import time
-from loaded_broker import PROGRESS_SECONDS_MAX  # First: it knows where the others are.
-from broker_process import die_with_parent
+
+from harness.broker_process import die_with_parent
+from harness.loaded_broker import PROGRESS_SECONDS_MAX
 
 
 class Injection:

@@ -12,7 +12,7 @@ import sys
 import tempfile
 import time
 
-from loaded_broker import LoadedBroker
+from harness.loaded_broker import LoadedBroker
 
 ACKNOWLEDGED_MIN, ACKNOWLEDGED_MAX = 200, 2000  # Between two kills.
 

@@ -17,7 +17,7 @@
 #include <librdkafka/rdkafkacpp.h>
 #include <unistd.h>
 
-#include "compat-tests/fault/history.h"
+#include "compat-tests/faults/node/history.h"
 
 namespace muir::compat {
 namespace {

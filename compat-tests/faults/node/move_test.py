@@ -13,12 +13,10 @@ import sys
 import tempfile
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
-
-from broker_process import default_kind  # noqa: E402
-from loaded_broker import PARTITIONS, TOPIC, LoadedBroker  # noqa: E402
-from log_dirs import alter, describe, reassign, wait_until_in  # noqa: E402
-from raw_connection import RawConnection  # noqa: E402
+from harness.broker_process import default_kind
+from harness.disk.log_dirs import alter, describe, reassign, wait_until_in
+from harness.loaded_broker import PARTITIONS, TOPIC, LoadedBroker
+from harness.raw_connection import RawConnection
 
 MOVES = int(os.environ.get("MOVES", "6"))
 MOVE_SECONDS_MAX = 60

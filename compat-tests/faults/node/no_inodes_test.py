@@ -12,8 +12,8 @@ import sys
 import tempfile
 import time
 
-from loaded_broker import PROGRESS_SECONDS_MAX, LoadedBroker  # First: it knows where the others are.
-from loop_disk import LoopDisk, is_possible
+from harness.disk.loop_disk import LoopDisk, is_possible
+from harness.loaded_broker import PROGRESS_SECONDS_MAX, LoadedBroker
 
 SKIPPED = 77
 DISK_MIB, INODES = 256, 1024

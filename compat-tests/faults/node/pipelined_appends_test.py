@@ -11,14 +11,14 @@ import tempfile
 import time
 import unittest
 
-from injection import Injection  # First: it knows where the others are.
-from private_machine import SKIPPED  # First: it knows where the others are.
-from broker_process import Broker
-from kafka_messages import PRODUCE, PRODUCE_VERSION, create_topic, produce, produce_request, produced, string
-from loaded_broker import NOT_READY
-from raw_connection import RawConnection, request_header
-from record_batch import record_batch
-from record_reader import read_partition
+from faults.node.injection import Injection
+from harness.broker_process import Broker
+from harness.kafka_messages import PRODUCE, PRODUCE_VERSION, create_topic, produce, produce_request, produced, string
+from harness.loaded_broker import NOT_READY
+from harness.private_machine import SKIPPED
+from harness.raw_connection import RawConnection, request_header
+from harness.record_batch import record_batch
+from harness.record_reader import read_partition
 
 KAFKA_STORAGE_ERROR = 56
 TOPIC, PARTITIONS = "pipelined", 2

@@ -16,11 +16,11 @@ import sys
 import tempfile
 import time
 
-import check_history
-from loaded_broker import NOT_READY, PARTITIONS, PROGRESS_SECONDS_MAX, TOPIC, LoadedBroker
-from loop_disk import LoopDisk, is_possible
-from raw_connection import RawConnection
-from record_reader import read_partition
+from harness.disk.loop_disk import LoopDisk, is_possible
+from harness.history import check_history
+from harness.loaded_broker import NOT_READY, PARTITIONS, PROGRESS_SECONDS_MAX, TOPIC, LoadedBroker
+from harness.raw_connection import RawConnection
+from harness.record_reader import read_partition
 
 SKIPPED = 77
 DISK_MIB = 192

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "compat-tests/simulation/process.h"
+#include "compat-tests/faults/simulation/process.h"
 
 // Cluster::ask(), for those who send requests.
 namespace muir::simulation {

@@ -1,8 +1,8 @@
-#include "compat-tests/simulation/broker.h"
+#include "compat-tests/faults/simulation/broker.h"
 
 #include <fmt/format.h>
 
-#include "compat-tests/simulation/ask.h"
+#include "compat-tests/faults/simulation/ask.h"
 #include "server/replica/partitions/isr_messages.h"
 #include "server/replica/partitions/replica_change.h"
 #include "storage/log/clean_shutdown_file.h"

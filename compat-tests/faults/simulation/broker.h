@@ -5,7 +5,7 @@
 #include <memory>
 #include <optional>
 
-#include "compat-tests/simulation/cluster.h"
+#include "compat-tests/faults/simulation/cluster.h"
 #include "server/replica/partitions/image_liveness.h"
 #include "server/replica/partitions/partition.h"
 #include "storage/disk/disk.h"

@@ -1,9 +1,9 @@
-#include "compat-tests/simulation/cluster.h"
+#include "compat-tests/faults/simulation/cluster.h"
 
 #include <fmt/format.h>
 
-#include "compat-tests/simulation/ask.h"
-#include "compat-tests/simulation/formatted_disk.h"
+#include "compat-tests/faults/simulation/ask.h"
+#include "compat-tests/faults/simulation/formatted_disk.h"
 #include "wire/record/batch.h"
 #include "wire/record/batch_builder.h"
 

@@ -10,8 +10,8 @@
 #include <utility>
 #include <vector>
 
-#include "compat-tests/simulation/committed_records.h"
-#include "compat-tests/simulation/network.h"
+#include "compat-tests/faults/simulation/committed_records.h"
+#include "compat-tests/faults/simulation/network.h"
 #include "server/metadata/metadata_image.h"
 #include "storage/disk/faulty_disk_testing.h"
 #include "wire/base/ids.h"

@@ -1,4 +1,4 @@
-#include "compat-tests/simulation/committed_records.h"
+#include "compat-tests/faults/simulation/committed_records.h"
 
 #include <algorithm>
 

@@ -1,9 +1,9 @@
-#include "compat-tests/simulation/formatted_disk.h"
+#include "compat-tests/faults/simulation/formatted_disk.h"
 
 #include <string>
 #include <vector>
 
-#include "compat-tests/simulation/cluster.h"
+#include "compat-tests/faults/simulation/cluster.h"
 #include "server/kraft/quorum/snapshot_file.h"
 
 namespace muir::simulation {

@@ -8,7 +8,7 @@
 #include <thread>
 #include <vector>
 
-#include "compat-tests/simulation/cluster.h"
+#include "compat-tests/faults/simulation/cluster.h"
 #include "server/runtime/loggers.h"
 
 namespace muir::simulation {

@@ -2,7 +2,7 @@
 """Deliberate bugs, each of which the simulation or the history checker has to notice.  None is in the program.
 
 mutants.py list                 prints NAME=SOURCE of each for the simulation
-mutants.py list-transactions    the same of each for a broker, which exactly_once/scripts_test.py runs
+mutants.py list-transactions    the same of each for a broker, which faults/exactly_once/scripts_test.py runs
 mutants.py write NAME OUTPUT    writes the source with the bug
 mutants.py run PROGRAM SEEDS    runs a simulation that has a bug: fails unless it finds something wrong
 """
@@ -12,7 +12,7 @@ import subprocess
 import sys
 import typing
 
-ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
+ROOT = pathlib.Path(__file__).resolve().parents[3]
 
 
 class Mutant(typing.NamedTuple):

@@ -1,9 +1,9 @@
-#include "compat-tests/simulation/process.h"
+#include "compat-tests/faults/simulation/process.h"
 
 #include <fmt/format.h>
 
-#include "compat-tests/simulation/ask.h"
-#include "compat-tests/simulation/formatted_disk.h"
+#include "compat-tests/faults/simulation/ask.h"
+#include "compat-tests/faults/simulation/formatted_disk.h"
 
 namespace muir::simulation {
 namespace {

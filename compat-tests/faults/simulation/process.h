@@ -8,8 +8,8 @@
 #include <utility>
 #include <vector>
 
-#include "compat-tests/simulation/broker.h"
-#include "compat-tests/simulation/cluster.h"
+#include "compat-tests/faults/simulation/broker.h"
+#include "compat-tests/faults/simulation/cluster.h"
 #include "server/kraft/controller/controller_apis.h"
 #include "server/kraft/controller/controller_service.h"
 #include "server/kraft/controller/controller_testing.h"

@@ -3,9 +3,9 @@
 import dataclasses
 import re
 from collections.abc import Iterator, Sequence
-from checks import ALL, CHECKS, CLUSTER, DESCRIBE, GROUP, LISTS, PARTITION
-from checks import TOPIC, TRANSACTIONAL_ID, Check
-from comparing import fields_that_differ, shown
+
+from harness.acl.checks import ALL, CHECKS, CLUSTER, DESCRIBE, GROUP, LISTS, PARTITION, TOPIC, TRANSACTIONAL_ID, Check
+from harness.differential.comparing import fields_that_differ, shown
 
 LITERAL, PREFIXED, WILDCARD = "literal", "prefixed", "wildcard"
 DENY, ALLOW = 2, 3

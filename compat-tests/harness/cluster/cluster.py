@@ -3,16 +3,13 @@
 import pathlib
 import socket
 import subprocess
-import sys
 import time
 from collections.abc import Callable, Sequence
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
-
-from broker_process import START_SECONDS_MAX, Broker, command_of, new_cluster_id  # noqa: E402
-from cluster_state import elect_preferred_leaders, partitions_of  # noqa: E402
-from free_ports import free_ports  # noqa: E402
-from machines import LOOPBACK, Machine  # noqa: E402
+from harness.broker_process import START_SECONDS_MAX, Broker, command_of, new_cluster_id
+from harness.cluster.cluster_state import elect_preferred_leaders, partitions_of
+from harness.cluster.machines import LOOPBACK, Machine
+from harness.free_ports import free_ports
 
 BOTH_ROLES = "broker,controller"
 

@@ -4,20 +4,16 @@ import json
 import os
 import pathlib
 import subprocess
-import sys
 import time
 
-from cluster import Cluster, wait_until
-from kafka_tools import JAVA
-from replicas import differences
-
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "fault"))
-
-import check_history  # noqa: E402
-from broker_process import die_with_parent  # noqa: E402
-from kafka_messages import LATEST, create_topic, offset_at  # noqa: E402
-from loaded_broker import Progress  # noqa: E402
-from raw_connection import RawConnection  # noqa: E402
+from harness.broker_process import die_with_parent
+from harness.cluster.cluster import Cluster, wait_until
+from harness.cluster.kafka_tools import JAVA
+from harness.cluster.replicas import differences
+from harness.history import check_history
+from harness.kafka_messages import LATEST, create_topic, offset_at
+from harness.loaded_broker import Progress
+from harness.raw_connection import RawConnection
 
 TOPIC, PARTITIONS, PRODUCERS = "under-load", 4, 3
 # Not that of the brokers in a benchmark.  A name can move to another machine, so its addresses are kept for a second.

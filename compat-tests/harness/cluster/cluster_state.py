@@ -3,8 +3,8 @@
 import struct
 import typing
 
-from kafka_messages import METADATA, Cursor, string
-from raw_connection import RawConnection, request_header
+from harness.kafka_messages import METADATA, Cursor, string
+from harness.raw_connection import RawConnection, request_header
 
 DELETE_TOPICS, ELECT_LEADERS, DESCRIBE_QUORUM = 20, 43, 55
 SECONDS_MAX = 5.0

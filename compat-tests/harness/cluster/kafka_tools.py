@@ -1,15 +1,15 @@
 """Apache Kafka's tools, as an operator uses them on a cluster."""
 
 import json
-import pathlib
 import re
 import subprocess
 from collections.abc import Sequence
 
-from cluster import Cluster, Node, wait_until
-from cluster_state import active_controller, partitions_of
+from harness.cluster.cluster import Cluster, Node, wait_until
+from harness.cluster.cluster_state import active_controller, partitions_of
+from harness.paths import HARNESS
 
-JAVA = str(pathlib.Path(__file__).resolve().parent.parent / "lib" / "java")
+JAVA = str(HARNESS / "run-java")
 PACKAGE = "org.apache.kafka.tools"
 
 

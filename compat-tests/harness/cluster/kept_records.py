@@ -3,9 +3,8 @@
 import subprocess
 from collections.abc import Sequence
 
-from cluster import Cluster  # First: it makes the other modules available.
-
-from broker_process import muir_program
+from harness.broker_process import muir_program
+from harness.cluster.cluster import Cluster
 
 
 def muir(*arguments: str, given: str = "") -> str:

@@ -2,14 +2,10 @@
 
 import pathlib
 import subprocess
-import sys
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "fault"))
-
-from broker_process import die_with_parent  # noqa: E402
-from loop_disk import LoopDisk  # noqa: E402
+from harness.broker_process import die_with_parent
+from harness.disk.loop_disk import LoopDisk
 
 NETWORK, BRIDGE = "10.99.0", "cluster"
 DISK_MIB = 1024

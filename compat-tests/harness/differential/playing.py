@@ -1,11 +1,11 @@
 """Plays traces to a broker through trace_player."""
 
 import json
-import pathlib
 import subprocess
 
-HERE = pathlib.Path(__file__).resolve().parent
-MAY_DIFFER = HERE / "may-differ.txt"
+from harness.paths import COMPAT
+
+MAY_DIFFER = COMPAT / "protocol" / "differential" / "may-differ.txt"
 TRACE_SECONDS_MAX = 60
 
 

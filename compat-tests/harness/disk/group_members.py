@@ -2,8 +2,8 @@
 
 from typing import Any
 
-from schema_client import Client
-from schema_messages import Fields, subscription
+from harness.schema_client import Client
+from harness.schema_messages import Fields, subscription
 
 TIMEOUT_MS = 600_000  # Longer than any test, so that only a request changes a group.
 JOIN_EPOCH, LEAVE_EPOCH = 0, -1

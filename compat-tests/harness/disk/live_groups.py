@@ -4,9 +4,10 @@ import difflib
 import pprint
 import time
 from typing import Any
-from group_members import TIMEOUT_MS, ClassicMember, ConsumerMember, Member, ShareMember, StreamsMember
-from schema_client import WAIT_SECONDS_MAX, Client
-from share_queue import ShareQueue
+
+from harness.disk.group_members import TIMEOUT_MS, ClassicMember, ConsumerMember, Member, ShareMember, StreamsMember
+from harness.disk.share_queue import ShareQueue
+from harness.schema_client import WAIT_SECONDS_MAX, Client
 
 SETTINGS = {
     "broker.rack": "east",  # Racks are part of the metadata hash.

@@ -7,12 +7,13 @@ import subprocess
 import time
 import typing
 
-from broker_process import COMPAT, Broker
-from kafka_messages import Cursor, string
-from raw_connection import RawConnection, request_header
+from harness.broker_process import Broker
+from harness.kafka_messages import Cursor, string
+from harness.paths import HARNESS
+from harness.raw_connection import RawConnection, request_header
 
 ALTER_REPLICA_LOG_DIRS, DESCRIBE_LOG_DIRS, METADATA = 34, 35, 3
-JAVA = COMPAT / "lib" / "java"
+JAVA = HARNESS / "run-java"
 TOOL = "org.apache.kafka.tools.reassign.ReassignPartitionsCommand"
 
 

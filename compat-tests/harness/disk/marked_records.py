@@ -5,16 +5,12 @@ import pathlib
 import secrets
 import struct
 import subprocess
-import sys
 from collections.abc import Sequence
 
-HERE = pathlib.Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE.parent / folder) for folder in ("lib", "cluster", "security")]
-
-from broker_process import muir_program  # noqa: E402
-from free_ports import free_ports  # noqa: E402
-from kafka_messages import CREATE_TOPICS, Cursor, string  # noqa: E402
-from raw_connection import RawConnection, request_header  # noqa: E402
+from harness.broker_process import muir_program
+from harness.free_ports import free_ports
+from harness.kafka_messages import CREATE_TOPICS, Cursor, string
+from harness.raw_connection import RawConnection, request_header
 
 TENANT = "acme"
 TOPIC = f"{TENANT}_aes_orders"

@@ -1,9 +1,10 @@
 """The other end of muir.compat.Remote: one JVM for all that a test asks of Kafka's clients and tools."""
 
-import pathlib
 import subprocess
 
-JAVA = pathlib.Path(__file__).resolve().parent.parent / "lib" / "java"
+from harness.paths import HARNESS
+
+JAVA = HARNESS / "run-java"
 
 
 class Remote:

@@ -2,8 +2,8 @@
 
 import time
 
-from record_batch import record_batch
-from schema_client import WAIT_SECONDS_MAX, Client
+from harness.record_batch import record_batch
+from harness.schema_client import WAIT_SECONDS_MAX, Client
 
 ACCEPT, RELEASE, REJECT, HOLD = 1, 2, 3, None
 # The fate of each record of a turn, by position.  The first is released in every turn, so the start offset stays

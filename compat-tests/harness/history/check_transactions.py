@@ -13,8 +13,8 @@ import sys
 import typing
 from collections.abc import Callable, Iterator
 
-from dependency_cycles import dependency_cycles
-from history import FINAL, FINAL_UNCOMMITTED, Event, History, Record, read_events
+from harness.history.dependency_cycles import dependency_cycles
+from harness.history.history import FINAL, FINAL_UNCOMMITTED, Event, History, Record, read_events
 
 SHOWN_MAX = 5  # The report shows this many complaints of each check.
 

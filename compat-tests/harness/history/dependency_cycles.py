@@ -18,7 +18,7 @@ import itertools
 import math
 from collections.abc import Iterator
 
-from history import History
+from harness.history.history import History
 
 Node = str | int  # A transaction, or the moment at which the nth commit was acknowledged.
 Edge = tuple[Node, Node, str]

@@ -4,19 +4,16 @@ import collections
 import os
 import pathlib
 import subprocess
-import sys
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "cluster"))
-
-from check_transactions import complaints, report  # noqa: E402
-from cluster import Cluster, wait_until  # noqa: E402
-from cluster_load import JAVA_SIZING, SESSION, Progress, die_with_parent  # noqa: E402
-from history import FINAL_UNCOMMITTED, History, read_events  # noqa: E402
-from kafka_messages import create_topic  # noqa: E402
-from kafka_tools import JAVA  # noqa: E402
-from raw_connection import RawConnection  # noqa: E402
-from replicas import differences  # noqa: E402
+from harness.cluster.cluster import Cluster, wait_until
+from harness.cluster.cluster_load import JAVA_SIZING, SESSION, Progress, die_with_parent
+from harness.cluster.kafka_tools import JAVA
+from harness.cluster.replicas import differences
+from harness.history.check_transactions import complaints, report
+from harness.history.history import FINAL_UNCOMMITTED, History, read_events
+from harness.kafka_messages import create_topic
+from harness.raw_connection import RawConnection
 
 INPUT, OUTPUT, TABLE = "input", "output", "table"
 PARTITIONS = {INPUT: 3, OUTPUT: 3, TABLE: 2}  # As in TransactionalLoad.java.

@@ -5,14 +5,13 @@ import subprocess
 import time
 from typing import Any
 
-from released_cluster import TENANT, ReleasedCluster  # First: it makes the other modules available.
-
-from belongings import (ANY_ACL, GROUP, INSTANCE, LONG_MS, MEMBER, NEWER_GROUPS, TOPIC, TRANSACTIONAL, acl, first_heartbeat, join,
-                        quota, scram_user)
-from record_batch import NO_PRODUCER, record_batch
-from record_reader import batches_of
-from routing_client import TRANSACTION, RoutingClient
-from schema_messages import Fields, assignment, subscription
+from harness.record_batch import NO_PRODUCER, record_batch
+from harness.record_reader import batches_of
+from harness.released.released_cluster import TENANT, ReleasedCluster
+from harness.released.routing_client import TRANSACTION, RoutingClient
+from harness.schema_messages import Fields, assignment, subscription
+from harness.tenants.belongings import (ANY_ACL, GROUP, INSTANCE, LONG_MS, MEMBER, NEWER_GROUPS, TOPIC, TRANSACTIONAL, acl, first_heartbeat,
+                                        join, quota, scram_user)
 
 ORDERS, QUEUE, SECRETS = "orders", "queue", "secrets"
 PARTITIONS = 3  # Of ORDERS and SECRETS.  Each node is the preferred leader of one.

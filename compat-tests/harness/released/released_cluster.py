@@ -3,17 +3,13 @@
 import os
 import pathlib
 import shutil
-import sys
 import unittest.mock
 from collections.abc import Sequence
 
-COMPAT = pathlib.Path(__file__).resolve().parent.parent.parent
-sys.path[:0] = [str(COMPAT / folder) for folder in ("lib", "cluster", "tenant")]
-
-from cluster import Node, kill_all, new_directory_id, start_all  # noqa: E402
-from free_ports import free_ports  # noqa: E402
-from machines import LOOPBACK, Machine  # noqa: E402
-from routing_client import RoutingClient  # noqa: E402
+from harness.cluster.cluster import Node, kill_all, new_directory_id, start_all
+from harness.cluster.machines import LOOPBACK, Machine
+from harness.free_ports import free_ports
+from harness.released.routing_client import RoutingClient
 
 CLUSTER_ID = "4L6g3nShT-eMCtK--X86sw"
 TENANT = "acme"

@@ -5,8 +5,8 @@ import time
 from collections.abc import Callable, Sequence
 from typing import Any
 
-from schema_client import TRANSIENT_ERRORS, WAIT_SECONDS_MAX, Client, errors_in, shortened
-from schema_messages import Fields
+from harness.schema_client import TRANSIENT_ERRORS, WAIT_SECONDS_MAX, Client, errors_in, shortened
+from harness.schema_messages import Fields
 
 GROUP, TRANSACTION = 0, 1  # Types of coordinators.
 RETRIABLE = TRANSIENT_ERRORS | {"LEADER_NOT_AVAILABLE", "UNKNOWN_TOPIC_OR_PARTITION", "UNKNOWN_TOPIC_ID", "NOT_ENOUGH_REPLICAS",

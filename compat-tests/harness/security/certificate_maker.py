@@ -5,7 +5,7 @@ from __future__ import annotations
 import pathlib
 from collections.abc import Sequence
 
-from certificates import run
+from harness.security.certificates import run
 
 AUTHORITY = "basicConstraints=critical,CA:TRUE"
 KINDS = {"ec": ("EC", "ec_paramgen_curve:P-256"), "rsa": ("RSA", "rsa_keygen_bits:2048"),

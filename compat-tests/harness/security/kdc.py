@@ -5,13 +5,10 @@ import pathlib
 import signal
 import socket
 import subprocess
-import sys
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
-
-from broker_process import die_with_parent  # noqa: E402
-from free_ports import free_ports  # noqa: E402
+from harness.broker_process import die_with_parent
+from harness.free_ports import free_ports
 
 SECONDS_MAX = 30
 POLL_SECONDS = 0.02

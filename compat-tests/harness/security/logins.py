@@ -4,15 +4,12 @@ import json
 import os
 import pathlib
 import subprocess
-import sys
+
+from harness.paths import COMPAT, HARNESS
+from harness.test_cache import python_environment
 
 HERE = pathlib.Path(__file__).resolve().parent
-COMPAT = HERE.parent
-sys.path.insert(0, str(COMPAT / "lib"))
-
-from test_cache import python_environment  # noqa: E402
-
-JAVA = COMPAT / "lib" / "java"
+JAVA = HARNESS / "run-java"
 SECONDS_MAX = 240
 PLAIN_MODULE = "org.apache.kafka.common.security.plain.PlainLoginModule"
 SCRAM_MODULE = "org.apache.kafka.common.security.scram.ScramLoginModule"
@@ -61,7 +58,7 @@ def java_logins(folder, cases, *options):
 
 
 def rdkafka_logins(folder, cases, kinds=KINDS):
-    python = python_environment("ecosystem-python", COMPAT / "ecosystem" / "python" / "requirements.txt") / "bin" / "python"
+    python = python_environment("ecosystem-python", COMPAT / "clients/ecosystem/python/requirements.txt") / "bin" / "python"
     return outcomes(run(python, HERE / "rdkafka_logins.py", ",".join(kinds), *write_cases(folder, cases, as_json=True)))
 
 

@@ -3,14 +3,10 @@
 import base64
 import hashlib
 import hmac
-import pathlib
 import struct
-import sys
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
-
-from kafka_messages import Cursor, string  # noqa: E402
-from raw_connection import request_header  # noqa: E402
+from harness.kafka_messages import Cursor, string
+from harness.raw_connection import request_header
 
 METADATA, SASL_HANDSHAKE, SASL_AUTHENTICATE = 3, 17, 36
 ILLEGAL_SASL_STATE, UNSUPPORTED_SASL_MECHANISM, SASL_AUTHENTICATION_FAILED = 34, 33, 58

@@ -1,14 +1,10 @@
 """The four requests of delegation tokens (KIP-48), written and read byte by byte at every version."""
 
-import pathlib
 import struct
-import sys
 import typing
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
-
-from kafka_messages import Cursor  # noqa: E402
-from raw_connection import request_header  # noqa: E402
+from harness.kafka_messages import Cursor
+from harness.raw_connection import request_header
 
 CREATE, RENEW, EXPIRE, DESCRIBE = 38, 39, 40, 41
 VERSIONS = {CREATE: (1, 2, 3), RENEW: (1, 2), EXPIRE: (1, 2), DESCRIBE: (1, 2, 3)}

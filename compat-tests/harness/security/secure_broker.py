@@ -2,13 +2,10 @@
 
 import pathlib
 import subprocess
-import sys
 
-HERE = pathlib.Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parent / "lib"))
-
-from broker_process import Broker  # noqa: E402
-from free_ports import free_ports  # noqa: E402
+from harness.broker_process import Broker
+from harness.free_ports import free_ports
+from harness.paths import HARNESS
 
 CLIENT_SECONDS_MAX = 240
 
@@ -59,7 +56,7 @@ def java_clients(folder, cases):
     folder = pathlib.Path(folder)
     folder.mkdir(parents=True, exist_ok=True)
     files = [write_properties(folder / name, settings) for name, settings in cases.items()]
-    done = subprocess.run([str(HERE.parent / "lib" / "java"), "-J-Dlog.level=off", "muir.compat.SecureClients", *map(str, files)],
+    done = subprocess.run([str(HARNESS / "run-java"), "-J-Dlog.level=off", "muir.compat.SecureClients", *map(str, files)],
                           capture_output=True, text=True, timeout=CLIENT_SECONDS_MAX, check=False)
     outcomes = dict(line.split(" ", 1) for line in done.stdout.splitlines() if " " in line)
     if set(outcomes) != set(cases):

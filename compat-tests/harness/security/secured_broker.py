@@ -1,14 +1,9 @@
 """A broker with a SASL_PLAINTEXT listener beside its PLAINTEXT one, and users who were there from the start."""
 
-import pathlib
 import subprocess
-import sys
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
-
-from broker_process import (COMPAT, SETTINGS, START_SECONDS_MAX, Broker, command_of,
-                            new_cluster_id)  # noqa: E402
-from free_ports import free_ports  # noqa: E402
+from harness.broker_process import SETTINGS, START_SECONDS_MAX, Broker, command_of, new_cluster_id
+from harness.free_ports import free_ports
 
 PASSWORD = "wonder land="
 PLAIN_MODULE = "org.apache.kafka.common.security.plain.PlainLoginModule"

@@ -5,10 +5,9 @@ import hashlib
 import time
 from typing import Any
 
-from schema_client import Client, errors_in
-from schema_messages import Fields, assignment, subscription
-
-from record_batch import NO_PRODUCER, record_batch
+from harness.record_batch import NO_PRODUCER, record_batch
+from harness.schema_client import Client, errors_in
+from harness.schema_messages import Fields, assignment, subscription
 
 NOW_MS = int(time.time() * 1000)
 LONG_MS = 900_000  # No session and no transaction expires during a test.

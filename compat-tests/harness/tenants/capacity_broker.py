@@ -2,14 +2,11 @@
 
 import pathlib
 import subprocess
-import sys
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
-
-from broker_process import POLL_SECONDS, START_SECONDS_MAX, Broker, muir_program  # noqa: E402
-from free_ports import free_ports  # noqa: E402
-from raw_connection import RawConnection, api_versions_request  # noqa: E402
+from harness.broker_process import POLL_SECONDS, START_SECONDS_MAX, Broker, muir_program
+from harness.free_ports import free_ports
+from harness.raw_connection import RawConnection, api_versions_request
 
 
 class CapacityBroker(Broker):

@@ -1,16 +1,11 @@
 """The operator's side of brokers with tenants, for tests."""
 
-import pathlib
 import subprocess
-import sys
 from typing import Any
 
-COMPAT = pathlib.Path(__file__).resolve().parent.parent
-sys.path[:0] = [str(COMPAT / folder) for folder in ("lib", "tenant", "cluster")]
-
-from broker_process import Broker, muir_program  # noqa: E402
-from free_ports import free_ports  # noqa: E402
-from schema_client import Client  # noqa: E402
+from harness.broker_process import Broker, muir_program
+from harness.free_ports import free_ports
+from harness.schema_client import Client
 
 SECONDS_MAX = 180
 

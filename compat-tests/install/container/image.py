@@ -5,11 +5,9 @@ import os
 import pathlib
 import sys
 
-sys.path.append(str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
+from harness.paths import ROOT
+from harness.test_cache import CACHE, made_once, step
 
-from test_cache import CACHE, made_once, step  # noqa: E402
-
-ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
 RELEASE = "bookworm"
 BASE = "debian:12-slim"  # What the Dockerfile begins with.
 SOURCES = f"""deb http://deb.debian.org/debian {RELEASE} main

@@ -4,8 +4,9 @@ import os
 import pathlib
 import signal
 import subprocess
-from container import SECONDS_MAX, Container
-from image import Image
+
+from harness.container import SECONDS_MAX, Container
+from install.container.image import Image
 
 DATA = "/var/lib/kafka/data"
 # Binds VOLUME=PATH, ... and runs the rest as USER, alone in a process namespace as the first process.

@@ -6,19 +6,16 @@ import os
 import pathlib
 import re
 import shutil
-import sys
 import tempfile
 import unittest
 
-HERE = pathlib.Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE), str(HERE.parent / "lib")]
-
-import mounted_secrets  # noqa: E402
-import private_machine  # noqa: E402
-from container import keep_data_over_a_restart  # noqa: E402
-from families import FAMILIES, Place  # noqa: E402
-from image import ROOT, Image  # noqa: E402
-from image_container import DATA, ImageContainer  # noqa: E402
+from harness import private_machine
+from harness.container import keep_data_over_a_restart
+from harness.paths import ROOT
+from install.container import mounted_secrets
+from install.container.families import FAMILIES, Place
+from install.container.image import Image
+from install.container.image_container import DATA, ImageContainer
 
 SECRETS = "/etc/kafka/secrets"
 

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """image_upgrade_test.py IMAGE ...: the entry point of each image runs in turn on one volume, and has all earlier records.
 
-compat-tests/package/package_test.py builds the images and runs this.  Needs root.
+compat-tests/install/package/package_test.py builds the images and runs this.  Needs root.
 """
 
 import os
@@ -10,10 +10,10 @@ import sys
 import tempfile
 import unittest
 
-from image import Image  # First: it knows where the others are.
-import private_machine
-from image_container import DATA, ImageContainer
-from timed_step import timed
+from harness import private_machine
+from harness.timed_step import timed
+from install.container.image import Image
+from install.container.image_container import DATA, ImageContainer
 
 
 class ImageUpgrade(unittest.TestCase):

@@ -2,12 +2,9 @@
 
 import pathlib
 import shutil
-import sys
 
-sys.path.append(str(pathlib.Path(__file__).resolve().parent.parent / "security"))
-
-from certificates import Authority, run  # noqa: E402
-from families import PASSWORD, USER, USER_PASSWORD  # noqa: E402
+from harness.security.certificates import Authority, run
+from install.container.families import PASSWORD, USER, USER_PASSWORD
 
 JAAS = f"""KafkaServer {{
   org.apache.kafka.common.security.plain.PlainLoginModule required

@@ -3,18 +3,14 @@
 
 import os
 import pathlib
-import sys
 import tempfile
 import unittest
 
-HERE = pathlib.Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE), str(HERE.parent / "lib")]
-
-import mounted_secrets  # noqa: E402
-from broker_process import muir_program  # noqa: E402
-from container import Container, keep_data_over_a_restart  # noqa: E402
-from families import CLUSTER_ID, FAMILIES, Place  # noqa: E402
-from free_ports import free_ports  # noqa: E402
+from harness.broker_process import muir_program
+from harness.container import Container, keep_data_over_a_restart
+from harness.free_ports import free_ports
+from install.container import mounted_secrets
+from install.container.families import CLUSTER_ID, FAMILIES, Place
 
 
 class Variables(unittest.TestCase):

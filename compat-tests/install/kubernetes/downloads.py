@@ -3,8 +3,9 @@
 import pathlib
 import shutil
 
-from image import BASE, NAME, build, buildah, make_base
-from test_cache import CannotPrepare, install_from_conda_forge, kafka_jars, made_once, step
+from harness.paths import HARNESS
+from harness.test_cache import CannotPrepare, install_from_conda_forge, kafka_jars, made_once, step
+from install.container.image import BASE, NAME, build, buildah, make_base
 
 HERE = pathlib.Path(__file__).resolve().parent
 KUBERNETES_VERSION = "1.34.3"
@@ -31,7 +32,7 @@ def export_images(folder: pathlib.Path) -> None:
     """Builds Muir's image with build/muir and the others of IMAGES, and writes one archive for each into `folder`."""
     make_base()
     build("given")
-    jars = kafka_jars(HERE.parent / "java")
+    jars = kafka_jars(HARNESS / "java")
     for stage in "kafka", "pause":
         buildah("build", "--isolation", "chroot", "--pull-never", "--layers", "--build-arg", f"BASE={BASE}", "--target", stage,
                 "--file", HERE / "Dockerfile", "--tag", stage, jars)

@@ -13,10 +13,10 @@ import subprocess
 import sys
 import tempfile
 
-import downloads
-from cluster import wait_until
-from test_cache import step
-from timed_step import timed
+from harness.cluster.cluster import wait_until
+from harness.test_cache import step
+from harness.timed_step import timed
+from install.kubernetes import downloads
 
 FOLDER_VARIABLE = "MUIR_KUBERNETES_FOLDER"
 UNSHARE = ["unshare", "--net", "--mount", "--uts", "--ipc", "--pid", "--fork", "--kill-child", "--mount-proc"]

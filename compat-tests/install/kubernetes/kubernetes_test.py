@@ -7,21 +7,18 @@ import os
 import pathlib
 import re
 import subprocess
-import sys
 import tempfile
 import threading
 import unittest
 from collections.abc import Iterator
 
+from harness.cluster.cluster import wait_until
+from harness.paths import ROOT
+from harness.timed_step import timed
+from install.kubernetes.downloads import KAFKA_IMAGE, MUIR_IMAGE
+from install.kubernetes.kubernetes import SECONDS_MAX, Cluster, apply, enter, kubectl
+
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE), *(str(HERE.parent / folder) for folder in ("lib", "cluster", "container"))]
-
-from cluster import wait_until  # noqa: E402
-from downloads import KAFKA_IMAGE, MUIR_IMAGE  # noqa: E402
-from kubernetes import SECONDS_MAX, Cluster, apply, enter, kubectl  # noqa: E402
-from timed_step import timed  # noqa: E402
-
-ROOT = HERE.parent.parent
 USER_OF_IMAGES = 1000
 KCAT_LOGIN = ["-Xsecurity.protocol=SASL_PLAINTEXT", "-Xsasl.mechanism=PLAIN", "-Xsasl.username=admin", "-Xsasl.password=secret"]
 CLIENT_PROPERTIES = """\

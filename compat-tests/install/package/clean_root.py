@@ -6,11 +6,8 @@ import re
 import signal
 import socket
 import subprocess
-import sys
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
-
-from test_cache import made_once, step  # noqa: E402
+from harness.test_cache import made_once, step
 
 RELEASE = "bookworm"
 SECONDS_MAX = 60

@@ -7,26 +7,23 @@ In `./dev test` it builds one library and installs the settings; `./dev package 
 import os
 import pathlib
 import subprocess
-import sys
 import tempfile
 import unittest
 
+from harness.paths import ROOT
+from harness.test_cache import step
+
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parent / "lib"))
-
-from test_cache import step  # noqa: E402
-
-TREE = HERE.parent.parent
 IS_WHOLE = "MUIR_WHOLE" in os.environ
 PART = ["-DMUIR_TARGET=wire_base", "-DMUIR_INSTALL_OPTIONS=--component;service"]
 
 
-@unittest.skipUnless((TREE / ".git").exists(), "the sources are no clone")
+@unittest.skipUnless((ROOT / ".git").exists(), "the sources are no clone")
 class ExternalProject(unittest.TestCase):
     def test_is_built_from_a_git_url(self) -> None:
         build = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="external-project-")))
-        commit = step("git", "rev-parse", "HEAD", cwd=TREE).strip()
-        step("cmake", "-G", "Ninja", "-S", HERE / "external_project", "-B", build, f"-DMUIR_GIT_URL=file://{TREE}",
+        commit = step("git", "rev-parse", "HEAD", cwd=ROOT).strip()
+        step("cmake", "-G", "Ninja", "-S", HERE / "external_project", "-B", build, f"-DMUIR_GIT_URL=file://{ROOT}",
              f"-DMUIR_GIT_TAG={commit}", *([] if IS_WHOLE else PART))
         step("cmake", "--build", build, seconds=3600)
         installed = build / "installed"

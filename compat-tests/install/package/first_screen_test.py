@@ -11,11 +11,11 @@ import subprocess
 import tempfile
 import unittest
 
-from clean_root import ENVIRONMENT, CleanRoot
-from test_cache import step
-from timed_step import timed
+from harness.paths import ROOT
+from harness.test_cache import step
+from harness.timed_step import timed
+from install.package.clean_root import ENVIRONMENT, CleanRoot
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
 WITH_PROC = 'mount -t proc proc "$0/proc" && exec chroot "$0" sh -ec "cd /muir; exec $1"'
 
 

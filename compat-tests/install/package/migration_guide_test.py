@@ -12,15 +12,13 @@ import sys
 import tempfile
 import unittest
 
-HERE = pathlib.Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE), str(HERE.parent / "lib")]
+from harness.broker_process import new_cluster_id
+from harness.paths import HARNESS, ROOT
+from harness.test_cache import kafka_jars
+from install.package.clean_root import CleanRoot
+from install.package.probe_unit import UNIT as PROBE_UNIT
 
-from broker_process import new_cluster_id  # noqa: E402
-from clean_root import CleanRoot  # noqa: E402
-from probe_unit import UNIT as PROBE_UNIT  # noqa: E402
-from test_cache import kafka_jars  # noqa: E402
-
-DOCS = HERE.parent.parent / "docs" / "start"
+DOCS = ROOT / "docs" / "start"
 SECONDS_MAX = 1200
 UNITS = {1: "kafka", 2: "kafka-2", 3: "kafka-3"}  # The first has the names of the guide's examples.
 JAVA = "/usr/bin/java -Xmx512m -XX:TieredStopAtLevel=1 -cp '/opt/kafka/*'"
@@ -78,7 +76,7 @@ def commands_of_guide() -> dict[str, str]:
 
 
 def add_kafka(root: CleanRoot) -> None:
-    shutil.copytree(kafka_jars(HERE.parent / "java"), root.inside("/opt/kafka"))
+    shutil.copytree(kafka_jars(HARNESS / "java"), root.inside("/opt/kafka"))
     root.inside("/opt/kafka").chmod(0o755)
     root.run("useradd", "--system", "--create-home", "--home-dir", "/var/lib/kafka", "kafka")
     cluster_id, inventory = new_cluster_id(), "[kafka]\n"

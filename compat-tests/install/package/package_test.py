@@ -11,17 +11,14 @@ import sys
 import tempfile
 import unittest
 
-HERE = pathlib.Path(__file__).resolve().parent
-CONTAINER = HERE.parent / "container"
-sys.path[:0] = [str(HERE), str(CONTAINER)]
+from harness.paths import COMPAT, ROOT
+from harness.test_cache import step
+from harness.timed_step import timed
+from install.container import image
+from install.package.clean_root import CleanRoot, Service
 
-import image  # noqa: E402
-from clean_root import CleanRoot, Service  # noqa: E402
-from test_cache import step  # noqa: E402
-from timed_step import timed  # noqa: E402
-
-TREE = HERE.parent.parent
-BUILD = TREE / "build"
+CONTAINER = COMPAT / "install" / "container"
+BUILD = ROOT / "build"
 PREFIX = "/opt/muir"
 UNIT = "lib/systemd/system/muir.service"
 SETTINGS, DATA = "/etc/muir/server.properties", "/var/lib/muir"
@@ -64,13 +61,13 @@ class Package(unittest.TestCase):
         if self.previous is not None:
             return self.previous
         tree = self.folder / "previous"
-        step("git", "clone", "--quiet", "--shared", TREE, tree)
+        step("git", "clone", "--quiet", "--shared", ROOT, tree)
         step("git", "checkout", "--quiet", "HEAD~1", cwd=tree)
         return build_package(tree)
 
     def test_installs_upgrades_and_is_removed(self) -> None:
         with timed("build the package"):
-            package = build_package(TREE)
+            package = build_package(ROOT)
         with timed("find or build an earlier one"):
             previous = self.previous_package()
         with timed("apt-get update"):

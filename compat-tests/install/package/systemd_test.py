@@ -10,10 +10,8 @@ import sys
 import tempfile
 import unittest
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent))
-
-from clean_root import CleanRoot  # noqa: E402
-from probe_unit import UNIT  # noqa: E402
+from install.package.clean_root import CleanRoot
+from install.package.probe_unit import UNIT
 
 SECONDS_MAX = 120
 # Each line that it prints is a fact that the test knows.

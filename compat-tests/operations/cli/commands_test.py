@@ -8,17 +8,13 @@ import pathlib
 import re
 import shlex
 import signal
-import sys
 import tempfile
 import unittest
 
-COMPAT = pathlib.Path(__file__).resolve().parent.parent
-sys.path[:0] = [str(COMPAT / "lib"), str(COMPAT / "cluster")]
-
-from broker_process import Broker, muir_program  # noqa: E402
-from cluster import Cluster  # noqa: E402
-from scenario import Scenario  # noqa: E402
-from session import INVALID_ARGUMENT, UNHEALTHY, UNREACHABLE, Session, muir, on_terminal  # noqa: E402
+from harness.broker_process import Broker, muir_program
+from harness.cluster.cluster import Cluster
+from operations.cli.scenario import Scenario
+from operations.cli.session import INVALID_ARGUMENT, UNHEALTHY, UNREACHABLE, Session, muir, on_terminal
 
 
 class InFolder(unittest.TestCase):

@@ -2,8 +2,8 @@
 
 import struct
 
-from group_messages import call, call_flexible, compact, expect_no_error, sized
-from kafka_messages import string
+from harness.group_messages import call, call_flexible, compact, expect_no_error, sized
+from harness.kafka_messages import string
 
 JOIN_GROUP, LEAVE_GROUP, SYNC_GROUP = 11, 13, 14
 HEARTBEATS = {"consumer": (68, 1), "share": (76, 1), "streams": (88, 0)}  # API key and version.

@@ -2,15 +2,11 @@
 """`muir produce` and `muir consume` against the broker that MUIR_BOOTSTRAP names, beside kcat."""
 
 import os
-import pathlib
 import subprocess
-import sys
 import unittest
 import uuid
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
-
-from broker_process import muir_program  # noqa: E402
+from harness.broker_process import muir_program
 
 ADDRESS = os.environ["MUIR_BOOTSTRAP"]
 SECONDS_MAX = 60

@@ -4,13 +4,13 @@ import pathlib
 import re
 import shlex
 
-from broker_process import Broker
-from free_ports import free_ports
-from group_members import SESSION_MS, Member
-from kafka_messages import produce
-from raw_connection import RawConnection
-from record_batch import record_batch
-from session import INVALID_ARGUMENT, REFUSED, UNREACHABLE, Session
+from harness.broker_process import Broker
+from harness.free_ports import free_ports
+from harness.kafka_messages import produce
+from harness.raw_connection import RawConnection
+from harness.record_batch import record_batch
+from operations.cli.group_members import SESSION_MS, Member
+from operations.cli.session import INVALID_ARGUMENT, REFUSED, UNREACHABLE, Session
 
 NOON = 1_769_860_800_000  # 2026-01-31T12:00:00Z
 KINDS = ("classic", "consumer", "share", "streams")

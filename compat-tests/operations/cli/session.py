@@ -10,7 +10,7 @@ import time
 from collections.abc import Callable, Sequence
 from typing import Any
 
-from broker_process import muir_program
+from harness.broker_process import muir_program
 
 SECONDS_MAX = 90
 REFUSED, INVALID_ARGUMENT, UNREACHABLE, UNHEALTHY = 1, 2, 3, 4

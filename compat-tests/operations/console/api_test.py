@@ -11,15 +11,15 @@ import unittest
 import urllib.parse
 from typing import Any
 
-from console_node import AUTHORIZER, BEYOND_DOUBLE, COMPAT, MARKUP, WRITABLE, Console, ConsoleNode
+from harness.cluster.cluster import Cluster, wait_until
+from harness.console_node import AUTHORIZER, BEYOND_DOUBLE, MARKUP, WRITABLE, Console, ConsoleNode
+from harness.crc32c import crc32c
+from harness.paths import ROOT
+from harness.proxy_process import Proxy
+from harness.record_batch import record_batch
+from harness.tenants.belongings import NOW_MS, acl, produce, scram_user
 
-from belongings import NOW_MS, acl, produce, scram_user
-from cluster import Cluster, wait_until
-from crc32c import crc32c
-from proxy_process import Proxy
-from record_batch import record_batch
-
-WEB = COMPAT.parent / "server" / "admin" / "console" / "web"
+WEB = ROOT / "server/admin/console/web"
 ROUTE = re.compile(r'\{"(GET|POST|PUT|PATCH|DELETE)", "([^"]+)"')
 ROUTES = [route for file in sorted(WEB.parent.glob("*_routes.cc")) for route in ROUTE.findall(file.read_text())]
 
@@ -86,7 +86,7 @@ class Defaults(WithNode):
             self.assertNotRegex(body.decode(), r"innerHTML|outerHTML|insertAdjacentHTML|document\.write|DOMParser|eval\(")
 
     def test_every_route_is_documented(self) -> None:
-        page = (COMPAT.parent / "docs" / "reference" / "http-api.md").read_text().replace("NAME", "*")
+        page = (ROOT / "docs" / "reference" / "http-api.md").read_text().replace("NAME", "*")
         self.assertEqual([route for route in ROUTES if f"`{route[0]} {route[1]}`" not in page], [])
 
 

@@ -13,8 +13,8 @@ import urllib.request
 from collections.abc import Callable
 from typing import Any, TypeVar
 
-from broker_process import die_with_parent
-from free_ports import free_ports
+from harness.broker_process import die_with_parent
+from harness.free_ports import free_ports
 
 SECONDS_MAX = 120.0
 POLL_SECONDS = 0.1

@@ -11,10 +11,9 @@ import time
 import unittest
 import urllib.parse
 
-from console_node import AUTHORIZER, BEYOND_DOUBLE, MARKUP, WRITABLE, ConsoleNode
-
-from browser import ENTER, ESCAPE, TAB, Browser, wait_for
-from kafka_messages import fetch
+from harness.console_node import AUTHORIZER, BEYOND_DOUBLE, MARKUP, WRITABLE, ConsoleNode
+from harness.kafka_messages import fetch
+from operations.console.browser import ENTER, ESCAPE, TAB, Browser, wait_for
 
 SCREENSHOTS = os.environ.get("SCREENSHOTS")
 PICTURED_LOAD_SECONDS = 105

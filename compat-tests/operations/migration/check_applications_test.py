@@ -3,7 +3,7 @@
 
 import unittest
 
-from check_applications import GROUPS, READERS, SHARE, STREAMS, Event, complaints, longest_pauses
+from operations.migration.check_applications import GROUPS, READERS, SHARE, STREAMS, Event, complaints, longest_pauses
 
 
 def poll(reader: str, offset: int, number: int | None = None) -> Event:

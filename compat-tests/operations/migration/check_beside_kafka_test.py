@@ -5,13 +5,10 @@ import os
 import pathlib
 import shutil
 import signal
-import sys
 import tempfile
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
-
-from broker_process import Broker  # noqa: E402
-from checked_node import Prediction, run_muir, state_of, wait_for  # noqa: E402
+from harness.broker_process import Broker
+from operations.migration.checked_node import Prediction, run_muir, state_of, wait_for
 
 TIERED = {"remote.log.storage.system.enable": "true",
           "remote.log.storage.manager.class.name": "muir.compat.Plugins$NoStorage",

@@ -4,18 +4,14 @@
 import os
 import pathlib
 import shutil
-import sys
 import tempfile
 import unittest
 from typing import Any
 from unittest import mock
 
-from checked_node import COMPAT, STORES, Node, Prediction, run_muir, state_of, wait_for
-
-sys.path.insert(0, str(COMPAT / "security"))
-
-from free_ports import free_ports  # noqa: E402
-from kdc import Kdc  # noqa: E402
+from harness.free_ports import free_ports
+from harness.security.kdc import Kdc
+from operations.migration.checked_node import STORES, Node, Prediction, run_muir, state_of, wait_for
 
 NOBODY = 65534
 SCRAM_SECTION = 'KafkaServer { org.apache.kafka.common.security.scram.ScramLoginModule required; };'

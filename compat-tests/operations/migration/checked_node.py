@@ -7,17 +7,14 @@ import socket
 import ssl
 import struct
 import subprocess
-import sys
 from collections.abc import Callable
 from typing import Any
 
-COMPAT = pathlib.Path(__file__).resolve().parent.parent
-sys.path[:0] = [str(COMPAT / folder) for folder in ("lib", "cluster")]
+from harness.broker_process import die_with_parent, muir_program
+from harness.cluster.cluster import wait_until
+from harness.paths import ROOT
 
-from broker_process import die_with_parent, muir_program  # noqa: E402
-from cluster import wait_until  # noqa: E402
-
-STORES = COMPAT.parent / "auth" / "tls" / "testdata"
+STORES = ROOT / "auth" / "tls" / "testdata"
 SECRETS = ("store-secret", "key-secret", "login-secret")
 SECONDS_MAX = 120
 CLUSTER_ID = "q1Sh-9_ISia_zwGINzRvyQ"

@@ -4,11 +4,11 @@ import time
 import uuid
 from typing import Any
 
-from mixed_nodes import Client, Fields, Node, api_versions, call, connect, errors_in, finalized_levels, must, wait_until
-
-from broker_process import new_cluster_id
-from record_batch import record_batch
-from replicas import log_of
+from harness.broker_process import new_cluster_id
+from harness.cluster.replicas import log_of
+from harness.record_batch import record_batch
+from operations.migration.mixed_nodes import (Client, Fields, Node, api_versions, call, connect, errors_in, finalized_levels, must,
+                                              wait_until)
 
 TOPIC_RESOURCE, GROUP_RESOURCE = 2, 32
 ACCEPT = 1

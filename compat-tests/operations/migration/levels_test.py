@@ -15,14 +15,13 @@ import struct
 import tempfile
 import time
 
-from mixed_nodes import (METADATA_VERSION, MUIR, NEWEST_RELEASE, SAFE_DOWNGRADE, Cluster, Node, api_versions, call, connect,
-                         exit_code, finalized_levels, kind_of, metadata_directory, must, update_features, wait_for_levels,
-                         wait_until)
-
-from free_ports import free_ports
-from level_work import PASSWORD, USER, LevelWork
-from record_reader import HEADER, values_of
-from replicas import log_of
+from harness.cluster.replicas import log_of
+from harness.free_ports import free_ports
+from harness.record_reader import HEADER, values_of
+from operations.migration.level_work import PASSWORD, USER, LevelWork
+from operations.migration.mixed_nodes import (METADATA_VERSION, MUIR, NEWEST_RELEASE, SAFE_DOWNGRADE, Cluster, Node, api_versions, call,
+                                              connect, exit_code, finalized_levels, kind_of, metadata_directory, must, update_features,
+                                              wait_for_levels, wait_until)
 
 FIRST_LEVEL = 21
 LAST_LEVELS = {"4.1": 27, "4.2": 29, "4.3": 30, "4.4": 33}

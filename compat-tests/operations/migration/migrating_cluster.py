@@ -4,17 +4,13 @@ import dataclasses
 import json
 import pathlib
 import subprocess
-import sys
 from collections.abc import Sequence
 from typing import Any
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "cluster"))
-
-from cluster import BOTH_ROLES, Cluster, Node, wait_until  # noqa: E402
-from kept_records import muir  # noqa: E402
-from machines import Machine  # noqa: E402
-
-from broker_process import muir_program  # noqa: E402
+from harness.broker_process import muir_program
+from harness.cluster.cluster import BOTH_ROLES, Cluster, Node, wait_until
+from harness.cluster.kept_records import muir
+from harness.cluster.machines import Machine
 
 SETTLE_SECONDS_MAX = 180
 # All timeouts are Kafka's defaults.  The logs of the coordinators are small, so that both programs compact them.

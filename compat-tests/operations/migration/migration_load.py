@@ -3,23 +3,21 @@
 import os
 import pathlib
 import subprocess
-import sys
+
+from harness.broker_process import die_with_parent
+from harness.cluster.cluster import wait_until
+from harness.cluster.cluster_load import Progress
+from harness.cluster.replicas import log_of
+from harness.history import check_transactions
+from harness.history.history import Event, History, read_events
+from harness.history.transactional_load import FINISH_SECONDS_MAX, PARTITIONS, TABLE, count_work, table_settings
+from harness.java_jars import SMOKE, jars, java
+from harness.paths import HARNESS
+from harness.test_cache import made_once, step
+from operations.migration import check_applications
+from operations.migration.migrating_cluster import MigratingCluster
 
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE.parent / name) for name in ("exactly_once", "suites", "cluster", "lib")]
-
-import check_applications  # noqa: E402
-import check_transactions  # noqa: E402
-from broker_process import die_with_parent  # noqa: E402
-from cluster import wait_until  # noqa: E402
-from cluster_load import Progress  # noqa: E402
-from history import Event, History, read_events  # noqa: E402
-from java_jars import SMOKE, jars, java  # noqa: E402
-from migrating_cluster import MigratingCluster  # noqa: E402
-from replicas import log_of  # noqa: E402
-from test_cache import made_once, step  # noqa: E402
-from transactional_load import FINISH_SECONDS_MAX, PARTITIONS, TABLE, count_work, table_settings  # noqa: E402
-
 TOPICS = {**PARTITIONS, "events": 6, "counts": 3}  # As in the Java sources.
 PROGRESS_SECONDS_MAX = 180
 SHOWN_MAX = 20
@@ -27,7 +25,7 @@ ERRORS_OF_OLD_STATE = ("ProducerFencedException", "InvalidTxnStateException")
 
 
 def classes() -> pathlib.Path:
-    shared = HERE.parent / "java" / "src" / "muir" / "compat"
+    shared = HARNESS / "java/src/muir/compat"
     sources = [*sorted((HERE / "java").glob("*.java")), shared / "TransactionalLoad.java", *sorted(shared.glob("Load*.java"))]
 
     def compile_into(folder: pathlib.Path) -> None:

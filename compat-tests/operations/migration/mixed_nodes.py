@@ -4,17 +4,13 @@ import base64
 import contextlib
 import pathlib
 import re
-import sys
 from collections.abc import Iterator
 from typing import Any
 
-HERE = pathlib.Path(__file__).resolve().parent
-sys.path += [str(HERE.parent / folder) for folder in ("lib", "cluster", "tenant")]
-
-from broker_process import START_SECONDS_MAX, wait_for_end  # noqa: E402
-from cluster import Cluster, Node, wait_until  # noqa: E402
-from schema_client import Client, errors_in  # noqa: E402
-from schema_messages import APIS, Codec, Fields, is_flexible  # noqa: E402
+from harness.broker_process import START_SECONDS_MAX, wait_for_end
+from harness.cluster.cluster import Cluster, Node, wait_until
+from harness.schema_client import Client, errors_in
+from harness.schema_messages import APIS, Codec, Fields, is_flexible
 
 __all__ = ["APIS", "Client", "Cluster", "Codec", "Fields", "Node", "errors_in", "is_flexible", "wait_until"]
 

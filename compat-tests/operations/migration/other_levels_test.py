@@ -12,17 +12,16 @@ import time
 import unittest
 from typing import Any
 
-from mixed_nodes import (APIS, METADATA_VERSION, MUIR, Cluster, Codec, Fields, Node, call, directory_id, exit_code,
-                         finalized_levels, is_flexible, metadata_directory, update_features, wait_until)
-
-from broker_process import Broker
-from crc32c import crc32c
-from free_ports import free_ports
-from kafka_messages import Cursor
-from machines import LOOPBACK
-from record_batch import record
-from replicas import log_of
-from request_fields import compact_text
+from harness.broker_process import Broker
+from harness.cluster.machines import LOOPBACK
+from harness.cluster.replicas import log_of
+from harness.crc32c import crc32c
+from harness.free_ports import free_ports
+from harness.kafka_messages import Cursor
+from harness.record_batch import record
+from harness.request_fields import compact_text
+from operations.migration.mixed_nodes import (APIS, METADATA_VERSION, MUIR, Cluster, Codec, Fields, Node, call, directory_id, exit_code,
+                                              finalized_levels, is_flexible, metadata_directory, update_features, wait_until)
 
 REMEDY = "run a release of Muir or Apache Kafka that supports it on this node"
 CONTROL_BATCH, KRAFT_VERSION_RECORD = 0x20, 5

@@ -18,13 +18,10 @@ import re
 import sys
 import tempfile
 
-from checked_node import COMPAT, STORES, Node, Prediction, state_of
-
-sys.path.insert(0, str(COMPAT / "security"))
-
-from free_ports import free_ports  # noqa: E402
-from issuer import Issuer  # noqa: E402
-from kdc import Kdc  # noqa: E402
+from harness.free_ports import free_ports
+from harness.security.issuer import Issuer
+from harness.security.kdc import Kdc
+from operations.migration.checked_node import STORES, Node, Prediction, state_of
 
 CONFIGURATIONS = pathlib.Path(__file__).resolve().parent / "configurations"
 CONFIGURATION_COUNT = 15

@@ -20,13 +20,12 @@ import tempfile
 import time
 from collections.abc import Sequence
 
-from mixed_nodes import (KRAFT_VERSION, METADATA_TOPIC, MUIR, Fields, Node, call, directory_id, finalized_levels, kind_of,
-                         must, update_features, wait_for_levels, wait_until)
-
-from broker_process import new_cluster_id
-from cluster import kill_all, new_directory_id, start_all
-from free_ports import free_ports
-from machines import LOOPBACK
+from harness.broker_process import new_cluster_id
+from harness.cluster.cluster import kill_all, new_directory_id, start_all
+from harness.cluster.machines import LOOPBACK
+from harness.free_ports import free_ports
+from operations.migration.mixed_nodes import (KRAFT_VERSION, METADATA_TOPIC, MUIR, Fields, Node, call, directory_id, finalized_levels,
+                                              kind_of, must, update_features, wait_for_levels, wait_until)
 
 RELEASES = ("4.1", "4.2", "4.3", "4.4")
 SETTINGS = {"min.insync.replicas": "1", "metadata.log.max.record.bytes.between.snapshots": "2048"}

@@ -16,15 +16,14 @@ import sys
 import tempfile
 import time
 
-from migration_load import MigrationLoad  # First: it makes the other modules available.
-
-from check_applications import longest_pauses
-from cluster import Node
-from evidence import keep_evidence
-from machines import NetworkedMachine, make_bridge
-from migrating_cluster import Layout, MigratingCluster
-from private_machine import enter
-from secured import Security
+from harness.cluster.cluster import Node
+from harness.cluster.evidence import keep_evidence
+from harness.cluster.machines import NetworkedMachine, make_bridge
+from harness.private_machine import enter
+from operations.migration.check_applications import longest_pauses
+from operations.migration.migrating_cluster import Layout, MigratingCluster
+from operations.migration.migration_load import MigrationLoad
+from operations.migration.secured import Security
 
 RESTART, TO_MUIR, BACK = "restart of Kafka", "Kafka to Muir", "Muir to Kafka"
 ROWS = {  # A cluster of 4.1 has share groups only if the operator has asked for them.

@@ -8,13 +8,12 @@ import time
 from collections.abc import Sequence
 from typing import Any
 
-from migrating_cluster import MigratingCluster  # First: it makes the other modules available.
-
-from cluster import Node, wait_until
-from kafka_messages import Cursor, produce, produce_request, produced, string
-from machines import Machine
-from raw_connection import RawConnection, request_header
-from record_batch import record_batch
+from harness.cluster.cluster import Node, wait_until
+from harness.cluster.machines import Machine
+from harness.kafka_messages import Cursor, produce, produce_request, produced, string
+from harness.raw_connection import RawConnection, request_header
+from harness.record_batch import record_batch
+from operations.migration.migrating_cluster import MigratingCluster
 
 SASL_HANDSHAKE, SASL_AUTHENTICATE = 17, 36
 TOPIC_AUTHORIZATION_FAILED, SASL_AUTHENTICATION_FAILED = 29, 58

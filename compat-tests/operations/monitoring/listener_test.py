@@ -10,15 +10,15 @@ import ssl
 import tempfile
 import unittest
 
-import workload
-from broker_process import Broker
-from certificates import Authority, Identity
-from cluster import Cluster, wait_until
-from exposition import get, scrape
-from free_ports import free_ports
-from proxy_process import Proxy
-from raw_connection import RawConnection
-from raw_login import log_in
+from harness.broker_process import Broker
+from harness.cluster.cluster import Cluster, wait_until
+from harness.free_ports import free_ports
+from harness.proxy_process import Proxy
+from harness.raw_connection import RawConnection
+from harness.security.certificates import Authority, Identity
+from harness.security.raw_login import log_in
+from operations.monitoring import workload
+from operations.monitoring.exposition import get, scrape
 
 CONNECTIONS_MAX = 64
 LISTENERS = "kafka_server_socket_server_metrics_"

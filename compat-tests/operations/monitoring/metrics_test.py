@@ -10,18 +10,19 @@ import re
 import tempfile
 import unittest
 
-import workload
-from broker_process import Broker
-from cluster import wait_until
-from exposition import Metrics, get, scrape
-from free_ports import free_ports
-from kafka_messages import create_topic, produce
-from raw_connection import RawConnection
-from schema_client import Client
-from workload import CONSUMED, GROUP, RECORDS, TOPIC
+from harness.broker_process import Broker
+from harness.cluster.cluster import wait_until
+from harness.free_ports import free_ports
+from harness.kafka_messages import create_topic, produce
+from harness.paths import ROOT
+from harness.raw_connection import RawConnection
+from harness.schema_client import Client
+from operations.monitoring import workload
+from operations.monitoring.exposition import Metrics, get, scrape
+from operations.monitoring.workload import CONSUMED, GROUP, RECORDS, TOPIC
 
 HERE = pathlib.Path(__file__).resolve().parent
-PAGE = HERE.parent.parent / "docs" / "reference" / "metrics.md"
+PAGE = ROOT / "docs" / "reference" / "metrics.md"
 TOPICS = "kafka_server_brokertopicmetrics_"
 REQUESTS = "kafka_network_requestmetrics_"
 # The sizes of a registry in the JVM.

@@ -16,16 +16,17 @@ import urllib.parse
 from collections.abc import Iterator
 from typing import Any
 
-import workload
-from broker_process import die_with_parent
-from cluster import Cluster, wait_until
-from exposition import get, scrape
-from free_ports import free_ports
-from kafka_messages import produce
-from raw_connection import RawConnection
-from schema_client import Client
+from harness.broker_process import die_with_parent
+from harness.cluster.cluster import Cluster, wait_until
+from harness.free_ports import free_ports
+from harness.kafka_messages import produce
+from harness.paths import ROOT
+from harness.raw_connection import RawConnection
+from harness.schema_client import Client
+from operations.monitoring import workload
+from operations.monitoring.exposition import get, scrape
 
-FILES = pathlib.Path(__file__).resolve().parent.parent.parent / "docs" / "operate" / "monitoring"
+FILES = ROOT / "docs" / "operate" / "monitoring"
 SKIPPED = 77
 SECONDS_MAX = 120
 SMALL_DISK_BYTES = 200 << 20

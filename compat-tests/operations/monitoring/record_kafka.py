@@ -11,11 +11,11 @@ import pathlib
 import sys
 import tempfile
 
-import workload
-from broker_process import Broker
-from exposition import scrape
-from free_ports import free_ports
-from test_cache import made_once, step
+from harness.broker_process import Broker
+from harness.free_ports import free_ports
+from harness.test_cache import made_once, step
+from operations.monitoring import workload
+from operations.monitoring.exposition import scrape
 
 HERE = pathlib.Path(__file__).resolve().parent
 EXPORTER = "io.prometheus.jmx:jmx_prometheus_javaagent:1.0.1"

@@ -9,13 +9,14 @@ import unittest
 import uuid
 from typing import Any
 
-import workload
-from broker_process import COMPAT, Broker, default_kind
-from cluster import wait_until
-from exposition import scrape
-from free_ports import free_ports
-from request_fields import uvarint
-from schema_client import Client
+from harness.broker_process import Broker, default_kind
+from harness.cluster.cluster import wait_until
+from harness.free_ports import free_ports
+from harness.paths import HARNESS
+from harness.request_fields import uvarint
+from harness.schema_client import Client
+from operations.monitoring import workload
+from operations.monitoring.exposition import scrape
 
 CLIENT_METRICS, GZIP, BYTES_MAX, HOUR_MS = 16, 1, 200_000, 3_600_000
 ONLY_MUIR = unittest.skipUnless(default_kind() == "muir", "Kafka leaves the export to a plug-in")
@@ -124,7 +125,7 @@ class TelemetryTest(unittest.TestCase):
     def test_the_java_producer_pushes_its_metrics(self) -> None:
         self.connect("java", metrics="org.apache.kafka.producer.", interval_ms="200")
         workload.kcat(self.broker.address, "-P", "-t", "measured", text="a\n")
-        with subprocess.Popen([COMPAT / "lib" / "java", "org.apache.kafka.tools.ConsoleProducer", "--bootstrap-server",
+        with subprocess.Popen([HARNESS / "run-java", "org.apache.kafka.tools.ConsoleProducer", "--bootstrap-server",
                                self.broker.address, "--topic", "measured", "--command-property", "client.id=java"],
                               stdin=subprocess.PIPE, stdout=subprocess.DEVNULL) as producer:
             assert producer.stdin

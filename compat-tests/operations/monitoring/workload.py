@@ -1,16 +1,12 @@
 """A little traffic of every common kind, so that a broker has the series that appear only with use."""
 
-import pathlib
 import subprocess
-import sys
 import time
 
-sys.path[:0] = [str(pathlib.Path(__file__).resolve().parent.parent / name) for name in ("lib", "cluster", "tenant", "security")]
-
-from cluster import wait_until  # noqa: E402
-from kafka_messages import create_topic, produce  # noqa: E402
-from raw_connection import RawConnection  # noqa: E402
-from record_batch import record_batch  # noqa: E402
+from harness.cluster.cluster import wait_until
+from harness.kafka_messages import create_topic, produce
+from harness.raw_connection import RawConnection
+from harness.record_batch import record_batch
 
 TOPIC, COMPACTED, GROUP = "orders", "prices", "billing"
 RECORDS, CONSUMED = 10, 4

@@ -7,17 +7,13 @@ With BROKER_KIND=kafka, `balance_test.py Command` runs the command against Apach
 import json
 import pathlib
 import subprocess
-import sys
 import tempfile
 import typing
 import unittest
 
-HERE = pathlib.Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE.parent / folder) for folder in ("lib", "cluster")]
-
-from broker_process import die_with_parent, muir_program  # noqa: E402
-from cluster import Cluster, wait_until  # noqa: E402
-from kept_records import muir  # noqa: E402
+from harness.broker_process import die_with_parent, muir_program
+from harness.cluster.cluster import Cluster, wait_until
+from harness.cluster.kept_records import muir
 
 TOPIC, PARTITIONS, REPLICAS = "orders", 12, 2
 # At the lowest throttle, a partition of this many small fetches takes minutes.

@@ -10,24 +10,21 @@ import json
 import pathlib
 import re
 import subprocess
-import sys
 import tempfile
 import typing
 import unittest
 
 import yaml
 
-HERE = pathlib.Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE.parent / folder) for folder in ("lib", "cluster", "container")]
+from harness.broker_process import Broker, command_of, die_with_parent, muir_program, new_cluster_id
+from harness.cluster.cluster import wait_until
+from harness.cluster.kept_records import muir
+from harness.cluster.machines import NetworkedMachine, make_bridge
+from harness.container import Container
+from harness.paths import ROOT
+from harness.private_machine import be, enter
 
-from broker_process import Broker, command_of, die_with_parent, muir_program, new_cluster_id  # noqa: E402
-from cluster import wait_until  # noqa: E402
-from container import Container  # noqa: E402
-from kept_records import muir  # noqa: E402
-from machines import NetworkedMachine, make_bridge  # noqa: E402
-from private_machine import be, enter  # noqa: E402
-
-DOCKER = HERE.parent.parent / "docker"
+DOCKER = ROOT / "docker"
 VOLUME = "/var/lib/kafka/data"
 IMAGE_COMMAND = json.loads(re.findall(r"^CMD (.*)", (DOCKER / "Dockerfile").read_text(), re.MULTILINE)[-1])
 

@@ -5,18 +5,14 @@ import json
 import pathlib
 import re
 import subprocess
-import sys
 import tempfile
 import unittest
 
-HERE = pathlib.Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE.parent / folder) for folder in ("lib", "cluster")]
+from harness.broker_process import muir_program
+from harness.cluster.cluster import Cluster, wait_until
+from harness.cluster.kept_records import muir
+from harness.paths import ROOT
 
-from broker_process import muir_program  # noqa: E402
-from cluster import Cluster, wait_until  # noqa: E402
-from kept_records import muir  # noqa: E402
-
-ROOT = HERE.parent.parent
 OF_THE_MACHINE = {"temporary-directory", "full-disk"}
 UNHEALTHY, INVALID_ARGUMENT = 4, 2
 

@@ -12,21 +12,18 @@ import pty
 import shutil
 import struct
 import subprocess
-import sys
 import tarfile
 import tempfile
 import typing
 
-HERE = pathlib.Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE.parent / folder) for folder in ("lib", "tenant", "disk")]
+from harness.broker_process import Broker, muir_program
+from harness.disk.live_groups import SETTINGS, Application
+from harness.disk.remote import JAVA, Remote
+from harness.paths import COMPAT, ROOT
+from harness.record_batch import record_batch
+from harness.schema_client import Client
 
-from broker_process import Broker, muir_program  # noqa: E402
-from live_groups import SETTINGS, Application  # noqa: E402
-from record_batch import record_batch  # noqa: E402
-from remote import JAVA, Remote  # noqa: E402
-from schema_client import Client  # noqa: E402
-
-SCRIPTS = HERE.parent.parent / "cmake" / "package" / "kafka-scripts"
+SCRIPTS = ROOT / "cmake" / "package" / "kafka-scripts"
 DUMP, STORAGE = "kafka-dump-log.sh", "kafka-storage.sh"
 CLASSES = {DUMP: "org.apache.kafka.tools.DumpLogSegments", STORAGE: "kafka.tools.StorageTool"}
 FIRST = "0" * 20
@@ -51,7 +48,7 @@ def run(script: str, *arguments: str) -> subprocess.CompletedProcess[bytes]:
 
 def write_files(folder: pathlib.Path) -> Broker:
     """Returns the stopped broker, whose directory has records of all internal topics."""
-    with tarfile.open(HERE.parent / "disk" / "released" / "c225ea9.tar.xz") as archive:
+    with tarfile.open(COMPAT / "storage/disk/released/c225ea9.tar.xz") as archive:
         archive.extractall(folder / "released")
     settings = {**SETTINGS, "transaction.state.log.num.partitions": "2", "group.initial.rebalance.delay.ms": "0",
                 "log.index.interval.bytes": "200"}

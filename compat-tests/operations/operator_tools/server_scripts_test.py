@@ -11,14 +11,12 @@ import subprocess
 import sys
 import tempfile
 
-HERE = pathlib.Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE.parent / "lib"), str(HERE.parent / "cluster")]
+from harness.broker_process import SETTINGS, Broker, muir_program
+from harness.cluster.cluster import wait_until
+from harness.free_ports import free_ports
+from harness.paths import ROOT
 
-from broker_process import SETTINGS, Broker, muir_program  # noqa: E402
-from cluster import wait_until  # noqa: E402
-from free_ports import free_ports  # noqa: E402
-
-SCRIPTS = HERE.parent.parent / "cmake" / "package" / "kafka-scripts"
+SCRIPTS = ROOT / "cmake" / "package" / "kafka-scripts"
 UNSHARE = ["unshare", "--pid", "--fork", "--kill-child", "--mount-proc"]
 START, STOP, STORAGE = "kafka-server-start.sh", "kafka-server-stop.sh", "kafka-storage.sh"
 SKIPPED = 77

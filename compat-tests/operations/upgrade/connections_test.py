@@ -14,16 +14,15 @@ import time
 import unittest
 from unittest import mock
 
-from installation import BUILT, SECONDS_MAX
-from upgrade_case import UpgradeCase, fetch_request, framed, is_served
-
-import raw_tokens  # isort: skip
-from certificates import Authority
-from cluster import wait_until
-from kafka_messages import Cursor, create_topic, produce, produce_request, produced, string
-from raw_connection import RawConnection, api_versions_request, request_header
-from raw_login import authenticate, handshake, log_in, plain
-from record_batch import record_batch
+from harness.cluster.cluster import wait_until
+from harness.kafka_messages import Cursor, create_topic, produce, produce_request, produced, string
+from harness.raw_connection import RawConnection, api_versions_request, request_header
+from harness.record_batch import record_batch
+from harness.security import raw_tokens
+from harness.security.certificates import Authority
+from harness.security.raw_login import authenticate, handshake, log_in, plain
+from operations.upgrade.installation import BUILT, SECONDS_MAX
+from operations.upgrade.upgrade_case import UpgradeCase, fetch_request, framed, is_served
 
 FIND_COORDINATOR, JOIN_GROUP, HEARTBEAT, CREATE_ACLS, DESCRIBE_CONFIGS = 10, 11, 12, 30, 32
 UNKNOWN_TOPIC_OR_PARTITION, NOT_COORDINATOR, UNKNOWN_MEMBER_ID, TOPIC_AUTHORIZATION_FAILED = 3, 16, 25, 29

@@ -5,24 +5,20 @@
 """
 
 import pathlib
-import sys
 import tempfile
 import unittest
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "disk" / "released"))
-
-from cluster_contents import (PARTITIONS, check_contents, continue_work, create_topic, describe_contents, describe_transaction,  # noqa: E402
-                              produce, values_in, wait_until_in_sync, write_contents)
-from installation import BUILT, SECONDS_MAX, try_upgrade  # noqa: E402
-from released_cluster import ReleasedCluster, ReleasedNode  # noqa: E402
-from released_program import released_program  # noqa: E402
-from routing_client import TRANSACTION  # noqa: E402
-from upgrade_case import is_served  # noqa: E402
-
-from belongings import LONG_MS, quota  # noqa: E402
-from cluster import wait_until  # noqa: E402
-from cluster_state import active_controller, elect_preferred_leaders, partitions_of  # noqa: E402
-from raw_connection import RawConnection  # noqa: E402
+from harness.cluster.cluster import wait_until
+from harness.cluster.cluster_state import active_controller, elect_preferred_leaders, partitions_of
+from harness.raw_connection import RawConnection
+from harness.released.cluster_contents import (PARTITIONS, check_contents, continue_work, create_topic, describe_contents,
+                                               describe_transaction, produce, values_in, wait_until_in_sync, write_contents)
+from harness.released.released_cluster import ReleasedCluster, ReleasedNode
+from harness.released.routing_client import TRANSACTION
+from harness.tenants.belongings import LONG_MS, quota
+from operations.upgrade.installation import BUILT, SECONDS_MAX, try_upgrade
+from operations.upgrade.released_program import released_program
+from operations.upgrade.upgrade_case import is_served
 
 NEW = pathlib.Path(BUILT)
 

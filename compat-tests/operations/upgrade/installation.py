@@ -5,13 +5,9 @@ import pathlib
 import re
 import shutil
 import subprocess
-import sys
 import typing
 
-COMPAT = pathlib.Path(__file__).resolve().parent.parent
-sys.path[:0] = [str(COMPAT / folder) for folder in ("lib", "cluster", "fault", "security", "tenant_lifecycle")]
-
-from broker_process import Broker, muir_program  # noqa: E402
+from harness.broker_process import Broker, muir_program
 
 BUILT = str(pathlib.Path(muir_program()).resolve())
 SECONDS_MAX = 120

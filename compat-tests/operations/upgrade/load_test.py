@@ -14,14 +14,14 @@ import sys
 import tempfile
 from collections.abc import Sequence
 
-from installation import COMPAT, SECONDS_MAX, Installation, try_upgrade
-
-from broker_process import Broker, die_with_parent  # isort: skip
-from check_history import complaints, events
-from cluster import Cluster, wait_until
-from hosting import Host
-from kafka_messages import create_topic
-from raw_connection import RawConnection
+from harness.broker_process import Broker, die_with_parent
+from harness.cluster.cluster import Cluster, wait_until
+from harness.history.check_history import complaints, events
+from harness.kafka_messages import create_topic
+from harness.paths import HARNESS
+from harness.raw_connection import RawConnection
+from harness.tenants.hosting import Host
+from operations.upgrade.installation import SECONDS_MAX, Installation, try_upgrade
 
 PARTITIONS = 6
 RECORDS_BETWEEN_UPGRADES = 200
@@ -169,7 +169,7 @@ def main() -> None:
     is_long = "--long" in sys.argv
     commands = {"librdkafka": [str(pathlib.Path(sys.argv[1]).resolve())]}
     if is_long:
-        commands = {"java": [str(COMPAT / "lib" / "java"), "-J-Dlog.level=info", "muir.compat.UpgradeLoad"], **commands}
+        commands = {"java": [str(HARNESS / "run-java"), "-J-Dlog.level=info", "muir.compat.UpgradeLoad"], **commands}
         subprocess.run([commands["java"][0], "-version"], check=True, capture_output=True)  # Compiles before any deadline runs.
     with tempfile.TemporaryDirectory(prefix="upgrade-") as name, Installation(pathlib.Path(name) / "bin") as installation:
         for run in (one_node, three_nodes):

@@ -8,14 +8,13 @@ import socket
 import subprocess
 import unittest
 
-from installation import BUILT, SECONDS_MAX, try_upgrade
-from upgrade_case import UpgradeCase, is_served
-
-from broker_process import is_alive  # isort: skip
-from cluster import wait_until
-from free_ports import free_ports
-from proxy_process import Proxy
-from raw_connection import RawConnection
+from harness.broker_process import is_alive
+from harness.cluster.cluster import wait_until
+from harness.free_ports import free_ports
+from harness.proxy_process import Proxy
+from harness.raw_connection import RawConnection
+from operations.upgrade.installation import BUILT, SECONDS_MAX, try_upgrade
+from operations.upgrade.upgrade_case import UpgradeCase, is_served
 
 
 class Refusals(UpgradeCase):

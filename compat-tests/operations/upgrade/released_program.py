@@ -3,12 +3,9 @@
 import os
 import pathlib
 import shutil
-import sys
 
-ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
-sys.path.insert(0, str(ROOT / "compat-tests" / "lib"))
-
-from test_cache import made_once, step  # noqa: E402
+from harness.paths import ROOT
+from harness.test_cache import made_once, step
 
 COMMIT = "b86be3d"
 BUILD_SECONDS_MAX = 4 * 3600

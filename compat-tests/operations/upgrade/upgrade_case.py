@@ -5,11 +5,10 @@ import struct
 import tempfile
 import unittest
 
-from installation import SECONDS_MAX, Installation, Upgraded
-
-from kafka_messages import METADATA, string  # isort: skip
-from raw_connection import RawConnection, request_header
-from secure_broker import SecureBroker
+from harness.kafka_messages import METADATA, string
+from harness.raw_connection import RawConnection, request_header
+from harness.security.secure_broker import SecureBroker
+from operations.upgrade.installation import SECONDS_MAX, Installation, Upgraded
 
 
 def framed(*requests: bytes) -> bytes:

@@ -13,14 +13,11 @@ import subprocess
 import sys
 import tempfile
 
-HERE = pathlib.Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE.parent / "lib"), str(HERE.parent / "differential"), str(HERE)]
-
-from broker_process import Broker, muir_program  # noqa: E402
-from checks import CLUSTER, GROUP, NEWER_GROUPS, OPERATIONS  # noqa: E402
-from checks import TOPIC, TRANSACTIONAL_ID  # noqa: E402
-from playing import Player, Unplayable  # noqa: E402
-from acl_cases import CASES_PER_TRACE, Case, Comparison, SETTINGS, administration, all_cases, cases_trace, loading, verdicts_that_change_nothing  # noqa: E402
+from harness.acl.acl_cases import (CASES_PER_TRACE, SETTINGS, Case, Comparison, administration, all_cases, cases_trace, loading,
+                                   verdicts_that_change_nothing)
+from harness.acl.checks import CLUSTER, GROUP, NEWER_GROUPS, OPERATIONS, TOPIC, TRANSACTIONAL_ID
+from harness.broker_process import Broker, muir_program
+from harness.differential.playing import Player, Unplayable
 
 EXPLAINED_EVERY = 5
 

@@ -1,4 +1,4 @@
-#include "compat-tests/differential/answer.h"
+#include "compat-tests/protocol/differential/answer.h"
 
 #include <algorithm>
 #include <charconv>
@@ -8,8 +8,8 @@
 #include <boost/json/serialize.hpp>
 #include <fmt/format.h>
 
-#include "compat-tests/differential/batches.h"
-#include "compat-tests/differential/hex.h"
+#include "compat-tests/protocol/differential/batches.h"
+#include "compat-tests/protocol/differential/hex.h"
 #include "wire/codec/any_message.h"
 #include "wire/codec/base64.h"
 #include "wire/codec/error_code.h"

@@ -1,4 +1,4 @@
-#include "compat-tests/differential/canonical.h"
+#include "compat-tests/protocol/differential/canonical.h"
 
 #include <algorithm>
 #include <regex>

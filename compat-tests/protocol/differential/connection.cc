@@ -1,4 +1,4 @@
-#include "compat-tests/differential/connection.h"
+#include "compat-tests/protocol/differential/connection.h"
 
 #include <chrono>
 

@@ -3,10 +3,11 @@
 import pathlib
 import subprocess
 
-from lists import entries
+from harness.paths import HARNESS
+from protocol.differential.lists import entries
 
 HERE = pathlib.Path(__file__).resolve().parent
-JAVA = HERE.parent / "lib" / "java"
+JAVA = HARNESS / "run-java"
 
 
 def handled_pairs():

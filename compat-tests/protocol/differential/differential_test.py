@@ -14,15 +14,14 @@ import sys
 import tempfile
 import time
 
+from harness.broker_process import Broker
+from harness.differential.comparing import differences, surprises
+from harness.differential.playing import Player, Unplayable
+from harness.paths import ROOT
+from protocol.differential.coverage import Coverage, handled_pairs
+from protocol.differential.lists import KnownDifferences, lesson_complaints, pending_complaints
+
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parent / "lib"))
-
-from broker_process import Broker  # noqa: E402
-from comparing import differences, surprises  # noqa: E402
-from coverage import Coverage, handled_pairs  # noqa: E402
-from lists import KnownDifferences, lesson_complaints, pending_complaints  # noqa: E402
-from playing import Player, Unplayable  # noqa: E402
-
 TRACES_AT_ONCE = 3
 # Small bounds, so that a trace can meet them.
 SETTINGS = {
@@ -116,7 +115,7 @@ def advertised(player, address):
     """{API: (lowest version, highest)}; by names, as the traces have them."""
     answer = player.play(address, HERE / "advertised.trace")[0]["answer"]
     names = {}
-    for line in (HERE.parent.parent / "wire" / "schema").glob("*_request.schema"):
+    for line in (ROOT / "wire" / "schema").glob("*_request.schema"):
         for word in line.read_text(encoding="utf-8").splitlines():
             if word.startswith("request "):
                 names[int(word.split()[3])] = word.split()[1].removesuffix("Request")

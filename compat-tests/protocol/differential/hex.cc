@@ -1,4 +1,4 @@
-#include "compat-tests/differential/hex.h"
+#include "compat-tests/protocol/differential/hex.h"
 
 #include <algorithm>
 

@@ -1,4 +1,4 @@
-#include "compat-tests/differential/own_address.h"
+#include "compat-tests/protocol/differential/own_address.h"
 
 #include "wire/codec/any_message.h"
 #include "wire/codec/interpreter.h"

@@ -1,4 +1,4 @@
-#include "compat-tests/differential/player.h"
+#include "compat-tests/protocol/differential/player.h"
 
 #include <chrono>
 #include <thread>
@@ -9,9 +9,9 @@
 #include <boost/json/value_from.hpp>
 #include <fmt/format.h>
 
-#include "compat-tests/differential/answer.h"
-#include "compat-tests/differential/hex.h"
-#include "compat-tests/differential/request.h"
+#include "compat-tests/protocol/differential/answer.h"
+#include "compat-tests/protocol/differential/hex.h"
+#include "compat-tests/protocol/differential/request.h"
 #include "wire/codec/reader.h"
 #include "wire/codec/writer.h"
 #include "wire/schema/registry.h"

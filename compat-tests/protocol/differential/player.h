@@ -5,10 +5,10 @@
 #include <memory>
 #include <string>
 
-#include "compat-tests/differential/canonical.h"
-#include "compat-tests/differential/connection.h"
-#include "compat-tests/differential/trace.h"
-#include "compat-tests/differential/value.h"
+#include "compat-tests/protocol/differential/canonical.h"
+#include "compat-tests/protocol/differential/connection.h"
+#include "compat-tests/protocol/differential/trace.h"
+#include "compat-tests/protocol/differential/value.h"
 
 namespace muir::compat {
 

@@ -8,7 +8,7 @@
 
 #include <fmt/format.h>
 
-#include "compat-tests/differential/player.h"
+#include "compat-tests/protocol/differential/player.h"
 
 namespace {
 

@@ -2,8 +2,8 @@
 #include <boost/json/object.hpp>
 #include <fmt/format.h>
 
-#include "compat-tests/differential/batches.h"
-#include "compat-tests/differential/hex.h"
+#include "compat-tests/protocol/differential/batches.h"
+#include "compat-tests/protocol/differential/hex.h"
 #include "wire/record/batch.h"
 #include "wire/record/compression.h"
 #include "wire/record/record.h"

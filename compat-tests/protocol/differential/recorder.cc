@@ -1,4 +1,4 @@
-#include "compat-tests/differential/recorder.h"
+#include "compat-tests/protocol/differential/recorder.h"
 
 #include <mutex>
 
@@ -7,8 +7,8 @@
 #include <boost/json/serialize.hpp>
 #include <fmt/format.h>
 
-#include "compat-tests/differential/answer.h"
-#include "compat-tests/differential/hex.h"
+#include "compat-tests/protocol/differential/answer.h"
+#include "compat-tests/protocol/differential/hex.h"
 #include "wire/codec/reader.h"
 #include "wire/schema/registry.h"
 #include "wire/schema/request_header.h"

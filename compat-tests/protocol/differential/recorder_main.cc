@@ -13,8 +13,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "compat-tests/differential/own_address.h"
-#include "compat-tests/differential/recorder.h"
+#include "compat-tests/protocol/differential/own_address.h"
+#include "compat-tests/protocol/differential/recorder.h"
 
 namespace {
 

@@ -1,4 +1,4 @@
-#include "compat-tests/differential/request.h"
+#include "compat-tests/protocol/differential/request.h"
 
 #include <algorithm>
 
@@ -7,8 +7,8 @@
 #include <boost/json/serialize.hpp>
 #include <fmt/format.h>
 
-#include "compat-tests/differential/batches.h"
-#include "compat-tests/differential/hex.h"
+#include "compat-tests/protocol/differential/batches.h"
+#include "compat-tests/protocol/differential/hex.h"
 #include "wire/base/uuid.h"
 #include "wire/codec/any_message.h"
 #include "wire/codec/base64.h"

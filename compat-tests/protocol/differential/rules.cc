@@ -1,6 +1,6 @@
 #include <fmt/format.h>
 
-#include "compat-tests/differential/canonical.h"
+#include "compat-tests/protocol/differential/canonical.h"
 
 namespace muir::compat {
 namespace {

@@ -1,9 +1,9 @@
-#include "compat-tests/differential/trace.h"
+#include "compat-tests/protocol/differential/trace.h"
 
 #include <boost/json/object.hpp>
 #include <fmt/format.h>
 
-#include "compat-tests/differential/value.h"
+#include "compat-tests/protocol/differential/value.h"
 #include "wire/schema/registry.h"
 
 namespace muir::compat {

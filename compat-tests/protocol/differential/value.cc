@@ -1,11 +1,11 @@
-#include "compat-tests/differential/value.h"
+#include "compat-tests/protocol/differential/value.h"
 
 #include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
 #include <boost/json/serialize.hpp>
 #include <fmt/format.h>
 
-#include "compat-tests/differential/hex.h"
+#include "compat-tests/protocol/differential/hex.h"
 
 namespace muir::compat {
 namespace {

@@ -1,4 +1,4 @@
-#include "compat-tests/fairness/bystander.h"
+#include "compat-tests/protocol/fairness/bystander.h"
 
 #include <chrono>
 #include <filesystem>

@@ -11,7 +11,7 @@
 
 #include "compat-tests/clients/every_version.h"
 #include "compat-tests/clients/raw_transaction.h"
-#include "compat-tests/fairness/bystander.h"
+#include "compat-tests/protocol/fairness/bystander.h"
 #include "wire/record/batch_builder.h"
 #include "wire/schema/alter_client_quotas_request.h"
 #include "wire/schema/alter_client_quotas_response.h"

@@ -7,7 +7,7 @@ import socketserver
 import threading
 from collections.abc import Iterator
 
-from relay import Server, read_frame, write_frame
+from harness.cluster.relay import Server, read_frame, write_frame
 
 
 class HoldingRelay:

@@ -10,20 +10,17 @@ import dataclasses
 import enum
 import os
 import pathlib
-import sys
 import typing
 import unittest
 from collections.abc import Callable, Iterator
 
+from harness.kafka_messages import LATEST, create_topic, offset_at
+from harness.raw_connection import RawConnection
+from protocol.hazard.holding_relay import HoldingRelay, holding_relay
+from protocol.hazard.scripted_producer import (GROUP_KEY, TRANSACTION_KEY, WAIT_S, Api, Error, ScriptedProducer, committed_offset, error_of,
+                                               find_coordinator, read_committed)
+
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE.parent / "lib"), str(HERE.parent / "cluster")]
-
-from holding_relay import HoldingRelay, holding_relay  # noqa: E402
-from kafka_messages import LATEST, create_topic, offset_at  # noqa: E402
-from raw_connection import RawConnection  # noqa: E402
-from scripted_producer import (  # noqa: E402
-    GROUP_KEY, TRANSACTION_KEY, WAIT_S, Api, Error, ScriptedProducer, committed_offset, error_of, find_coordinator, read_committed)
-
 BOOTSTRAP = os.environ["MUIR_BOOTSTRAP"]
 OUTCOMES = HERE / "version-1-outcomes.txt"
 RESPONSE_HEADER_BYTES = 5

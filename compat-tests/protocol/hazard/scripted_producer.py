@@ -6,11 +6,11 @@ import time
 import typing
 from collections.abc import Callable
 
-from kafka_messages import FETCH, INIT_PRODUCER_ID, Cursor
-from raw_connection import RawConnection
-from record_batch import record_batch
-from record_reader import HEADER, values_of
-from request_fields import NO_TAGS, array, ask, compact_array, compact_text, text
+from harness.kafka_messages import FETCH, INIT_PRODUCER_ID, Cursor
+from harness.raw_connection import RawConnection
+from harness.record_batch import record_batch
+from harness.record_reader import HEADER, values_of
+from harness.request_fields import NO_TAGS, array, ask, compact_array, compact_text, text
 
 OFFSET_FETCH, FIND_COORDINATOR, DESCRIBE_TRANSACTIONS = 9, 10, 65
 GROUP_KEY, TRANSACTION_KEY = 0, 1

@@ -2,19 +2,14 @@
 """What a broker listens on, and what it tells clients to connect to, for each way to write a listener."""
 
 import os
-import pathlib
 import socket
 import subprocess
-import sys
 import tempfile
 import unittest
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
-
-import kafka_messages as kafka  # noqa: E402
-import private_machine  # noqa: E402
-from broker_process import Broker, command_of, default_kind, die_with_parent  # noqa: E402
-from raw_connection import RawConnection, request_header  # noqa: E402
+from harness import kafka_messages as kafka, private_machine
+from harness.broker_process import Broker, command_of, default_kind, die_with_parent
+from harness.raw_connection import RawConnection, request_header
 
 SECONDS_MAX = 90
 PORT = 23070

@@ -9,15 +9,12 @@ import os
 import pathlib
 import random
 import struct
-import sys
 import time
 import unittest
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
-
-import kafka_messages as kafka  # noqa: E402
-from raw_connection import API_VERSIONS, RawConnection, api_versions_request, request_header  # noqa: E402
-from record_batch import record_batch  # noqa: E402
+from harness import kafka_messages as kafka
+from harness.raw_connection import API_VERSIONS, RawConnection, api_versions_request, request_header
+from harness.record_batch import record_batch
 
 BOOTSTRAP = os.environ["MUIR_BOOTSTRAP"]
 LOG = pathlib.Path(os.environ["MUIR_LOG"])

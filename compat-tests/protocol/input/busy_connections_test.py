@@ -1,20 +1,16 @@
 #!/usr/bin/env python3
 """Connections with many requests on their way: answers keep their order, and a stop does not wait for the clients."""
 
-import pathlib
 import struct
-import sys
 import tempfile
 import threading
 import time
 import unittest
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
-
-import kafka_messages as kafka  # noqa: E402
-from broker_process import Broker  # noqa: E402
-from raw_connection import RawConnection, api_versions_request, request_header  # noqa: E402
-from record_batch import record_batch  # noqa: E402
+from harness import kafka_messages as kafka
+from harness.broker_process import Broker
+from harness.raw_connection import RawConnection, api_versions_request, request_header
+from harness.record_batch import record_batch
 
 NOW = int(time.time() * 1000)
 PATIENCE_SECONDS = 30.0

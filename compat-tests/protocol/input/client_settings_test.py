@@ -4,16 +4,12 @@
 import os
 import pathlib
 import subprocess
-import sys
 import tempfile
 import unittest
 
-COMPAT = pathlib.Path(__file__).resolve().parent.parent
-sys.path += [str(COMPAT / "lib"), str(COMPAT / "security")]
-
-from broker_process import muir_program  # noqa: E402
-from free_ports import free_ports  # noqa: E402
-from secured_broker import PASSWORD, PLAIN_MODULE, SCRAM_MODULE, SecuredBroker  # noqa: E402
+from harness.broker_process import muir_program
+from harness.free_ports import free_ports
+from harness.security.secured_broker import PASSWORD, PLAIN_MODULE, SCRAM_MODULE, SecuredBroker
 
 SECONDS_MAX = 60
 DENIED, UNKNOWN = 1, 2

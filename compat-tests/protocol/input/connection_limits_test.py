@@ -8,19 +8,16 @@ import select
 import signal
 import socket
 import struct
-import sys
 import tempfile
 import threading
 import time
 import unittest
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
-
-import kafka_messages as kafka  # noqa: E402
-from broker_process import Broker, default_kind  # noqa: E402
-from free_ports import free_ports  # noqa: E402
-from raw_connection import RawConnection, api_versions_request  # noqa: E402
-from record_batch import record_batch  # noqa: E402
+from harness import kafka_messages as kafka
+from harness.broker_process import Broker, default_kind
+from harness.free_ports import free_ports
+from harness.raw_connection import RawConnection, api_versions_request
+from harness.record_batch import record_batch
 
 NOW = int(time.time() * 1000)
 PATIENCE_SECONDS = 30.0

@@ -2,17 +2,13 @@
 """What the broker at MUIR_BOOTSTRAP offers, and flexible versions seen from close by; as Apache Kafka does it."""
 
 import os
-import pathlib
 import struct
-import sys
 import time
 import unittest
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
-
-import kafka_messages as kafka  # noqa: E402
-from raw_connection import API_VERSIONS, RawConnection, request_header  # noqa: E402
-from record_batch import record_batch  # noqa: E402
+from harness import kafka_messages as kafka
+from harness.raw_connection import API_VERSIONS, RawConnection, request_header
+from harness.record_batch import record_batch
 
 BOOTSTRAP = os.environ["MUIR_BOOTSTRAP"]
 UNKNOWN_TOPIC_ID = 100

@@ -5,15 +5,11 @@
 """
 
 import os
-import pathlib
 import subprocess
-import sys
 import tempfile
 import unittest
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
-
-from broker_process import Broker, muir_program  # noqa: E402
+from harness.broker_process import Broker, muir_program
 
 SECONDS_MAX = 15
 HIDDEN = "[hidden]"

@@ -1,21 +1,18 @@
 #!/usr/bin/env python3
 """Flags and configuration keys of released versions still work.
 
-compat-tests/disk/released holds each version's keys with a value.  A later broker starts with all of them, and knows them.
+compat-tests/storage/disk/released holds each version's keys with a value.  A later broker starts with all of them, and knows them.
 """
 
 import pathlib
 import subprocess
-import sys
 import tempfile
 import unittest
 
-HERE = pathlib.Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parent / "lib"))
+from harness.broker_process import Broker, muir_program
+from harness.paths import COMPAT
 
-from broker_process import Broker, muir_program  # noqa: E402
-
-RELEASED = HERE.parent / "disk" / "released"
+RELEASED = COMPAT / "storage" / "disk" / "released"
 SECONDS_MAX = 60
 
 

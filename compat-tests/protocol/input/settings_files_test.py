@@ -7,16 +7,12 @@ Each is read as Apache Kafka reads it, or refused with one line that names the f
 import os
 import pathlib
 import subprocess
-import sys
 import tempfile
 import unittest
 
-COMPAT = pathlib.Path(__file__).resolve().parent.parent
-sys.path += [str(COMPAT / "lib"), str(COMPAT / "security")]
-
-from broker_process import Broker, command_of, default_kind, new_cluster_id  # noqa: E402
-from raw_connection import RawConnection  # noqa: E402
-from raw_login import log_in  # noqa: E402
+from harness.broker_process import Broker, command_of, default_kind, new_cluster_id
+from harness.raw_connection import RawConnection
+from harness.security.raw_login import log_in
 
 SECONDS_MAX = 60
 OURS = default_kind() == "muir"

@@ -3,26 +3,21 @@
 
 import fcntl
 import os
-import pathlib
 import resource
 import shutil
 import signal
 import socket
 import subprocess
-import sys
 import tempfile
 import termios
 import time
 import unittest
 from collections.abc import Callable
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
-
-import kafka_messages as kafka  # noqa: E402
-from broker_process import (Broker, command_of, default_kind, die_with_parent, muir_program, new_cluster_id,  # noqa: E402
-                            wait_for_end)
-from raw_connection import RawConnection, api_versions_request  # noqa: E402
-from record_batch import record_batch  # noqa: E402
+from harness import kafka_messages as kafka
+from harness.broker_process import Broker, command_of, default_kind, die_with_parent, muir_program, new_cluster_id, wait_for_end
+from harness.raw_connection import RawConnection, api_versions_request
+from harness.record_batch import record_batch
 
 SECONDS_MAX = 60
 OURS = default_kind() == "muir"

@@ -15,17 +15,13 @@ import threading
 import time
 import unittest
 
-HERE = pathlib.Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parent / "lib"))
-sys.path.insert(0, str(HERE.parent / "security"))
-
-import kafka_messages as kafka  # noqa: E402
-from broker_process import default_kind  # noqa: E402
-from logins import JAVA, run  # noqa: E402
-from raw_connection import RawConnection, request_header  # noqa: E402
-from raw_login import authenticate, handshake, plain  # noqa: E402
-from record_batch import record_batch  # noqa: E402
-from secured_broker import PASSWORD, SecuredBroker  # noqa: E402
+from harness import kafka_messages as kafka
+from harness.broker_process import default_kind
+from harness.raw_connection import RawConnection, request_header
+from harness.record_batch import record_batch
+from harness.security.logins import JAVA, run
+from harness.security.raw_login import authenticate, handshake, plain
+from harness.security.secured_broker import PASSWORD, SecuredBroker
 
 LONG = len(sys.argv) > 1 and sys.argv[1].isdigit()
 SECONDS = int(sys.argv.pop(1)) if LONG else 12  # A multiple of the windows: Kafka's rule swings with them.

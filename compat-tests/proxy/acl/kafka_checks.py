@@ -1,6 +1,6 @@
-"""The checks of the APIs that only Apache Kafka serves, in the notation of compat-tests/acl/checks.py."""
+"""The checks of the APIs that only Apache Kafka serves, in the notation of compat-tests/harness/acl/checks.py."""
 
-from checks import CLUSTER, CLUSTER_ACTION, DELETE, DESCRIBE, GROUP, READ, TOPIC, Check, check
+from harness.acl.checks import CLUSTER, CLUSTER_ACTION, DELETE, DESCRIBE, GROUP, READ, TOPIC, Check, check
 
 MEMBER = "groupId: @g, memberId: AAAAAAAAAAAAAAAAAAAAAQ"
 JOIN_CONSUMER = (f"ConsumerGroupHeartbeat v1 {{{MEMBER}, memberEpoch: 0, rebalanceTimeoutMs: 60000, "

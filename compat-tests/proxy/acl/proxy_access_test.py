@@ -12,12 +12,10 @@ import textwrap
 import unittest
 from typing import Any
 
-HERE = pathlib.Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE.parent / name) for name in ("lib", "differential")]
-
-from broker_process import Broker, default_kind  # noqa: E402
-from playing import Player  # noqa: E402
-from proxy_process import Proxy, ProxyRefusal, Settings  # noqa: E402
+from harness.broker_process import Broker, default_kind
+from harness.differential.playing import Player
+from harness.paths import ROOT
+from harness.proxy_process import Proxy, ProxyRefusal, Settings
 
 BROKER_SETTINGS = {
     "offsets.topic.num.partitions": "1",
@@ -93,7 +91,7 @@ class ProxyTest(unittest.TestCase):
 
 class Acls(ProxyTest):
     def test_the_example_of_the_manual_is_accepted(self) -> None:
-        page = (HERE.parent.parent / "docs" / "features" / "proxy.md").read_text(encoding="utf-8")
+        page = (ROOT / "docs" / "features" / "proxy.md").read_text(encoding="utf-8")
         lines = page.split("## Access rules\n")[1].split("```properties\n")[1].split("```")[0].splitlines()
         self.start({key: value for key, _, value in (line.partition("=") for line in lines) if key})
         self.play(f"user: {metadata('orders')} => TOPIC_AUTHORIZATION_FAILED")

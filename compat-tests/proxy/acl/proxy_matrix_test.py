@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Plays the cases of compat-tests/acl to a broker that has their ACLs, and to a proxy that has them, in front of a broker
+"""Plays the cases of compat-tests/harness/acl to a broker that has their ACLs, and to a proxy that has them, in front of a broker
 without an authorizer.  Compares the responses.
 
 Both brokers are of the kind BROKER_KIND.  With Apache Kafka, the cases of kafka_checks.py are played too.
@@ -14,16 +14,13 @@ import sys
 import tempfile
 from typing import Any
 
-HERE = pathlib.Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE.parent / name) for name in ("lib", "differential", "acl")]
-
-import acl_cases  # noqa: E402
-from acl_cases import ADMIN_HOST, ALLOW, CASES_PER_TRACE, SETTINGS, Case, Comparison  # noqa: E402
-from broker_process import Broker, default_kind  # noqa: E402
-from checks import ALL, CHECKS, CLUSTER, DESCRIBE, GROUP, OPERATIONS, TOPIC, TRANSACTIONAL_ID  # noqa: E402
-from kafka_checks import KAFKA_CHECKS  # noqa: E402
-from playing import Player  # noqa: E402
-from proxy_process import Proxy  # noqa: E402
+from harness.acl import acl_cases
+from harness.acl.acl_cases import ADMIN_HOST, ALLOW, CASES_PER_TRACE, SETTINGS, Case, Comparison
+from harness.acl.checks import ALL, CHECKS, CLUSTER, DESCRIBE, GROUP, OPERATIONS, TOPIC, TRANSACTIONAL_ID
+from harness.broker_process import Broker, default_kind
+from harness.differential.playing import Player
+from harness.proxy_process import Proxy
+from proxy.acl.kafka_checks import KAFKA_CHECKS
 
 Responses = list[dict[str, Any]]
 

@@ -5,10 +5,10 @@ import dataclasses
 import pathlib
 from collections.abc import Iterator, Sequence
 
-from cluster import Cluster, Node, wait_until
-from network import PROXY_HOST, Network, public_host
-from operator_requests import brokers_of
-from proxy_process import Proxy
+from harness.cluster.cluster import Cluster, Node, wait_until
+from harness.proxy_process import Proxy
+from proxy.suites.network import PROXY_HOST, Network, public_host
+from proxy.suites.operator_requests import brokers_of
 
 TENANT = "acme"
 TENANT_PORT = 9092

@@ -13,14 +13,14 @@ import pathlib
 import time
 from collections.abc import Sequence
 
-from access import Access, Way, started_cluster
-from client_suites import Outcome, Suite
-from cluster import BOTH_ROLES, Cluster, wait_until
-from cluster_state import delete_topic, partitions_of
-from kafka_messages import alter_broker_config, create_topic
-from network import Network
-from operator_requests import brokers_of
-from raw_connection import RawConnection
+from harness.cluster.cluster import BOTH_ROLES, Cluster, wait_until
+from harness.cluster.cluster_state import delete_topic, partitions_of
+from harness.kafka_messages import alter_broker_config, create_topic
+from harness.raw_connection import RawConnection
+from proxy.suites.access import Access, Way, started_cluster
+from proxy.suites.client_suites import Outcome, Suite
+from proxy.suites.network import Network
+from proxy.suites.operator_requests import brokers_of
 
 # The tests that cannot pass with three brokers.  Each must fail at the same lines on a direct connection.
 ONE_BROKER_ONLY = {

@@ -10,9 +10,10 @@ import sys
 import tempfile
 from collections.abc import Sequence
 
-from access import Access
+from harness.paths import COMPAT
+from proxy.suites.access import Access
 
-CLIENTS = pathlib.Path(__file__).resolve().parent.parent / "clients"
+CLIENTS = COMPAT / "clients"
 SUITE_SECONDS_MAX = 900
 
 

@@ -12,8 +12,8 @@ import subprocess
 import sys
 from collections.abc import Sequence
 
-import machines
-from machines import NetworkedMachine, make_bridge, run
+from harness.cluster import machines
+from harness.cluster.machines import NetworkedMachine, make_bridge, run
 
 BRIDGE, NETWORK = "clients", "10.98.0"
 PROXY_HOST = f"{NETWORK}.254"

@@ -6,12 +6,12 @@ The two runs of a row use the same names in one cluster, so the tenant's run als
 import pathlib
 import subprocess
 
-from access import TENANT, Access, InsideTenant, ThroughProxy, Way, started_cluster
-from cluster import BOTH_ROLES, Cluster
-from java_jars import SMOKE, jars, java
-from network import Network
-from operator_requests import read_metadata
-from test_cache import made_once, step
+from harness.cluster.cluster import BOTH_ROLES, Cluster
+from harness.java_jars import SMOKE, jars, java
+from harness.test_cache import made_once, step
+from proxy.suites.access import TENANT, Access, InsideTenant, ThroughProxy, Way, started_cluster
+from proxy.suites.network import Network
+from proxy.suites.operator_requests import read_metadata
 
 SOURCE = pathlib.Path(__file__).resolve().parent / "applications" / "NewGroups.java"
 RUN_SECONDS_MAX = 900

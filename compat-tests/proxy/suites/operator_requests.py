@@ -3,9 +3,9 @@
 import struct
 from collections.abc import Sequence
 
-from kafka_messages import CREATE_TOPICS, METADATA, Cursor
-from raw_connection import RawConnection
-from request_fields import NO_TAGS, array, ask, compact_array, compact_text, text
+from harness.kafka_messages import CREATE_TOPICS, METADATA, Cursor
+from harness.raw_connection import RawConnection
+from harness.request_fields import NO_TAGS, array, ask, compact_array, compact_text, text
 
 ALTER_PARTITION_REASSIGNMENTS = 45
 TIMEOUT_S = 60

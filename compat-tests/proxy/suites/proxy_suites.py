@@ -22,19 +22,17 @@ import time
 import traceback
 from collections.abc import Callable
 
-COMPAT = pathlib.Path(__file__).resolve().parent.parent
-sys.path[1:1] = [str(COMPAT / folder) for folder in ("lib", "cluster", "fault", "suites")]
+from harness import private_machine
+from harness.paths import HARNESS, ROOT
+from harness.test_cache import kafka_jars
+from proxy.suites.access import InsideTenant, ThroughProxy, Way
+from proxy.suites.client_rows import ClientRow
+from proxy.suites.client_suites import all_suites
+from proxy.suites.network import Network
+from proxy.suites.new_groups import compiled_application, new_groups_of_muir_row, new_groups_row
+from proxy.suites.upstream_changes import CHANGES, RELEASES, RESTART, UPGRADE, ChangesRow, previous_release
 
-import private_machine  # noqa: E402
-from access import InsideTenant, ThroughProxy, Way  # noqa: E402
-from client_rows import ClientRow  # noqa: E402
-from client_suites import all_suites  # noqa: E402
-from network import Network  # noqa: E402
-from new_groups import compiled_application, new_groups_of_muir_row, new_groups_row  # noqa: E402
-from test_cache import kafka_jars  # noqa: E402
-from upstream_changes import CHANGES, RELEASES, RESTART, UPGRADE, ChangesRow, previous_release  # noqa: E402
-
-BUILD = COMPAT.parent / "build"
+BUILD = ROOT / "build"
 KAFKA_SIZING = "-Xmx512m -XX:+UseSerialGC -XX:TieredStopAtLevel=1"
 
 # Runs in a new folder, prints what it finds, and returns whether it passed.
@@ -74,7 +72,7 @@ def chosen_rows() -> dict[str, Row]:
 def fetch_jars(names: list[str]) -> None:
     """Fetches what the rows need while Maven Central can still be reached."""
     if any("kafka" in name or name.startswith(("changes", "new-groups")) for name in names):
-        kafka_jars(COMPAT / "java")
+        kafka_jars(HARNESS / "java")
     if "changes-kafka" in names:
         kafka_jars(RELEASES / previous_release())
     if any(name.startswith("new-groups") for name in names):

@@ -11,16 +11,17 @@ import pathlib
 import time
 from collections.abc import Callable, Sequence
 
-import check_history
-from access import Access, ThroughProxy, started_cluster
-from cluster import BOTH_ROLES, Cluster, Node, wait_until
-from cluster_state import active_controller, partitions_of
-from free_ports import free_ports
-from kafka_tools import KafkaTools
-from kafka_version import KAFKA_RELEASE
-from network import Network
-from operator_requests import Placement, create_placed_topic, reassign
-from watched_load import PARTITIONS, Event, Period, WatchedLoad, counts_of, longest_pause_s
+from harness.cluster.cluster import BOTH_ROLES, Cluster, Node, wait_until
+from harness.cluster.cluster_state import active_controller, partitions_of
+from harness.cluster.kafka_tools import KafkaTools
+from harness.free_ports import free_ports
+from harness.history import check_history
+from harness.kafka_version import KAFKA_RELEASE
+from harness.paths import HARNESS
+from proxy.suites.access import Access, ThroughProxy, started_cluster
+from proxy.suites.network import Network
+from proxy.suites.operator_requests import Placement, create_placed_topic, reassign
+from proxy.suites.watched_load import PARTITIONS, Event, Period, WatchedLoad, counts_of, longest_pause_s
 
 TOPICS = ("direct", "proxied")
 ON_THREE_NODES: Placement = ((1, 2, 3), (2, 3, 1), (3, 1, 2))
@@ -29,7 +30,7 @@ RECORDS = 50  # Each partition must get this many new records during a change, a
 SETTINGS = {"broker.session.timeout.ms": "4000", "broker.heartbeat.interval.ms": "500",
             "replica.lag.time.max.ms": "6000", "leader.imbalance.check.interval.seconds": "1",
             "offsets.topic.num.partitions": "3"}
-RELEASES = pathlib.Path(__file__).resolve().parent.parent / "disk" / "releases"
+RELEASES = HARNESS / "releases"
 
 
 def previous_release() -> str:

@@ -9,13 +9,13 @@ import subprocess
 from collections.abc import Iterable
 from typing import Any
 
-import check_history
-from access import Access
-from broker_process import die_with_parent
-from cluster import wait_until
-from cluster_load import JAVA_SIZING
-from kafka_tools import JAVA
-from loaded_broker import Progress
+from harness.broker_process import die_with_parent
+from harness.cluster.cluster import wait_until
+from harness.cluster.cluster_load import JAVA_SIZING
+from harness.cluster.kafka_tools import JAVA
+from harness.history import check_history
+from harness.loaded_broker import Progress
+from proxy.suites.access import Access
 
 PARTITIONS, PRODUCERS, RECORDS_PER_SECOND = 3, 2, 75
 WAIT_SECONDS_MAX = 180
@@ -24,7 +24,7 @@ Event = dict[str, Any]
 
 
 class WatchedLoad:
-    """Idempotent Java producers and the librdkafka consumer of `program`, as in cluster/cluster_load.py."""
+    """Idempotent Java producers and the librdkafka consumer of `program`, as in harness/cluster/cluster_load.py."""
 
     def __init__(self, name: str, program: pathlib.Path, folder: pathlib.Path, access: Access) -> None:
         self.name = self.topic = name

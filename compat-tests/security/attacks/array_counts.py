@@ -1,13 +1,10 @@
 """Requests made from the schemas that announce more elements than any request could hold: for each request, version and
 array, nested and tagged ones too, all bytes up to the array's count, the count, and nothing behind it."""
 
-import pathlib
 import struct
-import sys
 
-ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
-sys.path.insert(0, str(ROOT / "wire" / "generator"))
-import notation  # noqa: E402
+import notation
+from harness.paths import ROOT
 
 LARGEST = 2**31 - 1  # What a count of 32 bits can say.
 SIZES = {"bool": 1, "int8": 1, "int16": 2, "uint16": 2, "int32": 4, "uint32": 4, "int64": 8, "float64": 8, "uuid": 16}

@@ -7,7 +7,6 @@ under way, and at the end what came of it, as JSON.
 
 import contextlib
 import json
-import pathlib
 import resource
 import select
 import socket
@@ -18,16 +17,10 @@ import sys
 import threading
 import time
 
-HERE = pathlib.Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE))
-sys.path.insert(0, str(HERE.parent / "lib"))
-sys.path.insert(0, str(HERE.parent / "security"))
-
-import array_counts  # noqa: E402
-import bombs  # noqa: E402
-import kafka_messages as kafka  # noqa: E402
-from raw_connection import RawConnection, request_header  # noqa: E402
-from raw_login import authenticate, handshake, plain  # noqa: E402
+from harness import kafka_messages as kafka
+from harness.raw_connection import RawConnection, request_header
+from harness.security.raw_login import authenticate, handshake, plain
+from security.attacks import array_counts, bombs
 
 PATIENCE_SECONDS = 30
 READY_SECONDS_MAX = 120

@@ -18,20 +18,18 @@ import sys
 import tempfile
 import time
 
+from harness import kafka_messages as kafka
+from harness.broker_process import SETTINGS, Broker, die_with_parent, is_alive
+from harness.free_ports import free_ports
+from harness.paths import ROOT
+from harness.raw_connection import RawConnection
+from harness.record_batch import record_batch
+from harness.security.certificates import Authority
+from security.attacks.attackers import ATTACKS
+from security.attacks.confinement import Group
+from security.attacks.good_client import GoodClient, percentile
+
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parent / "lib"))
-sys.path.insert(0, str(HERE.parent / "security"))
-
-import kafka_messages as kafka  # noqa: E402
-from attackers import ATTACKS  # noqa: E402
-from broker_process import SETTINGS, Broker, die_with_parent, is_alive  # noqa: E402
-from certificates import Authority  # noqa: E402
-from confinement import Group  # noqa: E402
-from free_ports import free_ports  # noqa: E402
-from good_client import GoodClient, percentile  # noqa: E402
-from raw_connection import RawConnection  # noqa: E402
-from record_batch import record_batch  # noqa: E402
-
 MEMORY_BYTES = 256 << 20
 ATTACKERS_CORES = 0.5
 SLOWDOWN_MAX = 3
@@ -77,7 +75,7 @@ class AttackedBroker(Broker):
         identity = Authority(self.directory / "certificates").server("broker")
         lines += [f"{key}={value}" for key, value in identity.key_settings("PKCS12").items()]
         self.file.write_text("\n".join(lines) + "\n")
-        command = [os.environ.get("MUIR", str(HERE.parent.parent / "build" / "muir")), "format", "--standalone", "-t",
+        command = [os.environ.get("MUIR", str(ROOT / "build" / "muir")), "format", "--standalone", "-t",
                    "QnJva2VyIGF0dGFja2VkIQ", "-c", str(self.file)]
         subprocess.run(command, check=True, capture_output=True, timeout=60)
 

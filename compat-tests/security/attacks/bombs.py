@@ -1,15 +1,11 @@
 """Record batches that are small and unfold to much, one for each codec, built by hand: zeroes without end."""
 
 import struct
-import sys
 import time
 import zlib
-import pathlib
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
-
-from crc32c import crc32c  # noqa: E402
-from record_batch import varint  # noqa: E402
+from harness.crc32c import crc32c
+from harness.record_batch import varint
 
 MEBIBYTE = 1 << 20
 GZIP, SNAPPY, LZ4, ZSTD = 1, 2, 3, 4

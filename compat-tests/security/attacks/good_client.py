@@ -1,18 +1,12 @@
 """A client that has logged in and goes about its business while others attack: it writes a small record, reads it back,
 and notes how long that took."""
 
-import pathlib
-import sys
 import time
 
-HERE = pathlib.Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parent / "lib"))
-sys.path.insert(0, str(HERE.parent / "security"))
-
-import kafka_messages as kafka  # noqa: E402
-from raw_connection import RawConnection  # noqa: E402
-from raw_login import authenticate, handshake, plain  # noqa: E402
-from record_batch import record_batch  # noqa: E402
+from harness import kafka_messages as kafka
+from harness.raw_connection import RawConnection
+from harness.record_batch import record_batch
+from harness.security.raw_login import authenticate, handshake, plain
 
 PATIENCE_SECONDS = 30
 

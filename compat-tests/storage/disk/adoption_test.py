@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Directories of earlier releases of Apache Kafka, taken over by the broker under test.
 
-  adoption_test.py [RELEASE...]     those of compat-tests/disk/releases, and the current one; all without one
+  adoption_test.py [RELEASE...]     those of compat-tests/harness/releases, and the current one; all without one
 
 A release writes topics of every codec, idempotent and transactional records and group offsets, and is stopped, or
 killed.  The broker under test must serve the same from what it left, know the producers, and take more; then the old
@@ -14,16 +14,15 @@ import sys
 import tempfile
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
+from harness.broker_process import Broker, default_kind
+from harness.disk.dumps import compare
+from harness.disk.remote import Remote
+from harness.kafka_version import KAFKA_RELEASE
+from harness.paths import HARNESS
+from storage.disk.compression_types import CODECS
+from storage.disk.idempotent_producer import IdempotentProducer
 
-from broker_process import Broker, default_kind  # noqa: E402
-from kafka_version import KAFKA_RELEASE  # noqa: E402
-from remote import Remote  # noqa: E402
-from dumps import compare  # noqa: E402
-from idempotent_producer import IdempotentProducer  # noqa: E402
-from compression_types import CODECS  # noqa: E402
-
-RELEASES = pathlib.Path(__file__).resolve().parent / "releases"
+RELEASES = HARNESS / "releases"
 SETTINGS = {"group.initial.rebalance.delay.ms": "0", "offsets.topic.num.partitions": "5",
             "transaction.state.log.num.partitions": "2", "metadata.log.max.record.bytes.between.snapshots": "5000"}
 GROUP = "readers"

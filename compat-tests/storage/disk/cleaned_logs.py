@@ -2,7 +2,8 @@
 
 import gzip
 import struct
-from crc32c import crc32c
+
+from harness.crc32c import crc32c
 
 GZIP = 1
 HORIZON, ATTRIBUTES_KEPT = 0x40, 0x7F

@@ -12,19 +12,16 @@ import pathlib
 import random
 import shutil
 import struct
-import sys
 import tempfile
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
-
-from broker_process import Broker, default_kind  # noqa: E402
-from crc32c import crc32c  # noqa: E402
-from kafka_messages import init_producer_id, produce  # noqa: E402
-from raw_connection import RawConnection  # noqa: E402
-from record_batch import NO_PRODUCER, record  # noqa: E402
-from remote import Remote  # noqa: E402
-from cleaned_logs import GZIP, checkpointed_in, contents_of, first_difference  # noqa: E402
+from harness.broker_process import Broker, default_kind
+from harness.crc32c import crc32c
+from harness.disk.remote import Remote
+from harness.kafka_messages import init_producer_id, produce
+from harness.raw_connection import RawConnection
+from harness.record_batch import NO_PRODUCER, record
+from storage.disk.cleaned_logs import GZIP, checkpointed_in, contents_of, first_difference
 
 OURS, THEIRS = default_kind(), "kafka"
 TOPIC, KEYS, BATCHES, RECORDS = "compacted", 300, 160, 100

@@ -1,9 +1,10 @@
 """Checks that a broker remembers an idempotent producer over restarts."""
 
 import time
-from kafka_messages import LATEST, init_producer_id, offset_at, produce
-from raw_connection import RawConnection
-from record_batch import record_batch
+
+from harness.kafka_messages import LATEST, init_producer_id, offset_at, produce
+from harness.raw_connection import RawConnection
+from harness.record_batch import record_batch
 
 REMEMBERED_BATCHES = 1  # All that a producer snapshot holds.
 OUT_OF_ORDER_SEQUENCE_NUMBER = 45

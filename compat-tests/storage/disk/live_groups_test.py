@@ -7,17 +7,12 @@ share partition must deliver exactly its incomplete records, with their delivery
 a topic grows, and groups are deleted.  Each broker takes over once after kill -9 and once after a clean stop.
 """
 
-import pathlib
-import sys
 import tempfile
 import time
 
-HERE = pathlib.Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE.parent / "lib"), str(HERE.parent / "tenant")]
-
-from broker_process import Broker, default_kind  # noqa: E402
-from schema_client import Client  # noqa: E402
-from live_groups import Application, SETTINGS  # noqa: E402
+from harness.broker_process import Broker, default_kind
+from harness.disk.live_groups import SETTINGS, Application
+from harness.schema_client import Client
 
 OURS, THEIRS = default_kind(), "kafka"
 TURNS = [(OURS, "kill"), (THEIRS, "kill"), (OURS, "stop"), (THEIRS, "stop"), (OURS, "stop")]

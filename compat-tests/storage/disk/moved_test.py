@@ -6,13 +6,10 @@ import sys
 import tempfile
 import time
 
-COMPAT = pathlib.Path(__file__).resolve().parent.parent
-sys.path[:0] = [str(COMPAT / "lib"), str(COMPAT / "fault")]
-
-from kafka_messages import EARLIEST, LATEST, create_topic, offset_at, produce  # noqa: E402
-from log_dirs import alter, make_broker, wait_until_in  # noqa: E402
-from raw_connection import RawConnection  # noqa: E402
-from record_batch import record_batch  # noqa: E402
+from harness.disk.log_dirs import alter, make_broker, wait_until_in
+from harness.kafka_messages import EARLIEST, LATEST, create_topic, offset_at, produce
+from harness.raw_connection import RawConnection
+from harness.record_batch import record_batch
 
 TOPIC, PARTITIONS, BATCHES = "moves-between", 3, 20
 MOVE_SECONDS_MAX = 60

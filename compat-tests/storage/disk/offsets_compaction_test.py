@@ -8,18 +8,15 @@ does nothing for hours, and has to obey new ones at once.
 
 import pathlib
 import struct
-import sys
 import tempfile
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
-
-from broker_process import Broker, default_kind  # noqa: E402
-from cleaned_logs import checkpointed_in, contents_of  # noqa: E402
-from kafka_messages import Cursor, string  # noqa: E402
-from raw_connection import RawConnection, request_header  # noqa: E402
-from remote import Remote  # noqa: E402
-from dumps import compare  # noqa: E402
+from harness.broker_process import Broker, default_kind
+from harness.disk.dumps import compare
+from harness.disk.remote import Remote
+from harness.kafka_messages import Cursor, string
+from harness.raw_connection import RawConnection, request_header
+from storage.disk.cleaned_logs import checkpointed_in, contents_of
 
 TOPIC, PARTITIONS, COMMITS = "read", 8, 60
 OFFSETS = "__consumer_offsets"

@@ -17,14 +17,12 @@ import sys
 import tempfile
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
-
-from broker_process import Broker, default_kind  # noqa: E402
-from cleaned_logs import checkpointed_in, contents_of, first_difference  # noqa: E402
-from kafka_messages import EARLIEST, LATEST, Cursor, fetch, offset_at  # noqa: E402
-from raw_connection import RawConnection, request_header  # noqa: E402
-from remote import Remote  # noqa: E402
-from dumps import compare  # noqa: E402
+from harness.broker_process import Broker, default_kind
+from harness.disk.dumps import compare
+from harness.disk.remote import Remote
+from harness.kafka_messages import EARLIEST, LATEST, Cursor, fetch, offset_at
+from harness.raw_connection import RawConnection, request_header
+from storage.disk.cleaned_logs import checkpointed_in, contents_of, first_difference
 
 BOTH = {"theirs": "kafka", "ours": default_kind()}
 SETTINGS = {"log.cleaner.backoff.ms": "100", "log.initial.task.delay.ms": "100", "log.retention.check.interval.ms": "200"}

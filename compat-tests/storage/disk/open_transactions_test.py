@@ -8,14 +8,11 @@ after kill -9.
 """
 
 import pathlib
-import sys
 import tempfile
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
-
-from broker_process import Broker, default_kind  # noqa: E402
-from remote import Remote  # noqa: E402
+from harness.broker_process import Broker, default_kind
+from harness.disk.remote import Remote
 
 OURS, THEIRS = default_kind(), "kafka"
 # The broker, the transaction.version with which it begins transactions, and how its turn ends.

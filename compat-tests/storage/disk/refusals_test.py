@@ -5,21 +5,17 @@ With BROKER_KIND=kafka the same directories go to Apache Kafka, which refuses ea
 """
 
 import hashlib
-import pathlib
 import re
 import shutil
 import struct
 import subprocess
-import sys
 import tempfile
 import unittest
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
-
-from broker_process import Broker, command_of, default_kind, new_cluster_id  # noqa: E402
-from crc32c import crc32c  # noqa: E402
-from kafka_messages import create_topic  # noqa: E402
-from raw_connection import RawConnection  # noqa: E402
+from harness.broker_process import Broker, command_of, default_kind, new_cluster_id
+from harness.crc32c import crc32c
+from harness.kafka_messages import create_topic
+from harness.raw_connection import RawConnection
 
 SECONDS_MAX = 60
 OURS = default_kind() == "muir"

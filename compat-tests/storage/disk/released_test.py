@@ -2,25 +2,22 @@
 """Data directories that released versions wrote open whole: topics, records of every codec, a compacted topic, group
 offsets, ACLs, SCRAM users, quotas, and two log directories.
 
-Each archive in compat-tests/disk/released also says what its version served from it.  The broker under test must serve
+Each archive in compat-tests/storage/disk/released also says what its version served from it.  The broker under test must serve
 the same after a clean stop and after a crash, take more, and leave files that Kafka's own tool reads.
 """
 
 import pathlib
-import sys
 import tarfile
 import tempfile
 import time
 
+from harness.disk.dumps import compare
+from harness.disk.remote import Remote
+from harness.raw_connection import RawConnection
+from harness.security.raw_login import log_in
+from storage.disk.released.released_directory import ADMIN, ALICE, OPEN_TOPIC, ReleasedDirectory
+
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE / "released"), str(HERE.parent / "lib"), str(HERE.parent / "security")]
-
-from raw_connection import RawConnection  # noqa: E402
-from raw_login import log_in  # noqa: E402
-from released_directory import ADMIN, ALICE, OPEN_TOPIC, ReleasedDirectory  # noqa: E402
-from remote import Remote  # noqa: E402
-from dumps import compare  # noqa: E402
-
 NO_CLEANER = {"log.cleaner.enable": "false"}  # It would compact further than the released version had.
 LOGINS = ((ADMIN, "SCRAM-SHA-512"), (ALICE, "SCRAM-SHA-256"), (ALICE, "SCRAM-SHA-512"))
 

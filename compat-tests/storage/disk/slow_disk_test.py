@@ -13,12 +13,10 @@ import termios
 import time
 import unittest
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
-
-import kafka_messages as kafka  # noqa: E402
-from broker_process import Broker, default_kind, die_with_parent  # noqa: E402
-from raw_connection import RawConnection, api_versions_request, request_header  # noqa: E402
-from record_batch import record_batch  # noqa: E402
+from harness import kafka_messages as kafka
+from harness.broker_process import Broker, default_kind, die_with_parent
+from harness.raw_connection import RawConnection, api_versions_request, request_header
+from harness.record_batch import record_batch
 
 PATIENCE_SECONDS = 60.0
 SYNC_DELAY_MICROSECONDS = 5_000_000

@@ -7,17 +7,14 @@ kafka-dump-log must read every file without a complaint.  Turns end in a clean s
 """
 
 import pathlib
-import sys
 import tempfile
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
-
-from broker_process import Broker, default_kind  # noqa: E402
-from remote import Remote  # noqa: E402
-from dumps import compare  # noqa: E402
-from idempotent_producer import IdempotentProducer  # noqa: E402
-from compression_types import CODECS  # noqa: E402
+from harness.broker_process import Broker, default_kind
+from harness.disk.dumps import compare
+from harness.disk.remote import Remote
+from storage.disk.compression_types import CODECS
+from storage.disk.idempotent_producer import IdempotentProducer
 
 OURS, THEIRS = default_kind(), "kafka"
 TURNS = [(OURS, "stop"), (THEIRS, "stop"), (OURS, "kill"), (THEIRS, "kill"), (OURS, "kill"), (OURS, "stop"),

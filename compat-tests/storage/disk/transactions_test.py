@@ -11,16 +11,13 @@ import pathlib
 import shutil
 import struct
 import subprocess
-import sys
 import tempfile
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
-
-from broker_process import Broker, default_kind  # noqa: E402
-from kafka_messages import LATEST, Cursor, offset_at, string  # noqa: E402
-from raw_connection import RawConnection, request_header  # noqa: E402
-from remote import Remote  # noqa: E402
-from dumps import compare  # noqa: E402
+from harness.broker_process import Broker, default_kind
+from harness.disk.dumps import compare
+from harness.disk.remote import Remote
+from harness.kafka_messages import LATEST, Cursor, offset_at, string
+from harness.raw_connection import RawConnection, request_header
 
 TOPIC, PARTITIONS, ROUNDS = "transactions", 2, 12
 SETTINGS = {"group.initial.rebalance.delay.ms": "0", "transaction.state.log.num.partitions": "2"}

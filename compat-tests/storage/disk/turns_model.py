@@ -6,7 +6,7 @@ must be for ever, except where a topic is compacted or its records are deleted.
 
 import re
 
-from log_state import Replay, checkpoint, read_dump
+from storage.disk.log_state import Replay, checkpoint, read_dump
 
 RECORD = re.compile(r"(\S+-\d+) @(\d+) (.*)")
 LOG = re.compile(r"log (\S+) \[(\d+), (\d+)\)")

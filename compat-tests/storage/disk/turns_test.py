@@ -13,18 +13,15 @@ import sys
 import tempfile
 import time
 
-COMPAT = pathlib.Path(__file__).resolve().parent.parent
-sys.path[:0] = [str(COMPAT / "lib"), str(COMPAT / "fault")]
-
-from broker_process import default_kind  # noqa: E402
-from kafka_messages import EARLIEST, LATEST, offset_at  # noqa: E402
-from log_dirs import alter, make_broker, wait_until_in  # noqa: E402
-from log_state import checkpoint  # noqa: E402
-from raw_connection import RawConnection  # noqa: E402
-from remote import Remote  # noqa: E402
-from dumps import compare  # noqa: E402
-from idempotent_producer import IdempotentProducer  # noqa: E402
-from turns_model import Model  # noqa: E402
+from harness.broker_process import default_kind
+from harness.disk.dumps import compare
+from harness.disk.log_dirs import alter, make_broker, wait_until_in
+from harness.disk.remote import Remote
+from harness.kafka_messages import EARLIEST, LATEST, offset_at
+from harness.raw_connection import RawConnection
+from storage.disk.idempotent_producer import IdempotentProducer
+from storage.disk.log_state import checkpoint
+from storage.disk.turns_model import Model
 
 OURS, THEIRS = default_kind(), "kafka"
 STORY = [(OURS, "stop"), (THEIRS, "stop"), (OURS, "kill"), (THEIRS, "kill"), (OURS, "stop"), (THEIRS, "kill"), (OURS, "kill"),

@@ -14,12 +14,10 @@ import sys
 import tempfile
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
-
-import many_partitions as many  # noqa: E402
-from broker_process import Broker, muir_program  # noqa: E402
-from raw_connection import RawConnection  # noqa: E402
-from record_batch import record_batch  # noqa: E402
+from harness import many_partitions as many
+from harness.broker_process import Broker, muir_program
+from harness.raw_connection import RawConnection
+from harness.record_batch import record_batch
 
 PARTITIONS_A_TOPIC = 100
 TOPICS_A_REQUEST = 5

@@ -8,18 +8,15 @@ import concurrent.futures
 import contextlib
 import pathlib
 import struct
-import sys
 import tempfile
 import time
 import unittest
 from collections.abc import Callable
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
-
-import kafka_messages as kafka  # noqa: E402
-from capacity_broker import CapacityBroker  # noqa: E402
-from raw_connection import RawConnection, request_header  # noqa: E402
-from record_batch import record_batch  # noqa: E402
+from harness import kafka_messages as kafka
+from harness.raw_connection import RawConnection, request_header
+from harness.record_batch import record_batch
+from harness.tenants.capacity_broker import CapacityBroker
 
 RATE = 200_000
 BURST_SECONDS = 0.1

@@ -10,17 +10,15 @@ import tempfile
 import time
 import unittest
 
-from marked_records import (MARK, TENANT, TOPIC, create_tenant, files_with_marks, key_settings, marked, muir, new_key, read,
-                            tenant_listener, write)
-
-# isort: split
-from broker_process import Broker
-from certificates import Authority
-from cluster import wait_until
-from crc32c import crc32c
-from kafka_messages import EARLIEST, FETCH, Cursor, create_topic, fetch, offset_at, produce, string
-from raw_connection import RawConnection, request_header
-from record_batch import record_batch
+from harness.broker_process import Broker
+from harness.cluster.cluster import wait_until
+from harness.crc32c import crc32c
+from harness.disk.marked_records import (MARK, TENANT, TOPIC, create_tenant, files_with_marks, key_settings, marked, muir, new_key, read,
+                                         tenant_listener, write)
+from harness.kafka_messages import EARLIEST, FETCH, Cursor, create_topic, fetch, offset_at, produce, string
+from harness.raw_connection import RawConnection, request_header
+from harness.record_batch import record_batch
+from harness.security.certificates import Authority
 
 ALTER_REPLICA_LOG_DIRS = 34
 CORRUPT_MESSAGE, NOT_LEADER_OR_FOLLOWER, KAFKA_STORAGE_ERROR = 2, 6, 56

@@ -8,13 +8,11 @@ import pathlib
 import tempfile
 import unittest
 
-from marked_records import (TENANT, TOPIC, create_tenant, create_topic_on, files_with_marks, key_settings, marked, new_key, read,
-                            tenant_listener, write)
-
-# isort: split
-from cluster import Cluster, wait_until
-from cluster_state import partitions_of
-from kafka_tools import KafkaTools
+from harness.cluster.cluster import Cluster, wait_until
+from harness.cluster.cluster_state import partitions_of
+from harness.cluster.kafka_tools import KafkaTools
+from harness.disk.marked_records import (TENANT, TOPIC, create_tenant, create_topic_on, files_with_marks, key_settings, marked, new_key,
+                                         read, tenant_listener, write)
 
 SETTINGS = {"broker.heartbeat.interval.ms": "200", "replica.lag.time.max.ms": "2000", "min.insync.replicas": "1",
             "replica.fetch.backoff.ms": "100"}

@@ -3,16 +3,14 @@
 import base64
 import contextlib
 
-
-from belongings import (ANY_ACL, BROKER, BROKER_LOGGER, CLIENT_METRICS, GROUP, TOPIC, acl, quota, scram_user, topic)
-from cluster_run import COMMON, NEIGHBOURS_PREFIX, THEIRS
-from deployment import NEIGHBOUR, NODE_ID, SERVER_NAMES, USERS
-from fillings import CONFIG_KEYS, STORED
-from isolation_case import IsolationCase
-from schema_client import Client, errors_in
-from topic_attempts import THEIR_NAMES, UNKNOWN
-
-from raw_login import log_in
+from harness.schema_client import Client, errors_in
+from harness.security.raw_login import log_in
+from harness.tenants.belongings import ANY_ACL, BROKER, BROKER_LOGGER, CLIENT_METRICS, GROUP, TOPIC, acl, quota, scram_user, topic
+from tenants.isolation.cluster_run import COMMON, NEIGHBOURS_PREFIX, THEIRS
+from tenants.isolation.deployment import NEIGHBOUR, NODE_ID, SERVER_NAMES, USERS
+from tenants.isolation.fillings import CONFIG_KEYS, STORED
+from tenants.isolation.isolation_case import IsolationCase
+from tenants.isolation.topic_attempts import THEIR_NAMES, UNKNOWN
 
 DENIED = "CLUSTER_AUTHORIZATION_FAILED POLICY_VIOLATION INVALID_REQUEST"
 TOKEN_APIS = ("CreateDelegationToken", "RenewDelegationToken", "ExpireDelegationToken", "DescribeDelegationToken")

@@ -3,11 +3,11 @@
 
 import sys
 
-from admin_attempts import AdminAttempts
-from group_attempts import GroupAttempts, TransactionAttempts
-from identity_attempts import IdentityAttempts
-from isolation_case import main
-from topic_attempts import MetadataAttempts, RecordAttempts
+from tenants.isolation.admin_attempts import AdminAttempts
+from tenants.isolation.group_attempts import GroupAttempts, TransactionAttempts
+from tenants.isolation.identity_attempts import IdentityAttempts
+from tenants.isolation.isolation_case import main
+from tenants.isolation.topic_attempts import MetadataAttempts, RecordAttempts
 
 if __name__ == "__main__":
     sys.exit(main(__doc__, [MetadataAttempts, RecordAttempts, GroupAttempts, TransactionAttempts, AdminAttempts,

@@ -4,8 +4,8 @@ import base64
 import struct
 from collections.abc import Iterator
 
-from schema_client import Exchange
-from schema_messages import scalars
+from harness.schema_client import Exchange
+from harness.schema_messages import scalars
 
 REAL_NODE_ID_MIN = 1 << 30
 

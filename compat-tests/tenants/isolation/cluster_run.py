@@ -6,13 +6,13 @@ import uuid
 from collections.abc import Iterator
 from typing import Any
 
-from belongings import (BROKER, CLIENT_METRICS, LONG_MS, TOPIC, Objects, create_access_rules, create_newer_groups,
-                        create_objects, describe_objects, scram_user, topic)
-from canaries import Canaries, id_text, uuid_of
-from deployment import ATTACKER, FENCED_NODE_ID, HOST, NEIGHBOUR, NODE_ID, OPERATOR, RACK, Deployment, password_of
-from masks import first_difference, masked
-from schema_client import Client, Exchange, errors_in
-from schema_messages import scalars
+from harness.schema_client import Client, Exchange, errors_in
+from harness.schema_messages import scalars
+from harness.tenants.belongings import (BROKER, CLIENT_METRICS, LONG_MS, TOPIC, Objects, create_access_rules, create_newer_groups,
+                                        create_objects, describe_objects, scram_user, topic)
+from tenants.isolation.canaries import Canaries, id_text, uuid_of
+from tenants.isolation.deployment import ATTACKER, FENCED_NODE_ID, HOST, NEIGHBOUR, NODE_ID, OPERATOR, RACK, Deployment, password_of
+from tenants.isolation.masks import first_difference, masked
 
 COMMON = "orders"  # Every owner has objects of this name.
 THEIRS = "late_invoices"  # The neighbour and the operator have objects of this name, and the attacker has none.

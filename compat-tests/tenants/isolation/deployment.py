@@ -3,18 +3,12 @@
 import pathlib
 import ssl
 import subprocess
-import sys
 
-from schema_messages import ROOT
-
-from broker_process import START_SECONDS_MAX, Broker, command_of, new_cluster_id
-from free_ports import free_ports
-from proxy_process import Proxy
-
-sys.path.append(str(ROOT / "compat-tests" / "security"))
-
-from certificates import Authority  # noqa: E402
-from secured_broker import PLAIN_MODULE, SCRAM_MODULE  # noqa: E402
+from harness.broker_process import START_SECONDS_MAX, Broker, command_of, new_cluster_id
+from harness.free_ports import free_ports
+from harness.proxy_process import Proxy
+from harness.security.certificates import Authority
+from harness.security.secured_broker import PLAIN_MODULE, SCRAM_MODULE
 
 # A target is the kind of the broker, and whether the tenants are those of a proxy.
 TARGETS = {"broker": ("muir", False), "proxy": ("muir", True), "proxy-kafka": ("kafka", True)}

@@ -6,11 +6,12 @@ import re
 import tempfile
 import unittest
 
-from belongings import Objects
-from cluster_run import COMMON, ClusterRun
-from deployment import Deployment
-from fillings import Requests
-from schema_messages import APIS, ROOT
+from harness.paths import ROOT
+from harness.schema_messages import APIS
+from harness.tenants.belongings import Objects
+from tenants.isolation.cluster_run import COMMON, ClusterRun
+from tenants.isolation.deployment import Deployment
+from tenants.isolation.fillings import Requests
 
 SENT = ("Metadata", "DescribeCluster", "DescribeLogDirs", "ListGroups", "DeleteRecords", "OffsetCommit")
 ATTEMPTS = 48

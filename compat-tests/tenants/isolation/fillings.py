@@ -5,14 +5,13 @@ import itertools
 from collections.abc import Iterator
 from typing import Any
 
-from belongings import (BROKER, BROKER_LOGGER, CLIENT_METRICS, GROUP, INSTANCE, LONG_MS, MEMBER, NEWER_GROUPS, NOW_MS,
-                        TOPIC, TRANSACTIONAL, Objects)
-from canaries import id_text
-from cluster_run import ATTACKERS_PREFIX, COMMON, NEIGHBOURS_PREFIX, THEIRS, ClusterRun
-from deployment import FENCED_NODE_ID, NODE_ID
-from schema_messages import NO_ID, Api, Field, Struct, assignment, default_of, has, subscription
-
-from record_batch import NO_PRODUCER, record_batch
+from harness.record_batch import NO_PRODUCER, record_batch
+from harness.schema_messages import NO_ID, Api, Field, Struct, assignment, default_of, has, subscription
+from harness.tenants.belongings import (BROKER, BROKER_LOGGER, CLIENT_METRICS, GROUP, INSTANCE, LONG_MS, MEMBER, NEWER_GROUPS, NOW_MS,
+                                        TOPIC, TRANSACTIONAL, Objects)
+from tenants.isolation.canaries import id_text
+from tenants.isolation.cluster_run import ATTACKERS_PREFIX, COMMON, NEIGHBOURS_PREFIX, THEIRS, ClusterRun
+from tenants.isolation.deployment import FENCED_NODE_ID, NODE_ID
 
 STORED = NEIGHBOURS_PREFIX + COMMON
 NAMES = [THEIRS, STORED, f"../{STORED}", f"{ATTACKERS_PREFIX}guess", "", "..", "*", "x" * 249, "y" * 32767,

@@ -5,13 +5,13 @@ import collections
 import sys
 from typing import Any
 
-from belongings import MEMBER, Objects, create_newer_groups, remove_everything
-from cluster_run import COMMON
-from fillings import MATCHING_PATTERNS, PATTERNS, Requests
-from isolation_case import IsolationCase, main
-from masks import MASKS
-from schema_client import errors_in
-from schema_messages import APIS, Api
+from harness.schema_client import errors_in
+from harness.schema_messages import APIS, Api
+from harness.tenants.belongings import MEMBER, Objects, create_newer_groups, remove_everything
+from tenants.isolation.cluster_run import COMMON
+from tenants.isolation.fillings import MATCHING_PATTERNS, PATTERNS, Requests
+from tenants.isolation.isolation_case import IsolationCase, main
+from tenants.isolation.masks import MASKS
 
 # These requests delete or end the attacker's own objects, so each version gets new ones.
 DESTRUCTIVE = {"DeleteTopics", "LeaveGroup", "InitProducerId", "EndTxn", "CreatePartitions"}

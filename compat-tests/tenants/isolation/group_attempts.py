@@ -1,12 +1,11 @@
 """Attempts 19 to 34: the groups and the transactions of a neighbour."""
 
-from belongings import (INSTANCE, LONG_MS, NEWER_GROUPS, add_partitions, fetch,
-                        first_heartbeat, join, offsets, topic)
-from cluster_run import ATTACKERS_PREFIX, COMMON, NEIGHBOURS_PREFIX, THEIRS
-from fillings import STORED
-from isolation_case import IsolationCase
-from schema_messages import APIS, assignment, subscription
-from topic_attempts import THEIR_NAMES, UNKNOWN
+from harness.schema_messages import APIS, assignment, subscription
+from harness.tenants.belongings import INSTANCE, LONG_MS, NEWER_GROUPS, add_partitions, fetch, first_heartbeat, join, offsets, topic
+from tenants.isolation.cluster_run import ATTACKERS_PREFIX, COMMON, NEIGHBOURS_PREFIX, THEIRS
+from tenants.isolation.fillings import STORED
+from tenants.isolation.isolation_case import IsolationCase
+from tenants.isolation.topic_attempts import THEIR_NAMES, UNKNOWN
 
 NO_MEMBER = "UNKNOWN_MEMBER_ID"
 WRONG_PRODUCER = "INVALID_PRODUCER_ID_MAPPING"

@@ -6,16 +6,14 @@ import ssl
 import struct
 import time
 
-from belongings import fetch, produce, scram_user, topic
-from cluster_run import COMMON, THEIRS
-from deployment import (ATTACKER, HOST, NEIGHBOUR, NEIGHBOURS_BYTES_PER_SECOND, OPERATOR, SERVER_NAMES, USERS,
-                        password_of)
-from fillings import STORED
-from isolation_case import IsolationCase
-from schema_client import POLL_SECONDS, WAIT_SECONDS_MAX, Client
-from topic_attempts import values_in
-
-from raw_login import log_in
+from harness.schema_client import POLL_SECONDS, WAIT_SECONDS_MAX, Client
+from harness.security.raw_login import log_in
+from harness.tenants.belongings import fetch, produce, scram_user, topic
+from tenants.isolation.cluster_run import COMMON, THEIRS
+from tenants.isolation.deployment import ATTACKER, HOST, NEIGHBOUR, NEIGHBOURS_BYTES_PER_SECOND, OPERATOR, SERVER_NAMES, USERS, password_of
+from tenants.isolation.fillings import STORED
+from tenants.isolation.isolation_case import IsolationCase
+from tenants.isolation.topic_attempts import values_in
 
 PROXY_HEADERS = (b"PROXY TCP4 127.0.0.1 127.0.0.1 1 2\r\n",
                  b"\r\n\r\n\0\r\nQUIT\n\x21\x11\0\x0c" + socket.inet_aton("127.0.0.1") * 2 + b"\0\1\0\2")

@@ -9,11 +9,11 @@ import unittest
 from collections.abc import Callable, Sequence
 from typing import Any, ClassVar
 
-from belongings import Objects, create_objects, remove_everything
-from cluster_run import COMMON, NEIGHBOURS_PREFIX, THEIRS, ClusterRun
-from deployment import TARGETS, Deployment
-from schema_client import Client, errors_in
-from schema_messages import Fields
+from harness.schema_client import Client, errors_in
+from harness.schema_messages import Fields
+from harness.tenants.belongings import Objects, create_objects, remove_everything
+from tenants.isolation.cluster_run import COMMON, NEIGHBOURS_PREFIX, THEIRS, ClusterRun
+from tenants.isolation.deployment import TARGETS, Deployment
 
 FINDINGS_SHOWN_MAX = 8
 

@@ -5,9 +5,8 @@ import struct
 from collections.abc import Container
 from typing import Any
 
-from schema_messages import UNKNOWN_TAGS, Struct
-
-from record_reader import HEADER
+from harness.record_reader import HEADER
+from harness.schema_messages import UNKNOWN_TAGS, Struct
 
 # The reason for each mask.  An id that belongs to another owner is never masked.
 MASKS = {

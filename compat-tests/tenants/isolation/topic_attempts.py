@@ -1,14 +1,13 @@
 """Attempts 1 to 18: the names, the metadata and the records of a neighbour's topics."""
 
-from belongings import MEMBER, TOPIC, create_newer_groups, fetch, produce, topic
-from cluster_run import ATTACKERS_PREFIX, COMMON, NEIGHBOURS_PREFIX, THEIRS
-from deployment import NEIGHBOUR, NODE_ID, RACK
-from fillings import METADATA_TOPIC_ID, STORED
-from isolation_case import IsolationCase
-from schema_client import errors_in
-from schema_messages import Fields
-
-from record_reader import batches_of
+from harness.record_reader import batches_of
+from harness.schema_client import errors_in
+from harness.schema_messages import Fields
+from harness.tenants.belongings import MEMBER, TOPIC, create_newer_groups, fetch, produce, topic
+from tenants.isolation.cluster_run import ATTACKERS_PREFIX, COMMON, NEIGHBOURS_PREFIX, THEIRS
+from tenants.isolation.deployment import NEIGHBOUR, NODE_ID, RACK
+from tenants.isolation.fillings import METADATA_TOPIC_ID, STORED
+from tenants.isolation.isolation_case import IsolationCase
 
 UNKNOWN = "UNKNOWN_TOPIC_OR_PARTITION"
 THEIR_NAMES = (THEIRS, STORED, NEIGHBOURS_PREFIX + THEIRS)

@@ -6,11 +6,10 @@ import tempfile
 import unittest
 from typing import Any
 
-from hosting import Host, stored_names
-
-from belongings import acl, offsets, produce, topic
-from cluster import Cluster, wait_until
-from schema_client import Client, errors_in
+from harness.cluster.cluster import Cluster, wait_until
+from harness.schema_client import Client, errors_in
+from harness.tenants.belongings import acl, offsets, produce, topic
+from harness.tenants.hosting import Host, stored_names
 
 NODES = {"kinds": ("muir",) * 4, "roles": ("controller", "broker", "broker", "broker")}
 FROM_FILE = {"muir.tenant.acme.listeners": "ONE", "muir.tenant.acme.max.topics": "2"}

@@ -8,15 +8,15 @@ import subprocess
 import tempfile
 import unittest
 
-from hosting import COMPAT, SECONDS_MAX
-
-from broker_process import die_with_parent, muir_program
-from cluster import wait_until
-from free_ports import free_ports
+from harness.broker_process import die_with_parent, muir_program
+from harness.cluster.cluster import wait_until
+from harness.free_ports import free_ports
+from harness.paths import ROOT
+from harness.tenants.hosting import SECONDS_MAX
 
 
 def example_blocks() -> list[str]:
-    text = (COMPAT.parent / "docs" / "features" / "tenants.md").read_text(encoding="utf-8")
+    text = (ROOT / "docs" / "features" / "tenants.md").read_text(encoding="utf-8")
     example = text.split("## An example\n", 1)[1].split("\n## ", 1)[0]
     ports = dict(zip(("9092", "9093", "9094"), free_ports(3), strict=True))
     return re.findall(r"```\n(.*?)```", re.sub(r"(?<=:)909[234]\b", lambda port: str(ports[port[0]]), example), re.S)

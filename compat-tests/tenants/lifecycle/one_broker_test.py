@@ -7,13 +7,12 @@ import tempfile
 import unittest
 from typing import Any
 
-from hosting import Host, stored_names
-
-import belongings
-from belongings import ANY_ACL, acl, produce, scram_user, topic
-from broker_process import Broker
-from cluster import wait_until
-from schema_client import Client, errors_in
+from harness.broker_process import Broker
+from harness.cluster.cluster import wait_until
+from harness.schema_client import Client, errors_in
+from harness.tenants import belongings
+from harness.tenants.belongings import ANY_ACL, acl, produce, scram_user, topic
+from harness.tenants.hosting import Host, stored_names
 
 AUTHORIZER = "org.apache.kafka.metadata.authorizer.StandardAuthorizer"
 

@@ -1,4 +1,4 @@
-// Sends random requests of every API and version through the checks.  compat-tests/proxy_acl compares the responses
+// Sends random requests of every API and version through the checks.  compat-tests/proxy/acl compares the responses
 // with those of a broker.
 #include "server/proxy/access/request_access.h"
 

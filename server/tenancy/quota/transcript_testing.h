@@ -9,7 +9,7 @@
 
 namespace muir::server {
 
-// Calls `line` for each line of a file that QuotaTranscripts in compat-tests/java wrote.  For tests.
+// Calls `line` for each line of a file that QuotaTranscripts in compat-tests/harness/java wrote.  For tests.
 inline void for_each_line(const std::string& name, const std::function<void(std::istringstream&)>& line) {
   std::ifstream file("server/tenancy/quota/testdata/" + name);
   ASSERT_TRUE(file) << name << ": run from the root of the tree";

@@ -8,11 +8,11 @@ must rebuild every schema, id and compatibility rule from the topic.
 import json
 import pathlib
 
-import scenario
-import toolchains
-from cluster import Cluster
-from free_ports import free_ports
-from scenario import Program, http
+from clients.ecosystem import toolchains
+from clients.ecosystem.scenarios import scenario
+from clients.ecosystem.scenarios.scenario import Program, http
+from harness.cluster.cluster import Cluster
+from harness.free_ports import free_ports
 
 SUBJECTS, VERSIONS = 10, 3
 CONFLICT = 409

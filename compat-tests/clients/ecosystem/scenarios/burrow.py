@@ -13,11 +13,11 @@ import pathlib
 import socket
 from collections.abc import Iterator
 
-import scenario
-from cluster import Cluster
-from free_ports import free_ports
-from scenario import Program, http
-from test_cache import step
+from clients.ecosystem.scenarios import scenario
+from clients.ecosystem.scenarios.scenario import Program, http
+from harness.cluster.cluster import Cluster
+from harness.free_ports import free_ports
+from harness.test_cache import step
 
 TOPIC, GROUP = "orders", "billing"
 NO_OFFSETS, UNDECODED = "failed to fetch offsets from broker", "failed to decode"

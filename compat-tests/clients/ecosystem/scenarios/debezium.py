@@ -17,12 +17,12 @@ import subprocess
 import tempfile
 from collections.abc import Iterator
 
-import scenario
-from cluster import Cluster
-from free_ports import free_ports
-from java_jars import SMOKE, jars, java
-from scenario import Program, http
-from test_cache import step
+from clients.ecosystem.scenarios import scenario
+from clients.ecosystem.scenarios.scenario import Program, http
+from harness.cluster.cluster import Cluster
+from harness.free_ports import free_ports
+from harness.java_jars import SMOKE, jars, java
+from harness.test_cache import step
 
 TOPIC = "shop.public.items"
 SNAPSHOT_ROWS = 200

@@ -1,12 +1,12 @@
-"""Runs an application of compat-tests/transactions on three nodes."""
+"""Runs an application of compat-tests/clients/transactions on three nodes."""
 
 import os
 import pathlib
 import random
 
-import scenario
-from applications import Application
-from application_run import Run
+from clients.ecosystem.scenarios import scenario
+from clients.transactions.application_run import Run
+from clients.transactions.applications import Application
 
 
 def check(kind: type[Application], folder: pathlib.Path) -> str:

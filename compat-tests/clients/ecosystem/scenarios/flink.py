@@ -4,13 +4,13 @@
 import pathlib
 import re
 
-import scenario
-import exactly_once
-from applications import Flink
+from clients.ecosystem.scenarios import exactly_once, scenario
+from clients.transactions.applications import Flink
+from harness.paths import COMPAT
 
 
 def check(folder: pathlib.Path) -> str:
-    requirements = (scenario.COMPAT / "transactions" / "flink" / "requirements.txt").read_text(encoding="utf-8")
+    requirements = (COMPAT / "clients/transactions/flink/requirements.txt").read_text(encoding="utf-8")
     version = re.findall(r"apache-flink==(\S+)", requirements)[0]
     return f"Flink SQL {version}, {exactly_once.check(Flink, folder)}"
 

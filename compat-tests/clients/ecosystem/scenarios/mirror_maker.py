@@ -8,13 +8,13 @@ the source must continue on the copy where it stopped, although the markers of t
 import pathlib
 import struct
 
-import scenario
-from cluster import Cluster
-from group_messages import call, expect_no_error
-from java_jars import java
-from kafka_messages import string
-from scenario import Program
-from test_cache import kafka_jars
+from clients.ecosystem.scenarios import scenario
+from clients.ecosystem.scenarios.scenario import Program
+from harness.cluster.cluster import Cluster
+from harness.group_messages import call, expect_no_error
+from harness.java_jars import java
+from harness.kafka_messages import string
+from harness.test_cache import kafka_jars
 
 JARS = scenario.HERE / "mirror_maker"
 TOPIC, GROUP = "orders", "billing"

@@ -1,19 +1,19 @@
 #!/usr/bin/env python3
-"""One round of every client of ../clients.py, each on a topic with three replicas."""
+"""One round of every client of ../client_rounds.py, each on a topic with three replicas."""
 
 import pathlib
 
-import scenario
-import clients
+from clients.ecosystem import client_rounds
+from clients.ecosystem.scenarios import scenario
 
 
 def check(folder: pathlib.Path) -> str:
-    commands = {name: prepare() for name, prepare in clients.CLIENTS.items()}
+    commands = {name: prepare() for name, prepare in client_rounds.CLIENTS.items()}
     versions = []
     with scenario.three_nodes(folder) as cluster:
         for name, command in commands.items():
             try:
-                line = clients.run(command, cluster.nodes[0].address, scenario.NODES)
+                line = client_rounds.run(command, cluster.nodes[0].address, scenario.NODES)
             except RuntimeError as failure:
                 raise AssertionError(f"{name} {failure}") from failure
             versions.append(line.removeprefix("ok ").split(":")[0])

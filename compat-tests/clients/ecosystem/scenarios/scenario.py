@@ -1,7 +1,4 @@
-"""What the scenarios share: a cluster of three nodes, a program under test, records through kcat, and the printed line.
-
-A scenario imports this module first, because it puts the harnesses of compat-tests on the module path.
-"""
+"""What the scenarios share: a cluster of three nodes, a program under test, records through kcat, and the printed line."""
 
 import json
 import pathlib
@@ -15,17 +12,15 @@ import urllib.error
 import urllib.request
 from collections.abc import Callable, Iterable, Mapping, Sequence
 
+from harness import kafka_messages
+from harness.broker_process import die_with_parent
+from harness.cluster.cluster import Cluster
+from harness.group_messages import committed_offsets, coordinator_of
+from harness.paths import HARNESS
+from harness.raw_connection import RawConnection
+from harness.test_cache import CannotPrepare, kafka_jars, made_once, step
+
 HERE = pathlib.Path(__file__).resolve().parent
-COMPAT = HERE.parent.parent
-sys.path += [str(COMPAT / folder) for folder in ("lib", "cluster", "ecosystem", "suites", "transactions")]
-
-import kafka_messages  # noqa: E402
-from broker_process import die_with_parent  # noqa: E402
-from cluster import Cluster  # noqa: E402
-from group_messages import committed_offsets, coordinator_of  # noqa: E402
-from raw_connection import RawConnection  # noqa: E402
-from test_cache import CannotPrepare, kafka_jars, made_once, step  # noqa: E402
-
 NODES = 3
 PARTITIONS = 3
 SETTINGS = {"group.initial.rebalance.delay.ms": "0", "offsets.topic.num.partitions": "3", "transaction.state.log.num.partitions": "3"}
@@ -164,8 +159,8 @@ def properties(file: pathlib.Path, settings: Mapping[str, object]) -> str:
 
 
 def install_packages(name: str) -> None:
-    """Installs what is missing of a set of lib/packages.sh.  sudo may ask for a password."""
-    command = ["bash", "-ec", '. "$0"; install_packages "$1"', str(COMPAT / "lib" / "packages.sh"), name]
+    """Installs what is missing of a set of harness/packages.sh.  sudo may ask for a password."""
+    command = ["bash", "-ec", '. "$0"; install_packages "$1"', str(HARNESS / "packages.sh"), name]
     if subprocess.run(command, check=False).returncode != 0:
         raise CannotPrepare(f"failed to install the Debian packages of the set {name}")
 

@@ -7,12 +7,12 @@ Spark's Kafka sink is at-least-once, so the copy may have duplicates.  The sums 
 import contextlib
 import pathlib
 
-import scenario
-from cluster import Cluster
-from java_jars import java
-from numbered_records import Input
-from scenario import Program
-from test_cache import kafka_jars
+from clients.ecosystem.scenarios import scenario
+from clients.ecosystem.scenarios.scenario import Program
+from clients.transactions.numbered_records import Input
+from harness.cluster.cluster import Cluster
+from harness.java_jars import java
+from harness.test_cache import kafka_jars
 
 JARS = scenario.HERE / "spark"
 OPENED_PACKAGES = ("java.lang", "java.lang.invoke", "java.io", "java.net", "java.nio", "java.util", "java.util.concurrent", "sun.nio.ch")

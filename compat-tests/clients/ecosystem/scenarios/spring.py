@@ -3,11 +3,11 @@
 
 import pathlib
 
-import scenario
-from cluster import Cluster
-from java_jars import java
-from scenario import Program
-from test_cache import kafka_jars
+from clients.ecosystem.scenarios import scenario
+from clients.ecosystem.scenarios.scenario import Program
+from harness.cluster.cluster import Cluster
+from harness.java_jars import java
+from harness.test_cache import kafka_jars
 
 JARS = scenario.HERE / "spring"
 KINDS = ["good"] * 18 + ["flaky", "poison"]

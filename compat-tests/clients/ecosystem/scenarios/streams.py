@@ -3,10 +3,9 @@
 
 import pathlib
 
-import scenario
-import exactly_once
-from applications import Streams
-from java_jars import SMOKE, jars
+from clients.ecosystem.scenarios import exactly_once, scenario
+from clients.transactions.applications import Streams
+from harness.java_jars import SMOKE, jars
 
 
 def check(folder: pathlib.Path) -> str:

@@ -8,11 +8,11 @@ import json
 import os
 import pathlib
 
-import scenario
-import toolchains
-from cluster import Cluster
-from scenario import Program
-from test_cache import CannotPrepare, made_once, step
+from clients.ecosystem import toolchains
+from clients.ecosystem.scenarios import scenario
+from clients.ecosystem.scenarios.scenario import Program
+from harness.cluster.cluster import Cluster
+from harness.test_cache import CannotPrepare, made_once, step
 
 VERSION = "1.37.2"
 MODULE_SUM = "h1:mYr0I/suEw9+UM4KrCFuYuzJuq/e99cINniIwqO6ykw="  # The module's go.sum pins its dependencies.

@@ -4,8 +4,8 @@ import pathlib
 import subprocess
 import typing
 
-from broker_process import START_SECONDS_MAX, Broker, command_of
-from free_ports import free_ports
+from harness.broker_process import START_SECONDS_MAX, Broker, command_of
+from harness.free_ports import free_ports
 
 OPEN_TOPIC = "several-partitions"
 

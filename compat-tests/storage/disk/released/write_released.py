@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Writes what compat-tests/disk/released_test.py opens: a small data directory of every kind of state, made by the broker
+"""Writes what compat-tests/storage/disk/released_test.py opens: a small data directory of every kind of state, made by the broker
 that $MUIR names.
 
   MUIR=PROGRAM write_released.py NAME      writes NAME.tar.xz beside this file
@@ -14,14 +14,11 @@ import tarfile
 import tempfile
 import time
 
+from harness.disk.remote import JAVA, Remote
+from storage.disk.compression_types import CODECS
+from storage.disk.released.released_directory import ALICE, OPEN_TOPIC, ReleasedDirectory
+
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE.parent), str(HERE.parent.parent / "lib"), str(HERE.parent.parent / "security")]
-
-from remote import JAVA, Remote  # noqa: E402
-from compression_types import CODECS  # noqa: E402
-
-from released_directory import ALICE, OPEN_TOPIC, ReleasedDirectory  # noqa: E402
-
 KEEP = "retention.ms=-1"  # The records get older than any other limit.
 COMPACTION_SECONDS_MAX = 60
 ROLL_MS = 60_000

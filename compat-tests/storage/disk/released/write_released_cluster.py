@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Writes what compat-tests/cluster/released_cluster_test.py and compat-tests/input/released_settings_test.py open.
+"""Writes what compat-tests/faults/cluster/released_cluster_test.py and compat-tests/protocol/input/released_settings_test.py open.
 
   write_released_cluster.py COMMIT PROGRAM
 
@@ -15,11 +15,10 @@ import sys
 import tarfile
 import tempfile
 
-from released_cluster import ReleasedCluster  # First: it makes the other modules available.
-
-from cluster import wait_until
-from cluster_contents import check_contents, describe_contents, wait_until_in_sync, write_contents
-from machines import Machine
+from harness.cluster.cluster import wait_until
+from harness.cluster.machines import Machine
+from harness.released.cluster_contents import check_contents, describe_contents, wait_until_in_sync, write_contents
+from harness.released.released_cluster import ReleasedCluster
 
 HERE = pathlib.Path(__file__).resolve().parent
 HOST = "127.0.0.86"  # It stays in the metadata log.  No test listens there.

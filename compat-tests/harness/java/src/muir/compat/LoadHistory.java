@@ -13,7 +13,7 @@ import org.apache.kafka.clients.producer.Producer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 
-/** The history of a {@link TransactionalLoad}, in the format of exactly_once/history.py.  Any thread may write. */
+/** The history of a {@link TransactionalLoad}, in the format of harness/history/history.py.  Any thread may write. */
 final class LoadHistory implements AutoCloseable {
     /** A tombstone has no value, so this header identifies it. */
     private static final String TOMBSTONE = "tombstone";

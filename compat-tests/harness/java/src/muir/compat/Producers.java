@@ -19,7 +19,7 @@ import org.apache.kafka.common.serialization.StringSerializer;
 /**
  * Producers HISTORY TOPIC PARTITIONS PRODUCERS RECORDS: idempotent producers that each send RECORDS a second to the
  * cluster at MUIR_BOOTSTRAP, until standard input is closed.  They append their events to a history, in the format of
- * fault/check_history.py.
+ * harness/history/check_history.py.
  */
 public final class Producers {
     private static final int OUTSTANDING_MAX = 500;

@@ -21,7 +21,7 @@ import org.apache.kafka.common.serialization.StringSerializer;
 
 /**
  * TransactionalLoad HISTORY SEED REQUEST_TIMEOUT_MS VERSION: transactional clients of the cluster at MUIR_BOOTSTRAP.  They work
- * until standard input is closed, and then everything is read once more.  exactly_once/transactional_load.py creates
+ * until standard input is closed, and then everything is read once more.  harness/history/transactional_load.py creates
  * the topics.  VERSION is the cluster's feature `transaction.version`, which the clients follow.
  * MUIR_CLIENT_SETTINGS may name a file with more settings, such as those of TLS and SASL.
  */

@@ -14,7 +14,7 @@ import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 
 /**
- * UpgradeLoad HISTORY TOPIC PARTITIONS KEY=VALUE...: the load of upgrade/load.cc with Kafka's clients, until standard
+ * UpgradeLoad HISTORY TOPIC PARTITIONS KEY=VALUE...: the load of operations/upgrade/load.cc with Kafka's clients, until standard
  * input ends.  The clients report lost connections in their log.
  */
 public final class UpgradeLoad {

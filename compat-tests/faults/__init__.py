@@ -1,0 +1,1 @@
+"""Tests of nodes and clusters under faults, and the simulation."""

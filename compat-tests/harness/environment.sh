@@ -1,0 +1,4 @@
+# Sets where the Python scripts of compat-tests find their modules.  ./dev and the shell runners source this file, and
+# compat-tests/CMakeLists.txt sets the same for ctest.  wire/generator has the parser of the schemas.
+PYTHONPATH=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && echo "$PWD/compat-tests:$PWD/wire/generator")
+export PYTHONPATH

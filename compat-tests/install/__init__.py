@@ -1,0 +1,1 @@
+"""Tests of the package, the container image, Kubernetes and arm64."""

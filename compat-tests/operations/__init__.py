@@ -1,0 +1,1 @@
+"""Tests of the command line, the console, monitoring, upgrades and migration."""

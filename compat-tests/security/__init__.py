@@ -1,0 +1,1 @@
+"""Tests of TLS, SASL and the limits that protect a broker."""

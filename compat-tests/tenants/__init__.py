@@ -1,0 +1,1 @@
+"""Tests of tenants: isolation, limits, life cycle and encryption at rest."""
