@@ -18,11 +18,12 @@ import time
 import ratios
 import steady_machine
 from harness.broker_process import muir_program
-from harness.cluster.cluster import Cluster, wait_until
+from harness.cluster.cluster import Cluster
 from harness.cluster.cluster_load import PARTITIONS, TOPIC, Load
 from harness.cluster.cluster_state import active_controller, partitions_of
 from harness.kafka_messages import create_topic
 from harness.paths import ROOT
+from harness.polling import eventually
 from harness.raw_connection import RawConnection
 from subjects import TUNED, fetch_kafka, kafka_sizing, wait_until_deleted
 
@@ -79,7 +80,7 @@ def pause_of(cluster: Cluster, load: Load, lose: str, is_controller: bool) -> fl
     time.sleep(2)  # The clients find the leaders.
     since = time.monotonic_ns()
     getattr(leader, lose)()
-    wait_until("others lead", lambda: all(leader.node_id not in one.in_sync for one in partitions_of(other.address, TOPIC)))
+    eventually("others lead", lambda: all(leader.node_id not in one.in_sync for one in partitions_of(other.address, TOPIC)))
     time.sleep(3)
     gap = longest_gap(load, since)
     leader.start()

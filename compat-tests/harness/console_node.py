@@ -10,8 +10,8 @@ import urllib.parse
 from typing import Any
 
 from harness.broker_process import Broker
-from harness.cluster.cluster import wait_until
 from harness.free_ports import free_ports
+from harness.polling import eventually
 from harness.record_batch import record_batch
 from harness.schema_client import Client, errors_in
 from harness.tenants.belongings import first_heartbeat, topic
@@ -77,7 +77,7 @@ class ConsoleNode(Console):
 
     def start(self) -> None:
         self.broker.start()
-        wait_until("the node is ready", self.is_ready)
+        eventually("the node is ready", self.is_ready)
 
     def close(self) -> None:
         """Fails if the broker does not stop cleanly."""

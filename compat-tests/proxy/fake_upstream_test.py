@@ -9,7 +9,7 @@ import tempfile
 import unittest
 
 from harness.kafka_messages import FETCH, METADATA, PRODUCE, Cursor, produce_request, string
-from harness.polling import SECONDS_MAX, wait_until
+from harness.polling import SECONDS_MAX, eventually
 from harness.proxy_process import Proxy, Settings
 from harness.raw_connection import API_VERSIONS, RawConnection, api_versions_request, request_header
 from proxy.proxy_requests import compact
@@ -99,7 +99,7 @@ class FakeUpstream(unittest.TestCase):
         return int(self.proxy.broker_address(node).rsplit(":", 1)[1])
 
     def assert_logged(self, text: str) -> None:
-        wait_until(lambda: text in self.proxy.log.read_text())
+        eventually(f"the log has {text!r}", lambda: text in self.proxy.log.read_text())
 
     def test_unknown_tagged_fields_pass_without_a_tenant(self) -> None:
         self.start()

@@ -11,7 +11,7 @@ import unittest
 
 from harness.broker_process import Broker
 from harness.kafka_messages import FETCH, Cursor, create_topic, produce_request, string
-from harness.polling import SECONDS_MAX, wait_until
+from harness.polling import SECONDS_MAX, eventually
 from harness.proxy_process import RELOADED, Proxy, ProxyRefusal, Settings
 from harness.raw_connection import RawConnection, request_header
 from harness.record_batch import record_batch
@@ -121,7 +121,7 @@ class Forwarding(unittest.TestCase):
     def test_a_wrong_password_of_the_proxy_is_logged(self) -> None:
         proxy = self.start(self.own_login("wrong-secret"), upstream=self.broker.addresses["SAFE"])
         self.assertTrue(is_closed(self.connect(proxy.address), metadata_request()))
-        wait_until(lambda: "Invalid username or password" in proxy.log.read_text())
+        eventually("the failure is logged", lambda: "Invalid username or password" in proxy.log.read_text())
         self.assertNotIn("wrong-secret", proxy.log.read_text())
 
     def test_credentials_are_passed_through(self) -> None:
@@ -155,7 +155,7 @@ class Forwarding(unittest.TestCase):
         proxy = self.start({"muir.proxy.quota.all": "user=ANONYMOUS producer_byte_rate=1000 consumer_byte_rate=1000"})
         self.assertEqual(create_topic(self.connect(proxy.address), "limited"), 0)
         batch = record_batch([bytes(50_000)], int(time.time() * 1000))
-        wait_until(lambda: "limited" in metadata(self.connect(self.broker.address)).topics)
+        eventually("the broker knows the topic", lambda: "limited" in metadata(self.connect(self.broker.address)).topics)
         response = self.connect(proxy.address).call(produce_request("limited", 0, batch))
         self.assertGreater(struct.unpack(">i", response[-4:])[0], 0)
         response = self.fetch(proxy.address)

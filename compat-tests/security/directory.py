@@ -8,7 +8,7 @@ import subprocess
 
 from harness.broker_process import die_with_parent
 from harness.free_ports import free_ports
-from harness.polling import SECONDS_MAX, wait_until
+from harness.polling import SECONDS_MAX, eventually
 
 ENVIRONMENT = {**os.environ, "PATH": f"{os.environ.get('PATH', '')}:/usr/sbin"}
 
@@ -52,7 +52,7 @@ class Daemon:
         with open(self.log, "ab") as log:
             self.process = subprocess.Popen(self.command, env=ENVIRONMENT, stdin=subprocess.DEVNULL, stdout=log, stderr=log,
                                             preexec_fn=die_with_parent, start_new_session=True)
-        wait_until(self._accepts)
+        eventually("the server accepts connections", self._accepts)
 
     def stop(self) -> None:
         if self.process:

@@ -9,7 +9,7 @@ import tempfile
 import unittest
 
 from harness.kafka_messages import Cursor, alter_broker_config, create_topic, string
-from harness.polling import SECONDS_MAX, wait_until
+from harness.polling import SECONDS_MAX, eventually
 from harness.raw_connection import RawConnection, request_header
 from harness.security.raw_login import SASL_AUTHENTICATE, SASL_AUTHENTICATION_FAILED, authenticate, handshake, log_in, plain
 from harness.security.secure_broker import SecureBroker, java_clients
@@ -124,7 +124,7 @@ class PlainVerifier(unittest.TestCase):
             try:
                 self.assertEqual(self.outcome("NO_PROBE", "alice", PASSWORDS["alice"]), UNAVAILABLE)
                 client = threads.submit(java_clients, self.folder / "java", {"alice": settings})
-                wait_until(lambda: failures() >= 3 or client.done())
+                eventually("three failures, or the end of the client", lambda: failures() >= 3 or client.done())
             finally:
                 self.saslauthd.start()
             self.assertEqual(client.result(), {"alice": "ok"})
@@ -150,7 +150,7 @@ class PlainVerifier(unittest.TestCase):
         with self.new_broker("stopping") as broker:
             blocked = self.begin_login(broker)
             threads = pathlib.Path(f"/proc/{broker.process.pid}/task")
-            wait_until(lambda: "verifier\n" in [name.read_text() for name in threads.glob("*/comm")])
+            eventually("the verifier has a thread", lambda: "verifier\n" in [name.read_text() for name in threads.glob("*/comm")])
         self.assertIsNone(blocked.receive())
 
     def test_users_of_sasldb_log_in_within_their_realm(self) -> None:

@@ -11,7 +11,7 @@ import time
 import unittest
 
 from harness.kafka_messages import Cursor, string
-from harness.polling import SECONDS_MAX, wait_until
+from harness.polling import SECONDS_MAX, eventually
 from harness.raw_connection import RawConnection, api_versions_request, request_header
 from harness.security.certificates import Authority
 from harness.security.secure_broker import SecureBroker
@@ -59,7 +59,7 @@ class ProxyProtocol(unittest.TestCase):
                 string(host) + struct.pack(">bb", ALL, ALLOW) for host in (ALLOWED, ALLOWED_IPV6)]
         with RawConnection(cls.broker.address, SECONDS_MAX) as operator:
             operator.call(request_header(CREATE_ACLS, 1, 1) + struct.pack(">i", len(acls)) + b"".join(acls))
-            wait_until(lambda: topic_error(operator) == TOPIC_AUTHORIZATION_FAILED)
+            eventually("the ACLs apply", lambda: topic_error(operator) == TOPIC_AUTHORIZATION_FAILED)
 
     @classmethod
     def new_broker(cls, name: str, settings: dict[str, str]) -> SecureBroker:
@@ -74,7 +74,7 @@ class ProxyProtocol(unittest.TestCase):
         return connection
 
     def assert_logged(self, text: str) -> None:
-        wait_until(lambda: text in self.broker.log.read_text())
+        eventually(f"the log has {text!r}", lambda: text in self.broker.log.read_text())
 
     def test_acls_and_the_log_use_the_address_in_the_header(self) -> None:
         for header in (version_1, version_2):
@@ -111,7 +111,7 @@ class ProxyProtocol(unittest.TestCase):
         self.assertFalse(is_served(self.connect(version_2(LIMITED))))
         self.assertTrue(is_served(self.connect(version_2(ALLOWED))))
         first.socket.close()
-        wait_until(lambda: is_served(self.connect(version_2(LIMITED))))
+        eventually("the address is below its limit", lambda: is_served(self.connect(version_2(LIMITED))))
 
     def test_the_header_is_required(self) -> None:
         self.assertFalse(is_served(self.connect(b"")))

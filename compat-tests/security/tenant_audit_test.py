@@ -9,7 +9,7 @@ import unittest
 
 from harness.broker_process import muir_program
 from harness.kafka_messages import create_topic
-from harness.polling import SECONDS_MAX, wait_until
+from harness.polling import SECONDS_MAX, eventually
 from harness.proxy_process import Proxy
 from harness.raw_connection import RawConnection
 from harness.security.certificates import Authority
@@ -63,7 +63,7 @@ class TenantAudit(unittest.TestCase):
 
     def lines_until(self, file: pathlib.Path, text: str) -> list[str]:
         """Waits for a line with this text.  Returns all lines without their time."""
-        wait_until(lambda: file.exists() and text in file.read_text())
+        eventually(f"{file.name} has {text!r}", lambda: file.exists() and text in file.read_text())
         return [line.split("] ", 1)[1] for line in file.read_text().splitlines()]
 
     def test_each_tenant_reads_its_own_events_with_its_own_names(self) -> None:
@@ -108,7 +108,7 @@ class TenantAudit(unittest.TestCase):
         context.load_cert_chain(nobody.certificate, nobody.key)
         connection = self.connect(None, "MUTUAL", context)
         connection.send_raw((1 << 20).to_bytes(4, "big"))
-        wait_until(lambda: f"above the limit size={1 << 20} " in self.broker.log.read_text())
+        eventually("the size is logged", lambda: f"above the limit size={1 << 20} " in self.broker.log.read_text())
 
     def test_a_tls_session_does_not_carry_its_tenant_to_another_name(self) -> None:
         for name in ("first", "second"):
@@ -142,7 +142,7 @@ class TenantAudit(unittest.TestCase):
         self.tenant("delete", "brief", "--yes")
         successor = self.create("brief")
         self.logged_in("brief", "admin")
-        wait_until(lambda: not file.exists())
+        eventually("the audit log is deleted", lambda: not file.exists())
         self.assertEqual(len(self.lines_until(successor, "User:admin")), 1)
         self.assertTrue(neighbour.exists())
 

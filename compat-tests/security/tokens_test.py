@@ -9,6 +9,7 @@ import unittest
 
 from harness.broker_process import default_kind
 from harness.kafka_messages import create_topic
+from harness.polling import eventually
 from harness.raw_connection import RawConnection
 from harness.security import raw_tokens
 from harness.security.logins import JAVA, KINDS, all_ok, outcomes, run
@@ -24,14 +25,7 @@ SCRAM = ("SCRAM-SHA-256", "SCRAM-SHA-512")
 AUTHORIZER = "org.apache.kafka.metadata.authorizer.StandardAuthorizer"
 REFUSED = "Authentication failed during authentication due to invalid credentials with SASL mechanism "
 TOPIC_AUTHORIZATION_FAILED = 29
-
-
-def until(is_so, why, seconds=20):
-    ends = time.monotonic() + seconds
-    while not is_so():
-        if time.monotonic() > ends:
-            raise AssertionError(why)
-        time.sleep(0.05)
+WAIT_SECONDS_MAX = 20
 
 
 def connected(address):
@@ -80,7 +74,7 @@ class Tokens(unittest.TestCase):
 
     # A token is there for a moment before every part of a broker knows of it.
     def usable(self, token):
-        until(lambda: self.log_in_with(token)[1][0] == NONE, "nobody can log in with the token")
+        eventually("the token authenticates", lambda: self.log_in_with(token)[1][0] == NONE, WAIT_SECONDS_MAX)
         return token
 
     def expire_now(self, connection, hmac, version=2):
@@ -100,7 +94,7 @@ class Tokens(unittest.TestCase):
                 self.assertEqual((made.expires - made.issued, made.ends - made.issued), (DAY_MS, MAX_LIFETIME_MS))
                 self.assertEqual((len(made.id), len(made.hmac)), (22, 64))
 
-                until(lambda: made.id in describe(alice, version=version)[1], "the token is not shown")
+                eventually("the token is shown", lambda: made.id in describe(alice, version=version)[1], WAIT_SECONDS_MAX)
                 shown = describe(alice, version=version)[1][made.id]
                 self.assertEqual(shown._replace(renewers=()), made)
                 self.assertEqual(sorted(shown.renewers), ["User:bob", "User:carol"])
@@ -108,9 +102,9 @@ class Tokens(unittest.TestCase):
                 error, expires = renew(alice, made.hmac, HOUR_MS, min(version, 2))
                 self.assertEqual(error, NONE)
                 self.assertLess(abs(expires - before - HOUR_MS), 60_000)
-                until(lambda: describe(alice)[1][made.id].expires == expires, "the token is not renewed")
+                eventually("the token is renewed", lambda: describe(alice)[1][made.id].expires == expires, WAIT_SECONDS_MAX)
                 self.expire_now(alice, made.hmac, min(version, 2))
-                until(lambda: made.id not in describe(alice)[1], "the token is still there")
+                eventually("the token is removed", lambda: made.id not in describe(alice)[1], WAIT_SECONDS_MAX)
                 self.assertEqual(renew(alice, made.hmac, -1, min(version, 2)), (NOT_FOUND, 0))
                 self.assertEqual(expire(alice, made.hmac, -1, min(version, 2)), (NOT_FOUND, 0))
 
@@ -121,7 +115,7 @@ class Tokens(unittest.TestCase):
         for asked in (0, -5, 30 * DAY_MS, (1 << 63) - 1):
             made = create(alice, max_lifetime_ms=asked)
             self.assertEqual((made.expires - made.issued, made.ends - made.issued), (DAY_MS, MAX_LIFETIME_MS))
-        until(lambda: short.id in describe(alice)[1], "the token is not shown")
+        eventually("the token is shown", lambda: short.id in describe(alice)[1], WAIT_SECONDS_MAX)
         self.assertEqual(renew(alice, short.hmac, (1 << 63) - 1), (NONE, short.ends))
         self.assertEqual(expire(alice, short.hmac, (1 << 63) - 1), (NONE, short.ends))
         self.expire_now(alice, short.hmac)
@@ -151,7 +145,7 @@ class Tokens(unittest.TestCase):
         alice, bob = self.connect("alice"), self.connect("bob")
         own = create(alice)
         shared = create(alice, ["User:bob"])
-        until(lambda: own.id in describe(alice)[1] and shared.id in describe(alice)[1], "the tokens are not shown")
+        eventually("the tokens are shown", lambda: own.id in describe(alice)[1] and shared.id in describe(alice)[1], WAIT_SECONDS_MAX)
         self.assertEqual(renew(bob, own.hmac), (OWNER_MISMATCH, 0))
         self.assertEqual(expire(bob, own.hmac), (OWNER_MISMATCH, 0))
         self.assertEqual(renew(bob, shared.hmac)[0], NONE)
@@ -167,21 +161,21 @@ class Tokens(unittest.TestCase):
         alice, bob = self.connect("alice"), self.connect("bob")
         mine, yours = create(alice), create(alice, owner="User:dora")
         self.assertEqual((yours.error, yours.owner, yours.requester), (NONE, "User:dora", "User:alice"))
-        until(lambda: {mine.id, yours.id} <= describe(alice)[1].keys(), "the tokens are not shown")
+        eventually("the tokens are shown", lambda: {mine.id, yours.id} <= describe(alice)[1].keys(), WAIT_SECONDS_MAX)
         self.assertFalse({mine.id, yours.id} & describe(bob)[1].keys())
 
         acls(self.broker, "--allow-principal", "User:bob", "--operation", "Describe", "--delegation-token", mine.id)
-        until(lambda: mine.id in describe(bob)[1], "DESCRIBE on the token shows it")
+        eventually("DESCRIBE on the token shows it", lambda: mine.id in describe(bob)[1], WAIT_SECONDS_MAX)
         self.assertNotIn(yours.id, describe(bob)[1])
         acls(self.broker, "--allow-principal", "User:bob", "--operation", "DescribeTokens", "--user-principal", "User:dora")
-        until(lambda: yours.id in describe(bob)[1], "DESCRIBE_TOKENS on the owner shows it")
+        eventually("DESCRIBE_TOKENS on the owner shows it", lambda: yours.id in describe(bob)[1], WAIT_SECONDS_MAX)
         self.assertEqual(describe(bob, ["User:dora"])[1].keys(), {yours.id})
 
         self.assertEqual(create(bob, owner="User:erna").error, AUTHORIZATION_FAILED)
         acls(self.broker, "--allow-principal", "User:bob", "--operation", "CreateTokens", "--user-principal", "User:erna")
-        until(lambda: create(bob, owner="User:erna").error == NONE, "CREATE_TOKENS on the owner lets him")
+        eventually("CREATE_TOKENS on the owner lets him", lambda: create(bob, owner="User:erna").error == NONE, WAIT_SECONDS_MAX)
         made = create(bob, owner="User:erna")
-        until(lambda: made.id in describe(bob)[1], "the requester sees the token")
+        eventually("the requester sees the token", lambda: made.id in describe(bob)[1], WAIT_SECONDS_MAX)
         self.assertEqual(renew(bob, made.hmac), (OWNER_MISMATCH, 0), "but it is not his")
 
     def test_its_holder_logs_in_as_its_owner(self):
@@ -204,7 +198,7 @@ class Tokens(unittest.TestCase):
         self.assertEqual(error, NONE)
         self.assertTrue(0 < lifetime_ms <= 20_000, lifetime_ms)
         self.assertLess(abs(token.expires - time.time() * 1000 - lifetime_ms), 2_000)
-        until(lambda: connection.call(metadata_request()) is None, "the session outlives its token", 30)
+        eventually("the session ends with its token", lambda: connection.call(metadata_request()) is None, 30)
         self.assertGreaterEqual(time.time() * 1000, token.expires)
 
     def test_a_token_makes_shows_and_moves_no_token(self):
@@ -219,7 +213,7 @@ class Tokens(unittest.TestCase):
         alice = self.connect("alice")
         token, gone = self.usable(create(alice)), self.usable(create(alice))
         self.assertEqual(expire(alice, gone.hmac, -1)[0], NONE)
-        until(lambda: self.log_in_with(gone)[1][0] != NONE, "a token that is gone lets nobody in")
+        eventually("a token that is gone lets nobody in", lambda: self.log_in_with(gone)[1][0] != NONE, WAIT_SECONDS_MAX)
         unknown = token._replace(id="AAAAAAAAAAAAAAAAAAAAAA")
         for mechanism in SCRAM:
             for case, end in {"wrong hmac": self.log_in_with(token, mechanism, hmac=b"\0" * 64),
@@ -243,15 +237,15 @@ class Tokens(unittest.TestCase):
     def test_an_ended_token_is_swept_away(self):
         alice = self.connect("alice")
         token = create(alice, max_lifetime_ms=1)
-        until(lambda: renew(alice, token.hmac)[0] in (EXPIRED, NOT_FOUND), "the token does not end")
-        until(lambda: renew(alice, token.hmac) == (NOT_FOUND, 0), "the token is not swept away")
+        eventually("the token expires", lambda: renew(alice, token.hmac)[0] in (EXPIRED, NOT_FOUND), WAIT_SECONDS_MAX)
+        eventually("the expired token is removed", lambda: renew(alice, token.hmac) == (NOT_FOUND, 0), WAIT_SECONDS_MAX)
         self.assertNotIn(token.id, describe(alice)[1])
 
     def test_tokens_outlive_the_broker(self):
         token = self.usable(create(self.connect("alice"), ["User:bob"]))
         self.broker.stop()
         self.broker.start()
-        until(lambda: self.log_in_with(token)[1][0] == NONE, "nobody can log in with the token")
+        eventually("the token authenticates", lambda: self.log_in_with(token)[1][0] == NONE, WAIT_SECONDS_MAX)
         shown = describe(self.connect("bob"))[1][token.id]
         self.assertEqual(shown, token._replace(renewers=("User:bob",)))
 
@@ -313,7 +307,7 @@ class Directory(unittest.TestCase):
                                 self.assertEqual(end[0], NONE, (kind, mechanism))
                     made = create(alice)
                     tokens[made.id] = made
-                    until(lambda: made.id in describe(alice)[1], "the token is not shown")
+                    eventually("the token is shown", lambda: made.id in describe(alice)[1], WAIT_SECONDS_MAX)
 
 
 class NoTokens(unittest.TestCase):

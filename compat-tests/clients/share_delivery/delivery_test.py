@@ -7,10 +7,11 @@ import tempfile
 import unittest
 
 from harness.broker_process import Broker
-from harness.cluster.cluster import Cluster, wait_until
+from harness.cluster.cluster import Cluster
 from harness.cluster.cluster_state import partitions_of
 from harness.disk.marked_records import (TENANT, TOPIC, create_tenant, create_topic_on, files_with_marks, kcat, key_settings, marked,
                                          new_key, tenant_listener, write)
+from harness.polling import eventually
 from harness.schema_client import Client
 from harness.share_member import ACCEPT, REJECT, RELEASE, Delivery, Member, configure_group, join
 
@@ -31,7 +32,7 @@ def letter(offset: int, count: int, why: str) -> str:
 
 def letters_in(address: str, topic: str, count: int) -> list[str]:
     """Waits for so many dead letters, and returns all."""
-    wait_until(f"{topic} exists", lambda: any(one.leader >= 0 for one in partitions_of(address, topic)))
+    eventually(f"{topic} exists", lambda: any(one.leader >= 0 for one in partitions_of(address, topic)))
     options = ("-C", "-t", topic, "-X", "fetch.wait.max.ms=10", "-f", "%h %k:%s\\n")
     kcat(address, *options, "-c", str(count))
     return kcat(address, *options, "-e").splitlines()
@@ -51,7 +52,7 @@ class ThreeNodes(DeliveryCase):
     def test_dead_letters_reach_another_broker_and_a_new_leader_continues(self) -> None:
         cluster = self.enterContext(Cluster(self.folder, {**SETTINGS, "share.coordinator.state.topic.replication.factor": "3"}))
         first, second = cluster.node(1).address, cluster.node(2).address
-        wait_until("all brokers are unfenced", lambda: create_topic_on(first, "orders", [1, 2, 3]) == 0)
+        eventually("all brokers are unfenced", lambda: create_topic_on(first, "orders", [1, 2, 3]) == 0)
         admin = Client(first)
         self.addCleanup(admin.close)
         admin.must("CreateTopics", timeout_ms=30000, topics=[{
@@ -107,7 +108,7 @@ class OneNode(DeliveryCase):
         configure_group([self.address], prefix + "g", {TOPIC_KEY: "dlq.of-the-operator"})
         self.assertEqual(member.fetch(1), [Delivery(2, 2, 1)])
         self.assertEqual(member.acknowledge(2, [REJECT]), "NONE")
-        wait_until("the loss is logged", lambda: "does not belong to the tenant" in self.broker.log.read_text())
+        eventually("the loss is logged", lambda: "does not belong to the tenant" in self.broker.log.read_text())
         self.assertEqual(partitions_of(self.address, "dlq.of-the-operator"), [])
 
     def test_a_throttled_member_gets_its_records(self) -> None:

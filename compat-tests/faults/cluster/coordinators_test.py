@@ -11,9 +11,10 @@ import unittest
 from typing import Any
 
 from harness.broker_process import Broker
-from harness.cluster.cluster import BOTH_ROLES, Cluster, wait_until
+from harness.cluster.cluster import BOTH_ROLES, Cluster
 from harness.cluster.cluster_state import partitions_of
 from harness.kafka_messages import produce
+from harness.polling import eventually
 from harness.record_batch import record_batch
 from harness.schema_client import Client
 from harness.share_member import Delivery, Member, join
@@ -58,7 +59,7 @@ class CoordinatorCase(unittest.TestCase):
         wanted = {"name": topic, "num_partitions": -1, "replication_factor": -1, "assignments": [{"broker_ids": replicas}]}
         self.client.until(lambda response: response.topics[0].error_code == "NONE", "CreateTopics", timeout_ms=30000,
                           topics=[wanted])
-        wait_until(f"{topic} exists", lambda: bool(partitions_of(self.client.address, topic)))
+        eventually(f"{topic} exists", lambda: bool(partitions_of(self.client.address, topic)))
 
 
 class TwoBrokers(CoordinatorCase):
@@ -75,7 +76,7 @@ class TwoBrokers(CoordinatorCase):
         self.create("orders", [2, 1])
 
     def wait_for_replicas(self, count: int) -> None:
-        wait_until(f"{count} replicas are in sync",
+        eventually(f"{count} replicas are in sync",
                    lambda: len(partitions_of(self.client.address, OFFSETS)[0].in_sync) == count)
 
     @staticmethod
@@ -98,7 +99,7 @@ class TwoBrokers(CoordinatorCase):
 
         os.kill(self.follower_pid, signal.SIGSTOP)
         self.client.must("DeleteTopics", topics=[{"name": "scratch"}], timeout_ms=30000)
-        wait_until("node 1 leads the other topic", lambda: partitions_of(self.client.address, "orders")[0].leader == 1)
+        eventually("node 1 leads the other topic", lambda: partitions_of(self.client.address, "orders")[0].leader == 1)
         self.wait_for_replicas(1)
         self.create("scratch", [1])
         self.assertEqual(self.offsets_of("new"), {"orders": 7})
@@ -148,14 +149,14 @@ class TwoBrokers(CoordinatorCase):
 
         before = leader_epoch()
         self.client.must("AlterPartitionReassignments", topics=[{"name": OFFSETS, "partitions": [{"replicas": [1]}]}])
-        wait_until("the leader has a new epoch", lambda: leader_epoch() > before)
+        eventually("the leader has a new epoch", lambda: leader_epoch() > before)
         self.assertEqual(self.once("SyncGroup", protocol_type="test", protocol_name="any", **member).error_code, "NONE")
 
 
 class OneBroker(CoordinatorCase):
     def write(self, count: int) -> None:
         batch = record_batch([b"job"] * count, int(time.time() * 1000))
-        wait_until("the records are written", lambda: produce(self.client.connection, "jobs", 0, batch).error == 0)
+        eventually("the records are written", lambda: produce(self.client.connection, "jobs", 0, batch).error == 0)
 
     def test_a_share_group_that_begins_at_the_end_delivers_again_after_a_crash(self) -> None:
         broker = self.enterContext(Broker(self.folder / "broker", settings=SETTINGS))

@@ -10,12 +10,13 @@ import sys
 import tempfile
 import unittest
 
-from harness.cluster.cluster import Cluster, Node, wait_until
+from harness.cluster.cluster import Cluster, Node
 from harness.cluster.cluster_load import PARTITIONS, TOPIC, Load
 from harness.cluster.cluster_state import active_controller, partitions_of
 from harness.cluster.machines import LOOPBACK, Machine
 from harness.disk.loop_disk import LoopDisk, fill, is_possible, shut_down
 from harness.kafka_messages import create_topic, produce
+from harness.polling import eventually
 from harness.raw_connection import RawConnection
 from harness.record_batch import record_batch
 from harness.record_reader import read_partition
@@ -60,7 +61,7 @@ class DiskFaults(unittest.TestCase):
         def is_replaced() -> bool:
             states = partitions_of(other.address, topic)
             return bool(states) and all(one.leader > 0 and node.node_id not in one.in_sync for one in states)
-        wait_until(f"node {node.node_id} has left all ISRs of {topic}", is_replaced)
+        eventually(f"node {node.node_id} has left all ISRs of {topic}", is_replaced)
 
     def test_a_full_disk_hands_over_and_returns_without_a_restart(self) -> None:
         node = self.start(self.small_machine("small"))
@@ -92,7 +93,7 @@ class DiskFaults(unittest.TestCase):
             self.assertEqual(produce(connection, TOPIC, partition, small, acks=1).error, 0)
             fill(node.machine.disk / "ballast")
             self.assertEqual(produce(connection, TOPIC, partition, large).error, KAFKA_STORAGE_ERROR)
-        wait_until("the replica is truncated", lambda: "Truncated a replica" in node.log.read_text())
+        eventually("the replica is truncated", lambda: "Truncated a replica" in node.log.read_text())
         self.assertNotIn("went offline", node.log.read_text())
         self.assertEqual(segment_of(node, partition).stat().st_size, len(large))
 
@@ -102,7 +103,7 @@ class DiskFaults(unittest.TestCase):
         load = self.start_load()
         for machine in machines:
             fill(machine.disk / "ballast")
-        wait_until("all nodes lack space", lambda: all("No space left" in one.log.read_text() for one in self.cluster.nodes))
+        eventually("all nodes lack space", lambda: all("No space left" in one.log.read_text() for one in self.cluster.nodes))
         for machine in machines:
             (machine.disk / "ballast").unlink()
         load.wait_for_records(1000)

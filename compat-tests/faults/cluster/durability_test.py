@@ -10,9 +10,10 @@ import time
 import unittest
 
 from faults.cluster.long_form import long_form
-from harness.cluster.cluster import Cluster, wait_until
+from harness.cluster.cluster import Cluster
 from harness.cluster.cluster_state import delete_topic
 from harness.kafka_messages import EARLIEST, LATEST, Cursor, create_topic, fetch, offset_at, produce, produce_request, produced, string
+from harness.polling import eventually
 from harness.raw_connection import RawConnection, request_header
 from harness.record_batch import record_batch
 from harness.record_reader import batches_of
@@ -52,7 +53,7 @@ class Durability(unittest.TestCase):
 
     def create(self, partitions: int = 1, settings: dict[str, str] | None = None, topic: str = TOPIC) -> None:
         self.assertEqual(create_topic(self.connection, topic, partitions, settings), 0)
-        wait_until("the topic has a leader", lambda: offset_at(self.connection, topic, partitions - 1, LATEST)[0] == 0)
+        eventually("the topic has a leader", lambda: offset_at(self.connection, topic, partitions - 1, LATEST)[0] == 0)
 
     def append(self, count: int, batch: bytes = SMALL, partition: int = 0) -> None:
         for _ in range(count):
@@ -143,15 +144,15 @@ class Durability(unittest.TestCase):
         self.limit_descriptors(len(os.listdir(f"/proc/{self.node.process.pid}/fd")) + 5)
         for _ in range(20):
             self.enterContext(RawConnection(self.node.address, 60))
-        wait_until("connections are refused", lambda: "Too many open files" in self.node.log.read_text())
+        eventually("connections are refused", lambda: "Too many open files" in self.node.log.read_text())
 
         self.create(50, {**SMALL_SEGMENTS, "flush.messages": "1"})
         for partition in range(50):
             self.append(1, partition=partition)
         self.append(6, LARGE)
         self.assertEqual(delete_records(self.connection, 0, 5), 0)
-        wait_until("a segment is deleted", lambda: not (self.node.data / f"{TOPIC}-0" / f"{0:020}.log").exists())
-        wait_until("a snapshot is written", lambda: len(list(self.node.metadata.glob("*/*[1-9]*-*.checkpoint"))) > 0)
+        eventually("a segment is deleted", lambda: not (self.node.data / f"{TOPIC}-0" / f"{0:020}.log").exists())
+        eventually("a snapshot is written", lambda: len(list(self.node.metadata.glob("*/*[1-9]*-*.checkpoint"))) > 0)
 
         self.assertEqual(self.offsets(), [5, 6])
         self.node.stop()

@@ -10,10 +10,11 @@ import subprocess
 import tempfile
 import unittest
 
-from harness.cluster.cluster import Cluster, wait_until
+from harness.cluster.cluster import Cluster
 from harness.cluster.cluster_state import partitions_of
 from harness.cluster.kept_records import KeptRecords, muir, muir_program
 from harness.paths import ROOT
+from harness.polling import eventually
 from harness.private_machine import be, enter
 
 ADDRESSES = [f"127.0.0.1:{port}" for port in (9092, 9093, 9094)]
@@ -33,10 +34,10 @@ class Examples(unittest.TestCase):
         with subprocess.Popen(["bash", "-ec", script], cwd=folder, start_new_session=True, stdout=subprocess.PIPE,
                               env={**os.environ, "PATH": f"{folder}:{ROOT / 'docker'}:{os.environ['PATH']}"}) as shell:
             try:
-                wait_until("all nodes serve", lambda: all(map(is_serving, ADDRESSES)))
+                eventually("all nodes serve", lambda: all(map(is_serving, ADDRESSES)))
                 muir("produce", "-t", "greetings", given="hello\n")
                 self.assertEqual(muir("consume", "-b", ADDRESSES[2], "-t", "greetings", "-e"), "hello\n")
-                wait_until("three replicas", lambda: len(partitions_of(ADDRESSES[0], "greetings")[0].in_sync) == 3)
+                eventually("three replicas", lambda: len(partitions_of(ADDRESSES[0], "greetings")[0].in_sync) == 3)
             finally:
                 os.killpg(shell.pid, signal.SIGKILL)
                 shell.communicate()

@@ -9,8 +9,9 @@ import unittest
 
 from faults.cluster.long_form import long_form
 from harness.broker_process import die_with_parent, muir_program
-from harness.cluster.cluster import new_directory_id, wait_until
+from harness.cluster.cluster import new_directory_id
 from harness.free_ports import free_ports
+from harness.polling import eventually
 
 CLUSTER_ID, APACHES_ID = "4L6g3nShT-eMCtK--X86sw", "5L6g3nShT-eMCtK--X86sw"
 BOTH = "broker,controller"
@@ -63,7 +64,7 @@ class FirstStart(unittest.TestCase):
                 seen["cluster_id"], [one["id"] for one in seen["brokers"]], [one["id"] for one in seen["quorum"]["voters"]]]
 
         try:
-            wait_until("each broker sees the whole cluster", lambda: all(map(is_whole, brokers)), 120)
+            eventually("each broker sees the whole cluster", lambda: all(map(is_whole, brokers)), 120)
         except AssertionError:
             print(*(node.log.read_text()[-2000:] for node in nodes), sep="\n")
             raise

@@ -12,11 +12,12 @@ from collections.abc import Iterator
 
 from faults.cluster.long_form import long_form
 from faults.cluster.unsteady_link import Link, unsteady_link
-from harness.cluster.cluster import Cluster, Node, wait_until
+from harness.cluster.cluster import Cluster, Node
 from harness.cluster.cluster_state import PartitionState, partitions_of
 from harness.cluster.replicas import log_of
 from harness.free_ports import free_ports
 from harness.kafka_messages import fetch, produce
+from harness.polling import eventually
 from harness.raw_connection import RawConnection
 from harness.record_batch import record_batch
 from harness.record_reader import read_partition
@@ -87,7 +88,7 @@ class ClusterTest(unittest.TestCase):
                 return False
             with RawConnection(self.cluster.node(leader).address, 60) as connection:
                 return bool(read_partition(connection, topic, 0) == (list(enumerate(VALUES)), 0))
-        wait_until(f"the leader of {topic} has all records", has_all)
+        eventually(f"the leader of {topic} has all records", has_all)
 
 
 class LostRecords(ClusterTest):
@@ -123,7 +124,7 @@ class LostRecords(ClusterTest):
             tear(segments_of(victim, topic)[-1])
         victim.start()
         with RawConnection(victim.address, 60) as connection:
-            wait_until("the only replica leads", lambda: fetch(connection, "alone", 0, 0)[:2] == (0, len(VALUES)))
+            eventually("the only replica leads", lambda: fetch(connection, "alone", 0, 0)[:2] == (0, len(VALUES)))
         self.assertEqual([self.state(victim, topic).leader for topic in ("eligible", "not-eligible")], [-1, -1])
 
         intact.start()
@@ -142,8 +143,8 @@ class LostRecords(ClusterTest):
         self.write(victim, "t", VALUES)
         tear(segments_of(victim, "t")[1])
         self.wait_until_readable("t")
-        wait_until("the replica is truncated", lambda: "Truncating a damaged replica" in victim.log.read_text())
-        wait_until("the replica is back", lambda: len(self.state(victim, "t").in_sync) == 3)
+        eventually("the replica is truncated", lambda: "Truncating a damaged replica" in victim.log.read_text())
+        eventually("the replica is back", lambda: len(self.state(victim, "t").in_sync) == 3)
         self.assertEqual(log_of(victim.data / "t-0"), log_of(intact.data / "t-0"))
 
 
@@ -159,7 +160,7 @@ class Responses(ClusterTest):
             consumer.connection.send(consumer.frame("Fetch", 16, max_wait_ms=60000, min_bytes=1, topics=[
                 {"topic_id": topic_id, "partitions": [
                     {"partition": 0, "current_leader_epoch": 0, "partition_max_bytes": 1000}]}]))
-            wait_until("the record is appended", lambda: bool(log_of(new.data / "t-0")))
+            eventually("the record is appended", lambda: bool(log_of(new.data / "t-0")))
             admin.must("AlterPartitionReassignments", timeout_ms=30000, topics=[
                 {"name": "t", "partitions": [{"partition_index": 0, "replicas": [new.node_id, frozen.node_id]}]}])
             produced = Codec(APIS["Produce"].response, 12).decode(producer.connection.receive()[5:])

@@ -12,11 +12,12 @@ import unittest
 from collections.abc import Iterator, Sequence
 
 from faults.cluster.long_form import long_form
-from harness.cluster.cluster import Cluster, Node, wait_until
+from harness.cluster.cluster import Cluster, Node
 from harness.cluster.cluster_state import active_controller, partitions_of
 from harness.cluster.machines import Machine
 from harness.disk.loop_disk import LoopDisk, is_possible
 from harness.kafka_messages import create_topic, produce, produce_request
+from harness.polling import eventually
 from harness.raw_connection import RawConnection
 from harness.record_batch import record_batch
 from harness.record_reader import read_partition
@@ -52,7 +53,7 @@ def slow_syncs(node: Node, seconds: int) -> Iterator[pathlib.Path]:
                                "-e", f"inject=fdatasync:delay_enter={seconds}s"])
     try:
         threads = pathlib.Path(f"/proc/{node.process.pid}/task")
-        wait_until("strace has attached",
+        eventually("strace has attached",
                    lambda: all("TracerPid:\t0" not in one.read_text() for one in threads.glob("*/status")))
         yield report
     finally:
@@ -73,7 +74,7 @@ class HangingDisk(unittest.TestCase):
         self.replicas = len(self.cluster.nodes)
         self.acknowledged: list[tuple[int, int]] = []
         with RawConnection(self.cluster.nodes[0].address, 30) as connection:
-            wait_until("the topic is created",
+            eventually("the topic is created",
                        lambda: create_topic(connection, TOPIC, PARTITIONS, topic_settings, self.replicas) == 0)
         self.cluster.wait_until_whole(TOPIC, PARTITIONS, self.replicas)
         self.wait_for_acknowledgements(self.cluster.nodes[0])
@@ -100,7 +101,7 @@ class HangingDisk(unittest.TestCase):
 
     def wait_for_acknowledgements(self, asked: Node, partitions: Sequence[int] = range(PARTITIONS)) -> None:
         for partition in partitions:
-            wait_until(f"partition {partition} acknowledges", lambda p=partition: self.acknowledges(asked, p))
+            eventually(f"partition {partition} acknowledges", lambda p=partition: self.acknowledges(asked, p))
 
     def expect_replaced(self, node: Node, asked: Node, topic: str = TOPIC) -> None:
         others = sorted(one.node_id for one in self.cluster.nodes if one is not node)
@@ -108,7 +109,7 @@ class HangingDisk(unittest.TestCase):
         def is_replaced() -> bool:
             states = partitions_of(asked.address, topic)
             return bool(states) and all(one.leader in others and sorted(one.in_sync) == others for one in states)
-        wait_until(f"only node {node.node_id} has left the ISRs of {topic}", is_replaced)
+        eventually(f"only node {node.node_id} has left the ISRs of {topic}", is_replaced)
 
     def expect_return(self, node: Node) -> None:
         self.cluster.wait_until_whole(TOPIC, PARTITIONS)
@@ -184,7 +185,7 @@ class HangingDisk(unittest.TestCase):
         self.start(shards=1, topic_settings={"flush.ms": "100"})
         node = self.cluster.nodes[2]
         with slow_syncs(node, 2 * SESSION_SECONDS) as report:
-            wait_until("a long sync has ended",
+            eventually("a long sync has ended",
                        lambda: self.acknowledges(node, 0) and "DELAYED" in report.read_text())
         self.assertNotIn(GAVE_UP, node.log.read_text())
         self.assertTrue(self.cluster.is_whole(TOPIC, PARTITIONS))

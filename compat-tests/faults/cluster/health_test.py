@@ -12,10 +12,11 @@ from typing import Any
 
 from faults.cluster.long_form import long_form
 from harness.broker_process import Broker, muir_program
-from harness.cluster.cluster import Cluster, Node, wait_until
+from harness.cluster.cluster import Cluster, Node
 from harness.cluster.cluster_state import active_controller, partitions_of
 from harness.free_ports import free_ports
 from harness.kafka_messages import alter_broker_config, create_topic, produce
+from harness.polling import eventually
 from harness.raw_connection import RawConnection
 from harness.record_batch import record_batch
 
@@ -53,21 +54,21 @@ class Health(unittest.TestCase):
         for node, port in zip(cluster.all_nodes, free_ports(len(roles)), strict=True):
             node.settings = {"muir.admin.listener": str(port), "min.insync.replicas": "1", "replica.fetch.max.bytes": "100000"}
         self.enterContext(cluster)
-        wait_until("all brokers run", lambda: muir(cluster.nodes[0], "cluster", "health")[1].get("broker_count") == len(cluster.nodes))
+        eventually("all brokers run", lambda: muir(cluster.nodes[0], "cluster", "health")[1].get("broker_count") == len(cluster.nodes))
         return cluster
 
     @long_form
     def test_missing_controllers_are_reported_although_all_brokers_run(self) -> None:
         cluster = self.start("controller", "controller", "controller", "broker")
         (broker,) = cluster.nodes
-        wait_until("it is healthy", lambda: muir(broker, "cluster", "health")[0] == 0)
+        eventually("it is healthy", lambda: muir(broker, "cluster", "health")[0] == 0)
         first, second, _ = sorted(cluster.pure_controllers, key=lambda one: one.node_id == active_controller(broker.address))
         first.kill()
-        wait_until("one is missing", lambda: muir(broker, "cluster", "health")[1]["missing_controllers"] == [first.node_id])
+        eventually("one is missing", lambda: muir(broker, "cluster", "health")[1]["missing_controllers"] == [first.node_id])
         self.assertEqual(muir(broker, "cluster", "health")[0], UNHEALTHY)
         self.assertIn("missing-controller", rules_of_doctor(broker))
         second.kill()
-        wait_until("none is active", lambda: json.loads(get(broker, "/api/v1/cluster/health")[1])["has_active_controller"] is False)
+        eventually("none is active", lambda: json.loads(get(broker, "/api/v1/cluster/health")[1])["has_active_controller"] is False)
         code, doctor = muir(broker, "doctor", "--timeout-ms", "4000")
         self.assertEqual(code, UNHEALTHY)
         self.assertIn("no-active-controller", [finding["rule"] for finding in doctor["findings"]])
@@ -76,7 +77,7 @@ class Health(unittest.TestCase):
         left, lost = self.start("broker", "broker,controller").nodes
         with RawConnection(left.address, 60) as connection:
             self.assertEqual(create_topic(connection, "orders", 2, replicas=2), 0)
-        wait_until("the topic is known", lambda: len(partitions_of(left.address, "orders")) == 2)
+        eventually("the topic is known", lambda: len(partitions_of(left.address, "orders")) == 2)
         lost.kill()
         code, health = muir(left, "cluster", "health", "--timeout-ms", "4000")
         self.assertEqual((code, health["has_active_controller"], health["missing_brokers"]), (UNHEALTHY, False, [lost.node_id]))
@@ -92,13 +93,13 @@ class Health(unittest.TestCase):
         follower.stop()
         records = record_batch([b"x" * 90_000], int(time.time() * 1000))
         for _ in range(20):
-            wait_until("a batch is stored", lambda: produce(connection, "orders", 0, records).error == 0)
+            eventually("a batch is stored", lambda: produce(connection, "orders", 0, records).error == 0)
         follower.start()
-        wait_until("it runs", lambda: get(follower, "/v1/ready")[0] == 204)
+        eventually("it runs", lambda: get(follower, "/v1/ready")[0] == 204)
         self.assertEqual(get(follower, "/readyz"), (503, "replicas that have not caught up since the start: 1\n"))
         self.assertEqual([get(follower, "/livez")[0], get(follower, "/healthz")[0], get(leader, "/readyz")[0]], [200, 503, 200])
         self.assertEqual(alter_broker_config(connection, {THROTTLE: None})[0], 0)
-        wait_until("it is ready", lambda: get(follower, "/readyz")[0] == 200)
+        eventually("it is ready", lambda: get(follower, "/readyz")[0] == 200)
         self.assertIn(follower.node_id, partitions_of(follower.address, "orders")[0].in_sync)
 
     def test_a_min_isr_without_effect_gets_a_warning(self) -> None:
@@ -108,7 +109,7 @@ class Health(unittest.TestCase):
             broker.settings = {"min.insync.replicas": value}
             broker.log.unlink(missing_ok=True)
             broker.start()
-            wait_until("it has started", lambda: "Kafka Server started" in broker.log.read_text())
+            eventually("it has started", lambda: "Kafka Server started" in broker.log.read_text())
             broker.stop()
             self.assertEqual(broker.log.read_text().count("Ignored min.insync.replicas"), warnings)
         self.assertIn("file=2 cluster=1", broker.log.read_text())

@@ -15,11 +15,12 @@ from collections.abc import Iterator
 
 from faults.cluster.long_form import long_form
 from harness.broker_process import new_cluster_id
-from harness.cluster.cluster import Cluster, Node, kill_all, wait_until
+from harness.cluster.cluster import Cluster, Node, kill_all
 from harness.cluster.cluster_state import PartitionState, active_controller, partitions_of
 from harness.cluster.machines import LOOPBACK, Machine
 from harness.free_ports import free_ports
 from harness.kafka_messages import create_topic, produce
+from harness.polling import eventually
 from harness.raw_connection import RawConnection
 from harness.record_batch import record_batch
 
@@ -171,7 +172,7 @@ class Links(unittest.TestCase):
         cluster.lead_by_preference(TOPIC, narrow)
         others = [node for node in cluster.pure_controllers if node is not silent]
         with frozen(silent):
-            wait_until("there is a successor",
+            eventually("there is a successor",
                        lambda: any(active_controller(node.address) == node.node_id for node in others))
             time.sleep(SESSION_SECONDS + 1)
             self.check_nobody_was_fenced(cluster, leaders)

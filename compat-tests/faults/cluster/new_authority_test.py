@@ -12,10 +12,11 @@ from collections.abc import Sequence
 
 from faults.cluster.long_form import long_form
 from harness.broker_process import muir_program
-from harness.cluster.cluster import Cluster, Node, wait_until
+from harness.cluster.cluster import Cluster, Node
 from harness.cluster.kept_records import KeptRecords, muir
 from harness.console_node import ConsoleNode
 from harness.free_ports import free_ports
+from harness.polling import eventually
 from harness.proxy_process import Proxy
 from harness.security.certificate_maker import AUTHORITY, CertificateMaker
 
@@ -48,7 +49,7 @@ class NewAuthority(unittest.TestCase):
         for number, step in enumerate(STEPS, 1):
             self.replace_file(*step)
             for log, line in logs:
-                wait_until(f"{log} has {line}", lambda log=log, line=line, number=number: log.read_text().count(line) >= number)
+                eventually(f"{log} has {line}", lambda log=log, line=line, number=number: log.read_text().count(line) >= number)
 
     def start_cluster(self, roles: Sequence[str]) -> tuple[Cluster, KeptRecords]:
         """Clients use plaintext, and nodes use certificates on the listeners NODES and CONTROLLER."""
@@ -60,7 +61,7 @@ class NewAuthority(unittest.TestCase):
                 node.settings |= {"listeners": f"{node.listeners},NODES://127.0.0.1:{port}", "inter.broker.listener.name": "NODES"}
         self.enterContext(cluster)
         self.addCleanup(self.show_errors, cluster)
-        wait_until("all brokers run", lambda: all("Kafka Server started" in node.log.read_text() for node in cluster.nodes))
+        eventually("all brokers run", lambda: all("Kafka Server started" in node.log.read_text() for node in cluster.nodes))
         records = KeptRecords(cluster, "orders")
         records.write(30)
         return cluster, records
@@ -88,7 +89,7 @@ class NewAuthority(unittest.TestCase):
             for node in cluster.nodes:
                 done = self.alter(node, ("nodes", "controller"), step)
                 self.assertEqual(done.returncode, 0, done.stderr)
-                wait_until("the setting is applied", lambda node=node, number=number: node.log.read_text().count(RELOADED) >= number)
+                eventually("the setting is applied", lambda node=node, number=number: node.log.read_text().count(RELOADED) >= number)
 
     def test_files_with_a_dedicated_controller(self) -> None:
         cluster, records = self.start_cluster(["controller", "broker", "broker"])
@@ -134,7 +135,7 @@ class NewAuthority(unittest.TestCase):
             self.assertEqual(node.get("topics/orders")["name"], "orders")
 
             (self.folder / "keystore").write_text("half a file")
-            wait_until("the proxy reports the file", lambda: "outgoing connections was not replaced" in proxy.log.read_text())
+            eventually("the proxy reports the file", lambda: "outgoing connections was not replaced" in proxy.log.read_text())
             self.assertEqual(muir("consume", "-b", proxy.address, "-t", "orders", "-e"), "before\n")
             self.assertEqual(node.get("topics/orders")["name"], "orders")
 

@@ -7,10 +7,11 @@ import subprocess
 
 from faults.cluster.scene import RECORDS, Scene, machine_of
 from harness.broker_process import muir_program
-from harness.cluster.cluster import Node, wait_until
+from harness.cluster.cluster import Node
 from harness.cluster.cluster_load import TOPIC
 from harness.cluster.cluster_state import active_controller, delete_topic, partitions_of
 from harness.kafka_messages import create_topic
+from harness.polling import eventually
 from harness.raw_connection import RawConnection
 
 
@@ -107,7 +108,7 @@ def recreate_topic(scene: Scene) -> None:
     for text in "old\n" * 3, "new\n":
         address = scene.any_broker().address
         with RawConnection(address, 30) as connection:
-            wait_until("the topic can be created", lambda: create_topic(connection, "recreated", replicas=3) == 0)
+            eventually("the topic can be created", lambda: create_topic(connection, "recreated", replicas=3) == 0)
         assert muir("produce", given=text) == ""
         found = muir("consume", "-e")
         assert found.startswith(text) and found.count("\n") <= text.count("\n") + 1, f"expected {text!r}, found {found!r}"

@@ -17,9 +17,10 @@ from faults.cluster.long_form import long_form
 from faults.cluster.slow_link import SlowLink
 from faults.cluster.static_cluster import StaticCluster
 from faults.node.injection import Injection
-from harness.cluster.cluster import Cluster, Node, wait_until
+from harness.cluster.cluster import Cluster, Node
 from harness.cluster.cluster_state import active_controller
 from harness.free_ports import free_ports
+from harness.polling import eventually
 from harness.schema_client import Client
 from harness.schema_messages import Fields
 
@@ -58,7 +59,7 @@ class QuorumCase(unittest.TestCase):
         def find() -> bool:
             leaders[:] = [node for node in nodes if active_controller(node.address) == node.node_id]
             return bool(leaders)
-        wait_until("a controller leads", find)
+        eventually("a controller leads", find)
         return leaders[0]
 
 
@@ -82,7 +83,7 @@ class Voters(QuorumCase):
         os.kill(new.process.pid, signal.SIGCONT)
         self.assertEqual(voters_of(leader), {1})
 
-        wait_until("it is added", lambda: add(new.controller_port).error_code in ("NONE", "DUPLICATE_VOTER"))
+        eventually("it is added", lambda: add(new.controller_port).error_code in ("NONE", "DUPLICATE_VOTER"))
         self.assertEqual(voters_of(self.leader_of(cluster.nodes)), {1, 2})
         self.assertIn("The voters of the metadata quorum have changed voters=1,2", leader.log.read_text())
 
@@ -112,7 +113,7 @@ class Forwarding(QuorumCase):
             os.kill(node.process.pid, signal.SIGSTOP)
         with concurrent.futures.ThreadPoolExecutor() as threads:
             response = threads.submit(call, cluster.nodes[0], "IncrementalAlterConfigs", resources=change)
-            wait_until("the leader resigns", lambda: active_controller(leader.address) != leader.node_id)
+            eventually("the leader resigns", lambda: active_controller(leader.address) != leader.node_id)
             for node in others:
                 os.kill(node.process.pid, signal.SIGCONT)
             self.assertEqual(response.result().responses[0].error_code, "NONE")
@@ -143,11 +144,11 @@ class SlowLinks(QuorumCase):
         with contextlib.closing(Client(cluster.nodes[0].address)) as client:
             client.must("CreateTopics", topics=topics, timeout_ms=30_000)
         others = [node for node in cluster.pure_controllers if node is not slow]
-        wait_until("the others have it", lambda: all(stored_bytes(node, pattern) > LARGE_BYTES for node in others))
+        eventually("the others have it", lambda: all(stored_bytes(node, pattern) > LARGE_BYTES for node in others))
         for link in links:
             link.bytes_per_second = LARGE_BYTES // 4
         slow.launch()
-        wait_until("the voter has it", lambda: stored_bytes(slow, pattern) > LARGE_BYTES)
+        eventually("the voter has it", lambda: stored_bytes(slow, pattern) > LARGE_BYTES)
         return slow.log.read_text()
 
     def test_one_large_batch_arrives(self) -> None:
@@ -174,9 +175,9 @@ class HangingDisk(QuorumCase):
         with Injection(first.process.pid, ["fdatasync:delay_enter=600s"], segments, self.folder / "strace"):
             second = self.leader_of(others)
         other = next(node for node in others if node is not second)
-        wait_until("the election is logged", lambda: "Won the election of the metadata quorum" in second.log.read_text())
+        eventually("the election is logged", lambda: "Won the election of the metadata quorum" in second.log.read_text())
         self.assertIn(f"Voted in an election of the metadata quorum candidate={second.node_id}", other.log.read_text())
-        wait_until("the former leader follows", lambda: f"has a leader leader={second.node_id}" in first.log.read_text())
+        eventually("the former leader follows", lambda: f"has a leader leader={second.node_id}" in first.log.read_text())
 
 
 if __name__ == "__main__":

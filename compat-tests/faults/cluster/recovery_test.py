@@ -15,13 +15,14 @@ import unittest
 from faults.cluster import recovery_page
 from faults.cluster.long_form import long_form
 from faults.cluster.static_cluster import StaticCluster, name_voters
-from harness.cluster.cluster import Cluster, Node, start_all, wait_until
+from harness.cluster.cluster import Cluster, Node, start_all
 from harness.cluster.cluster_load import SESSION
 from harness.cluster.cluster_state import active_controller, partitions_of
 from harness.cluster.kafka_tools import KafkaTools
 from harness.cluster.kept_records import KeptRecords, muir
 from harness.cluster.replicas import differences
 from harness.kafka_messages import create_topic
+from harness.polling import eventually
 from harness.raw_connection import RawConnection
 
 TOPIC, PARTITIONS = "kept", 4
@@ -68,7 +69,7 @@ class RecoveryCase(unittest.TestCase):
     def create(self, topic: str) -> None:
         """Repeats the request, because an election may be in progress."""
         with RawConnection(self.cluster.nodes[0].address, timeout=30) as connection:
-            wait_until(f"{topic} is created", lambda: create_topic(
+            eventually(f"{topic} is created", lambda: create_topic(
                 connection, topic, PARTITIONS, replicas=self.replicas) in (0, TOPIC_ALREADY_EXISTS))
 
     def wait_until_whole(self) -> None:
@@ -99,7 +100,7 @@ class Recovery(RecoveryCase):
         node, others = self.cluster.nodes[2], self.cluster.nodes[:2]
         node.kill()
         self.wipe(node)
-        wait_until("another controller leads", lambda: all(active_controller(one.address) in (1, 2) for one in others))
+        eventually("another controller leads", lambda: all(active_controller(one.address) in (1, 2) for one in others))
         directory_id = re.findall(rf"(?m)^{node.node_id}\s+(\S+)", self.follow(DYNAMIC, 1, node))[0]
         self.follow(DYNAMIC, 2, node, ID=node.node_id, DIRECTORY_ID=directory_id)
         self.follow(DYNAMIC, 3, node)
@@ -133,7 +134,7 @@ class Recovery(RecoveryCase):
         def is_voter() -> bool:
             directory_id, state = self.tools.replicas_of_quorum().get(node.node_id, ("", ""))
             return directory_id != before and state in ("Leader", "Follower")
-        wait_until("the controller has joined", is_voter)
+        eventually("the controller has joined", is_voter)
         self.wait_until_whole()
         self.records.write()
 
@@ -229,7 +230,7 @@ class BrokerThatWasAhead(RecoveryCase):
         left = next(node for node in self.cluster.pure_controllers if (node.node_id == leader) == stops_the_leader)
         left.stop()
         self.create("later")
-        wait_until("the broker has a snapshot with the topic",
+        eventually("the broker has a snapshot with the topic",
                    lambda: any(b"later" in path.read_bytes() for path in broker.metadata.glob("*/*.checkpoint")))
         for node in self.cluster.all_nodes:
             node.kill()
@@ -299,9 +300,9 @@ class PartitionWithoutLeader(RecoveryCase):
         behind.stop()
         lost.kill()
         behind.start()
-        wait_until("the partition has no leader", lambda: partitions_of(behind.address, TOPIC)[0].leader == -1)
+        eventually("the partition has no leader", lambda: partitions_of(behind.address, TOPIC)[0].leader == -1)
         self.follow("A partition has no leader", 1, behind, TOPIC=TOPIC, N=0)
-        wait_until("it has one", lambda: partitions_of(behind.address, TOPIC)[0].leader == behind.node_id)
+        eventually("it has one", lambda: partitions_of(behind.address, TOPIC)[0].leader == behind.node_id)
 
 
 if __name__ == "__main__":

@@ -11,11 +11,12 @@ import time
 import unittest
 from typing import Any
 
-from harness.cluster.cluster import Cluster, Node, start_all, wait_until
+from harness.cluster.cluster import Cluster, Node, start_all
 from harness.cluster.cluster_state import active_controller, partitions_of
 from harness.cluster.machines import LOOPBACK
 from harness.free_ports import free_ports
 from harness.kafka_messages import offset_at, produce
+from harness.polling import eventually
 from harness.record_batch import record_batch
 from harness.schema_client import Client
 
@@ -42,22 +43,22 @@ def create(node: Node, topic: str, replicas: list[int], configs: dict[str, str] 
     must(node, "CreateTopics", timeout_ms=30000, topics=[{
         "name": topic, "num_partitions": -1, "replication_factor": -1, "assignments": [{"broker_ids": replicas}],
         "configs": [{"name": name, "value": value} for name, value in values.items()]}])
-    wait_until("the topic has a leader", lambda: leader_of(node, topic) == replicas[0])
+    eventually("the topic has a leader", lambda: leader_of(node, topic) == replicas[0])
 
 
 def append(node: Node, topic: str) -> None:
     with contextlib.closing(Client(node.address)) as client:
         batch = record_batch([b"acknowledged"], int(time.time() * 1000))
-        wait_until("the record is acknowledged", lambda: produce(client.connection, topic, 0, batch).error == 0)
+        eventually("the record is acknowledged", lambda: produce(client.connection, topic, 0, batch).error == 0)
 
 
 def wait_for_end_offset(node: Node, topic: str, end: int) -> None:
     with contextlib.closing(Client(node.address)) as client:
-        wait_until(f"{topic} ends at {end}", lambda: offset_at(client.connection, topic, 0, LATEST) == (0, end))
+        eventually(f"{topic} ends at {end}", lambda: offset_at(client.connection, topic, 0, LATEST) == (0, end))
 
 
 def wait_for_line(node: Node, text: str) -> None:
-    wait_until(f"node {node.node_id} logs {text!r}", lambda: text in node.log.read_text())
+    eventually(f"node {node.node_id} logs {text!r}", lambda: text in node.log.read_text())
 
 
 def elect_unclean(node: Node, topic: str) -> None:
@@ -96,7 +97,7 @@ class Replacement(unittest.TestCase):
 
         self.assert_stops(old, "no longer registered as broker 2")
         self.assertFalse((old.data / "later-0").exists(), "it has taken a role of its successor")
-        wait_until("the new broker is in sync", lambda: in_sync(first, "orders") == {1, 2})
+        eventually("the new broker is in sync", lambda: in_sync(first, "orders") == {1, 2})
         first.stop()
         wait_for_end_offset(new, "orders", 1)
 
@@ -117,7 +118,7 @@ class Replacement(unittest.TestCase):
     def test_unregistered_processes_stop(self) -> None:
         cluster = self.start(LONG_SESSION, ["broker", "controller", "controller", "controller"])
         (broker,) = cluster.nodes
-        wait_until("a controller is active", lambda: active_controller(broker.address) > 0)
+        eventually("a controller is active", lambda: active_controller(broker.address) > 0)
         active = cluster.node(active_controller(broker.address))
         standby = next(node for node in cluster.pure_controllers if node is not active)
         wait_for_line(standby, "Kafka Server started")

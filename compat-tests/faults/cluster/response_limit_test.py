@@ -12,9 +12,9 @@ from typing import Any
 from faults.cluster.long_form import IS_LONG
 from faults.cluster.repeating_requests import RepeatingCodec, Requests
 from harness.broker_process import Broker
-from harness.cluster.cluster import wait_until
 from harness.crc32c import crc32c
 from harness.free_ports import free_ports
+from harness.polling import eventually
 from harness.proxy_process import Proxy
 from harness.raw_connection import RawConnection, request_header
 from harness.record_batch import NO_PRODUCER, record, record_batch
@@ -103,7 +103,7 @@ class ResponseLimit(unittest.TestCase):
     def connect(self, address: str) -> Client:
         client = Client(address)
         self.addCleanup(client.close)
-        wait_until("it is served", lambda: client.call("Metadata", 12) is not None)
+        eventually("it is served", lambda: client.call("Metadata", 12) is not None)
         return client
 
     def check_all_apis(self, address: str, with_details: bool) -> None:

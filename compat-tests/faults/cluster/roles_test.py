@@ -12,13 +12,14 @@ import time
 import unittest
 from collections.abc import Callable
 
-from harness.cluster.cluster import START_SECONDS_MAX, Cluster, Node, accepts_connections, kill_all, wait_until
+from harness.cluster.cluster import START_SECONDS_MAX, Cluster, Node, accepts_connections, kill_all
 from harness.cluster.cluster_load import PARTITIONS, TOPIC, Load
 from harness.cluster.cluster_state import active_controller, partitions_of
 from harness.cluster.kafka_tools import KafkaTools
 from harness.cluster.kept_records import KeptRecords
 from harness.cluster.relay import relay
 from harness.free_ports import free_ports
+from harness.polling import eventually
 
 QUICK_STOPS = {"broker.heartbeat.interval.ms": "200", "broker.session.timeout.ms": "3000"}
 NO_EXPIRY = {**QUICK_STOPS, "broker.session.timeout.ms": "600000", "replica.lag.time.max.ms": "600000"}
@@ -76,7 +77,7 @@ class Roles(unittest.TestCase):
         records.write()
         broker = cluster.nodes[0]
         before = len(snapshots_of(broker))
-        wait_until("the broker has written a snapshot", lambda: len(snapshots_of(broker)) > before)
+        eventually("the broker has written a snapshot", lambda: len(snapshots_of(broker)) > before)
         cluster.node(active_controller(broker.address)).kill()
         broker.stop()
         broker.start()
@@ -92,11 +93,11 @@ class Roles(unittest.TestCase):
         self.addCleanup(node.kill)
         if hangs_first:
             node.process.send_signal(signal.SIGSTOP)
-            wait_until("another controller is active", lambda: is_replaced(node, cluster.nodes[0]))
+            eventually("another controller is active", lambda: is_replaced(node, cluster.nodes[0]))
             time.sleep(3)
             self.assertIn(node.node_id, partitions_of(cluster.nodes[0].address, "kept")[0].in_sync)
         node.kill()
-        wait_until("the broker is fenced",
+        eventually("the broker is fenced",
                    lambda: all(node.node_id not in one.in_sync for one in partitions_of(cluster.nodes[0].address, "kept")))
         records.write()
 
@@ -146,7 +147,7 @@ class Roles(unittest.TestCase):
         self.addCleanup(kill_all, cluster.nodes)
         node = cluster.nodes[0]
         node.launch()
-        wait_until("the controller listens", lambda: accepts_connections(node.controller), START_SECONDS_MAX)
+        eventually("the controller listens", lambda: accepts_connections(node.controller), START_SECONDS_MAX)
         return cluster, node
 
     def test_a_broker_refuses_connections_until_it_can_serve(self) -> None:
@@ -197,7 +198,7 @@ class Roles(unittest.TestCase):
         moved = f"127.0.0.1:{free_ports(1)[0]}"
         node.file.write_text(node.file.read_text().replace(node.controller, moved))
         node.start()
-        wait_until("the quorum knows the port",
+        eventually("the quorum knows the port",
                    lambda: moved in KafkaTools(cluster).ask("MetadataQuorumCommand", "describe", "--status"))
 
 

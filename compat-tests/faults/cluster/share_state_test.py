@@ -12,9 +12,10 @@ import typing
 from collections.abc import Callable
 
 from faults.cluster import share_requests as share
-from harness.cluster.cluster import Cluster, Node, wait_until
+from harness.cluster.cluster import Cluster, Node
 from harness.cluster.cluster_state import partitions_of
 from harness.kafka_messages import EARLIEST, create_topic, offset_at, produce
+from harness.polling import eventually
 from harness.raw_connection import RawConnection, request_header
 from harness.record_batch import record_batch
 
@@ -51,7 +52,7 @@ class Scenario:
             responses.extend([served] if served else [])
             return served is not None
 
-        wait_until(f"a coordinator serves {request.__name__}", is_served)
+        eventually(f"a coordinator serves {request.__name__}", is_served)
         assert responses[0][0] == error, (request.__name__, responses)
         return responses[0][1]
 
@@ -70,7 +71,7 @@ class Scenario:
                 assert error == 0 or error in NOT_YET_LEADER, error
                 return bool(error == 0)
 
-            wait_until(f"partition {partition} has its records", is_written)
+            eventually(f"partition {partition} has its records", is_written)
 
     def join_and_leave(self) -> None:
         def has_all_partitions() -> bool:
@@ -78,7 +79,7 @@ class Scenario:
             self.topic_id = response.topic_id
             return response.partitions == list(range(PARTITIONS))
 
-        wait_until("the member has all partitions", has_all_partitions)
+        eventually("the member has all partitions", has_all_partitions)
         self.at_coordinator(share.heartbeat, -1, TOPIC)
 
     def expect_offsets(self, expected: dict[int, tuple[int, int]]) -> None:
@@ -86,7 +87,7 @@ class Scenario:
             def describes(node: Node = node) -> bool:
                 return share.describe_offsets(node.address, GROUP, TOPIC, PARTITIONS) == expected
 
-            wait_until(f"node {node.node_id} describes {expected}", describes)
+            eventually(f"node {node.node_id} describes {expected}", describes)
 
     def alter_and_write(self) -> None:
         self.expect_offsets(dict.fromkeys(range(PARTITIONS), (-1, -1)))
@@ -105,7 +106,7 @@ class Scenario:
                     deleted += offset_at(connection, STATE_TOPIC, partition, EARLIEST)[1]
             return deleted >= PARTITIONS
 
-        wait_until("the first snapshots are deleted", is_pruned)
+        eventually("the first snapshots are deleted", is_pruned)
 
     def kill_and_read(self) -> None:
         self.alive.pop(0).kill()

@@ -9,9 +9,10 @@ import subprocess
 from faults.cluster.firewall import dropping, open_connections, sent_by
 from faults.cluster.name_server import NameServer
 from faults.cluster.scene import Scene, machine_of
-from harness.cluster.cluster import Cluster, Node, wait_until
+from harness.cluster.cluster import Cluster, Node
 from harness.cluster.cluster_load import Load
 from harness.cluster.machines import SeparateMachine
+from harness.polling import eventually
 
 LOSS_PERCENT = 10
 STOP_SECONDS_MAX = 60
@@ -95,7 +96,7 @@ def replace_hung_broker(scene: SceneWithNames) -> None:
     cluster.nodes[cluster.nodes.index(old)] = new
     try:
         new.launch()
-        wait_until("the replacement copies records", lambda: any(new.data.glob("*/*.log")), 90)
+        eventually("the replacement copies records", lambda: any(new.data.glob("*/*.log")), 90)
         os.kill(old.process.pid, signal.SIGCONT)
         new.wait_until_ready()
         old.process.wait(STOP_SECONDS_MAX)

@@ -12,9 +12,10 @@ from collections.abc import Sequence
 
 from faults.cluster.node_logins import PLAIN, SCRAM, sasl_settings
 from harness.broker_process import muir_program
-from harness.cluster.cluster import Cluster, Node, wait_until
+from harness.cluster.cluster import Cluster, Node
 from harness.cluster.kept_records import muir
 from harness.free_ports import free_ports
+from harness.polling import eventually
 from harness.proxy_process import Proxy, ProxyRefusal
 from harness.raw_connection import RawConnection
 from harness.schema_client import Client
@@ -48,7 +49,7 @@ class StartCase(unittest.TestCase):
     def start(self, node: Node) -> None:
         before = node.log.read_text().count("Kafka Server started") if node.log.exists() else 0
         node.start()
-        wait_until("the node has started", lambda: node.log.read_text().count("Kafka Server started") > before)
+        eventually("the node has started", lambda: node.log.read_text().count("Kafka Server started") > before)
 
     def upgrade_refusal(self, node: Node) -> str:
         done = subprocess.run([muir_program(), "upgrade", "--pid", str(node.process.pid)], capture_output=True, text=True, timeout=90,

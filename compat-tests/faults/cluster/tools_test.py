@@ -12,10 +12,11 @@ import sys
 import tempfile
 import unittest
 
-from harness.cluster.cluster import Cluster, wait_until
+from harness.cluster.cluster import Cluster
 from harness.cluster.cluster_load import PARTITIONS, SESSION, TOPIC, Load
 from harness.cluster.cluster_state import partitions_of
 from harness.cluster.kafka_tools import JAVA, PACKAGE, KafkaTools
+from harness.polling import eventually
 
 ELR = "eligible.leader.replicas.version"
 
@@ -55,7 +56,7 @@ class Tools(unittest.TestCase):
     def test_4_preferred_leaders(self) -> None:
         self.cluster.nodes[1].stop()
         self.cluster.nodes[1].start()
-        wait_until("all replicas are in sync",
+        eventually("all replicas are in sync",
                    lambda: all(len(one.in_sync) == 3 for one in partitions_of(self.cluster.nodes[0].address, TOPIC)))
         self.tools.ask("LeaderElectionCommand", "--election-type", "preferred", "--all-topic-partitions")
         described = self.tools.ask("TopicCommand", "--describe", "--topic", TOPIC)

@@ -6,10 +6,11 @@ import struct
 import time
 from collections.abc import Callable, Iterator
 
-from harness.cluster.cluster import Cluster, wait_until
+from harness.cluster.cluster import Cluster
 from harness.cluster.cluster_state import delete_topic, partitions_of
 from harness.group_messages import call, committed_offsets, coordinator_of, expect_no_error
 from harness.kafka_messages import create_topic, string
+from harness.polling import eventually
 from harness.raw_connection import RawConnection
 
 TOPIC, GROUPS = "deleted-during-a-fault", [f"group-{number}" for number in range(6)]
@@ -18,13 +19,13 @@ UNKNOWN_TOPIC_OR_PARTITION, TOPIC_ALREADY_EXISTS = 3, 36
 SECONDS_MAX = 90
 
 
-def eventually(what: str, is_so: Callable[[], bool]) -> None:
+def keep_trying(what: str, is_so: Callable[[], bool]) -> None:
     def attempt() -> bool:
         try:
             return is_so()
         except OSError:
             return False
-    wait_until(what, attempt, SECONDS_MAX)
+    eventually(what, attempt, SECONDS_MAX)
 
 
 def commit_offset(address: str, group: str) -> bool:
@@ -42,10 +43,10 @@ def create_with_offsets(cluster: Cluster) -> None:
         with RawConnection(address, 30) as connection:
             return create_topic(connection, TOPIC, replicas=3) in (0, TOPIC_ALREADY_EXISTS)
 
-    eventually("the topic is created", is_created)
+    keep_trying("the topic is created", is_created)
     cluster.wait_until_whole(TOPIC, 1)
     for group in GROUPS:
-        eventually(f"{group} has an offset", lambda group=group: commit_offset(address, group))
+        keep_trying(f"{group} has an offset", lambda group=group: commit_offset(address, group))
 
 
 def delete_after(cluster: Cluster, seconds: float) -> None:
@@ -56,12 +57,12 @@ def delete_after(cluster: Cluster, seconds: float) -> None:
 
     time.sleep(seconds)
     with concurrent.futures.ThreadPoolExecutor() as threads:  # One of the brokers may hang.
-        eventually("the topic is deleted", lambda: any(threads.map(is_deleted_by, [node.address for node in cluster.nodes])))
+        keep_trying("the topic is deleted", lambda: any(threads.map(is_deleted_by, [node.address for node in cluster.nodes])))
 
 
 def check_nothing_is_left(cluster: Cluster) -> None:
-    eventually("no broker knows the deleted topic",
-               lambda: not any(partitions_of(node.address, TOPIC) for node in cluster.nodes))
+    keep_trying("no broker knows the deleted topic",
+                lambda: not any(partitions_of(node.address, TOPIC) for node in cluster.nodes))
 
     def has_no_offset(group: str) -> bool:
         """Apache Kafka keeps the offsets if the group had no loaded coordinator at the moment of the deletion."""
@@ -70,7 +71,7 @@ def check_nothing_is_left(cluster: Cluster) -> None:
         return is_kafka or committed_offsets(coordinator, group, TOPIC, 1) == {0: -1}
 
     for group in GROUPS:
-        eventually(f"{group} has no offset in the deleted topic", lambda group=group: has_no_offset(group))
+        keep_trying(f"{group} has no offset in the deleted topic", lambda group=group: has_no_offset(group))
 
 
 @contextlib.contextmanager

@@ -16,12 +16,13 @@ import time
 from collections.abc import Callable
 
 from faults.exactly_once.scripted_client import TOPIC, Producer, Session
-from harness.cluster.cluster import Cluster, wait_until
+from harness.cluster.cluster import Cluster
 from harness.cluster.cluster_state import partitions_of
 from harness.history.check_transactions import Complaint, complaints, report
 from harness.history.history import History
 from harness.history.transactional_load import TRANSACTIONS, cluster_settings
 from harness.kafka_messages import create_topic
+from harness.polling import eventually
 from harness.raw_connection import RawConnection
 
 FETCH_WAIT_SECONDS = 0.1
@@ -191,7 +192,7 @@ def run(script: Script) -> list[Complaint]:
     with tempfile.TemporaryDirectory(prefix="scripts-") as folder, Cluster(
             pathlib.Path(folder), settings, [None] * nodes, format_options=["--feature", "transaction.version=2"]) as cluster:
         with RawConnection(cluster.nodes[0].address, timeout=60) as connection:
-            wait_until("the topic is created", lambda: create_topic(connection, TOPIC, replicas=nodes) == 0)
+            eventually("the topic is created", lambda: create_topic(connection, TOPIC, replicas=nodes) == 0)
         session = Session([node.address for node in cluster.nodes])
         script(cluster, session)
         session.read_finally()

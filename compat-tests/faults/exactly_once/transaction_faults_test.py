@@ -17,12 +17,13 @@ from collections.abc import Callable
 
 from faults.cluster import node_faults as faults
 from faults.cluster.scene import Scene, machine_of
-from harness.cluster.cluster import Cluster, Node, wait_until
+from harness.cluster.cluster import Cluster, Node
 from harness.cluster.cluster_state import active_controller, partitions_of
 from harness.cluster.evidence import keep_evidence
 from harness.cluster.machines import CLIENTS, SeparateMachine, make_bridge
 from harness.disk.loop_disk import is_possible
 from harness.history.transactional_load import INPUT, OFFSETS, TOPICS, TRANSACTIONS, TransactionalLoad, cluster_settings
+from harness.polling import eventually
 from harness.private_machine import SKIPPED, enter
 
 # The topic whose leader is hit.  None stands for the active controller.
@@ -45,7 +46,7 @@ class AimedScene(Scene):
                 return False
             self.target = self.cluster.node(self.chance.choice(leaders))
             return True
-        wait_until("the target is known", is_found)
+        eventually("the target is known", is_found)
 
     def any_node(self) -> Node:
         return self.target

@@ -16,6 +16,7 @@ import time
 from harness.disk.log_dirs import alter, describe, leader_of, make_broker
 from harness.disk.loop_disk import shut_down
 from harness.kafka_messages import EARLIEST, LATEST, create_topic, offset_at, produce
+from harness.polling import eventually
 from harness.raw_connection import RawConnection
 from harness.record_batch import record_batch
 
@@ -44,13 +45,6 @@ class Image:
         subprocess.run(["umount", self.at], capture_output=True, check=False)
 
 
-def until(what, condition):
-    deadline = time.monotonic() + SECONDS_MAX
-    while not condition():
-        assert time.monotonic() < deadline, f"not in {SECONDS_MAX} s: {what}"
-        time.sleep(0.05)
-
-
 def places(connection):
     _, replicas = describe(connection)
     return {partition: many[0].directory for (topic, partition), many in replicas.items() if topic == TOPIC}
@@ -67,8 +61,8 @@ def check_failure(connection, image, healthy):
         assert write(connection, partition) == NONE
     os.sync()
     shut_down(image.at)
-    until("every partition there refuses", lambda: all(write(connection, p) in OFFLINE for p in there))
-    until("the controller knows", lambda: all(leader_of(connection, TOPIC, p) == -1 for p in there))
+    eventually("every partition there refuses", lambda: all(write(connection, p) in OFFLINE for p in there), SECONDS_MAX)
+    eventually("the controller knows", lambda: all(leader_of(connection, TOPIC, p) == -1 for p in there), SECONDS_MAX)
     for partition in set(range(PARTITIONS)) - there:
         assert write(connection, partition) == NONE, "the other directory's partitions go on"
         assert leader_of(connection, TOPIC, partition) == 1
@@ -80,7 +74,7 @@ def check_failure(connection, image, healthy):
 
 
 def check_recovery(connection, there):
-    until("all lead again", lambda: all(leader_of(connection, TOPIC, p) == 1 for p in range(PARTITIONS)))
+    eventually("all lead again", lambda: all(leader_of(connection, TOPIC, p) == 1 for p in range(PARTITIONS)), SECONDS_MAX)
     for partition in range(PARTITIONS):
         assert offset_at(connection, TOPIC, partition, EARLIEST) == (NONE, 0)
         error, end = offset_at(connection, TOPIC, partition, LATEST)
@@ -95,7 +89,7 @@ def run(folder, image):
         address = broker.start()
         with RawConnection(address, timeout=30) as connection:
             assert create_topic(connection, TOPIC, PARTITIONS) == NONE
-            until("all are there", lambda: len(places(connection)) == PARTITIONS)
+            eventually("all are there", lambda: len(places(connection)) == PARTITIONS, SECONDS_MAX)
             there = check_failure(connection, image, healthy)
         broker.kill()
         broker.start()  # With the directory still away.

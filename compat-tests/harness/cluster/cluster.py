@@ -3,13 +3,13 @@
 import pathlib
 import socket
 import subprocess
-import time
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 
 from harness.broker_process import START_SECONDS_MAX, Broker, command_of, new_cluster_id
 from harness.cluster.cluster_state import elect_preferred_leaders, partitions_of
 from harness.cluster.machines import LOOPBACK, Machine
 from harness.free_ports import free_ports
+from harness.polling import eventually
 
 BOTH_ROLES = "broker,controller"
 
@@ -167,24 +167,17 @@ class Cluster:
                    for state in states)
 
     def wait_until_whole(self, topic: str, partitions: int, replicas: int = 3) -> None:
-        wait_until("all replicas are in sync", lambda: self.is_whole(topic, partitions, replicas), 90)
+        eventually("all replicas are in sync", lambda: self.is_whole(topic, partitions, replicas), 90)
 
     def lead_by_preference(self, topic: str, node: Node) -> None:
         """Elects the preferred leaders, and returns when `node` knows that it leads a partition of the topic."""
         def leads() -> bool:
             elect_preferred_leaders(node.address)
             return any(one.leader == node.node_id for one in partitions_of(node.address, topic))
-        wait_until(f"node {node.node_id} leads", leads)
+        eventually(f"node {node.node_id} leads", leads)
 
     @property
     def bootstrap(self) -> str:
         return ",".join(node.address for node in self.nodes)
 
 
-def wait_until(what: str, is_so: Callable[[], bool], seconds: float = 60) -> float:
-    """Returns how long it took."""
-    began = time.monotonic()
-    while not is_so():
-        assert time.monotonic() - began < seconds, f"not within {seconds} s: {what}"
-        time.sleep(0.02)
-    return time.monotonic() - began

@@ -7,12 +7,13 @@ import subprocess
 import time
 
 from harness.broker_process import die_with_parent
-from harness.cluster.cluster import Cluster, wait_until
+from harness.cluster.cluster import Cluster
 from harness.cluster.kafka_tools import JAVA
 from harness.cluster.replicas import differences
 from harness.history import check_history
 from harness.kafka_messages import LATEST, create_topic, offset_at
 from harness.loaded_broker import Progress
+from harness.polling import eventually
 from harness.raw_connection import RawConnection
 
 TOPIC, PARTITIONS, PRODUCERS = "under-load", 4, 3
@@ -54,7 +55,7 @@ class Load:
 
     def wait_for_records(self, more: int) -> float:
         goal = self.progress.update() + more
-        return wait_until(f"{more} more records acknowledged", lambda: self.progress.update() >= goal, 90)
+        return eventually(f"{more} more records acknowledged", lambda: self.progress.update() >= goal, 90)
 
     def note_ends(self) -> None:
         """Writes down the end of each partition, as its leader says it."""
@@ -72,7 +73,7 @@ class Load:
                     return False
 
                 asked = time.monotonic_ns()
-                wait_until(f"a leader of partition {partition}", has_leader)
+                eventually(f"a leader of partition {partition}", has_leader)
                 file.write(json.dumps({"at": asked, "op": "end", "partition": partition, "offset": offset},
                                       separators=(",", ":")) + "\n")
 

@@ -5,9 +5,10 @@ import re
 import subprocess
 from collections.abc import Sequence
 
-from harness.cluster.cluster import Cluster, Node, wait_until
+from harness.cluster.cluster import Cluster, Node
 from harness.cluster.cluster_state import active_controller, partitions_of
 from harness.paths import HARNESS
+from harness.polling import eventually
 
 JAVA = str(HARNESS / "run-java")
 PACKAGE = "org.apache.kafka.tools"
@@ -47,7 +48,7 @@ class KafkaTools:
 
         def another_leads() -> bool:
             return all(active_controller(node.address) not in (-1, node_id) for node in others)
-        wait_until("another controller leads", another_leads)
+        eventually("another controller leads", another_leads)
 
     def reassign(self, topics: dict[str, int], replicas: Sequence[int]) -> None:
         """Moves the partitions of `topics`, of which it knows the number, to the brokers `replicas`."""
@@ -58,7 +59,7 @@ class KafkaTools:
         where = ["--reassignment-json-file", str(plan)]
         self.ask("reassign.ReassignPartitionsCommand", *where, "--execute")
         for topic in topics:
-            wait_until(f"{topic} has moved", lambda topic=topic: all(
+            eventually(f"{topic} has moved", lambda topic=topic: all(
                 sorted(one.in_sync) == sorted(replicas) for one in partitions_of(self.cluster.nodes[-1].address, topic)))
         verified = self.ask("reassign.ReassignPartitionsCommand", *where, "--verify")
         assert "in progress" not in verified, verified

@@ -6,13 +6,14 @@ import pathlib
 import subprocess
 import time
 
-from harness.cluster.cluster import Cluster, wait_until
+from harness.cluster.cluster import Cluster
 from harness.cluster.cluster_load import JAVA_SIZING, SESSION, Progress, die_with_parent
 from harness.cluster.kafka_tools import JAVA
 from harness.cluster.replicas import differences
 from harness.history.check_transactions import complaints, report
 from harness.history.history import FINAL_UNCOMMITTED, History, read_events
 from harness.kafka_messages import create_topic
+from harness.polling import eventually
 from harness.raw_connection import RawConnection
 
 INPUT, OUTPUT, TABLE = "input", "output", "table"
@@ -63,7 +64,7 @@ class TransactionalLoad:
         nodes = len(self.cluster.nodes)
         settings = table_settings(nodes) if topic == TABLE else {"segment.ms": "20000"}
         with RawConnection(self.cluster.nodes[0].address, timeout=60) as connection:
-            wait_until(f"{topic} is created", lambda: create_topic(connection, topic, PARTITIONS[topic], settings, nodes) == 0)
+            eventually(f"{topic} is created", lambda: create_topic(connection, topic, PARTITIONS[topic], settings, nodes) == 0)
 
     def kill(self) -> None:
         with self.process:
@@ -73,7 +74,7 @@ class TransactionalLoad:
         """Blocks until the writers and the copiers have committed that many more transactions."""
         for who, progress, goal in (("writers", self.writes, self.writes.update() + writes),
                                     ("copiers", self.copies, self.copies.update() + copies)):
-            wait_until(f"the {who} commit", lambda progress=progress, goal=goal: progress.update() >= goal, PROGRESS_SECONDS_MAX)
+            eventually(f"the {who} commit", lambda progress=progress, goal=goal: progress.update() >= goal, PROGRESS_SECONDS_MAX)
 
     def finish(self, seconds: float) -> bool:
         """Ends a load that has run for `seconds`, and kills the nodes.  Prints the judgement, and returns whether all is well."""

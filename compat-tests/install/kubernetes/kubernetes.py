@@ -13,7 +13,7 @@ import subprocess
 import sys
 import tempfile
 
-from harness.cluster.cluster import wait_until
+from harness.polling import eventually
 from harness.test_cache import step
 from harness.timed_step import timed
 from install.kubernetes import downloads
@@ -135,7 +135,7 @@ class Cluster:
                  f"--advertise-address={NODE_ADDRESS}", f"--service-cluster-ip-range={SERVICE_NETWORK}",
                  "--service-account-issuer=https://kubernetes.default.svc", "--service-account-key-file=accounts.key",
                  "--service-account-signing-key-file=accounts.key", "--kubelet-preferred-address-types=InternalIP")
-        wait_until("the API server is ready", lambda: kubectl_succeeds("get", "--raw", "/readyz"), SECONDS_MAX)
+        eventually("the API server is ready", lambda: kubectl_succeeds("get", "--raw", "/readyz"), SECONDS_MAX)
         for name in "kube-controller-manager", "kube-scheduler":
             self.run(name, "--kubeconfig=kubeconfig", "--leader-elect=false", "--secure-port=0")
 
@@ -145,7 +145,7 @@ class Cluster:
             {"type": "ptp", "ipam": {"type": "host-local", "subnet": POD_NETWORK, "routes": [{"dst": "0.0.0.0/0"}]}}]})
         settings = CONTAINERD.format(folder=self.folder, programs=self.programs, pause_image=downloads.PAUSE_IMAGE)
         self.run("containerd", "--config", self.write("containerd.toml", settings))
-        wait_until("containerd listens", pathlib.Path(RUNTIME_SOCKET).exists, SECONDS_MAX)
+        eventually("containerd listens", pathlib.Path(RUNTIME_SOCKET).exists, SECONDS_MAX)
         for archive in self.folder.glob("*.tar"):
             step("ctr", "--namespace", "k8s.io", "images", "import", archive)
 
@@ -162,8 +162,8 @@ class Cluster:
         self.run("kube-proxy", "--kubeconfig=kubeconfig", "--conntrack-max-per-core=0", "--conntrack-tcp-timeout-established=0",
                  "--conntrack-tcp-timeout-close-wait=0", "--oom-score-adj=0")
         self.run("coredns", "-conf", self.write("Corefile", COREDNS))
-        wait_until("the node is ready", lambda: kubectl_succeeds("wait", "--for=condition=Ready", "node/node"), SECONDS_MAX)
-        wait_until("pods can be created", lambda: kubectl_succeeds("get", "serviceaccount", "default"), SECONDS_MAX)
+        eventually("the node is ready", lambda: kubectl_succeeds("wait", "--for=condition=Ready", "node/node"), SECONDS_MAX)
+        eventually("pods can be created", lambda: kubectl_succeeds("get", "serviceaccount", "default"), SECONDS_MAX)
 
     def run(self, name: str, *arguments: object) -> None:
         with open(self.folder / f"{name}.log", "wb") as log:

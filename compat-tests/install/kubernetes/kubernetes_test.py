@@ -12,8 +12,8 @@ import threading
 import unittest
 from collections.abc import Iterator
 
-from harness.cluster.cluster import wait_until
 from harness.paths import ROOT
+from harness.polling import eventually
 from harness.timed_step import timed
 from install.kubernetes.downloads import KAFKA_IMAGE, MUIR_IMAGE
 from install.kubernetes.kubernetes import SECONDS_MAX, Cluster, apply, enter, kubectl
@@ -94,7 +94,7 @@ class KubernetesTest(unittest.TestCase):
         with self.checked_load("-b", "kafka:9092", *KCAT_LOGIN):
             expect("begin localhost/missing:test", "java java java")
             self.succeed("partition 2")
-            wait_until("a pod does not start", lambda: "localhost/missing:test" in kubectl("get", "pods", "-o", "json"), SECONDS_MAX)
+            eventually("a pod does not start", lambda: "localhost/missing:test" in kubectl("get", "pods", "-o", "json"), SECONDS_MAX)
             expect("undo 2", "java java java")
             expect('begin "$MUIR_IMAGE" && replace 2 && replace 1', "java muir muir")
             expect(BACK_EARLIER, "java java java")

@@ -11,10 +11,11 @@ import unittest
 import urllib.parse
 from typing import Any
 
-from harness.cluster.cluster import Cluster, wait_until
+from harness.cluster.cluster import Cluster
 from harness.console_node import AUTHORIZER, BEYOND_DOUBLE, MARKUP, WRITABLE, Console, ConsoleNode
 from harness.crc32c import crc32c
 from harness.paths import ROOT
+from harness.polling import eventually
 from harness.proxy_process import Proxy
 from harness.record_batch import record_batch
 from harness.tenants.belongings import NOW_MS, acl, produce, scram_user
@@ -123,7 +124,7 @@ class Messages(WithNode):
         producer = {"producer_id": found.producer_id, "producer_epoch": found.producer_epoch}
         client.must("Produce", 12, **produce("aborted", producer=(*producer.values(), 0), transactional_id="t"))
         client.must("EndTxn", 5, transactional_id="t", committed=False, **producer)
-        wait_until("the marker is written", lambda: self.node.get("topics/aborted/messages")["cursor"] == "0:2")
+        eventually("the marker is written", lambda: self.node.get("topics/aborted/messages")["cursor"] == "0:2")
         self.node.produce("aborted", 0, [b"kept"])
         self.assertEqual(places(self.node.get("topics/aborted/messages", offset="beginning", limit=1)), [(0, 2)])
 
@@ -191,11 +192,11 @@ class Changes(WithNode):
         self.assert_error(409, "TOPIC_ALREADY_EXISTS", "POST", "topics", {"name": "life"})
         node.must("POST", "topics/life/partitions", {"partition_count": 3})
         node.must("PATCH", "topics/life/configs", {"configs": {"retention.ms": None, "max.message.bytes": "200"}})
-        wait_until("the change is applied", lambda: node.get("topics/life")["configs"] == {"max.message.bytes": "200"})
+        eventually("the change is applied", lambda: node.get("topics/life")["configs"] == {"max.message.bytes": "200"})
         self.assertEqual(len(node.get("topics/life")["partitions"]), 3)
         self.assert_error(400, "MESSAGE_TOO_LARGE", "POST", "topics/life/messages", {"value": "x" * 300})
         node.must("DELETE", "topics/life")
-        wait_until("the topic is deleted", lambda: node.call("GET", "topics/life")[0] == 404)
+        eventually("the topic is deleted", lambda: node.call("GET", "topics/life")[0] == 404)
 
     def test_bad_input_names_its_cause(self) -> None:
         for text, method, path, body in (
@@ -228,14 +229,14 @@ class Changes(WithNode):
     def test_users_and_quotas(self) -> None:
         node = self.node
         node.must("PUT", "users/bob", {"password": "not-in-the-log"})
-        wait_until("the user exists", lambda: [(u["name"], len(u["credentials"])) for u in node.get("users")["users"]] == [("bob", 2)])
+        eventually("the user exists", lambda: [(u["name"], len(u["credentials"])) for u in node.get("users")["users"]] == [("bob", 2)])
         node.must("DELETE", "users/bob")
-        wait_until("the user is deleted", lambda: not node.get("users")["users"])
-        wait_until("the change is logged", lambda: "method=DELETE route=users/* name=bob status=200" in node.broker.log.read_text())
+        eventually("the user is deleted", lambda: not node.get("users")["users"])
+        eventually("the change is logged", lambda: "method=DELETE route=users/* name=bob status=200" in node.broker.log.read_text())
         self.assertNotIn("not-in-the-log", node.broker.log.read_text())
         node.must("PATCH", "quotas", {"entity": {"user": None}, "values": {"producer_byte_rate": 1e9}})
         expected = [{"entity": [{"type": "user", "name": None}], "values": {"producer_byte_rate": 1e9}}]
-        wait_until("the quota exists", lambda: node.get("quotas")["quotas"] == expected)
+        eventually("the quota exists", lambda: node.get("quotas")["quotas"] == expected)
 
     def test_acls_are_explained(self) -> None:
         def explain(principal: str, operation: str) -> Any:
@@ -243,7 +244,7 @@ class Changes(WithNode):
 
         rule = {"resource_type": "topic", "resource_name": "logs-", "pattern_type": "prefixed", "principal": "User:a", "operation": "read"}
         self.node.must("POST", "acls", rule)
-        wait_until("the ACL applies", lambda: explain("User:a", "Read")["is_allowed"])
+        eventually("the ACL applies", lambda: explain("User:a", "Read")["is_allowed"])
         denied = explain("User:a", "Write")
         self.assertEqual((denied["is_allowed"], denied["reason"]), (False, "no ACL allows it"))
         self.assertIn("READ", denied["acls"][0]["why_not"])
@@ -278,7 +279,7 @@ class Identity(WithNode):
             node.produce(name, 0, [b"confidential"])
         node.client.must("CreateAcls", creations=[{**acl("described", "User:viewer"), "operation": 8}])
         node.client.must("AlterUserScramCredentials", upsertions=[scram_user("viewer", "secret")])
-        wait_until("the console can log in", lambda: node.call("GET", "topics")[0] == 200)
+        eventually("the console can log in", lambda: node.call("GET", "topics")[0] == 200)
         self.assertEqual([topic["name"] for topic in node.get("topics")["topics"]], ["described"])
         for method, path, body in (("GET", "topics/hidden", None), ("GET", "topics/hidden/messages", None), ("GET", "users", None),
                                    ("GET", "topics/described/messages", None), ("POST", "topics/described/messages", {"value": ""}),
@@ -332,14 +333,14 @@ class ThreeNodes(unittest.TestCase):
         cluster = Cluster(pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="console-"))), {"muir.shards": "1"})
         cluster.nodes[0].settings = {**WRITABLE, "muir.admin.listener": console.address, "muir.shards": "1"}
         with cluster:
-            wait_until("all brokers run", lambda: console.is_ready() and console.get("cluster/health")["broker_count"] == 3)
+            eventually("all brokers run", lambda: console.is_ready() and console.get("cluster/health")["broker_count"] == 3)
             for name, replicas in (("safe", 3), ("single", 1)):
                 console.must("POST", "topics", {"name": name, "partition_count": 3, "replication_factor": replicas})
             for partition in range(3):
                 console.must("POST", "topics/safe/messages", {"value": "v", "partition": partition})
             cluster.nodes[2].stop()
-            wait_until("a partition is offline", lambda: console.get("cluster/health")["offline_partitions"])
-            wait_until("the broker is missing", lambda: console.get("cluster/health")["missing_brokers"] == [3])
+            eventually("a partition is offline", lambda: console.get("cluster/health")["offline_partitions"])
+            eventually("the broker is missing", lambda: console.get("cluster/health")["missing_brokers"] == [3])
             self.assertEqual(sorted(places(console.get("topics/safe/messages"))), [(0, 0), (1, 0), (2, 0)])
             self.assertEqual([one["leader"] for one in console.get("topics/single")["partitions"]].count(None), 1)
             status, error = console.call("GET", "topics/single/messages")

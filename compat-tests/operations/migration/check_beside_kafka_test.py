@@ -8,7 +8,8 @@ import signal
 import tempfile
 
 from harness.broker_process import Broker
-from operations.migration.checked_node import Prediction, run_muir, state_of, wait_for
+from harness.polling import eventually
+from operations.migration.checked_node import SECONDS_MAX, Prediction, run_muir, state_of
 
 TIERED = {"remote.log.storage.system.enable": "true",
           "remote.log.storage.manager.class.name": "muir.compat.Plugins$NoStorage",
@@ -41,7 +42,7 @@ def check_while_suspended(kafka: Broker, copy: pathlib.Path) -> None:
 
 def confirm_refusal(kafka: Broker, copy: pathlib.Path, subjects: set[str]) -> None:
     """Starts Muir on a copy of the directory as it is now."""
-    wait_for(str(subjects), lambda: Prediction(kafka.file).subjects("stops_start") == subjects)
+    eventually(str(subjects), lambda: Prediction(kafka.file).subjects("stops_start") == subjects, SECONDS_MAX)
     check_while_suspended(kafka, copy)
     arguments = (kafka.file, "--override", f"log.dirs={copy}")
     Prediction(*arguments).confirm_refusal(run_muir("broker", *arguments))
@@ -72,8 +73,8 @@ def main(root: pathlib.Path) -> None:
         administer(kafka, "config", "set", "--topic", "archive", "remote.storage.enable=false", "remote.log.delete.on.disable=true")
         confirm_refusal(kafka, root / "builder", {f"{BUILDER} (dynamic)"})
         administer(kafka, "config", "delete", "--broker", "1", BUILDER)
-        wait_for("a predicted start", lambda: Prediction(kafka.file).would_start)
-        wait_for("a snapshot", lambda: list(kafka.data.glob("__cluster_metadata-0/*[1-9].checkpoint")))
+        eventually("a predicted start", lambda: Prediction(kafka.file).would_start, SECONDS_MAX)
+        eventually("a snapshot", lambda: list(kafka.data.glob("__cluster_metadata-0/*[1-9].checkpoint")), SECONDS_MAX)
     stopped = Prediction(kafka.file)
     assert stopped.would_start and stopped.result["is_running"] is False, stopped.text
     with Broker(root / "node", "muir") as muir:

@@ -10,8 +10,9 @@ from typing import Any
 from unittest import mock
 
 from harness.free_ports import free_ports
+from harness.polling import eventually
 from harness.security.kdc import Kdc
-from operations.migration.checked_node import STORES, Node, Prediction, run_muir, state_of, wait_for
+from operations.migration.checked_node import SECONDS_MAX, STORES, Node, Prediction, run_muir, state_of
 
 NOBODY = 65534
 SCRAM_SECTION = 'KafkaServer { org.apache.kafka.common.security.scram.ScramLoginModule required; };'
@@ -226,10 +227,11 @@ class CheckTest(unittest.TestCase):
         first = nodes[0]
         live = ("-b", self.address_of(first))
         self.create_topic(first, "orders", "-r", "3", "-c", "min.insync.replicas=2")
-        wait_for("a safe stop", lambda: first.check(*live).result["is_safe_to_stop"] is True)
+        eventually("a safe stop", lambda: first.check(*live).result["is_safe_to_stop"] is True, SECONDS_MAX)
         self.assertIsNone(first.check().result["is_safe_to_stop"])
         nodes[2].kill()
-        wait_for("both risks", lambda: first.check(*live).subjects("unsafe_to_stop") == {"min.insync.replicas", "metadata quorum"})
+        eventually("both risks",
+                   lambda: first.check(*live).subjects("unsafe_to_stop") == {"min.insync.replicas", "metadata quorum"}, SECONDS_MAX)
         unreachable = first.check("-b", self.address_of(nodes[2]))
         self.assertIn("--bootstrap-server", unreachable.subjects("not_checked"))
         self.assertTrue(unreachable.would_start)

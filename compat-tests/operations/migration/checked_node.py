@@ -7,12 +7,11 @@ import socket
 import ssl
 import struct
 import subprocess
-from collections.abc import Callable
 from typing import Any
 
 from harness.broker_process import die_with_parent, muir_program
-from harness.cluster.cluster import wait_until
 from harness.paths import ROOT
+from harness.polling import eventually
 
 STORES = ROOT / "auth" / "tls" / "testdata"
 SECRETS = ("store-secret", "key-secret", "login-secret")
@@ -21,10 +20,6 @@ CLUSTER_ID = "q1Sh-9_ISia_zwGINzRvyQ"
 FORMAT_KEYS = ("process.roles", "node.id", "broker.id", "log.dir", "log.dirs", "metadata.log.dir", "listeners", "advertised.listeners",
                "inter.broker.listener.name", "controller.listener.names", "controller.quorum.voters",
                "controller.quorum.bootstrap.servers")
-
-
-def wait_for(what: str, condition: Callable[[], object]) -> None:
-    wait_until(what, lambda: bool(condition()), SECONDS_MAX)
 
 
 def state_of(directory: pathlib.Path) -> dict[pathlib.Path, tuple[int, ...]]:
@@ -117,7 +112,7 @@ class Node:
 
     def wait_until_it_responds(self) -> None:
         """Sends ApiVersions to every listener."""
-        wait_for(f"the start in {self.log}", self.has_started)
+        eventually(f"the start in {self.log}", self.has_started, SECONDS_MAX)
         for listener in self.settings["listeners"].split(","):
             connection = socket.create_connection(("127.0.0.1", int(listener.rsplit(":", 1)[1])), SECONDS_MAX)
             if self.protocols()[listener.split(":")[0]].endswith("SSL"):

@@ -6,9 +6,9 @@ from typing import Any
 
 from harness.broker_process import new_cluster_id
 from harness.cluster.replicas import log_of
+from harness.polling import eventually
 from harness.record_batch import record_batch
-from operations.migration.mixed_nodes import (Client, Fields, Node, api_versions, call, connect, errors_in, finalized_levels, must,
-                                              wait_until)
+from operations.migration.mixed_nodes import (Client, Fields, Node, api_versions, call, connect, errors_in, finalized_levels, must)
 
 TOPIC_RESOURCE, GROUP_RESOURCE = 2, 32
 ACCEPT = 1
@@ -52,7 +52,7 @@ class LevelWork:
     def wait_for_replicas(self, topic: str, replicas: list[list[int]]) -> None:
         wanted = [(one, sorted(one)) for one in replicas]
         for node in self.nodes:
-            wait_until(f"node {node.node_id} has the replicas {replicas} of {topic}", lambda node=node: wanted == [
+            eventually(f"node {node.node_id} has the replicas {replicas} of {topic}", lambda node=node: wanted == [
                 (one.replica_nodes, sorted(one.isr_nodes)) for one in self.partitions(node, topic)])
 
     def change_topics(self) -> None:
@@ -190,7 +190,7 @@ class LevelWork:
             response = coordinator.must("ShareGroupHeartbeat", group_id=group, member_id="member", member_epoch=epoch)
             epoch = response.member_epoch
             return bool(response.assignment and response.assignment.topic_partitions)
-        wait_until(f"{group} has an assignment", has_assignment)
+        eventually(f"{group} has an assignment", has_assignment)
         topic_id = coordinator.must("Metadata", topics=[{"name": self.name}]).topics[0].topic_id
         for index, leader in enumerate(self.nodes):
             with connect(leader.address) as client:
@@ -204,7 +204,7 @@ class LevelWork:
     def compare_replicas(self) -> None:
         for index in range(2):
             logs = [node.data / f"{self.name}-{index}" for node in self.nodes]
-            wait_until(f"the replicas of {logs[0].name} are equal", lambda logs=logs: log_of(logs[0]) == log_of(logs[1]))
+            eventually(f"the replicas of {logs[0].name} are equal", lambda logs=logs: log_of(logs[0]) == log_of(logs[1]))
             assert all(key.encode() in log_of(logs[0]) for key in self.transactional_ids)
 
     def check_coordinators(self, only_broker: Node) -> None:

@@ -17,11 +17,12 @@ import time
 
 from harness.cluster.replicas import log_of
 from harness.free_ports import free_ports
+from harness.polling import eventually
 from harness.record_reader import HEADER, values_of
 from operations.migration.level_work import PASSWORD, USER, LevelWork
 from operations.migration.mixed_nodes import (METADATA_VERSION, MUIR, NEWEST_RELEASE, SAFE_DOWNGRADE, Cluster, Node, api_versions, call,
                                               connect, exit_code, finalized_levels, kind_of, metadata_directory, must, update_features,
-                                              wait_for_levels, wait_until)
+                                              wait_for_levels)
 
 FIRST_LEVEL = 21
 LAST_LEVELS = {"4.1": 27, "4.2": 29, "4.3": 30, "4.4": 33}
@@ -112,7 +113,7 @@ class Upgrade:
 
     def wait_until_unfenced(self) -> None:
         for node in self.nodes:
-            wait_until("both brokers are unfenced", lambda node=node: len(must(node.address, "Metadata", topics=[]).brokers) == 2)
+            eventually("both brokers are unfenced", lambda node=node: len(must(node.address, "Metadata", topics=[]).brokers) == 2)
 
     def compare_advertised(self) -> None:
         with connect(self.muir.address) as muir, connect(self.kafka.address) as kafka, \
@@ -149,7 +150,7 @@ class Upgrade:
         filler = {"entity_type": "user", "entity_name": work.name.ljust(SNAPSHOT_BYTES, "-")}
         must(self.controller.address, "AlterClientQuotas",
              entries=[{"entity": [filler], "ops": [{"key": "consumer_byte_rate", "value": 1}]}])
-        wait_until("the controller has a snapshot of all the work",
+        eventually("the controller has a snapshot of all the work",
                    lambda: int(snapshots_of(self.controller)[-1].name[:20]) >= end_offset)
         shutil.rmtree(metadata_directory(self.broker))
         self.broker.start()
@@ -163,7 +164,7 @@ class Upgrade:
             topics = must(self.broker.address, "Metadata", topics=None).topics
             return all(one.leader_id == one.replica_nodes[0] and len(one.isr_nodes) == 2
                        for topic in topics for one in topic.partitions)
-        wait_until("the preferred replicas lead", is_balanced)
+        eventually("the preferred replicas lead", is_balanced)
         return record_versions(fetched.read_bytes())[0]
 
     def switch_features_off(self, level: int) -> None:
@@ -172,7 +173,7 @@ class Upgrade:
         if not features:
             return
         assert not update_features(self.broker.address, dict.fromkeys(features, 0), SAFE_DOWNGRADE)
-        wait_until("the features are off", lambda: all(finalized_levels(node.address) == kept for node in self.nodes))
+        eventually("the features are off", lambda: all(finalized_levels(node.address) == kept for node in self.nodes))
         LevelWork(self.nodes, self.cluster.cluster_id, self.sasl_address, level, "features-off").run()
         print(f"{self.release} level {level}, controller {self.controller.kind}: downgraded {len(features)} features", flush=True)
 

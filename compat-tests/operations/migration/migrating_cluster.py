@@ -8,9 +8,10 @@ from collections.abc import Sequence
 from typing import Any
 
 from harness.broker_process import muir_program
-from harness.cluster.cluster import BOTH_ROLES, Cluster, Node, wait_until
+from harness.cluster.cluster import BOTH_ROLES, Cluster, Node
 from harness.cluster.kept_records import muir
 from harness.cluster.machines import Machine
+from harness.polling import eventually
 
 SETTLE_SECONDS_MAX = 180
 # All timeouts are Kafka's defaults.  The logs of the coordinators are small, so that both programs compact them.
@@ -76,7 +77,7 @@ class MigratingCluster(Cluster):
             done = subprocess.run(command, capture_output=True, text=True, timeout=SETTLE_SECONDS_MAX, check=False)
             assert done.returncode == 0, f"muir migrate check: {done.stdout}{done.stderr}"
             return bool(json.loads(done.stdout)["is_safe_to_stop"])
-        wait_until(f"node {node.node_id} is safe to stop", is_approved)
+        eventually(f"node {node.node_id} is safe to stop", is_approved)
 
     def next_of(self, remaining: Sequence[Node]) -> Node:
         """Brokers come first, then controllers, and the active controller last."""

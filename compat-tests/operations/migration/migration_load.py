@@ -5,7 +5,6 @@ import pathlib
 import subprocess
 
 from harness.broker_process import die_with_parent
-from harness.cluster.cluster import wait_until
 from harness.cluster.cluster_load import Progress
 from harness.cluster.replicas import log_of
 from harness.history import check_transactions
@@ -13,6 +12,7 @@ from harness.history.history import Event, History, read_events
 from harness.history.transactional_load import FINISH_SECONDS_MAX, PARTITIONS, TABLE, count_work, table_settings
 from harness.java_jars import SMOKE, jars, java
 from harness.paths import HARNESS
+from harness.polling import eventually
 from harness.test_cache import made_once, step
 from operations.migration import check_applications
 from operations.migration.migrating_cluster import MigratingCluster
@@ -78,14 +78,14 @@ class MigrationLoad:
         Returns the kind that was waited for longest.
         """
         goals = {who: progress.update() + times for who, progress in self.progress.items()}
-        return max(goals, key=lambda who: wait_until(
+        return max(goals, key=lambda who: eventually(
             f"progress of {who}", lambda: self.progress[who].update() >= goals[who], PROGRESS_SECONDS_MAX))
 
     def finish(self, seconds: float) -> bool:
         """Ends a load that has run for `seconds`.  Prints the judgement, and returns whether all is well."""
         self.process.communicate(timeout=FINISH_SECONDS_MAX)
         assert self.process.returncode == 0, f"the load ended with {self.process.returncode}"
-        wait_until("the replicas are equal", self._are_replicas_equal)
+        eventually("the replicas are equal", self._are_replicas_equal)
         history = History([event for event in read_events(self.transactions) if not self._is_from_former_coordinator(event)])
         of_transactions = check_transactions.complaints(history)
         shortfalls = count_work(history, seconds)

@@ -8,11 +8,12 @@ from collections.abc import Iterator
 from typing import Any
 
 from harness.broker_process import START_SECONDS_MAX, wait_for_end
-from harness.cluster.cluster import Cluster, Node, wait_until
+from harness.cluster.cluster import Cluster, Node
+from harness.polling import eventually
 from harness.schema_client import Client, errors_in
 from harness.schema_messages import APIS, Codec, Fields, is_flexible
 
-__all__ = ["APIS", "Client", "Cluster", "Codec", "Fields", "Node", "errors_in", "is_flexible", "wait_until"]
+__all__ = ["APIS", "Client", "Cluster", "Codec", "Fields", "Node", "errors_in", "is_flexible"]
 
 MUIR = "muir"
 NEWEST_RELEASE = "4.4"
@@ -59,7 +60,7 @@ def update_features(address: str, levels: dict[str, int], upgrade_type: int = UP
 
 def wait_for_levels(nodes: list[Node], levels: dict[str, int]) -> None:
     for node in nodes:
-        wait_until(f"node {node.node_id} has {levels}", lambda node=node: levels.items() <= finalized_levels(node.address).items())
+        eventually(f"node {node.node_id} has {levels}", lambda node=node: levels.items() <= finalized_levels(node.address).items())
 
 
 def exit_code(node: Node) -> int:

@@ -18,10 +18,11 @@ from harness.cluster.replicas import log_of
 from harness.crc32c import crc32c
 from harness.free_ports import free_ports
 from harness.kafka_messages import Cursor
+from harness.polling import eventually
 from harness.record_batch import record
 from harness.request_fields import compact_text
 from operations.migration.mixed_nodes import (APIS, METADATA_VERSION, MUIR, Cluster, Codec, Fields, Node, call, directory_id, exit_code,
-                                              finalized_levels, is_flexible, metadata_directory, update_features, wait_until)
+                                              finalized_levels, is_flexible, metadata_directory, update_features)
 
 REMEDY = "run a release of Muir or Apache Kafka that supports it on this node"
 CONTROL_BATCH, KRAFT_VERSION_RECORD = 0x20, 5
@@ -133,7 +134,7 @@ class OtherLevels(unittest.TestCase):
         observer.format_for(self.cluster.cluster_id, ["--no-initial-controllers"])
         self.addCleanup(observer.kill)
         observer.start()
-        wait_until("the observer has started", lambda: "Kafka Server started" in observer.log_tail())
+        eventually("the observer has started", lambda: "Kafka Server started" in observer.log_tail())
         self.continue_with(feature_level("share.version", 3))
         self.assert_stops_and_does_not_start(observer, "share.version 3, but this version supports only 0 to 2")
 
@@ -159,8 +160,8 @@ class OtherLevels(unittest.TestCase):
         directory = directory_id(self.broker.data)
         self.assertNotIn(directory, log_of(metadata_directory(self.controller)))
         self.assertEqual(update_features(self.broker.address, {METADATA_VERSION: 21}), "")
-        wait_until("the broker reports its directory", lambda: directory in log_of(metadata_directory(self.controller)))
-        wait_until("the controller is registered", lambda: bool(
+        eventually("the broker reports its directory", lambda: directory in log_of(metadata_directory(self.controller)))
+        eventually("the controller is registered", lambda: bool(
             call(self.controller.address, "DescribeCluster", endpoint_type=CONTROLLER_ENDPOINTS).brokers))
 
 

@@ -24,8 +24,9 @@ from harness.broker_process import new_cluster_id
 from harness.cluster.cluster import kill_all, new_directory_id, start_all
 from harness.cluster.machines import LOOPBACK
 from harness.free_ports import free_ports
+from harness.polling import eventually
 from operations.migration.mixed_nodes import (KRAFT_VERSION, METADATA_TOPIC, MUIR, Fields, Node, call, directory_id, finalized_levels,
-                                              kind_of, must, update_features, wait_for_levels, wait_until)
+                                              kind_of, must, update_features, wait_for_levels)
 
 RELEASES = ("4.1", "4.2", "4.3", "4.4")
 SETTINGS = {"min.insync.replicas": "1", "metadata.log.max.record.bytes.between.snapshots": "2048"}
@@ -83,16 +84,16 @@ class Quorum:
                 found.extend((node, one) for topic in response.topics for one in topic.partitions
                              if one.error_code == "NONE" and one.high_watermark > 0)
             return bool(found)
-        wait_until("a controller leads", has_leader)
+        eventually("a controller leads", has_leader)
         return max(found, key=lambda pair: pair[1].leader_epoch)
 
     def create_topic(self) -> None:
         """Returns when the broker has applied this change and all earlier ones."""
         self.topics.append(f"topic-{len(self.topics)}")
         topic = {"name": self.topics[-1], "num_partitions": 1, "replication_factor": 1}
-        wait_until("a topic is created", lambda: call(self.broker.address, "CreateTopics", topics=[topic]).topics[0].error_code
+        eventually("a topic is created", lambda: call(self.broker.address, "CreateTopics", topics=[topic]).topics[0].error_code
                    in ("NONE", "TOPIC_ALREADY_EXISTS"))
-        wait_until("the broker has all topics", lambda: set(self.topics) == {
+        eventually("the broker has all topics", lambda: set(self.topics) == {
             one.name for one in call(self.broker.address, "Metadata", topics=None).topics})
 
     def check(self, step: str) -> None:
@@ -100,7 +101,7 @@ class Quorum:
         self.create_topic()
         end = self.describe()[1].high_watermark
         wanted = {node.node_id for node in self.voters}
-        wait_until(f"the voters {wanted} have caught up", lambda: wanted == {
+        eventually(f"the voters {wanted} have caught up", lambda: wanted == {
             one.replica_id if one.log_end_offset >= end else None for one in self.describe()[1].current_voters})
         leader, _ = self.describe()
         print(f"{self.release} {'static' if self.is_static else 'dynamic'} [{' '.join(node.kind for node in self.voters)}] "
@@ -140,7 +141,7 @@ class Quorum:
 
     def change_voters(self, api: str, node: Node, done: str, **fields: object) -> None:
         """Repeats the request after a time-out.  `done` is the error of a request whose change has been made."""
-        wait_until(f"{api} of node {node.node_id}", lambda: call(
+        eventually(f"{api} of node {node.node_id}", lambda: call(
             self.broker.address, api, cluster_id=self.cluster_id, voter_id=node.node_id, voter_directory_id=directory_id(node.metadata),
             **fields).error_code in ("NONE", done))
 
@@ -163,7 +164,7 @@ def replace_in_place(folder: pathlib.Path, release: str, is_static: bool) -> Non
         for kind in (MUIR, kind_of(release)):
             for node in quorum.voters:
                 quorum.replace(node, kind)
-                wait_until("the levels are unchanged", lambda node=node: finalized_levels(node.address) == levels)
+                eventually("the levels are unchanged", lambda node=node: finalized_levels(node.address) == levels)
 
 
 def replace_by_fresh(folder: pathlib.Path, release: str) -> None:
@@ -185,9 +186,9 @@ def upgrade_kraft_version(folder: pathlib.Path, release: str) -> None:
             def is_upgraded(validate_only: bool, quorum: Quorum = quorum, address: str = address, leading: str = leading) -> bool:
                 quorum.elect(leading)
                 return not update_features(address, {KRAFT_VERSION: 1}, validate_only=validate_only)
-            wait_until("all voters have reported to the leader", lambda: is_upgraded(True), 180)
+            eventually("all voters have reported to the leader", lambda: is_upgraded(True), 180)
             assert KRAFT_VERSION not in finalized_levels(quorum.describe()[0].address)
-            wait_until("the leader upgrades", lambda: is_upgraded(False), 180)
+            eventually("the leader upgrades", lambda: is_upgraded(False), 180)
             wait_for_levels(quorum.nodes, {KRAFT_VERSION: 1})
             quorum.is_static = False
             quorum.check("upgraded kraft.version")

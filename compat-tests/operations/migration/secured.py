@@ -8,9 +8,10 @@ import time
 from collections.abc import Sequence
 from typing import Any
 
-from harness.cluster.cluster import Node, wait_until
+from harness.cluster.cluster import Node
 from harness.cluster.machines import Machine
 from harness.kafka_messages import Cursor, produce, produce_request, produced, string
+from harness.polling import eventually
 from harness.raw_connection import RawConnection, request_header
 from harness.record_batch import record_batch
 from operations.migration.migrating_cluster import MigratingCluster
@@ -71,7 +72,7 @@ class Security:
         cluster.admin("acl", "add", "--principal", f"User:{LIMITED}", "--operation", "Write", "--resource", f"topic:{LIMITED}")
         cluster.admin("quota", "set", "--user", "application", "producer_byte_rate=10000000", "consumer_byte_rate=50000000")
         cluster.admin("quota", "set", "--user", LIMITED, "producer_byte_rate=10000")
-        wait_until("the last quota is known", lambda: LIMITED in str(cluster.admin("quota", "list")))
+        eventually("the last quota is known", lambda: LIMITED in str(cluster.admin("quota", "list")))
         self.rules = self._read_rules(cluster)
 
     @staticmethod

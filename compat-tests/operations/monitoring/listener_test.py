@@ -11,8 +11,9 @@ import tempfile
 import unittest
 
 from harness.broker_process import Broker
-from harness.cluster.cluster import Cluster, wait_until
+from harness.cluster.cluster import Cluster
 from harness.free_ports import free_ports
+from harness.polling import eventually
 from harness.proxy_process import Proxy
 from harness.raw_connection import RawConnection
 from harness.security.certificates import Authority, Identity
@@ -35,7 +36,7 @@ class ListenerTest(unittest.TestCase):
 
     def start(self, settings: dict[str, str] | None = None) -> Broker:
         broker = self.enterContext(Broker(self.folder / "broker", "muir", {"muir.admin.listener": str(self.port), **(settings or {})}))
-        wait_until("the broker is running", lambda: "Kafka Server started" in broker.log_tail())
+        eventually("the broker is running", lambda: "Kafka Server started" in broker.log_tail())
         return broker
 
     def get(self, path: str, headers: dict[str, str] | None = None) -> tuple[int, str]:
@@ -56,21 +57,21 @@ class ListenerTest(unittest.TestCase):
         first.settings = {"muir.admin.listener": str(self.port), "broker.session.timeout.ms": "5000"}
         self.addCleanup(cluster.__exit__, None)
         first.launch()
-        wait_until("it is alive", lambda: self.get("/livez") == (200, "ok\n"))
+        eventually("it is alive", lambda: self.get("/livez") == (200, "ok\n"))
         self.assertEqual(self.get("/readyz"), (503, "starting\n"))
         self.assertEqual(self.get("/v1/ready")[0], 503)
         self.assertEqual(self.get("/v1/broker-state"), (200, '{"brokerState":1}'))
         self.assertEqual(scrape(self.port).value("kafka_server_kafkaserver_brokerstate"), 1)
         cluster.nodes[1].start()
-        wait_until("it is healthy", lambda: self.get("/healthz") == (200, "ok\n"))
+        eventually("it is healthy", lambda: self.get("/healthz") == (200, "ok\n"))
         self.assertEqual(self.get("/readyz"), (200, "ok\n"))
         self.assertEqual(self.get("/v1/ready"), (204, ""))
         self.assertEqual(self.get("/v1/broker-state"), (200, '{"brokerState":3}'))
         applied = "kafka_server_brokermetadatametrics_last_applied_record_offset"
         offset = scrape(self.port).total(applied)
-        wait_until("an idle controller writes records", lambda: scrape(self.port).total(applied) > offset + 3)
+        eventually("an idle controller writes records", lambda: scrape(self.port).total(applied) > offset + 3)
         cluster.nodes[1].kill()
-        wait_until("it misses the controller",
+        eventually("it misses the controller",
                    lambda: self.get("/healthz") == (503, "there is no contact with an active controller\n"))
         self.assertEqual(self.get("/readyz")[0], 200)
 

@@ -11,10 +11,10 @@ import tempfile
 import unittest
 
 from harness.broker_process import Broker
-from harness.cluster.cluster import wait_until
 from harness.free_ports import free_ports
 from harness.kafka_messages import create_topic, produce
 from harness.paths import ROOT
+from harness.polling import eventually
 from harness.raw_connection import RawConnection
 from harness.schema_client import Client
 from operations.monitoring import workload
@@ -79,7 +79,7 @@ class MetricsTest(unittest.TestCase):
         cls.broker = cls.enterClassContext(Broker(folder, "muir", settings))
         workload.run(cls.broker.address)
         cls.enterClassContext(RawConnection(cls.broker.address))
-        wait_until("the open connection is seen", lambda: scrape(cls.port).total(
+        eventually("the open connection is seen", lambda: scrape(cls.port).total(
             "kafka_server_socket_server_metrics_connections_software", listener="PLAINTEXT") == 1)
         cls.metrics = scrape(cls.port)
 
@@ -147,11 +147,11 @@ class MetricsTest(unittest.TestCase):
         client = Client(self.broker.address)
         self.addCleanup(client.close)
         self.assertEqual(create_topic(client.connection, "short-lived"), 0)
-        wait_until("a record is written", lambda: produce(client.connection, "short-lived", 0, workload.batch(b"x")).error == 0)
+        eventually("a record is written", lambda: produce(client.connection, "short-lived", 0, workload.batch(b"x")).error == 0)
         before = scrape(self.port)
         self.assertEqual(before.value(TOPICS + "messagesin_total", topic="short-lived"), 1)
         client.must("DeleteTopics", 5, topic_names=["short-lived"], timeout_ms=30000)
-        wait_until("the topic has no series", lambda: "short-lived" not in scrape(self.port).text)
+        eventually("the topic has no series", lambda: "short-lived" not in scrape(self.port).text)
         self.assertGreaterEqual(scrape(self.port).value(TOPICS + "messagesin_total") or 0, before.value(TOPICS + "messagesin_total") or 1)
 
     def test_selects_names_by_prefix(self) -> None:

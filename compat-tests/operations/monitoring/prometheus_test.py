@@ -17,10 +17,11 @@ from collections.abc import Iterator
 from typing import Any
 
 from harness.broker_process import die_with_parent
-from harness.cluster.cluster import Cluster, wait_until
+from harness.cluster.cluster import Cluster
 from harness.free_ports import free_ports
 from harness.kafka_messages import produce
 from harness.paths import ROOT
+from harness.polling import eventually
 from harness.raw_connection import RawConnection
 from harness.schema_client import Client
 from operations.monitoring import workload
@@ -66,13 +67,13 @@ class Prometheus:
 
     def expect_silence(self) -> None:
         try:
-            wait_until("no alert fires in a healthy cluster", lambda: not self.firing(), SECONDS_MAX)
+            eventually("no alert fires in a healthy cluster", lambda: not self.firing(), SECONDS_MAX)
         except AssertionError as error:
             error.add_note(f"firing: {[one['metric'] for one in self.query('ALERTS')]}")
             raise
 
     def expect(self, *alerts: str) -> None:
-        wait_until(f"{alerts} fire", lambda: set(alerts) <= self.firing(), SECONDS_MAX)
+        eventually(f"{alerts} fire", lambda: set(alerts) <= self.firing(), SECONDS_MAX)
         self.fired.update(alerts)
         print("fired:", *alerts, flush=True)
 
@@ -112,11 +113,11 @@ def check_dashboard(prometheus: Prometheus) -> None:
     queries = [target["expr"] for panel in panels for target in panel["targets"]]
     for query in queries:
         expression = query.replace("$job", "muir").replace("$__rate_interval", "1m")
-        wait_until(f"{expression} finds series", lambda wanted=expression: bool(prometheus.query(wanted)), SECONDS_MAX)
+        eventually(f"{expression} finds series", lambda wanted=expression: bool(prometheus.query(wanted)), SECONDS_MAX)
     print(f"{len(queries)} queries of the dashboard found their series", flush=True)
     for expression in ('sum(kafka_consumergroup_lag{consumergroup="readers"}) == 6', "count(kafka_brokers) == 1",
                        "sum(kafka_server_brokertopicmetrics_replicationbytesin_total) > 0"):
-        wait_until(expression, lambda wanted=expression: bool(prometheus.query(wanted)), SECONDS_MAX)
+        eventually(expression, lambda wanted=expression: bool(prometheus.query(wanted)), SECONDS_MAX)
 
 
 def inject_faults(cluster: Cluster, prometheus: Prometheus, small_disk: pathlib.Path, spare: pathlib.Path) -> None:
@@ -135,12 +136,12 @@ def inject_faults(cluster: Cluster, prometheus: Prometheus, small_disk: pathlib.
         client.must("CreateTopics", timeout_ms=60000, topics=[{
             "name": "rolling", "num_partitions": -1, "replication_factor": -1, "configs": [{"name": "segment.ms", "value": "1"}],
             "assignments": [{"partition_index": index, "broker_ids": [3]} for index in range(6)]}])
-        wait_until("the spare directory has a partition", lambda: any(spare.glob("rolling-*")))
+        eventually("the spare directory has a partition", lambda: any(spare.glob("rolling-*")))
         index = int(next(spare.glob("rolling-*")).name.removeprefix("rolling-"))
-        wait_until("it takes records", lambda: produce(client.connection, "rolling", index, workload.batch(b"x")).error == 0)
+        eventually("it takes records", lambda: produce(client.connection, "rolling", index, workload.batch(b"x")).error == 0)
         spare.rename(spare.with_name("removed"))
         spare.write_text("not a directory")
-        wait_until("a new segment fails", lambda: produce(client.connection, "rolling", index, workload.batch(b"x")).error != 0)
+        eventually("a new segment fails", lambda: produce(client.connection, "rolling", index, workload.batch(b"x")).error != 0)
     prometheus.expect("OfflineLogDirectoryCount", "OfflineReplicas")
 
 
@@ -158,8 +159,8 @@ def run(folder: pathlib.Path, small_disk: pathlib.Path) -> None:
         prometheus.expect_silence()
         inject_faults(cluster, prometheus, small_disk, spare)
         assert prometheus.fired == set(re.findall(r"alert: (\w+)", (FILES / "alerts.yml").read_text())), prometheus.fired
-        wait_until("the node says so", lambda: get(f"http://127.0.0.1:{ports[2]}/healthz") == (503, "a log directory is offline\n"))
-        wait_until("the ISR has grown", lambda: scrape(ports[0]).total("kafka_server_replicamanager_isrexpands_total") > 0)
+        eventually("the node says so", lambda: get(f"http://127.0.0.1:{ports[2]}/healthz") == (503, "a log directory is offline\n"))
+        eventually("the ISR has grown", lambda: scrape(ports[0]).total("kafka_server_replicamanager_isrexpands_total") > 0)
 
 
 @contextlib.contextmanager

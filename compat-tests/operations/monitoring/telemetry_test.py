@@ -10,9 +10,9 @@ import uuid
 from typing import Any
 
 from harness.broker_process import Broker, default_kind
-from harness.cluster.cluster import wait_until
 from harness.free_ports import free_ports
 from harness.paths import HARNESS
+from harness.polling import eventually
 from harness.request_fields import uvarint
 from harness.schema_client import Client
 from operations.monitoring import workload
@@ -131,7 +131,7 @@ class TelemetryTest(unittest.TestCase):
             assert producer.stdin
             producer.stdin.write(b"a\nb\nc\n")
             producer.stdin.flush()
-            wait_until("the producer reports its records", lambda: scrape(self.port).total(
+            eventually("the producer reports its records", lambda: scrape(self.port).total(
                 "kafka_client_producer_topic_record_send_total", client_id="java", topic="measured") == 3, 240)
 
 

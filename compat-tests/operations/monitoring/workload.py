@@ -3,8 +3,8 @@
 import subprocess
 import time
 
-from harness.cluster.cluster import wait_until
 from harness.kafka_messages import create_topic, produce
+from harness.polling import eventually
 from harness.raw_connection import RawConnection
 from harness.record_batch import record_batch
 
@@ -27,10 +27,10 @@ def run(address: str) -> None:
     with RawConnection(address, timeout=60) as connection:
         assert create_topic(connection, TOPIC, 1, {"max.message.bytes": "1000", "retention.bytes": "1000000"}) == 0
         assert create_topic(connection, COMPACTED, 1, {"cleanup.policy": "compact"}) == 0
-        wait_until("the first batch is written", lambda: produce(connection, TOPIC, 0, batch(*[b"x"] * RECORDS)).error == 0)
+        eventually("the first batch is written", lambda: produce(connection, TOPIC, 0, batch(*[b"x"] * RECORDS)).error == 0)
         assert produce(connection, TOPIC, 0, batch(b"x" * 2000)).error == MESSAGE_TOO_LARGE
         assert produce(connection, TOPIC, 0, batch(b"x", crc=1)).error == CORRUPT_MESSAGE
-        wait_until("a record without a key is refused",
+        eventually("a record without a key is refused",
                    lambda: produce(connection, COMPACTED, 0, batch(b"x")).error == INVALID_RECORD)
     kcat(address, "-C", "-t", COMPACTED, "-e")  # Its fetch waits in vain.
     kcat(address, "-P", "-t", COMPACTED, "-K:", "-X", "transactional.id=pricing", text="tea:3\n")

@@ -12,8 +12,9 @@ import typing
 import unittest
 
 from harness.broker_process import die_with_parent, muir_program
-from harness.cluster.cluster import Cluster, wait_until
+from harness.cluster.cluster import Cluster
 from harness.cluster.kept_records import muir
+from harness.polling import eventually
 
 TOPIC, PARTITIONS, REPLICAS = "orders", 12, 2
 # At the lowest throttle, a partition of this many small fetches takes minutes.
@@ -34,7 +35,7 @@ class ClusterTest(unittest.TestCase):
 
     def use(self, cluster: Cluster, *options: str) -> None:
         self.cluster, self.options = self.enterContext(cluster), ["-b", cluster.nodes[0].address, *options]
-        wait_until("three brokers are known", lambda: self.ask("cluster", "health")["broker_count"] == 3)
+        eventually("three brokers are known", lambda: self.ask("cluster", "health")["broker_count"] == 3)
         self.ask("topic", "create", TOPIC, "--partitions", str(PARTITIONS), "--replication-factor", str(REPLICAS))
         self.write(RECORDS_PER_PARTITION)
 
@@ -82,7 +83,7 @@ class ClusterTest(unittest.TestCase):
             except FileNotFoundError:  # A replica is being removed.
                 return False
 
-        wait_until("the brokers have equal bytes", is_even)
+        eventually("the brokers have equal bytes", is_even)
         leaders = [partition["leader"] for partition in self.ask("topic", "describe", TOPIC)["partitions"]]
         self.assertEqual([leaders.count(broker) for broker in (1, 2, 3, 4)], [PARTITIONS // 4] * 4)
         self.assertEqual(self.plan()["moves"], [])
@@ -95,7 +96,7 @@ class Command(ClusterTest):
             [muir_program(), "cluster", "balance", *self.options, *LIMITS, "--throttle", SLOW, "--batch-size", "2"],
             stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True, preexec_fn=die_with_parent))
         self.addCleanup(command.kill)
-        wait_until("a throttled partition is being copied", lambda: self.is_copying() and (
+        eventually("a throttled partition is being copied", lambda: self.is_copying() and (
             self.throttles([4]).get(("4", "follower.replication.throttled.rate")) == "000" + SLOW))
         return command
 
@@ -116,10 +117,10 @@ class Command(ClusterTest):
 
     def check_cordon(self) -> None:
         self.ask("config", "set", "--broker", "4", "cordoned.log.dirs=*")
-        wait_until("the cordoned broker gets nothing", lambda: not self.plan()["moves"])
+        eventually("the cordoned broker gets nothing", lambda: not self.plan()["moves"])
         self.assertIn("cordoned", self.plan()["warnings"][0])
         self.ask("config", "delete", "--broker", "4", "cordoned.log.dirs")
-        wait_until("the broker is open again", lambda: bool(self.plan()["moves"]))
+        eventually("the broker is open again", lambda: bool(self.plan()["moves"]))
 
     def check_failure_of_the_new_broker(self, own_throttles: dict[tuple[str, str], str]) -> None:
         before = [sorted(replicas) for replicas in self.replicas()]
@@ -127,21 +128,21 @@ class Command(ClusterTest):
         self.cluster.node(4).kill()
         self.assertIn("were cancelled", command.communicate(timeout=120)[1])
         self.assertEqual(command.returncode, 1)
-        wait_until("the moves are undone", lambda: [sorted(replicas) for replicas in self.replicas()] == before)
-        wait_until("the throttles are removed", lambda: self.throttles([1, 2, 3]) == own_throttles)
+        eventually("the moves are undone", lambda: [sorted(replicas) for replicas in self.replicas()] == before)
+        eventually("the throttles are removed", lambda: self.throttles([1, 2, 3]) == own_throttles)
         self.cluster.node(4).start()
-        wait_until("the broker is back", self.is_whole)
+        eventually("the broker is back", self.is_whole)
 
     def test_a_new_broker_gets_its_share_despite_interruptions(self) -> None:
         self.use(Cluster(self.folder, SETTINGS))
         self.check_refusals()
         self.cluster.join()
-        wait_until("the broker has joined", self.is_whole)
+        eventually("the broker has joined", self.is_whole)
         first = next(move for move in self.plan()["moves"] if move["copied_bytes"])
         own_throttles = {(TOPIC, LEADER_REPLICAS): f"{first['partition']}:{first['leader']},0:77", ("1", LEADER_RATE): "900000000"}
         for (name, key), value in own_throttles.items():
             self.ask("config", "set", "--topic" if name == TOPIC else "--broker", name, f"{key}={value}")
-        wait_until("the operator's throttles are set", lambda: self.throttles() == own_throttles)
+        eventually("the operator's throttles are set", lambda: self.throttles() == own_throttles)
         self.check_dry_run()
         self.check_cordon()
         self.check_failure_of_the_new_broker(own_throttles)
@@ -154,7 +155,7 @@ class Command(ClusterTest):
         done = self.ask("cluster", "balance", *LIMITS)
         self.assertEqual((done["completed_moves"], done["skipped_moves"]), (len(done["moves"]), 0))
         self.check_balance()
-        wait_until("only the operator's throttles are left", lambda: self.throttles() == own_throttles)
+        eventually("only the operator's throttles are left", lambda: self.throttles() == own_throttles)
 
 
 class Automatic(ClusterTest):
@@ -175,14 +176,14 @@ class Automatic(ClusterTest):
                            "-Xsasl.username=admin", "-Xsasl.password=secret"]
         self.use(cluster, "--command-config", str(login))
         cluster.join()
-        wait_until("a partition is being copied", lambda: self.is_copying() and bool(self.throttles()))
+        eventually("a partition is being copied", lambda: self.is_copying() and bool(self.throttles()))
         self.assertEqual([node.node_id for node in cluster.nodes if "Started to balance" in node.log.read_text()], [2])
 
         second.stop()
-        wait_until("the next broker waits for the missing one", lambda: "Postponed balancing" in third.log.read_text(), 120)
+        eventually("the next broker waits for the missing one", lambda: "Postponed balancing" in third.log.read_text(), 120)
         second.settings = settings
         second.start()
-        wait_until("the cluster is balanced", lambda: self.is_whole() and not self.plan()["moves"] and not self.throttles(), 120)
+        eventually("the cluster is balanced", lambda: self.is_whole() and not self.plan()["moves"] and not self.throttles(), 120)
         self.check_balance()
 
 

@@ -17,11 +17,11 @@ import unittest
 import yaml
 
 from harness.broker_process import Broker, command_of, die_with_parent, muir_program, new_cluster_id
-from harness.cluster.cluster import wait_until
 from harness.cluster.kept_records import muir
 from harness.cluster.machines import NetworkedMachine, make_bridge
 from harness.container import Container
 from harness.paths import ROOT
+from harness.polling import eventually
 from harness.private_machine import be, enter
 
 DOCKER = ROOT / "docker"
@@ -85,7 +85,7 @@ class ContainerFiles(unittest.TestCase):
                 self.assertIsNone(one.process.poll(), one.log.read_text())
             return all(one.is_healthy() for one in containers)
 
-        wait_until("all containers are healthy", are_healthy, 120)
+        eventually("all containers are healthy", are_healthy, 120)
 
     def check_three_nodes(self, nodes: list[Container], addresses: list[str], arguments: list[str]) -> None:
         """A record survives the restart of a node, which then catches up."""
@@ -93,14 +93,14 @@ class ContainerFiles(unittest.TestCase):
             topic = json.loads(muir("topic", "describe", "greetings", "-b", addresses[1], "-o", "json"))
             return len(topic["partitions"][0]["isr"]) == 3
 
-        wait_until("all brokers are known", lambda: all(
+        eventually("all brokers are known", lambda: all(
             json.loads(muir("cluster", "health", "-b", address, "-o", "json"))["broker_count"] == 3 for address in addresses))
         muir("produce", "-b", addresses[0], "-t", "greetings", given="hello\n")
         self.assertEqual(nodes[0].stop(), 0)
         muir("produce", "-b", addresses[1], "-t", "greetings", given="again\n")
         self.launch(nodes[0], arguments)
         self.wait_until_healthy(nodes)
-        wait_until("three replicas are in sync", has_three_replicas, 120)
+        eventually("three replicas are in sync", has_three_replicas, 120)
         self.assertEqual(muir("consume", "-b", addresses[0], "-t", "greetings", "-e"), "hello\nagain\n")
 
     def test_the_compose_file_of_a_cluster(self) -> None:
@@ -134,7 +134,7 @@ class ContainerFiles(unittest.TestCase):
         self.check_three_nodes(pods, [f"{name}:9092" for name in machines], container["args"])
         ports = {port["name"]: port["containerPort"] for port in container["ports"]}
         probes = [container[name]["httpGet"] for name in ("startupProbe", "livenessProbe", "readinessProbe")]
-        wait_until("all probes succeed", lambda: all(
+        eventually("all probes succeed", lambda: all(
             status_of(host, ports[probe["port"]], probe["path"]) == 200 for host in machines for probe in probes))
 
     def start_apache_kafka(self, machine: NetworkedMachine, variables: dict[str, typing.Any]) -> None:
@@ -145,7 +145,7 @@ class ContainerFiles(unittest.TestCase):
         kafka.runner = list(machine.runner)
         kafka.launch()
         self.addCleanup(kafka.kill)
-        wait_until("Apache Kafka serves", lambda: subprocess.run(
+        eventually("Apache Kafka serves", lambda: subprocess.run(
             [muir_program(), "topic", "list", "-b", "kafka:9092"], capture_output=True, check=False).returncode == 0, 180)
 
     def test_the_compose_file_of_a_proxy(self) -> None:

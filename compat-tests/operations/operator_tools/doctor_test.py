@@ -9,9 +9,10 @@ import tempfile
 import unittest
 
 from harness.broker_process import muir_program
-from harness.cluster.cluster import Cluster, wait_until
+from harness.cluster.cluster import Cluster
 from harness.cluster.kept_records import muir
 from harness.paths import ROOT
+from harness.polling import eventually
 
 OF_THE_MACHINE = {"temporary-directory", "full-disk"}
 UNHEALTHY, INVALID_ARGUMENT = 4, 2
@@ -38,7 +39,7 @@ class Doctor(unittest.TestCase):
     def test_a_cluster_with_a_client(self) -> None:
         cluster = self.enterContext(Cluster(self.folder, {"auto.create.topics.enable": "false"}))
         server = ["-b", cluster.nodes[0].address]
-        wait_until("three brokers are known", lambda: json.loads(muir("cluster", "health", *server, "-o", "json"))["broker_count"] == 3)
+        eventually("three brokers are known", lambda: json.loads(muir("cluster", "health", *server, "-o", "json"))["broker_count"] == 3)
         muir("topic", "create", "sound", *server)
         self.assertEqual(findings(*server), {})
 
@@ -48,7 +49,7 @@ class Doctor(unittest.TestCase):
         self.client.write_text("acks=all\nsession.timeout.ms=5000\nheartbeat.interval.ms=500\n")
         expected = {"single-replica": ["lonely"], "unclean-election": ["sound"], "forgotten-throttle": ["2"],
                     "session-timeout": [str(self.client)]}
-        wait_until("the faults are found", lambda: findings(*server, "--client-config", str(self.client)) == expected)
+        eventually("the faults are found", lambda: findings(*server, "--client-config", str(self.client)) == expected)
         table = doctor(*server)
         self.assertEqual(table.returncode, UNHEALTHY)
         self.assertRegex(table.stdout, r"warning: +single-replica\ntopic: +lonely\nfound: +replicas: 1\nreason: .+\ncure: ")
@@ -57,7 +58,7 @@ class Doctor(unittest.TestCase):
         muir("config", "delete", "--broker", "2", "leader.replication.throttled.rate", *server)
         cluster.node(3).stop()
         expected_rules = {"single-replica", "missing-broker", "missing-controller", "offline-partitions", "under-replicated"}
-        wait_until("the stopped broker is found", lambda: set(findings(*server)) == expected_rules)
+        eventually("the stopped broker is found", lambda: set(findings(*server)) == expected_rules)
 
     def test_a_file_alone(self) -> None:
         self.client.write_text("acks = 1\nsecurity.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\nsasl.password=hunter2\n"

@@ -12,9 +12,9 @@ import sys
 import tempfile
 
 from harness.broker_process import SETTINGS, Broker, muir_program
-from harness.cluster.cluster import wait_until
 from harness.free_ports import free_ports
 from harness.paths import ROOT
+from harness.polling import eventually
 
 SCRIPTS = ROOT / "cmake" / "package" / "kafka-scripts"
 UNSHARE = ["unshare", "--pid", "--fork", "--kill-child", "--mount-proc"]
@@ -79,7 +79,7 @@ def check_start_then_stop(installed: Installation) -> None:
     installed.run(START, "-daemon", "node 1/server.properties", "--override", "node.id=1")
     command = [installed.scripts / START, second.file]
     foreground = subprocess.Popen(command, env=installed.environment, stderr=subprocess.DEVNULL, stdout=subprocess.DEVNULL)
-    wait_until("both brokers respond", lambda: first.answers() and second.answers(), 90)
+    eventually("both brokers respond", lambda: first.answers() and second.answers(), 90)
     assert (installed.folder / "the logs" / "kafkaServer.out").read_text()
 
     assert "no running broker" in installed.run(STOP, "--process-role=controller")
@@ -91,7 +91,7 @@ def check_start_then_stop(installed: Installation) -> None:
     assert foreground.wait(timeout=90) == 0
 
     foreground = subprocess.Popen(command, env=installed.environment, stderr=subprocess.DEVNULL, stdout=subprocess.DEVNULL)
-    wait_until("the broker responds", second.answers, 90)
+    eventually("the broker responds", second.answers, 90)
     installed.run(STOP, SIGNAL="KILL")
     assert foreground.wait(timeout=90) == -9
 

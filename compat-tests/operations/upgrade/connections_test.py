@@ -14,8 +14,8 @@ import time
 import unittest
 from unittest import mock
 
-from harness.cluster.cluster import wait_until
 from harness.kafka_messages import Cursor, create_topic, produce, produce_request, produced, string
+from harness.polling import eventually
 from harness.raw_connection import RawConnection, api_versions_request, request_header
 from harness.record_batch import record_batch
 from harness.security import raw_tokens
@@ -60,8 +60,8 @@ class Requests(UpgradeCase):
             joiner.call(request_header(FIND_COORDINATOR, 0, 1) + string("g"))
             beat = joiner.call(request_header(HEARTBEAT, 0, 1) + string("g") + struct.pack(">i", 1) + string("m"))
             return bool(Cursor(beat).take("ih")[1] == UNKNOWN_MEMBER_ID)
-        wait_until("the coordinator is loaded", is_loaded)
-        wait_until("the topic has a leader", lambda: self.fetch_error(fetcher.call(fetch_request("empty", 0, 20))) == 0)
+        eventually("the coordinator is loaded", is_loaded)
+        eventually("the topic has a leader", lambda: self.fetch_error(fetcher.call(fetch_request("empty", 0, 20))) == 0)
         begin(fetcher, framed(fetch_request("empty", HOUR_MS, 20)) + after_fetch)
         join = string("g") + struct.pack(">ii", 60000, HOUR_MS) + string("") + string("other") + struct.pack(">i", 1)
         begin(joiner, framed(request_header(JOIN_GROUP, 1, 21) + join + string("p") + struct.pack(">i", 0)))
@@ -86,7 +86,7 @@ class Requests(UpgradeCase):
         fetcher, joiner = self.begin_waiting_requests(framed(api_versions_request(correlation_id=30)))
         writer = self.connect()
         self.assertEqual(create_topic(writer, "written"), 0)
-        wait_until("the topic has a leader", lambda: produce(writer, "written", 0, record_batch([b"first"], 0)).error == 0)
+        eventually("the topic has a leader", lambda: produce(writer, "written", 0, record_batch([b"first"], 0)).error == 0)
         large = framed(produce_request("written", 0, record_batch([b"x" * 200_000], 0)))
         begin(writer, large[:150_000])
         self.assertEqual(self.upgrade().closed, 0)
@@ -103,7 +103,7 @@ class Requests(UpgradeCase):
         self.assertEqual(create_topic(idle, "large"), 0)
         batch = record_batch([b"x" * 500_000], 0)
         for _ in range(16):
-            wait_until("the batch is written", lambda: produce(idle, "large", 0, batch).error == 0)
+            eventually("the batch is written", lambda: produce(idle, "large", 0, batch).error == 0)
         stalled.send(fetch_request("large", 0, 1))
         select.select([stalled.socket], [], [], SECONDS_MAX)
         self.assertEqual(self.upgrade().closed, 1)
@@ -121,7 +121,7 @@ class Logins(UpgradeCase):
         operator = self.connect()
         acl = struct.pack(">b", TOPIC) + string("guarded") + struct.pack(">b", LITERAL) + string(principal) + string(host)
         operator.call(request_header(CREATE_ACLS, 1, 1) + struct.pack(">i", 1) + acl + struct.pack(">bb", ALL, ALLOW))
-        wait_until("the ACL applies", lambda: topic_error(operator) == TOPIC_AUTHORIZATION_FAILED)
+        eventually("the ACL applies", lambda: topic_error(operator) == TOPIC_AUTHORIZATION_FAILED)
 
     def test_each_connection_keeps_its_principal_or_has_none(self) -> None:
         self.start({"SASL": "SASL_PLAINTEXT"}, {**plain_users("SASL", "alice", "bob"), **ACLS,
@@ -152,7 +152,7 @@ class Logins(UpgradeCase):
         outcome = authenticate(alice, plain("alice", "alice-secret"))
         print("a login during the drain was", "completed" if outcome else "closed")
         self.assertEqual(is_served(alice), outcome is not None)
-        wait_until("the upgrade is logged", lambda: "Upgraded in place" in self.broker.log.read_text())
+        eventually("the upgrade is logged", lambda: "Upgraded in place" in self.broker.log.read_text())
 
     def test_a_session_expires_at_its_time_and_a_token_stays_a_token(self) -> None:
         self.start({"SASL": "SASL_PLAINTEXT", "SHORT": "SASL_PLAINTEXT"}, {
@@ -175,7 +175,7 @@ class Logins(UpgradeCase):
         def logs_in() -> bool:
             connections.append(self.connect("SASL"))
             return bool(log_in(connections[-1], "SCRAM-SHA-256", token.id, password, extensions=",tokenauth=true")[0] == 0)
-        wait_until("the token is known", logs_in)
+        eventually("the token is known", logs_in)
         return connections[-1]
 
     def test_changed_settings_close_the_connections_of_their_listener(self) -> None:
@@ -196,7 +196,7 @@ class Logins(UpgradeCase):
 
     def create_tenant(self, name: str) -> RawConnection:
         self.tenant("create", name, "--user", "app:app-secret", "--set", f"listeners={name.upper()}")
-        wait_until("the user can log in", lambda: log_in(self.connect(name.upper()), "SCRAM-SHA-256", "app", "app-secret")[0] == 0)
+        eventually("the user can log in", lambda: log_in(self.connect(name.upper()), "SCRAM-SHA-256", "app", "app-secret")[0] == 0)
         return self.logged_in("app", name.upper(), "SCRAM-SHA-256")
 
     def test_a_connection_stays_in_its_tenant_or_is_closed(self) -> None:
@@ -206,7 +206,7 @@ class Logins(UpgradeCase):
             "muir.tenants.usage.interval.ms": "100", "log.segment.delete.delay.ms": "0"})
         kept, *others = [self.create_tenant(name) for name in names]
         self.tenant("create", "open", "--set", "listeners=OPEN")
-        wait_until("the tenant is served", lambda: is_served(self.connect("OPEN")))
+        eventually("the tenant is served", lambda: is_served(self.connect("OPEN")))
         anonymous = self.served("OPEN")
         self.assertEqual([create_topic(kept, "own"), create_topic(anonymous, "own"), create_topic(self.connect(), "other")], [0] * 3)
         self.tenant("suspend", "suspended")
@@ -235,7 +235,7 @@ class Logins(UpgradeCase):
         self.assertEqual([topic_error(connection) for connection in denied if is_served(connection)], [TOPIC_AUTHORIZATION_FAILED])
         self.assertFalse(is_served(claiming("192.0.2.7")))
         allowed[0].socket.close()
-        wait_until("the address may connect again", lambda: is_served(claiming("192.0.2.7")))
+        eventually("the address may connect again", lambda: is_served(claiming("192.0.2.7")))
 
 
 class Sockets(UpgradeCase):
@@ -267,7 +267,7 @@ class Sockets(UpgradeCase):
     def test_tls_is_closed_listeners_stay_open_and_no_descriptor_leaks(self) -> None:
         authority = Authority(self.folder / "certificates")
         self.start({"TLS": "SSL"}, authority.server("broker").key_settings("PEM"))
-        wait_until("three listeners and the reports are left", lambda: len(self.descriptors()) == 4)
+        eventually("three listeners and the reports are left", lambda: len(self.descriptors()) == 4)
         before = self.descriptors()
         context = ssl.create_default_context(cafile=authority.certificate)
 
@@ -293,7 +293,7 @@ class Sockets(UpgradeCase):
         self.assertTrue(all(map(is_served, plain_ones)))
         for connection in (tls, controller, *plain_ones):
             connection.socket.close()
-        wait_until("the broker has the same descriptors as before", lambda: self.descriptors() == before)
+        eventually("the broker has the same descriptors as before", lambda: self.descriptors() == before)
         self.broker.stop()
 
 

@@ -8,8 +8,8 @@ import pathlib
 import tempfile
 import unittest
 
-from harness.cluster.cluster import wait_until
 from harness.cluster.cluster_state import active_controller, elect_preferred_leaders, partitions_of
+from harness.polling import eventually
 from harness.raw_connection import RawConnection
 from harness.released.cluster_contents import (PARTITIONS, check_contents, continue_work, create_topic, describe_contents,
                                                describe_transaction, produce, values_in, wait_until_in_sync, write_contents)
@@ -52,7 +52,7 @@ class FromRelease(unittest.TestCase):
         self.rounds += 1
         topic = f"round-{self.rounds}"
         create_topic(client, topic)
-        wait_until("each node leads a partition of the old topics and of the new", lambda: self.elect(topic) and self.elect("orders"))
+        eventually("each node leads a partition of the old topics and of the new", lambda: self.elect(topic) and self.elect("orders"))
         route = client.coordinator(topic, TRANSACTION)
         given = client.must(route, "InitProducerId", 5, transactional_id=topic, transaction_timeout_ms=LONG_MS)
         for partition in range(PARTITIONS):
@@ -89,7 +89,7 @@ class FromRelease(unittest.TestCase):
             self.cluster.operator.must(lambda leader=leader: leader.address, "AlterClientQuotas", 1, entries=[quota("user", "alice")])
             leader.stop()
             third.start()
-            wait_until("a controller is elected", lambda: active_controller(wanted.address) in (wanted.node_id, third.node_id))  # noqa: B023
+            eventually("a controller is elected", lambda: active_controller(wanted.address) in (wanted.node_id, third.node_id))  # noqa: B023
             leader.start()
             wait_until_in_sync(self.cluster)
 

@@ -15,10 +15,11 @@ import tempfile
 from collections.abc import Sequence
 
 from harness.broker_process import Broker, die_with_parent
-from harness.cluster.cluster import Cluster, wait_until
+from harness.cluster.cluster import Cluster
 from harness.history.check_history import complaints, events
 from harness.kafka_messages import create_topic
 from harness.paths import HARNESS
+from harness.polling import eventually
 from harness.raw_connection import RawConnection
 from harness.tenants.hosting import Host
 from operations.upgrade.installation import SECONDS_MAX, Installation, try_upgrade
@@ -90,14 +91,14 @@ class Load:
 
 def wait_for_progress(loads: Sequence[Load]) -> None:
     goals = [(load, load.count_read() + RECORDS_BETWEEN_UPGRADES) for load in loads]
-    wait_until("every group has read more records", lambda: all(load.count_read() >= goal for load, goal in goals), SECONDS_MAX)
+    eventually("every group has read more records", lambda: all(load.count_read() >= goal for load, goal in goals), SECONDS_MAX)
 
 
 def start_loads(stack: contextlib.ExitStack, hosts: Sequence[Host], commands: dict[str, list[str]]) -> list[Load]:
-    wait_until("the tenant is created", lambda: hosts[0].try_tenant(
+    eventually("the tenant is created", lambda: hosts[0].try_tenant(
         "create", "acme", "--user", "app:secret", "--set", "listeners=LOGIN").returncode == 0)
     for host in hosts:
-        wait_until("the tenant's user can log in", lambda host=host: host.produce_as("app", "secret") == "")
+        eventually("the tenant's user can log in", lambda host=host: host.produce_as("app", "secret") == "")
     plain = {"bootstrap.servers": ",".join(host.broker.address for host in hosts)}
     secured = {"bootstrap.servers": ",".join(host.addresses["LOGIN"] for host in hosts), "security.protocol": "SASL_PLAINTEXT"}
     loads = []
@@ -140,7 +141,7 @@ def one_node(folder: pathlib.Path, installation: Installation, commands: dict[st
         broker.stop()
         broker.start()
         for load in loads:
-            wait_until(f"the clients of {load.topic} report the restart",
+            eventually(f"the clients of {load.topic} report the restart",
                        lambda load=load: {client for client, _ in load.disconnects()} == CLIENTS)
         wait_for_progress(loads)
         report("one node", pauses, loads)

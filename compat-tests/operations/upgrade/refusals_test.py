@@ -9,8 +9,8 @@ import subprocess
 import unittest
 
 from harness.broker_process import is_alive
-from harness.cluster.cluster import wait_until
 from harness.free_ports import free_ports
+from harness.polling import eventually
 from harness.proxy_process import Proxy
 from harness.raw_connection import RawConnection
 from operations.upgrade.installation import BUILT, SECONDS_MAX, try_upgrade
@@ -94,7 +94,7 @@ class Refusals(UpgradeCase):
         pid_file = self.folder / "check.pid"
         self.installation.install_text(f'#!/bin/sh\necho $$ >"{pid_file}.new"; mv "{pid_file}.new" "{pid_file}"; exec sleep 600\n')
         self.expect_failure(self.broker.process.pid, "has not finished the upgrade within 1 s", "--timeout", "1")
-        wait_until("the check runs", pid_file.exists)
+        eventually("the check runs", pid_file.exists)
         self.served()
         self.broker.stop()
         self.assertFalse(is_alive(int(pid_file.read_text())))
@@ -108,7 +108,7 @@ class Refusals(UpgradeCase):
         with Proxy(self.folder / "proxy", self.broker.address) as proxy:
             self.expect_failure(proxy.process.pid, "is not a Muir broker")
             proxy.process.send_signal(signal.SIGUSR2)
-            wait_until("the proxy logs the signal", lambda: "Ignored SIGUSR2" in proxy.log.read_text())
+            eventually("the proxy logs the signal", lambda: "Ignored SIGUSR2" in proxy.log.read_text())
 
     def test_a_malformed_state_prevents_the_start(self) -> None:
         header = b"MUIRUPGR\0\0\0\1"

@@ -5,7 +5,8 @@ import dataclasses
 import pathlib
 from collections.abc import Iterator, Sequence
 
-from harness.cluster.cluster import Cluster, Node, wait_until
+from harness.cluster.cluster import Cluster, Node
+from harness.polling import eventually
 from harness.proxy_process import Proxy
 from proxy.suites.network import PROXY_HOST, Network, public_host
 from proxy.suites.operator_requests import brokers_of
@@ -63,7 +64,7 @@ class InsideTenant(Way):
 def isolated(network: Network, cluster: Cluster, bootstrap: str) -> Access:
     """Returns an access from the machine of the clients, once all brokers are listed at `bootstrap`."""
     network.check_separation([node.address for node in cluster.nodes])
-    wait_until(f"{bootstrap} lists all brokers", lambda: len(brokers_of(bootstrap)) == len(cluster.nodes))
+    eventually(f"{bootstrap} lists all brokers", lambda: len(brokers_of(bootstrap)) == len(cluster.nodes))
     return Access(bootstrap, network.clients.runner)
 
 
@@ -75,6 +76,6 @@ def started_cluster(network: Network, folder: pathlib.Path, kind: str, roles: Se
     for node in cluster.nodes:
         way.prepare(node)
     with cluster:
-        wait_until("all brokers are listed",
+        eventually("all brokers are listed",
                    lambda: all(len(brokers_of(node.address)) == len(roles) for node in cluster.nodes))
         yield cluster

@@ -13,9 +13,10 @@ import pathlib
 import time
 from collections.abc import Sequence
 
-from harness.cluster.cluster import BOTH_ROLES, Cluster, wait_until
+from harness.cluster.cluster import BOTH_ROLES, Cluster
 from harness.cluster.cluster_state import delete_topic, partitions_of
 from harness.kafka_messages import alter_broker_config, create_topic
+from harness.polling import eventually
 from harness.raw_connection import RawConnection
 from proxy.suites.access import Access, Way, started_cluster
 from proxy.suites.client_suites import Outcome, Suite
@@ -60,12 +61,12 @@ def place_on_first_node(cluster: Cluster) -> None:
         topic = next(names)
         with RawConnection(first.address, 60) as connection:
             assert create_topic(connection, topic, len(cluster.nodes)) == 0
-        wait_until(f"{topic} is known", lambda: bool(partitions_of(first.address, topic)))
+        eventually(f"{topic} is known", lambda: bool(partitions_of(first.address, topic)))
         leaders = {partition.leader for partition in partitions_of(first.address, topic)}
         assert delete_topic(first.address, topic) == 0
         time.sleep(0.5)  # The nodes report their cordoned directories with a heartbeat.
         return leaders == {first.node_id}
-    wait_until("new partitions are placed on node 1", is_placed_there)
+    eventually("new partitions are placed on node 1", is_placed_there)
 
 
 def passes_when_repeated(suite: Suite, test: str, access: Access) -> bool:

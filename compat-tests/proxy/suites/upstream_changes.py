@@ -11,13 +11,14 @@ import pathlib
 import time
 from collections.abc import Callable, Sequence
 
-from harness.cluster.cluster import BOTH_ROLES, Cluster, Node, wait_until
+from harness.cluster.cluster import BOTH_ROLES, Cluster, Node
 from harness.cluster.cluster_state import active_controller, partitions_of
 from harness.cluster.kafka_tools import KafkaTools
 from harness.free_ports import free_ports
 from harness.history import check_history
 from harness.kafka_version import KAFKA_RELEASE
 from harness.paths import HARNESS
+from harness.polling import eventually
 from proxy.suites.access import Access, ThroughProxy, started_cluster
 from proxy.suites.network import Network
 from proxy.suites.operator_requests import Placement, create_placed_topic, reassign
@@ -61,7 +62,7 @@ class Scene:
             except TimeoutError:
                 return False
 
-        wait_until("all replicas are in sync, and the preferred ones lead", lambda: all(map(is_as_placed, TOPICS)), 180)
+        eventually("all replicas are in sync, and the preferred ones lead", lambda: all(map(is_as_placed, TOPICS)), 180)
         self.wait_for_records()
 
     def restart_in_turn(self, kind: str | None = None) -> None:
@@ -83,7 +84,7 @@ class Scene:
 
     def controller(self) -> int:
         address = self.cluster.nodes[0].address
-        wait_until("a controller is active", lambda: active_controller(address) >= 0)
+        eventually("a controller is active", lambda: active_controller(address) >= 0)
         return active_controller(address)
 
     def kill_leader(self) -> None:
@@ -108,7 +109,7 @@ class Scene:
         node.start()
         self.placement = WITH_NODE_FOUR
         for topic in TOPICS:
-            wait_until(f"{topic} moves", lambda topic=topic: reassign(first.address, topic, self.placement))
+            eventually(f"{topic} moves", lambda topic=topic: reassign(first.address, topic, self.placement))
 
     def move_broker(self) -> None:
         """Node 4 comes back with another host and port."""

@@ -10,11 +10,11 @@ from collections.abc import Iterable
 from typing import Any
 
 from harness.broker_process import die_with_parent
-from harness.cluster.cluster import wait_until
 from harness.cluster.cluster_load import JAVA_SIZING
 from harness.cluster.kafka_tools import JAVA
 from harness.history import check_history
 from harness.loaded_broker import Progress
+from harness.polling import eventually
 from proxy.suites.access import Access
 
 PARTITIONS, PRODUCERS, RECORDS_PER_SECOND = 3, 2, 75
@@ -52,7 +52,7 @@ class WatchedLoad:
     def wait_for_records(self, more: int) -> None:
         """Blocks until each partition has acknowledged `more` records, and the consumer has read as many from each."""
         goals = [(progress, progress.update() + more) for progress in self.progress]
-        wait_until(f"the {self.name} clients write and read every partition",
+        eventually(f"the {self.name} clients write and read every partition",
                    lambda: all(progress.update() >= goal for progress, goal in goals), WAIT_SECONDS_MAX)
 
     def finish(self) -> list[Event]:

@@ -18,6 +18,7 @@ from harness.disk.dumps import compare
 from harness.disk.log_dirs import alter, make_broker, wait_until_in
 from harness.disk.remote import Remote
 from harness.kafka_messages import EARLIEST, LATEST, offset_at
+from harness.polling import eventually
 from harness.raw_connection import RawConnection
 from storage.disk.idempotent_producer import IdempotentProducer
 from storage.disk.log_state import checkpoint
@@ -37,13 +38,6 @@ SHRUNK_BYTES = 30000
 WAIT_SECONDS_MAX = 60
 KEYS = 40
 HOUR_MS = 3_600_000
-
-
-def wait_for(what, condition):
-    deadline = time.monotonic() + WAIT_SECONDS_MAX
-    while not condition():
-        assert time.monotonic() < deadline, f"not within {WAIT_SECONDS_MAX} s: {what}"
-        time.sleep(0.03)
 
 
 class Turns:
@@ -144,8 +138,9 @@ class Turns:
                 log, (_, last) = self.model.log("trimmed-0"), offset_at(connection, "trimmed", 0, LATEST)
                 log.start = (log.start + last) // 2
                 self.remote.ask("truncate", self.broker.address, "trimmed", log.start)
-            wait_for("aged is empty", lambda: offset_at(connection, "aged", 0, EARLIEST) == offset_at(connection, "aged", 0, LATEST))
-        wait_for("shrunk has shrunk", lambda: self.excess() < 0)
+            eventually("aged is empty",
+                       lambda: offset_at(connection, "aged", 0, EARLIEST) == offset_at(connection, "aged", 0, LATEST), WAIT_SECONDS_MAX)
+        eventually("shrunk has shrunk", lambda: self.excess() < 0, WAIT_SECONDS_MAX)
 
     def folder_of(self, partition):
         return next(path for path in (directory / partition for directory in self.dirs) if path.exists())
@@ -161,7 +156,7 @@ class Turns:
             active = max(int(path.stem) for path in folder.glob("*.log"))
             return checkpoint(folder.parent / "cleaner-offset-checkpoint").get(partition, 0) >= active
         for partition in ("cleaned-0", "cleaned-1"):
-            wait_for(f"{partition} is clean", lambda one=partition: is_clean(one))
+            eventually(f"{partition} is clean", lambda one=partition: is_clean(one), WAIT_SECONDS_MAX)
 
     def move(self, turn):
         wanted = {}

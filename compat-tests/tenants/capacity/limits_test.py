@@ -14,6 +14,7 @@ import unittest
 from collections.abc import Callable
 
 from harness import kafka_messages as kafka
+from harness.polling import eventually
 from harness.raw_connection import RawConnection, request_header
 from harness.record_batch import record_batch
 from harness.tenants.capacity_broker import CapacityBroker
@@ -70,14 +71,7 @@ class Limits(unittest.TestCase):
     def fill(cls, operator: RawConnection, topic: str) -> None:
         assert kafka.create_topic(operator, topic) == 0
         for _ in range(5):
-            cls.eventually(lambda: kafka.produce(operator, topic, 0, BATCH).error == 0)
-
-    @staticmethod
-    def eventually(is_true: Callable[[], bool]) -> None:
-        deadline = time.monotonic() + PATIENCE_SECONDS
-        while not is_true():
-            assert time.monotonic() < deadline, "the condition did not become true"
-            time.sleep(0.02)
+            eventually("a batch is accepted", lambda: kafka.produce(operator, topic, 0, BATCH).error == 0, PATIENCE_SECONDS)
 
     def flood(self, tenant: str, request: bytes, rounds: int, reconnects: bool = False) -> list[bytes]:
         """Sends the request on several connections at once, and returns all responses."""
@@ -116,7 +110,7 @@ class Limits(unittest.TestCase):
             for _ in range(requests):
                 with self.broker.connect("producing") as connection:
                     connection.send(kafka.produce_request(TOPIC, 0, BATCH, acks=0))
-            self.eventually(lambda: end_offset() == before + requests)
+            eventually("all batches are appended", lambda: end_offset() == before + requests, PATIENCE_SECONDS)
         self.assert_within_rate([len(PRODUCE)] * requests, began)
 
     def test_new_connections_share_the_fetch_limit(self) -> None:
@@ -134,7 +128,7 @@ class Limits(unittest.TestCase):
             self.broker.tenant("alter", "raised", {"max.produce.bytes.per.second": 100_000_000})
             self.assertEqual(kafka.produced(connection.receive()).error, 0)
             self.broker.tenant("alter", "raised", {"max.produce.bytes.per.second": 1000})
-            self.eventually(lambda: throttle_ms(PRODUCE, connection.call(PRODUCE)) > 9000)
+            eventually("the lower limit applies", lambda: throttle_ms(PRODUCE, connection.call(PRODUCE)) > 9000, PATIENCE_SECONDS)
 
     def test_the_cpu_limit_throttles_all_connections(self) -> None:
         def is_throttled() -> bool:
@@ -143,7 +137,7 @@ class Limits(unittest.TestCase):
                 for connection in connections * 50:
                     connection.send(METADATA)
                 return max(throttle_ms(METADATA, connection.receive()) for connection in connections * 50) > 0
-        self.eventually(is_throttled)
+        eventually("requests are throttled", is_throttled, PATIENCE_SECONDS)
         self.assert_not_throttled("neighbour")
 
     def test_creating_topics_is_throttled(self) -> None:
@@ -162,11 +156,13 @@ class Limits(unittest.TestCase):
         stored = kafka.produce_request(f"quotas__{TOPIC}", 0, BATCH)
         with RawConnection(self.broker.address, PATIENCE_SECONDS) as operator, self.broker.connect("quotas") as admin:
             set_default_quota(operator, "producer_byte_rate", 1000)
-            self.eventually(lambda: is_throttled(lambda: RawConnection(self.broker.address, PATIENCE_SECONDS), stored))
+            eventually("the operator's quota applies",
+                       lambda: is_throttled(lambda: RawConnection(self.broker.address, PATIENCE_SECONDS), stored), PATIENCE_SECONDS)
             self.assert_not_throttled("quotas")
             set_default_quota(operator, "producer_byte_rate", None)
             set_default_quota(admin, "producer_byte_rate", 1000)
-        self.eventually(lambda: is_throttled(lambda: self.broker.connect("quotas"), PRODUCE))
+        eventually("the tenant's quota applies",
+                   lambda: is_throttled(lambda: self.broker.connect("quotas"), PRODUCE), PATIENCE_SECONDS)
         self.assert_not_throttled("neighbour")
 
     def test_the_usage_adds_up(self) -> None:
@@ -175,7 +171,8 @@ class Limits(unittest.TestCase):
         # The one further request is the ApiVersions by which CapacityBroker has waited for the tenant.
         expected = {"requests": len(produced) + len(fetched) + 1, "produced.bytes": len(produced) * len(PRODUCE),
                     "fetched.bytes": sum(map(len, fetched))}
-        self.eventually(lambda: all(self.broker.usage("billed")[key] >= value for key, value in expected.items()))
+        eventually("the usage is counted",
+                   lambda: all(self.broker.usage("billed")[key] >= value for key, value in expected.items()), PATIENCE_SECONDS)
         usage = self.broker.usage("billed")
         self.assertEqual({key: usage[key] for key in expected}, expected)
         self.assertGreater(usage["cpu.microseconds"], 0)

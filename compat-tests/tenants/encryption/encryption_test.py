@@ -11,11 +11,11 @@ import time
 import unittest
 
 from harness.broker_process import Broker
-from harness.cluster.cluster import wait_until
 from harness.crc32c import crc32c
 from harness.disk.marked_records import (MARK, TENANT, TOPIC, create_tenant, files_with_marks, key_settings, marked, muir, new_key, read,
                                          tenant_listener, write)
 from harness.kafka_messages import EARLIEST, FETCH, Cursor, create_topic, fetch, offset_at, produce, string
+from harness.polling import eventually
 from harness.raw_connection import RawConnection, request_header
 from harness.record_batch import record_batch
 from harness.security.certificates import Authority
@@ -86,7 +86,7 @@ class Storage(OneBroker):
             more = marked(range(len(records), len(records) + 40_000))
             write(address, TOPIC, more, *options)
             records += more
-            wait_until("the records are committed", lambda: len(read(address, TOPIC, "-o", "-2")) > 0)
+            eventually("the records are committed", lambda: len(read(address, TOPIC, "-o", "-2")) > 0)
             self.assert_stored(records)
 
         target = second if (self.broker.data / f"{TOPIC}-0").exists() else self.broker.data
@@ -94,7 +94,7 @@ class Storage(OneBroker):
         cursor = Cursor(self.connect().call(request_header(ALTER_REPLICA_LOG_DIRS, 1, 1) + body))
         cursor.take("iii"), cursor.string()
         self.assertEqual(cursor.take("iih")[2], 0)
-        wait_until("the replica has moved", (target / f"{TOPIC}-0").exists)
+        eventually("the replica has moved", (target / f"{TOPIC}-0").exists)
         self.assert_stored(records)
 
         self.create("acme__plain")
@@ -112,12 +112,12 @@ class Storage(OneBroker):
         time.sleep(0.01)  # The last record must be later than the others.
         later = int(time.time() * 1000)
         write(address, TOPIC, [last])
-        wait_until("the log is compacted", lambda: len(read(address, TOPIC)) == 11)
+        eventually("the log is compacted", lambda: len(read(address, TOPIC)) == 11)
         self.assert_stored([*records[-10:], last])
         connection = self.connect()
         self.assertEqual(offset_at(connection, TOPIC, 0, 1), (0, 990))
         self.assertEqual(offset_at(connection, TOPIC, 0, later), (0, 1000))
-        wait_until("the records have expired", lambda: offset_at(connection, expiring, 0, EARLIEST) == (0, 10))
+        eventually("the records have expired", lambda: offset_at(connection, expiring, 0, EARLIEST) == (0, 10))
         self.assert_stored([], expiring)
 
     def test_changed_and_injected_batches_are_errors(self) -> None:
@@ -133,7 +133,7 @@ class Storage(OneBroker):
         stored[size + 17:size + 21] = struct.pack(">I", crc32c(stored[size + 21:2 * size]))
         segment.write_bytes(stored + struct.pack(">q", 3) + record_batch([b"injected"], 1)[8:])
         self.broker.start()
-        wait_until("the broker leads", lambda: self.fetch_error() != NOT_LEADER_OR_FOLLOWER)
+        eventually("the broker leads", lambda: self.fetch_error() != NOT_LEADER_OR_FOLLOWER)
         self.assertEqual([self.fetch_error(offset) for offset in range(4)], [0, CORRUPT_MESSAGE, 0, CORRUPT_MESSAGE])
         self.assertEqual(len(fetch(self.connect(), TOPIC, 0, 0)[2]), len(record_batch([MARK.encode()], 1)))
         self.assertIn("Refused to return damaged records", self.broker.log.read_text())
@@ -145,21 +145,21 @@ class Keys(OneBroker):
         records = self.start_with_records()
         self.create("other_aes_orders")
         saved = self.key.replace(self.folder / "saved")
-        wait_until("the key is dropped", lambda: self.fetch_error() == KAFKA_STORAGE_ERROR)
+        eventually("the key is dropped", lambda: self.fetch_error() == KAFKA_STORAGE_ERROR)
         self.assertEqual(self.produce_error(), KAFKA_STORAGE_ERROR)
         self.assertIn("the encryption key of the tenant is missing", self.broker.log.read_text())
 
         self.broker.kill()
         new_key(self.keys)
         self.broker.start()
-        wait_until("the broker has the wrong key", lambda: "is not the one" in self.broker.log.read_text())
+        eventually("the broker has the wrong key", lambda: "is not the one" in self.broker.log.read_text())
         self.create(f"{TENANT}_aes_new")
-        wait_until("the other tenant can write", lambda: self.produce_error("other_aes_orders") == 0)
+        eventually("the other tenant can write", lambda: self.produce_error("other_aes_orders") == 0)
         self.assertEqual([self.fetch_error(), self.produce_error(), self.produce_error(f"{TENANT}_aes_new")],
                          [KAFKA_STORAGE_ERROR] * 3)
 
         saved.replace(self.key)
-        wait_until("the key is back", lambda: self.fetch_error() == 0)
+        eventually("the key is back", lambda: self.fetch_error() == 0)
         self.assert_stored(records)
 
     def test_a_broker_without_a_key_source_leaves_the_files_alone(self) -> None:
@@ -212,7 +212,7 @@ class Tenant(OneBroker):
         self.assertEqual(self.fetch_error(), KAFKA_STORAGE_ERROR)
         done = muir("tenant", "delete", TENANT, "--yes", "-b", self.broker.address)
         self.assertEqual(done.returncode, 0, done.stderr)
-        wait_until("the segments are removed", lambda: not list(self.broker.data.glob(f"{TENANT}_*")))
+        eventually("the segments are removed", lambda: not list(self.broker.data.glob(f"{TENANT}_*")))
 
 
 class Shred(OneBroker):

@@ -8,11 +8,12 @@ import pathlib
 import tempfile
 import unittest
 
-from harness.cluster.cluster import Cluster, wait_until
+from harness.cluster.cluster import Cluster
 from harness.cluster.cluster_state import partitions_of
 from harness.cluster.kafka_tools import KafkaTools
 from harness.disk.marked_records import (TENANT, TOPIC, create_tenant, create_topic_on, files_with_marks, key_settings, marked, new_key,
                                          read, tenant_listener, write)
+from harness.polling import eventually
 
 SETTINGS = {"broker.heartbeat.interval.ms": "200", "replica.lag.time.max.ms": "2000", "min.insync.replicas": "1",
             "replica.fetch.backoff.ms": "100"}
@@ -31,7 +32,7 @@ class MixedCluster(unittest.TestCase):
     def replicate(self, cluster: Cluster) -> list[str]:
         """Checks that an encrypted tenant is refused, and that only brokers with keys copy a topic of such a name."""
         first = cluster.node(1)
-        wait_until("all brokers are unfenced", lambda: create_topic_on(first.address, "plain", [1, 2, 3]) == 0)
+        eventually("all brokers are unfenced", lambda: create_topic_on(first.address, "plain", [1, 2, 3]) == 0)
         done = create_tenant(first.address, TENANT, "encryption=true")
         self.assertEqual(done.returncode, 1)
         self.assertIn("broker 3 is Apache Kafka, or Muir without a key source", done.stderr)
@@ -39,7 +40,7 @@ class MixedCluster(unittest.TestCase):
         self.assertEqual(create_topic_on(first.address, TOPIC, [1, 2, 3]), 0)
         records = marked(range(1000))
         write(first.address, TOPIC, records)
-        wait_until("brokers 1 and 2 are in sync", lambda: sorted(partitions_of(first.address, TOPIC)[0].in_sync) == [1, 2])
+        eventually("brokers 1 and 2 are in sync", lambda: sorted(partitions_of(first.address, TOPIC)[0].in_sync) == [1, 2])
         self.assertEqual(read(first.address, TOPIC), records)
         self.assertEqual([path.stat().st_size for path in cluster.node(3).data.glob(f"{TOPIC}-0/*.log")], [0])
         self.assertRegex(first.log.read_text(), r"to a broker that cannot encrypt.*broker=3")
@@ -52,7 +53,7 @@ class Muir(MixedCluster):
         cluster = self.start("muir")
         records = self.replicate(cluster)
         saved = self.keys[0].replace(self.folder / "saved")
-        wait_until("the key is dropped", lambda: "Dropped encryption key" in cluster.node(1).log.read_text())
+        eventually("the key is dropped", lambda: "Dropped encryption key" in cluster.node(1).log.read_text())
         write(cluster.node(1).address, TOPIC, marked(range(1000, 1100)))
         records += marked(range(1000, 1100))
         self.assertEqual(partitions_of(cluster.node(2).address, TOPIC)[0].leader, 2)
@@ -60,7 +61,7 @@ class Muir(MixedCluster):
 
         saved.replace(self.keys[0])
         sizes = [lambda node=node: next(node.data.glob(f"{TOPIC}-0/*.log")).stat().st_size for node in cluster.nodes]
-        wait_until("broker 1 has caught up", lambda: sizes[0]() == sizes[1]())
+        eventually("broker 1 has caught up", lambda: sizes[0]() == sizes[1]())
         cluster.lead_by_preference(TOPIC, cluster.node(1))
         self.assertEqual(read(cluster.node(1).address, TOPIC), records)
         self.assertEqual(files_with_marks(self.folder), [])

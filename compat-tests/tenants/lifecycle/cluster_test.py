@@ -6,7 +6,8 @@ import tempfile
 import unittest
 from typing import Any
 
-from harness.cluster.cluster import Cluster, wait_until
+from harness.cluster.cluster import Cluster
+from harness.polling import eventually
 from harness.schema_client import Client, errors_in
 from harness.tenants.belongings import acl, offsets, produce, topic
 from harness.tenants.hosting import Host, stored_names
@@ -82,18 +83,18 @@ class ThreeBrokers(unittest.TestCase):
             if host.addresses["ONE"].endswith(f":{port}"):
                 client.must("Produce", 12, **produce("a", value=bytes(50_000)))
         self.assertEqual(sum("groups" in stored_names(self.client(host), "acme") for host in self.hosts), 1)
-        wait_until("the replicas of all brokers count",
+        eventually("the replicas of all brokers count",
                    lambda: int(self.hosts[0].describe("acme")["usage.stored.bytes"]) >= 150_000)
         described = self.client(self.hosts[0]).must("Metadata", topics=[{"name": "__muir_tenants"}])
         leader = next(one for one in self.hosts if one.broker.node_id == described.topics[0].partitions[0].leader_id)
         others = [host for host in self.hosts if host is not leader]
         leader.broker.kill()
-        wait_until("the change is made", lambda: others[0].try_tenant("suspend", "zenith").returncode == 0)
+        eventually("the change is made", lambda: others[0].try_tenant("suspend", "zenith").returncode == 0)
         self.assertEqual(others[1].tenant("list"), "acme\tactive\nzenith\tsuspended\n")
         leader.broker.settings = {key: value for key, value in leader.broker.settings.items() if key not in FROM_FILE}
         others[1].tenant("delete", "acme", "--yes")
         leader.broker.start()
-        wait_until("it has the changes", lambda: leader.try_tenant("list").stdout == "zenith\tsuspended\n")
+        eventually("it has the changes", lambda: leader.try_tenant("list").stdout == "zenith\tsuspended\n")
         for host in self.hosts:
             self.assertEqual(stored_names(self.client(host), "acme"), {})
 

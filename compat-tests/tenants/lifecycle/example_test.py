@@ -9,9 +9,9 @@ import tempfile
 import unittest
 
 from harness.broker_process import die_with_parent, muir_program
-from harness.cluster.cluster import wait_until
 from harness.free_ports import free_ports
 from harness.paths import ROOT
+from harness.polling import eventually
 from harness.tenants.hosting import SECONDS_MAX
 
 
@@ -48,7 +48,7 @@ class Example(unittest.TestCase):
                                       stderr=output, preexec_fn=die_with_parent)
         self.addCleanup(broker.wait)
         self.addCleanup(broker.terminate)
-        wait_until("the broker starts", lambda: b"Kafka Server started" in log.read_bytes() or broker.poll() is not None)
+        eventually("the broker starts", lambda: b"Kafka Server started" in log.read_bytes() or broker.poll() is not None)
         self.assertIsNone(broker.poll(), log.read_text())
         self.must(create)
         printed = self.must(use).splitlines()

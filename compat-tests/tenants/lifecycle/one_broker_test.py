@@ -8,7 +8,7 @@ import unittest
 from typing import Any
 
 from harness.broker_process import Broker
-from harness.cluster.cluster import wait_until
+from harness.polling import eventually
 from harness.schema_client import Client, errors_in
 from harness.tenants import belongings
 from harness.tenants.belongings import ANY_ACL, acl, produce, scram_user, topic
@@ -145,16 +145,16 @@ class Limits(WithBroker):
         for one in (client, neighbour):
             self.created(one, topic("orders"))
             self.assertEqual(self.produced(one, "orders", bytes(20_000)).error_code, "NONE")
-        wait_until("the limit applies", lambda: self.produced(client, "orders").error_code == "POLICY_VIOLATION")
+        eventually("the limit applies", lambda: self.produced(client, "orders").error_code == "POLICY_VIOLATION")
         self.assertIn("limit of stored bytes", self.produced(client, "orders").error_message)
         self.assertEqual(self.produced(neighbour, "orders").error_code, "NONE")
         client.must("DeleteTopics", 5, topic_names=["orders"])
         self.created(client, topic("orders"))
-        wait_until("there is room again", lambda: self.produced(client, "orders").error_code == "NONE")
+        eventually("there is room again", lambda: self.produced(client, "orders").error_code == "NONE")
         second = self.client("ONE")
         self.assertIsNone(second.call("Metadata", 12, topics=[]))
         client.close()
-        wait_until("the connection is free", lambda: second.call("Metadata", 12, topics=[]) is not None)
+        eventually("the connection is free", lambda: second.call("Metadata", 12, topics=[]) is not None)
 
     def test_usage_lasts_through_a_restart(self) -> None:
         host = self.start(**{"muir.tenants.usage.interval.ms": "3600000"})
@@ -224,7 +224,7 @@ class Users(WithBroker):
         self.assertEqual(stored_names(operator, "acme"), {})
         self.assertEqual(stored_names(operator, "zenith"), {kind: ["zenith__orders"] for kind in kinds})
         self.assertIsNone(client.call("Metadata", 12, topics=[]))
-        wait_until("its files are removed", lambda: not list(host.broker.data.glob("acme*")))
+        eventually("its files are removed", lambda: not list(host.broker.data.glob("acme*")))
         host.create("acme", "listeners=ONE,LOGIN")
         metadata = client.must("Metadata", topics=None)
         self.assertEqual(metadata.topics, [])

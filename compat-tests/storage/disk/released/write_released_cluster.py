@@ -15,8 +15,8 @@ import sys
 import tarfile
 import tempfile
 
-from harness.cluster.cluster import wait_until
 from harness.cluster.machines import Machine
+from harness.polling import eventually
 from harness.released.cluster_contents import check_contents, describe_contents, wait_until_in_sync, write_contents
 from harness.released.released_cluster import ReleasedCluster
 
@@ -54,7 +54,7 @@ def write_cluster(commit: str, program: pathlib.Path, folder: pathlib.Path) -> N
         cluster.create(program)
         write_contents(cluster)
         for node in cluster.nodes:
-            wait_until("a snapshot is written", lambda node=node: any(
+            eventually("a snapshot is written", lambda node=node: any(
                 int(path.name.split("-")[0]) > 0 for path in node.data.glob("__cluster_metadata-0/*.checkpoint")))
         served = describe_contents(cluster)
         cluster.stop()
