@@ -9,6 +9,7 @@ import includes
 import lengths
 import names
 import one_place
+import python_imports
 import reference_version
 from source_tree import SourceTree, folder_graph
 
@@ -23,6 +24,7 @@ def complaints(root, api_names=()):
     yield from lengths.check(tree)
     yield from names.check(tree)
     yield from one_place.check(tree)
+    yield from python_imports.check(tree)
     yield from reference_version.check(tree)
     yield from one_place.check_handlers(tree, api_names)
 

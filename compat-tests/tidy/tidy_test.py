@@ -87,7 +87,7 @@ class Tidy(unittest.TestCase):
         self.assert_flags({"server/handlers/a.cc": "#include <boost/asio/post.hpp>\n"}, "server/handlers/a.cc")
 
     def test_flags_a_long_file(self):
-        for name in ("wire/base/a.h", "compat-tests/a.py", "compat-tests/A.java", "dev.sh"):
+        for name in ("wire/base/a.h", "compat-tests/harness/a.py", "compat-tests/A.java", "dev.sh"):
             self.assert_flags({name: "\n" * 601}, name, "601")
 
     def test_flags_a_long_script_without_a_suffix(self):
@@ -132,6 +132,41 @@ class Tidy(unittest.TestCase):
 
     def test_flags_an_api_without_a_handler_file(self):
         self.assert_flags({}, "describe_cluster.cc", api_names=["Produce", "DescribeCluster"])
+
+    def test_accepts_imports_of_the_own_subject_and_the_harness(self):
+        scripts = {"compat-tests/harness/polling.py": "import time\ndef eventually(): pass\n",
+                   "compat-tests/faults/node/load.py": "from harness.polling import eventually\n",
+                   "compat-tests/faults/cluster/a_test.py": "from faults.node import load\n",
+                   "compat-tests/bench/proxy.py": "", "compat-tests/bench/bench.py": "import proxy\n"}
+        self.assertEqual(self.complaints(scripts), [])
+
+    def test_flags_an_import_from_another_subject(self):
+        for line in ("from storage.disk import a\n", "import storage.disk.a\n", "def f():\n    from storage import disk\n"):
+            self.assert_flags({"compat-tests/faults/a.py": line}, "faults/a.py", "from storage")
+        self.assert_flags({"compat-tests/harness/a.py": "from faults import b\n"}, "harness/a.py", "from faults")
+
+    def test_flags_an_import_from_a_test_script(self):
+        for line in ("from faults.b_test import c, d\n", "from faults import b_test\n"):
+            self.assert_flags({"compat-tests/faults/a.py": line, "compat-tests/faults/b_test.py": ""}, "faults/a.py", "b_test.py")
+
+    def test_flags_a_module_not_spelled_from_compat_tests(self):
+        for line in ("import b\n", "from . import b\n", "from .b import c\n"):
+            self.assert_flags({"compat-tests/faults/a.py": line, "compat-tests/faults/b.py": ""}, "faults/a.py", "spell")
+
+    def test_flags_a_changed_module_path(self):
+        for line in ("sys.path.insert(0, 'a')\n", "sys.path[:0] = ['a']\n", "sys.path += ['a']\n"):
+            self.assert_flags({"compat-tests/faults/a.py": line}, "faults/a.py", "PYTHONPATH")
+        self.assert_flags({"compat-tests/faults/a.py": "import os  # noqa: " + "E402\n"}, "faults/a.py", "top")
+
+    def test_flags_a_script_outside_the_subjects(self):
+        self.assert_flags({"compat-tests/other/a.py": ""}, "other/a.py", "none of the folders")
+
+    def test_flags_a_file_that_hides_a_module(self):
+        for name in ("faults/cluster/faults.py", "faults/harness.py", "security/secrets.py"):
+            self.assert_flags({f"compat-tests/{name}": ""}, name, "hides")
+
+    def test_flags_a_second_function_that_waits_for_a_condition(self):
+        self.assert_flags({"compat-tests/faults/a.py": "def wait_until(): pass\n"}, "faults/a.py", "eventually")
 
 
 if __name__ == "__main__":
