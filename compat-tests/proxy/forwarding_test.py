@@ -5,24 +5,20 @@ import pathlib
 import ssl
 import struct
 import subprocess
-import sys
 import tempfile
 import time
 import unittest
 
-HERE = pathlib.Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE), str(HERE.parent / "lib"), str(HERE.parent / "security")]
-
-from broker_process import Broker  # noqa: E402
-from certificates import Authority  # noqa: E402
-from kafka_messages import FETCH, Cursor, create_topic, produce_request, string  # noqa: E402
-from polling import SECONDS_MAX, wait_until  # noqa: E402
-from proxy_process import RELOADED, Proxy, ProxyRefusal, Settings  # noqa: E402
-from proxy_requests import is_closed, metadata  # noqa: E402
-from raw_connection import RawConnection, request_header  # noqa: E402
-from raw_login import SASL_AUTHENTICATION_FAILED, handshake, log_in, metadata_request  # noqa: E402
-from record_batch import record_batch  # noqa: E402
-from secure_broker import SecureBroker  # noqa: E402
+from harness.broker_process import Broker
+from harness.kafka_messages import FETCH, Cursor, create_topic, produce_request, string
+from harness.polling import SECONDS_MAX, eventually
+from harness.proxy_process import RELOADED, Proxy, ProxyRefusal, Settings
+from harness.raw_connection import RawConnection, request_header
+from harness.record_batch import record_batch
+from harness.security.certificates import Authority
+from harness.security.raw_login import SASL_AUTHENTICATION_FAILED, handshake, log_in, metadata_request
+from harness.security.secure_broker import SecureBroker
+from proxy.proxy_requests import is_closed, metadata
 
 NODE_ID = 2**30 + 7
 UNSUPPORTED_VERSION = 35
@@ -125,7 +121,7 @@ class Forwarding(unittest.TestCase):
     def test_a_wrong_password_of_the_proxy_is_logged(self) -> None:
         proxy = self.start(self.own_login("wrong-secret"), upstream=self.broker.addresses["SAFE"])
         self.assertTrue(is_closed(self.connect(proxy.address), metadata_request()))
-        wait_until(lambda: "Invalid username or password" in proxy.log.read_text())
+        eventually("the failure is logged", lambda: "Invalid username or password" in proxy.log.read_text())
         self.assertNotIn("wrong-secret", proxy.log.read_text())
 
     def test_credentials_are_passed_through(self) -> None:
@@ -159,7 +155,7 @@ class Forwarding(unittest.TestCase):
         proxy = self.start({"muir.proxy.quota.all": "user=ANONYMOUS producer_byte_rate=1000 consumer_byte_rate=1000"})
         self.assertEqual(create_topic(self.connect(proxy.address), "limited"), 0)
         batch = record_batch([bytes(50_000)], int(time.time() * 1000))
-        wait_until(lambda: "limited" in metadata(self.connect(self.broker.address)).topics)
+        eventually("the broker knows the topic", lambda: "limited" in metadata(self.connect(self.broker.address)).topics)
         response = self.connect(proxy.address).call(produce_request("limited", 0, batch))
         self.assertGreater(struct.unpack(">i", response[-4:])[0], 0)
         response = self.fetch(proxy.address)

@@ -11,6 +11,7 @@ import lengths
 import local_names
 import names
 import one_place
+import python_imports
 import reference_version
 from source_tree import SourceTree, folder_graph
 
@@ -27,6 +28,7 @@ def complaints(root, api_names=()):
     yield from local_names.check(tree)
     yield from names.check(tree)
     yield from one_place.check(tree)
+    yield from python_imports.check(tree)
     yield from reference_version.check(tree)
     yield from one_place.check_handlers(tree, api_names)
 

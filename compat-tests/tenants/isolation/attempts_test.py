@@ -1,0 +1,14 @@
+#!/usr/bin/env python3
+"""Runs the attempts of one tenant against its neighbour that docs/internals/tenant-isolation.md lists."""
+
+import sys
+
+from tenants.isolation.admin_attempts import AdminAttempts
+from tenants.isolation.group_attempts import GroupAttempts, TransactionAttempts
+from tenants.isolation.identity_attempts import IdentityAttempts
+from tenants.isolation.isolation_case import main
+from tenants.isolation.topic_attempts import MetadataAttempts, RecordAttempts
+
+if __name__ == "__main__":
+    sys.exit(main(__doc__, [MetadataAttempts, RecordAttempts, GroupAttempts, TransactionAttempts, AdminAttempts,
+                            IdentityAttempts]))
