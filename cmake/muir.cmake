@@ -138,22 +138,22 @@ function(muir_use_header target header)
   endif()
 endfunction()
 
-# Code that reads bytes from unauthenticated clients is fuzzed for a minute each time, the rest for some seconds.  The
-# seed is fixed, so that a commit that passes once passes again; run a program without -seed to search further.
-set(MUIR_FUZZED_FOR_A_MINUTE gssapi_exchange_fuzz sasl_exchange_fuzz unauthenticated_fuzz)
+# How many inputs a fuzzer tries in a test.  Code that reads bytes from unauthenticated clients gets about a minute's
+# worth, the rest some seconds'.  Seed and count are fixed, so that a slow machine tries the same inputs.  Run a program
+# without -seed and -runs to search further.
+set(MUIR_FUZZ_RUNS 20000)
 
 # muir_fuzzer(program source...): a libFuzzer program and the test that runs it.
 function(muir_fuzzer program)
   add_executable(${program} ${ARGN})
   target_link_options(${program} PRIVATE -fsanitize=fuzzer)
-  set(seconds 3)
-  if(program IN_LIST MUIR_FUZZED_FOR_A_MINUTE)
-    set(seconds 60)
+  set(runs ${MUIR_FUZZ_RUNS})
+  if(DEFINED MUIR_FUZZ_RUNS_${program})
+    set(runs ${MUIR_FUZZ_RUNS_${program}})
   endif()
-  add_test(NAME fuzz/${program} COMMAND ${program} -seed=1 -max_total_time=${seconds} -rss_limit_mb=2048
-           -verbosity=0
+  add_test(NAME fuzz/${program} COMMAND ${program} -seed=1 -runs=${runs} -rss_limit_mb=2048 -verbosity=0
            -artifact_prefix=${CMAKE_BINARY_DIR}/)
-  set_tests_properties(fuzz/${program} PROPERTIES TIMEOUT 240 LABELS fuzz COST ${seconds})
+  set_tests_properties(fuzz/${program} PROPERTIES TIMEOUT 600 LABELS fuzz)
 endfunction()
 
 # muir_testing_library(name dir header folder...): what the tests of a folder, and of folders that depend on it, share.

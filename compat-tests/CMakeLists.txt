@@ -9,7 +9,7 @@ set_tests_properties(tidy tidy/self PROPERTIES TIMEOUT 60 LABELS tidy)
 add_test(NAME lint/python COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/tidy/lint.py python)
 set_tests_properties(lint/python PROPERTIES TIMEOUT 300 LABELS tidy SKIP_RETURN_CODE 77)
 add_test(NAME lint/cpp COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/tidy/lint.py changed-cpp)
-set_tests_properties(lint/cpp PROPERTIES TIMEOUT 1200 LABELS "compat;tidy" PROCESSORS 2 SKIP_RETURN_CODE 77)
+set_tests_properties(lint/cpp PROPERTIES TIMEOUT 1200 LABELS "compat;tidy;deep" PROCESSORS 2 SKIP_RETURN_CODE 77)
 add_test(NAME suites/verdicts COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/clients/suites/verdicts_test.py)
 set_tests_properties(suites/verdicts PROPERTIES TIMEOUT 60 LABELS compat)
 add_test(NAME format COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/tidy/format-check)
@@ -20,7 +20,7 @@ add_test(NAME compat/check-history COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT
 set_tests_properties(compat/check-history PROPERTIES TIMEOUT 60 LABELS compat)
 
 add_test(NAME compat/external-project COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/install/package/external_project_test.py)
-set_tests_properties(compat/external-project PROPERTIES TIMEOUT 300 LABELS compat)
+set_tests_properties(compat/external-project PROPERTIES TIMEOUT 300 LABELS "compat;deep")
 
 add_test(NAME compat/bench-ratios COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/bench/ratios_test.py)
 set_tests_properties(compat/bench-ratios PROPERTIES TIMEOUT 60 LABELS compat)
@@ -34,6 +34,7 @@ if(NOT TARGET muir)
   return()
 endif()
 
+include(tiers.cmake)
 set(BROKER ${CMAKE_CURRENT_SOURCE_DIR}/harness/broker)
 set(JAVA ${CMAKE_CURRENT_SOURCE_DIR}/harness/run-java)
 
@@ -41,6 +42,7 @@ set(JAVA ${CMAKE_CURRENT_SOURCE_DIR}/harness/run-java)
 function(muir_compat_test name seconds)
   add_test(NAME compat/${name} COMMAND ${ARGN})
   set_tests_properties(compat/${name} PROPERTIES TIMEOUT ${seconds} LABELS compat ENVIRONMENT "${TEST_ENVIRONMENT}")
+  muir_assign_tier(${name})
 endfunction()
 
 muir_compat_test(java-tools 240 ${BROKER} run -- ${JAVA} -J-Dlog.level=off muir.compat.Tools)
@@ -127,9 +129,8 @@ set(FAULTS_TEST ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/faults/cluster
 muir_compat_test(cluster 900 ${CMAKE_COMMAND} -E env SEED=4 ${FAULTS_TEST} 0)
 muir_compat_test(cluster/dedicated 900 ${CMAKE_COMMAND} -E env SEED=5 "CONTROLLERS=muir muir muir" SHARDS=4 ${FAULTS_TEST} 0)
 muir_compat_test(cluster/mixed 600 ${CMAKE_COMMAND} -E env SEED=1 "KINDS=kafka kafka muir"
-                 "FAULTS=kill_leader kill_controller restart_in_turn" ${FAULTS_TEST} 30)
-set_tests_properties(compat/cluster compat/cluster/dedicated compat/cluster/mixed
-                     PROPERTIES SKIP_RETURN_CODE 77 RUN_SERIAL ON LABELS "compat;schedule")
+                 "FAULTS=kill_leader kill_controller restart_in_turn" ${FAULTS_TEST} 0)
+set_tests_properties(compat/cluster compat/cluster/dedicated compat/cluster/mixed PROPERTIES SKIP_RETURN_CODE 77)
 foreach(name tools roles disk_faults)
   muir_compat_test(cluster/${name} 600 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/faults/cluster/${name}_test.py
                    $<TARGET_FILE:compat_load>)
@@ -150,10 +151,11 @@ target_link_libraries(simulation PUBLIC server_kraft_controller_testing server_r
                       server_kraft_quorum_testing)
 add_executable(cluster_simulation)
 target_link_libraries(cluster_simulation PRIVATE simulation)
-muir_compat_test(simulation 600 cluster_simulation 0 999)
+muir_compat_test(simulation 600 ${CMAKE_COMMAND} -E env $<TARGET_FILE:cluster_simulation> 0 999)
 # The same with a deliberate bug in one source, whose object is linked instead of that in the library.
 set(MUTANTS ${CMAKE_CURRENT_SOURCE_DIR}/faults/simulation/mutants.py)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${MUTANTS})
+add_custom_target(mutants)
 # muir_mutants(command names): a program mutant_NAME for each bug that this command of mutants.py lists.  Sets `names`.
 function(muir_mutants command names)
   execute_process(COMMAND ${Python3_EXECUTABLE} ${MUTANTS} ${command} OUTPUT_VARIABLE mutants COMMAND_ERROR_IS_FATAL ANY)
@@ -165,7 +167,8 @@ function(muir_mutants command names)
     set(output ${CMAKE_BINARY_DIR}/mutants/${name}.cc)
     add_custom_command(OUTPUT ${output} COMMAND ${Python3_EXECUTABLE} ${MUTANTS} write ${name} ${output}
                        DEPENDS ${MUTANTS} ${CMAKE_SOURCE_DIR}/${source} VERBATIM)
-    add_executable(mutant_${name} ${output})
+    add_executable(mutant_${name} EXCLUDE_FROM_ALL ${output})
+    add_dependencies(mutants mutant_${name})
     list(APPEND all ${name})
   endforeach()
   set(${names} ${all} PARENT_SCOPE)
@@ -193,7 +196,7 @@ muir_compat_test(container-variables 120 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_S
 muir_compat_test(container-settings 120 ${CMAKE_COMMAND} -E env LC_ALL=C.UTF-8 ${JAVA} muir.compat.ContainerEnvironments $<TARGET_FILE:muir>)
 muir_compat_test(client-settings 120 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/protocol/input/client_settings_test.py)
 muir_compat_test(attacks 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/security/attacks/attacks.py)
-set_tests_properties(compat/attacks PROPERTIES RUN_SERIAL ON LABELS "compat;undisturbed" SKIP_RETURN_CODE 77)
+set_tests_properties(compat/attacks PROPERTIES SKIP_RETURN_CODE 77)
 muir_compat_test(cves 180 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/security/cves_test.py)
 muir_compat_test(tls 600 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/security/tls_test.py)
 muir_compat_test(client-certificates 180 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/security/client_certificates_test.py)
@@ -237,7 +240,6 @@ muir_compat_test(differential 400 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_D
                  $<TARGET_FILE:trace_player>)
 
 muir_compat_test(quotas 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/protocol/quota/quota_test.py)
-set_tests_properties(compat/quotas PROPERTIES RUN_SERIAL ON LABELS "compat;undisturbed")
 
 # Every check of every API, allowed, denied and neither, to both.
 muir_compat_test(acl 600 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/protocol/acl/acl_test.py $<TARGET_FILE:trace_player>)

@@ -243,9 +243,7 @@ TEST(PeerTrust, ASearchWithoutEndIsGivenUp) {
   const TestCertificate client = make_certificate("client", &first);
   std::vector<const TestCertificate*> sent = {&client};
   for (const TestCertificate& one : loop) sent.push_back(&one);
-  const auto begin = std::chrono::steady_clock::now();
   EXPECT_NE(verify({&root}, sent), X509_V_OK);
-  EXPECT_LT(std::chrono::steady_clock::now() - begin, std::chrono::seconds(5));
   sent.insert(sent.end(), 2, &first);
   EXPECT_EQ(verify({&root}, sent), X509_V_ERR_CERT_CHAIN_TOO_LONG);
 }

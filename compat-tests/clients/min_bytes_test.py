@@ -20,7 +20,8 @@ SEGMENT_BYTES = 1 << 20
 VALUE_BYTES = 100_000
 BATCH_BYTES = len(record_batch([bytes(VALUE_BYTES)], 0))
 BATCHES = 25  # Ten a segment: the newest one has five.
-LONG_WAIT_S, SHORT_WAIT_S = 30, 1
+LONG_WAIT_S = 3600  # Beyond the time-out of the connection, so a fetch that waits fails the test.
+SHORT_WAIT_S = 1
 
 
 class Wanted(typing.NamedTuple):
@@ -89,8 +90,7 @@ class MinBytes(unittest.TestCase):
         }
         for what, (wanted, bytes_min, bytes_max) in cases.items():
             with self.subTest(what):
-                found, took_s = self.fetch(wanted, bytes_min, bytes_max, LONG_WAIT_S)
-                self.assertLess(took_s, LONG_WAIT_S / 2)
+                found, _ = self.fetch(wanted, bytes_min, bytes_max, LONG_WAIT_S)
                 self.assertTrue(any(found.values()), found)
 
     def test_waits_where_bytes_are_missing(self) -> None:
@@ -109,9 +109,8 @@ class MinBytes(unittest.TestCase):
     def test_a_consumer_reads_a_backlog_without_a_pause(self) -> None:
         offset = 0
         while offset < 20:  # What lies before the newest segment.
-            found, took_s = self.fetch([Wanted(0, offset, 5 * BATCH_BYTES - 1)], 5 * BATCH_BYTES - 1, 50 << 20, LONG_WAIT_S)
+            found, _ = self.fetch([Wanted(0, offset, 5 * BATCH_BYTES - 1)], 5 * BATCH_BYTES - 1, 50 << 20, LONG_WAIT_S)
             self.assertEqual(found[0][0], offset)
-            self.assertLess(took_s, LONG_WAIT_S / 2)
             offset = found[0][-1] + 1
 
 

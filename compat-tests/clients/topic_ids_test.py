@@ -19,6 +19,7 @@ BOOTSTRAP = os.environ["MUIR_BOOTSTRAP"]
 OFFSET_COMMIT, OFFSET_FETCH, DELETE_TOPICS = 8, 9, 20
 UNKNOWN_TOPIC, UNKNOWN_TOPIC_ID, INCONSISTENT_TOPIC_ID = 3, 100, 103
 WAIT_S = 20
+ENDLESS_WAIT_S = 3600  # Beyond the time-out of the connection.
 FIRST_BY_ID = 13
 
 
@@ -168,9 +169,7 @@ class TopicIds(unittest.TestCase):
                 session = self.session(version, [Wanted(topic, 0, 1)])
                 deletion = threading.Timer(0.5, self.delete, [self.old])
                 deletion.start()
-                begin = time.monotonic()
-                self.assertEqual(session.fetch(), {(topic, 0): Fetched(UNKNOWN_TOPIC, 0)})
-                self.assertLess(time.monotonic() - begin, WAIT_S / 2)
+                self.assertEqual(session.fetch(wait_s=ENDLESS_WAIT_S), {(topic, 0): Fetched(UNKNOWN_TOPIC, 0)})
                 deletion.join()
                 self.old = self.create(self.name)
 

@@ -9,6 +9,7 @@ import time
 import unittest
 
 from harness.kafka_messages import Cursor
+from harness.polling import eventually
 from harness.raw_connection import RawConnection, api_versions_request, request_header
 from harness.security.raw_login import (ILLEGAL_SASL_STATE, SASL_AUTHENTICATION_FAILED, UNSUPPORTED_SASL_MECHANISM, Scram, authenticate,
                                         handshake, metadata_request, plain)
@@ -170,9 +171,7 @@ class SaslStates(unittest.TestCase):
         began = time.monotonic()
         self.assertEqual(self.scram(connection, "alice", PASSWORD)[3], LIFETIME_MS)
         self.assertIsNotNone(connection.call(metadata_request()))
-        while connection.call(metadata_request()) is not None:
-            self.assertLess(time.monotonic() - began, 10)
-            time.sleep(0.05)
+        eventually("the session ends", lambda: connection.call(metadata_request()) is None)
         self.assertGreaterEqual(time.monotonic() - began, LIFETIME_MS / 1000 - 0.1)
 
     def test_a_second_login_is_by_the_same_principal(self):

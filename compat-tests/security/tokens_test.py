@@ -194,10 +194,11 @@ class Tokens(unittest.TestCase):
 
     def test_a_session_ends_when_its_token_does(self):
         token = self.usable(create(self.connect("alice"), max_lifetime_ms=20_000))
+        before_ms = int(time.time() * 1000)
         connection, (error, _, _, lifetime_ms) = self.log_in_with(token)
         self.assertEqual(error, NONE)
         self.assertTrue(0 < lifetime_ms <= 20_000, lifetime_ms)
-        self.assertLess(abs(token.expires - time.time() * 1000 - lifetime_ms), 2_000)
+        self.assertTrue(before_ms - 1 <= token.expires - lifetime_ms <= time.time() * 1000 + 1, (before_ms, token.expires, lifetime_ms))
         eventually("the session ends with its token", lambda: connection.call(metadata_request()) is None, 30)
         self.assertGreaterEqual(time.time() * 1000, token.expires)
 

@@ -84,7 +84,7 @@ TEST_F(GatheredAppendsTest, OneCallIsLimitedInAppendsAndBytes) {
   EXPECT_EQ(disk_calls_of(many), 2U);
 
   Turn large;
-  for (int i = 0; i < 3; ++i) large.add({.value_bytes = GatheredAppends::kBytesMax / 3});
+  for (int i = 0; i < 3; ++i) large.add(BatchSpec{.value_bytes = GatheredAppends::kBytesMax / 3});
   EXPECT_EQ(disk_calls_of(large), 2U);
 }
 

@@ -13,7 +13,7 @@
 namespace muir::wire {
 namespace {
 
-constexpr std::size_t kPlenty = std::size_t{64} << 20;
+constexpr std::size_t kGoldenBytesMax = std::size_t{64} << 20;
 
 struct Golden {
   const char* codec;
@@ -78,7 +78,7 @@ TEST_P(GoldenBatch, YieldsExactlyTheRecordsThatKafkaWrote) {
   ASSERT_EQ(batch->record_count(), count(GetParam()));
 
   Decompressor decompressor;
-  const auto section = decompressor.read_all(batch->compression(), batch->records(), kPlenty);
+  const auto section = decompressor.read_all(batch->compression(), batch->records(), kGoldenBytesMax);
   ASSERT_TRUE(section) << section.error();
   RecordReader reader(*batch, *section);
   RecordView record;
@@ -119,8 +119,8 @@ TEST_P(GoldenBatch, IsWhatOurBuilderWritesOfTheSameRecords) {
     return;
   }
   Decompressor one, other;
-  const auto our_section = one.read_all(GetParam().type, BatchView::parse(ours)->records(), kPlenty);
-  const auto their_section = other.read_all(GetParam().type, BatchView::parse(bytes)->records(), kPlenty);
+  const auto our_section = one.read_all(GetParam().type, BatchView::parse(ours)->records(), kGoldenBytesMax);
+  const auto their_section = other.read_all(GetParam().type, BatchView::parse(bytes)->records(), kGoldenBytesMax);
   ASSERT_TRUE(our_section && their_section);
   EXPECT_EQ(as_text(*our_section), as_text(*their_section)) << "codecs may differ in effort, not in what they carry";
 }

@@ -4,13 +4,13 @@ set(HERE ${CMAKE_CURRENT_SOURCE_DIR})
 muir_compat_test(exactly-once/checker 60 ${Python3_EXECUTABLE} ${HERE}/check_transactions_test.py)
 muir_compat_test(exactly-once/scripts 600 ${Python3_EXECUTABLE} ${HERE}/scripts_test.py)
 
-# Three minutes of faults in all.  A fixed seed chooses the same each time.
+# A fixed seed chooses the same order of faults each time.
 set(FAULTS ${Python3_EXECUTABLE} ${HERE}/transaction_faults_test.py)
-muir_compat_test(exactly-once/one-node 600 ${FAULTS} --nodes 1 --seconds 45 --seed 1)
-muir_compat_test(exactly-once/three-nodes 600 ${FAULTS} --nodes 3 --seconds 90 --seed 2)
-muir_compat_test(exactly-once/version-1 600 ${FAULTS} --nodes 3 --seconds 45 --seed 3 --transaction-version 1)
+muir_compat_test(exactly-once/one-node 600 ${FAULTS} --nodes 1 --rounds 3 --seed 1)
+muir_compat_test(exactly-once/three-nodes 600 ${FAULTS} --nodes 3 --rounds 2 --seed 2)
+muir_compat_test(exactly-once/version-1 600 ${FAULTS} --nodes 3 --rounds 1 --seed 3 --transaction-version 1)
 set_tests_properties(compat/exactly-once/one-node compat/exactly-once/three-nodes compat/exactly-once/version-1
-                     PROPERTIES SKIP_RETURN_CODE 77 RUN_SERIAL ON LABELS "compat;schedule")
+                     PROPERTIES SKIP_RETURN_CODE 77)
 
 # The broker with a deliberate bug in one source, whose object is linked instead of that in the library.
 muir_mutants(list-transactions mutants)

@@ -89,13 +89,12 @@ OF_ONE_NODE: list[Fault] = [kill, kill_twice, restart, faults.freeze, cut_from_c
 OF_SEVERAL_NODES: list[Fault] = [*OF_ONE_NODE, faults.kill_all, faults.isolate, faults.cut_one_way, faults.cut_pair]
 
 
-def suffer(scene: AimedScene, seconds: float) -> None:
-    """Goes through all faults, in another order each time."""
+def suffer(scene: AimedScene, rounds: int) -> None:
+    """Goes through all faults `rounds` times, in another order each time."""
     possible = OF_ONE_NODE if len(scene.cluster.nodes) == 1 else OF_SEVERAL_NODES
     chosen = [fault for fault in possible if fault.__name__ in os.environ.get("FAULTS", fault.__name__).split()]
     schedule = random.Random(scene.chance.random())  # Aiming draws as many numbers as it needs attempts.
-    end = time.monotonic() + seconds
-    while time.monotonic() < end:
+    for _ in range(rounds):
         for fault in schedule.sample(chosen, len(chosen)):
             began, target = time.monotonic(), schedule.choices(list(TARGETS), TARGET_WEIGHTS)[0]
             scene.aim(TARGETS[target])
@@ -105,8 +104,6 @@ def suffer(scene: AimedScene, seconds: float) -> None:
             scene.wait_until_whole()
             print(f" over after {time.monotonic() - began:.1f} s", flush=True)
             time.sleep(schedule.uniform(0, PAUSE_SECONDS_MAX))
-            if time.monotonic() > end:
-                break
 
 
 def run(folder: pathlib.Path, options: argparse.Namespace, stack: contextlib.ExitStack) -> bool:
@@ -124,8 +121,9 @@ def run(folder: pathlib.Path, options: argparse.Namespace, stack: contextlib.Exi
         load.wait_for_commits()
         scene = AimedScene(cluster, load, random.Random(options.seed))
         scene.wait_until_whole()
-        suffer(scene, options.seconds)
-        is_clean = load.finish(options.seconds)
+        began = time.monotonic()
+        suffer(scene, options.rounds)
+        is_clean = load.finish(time.monotonic() - began)
     finally:
         if not is_clean:
             for node in cluster.nodes:
@@ -137,7 +135,7 @@ def run(folder: pathlib.Path, options: argparse.Namespace, stack: contextlib.Exi
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--nodes", type=int, choices=(1, 3), default=3)
-    parser.add_argument("--seconds", type=float, default=60, help="how long new faults begin")
+    parser.add_argument("--rounds", type=int, default=1, help="how often each fault occurs")
     parser.add_argument("--seed", type=int, default=time.time_ns() % 10**6)
     parser.add_argument("--transaction-version", type=int, choices=(1, 2), default=2)
     options = parser.parse_args()

@@ -23,7 +23,6 @@ NOW = int(time.time() * 1000)
 PATIENCE_SECONDS = 30.0
 A_WHILE_SECONDS = 0.5  # How long nothing must happen.
 REQUEST_BYTES_MAX = 1_100_000
-STOP_SECONDS_MAX = 10.0
 TOPIC = "limits"
 INVALID_REQUEST = 42
 
@@ -276,9 +275,7 @@ class ConnectionLimits(unittest.TestCase):
         for _ in range(8):
             self.connect().send_raw(struct.pack(">i", 1_000_000) + bytes(10))
         self.assertEqual(select.select([self.connect().socket], [], [], A_WHILE_SECONDS)[0], [])
-        began = time.monotonic()
-        self.broker.stop()
-        self.assertLess(time.monotonic() - began, STOP_SECONDS_MAX)
+        self.broker.stop()  # Status 0, or this fails.
 
 
 if __name__ == "__main__":

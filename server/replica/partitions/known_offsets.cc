@@ -4,7 +4,7 @@
 
 namespace muir::server {
 
-std::string_view file_name_of(OffsetFile file) {
+std::string_view name_of(OffsetFile file) {
   if (file == OffsetFile::recovery_points) return storage::kRecoveryPointCheckpoint;
   return file == OffsetFile::log_start_offsets ? storage::kLogStartCheckpoint : storage::kReplicationCheckpoint;
 }

@@ -1,0 +1,40 @@
+# When each test of compat-tests runs, and what may run beside it.  Each list has regular expressions for whole names
+# after "compat/".  A test that is in no list runs in `./dev test`, beside others.
+
+# Only `./dev test deep` runs these: long faults, deliberate bugs, and most comparisons with a running Apache Kafka.
+set(TESTS_deep
+    adoption attacks bench-.* compaction "directory-swap.*" "ecosystem.*" offsets-compaction old-formats
+    quotas refusals suites/.* transactions-on-disk "migrate-check/.*" "migration/(levels|other-levels|quorums|roll-over)"
+    "cluster/(dedicated|disk_faults|mixed|recovery|roles|tools)" "(exactly-once/)?mutants/.*"
+    "exactly-once/(one-node|three-nodes|version-1)" "groups/(churn|tools)" "isolation/generated/.*")
+
+# These judge how long clients wait while nodes fail, so no other test runs beside them.
+set(TESTS_schedule cluster "cluster/(dedicated|mixed)" "exactly-once/(one-node|three-nodes|version-1)" migration/roll-over)
+
+# These measure rates, so not even a compiler runs beside them.
+set(TESTS_undisturbed attacks quotas)
+
+# These keep two processors busy, most of them with several JVMs.
+set(TESTS_two_processors ecosystem)
+
+# muir_is_listed(variable name list)
+function(muir_is_listed variable name list)
+  list(JOIN TESTS_${list} "|" patterns)
+  string(REGEX MATCH "^(${patterns})$" ${variable} ${name})
+  return(PROPAGATE ${variable})
+endfunction()
+
+# muir_assign_tier(name): sets the labels and the processors of the test compat/NAME.
+function(muir_assign_tier name)
+  foreach(list deep schedule undisturbed two_processors)
+    muir_is_listed(is_${list} ${name} ${list})
+    if(is_${list})
+      set_property(TEST compat/${name} APPEND PROPERTY LABELS ${list})
+    endif()
+  endforeach()
+  if(is_schedule OR is_undisturbed)
+    set_tests_properties(compat/${name} PROPERTIES RUN_SERIAL ON)
+  elseif(is_two_processors)
+    set_tests_properties(compat/${name} PROPERTIES PROCESSORS 2)
+  endif()
+endfunction()
