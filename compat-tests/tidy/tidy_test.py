@@ -117,6 +117,10 @@ class Tidy(unittest.TestCase):
             self.assert_flags({"wire/base/a.cc": f"namespace {{\n{one}\n}}\n", "wire/base/b.cc": f"namespace {{\n{other}\n}}\n"},
                               "wire/base/a.cc", "wire/base/b.cc")
 
+    def test_flags_a_type_that_two_headers_define(self):
+        self.assert_flags({"wire/base/a.h": "namespace n {\nclass Log {};\n}\n", "wire/codec/b.h": "namespace n {\nstruct Log {};\n}\n"},
+                          "wire/base/a.h", "wire/codec/b.h")
+
     def test_passes_equal_local_names_that_never_meet(self):
         local = "namespace {\nusing Id = int;\nconstexpr int kMax = 1;\n}\n"
         self.assertEqual(self.complaints({"wire/base/a.cc": local, "wire/base/a_test.cc": local, "wire/codec/a.cc": local,

@@ -21,7 +21,7 @@ Offset offset_of(const storage::OffsetCheckpoint& offsets, const storage::Partit
 }
 
 // What the name of an open log's directory says.
-storage::PartitionDirectory name_of(const std::string& directory) {
+storage::PartitionDirectory parsed_name_of(const std::string& directory) {
   return storage::parse_partition_directory(directory.substr(directory.find_last_of('/') + 1)).value();
 }
 
@@ -234,7 +234,7 @@ bool LogLoading::is_in_assigned_dir(const PartitionKey& key, const storage::Log&
 // A crash while a future replica took its place left two logs of one partition.  Only the one that was in use until
 // then, or the one that took over, can be the longer (ADR 65); the other is kept as a stray, for a person to look at.
 Result<void> LogLoading::resolve(const PartitionKey& key, OpenedLog second) {
-  const auto name = name_of(second.log->directory());
+  const auto name = parsed_name_of(second.log->directory());
   const bool is_future = name.state == storage::PartitionDirectory::State::future;
   auto& logs = is_future ? manager_.futures_ : manager_.loaded_;
   const auto first = logs.find(key);
@@ -272,7 +272,7 @@ Result<void> LogLoading::promote_abandoned() {
 
 Result<void> LogLoading::promote(const PartitionKey& key, OpenedLog future) {
   const std::string from = future.log->directory();
-  const auto name = name_of(from);
+  const auto name = parsed_name_of(from);
   const std::string parent = storage::parent_directory(from);
   storage::LogOpenParams params{parent + "/" + storage::partition_directory_name(name.topic, name.partition),
                                 future.log->config(),
