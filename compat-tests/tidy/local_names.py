@@ -26,7 +26,8 @@ Tag = dict[str, Any]
 def definitions(tree: SourceTree, suffix: str) -> Iterator[Tag]:
     """Yields the types, aliases, variables and functions that stand directly in a namespace."""
     paths = [str(path) for path, _ in tree.of_kind(suffix) if path.parts[0] in TOP_FOLDERS and not NEVER_BATCHED.search(str(path))]
-    command = ["ctags", "--output-format=json", "--fields=+KZt", "--fields-C++=+{specialization}", "--kinds-C++=cfgstuv", "-f", "-", "-L", "-"]
+    command = ["ctags", "--output-format=json", "--fields=+KZt", "--fields-C++=+{specialization}", "--kinds-C++=cfgstuv",
+               "-f", "-", "-L", "-"]
     lines = subprocess.run(command, input="\n".join(paths), cwd=tree.root, capture_output=True, text=True, check=True).stdout
     for tag in map(json.loads, lines.splitlines()):
         if tag.get("scopeKind") in ("namespace", None) and not NOT_A_NAME.match(tag["name"]):
