@@ -17,7 +17,7 @@ from harness.test_cache import python_environment
 HERE = pathlib.Path(__file__).resolve().parent
 ROOT = HERE.parent.parent
 FIRST_RELEASE = "c225ea9"
-CHECKED_COMMIT = "4ed711e"  # All new files were clean here.  Move it forward when `changed-cpp` gets slow.
+CHECKED_COMMIT = "ff2aaf6"  # All new files were clean here.  Move it forward when `changed-cpp` gets slow.
 SKIPPED = 77
 TESTS = ("compat-tests/", "_test.py")
 
