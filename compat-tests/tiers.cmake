@@ -14,8 +14,8 @@ set(TESTS_schedule cluster "cluster/(dedicated|mixed)" "exactly-once/(one-node|t
 # These measure rates, so not even a compiler runs beside them.
 set(TESTS_undisturbed attacks quotas)
 
-# These keep two processors busy, most of them with several JVMs.
-set(TESTS_two_processors ecosystem)
+# These run a cluster under load and several JVMs at once.
+set(TESTS_two_processors "cluster/(roles|tools)")
 
 # muir_is_listed(variable name list)
 function(muir_is_listed variable name list)
