@@ -16,6 +16,7 @@
 #include "server/proxy/proxy_keys.h"
 #include "server/proxy/proxy_tenants.h"
 #include "server/runtime/log.h"
+#include "server/runtime/stop_together.h"
 
 namespace muir::server {
 namespace {
@@ -187,8 +188,7 @@ void ProxyServer::stop() {
   log_info("Shutting down");
   if (admin_) admin_->close();
   SharedServer::run_on(*shards_.front(), [this] { return listeners_.stop(); });
-  for (Shard* shard : shards_) shard->stop();
-  for (Shard* shard : shards_) shard->join();
+  stop_together(shards_);
   log_info("Shutdown completed");
 }
 

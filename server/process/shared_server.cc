@@ -21,6 +21,7 @@
 #include "server/runtime/listener_shard.h"
 #include "server/runtime/log.h"
 #include "server/runtime/log_rate_limiter.h"
+#include "server/runtime/stop_together.h"
 #include "server/transport/silence.h"
 #include "storage/log/log.h"
 #include "storage/log/log_directory.h"
@@ -217,19 +218,15 @@ void SharedServer::start_shards() {
     controller_shard.start();
     for (Shard* shard : serving_shards) shard->start();
   } catch (const std::system_error&) {
-    stop_shards();
+    for (Shard* shard : followed_by(serving_shards, controller_shard)) {
+      shard->stop();
+      shard->join();
+    }
     throw;
   }
 }
 
-void SharedServer::stop_shards() {
-  for (Shard* shard : shards) shard->stop();
-  for (Shard* shard : shards) shard->join();
-  listener_shard.stop();
-  listener_shard.join();
-  controller_shard.stop();
-  controller_shard.join();
-}
+void SharedServer::stop_shards() { stop_together(followed_by(serving_shards, controller_shard)); }
 
 void SharedServer::run_on(Shard& shard, std::function<Task<void>()> work) {
   struct Start final : Message {
