@@ -42,7 +42,7 @@ class ThreeBrokers(unittest.TestCase):
             self.assertEqual(errors_in(created), error)
 
         def view(client: Client) -> Any:
-            response = client.until(lambda one: len(one.brokers) == 3, "Metadata", topics=None)
+            response = client.until(lambda one: len(one.brokers) == 3 and len(one.topics) >= 2, "Metadata", topics=None)
             return (response.cluster_id, sorted((one.node_id, one.port) for one in response.brokers),
                     [(one.name, one.topic_id) for one in response.topics])
 
