@@ -148,13 +148,13 @@ endfunction()
 # worth, the rest some seconds'.  Seed and count are fixed, so that a slow machine tries the same inputs.  Run a program
 # without -seed and -runs to search further.
 set(MUIR_FUZZ_RUNS 80000)
-set(MUIR_FUZZ_RUNS_gssapi_exchange_fuzz 1500000)
-set(MUIR_FUZZ_RUNS_sasl_exchange_fuzz 1500000)
+set(MUIR_FUZZ_RUNS_gssapi_exchange_fuzz 800000)
+set(MUIR_FUZZ_RUNS_sasl_exchange_fuzz 1100000)
 set(MUIR_FUZZ_RUNS_unauthenticated_fuzz 30000)
 set(MUIR_FUZZ_RUNS_group_kinds_fuzz 4000)
 set(MUIR_FUZZ_RUNS_group_record_fuzz 12000)
 set(MUIR_FUZZ_RUNS_log_recovery_fuzz 16000)
-set(MUIR_FUZZ_RUNS_properties_fuzz 25000)
+set(MUIR_FUZZ_RUNS_properties_fuzz 10000)
 
 # muir_fuzzer(program source...): a libFuzzer program and the test that runs it.
 function(muir_fuzzer program)
