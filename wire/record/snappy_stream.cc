@@ -10,7 +10,7 @@
 namespace muir::wire {
 namespace {
 
-constexpr std::size_t kSnappyBlockBytes = 32 * 1024;  // Of plain bytes, as snappy-java's writer cuts them.
+constexpr std::size_t kSnappyBlockBytes = 32 * 1024;  // Uncompressed size of a block, as in snappy-java.
 constexpr std::size_t kExpansionMax = 64;             // No element of the format yields more bytes from one.
 
 // How a stream of snappy-java begins: a magic, then its version and the oldest one that can read it.

@@ -255,7 +255,7 @@ Decision<CreateResponse> decide_create_topics(const DecideContext& context, cons
   Decision<CreateResponse> decision;
   const auto twice = duplicates(request);
   std::vector<TopicResult> refused;
-  CreateRequest effective;  // What is left for the controller proper.
+  CreateRequest effective;  // The request without the topics that are rejected here.
   for (const auto name : twice) {
     const ApiError error(ErrorCode::INVALID_REQUEST, "Duplicate topic name.");
     refused.push_back(failed_result(name, error, decision.texts));
