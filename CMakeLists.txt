@@ -208,10 +208,10 @@ muir_compiled_alone(
   server/kraft/quorum/metadata_quorum.cc
   server/kraft/quorum/metadata_replay.cc
   server/metadata/partition_registration.cc
-  server/replica/partitions/partition_fetch.cc
+  server/replica/partitions/partition_reader.cc
   server/runtime/socket_poll.cc
   storage/log/log.cc
-  storage/log/log_append.cc
+  storage/log/log_appender.cc
   storage/log/log_loader.cc
   storage/log/segment_recovery.cc
   storage/raft/leader_state.cc

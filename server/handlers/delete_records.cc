@@ -29,7 +29,7 @@ Task<void> delete_one(Result<std::shared_ptr<Partition>> partition, Deletion& de
     deletion.result.error_code = to_wire(partition.error());
     co_return;
   }
-  const auto low_watermark = co_await (*partition)->delete_records(deletion.offset, deadline);
+  const auto low_watermark = co_await (*partition)->upkeep().delete_records(deletion.offset, deadline);
   if (low_watermark) {
     deletion.result.low_watermark = low_watermark->value;
   } else {

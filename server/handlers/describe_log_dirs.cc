@@ -60,9 +60,9 @@ Task<std::vector<HostedLog>> logs_at_home(const ShardReplicas& replicas) {
     const storage::Log& log = partition->log();
     const std::int64_t lag = log.high_watermark().value - log.log_end_offset().value;
     logs.push_back(described(*partition, log, std::max<std::int64_t>(lag, 0), false));
-    if (partition->future() == nullptr) continue;
+    if (partition->mover().future() == nullptr) continue;
     // The lag of the copy behind the log that it is made from.
-    const storage::Log& future = partition->future()->log();
+    const storage::Log& future = partition->mover().future()->log();
     logs.push_back(described(*partition, future, log.log_end_offset() - future.log_end_offset(), true));
   }
   co_return logs;

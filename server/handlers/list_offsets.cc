@@ -57,8 +57,9 @@ Task<void> look_up(Result<std::shared_ptr<Partition>> partition, Lookup& lookup,
   }
   std::optional<Epoch> epoch;
   if (lookup.requested.current_leader_epoch >= 0) epoch = Epoch{lookup.requested.current_leader_epoch};
-  const auto found =
-      co_await (*partition)->offset_for(lookup.requested.timestamp, reading.isolation, epoch, reading.leader_only);
+  const auto found = co_await (*partition)
+                         ->reader()
+                         .offset_for(lookup.requested.timestamp, reading.isolation, epoch, reading.leader_only);
   if (!found) {
     result.error_code = to_wire(found.error());
     // Clients before version 5 do not know the code (KIP-207).

@@ -27,7 +27,7 @@ Task<void> look_up(Result<std::shared_ptr<Partition>> partition, Lookup& lookup)
   }
   std::optional<Epoch> current;
   if (lookup.requested.current_leader_epoch >= 0) current = Epoch{lookup.requested.current_leader_epoch};
-  const auto end = (*partition)->epoch_end_offset(current, Epoch{lookup.requested.leader_epoch}, true);
+  const auto end = (*partition)->reader().epoch_end_offset(current, Epoch{lookup.requested.leader_epoch}, true);
   if (!end) {
     lookup.result.error_code = to_wire(end.error());
     co_return;

@@ -210,7 +210,7 @@ Task<void> verify_transaction(RequestContext& ctx, Produce& produce) {
 Task<void> submit_one(Result<std::shared_ptr<Partition>> partition, Write& write) {
   write.is_queued = partition.has_value();
   if (partition) {
-    (*partition)->submit(write.queued);
+    (*partition)->appender().submit(write.queued);
   } else {
     write.error = to_wire(partition.error());
   }
@@ -246,8 +246,8 @@ Task<void> await_acknowledgement(Result<std::shared_ptr<Partition>> partition, W
     co_return;
   }
   auto waiting = write.queued.all_in_sync
-                     ? (*partition)->await_committed(appended.end_offset(), appended.leader_epoch, deadline)
-                     : (*partition)->await_flushed(appended.end_offset());
+                     ? (*partition)->appender().await_committed(appended.end_offset(), appended.leader_epoch, deadline)
+                     : (*partition)->flusher().await_flushed(appended.end_offset());
   const auto reached = co_await waiting;
   if (!reached) write.error = to_wire(reached.error());
 }

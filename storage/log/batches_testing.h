@@ -109,24 +109,24 @@ struct LogBench {
 
   Result<AppendInfo> append(const BatchSpec& spec, AppendOrigin origin = AppendOrigin::client) {
     OwnedBytes bytes = make_batch(spec);
-    auto info = log->append_as_leader(bytes, leader_epoch, origin).run_inline();
-    if (info && log->flush_is_due()) {
-      const auto flushed = log->flush().run_inline();
+    auto info = log->appender().append_as_leader(bytes, leader_epoch, origin).run_inline();
+    if (info && log->flusher().flush_is_due()) {
+      const auto flushed = log->flusher().flush().run_inline();
       if (!flushed) return flushed.error();
     }
     if (info) log->set_high_watermark(log->log_end_offset());
     return info;
   }
   Result<AppendInfo> replicate(const OwnedBytes& bytes, Epoch epoch = Epoch{100}) {
-    auto info = log->append_as_follower(bytes, epoch).run_inline();
+    auto info = log->appender().append_as_follower(bytes, epoch).run_inline();
     if (info) log->set_high_watermark(log->log_end_offset());
     return info;
   }
   Result<OwnedBytes> read(Offset from, std::uint64_t bytes_max = 1 << 30, bool at_least_one = true,
                           Offset upper_bound = Offset{1LL << 60}) {
-    auto slice = log->read(from, bytes_max, at_least_one, upper_bound).get();
+    auto slice = log->reader().read(from, bytes_max, at_least_one, upper_bound).get();
     if (!slice) return slice.error();
-    const auto plain = log->decrypt(*slice, at_least_one).get();
+    const auto plain = log->reader().decrypt(*slice, at_least_one).get();
     if (!plain) return plain.error();
     OwnedBytes bytes(plain->size_bytes);
     if (bytes.empty()) return bytes;

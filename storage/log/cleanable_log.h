@@ -41,7 +41,7 @@ struct CleanableLog {
   Offset log_end_offset{0};
   Offset last_stable_offset{0};
   std::vector<CleanableSegment> segments;  // Oldest first, never empty; the last is the active one.
-  ActiveProducers producers;               // Log::active_producers(), once it is to be cleaned.
+  ActiveProducers producers;               // LogCompactor::active_producers(), once it is to be cleaned.
   std::uint64_t truncations = 0;           // Of the log so far: content that has been cut may have come back different.
   std::shared_ptr<const LogCipher> cipher;  // Null unless the log is encrypted.
 

@@ -22,7 +22,7 @@ struct CleanerResources {
 //
 //   for (;;) {
 //     progress = round.advance(slice);          on a thread that may block
-//     if (segment_ready) log.replace_segments(round.ready()), round.swapped();   at the log's home
+//     if (segment_ready) log.compactor().replace_segments(round.ready()), round.swapped();   at the log's home
 //     if (finished) checkpoint round.end_offset()
 //   }
 //

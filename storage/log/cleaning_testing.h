@@ -104,7 +104,7 @@ struct CleaningBench : LogBench {
 
   Result<AppendInfo> append_keyed(const KeyedBatch& batch) {
     OwnedBytes bytes = make_keyed(batch);
-    auto info = log->append_as_leader(bytes, leader_epoch, AppendOrigin::client).run_inline();
+    auto info = log->appender().append_as_leader(bytes, leader_epoch, AppendOrigin::client).run_inline();
     if (info) log->set_high_watermark(log->log_end_offset());
     return info;
   }
@@ -114,13 +114,14 @@ struct CleaningBench : LogBench {
 
   // Runs one round of cleaning as the scheduler does, and moves the checkpoint after it.
   Result<void> clean() {
-    CleanableLog cleanable = log->cleanable();
-    cleanable.producers = log->active_producers();
+    CleanableLog cleanable = log->compactor().cleanable();
+    cleanable.producers = log->compactor().active_producers();
     const auto offsets = cleanable_offsets(cleanable, checkpointed, clock.wall_ms());
     const auto dirt = dirtiness(cleanable, offsets);
     if (dirt.cleanable_bytes == 0) return ok();
     const CleaningPlan plan{offsets.first_dirty, dirt.first_uncleanable, clock.wall_ms()};
-    auto aborted = log->aborted_transactions(cleanable.segments.front().base_offset, log->last_stable_offset());
+    auto aborted =
+        log->reader().aborted_transactions(cleanable.segments.front().base_offset, log->last_stable_offset());
     auto found = aborted.run_inline();
     if (!found) return found.error();
     round.emplace(disk, std::move(cleanable), plan, std::move(*found), resources);
@@ -129,7 +130,7 @@ struct CleaningBench : LogBench {
       if (!progress) return progress.error();
       if (*progress == CleaningRound::Progress::finished) break;
       if (*progress != CleaningRound::Progress::segment_ready) continue;
-      const auto swapped = log->replace_segments(round->ready()).run_inline();
+      const auto swapped = log->compactor().replace_segments(round->ready()).run_inline();
       if (!swapped) return swapped;
       round->swapped();
     }

@@ -34,7 +34,7 @@ struct AppendBatches {
 
 // Appends that have passed every check, and that one system call writes to the active segment.  The state of the log
 // does not contain them yet.
-// Owner: one call of a Log, while it holds the log's turn.
+// Owner: one call of a LogAppender, while it holds the log's turn.
 class GatheredAppends {
  public:
   static constexpr std::size_t kAppendsMax = 128;

@@ -24,9 +24,12 @@ class Turn {
   }
   void add(const BatchSpec& spec) { add(make_batch(spec)); }
 
-  void append_together(LogBench& bench) { bench.log->append_together(pointers_, bench.leader_epoch).run_inline(); }
+  void append_together(LogBench& bench) {
+    bench.log->appender().append_together(pointers_, bench.leader_epoch).run_inline();
+  }
   void append_one_by_one(LogBench& bench) {
-    for (LeaderAppend* append : pointers_) bench.log->append_together({&append, 1}, bench.leader_epoch).run_inline();
+    for (LeaderAppend* append : pointers_)
+      bench.log->appender().append_together({&append, 1}, bench.leader_epoch).run_inline();
   }
 
   // Returns the first offset or the error of each append.

@@ -45,7 +45,7 @@ class CompactedLogModel {
     } else if (what < 76) {
       if (!open_.empty()) end(open_.begin()->first);
     } else if (what < 84) {
-      ASSERT_TRUE(bench_.log->roll().run_inline());
+      ASSERT_TRUE(bench_.log->appender().roll().run_inline());
     } else if (what < 88) {
       bench_.clock.advance(std::chrono::milliseconds{below(1500)});
     } else if (what < 96) {
@@ -111,7 +111,7 @@ class CompactedLogModel {
 
   // Power fails in the middle of a cleaning, after everything was synced.
   void clean_and_crash() {
-    ASSERT_TRUE(bench_.log->flush().run_inline());
+    ASSERT_TRUE(bench_.log->flusher().flush().run_inline());
     bench_.checkpoint();
     const auto checkpointed = bench_.checkpointed;
     bench_.disk.fail_from(bench_.disk.operations() + random_() % 120);
@@ -121,7 +121,7 @@ class CompactedLogModel {
     bench_.checkpointed = checkpointed;  // It is written when all is done.
     // Horizons may have been set: a tombstone's time runs from the first cleaning that reached the disk.
     for (auto& [offset, written] : written_)
-      if (offset < bench_.log->cleanable().active_base_offset().value && !written.first_cleaned_ms)
+      if (offset < bench_.log->compactor().cleanable().active_base_offset().value && !written.first_cleaned_ms)
         written.first_cleaned_ms = bench_.clock.wall_ms();
     bench_.crash();
     bench_.open();

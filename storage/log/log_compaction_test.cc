@@ -11,7 +11,7 @@ TEST(LogCompaction, KeepsTheLastRecordOfEachKeyAtItsOffset) {
   CleaningBench bench;
   bench.open();
   for (int i = 0; i < 10; ++i) ASSERT_TRUE(bench.put(i % 2 == 0 ? "even" : "odd", std::to_string(i)));
-  ASSERT_TRUE(bench.log->roll().run_inline());
+  ASSERT_TRUE(bench.log->appender().roll().run_inline());
   const Offset end = bench.log->log_end_offset();
 
   ASSERT_TRUE(bench.clean());
@@ -27,7 +27,7 @@ TEST(LogCompaction, LeavesTheActiveSegmentAlone) {
   CleaningBench bench;
   bench.open();
   for (int i = 0; i < 20; ++i) ASSERT_TRUE(bench.put("k", std::to_string(i)));
-  const Offset active = bench.log->cleanable().active_base_offset();
+  const Offset active = bench.log->compactor().cleanable().active_base_offset();
   ASSERT_GT(active, Offset{0});
 
   ASSERT_TRUE(bench.clean());
@@ -46,7 +46,7 @@ TEST(LogCompaction, JoinsSmallSegments) {
   ASSERT_GT(before, 8u);
   ASSERT_TRUE(bench.clean());
   ASSERT_TRUE(bench.put("k0", "again"));
-  ASSERT_TRUE(bench.log->roll().run_inline());
+  ASSERT_TRUE(bench.log->appender().roll().run_inline());
 
   ASSERT_TRUE(bench.clean());
 
@@ -60,7 +60,7 @@ TEST(LogCompaction, KeepsATombstoneUntilItsDeleteHorizon) {
   ASSERT_TRUE(bench.put("k", "v"));
   ASSERT_TRUE(bench.put("k", std::nullopt));
   ASSERT_TRUE(bench.put("other", "v"));
-  ASSERT_TRUE(bench.log->roll().run_inline());
+  ASSERT_TRUE(bench.log->appender().roll().run_inline());
   const Records with_tombstone{{1, "k", std::nullopt}, {2, "other", "v"}};
 
   ASSERT_TRUE(bench.clean());
@@ -69,14 +69,14 @@ TEST(LogCompaction, KeepsATombstoneUntilItsDeleteHorizon) {
   // Cleaned again before the horizon: it stays.
   bench.clock.advance(std::chrono::milliseconds{999});
   ASSERT_TRUE(bench.put("x", "1"));
-  ASSERT_TRUE(bench.log->roll().run_inline());
+  ASSERT_TRUE(bench.log->appender().roll().run_inline());
   ASSERT_TRUE(bench.clean());
   EXPECT_EQ(bench.records().size(), 3u);
 
   // And at the horizon it goes.
   bench.clock.advance(std::chrono::milliseconds{1});
   ASSERT_TRUE(bench.put("x", "2"));
-  ASSERT_TRUE(bench.log->roll().run_inline());
+  ASSERT_TRUE(bench.log->appender().roll().run_inline());
   ASSERT_TRUE(bench.clean());
   EXPECT_EQ(bench.records(), (Records{{2, "other", "v"}, {4, "x", "2"}}));
 }
@@ -88,7 +88,7 @@ TEST(LogCompaction, GoesOnWhereTheMapWasFull) {
   bench.resources.map_bytes = 24 * 12;  // Ten keys at 0.9.
   bench.open();
   for (int i = 0; i < 50; ++i) ASSERT_TRUE(bench.put("k" + std::to_string(i % 25), std::to_string(i)));
-  ASSERT_TRUE(bench.log->roll().run_inline());
+  ASSERT_TRUE(bench.log->appender().roll().run_inline());
 
   int rounds = 0;
   for (; bench.checkpointed != bench.log->log_end_offset() && rounds < 20; ++rounds) ASSERT_TRUE(bench.clean());
@@ -107,7 +107,7 @@ TEST(LogCompaction, SaysSoWhenOneBatchHasMoreKeysThanTheMapHolds) {
   KeyedBatch batch;
   for (int i = 0; i < 20; ++i) batch.records.push_back({"k" + std::to_string(i), "v"});
   ASSERT_TRUE(bench.append_keyed(batch));
-  ASSERT_TRUE(bench.log->roll().run_inline());
+  ASSERT_TRUE(bench.log->appender().roll().run_inline());
 
   const auto cleaned = bench.clean();
 
@@ -123,7 +123,7 @@ TEST(LogCompaction, KeepsTheSequenceOfAnActiveProducer) {
   for (int i = 0; i < 3; ++i) ASSERT_TRUE(bench.append_keyed({{{"k", std::to_string(i)}}, kTestTime, 0, 7, 0, i}));
   ASSERT_TRUE(bench.put("k", "last"));
   ASSERT_TRUE(bench.put("x", "x"));
-  ASSERT_TRUE(bench.log->roll().run_inline());
+  ASSERT_TRUE(bench.log->appender().roll().run_inline());
 
   ASSERT_TRUE(bench.clean());
 
@@ -144,14 +144,14 @@ TEST(LogCompaction, DropsWhatWasMadeOfSegmentsThatAreNotTheLogsAnyMore) {
   CleaningBench bench;
   bench.open();
   for (int i = 0; i < 20; ++i) ASSERT_TRUE(bench.put("k", std::to_string(i)));
-  CleanableLog cleanable = bench.log->cleanable();
+  CleanableLog cleanable = bench.log->compactor().cleanable();
   const auto dirt = dirtiness(cleanable, cleanable_offsets(cleanable, std::nullopt, bench.clock.wall_ms()));
   CleaningRound round(bench.disk, cleanable, {Offset{0}, dirt.first_uncleanable, kTestTime}, {}, bench.resources);
   for (auto progress = round.advance(1 << 20); *progress == CleaningRound::Progress::working;)
     progress = round.advance(1 << 20);
-  ASSERT_TRUE(bench.log->truncate_to(Offset{2}).run_inline());
+  ASSERT_TRUE(bench.log->truncator().truncate_to(Offset{2}).run_inline());
 
-  const auto swapped = bench.log->replace_segments(round.ready()).run_inline();
+  const auto swapped = bench.log->compactor().replace_segments(round.ready()).run_inline();
   round.abandon();
 
   ASSERT_FALSE(swapped);
@@ -166,7 +166,7 @@ TEST(LogCompaction, DropsWhatWaitsInADirectoryThatTheLogHasLeft) {
   CleaningBench bench;
   bench.open();
   for (int i = 0; i < 20; ++i) ASSERT_TRUE(bench.put("k", std::to_string(i)));
-  const CleanableLog cleanable = bench.log->cleanable();
+  const CleanableLog cleanable = bench.log->compactor().cleanable();
   const auto dirt = dirtiness(cleanable, cleanable_offsets(cleanable, std::nullopt, bench.clock.wall_ms()));
   CleaningRound round(bench.disk, cleanable, {Offset{0}, dirt.first_uncleanable, kTestTime}, {}, bench.resources);
   for (auto progress = round.advance(1 << 20); *progress == CleaningRound::Progress::working;)
@@ -174,7 +174,7 @@ TEST(LogCompaction, DropsWhatWaitsInADirectoryThatTheLogHasLeft) {
   SegmentSwap swap = round.ready();
   swap.directory = "/elsewhere/t-0";
 
-  const auto swapped = bench.log->replace_segments(std::move(swap)).run_inline();
+  const auto swapped = bench.log->compactor().replace_segments(std::move(swap)).run_inline();
   round.abandon();
 
   ASSERT_FALSE(swapped);
@@ -188,7 +188,7 @@ TEST(LogCompaction, DoesNotTakeAwayWhatAReaderHolds) {
   CleaningBench bench;
   bench.open();
   for (int i = 0; i < 10; ++i) ASSERT_TRUE(bench.put("k", std::to_string(i)));
-  const auto slice = bench.log->read(Offset{0}, 1 << 20, true, Offset{1000}).get();
+  const auto slice = bench.log->reader().read(Offset{0}, 1 << 20, true, Offset{1000}).get();
   ASSERT_TRUE(slice);
 
   ASSERT_TRUE(bench.clean());
@@ -203,12 +203,12 @@ TEST(LogCompaction, KeepsTheTimeAtWhichASegmentWasWritten) {
   CleaningBench bench;
   bench.open();
   for (int i = 0; i < 10; ++i) ASSERT_TRUE(bench.put("k" + std::to_string(i), "v"));
-  const auto before = bench.log->cleanable();
+  const auto before = bench.log->compactor().cleanable();
   bench.clock.advance(std::chrono::hours{5});
 
   ASSERT_TRUE(bench.clean());
 
-  EXPECT_EQ(bench.log->cleanable().segments.front().modified_ms, before.segments.front().modified_ms);
+  EXPECT_EQ(bench.log->compactor().cleanable().segments.front().modified_ms, before.segments.front().modified_ms);
   const auto status = bench.disk.status("/data/t-0/00000000000000000000.log").get();
   EXPECT_EQ((*status)->modified_ms, before.segments.front().modified_ms);
 }
@@ -239,8 +239,8 @@ TEST(LogCompaction, SurvivesACrashAtEveryDiskOperation) {
         ASSERT_TRUE(bench.put(key, std::to_string(i)));
         last[key] = {i, key, std::to_string(i)};
       }
-      ASSERT_TRUE(bench.log->roll().run_inline());
-      ASSERT_TRUE(bench.log->flush().run_inline());
+      ASSERT_TRUE(bench.log->appender().roll().run_inline());
+      ASSERT_TRUE(bench.log->flusher().flush().run_inline());
       bench.checkpoint();
       // Many segments become one, or each one its own.
       bench.config.segment_bytes = seed < 6 ? 1 << 20 : 300;

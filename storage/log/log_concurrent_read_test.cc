@@ -52,7 +52,7 @@ struct LogTruncation : ::testing::Test, LogBench {
   }
 
   Task<void> read_committed_records() {
-    const auto slice = co_await log->read(Offset{0}, 1 << 20, true, kCommitted);
+    const auto slice = co_await log->reader().read(Offset{0}, 1 << 20, true, kCommitted);
     sizes_read.push_back(slice ? slice->bytes.size_bytes : 0);
   }
 
@@ -65,7 +65,7 @@ TEST_F(LogTruncation, GivesNoReaderTheRecordsThatItRemoves) {
   fill();
   std::size_t readers = 0;
 
-  during(log->truncate_to(kCommitted), [&] {
+  during(log->truncator().truncate_to(kCommitted), [&] {
     ++readers;
     tasks.spawn("read", read_committed_records());
   });
@@ -75,11 +75,11 @@ TEST_F(LogTruncation, GivesNoReaderTheRecordsThatItRemoves) {
 
 TEST_F(LogTruncation, KeepsAnOpenTransactionUnstableWhileProducersAreReplayed) {
   ASSERT_TRUE(append({}));
-  ASSERT_TRUE(log->roll().run_inline());
+  ASSERT_TRUE(log->appender().roll().run_inline());
   ASSERT_TRUE(disk.remove("/data/t-0/00000000000000000001.snapshot").get());  // The replay waits to write it again.
   fill({.producer_id = 7, .producer_epoch = 0, .base_sequence = 0, .is_transactional = true});
 
-  during(log->truncate_to(kCommitted), [&] { EXPECT_EQ(log->last_stable_offset(), Offset{1}); });
+  during(log->truncator().truncate_to(kCommitted), [&] { EXPECT_EQ(log->last_stable_offset(), Offset{1}); });
 
   EXPECT_EQ(log->last_stable_offset(), Offset{1});
 }
@@ -87,10 +87,10 @@ TEST_F(LogTruncation, KeepsAnOpenTransactionUnstableWhileProducersAreReplayed) {
 TEST_F(LogTruncation, LeavesTheLogASegmentWhileEverythingIsRemoved) {
   fill();
 
-  during(log->truncate_fully_and_start_at(Offset{10}), [&] {
+  during(log->truncator().truncate_fully_and_start_at(Offset{10}), [&] {
     ASSERT_GT(log->segment_count(), 0u);
-    tasks.spawn("newest", expect_success(log->offset_of_max_timestamp()));
-    tasks.spawn("by time", expect_success(log->offset_for_timestamp(0)));
+    tasks.spawn("newest", expect_success(log->reader().offset_of_max_timestamp()));
+    tasks.spawn("by time", expect_success(log->reader().offset_for_timestamp(0)));
   });
 
   EXPECT_EQ(log->log_start_offset(), Offset{10});
@@ -101,10 +101,10 @@ TEST_F(LogTruncation, NeedsNoSpaceWithOrWithoutAReader) {
   fill();
   disk.set_capacity(0);
 
-  ASSERT_TRUE(log->truncate_to(Offset{3}).run_inline());
-  const auto being_sent = log->read(Offset{0}, 1 << 20, true, kCommitted).get();
+  ASSERT_TRUE(log->truncator().truncate_to(Offset{3}).run_inline());
+  const auto being_sent = log->reader().read(Offset{0}, 1 << 20, true, kCommitted).get();
   ASSERT_TRUE(being_sent);
-  ASSERT_TRUE(log->truncate_to(kCommitted).run_inline());
+  ASSERT_TRUE(log->truncator().truncate_to(kCommitted).run_inline());
 
   EXPECT_FALSE(log->is_offline());
   EXPECT_EQ(read(Offset{0}).value().size(), 2 * make_batch({}).size());
@@ -112,7 +112,7 @@ TEST_F(LogTruncation, NeedsNoSpaceWithOrWithoutAReader) {
 }
 
 Task<void> read_from_start(Log* log, std::optional<Result<LogSlice>>* into) {
-  auto slice = co_await log->read(Offset{0}, 1 << 20, true, log->log_end_offset());
+  auto slice = co_await log->reader().read(Offset{0}, 1 << 20, true, log->log_end_offset());
   into->emplace(std::move(slice));
 }
 
@@ -120,7 +120,7 @@ TEST(LogCompaction, GivesAReadThatItOvertakesTheCleanedRecords) {
   CleaningBench bench;
   bench.open();
   for (const char* value : {"old", "new"}) ASSERT_TRUE(bench.put("key", value));
-  ASSERT_TRUE(bench.log->roll().run_inline());
+  ASSERT_TRUE(bench.log->appender().roll().run_inline());
   bench.close();
   HeldDisk held(bench.disk);
   bench.log = open_on(held, bench);

@@ -48,7 +48,7 @@ int refused_of(LogBench& bench, const std::vector<OwnedBytes>& expected, const s
       const auto bytes = bench.read(base_of(i) + record, 1);
       if (!bytes) {
         EXPECT_TRUE(is_damage(bytes.error())) << what << ": " << bytes.error().message();
-        EXPECT_FALSE(bench.log->corruption().file.empty()) << what;
+        EXPECT_FALSE(bench.log->reader().corruption().file.empty()) << what;
         refused += record == 0;
         continue;
       }
@@ -61,7 +61,7 @@ int refused_of(LogBench& bench, const std::vector<OwnedBytes>& expected, const s
 
 void check_timestamps(LogBench& bench, const std::string& what) {
   for (int i = 0; i < kBatches; i += 2) {
-    const auto found = bench.log->offset_for_timestamp(testing::kTestTime + 10 * i).run_inline();
+    const auto found = bench.log->reader().offset_for_timestamp(testing::kTestTime + 10 * i).run_inline();
     if (!found) {
       EXPECT_TRUE(is_damage(found.error())) << what << ": " << found.error().message();
       continue;
@@ -126,7 +126,7 @@ TEST(LogDamage, AFlippedBitOfATimeIndexMakesNoRecordOld) {
   flip_everywhere(".timeindex", [](LogBench& bench, const auto&, const std::string& what) {
     bench.config.retention_ms = 1000;
     bench.log->set_config(bench.config);
-    const auto deleted = bench.log->delete_old_segments().run_inline();
+    const auto deleted = bench.log->retention().delete_old_segments().run_inline();
     ASSERT_TRUE(deleted) << what;
     EXPECT_EQ(*deleted, 0u) << what;
   });
@@ -164,7 +164,7 @@ TEST(LogDamage, AnEpochWithoutRecordsDoesNotClaimThoseThatAFollowerGetsLater) {
     LogBench bench;
     bench.open();
     ASSERT_TRUE(bench.replicate(testing::make_batch({.base_offset = 0, .leader_epoch = 1})));
-    ASSERT_TRUE(bench.log->assign_epoch_start_offset(Epoch{2}, Offset{1}).run_inline());
+    ASSERT_TRUE(bench.log->appender().assign_epoch_start_offset(Epoch{2}, Offset{1}).run_inline());
     bench.close();
     bench.open(true);
     ASSERT_TRUE(bench.replicate(testing::make_batch({.base_offset = 1, .leader_epoch = 1})));
@@ -202,8 +202,8 @@ TEST(LogDamage, WhatHasLeftThePageCacheIsVerifiedAgain) {
   bench.disk.flip_bit(kFirstSegment + ".log", 4 * batch_bytes + 70, 3);
 
   EXPECT_EQ(bench.read(base_of(4), 1).error(), Errc::corrupt_batch);
-  EXPECT_EQ(bench.log->corruption().position, 4 * batch_bytes);
-  EXPECT_EQ(bench.log->corruption().offset, base_of(4));
+  EXPECT_EQ(bench.log->reader().corruption().position, 4 * batch_bytes);
+  EXPECT_EQ(bench.log->reader().corruption().offset, base_of(4));
   EXPECT_EQ(refused_of(bench, expected, "after"), 1) << "all others are handed out";
   EXPECT_EQ(bench.read(base_of(0))->size(), 4 * batch_bytes) << "a long read ends before the damage";
 }
@@ -221,7 +221,7 @@ TEST(LogDamage, WhatAnotherProgramHasWrittenIsVerified) {
       bench.open();
       for (int i = 0; i < kBatches; ++i) ASSERT_TRUE(bench.append({.records = kRecords}));
       if (is_closed) {
-        ASSERT_TRUE(bench.log->roll().run_inline());
+        ASSERT_TRUE(bench.log->appender().roll().run_inline());
       }
       const auto expected = read_all(bench);
       bench.clock.advance(std::chrono::milliseconds(age_ms));
@@ -238,7 +238,7 @@ TEST(LogDamage, AClosedSegmentThatWasCutAtOnceIsRefused) {
   LogBench bench;
   bench.open();
   ASSERT_TRUE(bench.append({}));
-  ASSERT_TRUE(bench.log->roll().run_inline());
+  ASSERT_TRUE(bench.log->appender().roll().run_inline());
   bench.disk.lose_last_bytes(kFirstSegment + ".log", 5);
   EXPECT_TRUE(is_damage(bench.read(Offset{0}).error()));
 }
@@ -249,7 +249,7 @@ TEST(LogDamage, ReadersLookAtTheStatusOfAFileOnceInAnInterval) {
   ASSERT_TRUE(bench.append({}));
   bench.clock.advance(std::chrono::seconds(1));
   const std::uint64_t before = bench.disk.operations();
-  for (int i = 0; i < 10; ++i) ASSERT_TRUE(bench.log->read(Offset{0}, 1 << 20, true, Offset{1}).get());
+  for (int i = 0; i < 10; ++i) ASSERT_TRUE(bench.log->reader().read(Offset{0}, 1 << 20, true, Offset{1}).get());
   EXPECT_LE(bench.disk.operations(), before + 1);
 }
 
@@ -258,19 +258,19 @@ TEST(LogDamage, WhatIsFreshOrWasVerifiedCostsNoRead) {
   bench.open();
   for (int i = 0; i < 5; ++i) ASSERT_TRUE(bench.append({}));
   std::uint64_t before = bench.disk.operations();
-  const auto slice = bench.log->read(Offset{4}, 1 << 20, true, Offset{5}).get();
+  const auto slice = bench.log->reader().read(Offset{4}, 1 << 20, true, Offset{5}).get();
   ASSERT_TRUE(slice && slice->bytes.size_bytes > 0);
   EXPECT_EQ(bench.disk.operations(), before) << "the tail is fresh";
 
   bench.close();
   bench.open(true);
-  ASSERT_TRUE(bench.log->read(Offset{0}, 1 << 20, true, Offset{5}).get());
+  ASSERT_TRUE(bench.log->reader().read(Offset{0}, 1 << 20, true, Offset{5}).get());
   before = bench.disk.operations();
-  ASSERT_TRUE(bench.log->read(Offset{0}, 1 << 20, true, Offset{5}).get());
+  ASSERT_TRUE(bench.log->reader().read(Offset{0}, 1 << 20, true, Offset{5}).get());
   const std::uint64_t second = bench.disk.operations() - before;
   bench.disk.evict(kFirstSegment + ".log");
   before = bench.disk.operations();
-  ASSERT_TRUE(bench.log->read(Offset{0}, 1 << 20, true, Offset{5}).get());
+  ASSERT_TRUE(bench.log->reader().read(Offset{0}, 1 << 20, true, Offset{5}).get());
   EXPECT_GT(bench.disk.operations() - before, second) << "computed anew only when it has left memory";
 }
 

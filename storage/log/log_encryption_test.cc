@@ -122,13 +122,13 @@ class RandomHistory {
     if (!try_append()) values_.erase(end());
   }
   void flush() {
-    ASSERT_TRUE(bench_.log->flush().run_inline());
+    ASSERT_TRUE(bench_.log->flusher().flush().run_inline());
     durable_ = end();
   }
   void truncate() {
     const std::int64_t offset = std::max<std::int64_t>(0, end() - static_cast<std::int64_t>(random_() % 4));
     values_.erase(values_.lower_bound(offset), values_.end());
-    ASSERT_TRUE(bench_.log->truncate_to(Offset{offset}).run_inline());
+    ASSERT_TRUE(bench_.log->truncator().truncate_to(Offset{offset}).run_inline());
     bench_.checkpoint();
     durable_ = std::min(durable_, offset);
   }
@@ -182,12 +182,12 @@ TEST(LogEncryption, BeginsADataKeyAfterEachRollReopenAndTruncation) {
   bench.open();
   EXPECT_EQ(keys_after_appends(), 1);
   EXPECT_EQ(keys_after_appends(), 1);
-  ASSERT_TRUE(bench.log->truncate_to(Offset{3}).run_inline());
+  ASSERT_TRUE(bench.log->truncator().truncate_to(Offset{3}).run_inline());
   EXPECT_EQ(keys_after_appends(), 2);
   bench.close();
   bench.open(true);
   EXPECT_EQ(keys_after_appends(), 3);
-  ASSERT_TRUE(bench.log->roll().run_inline());
+  ASSERT_TRUE(bench.log->appender().roll().run_inline());
   EXPECT_EQ(keys_after_appends(), 4);
 }
 
@@ -196,7 +196,7 @@ TEST(LogEncryption, SurvivesAPowerCutAtEveryPointOfTheFirstAppend) {
     EncryptedLog bench(point);
     bench.open();
     bench.disk.fail_from(bench.disk.operations() + point / 2);
-    const bool is_durable = bench.append({}) && bench.log->flush().run_inline();
+    const bool is_durable = bench.append({}) && bench.log->flusher().flush().run_inline();
     bench.disk.heal();
     bench.crash();
     EXPECT_TRUE(bench.disk.content(kFirstLogFile).empty() || !bench.disk.content(kMetadata).empty()) << point;
@@ -229,7 +229,7 @@ TEST(LogEncryption, CompactsAndFindsRecordsByTime) {
     const std::string value = std::string(kMark) + std::to_string(i);
     ASSERT_TRUE(bench.append_keyed({{{"a", value}, {std::to_string(i % 2), value}}, kTestTime + i}));
   }
-  ASSERT_TRUE(bench.log->roll().run_inline());
+  ASSERT_TRUE(bench.log->appender().roll().run_inline());
   ASSERT_TRUE(bench.clean());
 
   const std::vector<testing::ReadRecord> expected{
@@ -237,8 +237,8 @@ TEST(LogEncryption, CompactsAndFindsRecordsByTime) {
   EXPECT_EQ(bench.records(), expected);
   EXPECT_TRUE(bench.leaks().empty());
   NonceAudit().look_at(bench.disk);
-  EXPECT_EQ(bench.log->offset_for_timestamp(kTestTime + 3).run_inline().value()->offset, Offset{37});
-  EXPECT_EQ(bench.log->offset_of_max_timestamp().run_inline().value()->offset, Offset{38});
+  EXPECT_EQ(bench.log->reader().offset_for_timestamp(kTestTime + 3).run_inline().value()->offset, Offset{37});
+  EXPECT_EQ(bench.log->reader().offset_of_max_timestamp().run_inline().value()->offset, Offset{38});
 }
 
 TEST(LogEncryption, RecoversTransactionsWithoutTheKey) {
@@ -251,7 +251,7 @@ TEST(LogEncryption, RecoversTransactionsWithoutTheKey) {
   bench.key_slot->exchange(nullptr);
   bench.open();
   EXPECT_EQ(bench.log->last_stable_offset(), Offset{2});
-  EXPECT_EQ(bench.log->aborted_transactions(Offset{0}, Offset{2}).run_inline().value().size(), 1);
+  EXPECT_EQ(bench.log->reader().aborted_transactions(Offset{0}, Offset{2}).run_inline().value().size(), 1);
 }
 
 TEST(LogEncryption, IsUnavailableWhileTheKeyIsMissingOrWrong) {
@@ -268,7 +268,7 @@ TEST(LogEncryption, IsUnavailableWhileTheKeyIsMissingOrWrong) {
       const Error expected = key ? EncryptionErrc::wrong_key : EncryptionErrc::key_missing;
       EXPECT_EQ(bench.read(Offset{0}).error(), expected);
       EXPECT_EQ(bench.append({}).error(), expected);
-      EXPECT_EQ(bench.log->offset_for_timestamp(kTestTime).run_inline().error(), expected);
+      EXPECT_EQ(bench.log->reader().offset_for_timestamp(kTestTime).run_inline().error(), expected);
       EXPECT_FALSE(bench.log->is_offline());
 
       bench.key_slot->exchange(test_key());
@@ -319,10 +319,10 @@ TEST(LogEncryption, ReportsATamperedBatchAndRepairsItFromAnotherReplica) {
   bench.open(true);
   EXPECT_EQ(testing::records_of(bench.read(Offset{0}).value()).size(), 1);
   EXPECT_EQ(bench.read(Offset{1}).error(), Errc::corrupt_batch);
-  EXPECT_EQ(bench.log->corruption().position, kStoredBytes);
-  EXPECT_EQ(bench.log->offset_for_timestamp(kTestTime + 1).run_inline().error(), Errc::corrupt_batch);
+  EXPECT_EQ(bench.log->reader().corruption().position, kStoredBytes);
+  EXPECT_EQ(bench.log->reader().offset_for_timestamp(kTestTime + 1).run_inline().error(), Errc::corrupt_batch);
 
-  SegmentRepair repair(*bench.log, kFirstLogFile, {[&](Offset from) { return other.fetch(from); }});
+  SegmentRepair repair = bench.log->begin_repair(kFirstLogFile, {[&](Offset from) { return other.fetch(from); }});
   while (!repair.is_finished()) ASSERT_TRUE(repair.step().run_inline());
   EXPECT_EQ(repair.repaired_bytes(), 2 * kStoredBytes);
   EXPECT_EQ(bench.read(Offset{0}).value(), other.all_bytes());
@@ -384,8 +384,8 @@ TEST(LogEncryption, DecryptsSingleBatchesWhileTheTenantHasTooMuchInMemory) {
   bench.open();
   bench.append_singles(3);
   bench.key_slot->decrypted_bytes() = KeySlot::kDecryptedBytesMax - 1;
-  const LogSlice slice = bench.log->read(Offset{0}, 1 << 20, true, Offset{3}).get().value();
-  FileSlice held = bench.log->decrypt(slice, true).get().value();
+  const LogSlice slice = bench.log->reader().read(Offset{0}, 1 << 20, true, Offset{3}).get().value();
+  FileSlice held = bench.log->reader().decrypt(slice, true).get().value();
   EXPECT_EQ(testing::headers_of(bench.read(Offset{0}).value()).size(), 1);
   EXPECT_TRUE(bench.read(Offset{0}, 1 << 20, false).value().empty());
   held = {};

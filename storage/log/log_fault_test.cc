@@ -21,18 +21,18 @@ Offset use(LogBench& bench) {
   const auto append = [&](int count) {
     for (int i = 0; i < count; ++i) {
       OwnedBytes bytes = testing::make_batch({.value_bytes = 300});
-      if (!log.append_as_leader(bytes, Epoch{1}).run_inline()) return false;
+      if (!log.appender().append_as_leader(bytes, Epoch{1}).run_inline()) return false;
       log.set_high_watermark(log.log_end_offset());
     }
     return true;
   };
   if (!append(6)) return durable;
-  if (!log.flush().run_inline()) return durable;
+  if (!log.flusher().flush().run_inline()) return durable;
   durable = log.recovery_point();
   bench.recovery_point = durable;
-  if (!append(3) || !log.truncate_to(Offset{8}).run_inline()) return durable;
-  if (!append(4) || !log.roll().run_inline() || !append(1)) return durable;
-  if (!log.do_chores().run_inline() || !log.close().run_inline()) return durable;
+  if (!append(3) || !log.truncator().truncate_to(Offset{8}).run_inline()) return durable;
+  if (!append(4) || !log.appender().roll().run_inline() || !append(1)) return durable;
+  if (!log.flusher().do_chores().run_inline() || !log.close().run_inline()) return durable;
   durable = log.recovery_point();
   return durable;
 }
@@ -89,14 +89,14 @@ TEST(LogFault, AFullDiskDoesNotWaitForFileDeleteDelay) {
   bench.config.retention_bytes = 1500;
   bench.open();
   for (int i = 0; i < 4; ++i) ASSERT_TRUE(bench.append({.value_bytes = 1000}));
-  ASSERT_TRUE(bench.log->delete_old_segments().run_inline());
-  ASSERT_TRUE(bench.log->do_chores().run_inline());
+  ASSERT_TRUE(bench.log->retention().delete_old_segments().run_inline());
+  ASSERT_TRUE(bench.log->flusher().do_chores().run_inline());
   const std::string deleted = "/data/t-0/00000000000000000000.log.deleted";
   ASSERT_TRUE(bench.disk.status(deleted).get()->has_value()) << "its delay is not over";
   bench.disk.set_capacity(500);
 
   ASSERT_EQ(bench.append({.value_bytes = 1000}).error(), Errc::disk_full);
-  ASSERT_TRUE(bench.log->do_chores().run_inline());
+  ASSERT_TRUE(bench.log->flusher().do_chores().run_inline());
 
   EXPECT_FALSE(bench.disk.status(deleted).get()->has_value());
 }
@@ -124,7 +124,7 @@ TEST(LogFault, AFullDiskLosesNothingWhicheverOperationMeetsIt) {
       }
       ASSERT_FALSE(bench.log->is_offline()) << "append " << i << ", operation " << number;
       if (i == 12) {
-        ASSERT_TRUE(bench.log->delete_old_segments().run_inline()) << "operation " << number;
+        ASSERT_TRUE(bench.log->retention().delete_old_segments().run_inline()) << "operation " << number;
       }
     }
     undisturbed = bench.disk.operations() <= first;
@@ -134,7 +134,7 @@ TEST(LogFault, AFullDiskLosesNothingWhicheverOperationMeetsIt) {
     const bool power_cut = number % 2 == 1;
     bench.disk.heal();
     if (power_cut) {
-      ASSERT_TRUE(bench.log->flush().run_inline()) << "operation " << number;
+      ASSERT_TRUE(bench.log->flusher().flush().run_inline()) << "operation " << number;
       bench.checkpoint();
     }
     std::vector<EpochEntry> epochs = bench.log->leader_epochs().entries();
@@ -161,7 +161,7 @@ TEST(LogFault, AFailedSyncIsNeverTakenForAFullDisk) {
   ASSERT_TRUE(bench.append({}));
   bench.disk.fail_operation(bench.disk.operations(), ENOSPC);
 
-  EXPECT_EQ(bench.log->flush().run_inline().error(), Errc::log_offline);
+  EXPECT_EQ(bench.log->flusher().flush().run_inline().error(), Errc::log_offline);
   EXPECT_TRUE(bench.log->is_offline());
 }
 
@@ -213,10 +213,11 @@ TEST(LogFault, AFailedSyncTakesTheLogOfflineForGood) {
   ASSERT_TRUE(bench.append({}));
   bench.disk.fail_operation(bench.disk.operations());
 
-  EXPECT_EQ(bench.log->flush().run_inline().error(), Errc::log_offline);
+  EXPECT_EQ(bench.log->flusher().flush().run_inline().error(), Errc::log_offline);
 
   EXPECT_TRUE(bench.log->is_offline());
-  EXPECT_EQ(bench.log->flush().run_inline().error(), Errc::log_offline) << "not retried as if it could still work";
+  EXPECT_EQ(bench.log->flusher().flush().run_inline().error(), Errc::log_offline)
+      << "not retried as if it could still work";
   EXPECT_EQ(bench.append({}).error(), Errc::log_offline);
   EXPECT_FALSE(bench.read(Offset{0})->empty()) << "reads go on";
 }
@@ -225,12 +226,12 @@ TEST(LogFault, ASliceKeepsItsBytesThroughTruncationAndDeletion) {
   LogBench bench;
   bench.open();
   for (int i = 0; i < 4; ++i) ASSERT_TRUE(bench.append({}));
-  const auto slice = bench.log->read(Offset{0}, 1 << 20, true, Offset{4}).get();
+  const auto slice = bench.log->reader().read(Offset{0}, 1 << 20, true, Offset{4}).get();
   ASSERT_TRUE(slice);
   OwnedBytes before(slice->bytes.size_bytes), after(slice->bytes.size_bytes);
   ASSERT_TRUE(slice->bytes.file->read(slice->bytes.position, before).get());
 
-  ASSERT_EQ(bench.log->truncate_to(Offset{1}).run_inline().value(), 3);
+  ASSERT_EQ(bench.log->truncator().truncate_to(Offset{1}).run_inline().value(), 3);
   ASSERT_TRUE(bench.append({.value_bytes = 77}));
   ASSERT_TRUE(bench.log->mark_deleted().run_inline());
 

@@ -25,10 +25,11 @@ struct LogFlush : ::testing::Test, LogBench {
     auto opened = Log::open(held, std::move(params), clock);
     ASSERT_TRUE(opened);
     log = std::move(*opened);
-    ASSERT_TRUE(log->assign_epoch_start_offset(leader_epoch, Offset{0}).run_inline());  // Or the first append would.
+    ASSERT_TRUE(
+        log->appender().assign_epoch_start_offset(leader_epoch, Offset{0}).run_inline());  // Or the first append would.
     held.hold();
   }
-  void begin_flush() { tasks.spawn("flush", keep(log->flush(), &flushed)); }
+  void begin_flush() { tasks.spawn("flush", keep(log->flusher().flush(), &flushed)); }
   bool is_flushed() const { return flushed && *flushed; }
 
   HeldDisk held{disk};
@@ -53,8 +54,8 @@ TEST_F(LogFlush, CallsThatOverlapShareTheirSyncs) {
   const auto first = held.syncs();
   std::optional<Result<void>> second, third;
   ASSERT_TRUE(append({}));
-  tasks.spawn("flush", keep(log->flush(), &second));
-  tasks.spawn("flush", keep(log->flush(), &third));
+  tasks.spawn("flush", keep(log->flusher().flush(), &second));
+  tasks.spawn("flush", keep(log->flusher().flush(), &third));
   held.release_all();
 
   EXPECT_TRUE(second && *second && third && *third);
@@ -68,7 +69,7 @@ TEST_F(LogFlush, ASegmentThatIsRolledDuringItsSyncHasItsIndexesSyncedToo) {
   ASSERT_TRUE(append({.records = 10, .value_bytes = 10'000}));
   begin_flush();
   std::optional<Result<Offset>> rolled;
-  tasks.spawn("roll", keep(log->roll(), &rolled));
+  tasks.spawn("roll", keep(log->appender().roll(), &rolled));
   ASSERT_TRUE(rolled && *rolled);
   held.release_all();
   ASSERT_TRUE(is_flushed());
@@ -84,9 +85,9 @@ TEST_F(LogFlush, ASegmentThatIsRolledDuringItsSyncHasItsIndexesSyncedToo) {
 TEST_F(LogFlush, ASegmentThatRetentionRemovesDuringItsSyncIsNoFailure) {
   ASSERT_TRUE(append({}));
   held.release_all();
-  ASSERT_TRUE(log->roll().run_inline());
+  ASSERT_TRUE(log->appender().roll().run_inline());
   ASSERT_TRUE(append({}));
-  ASSERT_TRUE(log->roll().run_inline());
+  ASSERT_TRUE(log->appender().roll().run_inline());
   ASSERT_TRUE(append({}));
   LogConfig now = config;
   now.retention_ms = 1;
@@ -99,7 +100,7 @@ TEST_F(LogFlush, ASegmentThatRetentionRemovesDuringItsSyncIsNoFailure) {
 
   clock.advance(std::chrono::hours(1));
   std::optional<Result<std::size_t>> deleted;
-  tasks.spawn("retention", keep(log->delete_old_segments(), &deleted));
+  tasks.spawn("retention", keep(log->retention().delete_old_segments(), &deleted));
   for (const std::string& path : disk.paths()) {
     if (path.ends_with(".deleted")) disk.remove(path).get().value();  // As the chores do.
   }
@@ -116,7 +117,7 @@ TEST_F(LogFlush, AReadOfASegmentThatIsDeletedMeanwhileIsNoFailureOfTheDisk) {
   held.release_all();
   for (int i = 0; i < 2; ++i) {
     ASSERT_TRUE(append({}));
-    ASSERT_TRUE(log->roll().run_inline());
+    ASSERT_TRUE(log->appender().roll().run_inline());
   }
   ASSERT_TRUE(log->close().run_inline());
   LogOpenParams params;
@@ -130,11 +131,11 @@ TEST_F(LogFlush, AReadOfASegmentThatIsDeletedMeanwhileIsNoFailureOfTheDisk) {
 
   held.hold_opens();
   std::optional<Result<std::optional<TimestampedOffset>>> found;
-  tasks.spawn("look up", keep(log->offset_for_timestamp(0), &found));
+  tasks.spawn("look up", keep(log->reader().offset_for_timestamp(0), &found));
   ASSERT_EQ(held.held(), 1u);
   clock.advance(std::chrono::hours(1));
   std::optional<Result<std::size_t>> deleted;
-  tasks.spawn("retention", keep(log->delete_old_segments(), &deleted));
+  tasks.spawn("retention", keep(log->retention().delete_old_segments(), &deleted));
   for (const std::string& path : disk.paths())
     if (path.ends_with(".deleted")) disk.remove(path).get().value();
   held.release_all();
@@ -148,11 +149,11 @@ TEST_F(LogFlush, AReadOfASegmentThatIsDeletedMeanwhileIsNoFailureOfTheDisk) {
 TEST_F(LogFlush, ATruncationLeavesNoRolledSegmentToBeSynced) {
   held.release_all();
   ASSERT_TRUE(append({}));
-  ASSERT_TRUE(log->roll().run_inline());
-  ASSERT_TRUE(log->has_chores());
+  ASSERT_TRUE(log->appender().roll().run_inline());
+  ASSERT_TRUE(log->flusher().has_chores());
 
-  ASSERT_TRUE(log->truncate_to(Offset{0}).run_inline());
-  EXPECT_FALSE(log->has_chores());
+  ASSERT_TRUE(log->truncator().truncate_to(Offset{0}).run_inline());
+  EXPECT_FALSE(log->flusher().has_chores());
 }
 
 TEST_F(LogFlush, AFailedSyncIsTheEndWhateverTheError) {
@@ -160,9 +161,9 @@ TEST_F(LogFlush, AFailedSyncIsTheEndWhateverTheError) {
   held.release_all();
   disk.fail_from(disk.operations(), ENOSPC);
 
-  EXPECT_EQ(log->flush().run_inline().error(), Errc::log_offline);
+  EXPECT_EQ(log->flusher().flush().run_inline().error(), Errc::log_offline);
   disk.heal();
-  EXPECT_EQ(log->flush().run_inline().error(), Errc::log_offline);
+  EXPECT_EQ(log->flusher().flush().run_inline().error(), Errc::log_offline);
   EXPECT_TRUE(log->is_offline());
 }
 

@@ -29,7 +29,7 @@ struct ManyLogs : ::testing::Test {
   }
   Result<AppendInfo> append(Log& log) {
     OwnedBytes bytes = make_batch({.value_bytes = 100});
-    auto info = log.append_as_leader(bytes, Epoch{0}).run_inline();
+    auto info = log.appender().append_as_leader(bytes, Epoch{0}).run_inline();
     log.set_high_watermark(log.log_end_offset());
     return info;
   }
@@ -48,7 +48,7 @@ TEST_F(ManyLogs, HoldNoFileThatNobodyUses) {
       EXPECT_EQ(open_files.size(), 1u);
     }
   for (const auto& log : logs) {
-    const auto slice = log->read(Offset{1}, 1 << 20, true, Offset{3}).get();
+    const auto slice = log->reader().read(Offset{1}, 1 << 20, true, Offset{3}).get();
     ASSERT_TRUE(slice);
     EXPECT_EQ(slice->base_offset, Offset{1});
     EXPECT_GT(slice->bytes.size_bytes, 200u);
@@ -57,13 +57,13 @@ TEST_F(ManyLogs, HoldNoFileThatNobodyUses) {
 
 TEST_F(ManyLogs, ASliceKeepsItsFileThroughATruncationWhileOthersWantDescriptors) {
   for (int i = 0; i < 3; ++i) ASSERT_TRUE(append(*logs[0]));
-  const auto slice = logs[0]->read(Offset{0}, 1 << 20, true, Offset{3}).get();
+  const auto slice = logs[0]->reader().read(Offset{0}, 1 << 20, true, Offset{3}).get();
   ASSERT_TRUE(slice);
   OwnedBytes before(slice->bytes.size_bytes), after(slice->bytes.size_bytes);
   ASSERT_TRUE(slice->bytes.file->read(slice->bytes.position, before).get());
 
   for (const auto& log : logs) ASSERT_TRUE(append(*log));
-  ASSERT_TRUE(logs[0]->truncate_to(Offset{1}).run_inline());
+  ASSERT_TRUE(logs[0]->truncator().truncate_to(Offset{1}).run_inline());
   ASSERT_TRUE(append(*logs[0]));
 
   ASSERT_TRUE(slice->bytes.file->read(slice->bytes.position, after).get());
@@ -74,13 +74,13 @@ TEST_F(ManyLogs, ASliceKeepsItsFileThroughATruncationWhileOthersWantDescriptors)
 TEST_F(ManyLogs, AWriteErrorIsTheLogsItHappenedTo) {
   ASSERT_TRUE(append(*logs[0]));
   ASSERT_TRUE(append(*logs[1]));
-  ASSERT_TRUE(logs[1]->flush().run_inline());
+  ASSERT_TRUE(logs[1]->flusher().flush().run_inline());
   ASSERT_TRUE(append(*logs[0]));
   // The next append to the second syncs the first.
   disk.fail_operation(disk.operations());
   ASSERT_TRUE(append(*logs[1]));
 
-  EXPECT_EQ(logs[0]->flush().run_inline().error(), Errc::log_offline);
+  EXPECT_EQ(logs[0]->flusher().flush().run_inline().error(), Errc::log_offline);
   EXPECT_TRUE(logs[0]->is_offline());
   EXPECT_LT(logs[0]->recovery_point(), Offset{2});
   EXPECT_FALSE(logs[1]->is_offline());
@@ -109,7 +109,7 @@ TEST(NewLog, BeginsWithTheEpochOfItsLeader) {
   EXPECT_EQ(as_text(bench.disk.content("/data/t-0/leader-epoch-checkpoint")), "0\n1\n5 0\n");
   const std::uint64_t before = bench.disk.operations();
 
-  EXPECT_TRUE((*log)->assign_epoch_start_offset(Epoch{5}, Offset{0}).run_inline());
+  EXPECT_TRUE((*log)->appender().assign_epoch_start_offset(Epoch{5}, Offset{0}).run_inline());
 
   EXPECT_EQ(bench.disk.operations(), before);
 }
@@ -126,7 +126,7 @@ TEST(NewLog, HasDurableNamesWithItsFirstFlush) {
     ASSERT_TRUE(log);
     bench.log = std::move(*log);
     ASSERT_TRUE(bench.append({}));
-    ASSERT_TRUE(bench.log->flush().run_inline());
+    ASSERT_TRUE(bench.log->flusher().flush().run_inline());
 
     bench.crash();
 

@@ -27,15 +27,15 @@ Result<void> LogLoader::load() {
 }
 
 Result<void> LogLoader::prepare_directory() {
-  const auto status = log_.disk_.status(log_.directory_).get();
+  const auto status = log_.disk.status(log_.directory).get();
   if (!status) return status.error();
   if (*status) return list_files();
   is_new_ = true;
-  return log_.disk_.create_directory(log_.directory_).get();
+  return log_.disk.create_directory(log_.directory).get();
 }
 
 Result<void> LogLoader::list_files() {
-  auto names = log_.disk_.list(log_.directory_).get();
+  auto names = log_.disk.list(log_.directory).get();
   if (!names) return names.error();
   names_ = std::move(*names);
   return ok();
@@ -52,25 +52,25 @@ Result<void> LogLoader::check_key_slot() {
 
 Result<void> LogLoader::load_encryption() {
   if (!params_.key_slot) return ok();
-  auto loaded = LogEncryption::load(log_.disk_, log_.directory_, params_.key_slot, log_.topic_id_.value_or(kZeroUuid),
-                                    log_.name_.partition, log_.segments_);
+  auto loaded = LogEncryption::load(log_.disk, log_.directory, params_.key_slot, log_.topic_id.value_or(kZeroUuid),
+                                    log_.name.partition, log_.segments);
   if (!loaded) return loaded.error();
-  log_.encryption_ = std::move(*loaded);
-  if (log_.size_bytes() > 0 || has_file(std::string(kEncryptionMetadataFile))) return ok();
+  log_.encryption = std::move(*loaded);
+  if (log_.segments.size_bytes() > 0 || has_file(std::string(kEncryptionMetadataFile))) return ok();
   // The empty file keeps a broker that loses its key source from using a new log as a plain one.
-  const auto marker = log_.disk_.open(log_.path(std::string(kEncryptionMetadataFile)), OpenMode::create).get();
+  const auto marker = log_.disk.open(log_.path(std::string(kEncryptionMetadataFile)), OpenMode::create).get();
   if (!marker) return marker.error();
-  return log_.disk_.sync_directory(log_.directory_).get();
+  return log_.disk.sync_directory(log_.directory).get();
 }
 
 Result<void> LogLoader::check_topic_id() {
-  const auto found = read_partition_metadata(log_.disk_, log_.directory_).run_inline();
+  const auto found = read_partition_metadata(log_.disk, log_.directory).run_inline();
   if (!found) return found.error();
   if (*found && params_.topic_id && **found != *params_.topic_id) return Errc::inconsistent_topic_id;
-  log_.topic_id_ = *found ? *found : params_.topic_id;
+  log_.topic_id = *found ? *found : params_.topic_id;
   if (*found || !params_.topic_id) return ok();
-  log_.names_.note_change();
-  return write_partition_metadata(log_.disk_, log_.directory_, *params_.topic_id).run_inline();
+  log_.names.note_change();
+  return write_partition_metadata(log_.disk, log_.directory, *params_.topic_id).run_inline();
 }
 
 // What a deletion or a compaction left behind.  A .swap at or above an unfinished .cleaned belongs to a compaction that
@@ -99,19 +99,19 @@ Result<void> LogLoader::remove_files(Condition is_to_go) {
   bool removed_any = false;
   for (const std::string& name : names_) {
     if (!is_to_go(name)) continue;
-    const auto removed = log_.disk_.remove(log_.path(name)).get();
+    const auto removed = log_.disk.remove(log_.path(name)).get();
     if (!removed) return removed;
     removed_any = true;
   }
   if (!removed_any) return ok();
-  return log_.disk_.sync_directory(log_.directory_).get();
+  return log_.disk.sync_directory(log_.directory).get();
 }
 
 Result<Offset> LogLoader::next_offset_of_swap(const std::string& name) {
-  const auto status = log_.disk_.status(log_.path(name)).get();
+  const auto status = log_.disk.status(log_.path(name)).get();
   if (!status) return status.error();
   if (!*status) return Errc::corrupt_segment;
-  const auto file = log_.disk_.open(log_.path(name), OpenMode::read).get();
+  const auto file = log_.disk.open(log_.path(name), OpenMode::read).get();
   if (!file) return file.error();
   BatchScanner scanner(*file, 0, static_cast<std::uint32_t>((*status)->size_bytes),
                        BatchScanner::kSequentialChunkBytes);
@@ -149,16 +149,16 @@ Result<void> LogLoader::finish_swaps() {
     if (!name.ends_with(kSwapSuffix) || !has_file(offset_file_name(offset_of_file(name).value_or(Offset{0}), swap_log)))
       continue;
     const std::string target = name.substr(0, name.size() - kSwapSuffix.size());
-    const auto renamed = log_.disk_.rename(log_.path(name), log_.path(target)).get();
+    const auto renamed = log_.disk.rename(log_.path(name), log_.path(target)).get();
     if (!renamed) return renamed;
   }
-  const auto named = first < end ? log_.disk_.sync_directory(log_.directory_).get() : ok();
+  const auto named = first < end ? log_.disk.sync_directory(log_.directory).get() : ok();
   if (!named) return named;
   return list_files();
 }
 
 Result<void> LogLoader::load_epochs() {
-  const auto text = read_text(log_.disk_, log_.path(std::string(kLeaderEpochFile))).run_inline();
+  const auto text = read_text(log_.disk, log_.path(std::string(kLeaderEpochFile))).run_inline();
   if (!text) return text.error();
   auto epochs = LeaderEpochs::parse(*text);
   epochs_are_damaged_ = text->empty() || !epochs || epochs->format() != *text;
@@ -170,10 +170,10 @@ Result<void> LogLoader::load_epochs() {
 
 // Every batch says its epoch.
 Result<void> LogLoader::rebuild_epochs() {
-  const bool is_empty = log_.segments_.empty() || (log_.segments_.size() == 1 && log_.segments_[0]->size_bytes() == 0);
+  const bool is_empty = log_.segments.empty() || (log_.segments.size() == 1 && log_.segments[0]->size_bytes() == 0);
   if (!epochs_are_damaged_ || is_empty) return ok();
   epochs_.clear();
-  for (const auto& segment : log_.segments_) {
+  for (const auto& segment : log_.segments) {
     const auto noted = note_epochs(*segment, epochs_).run_inline();
     if (!noted) return noted;
   }
@@ -182,14 +182,14 @@ Result<void> LogLoader::rebuild_epochs() {
 }
 
 void LogLoader::mended(std::string_view what) {
-  if (!log_.recovery_.mended.empty()) log_.recovery_.mended += ", ";
-  log_.recovery_.mended += what;
+  if (!recovery_.mended.empty()) recovery_.mended += ", ";
+  recovery_.mended += what;
 }
 
 Result<void> LogLoader::load_segments() {
   for (const std::string& name : names_) {
     const auto offset = offset_of_file(name);
-    if (offset && name == offset_file_name(*offset, kSnapshotSuffix)) log_.snapshots_.add_existing(*offset);
+    if (offset && name == offset_file_name(*offset, kSnapshotSuffix)) log_.snapshots.add_existing(*offset);
   }
   for (const std::string& name : names_) {
     const auto offset = offset_of_file(name);
@@ -199,7 +199,7 @@ Result<void> LogLoader::load_segments() {
       if (!loaded) return loaded;
     } else if ((name.ends_with(kIndexSuffix) || name.ends_with(kTimeIndexSuffix) || name.ends_with(kTxnIndexSuffix)) &&
                !has_file(offset_file_name(*offset, kLogSuffix))) {
-      const auto removed = log_.disk_.remove(log_.path(name)).get();
+      const auto removed = log_.disk.remove(log_.path(name)).get();
       if (!removed) return removed;
     }
   }
@@ -208,12 +208,12 @@ Result<void> LogLoader::load_segments() {
 
 Result<void> LogLoader::load_segment(const std::string& name) {
   const Offset base_offset = *offset_of_file(name);
-  const auto status = log_.disk_.status(log_.path(name)).get();
+  const auto status = log_.disk.status(log_.path(name)).get();
   if (!status) return status.error();
   if (!*status) return ok();
   if ((*status)->size_bytes > std::numeric_limits<std::int32_t>::max()) return Errc::corrupt_segment;
   auto segment =
-      Segment::existing({log_.disk_, log_.directory_, base_offset}, log_.config_, **status, log_.clock_.wall_ms());
+      Segment::existing({log_.disk, log_.directory, base_offset}, log_.config, **status, log_.clock.wall_ms());
 
   const bool has_indexes = has_file(offset_file_name(base_offset, kIndexSuffix)) &&
                            has_file(offset_file_name(base_offset, kTimeIndexSuffix));
@@ -224,7 +224,7 @@ Result<void> LogLoader::load_segment(const std::string& name) {
     const auto recovered = recover(segment, nullptr);
     if (!recovered) return recovered;
   }
-  log_.segments_.add(std::move(segment));
+  log_.segments.add(std::move(segment));
   return ok();
 }
 
@@ -241,17 +241,13 @@ Result<void> LogLoader::recover(const std::shared_ptr<Segment>& segment, std::ui
     if (!kept) return kept;
     return ok();
   }
-  if (!cut) {
-    if (is_damage(cut.error()))
-      log_.corruption_ = {segment->file_path(), segment->damaged_at(), segment->base_offset()};
-    return cut.error();
+  if (!cut) return cut.error();
+  recovery_.bytes_walked += segment->size_bytes() + *cut;
+  if (*cut > 0 && recovery_.bytes_cut == 0) {
+    recovery_.cut_file = segment->file_path();
+    recovery_.cut_position = segment->size_bytes();
   }
-  log_.recovery_.bytes_walked += segment->size_bytes() + *cut;
-  if (*cut > 0 && log_.recovery_.bytes_cut == 0) {
-    log_.recovery_.cut_file = segment->file_path();
-    log_.recovery_.cut_position = segment->size_bytes();
-  }
-  log_.recovery_.bytes_cut += *cut;
+  recovery_.bytes_cut += *cut;
   if (cut_bytes != nullptr) *cut_bytes = *cut;
   return ok();
 }
@@ -261,16 +257,16 @@ Result<void> LogLoader::recover(const std::shared_ptr<Segment>& segment, std::ui
 Result<void> LogLoader::load_producers_before(Offset base_offset) {
   ProducerState& state = recovered_producers_;
   if (state.end_offset() == kNoOffset || state.end_offset() > base_offset) {
-    const auto loaded = log_.snapshots_
-                            .load_newest(state, params_.log_start_offset, base_offset, log_.clock_.wall_ms(),
-                                         log_.config_.producer_id_expiration_ms)
+    const auto loaded = log_.snapshots
+                            .load_newest(state, params_.log_start_offset, base_offset, log_.clock.wall_ms(),
+                                         log_.config.producer_id_expiration_ms)
                             .run_inline();
     if (!loaded) return loaded;
   }
-  const std::size_t floor = log_.segments_.floor(state.end_offset());
-  for (std::size_t i = floor == SegmentList::kNone ? 0 : floor; i < log_.segments_.size(); ++i) {
-    if (log_.segments_[i]->base_offset() >= base_offset) break;
-    const auto replayed = replay_segment(log_.segments_[i], state, base_offset).run_inline();
+  const std::size_t floor = log_.segments.floor(state.end_offset());
+  for (std::size_t i = floor == SegmentList::kNone ? 0 : floor; i < log_.segments.size(); ++i) {
+    if (log_.segments[i]->base_offset() >= base_offset) break;
+    const auto replayed = replay_segment(log_.segments[i], state, base_offset).run_inline();
     if (!replayed && replayed.error() != Errc::corrupt_segment) return replayed;
   }
   state.set_end_offset(base_offset);
@@ -278,12 +274,12 @@ Result<void> LogLoader::load_producers_before(Offset base_offset) {
 }
 
 Result<void> LogLoader::recover_unflushed_segments() {
-  if (params_.clean_shutdown || log_.segments_.empty()) return ok();
+  if (params_.clean_shutdown || log_.segments.empty()) return ok();
   recovered_producers_.clear(kNoOffset);
-  const std::size_t floor = log_.segments_.floor(params_.recovery_point);
-  for (std::size_t i = floor == SegmentList::kNone ? 0 : floor; i < log_.segments_.size(); ++i) {
+  const std::size_t floor = log_.segments.floor(params_.recovery_point);
+  for (std::size_t i = floor == SegmentList::kNone ? 0 : floor; i < log_.segments.size(); ++i) {
     std::uint32_t cut_bytes = 0;
-    const auto recovered = recover(log_.segments_[i], &cut_bytes);
+    const auto recovered = recover(log_.segments[i], &cut_bytes);
     if (!recovered) return recovered;
     // What follows a hole is not the log any more.
     if (cut_bytes > 0) return remove_segments_from(i + 1);
@@ -297,25 +293,25 @@ Result<void> LogLoader::recover_unflushed_segments() {
 // the snapshot that was taken when the next one began has survived.  That would tell of sequences and of ends of
 // transactions that are not in the log: the batches are asked instead.
 Result<void> LogLoader::forget_what_was_lost_before(std::size_t index) {
-  if (index >= log_.segments_.size()) return ok();
+  if (index >= log_.segments.size()) return ok();
   const Offset end = recovered_producers_.end_offset();  // Of the segment that was recovered last.
-  return log_.snapshots_.remove_between(end, log_.segments_[index]->base_offset()).run_inline();
+  return log_.snapshots.remove_between(end, log_.segments[index]->base_offset()).run_inline();
 }
 
 // The beginning of a roll that was not finished, or was undone on a disk that forgot so: the segment before it grew on.
 Result<void> LogLoader::drop_unused_segment() {
-  const std::size_t count = log_.segments_.size();
-  if (count < 2 || log_.segments_.active()->size_bytes() > 0) return ok();
-  const auto end = log_.segments_[count - 2]->read_next_offset().run_inline();
+  const std::size_t count = log_.segments.size();
+  if (count < 2 || log_.segments.active()->size_bytes() > 0) return ok();
+  const auto end = log_.segments[count - 2]->read_next_offset().run_inline();
   if (!end && is_damage(end.error())) return ok();
   if (!end) return end.error();
-  return *end <= log_.segments_.active()->base_offset() ? ok() : remove_segments_from(count - 1);
+  return *end <= log_.segments.active()->base_offset() ? ok() : remove_segments_from(count - 1);
 }
 
 Result<void> LogLoader::remove_segments_from(std::size_t index) {
-  has_removed_segments_ |= index < log_.segments_.size();
-  while (log_.segments_.size() > index) {
-    const auto discarded = log_.discard(log_.segments_.remove(index)).run_inline();
+  has_removed_segments_ |= index < log_.segments.size();
+  while (log_.segments.size() > index) {
+    const auto discarded = log_.discard(log_.segments.remove(index)).run_inline();
     if (!discarded) return discarded;
   }
   return ok();
@@ -323,11 +319,11 @@ Result<void> LogLoader::remove_segments_from(std::size_t index) {
 
 Result<void> LogLoader::begin_segment(Offset base_offset) {
   auto segment =
-      Segment::create({log_.disk_, log_.directory_, base_offset}, log_.config_, log_.clock_.wall_ms()).run_inline();
+      Segment::create({log_.disk, log_.directory, base_offset}, log_.config, log_.clock.wall_ms()).run_inline();
   if (!segment) return segment.error();
-  log_.segments_.add(std::move(*segment));
-  log_.log_end_offset_ = base_offset;
-  log_.names_.note_change();
+  log_.segments.add(std::move(*segment));
+  log_.log_end_offset = base_offset;
+  log_.names.note_change();
   return ok();
 }
 
@@ -335,25 +331,22 @@ Result<void> LogLoader::begin_segment(Offset base_offset) {
 // is damaged: unless the batches are without a flaw, what comes goes to a new segment at the recovery point, so that no
 // offset is given twice, and the old one stays as it is.
 Result<void> LogLoader::find_end() {
-  Segment& active = *log_.segments_.active();
+  Segment& active = *log_.segments.active();
   const auto next = active.read_next_offset().run_inline();
   if (!next && !is_damage(next.error())) return next.error();
   const Offset end = params_.recovery_point;
   const bool may_doubt = params_.clean_shutdown && active.base_offset() < end;
   if (next && (*next == end || !may_doubt)) {
-    log_.log_end_offset_ = *next;
+    log_.log_end_offset = *next;
     return ok();
   }
   if (next) {
     const auto is_contiguous = active.is_contiguous().run_inline();
     if (!is_contiguous) return is_contiguous.error();
-    log_.log_end_offset_ = *next;
+    log_.log_end_offset = *next;
     if (*is_contiguous) return ok();
   }
-  if (!may_doubt) {
-    log_.corruption_ = {active.file_path(), active.damaged_at(), active.base_offset()};
-    return next.error();
-  }
+  if (!may_doubt) return next.error();
   mended("the end of " + active.file_path() + ": the next segment begins at the recovery point");
   return begin_segment(end);
 }
@@ -361,42 +354,42 @@ Result<void> LogLoader::find_end() {
 Result<void> LogLoader::make_end_consistent() {
   Offset checkpointed_start = params_.log_start_offset;
   bool files_were_lost = false;
-  if (!log_.segments_.empty()) {
+  if (!log_.segments.empty()) {
     const auto found = find_end();
     if (!found) return found;
     // A clean stop leaves the recovery point at the end: a log start beyond it has never been.  One below it has, where
     // a truncation took the batch that it lay within (the batches end before both); then what is left was deleted.
     const bool is_possible = !params_.clean_shutdown || checkpointed_start <= params_.recovery_point;
-    if (log_.log_end_offset_ < checkpointed_start && !is_possible) {
+    if (log_.log_end_offset < checkpointed_start && !is_possible) {
       mended("log-start-offset-checkpoint");
       checkpointed_start = Offset{0};
     }
-    if (log_.log_end_offset_ < checkpointed_start) {
+    if (log_.log_end_offset < checkpointed_start) {
       files_were_lost = true;
       const auto removed = remove_segments_from(0);
       if (!removed) return removed;
       epochs_.clear();
-      const auto forgotten = log_.snapshots_.remove_all().run_inline();
+      const auto forgotten = log_.snapshots.remove_all().run_inline();
       if (!forgotten) return forgotten;
     }
   }
-  if (log_.segments_.empty()) {
+  if (log_.segments.empty()) {
     const auto begun = begin_segment(checkpointed_start);
     if (!begun) return begun;
     begins_ = true;
-    log_.names_.note_new_directory();
+    log_.names.note_new_directory();
   } else {
-    const auto opened = log_.segments_.active()->open_for_append().run_inline();
+    const auto opened = log_.segments.active()->open_for_append().run_inline();
     if (!opened) return opened;
     // Entries of markers that are not there would stand in the way of those to come.
-    const auto cut = log_.segments_.active()->transaction_index().truncate_to(log_.log_end_offset_).run_inline();
+    const auto cut = log_.segments.active()->transaction_index().truncate_to(log_.log_end_offset).run_inline();
     if (!cut) return cut;
   }
   const bool trusted = params_.clean_shutdown && !files_were_lost;
-  const Offset end = log_.log_end_offset_;
-  log_.flushed_.set_recovery_point(trusted ? end : std::min(params_.recovery_point, end));
-  log_.log_start_offset_ = std::max(checkpointed_start, log_.segments_.first()->base_offset());
-  log_.high_watermark_ = log_.log_start_offset_;
+  const Offset end = log_.log_end_offset;
+  log_.flushed.set_recovery_point(trusted ? end : std::min(params_.recovery_point, end));
+  log_.log_start_offset = std::max(checkpointed_start, log_.segments.first()->base_offset());
+  log_.high_watermark = log_.log_start_offset;
 
   return make_epochs_consistent(checkpointed_start);
 }
@@ -404,9 +397,9 @@ Result<void> LogLoader::make_end_consistent() {
 // Those of the active segment stay in memory (ADR 021).
 Result<void> LogLoader::store_rebuilt_indexes() {
   for (const auto& segment : rebuilt_) {
-    const std::size_t index = log_.segments_.floor(segment->base_offset());
-    const bool is_there = index != SegmentList::kNone && log_.segments_[index] == segment;
-    if (!is_there || segment == log_.segments_.active()) continue;
+    const std::size_t index = log_.segments.floor(segment->base_offset());
+    const bool is_there = index != SegmentList::kNone && log_.segments[index] == segment;
+    if (!is_there || segment == log_.segments.active()) continue;
     const auto written = segment->become_inactive().run_inline();
     if (!written) return written;
     const auto synced = segment->sync(true).run_inline();
@@ -418,34 +411,34 @@ Result<void> LogLoader::store_rebuilt_indexes() {
 // Epochs beyond the end of the log leave the file with the next sync: a follower may get older epochs at their offsets.
 Result<void> LogLoader::make_epochs_consistent(Offset log_start_offset) {
   const bool has_more_than_file = epochs_.entries() != stored_epochs_;  // Recovery has found some.
-  const bool file_has_too_many = epochs_.truncate_from_end(log_.log_end_offset_);
+  const bool file_has_too_many = epochs_.truncate_from_end(log_.log_end_offset);
   epochs_.truncate_from_start(log_start_offset);
-  if (begins_ && params_.first_epoch) epochs_.assign(*params_.first_epoch, log_.log_end_offset_);
+  if (begins_ && params_.first_epoch) epochs_.assign(*params_.first_epoch, log_.log_end_offset);
   const bool has_less = begins_ && params_.first_epoch && epochs_.entries() != stored_epochs_;
   const bool must_write_now = has_more_than_file || has_less;
-  log_.epochs_.set_loaded(std::move(epochs_), must_write_now || file_has_too_many);
-  return must_write_now ? log_.epochs_.write().run_inline() : ok();
+  log_.epochs.set_loaded(std::move(epochs_), must_write_now || file_has_too_many);
+  return must_write_now ? log_.epochs.write().run_inline() : ok();
 }
 
 Result<void> LogLoader::load_producers() {
   std::vector<Offset> base_offsets;
-  for (const auto& segment : log_.segments_) base_offsets.push_back(segment->base_offset());
-  const auto cleaned = log_.snapshots_.remove_stray(base_offsets).run_inline();
+  for (const auto& segment : log_.segments) base_offsets.push_back(segment->base_offset());
+  const auto cleaned = log_.snapshots.remove_stray(base_offsets).run_inline();
   if (!cleaned) return cleaned;
-  ProducerReplay replay{log_.segments_,
-                        log_.producers_,
-                        log_.snapshots_,
-                        log_.log_start_offset_,
-                        log_.log_end_offset_,
-                        log_.clock_.wall_ms(),
-                        log_.config_.producer_id_expiration_ms,
+  ProducerReplay replay{log_.segments,
+                        log_.producers,
+                        log_.snapshots,
+                        log_.log_start_offset,
+                        log_.log_end_offset,
+                        log_.clock.wall_ms(),
+                        log_.config.producer_id_expiration_ms,
                         params_.clean_shutdown && !has_recovered_};
   return replay.run().run_inline();
 }
 
 // What was removed must not come back beside what will be appended.
 Result<void> LogLoader::sync_removals() {
-  const bool has_removed_snapshots = log_.snapshots_.take_removals();
+  const bool has_removed_snapshots = log_.snapshots.take_removals();
   return has_removed_segments_ || has_removed_snapshots ? log_.sync_names().run_inline() : ok();
 }
 

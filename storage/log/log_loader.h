@@ -9,7 +9,8 @@ namespace muir::storage {
 // Fills a Log from its directory: Kafka's LogLoader.  Runs once, blocking, before the Log has an owner.
 class LogLoader {
  public:
-  LogLoader(Log& log, const LogOpenParams& params) : log_(log), params_(params) {
+  LogLoader(LogState& log, LogRecovery& recovery, const LogOpenParams& params)
+      : log_(log), recovery_(recovery), params_(params) {
     recovered_producers_.clear(kNoOffset);
   }
 
@@ -46,7 +47,8 @@ class LogLoader {
   Result<void> load_encryption();
   bool has_file(const std::string& name) const;
 
-  Log& log_;
+  LogState& log_;
+  LogRecovery& recovery_;
   const LogOpenParams& params_;
   std::vector<std::string> names_;  // Of the directory, sorted.
   LeaderEpochs epochs_;

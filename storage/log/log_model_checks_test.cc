@@ -43,12 +43,12 @@ void LogStory::check_read() {
 
 void LogStory::check_time() {
   const std::int64_t target = kTestTime + static_cast<std::int64_t>(dice(1010));
-  const auto found = log().offset_for_timestamp(target).run_inline();
+  const auto found = log().reader().offset_for_timestamp(target).run_inline();
   ASSERT_TRUE(found) << found.error();
-  EXPECT_EQ(*found, model_.offset_for_timestamp(target, log().cleanable())) << "for time " << target;
+  EXPECT_EQ(*found, model_.offset_for_timestamp(target, log().compactor().cleanable())) << "for time " << target;
   // As in Kafka, the largest timestamp may be that of a record below the log start offset.
   if (log().log_start_offset() > Offset{0}) return;
-  const auto max = log().offset_of_max_timestamp().run_inline();
+  const auto max = log().reader().offset_of_max_timestamp().run_inline();
   ASSERT_TRUE(max) << max.error();
   EXPECT_EQ(*max, model_.offset_of_max_timestamp());
 }
@@ -57,14 +57,14 @@ void LogStory::check_transactions() {
   note("check_transactions");
   const Offset from = any_offset(log().log_end_offset());
   const Offset upper = from + static_cast<std::int64_t>(dice(60));
-  const auto all = log().aborted_transactions(from, upper).run_inline();
+  const auto all = log().reader().aborted_transactions(from, upper).run_inline();
   ASSERT_TRUE(all) << all.error();
   check_aborted(from, upper, *all, false);
   check_last_stable_offset();
 
-  const auto slice = log().read(from, 1 + dice(2000), true, log().last_stable_offset()).get();
+  const auto slice = log().reader().read(from, 1 + dice(2000), true, log().last_stable_offset()).get();
   ASSERT_TRUE(slice) << slice.error();
-  const auto told = log().aborted_transactions_in(*slice, from).get();
+  const auto told = log().reader().aborted_transactions_in(*slice, from).get();
   ASSERT_TRUE(told) << told.error();
   if (slice->bytes.size_bytes == 0) return;
   OwnedBytes bytes(slice->bytes.size_bytes);

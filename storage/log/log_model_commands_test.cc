@@ -50,7 +50,7 @@ void LogStory::append() {
   const bool has_producer = make_of_a_producer(spec);
   OwnedBytes bytes = make_batch(spec);
   const OwnedBytes sent = bytes;
-  const auto info = log().append_as_leader(bytes, epoch_).run_inline();
+  const auto info = log().appender().append_as_leader(bytes, epoch_).run_inline();
   ASSERT_TRUE(info) << info.error();
   if (!lags_) log().set_high_watermark(log().log_end_offset());
   remember(bytes, spec);
@@ -58,7 +58,7 @@ void LogStory::append() {
   if (!has_producer || dice(3) != 0) return;
 
   OwnedBytes again = sent;
-  const auto duplicate = log().append_as_leader(again, epoch_).run_inline();
+  const auto duplicate = log().appender().append_as_leader(again, epoch_).run_inline();
   ASSERT_TRUE(duplicate) << duplicate.error();
   EXPECT_TRUE(duplicate->is_duplicate);
   EXPECT_EQ(duplicate->first_offset, info->first_offset);
@@ -78,7 +78,7 @@ void LogStory::append_together() {
   const bool is_full = dice(2) == 0;
   const std::uint64_t first = bench_.disk.operations() + dice(3);
   if (is_full) bench_.disk.fill_between(first, first + dice(4));
-  log().append_together(pointers, epoch_).run_inline();
+  log().appender().append_together(pointers, epoch_).run_inline();
   bench_.disk.heal();
   if (!lags_) log().set_high_watermark(log().log_end_offset());
   for (std::size_t i = 0; i < specs.size(); ++i) {
@@ -94,7 +94,7 @@ void LogStory::end_transaction() {
   const bool aborts = dice(2) == 0;
   const auto producer_id = kIdempotentProducers + static_cast<std::int64_t>(dice(kTransactionalProducers));
   OwnedBytes bytes = make_marker(producer_id, 0, aborts, 0);
-  const auto info = log().append_as_leader(bytes, epoch_, AppendOrigin::coordinator).run_inline();
+  const auto info = log().appender().append_as_leader(bytes, epoch_, AppendOrigin::coordinator).run_inline();
   ASSERT_TRUE(info) << info.error();
   if (!lags_) log().set_high_watermark(log().log_end_offset());
   remember_marker(bytes, aborts);
@@ -130,7 +130,7 @@ void LogStory::replicate() {
     all.insert(all.end(), bytes.begin(), bytes.end());
     next = model_.batches().back().last_offset + 1;
   }
-  const auto info = log().append_as_follower(all, Epoch{epoch_.value + 100}).run_inline();
+  const auto info = log().appender().append_as_follower(all, Epoch{epoch_.value + 100}).run_inline();
   ASSERT_TRUE(info) << info.error();
   if (!lags_) log().set_high_watermark(log().log_end_offset());
   ASSERT_EQ(log().log_end_offset(), next);
@@ -144,7 +144,7 @@ void LogStory::move_high_watermark() {
 void LogStory::truncate() {
   note("truncate");
   const Offset target = any_offset(log().log_end_offset());
-  const auto truncated = log().truncate_to(target).run_inline();
+  const auto truncated = log().truncator().truncate_to(target).run_inline();
   ASSERT_TRUE(truncated) << truncated.error();
   bench_.checkpoint();
   model_.truncate_to(target);
@@ -156,7 +156,7 @@ void LogStory::truncate() {
 void LogStory::start_again() {
   note("start_again");
   const Offset target = log().log_end_offset() + static_cast<std::int64_t>(dice(10));
-  ASSERT_TRUE(log().truncate_fully_and_start_at(target).run_inline());
+  ASSERT_TRUE(log().truncator().truncate_fully_and_start_at(target).run_inline());
   log().set_high_watermark(target);
   bench_.checkpoint();
   model_.clear();
@@ -166,7 +166,7 @@ void LogStory::start_again() {
 void LogStory::delete_records() {
   note("delete_records");
   const Offset target = any_offset(log().high_watermark());
-  const auto moved = log().increment_log_start_offset(target).run_inline();
+  const auto moved = log().retention().increment_log_start_offset(target).run_inline();
   ASSERT_TRUE(moved) << moved.error();
   bench_.checkpoint();
   ASSERT_EQ(log().log_start_offset(), target);
@@ -175,7 +175,7 @@ void LogStory::delete_records() {
 void LogStory::delete_old_segments() {
   note("delete_old_segments");
   const std::uint64_t before = log().size_bytes();
-  const auto deleted = log().delete_old_segments().run_inline();
+  const auto deleted = log().retention().delete_old_segments().run_inline();
   ASSERT_TRUE(deleted) << deleted.error();
   bench_.checkpoint();
   ASSERT_LE(log().log_start_offset(), log().high_watermark());
@@ -185,14 +185,14 @@ void LogStory::delete_old_segments() {
 
 void LogStory::roll() {
   note("roll");
-  ASSERT_TRUE(log().roll().run_inline());
+  ASSERT_TRUE(log().appender().roll().run_inline());
 }
 
 void LogStory::chores() {
   note("chores");
-  ASSERT_TRUE(log().do_chores().run_inline());
+  ASSERT_TRUE(log().flusher().do_chores().run_inline());
   if (dice(2) == 0) {
-    ASSERT_TRUE(log().flush().run_inline());
+    ASSERT_TRUE(log().flusher().flush().run_inline());
   }
   bench_.checkpoint();
 }

@@ -55,7 +55,7 @@ void LogStory::forget_lost(Offset durable) {
 
 std::set<Offset> LogStory::offsets_in_files() const {
   std::set<Offset> present;
-  for (const CleanableSegment& segment : bench_.log->cleanable().segments) {
+  for (const CleanableSegment& segment : bench_.log->compactor().cleanable().segments) {
     const OwnedBytes bytes = bench_.disk.content("/data/t-0/" + offset_file_name(segment.base_offset, kLogSuffix));
     wire::BatchWalker walker(bytes);
     for (auto step = walker.next(); step && *step; step = walker.next())
@@ -75,14 +75,14 @@ void LogStory::fail_an_operation() {
     case 0: {
       make_of_a_producer(spec);
       bytes = make_batch(spec);
-      (void)log().append_as_leader(bytes, epoch_).run_inline();
+      (void)log().appender().append_as_leader(bytes, epoch_).run_inline();
       remember(bytes, spec);
       break;
     }
     case 1: {
       const bool aborts = dice(2) == 0;
       bytes = make_marker(4, 0, aborts, 0);
-      (void)log().append_as_leader(bytes, epoch_, AppendOrigin::coordinator).run_inline();
+      (void)log().appender().append_as_leader(bytes, epoch_, AppendOrigin::coordinator).run_inline();
       remember_marker(bytes, aborts);
       break;
     }
@@ -91,14 +91,14 @@ void LogStory::fail_an_operation() {
       durable = std::min(durable, target);
       // Whoever truncates writes the checkpoint before anything else.
       bench_.recovery_point = std::min(bench_.recovery_point, target);
-      if (log().truncate_to(target).run_inline()) model_.truncate_to(target);
+      if (log().truncator().truncate_to(target).run_inline()) model_.truncate_to(target);
       break;
     }
     case 3:
-      (void)log().roll().run_inline();
+      (void)log().appender().roll().run_inline();
       break;
     default:
-      if (log().flush().run_inline()) durable = log().recovery_point();
+      if (log().flusher().flush().run_inline()) durable = log().recovery_point();
       break;
   }
   bench_.disk.heal();

@@ -47,14 +47,14 @@ TEST(LogOldFormats, ServesTheMessagesAsTheyStand) {
 TEST(LogOldFormats, FindsRecordsByTheirTime) {
   OldLog bench;
   const auto find = [&](std::int64_t time) {
-    const auto found = bench.log->offset_for_timestamp(time).run_inline().value();
+    const auto found = bench.log->reader().offset_for_timestamp(time).run_inline().value();
     return found ? found->offset.value : -1;
   };
   EXPECT_EQ(find(0), 5) << "format 0 has no times";
   EXPECT_EQ(find(kTestTime + 6), 6);
   EXPECT_EQ(find(kTestTime + 61), 7);
   EXPECT_EQ(find(kTestTime + 71), -1);
-  EXPECT_EQ(bench.log->offset_of_max_timestamp().run_inline().value()->offset, Offset{7});
+  EXPECT_EQ(bench.log->reader().offset_of_max_timestamp().run_inline().value()->offset, Offset{7});
 }
 
 // Kafka takes the time of the file for that of its messages, and looks no further.
@@ -62,15 +62,15 @@ TEST(LogOldFormats, FindsNothingBehindASegmentWithoutTimes) {
   CleaningBench bench;
   bench.open();
   ASSERT_TRUE(bench.replicate(make_old(0, {0, "a", "0", 0})));
-  ASSERT_TRUE(bench.log->roll().run_inline());
+  ASSERT_TRUE(bench.log->appender().roll().run_inline());
   ASSERT_TRUE(bench.replicate(make_old(1, {1, "b", "1", kTestTime + 5})));
-  EXPECT_FALSE(*bench.log->offset_for_timestamp(kTestTime).run_inline());
-  EXPECT_EQ((*bench.log->offset_for_timestamp(kTestTime + 1).run_inline())->offset, Offset{1});
+  EXPECT_FALSE(*bench.log->reader().offset_for_timestamp(kTestTime).run_inline());
+  EXPECT_EQ((*bench.log->reader().offset_for_timestamp(kTestTime + 1).run_inline())->offset, Offset{1});
 }
 
 TEST(LogOldFormats, RecoversAllOfThemAfterACrash) {
   OldLog bench;
-  ASSERT_TRUE(bench.log->flush().run_inline());
+  ASSERT_TRUE(bench.log->flusher().flush().run_inline());
   bench.crash();
   bench.open();
   EXPECT_EQ(bench.log->log_end_offset(), Offset{9});
@@ -114,7 +114,7 @@ TEST(LogOldFormats, DoesNotServeADamagedOne) {
 
 TEST(LogOldFormats, IsCleanedIntoBatchesOfFormat2) {
   OldLog bench;
-  ASSERT_TRUE(bench.log->roll().run_inline());
+  ASSERT_TRUE(bench.log->appender().roll().run_inline());
   ASSERT_TRUE(bench.put("z", "9"));
   ASSERT_TRUE(bench.clean());
   const std::vector<ReadRecord> wanted = {{4, "b", std::nullopt}, {5, "c", "5"}, {6, "d", "6"},
@@ -135,13 +135,13 @@ TEST(LogOldFormats, IsCleanedIntoBatchesOfFormat2) {
 TEST(LogOldFormats, KeepsNoTombstoneOfASegmentThatIsOlderThanWhatIsClean) {
   OldLog bench;
   bench.checkpointed.reset();
-  ASSERT_TRUE(bench.log->roll().run_inline());
+  ASSERT_TRUE(bench.log->appender().roll().run_inline());
   bench.clock.advance(std::chrono::hours(1));
   ASSERT_TRUE(bench.put("z", "9"));
-  ASSERT_TRUE(bench.log->roll().run_inline());
+  ASSERT_TRUE(bench.log->appender().roll().run_inline());
   ASSERT_TRUE(bench.put("z", "10"));
   bench.checkpointed = Offset{10};  // As if another broker had cleaned it before, and left it as it was.
-  ASSERT_TRUE(bench.log->roll().run_inline());
+  ASSERT_TRUE(bench.log->appender().roll().run_inline());
   ASSERT_TRUE(bench.put("z", "11"));
   ASSERT_TRUE(bench.clean());
   for (const ReadRecord& record : bench.records()) EXPECT_TRUE(record.value) << record.offset;
@@ -151,7 +151,7 @@ TEST(LogOldFormats, AreRefusedFromWhoeverIsNoReplica) {
   LogBench bench;
   bench.open();
   OwnedBytes bytes = make_old(1, {0, "k", "v", 5});
-  EXPECT_FALSE(bench.log->append_as_leader(bytes, Epoch{0}, AppendOrigin::client).run_inline());
+  EXPECT_FALSE(bench.log->appender().append_as_leader(bytes, Epoch{0}, AppendOrigin::client).run_inline());
   bytes[20] ^= std::byte{1};
   EXPECT_EQ(bench.replicate(bytes).error(), Errc::corrupt_batch);
 }

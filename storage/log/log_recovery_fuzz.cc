@@ -33,12 +33,12 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   params.clean_shutdown = (data[2] & 2) != 0;
   const auto log = Log::open(disk, params, clock);
   if (!log) return 0;
-  (void)(*log)->read((*log)->log_start_offset(), 1000, true, (*log)->log_end_offset()).get();
-  (void)(*log)->read(Offset{(*log)->log_end_offset().value / 2}, 100, false, (*log)->log_end_offset()).get();
-  (void)(*log)->offset_for_timestamp(1000).run_inline();
-  (void)(*log)->offset_of_max_timestamp().run_inline();
-  (void)(*log)->aborted_transactions((*log)->log_start_offset(), (*log)->log_end_offset()).run_inline();
-  (void)(*log)->truncate_to(Offset{(*log)->log_end_offset().value / 2}).run_inline();
+  (void)(*log)->reader().read((*log)->log_start_offset(), 1000, true, (*log)->log_end_offset()).get();
+  (void)(*log)->reader().read(Offset{(*log)->log_end_offset().value / 2}, 100, false, (*log)->log_end_offset()).get();
+  (void)(*log)->reader().offset_for_timestamp(1000).run_inline();
+  (void)(*log)->reader().offset_of_max_timestamp().run_inline();
+  (void)(*log)->reader().aborted_transactions((*log)->log_start_offset(), (*log)->log_end_offset()).run_inline();
+  (void)(*log)->truncator().truncate_to(Offset{(*log)->log_end_offset().value / 2}).run_inline();
   (void)(*log)->close().run_inline();
   return 0;
 }

@@ -37,7 +37,7 @@ TEST_F(LogSettings, SegmentMsRollsByTheTimeOfTheRecords) {
 
 TEST_F(LogSettings, SegmentMsRollsByTheClockWhereRecordsHaveNoTime) {
   set([](LogConfig& c) { c.segment_ms = 1000; });
-  ASSERT_TRUE(log->roll().run_inline());
+  ASSERT_TRUE(log->appender().roll().run_inline());
   ASSERT_TRUE(append({.timestamp = -1}));
   clock.advance(milliseconds(1001));
   ASSERT_TRUE(append({.timestamp = -1}));
@@ -66,85 +66,85 @@ TEST_F(LogSettings, SegmentJitterMsMakesItSoonerByNoMoreThanThat) {
 
 TEST_F(LogSettings, RetentionMsDeletesByTheNewestRecordOfASegment) {
   append_at(0);
-  ASSERT_TRUE(log->roll().run_inline());
+  ASSERT_TRUE(log->appender().roll().run_inline());
   append_at(5000);
   clock.advance(milliseconds(5000));
 
-  EXPECT_EQ(*log->delete_old_segments().run_inline(), 0u) << "seven days, by default";
+  EXPECT_EQ(*log->retention().delete_old_segments().run_inline(), 0u) << "seven days, by default";
   set([](LogConfig& c) { c.retention_ms = 4999; });
-  EXPECT_EQ(*log->delete_old_segments().run_inline(), 1u);
+  EXPECT_EQ(*log->retention().delete_old_segments().run_inline(), 1u);
   EXPECT_EQ(log->log_start_offset(), Offset{1});
   set([](LogConfig& c) { c.retention_ms = -1; });
   clock.advance(std::chrono::hours(10'000));
-  EXPECT_EQ(*log->delete_old_segments().run_inline(), 0u) << "no limit";
+  EXPECT_EQ(*log->retention().delete_old_segments().run_inline(), 0u) << "no limit";
 }
 
 TEST_F(LogSettings, RetentionBytesKeepsAtLeastThatMuch) {
   for (int i = 0; i < 4; ++i) {
     append_at(0);
-    ASSERT_TRUE(log->roll().run_inline());
+    ASSERT_TRUE(log->appender().roll().run_inline());
   }
   const auto segment_bytes = static_cast<std::int64_t>(log->size_bytes() / 4);
 
   set([&](LogConfig& c) { c.retention_bytes = 2 * segment_bytes; });
-  EXPECT_EQ(*log->delete_old_segments().run_inline(), 2u);
+  EXPECT_EQ(*log->retention().delete_old_segments().run_inline(), 2u);
   EXPECT_EQ(static_cast<std::int64_t>(log->size_bytes()), 2 * segment_bytes);
 }
 
 TEST_F(LogSettings, FileDeleteDelayMsKeepsFilesUnderAnotherName) {
   append_at(0);
-  ASSERT_TRUE(log->roll().run_inline());
+  ASSERT_TRUE(log->appender().roll().run_inline());
   set([](LogConfig& c) {
     c.retention_ms = 1;
     c.file_delete_delay_ms = 700;
   });
   clock.advance(milliseconds(2));
-  ASSERT_EQ(*log->delete_old_segments().run_inline(), 1u);
+  ASSERT_EQ(*log->retention().delete_old_segments().run_inline(), 1u);
 
   const auto kept = files_ending_in(".deleted");
   EXPECT_GE(kept, 3) << "the log and both indexes";
   clock.advance(milliseconds(699));
-  ASSERT_TRUE(log->do_chores().run_inline());
+  ASSERT_TRUE(log->flusher().do_chores().run_inline());
   EXPECT_EQ(files_ending_in(".deleted"), kept);
   clock.advance(milliseconds(1));
-  ASSERT_TRUE(log->do_chores().run_inline());
+  ASSERT_TRUE(log->flusher().do_chores().run_inline());
   EXPECT_EQ(files_ending_in(".deleted"), 0);
 }
 
 TEST_F(LogSettings, FlushMsIsKeptByTheChores) {
   append_at(0);
   clock.advance(std::chrono::hours(10));
-  ASSERT_TRUE(log->do_chores().run_inline());
+  ASSERT_TRUE(log->flusher().do_chores().run_inline());
   EXPECT_EQ(log->recovery_point(), Offset{0}) << "never, by default";
 
   set([](LogConfig& c) { c.flush_ms = 100; });
-  ASSERT_TRUE(log->do_chores().run_inline());
+  ASSERT_TRUE(log->flusher().do_chores().run_inline());
   EXPECT_EQ(log->recovery_point(), Offset{1});
   append_at(0);
   clock.advance(milliseconds(99));
-  ASSERT_TRUE(log->do_chores().run_inline());
+  ASSERT_TRUE(log->flusher().do_chores().run_inline());
   EXPECT_EQ(log->recovery_point(), Offset{1});
   clock.advance(milliseconds(1));
-  ASSERT_TRUE(log->do_chores().run_inline());
+  ASSERT_TRUE(log->flusher().do_chores().run_inline());
   EXPECT_EQ(log->recovery_point(), Offset{2});
 }
 
 TEST_F(LogSettings, FlushMessagesCountsWhatIsUnsynced) {
   append_at(0);
   append_at(0);
-  EXPECT_FALSE(log->flush_is_due());
+  EXPECT_FALSE(log->flusher().flush_is_due());
   set([](LogConfig& c) { c.flush_messages = 3; });
-  EXPECT_FALSE(log->flush_is_due());
+  EXPECT_FALSE(log->flusher().flush_is_due());
   set([](LogConfig& c) { c.flush_messages = 2; });
-  EXPECT_TRUE(log->flush_is_due());
-  ASSERT_TRUE(log->flush().run_inline());
-  EXPECT_FALSE(log->flush_is_due());
+  EXPECT_TRUE(log->flusher().flush_is_due());
+  ASSERT_TRUE(log->flusher().flush().run_inline());
+  EXPECT_FALSE(log->flusher().flush_is_due());
 }
 
 TEST_F(LogSettings, PreallocateReservesBlocksAndLeavesTheSizeOfTheFile) {
   set([](LogConfig& c) { c.preallocate = true; });
   append_at(0);
-  ASSERT_TRUE(log->roll().run_inline());
+  ASSERT_TRUE(log->appender().roll().run_inline());
   append_at(0);
   EXPECT_EQ(disk.content("/data/t-0/00000000000000000001.log").size() +
                 disk.content("/data/t-0/00000000000000000000.log").size(),
@@ -157,11 +157,11 @@ TEST_F(LogSettings, PreallocateReservesBlocksAndLeavesTheSizeOfTheFile) {
 TEST_F(LogSettings, MaxDecompressedMessageBytesLimitsLookUpsByTimeAndLeavesTheLogUsable) {
   ASSERT_TRUE(append({.timestamp = kTestTime, .compression = wire::CompressionType::gzip}));
   set([](LogConfig& c) { c.max_decompressed_message_bytes = 1; });
-  EXPECT_EQ(log->offset_for_timestamp(kTestTime).run_inline().error(), Errc::invalid_record);
-  EXPECT_EQ(log->offset_of_max_timestamp().run_inline().error(), Errc::invalid_record);
+  EXPECT_EQ(log->reader().offset_for_timestamp(kTestTime).run_inline().error(), Errc::invalid_record);
+  EXPECT_EQ(log->reader().offset_of_max_timestamp().run_inline().error(), Errc::invalid_record);
 
   set([](LogConfig& c) { c.max_decompressed_message_bytes = 1000; });
-  const auto found = log->offset_for_timestamp(kTestTime).run_inline();
+  const auto found = log->reader().offset_for_timestamp(kTestTime).run_inline();
   ASSERT_TRUE(found && *found);
   EXPECT_EQ((*found)->offset, Offset{0});
   append_at(1);
@@ -184,7 +184,7 @@ TEST_F(LogSettings, TheZerosOfAPreallocatedFileThatWasNotClosedAreCutOff) {
     EXPECT_EQ(log->log_end_offset(), Offset{2}) << zeros;
     EXPECT_EQ(disk.content(path), batches) << zeros;
     append_at(0);
-    EXPECT_EQ(*log->truncate_to(Offset{2}).run_inline(), 1);
+    EXPECT_EQ(*log->truncator().truncate_to(Offset{2}).run_inline(), 1);
   }
 }
 

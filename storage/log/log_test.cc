@@ -102,7 +102,7 @@ TEST(Log, FindsTheGreatestTimestampWhereNoRecordHasOne) {
       batch.timestamp = time;
       ASSERT_TRUE(bench.append(batch));
     }
-    const auto found = bench.log->offset_of_max_timestamp().run_inline();
+    const auto found = bench.log->reader().offset_of_max_timestamp().run_inline();
     ASSERT_TRUE(found);
     EXPECT_EQ(*found ? (*found)->offset.value : -1, each.offset);
   }
@@ -112,12 +112,12 @@ TEST(Log, FindsNoRecordByTimeWhereThoseOfItsSegmentAreDeleted) {
   LogBench bench;
   bench.open();
   ASSERT_TRUE(bench.append({}));
-  ASSERT_TRUE(bench.log->roll().run_inline());
+  ASSERT_TRUE(bench.log->appender().roll().run_inline());
   ASSERT_TRUE(bench.append({.timestamp = testing::kTestTime + 9}));
-  ASSERT_TRUE(bench.log->increment_log_start_offset(Offset{1}).run_inline());
+  ASSERT_TRUE(bench.log->retention().increment_log_start_offset(Offset{1}).run_inline());
 
-  EXPECT_FALSE(*bench.log->offset_for_timestamp(testing::kTestTime).run_inline());
-  EXPECT_EQ((*bench.log->offset_for_timestamp(testing::kTestTime + 1).run_inline())->offset, Offset{1});
+  EXPECT_FALSE(*bench.log->reader().offset_for_timestamp(testing::kTestTime).run_inline());
+  EXPECT_EQ((*bench.log->reader().offset_for_timestamp(testing::kTestTime + 1).run_inline())->offset, Offset{1});
 }
 
 TEST(Log, RollsBySizeAndReadsAcrossSegments) {

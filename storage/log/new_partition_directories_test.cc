@@ -87,7 +87,7 @@ TEST_F(NewDirectories, LeaveAloneWhatIsThere) {
     const auto log = open(0);
     ASSERT_TRUE(log);
     OwnedBytes batch = testing::make_batch({});
-    ASSERT_TRUE((*log)->append_as_leader(batch, Epoch{7}).run_inline());
+    ASSERT_TRUE((*log)->appender().append_as_leader(batch, Epoch{7}).run_inline());
     ASSERT_TRUE((*log)->close().run_inline());
   }
   const auto before = contents();

@@ -56,11 +56,11 @@ TEST(IdempotentProducer, IsForgottenWhenItIsSilent) {
   bench.open();
   ASSERT_TRUE(bench.append(of_producer(0)));
   bench.clock.advance(std::chrono::milliseconds{999});
-  bench.log->forget_expired_producers();
+  bench.log->appender().forget_expired_producers();
   EXPECT_EQ(bench.log->producers().producers().size(), 1u);
 
   bench.clock.advance(std::chrono::milliseconds{1});
-  bench.log->forget_expired_producers();
+  bench.log->appender().forget_expired_producers();
 
   EXPECT_TRUE(bench.log->producers().producers().empty());
 }
@@ -93,7 +93,7 @@ TEST(PartitionTransaction, HoldsTheLastStableOffsetUntilItsMarkerIsReplicated) {
   EXPECT_EQ(bench.append(of_producer(1)).error(), Errc::invalid_txn_state);
 
   const OwnedBytes marker = testing::make_marker(7, 0, true, 2);
-  ASSERT_TRUE(bench.log->append_as_follower(marker, Epoch{5}).run_inline());
+  ASSERT_TRUE(bench.log->appender().append_as_follower(marker, Epoch{5}).run_inline());
   EXPECT_EQ(bench.log->last_stable_offset(), Offset{1}) << "decided, not replicated";
   bench.log->set_high_watermark(Offset{3});
 

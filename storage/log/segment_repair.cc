@@ -16,12 +16,16 @@ constexpr std::size_t kEncryptedIdentityBytes = wire::kBatchFrameBytes;
 
 }  // namespace
 
-SegmentRepair::SegmentRepair(Log& log, const std::string& file, std::vector<Source> sources,
+SegmentRepair::SegmentRepair(LogState& log, LogAppender& appender, const std::string& file, std::vector<Source> sources,
                              std::size_t patch_bytes_max)
-    : log_(log), sources_(std::move(sources)), patch_bytes_max_(patch_bytes_max), truncations_(log.truncations_) {
-  for (std::size_t i = 0; i < log.segments_.size(); ++i) {
-    if (log.segments_[i]->file_path() != file) continue;
-    segment_ = log.segments_[i];
+    : log_(log),
+      appender_(appender),
+      sources_(std::move(sources)),
+      patch_bytes_max_(patch_bytes_max),
+      truncations_(log.truncations) {
+  for (std::size_t i = 0; i < log.segments.size(); ++i) {
+    if (log.segments[i]->file_path() != file) continue;
+    segment_ = log.segments[i];
     size_bytes_ = segment_->size_bytes();
     end_offset_ = log.end_offset_of(i);
     at_.offset = segment_->base_offset();
@@ -29,13 +33,13 @@ SegmentRepair::SegmentRepair(Log& log, const std::string& file, std::vector<Sour
 }
 
 bool SegmentRepair::is_unchanged() const {
-  return log_.truncations_ == truncations_ && std::ranges::find(log_.segments_, segment_) != log_.segments_.end();
+  return log_.truncations == truncations_ && std::ranges::find(log_.segments, segment_) != log_.segments.end();
 }
 
 // Replicas have the same records at an offset if the same leader epoch wrote them (KIP-101).
 bool SegmentRepair::is_of_this_log(const wire::BatchView& batch) const {
   return batch.crc_is_valid() && at_.offset <= batch.base_offset() && batch.last_offset() < end_offset_ &&
-         log_.leader_epochs().epoch_for_offset(batch.last_offset()) == batch.leader_epoch();
+         log_.epochs.epochs().epoch_for_offset(batch.last_offset()) == batch.leader_epoch();
 }
 
 Task<Result<void>> SegmentRepair::step() {
@@ -55,14 +59,14 @@ Task<Result<void>> SegmentRepair::step() {
 
 // Skips the records below the log start offset, which no replica serves.
 Task<Result<void>> SegmentRepair::begin() {
-  const auto prepared = co_await log_.prepare_encryption();
+  const auto prepared = co_await appender_.prepare_encryption();
   if (!prepared) co_return prepared;
-  if (log_.encryption_) cipher_ = log_.encryption_->cipher();
+  if (log_.encryption) cipher_ = log_.encryption->cipher();
   const auto file = co_await segment_->file();
   if (!file) co_return file.error();
   file_ = *file;
-  if (log_.log_start_offset() <= at_.offset) co_return ok();
-  const auto first = co_await segment_->locate(log_.log_start_offset());
+  if (log_.log_start_offset <= at_.offset) co_return ok();
+  const auto first = co_await segment_->locate(log_.log_start_offset);
   if (first && *first) at_.position = (*first)->position;
   co_return ok();
 }
@@ -137,7 +141,7 @@ Task<bool> SegmentRepair::file_has(std::uint64_t position, ByteView bytes) {
 // neighbours of the batch differently.
 Task<OwnedBytes> SegmentRepair::fetch_same_batch(const Source& source) {
   if (!claimed_offset_) co_return OwnedBytes{};
-  OwnedBytes fetched = co_await fetch(source, std::max(*claimed_offset_, log_.log_start_offset()));
+  OwnedBytes fetched = co_await fetch(source, std::max(*claimed_offset_, log_.log_start_offset));
   const auto batch = wire::BatchView::parse(fetched);
   if (!batch || !is_of_this_log(*batch)) co_return OwnedBytes{};
   const ByteView identity = batch->bytes().first(cipher_ ? kEncryptedIdentityBytes : kIdentityBytes);
@@ -151,7 +155,7 @@ Task<OwnedBytes> SegmentRepair::fetch_up_to_intact_batch(const Source& source) {
   OwnedBytes patch;
   OwnedBytes fetched;
   ByteView rest;
-  for (Offset next = std::max(at_.offset, log_.log_start_offset()); next < end_offset_;) {
+  for (Offset next = std::max(at_.offset, log_.log_start_offset); next < end_offset_;) {
     if (!wire::BatchView::parse(rest)) {
       fetched = co_await fetch(source, next);
       rest = fetched;
@@ -173,8 +177,8 @@ Task<OwnedBytes> SegmentRepair::fetch_up_to_intact_batch(const Source& source) {
 }
 
 Task<Result<void>> SegmentRepair::overwrite(ByteView patch) {
-  const auto change = co_await log_.changes_.turn();
-  const auto flush = co_await log_.flushes_.turn();
+  const auto change = co_await log_.changes.turn();
+  const auto flush = co_await log_.flushes.turn();
   if (const auto usable = log_.usable(); !usable) co_return usable;
   if (!is_unchanged()) co_return Errc::segments_changed;
   const bool changes_nothing = co_await file_has(at_.position, patch);
@@ -184,7 +188,7 @@ Task<Result<void>> SegmentRepair::overwrite(ByteView patch) {
   if (!written) co_return log_.failed(written.error());
   const auto synced = co_await file_->sync_data();
   if (!synced) co_return log_.failed(synced.error());
-  log_.positions_.clear();  // Some may come from damaged headers.
+  log_.positions.clear();  // Some may come from damaged headers.
   patched_at_ = at_.position;
   repaired_bytes_ += patch.size();
   co_return ok();

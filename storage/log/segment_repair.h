@@ -9,7 +9,8 @@
 #include <vector>
 
 #include "storage/encryption/log_cipher.h"
-#include "storage/log/log.h"
+#include "storage/log/log_appender.h"
+#include "storage/log/log_state.h"
 
 namespace muir::storage {
 
@@ -25,17 +26,18 @@ class SegmentRepair {
   static constexpr std::uint32_t kStepBytes = 1 << 20;
   static constexpr std::size_t kPatchBytesMax = std::size_t{64} << 20;
 
+  // Called by Log::begin_repair().
   // `file` is the path of the segment, as in a CorruptBatch.  `log` outlives this object.  Damage that is longer than
   // `patch_bytes_max` without an intact batch between is not repaired.
-  SegmentRepair(Log& log, const std::string& file, std::vector<Source> sources,
-                std::size_t patch_bytes_max = kPatchBytesMax);
+  SegmentRepair(LogState& log, LogAppender& appender, const std::string& file, std::vector<Source> sources,
+                std::size_t patch_bytes_max);
 
   bool is_finished() const { return at_.position >= size_bytes_; }
   std::uint64_t repaired_bytes() const { return repaired_bytes_; }
 
   // After step() has failed with corrupt_batch: where the segment begins, and the first record that is not repaired.
   Offset base_offset() const { return segment_->base_offset(); }
-  Offset damaged_offset() const { return std::max(at_.offset, log_.log_start_offset()); }
+  Offset damaged_offset() const { return std::max(at_.offset, log_.log_start_offset); }
 
   // Verifies about kStepBytes more, and repairs the first damage in them durably.  Fails with corrupt_batch if no
   // source has batches that fit, with segments_changed if the segment was deleted, compacted or truncated, or as the
@@ -61,7 +63,8 @@ class SegmentRepair {
   Task<OwnedBytes> fetch_up_to_intact_batch(const Source& source);
   Task<Result<void>> overwrite(ByteView patch);
 
-  Log& log_;
+  LogState& log_;
+  LogAppender& appender_;
   const std::vector<Source> sources_;
   const std::size_t patch_bytes_max_;
   const std::uint64_t truncations_;   // How often the log had been truncated when the repair began.

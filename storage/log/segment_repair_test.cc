@@ -21,7 +21,7 @@ struct Replica : LogBench {
     for (const int offset : offsets)
       EXPECT_TRUE(replicate(testing::make_batch(
           {.timestamp = testing::kTestTime + offset, .base_offset = offset, .leader_epoch = epoch})));
-    EXPECT_TRUE(log->roll().run_inline());
+    EXPECT_TRUE(log->appender().roll().run_inline());
     close();
     original = disk.content(kFile);
     EXPECT_EQ(original.size(), offsets.size() * kBatchBytes);
@@ -60,7 +60,7 @@ TEST(SegmentRepair, RestoresEveryFlippedBit) {
     if (in_batch >= 12 && in_batch < 16) continue;  // No check covers the leader epoch.
     Replica damaged;
     damaged.disk.flip_bit(kFile, bit / 8, static_cast<int>(bit % 8));
-    ASSERT_TRUE(finish({*damaged.log, kFile, {other.source()}})) << "bit " << bit;
+    ASSERT_TRUE(finish(damaged.log->begin_repair(kFile, {other.source()}))) << "bit " << bit;
     ASSERT_TRUE(damaged.is_intact()) << "bit " << bit;
   }
 }
@@ -70,7 +70,7 @@ TEST(SegmentRepair, RestoresDamageAcrossBatchesDurably) {
   damaged.garble(kInRecords, 4 * kBatchBytes + 30);
   ASSERT_FALSE(damaged.read(Offset{0}));
 
-  ASSERT_TRUE(finish({*damaged.log, kFile, {other.source()}}));
+  ASSERT_TRUE(finish(damaged.log->begin_repair(kFile, {other.source()})));
 
   EXPECT_EQ(damaged.read(Offset{0}).value(), damaged.original);
   damaged.crash();
@@ -81,8 +81,8 @@ TEST(SegmentRepair, UsesTheNextSourceIfOneHasTheSameDamage) {
   Replica good, bad, damaged;
   for (Replica* replica : {&bad, &damaged}) replica->garble(kInRecords, kInRecords + 1);
 
-  EXPECT_EQ(finish({*damaged.log, kFile, {bad.source()}}).error(), Errc::corrupt_batch);
-  EXPECT_TRUE(finish({*damaged.log, kFile, {bad.source(), good.source()}}));
+  EXPECT_EQ(finish(damaged.log->begin_repair(kFile, {bad.source()})).error(), Errc::corrupt_batch);
+  EXPECT_TRUE(finish(damaged.log->begin_repair(kFile, {bad.source(), good.source()})));
   EXPECT_TRUE(damaged.is_intact());
 }
 
@@ -91,7 +91,7 @@ TEST(SegmentRepair, TakesNothingOfADivergedReplica) {
   damaged.garble(kInRecords, kInRecords + 1);
   const OwnedBytes before = damaged.disk.content(kFile);
 
-  EXPECT_EQ(finish({*damaged.log, kFile, {diverged.source()}}).error(), Errc::corrupt_batch);
+  EXPECT_EQ(finish(damaged.log->begin_repair(kFile, {diverged.source()})).error(), Errc::corrupt_batch);
   EXPECT_EQ(damaged.disk.content(kFile), before);
 }
 
@@ -99,7 +99,7 @@ TEST(SegmentRepair, FindsTheBatchInAReplicaThatHasCompactedLess) {
   Replica other, damaged({0, 2, 4});
   damaged.garble(kBatchBytes + kInRecords, kBatchBytes + kInRecords + 1);
 
-  EXPECT_TRUE(finish({*damaged.log, kFile, {other.source()}}));
+  EXPECT_TRUE(finish(damaged.log->begin_repair(kFile, {other.source()})));
   EXPECT_TRUE(damaged.is_intact());
 }
 
@@ -108,18 +108,18 @@ TEST(SegmentRepair, DoesNotPutAnotherBatchOfTheSameSizeIntoACompactedLog) {
   damaged.garble(kBatchBytes, 2 * kBatchBytes);
   const OwnedBytes before = damaged.disk.content(kFile);
 
-  EXPECT_EQ(finish({*damaged.log, kFile, {other.source()}}).error(), Errc::corrupt_batch);
+  EXPECT_EQ(finish(damaged.log->begin_repair(kFile, {other.source()})).error(), Errc::corrupt_batch);
   EXPECT_EQ(damaged.disk.content(kFile), before);
 }
 
 TEST(SegmentRepair, IgnoresDamageInDeletedRecords) {
   Replica other, damaged;
   for (Replica* replica : {&other, &damaged})
-    ASSERT_TRUE(replica->log->increment_log_start_offset(Offset{2}).run_inline());
+    ASSERT_TRUE(replica->log->retention().increment_log_start_offset(Offset{2}).run_inline());
   damaged.garble(kInRecords, kInRecords + 1);
   damaged.garble(3 * kBatchBytes, 4 * kBatchBytes);
 
-  EXPECT_TRUE(finish({*damaged.log, kFile, {other.source()}}));
+  EXPECT_TRUE(finish(damaged.log->begin_repair(kFile, {other.source()})));
   EXPECT_EQ(damaged.read(Offset{2}).value(), other.read(Offset{2}).value());
 }
 
@@ -127,19 +127,19 @@ TEST(SegmentRepair, HoldsNoMoreThanItsLimitInMemory) {
   Replica other, damaged;
   damaged.garble(kBatchBytes, 4 * kBatchBytes);
 
-  EXPECT_EQ(finish({*damaged.log, kFile, {other.source()}, 2 * kBatchBytes}).error(), Errc::corrupt_batch);
-  EXPECT_TRUE(finish({*damaged.log, kFile, {other.source()}, 3 * kBatchBytes}));
+  EXPECT_EQ(finish(damaged.log->begin_repair(kFile, {other.source()}, 2 * kBatchBytes)).error(), Errc::corrupt_batch);
+  EXPECT_TRUE(finish(damaged.log->begin_repair(kFile, {other.source()}, 3 * kBatchBytes)));
 }
 
 TEST(SegmentRepair, WritesNothingIfTheLogIsTruncatedDuringTheFetch) {
   Replica other, damaged;
   damaged.garble(3 * kBatchBytes + kInRecords, 4 * kBatchBytes);
   const auto truncating = [&](Offset from) {
-    EXPECT_TRUE(damaged.log->truncate_to(Offset{1}).run_inline());
+    EXPECT_TRUE(damaged.log->truncator().truncate_to(Offset{1}).run_inline());
     return other.fetch(from);
   };
 
-  EXPECT_EQ(finish({*damaged.log, kFile, {truncating}}).error(), Errc::segments_changed);
+  EXPECT_EQ(finish(damaged.log->begin_repair(kFile, {truncating})).error(), Errc::segments_changed);
   EXPECT_EQ(damaged.disk.content(kFile).size(), kBatchBytes);
 }
 

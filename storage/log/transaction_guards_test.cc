@@ -15,7 +15,7 @@ struct TransactionGuardsTest : ::testing::Test, testing::LogBench {
   TransactionGuardsTest() { open(); }
 
   Result<VerificationGuard> begin(std::int16_t epoch, std::int32_t sequence = 0, bool bumps_epoch = false) {
-    return log->begin_verification({kProducer, epoch, sequence, bumps_epoch});
+    return log->appender().begin_verification({kProducer, epoch, sequence, bumps_epoch});
   }
 
   Error write(std::int16_t epoch, std::int32_t sequence, std::optional<VerificationGuard> guard) {
@@ -30,7 +30,7 @@ struct TransactionGuardsTest : ::testing::Test, testing::LogBench {
   }
 
   Error error_of(OwnedBytes& batch, AppendOrigin origin, TransactionChecks checks) {
-    const auto appended = log->append_as_leader(batch, leader_epoch, origin, nullptr, checks).run_inline();
+    const auto appended = log->appender().append_as_leader(batch, leader_epoch, origin, nullptr, checks).run_inline();
     return appended ? Error{} : appended.error();
   }
 };
@@ -104,7 +104,7 @@ TEST_F(TransactionGuardsTest, ATransactionWithTheHighestEpochCanEnd) {
 TEST_F(TransactionGuardsTest, AVerificationExpiresWithTheProducers) {
   const VerificationGuard guard = *begin(0);
   clock.advance(std::chrono::milliseconds(config.producer_id_expiration_ms));
-  log->forget_expired_producers();
+  log->appender().forget_expired_producers();
   EXPECT_EQ(write(0, 0, guard), Errc::invalid_txn_state);
 }
 

@@ -145,17 +145,17 @@ struct TxnBench : LogBench {
     EXPECT_TRUE(replicate(make_marker(producer_id, 0, is_abort, log->log_end_offset().value)));
   }
   std::vector<AbortedTxn> aborted(std::int64_t from = 0, std::int64_t upper = 1000) {
-    return log->aborted_transactions(Offset{from}, Offset{upper}).run_inline().value();
+    return log->reader().aborted_transactions(Offset{from}, Offset{upper}).run_inline().value();
   }
   // Two aborted transactions and a committed one over three segments, and one that is open.
   std::vector<AbortedTxn> write_story() {
     data(1);       // 0, 1
     data(2);       // 2, 3
     end(1, true);  // 4
-    EXPECT_TRUE(log->roll().run_inline());
+    EXPECT_TRUE(log->appender().roll().run_inline());
     data(3);        // 5, 6
     end(3, false);  // 7
-    EXPECT_TRUE(log->roll().run_inline());
+    EXPECT_TRUE(log->appender().roll().run_inline());
     end(2, true);  // 8
     data(4);       // 9, 10
     return {txn(1, 0, 4, 2), txn(2, 2, 8, 9)};
@@ -181,7 +181,7 @@ TEST(LogTransactions, SurviveACleanRestartAndAreRebuiltAfterACrash) {
     TxnBench bench(7);
     bench.open();
     const auto all = bench.write_story();
-    ASSERT_TRUE(bench.log->flush().run_inline());
+    ASSERT_TRUE(bench.log->flusher().flush().run_inline());
     if (clean) {
       bench.close();
     } else {
@@ -200,9 +200,9 @@ TEST(LogTransactions, OfASyncedSegmentAreNotLostInACrash) {
   for (std::uint64_t seed = 0; seed < 20; ++seed) {
     TxnBench bench(seed);
     bench.open();
-    ASSERT_TRUE(bench.log->flush().run_inline());
+    ASSERT_TRUE(bench.log->flusher().flush().run_inline());
     const auto all = bench.write_story();
-    ASSERT_TRUE(bench.log->flush().run_inline());
+    ASSERT_TRUE(bench.log->flusher().flush().run_inline());
     bench.checkpoint();
     bench.crash();
     bench.open();
@@ -226,7 +226,7 @@ TEST(LogTransactions, AreOpenAgainWhenTheirMarkerIsCutOff) {
   TxnBench bench;
   bench.open();
   const auto all = bench.write_story();
-  ASSERT_TRUE(bench.log->truncate_to(Offset{8}).run_inline());
+  ASSERT_TRUE(bench.log->truncator().truncate_to(Offset{8}).run_inline());
 
   EXPECT_EQ(bench.aborted(), (std::vector<AbortedTxn>{all[0]}));
   EXPECT_EQ(bench.log->last_stable_offset(), Offset{2});
@@ -240,9 +240,9 @@ TEST(LogTransactions, GoWithTheirSegments) {
   bench.open();
   const auto all = bench.write_story();
   ASSERT_TRUE(bench.disk.exists(kPath));
-  ASSERT_TRUE(bench.log->increment_log_start_offset(Offset{6}).run_inline());
-  ASSERT_TRUE(bench.log->delete_old_segments().run_inline());
-  ASSERT_TRUE(bench.log->do_chores().run_inline());
+  ASSERT_TRUE(bench.log->retention().increment_log_start_offset(Offset{6}).run_inline());
+  ASSERT_TRUE(bench.log->retention().delete_old_segments().run_inline());
+  ASSERT_TRUE(bench.log->flusher().do_chores().run_inline());
 
   EXPECT_EQ(bench.aborted(), (std::vector<AbortedTxn>{all[1]}));
   for (const std::string& path : bench.disk.paths()) EXPECT_EQ(path.find("0000.txnindex"), std::string::npos) << path;
@@ -255,8 +255,8 @@ TEST(LogTransactions, AreToldForASliceAsKafkaTellsThem) {
   bench.open();
   const auto all = bench.write_story();
   const auto told = [&](std::int64_t from, std::uint64_t bytes_max) {
-    const auto slice = bench.log->read(Offset{from}, bytes_max, true, Offset{9}).get().value();
-    return bench.log->aborted_transactions_in(slice, Offset{from}).get().value();
+    const auto slice = bench.log->reader().read(Offset{from}, bytes_max, true, Offset{9}).get().value();
+    return bench.log->reader().aborted_transactions_in(slice, Offset{from}).get().value();
   };
 
   EXPECT_EQ(told(0, 1), all) << "the entry behind the first batch is that of offset 3, the second transaction's";

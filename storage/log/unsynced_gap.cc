@@ -19,7 +19,7 @@ Result<Offset> end_offset_of(Disk& disk, const CleanableLog& log, const Cleanabl
 
 // A gap that begins below the recovery point was there when the log was synced.
 Result<std::optional<Offset>> find_gap(Disk& disk, const Log& log) {
-  const CleanableLog files = log.cleanable();
+  const CleanableLog files = log.compactor().cleanable();
   for (std::size_t i = 0; i + 1 < files.segments.size(); ++i) {
     const Offset next = files.segments[i + 1].base_offset;
     if (next <= log.recovery_point() || next <= log.log_start_offset()) continue;
@@ -44,9 +44,9 @@ Result<std::optional<Offset>> cut_at_unsynced_gap(Disk& disk, Log& log) {
   if (!gap || !*gap) return gap;
   if (may_have_been_cleaned(disk, log.directory())) return std::optional<Offset>();
   if (**gap < log.log_start_offset()) {
-    const auto emptied = log.truncate_fully_and_start_at(log.log_start_offset()).run_inline();
+    const auto emptied = log.truncator().truncate_fully_and_start_at(log.log_start_offset()).run_inline();
     if (!emptied) return emptied.error();
-  } else if (const auto truncated = log.truncate_to(**gap).run_inline(); !truncated) {
+  } else if (const auto truncated = log.truncator().truncate_to(**gap).run_inline(); !truncated) {
     return truncated.error();
   }
   return std::optional(log.log_end_offset());

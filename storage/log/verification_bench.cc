@@ -32,7 +32,7 @@ struct Fixture {
     open();
     for (int i = 0; i < kBatches; ++i) {
       OwnedBytes batch = make_batch();
-      if (!log->append_as_leader(batch, Epoch{0}).run_inline()) std::abort();
+      if (!log->appender().append_as_leader(batch, Epoch{0}).run_inline()) std::abort();
     }
     log->set_high_watermark(log->log_end_offset());
   }
@@ -55,7 +55,7 @@ struct Fixture {
     log = Log::open(disk, params, clock).value();
   }
   std::uint64_t read(int from) {
-    const auto slice = log->read(Offset{from}, kFetchBytes, true, log->log_end_offset()).get();
+    const auto slice = log->reader().read(Offset{from}, kFetchBytes, true, log->log_end_offset()).get();
     return slice ? slice->bytes.size_bytes : 0;
   }
 

@@ -87,8 +87,8 @@ void Broker::check_replicas() {
   next_check_ = process_.shard().clock().now() + kLagMax / 2;
   for (const auto& [key, hosted] : partitions_) {
     if (!hosted.partition) continue;
-    hosted.partition->check_isr();
-    process_.shard().tasks().spawn("chores", hosted.partition->do_chores());
+    hosted.partition->roles().check_isr();
+    process_.shard().tasks().spawn("chores", hosted.partition->upkeep().do_chores());
   }
 }
 
@@ -117,9 +117,9 @@ Task<void> Broker::host(server::PartitionKey key, const server::TopicImage& topi
   storage::PartitionRegistration replication = server::replication_of(registration);
   Result<void> became = ok();
   if (registration.leader == process_.id()) {
-    became = co_await partition->become_leader(std::move(replication));
+    became = co_await partition->roles().become_leader(std::move(replication));
   } else {
-    became = co_await partition->become_follower(std::move(replication));
+    became = co_await partition->roles().become_follower(std::move(replication));
   }
   CHECK(became || process_.is_ending());
 }
@@ -160,10 +160,11 @@ Task<std::optional<Offset>> Broker::produce(server::PartitionKey key, OwnedBytes
   const auto found = partitions_.find(key);
   if (found == partitions_.end() || !found->second.partition) co_return std::nullopt;
   const auto partition = found->second.partition;
-  const auto appended = co_await partition->append(batch, true, storage::AppendOrigin::client);
+  const auto appended = co_await partition->appender().append(batch, true, storage::AppendOrigin::client);
   if (appended.error) co_return std::nullopt;
   const Instant deadline = process_.shard().clock().now() + kRequestTimeout;
-  const auto committed = co_await partition->await_committed(appended.end_offset(), appended.leader_epoch, deadline);
+  const auto committed =
+      co_await partition->appender().await_committed(appended.end_offset(), appended.leader_epoch, deadline);
   if (!committed) co_return std::nullopt;
   co_return appended.info.first_offset;
 }
@@ -173,7 +174,7 @@ Task<std::optional<Fetched>> Broker::serve_fetch(server::PartitionKey key, serve
   const auto found = partitions_.find(key);
   if (found == partitions_.end() || !found->second.partition) co_return std::nullopt;
   const auto partition = found->second.partition;
-  const auto read = co_await partition->read(fetch, reader);
+  const auto read = co_await partition->reader().read(fetch, reader);
   Fetched fetched;
   fetched.log_start = partition->log().log_start_offset();
   fetched.log_end = partition->log().log_end_offset();
@@ -191,7 +192,7 @@ Task<std::optional<Fetched>> Broker::serve_fetch(server::PartitionKey key, serve
 
 void Broker::fetch(server::PartitionKey key, Hosted& hosted) {
   if (!hosted.partition || hosted.is_fetching || process_.shard().clock().now() < hosted.next_fetch) return;
-  const auto position = hosted.partition->follow_position();
+  const auto position = hosted.partition->follower().follow_position();
   if (!position || position->leader == process_.id()) return;
   hosted.is_fetching = true;
   server::PartitionFetch fetch;
@@ -215,13 +216,13 @@ Task<void> Broker::take(server::PartitionKey key, Epoch leader_epoch, std::optio
   const auto partition = hosted.partition;
   Result<void> taken = ok();
   if (fetched && fetched->diverging) {
-    taken = co_await partition->truncate_diverged(*fetched->diverging, leader_epoch);
+    taken = co_await partition->follower().truncate_diverged(*fetched->diverging, leader_epoch);
   } else if (fetched && fetched->is_out_of_range) {
     if (fetched->log_end < partition->log().log_end_offset())
-      taken = co_await partition->truncate_to(fetched->log_end, leader_epoch);
+      taken = co_await partition->follower().truncate_to(fetched->log_end, leader_epoch);
   } else if (fetched) {
-    taken =
-        co_await partition->append_fetched(fetched->records, leader_epoch, fetched->high_watermark, fetched->log_start);
+    taken = co_await partition->follower().append_fetched(fetched->records, leader_epoch, fetched->high_watermark,
+                                                          fetched->log_start);
   }
   static_cast<void>(taken);  // It follows another leader by now.
   const bool has_more = fetched && !fetched->records.empty();

@@ -12,7 +12,7 @@ std::vector<std::uint32_t> checksums(storage::Log& log, Offset from, Offset to) 
   std::vector<std::uint32_t> found;
   while (from < to) {
     constexpr std::uint64_t kAnySize = 1 << 30;
-    const auto slice = log.read(from, kAnySize, true, to).get();
+    const auto slice = log.reader().read(from, kAnySize, true, to).get();
     CHECK(slice && slice->bytes.size_bytes > 0);
     OwnedBytes bytes(slice->bytes.size_bytes);
     CHECK(slice->bytes.file->read(slice->bytes.position, bytes).get() == bytes.size());

@@ -43,7 +43,7 @@ MUTANTS = {
         "records(snapshot->records.begin(), snapshot->records.end());":
             "records(snapshot->records.begin(), snapshot->records.begin() + snapshot->records.size() / 2);"}),
     "stops_without_a_flush": Mutant("storage/log/log.cc", {
-        "const auto flushed = co_await flush_up_to(log_end_offset_);\n"
+        "const auto flushed = co_await flusher_.flush_up_to(state_.log_end_offset);\n"
         "  if (!flushed) co_return flushed;\n  const auto flush = ": "const auto flush = "}),
     "commits_metadata_alone": Mutant("storage/raft/leader_state.cc", {
         "const Offset held_by_majority = ends[ends.size() / 2];": "const Offset held_by_majority = ends.front();"}),
@@ -52,9 +52,9 @@ MUTANTS = {
 TRANSACTION_MUTANTS = {
     "forgets_producers_at_restart": Mutant("storage/log/log_loader.cc", {
         "return replay.run().run_inline();":
-            "const auto replayed = replay.run().run_inline();\n  log_.producers_.clear(log_.log_end_offset_);\n  return replayed;"}),
-    "reads_beyond_the_stable_offset": Mutant("server/replica/partitions/partition_fetch.cc", {
-        "return log_->last_stable_offset();": "return state_.high_watermark();"}),
+            "const auto replayed = replay.run().run_inline();\n  log_.producers.clear(log_.log_end_offset);\n  return replayed;"}),
+    "reads_beyond_the_stable_offset": Mutant("server/replica/partitions/partition_reader.cc", {
+        "return core_.log->last_stable_offset();": "return core_.state.high_watermark();"}),
     "skips_abort_markers": Mutant("server/coordinator/host/marker_writer.cc", {
         "if (write.is_offsets_topic) {": "if (!write.marker.is_commit) co_return ErrorCode::NONE;\n  if (write.is_offsets_topic) {"}),
     "applies_markers_to_newer_epochs": Mutant("server/coordinator/host/transaction_marker.cc", {
@@ -62,10 +62,10 @@ TRANSACTION_MUTANTS = {
             "if (const auto* const known = partition.log().producers().find(marker.producer.id))\n"
             "    marker.producer.epoch = std::max(marker.producer.epoch, known->producer_epoch);\n"
             "  OwnedBytes batch = record.to_batch("}),
-    "misplaces_duplicates": Mutant("storage/log/log_append.cc", {"info.first_offset = original->first_offset();": ""}),
+    "misplaces_duplicates": Mutant("storage/log/log_appender.cc", {"info.first_offset = original->first_offset();": ""}),
     # A coordinator responds while its record is only in its own log.
     "responds_before_the_append": Mutant("server/coordinator/host/state_machine_partition.cc", {
-        "partition_->await_committed(appended_end_,": "partition_->await_committed(Offset{0},"}),
+        "partition_->appender().await_committed(appended_end_,": "partition_->appender().await_committed(Offset{0},"}),
     "drops_pending_offsets_on_replay": Mutant("server/coordinator/host/state_machine_partition.cc", {
         "const ProducerId producer = batch.is_transactional() ?":
             "if (batch.is_transactional()) continue;\n    const ProducerId producer = batch.is_transactional() ?"}),

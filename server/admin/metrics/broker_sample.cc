@@ -34,7 +34,7 @@ PartitionSample sample_of(const Partition& partition, NodeId self, std::int64_t 
   const storage::PartitionState& state = partition.state();
   const storage::PartitionRegistration& registration = state.registration();
   const storage::Log& log = partition.log();
-  const auto& future = partition.future();
+  const auto& future = partition.mover().future();
   return {.topic_id = partition.id().key.topic_id,
           .topic = partition.id().topic.name,
           .partition = partition.id().key.partition,

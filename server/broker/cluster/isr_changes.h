@@ -19,7 +19,7 @@ class IsrChanges {
   IsrChanges(Shard& shard, NodeId self, ControllerChannel& controller, const BrokerLifecycle& lifecycle)
       : shard_(shard), self_(self), controller_(controller), lifecycle_(lifecycle) {}
 
-  // The response goes to Partition::isr_decided() or isr_refused().
+  // The response goes to PartitionRoles::isr_decided() or isr_refused().
   void propose(std::shared_ptr<Partition> partition, const storage::IsrProposal& proposal);
 
  private:

@@ -82,7 +82,7 @@ Task<Result<BatchesRead>> BatchReader::read(Partition& partition, BatchesWanted 
   PartitionFetch fetch{.fetch_offset = wanted.offsets.first, .at_least_one_batch = wanted.at_least_one_batch};
   for (std::uint64_t bytes = read_bytes_;; bytes *= kGrowth) {
     fetch.bytes_max = std::min(bytes, wanted.bytes_max);
-    auto read = co_await partition.read(fetch, reader);
+    auto read = co_await partition.reader().read(fetch, reader);
     if (!read) co_return read.error();
     const Offset end =
         std::min(wanted.offsets.end, wanted.reads_committed ? read->last_stable_offset : read->high_watermark);

@@ -33,7 +33,7 @@ struct BatchesWanted {
 class BatchReader {
  public:
   // Returns the batches with these offsets, or fewer if the bytes, the segment or the visible records end before. Fails
-  // as Partition::read().  `partition` outlives the task.
+  // as PartitionReader::read().  `partition` outlives the task.
   Task<Result<BatchesRead>> read(Partition& partition, BatchesWanted wanted);
 
  private:

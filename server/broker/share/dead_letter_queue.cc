@@ -47,7 +47,7 @@ DeadLetterResult<> result_of_produce(ErrorCode error) {
 Task<OwnedBytes> read_originals(Partition& source, Offset offset) {
   const PartitionFetch fetch{std::max(offset, source.log().log_start_offset()), kOriginalsBytesMax, true};
   const FetchReader reader;
-  const auto read = co_await source.read(fetch, reader);
+  const auto read = co_await source.reader().read(fetch, reader);
   if (!read || read->records.size_bytes == 0) co_return OwnedBytes{};
   OwnedBytes bytes(read->records.size_bytes);
   const auto size = co_await read->records.file->read(read->records.position, bytes);
@@ -56,10 +56,10 @@ Task<OwnedBytes> read_originals(Partition& source, Offset offset) {
 }
 
 Task<Result<void>> append_here(Partition& partition, MutableByteView batch) {
-  const auto appended = co_await partition.append(batch, true, storage::AppendOrigin::client);
+  const auto appended = co_await partition.appender().append(batch, true, storage::AppendOrigin::client);
   if (appended.error) co_return appended.error;
-  co_return co_await partition.await_committed(appended.end_offset(), appended.leader_epoch,
-                                               shard_time() + kProduceTimeout);
+  co_return co_await partition.appender().await_committed(appended.end_offset(), appended.leader_epoch,
+                                                          shard_time() + kProduceTimeout);
 }
 
 Task<void> close_here(NodeClients& clients) {

@@ -40,7 +40,7 @@ ErrorCode first_error(const std::vector<ShareStateCommand>& commands) {
 }
 
 Task<Result<std::optional<storage::TimestampedOffset>>> high_watermark_of(Partition& partition) {
-  return partition.offset_for(kLatestTimestamp, FetchIsolation::high_watermark, std::nullopt, true);
+  return partition.reader().offset_for(kLatestTimestamp, FetchIsolation::high_watermark, std::nullopt, true);
 }
 
 }  // namespace

@@ -50,7 +50,8 @@ void log_failure(LogEvent event, const SharePartitionKey& key, const ShareStateR
 
 // Applies share.auto.offset.reset.  If no record is recent enough, the group begins at the end of the log.
 Task<Result<Offset>> find_start(Partition& partition, std::int64_t timestamp) {
-  const auto found = co_await partition.offset_for(timestamp, FetchIsolation::high_watermark, std::nullopt, true);
+  const auto found =
+      co_await partition.reader().offset_for(timestamp, FetchIsolation::high_watermark, std::nullopt, true);
   if (!found) co_return found.error();
   co_return *found ? (*found)->offset : partition.state().high_watermark();
 }

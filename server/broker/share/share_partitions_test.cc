@@ -196,7 +196,7 @@ TEST_F(SharePartitionsTest, DeliversAllRecordsOfACompressedMessageOfAnOldFormat)
   const auto partition = open(0);
   follow(partition, 0);
   const OwnedBytes message = wire::testing::make_old_wrapper(1, wire::CompressionType::gzip, {{0}, {1}, {2}});
-  ASSERT_TRUE(run(home(partition), partition->append_fetched(message, Epoch{0}, Offset{3}, Offset{0})));
+  ASSERT_TRUE(run(home(partition), partition->follower().append_fetched(message, Epoch{0}, Offset{3}, Offset{0})));
   lead(partition, {NodeId{1}}, {NodeId{1}}, 1);
   EXPECT_EQ(acquired(begin_fetch({0})), "0-2:1");
 }
@@ -217,7 +217,7 @@ TEST_F(SharePartitionsTest, DeliversOnlyCommittedTransactionsWithReadCommitted) 
   };
   for (const OwnedBytes& batch :
        {data(0, 0), make_marker(9, 0, true, 2), data(3, 2), make_marker(9, 0, false, 5), data(6, 4)})
-    ASSERT_TRUE(run(home(partition), partition->append_fetched(batch, Epoch{0}, Offset{8}, Offset{0})));
+    ASSERT_TRUE(run(home(partition), partition->follower().append_fetched(batch, Epoch{0}, Offset{8}, Offset{0})));
   lead(partition, {NodeId{1}}, {NodeId{1}}, 1);
   EXPECT_EQ(acquired(begin_fetch({0})), "2-5:1");  // The member acknowledges the markers as gaps.
 }
@@ -226,7 +226,7 @@ TEST_F(SharePartitionsTest, SkipsDeletedRecords) {
   host.stored.start_offset = 1;
   const auto partition = open_leader(0);
   append(partition, 5);
-  ASSERT_TRUE(run(home(partition), partition->delete_records(Offset{3}, after(1000))));
+  ASSERT_TRUE(run(home(partition), partition->upkeep().delete_records(Offset{3}, after(1000))));
   EXPECT_EQ(acquired(begin_fetch({0})), "3-4:1");
 }
 

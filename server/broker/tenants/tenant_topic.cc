@@ -28,10 +28,11 @@ Task<Result<Read>> read_here(Partition& partition, Offset from, bool waits) {
   if (waits) {
     // Any outcome ends the wait.  The read reports what matters of it.
     const Epoch any_epoch{std::numeric_limits<std::int32_t>::max()};
-    static_cast<void>(co_await partition.await_committed(from + 1, any_epoch, Shard::current()->clock().now() + kWait));
+    static_cast<void>(
+        co_await partition.appender().await_committed(from + 1, any_epoch, Shard::current()->clock().now() + kWait));
   }
   const PartitionFetch fetch{.fetch_offset = from, .bytes_max = kReadBytes, .at_least_one_batch = true};
-  const auto found = co_await partition.read(fetch, FetchReader());
+  const auto found = co_await partition.reader().read(fetch, FetchReader());
   if (!found && found.error() == ReplicaErrc::offset_out_of_range) co_return Read{.is_out_of_range = true};
   if (!found) co_return found.error();
   Read read{OwnedBytes(found->records.size_bytes), found->high_watermark};
@@ -43,10 +44,11 @@ Task<Result<Read>> read_here(Partition& partition, Offset from, bool waits) {
 }
 
 Task<Result<Offset>> append_here(Partition& partition, MutableByteView batch) {
-  const auto appended = co_await partition.append(batch, true, storage::AppendOrigin::coordinator);
+  const auto appended = co_await partition.appender().append(batch, true, storage::AppendOrigin::coordinator);
   if (appended.error) co_return appended.error;
   const Instant deadline = Shard::current()->clock().now() + kCommitTimeout;
-  const auto committed = co_await partition.await_committed(appended.end_offset(), appended.leader_epoch, deadline);
+  const auto committed =
+      co_await partition.appender().await_committed(appended.end_offset(), appended.leader_epoch, deadline);
   if (!committed) co_return committed.error();
   co_return appended.end_offset();
 }

@@ -74,8 +74,8 @@ class RandomCoordinator : testing::TestBroker {
   std::size_t below(std::size_t count) { return random_() % count; }
 
   void set_isr(const std::vector<NodeId>& isr) {
-    EXPECT_TRUE(
-        run(home(partition_), partition_->become_leader({NodeId{1}, Epoch{0}, ++epoch_, kBothNodes, isr, {}, {}})));
+    EXPECT_TRUE(run(home(partition_),
+                    partition_->roles().become_leader({NodeId{1}, Epoch{0}, ++epoch_, kBothNodes, isr, {}, {}})));
   }
 
   void replicate() {

@@ -44,8 +44,9 @@ Task<ErrorCode> MarkerWriter::write_at_home(const MarkerWrite& write) const {
   const Clock& clock = Shard::current()->clock();
   const auto appended = co_await append_marker(**partition, write.marker, clock.wall_ms());
   if (appended.error) co_return to_wire(appended.error);
-  const auto committed =
-      co_await (*partition)->await_committed(appended.end_offset(), appended.leader_epoch, clock.now() + timeout_);
+  const auto committed = co_await (*partition)
+                             ->appender()
+                             .await_committed(appended.end_offset(), appended.leader_epoch, clock.now() + timeout_);
   co_return committed ? ErrorCode::NONE : to_wire(committed.error());
 }
 

@@ -139,7 +139,7 @@ Task<void> ShareCoordinator::prune(PartitionKey key) {
   if (error != ErrorCode::NONE || !hosted->is_active() || !partition) co_return;
   if (needed <= (*partition)->log().log_start_offset()) co_return;
   // The followers learn the new start offset from their next fetch.  Nothing depends on it, so this does not wait.
-  const auto deleted = co_await (*partition)->delete_records(needed, Shard::current()->clock().now());
+  const auto deleted = co_await (*partition)->upkeep().delete_records(needed, Shard::current()->clock().now());
   if (!deleted && deleted.error() != ReplicaErrc::request_timed_out) {
     log_warn("Failed to prune share group state", field("partition", key.partition.value),
              field("error", deleted.error().message()));

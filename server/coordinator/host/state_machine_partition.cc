@@ -133,9 +133,9 @@ Task<Result<void>> StateMachinePartition::replay_log(StateMachine& machine, Offs
 
 Task<Result<OwnedBytes>> StateMachinePartition::read_log(Offset from, Offset end) {
   const auto log = partition_->shared_log();
-  const auto slice = co_await log->read(from, kLoadBytes, true, end);
+  const auto slice = co_await log->reader().read(from, kLoadBytes, true, end);
   if (!slice) {
-    const auto recovered = co_await partition_->recover_from_read(*log, slice.error());
+    const auto recovered = co_await partition_->failures().recover_from_read(*log, slice.error());
     if (!recovered) co_return recovered.error();
     co_return co_await read_log(from, end);
   }
@@ -300,7 +300,7 @@ void StateMachinePartition::tell_refusal(Effects& effects, ErrorCode refusal) {
 // Records below the high watermark were committed by enough replicas, however few are in sync now.
 Task<ErrorCode> StateMachinePartition::await_commit() {
   const Instant deadline = shard_.clock().now() + writes_.commit_timeout;
-  const auto committed = co_await partition_->await_committed(appended_end_, leader_epoch_, deadline);
+  const auto committed = co_await partition_->appender().await_committed(appended_end_, leader_epoch_, deadline);
   if (!committed && committed.error() != ReplicaErrc::not_enough_replicas_after_append)
     co_return coordinator_to_wire(committed.error());
   if (!is_stalled()) committed_.reset();
@@ -377,7 +377,7 @@ Task<Result<void>> StateMachinePartition::append_batch(std::span<const Coordinat
   if (!batch) co_return batch.error();
   if (!is_active()) co_return ReplicaErrc::not_leader_or_follower;  // A successor may have read the log.
   const auto appended =
-      co_await partition_->append(*batch, true, storage::AppendOrigin::coordinator, transaction.checks);
+      co_await partition_->appender().append(*batch, true, storage::AppendOrigin::coordinator, transaction.checks);
   if (appended.error) co_return appended.error;
   appended_end_ = appended.end_offset();
   effects.accept();

@@ -66,7 +66,8 @@ struct StateMachinePartitionTest : ::testing::Test, testing::TestBroker {
   }
   void set_isr(const std::vector<NodeId>& isr) {
     const std::int32_t epoch = partition->state().partition_epoch() + 1;
-    EXPECT_TRUE(run(home(partition), partition->become_leader({NodeId{1}, Epoch{0}, epoch, kBoth, isr, {}, {}})));
+    EXPECT_TRUE(
+        run(home(partition), partition->roles().become_leader({NodeId{1}, Epoch{0}, epoch, kBoth, isr, {}, {}})));
   }
   void replicate() {
     const FetchReader follower{FetchIsolation::log_end, true, NodeId{2}, 102};
@@ -386,7 +387,8 @@ TEST_F(StateMachinePartitionTest, SkipsARecordThatItsMachineCannotRead) {
   ASSERT_TRUE(builder.append({.timestamp = clock.wall_ms(), .key = ByteView(key), .value = {}, .headers = {}}));
   auto batch = builder.build();
   ASSERT_TRUE(batch);
-  ASSERT_FALSE(run(home(partition), partition->append(*batch, true, storage::AppendOrigin::coordinator)).error);
+  ASSERT_FALSE(
+      run(home(partition), partition->appender().append(*batch, true, storage::AppendOrigin::coordinator)).error);
 
   const auto second = make(partition);
   load(*second);

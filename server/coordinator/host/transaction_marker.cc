@@ -2,11 +2,11 @@
 
 namespace muir::server {
 
-Task<Partition::Append> append_marker(Partition& partition, TransactionMarker marker, std::int64_t now_ms) {
+Task<AppendResult> append_marker(Partition& partition, TransactionMarker marker, std::int64_t now_ms) {
   const storage::EndTxnMarker record{!marker.is_commit, marker.coordinator_epoch.value, now_ms};
   OwnedBytes batch = record.to_batch(marker.producer.id, marker.producer.epoch);
   const storage::TransactionChecks checks{.marker_bumps_epoch = marker.version >= TransactionVersion::v2};
-  co_return co_await partition.append(batch, true, storage::AppendOrigin::coordinator, checks);
+  co_return co_await partition.appender().append(batch, true, storage::AppendOrigin::coordinator, checks);
 }
 
 }  // namespace muir::server

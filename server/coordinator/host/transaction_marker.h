@@ -16,6 +16,6 @@ struct TransactionMarker {
 };
 
 // Appends the marker as the leader of `partition`.  Does not wait for the replicas.
-Task<Partition::Append> append_marker(Partition& partition, TransactionMarker marker, std::int64_t now_ms);
+Task<AppendResult> append_marker(Partition& partition, TransactionMarker marker, std::int64_t now_ms);
 
 }  // namespace muir::server

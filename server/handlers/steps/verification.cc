@@ -23,8 +23,9 @@ Task<void> begin_one(Result<std::shared_ptr<Partition>> partition, Transactional
     co_return;
   }
   const auto checks = (*partition)
-                          ->begin_verification({who.producer.id, who.producer.epoch, write.base_sequence,
-                                                who.version == TransactionVersion::v2});
+                          ->appender()
+                          .begin_verification({who.producer.id, who.producer.epoch, write.base_sequence,
+                                               who.version == TransactionVersion::v2});
   write.error = checks ? ErrorCode::NONE : to_wire(checks.error());
   if (checks) write.checks = *checks;
 }

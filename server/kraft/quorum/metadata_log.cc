@@ -66,7 +66,7 @@ Task<Result<void>> MetadataLog::open_segments() {
   log_ = std::move(*log);
   // Other logs may have gaps.  Here a power cut has kept a new segment, but not the end of the one before it.
   if (!inspection->cut_at || end_offset() <= *inspection->cut_at) co_return ok();
-  const auto cut = co_await log_->truncate_to(*inspection->cut_at);
+  const auto cut = co_await log_->truncator().truncate_to(*inspection->cut_at);
   if (!cut) co_return cut.error();
   co_return ok();
 }
@@ -141,7 +141,7 @@ Task<Result<void>> MetadataLog::drop_log_behind_snapshot() {
 
 // Removes the log, and the snapshots before `id`.
 Task<Result<void>> MetadataLog::restart_at(storage::OffsetAndEpoch id) {
-  const auto restarted = co_await log_->truncate_fully_and_start_at(id.offset);
+  const auto restarted = co_await log_->truncator().truncate_fully_and_start_at(id.offset);
   if (!restarted) co_return restarted.error();
   while (snapshots_.begin()->first < id) {
     const auto removed = co_await remove_oldest_snapshot();
@@ -239,7 +239,7 @@ Task<Result<void>> MetadataLog::persist(storage::ElectionState election, std::in
 }
 
 Task<Result<void>> MetadataLog::append(MutableByteView batch, Epoch epoch) {
-  const auto appended = co_await log_->append_as_leader(batch, epoch, storage::AppendOrigin::raft_leader);
+  const auto appended = co_await log_->appender().append_as_leader(batch, epoch, storage::AppendOrigin::raft_leader);
   if (!appended) co_return appended.error();
   co_return ok();
 }
@@ -248,15 +248,15 @@ Task<Result<void>> MetadataLog::append(MutableByteView batch, Epoch epoch) {
 // trimmed segments whose file.delete.delay.ms is over.
 Task<Result<void>> MetadataLog::sync() {
   const storage::OffsetAndEpoch end = position_at(end_offset());
-  const auto flushed = co_await log_->flush();
+  const auto flushed = co_await log_->flusher().flush();
   if (!flushed) co_return flushed;
   const auto noted = co_await synced_end_.raise(end);
   if (!noted) co_return noted;
-  co_return co_await log_->do_chores();
+  co_return co_await log_->flusher().do_chores();
 }
 
 Task<Result<OwnedBytes>> MetadataLog::read(Offset from, Offset upper_bound, std::uint64_t bytes_max) {
-  const auto slice = co_await log_->read(from, bytes_max, true, upper_bound);
+  const auto slice = co_await log_->reader().read(from, bytes_max, true, upper_bound);
   if (!slice) co_return slice.error();
   OwnedBytes bytes(slice->bytes.size_bytes);
   if (bytes.empty()) co_return bytes;
@@ -268,7 +268,7 @@ Task<Result<OwnedBytes>> MetadataLog::read(Offset from, Offset upper_bound, std:
 
 Task<Result<bool>> MetadataLog::is_batch_aligned(Offset offset) {
   if (offset == end_offset()) co_return true;
-  const auto slice = co_await log_->read(offset, 1, true, end_offset());
+  const auto slice = co_await log_->reader().read(offset, 1, true, end_offset());
   if (!slice) co_return slice.error();
   co_return slice->base_offset == offset;
 }
@@ -339,7 +339,7 @@ Task<Result<storage::VoterHistory>> MetadataLog::install_snapshot(storage::Offse
 Task<Result<void>> MetadataLog::truncate(Offset end) {
   const auto lowered = co_await synced_end_.lower(position_at(end));
   if (!lowered) co_return lowered;
-  const auto truncated = co_await log_->truncate_to(end);
+  const auto truncated = co_await log_->truncator().truncate_to(end);
   if (!truncated) co_return truncated.error();
   co_return ok();
 }
@@ -348,7 +348,7 @@ Task<Result<void>> MetadataLog::truncate(Offset end) {
 Task<Result<void>> MetadataLog::discard() {
   const auto lowered = co_await synced_end_.lower(storage::kBootstrapSnapshotId);
   if (!lowered) co_return lowered;
-  const auto emptied = co_await log_->truncate_fully_and_start_at(Offset{0});
+  const auto emptied = co_await log_->truncator().truncate_fully_and_start_at(Offset{0});
   if (!emptied) co_return emptied;
   while (!snapshots_.empty()) {
     const auto removed = co_await remove_oldest_snapshot();
@@ -390,9 +390,9 @@ bool MetadataLog::hold_for_readers(SnapshotFacts& snapshot) const {
 
 Task<Result<bool>> MetadataLog::trim_to(storage::OffsetAndEpoch id) {
   if (id.offset <= start_offset()) co_return false;
-  const auto raised = co_await log_->increment_log_start_offset(id.offset);
+  const auto raised = co_await log_->retention().increment_log_start_offset(id.offset);
   if (!raised) co_return raised.error();
-  const auto deleted = co_await log_->delete_old_segments();
+  const auto deleted = co_await log_->retention().delete_old_segments();
   if (!deleted) co_return deleted.error();
   while (snapshots_.begin()->first < id) {
     const auto removed = co_await remove_oldest_snapshot();

@@ -41,7 +41,7 @@ Task<void> read_at_home(const FetchPlan& plan, ShardReplicas& home, const Items&
                                item->wanted.last_fetched_epoch,
                                item->wanted.log_start_offset,
                                first_round};
-    auto read = co_await (*partition)->read(fetch, plan.reader);
+    auto read = co_await (*partition)->reader().read(fetch, plan.reader);
     if (!read) {
       item->answer.error = read.error();
       continue;
@@ -82,7 +82,7 @@ Task<Result<PartitionRead>> read_one_batch(Partition& partition, Offset offset, 
   fetch.at_least_one_batch = true;
   fetch.counts_as_fetch = false;
   fetch.only_locates = true;
-  co_return co_await partition.read(fetch, reader);
+  co_return co_await partition.reader().read(fetch, reader);
 }
 
 // The offset up to which `reader` may read.

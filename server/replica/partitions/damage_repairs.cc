@@ -7,7 +7,7 @@ namespace muir::server {
 
 Task<bool> DamageRepairs::repair(std::shared_ptr<Partition> partition) {
   const Clock& clock = Shard::current()->clock();
-  const std::string file = partition->log().corruption().file;
+  const std::string file = partition->log().reader().corruption().file;
   const std::uint64_t repaired_before = repaired_bytes_;
   const auto turn = co_await turns_.turn();
   if (repaired_bytes_ != repaired_before) co_return true;  // Another reader may have found the same damage.
@@ -19,7 +19,7 @@ Task<bool> DamageRepairs::repair(std::shared_ptr<Partition> partition) {
   if (bytes > 0) log_warn("Repaired damaged records from another replica", field("file", file), field("bytes", bytes));
   if (!repaired) {
     log_error("Failed to repair damaged records from other replicas", field("file", file),
-              field("error", partition->failed(repaired.error()).message()));
+              field("error", partition->failures().failed(repaired.error()).message()));
   }
   if (!repaired || bytes == 0) paused_until_[file] = clock.now() + kRetryPause;
   co_return bytes > 0;
@@ -32,7 +32,7 @@ Task<Result<void>> DamageRepairs::repair_segment(Partition& partition, const std
     sources.emplace_back([this, &partition, replica](Offset offset) { return fetch(partition, replica, offset); });
   }
   const auto log = partition.shared_log();
-  storage::SegmentRepair repair(*log, file, std::move(sources));
+  storage::SegmentRepair repair = log->begin_repair(file, std::move(sources));
   Result<void> outcome = ok();
   while (outcome && !repair.is_finished() && !is_closed_ && !partition.is_stopped()) {
     outcome = co_await repair.step();
@@ -41,7 +41,7 @@ Task<Result<void>> DamageRepairs::repair_segment(Partition& partition, const std
   repaired_bytes_ += repair.repaired_bytes();
   if (outcome || outcome.error() != storage::Errc::corrupt_batch) co_return outcome;
   const bool is_intact = co_await is_intact_elsewhere(partition, repair.damaged_offset());
-  if (is_intact) partition.copy_again_from(repair.base_offset());
+  if (is_intact) partition.recopier().copy_again_from(repair.base_offset());
   co_return outcome;
 }
 

@@ -14,7 +14,7 @@ NodeDialer FollowerFetchers::make_dialer(std::string_view purpose) const {
 }
 
 void FollowerFetchers::follow(const std::shared_ptr<Partition>& partition) {
-  const auto position = partition->follow_position();
+  const auto position = partition->follower().follow_position();
   if (!position || is_closed_) return;
   if (!dialer_) dialer_ = std::make_unique<NodeDialer>(make_dialer("fetcher"));
   auto& fetcher = by_leader_[position->leader];

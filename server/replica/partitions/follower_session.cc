@@ -69,7 +69,7 @@ void FollowerSession::accepted(std::int32_t session_id) {
 
 void FollowerSession::reset() { epoch_ = 0; }
 
-const Partition::FollowPosition* FollowerSession::sent(const PartitionKey& key) const {
+const FollowPosition* FollowerSession::sent(const PartitionKey& key) const {
   const auto found = sent_.find(key);
   return found == sent_.end() ? nullptr : &found->second;
 }

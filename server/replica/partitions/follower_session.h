@@ -14,7 +14,7 @@ namespace muir::server {
 class FollowerSession {
  public:
   struct Wanted {
-    Partition::FollowPosition position;
+    FollowPosition position;
     StoredTopicView topic;  // Outlives the request.
   };
   using Partitions = std::map<PartitionKey, Wanted>;
@@ -32,7 +32,7 @@ class FollowerSession {
   void reset();
 
   // Returns the position that the last request had for a partition, or null if it had none.
-  const Partition::FollowPosition* sent(const PartitionKey& key) const;
+  const FollowPosition* sent(const PartitionKey& key) const;
 
  private:
   void write_all(const Partitions& wanted, std::int32_t bytes_max, wire::FetchRequest& request);
@@ -40,7 +40,7 @@ class FollowerSession {
 
   std::int32_t id_ = 0;
   std::int32_t epoch_ = 0;  // 0: open a session.
-  std::map<PartitionKey, Partition::FollowPosition> sent_;
+  std::map<PartitionKey, FollowPosition> sent_;
   bool is_full_ = false;                              // The last request named all partitions.
   std::map<PartitionKey, std::uint64_t> last_turns_;  // When each got records for such a request, counted by `turns_`.
   std::uint64_t turns_ = 0;

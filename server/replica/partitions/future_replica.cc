@@ -43,20 +43,20 @@ Task<Result<void>> FutureReplica::align(const storage::Log& current) {
 }
 
 Task<Result<void>> FutureReplica::truncate_to(Offset offset) {
-  const auto truncated = co_await log_->truncate_to(offset);
+  const auto truncated = co_await log_->truncator().truncate_to(offset);
   if (!truncated) co_return truncated.error();
   co_return ok();
 }
 
 Task<Result<void>> FutureReplica::restart_at(Offset offset) {
-  const auto restarted = co_await log_->truncate_fully_and_start_at(offset);
+  const auto restarted = co_await log_->truncator().truncate_fully_and_start_at(offset);
   co_return restarted;
 }
 
 Task<Result<std::uint64_t>> FutureReplica::copy_slice(storage::Log& current, Epoch leader_epoch,
                                                       std::uint64_t bytes_max) {
   const std::uint64_t size_max = std::min<std::uint64_t>(bytes_max, log_->config().segment_bytes);
-  const auto slice = co_await current.read(log_->log_end_offset(), size_max, true, current.log_end_offset());
+  const auto slice = co_await current.reader().read(log_->log_end_offset(), size_max, true, current.log_end_offset());
   if (!slice) {
     // Retention was faster; the next step begins at the new start.
     if (slice.error() == storage::Errc::offset_out_of_range) co_return std::uint64_t{0};
@@ -68,14 +68,14 @@ Task<Result<std::uint64_t>> FutureReplica::copy_slice(storage::Log& current, Epo
     const auto restarted = co_await restart_at(slice->base_offset);
     if (!restarted) co_return restarted.error();
   }
-  const auto plain = co_await current.decrypt(*slice, true);
+  const auto plain = co_await current.reader().decrypt(*slice, true);
   if (!plain) co_return plain.error();
   if (plain->file == nullptr) co_return std::uint64_t{0};
   OwnedBytes records(plain->size_bytes);
   const auto read = co_await plain->file->read(plain->position, records);
   if (!read) co_return read.error();
   records.resize(*read);
-  const auto appended = co_await log_->append_as_follower(records, leader_epoch);
+  const auto appended = co_await log_->appender().append_as_follower(records, leader_epoch);
   if (!appended) co_return appended.error();
   co_return std::uint64_t{appended->size_bytes};
 }
@@ -84,18 +84,18 @@ Task<Result<void>> FutureReplica::follow_offsets(const storage::Log& current) {
   log_->set_high_watermark(current.high_watermark());
   const Offset start = std::min(current.log_start_offset(), log_->high_watermark());
   if (log_->log_start_offset() < start) {
-    const auto moved = co_await log_->increment_log_start_offset(start);
+    const auto moved = co_await log_->retention().increment_log_start_offset(start);
     if (!moved) co_return moved.error();
   }
-  if (!log_->has_chores()) co_return ok();
-  const auto done = co_await log_->do_chores();  // Segments that are full are synced as they come.
+  if (!log_->flusher().has_chores()) co_return ok();
+  const auto done = co_await log_->flusher().do_chores();  // Segments that are full are synced as they come.
   co_return done;
 }
 
 Task<Result<void>> FutureReplica::flush() {
   const auto turn = co_await turn_.turn();
   if (is_cancelled_) co_return ReplicaErrc::move_cancelled;
-  const auto flushed = co_await log_->flush();
+  const auto flushed = co_await log_->flusher().flush();
   co_return flushed;
 }
 
@@ -107,7 +107,7 @@ Task<Result<void>> FutureReplica::finish(const storage::Log& current) {
   const std::vector<storage::EpochEntry> entries = current.leader_epochs().entries();
   for (const auto& [epoch, start] : entries) {
     if (epoch <= known) continue;
-    const auto assigned = co_await log_->assign_epoch_start_offset(epoch, start);
+    const auto assigned = co_await log_->appender().assign_epoch_start_offset(epoch, start);
     if (!assigned) co_return assigned.error();
   }
   is_finished_ = true;

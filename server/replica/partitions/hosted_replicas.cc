@@ -47,7 +47,7 @@ std::vector<std::shared_ptr<Partition>> ShardReplicas::all() const {
 
 void ShardReplicas::partition_moved(const Partition& partition) {
   ++moves_;
-  if (partition.log().has_timed_chores()) with_timed_chores_.insert(partition.id().key);
+  if (partition.log().flusher().has_timed_chores()) with_timed_chores_.insert(partition.id().key);
 }
 
 std::vector<std::shared_ptr<Partition>> ShardReplicas::take_those_with_timed_chores() {

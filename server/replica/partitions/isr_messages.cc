@@ -55,12 +55,12 @@ void add_proposal(const PartitionKey& key, const storage::IsrProposal& proposal,
 
 void take_decision(Partition& partition, std::uint64_t proposal_id, const Response* response) {
   const auto* const decided = response == nullptr ? nullptr : find(*response, partition.id().key);
-  if (decided == nullptr) return partition.isr_refused(proposal_id, IsrRefusal::try_again);
+  if (decided == nullptr) return partition.roles().isr_refused(proposal_id, IsrRefusal::try_again);
   if (decided->error_code != ErrorCode::NONE)
-    return partition.isr_refused(proposal_id, refusal_of(decided->error_code));
+    return partition.roles().isr_refused(proposal_id, refusal_of(decided->error_code));
   storage::IsrDecision decision{Epoch{decided->leader_epoch}, decided->partition_epoch, {}};
   for (const std::int32_t broker : decided->isr) decision.isr.push_back(NodeId{broker});
-  partition.isr_decided(proposal_id, decision);
+  partition.roles().isr_decided(proposal_id, decision);
 }
 
 }  // namespace muir::server

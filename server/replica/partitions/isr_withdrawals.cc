@@ -12,7 +12,7 @@ constexpr int kReports = 2;
 
 // Returns the log directory that the controller has to know.  At the end of a move that is the new one.
 Task<Result<std::string>> log_dir_of(Partition& partition) {
-  const auto& future = partition.future();
+  const auto& future = partition.mover().future();
   co_return LogManager::dir_of((future && future->is_assigned ? future->log() : partition.log()).directory());
 }
 

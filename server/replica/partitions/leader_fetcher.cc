@@ -59,7 +59,7 @@ void LeaderFetcher::add(std::shared_ptr<Partition> partition) {
   const PartitionKey key = partition->id().key;
   delayed_.erase(key);
   const bool delays_producers = contains(partition->state().registration().isr, settings_.self);
-  const Partition::FollowPosition* const sent = session_.sent(key);
+  const FollowPosition* const sent = session_.sent(key);
   const bool is_requested = sent != nullptr && sent->leader_epoch == partition->state().leader_epoch();
   partitions_[key] = std::move(partition);
   has_new_partition_ |= !is_requested;
@@ -78,7 +78,7 @@ FollowerSession::Partitions LeaderFetcher::positions(Instant now) {
   FollowerSession::Partitions wanted;
   for (auto one = partitions_.begin(); one != partitions_.end();) {
     const auto& [key, partition] = *one;
-    const auto position = partition->follow_position();
+    const auto position = partition->follower().follow_position();
     if (!position || position->leader != leader_) {
       delayed_.erase(key);
       lags_.erase(key);
@@ -86,9 +86,9 @@ FollowerSession::Partitions LeaderFetcher::positions(Instant now) {
       one = partitions_.erase(one);
       continue;
     }
-    const Partition::Recopy recopy = partition->check_recopy();
-    if (recopy == Partition::Recopy::may_truncate) damaged_.push_back(key);
-    if (recopy != Partition::Recopy::none || partition->must_wait_to_follow()) delay(key, settings_.backoff);
+    const Recopy recopy = partition->recopier().check_recopy();
+    if (recopy == Recopy::may_truncate) damaged_.push_back(key);
+    if (recopy != Recopy::none || partition->follower().must_wait_to_follow()) delay(key, settings_.backoff);
     const auto delayed = delayed_.find(key);
     if (delayed == delayed_.end() || delayed->second.until <= now)
       wanted[key] = {*position, partition->id().topic.view()};
@@ -122,7 +122,7 @@ Task<void> LeaderFetcher::discard_damaged_records() {
   const std::vector<PartitionKey> keys = std::exchange(damaged_, {});
   for (const PartitionKey& key : keys) {
     const auto partition = partitions_.at(key);
-    const auto truncated = co_await partition->truncate_for_recopy();
+    const auto truncated = co_await partition->recopier().truncate_for_recopy();
     if (truncated) delayed_.erase(key);
   }
 }
@@ -188,7 +188,7 @@ Task<void> LeaderFetcher::take(const Response& response) {
     for (const auto& data : topic.partitions) {
       const PartitionKey key{topic.topic_id, PartitionId{data.partition_index}};
       const auto partition = partitions_.find(key);
-      const Partition::FollowPosition* const sent = session_.sent(key);
+      const FollowPosition* const sent = session_.sent(key);
       if (partition == partitions_.end() || sent == nullptr || is_closed_) continue;
       if (!data.records.bytes.empty()) session_.got_records(key);
       co_await take(partition->second, data, sent->leader_epoch);
@@ -215,12 +215,13 @@ Task<void> LeaderFetcher::take(std::shared_ptr<Partition> partition, const Respo
     co_return delay(partition->id().key, kFirstDelay);
   } else if (diverging.epoch >= 0 || diverging.end_offset >= 0) {
     const Offset before = partition->log().log_end_offset();
-    taken = co_await partition->truncate_diverged({Epoch{diverging.epoch}, Offset{diverging.end_offset}}, leader_epoch);
+    taken = co_await partition->follower().truncate_diverged({Epoch{diverging.epoch}, Offset{diverging.end_offset}},
+                                                             leader_epoch);
     log_info("Truncated a replica to its leader's log", field("partition", partition->id().to_string()),
              field("from", before.value), field("to", partition->log().log_end_offset().value));
   } else {
-    taken = co_await partition->append_fetched(data.records.bytes, leader_epoch, Offset{data.high_watermark},
-                                               Offset{data.log_start_offset});
+    taken = co_await partition->follower().append_fetched(data.records.bytes, leader_epoch, Offset{data.high_watermark},
+                                                          Offset{data.log_start_offset});
   }
   const PartitionKey& key = partition->id().key;
   lags_.erase(key);
@@ -244,7 +245,7 @@ Task<Result<void>> LeaderFetcher::find_range(Partition& partition, Epoch leader_
   if (*leader_end < own_end) {
     log_warn("Truncating a replica: its leader's log is shorter", field("partition", partition.id().to_string()),
              field("from", own_end.value), field("to", leader_end->value));
-    co_return co_await partition.truncate_to(*leader_end, leader_epoch);
+    co_return co_await partition.follower().truncate_to(*leader_end, leader_epoch);
   }
   const auto leader_start = co_await leader_offset(partition, leader_epoch, kEarliestLocal);
   if (!leader_start) co_return leader_start.error();
@@ -252,7 +253,7 @@ Task<Result<void>> LeaderFetcher::find_range(Partition& partition, Epoch leader_
   log_warn("Starting a replica anew: its leader has deleted the records that it needs next",
            field("partition", partition.id().to_string()), field("from", own_end.value),
            field("to", leader_start->value));
-  co_return co_await partition.restart_at(*leader_start, leader_epoch);
+  co_return co_await partition.follower().restart_at(*leader_start, leader_epoch);
 }
 
 Task<Result<Offset>> LeaderFetcher::leader_offset(const Partition& partition, Epoch leader_epoch, std::int64_t which) {

@@ -24,21 +24,21 @@ struct Prepared {
 
 Task<Result<Prepared>> prepare_at_home(Partition& partition) {
   const auto log = partition.shared_log();
-  const auto may_write = co_await log->prepare_encryption();
-  if (!may_write) co_return partition.failed(*log, may_write.error());
-  Prepared prepared{log->cleanable(), {}};
-  prepared.log.producers = log->active_producers();
+  const auto may_write = co_await log->appender().prepare_encryption();
+  if (!may_write) co_return partition.failures().failed(*log, may_write.error());
+  Prepared prepared{log->compactor().cleanable(), {}};
+  prepared.log.producers = log->compactor().active_producers();
   auto aborted =
-      co_await log->aborted_transactions(prepared.log.segments.front().base_offset, log->last_stable_offset());
-  if (!aborted) co_return partition.failed(*log, aborted.error());
+      co_await log->reader().aborted_transactions(prepared.log.segments.front().base_offset, log->last_stable_offset());
+  if (!aborted) co_return partition.failures().failed(*log, aborted.error());
   prepared.aborted = std::move(*aborted);
   co_return prepared;
 }
 
 Task<Result<void>> replace_at_home(Partition& partition, storage::SegmentSwap swap) {
   const auto log = partition.shared_log();
-  const auto replaced = co_await log->replace_segments(std::move(swap));
-  if (!replaced) co_return partition.failed(*log, replaced.error());
+  const auto replaced = co_await log->compactor().replace_segments(std::move(swap));
+  if (!replaced) co_return partition.failures().failed(*log, replaced.error());
   partition.log_moved();  // The old segments wait for their deletion.
   co_return ok();
 }
@@ -46,7 +46,7 @@ Task<Result<void>> replace_at_home(Partition& partition, storage::SegmentSwap sw
 Task<void> retain_compacted_at_home(ShardReplicas& replicas, const std::unordered_set<PartitionKey>& except) {
   for (const auto& partition : replicas.all()) {
     if (!partition->log().config().cleanup_compact || except.contains(partition->id().key)) continue;
-    co_await partition->apply_retention();
+    co_await partition->upkeep().apply_retention();
   }
 }
 
@@ -145,7 +145,8 @@ Task<LogCleaner::Hosted> LogCleaner::hosted_at_home(ShardReplicas& replicas) {
     if (!log.config().cleanup_compact || log.is_offline()) continue;
     // It would be chosen in every round and fail, and no other log would be cleaned.
     if (log.encryption() != nullptr && !log.encryption()->has_key()) continue;
-    hosted.compacted.push_back({partition->id().key, dir, name, log.cleanable(), log.take_lowest_truncation()});
+    hosted.compacted.push_back(
+        {partition->id().key, dir, name, log.compactor().cleanable(), log.truncator().take_lowest_truncation()});
   }
   co_return hosted;
 }

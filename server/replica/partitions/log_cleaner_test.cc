@@ -73,11 +73,14 @@ struct LogCleanerTest : ::testing::Test, testing::TestBroker {
   void put(const std::shared_ptr<Partition>& partition, int count, int keys = 1) {
     for (int i = 0; i < count; ++i) {
       OwnedBytes batch = make_keyed({{{"key" + std::to_string(i % keys), std::string(50, 'v')}}, clock.wall_ms()});
-      const auto appended = run(home(partition), partition->append(batch, true, storage::AppendOrigin::client));
+      const auto appended =
+          run(home(partition), partition->appender().append(batch, true, storage::AppendOrigin::client));
       ASSERT_FALSE(appended.error) << appended.error.message();
     }
   }
-  void roll(const std::shared_ptr<Partition>& partition) { ASSERT_TRUE(run(home(partition), partition->log().roll())); }
+  void roll(const std::shared_ptr<Partition>& partition) {
+    ASSERT_TRUE(run(home(partition), partition->log().appender().roll()));
+  }
 
   bool clean() { return run(a, cleaner->clean_filthiest()); }
   std::string checkpoint() { return text_of(disk.content("/data/cleaner-offset-checkpoint")); }
@@ -122,12 +125,14 @@ TEST_F(LogCleanerTest, AReadThatTheCleanerOvertakesStillNamesItsAbortedTransacti
                                    .is_transactional = true});
   OwnedBytes marker = storage::testing::make_marker(7, 0, true, 0);
   for (OwnedBytes* batch : {&aborted, &marker})
-    ASSERT_FALSE(run(home(partition), partition->append(*batch, true, storage::AppendOrigin::coordinator)).error);
+    ASSERT_FALSE(
+        run(home(partition), partition->appender().append(*batch, true, storage::AppendOrigin::coordinator)).error);
   roll(partition);
 
   held.hold_reads();
-  const auto pending = start(home(partition), partition->read({Offset{kFirst}, 1 << 20, true, {}, {}, Offset{0}, true},
-                                                              {FetchIsolation::txn_committed}));
+  const auto pending =
+      start(home(partition), partition->reader().read({Offset{kFirst}, 1 << 20, true, {}, {}, Offset{0}, true},
+                                                      {FetchIsolation::txn_committed}));
   EXPECT_FALSE(*pending);
   held.stop_holding();
   EXPECT_TRUE(clean());
@@ -228,17 +233,17 @@ TEST_F(LogCleanerTest, BeginsAgainWhereTheLogWasCut) {
   put(partition, 30), roll(partition);
   ASSERT_TRUE(clean());
   ASSERT_EQ(checkpoint(), "0\n1\nt 0 30\n");
-  ASSERT_TRUE(run(home(partition), partition->log().truncate_to(Offset{10})));
+  ASSERT_TRUE(run(home(partition), partition->log().truncator().truncate_to(Offset{10})));
   for (int i = 0; i < 40; ++i) {
     OwnedBytes batch = make_keyed({{{"key0", std::string(50, 'v')}}, clock.wall_ms()});
-    ASSERT_TRUE(run(home(partition), partition->log().append_as_leader(batch, Epoch{0})));
+    ASSERT_TRUE(run(home(partition), partition->log().appender().append_as_leader(batch, Epoch{0})));
   }
   partition->log().set_high_watermark(Offset{50});
   roll(partition);
 
   ASSERT_TRUE(clean());
 
-  EXPECT_EQ(partition->log().cleanable().log_end_offset, Offset{50});
+  EXPECT_EQ(partition->log().compactor().cleanable().log_end_offset, Offset{50});
   EXPECT_EQ(checkpoint(), "0\n1\nt 0 50\n");
 }
 

@@ -32,7 +32,7 @@ struct Places {
 Task<Result<Places>> places_at_home(const ShardReplicas& replicas, PartitionKey key) {
   const auto partition = replicas.get(key);
   if (!partition) co_return partition.error();
-  const auto& future = (*partition)->future();
+  const auto& future = (*partition)->mover().future();
   Places places{*partition, LogManager::dir_of((*partition)->log().directory()), "", (*partition)->log().config()};
   if (future) places.future = LogManager::dir_of(future->log().directory());
   co_return places;
@@ -40,8 +40,8 @@ Task<Result<Places>> places_at_home(const ShardReplicas& replicas, PartitionKey 
 
 Task<void> ignore_result(Task<bool> task) { static_cast<void>(co_await task); }
 
-Task<Partition::FuturePtr> give_up_at_home(std::shared_ptr<Partition> partition) {
-  co_return co_await partition->give_up_future();
+Task<PartitionMover::FuturePtr> give_up_at_home(std::shared_ptr<Partition> partition) {
+  co_return co_await partition->mover().give_up_future();
 }
 
 }  // namespace
@@ -108,7 +108,7 @@ Task<Result<std::shared_ptr<Partition>>> attach_at_home(const ShardReplicas& rep
   const auto partition = replicas.get(key);
   if (!partition) co_return partition.error();
   if ((*partition)->is_stopped()) co_return ReplicaErrc::not_leader_or_follower;
-  (*partition)->set_future(std::move(future));
+  (*partition)->mover().set_future(std::move(future));
   co_return *partition;
 }
 
@@ -153,7 +153,7 @@ Task<void> LogDirMoves::move(PartitionPtr partition, FuturePtr future) {
               field("to", future->log().directory()), field("error", moved.error().message()));
     const bool is_hopeless = co_await blame(partition, future, moved.error());
     if (is_hopeless) {
-      static_cast<void>(co_await partition->give_up_future());
+      static_cast<void>(co_await partition->mover().give_up_future());
       co_return;
     }
     // The disk is full, say.
@@ -218,11 +218,11 @@ Task<Result<void>> LogDirMoves::swap(PartitionPtr partition, FuturePtr future) {
   const std::string directory = partition->log().directory();
   co_await drop_cleaner_checkpoint(id, directory);
   const auto config = partition->log().config();
-  const Partition::Promote promote = [this, &id, &config, future](std::string from) {
+  const PartitionMover::Promote promote = [this, &id, &config, future](std::string from) {
     const storage::Log& log = future->log();
     return logs_.promote(pool_, id, std::move(from), config, log.log_start_offset(), log.log_end_offset());
   };
-  const auto old = co_await partition->promote_future(future, kSliceBytes, promote);
+  const auto old = co_await partition->mover().promote_future(future, kSliceBytes, promote);
   if (!old) co_return old.error();
   log_info("Moved replica to another log directory", field("partition", id.to_string()),
            field("from", (*old)->directory()), field("to", partition->log().directory()));
@@ -255,7 +255,7 @@ Task<void> LogDirMoves::drop_cleaner_checkpoint(const TopicIdPartition& id, cons
 // Whose fault it was.  True if the move is over.
 Task<bool> LogDirMoves::blame(PartitionPtr partition, FuturePtr future, Error error) {
   if (partition->log().is_offline()) {
-    static_cast<void>(partition->failed(error));
+    static_cast<void>(partition->failures().failed(error));
     co_return true;
   }
   const bool is_system_error = error.category() == boost::system::system_category();

@@ -69,7 +69,7 @@ struct MovingBroker : testing::TestShards {
       starts[LogManager::dir_of(log.directory())][{"t", PartitionId{0}}] = log.log_start_offset();
     };
     add(partition->log());
-    if (partition->future()) add(partition->future()->log());
+    if (partition->mover().future()) add(partition->mover().future()->log());
     co_await logs->write_checkpoint(storage::kLogStartCheckpoint, std::move(starts));
   }
   Task<void> fail(std::string dir) {
@@ -92,7 +92,7 @@ struct MovingBroker : testing::TestShards {
                                     std::move(log.log), 1, log.high_watermark);
     replicas.at_home_of(kId.key).host(partition);
     static_cast<void>(
-        run(home(), partition->become_leader({NodeId{1}, Epoch{3}, 1, {NodeId{1}}, {NodeId{1}}, {}, {}})));
+        run(home(), partition->roles().become_leader({NodeId{1}, Epoch{3}, 1, {NodeId{1}}, {NodeId{1}}, {}, {}})));
   }
 
   Shard& home() { return replicas.home_of(kId.key); }
@@ -104,10 +104,10 @@ struct MovingBroker : testing::TestShards {
                                       .producer_id = producer_id,
                                       .producer_epoch = static_cast<std::int16_t>(producer_id < 0 ? -1 : 0),
                                       .base_sequence = sequence});
-    const auto appended = run(home(), partition->append(batch, true, storage::AppendOrigin::client));
+    const auto appended = run(home(), partition->appender().append(batch, true, storage::AppendOrigin::client));
     bool is_acknowledged = !appended.error;
     if (is_acknowledged && appended.awaits_flush)
-      is_acknowledged = run(home(), partition->await_flushed(appended.end_offset())).has_value();
+      is_acknowledged = run(home(), partition->flusher().await_flushed(appended.end_offset())).has_value();
     if (!is_acknowledged) batch.clear();
     return batch;
   }
@@ -171,7 +171,7 @@ OwnedBytes content(MovingBroker& broker, Offset start = Offset{0}) {
   OwnedBytes all;
   storage::Log& log = broker.partition->log();
   for (Offset at = start; at < log.log_end_offset();) {
-    const auto slice = log.read(at, 1 << 20, true, log.log_end_offset()).get();
+    const auto slice = log.reader().read(at, 1 << 20, true, log.log_end_offset()).get();
     if (!slice || slice->bytes.file == nullptr) return all;
     OwnedBytes bytes(slice->bytes.size_bytes);
     EXPECT_TRUE(slice->bytes.file->read(slice->bytes.position, bytes).get());
@@ -195,15 +195,15 @@ TEST_F(LogDirMovesTest, AThrottledMoveGoesOnWhenTheRateIsRaisedOrRemoved) {
     const std::string from = broker->dir();
     broker->moves->set_bytes_per_second(1);
     ASSERT_TRUE(broker->move_to(from == "/a" ? "/b" : "/a"));
-    const Offset copied = broker->partition->future()->log().log_end_offset();
+    const Offset copied = broker->partition->mover().future()->log().log_end_offset();
     broker->moves->set_bytes_per_second(1);
     broker->pass(milliseconds{10'000});
-    ASSERT_EQ(broker->partition->future()->log().log_end_offset(), copied);
+    ASSERT_EQ(broker->partition->mover().future()->log().log_end_offset(), copied);
 
     broker->moves->set_bytes_per_second(rate);
     broker->pass(milliseconds{1000});
 
-    const auto& future = broker->partition->future();
+    const auto& future = broker->partition->mover().future();
     EXPECT_TRUE(future == nullptr || future->log().log_end_offset() > copied);
     broker->settle();
     EXPECT_NE(broker->dir(), from);
@@ -215,7 +215,7 @@ TEST_F(LogDirMovesTest, AReplicaMovesWithEverythingThatItsLogKnows) {
   OwnedBytes expected;
   for (int i = 0; i < 20; ++i) extend(expected, broker->append(42, i));
   broker->pass(milliseconds{1});
-  ASSERT_TRUE(broker->run(broker->home(), broker->partition->delete_records(Offset{3}, broker->clock.now())));
+  ASSERT_TRUE(broker->run(broker->home(), broker->partition->upkeep().delete_records(Offset{3}, broker->clock.now())));
   const auto epochs = broker->partition->log().leader_epochs().entries();
 
   ASSERT_TRUE(broker->move_to("/b"));
@@ -224,7 +224,7 @@ TEST_F(LogDirMovesTest, AReplicaMovesWithEverythingThatItsLogKnows) {
 
   EXPECT_EQ(broker->dir(), "/b");
   EXPECT_EQ(assigned, kTargetDirId);
-  EXPECT_EQ(broker->partition->future(), nullptr);
+  EXPECT_EQ(broker->partition->mover().future(), nullptr);
   const storage::Log& log = broker->partition->log();
   EXPECT_EQ(log.log_start_offset(), Offset{3});
   EXPECT_EQ(log.log_end_offset(), Offset{25});
@@ -296,11 +296,11 @@ TEST_F(LogDirMovesTest, AFutureLogThatDisagreesIsCutBack) {
   ASSERT_TRUE(broker->move_to("/b"));
   broker->settle();
   // What a new leader's epoch makes of a follower's log.
-  ASSERT_TRUE(broker->partition->log().truncate_to(Offset{2}).run_inline());
+  ASSERT_TRUE(broker->partition->log().truncator().truncate_to(Offset{2}).run_inline());
   OwnedBytes other = storage::testing::make_batch({.value_bytes = 99});
-  ASSERT_TRUE(broker->partition->log().append_as_leader(other, Epoch{4}).run_inline());
+  ASSERT_TRUE(broker->partition->log().appender().append_as_leader(other, Epoch{4}).run_inline());
 
-  const auto future = broker->partition->future();
+  const auto future = broker->partition->mover().future();
   while (!future->copy_from(broker->partition->shared_log(), Epoch{4}, 1 << 20).run_inline()->is_caught_up) continue;
 
   EXPECT_EQ(future->log().log_end_offset(), Offset{3});
@@ -354,7 +354,7 @@ void expect_one_whole_log(storage::FaultyDisk& disk, Uuid& assigned, const Owned
   };
   check();
   broker.settle();  // A move goes on where it stopped.
-  EXPECT_EQ(broker.partition->future(), nullptr);
+  EXPECT_EQ(broker.partition->mover().future(), nullptr);
   check();
 }
 

@@ -60,7 +60,7 @@ struct LogManagerTest : ::testing::Test, testing::TestShards {
 
   void append(storage::Log& log) {
     OwnedBytes batch = storage::testing::make_batch({});
-    ASSERT_TRUE(log.append_as_leader(batch, Epoch{0}).run_inline());
+    ASSERT_TRUE(log.appender().append_as_leader(batch, Epoch{0}).run_inline());
   }
 
   // Gives partition 0 this offset in all checkpoints of `dir`.
@@ -216,7 +216,7 @@ struct LogManagerGaps : LogManagerTest {
     is_replicated = true;
     auto log = storage::Log::open(disk, {"/a/t-0", {}, id_of(0).key.topic_id, true}, clock);
     for (int i = 0; i < 6; ++i) {
-      if (i % 2 == 0) static_cast<void>((*log)->roll().run_inline());
+      if (i % 2 == 0) static_cast<void>((*log)->appender().roll().run_inline());
       append(**log);
     }
     ASSERT_TRUE((*log)->close().run_inline());

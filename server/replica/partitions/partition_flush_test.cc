@@ -22,11 +22,11 @@ struct PartitionFlush : ::testing::Test, TestBroker {
     return partition;
   }
   Pending<Result<void>> await_flushed(const std::shared_ptr<Partition>& partition, std::int64_t end) {
-    return start(home(partition), partition->await_flushed(Offset{end}));
+    return start(home(partition), partition->flusher().await_flushed(Offset{end}));
   }
   Pending<Result<void>> await_committed(const std::shared_ptr<Partition>& partition, std::int64_t end) {
     return start(home(partition),
-                 partition->await_committed(Offset{end}, partition->state().leader_epoch(), after(60'000)));
+                 partition->appender().await_committed(Offset{end}, partition->state().leader_epoch(), after(60'000)));
   }
   void release_one() {
     held.release_one();
@@ -116,8 +116,8 @@ TEST_F(PartitionFlush, ANewEpochBeginsWhereTheLogEnds) {
   const auto partition = lead_one(1);
   append(partition, 4);
 
-  const auto became =
-      start(home(partition), partition->become_leader({NodeId{1}, Epoch{7}, 7, {NodeId{1}}, {NodeId{1}}, {}, {}}));
+  const auto became = start(
+      home(partition), partition->roles().become_leader({NodeId{1}, Epoch{7}, 7, {NodeId{1}}, {NodeId{1}}, {}, {}}));
   EXPECT_FALSE(*became) << "what was appended is settled first";
   held.release_all();
   turns();
@@ -133,7 +133,7 @@ TEST_F(PartitionFlush, WhoLosesLeadershipDuringASyncIsAnsweredByTheSync) {
   const auto flushed = await_flushed(partition, 1);
   const auto became =
       start(home(partition),
-            partition->become_follower({NodeId{2}, Epoch{7}, 7, {NodeId{1}, NodeId{2}}, {NodeId{2}}, {}, {}}));
+            partition->roles().become_follower({NodeId{2}, Epoch{7}, 7, {NodeId{1}, NodeId{2}}, {NodeId{2}}, {}, {}}));
   held.release_all();
   turns();
 

@@ -5,8 +5,6 @@
 namespace muir::server {
 namespace {
 
-using Recopy = Partition::Recopy;
-
 const NodeId kSelf{1}, kSecond{2}, kThird{3};
 
 // A leader with three records, whose first batch is damaged.  min.insync.replicas is 2.
@@ -23,40 +21,40 @@ struct PartitionRecopy : ::testing::Test, testing::TestBroker {
 
   void follow_with(std::vector<NodeId> isr) {
     ++epoch;
-    EXPECT_TRUE(
-        run(home(partition), partition->become_follower({kSecond, Epoch{1}, epoch, all, std::move(isr), {}, {}})));
+    EXPECT_TRUE(run(home(partition),
+                    partition->roles().become_follower({kSecond, Epoch{1}, epoch, all, std::move(isr), {}, {}})));
   }
   Task<bool> ask() {
-    partition->copy_again_from(Offset{0});
+    partition->recopier().copy_again_from(Offset{0});
     co_return true;
   }
-  bool truncate() { return run(home(partition), partition->truncate_for_recopy()).has_value(); }
+  bool truncate() { return run(home(partition), partition->recopier().truncate_for_recopy()).has_value(); }
 };
 
 TEST_F(PartitionRecopy, TruncatesOnlyAfterItHasLeftTheIsr) {
   run(home(partition), ask());
   EXPECT_EQ(withdrawals, 1);
   follow_with(all);
-  EXPECT_EQ(partition->check_recopy(), Recopy::leaving_isr);
+  EXPECT_EQ(partition->recopier().check_recopy(), Recopy::leaving_isr);
   EXPECT_FALSE(truncate());
   follow_with({kSecond, kThird});
   EXPECT_TRUE(truncate());
   EXPECT_EQ(partition->log().log_end_offset(), Offset{0});
-  EXPECT_EQ(partition->check_recopy(), Recopy::none);
+  EXPECT_EQ(partition->recopier().check_recopy(), Recopy::none);
 }
 
 TEST_F(PartitionRecopy, AFollowerOutsideTheIsrWaitsForANewPartitionEpoch) {
   follow_with({kSecond, kThird});
   run(home(partition), ask());
-  EXPECT_EQ(partition->check_recopy(), Recopy::leaving_isr);
+  EXPECT_EQ(partition->recopier().check_recopy(), Recopy::leaving_isr);
   follow_with({kSecond, kThird});
-  EXPECT_EQ(partition->check_recopy(), Recopy::may_truncate);
+  EXPECT_EQ(partition->recopier().check_recopy(), Recopy::may_truncate);
 }
 
 TEST_F(PartitionRecopy, KeepsItsRecordsWhileItIsEligibleAsALeader) {
   run(home(partition), ask());
   follow_with({kSecond});
-  EXPECT_EQ(partition->check_recopy(), Recopy::none);
+  EXPECT_EQ(partition->recopier().check_recopy(), Recopy::none);
   follow_with({kSecond, kThird});
   EXPECT_FALSE(truncate());
   EXPECT_EQ(partition->log().log_end_offset(), Offset{3});
@@ -67,14 +65,14 @@ TEST_F(PartitionRecopy, ALeaderOfASmallIsrOnlyHandsOver) {
   run(home(partition), ask());
   EXPECT_EQ(withdrawals, 1);
   follow_with({kSecond, kThird});
-  EXPECT_EQ(partition->check_recopy(), Recopy::none);
+  EXPECT_EQ(partition->recopier().check_recopy(), Recopy::none);
 }
 
 TEST_F(PartitionRecopy, FetchesAgainIfTheControllerDoesNotRemoveIt) {
   follow_with(all);
   run(home(partition), ask());
   pass(std::chrono::minutes{1});
-  EXPECT_EQ(partition->check_recopy(), Recopy::none);
+  EXPECT_EQ(partition->recopier().check_recopy(), Recopy::none);
 }
 
 }  // namespace

@@ -21,7 +21,7 @@ FetchReader follower(int id = 2, std::int64_t epoch = 102) {
 struct PartitionTest : ::testing::Test, testing::TestBroker {
   Pending<Result<void>> await_committed(const std::shared_ptr<Partition>& partition, std::int64_t end, int ms) {
     return start(home(partition),
-                 partition->await_committed(Offset{end}, partition->state().leader_epoch(), after(ms)));
+                 partition->appender().await_committed(Offset{end}, partition->state().leader_epoch(), after(ms)));
   }
 };
 
@@ -49,16 +49,16 @@ TEST_F(PartitionTest, AVerificationDoesNotOutlastTheLeadership) {
   OwnedBytes batch = storage::testing::make_batch(
       {.producer_id = 7, .producer_epoch = 0, .base_sequence = 0, .is_transactional = true});
   const auto append_with = [&](storage::TransactionChecks checks) {
-    return run(home(partition), partition->append(batch, true, storage::AppendOrigin::client, checks)).error;
+    return run(home(partition), partition->appender().append(batch, true, storage::AppendOrigin::client, checks)).error;
   };
-  const storage::TransactionChecks before = *partition->begin_verification(unverified);
+  const storage::TransactionChecks before = *partition->appender().begin_verification(unverified);
 
   follow(partition, 1);
-  EXPECT_EQ(partition->begin_verification(unverified).error(), ReplicaErrc::not_leader_or_follower);
+  EXPECT_EQ(partition->appender().begin_verification(unverified).error(), ReplicaErrc::not_leader_or_follower);
   lead(partition, kAlone, kAlone, 2);
 
   EXPECT_EQ(append_with(before), ReplicaErrc::not_leader_or_follower);
-  EXPECT_FALSE(append_with(*partition->begin_verification(unverified)));
+  EXPECT_FALSE(append_with(*partition->appender().begin_verification(unverified)));
 }
 
 TEST_F(PartitionTest, OnlyTheLeaderAppends) {
@@ -104,7 +104,7 @@ TEST_F(PartitionTest, AFollowerOnAFullDiskLeavesOnlyAnIsrThatCommitsWithoutIt) {
   disk.set_capacity(0);
   for (const auto& partition : {needed, spare, spare}) {
     follow(partition, 0);
-    EXPECT_FALSE(run(home(partition), partition->append_fetched(batch, Epoch{0}, Offset{0}, Offset{0})));
+    EXPECT_FALSE(run(home(partition), partition->follower().append_fetched(batch, Epoch{0}, Offset{0}, Offset{0})));
     EXPECT_EQ(withdrawals, partition == needed ? 0 : 1);
   }
 }
@@ -112,10 +112,10 @@ TEST_F(PartitionTest, AFollowerOnAFullDiskLeavesOnlyAnIsrThatCommitsWithoutIt) {
 TEST_F(PartitionTest, AFollowerCopiesALogThatStartsWithinABatch) {
   const auto partition = open(0);
   follow(partition, 0);
-  ASSERT_TRUE(run(home(partition), partition->restart_at(Offset{7}, Epoch{0})));
+  ASSERT_TRUE(run(home(partition), partition->follower().restart_at(Offset{7}, Epoch{0})));
   const OwnedBytes batch = storage::testing::make_batch({.records = 5, .base_offset = 5, .leader_epoch = 0});
 
-  ASSERT_TRUE(run(home(partition), partition->append_fetched(batch, Epoch{0}, Offset{10}, Offset{7})));
+  ASSERT_TRUE(run(home(partition), partition->follower().append_fetched(batch, Epoch{0}, Offset{10}, Offset{7})));
 
   EXPECT_EQ(partition->log().log_start_offset(), Offset{7});
   EXPECT_EQ(partition->log().log_end_offset(), Offset{10});
@@ -127,8 +127,8 @@ TEST_F(PartitionTest, ACommitDoesNotWaitForAFollowerWhoseDiskIsOffline) {
   ASSERT_TRUE(read(partition, 0, follower()));
   append(partition);
 
-  ASSERT_TRUE(
-      run(home(partition), partition->become_leader({NodeId{1}, Epoch{0}, 1, kBoth, kAlone, {}, {}, {NodeId{2}}})));
+  ASSERT_TRUE(run(home(partition),
+                  partition->roles().become_leader({NodeId{1}, Epoch{0}, 1, kBoth, kAlone, {}, {}, {NodeId{2}}})));
 
   EXPECT_EQ(partition->state().high_watermark(), Offset{1});
 }
@@ -152,13 +152,13 @@ TEST_F(PartitionTest, ARecordThatWasReplacedBeforeTheWaitBeganIsNotAcknowledged)
   lead(partition, kBoth, kBoth);
   const auto replaced = append(partition);
   follow(partition, 1);
-  ASSERT_TRUE(run(home(partition), partition->truncate_to(Offset{0}, Epoch{1})));
+  ASSERT_TRUE(run(home(partition), partition->follower().truncate_to(Offset{0}, Epoch{1})));
   lead(partition, kBoth, kAlone, 2);
   append(partition);
   ASSERT_EQ(partition->state().high_watermark(), replaced.end_offset());
 
-  const auto committed =
-      run(home(partition), partition->await_committed(replaced.end_offset(), replaced.leader_epoch, after(0)));
+  const auto committed = run(
+      home(partition), partition->appender().await_committed(replaced.end_offset(), replaced.leader_epoch, after(0)));
 
   ASSERT_FALSE(committed);
   EXPECT_EQ(committed.error(), ReplicaErrc::not_leader_or_follower);
@@ -171,7 +171,8 @@ TEST_F(PartitionTest, ANewEpochOfTheSameLeaderAcknowledgesRecordsOfTheOneBefore)
 
   lead(partition, kBoth, kAlone, 1);
 
-  EXPECT_TRUE(run(home(partition), partition->await_committed(appended.end_offset(), appended.leader_epoch, after(0))));
+  EXPECT_TRUE(run(home(partition),
+                  partition->appender().await_committed(appended.end_offset(), appended.leader_epoch, after(0))));
 }
 
 TEST_F(PartitionTest, ACommitWaitsForTheFollower) {
@@ -271,17 +272,17 @@ TEST_F(PartitionTest, ADivergedReaderIsToldWhereItsEpochEnded) {
   EXPECT_EQ(diverged->diverging_epoch->end_offset, Offset{2});
   EXPECT_EQ(diverged->records.size_bytes, 0u);
   EXPECT_FALSE(read(partition, 2, {}, {}, Epoch{3})->diverging_epoch);
-  EXPECT_EQ(partition->epoch_end_offset({}, Epoch{1}, true)->end_offset, Offset{2});
-  EXPECT_EQ(partition->epoch_end_offset({}, Epoch{0}, true)->end_offset,
+  EXPECT_EQ(partition->reader().epoch_end_offset({}, Epoch{1}, true)->end_offset, Offset{2});
+  EXPECT_EQ(partition->reader().epoch_end_offset({}, Epoch{0}, true)->end_offset,
             Offset{0});  // Before the first: nothing of it.
-  EXPECT_EQ(partition->epoch_end_offset({}, Epoch{9}, true)->end_offset, kNoOffset);
+  EXPECT_EQ(partition->reader().epoch_end_offset({}, Epoch{9}, true)->end_offset, kNoOffset);
 }
 
 TEST_F(PartitionTest, SpecialTimestampsAreAnswered) {
   const auto partition = open_leader(0);
   append(partition, 3);
   const auto offset_for = [&](std::int64_t timestamp) {
-    return *run(home(partition), partition->offset_for(timestamp, FetchIsolation::high_watermark, {}, true));
+    return *run(home(partition), partition->reader().offset_for(timestamp, FetchIsolation::high_watermark, {}, true));
   };
 
   EXPECT_EQ(offset_for(kLatestTimestamp), (storage::TimestampedOffset{kNoTimestamp, Offset{3}, Epoch{0}}));
@@ -300,7 +301,7 @@ TEST_F(PartitionTest, ALeaderThatHasNotCaughtUpKnowsNoLatestOffset) {
   append(partition, 3);
   lead(partition, kBoth, kBoth, 1);
   const auto offset_for = [&](std::int64_t timestamp, std::optional<FetchIsolation> isolation) {
-    return run(home(partition), partition->offset_for(timestamp, isolation, {}, true));
+    return run(home(partition), partition->reader().offset_for(timestamp, isolation, {}, true));
   };
 
   const auto client = FetchIsolation::high_watermark;
@@ -316,7 +317,7 @@ TEST_F(PartitionTest, DeletedRecordsAreGoneWhenEveryLiveReplicaSaysSo) {
   append(partition, 3);
   ASSERT_TRUE(read(partition, 3, follower()));
   const auto remove = [&](std::int64_t offset) {
-    return start(home(partition), partition->delete_records(Offset{offset}, after(1000)));
+    return start(home(partition), partition->upkeep().delete_records(Offset{offset}, after(1000)));
   };
 
   EXPECT_EQ((*remove(4))->error(), ReplicaErrc::offset_out_of_range);
@@ -338,7 +339,7 @@ TEST_F(PartitionTest, ACompactedTopicKeepsItsRecords) {
   const auto partition = open(0, config);
   lead(partition);
 
-  const auto removed = run(home(partition), partition->delete_records(Offset{0}, after(0)));
+  const auto removed = run(home(partition), partition->upkeep().delete_records(Offset{0}, after(0)));
 
   EXPECT_EQ(removed.error(), ReplicaErrc::policy_violation);
 }
@@ -358,8 +359,8 @@ TEST_F(PartitionTest, AWatchIsToldOnceATurnHoweverMuchHasMoved) {
   // Both begin within one turn.
   struct Both {
     static Task<bool> append(std::shared_ptr<Partition> partition, MutableByteView first, MutableByteView second) {
-      const auto one = co_await partition->append(first, false, storage::AppendOrigin::client);
-      const auto two = co_await partition->append(second, false, storage::AppendOrigin::client);
+      const auto one = co_await partition->appender().append(first, false, storage::AppendOrigin::client);
+      const auto two = co_await partition->appender().append(second, false, storage::AppendOrigin::client);
       co_return !one.error && !two.error;
     }
   };
@@ -370,12 +371,12 @@ TEST_F(PartitionTest, AWatchIsToldOnceATurnHoweverMuchHasMoved) {
 }
 
 Task<std::uint64_t> check_isr(std::shared_ptr<Partition> partition, ShardReplicas& replicas) {
-  partition->check_isr();
+  partition->roles().check_isr();
   co_return replicas.moves();
 }
 
 Task<std::uint64_t> do_chores(std::shared_ptr<Partition> partition, ShardReplicas& replicas) {
-  co_await partition->do_chores();
+  co_await partition->upkeep().do_chores();
   co_return replicas.moves();
 }
 

@@ -123,8 +123,8 @@ struct TestBroker : TestShards {
   void lead(const std::shared_ptr<Partition>& partition, std::vector<NodeId> replicas_of = {NodeId{1}},
             std::vector<NodeId> isr = {NodeId{1}}, int epoch = 0) {
     const auto became =
-        run(home(partition),
-            partition->become_leader({NodeId{1}, Epoch{epoch}, epoch, std::move(replicas_of), std::move(isr), {}, {}}));
+        run(home(partition), partition->roles().become_leader(
+                                 {NodeId{1}, Epoch{epoch}, epoch, std::move(replicas_of), std::move(isr), {}, {}}));
     EXPECT_TRUE(became);
   }
 
@@ -132,7 +132,7 @@ struct TestBroker : TestShards {
   void follow(const std::shared_ptr<Partition>& partition, int epoch) {
     const std::vector<NodeId> both{NodeId{1}, NodeId{2}};
     const auto became =
-        run(home(partition), partition->become_follower({NodeId{2}, Epoch{epoch}, epoch, both, both, {}, {}}));
+        run(home(partition), partition->roles().become_follower({NodeId{2}, Epoch{epoch}, epoch, both, both, {}, {}}));
     EXPECT_TRUE(became);
   }
 
@@ -144,16 +144,16 @@ struct TestBroker : TestShards {
 
   Shard& home(const std::shared_ptr<Partition>& partition) { return replicas.home_of(partition->id().key); }
 
-  Partition::Append append(const std::shared_ptr<Partition>& partition, int records = 1, bool all_in_sync = true,
-                           std::size_t value_bytes = 10) {
+  AppendResult append(const std::shared_ptr<Partition>& partition, int records = 1, bool all_in_sync = true,
+                      std::size_t value_bytes = 10) {
     OwnedBytes batch = storage::testing::make_batch({.records = records, .value_bytes = value_bytes});
-    return run(home(partition), partition->append(batch, all_in_sync, storage::AppendOrigin::client));
+    return run(home(partition), partition->appender().append(batch, all_in_sync, storage::AppendOrigin::client));
   }
 
   Result<PartitionRead> read(const std::shared_ptr<Partition>& partition, std::int64_t offset, FetchReader reader = {},
                              std::optional<Epoch> current = {}, std::optional<Epoch> last_fetched = {}) {
-    return run(home(partition),
-               partition->read({Offset{offset}, 1 << 20, true, current, last_fetched, Offset{0}, true}, reader));
+    return run(home(partition), partition->reader().read(
+                                    {Offset{offset}, 1 << 20, true, current, last_fetched, Offset{0}, true}, reader));
   }
 
   Instant after(int ms) const { return clock.now() + std::chrono::milliseconds(ms); }

@@ -23,8 +23,8 @@ struct AppendResult {
 };
 
 // An append that waits in its partition for the end of the loop turn.  `co_await queued` waits until `result` is set.
-// Owner: the request.  Between Partition::submit() and its end it stays at its address, and only the partition's shard
-// uses it.
+// Owner: the request.  Between PartitionAppender::submit() and its end it stays at its address, and only the
+// partition's shard uses it.
 struct QueuedAppend {
   storage::LeaderAppend append;
   bool all_in_sync = false;  // acks=-1

@@ -16,7 +16,7 @@ struct QueuedAppendTest : ::testing::Test, TestBroker {
 
   // Submits all appends in one loop turn, and waits for them.
   Task<bool> submit_all(std::shared_ptr<Partition> partition, bool stops = false) {
-    for (QueuedAppend& one : queued) partition->submit(one);
+    for (QueuedAppend& one : queued) partition->appender().submit(one);
     if (stops) {
       partition->stop(ReplicaErrc::unknown_topic_or_partition);
       replicas.at_home_of(partition->id().key).forget(partition->id().key);

@@ -46,13 +46,13 @@ Task<std::vector<PartitionOffsets>> offsets_at_home(ShardReplicas& replicas) {
   for (const auto& partition : replicas.all()) {
     if (budget.is_spent(1)) co_await budget.next();
     all.push_back(offsets_of(partition->id(), partition->log()));
-    if (partition->future()) all.push_back(offsets_of(partition->id(), partition->future()->log()));
+    if (partition->mover().future()) all.push_back(offsets_of(partition->id(), partition->mover().future()->log()));
   }
   co_return all;
 }
 
 Task<void> close_future(std::shared_ptr<Partition> partition, std::vector<std::string>& dirty) {
-  const auto future = partition->future();
+  const auto future = partition->mover().future();
   if (future == nullptr) co_return;
   const auto closed = co_await future->close();
   if (closed) co_return;
@@ -66,7 +66,7 @@ Task<void> retain_at_home(ShardReplicas& replicas) {
   TurnBudget budget;
   for (const auto& partition : replicas.all()) {
     if (budget.is_spent(1)) co_await budget.next();
-    if (!partition->log().config().cleanup_compact) co_await partition->apply_retention();
+    if (!partition->log().config().cleanup_compact) co_await partition->upkeep().apply_retention();
   }
 }
 
@@ -74,7 +74,7 @@ Task<void> do_chores_at_home(ShardReplicas& replicas) {
   TurnBudget budget;
   for (const auto& partition : replicas.take_those_with_timed_chores()) {
     if (budget.is_spent(1)) co_await budget.next();
-    co_await partition->do_chores();
+    co_await partition->upkeep().do_chores();
   }
 }
 
@@ -82,7 +82,7 @@ Task<void> forget_producers_at_home(ShardReplicas& replicas) {
   TurnBudget budget;
   for (const auto& partition : replicas.all()) {
     if (budget.is_spent(1)) co_await budget.next();
-    partition->forget_expired_producers();
+    partition->log().appender().forget_expired_producers();
   }
 }
 
@@ -90,7 +90,7 @@ Task<void> check_isrs_at_home(ShardReplicas& replicas) {
   TurnBudget budget;
   for (const auto& partition : replicas.all()) {
     if (budget.is_spent(1)) co_await budget.next();
-    partition->check_isr();
+    partition->roles().check_isr();
   }
 }
 
@@ -130,7 +130,7 @@ struct StoppedMove {
 Task<std::vector<StoppedMove>> take_offline_at_home(ShardReplicas& replicas, std::string dir) {
   std::vector<StoppedMove> stopped;
   for (const auto& partition : replicas.all()) {
-    const auto future = partition->future();
+    const auto future = partition->mover().future();
     if (LogManager::dir_of(partition->log().directory()) == dir) {
       partition->stop(ReplicaErrc::kafka_storage_error);
       replicas.mark_offline(partition->id().key);
@@ -139,7 +139,7 @@ Task<std::vector<StoppedMove>> take_offline_at_home(ShardReplicas& replicas, std
       if (!closed) log_warn("Failed to close future log", field("dir", future->log().directory()));
       stopped.push_back({partition->id().key, dir, future->is_assigned});
     } else if (future != nullptr && LogManager::dir_of(future->log().directory()) == dir) {
-      static_cast<void>(co_await partition->give_up_future());
+      static_cast<void>(co_await partition->mover().give_up_future());
       stopped.push_back({partition->id().key, LogManager::dir_of(partition->log().directory()), future->is_assigned});
     }
   }

@@ -46,9 +46,9 @@ Task<void> host_replica(ShardReplicas& replicas, const PartitionHost& host, Repl
   const bool leads = change.registration.leader == self;
   Result<void> became = ok();
   if (leads) {
-    became = co_await partition->become_leader(change.registration);
+    became = co_await partition->roles().become_leader(change.registration);
   } else {
-    became = co_await partition->become_follower(change.registration);
+    became = co_await partition->roles().become_follower(change.registration);
   }
   if (became && !leads && host.follow) host.follow(partition);
   if (!became)
@@ -87,7 +87,7 @@ Task<std::vector<DeletedLog>> apply_at_home(ShardReplicas& replicas, const Parti
     const auto why = gone ? ReplicaErrc::unknown_topic_or_partition : ReplicaErrc::not_leader_or_follower;
     auto log = co_await delete_replica(partition, why);
     deleted.push_back(std::move(log));
-    const auto future = co_await partition->give_up_future();
+    const auto future = co_await partition->mover().give_up_future();
     if (future == nullptr) continue;
     auto future_log = co_await delete_future(future);
     deleted.push_back(std::move(future_log));

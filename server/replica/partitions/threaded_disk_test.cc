@@ -276,7 +276,7 @@ TEST_F(ThreadedDiskTest, AShardServesOthersWhileManyBytesAreWritten) {
 using Appended = std::vector<std::optional<Result<storage::AppendInfo>>>;
 
 Task<void> append_one(storage::Log* log, OwnedBytes* batch, std::optional<Result<storage::AppendInfo>>* result) {
-  auto appended = co_await log->append_as_leader(*batch, Epoch{0}, storage::AppendOrigin::client, nullptr);
+  auto appended = co_await log->appender().append_as_leader(*batch, Epoch{0}, storage::AppendOrigin::client, nullptr);
   result->emplace(std::move(appended));
 }
 

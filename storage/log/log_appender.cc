@@ -1,19 +1,24 @@
-// How batches get into a Log.
+#include "storage/log/log_appender.h"
+
 #include <algorithm>
+#include <cstdint>
+#include <limits>
+#include <optional>
+#include <utility>
+#include <vector>
 
 #include <boost/container/small_vector.hpp>
 
 #include "storage/disk/memory_file.h"
-#include "storage/log/file_names.h"
+#include "storage/log/aborted_txn.h"
+#include "storage/log/errc.h"
 #include "storage/log/gathered_appends.h"
-#include "storage/log/log.h"
 #include "storage/log/log_encryption.h"
 #include "storage/log/old_message_header.h"
 #include "storage/log/record_validator.h"
 #include "wire/record/legacy_batch.h"
 
 namespace muir::storage {
-
 namespace {
 
 // A message of format 0 or 1, which a leader, or a log that is being moved, still has.
@@ -61,8 +66,21 @@ RecordValidator& validator_of_this_thread() {
 
 }  // namespace
 
-Task<Result<AppendInfo>> Log::append_as_leader(MutableByteView records, Epoch leader_epoch, AppendOrigin origin,
-                                               RecordRejection* rejection, TransactionChecks checks) {
+Task<Result<void>> LogAppender::assign_epoch_start_offset(Epoch epoch, Offset start_offset) {
+  const auto turn = co_await state_.changes.turn();
+  const auto may = state_.usable();
+  if (!may) co_return may;
+  state_.epochs.assign(epoch, start_offset);
+  co_return ok();
+}
+
+void LogAppender::forget_expired_producers() {
+  state_.producers.remove_expired(state_.clock.wall_ms(), state_.config.producer_id_expiration_ms);
+  guards_.remove_expired(state_.clock.wall_ms(), state_.config.producer_id_expiration_ms);
+}
+
+Task<Result<AppendInfo>> LogAppender::append_as_leader(MutableByteView records, Epoch leader_epoch, AppendOrigin origin,
+                                                       RecordRejection* rejection, TransactionChecks checks) {
   if (origin == AppendOrigin::replication || origin == AppendOrigin::raft_leader) {
     auto given = co_await append_given(records, leader_epoch, origin);
     co_return given;
@@ -74,12 +92,12 @@ Task<Result<AppendInfo>> Log::append_as_leader(MutableByteView records, Epoch le
   co_return append.info;
 }
 
-Task<void> Log::append_together(std::span<LeaderAppend* const> appends, Epoch leader_epoch) {
-  const auto turn = co_await changes_.turn();
+Task<void> LogAppender::append_together(std::span<LeaderAppend* const> appends, Epoch leader_epoch) {
+  const auto turn = co_await state_.changes.turn();
   GatheredAppends gathered(appends.size());
   for (LeaderAppend* append : appends) {
     AppendBatches batches{append->origin, append->checks, &append->info};
-    auto taken = co_await validate_at(gathered.end_offset(log_end_offset_), leader_epoch, *append, batches);
+    auto taken = co_await validate_at(gathered.end_offset(state_.log_end_offset), leader_epoch, *append, batches);
     // If this write fails, the offsets of `batches` are wrong, so it fails too.
     if (taken && !may_join(gathered, batches)) taken = co_await write(gathered);
     if (taken) taken = co_await gather(batches, gathered);
@@ -88,32 +106,32 @@ Task<void> Log::append_together(std::span<LeaderAppend* const> appends, Epoch le
   static_cast<void>(co_await write(gathered));
 }
 
-Task<Result<void>> Log::validate_at(Offset next_offset, Epoch leader_epoch, LeaderAppend& append,
-                                    AppendBatches& batches) {
+Task<Result<void>> LogAppender::validate_at(Offset next_offset, Epoch leader_epoch, LeaderAppend& append,
+                                            AppendBatches& batches) {
   const MutableByteView records = append.records;
-  AppendTarget target{.topic = name_.topic, .partition = name_.partition, .next_offset = next_offset};
+  AppendTarget target{.topic = state_.name.topic, .partition = state_.name.partition, .next_offset = next_offset};
   target.leader_epoch = leader_epoch;
-  target.now_ms = clock_.wall_ms();
+  target.now_ms = state_.clock.wall_ms();
   target.from_client = append.origin == AppendOrigin::client;
   target.ignores_batch_size = !target.from_client && is_control_batch(records);  // Or its transaction never ends.
   RecordRejection refusal;
   Result<void> validated = Errc::record_too_large;
-  const auto here_max = unfolded_here_max(records, config_);
+  const auto here_max = unfolded_here_max(records, state_.config);
   if (here_max) {
     target.unfolded_bytes_max = *here_max;
-    validated = validate(records, config_, target, batches, refusal);
+    validated = validate(records, state_.config, target, batches, refusal);
   }
-  const bool may_unfold_further = std::cmp_greater(config_.decompressed_batch_max_bytes, here_max.value_or(0));
+  const bool may_unfold_further = std::cmp_greater(state_.config.decompressed_batch_max_bytes, here_max.value_or(0));
   if (!validated && validated.error() == Errc::record_too_large && may_unfold_further) {
-    auto aside = co_await validate_aside(records, target, batches, refusal);
-    validated = std::move(aside);
+    const auto aside = co_await validate_aside(records, target, batches, refusal);
+    validated = aside;
   }
   if (!validated) append.rejection = std::move(refusal);
   co_return validated;
 }
 
-Result<void> Log::validate(MutableByteView records, const LogConfig& config, const AppendTarget& target,
-                           AppendBatches& batches, RecordRejection& rejection) {
+Result<void> LogAppender::validate(MutableByteView records, const LogConfig& config, const AppendTarget& target,
+                                   AppendBatches& batches, RecordRejection& rejection) {
   auto validated = validator_of_this_thread().validate(records, config, target);
   if (!validated) {
     rejection = std::move(validated).error();
@@ -133,27 +151,28 @@ Result<void> Log::validate(MutableByteView records, const LogConfig& config, con
 }
 
 // What may take long is done where it holds up nobody but this log's next append.
-Task<Result<void>> Log::validate_aside(MutableByteView records, const AppendTarget& target, AppendBatches& batches,
-                                       RecordRejection& rejection) {
-  const LogConfig config = config_;  // What changes meanwhile counts from the next batch on.
+Task<Result<void>> LogAppender::validate_aside(MutableByteView records, const AppendTarget& target,
+                                               AppendBatches& batches, RecordRejection& rejection) {
+  const LogConfig config = state_.config;  // What changes meanwhile counts from the next batch on.
   AppendTarget unbounded = target;
   unbounded.unfolded_bytes_max = std::numeric_limits<std::size_t>::max();
   Result<void> validated = ok();
-  const auto done = co_await disk_.aside([&] { validated = validate(records, config, unbounded, batches, rejection); });
+  const auto done =
+      co_await state_.disk.aside([&] { validated = validate(records, config, unbounded, batches, rejection); });
   if (!done) co_return done.error();
   co_return validated;
 }
 
-Task<Result<AppendInfo>> Log::append_as_follower(ByteView records, Epoch leader_epoch) {
+Task<Result<AppendInfo>> LogAppender::append_as_follower(ByteView records, Epoch leader_epoch) {
   auto given = co_await append_given(records, leader_epoch, AppendOrigin::replication);
-  if (!given || !flush_is_due()) co_return given;
-  const auto flushed = co_await flush();
+  if (!given || !flusher_.flush_is_due()) co_return given;
+  const auto flushed = co_await flusher_.flush();
   if (!flushed) co_return flushed.error();
   co_return given;
 }
 
 // Takes the batches of `records` up to the first that its origin may not hand over now.
-Result<void> Log::take_given(ByteView records, Epoch leader_epoch, AppendBatches& batches) {
+Result<void> LogAppender::take_given(ByteView records, Epoch leader_epoch, AppendBatches& batches) {
   wire::BatchWalker walker(records);
   for (;;) {
     const auto step = walker.next();
@@ -161,7 +180,7 @@ Result<void> Log::take_given(ByteView records, Epoch leader_epoch, AppendBatches
     if (!*step) return ok();
     const auto batch = wire::BatchView::parse((*step)->bytes);
     if (!batch && batch.error() == wire::RecordErrc::old_format) {
-      if (encryption_) return Errc::unsupported_message_format;  // Only format v2 can be encrypted.
+      if (state_.encryption) return Errc::unsupported_message_format;  // Only format v2 can be encrypted.
       const auto header = old_message_of(**step, batches.origin);
       if (!header) return header.error();
       batches.add(*header, std::nullopt);
@@ -179,19 +198,19 @@ Result<void> Log::take_given(ByteView records, Epoch leader_epoch, AppendBatches
   }
 }
 
-Task<Result<AppendInfo>> Log::append_given(ByteView records, Epoch leader_epoch, AppendOrigin origin) {
+Task<Result<AppendInfo>> LogAppender::append_given(ByteView records, Epoch leader_epoch, AppendOrigin origin) {
   Result<AppendInfo> info;
   AppendBatches batches{origin, {}, &info};
   Result<void> taken = ok();
   if (records.size() > kPlainHereMax) {
-    const auto done = co_await disk_.aside([&] { taken = take_given(records, leader_epoch, batches); });
+    const auto done = co_await state_.disk.aside([&] { taken = take_given(records, leader_epoch, batches); });
     if (!done) co_return done.error();
   } else {
     taken = take_given(records, leader_epoch, batches);
   }
   if (!taken) co_return taken.error();
-  const auto turn = co_await changes_.turn();
-  if (!batches.headers.empty() && batches.headers.front().base_offset < log_end_offset_) {
+  const auto turn = co_await state_.changes.turn();
+  if (!batches.headers.empty() && batches.headers.front().base_offset < state_.log_end_offset) {
     co_return Errc::unexpected_append_offset;
   }
   GatheredAppends gathered(1);
@@ -203,25 +222,26 @@ Task<Result<AppendInfo>> Log::append_given(ByteView records, Epoch leader_epoch,
 
 // Returns whether the files become the same as if the gathered appends were written before `next`.  The first batch of
 // a segment decides when it is rolled, so it is written alone.
-bool Log::may_join(const GatheredAppends& gathered, const AppendBatches& next) const {
+bool LogAppender::may_join(const GatheredAppends& gathered, const AppendBatches& next) const {
   if (gathered.is_empty()) return true;
-  const Segment& active = *segments_.active();
+  const Segment& active = *state_.segments.active();
   const std::size_t count = gathered.appends().size();
   const std::size_t size = stored_bytes(gathered.size_bytes() + next.bytes.size(), count + 1);
   return gathered.has_room_for(next) && active.size_bytes() > 0 && active.has_index_room(count) &&
-         !active.should_roll(config_, next.max_timestamp, next.headers.back().last_offset(), size, clock_.wall_ms());
+         !active.should_roll(state_.config, next.max_timestamp, next.headers.back().last_offset(), size,
+                             state_.clock.wall_ms());
 }
 
-std::size_t Log::stored_bytes(std::size_t bytes, std::size_t batch_count) const {
-  return bytes + (encryption_ ? batch_count * kEncryptionTrailerBytes : 0);
+std::size_t LogAppender::stored_bytes(std::size_t bytes, std::size_t batch_count) const {
+  return bytes + (state_.encryption ? batch_count * kEncryptionTrailerBytes : 0);
 }
 
 // Checks `batches` against the state of the log and sets their result.  Moves them to `gathered`, unless there is
 // nothing to write.
-Task<Result<void>> Log::gather(AppendBatches& batches, GatheredAppends& gathered) {
-  const auto may = usable();
+Task<Result<void>> LogAppender::gather(AppendBatches& batches, GatheredAppends& gathered) {
+  const auto may = state_.usable();
   if (!may) co_return may;
-  *batches.result = AppendInfo{.log_start_offset = log_start_offset_};
+  *batches.result = AppendInfo{.log_start_offset = state_.log_start_offset};
   if (batches.headers.empty()) co_return ok();
   AppendInfo& info = **batches.result;
   info.first_offset = batches.headers.front().base_offset;
@@ -230,18 +250,18 @@ Task<Result<void>> Log::gather(AppendBatches& batches, GatheredAppends& gathered
   info.log_append_time = batches.log_append_time;
   info.size_bytes = batches.bytes.size();
 
-  if (encryption_) {
-    const auto prepared = co_await encryption_->prepare_for_writing();
-    if (!prepared) co_return failed(prepared.error());
+  if (state_.encryption) {
+    const auto prepared = co_await state_.encryption->prepare_for_writing();
+    if (!prepared) co_return state_.failed(prepared.error());
   }
-  for (const BatchHeader& header : batches.headers) epochs_.assign(header.leader_epoch, header.base_offset);
+  for (const BatchHeader& header : batches.headers) state_.epochs.assign(header.leader_epoch, header.base_offset);
   // A replica must take what its leader has, also after segment.bytes was lowered.  That gets a segment of its own.
-  const bool is_too_large = batches.bytes.size() > static_cast<std::size_t>(config_.segment_bytes);
+  const bool is_too_large = batches.bytes.size() > static_cast<std::size_t>(state_.config.segment_bytes);
   if (is_too_large && batches.origin != AppendOrigin::replication) co_return Errc::batch_list_too_large;
   const std::size_t size = stored_bytes(batches.bytes.size(), batches.headers.size());
-  if (gathered.is_empty() &&
-      segments_.active()->should_roll(config_, info.max_timestamp, info.last_offset, size, clock_.wall_ms())) {
-    const auto rolled = co_await roll_to(std::max(info.first_offset, log_end_offset_));
+  if (gathered.is_empty() && state_.segments.active()->should_roll(state_.config, info.max_timestamp, info.last_offset,
+                                                                   size, state_.clock.wall_ms())) {
+    const auto rolled = co_await roll_to(std::max(info.first_offset, state_.log_end_offset));
     if (!rolled) co_return rolled;
   }
   const auto checked = check_producers(batches, gathered, info);
@@ -250,16 +270,18 @@ Task<Result<void>> Log::gather(AppendBatches& batches, GatheredAppends& gathered
 }
 
 // Sets `batches.changes`.  For a duplicate it sets `info` to that of the original.
-Result<void> Log::check_producers(AppendBatches& batches, const GatheredAppends& gathered, AppendInfo& info) const {
+Result<void> LogAppender::check_producers(AppendBatches& batches, const GatheredAppends& gathered,
+                                          AppendInfo& info) const {
   // may_join() has checked the sequence of a batch that follows a gathered one; the state does not know that one yet.
   const BatchHeader& first = batches.headers.front();
   const bool is_in_sequence = first.has_producer_id() && gathered.last_batch_of(first.producer_id) != nullptr;
-  auto& changes = batches.changes.emplace(producers_, is_in_sequence ? AppendOrigin::coordinator : batches.origin);
+  auto& changes =
+      batches.changes.emplace(state_.producers, is_in_sequence ? AppendOrigin::coordinator : batches.origin);
   for (std::size_t i = 0; i < batches.headers.size(); ++i) {
     const BatchHeader& header = batches.headers[i];
     if (!header.has_producer_id()) continue;
     const bool may_repeat = batches.origin == AppendOrigin::client;
-    if (const BatchMetadata* const original = may_repeat ? producers_.find_duplicate(header) : nullptr) {
+    if (const BatchMetadata* const original = may_repeat ? state_.producers.find_duplicate(header) : nullptr) {
       info.first_offset = original->first_offset();
       info.last_offset = original->last_offset;
       info.log_append_time = original->timestamp;
@@ -267,7 +289,7 @@ Result<void> Log::check_producers(AppendBatches& batches, const GatheredAppends&
       return ok();
     }
     if (batches.origin != AppendOrigin::replication) {
-      const auto guarded = guards_.check(header, batches.origin, batches.checks, producers_);
+      const auto guarded = guards_.check(header, batches.origin, batches.checks, state_.producers);
       if (!guarded) return guarded;
     }
     const auto added = changes.add(header, batches.markers[i]);
@@ -278,7 +300,7 @@ Result<void> Log::check_producers(AppendBatches& batches, const GatheredAppends&
 
 // Writes and empties `gathered`.  A failed write is cut off, so on a full disk the appends are written again one by
 // one.  The first that does not fit fails, and so do those after it, whose offsets would leave a gap.
-Task<Result<void>> Log::write(GatheredAppends& gathered) {
+Task<Result<void>> LogAppender::write(GatheredAppends& gathered) {
   std::span<const AppendBatches> rest = gathered.appends();
   if (rest.empty()) co_return ok();
   auto written = co_await write_at_once(rest);
@@ -295,8 +317,8 @@ Task<Result<void>> Log::write(GatheredAppends& gathered) {
 }
 
 // Writes all of `appends` or nothing.
-Task<Result<void>> Log::write_at_once(std::span<const AppendBatches> appends) {
-  const auto may = usable();
+Task<Result<void>> LogAppender::write_at_once(std::span<const AppendBatches> appends) {
+  const auto may = state_.usable();
   if (!may) co_return may;
   boost::container::small_vector<ByteView, 8> parts;
   boost::container::small_vector<BatchHeader, 8> headers;
@@ -304,50 +326,51 @@ Task<Result<void>> Log::write_at_once(std::span<const AppendBatches> appends) {
     parts.push_back(batches.bytes);
     headers.insert(headers.end(), batches.headers.begin(), batches.headers.end());
   }
-  auto writing = encryption_ ? write_encrypted(appends, {headers.data(), headers.size()})
-                             : write_batches({parts.data(), parts.size()}, {headers.data(), headers.size()});
+  auto writing = state_.encryption ? write_encrypted(appends, {headers.data(), headers.size()})
+                                   : write_batches({parts.data(), parts.size()}, {headers.data(), headers.size()});
   const auto written = co_await writing;
   if (!written) co_return written;
   std::vector<AbortedTxn> aborted;
-  for (const AppendBatches& batches : appends) producers_.apply(*batches.changes, &aborted);
-  for (const AbortedTxn& txn : aborted) CHECK(segments_.active()->transaction_index().append(txn));
+  for (const AppendBatches& batches : appends) state_.producers.apply(*batches.changes, &aborted);
+  for (const AbortedTxn& txn : aborted) CHECK(state_.segments.active()->transaction_index().append(txn));
   for (const BatchHeader& header : headers) guards_.appended(header);
-  producers_.set_end_offset(log_end_offset_);
+  state_.producers.set_end_offset(state_.log_end_offset);
   co_return ok();
 }
 
-Task<Result<void>> Log::write_batches(std::span<const ByteView> parts, std::span<const BatchHeader> headers) {
-  const auto active = segments_.active();
+Task<Result<void>> LogAppender::write_batches(std::span<const ByteView> parts, std::span<const BatchHeader> headers) {
+  const auto active = state_.segments.active();
   std::uint32_t position = active->size_bytes();
   bool cut_back = true;
-  const auto written = co_await active->append(parts, headers, clock_.wall_ms(), &cut_back);
+  const auto written = co_await active->append(parts, headers, state_.clock.wall_ms(), &cut_back);
   if (!written) {
-    const Error error = failed(written.error());
-    if (!cut_back) offline_ = true;
+    const Error error = state_.failed(written.error());
+    if (!cut_back) state_.offline = true;
     co_return cut_back ? error : Error{Errc::log_offline};
   }
-  active->note_written(clock_.wall_ms());
+  active->note_written(state_.clock.wall_ms());
   for (const BatchHeader& header : headers) {
-    positions_.remember(header.base_offset, active->base_offset(), position);
+    state_.positions.remember(header.base_offset, active->base_offset(), position);
     position += header.size_bytes;
   }
-  log_end_offset_ = headers.back().last_offset() + 1;
+  state_.log_end_offset = headers.back().last_offset() + 1;
   co_return ok();
 }
 
 // Changes `headers` to describe the stored batches.
-Task<Result<void>> Log::write_encrypted(std::span<const AppendBatches> appends, std::span<BatchHeader> headers) {
+Task<Result<void>> LogAppender::write_encrypted(std::span<const AppendBatches> appends,
+                                                std::span<BatchHeader> headers) {
   std::size_t size = 0;
   for (BatchHeader& header : headers) {
     header.size_bytes += kEncryptionTrailerBytes;
     size += header.size_bytes;
   }
   MemoryFile buffer(size);
-  const LogEncryption::Target target{segments_.active()->base_offset(), truncations_};
+  const LogEncryption::Target target{state_.segments.active()->base_offset(), state_.truncations};
   MutableByteView rest = buffer.bytes();
   for (const AppendBatches& batches : appends) {
     const MutableByteView part = rest.first(stored_bytes(batches.bytes.size(), batches.headers.size()));
-    const auto encrypted = co_await encryption_->encrypt(target, batches.bytes, part);
+    const auto encrypted = co_await state_.encryption->encrypt(target, batches.bytes, part);
     if (!encrypted) co_return encrypted;
     rest = rest.subspan(part.size());
   }
@@ -356,53 +379,64 @@ Task<Result<void>> Log::write_encrypted(std::span<const AppendBatches> appends, 
   co_return written;
 }
 
-Task<Result<Offset>> Log::roll() {
-  const auto turn = co_await changes_.turn();
-  const auto may = usable();
+Task<Result<Offset>> LogAppender::roll() {
+  const auto turn = co_await state_.changes.turn();
+  const auto may = state_.usable();
   if (!may) co_return may.error();
-  const auto rolled = co_await roll_to(log_end_offset_);
+  const auto rolled = co_await roll_to(state_.log_end_offset);
   if (!rolled) co_return rolled.error();
-  co_return segments_.active()->base_offset();
+  co_return state_.segments.active()->base_offset();
 }
 
 // Writes `old` out and creates the files of `created`.  When that fails, neither a byte nor a name of the new segment
 // stays: were the old one to grow after all, an empty segment with its base offset amid it would end the log there at
 // the next start.
-Task<Result<void>> Log::prepare_roll(std::shared_ptr<Segment> old, std::shared_ptr<Segment> created) {
+Task<Result<void>> LogAppender::prepare_roll(std::shared_ptr<Segment> old, std::shared_ptr<Segment> created) {
   const auto closed = co_await old->become_inactive();
-  if (!closed) co_return failed(closed.error());
+  if (!closed) co_return state_.failed(closed.error());
   // Parts of the old segment count as synced already: as soon as a new one is there it will not be recovered any more,
   // and its indexes must be on stable storage before.
-  if (recovery_point() > old->base_offset()) {
+  if (state_.flushed.recovery_point() > old->base_offset()) {
     const auto synced = co_await old->sync(true);
     if (!synced) {
-      offline_ = true;
+      state_.offline = true;
       co_return Errc::log_offline;
     }
   }
-  const auto made = co_await created->create_files(config_);
+  const auto made = co_await created->create_files(state_.config);
   if (made) co_return ok();
-  const Error error = failed(made.error());
+  const Error error = state_.failed(made.error());
   auto undone = co_await created->remove_files();
-  if (undone) undone = co_await disk_.sync_directory(directory_);
+  if (undone) undone = co_await state_.disk.sync_directory(state_.directory);
   if (undone) undone = co_await old->open_for_append();
-  if (!undone) offline_ = true;
-  if (offline_) co_return Errc::log_offline;
+  if (!undone) state_.offline = true;
+  if (state_.offline) co_return Errc::log_offline;
   co_return error;
 }
 
-Task<Result<void>> Log::roll_to(Offset base_offset) {
-  const auto old = segments_.active();
+Task<Result<void>> LogAppender::roll_to(Offset base_offset) {
+  const auto old = state_.segments.active();
   if (old->base_offset() == base_offset) co_return ok();  // It is empty: nothing to roll.
-  auto segment = std::make_shared<Segment>(Segment::Place(disk_, directory_, base_offset), config_, clock_.wall_ms());
+  auto segment = std::make_shared<Segment>(Segment::Place(state_.disk, state_.directory, base_offset), state_.config,
+                                           state_.clock.wall_ms());
   const auto prepared = co_await prepare_roll(old, segment);
   if (!prepared) co_return prepared;
-  segments_.add(std::move(segment));
-  flushed_.rolled_at(base_offset);
-  producers_.set_end_offset(base_offset);
-  const auto taken = co_await snapshots_.take(producers_);
+  state_.segments.add(std::move(segment));
+  state_.flushed.rolled_at(base_offset);
+  state_.producers.set_end_offset(base_offset);
+  const auto taken = co_await state_.snapshots.take(state_.producers);
   // Without it, recovery goes on from the one before.
-  if (!taken && !is_out_of_space(taken.error())) co_return failed(taken.error());
+  if (!taken && !is_out_of_space(taken.error())) co_return state_.failed(taken.error());
+  co_return ok();
+}
+
+Task<Result<void>> LogAppender::prepare_encryption() {
+  if (!state_.encryption) co_return ok();
+  const auto turn = co_await state_.changes.turn();
+  const auto may = state_.usable();
+  if (!may) co_return may;
+  const auto prepared = co_await state_.encryption->prepare_for_writing();
+  if (!prepared) co_return state_.failed(prepared.error());
   co_return ok();
 }
 

@@ -1,16 +1,18 @@
-// Produce at its partition: append, and wait until it is committed.
+#include "server/replica/partitions/partition_appender.h"
 
 #include <algorithm>
+#include <utility>
 
 #include <boost/container/small_vector.hpp>
 
+#include "server/errors/replica_errc.h"
 #include "server/replica/partitions/append_metrics.h"
 #include "server/replica/partitions/partition.h"
 #include "server/replica/partitions/same_payer.h"
 #include "server/replica/partitions/storage_wait.h"
 #include "server/runtime/end_of_turn.h"
 #include "server/runtime/metrics/shard_metrics.h"
-#include "wire/record/errc.h"
+#include "storage/log/errc.h"
 
 namespace muir::server {
 namespace {
@@ -37,12 +39,12 @@ void limit_record_errors(storage::RecordRejection& rejection, std::size_t batch_
 
 }  // namespace
 
-Task<Partition::Append> Partition::append(MutableByteView records, bool all_in_sync, storage::AppendOrigin origin,
-                                          storage::TransactionChecks checks) {
-  const auto self = shared_from_this();
+Task<AppendResult> PartitionAppender::append(MutableByteView records, bool all_in_sync, storage::AppendOrigin origin,
+                                             storage::TransactionChecks checks) {
+  const auto self = core_.partition.shared_from_this();
   const SamePayer payer;
-  StorageWait waiting(host_.shard.clock().now());
-  const auto turn = co_await changes_.turn();
+  StorageWait waiting(core_.host.shard.clock().now());
+  const auto turn = co_await core_.changes.turn();
   payer.enter();
   QueuedAppend queued{{records, origin, checks}, all_in_sync};
   QueuedAppend* const only = &queued;
@@ -50,19 +52,19 @@ Task<Partition::Append> Partition::append(MutableByteView records, bool all_in_s
   co_return std::move(queued.result);
 }
 
-void Partition::submit(QueuedAppend& queued) {
+void PartitionAppender::submit(QueuedAppend& queued) {
   queued.payer = CpuAccount::current();
   queued_.push_back(&queued);
-  if (queued_.size() == 1) host_.shard.tasks().spawn("append", append_queued());
+  if (queued_.size() == 1) core_.host.shard.tasks().spawn("append", append_queued());
 }
 
 // Clients with request quotas each pay for their own appends, so only those of one payer are written together.
-Task<void> Partition::append_queued() {
-  const auto self = shared_from_this();
+Task<void> PartitionAppender::append_queued() {
+  const auto self = core_.partition.shared_from_this();
   EndOfTurn end_of_turn;
   co_await end_of_turn;
-  StorageWait waiting(host_.shard.clock().now());
-  const auto turn = co_await changes_.turn();
+  StorageWait waiting(core_.host.shard.clock().now());
+  const auto turn = co_await core_.changes.turn();
   const boost::container::small_vector<QueuedAppend*, kTypicalAppends> appends(queued_.begin(), queued_.end());
   queued_.clear();
   for (std::span<QueuedAppend* const> rest(appends.data(), appends.size()); !rest.empty();) {
@@ -75,57 +77,58 @@ Task<void> Partition::append_queued() {
   for (QueuedAppend* queued : appends) queued->end();
 }
 
-Task<void> Partition::append_in_turn(std::span<QueuedAppend* const> appends) {
+Task<void> PartitionAppender::append_in_turn(std::span<QueuedAppend* const> appends) {
   boost::container::small_vector<storage::LeaderAppend*, kTypicalAppends> admitted;
   for (QueuedAppend* queued : appends) {
     queued->result.error = admit(*queued).error();
     if (!queued->result.error) admitted.push_back(&queued->append);
   }
-  if (!admitted.empty()) co_await log_->append_together({admitted.data(), admitted.size()}, state_.leader_epoch());
+  if (!admitted.empty())
+    co_await core_.log->appender().append_together({admitted.data(), admitted.size()}, core_.state.leader_epoch());
   if (std::ranges::any_of(admitted, [](const storage::LeaderAppend* one) { return one->info.has_value(); }))
-    count_appended();
+    flusher_.count_appended();
   for (QueuedAppend* queued : appends) {
-    if (!queued->append.info) queued->result.error = failed(queued->append.info.error());
+    if (!queued->append.info) queued->result.error = failures_.failed(queued->append.info.error());
     set_result(*queued);
-    count_append(id_.key.topic_id, *queued);
+    count_append(core_.id.key.topic_id, *queued);
   }
 }
 
-Result<void> Partition::admit(const QueuedAppend& queued) const {
+Result<void> PartitionAppender::admit(const QueuedAppend& queued) const {
   const storage::TransactionChecks& checks = queued.append.checks;
-  if (const auto checked = check(std::nullopt, true); !checked) return checked;
+  if (const auto checked = core_.check(std::nullopt, true); !checked) return checked;
   // Another leader may have ended the transaction.
-  if (checks.guard && !has_led_since(checks.verified_in)) return ReplicaErrc::not_leader_or_follower;
-  if (queued.all_in_sync && state_.is_under_min_isr()) return ReplicaErrc::not_enough_replicas;
+  if (checks.guard && !core_.has_led_since(checks.verified_in)) return ReplicaErrc::not_leader_or_follower;
+  if (queued.all_in_sync && core_.state.is_under_min_isr()) return ReplicaErrc::not_enough_replicas;
   return ok();
 }
 
-void Partition::set_result(QueuedAppend& queued) const {
+void PartitionAppender::set_result(QueuedAppend& queued) const {
   AppendResult& result = queued.result;
   if (result.error) {
     result.rejection = std::move(queued.append.rejection);
     limit_record_errors(result.rejection, queued.append.records.size());
-    result.info.log_start_offset = hides_log_start(result.error) ? kNoOffset : state_.log_start_offset();
+    result.info.log_start_offset = hides_log_start(result.error) ? kNoOffset : core_.state.log_start_offset();
     return;
   }
   result.info = *queued.append.info;
-  result.leader_epoch = state_.leader_epoch();
-  result.awaits_flush = state_.log_end_offset() < result.end_offset();
+  result.leader_epoch = core_.state.leader_epoch();
+  result.awaits_flush = core_.state.log_end_offset() < result.end_offset();
 }
 
-Result<storage::TransactionChecks> Partition::begin_verification(const storage::UnverifiedBatch& batch) {
-  if (const auto checked = check(std::nullopt, true); !checked) return checked.error();
-  const auto guard = log_->begin_verification(batch);
+Result<storage::TransactionChecks> PartitionAppender::begin_verification(const storage::UnverifiedBatch& batch) {
+  if (const auto checked = core_.check(std::nullopt, true); !checked) return checked.error();
+  const auto guard = core_.log->appender().begin_verification(batch);
   if (!guard) return guard.error();
-  return storage::TransactionChecks{.guard = *guard, .verified_in = state_.leader_epoch()};
+  return storage::TransactionChecks{.guard = *guard, .verified_in = core_.state.leader_epoch()};
 }
 
-Task<Result<void>> Partition::await_committed(Offset end, Epoch appended_in, Instant deadline) {
-  const auto self = shared_from_this();
+Task<Result<void>> PartitionAppender::await_committed(Offset end, Epoch appended_in, Instant deadline) {
+  const auto self = core_.partition.shared_from_this();
   for (;;) {
-    if (stopped_) co_return *stopped_;
-    if (!has_led_since(appended_in)) co_return ReplicaErrc::not_leader_or_follower;
-    switch (state_.commitment(end)) {
+    if (core_.stopped) co_return *core_.stopped;
+    if (!core_.has_led_since(appended_in)) co_return ReplicaErrc::not_leader_or_follower;
+    switch (core_.state.commitment(end)) {
       case storage::Commitment::committed:
         co_return ok();
       case storage::Commitment::committed_below_min_isr:
@@ -133,12 +136,12 @@ Task<Result<void>> Partition::await_committed(Offset end, Epoch appended_in, Ins
       case storage::Commitment::not_leader:
         co_return ReplicaErrc::not_leader_or_follower;
       case storage::Commitment::waiting:
-        if (log_->is_offline()) co_return ReplicaErrc::kafka_storage_error;
+        if (core_.log->is_offline()) co_return ReplicaErrc::kafka_storage_error;
         break;
     }
     const RaisedLevel waiting(Level::waiting_produces);
-    const bool woken = co_await commit_waits_.wait(host_.shard.timers(), end, deadline);
-    if (!woken && state_.commitment(end) == storage::Commitment::waiting && !stopped_) {
+    const bool woken = co_await core_.commit_waits.wait(core_.host.shard.timers(), end, deadline);
+    if (!woken && core_.state.commitment(end) == storage::Commitment::waiting && !core_.stopped) {
       count_event(Event::expired_produces);
       co_return ReplicaErrc::request_timed_out;
     }

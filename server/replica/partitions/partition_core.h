@@ -1,0 +1,85 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+
+#include "server/errors/replica_errc.h"
+#include "server/replica/partitions/offset_waits.h"
+#include "server/replica/partitions/partition_watch.h"
+#include "server/replica/partitions/replication_quota.h"
+#include "server/replica/partitions/topic_id_partition.h"
+#include "server/runtime/shard.h"
+#include "storage/log/log.h"
+#include "storage/replication/partition_state.h"
+
+namespace muir::server {
+
+class FutureReplica;
+class Partition;
+
+// What a Partition needs of its broker.  All of it outlives every Partition.
+struct PartitionHost {
+  Shard& shard;  // Its home.
+  storage::ReplicationSettings replication;
+  const storage::BrokerLiveness& brokers;
+  // Sends a proposal to the controller; its answer comes back by PartitionRoles::isr_decided() or isr_refused().
+  std::function<void(const std::shared_ptr<Partition>&, const storage::IsrProposal&)> propose_isr;
+  // The partition's log directory has failed: told once a partition.
+  std::function<void(const std::shared_ptr<Partition>&, const Error&)> log_failed;
+  // Told once a loop turn in which the partition moved: its end, its watermarks, its role.  May be empty.
+  std::function<void(const Partition&)> moved;
+  // Writes the recovery points of all logs, because one was truncated.  May be empty.
+  std::function<Task<void>()> truncated;
+  // Copies a partition from the leader that it now follows.  May be empty.
+  std::function<void(const std::shared_ptr<Partition>&)> follow;
+  ReplicationQuotas* quotas = nullptr;  // Null: replication is not throttled.
+  // Repairs the damage that the log found last from other replicas.  Returns whether to read again.  May be empty.
+  std::function<Task<bool>(std::shared_ptr<Partition>)> repair;
+  // Asks the controller to take this replica out of the ISR.  May be empty.
+  std::function<void(const TopicIdPartition&)> leave_isr;
+  // Returns whether a broker, at this epoch of its registration, would encrypt its copy of a log.  Empty: none would.
+  std::function<bool(NodeId, std::int64_t broker_epoch)> can_encrypt;
+};
+
+// The state that several parts of a Partition need: its log, its replication state, and the requests that wait.
+//
+// Owner: the Partition, which passes it only to its parts.  A coroutine of a part holds partition.shared_from_this()
+// while it is suspended, unless its caller does.
+struct PartitionCore {
+  PartitionCore(Partition& owner, TurnEnd& owner_turn_end, TopicIdPartition partition_id, PartitionHost partition_host,
+                std::unique_ptr<storage::Log> opened_log, std::int32_t min_isr);
+
+  // Checks that the partition can serve a request.  Fails with the reason why it was stopped, fenced_leader_epoch,
+  // unknown_leader_epoch or not_leader_or_follower.
+  Result<void> check(std::optional<Epoch> current_leader_epoch, bool leader_only) const;
+  // Returns whether this replica has been the leader without interruption since `leader_epoch`.
+  bool has_led_since(Epoch leader_epoch) const { return state.is_leader() && became_leader_in <= leader_epoch; }
+
+  // Records a change.  Waiting requests and watches are notified at the end of the loop turn.
+  void moved();
+  // Passes a new high watermark to the log and an ISR proposal to the controller, then calls moved().
+  void carry_out(const storage::ReplicationEffects& effects);
+
+  Partition& partition;
+  TurnEnd& turn_end;
+  TopicIdPartition id;
+  PartitionHost host;
+  std::shared_ptr<storage::Log> log;  // PartitionMover replaces it while it holds the turn of `changes`.
+  std::shared_ptr<FutureReplica> future;
+  storage::PartitionState state;
+  std::int32_t min_insync_replicas;
+  ThrottledRoles throttled;
+  std::optional<ReplicaErrc> stopped;
+  Epoch became_leader_in = kNoEpoch;
+
+  storage::AppendQueue changes;  // Orders appends and changes of role, so that no epoch begins during an append.
+  OffsetWaits commit_waits;
+  OffsetWaits flush_waits;
+  OffsetWaits low_watermark_waits;
+  PartitionWatches watches;
+  std::uint64_t moves = 0;
+};
+
+}  // namespace muir::server

@@ -1,0 +1,89 @@
+#include "server/replica/partitions/partition_failures.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "server/errors/replica_errc.h"
+#include "server/replica/partitions/partition.h"
+#include "server/replica/partitions/topic_id_partition.h"
+#include "server/runtime/log.h"
+#include "server/runtime/log_rate_limiter.h"
+#include "storage/encryption/errc.h"
+#include "storage/log/errc.h"
+
+namespace muir::server {
+namespace {
+
+// If the disks of all replicas are full, leadership must not move with each retry of a producer.
+constexpr std::chrono::seconds kHandOverInterval{30};
+
+void log_damage(const TopicIdPartition& id, const storage::CorruptBatch& where, Instant now) {
+  std::uint64_t left_out = 0;
+  thread_local LogRateLimiter limiter;
+  if (!limiter.admits(now, &left_out)) return;
+  log_error("Refused to return damaged records", field("partition", id.to_string()), field("file", where.file),
+            field("position", where.position), field("offset", where.offset.value), field("left_out", left_out));
+}
+
+void log_unavailable_key(const TopicIdPartition& id, const Error& error, Instant now) {
+  std::uint64_t left_out = 0;
+  thread_local LogRateLimiter limiter;
+  if (!limiter.admits(now, &left_out)) return;
+  log_error("Encrypted partition is unavailable", field("partition", id.to_string()), field("error", error.message()),
+            field("left_out", left_out));
+}
+
+}  // namespace
+
+// The pull of the plug is told once: after it, the directory is offline, and with it every partition that lives there.
+Error PartitionFailures::failed(const Error& error) {
+  std::uint64_t left_out = 0;
+  thread_local LogRateLimiter limiter;  // One for all partitions of the shard: a full disk is full for all.
+  if (error == storage::Errc::disk_full && limiter.admits(core_.host.shard.clock().now(), &left_out)) {
+    log_error("No space left in the log directory: records are rejected until there is space",
+              field("partition", core_.id.to_string()), field("dir", core_.log->directory()),
+              field("left_out", left_out));
+  }
+  const bool lacks_key = storage::is_key_unavailable(error);
+  if (lacks_key) log_unavailable_key(core_.id, error, core_.host.shard.clock().now());
+  if (error == storage::Errc::disk_full || lacks_key) hand_over_to_others();
+  if (core_.log->is_offline() && !std::exchange(has_failed_, true))
+    core_.host.log_failed(core_.partition.shared_from_this(), error);
+  return core_.log->is_offline() || lacks_key ? make_error_code(ReplicaErrc::kafka_storage_error) : error;
+}
+
+Error PartitionFailures::failed(const storage::Log& log, const Error& error) {
+  if (&log != core_.log.get()) return make_error_code(ReplicaErrc::not_leader_or_follower);  // Retried, on the new one.
+  return failed(error);
+}
+
+// A follower stays if acks=all would fail without it too.
+void PartitionFailures::hand_over_to_others() {
+  if (!core_.host.leave_isr || core_.stopped) return;
+  if (core_.state.is_leader()) {
+    const Instant now = core_.host.shard.clock().now();
+    if (core_.state.isr().committed().size() < 2 || now < next_hand_over_) return;
+    next_hand_over_ = now + kHandOverInterval;
+  } else {
+    const auto& isr = core_.state.registration().isr;
+    if (std::ranges::count(isr, core_.host.replication.self) == 0 || std::ssize(isr) <= core_.min_insync_replicas)
+      return;
+    if (std::exchange(left_isr_in_, core_.state.partition_epoch()) == core_.state.partition_epoch()) return;
+  }
+  core_.host.leave_isr(core_.id);
+}
+
+Task<Result<void>> PartitionFailures::recover_from_read(const storage::Log& log, Error error, bool may_repair) {
+  if (!storage::is_damage(error)) co_return failed(log, error);
+  const auto self = core_.partition.shared_from_this();
+  const storage::CorruptBatch where = log.reader().corruption();
+  if (may_repair && core_.host.repair && &log == core_.log.get() && core_.state.registration().replicas.size() > 1) {
+    const bool is_repaired = co_await core_.host.repair(self);
+    if (is_repaired) co_return ok();
+  }
+  log_damage(core_.id, where, core_.host.shard.clock().now());
+  co_return failed(log, error);
+}
+
+}  // namespace muir::server

@@ -1,0 +1,112 @@
+#include "server/replica/partitions/partition_follower.h"
+
+#include <algorithm>
+
+#include "server/errors/replica_errc.h"
+#include "server/replica/partitions/partition.h"
+#include "server/replica/partitions/storage_wait.h"
+#include "server/runtime/metrics/shard_metrics.h"
+#include "storage/log/log.h"
+#include "wire/record/batch.h"
+
+namespace muir::server {
+namespace {
+
+// DeleteRecords can put the start of the leader's log into a batch.  An empty replica then has to begin where that
+// batch does: returns this offset.
+std::optional<Offset> start_of_split_batch(const storage::Log& log, ByteView records) {
+  const Offset start = log.log_start_offset();
+  if (start != log.log_end_offset()) return std::nullopt;
+  const auto first = wire::BatchView::parse(records);
+  if (!first || start <= first->base_offset() || first->last_offset() < start) return std::nullopt;
+  return first->base_offset();
+}
+
+}  // namespace
+
+bool PartitionFollower::follows_in(Epoch leader_epoch) const {
+  return !core_.stopped && core_.state.role() == storage::ReplicaRole::follower &&
+         core_.state.leader_epoch() == leader_epoch;
+}
+
+std::optional<FollowPosition> PartitionFollower::follow_position() const {
+  if (core_.stopped || core_.state.role() != storage::ReplicaRole::follower || core_.state.leader() < NodeId{0})
+    return std::nullopt;
+  return FollowPosition{core_.state.leader(), core_.state.leader_epoch(), core_.log->log_end_offset(),
+                        core_.log->leader_epochs().latest_epoch().value_or(kNoEpoch), core_.log->log_start_offset()};
+}
+
+bool PartitionFollower::must_wait_to_follow() const {
+  if (!core_.throttled.as_follower || core_.host.quotas == nullptr) return false;
+  const auto& isr = core_.state.registration().isr;
+  const bool is_in_sync = std::ranges::find(isr, core_.host.replication.self) != isr.end();
+  return !is_in_sync && core_.host.quotas->follower.is_exceeded(core_.host.shard.clock().now());
+}
+
+Task<Result<void>> PartitionFollower::append_fetched(ByteView records, Epoch leader_epoch, Offset leader_high_watermark,
+                                                     Offset leader_log_start) {
+  const auto self = core_.partition.shared_from_this();
+  StorageWait waiting(core_.host.shard.clock().now());
+  if (const auto start = start_of_split_batch(*core_.log, records)) {
+    const auto restarted = co_await restart_at(*start, leader_epoch);
+    if (!restarted) co_return restarted.error();
+  }
+  const auto turn = co_await core_.changes.turn();
+  if (!follows_in(leader_epoch)) co_return ReplicaErrc::not_leader_or_follower;
+  if (!records.empty()) {
+    if (core_.throttled.as_follower && core_.host.quotas != nullptr)
+      core_.host.quotas->follower.record(records.size(), core_.host.shard.clock().now());
+    const auto appended = co_await core_.log->appender().append_as_follower(records, leader_epoch);
+    if (!appended) co_return failures_.failed(appended.error());
+    count_event(Event::replication_bytes_in, records.size());
+    if (core_.state.is_adding_replica(core_.host.replication.self))
+      count_event(Event::reassignment_bytes_in, records.size());
+    core_.carry_out(core_.state.appended(core_.log->log_end_offset(), core_.host.shard.clock().now()));
+  }
+  core_.carry_out(core_.state.leader_said(leader_high_watermark));
+  const Offset start = std::min(leader_log_start, core_.log->high_watermark());
+  if (core_.log->log_start_offset() < start) {
+    const auto raised = co_await core_.log->retention().increment_log_start_offset(start);
+    if (!raised) co_return failures_.failed(raised.error());
+    core_.carry_out(core_.state.log_start_moved(core_.log->log_start_offset()));
+  }
+  co_return ok();
+}
+
+Task<Result<void>> PartitionFollower::truncate_diverged(storage::EpochEnd leader_end, Epoch leader_epoch) {
+  const auto own = core_.log->leader_epochs().end_offset_for(leader_end.epoch, core_.log->log_end_offset());
+  std::optional<storage::EpochEnd> local;
+  if (own.epoch != kNoEpoch) local = storage::EpochEnd{own.epoch, own.end_offset};
+  const Offset end = core_.log->log_end_offset();
+  const auto plan = storage::plan_truncation(leader_end, local, end, end);
+  co_return co_await truncate_to(plan.offset, leader_epoch);
+}
+
+// The recovery point is written before anything is appended: after a crash, records would otherwise be trusted that
+// were written over the removed ones and not synced.
+Task<Result<void>> PartitionFollower::truncate_to(Offset offset, Epoch leader_epoch) {
+  const auto self = core_.partition.shared_from_this();
+  const auto turn = co_await core_.changes.turn();
+  if (!follows_in(leader_epoch)) co_return ReplicaErrc::not_leader_or_follower;
+  StorageWait waiting(core_.host.shard.clock().now());
+  const auto truncated = co_await core_.log->truncator().truncate_to(offset);
+  if (!truncated) co_return failures_.failed(truncated.error());
+  core_.state.truncated(core_.log->log_end_offset());
+  core_.moved();
+  if (*truncated > 0 && core_.host.truncated) co_await core_.host.truncated();
+  co_return ok();
+}
+
+Task<Result<void>> PartitionFollower::restart_at(Offset offset, Epoch leader_epoch) {
+  const auto self = core_.partition.shared_from_this();
+  const auto turn = co_await core_.changes.turn();
+  if (!follows_in(leader_epoch)) co_return ReplicaErrc::not_leader_or_follower;
+  const auto emptied = co_await core_.log->truncator().truncate_fully_and_start_at(offset);
+  if (!emptied) co_return failures_.failed(emptied.error());
+  core_.state.log_opened(core_.log->log_start_offset(), core_.log->log_end_offset(), offset);
+  core_.moved();
+  if (core_.host.truncated) co_await core_.host.truncated();
+  co_return ok();
+}
+
+}  // namespace muir::server

@@ -1,0 +1,53 @@
+#pragma once
+
+#include <optional>
+
+#include "server/replica/partitions/partition_core.h"
+#include "server/replica/partitions/partition_failures.h"
+#include "storage/replication/truncation.h"
+#include "wire/base/bytes.h"
+
+namespace muir::server {
+
+// Where the next fetch of a follower begins.
+struct FollowPosition {
+  NodeId leader = kNoNode;
+  Epoch leader_epoch = kNoEpoch;
+  Offset fetch_offset;
+  Epoch last_fetched_epoch = kNoEpoch;  // Of the last record; none in an empty log.
+  Offset log_start_offset;
+
+  bool operator==(const FollowPosition&) const = default;
+};
+
+// Makes the log of a follower equal to its leader's.  Each change fails with not_leader_or_follower if the replica no
+// longer follows in `leader_epoch`.
+// Owner: the Partition.
+class PartitionFollower {
+ public:
+  PartitionFollower(PartitionCore& core, PartitionFailures& failures) : core_(core), failures_(failures) {}
+  PartitionFollower(const PartitionFollower&) = delete;
+
+  // Returns where the next fetch begins, or nothing if this replica follows nobody.
+  std::optional<FollowPosition> follow_position() const;
+  // Whether the records of the leader have to wait, because this replica is throttled and not in sync.
+  bool must_wait_to_follow() const;
+
+  // Appends what the leader has sent, and takes over its high watermark and log start.
+  Task<Result<void>> append_fetched(ByteView records, Epoch leader_epoch, Offset leader_high_watermark,
+                                    Offset leader_log_start);
+  // Removes the records that the leader does not have.  `leader_end`: its response to the last fetch.
+  Task<Result<void>> truncate_diverged(storage::EpochEnd leader_end, Epoch leader_epoch);
+  // Does the same with everything from `offset` on.
+  Task<Result<void>> truncate_to(Offset offset, Epoch leader_epoch);
+  // Removes everything: the leader's log begins at `offset`, above the end of this one.
+  Task<Result<void>> restart_at(Offset offset, Epoch leader_epoch);
+
+ private:
+  bool follows_in(Epoch leader_epoch) const;
+
+  PartitionCore& core_;
+  PartitionFailures& failures_;
+};
+
+}  // namespace muir::server

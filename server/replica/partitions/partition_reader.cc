@@ -1,0 +1,234 @@
+#include "server/replica/partitions/partition_reader.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "server/errors/replica_errc.h"
+#include "server/replica/partitions/partition.h"
+#include "server/replica/partitions/special_timestamp.h"
+#include "server/replica/partitions/topic_id_partition.h"
+#include "server/runtime/log.h"
+#include "server/runtime/log_rate_limiter.h"
+#include "server/runtime/metrics/shard_metrics.h"
+#include "server/runtime/yield_to_loop.h"
+#include "storage/log/errc.h"
+#include "storage/log/log.h"
+
+namespace muir::server {
+namespace {
+
+constexpr std::uint64_t kAnySize = std::uint64_t{1} << 40;  // Of a slice: beyond the end of every segment.
+
+constexpr std::uint64_t kDecryptedPerTurnBytes = 64 << 10;  // The shard serves others after a larger read.
+
+// Returns `slice` with its records as a client gets them.
+Task<Result<storage::LogSlice>> decrypted(storage::Log* log, storage::LogSlice slice, bool at_least_one_batch) {
+  auto records = co_await log->reader().decrypt(slice, at_least_one_batch);
+  if (!records) co_return records.error();
+  slice.bytes = std::move(*records);
+  if (slice.bytes.size_bytes > kDecryptedPerTurnBytes) co_await YieldToLoop();
+  co_return slice;
+}
+
+void log_follower_without_keys(const TopicIdPartition& id, NodeId follower, Instant now) {
+  std::uint64_t left_out = 0;
+  thread_local LogRateLimiter limiter;
+  if (!limiter.admits(now, &left_out)) return;
+  log_error("Refused to replicate an encrypted partition to a broker that cannot encrypt",
+            field("partition", id.to_string()), field("broker", follower.value), field("left_out", left_out));
+}
+
+std::vector<AbortedTransaction> as_told(const std::vector<storage::AbortedTxn>& txns) {
+  std::vector<AbortedTransaction> aborted;
+  for (const storage::AbortedTxn& txn : txns) aborted.push_back({txn.producer_id, txn.first_offset});
+  return aborted;
+}
+
+// What a read_committed reader of `slice` is told.  How far Kafka looks depends on the bytes that were asked for and
+// are there, not on the whole batches among them: it sends the beginning of the next one too.  Must be called in the
+// turn in which the slice was read, so that the first look-up uses the indexes that belong to its records.
+Task<Result<std::vector<AbortedTransaction>>> aborted_transactions(storage::Log* log, storage::LogSlice slice,
+                                                                   Offset from, std::uint64_t bytes_max, Offset upper) {
+  storage::LogSlice widest = slice;
+  widest.bytes.size_bytes = kAnySize;
+  const auto any = co_await log->reader().aborted_transactions_in(widest, from);
+  if (!any) co_return any.error();
+  if (any->empty()) co_return std::vector<AbortedTransaction>{};
+  const bool is_short = slice.bytes.size_bytes < bytes_max;
+  const std::uint64_t wanted_bytes = is_short ? kAnySize : 1;
+  const auto available = co_await log->reader().read(from, wanted_bytes, true, upper);
+  if (!available) co_return available.error();
+  // If the cleaner has replaced the segment meanwhile, the slice's position means nothing in the new one.  Readers
+  // ignore the transactions that begin after their records.
+  if (slice.bytes.file && available->bytes.file != slice.bytes.file) co_return as_told(*any);
+  if (is_short && available->segment == slice.segment)
+    slice.bytes.size_bytes = std::max(slice.bytes.size_bytes, std::min(bytes_max, available->bytes.size_bytes));
+  const auto txns = co_await log->reader().aborted_transactions_in(slice, from);
+  if (!txns) co_return txns.error();
+  co_return as_told(*txns);
+}
+
+}  // namespace
+
+Result<storage::EpochEnd> PartitionReader::epoch_end_offset(std::optional<Epoch> current_leader_epoch, Epoch epoch,
+                                                            bool leader_only) const {
+  const auto checked = core_.check(current_leader_epoch, leader_only);
+  if (!checked) return checked.error();
+  const auto end = core_.log->leader_epochs().end_offset_for(epoch, core_.log->log_end_offset());
+  return storage::EpochEnd{end.epoch, end.end_offset};
+}
+
+Task<Result<PartitionRead>> PartitionReader::read(PartitionFetch fetch, FetchReader reader) {
+  const auto self = core_.partition.shared_from_this();
+  const auto checked = core_.check(fetch.current_leader_epoch, reader.leader_only);
+  if (!checked) co_return checked.error();
+  if (!fetch.only_locates) count_event(core_.id.key.topic_id, TopicEvent::fetches);
+
+  // All as it was before the read: what is appended meanwhile must not make a follower look late.
+  PartitionRead answer;
+  answer.moves = core_.moves;
+  answer.high_watermark = core_.state.high_watermark();
+  answer.last_stable_offset = core_.log->last_stable_offset();
+  answer.log_start_offset = core_.log->log_start_offset();
+  const Offset end_offset = core_.log->log_end_offset();
+  const Epoch leader_epoch = core_.state.leader_epoch();
+  if (reader.near) answer.preferred_read_replica = core_.state.nearest_replica(*reader.near, fetch.fetch_offset);
+  if (answer.preferred_read_replica != kNoNode) co_return answer;
+
+  if (reader.follower != kNoNode) {
+    const auto recognised = check_follower(fetch, reader);
+    if (!recognised) co_return recognised.error();
+  }
+  const auto divergence = find_divergence(fetch);
+  if (!divergence) co_return divergence.error();
+  answer.diverging_epoch = *divergence;
+
+  if (!answer.diverging_epoch) {
+    const auto log = core_.log;
+    auto slice = co_await log->reader().read(fetch.fetch_offset, fetch.bytes_max, fetch.at_least_one_batch,
+                                             upper_bound(reader.isolation));
+    if (slice && reader.isolation == FetchIsolation::txn_committed) {
+      auto aborted = co_await aborted_transactions(core_.log.get(), *slice, fetch.fetch_offset, fetch.bytes_max,
+                                                   upper_bound(reader.isolation));
+      if (!aborted) co_return failures_.failed(aborted.error());
+      answer.aborted_transactions = std::move(*aborted);
+    }
+    if (slice && log->encryption() != nullptr && !fetch.only_locates)
+      slice = co_await decrypted(log.get(), std::move(*slice), fetch.at_least_one_batch);
+    if (!slice) {
+      if (slice.error() == storage::Errc::offset_out_of_range) co_return ReplicaErrc::offset_out_of_range;
+      const auto recovered = co_await failures_.recover_from_read(*log, slice.error(), reader.waits_for_repair);
+      if (!recovered) co_return recovered.error();
+      co_return co_await read(fetch, reader);
+    }
+    answer.records = std::move(slice->bytes);
+    if (reader.follower != kNoNode && fetch.counts_as_fetch) {
+      if (!core_.has_led_since(leader_epoch))
+        co_return ReplicaErrc::not_leader_or_follower;  // The logs may differ now.
+      const auto recorded = record_follower(fetch, reader, end_offset);
+      if (!recorded) co_return recorded.error();
+    }
+    if (reader.follower != kNoNode && core_.throttled.as_leader) throttle(reader, answer);
+  }
+  co_return answer;
+}
+
+// A follower that is in sync gets everything, so that it stays so.
+void PartitionReader::throttle(const FetchReader& reader, PartitionRead& answer) {
+  if (core_.host.quotas == nullptr) return;
+  ReplicationQuota& quota = core_.host.quotas->leader;
+  const Instant now = core_.host.shard.clock().now();
+  if (!core_.state.isr().contains(reader.follower) && quota.is_exceeded(now)) answer.records = {};
+  quota.record(answer.records.size_bytes, now);
+}
+
+// A replica that the newest assignment does not name is told to retry in the terms that it understands.  A
+// broker that would store a plain copy of an encrypted log gets nothing, and so never is in sync.
+Result<void> PartitionReader::check_follower(const PartitionFetch& fetch, const FetchReader& reader) const {
+  if (!core_.state.has_follower(reader.follower))
+    return fetch.current_leader_epoch ? ReplicaErrc::unknown_leader_epoch : ReplicaErrc::not_leader_or_follower;
+  if (core_.log->encryption() == nullptr) return ok();
+  if (core_.host.can_encrypt && core_.host.can_encrypt(reader.follower, reader.follower_epoch)) return ok();
+  log_follower_without_keys(core_.id, reader.follower, core_.host.shard.clock().now());
+  return ReplicaErrc::kafka_storage_error;
+}
+
+Result<void> PartitionReader::record_follower(const PartitionFetch& fetch, const FetchReader& reader,
+                                              Offset leader_end_offset) {
+  const auto outcome = core_.state.follower_fetched(
+      {reader.follower, fetch.fetch_offset, fetch.follower_log_start, leader_end_offset, reader.follower_epoch},
+      core_.host.shard.clock().now());
+  if (outcome.verdict != storage::FollowerVerdict::recorded) return ReplicaErrc::not_leader_or_follower;
+  const auto& effects = outcome.effects;
+  if (effects.high_watermark || effects.proposal || effects.low_watermark_moved) core_.carry_out(effects);
+  return ok();
+}
+
+Result<std::optional<storage::EpochEnd>> PartitionReader::find_divergence(const PartitionFetch& fetch) const {
+  if (!fetch.last_fetched_epoch) return std::optional<storage::EpochEnd>{};
+  const auto end = epoch_end_offset(fetch.current_leader_epoch, *fetch.last_fetched_epoch, false);
+  if (!end) return end.error();
+  if (end->end_offset == kNoOffset || end->epoch == kNoEpoch) return ReplicaErrc::offset_out_of_range;
+  if (fetch.fetch_offset < core_.log->log_start_offset()) return ReplicaErrc::offset_out_of_range;
+  const bool diverges = end->epoch < *fetch.last_fetched_epoch || end->end_offset < fetch.fetch_offset;
+  return diverges ? std::optional(*end) : std::nullopt;
+}
+
+Offset PartitionReader::upper_bound(FetchIsolation isolation) const {
+  switch (isolation) {
+    case FetchIsolation::log_end:
+      return core_.log->log_end_offset();
+    case FetchIsolation::high_watermark:
+      return core_.state.high_watermark();
+    case FetchIsolation::txn_committed:
+      return core_.log->last_stable_offset();
+  }
+  return core_.state.high_watermark();
+}
+
+Task<Result<std::optional<storage::TimestampedOffset>>> PartitionReader::offset_for(
+    std::int64_t timestamp, std::optional<FetchIsolation> isolation, std::optional<Epoch> current_leader_epoch,
+    bool leader_only) {
+  using Found = std::optional<storage::TimestampedOffset>;
+  const auto self = core_.partition.shared_from_this();
+  const auto checked = core_.check(current_leader_epoch, leader_only);
+  if (!checked) co_return checked.error();
+
+  const Offset last_fetchable = upper_bound(isolation.value_or(FetchIsolation::log_end));
+  // A new leader does not know yet how much of the former epochs is committed (KIP-207).
+  const bool is_lagging =
+      isolation && core_.state.leader_epoch_start() && core_.state.high_watermark() < *core_.state.leader_epoch_start();
+
+  switch (timestamp) {
+    case kLatestTimestamp:
+      if (is_lagging) co_return ReplicaErrc::offset_not_available;
+      co_return Found{{kNoTimestamp, last_fetchable, core_.state.leader_epoch()}};
+    case kEarliestTimestamp:
+    case kEarliestLocalTimestamp:
+      co_return Found{core_.log->reader().earliest_offset()};
+    case kLatestTieredTimestamp:
+    case kEarliestPendingUploadTimestamp:
+      co_return Found{{kNoTimestamp, kNoOffset, kNoEpoch}};  // Nothing is tiered.
+    default:
+      break;
+  }
+
+  const auto log = core_.log;
+  Result<Found> found = Found{};
+  if (timestamp == kMaxTimestamp) {
+    found = co_await log->reader().offset_of_max_timestamp();
+  } else {
+    found = co_await log->reader().offset_for_timestamp(timestamp);
+  }
+  if (!found) {
+    const auto recovered = co_await failures_.recover_from_read(*log, found.error());
+    if (!recovered) co_return recovered.error();
+    co_return co_await offset_for(timestamp, isolation, current_leader_epoch, leader_only);
+  }
+  if (*found && (*found)->offset < last_fetchable) co_return *found;
+  if (is_lagging) co_return ReplicaErrc::offset_not_available;
+  co_return Found{};
+}
+
+}  // namespace muir::server

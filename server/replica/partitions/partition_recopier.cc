@@ -1,0 +1,56 @@
+#include "server/replica/partitions/partition_recopier.h"
+
+#include <algorithm>
+#include <chrono>
+#include <cstdint>
+#include <utility>
+
+#include "server/errors/replica_errc.h"
+#include "server/runtime/log.h"
+
+namespace muir::server {
+namespace {
+
+// After this time the replica that had the records intact may have lost them.  The next failed repair begins anew.
+constexpr std::chrono::seconds kLeaveTimeout{30};
+
+}  // namespace
+
+// A replica that leaves a smaller ISR remains eligible as a leader (KIP-966), so it must keep all its records.
+bool PartitionRecopier::are_others_enough() const {
+  const auto& registration = core_.state.registration();
+  const auto others = std::ssize(registration.isr) - std::ranges::count(registration.isr, core_.host.replication.self);
+  return others >= std::min<std::int64_t>(core_.min_insync_replicas, std::ssize(registration.replicas));
+}
+
+// A follower outside the ISR asks too: the new partition epoch voids a proposal to add it.
+void PartitionRecopier::copy_again_from(Offset offset) {
+  if (core_.stopped || !core_.host.leave_isr) return;
+  if (are_others_enough()) {
+    recopy_ = PlannedRecopy{offset, core_.state.partition_epoch(), core_.host.shard.clock().now() + kLeaveTimeout};
+    core_.host.leave_isr(core_.id);
+  } else if (core_.state.is_leader()) {
+    failures_.hand_over_to_others();
+  }
+}
+
+Recopy PartitionRecopier::check_recopy() {
+  if (!recopy_) return Recopy::none;
+  if (!are_others_enough() || recopy_->deadline <= core_.host.shard.clock().now()) {
+    recopy_.reset();
+    return Recopy::none;
+  }
+  const bool has_left = recopy_->partition_epoch < core_.state.partition_epoch() &&
+                        std::ranges::count(core_.state.registration().isr, core_.host.replication.self) == 0;
+  return has_left ? Recopy::may_truncate : Recopy::leaving_isr;
+}
+
+Task<Result<void>> PartitionRecopier::truncate_for_recopy() {
+  if (check_recopy() != Recopy::may_truncate) co_return ReplicaErrc::not_leader_or_follower;
+  const Offset from = std::exchange(recopy_, std::nullopt)->from;
+  log_warn("Truncating a damaged replica to copy its records again", field("partition", core_.id.to_string()),
+           field("from", core_.log->log_end_offset().value), field("to", from.value));
+  co_return co_await follower_.truncate_to(from, core_.state.leader_epoch());
+}
+
+}  // namespace muir::server

@@ -1,0 +1,63 @@
+#include "server/replica/partitions/partition_upkeep.h"
+
+#include "server/errors/replica_errc.h"
+#include "server/replica/partitions/partition.h"
+#include "server/replica/partitions/special_timestamp.h"
+#include "server/runtime/metrics/shard_metrics.h"
+#include "storage/log/errc.h"
+
+namespace muir::server {
+
+// Deletes whole segments from the front, and with them goes the log start.
+Task<void> PartitionUpkeep::apply_retention() {
+  const auto self = core_.partition.shared_from_this();
+  const auto turn = co_await core_.changes.turn();
+  if (core_.stopped) co_return;
+  const auto deleted = co_await core_.log->retention().delete_old_segments();
+  if (!deleted) static_cast<void>(failures_.failed(deleted.error()));
+  if (core_.state.log_start_offset() < core_.log->log_start_offset())
+    core_.carry_out(core_.state.log_start_moved(core_.log->log_start_offset()));
+}
+
+Task<void> PartitionUpkeep::do_chores() {
+  const auto self = core_.partition.shared_from_this();
+  if (core_.stopped || is_doing_chores_) co_return;
+  is_doing_chores_ = true;
+  const auto log = core_.log;
+  const Offset recovery_point = log->recovery_point();
+  const Instant began = core_.host.shard.clock().now();
+  const auto done = co_await log->flusher().do_chores();
+  if (log->recovery_point() > recovery_point) record(Measure::log_flush, core_.host.shard.clock().now() - began);
+  is_doing_chores_ = false;
+  if (!done) static_cast<void>(failures_.failed(*log, done.error()));
+  core_.partition.log_moved();  // The recovery point, perhaps.
+}
+
+Task<Result<Offset>> PartitionUpkeep::delete_records(Offset offset, Instant deadline) {
+  const auto self = core_.partition.shared_from_this();
+  const auto checked = core_.check(std::nullopt, true);
+  if (!checked) co_return checked.error();
+  if (!core_.log->config().cleanup_delete && core_.log->config().cleanup_compact)
+    co_return ReplicaErrc::policy_violation;
+
+  const Offset wanted = offset == kHighWatermark ? core_.state.high_watermark() : offset;
+  if (wanted < Offset{0}) co_return ReplicaErrc::offset_out_of_range;
+  const auto log = core_.log;
+  const auto moved = co_await log->retention().increment_log_start_offset(wanted);
+  if (!moved) {
+    if (moved.error() == storage::Errc::offset_out_of_range) co_return ReplicaErrc::offset_out_of_range;
+    co_return failures_.failed(*log, moved.error());
+  }
+  core_.carry_out(core_.state.log_start_moved(core_.log->log_start_offset()));
+
+  for (;;) {
+    if (core_.stopped) co_return *core_.stopped;
+    if (!core_.state.is_leader()) co_return ReplicaErrc::not_leader_or_follower;
+    if (const Offset low = core_.state.low_watermark(); wanted <= low) co_return low;
+    const RaisedLevel waiting(Level::waiting_deletions);
+    const bool woken = co_await core_.low_watermark_waits.wait(core_.host.shard.timers(), wanted, deadline);
+    if (!woken && core_.state.low_watermark() < wanted) co_return ReplicaErrc::request_timed_out;
+  }
+}
+
+}  // namespace muir::server

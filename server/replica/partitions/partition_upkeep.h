@@ -1,0 +1,37 @@
+#pragma once
+
+#include "server/replica/partitions/partition_core.h"
+#include "server/replica/partitions/partition_failures.h"
+
+namespace muir::server {
+
+// Deletes the old records of a partition and runs the background work of its log.  Failures of the disk go to
+// PartitionHost::log_failed.
+// Owner: the Partition.
+class PartitionUpkeep {
+ public:
+  PartitionUpkeep(PartitionCore& core, PartitionFailures& failures) : core_(core), failures_(failures) {}
+  PartitionUpkeep(const PartitionUpkeep&) = delete;
+
+  // Moves the log start to `offset` (-1: the high watermark) and waits for the live replicas to follow.  The low
+  // watermark, which is at least that.  Fails with not_leader_or_follower, policy_violation, offset_out_of_range and
+  // request_timed_out.
+  Task<Result<Offset>> delete_records(Offset offset, Instant deadline);
+  // Deletes the segments that are past retention.
+  Task<void> apply_retention();
+
+  // Runs LogFlusher::do_chores(), unless it is already running.
+  Task<void> do_chores();
+  // Called at the end of a loop turn.  Starts do_chores() if a rolled segment needs a sync.
+  void start_if_due() {
+    if (core_.log->flusher().has_chores() && !core_.stopped && !is_doing_chores_)
+      core_.host.shard.tasks().spawn("chores of a log", do_chores());
+  }
+
+ private:
+  PartitionCore& core_;
+  PartitionFailures& failures_;
+  bool is_doing_chores_ = false;
+};
+
+}  // namespace muir::server

@@ -1,0 +1,89 @@
+#pragma once
+
+#include <memory>
+#include <span>
+
+#include "storage/log/append_info.h"
+#include "storage/log/leader_append.h"
+#include "storage/log/log_config.h"
+#include "storage/log/log_flusher.h"
+#include "storage/log/log_state.h"
+#include "storage/log/record_rejection.h"
+#include "storage/log/transaction_guards.h"
+
+namespace muir::storage {
+
+struct AppendBatches;  // gathered_appends.h
+struct AppendTarget;   // record_validator.h
+class GatheredAppends;
+
+// Appends batches to a log, checks their producers, and rolls its segments.  Appends keep the order of the calls.
+// Owner: the Log.
+class LogAppender {
+ public:
+  LogAppender(LogState& state, LogFlusher& flusher) : state_(state), flusher_(flusher) {}
+  LogAppender(const LogAppender&) = delete;
+
+  // Called when a partition gets a leader before anything of the epoch is appended (Kafka's assignEpochStartOffset).
+  Task<Result<void>> assign_epoch_start_offset(Epoch epoch, Offset start_offset);
+
+  // Validates a producer's batches, assigns offsets and the leader epoch in place (or rewrites the batches where
+  // compression.type or LogAppendTime ask for it), checks sequences, rolls when due, and writes all batches by one
+  // gathered write.  All of `records` or nothing.  `records` stays alive and untouched until the task has ended.
+  // Not durable yet: if LogFlusher::flush_is_due(), the caller flushes before it counts on them, so no append has to
+  // wait for the disk.  When the records themselves are refused, `*rejection` says why.  The Raft leader's batches have
+  // their offsets and epoch already and are taken as they are.
+  Task<Result<AppendInfo>> append_as_leader(MutableByteView records, Epoch leader_epoch,
+                                            AppendOrigin origin = AppendOrigin::client,
+                                            RecordRejection* rejection = nullptr, TransactionChecks checks = {});
+
+  // Does the same for several batches of clients or coordinators, in their order, and sets the result of each.  One
+  // system call writes them, up to the limits of GatheredAppends and the end of a segment.  Results and files are those
+  // of single appends.  If the disk fails, exactly the appends whose bytes are not in the log fail.
+  Task<void> append_together(std::span<LeaderAppend* const> appends, Epoch leader_epoch);
+
+  // Appends a leader's batches as they are: offsets, epochs and timestamps are theirs.  Batches of a later epoch than
+  // `leader_epoch` are left out, with all that follow.  Fails with unexpected_append_offset and offsets_out_of_order.
+  // With flush.messages reached, ends only when the batches are durable.
+  Task<Result<AppendInfo>> append_as_follower(ByteView records, Epoch leader_epoch);
+
+  // As TransactionGuards::begin().
+  Result<VerificationGuard> begin_verification(const UnverifiedBatch& batch) {
+    return guards_.begin(batch, state_.producers, state_.clock.wall_ms());
+  }
+  // Removes the producers and verifications that were idle for producer.id.expiration.ms.
+  void forget_expired_producers();
+
+  // Prepares an encrypted log, so that the cleaner or a repair can write its batches.  Fails as an append.
+  Task<Result<void>> prepare_encryption();
+
+  // Starts a new segment and returns its base offset.
+  Task<Result<Offset>> roll();
+  // Starts a new segment at `base_offset`.  The caller holds the turn of LogState::changes.
+  Task<Result<void>> roll_to(Offset base_offset);
+
+ private:
+  Task<Result<void>> validate_at(Offset next_offset, Epoch leader_epoch, LeaderAppend& append, AppendBatches& batches);
+  // On any thread.
+  static Result<void> validate(MutableByteView records, const LogConfig& config, const AppendTarget& target,
+                               AppendBatches& batches, RecordRejection& rejection);
+  Task<Result<void>> validate_aside(MutableByteView records, const AppendTarget& target, AppendBatches& batches,
+                                    RecordRejection& rejection);
+  Result<void> take_given(ByteView records, Epoch leader_epoch, AppendBatches& batches);
+  Task<Result<AppendInfo>> append_given(ByteView records, Epoch leader_epoch, AppendOrigin origin);
+  bool may_join(const GatheredAppends& gathered, const AppendBatches& next) const;
+  std::size_t stored_bytes(std::size_t bytes, std::size_t batch_count) const;
+  Task<Result<void>> gather(AppendBatches& batches, GatheredAppends& gathered);
+  Result<void> check_producers(AppendBatches& batches, const GatheredAppends& gathered, AppendInfo& info) const;
+  Task<Result<void>> write(GatheredAppends& gathered);
+  Task<Result<void>> write_at_once(std::span<const AppendBatches> appends);
+  Task<Result<void>> write_batches(std::span<const ByteView> parts, std::span<const BatchHeader> headers);
+  Task<Result<void>> write_encrypted(std::span<const AppendBatches> appends, std::span<BatchHeader> headers);
+  Task<Result<void>> prepare_roll(std::shared_ptr<Segment> old, std::shared_ptr<Segment> created);
+
+  LogState& state_;
+  LogFlusher& flusher_;
+  TransactionGuards guards_;
+};
+
+}  // namespace muir::storage

@@ -1,0 +1,42 @@
+#pragma once
+
+#include <cstdint>
+
+#include "storage/log/log_appender.h"
+#include "storage/log/log_reader.h"
+#include "storage/log/log_state.h"
+
+namespace muir::storage {
+
+class DeletableSegments;
+
+// Removes records from the start of a log: by time, by size and for DeleteRecords.
+// Owner: the Log.
+class LogRetention {
+ public:
+  LogRetention(LogState& state, LogAppender& appender, LogReader& reader)
+      : state_(state), appender_(appender), reader_(reader) {}
+  LogRetention(const LogRetention&) = delete;
+
+  // Raises the log start offset, for DeleteRecords or to that of the leader, and returns by how much.  A lower offset
+  // changes nothing.  Fails with offset_out_of_range above the high watermark.  The next delete_old_segments() removes
+  // the segments below it.
+  Task<Result<std::int64_t>> increment_log_start_offset(Offset offset);
+
+  // Removes the segments that retention.ms, retention.bytes or the log start offset have passed, oldest first and only
+  // below the high watermark, and returns their number.  LogFlusher::do_chores() removes their files after
+  // file.delete.delay.ms.
+  Task<Result<std::size_t>> delete_old_segments();
+
+ private:
+  DeletableSegments deletable() const;
+  Task<Result<std::size_t>> count_expired();
+  Task<Result<std::size_t>> delete_oldest(std::size_t count);
+  void raise_log_start_offset(Offset offset);
+
+  LogState& state_;
+  LogAppender& appender_;
+  LogReader& reader_;
+};
+
+}  // namespace muir::storage

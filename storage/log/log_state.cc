@@ -1,0 +1,80 @@
+#include "storage/log/log_state.h"
+
+#include <algorithm>
+#include <cerrno>
+#include <utility>
+
+#include "storage/log/errc.h"
+#include "storage/log/log_encryption.h"
+
+namespace muir::storage {
+
+LogState::LogState(Disk& log_disk, const Clock& log_clock, std::string log_directory, const LogConfig& log_config)
+    : disk(log_disk),
+      clock(log_clock),
+      directory(std::move(log_directory)),
+      name(parse_partition_directory(directory.substr(directory.find_last_of('/') + 1)).value_or(PartitionDirectory{})),
+      config(log_config),
+      names(disk, directory),
+      epochs(disk, names),
+      snapshots(disk, directory),
+      trash(disk),
+      flushed(clock.wall_ms()) {}
+
+LogState::~LogState() = default;
+
+Result<void> LogState::usable() const {
+  if (closed) return Errc::closed;
+  if (offline) return Errc::log_offline;
+  return ok();
+}
+
+// Being out of descriptors says nothing about the disk; what needed one is done again later.
+Error LogState::failed(Error error) {
+  if (error.category() != boost::system::system_category()) return error;
+  if (is_out_of_space(error)) {
+    needs_space = true;
+    return Errc::disk_full;
+  }
+  if (error.value() == EMFILE || error.value() == ENFILE) return error;
+  offline = true;
+  return Errc::log_offline;
+}
+
+Offset LogState::last_stable_offset() const {
+  const auto unstable = producers.first_unstable_offset();
+  return unstable ? std::clamp(*unstable, log_start_offset, high_watermark) : high_watermark;
+}
+
+Task<Result<void>> LogState::write_epochs() {
+  const auto written = co_await epochs.write_if_there_is_room();
+  if (!written) co_return failed(written.error());
+  co_return ok();
+}
+
+Task<Result<void>> LogState::sync_names() {
+  const auto synced = co_await epochs.sync();
+  if (!synced) co_return synced;
+  const auto named = co_await names.sync();
+  co_return named;
+}
+
+Offset LogState::end_offset_of(std::size_t index) const {
+  return index + 1 == segments.size() ? log_end_offset : segments[index + 1]->base_offset();
+}
+
+Task<Result<void>> LogState::discard(std::shared_ptr<Segment> segment) {
+  auto paths = co_await segment->rename_with_suffix(kDeletedSuffix);
+  if (paths) {
+    trash.add(std::move(*paths), clock.wall_ms() + config.file_delete_delay_ms);
+  } else {
+    // No room for a longer name.  What deletion is for comes first; slices pin their file all the same.
+    if (!is_out_of_space(paths.error())) co_return paths.error();
+    const auto gone = co_await segment->remove_files();
+    if (!gone) co_return gone;
+  }
+  const auto removed = co_await snapshots.remove(segment->base_offset());
+  co_return removed;
+}
+
+}  // namespace muir::storage

@@ -1,0 +1,83 @@
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "storage/disk/disk.h"
+#include "storage/log/append_queue.h"
+#include "storage/log/directory_names.h"
+#include "storage/log/file_names.h"
+#include "storage/log/flush_progress.h"
+#include "storage/log/leader_epoch_file.h"
+#include "storage/log/log_config.h"
+#include "storage/log/position_cache.h"
+#include "storage/log/producer_snapshots.h"
+#include "storage/log/producer_state.h"
+#include "storage/log/segment_list.h"
+#include "storage/log/segment_trash.h"
+#include "wire/base/clock.h"
+#include "wire/base/uuid.h"
+
+namespace muir::storage {
+
+class LogEncryption;  // log_encryption.h
+
+// The state that several parts of a Log need: its files, its offsets, and the queues that order changes.
+//
+// Owner: the Log, which passes it to its parts, to LogLoader and to SegmentRepair.  No other code has access to it.
+struct LogState {
+  LogState(Disk& log_disk, const Clock& log_clock, std::string log_directory, const LogConfig& log_config);
+  ~LogState();
+
+  std::string path(const std::string& file) const { return directory + "/" + file; }
+  Offset last_stable_offset() const;
+  // Returns the offset at which the segment with this index ends.
+  Offset end_offset_of(std::size_t index) const;
+
+  // Fails with closed or log_offline if the log must not be changed.
+  Result<void> usable() const;
+  // Returns the error for the caller.  An error of the disk takes the log offline, unless file descriptors are lacking
+  // or the disk is full: then the caller undoes what it began.
+  Error failed(Error error);
+
+  // Writes the file of the leader epochs, if they have changed.
+  Task<Result<void>> write_epochs();
+  // Syncs the file of the leader epochs, then the directory.
+  Task<Result<void>> sync_names();
+  // Moves the files of a segment to the trash and removes its producer snapshot.  Does not change `segments`.
+  Task<Result<void>> discard(std::shared_ptr<Segment> segment);
+
+  Disk& disk;
+  const Clock& clock;
+  std::string directory;
+  PartitionDirectory name;  // Parsed from `directory`.
+  LogConfig config;
+  std::optional<Uuid> topic_id;
+  bool offline = false;
+  bool closed = false;
+  DirectoryNames names;
+
+  SegmentList segments;  // Never empty once the log is open.
+  LeaderEpochFile epochs;
+  ProducerState producers;
+  ProducerSnapshots snapshots;
+  SegmentTrash trash;
+  std::unique_ptr<LogEncryption> encryption;
+  bool needs_space = false;  // A change has failed because the disk is full.
+  PositionCache positions;
+
+  // Invariant: log_start_offset <= high_watermark <= log_end_offset, flushed.recovery_point() <= log_end_offset.
+  Offset log_start_offset;
+  Offset high_watermark;
+  Offset log_end_offset;
+  FlushProgress flushed;
+  std::uint64_t truncations = 0;  // Grows when a truncation begins, and again when it ends.
+  bool is_truncating = false;     // The files do not match the offsets.  Stays set if the truncation fails.
+
+  AppendQueue changes;  // Lets one coroutine at a time change the log.
+  AppendQueue flushes;  // The same for syncs; taken after `changes` where both are needed.
+};
+
+}  // namespace muir::storage

@@ -1,0 +1,142 @@
+#include "storage/log/log_truncator.h"
+
+#include <algorithm>
+#include <memory>
+
+#include "storage/log/errc.h"
+#include "storage/log/producer_replay.h"
+#include "storage/log/producer_state.h"
+
+namespace muir::storage {
+
+Task<Result<std::int64_t>> LogTruncator::truncate_to(Offset offset) {
+  const auto change = co_await state_.changes.turn();
+  const auto flush = co_await state_.flushes.turn();
+  const auto may = state_.usable();
+  if (!may) co_return may.error();
+  if (offset.value < 0) co_return Errc::offset_out_of_range;
+  const auto truncated = co_await truncate_in_turn(offset);
+  if (!truncated) {
+    state_.offline = true;  // Also on a full disk: a half-truncated log must not be appended to.
+    co_return Errc::log_offline;
+  }
+  end_truncation();
+  co_return truncated;
+}
+
+Task<Result<std::int64_t>> LogTruncator::truncate_in_turn(Offset offset) {
+  const std::int64_t removed = state_.log_end_offset - offset;
+  if (removed <= 0) {
+    state_.epochs.truncate_from_end(state_.log_end_offset);
+    const auto written = co_await state_.write_epochs();
+    if (!written) co_return written.error();
+    co_return std::int64_t{0};
+  }
+  if (state_.segments.first()->base_offset() > offset) {
+    const auto emptied = co_await truncate_fully_in_turn(offset, offset);
+    if (!emptied) co_return emptied.error();
+    co_return removed;
+  }
+  begin_truncation(offset);
+  while (state_.segments.active()->base_offset() > offset) {
+    const auto dropped = state_.segments.remove(state_.segments.size() - 1);
+    const auto discarded = co_await state_.discard(dropped);
+    if (!discarded) co_return discarded.error();
+  }
+  // Readers and appends must not see an end that is gone, whatever fails from here on.
+  state_.log_end_offset = offset;
+  state_.flushed.truncated_to(offset);
+  state_.log_start_offset = std::min(state_.log_start_offset, offset);
+  state_.high_watermark = std::min(state_.high_watermark, offset);
+  const auto named = co_await state_.disk.sync_directory(state_.directory);
+  if (!named) co_return named.error();
+  const auto cut = co_await state_.segments.active()->truncate_to(offset, state_.clock.wall_ms());
+  if (!cut) co_return cut.error();
+  const auto opened = co_await state_.segments.active()->open_for_append();
+  if (!opened) co_return opened.error();
+  state_.epochs.truncate_from_end(offset);
+  const auto written = co_await state_.write_epochs();
+  if (!written) co_return written.error();
+  const auto rebuilt = co_await rebuild_producers();
+  if (!rebuilt) co_return rebuilt.error();
+  // A snapshot of what was cut must not come back beside what is appended next.
+  const auto forgotten = co_await state_.sync_names();
+  if (!forgotten) co_return forgotten.error();
+  co_return removed;
+}
+
+void LogTruncator::begin_truncation(Offset offset) {
+  state_.is_truncating = true;
+  ++state_.truncations;
+  state_.positions.clear();
+  lowest_truncation_ = std::min(lowest_truncation_.value_or(offset), offset);
+}
+
+void LogTruncator::end_truncation() {
+  if (std::exchange(state_.is_truncating, false)) ++state_.truncations;
+}
+
+// Works on a copy: a half-replayed state would let the last stable offset pass an open transaction.
+Task<Result<void>> LogTruncator::rebuild_producers() {
+  ProducerState rebuilt = state_.producers;
+  ProducerReplay replay{state_.segments,
+                        rebuilt,
+                        state_.snapshots,
+                        state_.log_start_offset,
+                        state_.log_end_offset,
+                        state_.clock.wall_ms(),
+                        state_.config.producer_id_expiration_ms};
+  const auto done = co_await replay.run();
+  if (!done) co_return done;
+  state_.producers = std::move(rebuilt);
+  state_.producers.high_watermark_moved(
+      state_.high_watermark);  // Replaying takes every marker for one that is not replicated yet.
+  co_return ok();
+}
+
+Task<Result<void>> LogTruncator::truncate_fully_and_start_at(Offset offset, std::optional<Offset> log_start_offset) {
+  const auto change = co_await state_.changes.turn();
+  const auto flush = co_await state_.flushes.turn();
+  const auto may = state_.usable();
+  if (!may) co_return may;
+  if (offset.value < 0) co_return Errc::offset_out_of_range;
+  const auto emptied = co_await truncate_fully_in_turn(offset, log_start_offset.value_or(offset));
+  if (!state_.offline) end_truncation();
+  if (!emptied) co_return state_.failed(emptied.error());
+  co_return ok();
+}
+
+Task<Result<void>> LogTruncator::truncate_fully_in_turn(Offset offset, Offset log_start_offset) {
+  begin_truncation(offset);
+  state_.log_end_offset = offset;
+  state_.log_start_offset = log_start_offset;
+  state_.high_watermark = std::clamp(state_.high_watermark, log_start_offset, offset);
+  state_.flushed.truncated_to(offset);
+  // A Log always has a segment, so the old ones stay in the list until the new one exists.
+  for (std::size_t i = state_.segments.size(); i-- > 0;) {
+    const auto discarded = co_await state_.discard(state_.segments[i]);
+    if (!discarded) {
+      state_.offline = true;
+      co_return discarded;
+    }
+  }
+  const Segment::Place place(state_.disk, state_.directory, offset);
+  auto segment = co_await Segment::create(place, state_.config, state_.clock.wall_ms());
+  state_.segments = {};
+  if (!segment) {
+    state_.offline = true;
+    state_.segments.add(std::make_shared<Segment>(place, state_.config, state_.clock.wall_ms()));
+    co_return segment.error();
+  }
+  state_.segments.add(std::move(*segment));
+  state_.epochs.clear();
+  const auto written = co_await state_.write_epochs();
+  if (!written) co_return written;
+  const auto removed = co_await state_.snapshots.remove_all();
+  if (!removed) co_return removed;
+  state_.producers.clear(offset);
+  const auto forgotten = co_await state_.sync_names();
+  co_return forgotten;
+}
+
+}  // namespace muir::storage

@@ -1,0 +1,41 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <utility>
+
+#include "storage/log/log_state.h"
+
+namespace muir::storage {
+
+// Removes records from the end of a log.  Appends, flushes and reads wait until it is done.
+// Owner: the Log.
+class LogTruncator {
+ public:
+  explicit LogTruncator(LogState& state) : state_(state) {}
+  LogTruncator(const LogTruncator&) = delete;
+
+  // Removes everything from the batch that contains `offset` on, or, with an offset below the first segment,
+  // everything; returns how many offsets that were.  Lowers the log start offset, the high watermark and the recovery
+  // point where they were above; the caller then writes the recovery point checkpoint, before anything is appended.
+  Task<Result<std::int64_t>> truncate_to(Offset offset);
+
+  // Removes everything; the next offset is `offset`, the log start offset the same or `log_start_offset`.
+  Task<Result<void>> truncate_fully_and_start_at(Offset offset, std::optional<Offset> log_start_offset = std::nullopt);
+
+  // Returns the lowest offset that the log was truncated to since the last call.  The records above it are not cleaned,
+  // even if the cleaner's checkpoint is higher.
+  std::optional<Offset> take_lowest_truncation() { return std::exchange(lowest_truncation_, std::nullopt); }
+
+ private:
+  Task<Result<std::int64_t>> truncate_in_turn(Offset offset);
+  Task<Result<void>> truncate_fully_in_turn(Offset offset, Offset log_start_offset);
+  void begin_truncation(Offset offset);
+  void end_truncation();
+  Task<Result<void>> rebuild_producers();
+
+  LogState& state_;
+  std::optional<Offset> lowest_truncation_;
+};
+
+}  // namespace muir::storage
