@@ -5,14 +5,18 @@ Moved files are not new.  `changed-cpp` leaves out the files that have not chang
 them take several minutes.  Exits with 77, which skips the test, where the history of the tree is missing.
 """
 
+import collections
 import concurrent.futures
 import os
 import pathlib
+import re
 import shutil
 import subprocess
 import sys
+import tempfile
 
 from harness.test_cache import python_environment
+from local_names import NEVER_BATCHED, TOP_FOLDERS
 
 HERE = pathlib.Path(__file__).resolve().parent
 ROOT = HERE.parent.parent
@@ -53,19 +57,37 @@ def lint_python() -> bool:
     return run(programs / "mypy", "--strict", "--cache-dir", os.devnull, *sources) and is_clean
 
 
+def batches(files: list[str]) -> list[list[str]]:
+    """Groups the files that the build may compile together, so that their headers are parsed only once."""
+    build = (ROOT / "CMakeLists.txt").read_text(encoding="utf-8")
+    compiled_alone = " ".join(re.findall(r"muir_compiled_alone\((.*?)\)", build, re.DOTALL)).split()
+    groups = collections.defaultdict(list)
+    for name in files:
+        is_alone = name in compiled_alone or NEVER_BATCHED.search(name) or not name.startswith(TOP_FOLDERS)
+        groups[name if is_alone else os.path.dirname(name), name.endswith(("_test.cc", "_testing.h"))].append(name)
+    return list(groups.values())
+
+
 def clang_tidy(files: list[str]) -> bool:
     """Also reports on the new headers that the files include.  Needs the generated headers of the release build."""
     program = shutil.which("clang-tidy-22") or "clang-tidy-19"  # 22 skips system headers, and takes a third of the time.
     kerberos = subprocess.run(["pkg-config", "--cflags", "mit-krb5-gssapi"], check=True, capture_output=True, text=True)
     flags = ["-xc++", "-std=c++20", "-w", "-I.", "-isystem", "build/generated", "-DSPDLOG_FMT_EXTERNAL",
              "-DSPDLOG_COMPILED_LIB", "-DBOOST_ASIO_NO_DEPRECATED", *kerberos.stdout.split()]
-    headers = f"--header-filter=({'|'.join(new_files('*.h'))})$"
-    is_clean = True
+    reported = f"--header-filter=({'|'.join(new_files('*.h') + files)})$"
+
+    def check(batch: list[str]) -> bool:
+        with tempfile.NamedTemporaryFile("w", suffix=".cc", encoding="utf-8") as source:
+            source.writelines(f'#include "{name}"  // NOLINT(bugprone-suspicious-include)\n' for name in batch)
+            source.flush()
+            return run(program, "--quiet", "--config-file=.clang-tidy", reported, source.name, "--", *flags)
+
+    groups, is_clean = batches(files), True
     with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as threads:
-        for count, passed in enumerate(threads.map(lambda name: run(program, "--quiet", headers, name, "--", *flags), files), 1):
+        for count, passed in enumerate(threads.map(check, groups), 1):
             is_clean &= passed
-            if count % 20 == 0 or count == len(files):
-                print(f"clang-tidy: {count} of {len(files)} files", flush=True)
+            if count % 20 == 0 or count == len(groups):
+                print(f"clang-tidy: {count} of {len(groups)} batches", flush=True)
     return is_clean
 
 
