@@ -37,7 +37,7 @@ pkg_check_modules(KERBEROS REQUIRED IMPORTED_TARGET mit-krb5-gssapi mit-krb5)
 find_program(CCACHE ccache)
 if(CCACHE)
   # Relative to the tree, so that a second clone finds what the first has compiled.
-  set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=true
+  set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=true
       CCACHE_PCH_EXTSUM=true CCACHE_SLOPPINESS=pch_defines,time_macros ${CMAKE_SOURCE_DIR}/cmake/cached-compile ${CCACHE})
 endif()
 find_program(MOLD mold)
@@ -84,10 +84,19 @@ if(MUIR_BATCH_SIZE GREATER 1 AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
 endif()
 
 # muir_batched(target): compiles several sources of the target at once, so that their headers are parsed only once.
+# The batches have about the same size, because a small last batch costs nearly as much as a full one.
 function(muir_batched target)
-  if(MUIR_BATCH_SIZE GREATER 1)
-    set_target_properties(${target} PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE ${MUIR_BATCH_SIZE})
+  if(MUIR_BATCH_SIZE LESS 2)
+    return()
   endif()
+  get_target_property(sources ${target} SOURCES)
+  list(LENGTH sources count)
+  math(EXPR batches "${count} / ${MUIR_BATCH_SIZE}")
+  if(batches EQUAL 0)
+    set(batches 1)
+  endif()
+  math(EXPR size "(${count} + ${batches} - 1) / ${batches}")
+  set_target_properties(${target} PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE ${size})
 endfunction()
 
 # muir_compiled_alone(source...): keeps sources out of the batches.
@@ -120,7 +129,7 @@ if(MUIR_SANITIZE)
 endif()
 muir_precompiled(precompiled_rare precompiled.h ${MUIR_RARE_OPTIMIZATION})
 set_target_properties(precompiled_rare PROPERTIES EXCLUDE_FROM_ALL ON)
-if(MUIR_UNIT_TESTS)
+if(MUIR_TESTS)
   muir_precompiled(precompiled_test precompiled_test.h -O0 -U_FORTIFY_SOURCE GTest::gmock)
 endif()
 if(MUIR_SANITIZE AND MUIR_UNIT_TESTS)
@@ -142,6 +151,23 @@ function(muir_use_header target header)
   if(header STREQUAL "precompiled_server")
     target_compile_options(${target} PRIVATE -O0)
   endif()
+endfunction()
+
+# muir_unoptimized(target...): for programs of compat-tests that take longer to compile than to run.
+function(muir_unoptimized)
+  foreach(target ${ARGN})
+    target_compile_options(${target} PRIVATE -O0 -U_FORTIFY_SOURCE)
+    target_link_libraries(${target} PRIVATE fmt::fmt GTest::gmock)
+    target_precompile_headers(${target} REUSE_FROM precompiled_test)
+  endforeach()
+endfunction()
+
+# muir_lightly_optimized(target...): compiles with -O1, which takes two thirds of the time; with sanitizers, with -O0.
+function(muir_lightly_optimized)
+  foreach(target ${ARGN})
+    target_compile_options(${target} PRIVATE ${MUIR_RARE_OPTIMIZATION})
+    target_precompile_headers(${target} REUSE_FROM precompiled_rare)
+  endforeach()
 endfunction()
 
 # How many inputs a fuzzer tries in a test.  Code that reads bytes from unauthenticated clients gets about a minute's
@@ -256,8 +282,7 @@ function(muir_library folder)
   endif()
 endfunction()
 
-# muir_runs_rarely(folder...): compiles folders that serve no records with -O1, which takes two thirds of the time.
-# With sanitizers they are not optimised at all.
+# muir_runs_rarely(folder...): optimizes folders that serve no records only lightly.
 function(muir_runs_rarely)
   if(CMAKE_BUILD_TYPE STREQUAL "Debug" AND NOT MUIR_SANITIZE)
     return()
@@ -266,8 +291,7 @@ function(muir_runs_rarely)
     string(REPLACE "/" "_" name ${folder})
     get_target_property(header ${name} PRECOMPILE_HEADERS_REUSE_FROM)
     if(header STREQUAL "precompiled")
-      target_compile_options(${name} PRIVATE ${MUIR_RARE_OPTIMIZATION})
-      target_precompile_headers(${name} REUSE_FROM precompiled_rare)
+      muir_lightly_optimized(${name})
     endif()
   endforeach()
 endfunction()

@@ -170,6 +170,7 @@ function(muir_mutants command names)
     add_custom_command(OUTPUT ${output} COMMAND ${Python3_EXECUTABLE} ${MUTANTS} write ${name} ${output}
                        DEPENDS ${MUTANTS} ${CMAKE_SOURCE_DIR}/${source} VERBATIM)
     add_executable(mutant_${name} EXCLUDE_FROM_ALL ${output})
+    muir_lightly_optimized(mutant_${name})
     add_dependencies(mutants mutant_${name})
     list(APPEND all ${name})
   endforeach()
@@ -261,6 +262,9 @@ muir_compat_test(tenant-audit 240 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_D
 muir_compat_test(proxy-protocol 240 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/security/proxy_protocol_test.py)
 muir_compat_test(oauth 240 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/security/oauth_test.py)
 muir_compat_test(oauth-keys 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/security/oauth_keys_test.py)
+
+muir_unoptimized(librdkafka_test every_version_test golden_samples golden_schemas differential trace_player trace_recorder)
+muir_lightly_optimized(large_requests_test simulation compat_load)
 
 add_subdirectory(tenants/encryption)
 add_subdirectory(operations/console)
