@@ -109,8 +109,10 @@ Task<Result<PartitionRead>> PartitionReader::read(PartitionFetch fetch, FetchRea
     auto slice = co_await log->reader().read(fetch.fetch_offset, fetch.bytes_max, fetch.at_least_one_batch,
                                              upper_bound(reader.isolation));
     if (slice && reader.isolation == FetchIsolation::txn_committed) {
-      auto aborted = co_await aborted_transactions(core_.log.get(), *slice, fetch.fetch_offset, fetch.bytes_max,
+      auto aborted = co_await aborted_transactions(log.get(), *slice, fetch.fetch_offset, fetch.bytes_max,
                                                    upper_bound(reader.isolation));
+      // After a move to another directory the old indexes may be deleted, and the new ones describe other segments.
+      if (log != core_.log) co_return co_await read(fetch, reader);
       if (!aborted) co_return failures_.failed(aborted.error());
       answer.aborted_transactions = std::move(*aborted);
     }
