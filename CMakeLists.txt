@@ -12,7 +12,7 @@ set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 set(MUIR_SANITIZE "" CACHE STRING "Sanitizers to build with: address,undefined or thread")
 option(MUIR_FUZZ "Build the *_fuzz.cc files as libFuzzer programs (clang only)" OFF)
 set(MUIR_TESTS OFF CACHE STRING "Tests to build: OFF, unit (those beside the code), clients (compat-tests), or ON for all")
-set(MUIR_BATCH_SIZE 8 CACHE STRING "How many sources of a folder are compiled at once; 1 compiles each alone")
+set(MUIR_BATCH_SIZE 12 CACHE STRING "How many sources of a folder are compiled at once, at least; 1 compiles each alone")
 
 include(cmake/muir.cmake)
 enable_testing()
@@ -199,7 +199,8 @@ endif()
 muir_runs_rarely(server/config server/config/container server/config/documentation server/client/admin
                  server/client/balancer server/client/doctor server/broker/telemetry server/handlers/telemetry
                  server/admin/http server/admin/metrics server/admin/console server/process server/process/migration
-                 server/cli/command_line server/cli/commands server/cli/dump)
+                 server/cli/command_line server/cli/commands server/cli/dump server/runtime/http server/handlers/tenant
+                 server/broker/cluster server/kraft/channel)
 # Tests link other objects in place of these: the mutants, and the simulation's socket_poll.cc.
 muir_compiled_alone(
   server/coordinator/host/marker_writer.cc

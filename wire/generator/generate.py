@@ -14,7 +14,7 @@ import cpp_table
 import cpp_types
 import notation
 
-MESSAGES_IN_UNIT = 16
+MESSAGES_IN_UNIT = 40
 
 
 def read_schemas(directory):
