@@ -14,9 +14,8 @@ using Request = wire::AddOffsetsToTxnRequest;
 constexpr std::int16_t kFirstWithFenced = 2;
 
 Task<ErrorCode> add_offsets(RequestContext& ctx, const Request& request) {
-  if (!ctx.may_transact(request.transactional_id)) co_return ErrorCode::TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
-  if (!ctx.may_group(auth::Operation::READ, StoredGroupView(request.group_id)))
-    co_return ErrorCode::GROUP_AUTHORIZATION_FAILED;
+  if (!ctx.may_access_transaction(request.transactional_id)) co_return ErrorCode::TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
+  if (!ctx.may_access_group(StoredGroupView(request.group_id))) co_return ErrorCode::GROUP_AUTHORIZATION_FAILED;
   BrokerServices& broker = ctx.services().broker();
   const TransactionalProducer who{request.transactional_id, {ProducerId{request.producer_id}, request.producer_epoch}};
   PartitionSet partitions;

@@ -65,7 +65,7 @@ Task<std::optional<PartitionSet>> admit(RequestContext& ctx, const Topics& topic
 // Adds or verifies the partitions of one transaction: all of them or none.
 Task<void> add(RequestContext& ctx, TransactionalProducer who, bool verify_only, const Topics& topics,
                Results& results) {
-  const bool may = ctx.api_version >= kFirstOfBrokers || ctx.may_transact(who.transactional_id);
+  const bool may = ctx.api_version >= kFirstOfBrokers || ctx.may_access_transaction(who.transactional_id);
   const ErrorCode refusal = may ? ErrorCode::NONE : ErrorCode::TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
   const auto partitions = co_await admit(ctx, topics, refusal, results);
   if (!partitions) co_return;
@@ -110,7 +110,7 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
         request.v3_and_below_transactional_id,
         {ProducerId{request.v3_and_below_producer_id}, request.v3_and_below_producer_epoch}};
     co_await add(ctx, who, false, request.v3_and_below_topics, response.results_by_topic_v3_and_below);
-  } else if (ctx.may_cluster(auth::Operation::CLUSTER_ACTION)) {
+  } else if (ctx.may_act_as_node()) {
     co_await add_for_broker(ctx, request, response);
   } else {
     response.error_code = ErrorCode::CLUSTER_AUTHORIZATION_FAILED;

@@ -27,7 +27,7 @@ Task<Response> change(RequestContext& ctx, const Request& request) {
 // AddRaftVoter (API key 80): makes a controller that follows the metadata log a voter (KIP-853).
 // Versions 0-1.  The leader of the quorum responds.
 Task<Response> handle(RequestContext& ctx, const Request& request) {
-  if (!ctx.may_cluster(auth::Operation::ALTER)) return refuse_voter_change<Response>();
+  if (!ctx.may_access_cluster()) return refuse_voter_change<Response>();
   return ask_quorum_leader<Response>(ctx, request, [&ctx, &request] { return change(ctx, request); });
 }
 

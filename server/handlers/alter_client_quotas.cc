@@ -68,7 +68,7 @@ Task<Hosts> unknown_among(Hosts hosts, Pool& pool) {
 // AlterClientQuotas (API key 49): changes the quotas of users, client ids and IP addresses (KIP-546, KIP-612).
 // Versions 0-1.  Forwarded to the controller; server/tenancy/quota applies the quotas.
 Task<Response> handle(RequestContext& ctx, const Request& request) {
-  if (!ctx.may_cluster(auth::Operation::ALTER_CONFIGS)) {
+  if (!ctx.may_access_cluster()) {
     co_return refuse(ctx, request, ApiError::with_default_message(ErrorCode::CLUSTER_AUTHORIZATION_FAILED));
   }
   if (ctx.session().tenant != nullptr && names_an_address(request)) {

@@ -36,7 +36,7 @@ Response refuse(RequestContext& ctx, const Request& request, const ApiError& why
 // AlterPartitionReassignments (API key 45): moves partitions to other replicas, or cancels such a move (KIP-455).
 // Versions 0-1.  Forwarded to the controller.
 Task<Response> handle(RequestContext& ctx, const Request& request) {
-  if (!ctx.may_cluster(auth::Operation::ALTER)) {
+  if (!ctx.may_access_cluster()) {
     co_return refuse(ctx, request, {ErrorCode::CLUSTER_AUTHORIZATION_FAILED, "Request needs ALTER permission."});
   }
   auto response = co_await forward(ctx, request);

@@ -29,7 +29,7 @@ Task<ErrorCode> alter(RequestContext& ctx, StoredTopic topic, PartitionId partit
 // AlterReplicaLogDirs (API key 34): moves replicas between this broker's log directories (KIP-113).  Versions 1-2.
 // Responds when the moves have begun; DescribeLogDirs returns their progress.
 Task<Response> handle(RequestContext& ctx, const Request& request) {
-  const bool is_allowed = ctx.may_cluster(auth::Operation::ALTER);
+  const bool is_allowed = ctx.may_access_cluster();
   // If a request names a partition twice, the last directory counts.
   std::map<std::string_view, std::map<std::int32_t, std::string_view>> wanted;
   for (const auto& dir : request.dirs)

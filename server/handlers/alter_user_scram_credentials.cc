@@ -35,7 +35,7 @@ Response refuse(RequestContext& ctx, const Request& request, const ApiError& err
 // AlterUserScramCredentials (API key 51): sets and deletes SCRAM credentials of users (KIP-554).  Version 0.  Forwarded
 // to the controller.  The request contains salted passwords, which are never logged.
 Task<Response> handle(RequestContext& ctx, const Request& request) {
-  if (!ctx.may_cluster(auth::Operation::ALTER))
+  if (!ctx.may_access_cluster())
     co_return refuse(ctx, request, ApiError::with_default_message(ErrorCode::CLUSTER_AUTHORIZATION_FAILED));
   auto response = co_await forward(ctx, request);
   if (!response) co_return refuse(ctx, request, ApiError(to_wire(response.error())));

@@ -113,7 +113,7 @@ Task<Response> handle(RequestContext& ctx, const wire::ConsumerGroupDescribeRequ
   std::vector<std::string_view> authorized;
   for (const std::string_view id : request.group_ids) {
     if (ctx.budget.is_spent(1)) co_await ctx.budget.next();
-    if (is_enabled && ctx.may_group(auth::Operation::DESCRIBE, StoredGroupView(id))) {
+    if (is_enabled && ctx.may_access_group(StoredGroupView(id))) {
       authorized.push_back(id);
     } else {
       response.groups.push_back(

@@ -71,7 +71,7 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
   const MetadataImagePtr image = ctx.services().metadata.image();
   if (!consumer::is_enabled(ctx.services().config, *image)) co_return refuse(ErrorCode::UNSUPPORTED_VERSION);
   const StoredGroupView group(request.group_id);
-  if (!ctx.may_group(auth::Operation::READ, group)) co_return refuse(ErrorCode::GROUP_AUTHORIZATION_FAILED);
+  if (!ctx.may_access_group(group)) co_return refuse(ErrorCode::GROUP_AUTHORIZATION_FAILED);
   if (request.subscribed_topic_names) {
     const bool may = co_await may_describe(ctx, *request.subscribed_topic_names);
     if (!may) co_return refuse(ErrorCode::TOPIC_AUTHORIZATION_FAILED);

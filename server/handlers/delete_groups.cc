@@ -27,7 +27,7 @@ Task<wire::DeleteGroupsResponse> handle(RequestContext& ctx, const wire::DeleteG
     if (ctx.budget.is_spent(kDeletionMicroseconds)) co_await ctx.budget.next();
     if (!seen.insert(group_id).second) continue;
     const StoredGroupView id(group_id);
-    if (!ctx.may_group(auth::Operation::DELETE, id)) {
+    if (!ctx.may_access_group(id)) {
       unauthorized.push_back(group_id);
       continue;
     }

@@ -45,7 +45,7 @@ std::map<Uuid, ErrorCode> errors_by_topic(const std::vector<ShareStateCommand>& 
 // (KIP-932).  Version 0.
 Task<Response> handle(RequestContext& ctx, const wire::DeleteShareGroupOffsetsRequest& request) {
   if (!has_share_groups(ctx.image())) co_return refuse(ctx, {ErrorCode::UNSUPPORTED_VERSION, {}});
-  if (!ctx.may_group(auth::Operation::DELETE, StoredGroupView(request.group_id)))
+  if (!ctx.may_access_group(StoredGroupView(request.group_id)))
     co_return refuse(ctx, {ErrorCode::GROUP_AUTHORIZATION_FAILED, {}});
   if (request.group_id.empty()) co_return refuse(ctx, {ErrorCode::INVALID_GROUP_ID, {}});
   Response response;

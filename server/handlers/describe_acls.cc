@@ -27,8 +27,7 @@ Response refuse(ErrorCode error, std::string_view message) {
 
 // DescribeAcls (API key 29): returns the access control entries that match a filter, by resource.  Versions 1-3.
 Task<Response> handle(RequestContext& ctx, const wire::DescribeAclsRequest& request) {
-  if (!ctx.may_cluster(auth::Operation::DESCRIBE))
-    co_return refuse(ErrorCode::CLUSTER_AUTHORIZATION_FAILED, kNeedsDescribe);
+  if (!ctx.may_access_cluster()) co_return refuse(ErrorCode::CLUSTER_AUTHORIZATION_FAILED, kNeedsDescribe);
   if (!ctx.authorizer().is_configured())
     co_return refuse(ErrorCode::SECURITY_DISABLED, "No Authorizer is configured on the broker");
 

@@ -93,7 +93,7 @@ Response refuse(RequestContext& ctx, const ApiError& error) {
 // DescribeClientQuotas (API key 48): returns the stored quotas of users, client ids and IP addresses (KIP-546).
 // Versions 0-1.
 Task<Response> handle(RequestContext& ctx, const Request& request) {
-  if (!ctx.may_cluster(auth::Operation::DESCRIBE_CONFIGS)) {
+  if (!ctx.may_access_cluster()) {
     co_return refuse(ctx, ApiError(ErrorCode::CLUSTER_AUTHORIZATION_FAILED));
   }
   Filter filter(request.strict);

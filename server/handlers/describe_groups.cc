@@ -78,7 +78,7 @@ Task<wire::DescribeGroupsResponse> handle(RequestContext& ctx, const wire::Descr
   std::vector<std::string_view> authorized;
   for (const std::string_view group_id : request.groups) {
     if (ctx.budget.is_spent(1)) co_await ctx.budget.next();
-    if (ctx.may_group(auth::Operation::DESCRIBE, StoredGroupView(group_id))) {
+    if (ctx.may_access_group(StoredGroupView(group_id))) {
       authorized.push_back(group_id);
     } else {
       response.groups.push_back(refuse(group_id, ErrorCode::GROUP_AUTHORIZATION_FAILED));

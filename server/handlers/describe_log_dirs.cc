@@ -126,7 +126,7 @@ Task<void> write_logs(RequestContext& ctx, const std::map<std::string, std::vect
 // KIP-827).  Versions 1-5; cordoned directories since 5 (KIP-1066).
 Task<Response> handle(RequestContext& ctx, const Request& request) {
   Response response;
-  if (!ctx.may_cluster(auth::Operation::DESCRIBE)) {
+  if (!ctx.may_access_cluster()) {
     response.error_code = ErrorCode::CLUSTER_AUTHORIZATION_FAILED;
     co_return response;
   }

@@ -94,7 +94,7 @@ Task<Response> describe(RequestContext& ctx, const wire::DescribeQuorumRequest& 
 // DescribeQuorum (API key 55): returns the leader, voters and observers of the metadata log (KIP-595, KIP-836).
 // Versions 0-2.  The leader of the quorum responds.
 Task<Response> handle(RequestContext& ctx, const wire::DescribeQuorumRequest& request) {
-  if (ctx.may_cluster(auth::Operation::DESCRIBE))
+  if (ctx.may_access_cluster())
     return ask_quorum_leader<Response>(ctx, request, [&ctx, &request] { return describe(ctx, request); });
   return refuse_all();
 }

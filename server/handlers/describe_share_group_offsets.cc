@@ -118,7 +118,7 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
     group.group_id = requested.group_id;
     if (!has_share_groups(ctx.image())) {
       group.error_code = ErrorCode::UNSUPPORTED_VERSION;
-    } else if (!ctx.may_group(auth::Operation::DESCRIBE, StoredGroupView(requested.group_id))) {
+    } else if (!ctx.may_access_group(StoredGroupView(requested.group_id))) {
       group.error_code = ErrorCode::GROUP_AUTHORIZATION_FAILED;
     } else if (!has_room) {
       group.error_code = ErrorCode::INVALID_REQUEST;

@@ -33,8 +33,7 @@ Task<void> list_partitions(RequestContext& ctx, const PartitionSet& partitions, 
 }
 
 Task<ErrorCode> fill(RequestContext& ctx, std::string_view id, Response::TransactionState& result) {
-  if (!ctx.may(auth::Operation::DESCRIBE, {auth::ResourceType::TRANSACTIONAL_ID, id}))
-    co_return ErrorCode::TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
+  if (!ctx.may_access_transaction(id)) co_return ErrorCode::TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
   if (!is_valid_transactional_id(id)) co_return ErrorCode::INVALID_REQUEST;
   const auto read_id = [id](const TransactionMachine& machine) { return read(machine, id); };
   const auto found = co_await ctx.services().broker().transactions.read(ctx.services().metadata.image(), id, read_id);

@@ -54,7 +54,7 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
     refuse_all(request, ErrorCode::UNKNOWN_SERVER_ERROR, response);
     co_return response;
   }
-  if (!ctx.may_cluster(auth::Operation::DESCRIBE)) {
+  if (!ctx.may_access_cluster()) {
     refuse_all(request, ErrorCode::CLUSTER_AUTHORIZATION_FAILED, response);
     co_return response;
   }

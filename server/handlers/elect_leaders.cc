@@ -30,7 +30,7 @@ Response refuse(const Request& request, ErrorCode error, std::string_view messag
 // ElectLeaders (API key 43): starts preferred or unclean leader elections (KIP-460).  Versions 0-2.  Forwarded to the
 // controller.
 Task<Response> handle(RequestContext& ctx, const Request& request) {
-  if (!ctx.may_cluster(auth::Operation::ALTER))
+  if (!ctx.may_access_cluster())
     co_return refuse(request, ErrorCode::CLUSTER_AUTHORIZATION_FAILED, "Request needs ALTER permission.");
   auto response = co_await forward(ctx, request);
   if (!response) co_return refuse(request, to_wire(response.error()));

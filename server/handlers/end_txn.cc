@@ -17,7 +17,7 @@ constexpr std::int16_t kFirstOfTransactionsV2 = 5;
 // follow.  Versions 0-5; since 5 the producer gets a new epoch (KIP-890).
 Task<wire::EndTxnResponse> handle(RequestContext& ctx, const wire::EndTxnRequest& request) {
   wire::EndTxnResponse response;
-  if (!ctx.may_transact(request.transactional_id)) {
+  if (!ctx.may_access_transaction(request.transactional_id)) {
     response.error_code = wire::ErrorCode::TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
     co_return response;
   }

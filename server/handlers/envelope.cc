@@ -58,7 +58,7 @@ std::shared_ptr<EnvelopedSession> session_of(const Session& broker, auth::Princi
 // Envelope (API key 58): serves a client's request that a broker has passed on, with the client's permissions
 // (KIP-590). Version 0.
 Task<Response> handle(RequestContext& ctx, const wire::EnvelopeRequest& request) {
-  if (!ctx.may_cluster(auth::Operation::CLUSTER_ACTION)) co_return refuse(ErrorCode::CLUSTER_AUTHORIZATION_FAILED);
+  if (!ctx.may_access_cluster()) co_return refuse(ErrorCode::CLUSTER_AUTHORIZATION_FAILED);
   Services& services = ctx.services();
   if (services.node().active_controller.id() != services.config.node_id) co_return refuse(ErrorCode::NOT_CONTROLLER);
   auto principal = read_principal(request.request_principal);

@@ -117,7 +117,7 @@ class Admission {
   Admission(RequestContext& ctx, bool from_follower) : ctx_(&ctx), from_follower_(from_follower) {}
 
   Result<Uuid> operator()(const FetchTarget& target) const {
-    if (from_follower_ && !ctx_->may_cluster(auth::Operation::CLUSTER_ACTION)) {
+    if (from_follower_ && !ctx_->may_act_as_node()) {
       return HandlerErrc::topic_authorization_failed;
     }
     if (ctx_->api_version >= kFirstVersionWithTopicIds && target.topic.name.empty())

@@ -14,7 +14,6 @@
 namespace muir::server::find_coordinator_handler {
 namespace {
 
-using auth::Operation;
 using wire::ErrorCode;
 using Response = wire::FindCoordinatorResponse;
 
@@ -85,7 +84,7 @@ std::optional<SharePartitionKey> parse_share_key(std::string_view text) {
 }
 
 Task<Found> find_share_coordinator(RequestContext& ctx, std::string_view text) {
-  if (!ctx.may_cluster(Operation::CLUSTER_ACTION)) co_return Found{ErrorCode::CLUSTER_AUTHORIZATION_FAILED};
+  if (!ctx.may_act_as_node()) co_return Found{ErrorCode::CLUSTER_AUTHORIZATION_FAILED};
   const auto key = parse_share_key(text);
   if (!key) co_return Found{ErrorCode::INVALID_REQUEST};
   const StoredTopic topic(kShareStateTopic);
@@ -96,13 +95,11 @@ Task<Found> find_share_coordinator(RequestContext& ctx, std::string_view text) {
 Task<Found> find(RequestContext& ctx, std::int8_t type, std::string_view key) {
   const BrokerServices& broker = ctx.services().broker();
   if (type == kGroup) {
-    if (!ctx.may_group(Operation::DESCRIBE, StoredGroupView(key)))
-      co_return Found{ErrorCode::GROUP_AUTHORIZATION_FAILED};
+    if (!ctx.may_access_group(StoredGroupView(key))) co_return Found{ErrorCode::GROUP_AUTHORIZATION_FAILED};
     co_return co_await locate(ctx, kOffsetsTopic, broker.groups.coordinator_of(ctx.image(), key));
   }
   if (type == kTransaction) {
-    if (!ctx.may(Operation::DESCRIBE, {auth::ResourceType::TRANSACTIONAL_ID, key}))
-      co_return Found{ErrorCode::TRANSACTIONAL_ID_AUTHORIZATION_FAILED};
+    if (!ctx.may_access_transaction(key)) co_return Found{ErrorCode::TRANSACTIONAL_ID_AUTHORIZATION_FAILED};
     co_return co_await locate(ctx, kTransactionStateTopic, broker.transactions.coordinator_of(ctx.image(), key));
   }
   if (type == kShare && ctx.api_version >= kFirstWithShare) co_return co_await find_share_coordinator(ctx, key);

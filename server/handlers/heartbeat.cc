@@ -15,7 +15,7 @@ using wire::ErrorCode;
 Task<wire::HeartbeatResponse> handle(RequestContext& ctx, const wire::HeartbeatRequest& request) {
   wire::HeartbeatResponse response;
   const StoredGroupView group(request.group_id);
-  if (!ctx.may_group(auth::Operation::READ, group)) {
+  if (!ctx.may_access_group(group)) {
     response.error_code = ErrorCode::GROUP_AUTHORIZATION_FAILED;
     co_return response;
   }

@@ -23,8 +23,8 @@ ErrorCode authorize(const RequestContext& ctx, const Request& request) {
     return may ? ErrorCode::NONE : ErrorCode::CLUSTER_AUTHORIZATION_FAILED;
   }
   const auth::Resource resource{auth::ResourceType::TRANSACTIONAL_ID, *request.transactional_id};
-  const bool may =
-      ctx.may(Operation::WRITE, resource) && (!request.enable2_pc || ctx.may(Operation::TWO_PHASE_COMMIT, resource));
+  const bool may = ctx.may_access_transaction(resource.name) &&
+                   (!request.enable2_pc || ctx.may(Operation::TWO_PHASE_COMMIT, resource));
   return may ? ErrorCode::NONE : ErrorCode::TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
 }
 

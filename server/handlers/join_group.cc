@@ -71,7 +71,7 @@ Response refuse(RequestContext& ctx, ErrorCode error, std::string_view member_id
 Task<Response> handle(RequestContext& ctx, const wire::JoinGroupRequest& request) {
   GroupCoordinator& groups = ctx.services().broker().groups;
   const StoredGroupView group(request.group_id);
-  if (!ctx.may_group(auth::Operation::READ, group)) co_return refuse(ctx, ErrorCode::GROUP_AUTHORIZATION_FAILED, "");
+  if (!ctx.may_access_group(group)) co_return refuse(ctx, ErrorCode::GROUP_AUTHORIZATION_FAILED, "");
   if (group.id.empty()) co_return refuse(ctx, ErrorCode::INVALID_GROUP_ID, request.member_id);
   const Milliseconds session_timeout(request.session_timeout_ms);
   const GroupSettings& settings = groups.settings();

@@ -33,7 +33,7 @@ Response refuse(ErrorCode error) {
 // Versions 0-5.
 Task<Response> handle(RequestContext& ctx, const wire::LeaveGroupRequest& request) {
   const StoredGroupView group(request.group_id);
-  if (!ctx.may_group(auth::Operation::READ, group)) co_return refuse(ErrorCode::GROUP_AUTHORIZATION_FAILED);
+  if (!ctx.may_access_group(group)) co_return refuse(ErrorCode::GROUP_AUTHORIZATION_FAILED);
   if (group.id.empty()) co_return refuse(ErrorCode::INVALID_GROUP_ID);
   const std::vector<MemberIdentity> members = members_of(ctx, request);
   auto decide = [&](GroupMachine& machine, Moment now, Effects& effects) {

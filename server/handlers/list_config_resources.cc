@@ -56,7 +56,7 @@ void add_all(RequestContext& ctx, ConfigResourceType type, Response& response) {
 // ListConfigResources (API key 74): returns the resources that can have settings (KIP-1142).  Versions 0-1.
 Task<Response> handle(RequestContext& ctx, const wire::ListConfigResourcesRequest& request) {
   Response response;
-  if (!ctx.may_cluster(auth::Operation::DESCRIBE_CONFIGS)) {
+  if (!ctx.may_access_cluster()) {
     response.error_code = ErrorCode::CLUSTER_AUTHORIZATION_FAILED;
     co_return response;
   }

@@ -32,7 +32,7 @@ Response refuse(RequestContext& ctx, const Request& request, const ApiError& why
 // ListPartitionReassignments (API key 46): returns the partitions that are moving to other replicas (KIP-455).
 // Version 0.  Forwarded to the controller.
 Task<Response> handle(RequestContext& ctx, const Request& request) {
-  if (!ctx.may_cluster(auth::Operation::DESCRIBE)) {
+  if (!ctx.may_access_cluster()) {
     co_return refuse(ctx, request, {ErrorCode::CLUSTER_AUTHORIZATION_FAILED, "Request needs DESCRIBE permission."});
   }
   auto response = co_await forward(ctx, request);

@@ -19,7 +19,7 @@ constexpr std::int64_t kDefaultRetention = -1;
 // since 10.
 Task<Response> handle(RequestContext& ctx, const Request& request) {
   OffsetCommitter<Request, Response> committer(ctx, request, ctx.api_version >= kFirstWithTopicIds);
-  if (!ctx.may_group(auth::Operation::READ, StoredGroupView(request.group_id)))
+  if (!ctx.may_access_group(StoredGroupView(request.group_id)))
     co_return committer.refuse(wire::ErrorCode::GROUP_AUTHORIZATION_FAILED);
   CommitCommand& command = committer.command();
   command.knows_missing_groups = ctx.api_version >= kFirstWithMissingGroups;

@@ -67,7 +67,7 @@ Response refuse(ErrorCode error) {
 // OffsetDelete (API key 47): deletes the committed offsets of a group for given partitions (KIP-496).  Version 0.
 Task<Response> handle(RequestContext& ctx, const Request& request) {
   const StoredGroupView group(request.group_id);
-  if (!ctx.may_group(auth::Operation::DELETE, group)) co_return refuse(ErrorCode::GROUP_AUTHORIZATION_FAILED);
+  if (!ctx.may_access_group(group)) co_return refuse(ErrorCode::GROUP_AUTHORIZATION_FAILED);
   ResponseTopics response_topics;
   const std::vector<TopicPartitions> topics = co_await screen(ctx, request, response_topics);
   if (group.id.empty()) co_return refuse(ErrorCode::INVALID_GROUP_ID);

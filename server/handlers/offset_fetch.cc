@@ -134,7 +134,7 @@ Task<bool> has_room_for_repetitions(RequestContext& ctx, const std::vector<Offse
 Task<ResponseGroup> fetch(RequestContext& ctx, const RequestGroup& requested, bool require_stable,
                           ResponseMemory& memory) {
   const StoredGroupView group(requested.group_id);
-  if (!ctx.may_group(auth::Operation::DESCRIBE, group)) {
+  if (!ctx.may_access_group(group)) {
     co_return refuse(ctx, requested, ErrorCode::GROUP_AUTHORIZATION_FAILED);
   }
   std::vector<ResponseTopic> refused;

@@ -81,7 +81,7 @@ ErrorCode check_records(std::int16_t version, const wire::Records& records) {
 // Returns whether the request has a transactional id that the client may use.  Transactional records require one
 // (CVE-2018-17196).
 bool may_transact(const RequestContext& ctx, const Request& request) {
-  return request.transactional_id && ctx.may_transact(*request.transactional_id);
+  return request.transactional_id && ctx.may_access_transaction(*request.transactional_id);
 }
 
 // The checks are in Kafka's order: topic id, permission to write, existence of the partition, records, the

@@ -24,7 +24,7 @@ Task<Response> change(RequestContext& ctx, const Request& request) {
 // RemoveRaftVoter (API key 81): makes a voter of the metadata log an observer (KIP-853).
 // Version 0.  The leader of the quorum responds.
 Task<Response> handle(RequestContext& ctx, const Request& request) {
-  if (!ctx.may_cluster(auth::Operation::ALTER)) return refuse_voter_change<Response>();
+  if (!ctx.may_access_cluster()) return refuse_voter_change<Response>();
   return ask_quorum_leader<Response>(ctx, request, [&ctx, &request] { return change(ctx, request); });
 }
 

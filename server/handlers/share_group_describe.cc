@@ -79,7 +79,7 @@ Task<Response> handle(RequestContext& ctx, const wire::ShareGroupDescribeRequest
     if (ctx.budget.is_spent(1)) co_await ctx.budget.next();
     if (!has_share_groups(ctx.image())) {
       response.groups.push_back(refuse(group_id, ErrorCode::UNSUPPORTED_VERSION));
-    } else if (!ctx.may_group(auth::Operation::DESCRIBE, StoredGroupView(group_id))) {
+    } else if (!ctx.may_access_group(StoredGroupView(group_id))) {
       response.groups.push_back(refuse(group_id, ErrorCode::GROUP_AUTHORIZATION_FAILED));
     } else {
       authorized.push_back(group_id);

@@ -65,8 +65,7 @@ Response response_of(RequestContext& ctx, const Request& request, ShareHeartbeat
 // (KIP-932).  Version 1.
 Task<Response> handle(RequestContext& ctx, const Request& request) {
   if (!has_share_groups(ctx.image())) co_return refuse(ErrorCode::UNSUPPORTED_VERSION);
-  if (!ctx.may_group(auth::Operation::READ, StoredGroupView(request.group_id)))
-    co_return refuse(ErrorCode::GROUP_AUTHORIZATION_FAILED);
+  if (!ctx.may_access_group(StoredGroupView(request.group_id))) co_return refuse(ErrorCode::GROUP_AUTHORIZATION_FAILED);
   if (request.member_id.empty() || wire::java_length(request.member_id) > kMemberIdLengthMax)
     co_return refuse(ErrorCode::INVALID_REQUEST);
   ShareHeartbeatCommand command{request.group_id, request.member_id, request.member_epoch,           request.rack_id,

@@ -149,7 +149,7 @@ streams::MaybeRefusal check(RequestContext& ctx, const Request& request) {
   if (!streams::is_protocol_enabled(ctx.services().config, ctx.image())) {
     return streams::Refusal{ErrorCode::UNSUPPORTED_VERSION, {}};
   }
-  if (!ctx.may_group(auth::Operation::READ, StoredGroupView(request.group_id))) {
+  if (!ctx.may_access_group(StoredGroupView(request.group_id))) {
     return streams::Refusal{ErrorCode::GROUP_AUTHORIZATION_FAILED, {}};
   }
   if (auto refusal = request.topology ? check_topics(ctx, *request.topology) : std::nullopt) return refusal;

@@ -19,7 +19,7 @@ streams::MaybeRefusal check(RequestContext& ctx, const Request& request) {
   if (!streams::is_protocol_enabled(config, ctx.image())) {
     return Refusal{ErrorCode::UNSUPPORTED_VERSION, {}};
   }
-  if (!ctx.may_group(auth::Operation::READ, StoredGroupView(request.group_id))) {
+  if (!ctx.may_access_group(StoredGroupView(request.group_id))) {
     return Refusal{ErrorCode::GROUP_AUTHORIZATION_FAILED, {}};
   }
   if (!streams::keeps_topology_descriptions(config)) {

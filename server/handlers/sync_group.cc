@@ -48,7 +48,7 @@ Task<Response> handle(RequestContext& ctx, const wire::SyncGroupRequest& request
     co_return refuse(ErrorCode::INCONSISTENT_GROUP_PROTOCOL);
   }
   const StoredGroupView group(request.group_id);
-  if (!ctx.may_group(auth::Operation::READ, group)) co_return refuse(ErrorCode::GROUP_AUTHORIZATION_FAILED);
+  if (!ctx.may_access_group(group)) co_return refuse(ErrorCode::GROUP_AUTHORIZATION_FAILED);
   if (group.id.empty()) co_return refuse(ErrorCode::INVALID_GROUP_ID);
   SyncCommand command = command_of(request);
   auto decide = [&command](GroupMachine& machine, SyncReply reply, Moment now, Effects& effects) {

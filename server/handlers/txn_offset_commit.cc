@@ -74,9 +74,9 @@ Task<PartitionCodes> commit(RequestContext& ctx, const Request& request, Committ
 // members since 3 (KIP-447), without AddOffsetsToTxn since 5 (KIP-890), topic ids since 6.
 Task<Response> handle(RequestContext& ctx, const Request& request) {
   Committer committer(ctx, request, ctx.api_version >= kFirstWithTopicIds);
-  if (!ctx.may_transact(request.transactional_id))
+  if (!ctx.may_access_transaction(request.transactional_id))
     co_return committer.refuse(ErrorCode::TRANSACTIONAL_ID_AUTHORIZATION_FAILED);
-  if (!ctx.may_group(auth::Operation::READ, StoredGroupView(request.group_id)))
+  if (!ctx.may_access_group(StoredGroupView(request.group_id)))
     co_return committer.refuse(ErrorCode::GROUP_AUTHORIZATION_FAILED);
   committer.command().is_transactional = true;
   committer.command().knows_missing_groups = ctx.api_version >= kFirstWithTopicIds;

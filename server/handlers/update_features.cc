@@ -22,7 +22,7 @@ Response refuse(ErrorCode error, std::optional<std::string_view> message = std::
 // UpdateFeatures (API key 57): finalizes levels of features such as metadata.version (KIP-584).  Versions 0-2; upgrade
 // types and validation without a change since 1, one result per feature until 1.  Forwarded to the controller.
 Task<Response> handle(RequestContext& ctx, const wire::UpdateFeaturesRequest& request) {
-  if (!ctx.may_cluster(auth::Operation::ALTER))
+  if (!ctx.may_access_cluster())
     co_return refuse(ErrorCode::CLUSTER_AUTHORIZATION_FAILED, "Request needs ALTER permission.");
   auto response = co_await forward(ctx, request);
   if (!response) co_return refuse(to_wire(response.error()));

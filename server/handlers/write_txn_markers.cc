@@ -47,8 +47,7 @@ Task<Response> respond(RequestContext& ctx, const Results& results) {
 // or from an operator who aborts a hanging transaction (KIP-664).  Versions 1-2; the transaction version since 2
 // (KIP-1228).
 Task<Response> handle(RequestContext& ctx, const Request& request) {
-  const bool may =
-      ctx.may_see(auth::Operation::ALTER, auth::kCluster) || ctx.may_cluster(auth::Operation::CLUSTER_ACTION);
+  const bool may = ctx.may_see(auth::Operation::ALTER, auth::kCluster) || ctx.may_access_cluster();
   if (may) ctx.throttle = nullptr;  // Client quotas do not apply to coordinators.
   const ErrorCode refusal = may ? ErrorCode::UNKNOWN_TOPIC_OR_PARTITION : ErrorCode::CLUSTER_AUTHORIZATION_FAILED;
   std::deque<MarkerWrite> writes;

@@ -9,6 +9,7 @@
 
 #include "auth/acl/authorizer.h"
 #include "server/metadata/topic_name.h"
+#include "server/request/api_permissions.h"
 #include "server/request/session.h"
 #include "server/runtime/yield_to_loop.h"
 #include "server/tenancy/audit/audit_purpose.h"
@@ -96,9 +97,6 @@ class RequestContext {
   bool may_group(auth::Operation operation, StoredGroupView group) const {
     return may(operation, {auth::ResourceType::GROUP, group.id});
   }
-  bool may_transact(std::string_view transactional_id) const {
-    return may(auth::Operation::WRITE, {auth::ResourceType::TRANSACTIONAL_ID, transactional_id});
-  }
   bool may_see_topic(auth::Operation operation, StoredTopicView topic) const {
     return may_see(operation, {auth::ResourceType::TOPIC, topic.name});
   }
@@ -108,6 +106,17 @@ class RequestContext {
   bool may_any_topic(auth::Operation operation) const;
   bool may_cluster(auth::Operation operation) const { return may(operation, auth::kCluster); }
   std::int32_t authorized_operations(const auth::Resource& resource) const;
+
+  // Like may(), with the operation that the table of permissions has for this API.  False if it has none.
+  bool may_access_cluster() const { return may_by_table(permissions_of(api_key).cluster, auth::kCluster); }
+  bool may_access_group(StoredGroupView group) const {
+    return may_by_table(permissions_of(api_key).group, {auth::ResourceType::GROUP, group.id});
+  }
+  bool may_access_transaction(std::string_view transactional_id) const {
+    return may_by_table(permissions_of(api_key).transactional_id,
+                        {auth::ResourceType::TRANSACTIONAL_ID, transactional_id});
+  }
+  bool may_act_as_node() const { return may_by_table(permissions_of(api_key).as_node, auth::kCluster); }
 
   // Returns whether the client may know this stored name: it belongs to the client's tenant, or there are no tenants.
   bool owns(StoredTopicView topic) const;
@@ -151,6 +160,9 @@ class RequestContext {
   void count_errors(const wire::MessageTable& table, const void* response);
 
  private:
+  bool may_by_table(auth::Operation operation, const auth::Resource& resource) const {
+    return operation != auth::Operation::UNKNOWN && may(operation, resource);
+  }
   const auth::AclIndex& acls_in(const MetadataImage& image) const;
   auth::Resource as_in_acls(const auth::Resource& resource) const;
   auth::Subject subject() const { return {session_.principal, session_.client_host}; }

@@ -20,7 +20,7 @@ bool has_unknown(const Filter& filter) {
 }  // namespace
 
 std::optional<AclRefusal> refusal_to_change_acls(RequestContext& ctx) {
-  if (!ctx.may_cluster(auth::Operation::ALTER))
+  if (!ctx.may_access_cluster())
     return AclRefusal{wire::ErrorCode::CLUSTER_AUTHORIZATION_FAILED, "Request needs ALTER permission."};
   if (!ctx.authorizer().is_configured())
     return AclRefusal{wire::ErrorCode::SECURITY_DISABLED, "No Authorizer is configured."};

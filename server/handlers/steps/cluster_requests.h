@@ -15,7 +15,7 @@ namespace muir::server {
 template <class Request>
 Task<ControllerResponse<Request>> decide_for_node(RequestContext& ctx, const Request& request) {
   ControllerResponse<Request> refusal;
-  if (!ctx.may_cluster(auth::Operation::CLUSTER_ACTION)) {
+  if (!ctx.may_access_cluster()) {
     refusal.error_code = wire::ErrorCode::CLUSTER_AUTHORIZATION_FAILED;
     co_return refusal;
   }
@@ -46,7 +46,8 @@ Task<Response> ask_quorum_leader(RequestContext& ctx, const Request& request, F 
 // Returns why a request of another replica of the metadata log is refused before it is read.
 template <class Request>
 wire::ErrorCode refusal_of_replica(RequestContext& ctx, const Request& request) {
-  if (!ctx.may_cluster(auth::Operation::CLUSTER_ACTION)) return wire::ErrorCode::CLUSTER_AUTHORIZATION_FAILED;
+  const bool may = Request::kApiKey == wire::ApiKey::FETCH ? ctx.may_act_as_node() : ctx.may_access_cluster();
+  if (!may) return wire::ErrorCode::CLUSTER_AUTHORIZATION_FAILED;
   const bool is_ours = !request.cluster_id || *request.cluster_id == ctx.services().cluster_id;
   return is_ours ? wire::ErrorCode::NONE : wire::ErrorCode::INCONSISTENT_CLUSTER_ID;
 }

@@ -63,7 +63,7 @@ Task<Result<ControllerResponse<Request>>> forward(RequestContext& ctx, const Req
 template <class Request>
 Task<ControllerResponse<Request>> forward_cluster_change(RequestContext& ctx, const Request& request) {
   ControllerResponse<Request> refusal;
-  if (!ctx.may_cluster(auth::Operation::ALTER)) {
+  if (!ctx.may_access_cluster()) {
     refusal.error_code = wire::ErrorCode::CLUSTER_AUTHORIZATION_FAILED;
     refusal.error_message = "Request needs ALTER permission.";
     co_return refusal;

@@ -17,7 +17,7 @@ Task<void> run_share_state_commands(RequestContext& ctx, std::vector<ShareStateC
 // with a topic without partitions is empty.
 template <class Response, class Request>
 Task<Response> serve_share_state(RequestContext& ctx, ShareStateOperation operation, const Request& request) {
-  const bool is_authorized = ctx.may_cluster(auth::Operation::CLUSTER_ACTION);
+  const bool is_authorized = ctx.may_access_cluster();
   const bool lacks_partitions =
       operation != ShareStateOperation::initialize &&
       std::ranges::any_of(request.topics, [](const auto& topic) { return topic.partitions.empty(); });

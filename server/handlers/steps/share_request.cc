@@ -29,7 +29,7 @@ ErrorCode admit_share_member(RequestContext& ctx, std::optional<std::string_view
                              std::optional<std::string_view> member_id) {
   if (!has_share_groups(ctx.image())) return ErrorCode::UNSUPPORTED_VERSION;
   if (!group_id) return ErrorCode::INVALID_REQUEST;
-  if (!ctx.may_group(auth::Operation::READ, StoredGroupView(*group_id))) return ErrorCode::GROUP_AUTHORIZATION_FAILED;
+  if (!ctx.may_access_group(StoredGroupView(*group_id))) return ErrorCode::GROUP_AUTHORIZATION_FAILED;
   if (!member_id || member_id->empty() || member_id->size() > kMemberIdBytesMax) return ErrorCode::INVALID_REQUEST;
   return ErrorCode::NONE;
 }

@@ -14,14 +14,13 @@
 namespace muir::server {
 namespace {
 
-using auth::Operation;
 using wire::ErrorCode;
 
 // The only voter is the broker that Metadata names as the controller.  Its log is empty, because the offsets of the
 // real one would show how active the other tenants are.
 Task<wire::DescribeQuorumResponse> describe_quorum(RequestContext& ctx, const wire::DescribeQuorumRequest& request) {
   wire::DescribeQuorumResponse response;
-  if (!ctx.may_cluster(Operation::DESCRIBE)) {
+  if (!ctx.may_access_cluster()) {
     response.error_code = ErrorCode::CLUSTER_AUTHORIZATION_FAILED;
     co_return response;
   }
@@ -51,7 +50,7 @@ FeatureLevel level_of(const FeaturesImage& features, std::string_view name) {
 Task<wire::UpdateFeaturesResponse> update_features(RequestContext& ctx, const wire::UpdateFeaturesRequest& request) {
   wire::UpdateFeaturesResponse response;
   response.error_message.reset();
-  if (!ctx.may_cluster(Operation::ALTER)) {
+  if (!ctx.may_access_cluster()) {
     not_authorized(ctx, ErrorCode::CLUSTER_AUTHORIZATION_FAILED, "Request needs ALTER permission.").set_in(response);
     co_return response;
   }

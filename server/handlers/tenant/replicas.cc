@@ -20,7 +20,6 @@
 namespace muir::server {
 namespace {
 
-using auth::Operation;
 using wire::ErrorCode;
 
 constexpr std::string_view kLogDir = "/data";
@@ -68,7 +67,7 @@ ErrorCode move_to(RequestContext& ctx, std::string_view path, std::string_view t
 
 Task<wire::AlterReplicaLogDirsResponse> alter_replica_log_dirs(RequestContext& ctx,
                                                                const wire::AlterReplicaLogDirsRequest& request) {
-  const bool is_allowed = ctx.may_cluster(Operation::ALTER);
+  const bool is_allowed = ctx.may_access_cluster();
   wire::AlterReplicaLogDirsResponse response;
   for (const auto& dir : request.dirs) {
     for (const auto& topic : dir.topics) {
@@ -104,7 +103,7 @@ Task<wire::AlterPartitionReassignmentsResponse> alter_partition_reassignments(
   wire::AlterPartitionReassignmentsResponse response;
   response.allow_replication_factor_change = request.allow_replication_factor_change;
   response.error_message.reset();
-  if (!ctx.may_cluster(Operation::ALTER)) {
+  if (!ctx.may_access_cluster()) {
     not_authorized(ctx, ErrorCode::CLUSTER_AUTHORIZATION_FAILED, "Request needs ALTER permission.").set_in(response);
     co_return response;
   }

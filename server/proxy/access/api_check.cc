@@ -78,23 +78,24 @@ Task<Denial> ApiCheck::check_request() {
 }
 
 Denial ApiCheck::check_top_level() {
-  if (rule_.cluster != Operation::UNKNOWN) return check(rule_.cluster, auth::kCluster);
+  if (permissions_.cluster != Operation::UNKNOWN) return check(permissions_.cluster, auth::kCluster);
   const MessagePart top = part(request_);
   const auto check_named = [&](Operation operation, EntityKind kind, ResourceType type) -> Denial {
     if (operation == Operation::UNKNOWN || top.field(kind) == nullptr) return {};
     const auto name = top.text(kind);
     return name ? check(operation, {type, *name}) : Denial{ErrorCode::INVALID_REQUEST};
   };
-  const Denial why = check_named(rule_.transactional_id, EntityKind::transactional_id, ResourceType::TRANSACTIONAL_ID);
-  return why ? why : check_named(rule_.group, EntityKind::group, ResourceType::GROUP);
+  const Denial why =
+      check_named(permissions_.transactional_id, EntityKind::transactional_id, ResourceType::TRANSACTIONAL_ID);
+  return why ? why : check_named(permissions_.group, EntityKind::group, ResourceType::GROUP);
 }
 
 bool ApiCheck::has_elements_to_check() const {
   const auto is_in_list = [top = part(request_)](Operation operation, EntityKind kind) {
     return operation != Operation::UNKNOWN && top.field(kind) == nullptr;
   };
-  return rule_.topic != Operation::UNKNOWN || is_in_list(rule_.group, EntityKind::group) ||
-         is_in_list(rule_.transactional_id, EntityKind::transactional_id);
+  return rule_.topic != Operation::UNKNOWN || is_in_list(permissions_.group, EntityKind::group) ||
+         is_in_list(permissions_.transactional_id, EntityKind::transactional_id);
 }
 
 Task<void> ApiCheck::check_elements() {
@@ -134,8 +135,8 @@ Task<std::vector<std::size_t>> ApiCheck::move_denied(PartList elements, PartList
 Denial ApiCheck::check_element(const MessagePart& element) {
   const auto resource = resource_of(element);
   if (!resource) return denial(ErrorCode::UNKNOWN_TOPIC_ID);
-  if (resource->type == ResourceType::GROUP) return check(rule_.group, *resource);
-  if (resource->type == ResourceType::TRANSACTIONAL_ID) return check(rule_.transactional_id, *resource);
+  if (resource->type == ResourceType::GROUP) return check(permissions_.group, *resource);
+  if (resource->type == ResourceType::TRANSACTIONAL_ID) return check(permissions_.transactional_id, *resource);
   return may_by_cluster() ? Denial{} : check(rule_.topic, *resource);
 }
 
@@ -168,7 +169,7 @@ Denial ApiCheck::check_setting(std::string_view key, std::optional<std::string_v
 Denial ApiCheck::denial(ErrorCode error) {
   if (rule_.wording == Wording::none) return {error};
   if (rule_.wording == Wording::of_error) return explained(error);
-  return {error, ctx_.keep(fmt::format("Request needs {} permission.", name(rule_.cluster)))};
+  return {error, ctx_.keep(fmt::format("Request needs {} permission.", name(permissions_.cluster)))};
 }
 
 Denial ApiCheck::explained(ErrorCode error) {

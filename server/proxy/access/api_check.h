@@ -25,7 +25,11 @@ struct CheckedRequest {
 class ApiCheck {
  public:
   explicit ApiCheck(const CheckedRequest& checked)
-      : ctx_(checked.ctx), services_(checked.services), rule_(checked.rule), request_(checked.message) {}
+      : ctx_(checked.ctx),
+        services_(checked.services),
+        rule_(checked.rule),
+        permissions_(permissions_of(checked.rule.api)),
+        request_(checked.message) {}
   virtual ~ApiCheck() = default;
 
   // See RequestAccess.
@@ -94,6 +98,7 @@ class ApiCheck {
   RequestContext& ctx_;
   AccessServices& services_;
   const ApiRule& rule_;
+  const ApiPermissions permissions_;
   wire::AnyMessage& request_;
 
  private:

@@ -30,13 +30,11 @@ enum class Wording : std::uint8_t {
 // The place that Kafka gives the results of denied elements among the others.
 enum class DeniedOrder : std::uint8_t { last, first, as_requested };
 
-// The permissions that one API needs.  An operation that is UNKNOWN is not needed.  A group or transactional id at the
-// top level of a request decides about all of it; one in a list decides about its element, as a topic does.
+// How the proxy checks one API, in addition to its ApiPermissions.  An operation that is UNKNOWN is not needed.  A
+// group or transactional id at the top level of a request decides about all of it; one in a list decides about its
+// element, as a topic does.
 struct ApiRule {
   wire::ApiKey api;
-  auth::Operation cluster{};
-  auth::Operation transactional_id{};
-  auth::Operation group{};
   auth::Operation topic{};
   auth::Operation or_cluster{};  // On the cluster, it replaces the permission on each topic and each listed resource.
   auth::ResourceType listed{};   // The response keeps only those of this type that the client may describe.

@@ -45,11 +45,11 @@ class FindCoordinatorCheck final : public ApiCheck {
     const std::string_view key = *element.text(EntityKind::coordinator_key);
     switch (part(request_).number("key_type").value_or(kGroup)) {
       case kGroup:
-        return check(Operation::DESCRIBE, {ResourceType::GROUP, key});
+        return check(permissions_.group, {ResourceType::GROUP, key});
       case kTransaction:
-        return check(Operation::DESCRIBE, {ResourceType::TRANSACTIONAL_ID, key});
+        return check(permissions_.transactional_id, {ResourceType::TRANSACTIONAL_ID, key});
       case kShare: {
-        const Denial why = check(Operation::CLUSTER_ACTION, auth::kCluster);
+        const Denial why = check(permissions_.as_node, auth::kCluster);
         return why ? explained(why.error) : why;
       }
       default:

@@ -17,7 +17,6 @@
 namespace muir::server {
 namespace {
 
-using auth::Operation;
 using wire::AnyMessage;
 using wire::ErrorCode;
 
@@ -37,7 +36,7 @@ class ProduceCheck final : public ApiCheck {
     auto& id = request<wire::ProduceRequest>().transactional_id;
     if (!has_transactional_records(request<wire::ProduceRequest>())) {
       id.reset();  // An id that was not checked does not reach the broker.
-    } else if (!id || !ctx_.may_transact(*id)) {
+    } else if (!id || !ctx_.may_access_transaction(*id)) {
       co_return Denial{ErrorCode::TRANSACTIONAL_ID_AUTHORIZATION_FAILED};
     }
     co_await check_elements();
@@ -75,8 +74,7 @@ class FetchCheck final : public SessionCheck {
   Task<Denial> check_request() override {
     auto& fetch = request<wire::FetchRequest>();
     if (is_from_replica())  // CVE-2018-1288.
-      co_return Denial{ctx_.may_cluster(Operation::CLUSTER_ACTION) ? ErrorCode::NONE
-                                                                   : ErrorCode::TOPIC_AUTHORIZATION_FAILED};
+      co_return Denial{ctx_.may_act_as_node() ? ErrorCode::NONE : ErrorCode::TOPIC_AUTHORIZATION_FAILED};
     co_await check_elements();
     if (denied() == nullptr) co_return Denial{};
     if (is_incremental()) {

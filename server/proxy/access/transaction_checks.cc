@@ -44,7 +44,7 @@ class InitProducerIdCheck final : public ProducerGrantCheck {
       co_return Denial{may ? ErrorCode::NONE : ErrorCode::CLUSTER_AUTHORIZATION_FAILED};
     }
     const auth::Resource id{auth::ResourceType::TRANSACTIONAL_ID, *init.transactional_id};
-    const Denial why = check(Operation::WRITE, id);
+    const Denial why = check(permissions_.transactional_id, id);
     co_return why || !init.enable2_pc ? why : check(Operation::TWO_PHASE_COMMIT, id);
   }
 };
@@ -58,7 +58,7 @@ class AddPartitionsToTxnCheck final : public ApiCheck {
   static constexpr std::int16_t kFirstOfBrokers = 4;
 
   Task<Denial> check_request() override {
-    if (ctx_.api_version >= kFirstOfBrokers) co_return check(Operation::CLUSTER_ACTION, auth::kCluster);
+    if (ctx_.api_version >= kFirstOfBrokers) co_return check(permissions_.as_node, auth::kCluster);
     const Denial why = co_await ApiCheck::check_request();
     const auto& allowed = request<wire::AddPartitionsToTxnRequest>().v3_and_below_topics;
     if (why || denied() == nullptr || allowed.empty()) co_return why;
@@ -118,7 +118,7 @@ class WriteTxnMarkersCheck final : public ApiCheck {
  private:
   Task<Denial> check_request() override {
     if (ctx_.may_see(Operation::ALTER, auth::kCluster)) co_return Denial{};
-    co_return check(Operation::CLUSTER_ACTION, auth::kCluster);
+    co_return check(permissions_.cluster, auth::kCluster);
   }
 };
 
