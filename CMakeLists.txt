@@ -79,7 +79,7 @@ muir_library(server/kraft/quorum DEPENDS wire/base wire/codec wire/schema wire/r
 muir_library(server/kraft/controller DEPENDS wire/base wire/codec wire/schema auth/acl auth/sasl server/runtime/metrics
              server/runtime server/config server/metadata server/errors server/kraft/quorum TEST_DEPENDS storage/disk)
 muir_library(server/kraft/channel DEPENDS wire/base wire/codec wire/schema auth/acl server/runtime server/config
-             server/transport server/errors server/kraft/quorum server/kraft/controller)
+             server/metadata server/transport server/errors server/kraft/quorum server/kraft/controller)
 muir_library(server/replica/encryption DEPENDS storage/disk storage/encryption storage/log server/runtime server/config
              server/tenancy/tenant PRIVATE_LINK OpenSSL::Crypto)
 muir_library(server/replica/partitions DEPENDS wire/base wire/schema wire/record storage/disk storage/encryption
@@ -87,7 +87,7 @@ muir_library(server/replica/partitions DEPENDS wire/base wire/schema wire/record
              server/transport server/errors)
 muir_library(server/replica/fetching DEPENDS wire/base server/runtime/metrics server/runtime server/metadata
              server/errors server/replica/partitions)
-muir_library(server/request DEPENDS wire/base wire/codec wire/schema wire/record storage/disk auth/acl
+muir_library(server/request DEPENDS wire/base wire/codec wire/schema wire/record storage/disk auth/acl auth/sasl
              server/runtime/metrics server/runtime server/config server/metadata server/errors server/tenancy/tenant
              server/tenancy/audit server/tenancy/quota)
 muir_library(server/request/login DEPENDS wire/base wire/codec wire/schema auth/acl auth/sasl server/runtime/metrics
@@ -125,16 +125,17 @@ muir_library(server/broker/share DEPENDS wire/base wire/codec wire/schema wire/r
              server/tenancy/tenant server/kraft/channel server/replica/partitions server/replica/fetching
              server/coordinator/group server/coordinator/share_state server/coordinator/share_group
              server/coordinator/host)
-muir_library(server/broker/telemetry DEPENDS wire/base wire/codec wire/record server/runtime/metrics server/config
-             PRIVATE_LINK RE2)
+muir_library(server/broker/services DEPENDS server/runtime server/replica/partitions server/replica/fetching
+             server/coordinator/host server/broker/cluster server/broker/share)
+muir_library(server/broker/telemetry DEPENDS wire/base wire/codec wire/record server/runtime/metrics server/runtime
+             server/config PRIVATE_LINK RE2)
 muir_library(server/broker/tenants DEPENDS wire/base wire/codec wire/schema wire/record auth/sasl server/runtime
              server/config server/metadata server/transport server/tenancy/tenant server/tenancy/audit
              server/kraft/controller server/kraft/channel server/replica/partitions server/request
-             server/coordinator/transaction server/coordinator/host server/broker/share)
+             server/coordinator/transaction server/coordinator/host server/broker/share server/broker/services)
 muir_library(server/proxy/access DEPENDS wire/base wire/codec wire/schema auth/acl auth/sasl server/runtime
              server/config server/metadata server/errors server/tenancy/tenant server/kraft/quorum server/request
-             TEST_DEPENDS server/tenancy/audit server/tenancy/quota server/request/login server/net LINK
-             server_handlers)
+             TEST_DEPENDS server/tenancy/audit server/tenancy/quota LINK server_handlers)
 muir_library(server/proxy DEPENDS wire/base wire/codec wire/schema server/runtime server/config server/metadata
              server/transport server/errors server/tenancy/tenant server/tenancy/quota server/request
              server/request/login server/net server/proxy/access)
@@ -147,21 +148,21 @@ muir_library(server/admin/console DEPENDS wire/base wire/codec wire/schema auth/
              server/transport server/client/connection server/client/admin server/client/records server/admin/http
              SOURCES ${console_files})
 muir_library(server/admin/metrics DEPENDS wire/codec wire/schema server/runtime/metrics server/config server/metadata
-             server/transport server/kraft/quorum server/kraft/controller server/replica/partitions
+             server/transport server/kraft/quorum server/kraft/controller server/kraft/channel server/replica/partitions
              server/replica/fetching server/request server/coordinator/consumer_group server/coordinator/streams_group
-             server/coordinator/host server/net server/broker/share)
+             server/coordinator/host server/net server/broker/share server/broker/services)
 muir_library(server/handlers/steps DEPENDS wire/base wire/codec wire/schema storage/log server/runtime/metrics
              server/runtime server/config server/metadata server/errors server/tenancy/tenant server/kraft/quorum
              server/kraft/controller server/kraft/channel server/replica/partitions server/request
              server/coordinator/transaction server/coordinator/host server/net server/broker/share
-             server/broker/tenants)
+             server/broker/services server/broker/tenants)
 muir_handlers(server/handlers DEPENDS wire/base wire/codec wire/schema wire/record storage/disk storage/log
               server/runtime/metrics server/runtime server/config server/metadata server/errors server/tenancy/tenant
               server/kraft/quorum server/kraft/controller server/kraft/channel server/replica/partitions
               server/replica/fetching server/request server/request/login server/coordinator/consumer_group
               server/coordinator/streams_group server/coordinator/host server/net server/broker/cluster
-              server/broker/share server/handlers/steps TEST_DEPENDS auth/acl server/transport server/tenancy/audit
-              server/tenancy/quota)
+              server/broker/share server/broker/services server/handlers/steps TEST_DEPENDS auth/acl server/transport
+              server/tenancy/audit server/tenancy/quota)
 muir_library(server/handlers/telemetry DEPENDS wire/schema server/metadata server/request server/broker/telemetry)
 muir_library(server/handlers/tenant DEPENDS wire/base wire/codec wire/schema server/runtime server/metadata
              server/tenancy/tenant server/request server/handlers/steps LINK server_handlers)
@@ -172,7 +173,7 @@ muir_library(server/process DEPENDS wire/base wire/codec wire/schema storage/dis
              server/client/connection server/client/balancer server/tenancy/tenant server/tenancy/audit
              server/tenancy/quota server/kraft/quorum server/kraft/controller server/kraft/channel
              server/replica/encryption server/replica/partitions server/replica/fetching server/request
-             server/request/login server/coordinator/host server/net server/broker/cluster server/broker/share
+             server/coordinator/host server/net server/broker/cluster server/broker/share server/broker/services
              server/broker/telemetry server/broker/tenants server/proxy/access server/proxy server/admin/http
              server/admin/console server/admin/metrics server/handlers server/handlers/telemetry server/handlers/tenant)
 muir_library(server/process/migration DEPENDS storage/disk storage/log storage/raft server/runtime server/config

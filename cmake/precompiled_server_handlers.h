@@ -1,5 +1,7 @@
-// What every handler includes, parsed once (cmake/precompiled.h says why).
+// What most handlers include, parsed once (cmake/precompiled.h says why).
 #pragma once
 #include "cmake/precompiled.h"
+#include "server/broker/services/broker_services.h"
+#include "server/kraft/channel/node_services.h"
 #include "server/metadata/metadata_cache.h"
 #include "server/request/serve.h"

@@ -1,3 +1,4 @@
+#include "server/broker/services/broker_services.h"
 #include "server/coordinator/host/transaction_coordinator.h"
 #include "server/handlers/steps/verification.h"
 #include "server/request/serve.h"
@@ -16,7 +17,7 @@ constexpr std::int16_t kFirstWithFenced = 2;
 Task<ErrorCode> add_offsets(RequestContext& ctx, const Request& request) {
   if (!ctx.may_access_transaction(request.transactional_id)) co_return ErrorCode::TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
   if (!ctx.may_access_group(StoredGroupView(request.group_id))) co_return ErrorCode::GROUP_AUTHORIZATION_FAILED;
-  BrokerServices& broker = ctx.services().broker();
+  BrokerServices& broker = ctx.services().get<BrokerServices>();
   const TransactionalProducer who{request.transactional_id, {ProducerId{request.producer_id}, request.producer_epoch}};
   PartitionSet partitions;
   partitions.insert({kOffsetsTopic.name, broker.groups.partition_of(ctx.image(), request.group_id).value});

@@ -1,3 +1,4 @@
+#include "server/broker/services/broker_services.h"
 #include "server/coordinator/host/transaction_coordinator.h"
 #include "server/handlers/steps/topic_lookup.h"
 #include "server/handlers/steps/verification.h"
@@ -69,7 +70,7 @@ Task<void> add(RequestContext& ctx, TransactionalProducer who, bool verify_only,
   const ErrorCode refusal = may ? ErrorCode::NONE : ErrorCode::TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
   const auto partitions = co_await admit(ctx, topics, refusal, results);
   if (!partitions) co_return;
-  TransactionCoordinator& coordinator = ctx.services().broker().transactions;
+  TransactionCoordinator& coordinator = ctx.services().get<BrokerServices>().transactions;
   PartitionErrors errors;
   if (verify_only) {
     errors = co_await coordinator.verify_partitions(who, *partitions);

@@ -3,6 +3,7 @@
 #include <utility>
 #include <vector>
 
+#include "server/broker/services/broker_services.h"
 #include "server/errors/to_wire.h"
 #include "server/replica/partitions/replica_manager.h"
 #include "server/request/serve.h"
@@ -18,7 +19,7 @@ using Request = wire::AlterReplicaLogDirsRequest;
 using Response = wire::AlterReplicaLogDirsResponse;
 
 Task<ErrorCode> alter(RequestContext& ctx, StoredTopic topic, PartitionId partition, std::string dir) {
-  ReplicaManager& replicas = ctx.services().broker().replica_manager;
+  ReplicaManager& replicas = ctx.services().get<BrokerServices>().replica_manager;
   const auto begin = [&] { return replicas.alter_log_dir(topic, partition, dir); };
   const auto begun = co_await call(*ctx.services().shards.front(), begin);
   co_return begun ? ErrorCode::NONE : move_to_wire(begun.error());

@@ -1,6 +1,7 @@
 #include <map>
 #include <utility>
 
+#include "server/broker/services/broker_services.h"
 #include "server/broker/share/share_group_service.h"
 #include "server/broker/share/share_services.h"
 #include "server/metadata/metadata_image.h"
@@ -69,7 +70,8 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
   if (request.group_id.empty()) co_return refuse(ctx, {ErrorCode::INVALID_GROUP_ID, {}});
   Response response;
   const ShareStartOffsets offsets = co_await admit(ctx, request, response);
-  ShareStateChange change = co_await ctx.services().broker().shares.groups->alter_offsets(request.group_id, offsets);
+  ShareStateChange change =
+      co_await ctx.services().get<BrokerServices>().shares.groups->alter_offsets(request.group_id, offsets);
   if (change.error.failed()) co_return refuse(ctx, std::move(change.error));
   std::map<std::pair<Uuid, std::int32_t>, ErrorCode> errors;
   for (const auto& command : change.commands)

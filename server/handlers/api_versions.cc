@@ -1,6 +1,7 @@
 #include <algorithm>
 
 #include "server/kraft/channel/controller_channel.h"
+#include "server/kraft/channel/node_services.h"
 #include "server/metadata/metadata_cache.h"
 #include "server/metadata/supported_features.h"
 #include "server/request/login/sasl_authentication.h"
@@ -82,9 +83,10 @@ bool is_forwarded(wire::ApiKey key) {
 // forwarded as they are.
 void describe_apis(RequestContext& ctx, Response& response) {
   const Session& session = ctx.session();
-  NodeServices* const node = ctx.services().node_or_null;
-  const bool forwards = node != nullptr && !session.is_controller_listener && session.tenancy == nullptr;
-  const auto of_controller = forwards ? node->controller.remote().versions() : std::nullopt;
+  const bool forwards =
+      ctx.services().has<NodeServices>() && !session.is_controller_listener && session.tenancy == nullptr;
+  const auto of_controller =
+      forwards ? ctx.services().get<NodeServices>().controller.remote().versions() : std::nullopt;
   for (const Api& api : apis_of(ctx.services(), ctx.session()).all()) {
     if (!api.is_served_on(session)) continue;
     auto described = describe(api);

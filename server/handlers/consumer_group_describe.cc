@@ -1,5 +1,6 @@
 #include <fmt/core.h>
 
+#include "server/broker/services/broker_services.h"
 #include "server/coordinator/consumer_group/consumer_groups.h"
 #include "server/coordinator/host/group_coordinator.h"
 #include "server/metadata/metadata_cache.h"
@@ -81,7 +82,7 @@ Task<Described> describe(RequestContext& ctx, std::string_view id, bool with_ope
   if (id.empty()) co_return refuse(id, ErrorCode::INVALID_GROUP_ID);
   auto query = [id](const GroupMachine& machine) { return snapshot_of(machine, id); };
   const MetadataImagePtr image = ctx.services().metadata.image();
-  auto found = co_await ctx.services().broker().groups.read(image, id, query);
+  auto found = co_await ctx.services().get<BrokerServices>().groups.read(image, id, query);
   if (found.error != ErrorCode::NONE) co_return refuse(id, found.error);
   if (found.value.type != GroupType::consumer) {
     const char* const reason = found.value.type ? "is not a consumer group" : "not found";

@@ -1,3 +1,4 @@
+#include "server/broker/services/broker_services.h"
 #include "server/coordinator/consumer_group/heartbeats.h"
 #include "server/coordinator/consumer_group/topic_regex.h"
 #include "server/coordinator/host/group_coordinator.h"
@@ -48,7 +49,7 @@ Task<void> resolve(RequestContext& ctx, std::string_view group_id, consumer::Reg
     consumer::store_matches(machine.kind<ConsumerGroups>(), group_id, lookup, std::move(topics), now, effects);
     return true;
   };
-  co_await ctx.services().broker().groups.execute(lookup.image, group_id, decide);
+  co_await ctx.services().get<BrokerServices>().groups.execute(lookup.image, group_id, decide);
 }
 
 Response to_response(RequestContext& ctx, consumer::HeartbeatResult result) {
@@ -82,7 +83,7 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
   auto decide = [&](GroupMachine& machine, Moment now, Effects& effects) {
     return consumer::heartbeat(machine.kind<ConsumerGroups>(), request, {ctx.client_id, host}, now, effects);
   };
-  auto beat = co_await ctx.services().broker().groups.execute(image, group.id, decide);
+  auto beat = co_await ctx.services().get<BrokerServices>().groups.execute(image, group.id, decide);
   if (beat.value.lookup) co_await resolve(ctx, group.id, *beat.value.lookup);
   if (beat.error != ErrorCode::NONE) co_return refuse(beat.error);
   co_return to_response(ctx, std::move(beat.value));

@@ -1,5 +1,6 @@
 #include <set>
 
+#include "server/broker/services/broker_services.h"
 #include "server/broker/share/share_group_service.h"
 #include "server/broker/share/share_services.h"
 #include "server/request/serve.h"
@@ -31,7 +32,7 @@ Task<wire::DeleteGroupsResponse> handle(RequestContext& ctx, const wire::DeleteG
       unauthorized.push_back(group_id);
       continue;
     }
-    const ErrorCode error = co_await ctx.services().broker().shares.groups->delete_group(group_id);
+    const ErrorCode error = co_await ctx.services().get<BrokerServices>().shares.groups->delete_group(group_id);
     add_result(group_id, error);
   }
   for (const std::string_view group_id : unauthorized) add_result(group_id, ErrorCode::GROUP_AUTHORIZATION_FAILED);

@@ -1,5 +1,6 @@
 #include <algorithm>
 
+#include "server/broker/services/broker_services.h"
 #include "server/errors/to_wire.h"
 #include "server/handlers/steps/fan_out.h"
 #include "server/handlers/steps/topic_lookup.h"
@@ -67,9 +68,9 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
     }
   }
   const Instant deadline = ctx.services().clock.now() + std::chrono::milliseconds(std::max(request.timeout_ms, 0));
-  co_await fan_out(ctx.services().broker().replicas, std::move(work), [deadline](auto partition, Deletion& deletion) {
-    return delete_one(std::move(partition), deletion, deadline);
-  });
+  co_await fan_out(
+      ctx.services().get<BrokerServices>().replicas, std::move(work),
+      [deadline](auto partition, Deletion& deletion) { return delete_one(std::move(partition), deletion, deadline); });
 
   Response response;
   for (std::size_t i = 0; i < deletions.size(); ++i) {

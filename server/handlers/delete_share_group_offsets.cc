@@ -1,6 +1,7 @@
 #include <map>
 #include <set>
 
+#include "server/broker/services/broker_services.h"
 #include "server/broker/share/share_group_service.h"
 #include "server/broker/share/share_services.h"
 #include "server/metadata/metadata_image.h"
@@ -61,7 +62,8 @@ Task<Response> handle(RequestContext& ctx, const wire::DeleteShareGroupOffsetsRe
     authorized.push_back(name);
     if (const TopicImage* const topic = ctx.image().topics.find(name)) ids.insert(topic->id);
   }
-  ShareStateChange change = co_await ctx.services().broker().shares.groups->delete_offsets(request.group_id, ids);
+  ShareStateChange change =
+      co_await ctx.services().get<BrokerServices>().shares.groups->delete_offsets(request.group_id, ids);
   if (change.error.failed()) co_return refuse(ctx, std::move(change.error));
   if (!change.group_has_state) co_return response;
   const std::map<Uuid, ErrorCode> errors = errors_by_topic(change.commands);

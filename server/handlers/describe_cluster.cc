@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "server/kraft/channel/node_services.h"
 #include "server/kraft/quorum/active_controller.h"
 #include "server/metadata/listener_view.h"
 #include "server/metadata/metadata_cache.h"
@@ -66,7 +67,7 @@ void describe_controllers(RequestContext& ctx, Response& response) {
     const auto found = std::ranges::find(listeners, ctx.session().listener_name, &NodeEndpoint::name);
     if (found != listeners.end()) add_node(response, id, *found, nullptr);
   }
-  response.controller_id = ctx.services().node().active_controller.id().value;
+  response.controller_id = ctx.services().get<NodeServices>().active_controller.id().value;
 }
 
 }  // namespace

@@ -5,10 +5,10 @@
 #include <vector>
 
 #include "server/metadata/metadata_cache.h"
-#include "server/request/login/token_credentials.h"
 #include "server/request/login/token_requests.h"
 #include "server/request/serve.h"
 #include "server/request/services.h"
+#include "server/request/token_credentials.h"
 #include "wire/schema/describe_delegation_token_request.h"
 #include "wire/schema/describe_delegation_token_response.h"
 

@@ -1,3 +1,4 @@
+#include "server/broker/services/broker_services.h"
 #include "server/coordinator/host/group_coordinator.h"
 #include "server/metadata/metadata_cache.h"
 #include "server/request/response_list.h"
@@ -56,7 +57,7 @@ Task<Described> describe(RequestContext& ctx, StoredGroupView id, bool with_oper
     return machine.describe(id.id);
   };
   const MetadataImagePtr image = ctx.services().metadata.image();
-  auto found = co_await ctx.services().broker().groups.read(image, id.id, query);
+  auto found = co_await ctx.services().get<BrokerServices>().groups.read(image, id.id, query);
   if (found.error != ErrorCode::NONE) {
     group.error_code = found.error;
   } else if (found.value) {

@@ -3,6 +3,7 @@
 #include <map>
 #include <set>
 
+#include "server/broker/services/broker_services.h"
 #include "server/replica/partitions/future_replica.h"
 #include "server/replica/partitions/hosted_replicas.h"
 #include "server/replica/partitions/log_manager.h"
@@ -84,7 +85,7 @@ class Wanted {
 };
 
 Task<LogsByDir> wanted_logs(RequestContext& ctx, const Request& request) {
-  HostedReplicas& replicas = ctx.services().broker().replicas;
+  HostedReplicas& replicas = ctx.services().get<BrokerServices>().replicas;
   const Wanted wanted(request);
   LogsByDir by_dir;
   for (std::size_t shard = 0; shard < replicas.shards().size(); ++shard) {
@@ -130,7 +131,7 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
     response.error_code = ErrorCode::CLUSTER_AUTHORIZATION_FAILED;
     co_return response;
   }
-  const LogManager& manager = ctx.services().broker().logs;
+  const LogManager& manager = ctx.services().get<BrokerServices>().logs;
   const auto ask_dirs = [&manager] { return dirs_at_home(manager); };
   const LogDirs dirs = co_await call(*ctx.services().shards.front(), ask_dirs);
   const LogsByDir logs = co_await wanted_logs(ctx, request);

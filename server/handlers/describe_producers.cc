@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <map>
 
+#include "server/broker/services/broker_services.h"
 #include "server/errors/api_error.h"
 #include "server/errors/to_wire.h"
 #include "server/handlers/steps/fan_out.h"
@@ -114,7 +115,7 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
       if (!is_new) lookup.earlier = first->second;
     }
   }
-  co_await fan_out(ctx.services().broker().replicas, std::move(work),
+  co_await fan_out(ctx.services().get<BrokerServices>().replicas, std::move(work),
                    [](auto partition, Lookup& lookup) { return describe_one(std::move(partition), lookup); });
   co_return co_await respond(ctx, request, lookups);
 }

@@ -1,4 +1,5 @@
 #include "server/handlers/steps/cluster_requests.h"
+#include "server/kraft/channel/node_services.h"
 #include "server/request/serve.h"
 #include "server/request/services.h"
 #include "wire/schema/describe_quorum_request.h"
@@ -62,10 +63,10 @@ Task<Response> refuse_all() {
 // As the leader of the quorum.
 Task<Response> describe(RequestContext& ctx, const wire::DescribeQuorumRequest& request) {
   if (!asks_for_metadata(request)) co_return refuse(request, ErrorCode::UNKNOWN_TOPIC_OR_PARTITION);
-  MetadataQuorum& replica = ctx.services().node().quorum;
+  MetadataQuorum& replica = ctx.services().get<NodeServices>().quorum;
   const auto describe_it = [&replica] { return describe(replica); };
-  const auto quorum =
-      std::make_shared<const QuorumDescription>(co_await call(ctx.services().node().controller_shard, describe_it));
+  const auto quorum = std::make_shared<const QuorumDescription>(
+      co_await call(ctx.services().get<NodeServices>().controller_shard, describe_it));
   ctx.keep_alive(quorum);
   if (quorum->leader_id != ctx.services().config.node_id) co_return refuse(request, ErrorCode::NOT_LEADER_OR_FOLLOWER);
 

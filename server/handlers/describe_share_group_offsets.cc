@@ -1,6 +1,7 @@
 #include <map>
 #include <utility>
 
+#include "server/broker/services/broker_services.h"
 #include "server/broker/share/share_group_service.h"
 #include "server/broker/share/share_services.h"
 #include "server/metadata/metadata_image.h"
@@ -31,7 +32,7 @@ void add_partition(Topic& topic, const SharePartitionOffset& offset) {
 }
 
 Task<void> describe_all(RequestContext& ctx, Group& group) {
-  ShareGroupService& service = *ctx.services().broker().shares.groups;
+  ShareGroupService& service = *ctx.services().get<BrokerServices>().shares.groups;
   std::vector<SharePartitionOffset> offsets;
   group.error_code = co_await service.list_partitions(group.group_id, offsets);
   if (group.error_code != ErrorCode::NONE) {
@@ -88,7 +89,7 @@ Task<void> describe_named(RequestContext& ctx, const std::vector<RequestedTopic>
         offsets.push_back({topic->id, index});
     }
   }
-  co_await ctx.services().broker().shares.groups->read_offsets(group.group_id, offsets);
+  co_await ctx.services().get<BrokerServices>().shares.groups->read_offsets(group.group_id, offsets);
   for (const RequestedTopic* const requested : known) {
     Topic& topic = group.topics.emplace_back();
     topic.topic_name = requested->topic_name;

@@ -1,3 +1,4 @@
+#include "server/broker/services/broker_services.h"
 #include "server/coordinator/host/transaction_coordinator.h"
 #include "server/request/response_list.h"
 #include "server/request/serve.h"
@@ -36,7 +37,8 @@ Task<ErrorCode> fill(RequestContext& ctx, std::string_view id, Response::Transac
   if (!ctx.may_access_transaction(id)) co_return ErrorCode::TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
   if (!is_valid_transactional_id(id)) co_return ErrorCode::INVALID_REQUEST;
   const auto read_id = [id](const TransactionMachine& machine) { return read(machine, id); };
-  const auto found = co_await ctx.services().broker().transactions.read(ctx.services().metadata.image(), id, read_id);
+  const auto found =
+      co_await ctx.services().get<BrokerServices>().transactions.read(ctx.services().metadata.image(), id, read_id);
   if (found.error != ErrorCode::NONE) co_return found.error;
   if (!found.value) co_return ErrorCode::TRANSACTIONAL_ID_NOT_FOUND;
   const TransactionMetadata& metadata = *found.value;

@@ -1,3 +1,4 @@
+#include "server/broker/services/broker_services.h"
 #include "server/coordinator/host/transaction_coordinator.h"
 #include "server/handlers/steps/verification.h"
 #include "server/request/serve.h"
@@ -25,7 +26,8 @@ Task<wire::EndTxnResponse> handle(RequestContext& ctx, const wire::EndTxnRequest
       request.transactional_id,
       {ProducerId{request.producer_id}, request.producer_epoch},
       ctx.api_version >= kFirstOfTransactionsV2 ? TransactionVersion::v2 : TransactionVersion::v0};
-  const ProducerGrant ended = co_await ctx.services().broker().transactions.end_transaction(who, request.committed);
+  const ProducerGrant ended =
+      co_await ctx.services().get<BrokerServices>().transactions.end_transaction(who, request.committed);
   response.error_code = for_client(ended.error, ctx.api_version >= kFirstWithFenced);
   response.producer_id = ended.producer.id.value;
   response.producer_epoch = ended.producer.epoch;

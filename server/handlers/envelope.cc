@@ -3,6 +3,7 @@
 
 #include <arpa/inet.h>
 
+#include "server/kraft/channel/node_services.h"
 #include "server/kraft/quorum/active_controller.h"
 #include "server/net/pipeline.h"
 #include "server/request/enveloped_session.h"
@@ -60,7 +61,8 @@ std::shared_ptr<EnvelopedSession> session_of(const Session& broker, auth::Princi
 Task<Response> handle(RequestContext& ctx, const wire::EnvelopeRequest& request) {
   if (!ctx.may_access_cluster()) co_return refuse(ErrorCode::CLUSTER_AUTHORIZATION_FAILED);
   Services& services = ctx.services();
-  if (services.node().active_controller.id() != services.config.node_id) co_return refuse(ErrorCode::NOT_CONTROLLER);
+  if (services.get<NodeServices>().active_controller.id() != services.config.node_id)
+    co_return refuse(ErrorCode::NOT_CONTROLLER);
   auto principal = read_principal(request.request_principal);
   if (!principal) co_return refuse(ErrorCode::PRINCIPAL_DESERIALIZATION_FAILURE);
   const auto session = session_of(ctx.session(), std::move(*principal), read_address(request.client_host_address));

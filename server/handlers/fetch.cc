@@ -1,5 +1,6 @@
 #include <algorithm>
 
+#include "server/broker/services/broker_services.h"
 #include "server/errors/handler_errc.h"
 #include "server/errors/to_wire.h"
 #include "server/handlers/steps/current_leader.h"
@@ -267,8 +268,8 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
   const auto cancellation = std::make_shared<FetchCancellation>();
   ctx.session().waiting_fetch = cancellation;
   const FetchAdmission admission = Admission(ctx, from_follower);
-  const auto outcome =
-      co_await ctx.services().broker().fetcher.fetch(std::move(query), admission, topic_name_of, cancellation);
+  const auto outcome = co_await ctx.services().get<BrokerServices>().fetcher.fetch(std::move(query), admission,
+                                                                                   topic_name_of, cancellation);
   ctx.session().waiting_fetch = nullptr;
   if (outcome.error == ReplicaErrc::fetch_cancelled) co_return Response{};  // The connection has closed.
   if (ctx.measures != nullptr) ctx.measures->waited = outcome.waited;

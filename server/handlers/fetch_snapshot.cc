@@ -1,6 +1,7 @@
 #include <algorithm>
 
 #include "server/handlers/steps/cluster_requests.h"
+#include "server/kraft/channel/node_services.h"
 #include "server/request/serve.h"
 #include "wire/schema/fetch_snapshot_request.h"
 #include "wire/schema/fetch_snapshot_response.h"
@@ -37,7 +38,7 @@ Task<Response> handle(RequestContext& ctx, const wire::FetchSnapshotRequest& req
   partition.snapshot_id.epoch = wanted.snapshot_id.epoch;
   partition.position = wanted.position;
 
-  MetadataQuorum& quorum = ctx.services().node().quorum;
+  MetadataQuorum& quorum = ctx.services().get<NodeServices>().quorum;
   const auto read = [&]() -> Task<Part> {
     partition.current_leader.leader_id = quorum.leader_id().value_or(kNoNode).value;
     partition.current_leader.leader_epoch = quorum.epoch().value;
@@ -48,7 +49,7 @@ Task<Response> handle(RequestContext& ctx, const wire::FetchSnapshotRequest& req
     return quorum.read_snapshot(id, static_cast<std::uint64_t>(std::max<std::int64_t>(0, wanted.position)),
                                 static_cast<std::uint64_t>(std::max(1, request.max_bytes)));
   };
-  auto part = co_await call(ctx.services().node().controller_shard, read);
+  auto part = co_await call(ctx.services().get<NodeServices>().controller_shard, read);
   if (partition.error_code != ErrorCode::NONE) co_return response;
   if (!part) {
     partition.error_code = ErrorCode::SNAPSHOT_NOT_FOUND;

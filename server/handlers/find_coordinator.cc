@@ -1,6 +1,7 @@
 #include <charconv>
 
 #include "server/broker/cluster/auto_topic_creation.h"
+#include "server/broker/services/broker_services.h"
 #include "server/broker/share/share_services.h"
 #include "server/coordinator/host/group_coordinator.h"
 #include "server/coordinator/host/share_coordinator.h"
@@ -57,7 +58,7 @@ struct Found {
 Task<Found> locate(RequestContext& ctx, const StoredTopic& topic, NodeId coordinator) {
   const MetadataImage& image = ctx.image();
   if (!image.topics.find(topic.view())) {
-    AutoTopicCreation& creation = ctx.services().broker().topic_creation;
+    AutoTopicCreation& creation = ctx.services().get<BrokerServices>().topic_creation;
     std::vector<StoredTopic> topics{topic};
     auto begin = [&creation, &topics] { return creation.begin(topics, std::nullopt); };
     co_await call(*ctx.services().shards.front(), std::move(begin));
@@ -88,12 +89,13 @@ Task<Found> find_share_coordinator(RequestContext& ctx, std::string_view text) {
   const auto key = parse_share_key(text);
   if (!key) co_return Found{ErrorCode::INVALID_REQUEST};
   const StoredTopic topic(kShareStateTopic);
-  const NodeId leader = ctx.services().broker().shares.coordinator->coordinator_of(ctx.image(), key->coordinator_key());
+  const NodeId leader =
+      ctx.services().get<BrokerServices>().shares.coordinator->coordinator_of(ctx.image(), key->coordinator_key());
   co_return co_await locate(ctx, topic, leader);
 }
 
 Task<Found> find(RequestContext& ctx, std::int8_t type, std::string_view key) {
-  const BrokerServices& broker = ctx.services().broker();
+  const BrokerServices& broker = ctx.services().get<BrokerServices>();
   if (type == kGroup) {
     if (!ctx.may_access_group(StoredGroupView(key))) co_return Found{ErrorCode::GROUP_AUTHORIZATION_FAILED};
     co_return co_await locate(ctx, kOffsetsTopic, broker.groups.coordinator_of(ctx.image(), key));

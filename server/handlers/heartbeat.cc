@@ -1,3 +1,4 @@
+#include "server/broker/services/broker_services.h"
 #include "server/coordinator/consumer_group/classic_members.h"
 #include "server/coordinator/host/group_coordinator.h"
 #include "server/metadata/metadata_cache.h"
@@ -32,7 +33,7 @@ Task<wire::HeartbeatResponse> handle(RequestContext& ctx, const wire::HeartbeatR
     return machine.groups().heartbeat(group.id, member, request.generation_id, now);
   };
   const MetadataImagePtr image = ctx.services().metadata.image();
-  const auto beat = co_await ctx.services().broker().groups.execute(image, group.id, decide);
+  const auto beat = co_await ctx.services().get<BrokerServices>().groups.execute(image, group.id, decide);
   // While the group is being loaded, its state is unknown, and its members should not leave it.
   const bool is_loading = beat.error == ErrorCode::COORDINATOR_LOAD_IN_PROGRESS;
   response.error_code = beat.error == ErrorCode::NONE ? beat.value : is_loading ? ErrorCode::NONE : beat.error;

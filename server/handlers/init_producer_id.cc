@@ -1,4 +1,5 @@
 #include "server/broker/cluster/producer_ids.h"
+#include "server/broker/services/broker_services.h"
 #include "server/coordinator/host/transaction_coordinator.h"
 #include "server/errors/to_wire.h"
 #include "server/handlers/steps/verification.h"
@@ -38,9 +39,9 @@ Task<ProducerGrant> grant(RequestContext& ctx, const Request& request) {
                         .is_two_phase = request.enable2_pc,
                         .keeps_prepared = request.keep_prepared_txn};
     if (request.producer_id != -1) command.expected = {ProducerId{request.producer_id}, request.producer_epoch};
-    co_return co_await ctx.services().broker().transactions.init_producer_id(command);
+    co_return co_await ctx.services().get<BrokerServices>().transactions.init_producer_id(command);
   }
-  ProducerIds& ids = ctx.services().broker().producer_ids;
+  ProducerIds& ids = ctx.services().get<BrokerServices>().producer_ids;
   const auto id = co_await call(*ctx.services().shards.front(), [&ids] { return ids.next(); });
   if (!id) co_return ProducerGrant{to_wire(id.error())};
   co_return ProducerGrant{ErrorCode::NONE, {*id, 0}};

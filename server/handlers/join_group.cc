@@ -1,3 +1,4 @@
+#include "server/broker/services/broker_services.h"
 #include "server/coordinator/consumer_group/classic_members.h"
 #include "server/coordinator/host/group_coordinator.h"
 #include "server/metadata/metadata_cache.h"
@@ -69,7 +70,7 @@ Response refuse(RequestContext& ctx, ErrorCode error, std::string_view member_id
 // JoinGroup (API key 11): adds a member of the classic protocol to a group.  In a classic group it responds when all
 // members have joined.  Versions 0-9.
 Task<Response> handle(RequestContext& ctx, const wire::JoinGroupRequest& request) {
-  GroupCoordinator& groups = ctx.services().broker().groups;
+  GroupCoordinator& groups = ctx.services().get<BrokerServices>().groups;
   const StoredGroupView group(request.group_id);
   if (!ctx.may_access_group(group)) co_return refuse(ctx, ErrorCode::GROUP_AUTHORIZATION_FAILED, "");
   if (group.id.empty()) co_return refuse(ctx, ErrorCode::INVALID_GROUP_ID, request.member_id);

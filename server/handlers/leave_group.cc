@@ -1,3 +1,4 @@
+#include "server/broker/services/broker_services.h"
 #include "server/coordinator/consumer_group/classic_members.h"
 #include "server/coordinator/host/group_coordinator.h"
 #include "server/metadata/metadata_cache.h"
@@ -44,7 +45,7 @@ Task<Response> handle(RequestContext& ctx, const wire::LeaveGroupRequest& reques
     return machine.groups().leave(group.id, members, now, effects);
   };
   const MetadataImagePtr image = ctx.services().metadata.image();
-  const auto left = co_await ctx.services().broker().groups.execute(image, group.id, decide);
+  const auto left = co_await ctx.services().get<BrokerServices>().groups.execute(image, group.id, decide);
   if (left.error != ErrorCode::NONE) co_return refuse(left.error);
   // If the group does not exist, all members are unknown.
   const auto codes = left.value.value_or(std::vector<ErrorCode>(members.size(), ErrorCode::UNKNOWN_MEMBER_ID));

@@ -1,5 +1,6 @@
 #include <algorithm>
 
+#include "server/broker/services/broker_services.h"
 #include "server/config/config_text.h"
 #include "server/coordinator/host/group_coordinator.h"
 #include "server/request/serve.h"
@@ -38,7 +39,7 @@ Task<Response> handle(RequestContext& ctx, const wire::ListGroupsRequest& reques
   const auto collect = [&listings](const GroupMachine& machine) {
     for (GroupListing& listing : machine.list()) listings->push_back(std::move(listing));
   };
-  const bool all_loaded = co_await ctx.services().broker().groups.for_each(collect);
+  const bool all_loaded = co_await ctx.services().get<BrokerServices>().groups.for_each(collect);
   Response response;
   if (!all_loaded) {
     response.error_code = ErrorCode::COORDINATOR_LOAD_IN_PROGRESS;

@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <map>
 
+#include "server/broker/services/broker_services.h"
 #include "server/errors/to_wire.h"
 #include "server/handlers/steps/fan_out.h"
 #include "server/handlers/steps/topic_lookup.h"
@@ -129,7 +130,7 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
     reading.isolation = request.isolation_level == 1 ? FetchIsolation::txn_committed : FetchIsolation::high_watermark;
   }
   const std::int16_t version = ctx.api_version;
-  co_await fan_out(ctx.services().broker().replicas, std::move(work),
+  co_await fan_out(ctx.services().get<BrokerServices>().replicas, std::move(work),
                    [reading, version](auto partition, Lookup& lookup) {
                      return look_up(std::move(partition), lookup, reading, version);
                    });

@@ -2,6 +2,7 @@
 
 #include <re2/re2.h>
 
+#include "server/broker/services/broker_services.h"
 #include "server/coordinator/host/transaction_coordinator.h"
 #include "server/request/serve.h"
 #include "server/request/services.h"
@@ -69,7 +70,7 @@ Task<ErrorCode> list(RequestContext& ctx, const Request& request, const Filter& 
       if (filter.accepts(entry.metadata)) listings.push_back({id, entry.metadata.producer.id, entry.metadata.state});
     }
   };
-  const bool all_loaded = co_await ctx.services().broker().transactions.for_each(collect);
+  const bool all_loaded = co_await ctx.services().get<BrokerServices>().transactions.for_each(collect);
   if (!all_loaded) co_return ErrorCode::COORDINATOR_LOAD_IN_PROGRESS;
   const std::string_view pattern = request.transactional_id_pattern.value_or("");
   if (pattern.empty()) co_return ErrorCode::NONE;

@@ -1,6 +1,7 @@
 #include <set>
 
 #include "server/broker/cluster/auto_topic_creation.h"
+#include "server/broker/services/broker_services.h"
 #include "server/metadata/internal_topics.h"
 #include "server/metadata/listener_view.h"
 #include "server/metadata/metadata_cache.h"
@@ -207,7 +208,7 @@ Task<Response> handle(RequestContext& ctx, const wire::MetadataRequest& request)
   describe_cluster(ctx, request, view, response);
 
   if (!to_create.empty()) {
-    AutoTopicCreation& creation = ctx.services().broker().topic_creation;
+    AutoTopicCreation& creation = ctx.services().get<BrokerServices>().topic_creation;
     constexpr std::int16_t kAlwaysStrict = 0;
     const RequestMutations mutations(ctx, kAlwaysStrict);
     co_await call(*ctx.services().shards.front(), [&] { return creation.begin(std::move(to_create), mutations); });

@@ -1,5 +1,6 @@
 #include <map>
 
+#include "server/broker/services/broker_services.h"
 #include "server/coordinator/host/group_coordinator.h"
 #include "server/metadata/metadata_cache.h"
 #include "server/request/serve.h"
@@ -75,7 +76,7 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
     return machine.delete_offsets(group.id, topics, effects);
   };
   const MetadataImagePtr image = ctx.services().metadata.image();
-  const auto deleted = co_await ctx.services().broker().groups.execute(image, group.id, decide);
+  const auto deleted = co_await ctx.services().get<BrokerServices>().groups.execute(image, group.id, decide);
   const ErrorCode error = deleted.error == ErrorCode::NONE ? deleted.value.error : deleted.error;
   if (error != ErrorCode::NONE) co_return refuse(error);
   for (std::size_t t = 0; t < topics.size(); ++t) {

@@ -1,5 +1,6 @@
 #include <set>
 
+#include "server/broker/services/broker_services.h"
 #include "server/coordinator/host/group_coordinator.h"
 #include "server/metadata/metadata_cache.h"
 #include "server/request/response_list.h"
@@ -146,7 +147,7 @@ Task<ResponseGroup> fetch(RequestContext& ctx, const RequestGroup& requested, bo
     const bool has_room = co_await has_room_for_repetitions(ctx, *command.topics, memory);
     if (!has_room) co_return refuse(ctx, requested, ErrorCode::INVALID_REQUEST);
   }
-  auto fetched = co_await ctx.services().broker().groups.fetch_offsets(command);
+  auto fetched = co_await ctx.services().get<BrokerServices>().groups.fetch_offsets(command);
   if (fetched.error != ErrorCode::NONE) co_return refuse(ctx, requested, known_to_consumers(fetched.error));
   if (fetched.value.error != ErrorCode::NONE) co_return refuse(ctx, requested, fetched.value.error);
   const auto offsets = std::make_shared<FetchedOffsets>(std::move(fetched.value));

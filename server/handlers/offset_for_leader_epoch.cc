@@ -1,3 +1,4 @@
+#include "server/broker/services/broker_services.h"
 #include "server/errors/to_wire.h"
 #include "server/handlers/steps/fan_out.h"
 #include "server/handlers/steps/topic_lookup.h"
@@ -66,7 +67,7 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
       }
     }
   }
-  co_await fan_out(ctx.services().broker().replicas, std::move(work), look_up);
+  co_await fan_out(ctx.services().get<BrokerServices>().replicas, std::move(work), look_up);
 
   Response response;
   for (std::size_t i = 0; i < lookups.size(); ++i) {

@@ -3,6 +3,7 @@
 
 #include <boost/container/small_vector.hpp>
 
+#include "server/broker/services/broker_services.h"
 #include "server/errors/handler_errc.h"
 #include "server/errors/to_wire.h"
 #include "server/handlers/steps/current_leader.h"
@@ -257,7 +258,7 @@ Task<void> await_acknowledgement(Result<std::shared_ptr<Partition>> partition, W
 // exceed a quota, or close the connection (acks=0).  With acks=1 another shard also waits, which saves a message.
 Task<void> append_all(RequestContext& ctx, std::vector<Write*> writes, std::int16_t acks, bool is_in_transaction) {
   for (Write* write : writes) write->queued.all_in_sync = acks == kAllInSync;
-  HostedReplicas& replicas = ctx.services().broker().replicas;
+  HostedReplicas& replicas = ctx.services().get<BrokerServices>().replicas;
   split_into_pieces(replicas, writes);
   const auto is_elsewhere = [&](const Write* write) { return &replicas.home_of(write->key) != Shard::current(); };
   const bool waits = is_in_transaction || ctx.throttle != nullptr || acks == kNoResponse ||
@@ -330,9 +331,10 @@ Task<Result<EncodedResponse>> finish(RequestContext& ctx, std::unique_ptr<Produc
     const Instant deadline = produce->deadline;
     const bool is_measured = ctx.measures != nullptr && produce->request.acks == kAllInSync;
     const Instant began = is_measured ? ctx.services().clock.now() : Instant{};
-    co_await fan_out(ctx.services().broker().replicas, std::move(writes), [deadline](auto partition, Write& write) {
-      return await_acknowledgement(std::move(partition), write, deadline);
-    });
+    co_await fan_out(ctx.services().get<BrokerServices>().replicas, std::move(writes),
+                     [deadline](auto partition, Write& write) {
+                       return await_acknowledgement(std::move(partition), write, deadline);
+                     });
     if (is_measured) ctx.measures->waited = ctx.services().clock.now() - began;
   }
   std::int32_t throttle_time_ms = 0;

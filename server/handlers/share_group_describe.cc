@@ -1,3 +1,4 @@
+#include "server/broker/services/broker_services.h"
 #include "server/broker/share/share_group_service.h"
 #include "server/broker/share/share_services.h"
 #include "server/metadata/metadata_image.h"
@@ -46,7 +47,7 @@ bool add_member(RequestContext& ctx, std::string_view id, const ShareMember& mem
 Task<Described> describe(RequestContext& ctx, std::string_view group_id, bool with_operations) {
   if (group_id.empty()) co_return refuse(group_id, ErrorCode::INVALID_GROUP_ID);
   const auto found = std::make_shared<ShareGroupDescription>();
-  *found = co_await ctx.services().broker().shares.groups->describe(group_id);
+  *found = co_await ctx.services().get<BrokerServices>().shares.groups->describe(group_id);
   ctx.keep_alive(found);
   if (const ShareGroupError& error = found->error; error.failed()) {
     const std::string_view message = error.message ? std::string_view(*error.message) : share_error_message(error.code);

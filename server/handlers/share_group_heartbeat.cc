@@ -1,5 +1,6 @@
 #include <set>
 
+#include "server/broker/services/broker_services.h"
 #include "server/broker/share/share_group_service.h"
 #include "server/broker/share/share_services.h"
 #include "server/config/config_text.h"
@@ -81,7 +82,7 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
     command.topics.emplace(topics.begin(), topics.end());
   }
   if (const auto problem = problem_of(request)) co_return refuse(ErrorCode::INVALID_REQUEST, problem);
-  ShareHeartbeatResult result = co_await ctx.services().broker().shares.groups->heartbeat(command);
+  ShareHeartbeatResult result = co_await ctx.services().get<BrokerServices>().shares.groups->heartbeat(command);
   co_return response_of(ctx, request, std::move(result));
 }
 

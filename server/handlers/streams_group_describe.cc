@@ -1,5 +1,6 @@
 #include <algorithm>
 
+#include "server/broker/services/broker_services.h"
 #include "server/coordinator/host/group_coordinator.h"
 #include "server/coordinator/streams_group/streams_groups.h"
 #include "server/metadata/metadata_cache.h"
@@ -40,7 +41,7 @@ Task<DescribedGroup> describe(RequestContext& ctx, const Request& request, std::
     return machine.kind<streams::StreamsGroups>().describe(group_id, request.include_topology_description);
   };
   const MetadataImagePtr image = ctx.services().metadata.image();
-  const auto outcome = co_await ctx.services().broker().groups.read(image, group_id, query);
+  const auto outcome = co_await ctx.services().get<BrokerServices>().groups.read(image, group_id, query);
   if (outcome.error != ErrorCode::NONE) co_return refuse(group_id, outcome.error);
   ctx.keep_alive(outcome.value);
   DescribedGroup group = std::move(outcome.value->group);

@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include "server/broker/services/broker_services.h"
 #include "server/config/config_text.h"
 #include "server/coordinator/host/group_coordinator.h"
 #include "server/coordinator/streams_group/request_checks.h"
@@ -124,7 +125,7 @@ Task<void> create_missing_topics(RequestContext& ctx, std::string_view group_id,
     return true;
   };
   const MetadataImagePtr image = ctx.services().metadata.image();
-  co_await ctx.services().broker().groups.execute(image, group_id, note);
+  co_await ctx.services().get<BrokerServices>().groups.execute(image, group_id, note);
 }
 
 // Returns what keeps the client from creating the missing topics now, or an empty string.
@@ -166,7 +167,7 @@ Task<Response> serve_streams_heartbeat(RequestContext& ctx, const Request& reque
     return machine.kind<streams::StreamsGroups>().heartbeat(command, now, effects);
   };
   const MetadataImagePtr image = ctx.services().metadata.image();
-  const auto outcome = co_await ctx.services().broker().groups.execute(image, request.group_id, decide);
+  const auto outcome = co_await ctx.services().get<BrokerServices>().groups.execute(image, request.group_id, decide);
   if (outcome.error != ErrorCode::NONE) co_return refuse(ctx, {outcome.error, {}});
   ctx.keep_alive(outcome.value);
   streams::HeartbeatReply& reply = *outcome.value;

@@ -1,3 +1,4 @@
+#include "server/broker/services/broker_services.h"
 #include "server/config/config_text.h"
 #include "server/coordinator/host/group_coordinator.h"
 #include "server/coordinator/streams_group/streams_groups.h"
@@ -42,7 +43,7 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
       return machine.kind<streams::StreamsGroups>().update_description(request, bytes, effects);
     };
     const MetadataImagePtr image = ctx.services().metadata.image();
-    const auto outcome = co_await ctx.services().broker().groups.execute(image, request.group_id, decide);
+    const auto outcome = co_await ctx.services().get<BrokerServices>().groups.execute(image, request.group_id, decide);
     refusal = outcome.error == ErrorCode::NONE ? outcome.value : Refusal{outcome.error, {}};
   }
   Response response;

@@ -1,3 +1,4 @@
+#include "server/broker/services/broker_services.h"
 #include "server/coordinator/consumer_group/classic_members.h"
 #include "server/coordinator/host/group_coordinator.h"
 #include "server/metadata/metadata_cache.h"
@@ -59,7 +60,8 @@ Task<Response> handle(RequestContext& ctx, const wire::SyncGroupRequest& request
     machine.groups().sync(std::move(command), std::move(reply), effects);
   };
   const MetadataImagePtr image = ctx.services().metadata.image();
-  auto synced = co_await ctx.services().broker().groups.execute_and_wait<SyncResult>(image, group.id, decide);
+  auto synced =
+      co_await ctx.services().get<BrokerServices>().groups.execute_and_wait<SyncResult>(image, group.id, decide);
   if (synced.error != ErrorCode::NONE) co_return refuse(synced.error);
   const auto result = std::make_shared<SyncResult>(std::move(synced.value));
   ctx.keep_alive(result);

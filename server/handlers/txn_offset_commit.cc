@@ -1,3 +1,4 @@
+#include "server/broker/services/broker_services.h"
 #include "server/coordinator/host/transaction_coordinator.h"
 #include "server/errors/to_wire.h"
 #include "server/handlers/steps/offset_committer.h"
@@ -25,7 +26,8 @@ constexpr std::int16_t kFirstWithTopicIds = 6;  // KIP-1319, which also adds GRO
 Task<ErrorCode> check_owner(RequestContext& ctx, TransactionalProducer who, PartitionId index) {
   who.version = TransactionVersion::v0;  // Verifies, and adds nothing.
   const PartitionSet partitions{{kOffsetsTopic.name, index.value}};
-  const PartitionErrors errors = co_await ctx.services().broker().transactions.ask_coordinator(who, partitions);
+  const PartitionErrors errors =
+      co_await ctx.services().get<BrokerServices>().transactions.ask_coordinator(who, partitions);
   switch (const ErrorCode error = errors.begin()->second) {
     // The coordinator returns these only after it has compared the id.
     case ErrorCode::PRODUCER_FENCED:
@@ -49,7 +51,7 @@ Task<PartitionCodes> commit(RequestContext& ctx, const Request& request, Committ
       request.transactional_id,
       {ProducerId{request.producer_id}, request.producer_epoch},
       ctx.api_version >= kFirstOfTransactionsV2 ? TransactionVersion::v2 : TransactionVersion::v0};
-  const PartitionId index = ctx.services().broker().groups.partition_of(ctx.image(), request.group_id);
+  const PartitionId index = ctx.services().get<BrokerServices>().groups.partition_of(ctx.image(), request.group_id);
   if (ctx.session().tenant != nullptr) {
     const ErrorCode error = co_await check_owner(ctx, who, index);
     if (error != ErrorCode::NONE) co_return PartitionCodes{error};

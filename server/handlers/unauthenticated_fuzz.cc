@@ -17,8 +17,8 @@
 #include "server/net/connection.h"
 #include "server/net/pipeline.h"
 #include "server/request/login/sasl_session.h"
-#include "server/request/login/token_credentials.h"
 #include "server/request/services.h"
+#include "server/request/token_credentials.h"
 #include "server/runtime/loggers.h"
 #include "server/tenancy/audit/audit_log.h"
 #include "server/tenancy/quota/client_quota_manager.h"
@@ -97,7 +97,6 @@ struct FakeBroker {
                     .metadata = metadata,
                     .quotas = quotas,
                     .token_credentials = token_credentials,
-                    .tls = unused<CurrentTls>(),
                     .pool = threads,
                     .request_pool = threads,
                     .login_pool = threads};

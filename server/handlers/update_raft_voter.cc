@@ -1,5 +1,6 @@
 #include "server/handlers/steps/cluster_requests.h"
 #include "server/handlers/steps/voter_requests.h"
+#include "server/kraft/channel/node_services.h"
 #include "server/kraft/quorum/active_controller.h"
 #include "server/request/serve.h"
 #include "wire/schema/update_raft_voter_request.h"
@@ -24,12 +25,12 @@ Task<wire::UpdateRaftVoterResponse> handle(RequestContext& ctx, const wire::Upda
       {NodeId{request.voter_id}, request.voter_directory_id},
       voter_endpoints(request),
       {request.k_raft_version_feature.min_supported_version, request.k_raft_version_feature.max_supported_version}};
-  MetadataQuorum& quorum = ctx.services().node().quorum;
+  MetadataQuorum& quorum = ctx.services().get<NodeServices>().quorum;
   const VoterRules rules = voter_rules(ctx.services().config);
   const auto update = [&] { return change(quorum, rules, voter, Epoch{request.current_leader_epoch}); };
-  const auto changed = co_await call(ctx.services().node().controller_shard, update);
+  const auto changed = co_await call(ctx.services().get<NodeServices>().controller_shard, update);
   response.error_code = changed.error;
-  const ActiveController::Leader leader = ctx.services().node().active_controller.get();
+  const ActiveController::Leader leader = ctx.services().get<NodeServices>().active_controller.get();
   response.current_leader.leader_id = leader.id.value;
   response.current_leader.leader_epoch = leader.epoch.value;
   response.current_leader.host = ctx.keep(leader.host);

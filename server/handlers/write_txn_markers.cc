@@ -2,6 +2,7 @@
 #include <map>
 #include <tuple>
 
+#include "server/broker/services/broker_services.h"
 #include "server/coordinator/host/transaction_coordinator.h"
 #include "server/handlers/steps/topic_lookup.h"
 #include "server/request/serve.h"
@@ -65,7 +66,7 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
       }
     }
   }
-  co_await ctx.services().broker().transactions.markers().write(std::move(admitted));
+  co_await ctx.services().get<BrokerServices>().transactions.markers().write(std::move(admitted));
   co_return co_await respond(ctx, results);
 }
 

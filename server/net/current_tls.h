@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "server/net/listener_tls.h"
+#include "server/runtime/service_groups.h"
 
 namespace muir::server {
 
@@ -17,6 +18,8 @@ class ClientStores;
 // Used from every shard: the mutex is held for the copy of a pointer, once per connection, never on the data path.
 class CurrentTls {
  public:
+  static constexpr ServiceSlot kServiceSlot = ServiceSlot::tls;
+
   using Clients = std::map<std::string, std::shared_ptr<ClientStores>>;  // By the name of the listener that they reach.
 
   std::shared_ptr<const ListenerTls> get() const {

@@ -9,6 +9,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "server/net/current_tls.h"
 #include "server/net/drain.h"
 #include "server/net/pipeline.h"
 #include "server/net/shard_connections.h"
@@ -144,7 +145,7 @@ NetServer::NetServer(Services& services, std::vector<Shard*> shards, Options opt
       choice_(shards_, options.shard_wait_max),
       quota_(options.count, options.quota_windows, options.inter_broker_listener),
       controller_quota_(options.count, options.quota_windows),
-      tls_(services.tls) {
+      tls_(services.get<CurrentTls>()) {
   const auto share = [&](std::int64_t bytes) { return share_of(bytes, shards_.size()); };
   std::vector<Shard*> serving = shards_;
   if (options.listener_shard != nullptr) serving.push_back(options.listener_shard);

@@ -6,8 +6,10 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
+#include "server/broker/services/broker_services.h"
 #include "server/broker/telemetry/client_telemetry.h"
 #include "server/config/config_text.h"
+#include "server/kraft/channel/node_services.h"
 #include "server/kraft/quorum/active_controller.h"
 #include "server/metadata/catch_up.h"
 #include "server/metadata/metadata_publisher.h"
@@ -85,7 +87,7 @@ ConfigResult<std::unique_ptr<AdminListener>> AdminListener::open(const MetricSou
   const auto port = ListeningSocket::port_of(*fd);
   log_info("Admin listener started", field("host", settings.host), field("port", port ? *port : settings.port),
            field("tls", settings.has_tls));
-  if (sources.services.node_or_null != nullptr) sources.services.node().publisher.subscribe(admin->collector_);
+  if (sources.services.has<NodeServices>()) sources.services.get<NodeServices>().publisher.subscribe(admin->collector_);
   AdminListener* const self = admin.get();
   HttpServer::Handlers handlers{[self](const HttpRequest& request) { return self->respond_to_health_check(request); },
                                 [self](const HttpRequest& request) { return self->respond(request); }};
@@ -135,11 +137,11 @@ std::vector<std::string> AdminListener::reasons_not_to_be_ready() const {
 // Returns what is wrong with this process, without names of topics or paths: health checks need no authentication.
 std::vector<std::string> AdminListener::problems() const {
   if (const ProcessState state = state_; state != ProcessState::running) return {describe(state)};
-  if (services_.node_or_null == nullptr) return {};
+  if (!services_.has<NodeServices>()) return {};
   std::vector<std::string> problems = reasons_not_to_be_ready();
   const MetadataImagePtr image = collector_.image();
-  const auto metadata_age = services_.clock.now() - services_.node().publisher.published_at();
-  if (services_.node().active_controller.id() == kNoNode || is_too_old(metadata_age, services_.config))
+  const auto metadata_age = services_.clock.now() - services_.get<NodeServices>().publisher.published_at();
+  if (services_.get<NodeServices>().active_controller.id() == kNoNode || is_too_old(metadata_age, services_.config))
     problems.emplace_back("there is no contact with an active controller");
   if (!services_.config.is_broker || !image) return problems;
   const BrokerRegistration* const broker = image->cluster.broker(services_.config.node_id);
@@ -171,13 +173,13 @@ HttpResponse AdminListener::scrape(const HttpRequest& request) {
   Exposition out(prefixes == request.query.end() ? std::vector<std::string>() : split_list(prefixes->second));
   out.gauge("muir_build_info", "The version of Muir, and that of Kafka which it follows.")
       .add({{"version", kVersion}, {"kafka_version", kKafkaVersion}}, 1);
-  if (services_.broker_or_null != nullptr) {
+  if (services_.has<BrokerServices>()) {
     out.gauge("kafka_server_kafkaserver_brokerstate",
               "1: starting, 2: loading the logs, 3: running, 6: handing over leadership, 7: shutting down.",
               static_cast<int>(state_.load()));
   }
   collector_.write(out);
-  if (services_.telemetry != nullptr) services_.telemetry->write(out, services_.clock.now());
+  if (services_.has<ClientTelemetry>()) services_.get<ClientTelemetry>().write(out, services_.clock.now());
   return {.content_type = "text/plain; version=0.0.4; charset=utf-8", .body = out.text()};
 }
 

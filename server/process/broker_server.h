@@ -9,6 +9,7 @@
 #include "server/broker/cluster/broker_lifecycle.h"
 #include "server/broker/cluster/isr_changes.h"
 #include "server/broker/cluster/producer_ids.h"
+#include "server/broker/services/broker_services.h"
 #include "server/broker/share/share_group_service.h"
 #include "server/broker/share/share_services.h"
 #include "server/config/endpoint.h"

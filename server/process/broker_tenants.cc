@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "server/broker/services/broker_services.h"
 #include "server/broker/share/dead_letter_queue.h"
 #include "server/broker/share/share_services.h"
 #include "server/handlers/tenant/tenant_apis.h"
@@ -35,11 +36,12 @@ BrokerTenants::BrokerTenants(SharedServer& shared, Services& services, std::vect
     : shared_(shared),
       apis_(tenant_apis(services.apis)),
       cache_(shared.shards.size(), tenant_listeners(*shared.config)),
-      store_({*shared.config, shared.publisher, services.broker().replicas, cache_, shared.pool}, dialer_for(shared)) {
+      store_({*shared.config, shared.publisher, services.get<BrokerServices>().replicas, cache_, shared.pool},
+             dialer_for(shared)) {
   services.tenants = &cache_;
   services.tenant_apis = &apis_;
-  services.broker().tenant_store = &store_;
-  services.broker().shares.dead_letters->serve_tenants(cache_);
+  services.groups.add(store_);
+  services.get<BrokerServices>().shares.dead_letters->serve_tenants(cache_);
   upkeep_.emplace(services, std::move(configured));
 }
 

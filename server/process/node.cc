@@ -162,13 +162,12 @@ void Node::make_services() {
                                .metadata = shared_.metadata,
                                .quotas = quotas_,
                                .token_credentials = token_credentials_,
-                               .tls = shared_.tls,
                                .pool = shared_.pool,
                                .request_pool = shared_.request_pool,
                                .login_pool = shared_.login_pool,
-                               .node_or_null = &*node_services_,
-                               .broker_or_null = broker_ ? &broker_->services() : nullptr,
-                               .telemetry = telemetry_.get()});
+                               .groups = ServiceGroups::of(shared_.tls, *node_services_)});
+  if (broker_) services_->groups.add(broker_->services());
+  if (telemetry_) services_->groups.add(*telemetry_);
 }
 
 // The quorum needs the listeners of controllers to elect a leader, and the broker needs that leader.

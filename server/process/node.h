@@ -6,6 +6,7 @@
 #include <string>
 
 #include "server/kraft/channel/controller_channel.h"
+#include "server/kraft/channel/node_services.h"
 #include "server/metadata/dynamic_broker_config.h"
 #include "server/process/broker_server.h"
 #include "server/process/controller_server.h"
@@ -15,8 +16,8 @@
 #include "server/process/shared_server.h"
 #include "server/replica/partitions/periodic.h"
 #include "server/request/api_table.h"
-#include "server/request/login/token_credentials.h"
 #include "server/request/services.h"
+#include "server/request/token_credentials.h"
 #include "server/tenancy/quota/client_quota_manager.h"
 
 namespace muir::server {

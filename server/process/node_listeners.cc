@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "server/broker/services/broker_services.h"
 #include "server/broker/share/share_partitions.h"
 #include "server/broker/share/share_services.h"
 #include "server/config/key_table.h"
@@ -83,8 +84,8 @@ ConfigResult<> NodeListeners::open(Services& services) {
   options.heartbeats_ended = heartbeats_ended_;
   options.listener_shard = &shared_.listener_shard;
   options.shard_wait_max = std::max(config.broker_session_timeout_ms, kShardWaitMin);
-  if (services.broker_or_null != nullptr) {
-    SharePartitions* const shares = services.broker().shares.partitions;
+  if (services.has<BrokerServices>()) {
+    SharePartitions* const shares = services.get<BrokerServices>().shares.partitions;
     options.connection_ended = [shares](std::uint64_t id) { return shares->connection_closed(id); };
   }
   net_ = std::make_unique<NetServer>(services, shared_.shards, std::move(options));

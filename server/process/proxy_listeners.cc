@@ -4,6 +4,7 @@
 #include <fmt/ranges.h>
 
 #include "server/config/sasl_kerberos.h"
+#include "server/net/current_tls.h"
 
 namespace muir::server {
 namespace {
@@ -21,7 +22,7 @@ ConfigError cannot_listen_for_route(const RouteSettings& route, std::uint16_t po
 ConfigResult<> ProxyListeners::open() {
   auto tls = ListenerTls::load(services_.config, services_.clock);
   if (!tls) return tls.error();
-  services_.tls.set(std::move(*tls));
+  services_.get<CurrentTls>().set(std::move(*tls));
   auto options = NetServer::Options::from(services_.config, {});
   options.send_buffer_bytes = services_.config.socket_send_buffer_bytes;  // A proxy copies what it sends, as TLS does.
   net_ = std::make_unique<NetServer>(services_, services_.shards, std::move(options));
@@ -30,7 +31,7 @@ ConfigResult<> ProxyListeners::open() {
 
 ConfigResult<ConnectionLimits> ProxyListeners::prepare(const BrokerConfig& config) {
   if (auto keytabs = check_keytabs(config); !keytabs) return keytabs.error();
-  const auto before = services_.tls.get();
+  const auto before = services_.get<CurrentTls>().get();
   const auto tls = ListenerTls::reload(config, *before, services_.clock);
   if (!tls) return tls.error();
   if (auto fits = tls->check_successor_of(*before); !fits) return fits.error();

@@ -6,6 +6,7 @@
 #include <string>
 #include <utility>
 
+#include "server/net/current_tls.h"
 #include "server/net/server.h"
 #include "server/net/tls_reload.h"
 #include "server/process/connection_limits.h"
@@ -20,7 +21,8 @@ class ProxyListeners {
  public:
   // `services` outlives this object.
   ProxyListeners(Services& services, std::shared_ptr<const BrokerConfig> config)
-      : services_(services), tls_reload_(services.tls, services.pool, services.clock, std::move(config)) {}
+      : services_(services),
+        tls_reload_(services.get<CurrentTls>(), services.pool, services.clock, std::move(config)) {}
 
   // Loads the certificates and creates the server.  Blocks; called before the shards run.
   ConfigResult<> open();

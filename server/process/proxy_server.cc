@@ -71,11 +71,10 @@ ProxyServer::ProxyServer(ProxySettings settings)
                 .metadata = metadata_,
                 .quotas = quotas_,
                 .token_credentials = token_credentials_,
-                .tls = tls_,
                 .pool = pool_,
                 .request_pool = request_pool_,
                 .login_pool = login_pool_,
-                .proxy_or_null = &proxy_,
+                .groups = ServiceGroups::of(tls_, proxy_),
                 .tenants = settings_.tenant_listeners.empty() ? nullptr : &tenants_,
                 .tenant_apis = &tenant_apis_},
       listeners_(services_, config_) {

@@ -9,7 +9,7 @@
 #include "server/process/proxy_listeners.h"
 #include "server/proxy/proxy_apis.h"
 #include "server/proxy/proxy_services.h"
-#include "server/request/login/token_credentials.h"
+#include "server/request/token_credentials.h"
 #include "server/runtime/pool.h"
 #include "server/tenancy/audit/audit_log.h"
 #include "server/tenancy/quota/client_quota_manager.h"

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "server/proxy/proxy_services.h"
 #include "server/request/tenant_field.h"
 #include "server/runtime/log.h"
 #include "server/runtime/log_rate_limiter.h"
@@ -14,7 +15,7 @@ namespace {
 constexpr std::string_view kClosing = "Closing connection: its upstream broker cannot be used";
 
 const RoutePtr& newest_route(const Services& services, const Session& session) {
-  return services.proxy_or_null->of_this_shard().routes.find(session.listener_name)->second;
+  return services.get<ProxyServices>().of_this_shard().routes.find(session.listener_name)->second;
 }
 
 // A client that passes its credentials through is not known to the broker before these are done.

@@ -10,6 +10,7 @@
 #include "server/proxy/route_settings.h"
 #include "server/proxy/upstream_cluster.h"
 #include "server/request/api_table.h"
+#include "server/runtime/service_groups.h"
 #include "server/runtime/shard.h"
 #include "server/transport/node_dialer.h"
 
@@ -30,6 +31,8 @@ using Routes = std::map<std::string, RoutePtr, std::less<>>;  // By listener nam
 
 // The parts of a proxy that its requests use.  They outlive every connection.
 struct ProxyServices {
+  static constexpr ServiceSlot kServiceSlot = ServiceSlot::proxy;
+
   // Owner: one shard.
   struct OfShard {
     explicit OfShard(RequestMemory::Limits limits) : responses(limits) {}

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "server/proxy/proxy_services.h"
 #include "server/transport/node_login.h"
 #include "wire/schema/metadata_request.h"
 #include "wire/schema/metadata_response.h"
@@ -65,7 +66,7 @@ Task<UpstreamDial::Connected> UpstreamDial::connect_to(const RoutePtr& route, No
   if (attempt_.is_cancelled()) co_return node_error(NodeErrc::closed_by_us, "the client has left");
   if (!transport) co_return transport.error();
   auto connection =
-      UpstreamConnection::open(route, services_.proxy_or_null->of_this_shard(), std::move(*transport), address);
+      UpstreamConnection::open(route, services_.get<ProxyServices>().of_this_shard(), std::move(*transport), address);
   last_ = connection;
   const auto logged_in = co_await log_in(*route, *connection);
   if (logged_in) co_return std::move(connection);

@@ -4,6 +4,7 @@
 #include <set>
 #include <unordered_set>
 
+#include "server/broker/services/broker_services.h"
 #include "server/broker/share/share_partitions.h"
 #include "server/broker/share/share_services.h"
 #include "server/coordinator/consumer_group/consumer_groups.h"
@@ -59,7 +60,7 @@ PartitionSample sample_of(const Partition& partition, NodeId self, std::int64_t 
 Task<void> sample_partitions(const Services& services, std::size_t shard, std::vector<PartitionSample>& samples) {
   const auto late_after = services.config.transaction_max_timeout_ms + kLateTransactionPadding;
   const std::int64_t late_before_ms = services.clock.wall_ms() - late_after.count();
-  const auto partitions = services.broker().replicas.on(shard).all();
+  const auto partitions = services.get<BrokerServices>().replicas.on(shard).all();
   TurnBudget budget;
   for (const auto& partition : partitions) {
     if (budget.is_spent(1)) co_await budget.next();
@@ -74,8 +75,9 @@ Task<void> add_min_isr(const Services& services, const MetadataImage& image, std
     if (budget.is_spent(1)) co_await budget.next();
     const auto [known, is_new] = by_topic.try_emplace(partition.topic_id);
     if (is_new) {
-      known->second =
-          services.broker().replica_manager.topic_config(image, StoredTopicView(partition.topic)).min_insync_replicas;
+      known->second = services.get<BrokerServices>()
+                          .replica_manager.topic_config(image, StoredTopicView(partition.topic))
+                          .min_insync_replicas;
     }
     partition.in_sync_min = std::min(known->second, partition.replicas);
   }
@@ -167,7 +169,7 @@ Task<void> ask_for_ends(NodeClient& leader, const std::set<TopicAndPartition>& w
 Task<BrokerSample> sample_broker(const MetricSources& sources, MetadataImagePtr image) {
   const Services& services = sources.services;
   BrokerSample sample;
-  for (const auto& dir : services.broker().logs.dirs())
+  for (const auto& dir : services.get<BrokerServices>().logs.dirs())
     sample.dirs.push_back({dir.path, dir.is_online, dir.is_cordoned});
   for (std::size_t shard = 0; shard < services.shards.size(); ++shard) {
     const auto at_home = [&] { return sample_partitions(services, shard, sample.partitions); };
@@ -176,9 +178,11 @@ Task<BrokerSample> sample_broker(const MetricSources& sources, MetadataImagePtr 
   co_await add_min_isr(services, *image, sample.partitions);
   const auto find = [&] { return find_missing(*image, services.config.node_id, sample); };
   const std::vector<PartitionKey> missing = co_await services.request_pool.run(find);
-  const auto count = [&] { return count_offline(services.broker().replicas, missing, sample.offline_replicas); };
+  const auto count = [&] {
+    return count_offline(services.get<BrokerServices>().replicas, missing, sample.offline_replicas);
+  };
   for (Shard* const shard : services.shards) co_await call(*shard, count);
-  const auto usage = services.broker().shares.partitions->sessions().usage();
+  const auto usage = services.get<BrokerServices>().shares.partitions->sessions().usage();
   sample.share_sessions = usage.sessions;
   sample.share_session_partitions = usage.partitions;
   co_return sample;
@@ -189,7 +193,7 @@ Task<void> sample_groups(const MetricSources& sources, MetadataImagePtr image, B
   const std::function<void(const GroupMachine&)> add = [&sample](const GroupMachine& machine) {
     add_groups(machine, sample.groups);
   };
-  co_await services.broker().groups.for_each(add);
+  co_await services.get<BrokerServices>().groups.for_each(add);
   const auto find = [&] { return find_unknown_ends(*image, sample); };
   const auto unknown = co_await services.request_pool.run(find);
 

@@ -6,6 +6,8 @@
 
 #include "server/admin/metrics/broker_sample.h"
 #include "server/admin/metrics/writers.h"
+#include "server/broker/services/broker_services.h"
+#include "server/kraft/channel/node_services.h"
 #include "server/kraft/controller/controller.h"
 #include "server/kraft/quorum/metadata_quorum.h"
 #include "server/metadata/metadata_publisher.h"
@@ -64,7 +66,7 @@ MetricsCollector::MetricsCollector(MetricSources sources)
       shards_(sources_.services.shards),
       recent_(began_) {
   if (Shard* const listeners = sources_.net.listener_shard()) shards_.push_back(listeners);
-  if (sources_.services.node_or_null != nullptr) shards_.push_back(&sources_.services.node().controller_shard);
+  if (sources_.services.has<NodeServices>()) shards_.push_back(&sources_.services.get<NodeServices>().controller_shard);
   metrics_.resize(shards_.size());
   for (std::size_t i = 0; i < sources_.services.shards.size(); ++i) {
     for (const Endpoint& listener : sources_.services.config.listeners) metrics_[i].listener(listener.listener_name);
@@ -120,8 +122,8 @@ Task<void> MetricsCollector::sample_shard(std::size_t index, ShardSample& sample
   if (index >= services.shards.size() && shards_[index] != sources_.net.listener_shard()) co_return;
   sample.request_bytes = sources_.net.request_bytes(index);
   sources_.net.visit_sessions(index, [&sample](const Session& session) { count_software(session, sample); });
-  if (services.broker_or_null == nullptr || index >= services.shards.size()) co_return;
-  const FetchSessionCache& sessions = services.broker().fetcher.sessions(index);
+  if (!services.has<BrokerServices>() || index >= services.shards.size()) co_return;
+  const FetchSessionCache& sessions = services.get<BrokerServices>().fetcher.sessions(index);
   sample.fetch_sessions = sessions.size();
   sample.fetch_session_partitions = sessions.partitions();
   sample.fetch_session_evictions = sessions.evictions();
@@ -130,7 +132,7 @@ Task<void> MetricsCollector::sample_shard(std::size_t index, ShardSample& sample
 Task<void> MetricsCollector::sample_quorum(Sample& sample) {
   const Services& services = sources_.services;
   co_await sample_shard(shards_.size() - 1, sample.controller_shard.emplace());
-  MetadataQuorum& quorum = services.node().quorum;
+  MetadataQuorum& quorum = services.get<NodeServices>().quorum;
   const auto voters_offset = quorum.voters_offset();
   sample.quorum = {.description = quorum.describe(),
                    .log_end = quorum.log_end_offset(),
@@ -159,22 +161,23 @@ Task<void> MetricsCollector::take(Sample& sample, bool wants_broker, bool wants_
     };
     co_await call(*listeners, on_listener_shard);
   }
-  if (services.node_or_null == nullptr) co_return;
+  if (!services.has<NodeServices>()) co_return;
   const auto on_controller_shard = [&] { return sample_quorum(sample); };
   co_await call(*shards_.back(), on_controller_shard);
-  sample.image = services.node().publisher.published();  // Unlike image_, it has the offset of the last NoOp record.
+  sample.image =
+      services.get<NodeServices>().publisher.published();  // Unlike image_, it has the offset of the last NoOp record.
   if (!sample.image) sample.image = std::make_shared<const MetadataImage>();
   sample.is_controller = sources_.controller != nullptr;
   sample.unclean_elections = unclean_elections_;
   sample.eligible_leader_elections = eligible_leader_elections_;
-  if (services.broker_or_null == nullptr) co_return;
+  if (!services.has<BrokerServices>()) co_return;
   sample.broker.emplace();
   if (wants_broker) *sample.broker = co_await sample_broker(sources_, sample.image);
   if (wants_groups) co_await sample_groups(sources_, sample.image, *sample.broker);
 }
 
 void MetricsCollector::write(Exposition& out) {
-  write_process_metrics(out, sources_.services.node_or_null != nullptr ? &sources_.services.config : nullptr);
+  write_process_metrics(out, sources_.services.has<NodeServices>() ? &sources_.services.config : nullptr);
   const std::lock_guard lock(scraping_);
   if (!is_readable_) return;
   const bool wants_groups = out.wants("kafka_consumergroup_");

@@ -4,6 +4,7 @@
 #include <set>
 #include <vector>
 
+#include "server/kraft/channel/controller_channel.h"
 #include "server/metadata/topic_name.h"
 #include "server/request/request_mutations.h"
 #include "server/request/services.h"

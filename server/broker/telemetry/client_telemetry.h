@@ -13,6 +13,7 @@
 #include "server/broker/telemetry/otlp.h"
 #include "server/broker/telemetry/subscription.h"
 #include "server/runtime/metrics/exposition.h"
+#include "server/runtime/service_groups.h"
 #include "wire/base/clock.h"
 #include "wire/base/uuid.h"
 #include "wire/codec/error_code.h"
@@ -23,6 +24,8 @@ namespace muir::server {
 // May be used on any thread but those of shards: its functions take a lock.
 class ClientTelemetry {
  public:
+  static constexpr ServiceSlot kServiceSlot = ServiceSlot::telemetry;
+
   static constexpr std::size_t kClientsMax = 16'384;  // As in Kafka.  Beyond it the least recent one is forgotten.
   static constexpr std::size_t kClientSeriesMax = 1'000;
   static constexpr std::size_t kSeriesMax = 50'000;  // Of all clients.  Further series are dropped.

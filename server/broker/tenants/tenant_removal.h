@@ -2,6 +2,8 @@
 
 #include <string>
 
+#include "server/broker/services/broker_services.h"
+#include "server/kraft/channel/controller_channel.h"
 #include "server/metadata/metadata_image.h"
 #include "server/request/services.h"
 #include "wire/base/task.h"

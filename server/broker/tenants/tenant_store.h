@@ -10,6 +10,7 @@
 #include "server/broker/tenants/tenant_topic.h"
 #include "server/kraft/controller/controller_service.h"
 #include "server/replica/partitions/periodic.h"
+#include "server/runtime/service_groups.h"
 #include "server/tenancy/tenant/tenant_cache.h"
 
 namespace muir::server {
@@ -22,6 +23,8 @@ class Pool;
 // Owner: the broker.  All functions run on the first shard.
 class TenantStore {
  public:
+  static constexpr ServiceSlot kServiceSlot = ServiceSlot::tenants;
+
   // Limits the ACLs, credentials and quotas of one tenant together, because every broker has them in memory.
   static constexpr std::size_t kAccessRecordsMax = 10'000;
   static constexpr std::size_t kAccessBytesMax = 4 << 20;

@@ -3,8 +3,11 @@
 #include <algorithm>
 #include <utility>
 
+#include "server/broker/services/broker_services.h"
 #include "server/broker/tenants/tenant_removal.h"
+#include "server/broker/tenants/tenant_store.h"
 #include "server/kraft/channel/controller_channel.h"
+#include "server/kraft/channel/node_services.h"
 #include "server/metadata/internal_topics.h"
 #include "server/runtime/log.h"
 #include "server/runtime/pool.h"
@@ -36,13 +39,13 @@ constexpr std::pair<std::string_view, std::string_view> kTopicConfigs[] = {
 
 TenantUpkeep::TenantUpkeep(Services& services, std::vector<TenantChange> configured)
     : services_(services),
-      store_(*services.broker().tenant_store),
+      store_(services.get<TenantStore>()),
       configured_(std::move(configured)),
       usage_interval_(std::stoll(*services.config.value("muir.tenants.usage.interval.ms"))),
       usage_(services.config.node_id),
       pauses_(*services.shards.front()) {}
 
-const MetadataImagePtr& TenantUpkeep::image() const { return services_.node().publisher.published(); }
+const MetadataImagePtr& TenantUpkeep::image() const { return services_.get<NodeServices>().publisher.published(); }
 
 void TenantUpkeep::start() {
   following_.spawn("follow the tenants", store_.run());
@@ -93,7 +96,7 @@ Task<void> TenantUpkeep::create_topic() {
   topic.replication_factor = services_.config.offsets_topic_replication_factor;
   for (const auto& [key, value] : kTopicConfigs) topic.configs.push_back({.name = key, .value = value});
   wire::CreateTopicsResponse response;
-  const auto reply = co_await services_.node().controller.send({request, response});
+  const auto reply = co_await services_.get<NodeServices>().controller.send({request, response});
   if (!reply || response.topics.empty()) co_return;
   const auto& result = response.topics.front();
   if (result.error_code == wire::ErrorCode::NONE || result.error_code == wire::ErrorCode::TOPIC_ALREADY_EXISTS)
@@ -125,7 +128,7 @@ Task<void> TenantUpkeep::do_round() {
   std::set<std::string> swept;
   const auto deleted = deleted_tenants();
   for (const auto& tenant : deleted) {
-    const bool is_swept = co_await sweep_coordinators(services_.broker(), image(), tenant->prefix());
+    const bool is_swept = co_await sweep_coordinators(services_.get<BrokerServices>(), image(), tenant->prefix());
     if (is_swept) swept.insert(tenant->name());
   }
   const bool has_news = std::exchange(swept_, swept) != swept;
@@ -171,7 +174,7 @@ Task<void> TenantUpkeep::do_cluster_work() {
     if (store_.table().find(tenant->name()) == nullptr) {
       log_info("Deleted tenant", field("tenant", tenant->name()));
     } else {
-      co_await remove_from_metadata(services_.node().controller, before, tenant->prefix());
+      co_await remove_from_metadata(services_.get<NodeServices>().controller, before, tenant->prefix());
     }
   }
 }
@@ -204,7 +207,8 @@ TenantRecords TenantUpkeep::finished_deletions() const {
 Task<void> TenantUpkeep::report_usage() {
   next_report_ = services_.clock.now() + usage_interval_;
   if (!store_.is_loaded()) co_return;
-  const StoredBytes stored = co_await measure_stored_bytes(services_.broker().replicas, store_.table().last_set());
+  const StoredBytes stored =
+      co_await measure_stored_bytes(services_.get<BrokerServices>().replicas, store_.table().last_set());
   if (!store_.is_loaded()) co_return;
   static_cast<void>(co_await store_.write(usage_.report(store_.table(), *image(), stored, swept_)));
 }

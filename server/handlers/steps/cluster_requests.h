@@ -5,6 +5,7 @@
 
 #include "server/errors/to_wire.h"
 #include "server/handlers/steps/forward.h"
+#include "server/kraft/channel/node_services.h"
 #include "server/kraft/quorum/metadata_quorum.h"
 #include "server/kraft/quorum/quorum_messages.h"
 
@@ -29,7 +30,7 @@ Task<ControllerResponse<Request>> decide_for_node(RequestContext& ctx, const Req
 // `here`, which returns a Task of the response.
 template <class Response, class Request, class F>
 Task<Response> ask_quorum_leader(RequestContext& ctx, const Request& request, F here) {
-  ControllerChannel& controller = ctx.services().node().controller;
+  ControllerChannel& controller = ctx.services().get<NodeServices>().controller;
   if (ctx.session().is_controller_listener || !controller.is_leader_elsewhere()) co_return co_await here();
   const RemoteController::Client client{ctx.session().principal, ctx.session().client_host, ctx.client_id};
   Response response;
@@ -63,10 +64,10 @@ Task<Response> serve_replica(RequestContext& ctx, const Request& request) {
     refusal.error_code = wire::ErrorCode::INVALID_REQUEST;
     co_return refusal;
   }
-  MetadataQuorum& quorum = ctx.services().node().quorum;
+  MetadataQuorum& quorum = ctx.services().get<NodeServices>().quorum;
   const auto receive = [&quorum, &read] { return quorum.receive(*read); };
-  const auto answer =
-      std::make_shared<const storage::QuorumResponse>(co_await call(ctx.services().node().controller_shard, receive));
+  const auto answer = std::make_shared<const storage::QuorumResponse>(
+      co_await call(ctx.services().get<NodeServices>().controller_shard, receive));
   ctx.keep_alive(answer);
   co_return to_message(std::get<Answer>(*answer), ctx.session().listener_name);
 }

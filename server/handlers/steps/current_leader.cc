@@ -1,5 +1,6 @@
 #include "server/handlers/steps/current_leader.h"
 
+#include "server/broker/services/broker_services.h"
 #include "server/metadata/listener_view.h"
 #include "server/metadata/metadata_cache.h"
 #include "server/replica/partitions/replica_manager.h"
@@ -9,7 +10,7 @@ namespace muir::server {
 
 std::optional<CurrentLeader> find_current_leader(RequestContext& ctx, const Uuid& topic_id, PartitionId index) {
   CurrentLeader current;
-  current.image = ctx.services().broker().replica_manager.newest_image();
+  current.image = ctx.services().get<BrokerServices>().replica_manager.newest_image();
   const MetadataImagePtr& published = ctx.services().metadata.image();
   if (!current.image || current.image->last_offset < published->last_offset) current.image = published;
   const TopicImage* const topic = current.image->topics.find(topic_id);

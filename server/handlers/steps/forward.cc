@@ -5,6 +5,7 @@
 
 #include "server/broker/tenants/tenant_store.h"
 #include "server/errors/quorum_errc.h"
+#include "server/kraft/channel/node_services.h"
 #include "server/request/enveloped_session.h"
 #include "server/runtime/listener_shard.h"
 
@@ -31,8 +32,8 @@ Task<Result<ControllerReply>> decide_for_tenant(RequestContext& ctx, ControllerM
                                                 ControllerRequest surroundings) {
   Services& services = ctx.services();
   if (!changes_access(messages.elsewhere.api_key()))
-    co_return co_await services.node().controller.send(messages, surroundings);
-  TenantStore& store = *services.broker().tenant_store;
+    co_return co_await services.get<NodeServices>().controller.send(messages, surroundings);
+  TenantStore& store = services.get<TenantStore>();
   const std::string tenant = ctx.session().tenant->name();
   const auto change = [&] { return store.change_access(tenant, messages.here, surroundings); };
   auto texts = co_await call(*services.shards.front(), change);
@@ -43,7 +44,7 @@ Task<Result<ControllerReply>> decide_for_tenant(RequestContext& ctx, ControllerM
 Task<Result<ControllerReply>> decide(RequestContext& ctx, ControllerMessages messages, ControllerRequest surroundings) {
   const Session& session = ctx.session();
   if (session.tenant != nullptr) return decide_for_tenant(ctx, messages, surroundings);
-  ControllerChannel& controller = ctx.services().node().controller;
+  ControllerChannel& controller = ctx.services().get<NodeServices>().controller;
   // A controller that is not active refuses: the broker or the tool then asks the active one.
   if (session.is_controller_listener) return controller.decide(messages, surroundings);
   return controller.forward(messages, surroundings, {session.principal, session.client_host, ctx.client_id});
@@ -54,7 +55,9 @@ Task<Result<ControllerReply>> decide(RequestContext& ctx, ControllerMessages mes
 Task<void> until_published(RequestContext& ctx, Offset end) {
   Services& services = ctx.services();
   if (!is_listener_shard(*Shard::current())) {
-    const auto wait = [&services, end] { return services.node().publisher.until_published(end, kPublishPatience); };
+    const auto wait = [&services, end] {
+      return services.get<NodeServices>().publisher.until_published(end, kPublishPatience);
+    };
     co_return co_await call(*services.shards.front(), wait);
   }
   if (ctx.api_key == wire::ApiKey::BROKER_HEARTBEAT || ctx.api_key == wire::ApiKey::ALTER_PARTITION) co_return;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "server/handlers/steps/cluster_requests.h"
+#include "server/kraft/channel/node_services.h"
 
 namespace muir::server {
 namespace {
@@ -24,12 +25,12 @@ Task<wire::FetchResponse> fetch_metadata(RequestContext& ctx, const wire::FetchR
   const auto wait = std::clamp(std::chrono::milliseconds(request.max_wait_ms), std::chrono::milliseconds(0), kWaitMax);
   const Instant deadline = ctx.services().clock.now() + wait;
   const Offset known{request.topics[0].partitions[0].high_watermark};
-  MetadataQuorum& quorum = ctx.services().node().quorum;
+  MetadataQuorum& quorum = ctx.services().get<NodeServices>().quorum;
   const auto bytes_max =
       std::min(static_cast<std::uint64_t>(std::max(1, request.max_bytes)), MetadataLog::kReadBytesMax);
   const auto fetch = [&] { return quorum.fetch(*read, known, deadline, bytes_max); };
-  const auto fetched =
-      std::make_shared<const MetadataQuorum::Fetched>(co_await call(ctx.services().node().controller_shard, fetch));
+  const auto fetched = std::make_shared<const MetadataQuorum::Fetched>(
+      co_await call(ctx.services().get<NodeServices>().controller_shard, fetch));
   ctx.keep_alive(fetched);
   co_return to_message(fetched->response, ctx.session().listener_name, fetched->records, fetched->log_start_offset);
 }

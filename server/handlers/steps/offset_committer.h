@@ -4,6 +4,7 @@
 #include <string_view>
 #include <utility>
 
+#include "server/broker/services/broker_services.h"
 #include "server/coordinator/host/group_coordinator.h"
 #include "server/metadata/metadata_cache.h"
 #include "server/request/request_context.h"
@@ -49,7 +50,8 @@ class OffsetCommitter {
       return machine.commit_offsets(command_, now, effects);
     };
     const MetadataImagePtr image = ctx_.services().metadata.image();
-    auto committed = co_await ctx_.services().broker().groups.execute(image, command_.group_id, decide, transaction);
+    auto committed =
+        co_await ctx_.services().get<BrokerServices>().groups.execute(image, command_.group_id, decide, transaction);
     if (committed.error != wire::ErrorCode::NONE) committed.value.error = committed.error;
     co_return std::move(committed.value);
   }

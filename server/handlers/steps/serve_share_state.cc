@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "server/broker/services/broker_services.h"
 #include "server/broker/share/share_services.h"
 #include "server/coordinator/host/share_coordinator.h"
 #include "server/request/response_memory.h"
@@ -47,7 +48,7 @@ Task<bool> has_room_for_repetitions(RequestContext& ctx, const std::vector<Share
 
 Task<void> run_share_state_commands(RequestContext& ctx, std::vector<ShareStateCommand>& commands, bool is_authorized) {
   const bool has_room = co_await has_room_for_repetitions(ctx, commands);
-  if (is_authorized && has_room) co_await ctx.services().broker().shares.coordinator->run_all(commands);
+  if (is_authorized && has_room) co_await ctx.services().get<BrokerServices>().shares.coordinator->run_all(commands);
   for (ShareStateCommand& command : commands) {
     if (ctx.budget.is_spent(1)) co_await ctx.budget.next();
     if (!has_room) command.result.error = ErrorCode::INVALID_REQUEST;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "server/broker/services/broker_services.h"
 #include "server/broker/share/share_group_service.h"
 #include "server/broker/share/share_services.h"
 #include "server/request/services.h"
@@ -23,7 +24,9 @@ ErrorCode admit(RequestContext& ctx, const AcknowledgeItem& item, bool is_renew_
 
 }  // namespace
 
-SharePartitions& share_partitions(RequestContext& ctx) { return *ctx.services().broker().shares.partitions; }
+SharePartitions& share_partitions(RequestContext& ctx) {
+  return *ctx.services().get<BrokerServices>().shares.partitions;
+}
 
 ErrorCode admit_share_member(RequestContext& ctx, std::optional<std::string_view> group_id,
                              std::optional<std::string_view> member_id) {

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "server/broker/tenants/tenant_store.h"
+#include "server/kraft/channel/node_services.h"
 #include "wire/codec/base64.h"
 #include "wire/schema/describe_configs_request.h"
 #include "wire/schema/describe_configs_response.h"
@@ -21,7 +22,7 @@ struct Description {
 };
 
 Task<Description> describe_at_home(Services& services, std::string name) {
-  TenantStore& store = *services.broker().tenant_store;
+  TenantStore& store = services.get<TenantStore>();
   // Without a leader of their topic, the last known tenants are better than none.
   if (store.is_loaded()) static_cast<void>(co_await store.catch_up());
   if (!store.is_loaded()) co_return Description{{ErrorCode::REQUEST_TIMED_OUT, "The tenants are not loaded yet"}, {}};
@@ -31,7 +32,7 @@ Task<Description> describe_at_home(Services& services, std::string name) {
       if (entry.exists())
         description.keys[one] = entry.settings.contains("state") ? entry.settings.at("state") : "active";
   } else if (const TenantTable::Entry* const entry = store.table().find(name)) {
-    description.keys = describe_tenant(name, *entry, *services.node().publisher.published());
+    description.keys = describe_tenant(name, *entry, *services.get<NodeServices>().publisher.published());
   } else {
     description.error = {ErrorCode::RESOURCE_NOT_FOUND, fmt::format("The tenant {} does not exist", name)};
   }
@@ -61,7 +62,7 @@ ConfigResult<TenantChange> change_of(const wire::IncrementalAlterConfigsRequest&
 Task<ConfigResult<>> alter(RequestContext& ctx, const wire::IncrementalAlterConfigsRequest& request) {
   auto change = change_of(request);
   if (!change) co_return change.error();
-  TenantStore& store = *ctx.services().broker().tenant_store;
+  TenantStore& store = ctx.services().get<TenantStore>();
   const auto make = [&store, &change] { return store.change(std::move(*change)); };
   co_return co_await call(*ctx.services().shards.front(), make);
 }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "server/broker/services/broker_services.h"
 #include "server/coordinator/host/transaction_coordinator.h"
 #include "server/errors/to_wire.h"
 #include "server/handlers/steps/fan_out.h"
@@ -60,7 +61,7 @@ ErrorCode as_write_error(ErrorCode error, bool knows_abortable) {
 }  // namespace
 
 bool is_verified(RequestContext& ctx, TransactionVersion version) {
-  return version == TransactionVersion::v2 || ctx.services().broker().transactions.verifies_partitions();
+  return version == TransactionVersion::v2 || ctx.services().get<BrokerServices>().transactions.verifies_partitions();
 }
 
 Task<void> verify_writes(RequestContext& ctx, TransactionalProducer who, bool knows_abortable,
@@ -72,7 +73,7 @@ Task<void> verify_writes(RequestContext& ctx, TransactionalProducer who, bool kn
   const auto pause_max = services.config.add_partitions_to_txn_retry_backoff_ms;
   for (auto pause = kFirstPause;; pause = std::min(2 * pause, pause_max)) {
     const Instant began = services.clock.now();
-    co_await verify_once(services.broker(), who, writes);
+    co_await verify_once(services.get<BrokerServices>(), who, writes);
     record(Measure::verification, services.clock.now() - began);
     const auto has_failed = [](const auto* write) { return write->error != ErrorCode::NONE; };
     count_event(Event::failed_verifications, static_cast<std::uint64_t>(std::ranges::count_if(writes, has_failed)));

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "server/config/config_text.h"
+#include "server/kraft/channel/node_services.h"
 #include "server/kraft/quorum/voter_changes.h"
 #include "server/request/request_context.h"
 #include "server/request/services.h"
@@ -46,9 +47,9 @@ Task<Response> change_voters(RequestContext& ctx, const Request& request, const 
     response.error_code = wire::ErrorCode::INCONSISTENT_CLUSTER_ID;
     co_return response;
   }
-  MetadataQuorum& quorum = services.node().quorum;
+  MetadataQuorum& quorum = services.get<NodeServices>().quorum;
   const auto on_its_shard = [&quorum, &change] { return change(quorum); };
-  auto changed = co_await call(services.node().controller_shard, on_its_shard);
+  auto changed = co_await call(services.get<NodeServices>().controller_shard, on_its_shard);
   response.error_code = changed.error;
   if (!changed.message.empty()) response.error_message = ctx.keep(std::move(changed.message));
   co_return response;

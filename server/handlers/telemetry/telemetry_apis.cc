@@ -48,12 +48,12 @@ ErrorCode receive(RequestContext& ctx, const MetadataImage& image, const wire::P
       .has_known_compression =
           request.compression_type >= 0 && request.compression_type <= static_cast<int>(CompressionType::zstd),
       .is_too_large = request.metrics.size() > bytes_max};
-  const ErrorCode refusal = services.telemetry->admit_push(client, push, services.clock.now());
+  const ErrorCode refusal = services.get<ClientTelemetry>().admit_push(client, push, services.clock.now());
   if (refusal != ErrorCode::NONE || request.metrics.empty()) return refusal;
   const auto points = read_pushed_metrics(static_cast<CompressionType>(request.compression_type), request.metrics,
                                           bytes_max, ClientTelemetry::kClientSeriesMax);
   if (!points) return ErrorCode::INVALID_RECORD;
-  services.telemetry->store(client, *points);
+  services.get<ClientTelemetry>().store(client, *points);
   return ErrorCode::NONE;
 }
 
@@ -67,7 +67,7 @@ Task<wire::GetTelemetrySubscriptionsResponse> subscribe(RequestContext& ctx,
   Client client;
   const auto decide = [&] {
     client = identify(ctx, image, request.client_instance_id.is_zero() ? Uuid::random() : request.client_instance_id);
-    response.error_code = services.telemetry->admit_subscription_request(client, services.clock.now());
+    response.error_code = services.get<ClientTelemetry>().admit_subscription_request(client, services.clock.now());
   };
   co_await services.request_pool.run_paid(decide);
   if (response.error_code != ErrorCode::NONE) co_return response;

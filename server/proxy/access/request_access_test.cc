@@ -8,12 +8,11 @@
 #include <gtest/gtest.h>
 
 #include "server/metadata/metadata_cache.h"
-#include "server/net/current_tls.h"
 #include "server/proxy/access/api_rules.h"
 #include "server/proxy/access/cluster_memory.h"
 #include "server/request/api_table.h"
-#include "server/request/login/token_credentials.h"
 #include "server/request/services.h"
+#include "server/request/token_credentials.h"
 #include "server/runtime/loggers.h"
 #include "server/runtime/pool.h"
 #include "server/tenancy/audit/audit_log.h"
@@ -122,9 +121,8 @@ struct RequestAccessTest : ::testing::Test {
   ClientQuotaManager quotas{shards, threads, {}, nullptr};
   TokenCredentials tokens{std::nullopt, shard, threads};
   const ApiTable apis{{}};
-  CurrentTls tls;
-  Services services{apis,     config, cluster_id, clock, authorizer, audit,   shards,
-                    metadata, quotas, tokens,     tls,   threads,    threads, threads};
+  Services services{apis,     config, cluster_id, clock,   authorizer, audit,  shards,
+                    metadata, quotas, tokens,     threads, threads,    threads};
   Session session;
   RandomCluster cluster;
 };

@@ -6,10 +6,10 @@
 #include "auth/sasl/made_up_credential.h"
 #include "server/metadata/metadata_cache.h"
 #include "server/request/login/sasl_session.h"
-#include "server/request/login/token_credentials.h"
 #include "server/request/login/token_requests.h"
 #include "server/request/services.h"
 #include "server/request/tenancy.h"
+#include "server/request/token_credentials.h"
 #include "server/tenancy/tenant/tenant.h"
 
 namespace muir::server {

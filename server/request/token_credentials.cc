@@ -1,4 +1,4 @@
-#include "server/request/login/token_credentials.h"
+#include "server/request/token_credentials.h"
 
 namespace muir::server {
 
