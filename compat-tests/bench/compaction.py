@@ -15,10 +15,10 @@ import statistics
 import struct
 import subprocess
 import tempfile
-import time
 
 import subjects
 from harness.kafka_messages import create_topic, string
+from harness.polling import eventually
 from harness.raw_connection import RawConnection, request_header
 
 INCREMENTAL_ALTER_CONFIGS, TOPIC_RESOURCE, SET = 44, 2, 0
@@ -75,10 +75,8 @@ def clean_once(subject, topic, load, megabytes):
         bytes_before, end = closed_bytes(subject.broker.data / f"{topic}-0")
         began = cpu_seconds(subject.pid)
         alter_topic(connection, topic, {"min.cleanable.dirty.ratio": "0.0"})
-        deadline = time.monotonic() + CLEAN_SECONDS_MAX
-        while checkpointed(subject.broker.data, topic) < end:
-            assert time.monotonic() < deadline, f"{subject.name} has not cleaned {topic}\n{subject.broker.log_tail()}"
-            time.sleep(0.02)
+        eventually(lambda: f"{subject.name} has cleaned {topic}\n{subject.broker.log_tail()}",
+                   lambda: checkpointed(subject.broker.data, topic) >= end, CLEAN_SECONDS_MAX)
         spent = cpu_seconds(subject.pid) - began
         alter_topic(connection, topic, {"cleanup.policy": "delete", "retention.ms": "1"})
     return bytes_before / 1e6 / max(spent, 0.01)

@@ -14,6 +14,7 @@ from control_group import ControlGroup
 from harness.broker_process import Broker
 from harness.free_ports import free_ports
 from harness.paths import HARNESS, ROOT
+from harness.polling import last_result
 
 BUILD = ROOT / "build"
 MUIR = os.environ.get("MUIR", str(BUILD / "muir"))
@@ -37,11 +38,8 @@ def fetch_kafka():
 
 def wait_until_deleted(directories, topic):
     """Freeing the files of a topic must not count for the next measurement."""
-    deadline = time.monotonic() + DELETION_SECONDS_MAX
-    while any(any(directory.glob(f"{topic}-*")) for directory in directories):
-        if time.monotonic() > deadline:
-            raise BenchFailed(f"the files of {topic} were not deleted within {DELETION_SECONDS_MAX} s")
-        time.sleep(0.02)
+    if not last_result(lambda: not any(any(directory.glob(f"{topic}-*")) for directory in directories), seconds=DELETION_SECONDS_MAX):
+        raise BenchFailed(f"the files of {topic} were not deleted within {DELETION_SECONDS_MAX} s")
 
 
 class BenchFailed(Exception):

@@ -9,6 +9,7 @@ import time
 import unittest
 
 from harness.kafka_messages import create_topic, produce
+from harness.polling import eventually
 from harness.raw_connection import RawConnection
 from harness.record_batch import record_batch
 
@@ -35,8 +36,8 @@ class TransactionLoad(unittest.TestCase):
         topic = f"foreign-{os.getpid()}"
         with RawConnection(ADDRESS, timeout=30.0) as connection:
             self.assertEqual(create_topic(connection, topic, 3), 0)
-            while produce(connection, topic, 2, record_batch([b"foreign"], int(time.time() * 1000)))[0] != 0:
-                time.sleep(0.05)  # The partition has no leader yet.
+            batch = record_batch([b"foreign"], int(time.time() * 1000))
+            eventually("the partition has a leader", lambda: produce(connection, topic, 2, batch).error == 0)
         done = load(topic)
         self.assertEqual((done.returncode, done.stderr), (1, "partition 2 at offset 0: the batch is not one transactional record\n"))
 

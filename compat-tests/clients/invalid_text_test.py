@@ -3,12 +3,12 @@
 
 import os
 import struct
-import time
 import typing
 import unittest
 import uuid
 
 from harness import kafka_messages as kafka
+from harness.polling import last_result
 from harness.raw_connection import RawConnection
 from harness.request_fields import NO_ID, NO_TAGS, array, ask, compact_array, compact_text, text
 
@@ -52,11 +52,7 @@ class InvalidText(unittest.TestCase):
 
     def until(self, call: typing.Callable[[], Result], wanted: Result) -> None:
         """The topics of the coordinator are new, or its broker is."""
-        for _ in range(300):
-            if (result := call()) == wanted:
-                return
-            time.sleep(0.1)
-        self.fail(f"still {result}")
+        self.assertEqual(last_result(call, lambda result: result == wanted), wanted)
 
     def ask(self, api_key: int, version: int, body: bytes, flexible: bool = False) -> kafka.Cursor:
         return kafka.Cursor(ask(self.connection, api_key, version, body, flexible))

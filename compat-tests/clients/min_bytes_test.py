@@ -9,6 +9,7 @@ import unittest
 import uuid
 
 from harness import kafka_messages as kafka
+from harness.polling import last_result
 from harness.raw_connection import RawConnection
 from harness.record_batch import record_batch
 from harness.record_reader import batches_of
@@ -66,8 +67,8 @@ class MinBytes(unittest.TestCase):
     @classmethod
     def append(cls, connection: RawConnection, partition: int, offset: int) -> None:
         batch = record_batch([bytes(VALUE_BYTES)], int(time.time() * 1000))
-        while (produced := kafka.produce(connection, cls.topic, partition, batch)).error == 6:
-            time.sleep(0.05)  # The broker does not lead the new partition yet.
+        # The broker may not lead the new partition yet.
+        produced = last_result(lambda: kafka.produce(connection, cls.topic, partition, batch), lambda one: one.error != 6)
         assert (produced.error, produced.base_offset) == (0, offset), produced
 
     def fetch(self, wanted: list[Wanted], bytes_min: int, bytes_max: int, wait_s: float) -> tuple[dict[int, list[int]], float]:

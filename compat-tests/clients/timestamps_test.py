@@ -11,6 +11,7 @@ import uuid
 
 from harness import kafka_messages as kafka
 from harness.crc32c import crc32c
+from harness.polling import eventually
 from harness.raw_connection import RawConnection
 from harness.record_batch import varint
 from harness.request_fields import NO_TAGS, array, ask, compact_array, compact_text, text
@@ -55,8 +56,7 @@ class Timestamps(unittest.TestCase):
     def topic(self, batches: typing.Sequence[bytes], configs: dict[str, str] | None = None) -> str:
         name = f"times-{uuid.uuid4().hex[:8]}"
         self.assertEqual(kafka.create_topic(self.connection, name, 1, configs), 0)
-        while self.find(name, LATEST).error:
-            time.sleep(0.05)
+        eventually("the partition has a leader", lambda: not self.find(name, LATEST).error)
         for each in batches:
             self.assertEqual(kafka.produce(self.connection, name, 0, each).error, 0)
         return name

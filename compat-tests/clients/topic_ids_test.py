@@ -10,6 +10,7 @@ import unittest
 import uuid
 
 from harness import kafka_messages as kafka
+from harness.polling import eventually, last_result
 from harness.raw_connection import RawConnection
 from harness.record_batch import record_batch
 from harness.record_reader import batches_of
@@ -94,8 +95,7 @@ class TopicIds(unittest.TestCase):
 
     def append(self, topic: str) -> None:
         batch = record_batch([b"x"], int(time.time() * 1000))
-        while (error := kafka.produce(self.connection, topic, 0, batch).error) in (UNKNOWN_TOPIC, 6):
-            time.sleep(0.05)
+        error = last_result(lambda: kafka.produce(self.connection, topic, 0, batch).error, lambda code: code not in (UNKNOWN_TOPIC, 6))
         self.assertEqual(error, 0)
 
     def delete(self, topic_id: bytes) -> int:
@@ -107,8 +107,7 @@ class TopicIds(unittest.TestCase):
     def delete_and_forget(self) -> None:
         """Ends when the broker does not know the topic any more."""
         self.assertEqual(self.delete(self.old), 0)
-        while self.metadata(self.old, None)[0] != UNKNOWN_TOPIC_ID:
-            time.sleep(0.05)
+        eventually("the topic id is unknown", lambda: self.metadata(self.old, None)[0] == UNKNOWN_TOPIC_ID)
 
     def metadata(self, topic_id: bytes, topic: str | None) -> tuple[int, bytes]:
         """(error, id)"""

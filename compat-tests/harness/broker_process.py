@@ -11,16 +11,15 @@ import pathlib
 import select
 import signal
 import subprocess
-import time
 import uuid
 
 from harness.free_ports import free_ports
 from harness.paths import HARNESS, ROOT
+from harness.polling import last_result
 from harness.raw_connection import RawConnection, api_versions_request
 
 START_SECONDS_MAX = float(os.environ.get("BROKER_START_SECONDS", "90"))
 STOP_SECONDS_MAX = float(os.environ.get("BROKER_STOP_SECONDS", "60"))
-POLL_SECONDS = 0.03
 PR_SET_PDEATHSIG = 1
 JAVA_AFTER_SIGTERM = 128 + signal.SIGTERM
 
@@ -191,16 +190,15 @@ class Broker:
         return status
 
     def wait_until_ready(self):
-        deadline = time.monotonic() + START_SECONDS_MAX
-        while time.monotonic() < deadline:
+        def is_ready():
             if self.process.poll() is not None:
                 status = self._forget()
                 raise RuntimeError(f"{self.kind} ended with status {status} while starting\n{self.log_tail()}")
-            if self.answers():
-                return
-            time.sleep(POLL_SECONDS)
-        self.kill()
-        raise RuntimeError(f"{self.kind} was not ready within {START_SECONDS_MAX:.0f} s\n{self.log_tail()}")
+            return self.answers()
+
+        if not last_result(is_ready, seconds=START_SECONDS_MAX):
+            self.kill()
+            raise RuntimeError(f"{self.kind} was not ready within {START_SECONDS_MAX:.0f} s\n{self.log_tail()}")
 
     def answers(self):
         try:

@@ -3,11 +3,11 @@
 import pathlib
 import signal
 import subprocess
-import time
 import unittest
 from collections.abc import Sequence
 
 from harness.broker_process import die_with_parent
+from harness.polling import last_result
 
 SECONDS_MAX = 60
 POLL_SECONDS = 0.05
@@ -26,12 +26,9 @@ class Container:
         with open(self.log, "ab") as log:
             self.process = subprocess.Popen(self.start_command(), env=self.variables, stdin=subprocess.DEVNULL, stdout=log,
                                             stderr=log, preexec_fn=die_with_parent)
-        deadline = time.monotonic() + SECONDS_MAX
-        while not self.is_healthy():
-            if self.process.poll() is not None or time.monotonic() > deadline:
-                self.kill()
-                raise RuntimeError(f"the broker did not start\n{self.log.read_text(errors='replace')}")
-            time.sleep(POLL_SECONDS)
+        if not last_result(self.is_healthy, lambda is_healthy: is_healthy or self.process.poll() is not None, SECONDS_MAX, POLL_SECONDS):
+            self.kill()
+            raise RuntimeError(f"the broker did not start\n{self.log.read_text(errors='replace')}")
 
     def start_command(self) -> list[str]:
         return [*self.program, "broker", "--env-config=auto", "--format-if-needed"]

@@ -13,6 +13,7 @@ import time
 from harness.broker_process import Broker, die_with_parent
 from harness.history import check_history
 from harness.kafka_messages import LATEST, create_topic, offset_at
+from harness.polling import eventually, last_result
 from harness.raw_connection import RawConnection
 
 TOPIC, PARTITIONS, PRODUCERS = "under-load", 4, 3
@@ -70,25 +71,17 @@ class LoadedBroker:
 
     def wait_for_records(self, more, seconds=PROGRESS_SECONDS_MAX):
         """Until `more` records have been acknowledged from now on."""
-        goal, deadline = self.progress.update() + more, time.monotonic() + seconds
-        while self.progress.update() < goal:
-            assert self.load.poll() is None, f"the load generator ended with {self.load.returncode}"
-            left = goal - self.progress.count
-            assert time.monotonic() < deadline, f"{left} of {more} records not acknowledged in {seconds} s"
-            time.sleep(0.01)
+        goal = self.progress.update() + more
+        eventually(lambda: f"the last {goal - self.progress.count} of the load generator's {more} records are acknowledged",
+                   lambda: self.progress.update() >= goal, seconds, pause=0.01, process=self.load)
 
     def note_ends(self):
         """Asks for the end of each partition and writes it down; the time is that of the question."""
         with RawConnection(self.broker.address, timeout=30) as connection, open(self.ends, "a", encoding="utf-8") as file:
             for partition in range(PARTITIONS):
-                deadline = time.monotonic() + PROGRESS_SECONDS_MAX
-                while True:
-                    asked = time.monotonic_ns()
-                    error, offset = offset_at(connection, TOPIC, partition, LATEST)
-                    if error == 0:
-                        break
-                    assert error in NOT_READY and time.monotonic() < deadline, f"ListOffsets: error {error}"
-                    time.sleep(0.01)
+                asked, error, offset = last_result(lambda one=partition: (time.monotonic_ns(), *offset_at(connection, TOPIC, one, LATEST)),
+                                                   lambda found: found[1] not in NOT_READY, PROGRESS_SECONDS_MAX, pause=0.01)
+                assert error == 0, f"ListOffsets: error {error}"
                 file.write(json.dumps({"at": asked, "op": "end", "partition": partition, "offset": offset},
                                       separators=(",", ":")) + "\n")
 

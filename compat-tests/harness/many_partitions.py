@@ -4,6 +4,7 @@ import struct
 import time
 
 from harness import kafka_messages as kafka
+from harness.polling import eventually
 from harness.raw_connection import request_header
 
 PATIENCE_SECONDS = 600.0
@@ -74,10 +75,8 @@ def wait_until_open(connection, topics, patience=PATIENCE_SECONDS):
     """Until every partition has a leader that answers: Kafka opens their logs after it has said that they are created."""
     deadline = time.monotonic() + patience
     for group in in_groups(topics, 100):
-        while any(error != 0 for error, _ in ends(connection, group).values()):
-            if time.monotonic() > deadline:
-                raise TimeoutError("not all partitions are led")
-            time.sleep(POLL_SECONDS)
+        eventually("all partitions have a leader", lambda some=group: all(error == 0 for error, _ in ends(connection, some).values()),
+                   deadline - time.monotonic(), POLL_SECONDS)
 
 
 def produce(connection, topics, records_of, acks=-1):

@@ -4,10 +4,10 @@ import pathlib
 import signal
 import socket
 import subprocess
-import time
 
-from harness.broker_process import POLL_SECONDS, START_SECONDS_MAX, STOP_SECONDS_MAX, die_with_parent, muir_program
+from harness.broker_process import START_SECONDS_MAX, STOP_SECONDS_MAX, die_with_parent, muir_program
 from harness.free_ports import TRIES_MAX, free_ports, is_reserved
+from harness.polling import last_result
 
 Settings = dict[str, str | int]
 
@@ -166,8 +166,7 @@ class Proxy:
 
     def wait_for_line(self, position: int, *texts: str) -> str:
         """Returns the first whole line of the log after `position` that has one of `texts`."""
-        deadline = time.monotonic() + START_SECONDS_MAX
-        while time.monotonic() < deadline:
+        def find_line() -> str | None:
             status = self.running().poll()
             written = self.log.read_bytes()[position:].decode(errors="replace")
             for line in written.split("\n")[:-1]:
@@ -176,5 +175,8 @@ class Proxy:
             if status is not None:
                 self.kill()
                 raise ProxyRefusal(f"the proxy ended with status {status}\n{written}")
-            time.sleep(POLL_SECONDS)
+            return None
+
+        if found := last_result(find_line, seconds=START_SECONDS_MAX):
+            return found
         raise TimeoutError(f"the proxy did not log any of {texts}\n{self.log_tail()}")

@@ -20,6 +20,15 @@ def api_versions_request(version=0, correlation_id=1):
     return header + b"\x00" + b"\x04raw" + b"\x021" + b"\x00"  # Tags, software name, its version, tags.
 
 
+def accepts_connections(address: str) -> bool:
+    host, port = address.rsplit(":", 1)
+    try:
+        socket.create_connection((host, int(port)), timeout=5).close()
+    except OSError:
+        return False
+    return True
+
+
 class RawConnection:
     """Frames out, frames in.  Every wait ends after `timeout` seconds with TimeoutError."""
 

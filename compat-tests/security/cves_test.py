@@ -11,6 +11,7 @@ import unittest
 
 from harness import kafka_messages as kafka
 from harness.kafka_messages import Cursor, string
+from harness.polling import eventually, last_result
 from harness.raw_connection import RawConnection, request_header
 from harness.record_batch import record_batch
 from harness.security.raw_login import authenticate, handshake, plain
@@ -59,11 +60,8 @@ class Cves(unittest.TestCase):
             for _ in range(answer.take("i")):
                 assert answer.take("h") == 0
                 answer.string()
-        deadline = time.monotonic() + 20
         with cls.alice() as connection:
-            while kafka.produce(connection, TOPIC, 0, record_batch([b"first"], NOW)).error != 0:
-                assert time.monotonic() < deadline
-                time.sleep(0.05)
+            eventually("alice may write", lambda: kafka.produce(connection, TOPIC, 0, record_batch([b"first"], NOW)).error == 0)
 
     @classmethod
     def tearDownClass(cls):
@@ -157,11 +155,9 @@ class Cves(unittest.TestCase):
         key = "ssl.endpoint.identification.algorithm"  # Any text will do.
         with RawConnection(self.broker.address) as operator:
             self.assertEqual(self.alter(operator, BROKER_RESOURCE, "1", key, reference), 0)
-            deadline = time.monotonic() + 10
-            while (shown := self.described(operator, BROKER_RESOURCE, "1", key)) != reference:
-                self.assertNotIn("70000", shown or "")
-                self.assertLess(time.monotonic(), deadline, shown)
-                time.sleep(0.05)
+            shown = last_result(lambda: self.described(operator, BROKER_RESOURCE, "1", key),
+                                lambda value: value == reference or "70000" in (value or ""))
+            self.assertEqual(shown, reference)
 
     def test_small_requests_for_long_descriptions_are_limited(self):
         """Not a CVE: each resource of eight bytes asks for some 100 KB."""

@@ -6,8 +6,9 @@ import pathlib
 import re
 import shlex
 import subprocess
-import time
 from collections.abc import Callable
+
+from harness.polling import eventually
 
 SECONDS_MAX = 60
 PARTS = re.compile(r"^#+ (?P<heading>[^\n]+)|^ *```(?P<language>\w*)\n(?P<text>.*?)^ *```$|^\n(?P<indented> {4,}\S[^\n]*\n)",
@@ -78,10 +79,8 @@ class Reader:
         with open(self.log, "wb") as log:
             self._broker = subprocess.Popen(command, cwd=self.folder, env=self.environment, stdout=log, stderr=log,
                                             preexec_fn=self._before_exec)
-        deadline = time.monotonic() + SECONDS_MAX
-        while b"Kafka Server started" not in self.log.read_bytes():
-            assert self._broker.poll() is None and time.monotonic() < deadline, self.log.read_text()
-            time.sleep(0.02)
+        eventually(lambda: f"the broker has started\n{self.log.read_text()}", lambda: b"Kafka Server started" in self.log.read_bytes(),
+                   SECONDS_MAX, process=self._broker)
 
     def _save(self, text: str) -> None:
         name = re.match(r"# (Add to )?([\w.-]+)\n", text)
@@ -91,17 +90,21 @@ class Reader:
         if name[2] in self._broker_command:
             self._start_broker(self._broker_command)
 
-    def _compare(self, session: str) -> None:
+    def _run_until_it_prints(self, command: str, shown: str) -> subprocess.CompletedProcess[str]:
         """Repeats a command whose output differs, because a broker learns of a change shortly after it is confirmed."""
+        pattern = ".*".join(map(re.escape, shown.strip().split("...")))
+        runs: list[subprocess.CompletedProcess[str]] = []
+
+        def matches() -> bool:
+            runs.append(self._shell(command))
+            return bool(re.fullmatch(pattern, runs[-1].stdout.strip(), re.DOTALL))
+        eventually(lambda: f"$ {command}\nThe page shows:\n{shown}\nIt printed:\n{runs[0].stdout}", matches, SECONDS_MAX, pause=0.2)
+        return runs[-1]
+
+    def _compare(self, session: str) -> None:
         assert session.startswith("$ "), session
         for command, shown in COMMAND_AND_OUTPUT.findall(session):
-            pattern = ".*".join(map(re.escape, shown.strip().split("...")))
-            deadline = time.monotonic() + SECONDS_MAX
-            first = done = self._shell(command)
-            while not re.fullmatch(pattern, done.stdout.strip(), re.DOTALL):
-                assert time.monotonic() < deadline, f"$ {command}\nThe page shows:\n{shown}\nIt printed:\n{first.stdout}"
-                time.sleep(0.2)
-                done = self._shell(command)
+            done = self._run_until_it_prints(command, shown)
             assert (done.returncode != 0) == bool(re.search("_FAILED|DENIED", shown)), f"{command}: exit code {done.returncode}"
 
     def _shell(self, script: str) -> subprocess.CompletedProcess[str]:

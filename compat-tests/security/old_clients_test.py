@@ -10,11 +10,11 @@ import pathlib
 import re
 import subprocess
 import tempfile
-import time
 import unittest
 
 from harness.broker_process import default_kind
 from harness.free_ports import free_ports
+from harness.polling import last_result
 from harness.security.certificate_maker import CertificateMaker
 from harness.security.certificates import PASSWORD, run
 from harness.security.secure_broker import SecureBroker
@@ -85,9 +85,7 @@ class OldClients(unittest.TestCase):
         self.addCleanup(server.communicate)
         self.addCleanup(server.kill)
         address = f"localhost:{port}"
-        deadline = time.monotonic() + SECONDS_MAX
-        while handshake(address, "") is None and time.monotonic() < deadline:
-            time.sleep(0.05)
+        last_result(lambda: handshake(address, ""), lambda agreed: agreed is not None, SECONDS_MAX, pause=0.05)
         return address
 
     def test_are_served_as_by_kafka(self) -> None:

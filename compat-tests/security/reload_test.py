@@ -11,11 +11,11 @@ import socket
 import ssl
 import subprocess
 import tempfile
-import time
 import unittest
 
 from harness.broker_process import default_kind
 from harness.paths import COMPAT
+from harness.polling import eventually
 from harness.security.certificates import PASSWORD, Authority
 from harness.security.secure_broker import SecureBroker, write_properties
 from harness.test_cache import python_environment
@@ -70,10 +70,7 @@ class Reload(unittest.TestCase):
     def expect_served(self, identity):
         """The settings are in force a moment after they were stored."""
         wanted = fingerprint(identity.certificate.read_text())
-        deadline = time.monotonic() + SECONDS_MAX
-        while self.served() != wanted:
-            self.assertLess(time.monotonic(), deadline, "another certificate is served")
-            time.sleep(0.05)
+        eventually("the certificate is served", lambda: self.served() == wanted, SECONDS_MAX, pause=0.05)
 
     def start_stream(self):
         settings = {"bootstrap.servers": self.broker.addresses["OUTSIDE"], "security.protocol": "ssl",
@@ -116,10 +113,7 @@ class Reload(unittest.TestCase):
         self.assertEqual(self.broker.log.read_text().count("TLS of the listeners was not replaced"), 1)
 
     def expect_logged(self, words):
-        deadline = time.monotonic() + SECONDS_MAX
-        while words not in self.broker.log.read_text():
-            self.assertLess(time.monotonic(), deadline, words)
-            time.sleep(0.05)
+        eventually(f"the log has: {words}", lambda: words in self.broker.log.read_text(), SECONDS_MAX)
 
     def test_what_cannot_be_served_is_refused_and_changes_nothing(self):
         other = self.authority.server("other", subject="/O=Test/CN=other")

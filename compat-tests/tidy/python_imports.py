@@ -13,6 +13,8 @@ HARNESS = "harness"
 FOLDERS = {HARNESS, "bench", "clients", "faults", "install", "operations", "protocol", "proxy", "security", "storage", "tenants", "tidy"}
 # These are no packages.  Their scripts import the files beside them by name, and nothing else imports those.
 PLAIN_FOLDERS = {"bench", "tidy", "clients/ecosystem/python"}
+# The client repeats a request with a growing pause, and tells its observer which exchange is the last.
+MAY_POLL = {f"{HARNESS}/polling.py", f"{HARNESS}/schema_client.py"}
 LATE_IMPORT = re.compile(r"^(?:import|from) .*# noqa:.*E402", re.MULTILINE)
 
 
@@ -45,9 +47,14 @@ def check_search_path(module: ast.Module, text: str) -> Iterator[str]:
 
 
 def check_waiting(path: pathlib.Path, module: ast.Module) -> Iterator[str]:
+    if str(path) in MAY_POLL:
+        return
     for node in module.body:
-        if isinstance(node, ast.FunctionDef) and node.name in ("eventually", "wait_until") and str(path) != f"{HARNESS}/polling.py":
+        if isinstance(node, ast.FunctionDef) and node.name in ("eventually", "wait_until"):
             yield f"defines {node.name}; use harness.polling.eventually"
+    for loop in ast.walk(module):
+        if isinstance(loop, ast.While) and "time.sleep(" in (code := ast.unparse(loop)) and "deadline" in code:
+            yield f"polls in a loop of its own in line {loop.lineno}; use harness.polling.eventually"
 
 
 def imported_names(module: ast.Module) -> Iterator[list[str]]:

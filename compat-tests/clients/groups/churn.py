@@ -17,6 +17,7 @@ from clients.groups.topic_records import NumberWriter
 from harness.cluster.cluster import Cluster
 from harness.group_messages import configure_group
 from harness.kafka_messages import create_topic
+from harness.polling import last_result
 from harness.raw_connection import RawConnection
 
 HEARTBEATS_IN_SESSION = 7
@@ -196,16 +197,14 @@ class Churn:
             self.wait(why_not_group)
 
     def wait(self, why_not: Callable[[], str | None]) -> None:
-        deadline = time.monotonic() + WAIT_SECONDS_MAX
-        while True:
+        def attempt() -> str | None:
             self.read_history()
             try:
-                if not (reason := why_not()):
-                    return
+                return why_not() or None
             except OSError as failure:
-                reason = str(failure)
-            assert time.monotonic() < deadline, f"not within {WAIT_SECONDS_MAX} s: {reason}"
-            time.sleep(POLL_SECONDS)
+                return str(failure)
+        reason = last_result(attempt, lambda found: found is None, WAIT_SECONDS_MAX, POLL_SECONDS)
+        assert reason is None, f"not within {WAIT_SECONDS_MAX} s: {reason}"
 
     def read_history(self) -> None:
         for event, group in itertools.product(self.history.read_new(), self.groups):

@@ -11,6 +11,7 @@ from collections.abc import Callable, Iterator
 from clients.transactions.applications import Application
 from clients.transactions.numbered_records import Input, Record, count_in_order, last_offsets, read
 from harness.broker_process import die_with_parent
+from harness.polling import eventually
 
 KILLS_MAX = 20
 KILL_DELAY_SECONDS_MAX = 0.5
@@ -62,11 +63,7 @@ class Run:
                     os.killpg(process.pid, signal.SIGKILL)
 
     def wait_for(self, process: subprocess.Popen[bytes], what: str, condition: Callable[[], bool]) -> None:
-        deadline = time.monotonic() + WAIT_SECONDS_MAX
-        while not condition():
-            assert process.poll() is None, f"it ended with {process.returncode} after {self.kills} kills, before {what}"
-            assert time.monotonic() < deadline, f"not within {WAIT_SECONDS_MAX} s after {self.kills} kills: {what}"
-            time.sleep(POLL_SECONDS)
+        eventually(f"{what}, after {self.kills} kills", condition, WAIT_SECONDS_MAX, POLL_SECONDS, process)
 
     def everything(self, topic: str) -> list[Record]:
         return read(self.application.address, topic, "read_uncommitted")

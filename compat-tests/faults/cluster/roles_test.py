@@ -12,7 +12,8 @@ import time
 import unittest
 from collections.abc import Callable
 
-from harness.cluster.cluster import START_SECONDS_MAX, Cluster, Node, accepts_connections, kill_all
+from harness.broker_process import START_SECONDS_MAX
+from harness.cluster.cluster import Cluster, Node, kill_all
 from harness.cluster.cluster_load import PARTITIONS, TOPIC, Load
 from harness.cluster.cluster_state import active_controller, partitions_of
 from harness.cluster.kafka_tools import KafkaTools
@@ -20,6 +21,7 @@ from harness.cluster.kept_records import KeptRecords
 from harness.cluster.relay import relay
 from harness.free_ports import free_ports
 from harness.polling import eventually
+from harness.raw_connection import accepts_connections
 
 QUICK_STOPS = {"broker.heartbeat.interval.ms": "200", "broker.session.timeout.ms": "3000"}
 NO_EXPIRY = {**QUICK_STOPS, "broker.session.timeout.ms": "600000", "replica.lag.time.max.ms": "600000"}

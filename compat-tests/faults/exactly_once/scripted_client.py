@@ -12,6 +12,7 @@ from typing import Any
 
 from harness.history.history import FINAL, FINAL_UNCOMMITTED, Event
 from harness.kafka_messages import FETCH, INIT_PRODUCER_ID, PRODUCE, PRODUCE_VERSION, Cursor, produced
+from harness.polling import last_result
 from harness.raw_connection import RawConnection
 from harness.record_batch import record_batch
 from harness.record_reader import HEADER, values_of
@@ -52,15 +53,14 @@ class Session:
     def call(self, api_key: int, version: int, body: bytes, error_of: Callable[[bytes], int] = last_error,
              flexible: bool = False) -> bytes:
         """Returns the first response that has no retriable error.  It must have none at all."""
-        deadline = time.monotonic() + SECONDS_MAX
         addresses = itertools.cycle(self.addresses)
-        while True:
+
+        def attempt() -> bytes:
             with RawConnection(next(addresses), SECONDS_MAX) as connection:
-                response = ask(connection, api_key, version, body, flexible)
-            if (error := error_of(response)) == 0:
-                return response
-            assert error in RETRIABLE and time.monotonic() < deadline, f"API {api_key} fails with error {error}"
-            time.sleep(0.02)
+                return ask(connection, api_key, version, body, flexible)
+        response = last_result(attempt, lambda one: error_of(one) not in RETRIABLE, SECONDS_MAX)
+        assert error_of(response) == 0, f"API {api_key} fails with error {error_of(response)}"
+        return response
 
     def find_coordinator(self, key: str, is_transactional: bool) -> int:
         """Returns the id of the node.  The first request makes the cluster create the coordinator's topic."""
@@ -116,9 +116,7 @@ class Session:
 
     def wait_until_stable(self) -> None:
         """Markers follow the response to EndTxn.  If one never comes, the checker reports it."""
-        deadline = time.monotonic() + SECONDS_MAX
-        while len(set(self._fetch(0, True).take("qq"))) > 1 and time.monotonic() < deadline:
-            time.sleep(0.02)
+        last_result(lambda: self._fetch(0, True).take("qq"), lambda ends: ends[0] == ends[1], SECONDS_MAX)
 
     def read_finally(self) -> None:
         self.wait_until_stable()

@@ -17,6 +17,7 @@ import time
 
 from harness.broker_process import Broker
 from harness.kafka_messages import create_topic, fetch, offset_at, produce
+from harness.polling import last_result
 from harness.raw_connection import RawConnection
 from harness.record_batch import record_batch
 from harness.record_reader import Broken, batches_of
@@ -89,12 +90,8 @@ def survey(address, written, log_text, may_lack_front):
 
 
 def check_batch(connection, partition, base, values, log_text, may_lack_front):
-    deadline = time.monotonic() + READY_SECONDS_MAX
-    while True:
-        error, _, data = fetch(connection, TOPIC, partition, base, 1)
-        if error not in NOT_READY or time.monotonic() > deadline:
-            break
-        time.sleep(0.02)
+    error, _, data = last_result(lambda: fetch(connection, TOPIC, partition, base, 1), lambda fetched: fetched[0] not in NOT_READY,
+                                 READY_SECONDS_MAX)
     if error == CORRUPT_MESSAGE or (error == OUT_OF_RANGE and may_lack_front):
         return 1
     if error == OUT_OF_RANGE and "stray" in log_text():

@@ -3,10 +3,10 @@
 import pathlib
 import re
 import subprocess
-import time
 
 from harness.broker_process import die_with_parent
 from harness.loaded_broker import PROGRESS_SECONDS_MAX
+from harness.polling import eventually
 
 
 class Injection:
@@ -25,12 +25,9 @@ class Injection:
         self.process = subprocess.Popen(command, preexec_fn=die_with_parent, stderr=subprocess.DEVNULL)
 
     def __enter__(self):
-        deadline = time.monotonic() + 30
         # The first fault may end the broker, and strace with it, before all threads were seen to be traced.
-        while self._untraced() and self.count() == 0:
-            assert self.process.poll() is None or self.count() > 0, f"strace ended with {self.process.returncode}"
-            assert time.monotonic() < deadline, "strace did not attach in 30 s"
-            time.sleep(0.01)
+        eventually("strace has attached", lambda: not self._untraced() or self.count() > 0 or self.process.poll() is not None, 30, 0.01)
+        assert self.process.poll() is None or self.count() > 0 or not self._untraced(), f"strace ended with {self.process.returncode}"
         return self
 
     def __exit__(self, *_):
@@ -48,7 +45,4 @@ class Injection:
         return len(re.findall(r"\(INJECTED\)", self.report.read_text()))
 
     def wait_for_fault(self):
-        deadline = time.monotonic() + PROGRESS_SECONDS_MAX
-        while self.count() == 0:
-            assert time.monotonic() < deadline, "no call was made to fail"
-            time.sleep(0.02)
+        eventually("a call was made to fail", self.count, PROGRESS_SECONDS_MAX)

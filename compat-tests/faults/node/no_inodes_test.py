@@ -10,10 +10,10 @@ import pathlib
 import shutil
 import sys
 import tempfile
-import time
 
 from harness.disk.loop_disk import LoopDisk, is_possible
 from harness.loaded_broker import PROGRESS_SECONDS_MAX, LoadedBroker
+from harness.polling import eventually
 
 SKIPPED = 77
 DISK_MIB, INODES = 256, 1024
@@ -31,12 +31,14 @@ def take_all_inodes(ballast: pathlib.Path) -> None:
 
 
 def run_out_of_inodes(loaded: LoadedBroker, ballast: pathlib.Path) -> None:
-    deadline = time.monotonic() + PROGRESS_SECONDS_MAX
-    ballast.mkdir()
-    while REFUSAL not in loaded.broker.log.read_text():
-        assert time.monotonic() < deadline, "no append was refused"
+    def is_refused():
+        if REFUSAL in loaded.broker.log.read_text():
+            return True
         take_all_inodes(ballast)
-        time.sleep(0.5)
+        return False
+
+    ballast.mkdir()
+    eventually("an append is refused", is_refused, PROGRESS_SECONDS_MAX, pause=0.5)
     shutil.rmtree(ballast)
 
 

@@ -15,6 +15,7 @@ from faults.node.injection import Injection
 from harness.broker_process import Broker
 from harness.kafka_messages import PRODUCE, PRODUCE_VERSION, create_topic, produce, produce_request, produced, string
 from harness.loaded_broker import NOT_READY
+from harness.polling import last_result
 from harness.private_machine import SKIPPED
 from harness.raw_connection import RawConnection, request_header
 from harness.record_batch import record_batch
@@ -39,12 +40,10 @@ class PipelinedAppends(unittest.TestCase):
 
     def create(self, topic: str, partitions: int) -> None:
         self.assertEqual(create_topic(self.connection, topic, partitions), 0)
-        deadline = time.monotonic() + 60
         for partition in range(partitions):
-            while (error := produce(self.connection, topic, partition, batch_of(0)).error) != 0:
-                self.assertIn(error, NOT_READY)
-                self.assertLess(time.monotonic(), deadline)
-                time.sleep(0.02)
+            error = last_result(lambda one=partition: produce(self.connection, topic, one, batch_of(0)).error,
+                                lambda code: code not in NOT_READY)
+            self.assertEqual(error, 0)
 
     def send_together(self, requests: list[bytes]) -> None:
         self.connection.send_raw(b"".join(struct.pack(">i", len(request)) + request for request in requests))

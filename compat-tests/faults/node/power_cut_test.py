@@ -19,6 +19,7 @@ import time
 from harness.disk.loop_disk import LoopDisk, is_possible
 from harness.history import check_history
 from harness.loaded_broker import NOT_READY, PARTITIONS, PROGRESS_SECONDS_MAX, TOPIC, LoadedBroker
+from harness.polling import last_result
 from harness.raw_connection import RawConnection
 from harness.record_reader import read_partition
 
@@ -84,11 +85,8 @@ def compare(history, address):
     kept, complaints = 0, []
     with RawConnection(address, timeout=30) as connection:
         for partition in range(PARTITIONS):
-            deadline = time.monotonic() + PROGRESS_SECONDS_MAX
-            records, error = read_partition(connection, TOPIC, partition)
-            while error in NOT_READY and time.monotonic() < deadline:
-                time.sleep(0.02)
-                records, error = read_partition(connection, TOPIC, partition)
+            records, error = last_result(lambda one=partition: read_partition(connection, TOPIC, one),
+                                         lambda read: read[1] not in NOT_READY, PROGRESS_SECONDS_MAX)
             if error:
                 complaints.append(f"partition {partition}: error {error} at offset {len(records)}")
             for offset, value in records:

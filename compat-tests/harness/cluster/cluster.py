@@ -1,7 +1,6 @@
 """Several nodes that are one cluster.  By default each is a controller and a broker."""
 
 import pathlib
-import socket
 import subprocess
 from collections.abc import Sequence
 
@@ -10,6 +9,7 @@ from harness.cluster.cluster_state import elect_preferred_leaders, partitions_of
 from harness.cluster.machines import LOOPBACK, Machine
 from harness.free_ports import free_ports
 from harness.polling import eventually
+from harness.raw_connection import accepts_connections
 
 BOTH_ROLES = "broker,controller"
 
@@ -27,15 +27,6 @@ min.insync.replicas=2
 """
 
 new_directory_id = new_cluster_id  # Both are UUIDs that do not begin with a dash.
-
-
-def accepts_connections(address: str) -> bool:
-    host, port = address.rsplit(":", 1)
-    try:
-        socket.create_connection((host, int(port)), timeout=5).close()
-    except OSError:
-        return False
-    return True
 
 
 class Node(Broker):

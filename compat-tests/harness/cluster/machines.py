@@ -2,10 +2,10 @@
 
 import pathlib
 import subprocess
-import time
 
 from harness.broker_process import die_with_parent
 from harness.disk.loop_disk import LoopDisk
+from harness.polling import eventually
 
 NETWORK, BRIDGE = "10.99.0", "cluster"
 DISK_MIB = 1024
@@ -49,8 +49,8 @@ class NetworkedMachine(Machine):
         self.number, self.host = number, f"{network}.{number}"
         self.namespace = subprocess.Popen(["unshare", "--net", "sleep", "infinity"], preexec_fn=die_with_parent)
         ours = pathlib.Path("/proc/self/ns/net").readlink()
-        while (theirs := pathlib.Path(f"/proc/{self.namespace.pid}/ns/net")).readlink() == ours:
-            time.sleep(0.01)
+        theirs = pathlib.Path(f"/proc/{self.namespace.pid}/ns/net")
+        eventually("the network namespace exists", lambda: theirs.readlink() != ours, pause=0.01)
         self.runner = ("nsenter", f"--net={theirs}")
         self.ip("link", "set", "lo", "up")
         self.connect(bridge, self.host)

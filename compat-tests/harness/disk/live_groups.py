@@ -2,11 +2,11 @@
 
 import difflib
 import pprint
-import time
 from typing import Any
 
 from harness.disk.group_members import TIMEOUT_MS, ClassicMember, ConsumerMember, Member, ShareMember, StreamsMember
 from harness.disk.share_queue import ShareQueue
+from harness.polling import eventually
 from harness.schema_client import WAIT_SECONDS_MAX, Client
 
 SETTINGS = {
@@ -79,15 +79,13 @@ class Group:
     def settle(self, orders_partitions: int) -> None:
         """Sends heartbeats until the members own everything.  Except in a share group, no two ever own the same."""
         total = self.base + self.reads_orders * orders_partitions
-        deadline = time.monotonic() + WAIT_SECONDS_MAX
-        while True:
+
+        def is_stable() -> bool:
             has_changed = self.heartbeat()
             owned = [element for member in self.members for element in member.owned]
             assert self.kind is ShareMember or len(owned) == len(set(owned)), f"{self.name}: owned twice: {owned}"
-            if not has_changed and len(set(owned)) == total and self.describe()["group_state"] == "Stable":
-                return
-            assert time.monotonic() < deadline, f"{self.name} is not stable: {self.describe()}"
-            time.sleep(0.01)
+            return not has_changed and len(set(owned)) == total and self.describe()["group_state"] == "Stable"
+        eventually(lambda: f"{self.name} is stable: {self.describe()}", is_stable, WAIT_SECONDS_MAX, pause=0.01)
 
     def begin_revocation(self) -> None:
         """Adds a member.  The others learn what to revoke, but do not report it yet."""

@@ -4,12 +4,12 @@ import json
 import pathlib
 import struct
 import subprocess
-import time
 import typing
 
 from harness.broker_process import Broker
 from harness.kafka_messages import Cursor, string
 from harness.paths import HARNESS
+from harness.polling import last_result
 from harness.raw_connection import RawConnection, request_header
 
 ALTER_REPLICA_LOG_DIRS, DESCRIBE_LOG_DIRS, METADATA = 34, 35, 3
@@ -61,14 +61,12 @@ def alter(connection, directory, topic, partition):
 
 def wait_until_in(address, wanted, seconds):
     """Until each (topic, partition) of `wanted` lies in its directory alone."""
-    deadline = time.monotonic() + seconds
+    def have_moved(replicas):
+        return all([r.directory for r in replicas.get(key, [])] == [str(place)] for key, place in wanted.items())
+
     with RawConnection(address, timeout=30) as connection:
-        while True:
-            _, replicas = describe(connection)
-            if all([r.directory for r in replicas.get(key, [])] == [str(place)] for key, place in wanted.items()):
-                return
-            assert time.monotonic() < deadline, f"not moved in {seconds} s: {replicas}, wanted {wanted}"
-            time.sleep(0.05)
+        found = last_result(lambda: describe(connection)[1], have_moved, seconds, pause=0.05)
+    assert have_moved(found), f"not moved in {seconds} s: {found}, wanted {wanted}"
 
 
 def leader_of(connection, topic, partition):

@@ -4,7 +4,6 @@ import collections
 import os
 import pathlib
 import subprocess
-import time
 
 from harness.cluster.cluster import Cluster
 from harness.cluster.cluster_load import JAVA_SIZING, SESSION, Progress, die_with_parent
@@ -13,7 +12,7 @@ from harness.cluster.replicas import differences
 from harness.history.check_transactions import complaints, report
 from harness.history.history import FINAL_UNCOMMITTED, History, read_events
 from harness.kafka_messages import create_topic
-from harness.polling import eventually
+from harness.polling import eventually, last_result
 from harness.raw_connection import RawConnection
 
 INPUT, OUTPUT, TABLE = "input", "output", "table"
@@ -92,12 +91,8 @@ class TransactionalLoad:
     def _differences_of_replicas(self) -> list[str]:
         """A follower that is not in sync may need a moment.  Each replica compacts at its own time."""
         directories = [node.data for node in self.cluster.nodes]
-        deadline = time.monotonic() + PROGRESS_SECONDS_MAX
-        while True:
-            found = [text for topic in (INPUT, OUTPUT) for text in differences(directories, topic, PARTITIONS[topic])]
-            if not found or time.monotonic() > deadline:
-                return found
-            time.sleep(1)
+        return last_result(lambda: [text for topic in (INPUT, OUTPUT) for text in differences(directories, topic, PARTITIONS[topic])],
+                           lambda found: not found, PROGRESS_SECONDS_MAX, pause=1)
 
 
 def count_work(history: History, seconds: float) -> list[str]:

@@ -5,6 +5,7 @@ import subprocess
 import time
 from typing import Any
 
+from harness.polling import eventually, last_result
 from harness.record_batch import NO_PRODUCER, record_batch
 from harness.record_reader import batches_of
 from harness.released.released_cluster import TENANT, ReleasedCluster
@@ -102,20 +103,28 @@ def write_classic_group(client: RoutingClient, topic: str) -> None:
                 assignments=[{"member_id": joined.member_id, "assignment": assignment([topic])}])
 
 
+def join_newer_group(client: RoutingClient, suffix: str, api: str) -> int:
+    """Returns the epoch of the member when it has an assignment."""
+    request = first_heartbeat(api, "group" + suffix, QUEUE if api == "ShareGroup" else ORDERS)
+
+    def has_assignment() -> bool:
+        nonlocal request
+        response = heartbeat(client, suffix, **request)
+        request = {"member_epoch": response.member_epoch}
+        return bool(response.get("active_tasks") or (response.get("assignment") or {}).get("topic_partitions"))
+    eventually(f"an assignment in group{suffix}", has_assignment, pause=0.1)
+    return int(request["member_epoch"])
+
+
 def write_newer_groups(client: RoutingClient) -> None:
     """Returns when the member of each group has an assignment."""
     client.must(client.any_node, "IncrementalAlterConfigs", 1, resources=[{
         "resource_type": GROUP, "resource_name": SHARE, "configs": [{"name": "share.auto.offset.reset", "value": "earliest"}]}])
     for suffix, api in NEWER_GROUPS.items():
-        deadline = time.monotonic() + 60
-        response = heartbeat(client, suffix, **first_heartbeat(api, "group" + suffix, QUEUE if api == "ShareGroup" else ORDERS))
-        while not (response.get("active_tasks") or (response.get("assignment") or {}).get("topic_partitions")):
-            assert time.monotonic() < deadline, f"no assignment in group{suffix}: {response}"
-            time.sleep(0.1)
-            response = heartbeat(client, suffix, member_epoch=response.member_epoch)
+        epoch = join_newer_group(client, suffix, api)
         if api != "ShareGroup":
             client.must(client.coordinator("group" + suffix), "OffsetCommit", 9, group_id="group" + suffix, member_id=MEMBER,
-                        generation_id_or_member_epoch=response.member_epoch, topics=offsets_of(ORDERS, 2))
+                        generation_id_or_member_epoch=epoch, topics=offsets_of(ORDERS, 2))
 
 
 def consume_queue(client: RoutingClient, types: list[int]) -> list[int]:
@@ -205,11 +214,9 @@ def describe_contents(cluster: ReleasedCluster) -> dict[str, Any]:
 
 def check_contents(cluster: ReleasedCluster, expected: dict[str, Any]) -> None:
     """A new leader raises its high watermark when its followers have fetched, so a difference must last."""
-    deadline = time.monotonic() + 30
-    while (found := describe_contents(cluster)) != expected:
-        differences = [f"{key}:\n  was {value}\n  is  {found.get(key)}" for key, value in expected.items() if found.get(key) != value]
-        assert time.monotonic() < deadline, "\n".join(differences)
-        time.sleep(0.2)
+    found = last_result(lambda: describe_contents(cluster), lambda contents: contents == expected, 30, pause=0.2)
+    assert found == expected, "\n".join(
+        f"{key}:\n  was {value}\n  is  {found.get(key)}" for key, value in expected.items() if found.get(key) != value)
 
 
 def continue_work(cluster: ReleasedCluster) -> None:

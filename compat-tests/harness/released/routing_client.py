@@ -1,10 +1,10 @@
 """A client that sends each request to the leader or the coordinator, and looks for it again after an error."""
 
 import functools
-import time
 from collections.abc import Callable, Sequence
 from typing import Any
 
+from harness.polling import last_result
 from harness.schema_client import TRANSIENT_ERRORS, WAIT_SECONDS_MAX, Client, errors_in, shortened
 from harness.schema_messages import Fields
 
@@ -44,17 +44,16 @@ class RoutingClient:
     def must(self, route: Route, name: str, version: int, is_done: Callable[[Fields], Any] = lambda _: True, /,
              **request: Any) -> Fields:
         """Repeats the request until `is_done` accepts a response without errors.  Fails on an error that lasts."""
-        deadline = time.monotonic() + WAIT_SECONDS_MAX
-        while True:
+        def attempt() -> Fields | str:
+            """Returns the accepted response, or the reason to repeat the request."""
             try:
                 response = self._exchange(route(), name, version, request)
-                if is_done(response):
-                    return response
-                last = shortened(response)
+                return response if is_done(response) else shortened(response)
             except (NotYet, ConnectionError) as failure:
-                last = str(failure)
-            assert time.monotonic() < deadline, f"timed out waiting for {name} {shortened(request)}: {last}"
-            time.sleep(PAUSE_SECONDS)
+                return str(failure)
+        last = last_result(attempt, lambda result: not isinstance(result, str), WAIT_SECONDS_MAX, PAUSE_SECONDS)
+        assert not isinstance(last, str), f"timed out waiting for {name} {shortened(request)}: {last}"
+        return last
 
     def _exchange(self, address: str, name: str, version: int, request: dict[str, Any]) -> Fields:
         if address not in self.clients:

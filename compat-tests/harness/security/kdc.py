@@ -3,15 +3,14 @@
 import os
 import pathlib
 import signal
-import socket
 import subprocess
-import time
 
 from harness.broker_process import die_with_parent
 from harness.free_ports import free_ports
+from harness.polling import eventually
+from harness.raw_connection import accepts_connections
 
 SECONDS_MAX = 30
-POLL_SECONDS = 0.02
 
 KRB5_CONF = """\
 [libdefaults]
@@ -90,15 +89,8 @@ class Kdc:
         with open(self.folder / "kdc.out", "ab") as out:
             self.process = subprocess.Popen(["krb5kdc", "-n", "-r", self.realm], env=environment, stdin=subprocess.DEVNULL,
                                             stdout=out, stderr=out, preexec_fn=die_with_parent)
-        deadline = time.monotonic() + SECONDS_MAX
-        while True:
-            try:
-                socket.create_connection(("127.0.0.1", self.port), timeout=SECONDS_MAX).close()
-                return
-            except OSError:
-                if self.process.poll() is not None or time.monotonic() > deadline:
-                    raise RuntimeError((self.folder / "kdc.out").read_text()) from None
-                time.sleep(POLL_SECONDS)
+        eventually(lambda: f"the KDC listens\n{(self.folder / 'kdc.out').read_text()}",
+                   lambda: accepts_connections(f"127.0.0.1:{self.port}"), SECONDS_MAX, process=self.process)
 
     def stop(self):
         if self.process:

@@ -2,10 +2,10 @@
 
 import pathlib
 import subprocess
-import time
 
-from harness.broker_process import POLL_SECONDS, START_SECONDS_MAX, Broker, muir_program
+from harness.broker_process import START_SECONDS_MAX, Broker, muir_program
 from harness.free_ports import free_ports
+from harness.polling import eventually
 from harness.raw_connection import RawConnection, api_versions_request
 
 
@@ -49,13 +49,10 @@ class CapacityBroker(Broker):
         return RawConnection(self.addresses[tenant], timeout=START_SECONDS_MAX)
 
     def wait_for(self, tenant: str) -> None:
-        deadline = time.monotonic() + START_SECONDS_MAX
-        while time.monotonic() < deadline:
+        def is_served() -> bool:
             with self.connect(tenant) as connection:
-                if connection.call(api_versions_request()) is not None:
-                    return
-            time.sleep(POLL_SECONDS)
-        raise RuntimeError(f"the broker does not serve the tenant {tenant}\n{self.log_tail()}")
+                return connection.call(api_versions_request()) is not None
+        eventually(lambda: f"the broker serves the tenant {tenant}\n{self.log_tail()}", is_served, START_SECONDS_MAX)
 
     def tenant(self, verb: str, name: str, settings: dict[str, int | str] | None = None) -> str:
         """Runs `muir tenant` and returns its output."""

@@ -6,11 +6,11 @@ import pty
 import select
 import shlex
 import subprocess
-import time
 from collections.abc import Callable, Sequence
 from typing import Any
 
 from harness.broker_process import muir_program
+from harness.polling import last_result
 
 SECONDS_MAX = 90
 REFUSED, INVALID_ARGUMENT, UNREACHABLE, UNHEALTHY = 1, 2, 3, 4
@@ -75,16 +75,17 @@ class Session:
 
         Then looks for `row` in its table.
         """
-        deadline = time.monotonic() + SECONDS_MAX
-        while True:
+        def attempt() -> subprocess.CompletedProcess[str]:
             if before:
                 before()
-            done = self.run(f"{command} --output json")
-            result = json.loads(done.stdout)
-            if done.returncode == code and has(result, wanted):
-                break
-            assert time.monotonic() < deadline, f"expected {wanted}: {done}"
-            time.sleep(0.1)
+            return self.run(f"{command} --output json")
+
+        def is_expected(one: subprocess.CompletedProcess[str]) -> bool:
+            printed = json.loads(one.stdout)
+            return one.returncode == code and has(printed, wanted)
+
+        done = last_result(attempt, is_expected, SECONDS_MAX, pause=0.1)
+        assert is_expected(done), f"expected {wanted}: {done}"
         self.record(f"{command} --output json", done)
         self.does(command, row, code=code)
-        return result
+        return json.loads(done.stdout)

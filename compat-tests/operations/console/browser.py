@@ -7,7 +7,6 @@ import pathlib
 import shutil
 import signal
 import subprocess
-import time
 import urllib.error
 import urllib.request
 from collections.abc import Callable
@@ -15,6 +14,7 @@ from typing import Any, TypeVar
 
 from harness.broker_process import die_with_parent
 from harness.free_ports import free_ports
+from harness.polling import last_result
 
 SECONDS_MAX = 120.0
 POLL_SECONDS = 0.1
@@ -29,11 +29,8 @@ T = TypeVar("T")
 
 
 def wait_for(what: str, condition: Callable[[], T]) -> T:
-    deadline = time.monotonic() + SECONDS_MAX
-    while not (result := condition()):
-        if time.monotonic() > deadline:
-            raise AssertionError(f"waited {SECONDS_MAX:.0f} s for {what}")
-        time.sleep(POLL_SECONDS)
+    result = last_result(condition, seconds=SECONDS_MAX, pause=POLL_SECONDS)
+    assert result, f"waited {SECONDS_MAX:.0f} s for {what}"
     return result
 
 

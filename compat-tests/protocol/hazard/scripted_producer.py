@@ -7,6 +7,7 @@ import typing
 from collections.abc import Callable
 
 from harness.kafka_messages import FETCH, INIT_PRODUCER_ID, Cursor
+from harness.polling import last_result
 from harness.raw_connection import RawConnection
 from harness.record_batch import record_batch
 from harness.record_reader import HEADER, values_of
@@ -59,11 +60,9 @@ class Partition(typing.NamedTuple):
 
 
 def poll(attempt: Callable[[], T], is_done: Callable[[T], bool]) -> T:
-    deadline = time.monotonic() + WAIT_S
-    while not is_done(result := attempt()):
-        if time.monotonic() > deadline:
-            raise TimeoutError(f"still {result} after {WAIT_S} s")
-        time.sleep(0.005)
+    result = last_result(attempt, is_done, WAIT_S, pause=0.005)
+    if not is_done(result):
+        raise TimeoutError(f"still {result} after {WAIT_S} s")
     return result
 
 

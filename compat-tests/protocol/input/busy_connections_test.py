@@ -9,6 +9,7 @@ import unittest
 
 from harness import kafka_messages as kafka
 from harness.broker_process import Broker
+from harness.polling import eventually, last_result
 from harness.raw_connection import RawConnection, api_versions_request, request_header
 from harness.record_batch import record_batch
 
@@ -113,10 +114,7 @@ class BusyConnections(unittest.TestCase):
         threads += [threading.Thread(target=wait_for_bytes, args=(number % PARTITIONS,)) for number in range(8)]
         for thread in threads:
             thread.start()
-        deadline = time.monotonic() + PATIENCE_SECONDS
-        while min(acknowledged) < 20:
-            self.assertLess(time.monotonic(), deadline, acknowledged)
-            time.sleep(0.01)
+        eventually(lambda: f"20 acknowledgements each: {acknowledged}", lambda: min(acknowledged) >= 20, PATIENCE_SECONDS, pause=0.01)
         self.broker.stop()  # Status 0, or this fails.
         over.set()
         for thread in threads:
@@ -131,14 +129,10 @@ class BusyConnections(unittest.TestCase):
 
     def end_offset(self, connection, partition):
         """A broker that has just started does not lead yet."""
-        deadline = time.monotonic() + PATIENCE_SECONDS
-        while True:
-            error, end = kafka.offset_at(connection, TOPIC, partition, kafka.LATEST)
-            if error == 0:
-                return end
-            self.assertIn(error, NOT_LED_YET)
-            self.assertLess(time.monotonic(), deadline, "the partition is not led")
-            time.sleep(0.02)
+        error, end = last_result(lambda: kafka.offset_at(connection, TOPIC, partition, kafka.LATEST),
+                                 lambda found: found[0] not in NOT_LED_YET, PATIENCE_SECONDS)
+        self.assertEqual(error, 0)
+        return end
 
 
 if __name__ == "__main__":

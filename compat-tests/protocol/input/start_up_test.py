@@ -16,6 +16,7 @@ from collections.abc import Callable
 
 from harness import kafka_messages as kafka
 from harness.broker_process import Broker, command_of, default_kind, die_with_parent, muir_program, new_cluster_id, wait_for_end
+from harness.polling import eventually
 from harness.raw_connection import RawConnection, api_versions_request
 from harness.record_batch import record_batch
 
@@ -105,11 +106,7 @@ class StartUp(unittest.TestCase):
     def cluster_after_run(self, command: list[str]) -> str:
         with open(self.broker.log, "ab") as log, subprocess.Popen(
                 command, cwd=self.folder.name, stdout=log, stderr=log, preexec_fn=die_with_parent) as process:
-            deadline = time.monotonic() + SECONDS_MAX
-            while not self.broker.answers():
-                self.assertIsNone(process.poll(), self.broker.log_tail())
-                self.assertLess(time.monotonic(), deadline)
-                time.sleep(0.05)
+            eventually(lambda: f"the broker responds\n{self.broker.log_tail()}", self.broker.answers, SECONDS_MAX, process=process)
             process.terminate()
         self.assertEqual(process.returncode, 0, self.broker.log_tail())
         return self.cluster_id()
@@ -186,10 +183,7 @@ class StartUp(unittest.TestCase):
                                        preexec_fn=preexec)
         self.broker.process = process
         self.broker.pid_file.write_text(str(process.pid))
-        deadline = time.monotonic() + SECONDS_MAX
-        while process.poll() is None and not self.broker.answers():
-            self.assertLess(time.monotonic(), deadline)
-            time.sleep(0.05)
+        eventually("the broker responds or ends", lambda: process.poll() is not None or self.broker.answers(), SECONDS_MAX)
         return process
 
     def stops_cleanly(self, process: subprocess.Popen[bytes]) -> None:

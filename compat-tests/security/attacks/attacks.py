@@ -16,14 +16,13 @@ import select
 import subprocess
 import sys
 import tempfile
-import time
 
 from harness import kafka_messages as kafka
 from harness.broker_process import SETTINGS, Broker, die_with_parent, is_alive
 from harness.free_ports import free_ports
 from harness.paths import ROOT
+from harness.polling import eventually
 from harness.raw_connection import RawConnection
-from harness.record_batch import record_batch
 from harness.security.certificates import Authority
 from security.attacks.attackers import ATTACKS
 from security.attacks.confinement import Group
@@ -157,10 +156,7 @@ class Round:
         with RawConnection(self.broker.address) as connection:
             for topic in (TOPIC, VICTIM_OF_BOMBS):
                 assert kafka.create_topic(connection, topic) == 0
-                deadline = time.monotonic() + 20
-                while kafka.fetch(connection, topic, 0, 0)[0] != 0:
-                    assert time.monotonic() < deadline
-                    time.sleep(0.05)
+                eventually(f"{topic} has a leader", lambda one=topic: kafka.fetch(connection, one, 0, 0)[0] == 0)
         self.client = GoodClient(self.broker.sasl_address, "alice", USERS["alice"], TOPIC)
         self.client.work(1.0)
 

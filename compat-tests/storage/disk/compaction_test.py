@@ -19,6 +19,7 @@ from harness.broker_process import Broker, default_kind
 from harness.crc32c import crc32c
 from harness.disk.remote import Remote
 from harness.kafka_messages import init_producer_id, produce
+from harness.polling import eventually
 from harness.raw_connection import RawConnection
 from harness.record_batch import NO_PRODUCER, record
 from storage.disk.cleaned_logs import GZIP, checkpointed_in, contents_of, first_difference
@@ -90,10 +91,7 @@ def clean(broker):
     """Runs until the cleaner says that everything below the active segment is clean."""
     wanted = active_base_offset(broker)
     broker.start()
-    began = time.monotonic()
-    while checkpointed(broker) < wanted:
-        assert time.monotonic() < began + CLEAN_SECONDS_MAX, f"{broker.kind} has not cleaned\n{broker.log_tail()}"
-        time.sleep(0.05)
+    eventually(lambda: f"{broker.kind} has cleaned\n{broker.log_tail()}", lambda: checkpointed(broker) >= wanted, CLEAN_SECONDS_MAX)
     broker.stop()
     return wanted
 

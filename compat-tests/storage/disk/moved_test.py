@@ -8,6 +8,7 @@ import time
 
 from harness.disk.log_dirs import alter, make_broker, wait_until_in
 from harness.kafka_messages import EARLIEST, LATEST, create_topic, offset_at, produce
+from harness.polling import last_result
 from harness.raw_connection import RawConnection
 from harness.record_batch import record_batch
 
@@ -32,10 +33,8 @@ def turn(broker, kind, wanted_before, wanted_after, end):
         else:
             wait_until_in(address, wanted_before, 30)
         for partition in range(PARTITIONS):
-            deadline = time.monotonic() + 30
-            while offset_at(connection, TOPIC, partition, LATEST) != (0, end):
-                assert time.monotonic() < deadline, (kind, partition, offset_at(connection, TOPIC, partition, LATEST), end)
-                time.sleep(0.1)
+            latest = last_result(lambda one=partition: offset_at(connection, TOPIC, one, LATEST), lambda found: found == (0, end))
+            assert latest == (0, end), (kind, partition, latest, end)
             assert offset_at(connection, TOPIC, partition, EARLIEST) == (0, 0)
         write(connection, BATCHES)
         for (topic, partition), directory in wanted_after.items():

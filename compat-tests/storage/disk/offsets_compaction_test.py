@@ -15,6 +15,7 @@ from harness.broker_process import Broker, default_kind
 from harness.disk.dumps import compare
 from harness.disk.remote import Remote
 from harness.kafka_messages import Cursor, string
+from harness.polling import eventually
 from harness.raw_connection import RawConnection, request_header
 from storage.disk.cleaned_logs import checkpointed_in, contents_of
 
@@ -40,10 +41,7 @@ def commit(connection, group, offset, partitions=PARTITIONS, retention_ms=-1):
 
 
 def wait_for(broker, what, condition):
-    deadline = time.monotonic() + SECONDS_MAX
-    while not condition():
-        assert time.monotonic() < deadline, f"{broker.kind}: not {what} within {SECONDS_MAX} s\n{broker.log_tail()}"
-        time.sleep(0.05)
+    eventually(lambda: f"{broker.kind}: {what}\n{broker.log_tail()}", condition, SECONDS_MAX, pause=0.05)
 
 
 def groups(remote, address, folder, name):

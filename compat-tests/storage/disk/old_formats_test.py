@@ -21,6 +21,7 @@ from harness.broker_process import Broker, default_kind
 from harness.disk.dumps import compare
 from harness.disk.remote import Remote
 from harness.kafka_messages import EARLIEST, LATEST, Cursor, fetch, offset_at
+from harness.polling import eventually
 from harness.raw_connection import RawConnection, request_header
 from storage.disk.cleaned_logs import checkpointed_in, contents_of, first_difference
 
@@ -170,10 +171,7 @@ class OldFormats:
 
     @staticmethod
     def wait(broker, what, condition):
-        deadline = time.monotonic() + WAIT_SECONDS_MAX
-        while not condition():
-            assert time.monotonic() < deadline, f"{broker.kind}: not {what} within {WAIT_SECONDS_MAX} s\n{broker.log_tail()}"
-            time.sleep(0.05)
+        eventually(lambda: f"{broker.kind}: {what}\n{broker.log_tail()}", condition, WAIT_SECONDS_MAX, pause=0.05)
 
 
 def main():

@@ -15,6 +15,7 @@ import unittest
 
 from harness import kafka_messages as kafka
 from harness.broker_process import Broker, default_kind, die_with_parent
+from harness.polling import eventually
 from harness.raw_connection import RawConnection, api_versions_request, request_header
 from harness.record_batch import record_batch
 
@@ -36,10 +37,9 @@ class Delay:
              "-e", f"inject={calls}:delay_enter={microseconds}"], preexec_fn=die_with_parent)
 
     def __enter__(self):
-        deadline = time.monotonic() + PATIENCE_SECONDS
-        while any("TracerPid:\t0" in thread.read_text() for thread in pathlib.Path(f"/proc/{self.pid}/task").glob("*/status")):
-            assert self.process.poll() is None and time.monotonic() < deadline, "strace did not attach"
-            time.sleep(0.01)
+        threads = pathlib.Path(f"/proc/{self.pid}/task")
+        eventually("strace has attached", lambda: not any("TracerPid:\t0" in thread.read_text() for thread in threads.glob("*/status")),
+                   PATIENCE_SECONDS, pause=0.01, process=self.process)
         return self
 
     def __exit__(self, *_):

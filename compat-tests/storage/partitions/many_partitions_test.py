@@ -16,6 +16,7 @@ import time
 
 from harness import many_partitions as many
 from harness.broker_process import Broker, muir_program
+from harness.polling import last_result
 from harness.raw_connection import RawConnection
 from harness.record_batch import record_batch
 
@@ -135,9 +136,9 @@ class Story:
                 refused = many.delete(connection, group)
                 self.expect(not refused, f"not deleted: {refused}")
         self.tell("deleted", began)
-        while any(entry.startswith("many-") for entry in os.listdir(self.broker.data)):
-            self.expect(time.monotonic() - began < PATIENCE_SECONDS, "directories are left")
-            time.sleep(many.POLL_SECONDS)
+        are_removed = last_result(lambda: not any(entry.startswith("many-") for entry in os.listdir(self.broker.data)),
+                                  seconds=PATIENCE_SECONDS, pause=many.POLL_SECONDS)
+        self.expect(are_removed, "directories are left")
         self.tell("and gone from the disk", began)
 
     def run(self):

@@ -4,9 +4,9 @@ import contextlib
 import socket
 import ssl
 import struct
-import time
 
-from harness.schema_client import POLL_SECONDS, WAIT_SECONDS_MAX, Client
+from harness.polling import eventually
+from harness.schema_client import WAIT_SECONDS_MAX, Client
 from harness.security.raw_login import log_in
 from harness.tenants.belongings import fetch, produce, scram_user, topic
 from tenants.isolation.cluster_run import COMMON, THEIRS
@@ -48,10 +48,8 @@ class IdentityAttempts(IsolationCase):
             client = self.connect("PASSWORDS", tls=self.cluster.deployment.tls(), server_name=SERVER_NAMES[tenant])
             self.assertEqual(log_in(client.connection, "PLAIN", USERS[tenant], password_of(tenant, USERS[tenant]))[0],
                              0)
-            deadline = time.monotonic() + WAIT_SECONDS_MAX
-            while f"User:{USERS[tenant]}" not in self.audit_log(tenant):
-                self.assertLess(time.monotonic(), deadline, f"no login in the audit log of {tenant}")
-                time.sleep(POLL_SECONDS)
+            eventually(f"a login in the audit log of {tenant}", lambda one=tenant: f"User:{USERS[one]}" in self.audit_log(one),
+                       WAIT_SECONDS_MAX)
         for foreign in (f"User:{USERS[NEIGHBOUR]}", SERVER_NAMES[NEIGHBOUR], OPERATOR, HOST, f"{ATTACKER}__"):
             self.assertNotIn(foreign, self.audit_log(ATTACKER))
 

@@ -17,6 +17,7 @@ from harness.broker_process import die_with_parent
 from harness.cluster.cluster import Cluster
 from harness.group_messages import committed_offsets, coordinator_of
 from harness.paths import HARNESS
+from harness.polling import eventually
 from harness.raw_connection import RawConnection
 from harness.test_cache import CannotPrepare, kafka_jars, made_once, step
 
@@ -68,11 +69,7 @@ class Program:
 
     def wait_for(self, what: str, condition: Callable[[], object]) -> None:
         """Blocks until the condition holds.  Fails as soon as the process ends."""
-        deadline = time.monotonic() + WAIT_SECONDS_MAX
-        while not condition():
-            assert self.process.poll() is None, f"{self.name} ended with {self.process.returncode} before {what}"
-            assert time.monotonic() < deadline, f"not within {WAIT_SECONDS_MAX} s: {what}"
-            time.sleep(POLL_SECONDS)
+        eventually(f"{what} ({self.name})", condition, WAIT_SECONDS_MAX, POLL_SECONDS, self.process)
 
 
 def three_nodes(folder: pathlib.Path) -> Cluster:

@@ -12,9 +12,9 @@ import subprocess
 import sys
 import tarfile
 import tempfile
-import time
 
 from harness.disk.remote import JAVA, Remote
+from harness.polling import eventually
 from storage.disk.compression_types import CODECS
 from storage.disk.released.released_directory import ALICE, OPEN_TOPIC, ReleasedDirectory
 
@@ -50,12 +50,9 @@ def write_compacted(remote: Remote, directory: ReleasedDirectory, address: str) 
                "min.cleanable.dirty.ratio=0.01", "delete.retention.ms=9000000000000")
     for seed in range(4):  # Each is so much younger than the one before that it begins a segment.
         remote.ask("record", address, directory.folder / "keyed", "compacted", 1, 60, seed, 12, (3 - seed) * 10 * ROLL_MS)
-    deadline = time.monotonic() + COMPACTION_SECONDS_MAX
     checkpoints = [folder / "cleaner-offset-checkpoint" for folder in directory.log_dirs]
-    while not any(path.exists() and "compacted 0" in path.read_text() for path in checkpoints):
-        if time.monotonic() > deadline:
-            raise RuntimeError("the compacted topic was not cleaned")
-        time.sleep(0.1)
+    eventually("the compacted topic is cleaned", lambda: any(path.exists() and "compacted 0" in path.read_text() for path in checkpoints),
+               COMPACTION_SECONDS_MAX)
 
 
 def write_state(remote: Remote, directory: ReleasedDirectory, address: str) -> None:
