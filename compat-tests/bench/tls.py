@@ -5,8 +5,8 @@ import subprocess
 import time
 
 import ratios
+from harness.broker_process import Broker
 from harness.security.certificates import Authority
-from harness.security.secure_broker import SecureBroker
 from rows import Row
 from subjects import MUIR, SETTINGS, TUNED, BenchFailed, Subject, kafka_sizing
 
@@ -45,7 +45,7 @@ class TlsSubject(Subject):
             identity = authority.server(f"{listener}-{self.name}", key)
             settings |= {f"listener.name.{listener}.{name}": value
                          for name, value in identity.key_settings(STORE).items()}
-        self.broker = SecureBroker(self.directory, {"ECDSA": "SSL", "RSA": "SSL"}, kind, settings)
+        self.broker = Broker(self.directory, listeners={"ECDSA": "SSL", "RSA": "SSL"}, kind=kind, settings=settings)
 
     def start(self):
         with kafka_sizing():

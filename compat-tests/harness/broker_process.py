@@ -52,10 +52,11 @@ def new_cluster_id():
     return text
 
 
-def command_of(kind):
-    """(what formats a log directory, what runs a broker): the settings file follows."""
+def command_of(kind, program=None):
+    """(what formats a log directory, what runs a broker): the settings file follows.  `program` is another build of Muir."""
     if kind == "muir":
-        return [muir_program(), "format"], [muir_program(), "broker"]
+        muir = str(program or muir_program())
+        return [muir, "format"], [muir, "broker"]
     if kind == "kafka":
         java = str(HARNESS / "run-java")
         return [java, "kafka.tools.StorageTool", "format"], [java, "kafka.Kafka"]
@@ -90,14 +91,24 @@ def wait_for_end(pid, seconds):
 
 
 class Broker:
-    """One broker on one directory.  Ports and cluster id stay the same over restarts, whichever kind starts next."""
+    """One broker on one directory.  Ports and cluster id stay the same over restarts, whichever kind starts next.
 
-    def __init__(self, directory, kind=None, settings=None, node_id=1):
+    `address` is its PLAINTEXT listener.  `listeners` has the security protocol of each further one, by name; format() puts
+    their addresses into `addresses`.  `settings` are overrides on the command line.
+    """
+
+    LISTENER_HOST = "localhost"  # Of the further listeners.  The certificates of the tests have this name.
+
+    def __init__(self, directory, kind=None, settings=None, node_id=1, listeners=None):
         self.directory = pathlib.Path(directory).resolve()
         self.kind = kind or default_kind()
         self.settings = settings or {}
         self.node_id = node_id
+        self.more_listeners = listeners
+        self.addresses = {}
         self.format_options = []
+        self.program = None  # Another build of Muir than the one under test.
+        self.environment = None  # Replaces the environment of the test.
         self.runner = []  # A command that runs the broker's, in a network namespace for example.
         self.process = None
         self.pid_file = self.directory / "broker.pid"
@@ -130,28 +141,49 @@ class Broker:
         self.wait_until_ready()
         return self.address
 
+    def command(self):
+        overrides = [word for key, value in self.settings.items() for word in ("--override", f"{key}={value}")]
+        return [*self.runner, *command_of(self.kind, self.program)[1], str(self.file), *overrides]
+
     def launch(self, outlives_us=False):
         """Starts the process, and does not wait."""
-        command = [*self.runner, *command_of(self.kind)[1], str(self.file)]
-        for key, value in self.settings.items():
-            command += ["--override", f"{key}={value}"]
         with open(self.log, "ab") as log:
             self.process = subprocess.Popen(
-                command, cwd=self.directory, stdin=subprocess.DEVNULL, stdout=log, stderr=log,
+                self.command(), cwd=self.directory, env=self.environment, stdin=subprocess.DEVNULL, stdout=log, stderr=log,
                 preexec_fn=None if outlives_us else die_with_parent, start_new_session=outlives_us)
         self.pid_file.write_text(str(self.process.pid))
 
+    def more_lines(self):
+        """Returns what a subclass adds to server.properties."""
+        return []
+
     def format(self):
+        """Chooses the ports, writes server.properties, and formats the directory for a cluster of one node."""
         self.directory.mkdir(parents=True, exist_ok=True)
-        port, controller_port = free_ports(2)
-        self.file.write_text(SETTINGS.format(
-            node_id=self.node_id, port=port, controller_port=controller_port, data=self.data))
-        command = command_of(self.kind)[0] + ["--standalone", "-t", new_cluster_id(), "-c", str(self.file)]
-        command += self.format_options
-        done = subprocess.run(command, cwd=self.directory, capture_output=True, text=True, timeout=START_SECONDS_MAX)
-        if done.returncode != 0:
+        listeners = self.more_listeners or {}
+        port, controller_port, *ports = free_ports(2 + len(listeners))
+        self.addresses = {name: f"{self.LISTENER_HOST}:{one}" for name, one in zip(listeners, ports, strict=True)}
+        text = SETTINGS.format(node_id=self.node_id, port=port, controller_port=controller_port, data=self.data)
+        self.file.write_text(text)
+        try:
+            self.format_for(new_cluster_id(), ["--standalone", *self.format_options])
+        except RuntimeError:
             self.file.unlink()
-            raise RuntimeError(f"format failed: {' '.join(command)}\n{done.stdout}{done.stderr}")
+            raise
+        # The rest is added only now, because formatting checks listeners and does not see the overrides that they need.
+        if self.more_listeners is not None:
+            # PLAINTEXT stays the last advertised listener, which is the one that `address` reads.
+            text = text.replace("listeners=", "listeners=" + "".join(f"{name}://{at}," for name, at in self.addresses.items()))
+            protocols = "".join(f",{name}:{protocol}" for name, protocol in listeners.items())
+            text += f"listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT{protocols}\n"
+        self.file.write_text(text + "".join(f"{line}\n" for line in self.more_lines()))
+
+    def format_for(self, cluster_id, options):
+        """Formats the directories that server.properties names."""
+        command = [*command_of(self.kind, self.program)[0], "-t", cluster_id, "-c", str(self.file), *options]
+        done = subprocess.run(command, cwd=self.directory, capture_output=True, text=True, timeout=START_SECONDS_MAX, check=False)
+        if done.returncode != 0:
+            raise RuntimeError(f"format failed: {' '.join(map(str, command))}\n{done.stdout}{done.stderr}")
 
     def stop(self):
         """SIGTERM, a clean shutdown; one that takes too long, or ends with an error, is a failure."""

@@ -17,7 +17,6 @@ from harness.raw_connection import RawConnection, request_header
 from harness.record_batch import record_batch
 from harness.security.certificates import Authority
 from harness.security.raw_login import SASL_AUTHENTICATION_FAILED, handshake, log_in, metadata_request
-from harness.security.secure_broker import SecureBroker
 from proxy.proxy_requests import is_closed, metadata
 
 NODE_ID = 2**30 + 7
@@ -39,14 +38,14 @@ def tenant(name: str, **keys: str) -> Settings:
 class Forwarding(unittest.TestCase):
     folder: pathlib.Path
     authority: Authority
-    broker: SecureBroker
+    broker: Broker
 
     @classmethod
     def setUpClass(cls) -> None:
         cls.folder = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory(prefix="proxy-")))
         cls.authority = Authority(cls.folder / "certificates")
         users = f'{PLAIN} user_proxy="proxy-secret" user_alice="alice-secret";'
-        cls.broker = SecureBroker(cls.folder / "broker", {"SAFE": "SASL_SSL", "LOGIN": "SASL_PLAINTEXT"}, None, {
+        cls.broker = Broker(cls.folder / "broker", listeners={"SAFE": "SASL_SSL", "LOGIN": "SASL_PLAINTEXT"}, settings={
             **cls.authority.server("broker").key_settings("PEM"), "sasl.enabled.mechanisms": "PLAIN",
             "listener.name.safe.plain.sasl.jaas.config": users, "listener.name.login.plain.sasl.jaas.config": users,
             "listener.name.safe.plain.connections.max.reauth.ms": SESSION_MS, "group.initial.rebalance.delay.ms": 0,

@@ -12,8 +12,8 @@ import ssl
 import tempfile
 import unittest
 
+from harness.broker_process import Broker
 from harness.security.certificate_maker import AUTHORITY, CertificateMaker
-from harness.security.secure_broker import SecureBroker
 
 SECONDS_MAX = 30.0
 
@@ -91,7 +91,7 @@ class ClientCertificates(unittest.TestCase):
             prefix = f"listener.name.{listener.lower()}.ssl."
             settings |= {prefix + "truststore.type": "PEM", prefix + "client.auth": "required",
                          prefix + "truststore.location": str(maker.bundle(f"trusted-{listener}", members))}
-        broker = SecureBroker(folder / "broker", {name: "SSL" for name in TRUSTED}, settings=settings)
+        broker = Broker(folder / "broker", listeners={name: "SSL" for name in TRUSTED}, settings=settings)
         self.addCleanup(broker.kill)
         broker.start()
         for listener, sent, gets_in in CASES:

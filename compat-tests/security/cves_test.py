@@ -15,7 +15,7 @@ from harness.polling import eventually, last_result
 from harness.raw_connection import RawConnection, request_header
 from harness.record_batch import record_batch
 from harness.security.raw_login import authenticate, handshake, plain
-from harness.security.secured_broker import PASSWORD, SecuredBroker
+from harness.security.sasl_broker import PASSWORD, SaslBroker
 from security.attacks import bombs
 
 TOPIC, TRANSACTION_OF_BOB = "of-alice", "of-bob"
@@ -30,11 +30,7 @@ TRANSACTIONAL, CONTROL = 0x10, 0x20
 PLANTED = "MUIR_TEST_PLANTED"
 NOW = int(time.time() * 1000)
 PRODUCER = (7, 0, 0)
-
-
-class TenantsBroker(SecuredBroker):
-    def more_lines(self):
-        return ["authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+BROKER_LINES = ["authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer",
                 "super.users=User:ANONYMOUS", "config.providers=env", "muir.decoded.request.max.bytes=1048576",
                 "config.providers.env.class=org.apache.kafka.common.config.provider.EnvVarConfigProvider"]
 
@@ -49,7 +45,7 @@ class Cves(unittest.TestCase):
     def setUpClass(cls):
         os.environ[PLANTED] = "70000"
         cls.folder = tempfile.TemporaryDirectory(prefix="cves-")
-        cls.broker = TenantsBroker(pathlib.Path(cls.folder.name) / "broker")
+        cls.broker = SaslBroker(pathlib.Path(cls.folder.name) / "broker", lines=BROKER_LINES)
         cls.broker.start()
         with RawConnection(cls.broker.address) as operator:
             assert kafka.create_topic(operator, TOPIC) == 0

@@ -8,7 +8,7 @@ import tempfile
 import unittest
 
 from harness.broker_process import START_SECONDS_MAX, Broker, command_of, default_kind, new_cluster_id
-from harness.security.secured_broker import SecuredBroker
+from harness.security.sasl_broker import SaslBroker
 
 CONTROLLER = "127.0.0.1:9093:JEXY6aqzQY-32P5TStzaFg"
 STANDALONE, JOIN, VOTERS = ["--standalone"], ["--no-initial-controllers"], ["--initial-controllers", f"1@{CONTROLLER}"]
@@ -104,7 +104,7 @@ class CredentialFiles(unittest.TestCase):
 
     def test_have_mode_0600(self) -> None:
         with tempfile.TemporaryDirectory(prefix="credential-files-") as folder:
-            broker = SecuredBroker(pathlib.Path(folder) / "broker")
+            broker = SaslBroker(pathlib.Path(folder) / "broker")
             broker.format()
             self.assert_restricted(broker)
             with broker:

@@ -15,14 +15,13 @@ import time
 import unittest
 import unittest.mock
 
-from harness.broker_process import muir_program
+from harness.broker_process import Broker, muir_program
 from harness.kafka_messages import Cursor
 from harness.paths import COMPAT
 from harness.raw_connection import RawConnection, request_header
 from harness.security.kdc import Kdc
 from harness.security.logins import KINDS, all_ok, java_logins, keytab_login, run
 from harness.security.raw_login import SASL_AUTHENTICATE, SASL_AUTHENTICATION_FAILED, authenticate, handshake, metadata_request
-from harness.security.secure_broker import SecureBroker
 from harness.test_cache import python_environment
 from security.gss_client import INTEGRITY, GssClient
 
@@ -50,7 +49,7 @@ class Gssapi(unittest.TestCase):
         cls.kdc.start()
         os.environ.update(cls.kdc.environment())
         os.environ["JDK_JAVA_OPTIONS"] = cls.kdc.java_options()
-        cls.broker = SecureBroker(cls.folder / "broker", {"BARE": "SASL_PLAINTEXT"}, settings={
+        cls.broker = Broker(cls.folder / "broker", listeners={"BARE": "SASL_PLAINTEXT"}, settings={
             "sasl.enabled.mechanisms": "GSSAPI", "sasl.kerberos.service.name": "kafka",
             "sasl.kerberos.principal.to.local.rules": RULES, "connections.max.reauth.ms": LIFETIME_MS,
             "connection.failed.authentication.delay.ms": 20,
@@ -208,7 +207,7 @@ class ReplayCache(unittest.TestCase):
         self.addCleanup(self.kdc.stop)
         self.kdc.start()
         self.enterContext(unittest.mock.patch.dict(os.environ, self.kdc.environment()))
-        self.broker = SecureBroker(self.folder / "broker", {"BARE": "SASL_PLAINTEXT"}, settings={
+        self.broker = Broker(self.folder / "broker", listeners={"BARE": "SASL_PLAINTEXT"}, settings={
             "sasl.enabled.mechanisms": "GSSAPI", "sasl.kerberos.service.name": "kafka",
             "muir.authentication.timeout.ms": login_seconds_max * 1000,
             "listener.name.bare.gssapi.sasl.jaas.config": keytab_login(keytab, f"kafka/localhost@{self.kdc.realm}")})
@@ -263,7 +262,7 @@ class Start(unittest.TestCase):
     def test_a_keytab_that_does_not_fit_stops_the_start(self):
         folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="gssapi-start-")))
         for keytab, principal in ((folder / "missing", "kafka/localhost@R"), (folder, "kafka/localhost@R")):
-            broker = SecureBroker(folder / "broker", {"BARE": "SASL_PLAINTEXT"}, settings={
+            broker = Broker(folder / "broker", listeners={"BARE": "SASL_PLAINTEXT"}, settings={
                 "sasl.enabled.mechanisms": "GSSAPI", "sasl.kerberos.service.name": "kafka",
                 "listener.name.bare.gssapi.sasl.jaas.config": keytab_login(keytab, principal)})
             self.addCleanup(broker.kill)

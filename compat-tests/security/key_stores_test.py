@@ -13,10 +13,9 @@ import subprocess
 import tempfile
 import unittest
 
-from harness.broker_process import default_kind
+from harness.broker_process import Broker, default_kind
 from harness.security.certificate_maker import AUTHORITY, CertificateMaker
 from harness.security.certificates import PASSWORD, run
-from harness.security.secure_broker import SecureBroker
 
 SECONDS_MAX = 30.0
 
@@ -90,7 +89,7 @@ class KeyStores(unittest.TestCase):
         run("keytool", "-importcert", "-noprompt", "-alias", "ca", "-file", self.maker.path("authority"), "-keystore",
             self.folder / "trust.jks", "-storetype", "JKS", "-storepass", PASSWORD)
         settings["ssl.truststore.location"] = str(self.folder / "trust.jks")
-        broker = SecureBroker(self.folder / "broker", {name: "SSL" for name in STORES}, settings=settings)
+        broker = Broker(self.folder / "broker", listeners={name: "SSL" for name in STORES}, settings=settings)
         self.addCleanup(broker.kill)
         broker.start()
         for listener, (*_, served) in STORES.items():
@@ -99,7 +98,7 @@ class KeyStores(unittest.TestCase):
 
     @unittest.skipIf(default_kind() == "kafka", "Java has these ciphers itself")
     def test_a_missing_provider_of_old_ciphers_is_named(self) -> None:
-        broker = SecureBroker(self.folder / "without", {"RC2": "SSL"}, settings=self.settings("RC2"))
+        broker = Broker(self.folder / "without", listeners={"RC2": "SSL"}, settings=self.settings("RC2"))
         self.addCleanup(broker.kill)
         broker.format()
         os.environ["OPENSSL_MODULES"] = str(self.folder)

@@ -18,11 +18,11 @@ import tempfile
 import time
 import unittest
 
+from harness.broker_process import Broker
 from harness.security.certificates import Authority
 from harness.security.kdc import Kdc
 from harness.security.logins import (JAVA, KINDS, OAUTH_LOGIN_HANDLER, OAUTH_MODULE, OAUTH_VALIDATOR, PLAIN_MODULE, SCRAM_MODULE, all_ok,
                                      java_logins, keytab_login, rdkafka_logins, run, system_rdkafka_logins)
-from harness.security.secure_broker import SecureBroker
 from security.token_issuer import TokenIssuer
 
 PASSWORD = "wonder land="
@@ -101,7 +101,7 @@ class Matrix(unittest.TestCase):
         os.environ["JDK_JAVA_OPTIONS"] = (
             f"{cls.kdc.java_options()} -Dorg.apache.kafka.sasl.oauthbearer.allowed.urls="
             f"{cls.issuer.url}/jwks,{cls.issuer.url}/token")
-        cls.broker = SecureBroker(cls.folder / "broker", LISTENERS, settings=broker_settings(
+        cls.broker = Broker(cls.folder / "broker", listeners=LISTENERS, settings=broker_settings(
             cls.authority, cls.authority.server("broker"), cls.kdc, cls.issuer))
         for mechanism in ("SCRAM-SHA-256", "SCRAM-SHA-512"):
             cls.broker.format_options += ["--add-scram", f"{mechanism}=[name=alice,password={PASSWORD}]"]

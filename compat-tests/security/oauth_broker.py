@@ -7,13 +7,13 @@ from harness.raw_connection import RawConnection
 from harness.security.issuer import Issuer
 from harness.security.logins import OAUTH_MODULE, OAUTH_VALIDATOR
 from harness.security.raw_login import authenticate, handshake, metadata_request
-from harness.security.secured_broker import SecuredBroker
+from harness.security.sasl_broker import SaslBroker
 
 INVALID = '{"status":"invalid_token"}'
 PREFIX = "listener.name.sasl_plaintext.oauthbearer"
 
 
-class OAuthBroker(SecuredBroker):
+class OAuthBroker(SaslBroker):
     MECHANISMS = ("OAUTHBEARER",)
     issuer = None
     keys_url = None
@@ -21,7 +21,7 @@ class OAuthBroker(SecuredBroker):
                 f"{PREFIX}.sasl.oauthbearer.expected.issuer={Issuer.URL}")
 
     def more_lines(self):
-        return [f"{PREFIX}.sasl.jaas.config={OAUTH_MODULE} required;",
+        return [*super().more_lines(), f"{PREFIX}.sasl.jaas.config={OAUTH_MODULE} required;",
                 f"{PREFIX}.sasl.server.callback.handler.class={OAUTH_VALIDATOR}",
                 f"{PREFIX}.sasl.oauthbearer.jwks.endpoint.url={self.keys_url or self.issuer.file.as_uri()}",
                 *self.expected, "sasl.oauthbearer.jwks.endpoint.retry.backoff.max.ms=500"]

@@ -12,12 +12,11 @@ import subprocess
 import tempfile
 import unittest
 
-from harness.broker_process import default_kind
+from harness.broker_process import Broker, default_kind
 from harness.free_ports import free_ports
 from harness.polling import last_result
 from harness.security.certificate_maker import CertificateMaker
 from harness.security.certificates import PASSWORD, run
-from harness.security.secure_broker import SecureBroker
 
 SECONDS_MAX = 30.0
 ANY = "-cipher ALL:@SECLEVEL=0"
@@ -70,7 +69,7 @@ class OldClients(unittest.TestCase):
             "-srcstorepass", PASSWORD, "-destkeystore", maker.path("rsa", "p12"), "-deststorepass", PASSWORD)
         store = {"ssl.keystore.type": "PKCS12", "ssl.keystore.location": str(maker.path("rsa", "p12")),
                  "ssl.keystore.password": PASSWORD}
-        broker = SecureBroker(folder / "broker", {"TLS": "SSL"}, settings=store | settings)
+        broker = Broker(folder / "broker", listeners={"TLS": "SSL"}, settings=store | settings)
         self.addCleanup(broker.kill)
         broker.start()
         return broker.addresses["TLS"]

@@ -8,12 +8,13 @@ import struct
 import tempfile
 import unittest
 
+from harness.broker_process import Broker
 from harness.kafka_messages import Cursor, alter_broker_config, create_topic, string
 from harness.polling import SECONDS_MAX, eventually
 from harness.raw_connection import RawConnection, request_header
+from harness.security.java_clients import java_clients
 from harness.security.raw_login import SASL_AUTHENTICATE, SASL_AUTHENTICATION_FAILED, authenticate, handshake, log_in, plain
-from harness.security.secure_broker import SecureBroker, java_clients
-from harness.security.secured_broker import PLAIN_MODULE, add_scram
+from harness.security.sasl_broker import PLAIN_MODULE, add_scram
 from security.directory import add_to_sasldb, ldap_daemons
 
 KEY = "muir.sasl.plain.verifier"
@@ -36,12 +37,12 @@ class PlainVerifier(unittest.TestCase):
         cls.broker = cls.enterClassContext(cls.new_broker("shared"))
 
     @classmethod
-    def new_broker(cls, name: str, settings: dict[str, str] | None = None) -> SecureBroker:
+    def new_broker(cls, name: str, settings: dict[str, str] | None = None) -> Broker:
         sasldb = {"": "sasldb", ".path": cls.folder / "sasldb"}
         probe = {".probe.user": "probe", ".probe.password": PASSWORDS["probe"]}
         listeners = {"LDAP": probe, "NO_PROBE": {".user.pattern": "(?s).*"}, "IMPATIENT": {".timeout.ms": 100}, "DB": sasldb,
                      "REALM": {**sasldb, ".realm": "example.com"}, "NO_DB": {**sasldb, ".path": cls.folder / "missing"}}
-        broker = SecureBroker(cls.folder / name, dict.fromkeys(listeners, "SASL_PLAINTEXT"), "muir", {
+        broker = Broker(cls.folder / name, listeners=dict.fromkeys(listeners, "SASL_PLAINTEXT"), kind="muir", settings={
             **{f"listener.name.{listener.lower()}.{KEY}{key}": value
                for listener, keys in listeners.items() for key, value in keys.items()},
             KEY: "saslauthd", f"{KEY}.path": cls.saslauthd.address, f"{KEY}.timeout.ms": 600_000,
@@ -51,14 +52,14 @@ class PlainVerifier(unittest.TestCase):
         broker.format_options = add_scram("SCRAM-SHA-256", "sam", "scrambled")
         return broker
 
-    def connect(self, listener: str, broker: SecureBroker | None = None) -> RawConnection:
+    def connect(self, listener: str, broker: Broker | None = None) -> RawConnection:
         return self.enterContext(RawConnection((broker or self.broker).addresses[listener], SECONDS_MAX))
 
     def outcome(self, listener: str, user: str, password: str, mechanism: str = "PLAIN") -> tuple[int, str]:
         error, message, *_ = log_in(self.connect(listener), mechanism, user, password)
         return error, message or ""
 
-    def begin_login(self, broker: SecureBroker | None = None) -> RawConnection:
+    def begin_login(self, broker: Broker | None = None) -> RawConnection:
         """Sends alice's password, and does not wait for the response."""
         connection = self.connect("LDAP", broker)
         self.assertEqual(handshake(connection, "PLAIN")[0], 0)

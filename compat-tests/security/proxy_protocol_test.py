@@ -10,11 +10,11 @@ import tempfile
 import time
 import unittest
 
+from harness.broker_process import Broker
 from harness.kafka_messages import Cursor, string
 from harness.polling import SECONDS_MAX, eventually
 from harness.raw_connection import RawConnection, api_versions_request, request_header
 from harness.security.certificates import Authority
-from harness.security.secure_broker import SecureBroker
 
 CREATE_ACLS, DESCRIBE_CONFIGS = 30, 32
 TOPIC, LITERAL, ALL, ALLOW = 2, 3, 2, 3
@@ -62,12 +62,12 @@ class ProxyProtocol(unittest.TestCase):
             eventually("the ACLs apply", lambda: topic_error(operator) == TOPIC_AUTHORIZATION_FAILED)
 
     @classmethod
-    def new_broker(cls, name: str, settings: dict[str, str]) -> SecureBroker:
-        return SecureBroker(cls.folder / name, {"OPEN": "PLAINTEXT", "TLS": "SSL"}, "muir", {
+    def new_broker(cls, name: str, settings: dict[str, str]) -> Broker:
+        return Broker(cls.folder / name, listeners={"OPEN": "PLAINTEXT", "TLS": "SSL"}, kind="muir", settings={
             **cls.authority.server(name).key_settings("PEM"), "muir.proxy.protocol.listeners": "OPEN,tls",
             "muir.proxy.protocol.trusted.networks": "127.0.0.1/32", "muir.proxy.protocol.timeout.ms": "600000", **settings})
 
-    def connect(self, header: bytes, listener: str = "OPEN", broker: SecureBroker | None = None) -> RawConnection:
+    def connect(self, header: bytes, listener: str = "OPEN", broker: Broker | None = None) -> RawConnection:
         address = (broker or self.broker).addresses[listener].replace("localhost", "127.0.0.1")
         connection = self.enterContext(RawConnection(address, SECONDS_MAX))
         connection.send_raw(header)

@@ -13,11 +13,11 @@ import subprocess
 import tempfile
 import unittest
 
-from harness.broker_process import default_kind
+from harness.broker_process import Broker, default_kind
 from harness.paths import COMPAT
 from harness.polling import eventually
 from harness.security.certificates import PASSWORD, Authority
-from harness.security.secure_broker import SecureBroker, write_properties
+from harness.security.java_clients import write_properties
 from harness.test_cache import python_environment
 
 HERE = pathlib.Path(__file__).resolve().parent
@@ -50,7 +50,7 @@ class Reload(unittest.TestCase):
         shutil.copy(self.old.key_store("PKCS12"), self.store)
         settings = {LOCATION: str(self.store), LISTENER + "ssl.keystore.type": "PKCS12",
                     LISTENER + "ssl.keystore.password": PASSWORD, "muir.ssl.files.check.interval.ms": "100"}
-        self.broker = SecureBroker(self.folder / "broker", {"OUTSIDE": "SSL"}, settings=settings)
+        self.broker = Broker(self.folder / "broker", listeners={"OUTSIDE": "SSL"}, settings=settings)
         self.addCleanup(self.broker.kill)
         self.broker.start()
 

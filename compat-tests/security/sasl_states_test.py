@@ -13,7 +13,7 @@ from harness.polling import eventually
 from harness.raw_connection import RawConnection, api_versions_request, request_header
 from harness.security.raw_login import (ILLEGAL_SASL_STATE, SASL_AUTHENTICATION_FAILED, UNSUPPORTED_SASL_MECHANISM, Scram, authenticate,
                                         handshake, metadata_request, plain)
-from harness.security.secured_broker import PASSWORD, SecuredBroker
+from harness.security.sasl_broker import PASSWORD, SaslBroker
 
 DESCRIBE_TOKENS, DESCRIBE_USERS = 41, 50
 LIFETIME_MS = 1200
@@ -26,7 +26,7 @@ class SaslStates(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         cls.folder = tempfile.TemporaryDirectory(prefix="sasl-states-")
-        cls.broker = SecuredBroker(
+        cls.broker = SaslBroker(
             pathlib.Path(cls.folder.name) / "broker",
             settings={"listener.name.sasl_plaintext.scram-sha-512.connections.max.reauth.ms": LIFETIME_MS,
                       "listener.name.sasl_plaintext.plain.connections.max.reauth.ms": 600_000})

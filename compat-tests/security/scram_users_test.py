@@ -10,7 +10,7 @@ from harness.broker_process import default_kind
 from harness.raw_connection import RawConnection
 from harness.security.logins import JAVA, run
 from harness.security.raw_login import Scram, authenticate, handshake
-from harness.security.secured_broker import SecuredBroker
+from harness.security.sasl_broker import SaslBroker
 
 MECHANISM = "SCRAM-SHA-512"
 
@@ -19,7 +19,7 @@ class ScramUsers(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         cls.folder = tempfile.TemporaryDirectory(prefix="scram-users-")
-        cls.broker = SecuredBroker(pathlib.Path(cls.folder.name) / "broker")
+        cls.broker = SaslBroker(pathlib.Path(cls.folder.name) / "broker")
         cls.broker.start()
 
     @classmethod

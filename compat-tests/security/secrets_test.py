@@ -15,7 +15,7 @@ from harness.security import raw_tokens
 from harness.security.certificates import KEY_PASSWORD, PASSWORD as STORE_PASSWORD, Authority
 from harness.security.logins import JAVA, run
 from harness.security.raw_login import Scram, authenticate, handshake, log_in
-from harness.security.secured_broker import PASSWORD, SecuredBroker
+from harness.security.sasl_broker import PASSWORD, SaslBroker
 
 LISTENER = "listener.name.sasl_plaintext."  # Its name is all that is plain about it.
 SECRET_KEY = "planted-secret-key"
@@ -32,7 +32,7 @@ class Secrets(unittest.TestCase):
                     "delegation.token.secret.key": SECRET_KEY}
         for key, value in cls.identity.key_settings("PEM").items():
             settings[LISTENER + key] = value
-        cls.broker = SecuredBroker(cls.folder / "broker", settings=settings)
+        cls.broker = SaslBroker(cls.folder / "broker", settings=settings)
         cls.addClassCleanup(cls.broker.kill)
         cls.broker.start()
 
@@ -60,7 +60,7 @@ class Secrets(unittest.TestCase):
         self.configs("--entity-type", "broker-loggers", "--entity-name", "1", "--alter", "--add-config", "root=TRACE")
         alice = self.connect()
         self.assertEqual(log_in(alice, "PLAIN", "alice", PASSWORD)[0], 0)
-        for mechanism in SecuredBroker.MECHANISMS:
+        for mechanism in SaslBroker.MECHANISMS:
             self.assertEqual(log_in(self.connect(), mechanism, "alice", PASSWORD)[0], 0)
             self.assertNotEqual(log_in(self.connect(), mechanism, "alice", GUESS)[0], 0)
             self.assertNotEqual(log_in(self.connect(), mechanism, "mallory", GUESS)[0], 0)

@@ -7,15 +7,14 @@ import subprocess
 import tempfile
 import unittest
 
-from harness.broker_process import muir_program
+from harness.broker_process import Broker, muir_program
 from harness.kafka_messages import create_topic
 from harness.polling import SECONDS_MAX, eventually
 from harness.proxy_process import Proxy
 from harness.raw_connection import RawConnection
 from harness.security.certificates import Authority
 from harness.security.raw_login import SASL_AUTHENTICATION_FAILED, log_in
-from harness.security.secure_broker import SecureBroker
-from harness.security.secured_broker import PLAIN_MODULE
+from harness.security.sasl_broker import PLAIN_MODULE
 
 SCRAM = "SCRAM-SHA-256"
 TOPIC_AUTHORIZATION_FAILED = 29
@@ -27,7 +26,7 @@ class TenantAudit(unittest.TestCase):
         folder = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory(prefix="tenant-audit-")))
         cls.directory = folder / "audit"
         cls.authority = Authority(folder / "certificates")
-        cls.broker = cls.enterClassContext(SecureBroker(folder / "broker", {"LOGIN": "SASL_SSL", "MUTUAL": "SSL"}, "muir", {
+        cls.broker = cls.enterClassContext(Broker(folder / "broker", "muir", listeners={"LOGIN": "SASL_SSL", "MUTUAL": "SSL"}, settings={
             **cls.authority.server("broker").key_settings("PEM"), **cls.authority.trust_settings("PEM"),
             "listener.name.mutual.ssl.client.auth": "required", "sasl.enabled.mechanisms": f"PLAIN,{SCRAM}",
             "listener.name.login.plain.sasl.jaas.config": f'{PLAIN_MODULE} required user_pat="pass" user_nonmember="pass";',

@@ -13,10 +13,10 @@ import tempfile
 import time
 import unittest
 
-from harness.broker_process import default_kind
+from harness.broker_process import Broker, default_kind
 from harness.paths import COMPAT
 from harness.security.certificates import KEY_PASSWORD, Authority
-from harness.security.secure_broker import SecureBroker, java_clients, write_properties
+from harness.security.java_clients import java_clients, write_properties
 from harness.test_cache import python_environment
 
 HERE = pathlib.Path(__file__).resolve().parent
@@ -50,7 +50,7 @@ class Tls(unittest.TestCase):
             **of_listener("ASKING", {**cls.server.key_settings("PKCS12"), **cls.authority.trust_settings("PKCS12"),
                                      "ssl.client.auth": "requested"}),
         }
-        cls.broker = SecureBroker(cls.folder / "broker", LISTENERS, settings=settings)
+        cls.broker = Broker(cls.folder / "broker", listeners=LISTENERS, settings=settings)
         cls.addClassCleanup(cls.broker.kill)
         cls.broker.start()
 

@@ -16,7 +16,7 @@ from harness.security.logins import JAVA, KINDS, all_ok, outcomes, run
 from harness.security.raw_login import SASL_AUTHENTICATION_FAILED, log_in, metadata_request
 from harness.security.raw_tokens import (AUTH_DISABLED, AUTHORIZATION_FAILED, EXPIRED, INVALID_PRINCIPAL_TYPE, NONE, NOT_FOUND,
                                          OWNER_MISMATCH, REQUEST_NOT_ALLOWED, UNKNOWN_SERVER_ERROR, create, describe, expire, renew)
-from harness.security.secured_broker import PASSWORD, SCRAM_MODULE, SecuredBroker
+from harness.security.sasl_broker import PASSWORD, SCRAM_MODULE, SaslBroker
 
 HOUR_MS, DAY_MS = 3_600_000, 86_400_000
 MAX_LIFETIME_MS = 7 * DAY_MS
@@ -48,7 +48,7 @@ class Tokens(unittest.TestCase):
         cls.folder = tempfile.TemporaryDirectory(prefix="tokens-")
         cls.path = pathlib.Path(cls.folder.name)
         # ANONYMOUS is this test's own hand on the plain listener; alice may do everything, bob what the ACLs say.
-        cls.broker = SecuredBroker(cls.path / "broker", settings={
+        cls.broker = SaslBroker(cls.path / "broker", settings={
             "delegation.token.secret.key": SECRET_KEY, "delegation.token.expiry.check.interval.ms": 1000,
             "authorizer.class.name": AUTHORIZER, "super.users": "User:ANONYMOUS;User:alice"})
         cls.broker.start()
@@ -293,7 +293,7 @@ class Directory(unittest.TestCase):
     @unittest.skipIf(default_kind() != "muir", "both brokers take part")
     def test_both_brokers_know_the_tokens_of_a_directory(self):
         with tempfile.TemporaryDirectory(prefix="tokens-directory-") as folder:
-            broker = SecuredBroker(pathlib.Path(folder) / "broker", settings={"delegation.token.secret.key": SECRET_KEY})
+            broker = SaslBroker(pathlib.Path(folder) / "broker", settings={"delegation.token.secret.key": SECRET_KEY})
             tokens = {}
             for kind in ("muir", "kafka", "muir"):
                 broker.kind = kind
@@ -314,7 +314,7 @@ class Directory(unittest.TestCase):
 class NoTokens(unittest.TestCase):
     def test_without_a_secret_key_there_are_none(self):
         with tempfile.TemporaryDirectory(prefix="no-tokens-") as folder:
-            broker = SecuredBroker(pathlib.Path(folder) / "broker")
+            broker = SaslBroker(pathlib.Path(folder) / "broker")
             with broker, connected(broker.sasl_address) as alice:
                 self.assertEqual(log_in(alice, "PLAIN", "alice", PASSWORD)[0], NONE)
                 for version in (1, 2, 3):

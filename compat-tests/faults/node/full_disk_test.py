@@ -5,7 +5,6 @@ While it is full, producers are refused and readers go on; when it has space aga
 help: it is the same process in the end.  Everything that was ever acknowledged is there.
 """
 
-import os
 import pathlib
 import sys
 import tempfile

@@ -1,10 +1,9 @@
 """Several nodes that are one cluster.  By default each is a controller and a broker."""
 
 import pathlib
-import subprocess
 from collections.abc import Sequence
 
-from harness.broker_process import START_SECONDS_MAX, Broker, command_of, new_cluster_id
+from harness.broker_process import Broker, new_cluster_id
 from harness.cluster.cluster_state import elect_preferred_leaders, partitions_of
 from harness.cluster.machines import LOOPBACK, Machine
 from harness.free_ports import free_ports
@@ -62,11 +61,6 @@ class Node(Broker):
     def format(self) -> None:
         raise RuntimeError("the cluster formats its nodes")
 
-    def format_for(self, cluster_id: str, options: Sequence[str]) -> None:
-        command = [*command_of(self.kind)[0], "-t", cluster_id, "-c", str(self.file), *options]
-        done = subprocess.run(command, capture_output=True, text=True, timeout=START_SECONDS_MAX, check=False)
-        assert done.returncode == 0, f"format failed: {done.stdout}{done.stderr}"
-
     def answers(self) -> bool:
         """A listener with TLS does not answer the plain request of the base class; that it is open must do."""
         if "SSL" not in self.settings.get("listener.security.protocol.map", "") and not self.has_tls_in_file:
@@ -100,10 +94,8 @@ class Cluster:
                  roles: Sequence[str] = (), format_options: Sequence[str] = ()) -> None:
         self.folder, self.settings, self.cluster_id = folder, settings, new_cluster_id()
         machines = machines or [LOOPBACK] * len(kinds)
-        ports = free_ports(2 * len(kinds))
         roles = roles or [BOTH_ROLES] * len(kinds)
-        nodes = [Node(folder, machines[i], i + 1, kind, settings, ports[2 * i:2 * i + 2], roles[i])
-                 for i, kind in enumerate(kinds)]
+        nodes = self.new_nodes(kinds, machines, roles)
         self.nodes = [node for node in nodes if "broker" in node.roles]
         self.pure_controllers = [node for node in nodes if node not in self.nodes]
         voters = [node for node in nodes if "controller" in node.roles]
@@ -112,6 +104,11 @@ class Cluster:
         for node in nodes:
             voting = ["--initial-controllers", initial] if node in voters else []
             self.prepare(node, [*format_options, *voting])
+
+    def new_nodes(self, kinds: Sequence[str | None], machines: Sequence[Machine], roles: Sequence[str]) -> Sequence[Node]:
+        ports = free_ports(2 * len(kinds))
+        return [Node(self.folder, machines[i], i + 1, kind, self.settings, ports[2 * i:2 * i + 2], roles[i])
+                for i, kind in enumerate(kinds)]
 
     def prepare(self, node: Node, format_options: Sequence[str]) -> None:
         node.write_settings(self.controllers)
@@ -170,5 +167,3 @@ class Cluster:
     @property
     def bootstrap(self) -> str:
         return ",".join(node.address for node in self.nodes)
-
-

@@ -1,12 +1,10 @@
 """Three nodes, each with a program of its own: that of a release, or the one under test."""
 
-import os
 import pathlib
 import shutil
-import unittest.mock
 from collections.abc import Sequence
 
-from harness.cluster.cluster import Node, kill_all, new_directory_id, start_all
+from harness.cluster.cluster import Cluster, Node
 from harness.cluster.machines import LOOPBACK, Machine
 from harness.free_ports import free_ports
 from harness.released.routing_client import RoutingClient
@@ -74,47 +72,46 @@ class ReleasedNode(Node):
         new.replace(self.program)
         new.unlink(missing_ok=True)  # A rename does nothing if both are the same file.
 
-    def launch(self, outlives_us: bool = False) -> None:
-        with unittest.mock.patch.dict(os.environ, MUIR=str(self.program)):
-            super().launch(outlives_us)
 
-    def format_for(self, cluster_id: str, options: Sequence[str]) -> None:
-        with unittest.mock.patch.dict(os.environ, MUIR=str(self.program)):
-            super().format_for(cluster_id, options)
-
-
-class ReleasedCluster:
+class ReleasedCluster(Cluster):
     """Only a static quorum can start at other addresses than those with which its files were written."""
 
     def __init__(self, folder: pathlib.Path, machine: Machine = LOOPBACK, is_static: bool = True) -> None:
-        ports = free_ports(9)
-        self.nodes = [ReleasedNode(folder, machine, i + 1, ports[3 * i:3 * i + 3]) for i in range(3)]
         self.is_static = is_static
+        super().__init__(folder, machines=[machine] * 3)
+        self.cluster_id = CLUSTER_ID
         self.operator = RoutingClient([node.address for node in self.nodes])
         self.tenant = RoutingClient([node.tenant_address for node in self.nodes])
 
+    def new_nodes(self, kinds: Sequence[str | None], machines: Sequence[Machine], roles: Sequence[str]) -> Sequence[Node]:
+        ports = free_ports(3 * len(machines))
+        return [ReleasedNode(self.folder, machine, i + 1, ports[3 * i:3 * i + 3]) for i, machine in enumerate(machines)]
+
+    def prepare(self, node: Node, format_options: Sequence[str]) -> None:
+        node.format_options = [] if self.is_static else list(format_options)
+
     def __enter__(self) -> "ReleasedCluster":
+        """Starts nothing: create() or open() follows."""
         return self
 
     def __exit__(self, failure: object, *_: object) -> None:
         self.operator.close()
         self.tenant.close()
-        kill_all(self.nodes, shows_logs=bool(failure))
+        super().__exit__(failure)
 
     def create(self, program: pathlib.Path) -> None:
         """Formats new directories, and starts the nodes."""
-        initial = ",".join(f"{node.node_id}@{node.controller}:{new_directory_id()}" for node in self.nodes)
         for node in self.nodes:
             node.create()
-        self._prepare(program)
+        self._install(program)
         for node in self.nodes:
-            node.format_for(CLUSTER_ID, [] if self.is_static else ["--initial-controllers", initial])
-        start_all(self.nodes)
+            node.format_for(self.cluster_id, node.format_options)
+        self.start()
 
     def open(self, program: pathlib.Path) -> None:
         """Starts the nodes on directories that exist."""
-        self._prepare(program)
-        start_all(self.nodes)
+        self._install(program)
+        self.start()
 
     def stop(self) -> None:
         """Stops all nodes at once, and fails unless each ends cleanly."""
@@ -123,11 +120,11 @@ class ReleasedCluster:
         for node in self.nodes:
             node.stop()
 
-    def _prepare(self, program: pathlib.Path) -> None:
+    def _install(self, program: pathlib.Path) -> None:
         if self.is_static:
             quorum = "controller.quorum.voters=" + ",".join(f"{node.node_id}@{node.controller}" for node in self.nodes)
         else:
-            quorum = "controller.quorum.bootstrap.servers=" + ",".join(node.controller for node in self.nodes)
+            quorum = "controller.quorum.bootstrap.servers=" + ",".join(self.controllers)
         for node in self.nodes:
             node.write_addresses(quorum)
             node.install(program)

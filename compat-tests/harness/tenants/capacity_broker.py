@@ -4,7 +4,6 @@ import pathlib
 import subprocess
 
 from harness.broker_process import START_SECONDS_MAX, Broker, muir_program
-from harness.free_ports import free_ports
 from harness.polling import eventually
 from harness.raw_connection import RawConnection, api_versions_request
 
@@ -12,27 +11,16 @@ from harness.raw_connection import RawConnection, api_versions_request
 class CapacityBroker(Broker):
     """`tenants`: the settings of each, by name.  `address` is the operator's."""
 
+    LISTENER_HOST = "127.0.0.1"
+
     def __init__(self, directory: pathlib.Path, tenants: dict[str, dict[str, int]],
                  settings: dict[str, int] | None = None) -> None:
-        super().__init__(directory, "muir", dict(settings or {}))
-        self.program = muir_program()
+        listeners = {name.upper(): "PLAINTEXT" for name in tenants}
+        super().__init__(directory, "muir", {**(settings or {}), "muir.tenants.listeners": ",".join(listeners)}, listeners=listeners)
+        self.tool = muir_program()  # A benchmark may later make MUIR a script that runs the broker under a profiler.
         self.tenants = tenants
         self.format()
-        operator, controller, *ports = free_ports(len(tenants) + 2)
-        self.operator = f"127.0.0.1:{operator}"
-        self.addresses = {name: f"127.0.0.1:{port}" for name, port in zip(tenants, ports, strict=True)}
-        listeners = {"PLAINTEXT": self.operator, **{name.upper(): at for name, at in self.addresses.items()}}
-        advertised = ",".join(f"{name}://{at}" for name, at in listeners.items())
-        self.settings.update({
-            "listeners": f"{advertised},CONTROLLER://127.0.0.1:{controller}",
-            "advertised.listeners": advertised,
-            "controller.quorum.bootstrap.servers": f"127.0.0.1:{controller}",
-            "listener.security.protocol.map": ",".join(f"{name}:PLAINTEXT" for name in [*listeners, "CONTROLLER"]),
-            "muir.tenants.listeners": ",".join(name.upper() for name in tenants)})
-
-    @property
-    def address(self) -> str:
-        return self.operator
+        self.addresses = {name: self.addresses[name.upper()] for name in tenants}
 
     def __enter__(self) -> "CapacityBroker":
         self.start()
@@ -56,7 +44,7 @@ class CapacityBroker(Broker):
 
     def tenant(self, verb: str, name: str, settings: dict[str, int | str] | None = None) -> str:
         """Runs `muir tenant` and returns its output."""
-        command = [self.program, "tenant", verb, name, "-b", self.address]
+        command = [self.tool, "tenant", verb, name, "-b", self.address]
         command += [word for key, value in (settings or {}).items() for word in ("--set", f"{key}={value}")]
         done = subprocess.run(command, capture_output=True, text=True, timeout=START_SECONDS_MAX, check=False)
         if done.returncode != 0:

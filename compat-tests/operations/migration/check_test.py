@@ -12,7 +12,7 @@ from unittest import mock
 from harness.free_ports import free_ports
 from harness.polling import eventually
 from harness.security.kdc import Kdc
-from operations.migration.checked_node import SECONDS_MAX, STORES, Node, Prediction, run_muir, state_of
+from operations.migration.checked_node import SECONDS_MAX, STORES, CheckedNode, Prediction, run_muir, state_of
 
 NOBODY = 65534
 SCRAM_SECTION = 'KafkaServer { org.apache.kafka.common.security.scram.ScramLoginModule required; };'
@@ -23,10 +23,10 @@ class CheckTest(unittest.TestCase):
     def setUp(self) -> None:
         self.root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
 
-    def cluster(self, size: int) -> list[Node]:
+    def cluster(self, size: int) -> list[CheckedNode]:
         ports = free_ports(2 * size)
         voters = ",".join(f"{index}@127.0.0.1:{ports[size + index]}" for index in range(size))
-        nodes = [Node(self.root / str(index), {
+        nodes = [CheckedNode(self.root / str(index), {
             "process.roles": "broker,controller", "node.id": str(index), "log.dirs": str(self.root / str(index) / "data"),
             "listeners": f"PLAINTEXT://127.0.0.1:{ports[index]},CONTROLLER://127.0.0.1:{ports[size + index]}",
             "controller.listener.names": "CONTROLLER", "controller.quorum.voters": voters,
@@ -35,23 +35,23 @@ class CheckTest(unittest.TestCase):
             self.addCleanup(node.kill)
         return nodes
 
-    def formatted_node(self) -> Node:
+    def formatted_node(self) -> CheckedNode:
         node = self.cluster(1)[0]
         node.format()
         return node
 
-    def add_listener(self, node: Node, protocol: str) -> None:
+    def add_listener(self, node: CheckedNode, protocol: str) -> None:
         node.settings["listeners"] += f",OUTSIDE://127.0.0.1:{free_ports(1)[0]}"
         node.settings["listener.security.protocol.map"] = f"PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,OUTSIDE:{protocol}"
 
-    def address_of(self, node: Node) -> str:
+    def address_of(self, node: CheckedNode) -> str:
         return node.settings["listeners"].split(",")[0].split("//")[1]
 
-    def create_topic(self, node: Node, *arguments: str) -> None:
+    def create_topic(self, node: CheckedNode, *arguments: str) -> None:
         done = run_muir("topic", "create", "-b", self.address_of(node), *arguments)
         self.assertEqual(done.returncode, 0, done.stderr)
 
-    def used_node(self) -> Node:
+    def used_node(self) -> CheckedNode:
         """A node that has a partition, and was killed."""
         node = self.formatted_node()
         node.launch()

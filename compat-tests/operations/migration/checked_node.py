@@ -9,7 +9,7 @@ import struct
 import subprocess
 from typing import Any
 
-from harness.broker_process import die_with_parent, muir_program
+from harness.broker_process import Broker, muir_program
 from harness.paths import ROOT
 from harness.polling import eventually
 
@@ -64,16 +64,13 @@ class Prediction:
         assert any(finding["found"] in start.stderr for finding in self.findings("stops_start")), start.stderr + self.text
 
 
-class Node:
+class CheckedNode(Broker):
     """A Muir node with its files in `folder`.  Each call uses the current `settings` and `variables`."""
 
     def __init__(self, folder: pathlib.Path, settings: dict[str, str], variables: dict[str, str] | None = None) -> None:
+        super().__init__(folder, "muir", settings)
         folder.mkdir(parents=True, exist_ok=True)
-        self.file = folder / "server.properties"
-        self.log = folder / "node.log"
-        self.settings = settings
         self.variables = variables or {}
-        self.process: subprocess.Popen[bytes] | None = None
 
     def saved(self) -> dict[str, str]:
         """Writes the file, and returns the environment."""
@@ -92,8 +89,7 @@ class Node:
         write_settings(self.file, settings)
         if "controller" in settings["process.roles"] and "controller.quorum.voters" not in settings:
             options += ("--standalone",)
-        done = run_muir("format", "-t", CLUSTER_ID, "-c", self.file, *options)
-        assert done.returncode == 0, done.stdout + done.stderr
+        self.format_for(CLUSTER_ID, options)
 
     def check(self, *arguments: str, **options: Any) -> Prediction:
         return Prediction(self.file, *arguments, env=self.saved(), **options)
@@ -101,10 +97,14 @@ class Node:
     def run_to_end(self, **options: Any) -> subprocess.CompletedProcess[str]:
         return run_muir("broker", self.file, env=self.saved(), **options)
 
-    def launch(self) -> None:
-        with open(self.log, "wb") as log:
-            self.process = subprocess.Popen([muir_program(), "broker", self.file], env=self.saved(), stdin=subprocess.DEVNULL,
-                                            stdout=log, stderr=log, preexec_fn=die_with_parent)
+    def command(self) -> list[str]:
+        """Has no overrides, because the settings are in the file."""
+        return [muir_program(), "broker", str(self.file)]
+
+    def launch(self, outlives_us: bool = False) -> None:
+        self.environment = self.saved()
+        self.log.write_bytes(b"")
+        super().launch(outlives_us)
 
     def has_started(self) -> bool:
         assert self.process and self.process.poll() is None, self.log.read_text()
@@ -123,9 +123,3 @@ class Node:
             with connection, connection.makefile("rb") as response:
                 connection.sendall(struct.pack(">ihhih", 10, 18, 0, 7, -1))
                 assert struct.unpack(">iih", response.read(10))[1:] == (7, 0), listener
-
-    def kill(self) -> None:
-        if self.process:
-            self.process.kill()
-            self.process.wait()
-            self.process = None

@@ -21,7 +21,7 @@ import tempfile
 from harness.free_ports import free_ports
 from harness.security.issuer import Issuer
 from harness.security.kdc import Kdc
-from operations.migration.checked_node import STORES, Node, Prediction, state_of
+from operations.migration.checked_node import STORES, CheckedNode, Prediction, state_of
 
 CONFIGURATIONS = pathlib.Path(__file__).resolve().parent / "configurations"
 CONFIGURATION_COUNT = 15
@@ -99,10 +99,10 @@ class Configuration:
             target.parent.mkdir(parents=True, exist_ok=True)
             target.write_bytes(self.content_of(source))
 
-    def format(self, node: Node) -> None:
+    def format(self, node: CheckedNode) -> None:
         node.format(*(f"--add-scram=SCRAM-SHA-512=[name={user},password=login-secret]" for user in self.directives("scram")))
 
-    def other_controllers(self, given: dict[str, str]) -> list[Node]:
+    def other_controllers(self, given: dict[str, str]) -> list[CheckedNode]:
         others = []
         for voter in set(self.voters(given)) - {self.node_id}:
             own = {key: value for key, value in given.items() if key not in ("advertised.listeners", "metadata.log.dir")}
@@ -111,7 +111,7 @@ class Configuration:
             settings = self.local(own, voter)
             if "controller.quorum.bootstrap.servers" in given:
                 settings["controller.quorum.bootstrap.servers"] = settings["advertised.listeners"].split("//")[1]
-            others.append(Node(self.root / f"controller-{voter}", settings, self.variables))
+            others.append(CheckedNode(self.root / f"controller-{voter}", settings, self.variables))
             self.format(others[-1])
         return others
 
@@ -140,7 +140,7 @@ def confirm(source: pathlib.Path, root: pathlib.Path) -> str:
     configuration = Configuration(source, root)
     configuration.create_files()
     given = configuration.given
-    node = Node(root / "node", configuration.local(given, configuration.node_id), configuration.variables)
+    node = CheckedNode(root / "node", configuration.local(given, configuration.node_id), configuration.variables)
     is_formatted = "process.roles" in given
     if is_formatted:
         configuration.format(node)
@@ -175,8 +175,8 @@ def outcome_of(source: pathlib.Path) -> str:
     with tempfile.TemporaryDirectory() as root:
         try:
             return confirm(source, pathlib.Path(root))
-        except AssertionError as failure:
-            return f"FAILED: {failure}" + "".join(f"\n{log}\n{log.read_text()[-2000:]}" for log in pathlib.Path(root).glob("*/node.log"))
+        except (AssertionError, RuntimeError) as failure:
+            return f"FAILED: {failure}" + "".join(f"\n{log}\n{log.read_text()[-2000:]}" for log in pathlib.Path(root).glob("*/broker.log"))
 
 
 def main() -> int:

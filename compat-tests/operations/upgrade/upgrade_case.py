@@ -5,9 +5,9 @@ import struct
 import tempfile
 import unittest
 
+from harness.broker_process import Broker
 from harness.kafka_messages import METADATA, string
 from harness.raw_connection import RawConnection, request_header
-from harness.security.secure_broker import SecureBroker
 from operations.upgrade.installation import SECONDS_MAX, Installation, Upgraded
 
 
@@ -31,7 +31,7 @@ def fetch_request(topic: str, wait_ms: int, correlation_id: int) -> bytes:
 class UpgradeCase(unittest.TestCase):
     folder: pathlib.Path
     installation: Installation
-    broker: SecureBroker
+    broker: Broker
 
     @classmethod
     def setUpClass(cls) -> None:
@@ -44,7 +44,7 @@ class UpgradeCase(unittest.TestCase):
 
     def launch(self, listeners: dict[str, str] | None = None, settings: dict[str, str] | None = None) -> None:
         """Starts a broker with the program that is installed."""
-        self.broker = SecureBroker(self.folder / self.id(), listeners or {}, "muir")
+        self.broker = Broker(self.folder / self.id(), listeners=listeners or {}, kind="muir")
         self.broker.format()
         self.configure({"muir.shards": "2", "offsets.topic.num.partitions": "1", "muir.authentication.timeout.ms": "0",
                         "muir.shutdown.drain.timeout.ms": "60000", **(settings or {})})

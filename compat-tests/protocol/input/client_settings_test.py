@@ -9,17 +9,13 @@ import unittest
 
 from harness.broker_process import muir_program
 from harness.free_ports import free_ports
-from harness.security.secured_broker import PASSWORD, PLAIN_MODULE, SCRAM_MODULE, SecuredBroker
+from harness.security.sasl_broker import PASSWORD, PLAIN_MODULE, SCRAM_MODULE, SaslBroker
 
 SECONDS_MAX = 60
 DENIED, UNKNOWN = 1, 2
 LOGIN = f'{PLAIN_MODULE} required username="alice" password="{PASSWORD}";'
 SETTINGS = f"security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\nsasl.jaas.config={LOGIN}\n"
-
-
-class AuthorizingBroker(SecuredBroker):
-    def more_lines(self) -> list[str]:
-        return ["authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+BROKER_LINES = ["authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer",
                 "super.users=User:ANONYMOUS;User:alice;User:jürgen"]
 
 
@@ -27,7 +23,7 @@ class ClientSettings(unittest.TestCase):
     @classmethod
     def setUpClass(cls) -> None:
         cls.folder = tempfile.TemporaryDirectory(prefix="client-settings-")
-        cls.broker = AuthorizingBroker(cls.folder.name, "muir")
+        cls.broker = SaslBroker(cls.folder.name, "muir", lines=BROKER_LINES)
         cls.broker.start()
 
     @classmethod

@@ -21,7 +21,7 @@ from harness.raw_connection import RawConnection, request_header
 from harness.record_batch import record_batch
 from harness.security.logins import JAVA, run
 from harness.security.raw_login import authenticate, handshake, plain
-from harness.security.secured_broker import PASSWORD, SecuredBroker
+from harness.security.sasl_broker import PASSWORD, SaslBroker
 
 LONG = len(sys.argv) > 1 and sys.argv[1].isdigit()
 SECONDS = int(sys.argv.pop(1)) if LONG else 12  # A multiple of the windows: Kafka's rule swings with them.
@@ -101,7 +101,7 @@ class Quotas(unittest.TestCase):
         settings = {"quota.window.num": WINDOWS, "controller.quota.window.num": WINDOWS}
         if default_kind() == "muir":
             settings["muir.shards"] = 3
-        cls.broker = SecuredBroker(pathlib.Path(cls.folder.name) / "broker", settings=settings)
+        cls.broker = SaslBroker(pathlib.Path(cls.folder.name) / "broker", settings=settings)
         cls.broker.start()
         with cls.plain_connection() as connection:
             assert kafka.create_topic(connection, TOPIC, 1) == 0

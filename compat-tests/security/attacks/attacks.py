@@ -18,9 +18,7 @@ import sys
 import tempfile
 
 from harness import kafka_messages as kafka
-from harness.broker_process import SETTINGS, Broker, die_with_parent, is_alive
-from harness.free_ports import free_ports
-from harness.paths import ROOT
+from harness.broker_process import Broker, die_with_parent, is_alive
 from harness.polling import eventually
 from harness.raw_connection import RawConnection
 from harness.security.certificates import Authority
@@ -55,28 +53,23 @@ class AttackedBroker(Broker):
     """Listeners: PLAINTEXT for the test's own hand, SASL_PLAINTEXT and SSL for attackers.  Its settings are what a file
     says that asks for no protection but a login: all that protects it besides are defaults."""
 
-    def __init__(self, directory, group):
-        super().__init__(directory)
-        self.group = group
-        self.sasl_address = self.tls_address = None
+    LISTENER_HOST = "127.0.0.1"
 
-    def format(self):
-        self.directory.mkdir(parents=True, exist_ok=True)
-        port, controller_port, sasl_port, tls_port = free_ports(4)
-        self.sasl_address, self.tls_address = f"127.0.0.1:{sasl_port}", f"127.0.0.1:{tls_port}"
-        text = SETTINGS.format(node_id=1, port=port, controller_port=controller_port, data=self.data)
-        text = text.replace("PLAINTEXT://", f"SASL_PLAINTEXT://{self.sasl_address},SSL://{self.tls_address},PLAINTEXT://")
+    def __init__(self, directory, group):
+        super().__init__(directory, listeners={"SASL_PLAINTEXT": "SASL_PLAINTEXT", "SSL": "SSL"})
+        self.group = group
+
+    @property
+    def sasl_address(self):
+        return self.addresses["SASL_PLAINTEXT"]
+
+    def more_lines(self):
         users = " ".join(f'user_{name}="{password}"' for name, password in USERS.items())
-        lines = [text, "inter.broker.listener.name=PLAINTEXT", "sasl.enabled.mechanisms=PLAIN",
-                 "listener.security.protocol.map=CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT,SASL_PLAINTEXT:SASL_PLAINTEXT,SSL:SSL",
-                 f"listener.name.sasl_plaintext.plain.sasl.jaas.config={PLAIN_MODULE} required {users};",
-                 "auto.create.topics.enable=false", "offsets.topic.num.partitions=1"]
         identity = Authority(self.directory / "certificates").server("broker")
-        lines += [f"{key}={value}" for key, value in identity.key_settings("PKCS12").items()]
-        self.file.write_text("\n".join(lines) + "\n")
-        command = [os.environ.get("MUIR", str(ROOT / "build" / "muir")), "format", "--standalone", "-t",
-                   "QnJva2VyIGF0dGFja2VkIQ", "-c", str(self.file)]
-        subprocess.run(command, check=True, capture_output=True, timeout=60)
+        return ["inter.broker.listener.name=PLAINTEXT", "sasl.enabled.mechanisms=PLAIN",
+                f"listener.name.sasl_plaintext.plain.sasl.jaas.config={PLAIN_MODULE} required {users};",
+                "auto.create.topics.enable=false", "offsets.topic.num.partitions=1",
+                *(f"{key}={value}" for key, value in identity.key_settings("PKCS12").items())]
 
     def start(self, outlives_us=False):
         with self.group.births(), on_processors_of("broker"):
@@ -97,7 +90,7 @@ class Attacker:
         with group.births(), on_processors_of("clients"):
             self.process = subprocess.Popen([sys.executable, str(HERE / "attackers.py"), name], stdin=subprocess.PIPE,
                                             stdout=subprocess.PIPE, text=True, preexec_fn=die_with_parent)
-        orders = {"sasl": broker.sasl_address, "tls": broker.tls_address, "topic": VICTIM_OF_BOMBS, "user": "mallory",
+        orders = {"sasl": broker.sasl_address, "tls": broker.addresses["SSL"], "topic": VICTIM_OF_BOMBS, "user": "mallory",
                   "password": USERS["mallory"], "seconds": seconds, "scale": scale}
         self.process.stdin.write(json.dumps(orders) + "\n")
         self.process.stdin.flush()

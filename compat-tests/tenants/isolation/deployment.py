@@ -2,13 +2,12 @@
 
 import pathlib
 import ssl
-import subprocess
 
-from harness.broker_process import START_SECONDS_MAX, Broker, command_of, new_cluster_id
+from harness.broker_process import Broker, new_cluster_id
 from harness.free_ports import free_ports
 from harness.proxy_process import Proxy
 from harness.security.certificates import Authority
-from harness.security.secured_broker import PLAIN_MODULE, SCRAM_MODULE
+from harness.security.sasl_broker import PLAIN_MODULE, SCRAM_MODULE
 
 # A target is the kind of the broker, and whether the tenants are those of a proxy.
 TARGETS = {"broker": ("muir", False), "proxy": ("muir", True), "proxy-kafka": ("kafka", True)}
@@ -99,8 +98,7 @@ class Deployment:
             settings |= self._listeners(TENANT_LISTENERS | OPERATOR_LISTENERS) | self._tenants()
         broker.directory.mkdir()
         broker.file.write_text("".join(f"{key}={value}\n" for key, value in settings.items()))
-        subprocess.run([*command_of(self.kind)[0], "--standalone", "-t", self.cluster_id, "-c", broker.file],
-                       cwd=broker.directory, check=True, stdout=subprocess.DEVNULL, timeout=START_SECONDS_MAX)
+        broker.format_for(self.cluster_id, ["--standalone"])
         broker.start()
         self.broker = broker
         if self.has_proxy:

@@ -1,10 +1,9 @@
 """The data directory that a released version wrote: two log directories, ACLs, users and what was served from it."""
 
 import pathlib
-import subprocess
 import typing
 
-from harness.broker_process import START_SECONDS_MAX, Broker, command_of
+from harness.broker_process import Broker
 from harness.free_ports import free_ports
 
 OPEN_TOPIC = "several-partitions"
@@ -52,9 +51,8 @@ class ReleasedDirectory:
 
     def format(self) -> None:
         self.write_settings()
-        command = [*command_of("muir")[0], "--standalone", "-t", "4L6g3nShT-eMCtK--X86sw", "-c", str(self.folder / "server.properties"),
-                   "--add-scram", f"SCRAM-SHA-512=[name={ADMIN.name},password={ADMIN.password}]"]
-        subprocess.run(command, check=True, capture_output=True, timeout=START_SECONDS_MAX)
+        self.broker("muir").format_for("4L6g3nShT-eMCtK--X86sw", [
+            "--standalone", "--add-scram", f"SCRAM-SHA-512=[name={ADMIN.name},password={ADMIN.password}]"])
 
     def broker(self, kind: str | None = None, **settings: str) -> Broker:
         """A broker on the directory, with the settings that are written there."""
