@@ -5,17 +5,17 @@ import os
 import pathlib
 import re
 import shutil
-import struct
 import subprocess
 import tempfile
 
 from harness.broker_process import Broker
-from harness.kafka_messages import Cursor, create_topic, string
-from harness.raw_connection import RawConnection, request_header
+from harness.kafka_messages import create_topic
+from harness.raw_connection import RawConnection
+from harness.schema_client import call_once
 from subjects import MUIR
 
 AUTHORIZER = {"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer"}
-CREATE_ACLS, TOPIC, LITERAL, WRITE, DESCRIBE, ALLOW = 30, 2, 3, 4, 8, 3
+TOPIC, LITERAL, WRITE, DESCRIBE, ALLOW = 2, 3, 4, 8, 3
 ACLS = 10_000
 ACLS_A_REQUEST = 1_000
 REQUESTS = 2_000
@@ -27,16 +27,9 @@ DECIDES = "muir::server::RequestContext::may("
 
 def create_acls(connection, acls):
     """(topic, principal, operation) each."""
-    body = struct.pack(">i", len(acls))
-    for topic, principal, operation in acls:
-        body += struct.pack(">b", TOPIC) + string(topic) + struct.pack(">b", LITERAL) + string(principal) + string("*")
-        body += struct.pack(">bb", operation, ALLOW)
-    answer = Cursor(connection.call(request_header(CREATE_ACLS, 1, 1) + body))
-    answer.take("ii")
-    errors = set()
-    for _ in range(answer.take("i")):
-        errors.add(answer.take("h"))
-        answer.string()
+    creations = [{"resource_type": TOPIC, "resource_name": topic, "resource_pattern_type": LITERAL, "principal": principal, "host": "*",
+                  "operation": operation, "permission_type": ALLOW} for topic, principal, operation in acls]
+    errors = {result.error_number for result in call_once(connection, "CreateAcls", 1, creations=creations).results}
     if errors != {0}:
         raise RuntimeError(f"CreateAcls answers {errors}")
 

@@ -12,16 +12,15 @@ import argparse
 import json
 import os
 import statistics
-import struct
 import subprocess
 import tempfile
 
 import subjects
-from harness.kafka_messages import create_topic, string
+from harness.kafka_messages import alter_config, create_topic
 from harness.polling import eventually
-from harness.raw_connection import RawConnection, request_header
+from harness.raw_connection import RawConnection
 
-INCREMENTAL_ALTER_CONFIGS, TOPIC_RESOURCE, SET = 44, 2, 0
+TOPIC_RESOURCE = 2
 SEGMENT_BYTES = 32 << 20
 PRACTICE = 2
 CLEAN_SECONDS_MAX = 600
@@ -33,12 +32,8 @@ SETTINGS = {**subjects.SETTINGS, "log.cleaner.backoff.ms": "100"}
 
 
 def alter_topic(connection, topic, configs):
-    body = struct.pack(">ib", 1, TOPIC_RESOURCE) + string(topic) + struct.pack(">i", len(configs))
-    for key, value in configs.items():
-        body += string(key) + struct.pack(">b", SET) + string(value)
-    answer = connection.call(request_header(INCREMENTAL_ALTER_CONFIGS, 0, 11) + body + struct.pack(">?", False))
-    error, = struct.unpack_from(">h", answer, 12)
-    assert error == 0, f"IncrementalAlterConfigs of {topic}: error {error}"
+    error = alter_config(connection, TOPIC_RESOURCE, topic, configs).error_code
+    assert error == "NONE", f"IncrementalAlterConfigs of {topic}: {error}"
 
 
 def cpu_seconds(pid):

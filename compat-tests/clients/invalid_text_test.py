@@ -8,6 +8,7 @@ import unittest
 import uuid
 
 from harness import kafka_messages as kafka
+from harness.cursor import Cursor
 from harness.polling import last_result
 from harness.raw_connection import RawConnection
 from harness.request_fields import NO_ID, NO_TAGS, array, ask, compact_array, compact_text, text
@@ -54,8 +55,8 @@ class InvalidText(unittest.TestCase):
         """The topics of the coordinator are new, or its broker is."""
         self.assertEqual(last_result(call, lambda result: result == wanted), wanted)
 
-    def ask(self, api_key: int, version: int, body: bytes, flexible: bool = False) -> kafka.Cursor:
-        return kafka.Cursor(ask(self.connection, api_key, version, body, flexible))
+    def ask(self, api_key: int, version: int, body: bytes, flexible: bool = False) -> Cursor:
+        return Cursor(ask(self.connection, api_key, version, body, flexible))
 
     def commit(self, group: bytes, note: bytes) -> int:
         """The error."""
@@ -111,7 +112,7 @@ class InvalidText(unittest.TestCase):
                 group = f"{self.tag}-of-{read}"
                 body = text(group) + struct.pack(">ii", 6000, 6000) + text("") + text("consumer") + array([text(sent) + array([])])
                 header = struct.pack(">hhi", JOIN_GROUP, 4, 7) + text(sent)
-                cursor = kafka.Cursor(self.connection.call(header + body))
+                cursor = Cursor(self.connection.call(header + body))
                 cursor.take("ii")
                 self.assertEqual(cursor.take("h"), MEMBER_ID_REQUIRED)
                 cursor.take("i"), cursor.string(), cursor.string()

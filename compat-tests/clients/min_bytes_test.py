@@ -9,6 +9,7 @@ import unittest
 import uuid
 
 from harness import kafka_messages as kafka
+from harness.cursor import Cursor
 from harness.polling import last_result
 from harness.raw_connection import RawConnection
 from harness.record_batch import record_batch
@@ -38,7 +39,7 @@ def fetch(connection: RawConnection, topic: str, wanted: list[Wanted], bytes_min
     head = struct.pack(">iiiibii", -1, int(wait_s * 1000), bytes_min, bytes_max, 0, 0, -1)
     body = head + array([text(topic) + partitions]) + array([]) + text("")
     begin = time.monotonic()
-    cursor = kafka.Cursor(ask(connection, kafka.FETCH, FETCH_VERSION, body))
+    cursor = Cursor(ask(connection, kafka.FETCH, FETCH_VERSION, body))
     took_s = time.monotonic() - begin
     cursor.take("ihii"), cursor.string()
     found = {}

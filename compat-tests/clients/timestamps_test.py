@@ -11,6 +11,7 @@ import uuid
 
 from harness import kafka_messages as kafka
 from harness.crc32c import crc32c
+from harness.cursor import Cursor
 from harness.polling import eventually
 from harness.raw_connection import RawConnection
 from harness.record_batch import varint
@@ -70,7 +71,7 @@ class Timestamps(unittest.TestCase):
             body += (struct.pack(">i", 30000) if version >= 10 else b"") + NO_TAGS
         else:
             body += array([text(topic) + array([wanted])])
-        cursor = kafka.Cursor(ask(self.connection, kafka.LIST_OFFSETS, version, body, flexible))
+        cursor = Cursor(ask(self.connection, kafka.LIST_OFFSETS, version, body, flexible))
         if version >= 2:
             cursor.take("i")
         if flexible:

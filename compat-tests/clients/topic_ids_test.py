@@ -2,7 +2,6 @@
 """Requests and fetch sessions that name a topic by the id that it had before it was deleted and created again."""
 
 import os
-import struct
 import threading
 import time
 import typing
@@ -14,10 +13,10 @@ from harness.polling import eventually, last_result
 from harness.raw_connection import RawConnection
 from harness.record_batch import record_batch
 from harness.record_reader import batches_of
-from harness.request_fields import NO_ID, NO_TAGS, ask, compact_array, compact_text, uvarint
+from harness.request_fields import NO_ID
+from harness.schema_client import call_once
 
 BOOTSTRAP = os.environ["MUIR_BOOTSTRAP"]
-OFFSET_COMMIT, OFFSET_FETCH, DELETE_TOPICS = 8, 9, 20
 UNKNOWN_TOPIC, UNKNOWN_TOPIC_ID, INCONSISTENT_TOPIC_ID = 3, 100, 103
 WAIT_S = 20
 ENDLESS_WAIT_S = 3600  # Beyond the time-out of the connection.
@@ -45,35 +44,22 @@ class Session:
     def close(self) -> None:
         self.connection.socket.close()
 
-    def topic(self, topic: bytes | str) -> bytes:
-        return topic if isinstance(topic, bytes) else compact_text(topic)
-
     def fetch(self, wanted: typing.Sequence[Wanted] = (), forgotten: typing.Sequence[Wanted] = (),
               wait_s: int = WAIT_S) -> dict[tuple[bytes | str, int], Fetched]:
         """What the response has, by topic and partition."""
-        topics = compact_array(
-            self.topic(each.topic) + compact_array(
-                [struct.pack(">iiqiqi", each.partition, -1, each.offset, -1, -1, 1 << 20) + NO_TAGS]) + NO_TAGS
-            for each in wanted)
-        gone = compact_array(self.topic(each.topic) + compact_array([struct.pack(">i", each.partition)]) + NO_TAGS for each in forgotten)
-        replica = b"" if self.version >= 15 else struct.pack(">i", -1)
-        head = replica + struct.pack(">iiibii", wait_s * 1000, 1, 1 << 20, 0, self.id, self.epoch)
-        cursor = kafka.Cursor(ask(self.connection, kafka.FETCH, self.version, head + topics + gone + compact_text("") + NO_TAGS, True))
-        error, self.id = cursor.take("ihi")[1:]
-        assert error == 0, error
-        self.epoch += 1
+        key = "topic_id" if self.version >= FIRST_BY_ID else "topic"
+        topics = [{key: one.topic, "partitions": [{"partition": one.partition, "fetch_offset": one.offset, "partition_max_bytes": 1 << 20}]}
+                  for one in wanted]
+        response = call_once(self.connection, "Fetch", self.version, max_wait_ms=wait_s * 1000, min_bytes=1, max_bytes=1 << 20,
+                             session_id=self.id, session_epoch=self.epoch, topics=topics,
+                             forgotten_topics_data=[{key: one.topic, "partitions": [one.partition]} for one in forgotten])
+        assert response.error_code == "NONE", response
+        self.id, self.epoch = response.session_id, self.epoch + 1
         found = {}
-        for _ in range(cursor.uvarint() - 1):
-            topic = cursor.take("16s") if self.version >= FIRST_BY_ID else cursor.compact_string()
-            for _ in range(cursor.uvarint() - 1):
-                partition, error, *_ = cursor.take("ihqqq")
-                assert cursor.uvarint() <= 1  # Aborted transactions.
-                cursor.take("i")
-                size = cursor.uvarint() - 1
-                found[topic, partition] = Fetched(error, len(list(batches_of(cursor.data[cursor.at:cursor.at + size]))))
-                cursor.at += size
-                cursor.tags()
-            cursor.tags()
+        for topic in response.responses:
+            for one in topic.partitions:
+                assert not one.aborted_transactions
+                found[topic[key], one.partition_index] = Fetched(one.error_number, len(list(batches_of(one.records))))
         return found
 
 
@@ -83,9 +69,6 @@ class TopicIds(unittest.TestCase):
         self.addCleanup(self.connection.socket.close)
         self.name, self.other = f"again-{uuid.uuid4().hex[:8]}", f"stays-{uuid.uuid4().hex[:8]}"
         self.old, self.stays = self.create(self.name, 2), self.create(self.other)
-
-    def ask(self, api_key: int, version: int, body: bytes) -> kafka.Cursor:
-        return kafka.Cursor(ask(self.connection, api_key, version, body, True))
 
     def create(self, topic: str, partitions: int = 1) -> bytes:
         """The id of the topic, which has one record in its partition 0."""
@@ -99,10 +82,7 @@ class TopicIds(unittest.TestCase):
         self.assertEqual(error, 0)
 
     def delete(self, topic_id: bytes) -> int:
-        body = compact_array([compact_text(None) + topic_id + NO_TAGS]) + struct.pack(">i", 30000) + NO_TAGS
-        cursor = self.ask(DELETE_TOPICS, 6, body)
-        cursor.take("i"), cursor.uvarint(), cursor.compact_string(), cursor.take("16s")
-        return cursor.take("h")
+        return call_once(self.connection, "DeleteTopics", 6, topics=[{"topic_id": topic_id}], timeout_ms=30000).responses[0].error_number
 
     def delete_and_forget(self) -> None:
         """Ends when the broker does not know the topic any more."""
@@ -111,13 +91,9 @@ class TopicIds(unittest.TestCase):
 
     def metadata(self, topic_id: bytes, topic: str | None) -> tuple[int, bytes]:
         """(error, id)"""
-        cursor = self.ask(kafka.METADATA, 12, compact_array([topic_id + compact_text(topic) + NO_TAGS]) + b"\x00\x00" + NO_TAGS)
-        cursor.take("i")
-        for _ in range(cursor.uvarint() - 1):
-            cursor.take("i"), cursor.compact_string(), cursor.take("i"), cursor.compact_string(), cursor.tags()
-        cursor.compact_string(), cursor.take("i"), cursor.uvarint()
-        error, _ = cursor.take("h"), cursor.compact_string()
-        return error, cursor.take("16s")
+        topics = [{"topic_id": topic_id, "name": topic}]
+        found = call_once(self.connection, "Metadata", 12, topics=topics, allow_auto_topic_creation=False).topics[0]
+        return found.error_number, found.topic_id
 
     def session(self, version: int, wanted: list[Wanted]) -> Session:
         session = Session(version)
@@ -180,34 +156,25 @@ class TopicIds(unittest.TestCase):
             with self.subTest(topic_id):
                 self.assertEqual(self.metadata(topic_id, None)[0], error)
                 batch = record_batch([b"x"], int(time.time() * 1000))
-                data = compact_array([struct.pack(">i", 0) + uvarint(len(batch) + 1) + batch + NO_TAGS])
-                body = compact_text(None) + struct.pack(">hi", -1, 10000) + compact_array([topic_id + data + NO_TAGS]) + NO_TAGS
-                cursor = self.ask(kafka.PRODUCE, 13, body)
-                cursor.uvarint(), cursor.take("16s"), cursor.uvarint()
-                self.assertEqual(cursor.take("ih"), (0, error))
+                data = [{"topic_id": topic_id, "partition_data": [{"index": 0, "records": batch}]}]
+                response = call_once(self.connection, "Produce", 13, acks=-1, timeout_ms=10000, topic_data=data)
+                produced = response.responses[0].partition_responses[0]
+                self.assertEqual((produced.index, produced.error_number), (0, error))
                 self.until_coordinated(topic_id, error)
-                cursor = self.ask(OFFSET_FETCH, 10, compact_array([
-                    compact_text(self.name) + compact_text(None) + struct.pack(">i", -1)
-                    + compact_array([topic_id + compact_array([struct.pack(">i", 0)]) + NO_TAGS]) + NO_TAGS]) + b"\x00" + NO_TAGS)
-                cursor.take("i"), cursor.uvarint(), cursor.compact_string(), cursor.uvarint(), cursor.take("16s"), cursor.uvarint()
-                _, offset, _ = cursor.take("iqi")
-                self.assertEqual((offset, cursor.compact_string(), cursor.take("h")), (-1 if error else 7, "", error))
+                groups = [{"group_id": self.name, "topics": [{"topic_id": topic_id, "partition_indexes": [0]}]}]
+                found = call_once(self.connection, "OffsetFetch", 10, groups=groups).groups[0].topics[0].partitions[0]
+                self.assertEqual((found.committed_offset, found.metadata, found.error_number), (-1 if error else 7, "", error))
         self.assertEqual(self.delete(self.old), UNKNOWN_TOPIC_ID)
         self.assertEqual(self.delete(new), 0)
 
     def until_coordinated(self, topic_id: bytes, error: int) -> None:
         """Commits offset 7 of partition 0, as soon as there is a coordinator."""
-        commit = compact_array([struct.pack(">iqi", 0, 7, -1) + compact_text("") + NO_TAGS])
-        body = (compact_text(self.name) + struct.pack(">i", -1) + compact_text("") + compact_text(None)
-                + compact_array([topic_id + commit + NO_TAGS]) + NO_TAGS)
-        for _ in range(300):
-            self.ask(10, 4, b"\x00" + compact_array([compact_text(self.name)]) + NO_TAGS)
-            cursor = self.ask(OFFSET_COMMIT, 10, body)
-            cursor.take("i"), cursor.uvarint(), cursor.take("16s"), cursor.uvarint()
-            if (answer := cursor.take("ih")) == (0, error):
-                return
-            time.sleep(0.1)
-        self.fail(f"still {answer}")
+        def commit() -> tuple[int, int]:
+            call_once(self.connection, "FindCoordinator", 4, coordinator_keys=[self.name])
+            topics = [{"topic_id": topic_id, "partitions": [{"partition_index": 0, "committed_offset": 7}]}]
+            result = call_once(self.connection, "OffsetCommit", 10, group_id=self.name, topics=topics).topics[0].partitions[0]
+            return result.partition_index, result.error_number
+        self.assertEqual(last_result(commit, lambda result: result == (0, error)), (0, error))
 
 
 if __name__ == "__main__":

@@ -1,9 +1,15 @@
-"""A few requests at versions without tagged fields, written and read by hand."""
+"""Common requests about one partition or topic, on a connection of the test.  Errors are numbers.
+
+Produce and Fetch are packed by hand, because tests flood a broker with them and measure their latency.
+"""
 
 import struct
 import typing
 
+from harness.cursor import Cursor
 from harness.raw_connection import RawConnection, request_header
+from harness.schema_client import call_once
+from harness.schema_messages import Fields
 
 PRODUCE, FETCH, LIST_OFFSETS, METADATA, CREATE_TOPICS, INIT_PRODUCER_ID = 0, 1, 2, 3, 19, 22
 INCREMENTAL_ALTER_CONFIGS, BROKER_RESOURCE = 44, 4
@@ -17,50 +23,6 @@ class Produced(typing.NamedTuple):
     log_append_time: int
     log_start_offset: int
     message: str | None
-
-
-class Cursor:
-    """Reads the fields of an answer in their order."""
-
-    def __init__(self, data):
-        self.data, self.at = data, 0
-
-    def take(self, form):
-        values = struct.unpack_from(">" + form, self.data, self.at)
-        self.at += struct.calcsize(">" + form)
-        return values[0] if len(values) == 1 else values
-
-    def string(self):
-        size = self.take("h")
-        if size < 0:
-            return None
-        self.at += size
-        return self.data[self.at - size:self.at].decode()
-
-    def uvarint(self):
-        value = shift = 0
-        while True:
-            byte = self.take("B")
-            value |= (byte & 0x7F) << shift
-            if byte < 0x80:
-                return value
-            shift += 7
-
-    def compact_string(self):
-        size = self.uvarint() - 1
-        if size < 0:
-            return None
-        self.at += size
-        return self.data[self.at - size:self.at].decode()
-
-    def tags(self):
-        """{tag: a cursor over its bytes}"""
-        fields = {}
-        for _ in range(self.uvarint()):
-            tag, size = self.uvarint(), self.uvarint()
-            fields[tag] = Cursor(self.data[self.at:self.at + size])
-            self.at += size
-        return fields
 
 
 def string(text):
@@ -105,37 +67,33 @@ def fetch(connection, topic, partition, offset, bytes_max=1 << 20):
 
 def init_producer_id(connection):
     """(error, producer id, producer epoch)"""
-    answer = connection.call(request_header(INIT_PRODUCER_ID, 0, 8) + struct.pack(">hi", -1, 60000))
-    cursor = Cursor(answer)
-    cursor.take("ii")
-    return cursor.take("hqh")
+    response = call_once(connection, "InitProducerId", 0, transactional_id=None, transaction_timeout_ms=60000)
+    return response.error_number, response.producer_id, response.producer_epoch
 
 
 def offset_at(connection, topic, partition, timestamp):
     """(error, offset); LATEST and EARLIEST are the ends of the log."""
-    body = struct.pack(">ii", -1, 1) + string(topic) + struct.pack(">iiq", 1, partition, timestamp)
-    cursor = Cursor(connection.call(request_header(LIST_OFFSETS, LIST_OFFSETS_VERSION, 9) + body))
-    cursor.take("ii"), cursor.string(), cursor.take("ii")
-    error, _, offset = cursor.take("hqq")
-    return error, offset
+    topics = [{"name": topic, "partitions": [{"partition_index": partition, "timestamp": timestamp}]}]
+    found = call_once(connection, "ListOffsets", LIST_OFFSETS_VERSION, replica_id=-1, topics=topics).topics[0].partitions[0]
+    return found.error_number, found.offset
 
 
 def create_topic(connection, topic, partitions=1, configs=None, replicas=1):
     """The error of the topic."""
-    settings = b"".join(string(key) + string(value) for key, value in (configs or {}).items())
-    body = (struct.pack(">i", 1) + string(topic) + struct.pack(">ihii", partitions, replicas, 0, len(configs or {})) + settings
-            + struct.pack(">i?", 30000, False))
-    cursor = Cursor(connection.call(request_header(CREATE_TOPICS, 2, 10) + body))
-    cursor.take("iii"), cursor.string()
-    return cursor.take("h")
+    topics = [{"name": topic, "num_partitions": partitions, "replication_factor": replicas,
+               "configs": [{"name": key, "value": value} for key, value in (configs or {}).items()]}]
+    return call_once(connection, "CreateTopics", 2, topics=topics, timeout_ms=30000).topics[0].error_number
+
+
+def alter_config(connection: RawConnection, resource_type: int, name: str, values: typing.Mapping[str, str | None]) -> Fields:
+    """Returns the result for the resource.  None removes a setting."""
+    configs = [{"name": key, "config_operation": int(value is None), "value": value} for key, value in values.items()]
+    resources = [{"resource_type": resource_type, "resource_name": name, "configs": configs}]
+    return call_once(connection, "IncrementalAlterConfigs", 0, resources=resources).responses[0]
 
 
 def alter_broker_config(connection: RawConnection, values: dict[str, str | None],
                         broker: str = "") -> tuple[int, str | None]:
     """(error, message); without `broker` the settings of all.  None removes a setting."""
-    settings = b"".join(string(key) + struct.pack(">b", int(value is None)) +
-                        (struct.pack(">h", -1) if value is None else string(value)) for key, value in values.items())
-    body = struct.pack(">ib", 1, BROKER_RESOURCE) + string(broker) + struct.pack(">i", len(values)) + settings + b"\0"
-    cursor = Cursor(connection.call(request_header(INCREMENTAL_ALTER_CONFIGS, 0, 11) + body))
-    cursor.take("iii")
-    return cursor.take("h"), cursor.string()
+    result = alter_config(connection, BROKER_RESOURCE, broker, values)
+    return result.error_number, result.error_message

@@ -1,9 +1,10 @@
-"""Requests that name many partitions at once, for brokers that host thousands."""
+"""Requests that name many partitions at once, for brokers that host thousands.  They are packed by hand, because they are timed."""
 
 import struct
 import time
 
 from harness import kafka_messages as kafka
+from harness.cursor import Cursor
 from harness.polling import eventually
 from harness.raw_connection import request_header
 
@@ -29,7 +30,7 @@ def create(connection, topics):
     for name, partitions in topics:
         body += kafka.string(name) + struct.pack(">ihii", partitions, 1, 0, 0)
     body += struct.pack(">i?", TIMEOUT_MS, False)
-    cursor = kafka.Cursor(connection.call(request_header(kafka.CREATE_TOPICS, 2, 10) + body))
+    cursor = Cursor(connection.call(request_header(kafka.CREATE_TOPICS, 2, 10) + body))
     cursor.take("ii")
     errors = {}
     for _ in range(cursor.take("i")):
@@ -42,7 +43,7 @@ def create(connection, topics):
 def delete(connection, topics):
     """{topic: error} of those that were not deleted."""
     body = struct.pack(">i", len(topics)) + b"".join(kafka.string(name) for name, _ in topics)
-    cursor = kafka.Cursor(connection.call(request_header(DELETE_TOPICS, 1, 11) + body + struct.pack(">i", TIMEOUT_MS)))
+    cursor = Cursor(connection.call(request_header(DELETE_TOPICS, 1, 11) + body + struct.pack(">i", TIMEOUT_MS)))
     cursor.take("ii")
     errors = {cursor.string(): cursor.take("h") for _ in range(cursor.take("i"))}
     return {name: error for name, error in errors.items() if error != 0}
@@ -60,7 +61,7 @@ def ends(connection, topics):
     """{(topic, partition): (error, end of its log)}"""
     body = struct.pack(">i", -1) + _by_partition(topics, lambda _, partition: struct.pack(">iq", partition, kafka.LATEST))
     request = request_header(kafka.LIST_OFFSETS, kafka.LIST_OFFSETS_VERSION, 9) + body
-    cursor = kafka.Cursor(connection.call(request))
+    cursor = Cursor(connection.call(request))
     cursor.take("i")
     found = {}
     for _ in range(cursor.take("i")):
@@ -86,7 +87,7 @@ def produce(connection, topics, records_of, acks=-1):
         return struct.pack(">ii", partition, len(records)) + records
 
     body = struct.pack(">hhi", -1, acks, TIMEOUT_MS) + _by_partition(topics, of_one)
-    cursor = kafka.Cursor(connection.call(request_header(kafka.PRODUCE, 3, 7) + body))
+    cursor = Cursor(connection.call(request_header(kafka.PRODUCE, 3, 7) + body))
     cursor.take("i")
     errors = {}
     for _ in range(cursor.take("i")):
@@ -101,7 +102,7 @@ def fetch(connection, topics):
     """{(topic, partition): (error, bytes of the records)} from the beginning of each."""
     body = struct.pack(">iiiib", -1, 0, 0, FETCH_BYTES_MAX, 0)
     body += _by_partition(topics, lambda _, partition: struct.pack(">iqi", partition, 0, 1 << 20))
-    cursor = kafka.Cursor(connection.call(request_header(FETCH, 4, 12) + body))
+    cursor = Cursor(connection.call(request_header(FETCH, 4, 12) + body))
     cursor.take("ii")
     found = {}
     for _ in range(cursor.take("i")):

@@ -48,6 +48,37 @@ def errors_in(value: Any) -> set[str]:
     return own.union(*(errors_in(part) for part in value.values() if isinstance(part, (list, dict))))
 
 
+def request_frame(name: str, version: int, correlation_id: int = 1, client_id: str = "raw", /, **request: Any) -> bytes:
+    """Returns a request with its header, without its length."""
+    api = APIS[name]
+    header = request_header(api.key, version, correlation_id, client_id)
+    return header + b"\0" * is_flexible(api.request, version) + Codec(api.request, version).encode(request)
+
+
+def _response_to(sent: bytes, api: Api, version: int, received: bytes) -> Fields:
+    if received[:4] != sent[4:8]:
+        raise AssertionError(f"{api.name} v{version} got the response to another request: {shortened(received)}")
+    body = received[5 if is_flexible(api.response, version) and api.name != "ApiVersions" else 4:]
+    is_unsupported = api.name == "ApiVersions" and body.startswith(b"\x00\x23")  # That response has version 0.
+    return Codec(api.response, 0 if is_unsupported else version).decode(body)
+
+
+def try_call(connection: RawConnection, name: str, version: int, /, **request: Any) -> Fields | None:
+    """Sends a request once, on a connection that the test controls.  Returns None if the server closes it."""
+    api = APIS[name]
+    sent = request_frame(name, version, api.key, **request)  # With this correlation id, a response of another API is noticed.
+    received = connection.call(sent)
+    return None if received is None else _response_to(sent, api, version, received)
+
+
+def call_once(connection: RawConnection, name: str, version: int, /, **request: Any) -> Fields:
+    """Like try_call(), but raises ConnectionError if the server closes the connection."""
+    response = try_call(connection, name, version, **request)
+    if response is None:
+        raise ConnectionError(f"the server closed the connection on {name} v{version}")
+    return response
+
+
 class Client:
     """One connection, which is opened again after the server has closed it."""
 
@@ -80,10 +111,8 @@ class Client:
 
     def frame(self, name: str, version: int, /, **request: Any) -> bytes:
         """Returns a request with its header and a new correlation id."""
-        api = APIS[name]
         self._correlation_id += 1
-        header = request_header(api.key, version, self._correlation_id, self.client_id)
-        return header + b"\0" * is_flexible(api.request, version) + Codec(api.request, version).encode(request)
+        return request_frame(name, version, self._correlation_id, self.client_id, **request)
 
     def call(self, name: str, version: int | None = None, /, **request: Any) -> Fields | None:
         """Returns the response, or None if the server closes the connection.  The default version is the highest."""
@@ -132,9 +161,4 @@ class Client:
         if received is None:
             self.close()
             return Exchange(api, version, request, sent, None, b"")
-        if received[:4] != sent[4:8]:
-            raise AssertionError(f"{api.name} v{version} got the response to another request: {shortened(received)}")
-        body = received[5 if is_flexible(api.response, version) and api.name != "ApiVersions" else 4:]
-        is_unsupported = api.name == "ApiVersions" and body.startswith(b"\x00\x23")  # That response has version 0.
-        response = Codec(api.response, 0 if is_unsupported else version).decode(body)
-        return Exchange(api, version, request, sent, response, received)
+        return Exchange(api, version, request, sent, _response_to(sent, api, version, received), received)

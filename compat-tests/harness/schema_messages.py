@@ -6,7 +6,7 @@ import struct
 from collections.abc import Iterator
 from typing import Any
 
-from harness.kafka_messages import Cursor
+from harness.cursor import Cursor
 from harness.paths import ROOT
 from harness.request_fields import NO_ID, uvarint
 from notation import Field, Message, Struct, Versions, parse
@@ -15,11 +15,16 @@ NUMBERS = {"bool": "?", "int8": "b", "int16": "h", "uint16": "H", "int32": "i", 
            "float64": "d"}
 ERROR_NAMES = {int(code): name for name, code in
                re.findall(r"^  ([A-Z_]+) = (-?\d+),", (ROOT / "wire/codec/error_code.h").read_text(), re.MULTILINE)}
+ERROR_NUMBERS = {name: code for code, name in ERROR_NAMES.items()}
 UNKNOWN_TAGS = "unknown_tags"
 
 
 class Fields(dict[str, Any]):
     """A decoded struct.  Error codes are their names; a tagged field that was not sent is missing."""
+
+    @property
+    def error_number(self) -> int:
+        return ERROR_NUMBERS[self["error_code"]]
 
     def __getattr__(self, name: str) -> Any:
         try:

@@ -8,7 +8,8 @@ import struct
 import tempfile
 import unittest
 
-from harness.kafka_messages import FETCH, METADATA, PRODUCE, Cursor, produce_request, string
+from harness.cursor import Cursor
+from harness.kafka_messages import FETCH, METADATA, PRODUCE, produce_request, string
 from harness.polling import SECONDS_MAX, eventually
 from harness.proxy_process import Proxy, Settings
 from harness.raw_connection import API_VERSIONS, RawConnection, api_versions_request, request_header

@@ -10,7 +10,8 @@ import time
 import unittest
 
 from harness.broker_process import Broker
-from harness.kafka_messages import FETCH, Cursor, create_topic, produce_request, string
+from harness.cursor import Cursor
+from harness.kafka_messages import FETCH, create_topic, produce_request, string
 from harness.polling import SECONDS_MAX, eventually
 from harness.proxy_process import RELOADED, Proxy, ProxyRefusal, Settings
 from harness.raw_connection import RawConnection, request_header

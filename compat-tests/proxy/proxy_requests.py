@@ -3,7 +3,8 @@
 import struct
 import typing
 
-from harness.kafka_messages import METADATA, Cursor
+from harness.cursor import Cursor
+from harness.kafka_messages import METADATA
 from harness.raw_connection import RawConnection, request_header
 
 

@@ -10,7 +10,8 @@ import time
 import unittest
 
 from harness import kafka_messages as kafka
-from harness.kafka_messages import Cursor, string
+from harness.cursor import Cursor
+from harness.kafka_messages import string
 from harness.polling import eventually, last_result
 from harness.raw_connection import RawConnection, request_header
 from harness.record_batch import record_batch

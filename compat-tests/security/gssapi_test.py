@@ -8,7 +8,6 @@ import fcntl
 import os
 import pathlib
 import select
-import struct
 import subprocess
 import tempfile
 import time
@@ -16,12 +15,13 @@ import unittest
 import unittest.mock
 
 from harness.broker_process import Broker, muir_program
-from harness.kafka_messages import Cursor
+from harness.cursor import Cursor
 from harness.paths import COMPAT
-from harness.raw_connection import RawConnection, request_header
+from harness.raw_connection import RawConnection
+from harness.schema_client import request_frame
 from harness.security.kdc import Kdc
 from harness.security.logins import KINDS, all_ok, java_logins, keytab_login, run
-from harness.security.raw_login import SASL_AUTHENTICATE, SASL_AUTHENTICATION_FAILED, authenticate, handshake, metadata_request
+from harness.security.raw_login import SASL_AUTHENTICATION_FAILED, authenticate, handshake, metadata_request
 from harness.test_cache import python_environment
 from security.gss_client import INTEGRITY, GssClient
 
@@ -228,7 +228,7 @@ class ReplayCache(unittest.TestCase):
         return connection
 
     def begin(self, connection, token):
-        connection.send(request_header(SASL_AUTHENTICATE, 1, 6) + struct.pack(">i", len(token)) + token)
+        connection.send(request_frame("SaslAuthenticate", 1, 6, auth_bytes=token))
 
     def test_a_login_that_waits_holds_up_nobody_else(self):
         self.start(login_seconds_max=60)

@@ -9,11 +9,13 @@ import tempfile
 import unittest
 
 from harness.broker_process import Broker
-from harness.kafka_messages import Cursor, alter_broker_config, create_topic, string
+from harness.cursor import Cursor
+from harness.kafka_messages import alter_broker_config, create_topic, string
 from harness.polling import SECONDS_MAX, eventually
 from harness.raw_connection import RawConnection, request_header
+from harness.schema_client import request_frame
 from harness.security.java_clients import java_clients
-from harness.security.raw_login import SASL_AUTHENTICATE, SASL_AUTHENTICATION_FAILED, authenticate, handshake, log_in, plain
+from harness.security.raw_login import SASL_AUTHENTICATION_FAILED, authenticate, handshake, log_in, plain
 from harness.security.sasl_broker import PLAIN_MODULE, add_scram
 from security.directory import add_to_sasldb, ldap_daemons
 
@@ -64,7 +66,7 @@ class PlainVerifier(unittest.TestCase):
         connection = self.connect("LDAP", broker)
         self.assertEqual(handshake(connection, "PLAIN")[0], 0)
         token = plain("alice", PASSWORDS["alice"])
-        connection.send(request_header(SASL_AUTHENTICATE, 1, 6) + struct.pack(">i", len(token)) + token)
+        connection.send(request_frame("SaslAuthenticate", 1, 6, auth_bytes=token))
         return connection
 
     def test_a_user_of_ldap_logs_in(self) -> None:

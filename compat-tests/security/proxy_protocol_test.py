@@ -11,7 +11,8 @@ import time
 import unittest
 
 from harness.broker_process import Broker
-from harness.kafka_messages import Cursor, string
+from harness.cursor import Cursor
+from harness.kafka_messages import string
 from harness.polling import SECONDS_MAX, eventually
 from harness.raw_connection import RawConnection, api_versions_request, request_header
 from harness.security.certificates import Authority

@@ -8,7 +8,7 @@ import tempfile
 import time
 import unittest
 
-from harness.kafka_messages import Cursor
+from harness.cursor import Cursor
 from harness.polling import eventually
 from harness.raw_connection import RawConnection, api_versions_request, request_header
 from harness.security.raw_login import (ILLEGAL_SASL_STATE, SASL_AUTHENTICATION_FAILED, UNSUPPORTED_SASL_MECHANISM, Scram, authenticate,

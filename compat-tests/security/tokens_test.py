@@ -84,7 +84,7 @@ class Tokens(unittest.TestCase):
 
     def test_every_version_makes_shows_renews_and_ends_a_token(self):
         alice = self.connect("alice")
-        for version in raw_tokens.VERSIONS[raw_tokens.CREATE]:
+        for version in raw_tokens.CREATE_VERSIONS:
             with self.subTest(version=version):
                 before = int(time.time() * 1000)
                 made = create(alice, ["User:bob", "User:carol"], version=version)

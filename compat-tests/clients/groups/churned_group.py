@@ -11,7 +11,8 @@ from clients.groups.member_hosts import Host
 from clients.groups.topic_records import leaders_of, read_topic
 from harness import group_messages
 from harness.cluster.cluster import Cluster
-from harness.kafka_messages import LATEST, Cursor, offset_at
+from harness.cursor import Cursor
+from harness.kafka_messages import LATEST, offset_at
 from harness.raw_connection import RawConnection
 
 TOPIC = "numbers"

@@ -10,7 +10,8 @@ from collections.abc import Iterator
 from clients.groups.group_history import NONE, History
 from harness.cluster.cluster import Cluster
 from harness.cluster.cluster_state import partitions_of
-from harness.kafka_messages import Cursor, fetch, produce
+from harness.cursor import Cursor
+from harness.kafka_messages import fetch, produce
 from harness.raw_connection import RawConnection
 from harness.record_batch import record_batch
 from harness.record_reader import HEADER

@@ -13,7 +13,8 @@ from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
 from harness.cluster.cluster import Cluster
-from harness.kafka_messages import Cursor, create_topic, produce
+from harness.cursor import Cursor
+from harness.kafka_messages import create_topic, produce
 from harness.raw_connection import RawConnection
 from harness.record_batch import record_batch
 from harness.record_reader import HEADER, values_of

@@ -4,7 +4,6 @@
 import os
 import pathlib
 import resource
-import struct
 import tempfile
 import time
 import unittest
@@ -12,14 +11,14 @@ import unittest
 from faults.cluster.long_form import long_form
 from harness.cluster.cluster import Cluster
 from harness.cluster.cluster_state import delete_topic
-from harness.kafka_messages import EARLIEST, LATEST, Cursor, create_topic, fetch, offset_at, produce, produce_request, produced, string
+from harness.kafka_messages import EARLIEST, LATEST, create_topic, fetch, offset_at, produce, produce_request, produced
 from harness.polling import eventually
-from harness.raw_connection import RawConnection, request_header
+from harness.raw_connection import RawConnection
 from harness.record_batch import record_batch
 from harness.record_reader import batches_of
+from harness.schema_client import call_once, request_frame
 
 TOPIC = "orders"
-METADATA, DELETE_RECORDS = 3, 21
 MIB = 1 << 20
 LARGE_BYTES = 400_000  # Two of them fill a segment.
 SMALL_SEGMENTS = {"segment.bytes": str(MIB)}
@@ -32,10 +31,8 @@ SMALL, LARGE = record_batch([b"small"], 0), record_batch([bytes(LARGE_BYTES)], 0
 
 
 def delete_records(connection: RawConnection, partition: int, offset: int) -> int:
-    body = struct.pack(">i", 1) + string(TOPIC) + struct.pack(">iiqi", 1, partition, offset, 30000)
-    cursor = Cursor(connection.call(request_header(DELETE_RECORDS, 0, 1) + body))
-    cursor.take("iii"), cursor.string(), cursor.take("iiq")
-    return int(cursor.take("h"))
+    topics = [{"name": TOPIC, "partitions": [{"partition_index": partition, "offset": offset}]}]
+    return call_once(connection, "DeleteRecords", 0, topics=topics, timeout_ms=30000).topics[0].partitions[0].error_number
 
 
 class Durability(unittest.TestCase):
@@ -130,7 +127,7 @@ class Durability(unittest.TestCase):
     def test_a_checkpoint_that_cannot_be_written_fails_its_directory(self) -> None:
         self.start(OFTEN)  # No checkpoint is written before there is a partition.
         (self.node.data / "replication-offset-checkpoint.tmp").mkdir()
-        self.connection.send(request_header(METADATA, 1, 1) + struct.pack(">i", 1) + string(TOPIC))  # Creates it.
+        self.connection.send(request_frame("Metadata", 1, topics=[{"name": TOPIC}]))  # Creates it.
         self.assertEqual(self.node.process.wait(timeout=60), 1)
         self.assertIn("Took log directory offline", self.node.log.read_text())
 

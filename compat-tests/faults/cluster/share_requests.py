@@ -1,14 +1,13 @@
 """The requests of share groups and their coordinator (KIP-932), for one topic at a time."""
 
-import struct
 import typing
 
-from harness.kafka_messages import Cursor
-from harness.raw_connection import RawConnection, request_header
+from harness.raw_connection import RawConnection
+from harness.schema_client import call_once
+from harness.schema_messages import Fields
 
-DELETE_GROUPS, SHARE_GROUP_HEARTBEAT, READ_STATE, WRITE_STATE, DESCRIBE_OFFSETS, ALTER_OFFSETS = 42, 76, 84, 85, 90, 91
 SECONDS_MAX = 60
-NO_TAGS = b"\0"
+BATCH_FIELDS = ("first_offset", "last_offset", "delivery_state", "delivery_count")
 
 Batch = tuple[int, int, int, int]  # First offset, last offset, delivery state, delivery count.
 
@@ -25,87 +24,51 @@ class State(typing.NamedTuple):
     batches: list[Batch]
 
 
-def text(value: str) -> bytes:
-    return bytes([len(value) + 1]) + value.encode()
-
-
-def structs(*items: bytes) -> bytes:
-    return bytes([len(items) + 1]) + b"".join(item + NO_TAGS for item in items)
-
-
-def call(address: str, api: int, version: int, body: bytes) -> Cursor:
+def call(address: str, name: str, version: int, /, **request: typing.Any) -> Fields:
     with RawConnection(address, SECONDS_MAX) as connection:
-        cursor = Cursor(connection.call(request_header(api, version, 1) + NO_TAGS + body + NO_TAGS))
-    cursor.take("i"), cursor.tags()
-    return cursor
-
-
-def error_of(cursor: Cursor) -> int:
-    """Reads an error code and its message."""
-    error = int(cursor.take("h"))
-    cursor.compact_string()
-    return error
+        return call_once(connection, name, version, **request)
 
 
 def heartbeat(address: str, group: str, epoch: int, topic: str) -> tuple[int, Heartbeat]:
-    cursor = call(address, SHARE_GROUP_HEARTBEAT, 1, text(group) + text("m") + struct.pack(">i", epoch) + b"\0\x02" + text(topic))
-    cursor.take("i")
-    error = error_of(cursor)
-    cursor.compact_string()
-    epoch, _, has_assignment = cursor.take("iib")
-    if has_assignment < 0 or cursor.uvarint() == 1:
-        return error, Heartbeat(epoch, b"", [])
-    topic_id = cursor.take("16s")
-    return error, Heartbeat(epoch, topic_id, sorted(cursor.take("i") for _ in range(cursor.uvarint() - 1)))
+    response = call(address, "ShareGroupHeartbeat", 1, group_id=group, member_id="m", member_epoch=epoch, subscribed_topic_names=[topic])
+    if not response.assignment or not response.assignment.topic_partitions:
+        return response.error_number, Heartbeat(response.member_epoch, b"", [])
+    assigned = response.assignment.topic_partitions[0]
+    return response.error_number, Heartbeat(response.member_epoch, assigned.topic_id, sorted(assigned.partitions))
 
 
 def alter_offsets(address: str, group: str, topic: str, offsets: dict[int, int]) -> tuple[int, list[int]]:
     """Returns the errors of the request and of the partitions."""
-    partitions = structs(*(struct.pack(">iq", *pair) for pair in offsets.items()))
-    cursor = call(address, ALTER_OFFSETS, 0, text(group) + structs(text(topic) + partitions))
-    cursor.take("i")
-    if error := error_of(cursor):
-        return error, []
-    cursor.uvarint(), cursor.compact_string(), cursor.take("16s")
-    return 0, [(cursor.take("i"), error_of(cursor), cursor.tags())[1] for _ in range(cursor.uvarint() - 1)]
+    partitions = [{"partition_index": index, "start_offset": offset} for index, offset in offsets.items()]
+    response = call(address, "AlterShareGroupOffsets", 0, group_id=group, topics=[{"topic_name": topic, "partitions": partitions}])
+    return response.error_number, [] if response.error_number else [one.error_number for one in response.responses[0].partitions]
 
 
 def describe_offsets(address: str, group: str, topic: str, count: int) -> dict[int, tuple[int, int]]:
     """Returns the start offset and the lag of the first `count` partitions."""
-    indexes = bytes([count + 1]) + struct.pack(f">{count}i", *range(count))
-    cursor = call(address, DESCRIBE_OFFSETS, 1, structs(text(group) + structs(text(topic) + indexes)))
-    cursor.take("i"), cursor.uvarint(), cursor.compact_string()
-    found = {}
-    if cursor.uvarint() > 1:
-        cursor.compact_string(), cursor.take("16s")
-        for _ in range(cursor.uvarint() - 1):
-            index, start_offset, _, lag = cursor.take("iqiq")
-            error_of(cursor), cursor.tags()
-            found[index] = (start_offset, lag)
-    return found
+    groups = [{"group_id": group, "topics": [{"topic_name": topic, "partitions": range(count)}]}]
+    topics = call(address, "DescribeShareGroupOffsets", 1, groups=groups).groups[0].topics
+    return {row.partition_index: (row.start_offset, row.lag) for one in topics for row in one.partitions}
 
 
 def delete_group(address: str, group: str) -> tuple[int, None]:
-    cursor = call(address, DELETE_GROUPS, 2, b"\x02" + text(group))
-    cursor.take("i"), cursor.uvarint(), cursor.compact_string()
-    return cursor.take("h"), None
+    return call(address, "DeleteGroups", 2, groups_names=[group]).results[0].error_number, None
 
 
-def call_state(address: str, api: int, version: int, group: str, topic_id: bytes, partition: bytes) -> tuple[int, Cursor]:
-    cursor = call(address, api, version, text(group) + structs(topic_id + structs(partition)))
-    cursor.uvarint(), cursor.take("16s"), cursor.uvarint(), cursor.take("i")
-    return error_of(cursor), cursor
+def call_state(address: str, name: str, version: int, group: str, topic_id: bytes, **fields: typing.Any) -> Fields:
+    """Returns the result for the one partition."""
+    return call(address, name, version, group_id=group, topics=[{"topic_id": topic_id, "partitions": [fields]}]).results[0].partitions[0]
 
 
 def read_state(address: str, group: str, topic_id: bytes, partition: int) -> tuple[int, State]:
-    error, cursor = call_state(address, READ_STATE, 0, group, topic_id, struct.pack(">ii", partition, 0))
-    epoch, start_offset = cursor.take("iq")
-    return error, State(epoch, start_offset, [(cursor.take("qqbh"), cursor.tags())[0] for _ in range(cursor.uvarint() - 1)])
+    found = call_state(address, "ReadShareGroupState", 0, group, topic_id, partition=partition)
+    batches = [(one.first_offset, one.last_offset, one.delivery_state, one.delivery_count) for one in found.state_batches]
+    return found.error_number, State(found.state_epoch, found.start_offset, batches)
 
 
 def write_state(address: str, group: str, topic_id: bytes, partition: int, state: State) -> tuple[int, None]:
     """Counts every record of the batches as finished."""
     finished = sum(last - first + 1 for first, last, _, _ in state.batches)
-    fields = struct.pack(">iiiqi", partition, state.epoch, 0, state.start_offset, finished)
-    batches = structs(*(struct.pack(">qqbh", *batch) for batch in state.batches))
-    return call_state(address, WRITE_STATE, 1, group, topic_id, fields + batches)[0], None
+    batches = [dict(zip(BATCH_FIELDS, batch, strict=True)) for batch in state.batches]
+    return call_state(address, "WriteShareGroupState", 1, group, topic_id, partition=partition, state_epoch=state.epoch,
+                      start_offset=state.start_offset, delivery_complete_count=finished, state_batches=batches).error_number, None

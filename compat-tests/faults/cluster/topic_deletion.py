@@ -2,19 +2,17 @@
 
 import concurrent.futures
 import contextlib
-import struct
 import time
 from collections.abc import Callable, Iterator
 
 from harness.cluster.cluster import Cluster
 from harness.cluster.cluster_state import delete_topic, partitions_of
 from harness.group_messages import call, committed_offsets, coordinator_of, expect_no_error
-from harness.kafka_messages import create_topic, string
+from harness.kafka_messages import create_topic
 from harness.polling import eventually
 from harness.raw_connection import RawConnection
 
 TOPIC, GROUPS = "deleted-during-a-fault", [f"group-{number}" for number in range(6)]
-OFFSET_COMMIT = 8
 UNKNOWN_TOPIC_OR_PARTITION, TOPIC_ALREADY_EXISTS = 3, 36
 SECONDS_MAX = 90
 
@@ -29,10 +27,9 @@ def keep_trying(what: str, is_so: Callable[[], bool]) -> None:
 
 
 def commit_offset(address: str, group: str) -> bool:
-    body = string(group) + struct.pack(">i", -1) + string("") + struct.pack(">qi", -1, 1) + string(TOPIC)
-    cursor = call(coordinator_of(address, group), OFFSET_COMMIT, 2, body + struct.pack(">iiq", 1, 0, 1) + string(""))
-    cursor.take("i"), cursor.string()
-    expect_no_error("OffsetCommit", cursor.take("iih")[2])
+    topics = [{"name": TOPIC, "partitions": [{"partition_index": 0, "committed_offset": 1}]}]
+    response = call(coordinator_of(address, group), "OffsetCommit", 2, group_id=group, topics=topics)
+    expect_no_error("OffsetCommit", response.topics[0].partitions[0])
     return True
 
 

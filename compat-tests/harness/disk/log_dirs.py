@@ -2,17 +2,15 @@
 
 import json
 import pathlib
-import struct
 import subprocess
 import typing
 
 from harness.broker_process import Broker
-from harness.kafka_messages import Cursor, string
 from harness.paths import HARNESS
 from harness.polling import last_result
-from harness.raw_connection import RawConnection, request_header
+from harness.raw_connection import RawConnection
+from harness.schema_client import call_once
 
-ALTER_REPLICA_LOG_DIRS, DESCRIBE_LOG_DIRS, METADATA = 34, 35, 3
 JAVA = HARNESS / "run-java"
 TOOL = "org.apache.kafka.tools.reassign.ReassignPartitionsCommand"
 
@@ -33,30 +31,20 @@ def make_broker(folder, directories, **settings):
 
 def describe(connection):
     """({directory: error}, {(topic, partition): [Replica, ...]})"""
-    answer = connection.call(request_header(DESCRIBE_LOG_DIRS, 1, 5) + struct.pack(">i", -1))
-    cursor = Cursor(answer)
-    cursor.take("ii")
     errors, replicas = {}, {}
-    for _ in range(cursor.take("i")):
-        error = cursor.take("h")
-        directory = cursor.string()
-        errors[directory] = error
-        for _ in range(cursor.take("i")):
-            topic = cursor.string()
-            for _ in range(cursor.take("i")):
-                partition, size, lag, is_future = cursor.take("iqq?")
-                replicas.setdefault((topic, partition), []).append(Replica(directory, size, lag, is_future))
+    for result in call_once(connection, "DescribeLogDirs", 1, topics=None).results:
+        errors[result.log_dir] = result.error_number
+        for topic in result.topics:
+            for one in topic.partitions:
+                replica = Replica(result.log_dir, one.partition_size, one.offset_lag, one.is_future_key)
+                replicas.setdefault((topic.name, one.partition_index), []).append(replica)
     return errors, replicas
 
 
 def alter(connection, directory, topic, partition):
     """The error of AlterReplicaLogDirs for one partition."""
-    body = struct.pack(">i", 1) + string(str(directory)) + struct.pack(">i", 1) + string(topic)
-    answer = connection.call(request_header(ALTER_REPLICA_LOG_DIRS, 1, 6) + body + struct.pack(">ii", 1, partition))
-    cursor = Cursor(answer)
-    cursor.take("iii"), cursor.string()
-    cursor.take("ii")
-    return cursor.take("h")
+    dirs = [{"path": str(directory), "topics": [{"name": topic, "partitions": [partition]}]}]
+    return call_once(connection, "AlterReplicaLogDirs", 1, dirs=dirs).results[0].partitions[0].error_number
 
 
 def wait_until_in(address, wanted, seconds):
@@ -71,18 +59,9 @@ def wait_until_in(address, wanted, seconds):
 
 def leader_of(connection, topic, partition):
     """The leader's node id as Metadata v1 has it; -1 where there is none."""
-    cursor = Cursor(connection.call(request_header(METADATA, 1, 7) + struct.pack(">i", 1) + string(topic)))
-    cursor.take("i")
-    for _ in range(cursor.take("i")):
-        cursor.take("i"), cursor.string(), cursor.take("i"), cursor.string()
-    cursor.take("ii"), cursor.take("h"), cursor.string(), cursor.take("B")
-    for _ in range(cursor.take("i")):
-        _, index, leader = cursor.take("hii")
-        for _ in range(2):
-            for _ in range(cursor.take("i")):
-                cursor.take("i")
-        if index == partition:
-            return leader
+    for one in call_once(connection, "Metadata", 1, topics=[{"name": topic}]).topics[0].partitions:
+        if one.partition_index == partition:
+            return one.leader_id
     raise AssertionError(f"no partition {topic}-{partition}")
 
 

@@ -8,8 +8,9 @@ import subprocess
 from collections.abc import Sequence
 
 from harness.broker_process import muir_program
+from harness.cursor import Cursor
 from harness.free_ports import free_ports
-from harness.kafka_messages import CREATE_TOPICS, Cursor, string
+from harness.kafka_messages import CREATE_TOPICS, string
 from harness.raw_connection import RawConnection, request_header
 
 TENANT = "acme"

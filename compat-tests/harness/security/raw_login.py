@@ -1,43 +1,28 @@
-"""The requests of a login, and PLAIN and SCRAM as a client speaks them, byte by byte."""
+"""The requests of a login, and PLAIN and SCRAM as a client speaks them."""
 
 import base64
 import hashlib
 import hmac
-import struct
 
-from harness.kafka_messages import Cursor, string
-from harness.raw_connection import request_header
+from harness.schema_client import request_frame, try_call
 
-METADATA, SASL_HANDSHAKE, SASL_AUTHENTICATE = 3, 17, 36
 ILLEGAL_SASL_STATE, UNSUPPORTED_SASL_MECHANISM, SASL_AUTHENTICATION_FAILED = 34, 33, 58
 
 
 def metadata_request():
-    return request_header(METADATA, 1, 9) + struct.pack(">i", 0)
+    return request_frame("Metadata", 1, 9, topics=[])
 
 
 def handshake(connection, mechanism, version=1):
     """(error, mechanisms); None if the broker closed the connection."""
-    answer = connection.call(request_header(SASL_HANDSHAKE, version, 5) + string(mechanism))
-    if answer is None:
-        return None
-    cursor = Cursor(answer)
-    assert cursor.take("i") == 5
-    error, count = cursor.take("hi")
-    return error, [cursor.string() for _ in range(count)]
+    response = try_call(connection, "SaslHandshake", version, mechanism=mechanism)
+    return None if response is None else (response.error_number, response.mechanisms)
 
 
 def authenticate(connection, token):
     """(error, message, bytes, session lifetime in milliseconds); None if the broker closed the connection."""
-    answer = connection.call(request_header(SASL_AUTHENTICATE, 1, 6) + struct.pack(">i", len(token)) + token)
-    if answer is None:
-        return None
-    cursor = Cursor(answer)
-    assert cursor.take("i") == 6
-    error, message, size = cursor.take("h"), cursor.string(), cursor.take("i")
-    said = cursor.data[cursor.at:cursor.at + size]
-    cursor.at += size
-    return error, message, said, cursor.take("q")
+    response = try_call(connection, "SaslAuthenticate", 1, auth_bytes=token)
+    return None if response is None else (response.error_number, response.error_message, response.auth_bytes, response.session_lifetime_ms)
 
 
 def plain(user, password, authorization_id=""):

@@ -1,18 +1,13 @@
 """One member of each type of group, which reads one topic.  Each step is a single request, so that nothing runs between."""
 
-import struct
+from typing import Any
 
-from harness.group_messages import call, call_flexible, compact, expect_no_error, sized
-from harness.kafka_messages import string
+from harness.group_messages import call, expect_no_error
+from harness.schema_messages import ASSIGNMENT, SUBSCRIPTION, Codec
 
-JOIN_GROUP, LEAVE_GROUP, SYNC_GROUP = 11, 13, 14
-HEARTBEATS = {"consumer": (68, 1), "share": (76, 1), "streams": (88, 0)}  # API key and version.
+HEARTBEATS = {"consumer": ("ConsumerGroupHeartbeat", 1), "share": ("ShareGroupHeartbeat", 1), "streams": ("StreamsGroupHeartbeat", 0)}
 SESSION_MS = 600_000
-NULL, EMPTY, ONE, NO_TAGS, NULL_STRUCT, STRUCT = b"\0", b"\1", b"\2", b"\0", b"\xff", b"\1"
-
-
-def with_size(data: bytes) -> bytes:
-    return struct.pack(">i", len(data)) + data
+VERSION_0 = bytes(2)  # Precedes a subscription and an assignment.
 
 
 class Member:
@@ -30,41 +25,32 @@ class Member:
 
     def leave(self) -> None:
         if self.kind == "classic":
-            expect_no_error("LeaveGroup", call(self.address, LEAVE_GROUP, 0, string(self.kind) + string(self.id)).take("h"))
+            expect_no_error("LeaveGroup", call(self.address, "LeaveGroup", 0, group_id=self.kind, member_id=self.id))
         else:
             self.epoch = -1
             self.send_heartbeat()
 
     def join_and_sync(self) -> None:
-        topics = struct.pack(">hi", 0, 1) + string(self.topic)
-        protocols = struct.pack(">i", 1) + string("range") + with_size(topics + struct.pack(">i", -1))
-        body = string(self.kind) + struct.pack(">ii", SESSION_MS, SESSION_MS) + string("") + string("consumer") + protocols
-        joined = call(self.address, JOIN_GROUP, 2, body)
-        _, error, generation = joined.take("ihi")
-        expect_no_error("JoinGroup", error)
-        _, _, self.id = joined.string(), joined.string(), joined.string()
-        assignment = topics + struct.pack(f">{self.partitions + 2}i", self.partitions, *range(self.partitions), -1)
-        body = string(self.kind) + struct.pack(">i", generation) + string(self.id)
-        synced = call(self.address, SYNC_GROUP, 0, body + struct.pack(">i", 1) + string(self.id) + with_size(assignment))
-        expect_no_error("SyncGroup", synced.take("h"))
-        assert sized(synced) == assignment
+        metadata = VERSION_0 + Codec(SUBSCRIPTION, 0).encode({"topics": [self.topic], "user_data": None})
+        joined = call(self.address, "JoinGroup", 2, group_id=self.kind, session_timeout_ms=SESSION_MS, rebalance_timeout_ms=SESSION_MS,
+                      protocol_type="consumer", protocols=[{"name": "range", "metadata": metadata}])
+        self.id = expect_no_error("JoinGroup", joined).member_id
+        assignment = VERSION_0 + Codec(ASSIGNMENT, 0).encode(
+            {"assigned_partitions": [{"topic": self.topic, "partitions": range(self.partitions)}], "user_data": None})
+        synced = call(self.address, "SyncGroup", 0, group_id=self.kind, generation_id=joined.generation_id, member_id=self.id,
+                      assignments=[{"member_id": self.id, "assignment": assignment}])
+        assert expect_no_error("SyncGroup", synced).assignment == assignment
 
     def send_heartbeat(self) -> None:
-        body = compact(self.kind) + compact(self.id) + struct.pack(">i", self.epoch) + self.fields()
-        response = call_flexible(self.address, *HEARTBEATS[self.kind], body)
-        error, message = response.take("h"), response.compact_string()
-        expect_no_error(f"the heartbeat in the {self.kind} group ({message})", error)
-        _, self.epoch = response.compact_string(), response.take("i")
+        response = call(self.address, *HEARTBEATS[self.kind], group_id=self.kind, member_id=self.id, member_epoch=self.epoch,
+                        **(self.first_fields() if self.epoch == 0 else {}))
+        self.epoch = expect_no_error(f"the heartbeat in the {self.kind} group ({response.error_message})", response).member_epoch
 
-    def fields(self) -> bytes:
-        """Returns what follows the epoch.  Only the first heartbeat has the subscription and the empty assignment."""
-        is_joining = self.epoch == 0
-        topics = ONE + compact(self.topic)
-        timeout = struct.pack(">i", SESSION_MS if is_joining else -1)
+    def first_fields(self) -> dict[str, Any]:
+        """Only the first heartbeat has the subscription and the empty assignment."""
         if self.kind == "share":
-            return NULL + (topics if is_joining else NULL)
+            return {"subscribed_topic_names": [self.topic]}
         if self.kind == "consumer":
-            return NULL * 2 + timeout + (topics + NULL * 2 + EMPTY if is_joining else NULL * 4)
-        topology = STRUCT + struct.pack(">i", 0) + ONE + compact("0") + topics + EMPTY * 5 + NO_TAGS * 2
-        state = topology + EMPTY * 3 + compact("process") if is_joining else NULL_STRUCT + NULL * 4
-        return struct.pack(">i", 0) + NULL * 2 + timeout + state + NULL_STRUCT + NULL * 3 + b"\0"
+            return {"rebalance_timeout_ms": SESSION_MS, "subscribed_topic_names": [self.topic], "topic_partitions": []}
+        return {"rebalance_timeout_ms": SESSION_MS, "topology": {"subtopologies": [{"subtopology_id": "0", "source_topics": [self.topic]}]},
+                "active_tasks": [], "standby_tasks": [], "warmup_tasks": [], "process_id": "process"}

@@ -16,8 +16,8 @@ from harness.broker_process import Broker
 from harness.cluster.machines import LOOPBACK
 from harness.cluster.replicas import log_of
 from harness.crc32c import crc32c
+from harness.cursor import Cursor
 from harness.free_ports import free_ports
-from harness.kafka_messages import Cursor
 from harness.polling import eventually
 from harness.record_batch import record
 from harness.request_fields import compact_text

@@ -10,7 +10,8 @@ from typing import Any
 
 from harness.cluster.cluster import Node
 from harness.cluster.machines import Machine
-from harness.kafka_messages import Cursor, produce, produce_request, produced, string
+from harness.cursor import Cursor
+from harness.kafka_messages import produce, produce_request, produced, string
 from harness.polling import eventually
 from harness.raw_connection import RawConnection, request_header
 from harness.record_batch import record_batch

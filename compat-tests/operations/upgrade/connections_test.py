@@ -14,7 +14,8 @@ import time
 import unittest
 from unittest import mock
 
-from harness.kafka_messages import Cursor, create_topic, produce, produce_request, produced, string
+from harness.cursor import Cursor
+from harness.kafka_messages import create_topic, produce, produce_request, produced, string
 from harness.polling import eventually
 from harness.raw_connection import RawConnection, api_versions_request, request_header
 from harness.record_batch import record_batch

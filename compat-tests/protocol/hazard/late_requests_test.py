@@ -17,7 +17,7 @@ from collections.abc import Callable, Iterator
 from harness.kafka_messages import LATEST, create_topic, offset_at
 from harness.raw_connection import RawConnection
 from protocol.hazard.holding_relay import HoldingRelay, holding_relay
-from protocol.hazard.scripted_producer import (GROUP_KEY, TRANSACTION_KEY, WAIT_S, Api, Error, ScriptedProducer, committed_offset, error_of,
+from protocol.hazard.scripted_producer import (GROUP_KEY, TRANSACTION_KEY, WAIT_S, Api, Error, ScriptedProducer, committed_offset,
                                                find_coordinator, read_committed)
 
 HERE = pathlib.Path(__file__).resolve().parent
@@ -124,7 +124,7 @@ class Script:
         self.first_transaction()
         self.begin_next_transaction()
         before = self.snapshot()
-        late_error = error_of(self.case.late, self.relay.release()[RESPONSE_HEADER_BYTES:])
+        late_error = self.producer.error_in(self.case.late, self.relay.release()[RESPONSE_HEADER_BYTES:])
         has_changed = self.snapshot() != before
         errors = [error for error in self.finish_next_transaction() if error != Error.NONE]
         return Outcome(late_error, has_changed, errors, self.visible())

@@ -1,19 +1,17 @@
 """A transactional producer that sends one request for each call, and what a reader sees of its transactions."""
 
 import enum
-import struct
 import time
 import typing
 from collections.abc import Callable
 
-from harness.kafka_messages import FETCH, INIT_PRODUCER_ID, Cursor
 from harness.polling import last_result
 from harness.raw_connection import RawConnection
 from harness.record_batch import record_batch
 from harness.record_reader import HEADER, values_of
-from harness.request_fields import NO_TAGS, array, ask, compact_array, compact_text, text
+from harness.schema_client import call_once, errors_in
+from harness.schema_messages import APIS, Codec, Fields
 
-OFFSET_FETCH, FIND_COORDINATOR, DESCRIBE_TRANSACTIONS = 9, 10, 65
 GROUP_KEY, TRANSACTION_KEY = 0, 1
 TRANSACTIONAL, CONTROL = 0x10, 0x20
 READ_COMMITTED = 1
@@ -66,43 +64,32 @@ def poll(attempt: Callable[[], T], is_done: Callable[[T], bool]) -> T:
     return result
 
 
-def error_of(api: Api, body: bytes) -> Error:
+def has_no_error(response: Fields) -> bool:
+    return not errors_in(response)
+
+
+def error_of(response: Fields) -> Error:
     """Returns the error of a response that has at most one partition."""
-    cursor = Cursor(body)
-    if api != Api.Produce:
-        cursor.take("i")  # The throttle time.
-    if api not in (Api.AddOffsetsToTxn, Api.EndTxn):
-        cursor.uvarint(), cursor.compact_string(), cursor.uvarint(), cursor.take("i")
-    return Error(cursor.take("h"))
+    name, = errors_in(response) or {"NONE"}
+    return Error[name]
 
 
 def find_coordinator(connection: RawConnection, key: str, key_type: int) -> None:
     """Returns when the internal topic exists."""
-    body = text(key) + struct.pack(">b", key_type)
-    poll(lambda: Cursor(ask(connection, FIND_COORDINATOR, 1, body)).take("ih")[1], lambda error: error == 0)
+    poll(lambda: call_once(connection, "FindCoordinator", 1, key=key, key_type=key_type), has_no_error)
 
 
 def describe_transaction(connection: RawConnection, transactional_id: str) -> Transaction:
-    cursor = Cursor(ask(connection, DESCRIBE_TRANSACTIONS, 0, compact_array([compact_text(transactional_id)]) + NO_TAGS, True))
-    cursor.take("i"), cursor.uvarint(), cursor.take("h"), cursor.compact_string()
-    state, epoch = cursor.compact_string(), cursor.take("iqqh")[3]
-    partitions = []
-    for _ in range(cursor.uvarint() - 1):
-        topic = cursor.compact_string()
-        partitions += [(topic, cursor.take("i")) for _ in range(cursor.uvarint() - 1)]
-        cursor.tags()
-    return Transaction(state, epoch, sorted(partitions))
+    found = call_once(connection, "DescribeTransactions", 0, transactional_ids=[transactional_id]).transaction_states[0]
+    partitions = [(one.topic, partition) for one in found.topics for partition in one.partitions]
+    return Transaction(found.transaction_state, found.producer_epoch, sorted(partitions))
 
 
 def committed_offset(connection: RawConnection, group: str, topic: str) -> int:
     """Returns the group's offset of partition 0, or -1.  Waits until the coordinator has loaded the group."""
-    def fetch() -> tuple[int, int]:
-        cursor = Cursor(ask(connection, OFFSET_FETCH, 1, text(group) + array([text(topic) + array([struct.pack(">i", 0)])])))
-        cursor.take("i"), cursor.string()
-        offset, _ = cursor.take("iiq")[2], cursor.string()
-        return offset, cursor.take("h")
-
-    return poll(fetch, lambda fetched: fetched[1] == 0)[0]
+    topics = [{"name": topic, "partition_indexes": [0]}]
+    response = poll(lambda: call_once(connection, "OffsetFetch", 1, group_id=group, topics=topics), has_no_error)
+    return int(response.topics[0].partitions[0].committed_offset)
 
 
 def committed_values(batches: bytes, aborted: set[tuple[int, int]]) -> list[str]:
@@ -123,18 +110,12 @@ def committed_values(batches: bytes, aborted: set[tuple[int, int]]) -> list[str]
 
 def read_committed(connection: RawConnection, topic: str, partition: int) -> Partition:
     """Waits until the partition has a leader."""
-    wanted = array([text(topic) + array([struct.pack(">iqi", partition, 0, 1 << 20)])])
-
-    def fetch() -> tuple[int, Cursor]:
-        cursor = Cursor(ask(connection, FETCH, 4, struct.pack(">iiiib", -1, 0, 0, 1 << 20, READ_COMMITTED) + wanted))
-        cursor.take("ii"), cursor.string(), cursor.take("ii")
-        return cursor.take("h"), cursor
-
-    _, cursor = poll(fetch, lambda fetched: fetched[0] == 0)
-    high_watermark, last_stable_offset = cursor.take("qq")
-    aborted = {cursor.take("qq") for _ in range(cursor.take("i"))}
-    size = cursor.take("i")
-    return Partition(high_watermark, last_stable_offset, committed_values(cursor.data[cursor.at:cursor.at + size], aborted))
+    topics = [{"topic": topic, "partitions": [{"partition": partition, "fetch_offset": 0, "partition_max_bytes": 1 << 20}]}]
+    response = poll(lambda: call_once(connection, "Fetch", 4, max_bytes=1 << 20, isolation_level=READ_COMMITTED, topics=topics),
+                    has_no_error)
+    found = response.responses[0].partitions[0]
+    aborted = {(one.producer_id, one.first_offset) for one in found.aborted_transactions or ()}
+    return Partition(found.high_watermark, found.last_stable_offset, committed_values(found.records, aborted))
 
 
 class ScriptedProducer:
@@ -147,36 +128,36 @@ class ScriptedProducer:
         self.address, self.name, self.transaction_version = address, name, transaction_version
         self.connection = RawConnection(address, WAIT_S)
         self.sequences: dict[int, int] = {}
-        body = text(name) + struct.pack(">i", TRANSACTION_TIMEOUT_MS)
-        _, _, self.producer_id, self.epoch = poll(lambda: Cursor(ask(self.connection, INIT_PRODUCER_ID, 1, body)).take("ihqh"),
-                                                  lambda response: response[1] == 0)
+        response = poll(lambda: call_once(self.connection, "InitProducerId", 1, transactional_id=name,
+                                          transaction_timeout_ms=TRANSACTION_TIMEOUT_MS), has_no_error)
+        self.producer_id, self.epoch = response.producer_id, response.producer_epoch
 
     def close(self) -> None:
         self.connection.socket.close()
 
     def add_partition(self, partition: int) -> Error:
-        return self._call(Api.AddPartitionsToTxn, compact_text(self.name) + self._producer() + self._topics(struct.pack(">i", partition)))
+        return self._call(Api.AddPartitionsToTxn, v3_and_below_topics=[{"name": self.name, "partitions": [partition]}],
+                          **{f"v3_and_below_{name}": value for name, value in self._identity().items()})
 
     def produce(self, partition: int, value: str) -> Error:
         sequence = self.sequences.get(partition, 0)
         batch = record_batch([value.encode()], int(time.time() * 1000), (self.producer_id, self.epoch, sequence), TRANSACTIONAL)
-        topics = self._topics(struct.pack(">i", partition) + compact_text(batch) + NO_TAGS)
-        error = self._call(Api.Produce, compact_text(self.name) + struct.pack(">hi", -1, WAIT_S * 1000) + topics)
+        topics = [{"name": self.name, "partition_data": [{"index": partition, "records": batch}]}]
+        error = self._call(Api.Produce, transactional_id=self.name, acks=-1, timeout_ms=WAIT_S * 1000, topic_data=topics)
         if error == Error.NONE:
             self.sequences[partition] = sequence + 1
         return error
 
     def add_group(self, group: str) -> Error:
-        return self._call(Api.AddOffsetsToTxn, compact_text(self.name) + self._producer() + compact_text(group))
+        return self._call(Api.AddOffsetsToTxn, **self._identity(), group_id=group)
 
     def commit_offset(self, group: str, offset: int) -> Error:
-        no_member = struct.pack(">i", -1) + compact_text("") + compact_text(None)
-        topics = self._topics(struct.pack(">iqi", 0, offset, -1) + compact_text("") + NO_TAGS)
-        return self._call(Api.TxnOffsetCommit, compact_text(self.name) + compact_text(group) + self._producer() + no_member + topics)
+        topics = [{"name": self.name, "partitions": [{"partition_index": 0, "committed_offset": offset}]}]
+        return self._call(Api.TxnOffsetCommit, **self._identity(), group_id=group, topics=topics)
 
     def end(self, commit: bool) -> Error:
         """Returns when the markers are written."""
-        error = self._call(Api.EndTxn, compact_text(self.name) + self._producer() + struct.pack(">?", commit))
+        error = self._call(Api.EndTxn, **self._identity(), committed=commit)
         epoch = self.settled().epoch
         if error == Error.NONE and self.transaction_version == 2:
             self.epoch, self.sequences = epoch, {}
@@ -186,15 +167,16 @@ class ScriptedProducer:
         """Returns the transaction as soon as it has no markers to write."""
         return poll(lambda: describe_transaction(self.connection, self.name), lambda found: not found.state.startswith("Prepare"))
 
-    def _producer(self) -> bytes:
-        return struct.pack(">qh", self.producer_id, self.epoch)
+    def error_in(self, api: Api, body: bytes) -> Error:
+        """Returns the error of a response to this producer that was received elsewhere."""
+        return error_of(Codec(APIS[api.name].response, VERSIONS[self.transaction_version][api]).decode(body))
 
-    def _topics(self, partition: bytes) -> bytes:
-        return compact_array([compact_text(self.name) + compact_array([partition]) + NO_TAGS])
+    def _identity(self) -> dict[str, typing.Any]:
+        return {"transactional_id": self.name, "producer_id": self.producer_id, "producer_epoch": self.epoch}
 
-    def _call(self, api: Api, body: bytes) -> Error:
+    def _call(self, api: Api, **request: typing.Any) -> Error:
         try:
-            return error_of(api, ask(self.connection, api, VERSIONS[self.transaction_version][api], body + NO_TAGS, True))
+            return error_of(call_once(self.connection, api.name, VERSIONS[self.transaction_version][api], **request))
         except ConnectionError:
             self.close()
             self.connection = RawConnection(self.address, WAIT_S)

@@ -9,6 +9,7 @@ import unittest
 
 from harness import kafka_messages as kafka, private_machine
 from harness.broker_process import Broker, command_of, default_kind, die_with_parent
+from harness.cursor import Cursor
 from harness.raw_connection import RawConnection, request_header
 
 SECONDS_MAX = 90
@@ -38,7 +39,7 @@ def answers(host: str, port: int = PORT) -> bool:
 def advertised(address: str) -> tuple[str, int]:
     """(host, port) of the only broker, as Metadata says it."""
     with RawConnection(address) as connection:
-        cursor = kafka.Cursor(connection.call(request_header(kafka.METADATA, 1, 1) + b"\0\0\0\0"))
+        cursor = Cursor(connection.call(request_header(kafka.METADATA, 1, 1) + b"\0\0\0\0"))
     _, brokers, _ = cursor.take("iii")
     assert brokers == 1, brokers
     return cursor.string(), cursor.take("i")

@@ -7,6 +7,7 @@ import time
 import unittest
 
 from harness import kafka_messages as kafka
+from harness.cursor import Cursor
 from harness.raw_connection import API_VERSIONS, RawConnection, request_header
 from harness.record_batch import record_batch
 
@@ -33,7 +34,7 @@ def tags(fields):
 def api_versions(connection, version, header_tags=b"\x00", body_tags=b"\x00"):
     """(error, {key: (min, max)}, the tagged fields of the answer); its header is version 0 however new the answer is."""
     body = b"\x04raw" + b"\x021" + body_tags
-    cursor = kafka.Cursor(connection.call(request_header(API_VERSIONS, version, 5) + header_tags + body))
+    cursor = Cursor(connection.call(request_header(API_VERSIONS, version, 5) + header_tags + body))
     assert cursor.take("i") == 5
     error, keys = cursor.take("h"), {}
     for _ in range(cursor.uvarint() - 1):
@@ -97,7 +98,7 @@ class Negotiation(unittest.TestCase):
         partition = struct.pack(">i", 3) + uvarint(len(batch) + 1) + batch + b"\x00"
         topics = b"\x02" + topic_id + b"\x02" + partition + b"\x00"
         body = b"\x00" + struct.pack(">hi", -1, 10000) + topics + b"\x00"
-        cursor = kafka.Cursor(self.connection.call(request_header(kafka.PRODUCE, 13, 5) + b"\x00" + body))
+        cursor = Cursor(self.connection.call(request_header(kafka.PRODUCE, 13, 5) + b"\x00" + body))
         self.assertEqual(cursor.take("iB"), (5, 0))
         self.assertEqual(cursor.uvarint(), 2)
         self.assertEqual(cursor.take("16s"), topic_id)

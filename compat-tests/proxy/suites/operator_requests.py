@@ -3,7 +3,8 @@
 import struct
 from collections.abc import Sequence
 
-from harness.kafka_messages import CREATE_TOPICS, METADATA, Cursor
+from harness.cursor import Cursor
+from harness.kafka_messages import CREATE_TOPICS, METADATA
 from harness.raw_connection import RawConnection
 from harness.request_fields import NO_TAGS, array, ask, compact_array, compact_text, text
 

@@ -12,9 +12,10 @@ import tempfile
 import time
 
 from harness.broker_process import Broker, default_kind
+from harness.cursor import Cursor
 from harness.disk.dumps import compare
 from harness.disk.remote import Remote
-from harness.kafka_messages import Cursor, string
+from harness.kafka_messages import string
 from harness.polling import eventually
 from harness.raw_connection import RawConnection, request_header
 from storage.disk.cleaned_logs import checkpointed_in, contents_of

@@ -15,6 +15,7 @@ import unittest
 
 from harness import kafka_messages as kafka
 from harness.broker_process import Broker, default_kind, die_with_parent
+from harness.cursor import Cursor
 from harness.polling import eventually
 from harness.raw_connection import RawConnection, api_versions_request, request_header
 from harness.record_batch import record_batch
@@ -59,7 +60,7 @@ def fetch_request(topic, offset):
 
 def fetch(connection, topic, offset):
     """(error, high watermark)"""
-    cursor = kafka.Cursor(connection.call(fetch_request(topic, offset)))
+    cursor = Cursor(connection.call(fetch_request(topic, offset)))
     cursor.take("iii"), cursor.string(), cursor.take("ii")
     return cursor.take("hq")
 

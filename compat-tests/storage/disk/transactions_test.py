@@ -14,9 +14,10 @@ import subprocess
 import tempfile
 
 from harness.broker_process import Broker, default_kind
+from harness.cursor import Cursor
 from harness.disk.dumps import compare
 from harness.disk.remote import Remote
-from harness.kafka_messages import LATEST, Cursor, offset_at, string
+from harness.kafka_messages import LATEST, offset_at, string
 from harness.raw_connection import RawConnection, request_header
 
 TOPIC, PARTITIONS, ROUNDS = "transactions", 2, 12

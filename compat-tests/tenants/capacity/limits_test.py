@@ -14,6 +14,7 @@ import unittest
 from collections.abc import Callable
 
 from harness import kafka_messages as kafka
+from harness.cursor import Cursor
 from harness.polling import eventually
 from harness.raw_connection import RawConnection, request_header
 from harness.record_batch import record_batch
@@ -51,7 +52,7 @@ def set_default_quota(connection: RawConnection, key: str, value: float | None) 
     """Sets or removes the quota of all users."""
     body = struct.pack(">ii", 1, 1) + kafka.string("user") + struct.pack(">hi", -1, 1) + kafka.string(key)
     body += struct.pack(">d??", value or 0, value is None, False)
-    error = kafka.Cursor(connection.call(request_header(ALTER_CLIENT_QUOTAS, 0, 1) + body)).take("iiih")[-1]
+    error = Cursor(connection.call(request_header(ALTER_CLIENT_QUOTAS, 0, 1) + body)).take("iiih")[-1]
     if error != 0:
         raise RuntimeError(f"AlterClientQuotas failed with error {error}")
 

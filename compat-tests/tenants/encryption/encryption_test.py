@@ -12,9 +12,10 @@ import unittest
 
 from harness.broker_process import Broker
 from harness.crc32c import crc32c
+from harness.cursor import Cursor
 from harness.disk.marked_records import (MARK, TENANT, TOPIC, create_tenant, files_with_marks, key_settings, marked, muir, new_key, read,
                                          tenant_listener, write)
-from harness.kafka_messages import EARLIEST, FETCH, Cursor, create_topic, fetch, offset_at, produce, string
+from harness.kafka_messages import EARLIEST, FETCH, create_topic, fetch, offset_at, produce, string
 from harness.polling import eventually
 from harness.raw_connection import RawConnection, request_header
 from harness.record_batch import record_batch

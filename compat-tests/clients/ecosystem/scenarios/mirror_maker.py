@@ -6,14 +6,12 @@ the source must continue on the copy where it stopped, although the markers of t
 """
 
 import pathlib
-import struct
 
 from clients.ecosystem.scenarios import scenario
 from clients.ecosystem.scenarios.scenario import Program
 from harness.cluster.cluster import Cluster
 from harness.group_messages import call, expect_no_error
 from harness.java_jars import java
-from harness.kafka_messages import string
 from harness.test_cache import kafka_jars
 
 JARS = scenario.HERE / "mirror_maker"
@@ -21,15 +19,13 @@ TOPIC, GROUP = "orders", "billing"
 RETENTION_MS = "86400001"
 CODECS = ("none", "gzip", "snappy", "lz4", "zstd")
 RECORDS_PER_CODEC = 200
-DESCRIBE_CONFIGS, TOPIC_RESOURCE = 32, 2
+TOPIC_RESOURCE = 2
 
 
 def retention_of(cluster: Cluster, topic: str) -> str | None:
-    body = struct.pack(">ib", 1, TOPIC_RESOURCE) + string(topic) + struct.pack(">i", 1) + string("retention.ms") + b"\0"
-    cursor = call(cluster.nodes[0].address, DESCRIBE_CONFIGS, 1, body)
-    expect_no_error("DescribeConfigs", cursor.take("iih")[2])
-    cursor.string(), cursor.take("b"), cursor.string(), cursor.take("i"), cursor.string()
-    return cursor.string()
+    resources = [{"resource_type": TOPIC_RESOURCE, "resource_name": topic, "configuration_keys": ["retention.ms"]}]
+    response = call(cluster.nodes[0].address, "DescribeConfigs", 1, resources=resources)
+    return expect_no_error("DescribeConfigs", response.results[0]).configs[0].value
 
 
 class Flow:
