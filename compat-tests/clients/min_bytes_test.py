@@ -2,19 +2,17 @@
 """How long a Fetch waits for fetch.min.bytes: not at all where Apache Kafka finds enough bytes, in the response or not."""
 
 import os
-import struct
 import time
 import typing
 import unittest
 import uuid
 
 from harness import kafka_messages as kafka
-from harness.cursor import Cursor
 from harness.polling import last_result
 from harness.raw_connection import RawConnection
 from harness.record_batch import record_batch
 from harness.record_reader import batches_of
-from harness.request_fields import array, ask, text
+from harness.schema_client import call_once
 
 BOOTSTRAP = os.environ["MUIR_BOOTSTRAP"]
 FETCH_VERSION = 11
@@ -35,22 +33,16 @@ class Wanted(typing.NamedTuple):
 def fetch(connection: RawConnection, topic: str, wanted: list[Wanted], bytes_min: int, bytes_max: int,
           wait_s: float) -> tuple[dict[int, list[int]], float]:
     """The offsets of the whole batches by partition, and how many seconds the response took."""
-    partitions = array(struct.pack(">iiqqi", each.partition, -1, each.offset, -1, each.bytes_max) for each in wanted)
-    head = struct.pack(">iiiibii", -1, int(wait_s * 1000), bytes_min, bytes_max, 0, 0, -1)
-    body = head + array([text(topic) + partitions]) + array([]) + text("")
+    partitions = [{"partition": each.partition, "fetch_offset": each.offset, "partition_max_bytes": each.bytes_max} for each in wanted]
     begin = time.monotonic()
-    cursor = Cursor(ask(connection, kafka.FETCH, FETCH_VERSION, body))
+    response = call_once(connection, "Fetch", FETCH_VERSION, max_wait_ms=int(wait_s * 1000), min_bytes=bytes_min, max_bytes=bytes_max,
+                         topics=[{"topic": topic, "partitions": partitions}])
     took_s = time.monotonic() - begin
-    cursor.take("ihii"), cursor.string()
     found = {}
-    for _ in range(cursor.take("i")):
-        partition, error, *_ = cursor.take("ihqqq")
-        assert error == 0, error
-        assert cursor.take("i") <= 0  # Aborted transactions.
-        cursor.take("i")
-        size = max(cursor.take("i"), 0)
-        found[partition] = [base for base, _, _ in batches_of(cursor.data[cursor.at:cursor.at + size])]
-        cursor.at += size
+    for one in response.responses[0].partitions:
+        assert one.error_code == "NONE", one.error_code
+        assert not one.aborted_transactions
+        found[one.partition_index] = [base for base, _, _ in batches_of(one.records or b"")]
     return found, took_s
 
 

@@ -11,18 +11,16 @@ import uuid
 
 from harness import kafka_messages as kafka
 from harness.crc32c import crc32c
-from harness.cursor import Cursor
 from harness.polling import eventually
 from harness.raw_connection import RawConnection
 from harness.record_batch import varint
-from harness.request_fields import NO_TAGS, array, ask, compact_array, compact_text, text
+from harness.schema_client import call_once, try_call
 
 BOOTSTRAP = os.environ["MUIR_BOOTSTRAP"]
 LATEST, EARLIEST, GREATEST, EARLIEST_LOCAL, LATEST_TIERED, EARLIEST_PENDING = -1, -2, -3, -4, -5, -6
 FIRST_VERSION = {LATEST: 1, EARLIEST: 1, GREATEST: 7, EARLIEST_LOCAL: 8, LATEST_TIERED: 9, EARLIEST_PENDING: 11}
 VERSIONS = range(1, 12)
 UNSUPPORTED_VERSION = 35
-DELETE_RECORDS = 21
 GZIP = 1
 APPEND_TIME = {"message.timestamp.type": "LogAppendTime"}
 BASE = int(time.time() * 1000) - 1_000_000
@@ -63,22 +61,9 @@ class Timestamps(unittest.TestCase):
         return name
 
     def find(self, topic: str, timestamp: int, version: int = 11) -> Found:
-        flexible = version >= 6
-        wanted = struct.pack(">i", 0) + (struct.pack(">i", -1) if version >= 4 else b"") + struct.pack(">q", timestamp)
-        body = struct.pack(">i", -1) + (b"\x00" if version >= 2 else b"")
-        if flexible:
-            body += compact_array([compact_text(topic) + compact_array([wanted + NO_TAGS]) + NO_TAGS])
-            body += (struct.pack(">i", 30000) if version >= 10 else b"") + NO_TAGS
-        else:
-            body += array([text(topic) + array([wanted])])
-        cursor = Cursor(ask(self.connection, kafka.LIST_OFFSETS, version, body, flexible))
-        if version >= 2:
-            cursor.take("i")
-        if flexible:
-            _ = (cursor.uvarint(), cursor.compact_string(), cursor.uvarint())
-        else:
-            _ = (cursor.take("i"), cursor.string(), cursor.take("i"))
-        return Found(*cursor.take("ihqq")[1:])
+        topics = [{"name": topic, "partitions": [{"partition_index": 0, "timestamp": timestamp}]}]
+        found = call_once(self.connection, "ListOffsets", version, replica_id=-1, topics=topics, timeout_ms=30000).topics[0].partitions[0]
+        return Found(found.error_number, found.timestamp, found.offset)
 
     def test_the_greatest_time_where_records_have_none(self) -> None:
         cases: dict[str, tuple[list[list[int]], Found]] = {
@@ -136,8 +121,8 @@ class Timestamps(unittest.TestCase):
         topic = self.topic([batch([BASE + at], value=half) for at in (0, 10, 20, 30, 40)], {"segment.bytes": str(1 << 20)})
         for start, offsets in ((0, (0, 1, 2, 4)), (1, (1, 1, 2, 4)), (2, (-1, -1, 2, 4)), (3, (-1, -1, 3, 4))):
             with self.subTest(start):
-                body = array([text(topic) + array([struct.pack(">iq", 0, start)])]) + struct.pack(">i", 30000)
-                self.assertIsNotNone(ask(self.connection, DELETE_RECORDS, 1, body))
+                topics = [{"name": topic, "partitions": [{"partition_index": 0, "offset": start}]}]
+                self.assertIsNotNone(try_call(self.connection, "DeleteRecords", 1, topics=topics, timeout_ms=30000))
                 self.assertEqual(self.find(topic, EARLIEST).offset, start)
                 self.assertEqual(tuple(self.find(topic, BASE + at).offset for at in (0, 10, 11, 31)), offsets)
 

@@ -59,7 +59,7 @@ class Session:
         for topic in response.responses:
             for one in topic.partitions:
                 assert not one.aborted_transactions
-                found[topic[key], one.partition_index] = Fetched(one.error_number, len(list(batches_of(one.records))))
+                found[topic[key], one.partition_index] = Fetched(one.error_number, len(list(batches_of(one.records or b""))))
         return found
 
 

@@ -11,11 +11,12 @@ import unittest
 
 from harness.broker_process import Broker
 from harness.cursor import Cursor
-from harness.kafka_messages import FETCH, create_topic, produce_request, string
+from harness.kafka_messages import create_topic, produce_request
 from harness.polling import SECONDS_MAX, eventually
 from harness.proxy_process import RELOADED, Proxy, ProxyRefusal, Settings
-from harness.raw_connection import RawConnection, request_header
+from harness.raw_connection import RawConnection
 from harness.record_batch import record_batch
+from harness.schema_client import request_frame
 from harness.security.certificates import Authority
 from harness.security.raw_login import SASL_AUTHENTICATION_FAILED, handshake, log_in, metadata_request
 from proxy.proxy_requests import is_closed, metadata
@@ -163,8 +164,8 @@ class Forwarding(unittest.TestCase):
         self.assertGreater(len(response), len(batch))
 
     def fetch(self, address: str) -> bytes:
-        body = struct.pack(">iiiibi", -1, 0, 0, 1 << 20, 0, 1) + string("limited") + struct.pack(">iiqi", 1, 0, 0, 1 << 20)
-        response: bytes = self.connect(address).call(request_header(FETCH, 4, 1) + body)
+        topics = [{"topic": "limited", "partitions": [{"partition": 0, "fetch_offset": 0, "partition_max_bytes": 1 << 20}]}]
+        response: bytes = self.connect(address).call(request_frame("Fetch", 4, max_bytes=1 << 20, topics=topics))
         return response
 
     def test_a_reload_adds_ports_and_keeps_connections(self) -> None:

@@ -1,11 +1,9 @@
 """Requests that the tests of the proxy share."""
 
-import struct
 import typing
 
-from harness.cursor import Cursor
-from harness.kafka_messages import METADATA
-from harness.raw_connection import RawConnection, request_header
+from harness.raw_connection import RawConnection
+from harness.schema_client import call_once
 
 
 class Metadata(typing.NamedTuple):
@@ -16,21 +14,9 @@ class Metadata(typing.NamedTuple):
 
 def metadata(connection: RawConnection) -> Metadata:
     """Describes the cluster with all its topics."""
-    cursor = Cursor(connection.call(request_header(METADATA, 2, 3) + struct.pack(">i", -1)))
-    brokers = {}
-    for _ in range(cursor.take("ii")[1]):
-        node_id, host, port, _rack = cursor.take("i"), cursor.string(), cursor.take("i"), cursor.string()
-        brokers[node_id] = f"{host}:{port}"
-    cluster_id, topics = cursor.string(), []
-    for _ in range(cursor.take("ii")[1]):
-        cursor.take("h")
-        topics.append(cursor.string())
-        for _ in range(cursor.take("?i")[1]):
-            cursor.take("hii")
-            for _nodes in ("replicas", "isr"):
-                count = cursor.take("i")
-                cursor.at += 4 * count
-    return Metadata(brokers, cluster_id, topics)
+    response = call_once(connection, "Metadata", 2, topics=None)
+    brokers = {one.node_id: f"{one.host}:{one.port}" for one in response.brokers}
+    return Metadata(brokers, response.cluster_id, [one.name for one in response.topics])
 
 
 def compact(text: str) -> bytes:

@@ -4,15 +4,14 @@
 import concurrent.futures
 import pathlib
 import select
-import struct
 import tempfile
 import unittest
 
 from harness.broker_process import Broker
 from harness.cursor import Cursor
-from harness.kafka_messages import alter_broker_config, create_topic, string
+from harness.kafka_messages import alter_broker_config, create_topic
 from harness.polling import SECONDS_MAX, eventually
-from harness.raw_connection import RawConnection, request_header
+from harness.raw_connection import RawConnection
 from harness.schema_client import request_frame
 from harness.security.java_clients import java_clients
 from harness.security.raw_login import SASL_AUTHENTICATION_FAILED, authenticate, handshake, log_in, plain
@@ -20,7 +19,7 @@ from harness.security.sasl_broker import PLAIN_MODULE, add_scram
 from security.directory import add_to_sasldb, ldap_daemons
 
 KEY = "muir.sasl.plain.verifier"
-NETWORK_EXCEPTION, DESCRIBE_CONFIGS, BROKER_RESOURCE = 13, 32, 4
+NETWORK_EXCEPTION, BROKER_RESOURCE = 13, 4
 PASSWORDS = {"alice": "alice's secret", "probe": "probe's secret", "local": "local's secret in LDAP"}
 OK = (0, "")
 WRONG = (SASL_AUTHENTICATION_FAILED, "Authentication failed: Invalid username or password")
@@ -168,8 +167,8 @@ class PlainVerifier(unittest.TestCase):
 
     def test_clients_can_neither_read_the_probe_password_nor_change_the_verifier(self) -> None:
         with RawConnection(self.broker.address, SECONDS_MAX) as connection:
-            body = struct.pack(">ib", 1, BROKER_RESOURCE) + string("1") + struct.pack(">i?", -1, True)
-            described = connection.call(request_header(DESCRIBE_CONFIGS, 1, 1) + body)
+            resources = [{"resource_type": BROKER_RESOURCE, "resource_name": "1", "configuration_keys": None}]
+            described = connection.call(request_frame("DescribeConfigs", 1, resources=resources, include_synonyms=True))
             alter_broker_config(connection, {f"listener.name.db.{KEY}.path": str(self.folder / "missing")}, "1")
         self.assertIn(b"probe.password", described)
         self.assertEqual(self.outcome("DB", "carol", "carol's secret"), OK)

@@ -11,13 +11,12 @@ import time
 import unittest
 
 from harness.broker_process import Broker
-from harness.cursor import Cursor
-from harness.kafka_messages import string
 from harness.polling import SECONDS_MAX, eventually
-from harness.raw_connection import RawConnection, api_versions_request, request_header
+from harness.raw_connection import RawConnection, api_versions_request
+from harness.schema_client import call_once
 from harness.security.certificates import Authority
 
-CREATE_ACLS, DESCRIBE_CONFIGS = 30, 32
+DESCRIBE_CONFIGS = 32
 TOPIC, LITERAL, ALL, ALLOW = 2, 3, 2, 3
 UNKNOWN_TOPIC_OR_PARTITION, TOPIC_AUTHORIZATION_FAILED = 3, 29
 BEFORE_HEADER_MAX = 256
@@ -44,8 +43,8 @@ def is_served(connection: RawConnection) -> bool:
 
 def topic_error(connection: RawConnection) -> int:
     """Returns the error of DescribeConfigs for a topic that does not exist, and that only some hosts may describe."""
-    body = struct.pack(">ib", 1, TOPIC) + string("guarded") + struct.pack(">i?", -1, False)
-    return Cursor(connection.call(request_header(DESCRIBE_CONFIGS, 1, 1) + body)).take("iiih")[3]
+    resources = [{"resource_type": TOPIC, "resource_name": "guarded", "configuration_keys": None}]
+    return call_once(connection, "DescribeConfigs", 1, resources=resources).results[0].error_number
 
 
 class ProxyProtocol(unittest.TestCase):
@@ -56,10 +55,10 @@ class ProxyProtocol(unittest.TestCase):
         cls.broker = cls.enterClassContext(cls.new_broker("shared", {
             "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
             "allow.everyone.if.no.acl.found": "true", "max.connections.per.ip.overrides": f"{LIMITED}:1"}))
-        acls = [struct.pack(">b", TOPIC) + string("guarded") + struct.pack(">b", LITERAL) + string("User:ANONYMOUS") +
-                string(host) + struct.pack(">bb", ALL, ALLOW) for host in (ALLOWED, ALLOWED_IPV6)]
+        acls = [{"resource_type": TOPIC, "resource_name": "guarded", "resource_pattern_type": LITERAL, "principal": "User:ANONYMOUS",
+                 "host": host, "operation": ALL, "permission_type": ALLOW} for host in (ALLOWED, ALLOWED_IPV6)]
         with RawConnection(cls.broker.address, SECONDS_MAX) as operator:
-            operator.call(request_header(CREATE_ACLS, 1, 1) + struct.pack(">i", len(acls)) + b"".join(acls))
+            call_once(operator, "CreateAcls", 1, creations=acls)
             eventually("the ACLs apply", lambda: topic_error(operator) == TOPIC_AUTHORIZATION_FAILED)
 
     @classmethod

@@ -15,6 +15,13 @@ FOLDERS = {HARNESS, "bench", "clients", "faults", "install", "operations", "prot
 PLAIN_FOLDERS = {"bench", "tidy", "clients/ecosystem/python"}
 # The client repeats a request with a growing pause, and tells its observer which exchange is the last.
 MAY_POLL = {f"{HARNESS}/polling.py", f"{HARNESS}/schema_client.py"}
+# These send malformed requests, or need exact bytes or speed.  All others encode requests from the schemas.
+MAY_PACK_REQUESTS = {
+    "clients/invalid_text_test.py", "faults/cluster/response_limit_test.py", "harness/kafka_messages.py", "harness/many_partitions.py",
+    "harness/request_fields.py", "harness/schema_client.py", "protocol/input/bad_input_test.py", "protocol/input/negotiation_test.py",
+    "protocol/quota/quota_test.py", "proxy/fake_upstream_test.py", "security/attacks/attackers.py", "security/cves_test.py",
+    "security/sasl_states_test.py", "storage/disk/offsets_compaction_test.py"}
+PACKING = ([HARNESS, "raw_connection", "request_header"], [HARNESS, "request_fields", "ask"])
 LATE_IMPORT = re.compile(r"^(?:import|from) .*# noqa:.*E402", re.MULTILINE)
 
 
@@ -67,6 +74,8 @@ def imported_names(module: ast.Module) -> Iterator[list[str]]:
 
 
 def check_import(path: pathlib.Path, name: list[str], is_neighbour: bool, stems: set[str]) -> Iterator[str]:
+    if name in PACKING and str(path) not in MAY_PACK_REQUESTS:
+        yield "packs requests by hand; use harness.schema_client, or add the file to MAY_PACK_REQUESTS"
     first = name[0]
     if script := next((part for part in name if part.endswith("_test") and part in stems), None):
         yield f"imports from {script}.py; move what both need into a module"

@@ -215,6 +215,9 @@ class Tidy(unittest.TestCase):
     def test_flags_a_second_function_that_waits_for_a_condition(self):
         self.assert_flags({"compat-tests/faults/a.py": "def wait_until(): pass\n"}, "faults/a.py", "eventually")
 
+    def test_flags_a_request_that_is_packed_by_hand(self):
+        self.assert_flags({"compat-tests/faults/a.py": "from harness.raw_connection import request_header\n"}, "a.py", "schema_client")
+
     def test_flags_a_loop_that_sleeps_until_a_deadline(self):
         loop = "while not ready():\n    assert time.monotonic() < deadline\n    time.sleep(1)\n"
         self.assert_flags({"compat-tests/faults/a.py": loop}, "faults/a.py", "line 1", "eventually")

@@ -16,12 +16,13 @@ from harness.cluster.cluster import Cluster, Node
 from harness.cluster.cluster_state import partitions_of
 from harness.kafka_messages import EARLIEST, create_topic, offset_at, produce
 from harness.polling import eventually
-from harness.raw_connection import RawConnection, request_header
+from harness.raw_connection import RawConnection
 from harness.record_batch import record_batch
+from harness.schema_client import call_once
 
 GROUP, TOPIC, STATE_TOPIC = "queue", "jobs", "__share_group_state"
 PARTITIONS, STATE_PARTITIONS, RECORDS = 12, 3, 10
-FIND_COORDINATOR, INVALID_REQUEST, ACKNOWLEDGED = 10, 42, 2
+INVALID_REQUEST, ACKNOWLEDGED = 42, 2
 COORDINATOR_ERRORS, NOT_YET_LEADER = (14, 15, 16), (3, 6)
 SETTINGS = {
     "muir.shards": "2",
@@ -62,7 +63,7 @@ class Scenario:
     def fill_topic(self) -> None:
         with RawConnection(self.alive[0].address, share.SECONDS_MAX) as connection:
             assert create_topic(connection, TOPIC, PARTITIONS, replicas=3) == 0
-            connection.call(request_header(FIND_COORDINATOR, 0, 1) + b"\0\x01g")  # Creates __consumer_offsets.
+            call_once(connection, "FindCoordinator", 0, key="g")  # Creates __consumer_offsets.
         self.cluster.wait_until_whole(TOPIC, PARTITIONS)
         for partition in range(PARTITIONS):
             def is_written(partition: int = partition) -> bool:

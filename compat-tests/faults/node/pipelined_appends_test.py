@@ -13,13 +13,14 @@ import unittest
 
 from faults.node.injection import Injection
 from harness.broker_process import Broker
-from harness.kafka_messages import PRODUCE, PRODUCE_VERSION, create_topic, produce, produce_request, produced, string
+from harness.kafka_messages import PRODUCE_VERSION, create_topic, produce, produce_request, produced
 from harness.loaded_broker import NOT_READY
 from harness.polling import last_result
 from harness.private_machine import SKIPPED
-from harness.raw_connection import RawConnection, request_header
+from harness.raw_connection import RawConnection
 from harness.record_batch import record_batch
 from harness.record_reader import read_partition
+from harness.schema_client import request_frame
 
 KAFKA_STORAGE_ERROR = 56
 TOPIC, PARTITIONS = "pipelined", 2
@@ -88,8 +89,8 @@ class PipelinedAppends(unittest.TestCase):
         count = 64
         self.create("wide", count)
         batch = batch_of(1)
-        request = request_header(PRODUCE, PRODUCE_VERSION, 1) + struct.pack(">hhii", -1, 1, 30000, 1) + string("wide")
-        request += struct.pack(">i", count) + b"".join(struct.pack(">ii", index, len(batch)) + batch for index in range(count))
+        topics = [{"name": "wide", "partition_data": [{"index": index, "records": batch} for index in range(count)]}]
+        request = request_frame("Produce", PRODUCE_VERSION, acks=1, timeout_ms=30000, topic_data=topics)
         calls = ["pwritev:error=ENOSPC:when=1000", "epoll_wait,epoll_pwait:delay_enter=1"]
         with Injection(self.broker.process.pid, calls, [], self.folder / "strace.txt") as injection:
             self.assertIsNotNone(self.connection.call(request))

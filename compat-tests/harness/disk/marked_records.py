@@ -3,15 +3,13 @@
 import os
 import pathlib
 import secrets
-import struct
 import subprocess
 from collections.abc import Sequence
 
 from harness.broker_process import muir_program
-from harness.cursor import Cursor
 from harness.free_ports import free_ports
-from harness.kafka_messages import CREATE_TOPICS, string
-from harness.raw_connection import RawConnection, request_header
+from harness.raw_connection import RawConnection
+from harness.schema_client import call_once
 
 TENANT = "acme"
 TOPIC = f"{TENANT}_aes_orders"
@@ -80,12 +78,10 @@ def create_tenant(address: str, name: str, *settings: str) -> subprocess.Complet
 
 def create_topic_on(address: str, topic: str, replicas: Sequence[int]) -> int:
     """Creates a topic with one partition on these brokers.  Returns the error code."""
-    assignment = struct.pack(f">iii{len(replicas)}i", 1, 0, len(replicas), *replicas)
-    body = struct.pack(">i", 1) + string(topic) + struct.pack(">ih", -1, -1) + assignment + struct.pack(">ii?", 0, 30000, False)
+    assignments = [{"partition_index": 0, "broker_ids": replicas}]
+    topics = [{"name": topic, "num_partitions": -1, "replication_factor": -1, "assignments": assignments}]
     with RawConnection(address, SECONDS_MAX) as connection:
-        cursor = Cursor(connection.call(request_header(CREATE_TOPICS, 2, 1) + body))
-    cursor.take("iii"), cursor.string()
-    return int(cursor.take("h"))
+        return call_once(connection, "CreateTopics", 2, topics=topics, timeout_ms=30000).topics[0].error_number
 
 
 def muir(*arguments: str) -> subprocess.CompletedProcess[str]:

@@ -10,14 +10,13 @@ from typing import Any
 
 from harness.cluster.cluster import Node
 from harness.cluster.machines import Machine
-from harness.cursor import Cursor
-from harness.kafka_messages import produce, produce_request, produced, string
+from harness.kafka_messages import produce, produce_request, produced
 from harness.polling import eventually
-from harness.raw_connection import RawConnection, request_header
+from harness.raw_connection import RawConnection
 from harness.record_batch import record_batch
+from harness.schema_client import call_once
 from operations.migration.migrating_cluster import MigratingCluster
 
-SASL_HANDSHAKE, SASL_AUTHENTICATE = 17, 36
 TOPIC_AUTHORIZATION_FAILED, SASL_AUTHENTICATION_FAILED = 29, 58
 PLAIN = "org.apache.kafka.common.security.plain.PlainLoginModule required"
 SCRAM = "org.apache.kafka.common.security.scram.ScramLoginModule required"
@@ -101,7 +100,5 @@ class Security:
         """Begins TLS, and returns the error code of the limited user's login."""
         context = ssl.create_default_context(cafile=self.certificate)
         connection.socket = context.wrap_socket(connection.socket, server_hostname=connection.socket.getpeername()[0])
-        connection.call(request_header(SASL_HANDSHAKE, 1, 1) + string("PLAIN"))
-        token = f"\0{LIMITED}\0{password}".encode()
-        response = connection.call(request_header(SASL_AUTHENTICATE, 0, 2) + struct.pack(">i", len(token)) + token)
-        return int(Cursor(response).take("ih")[1])
+        call_once(connection, "SaslHandshake", 1, mechanism="PLAIN")
+        return call_once(connection, "SaslAuthenticate", 0, auth_bytes=f"\0{LIMITED}\0{password}".encode()).error_number

@@ -8,24 +8,23 @@ import select
 import signal
 import socket
 import ssl
-import struct
 import subprocess
 import time
 import unittest
 from unittest import mock
 
 from harness.cursor import Cursor
-from harness.kafka_messages import create_topic, produce, produce_request, produced, string
+from harness.kafka_messages import create_topic, produce, produce_request, produced
 from harness.polling import eventually
-from harness.raw_connection import RawConnection, api_versions_request, request_header
+from harness.raw_connection import RawConnection, api_versions_request
 from harness.record_batch import record_batch
+from harness.schema_client import call_once, request_frame
 from harness.security import raw_tokens
 from harness.security.certificates import Authority
 from harness.security.raw_login import authenticate, handshake, log_in, plain
 from operations.upgrade.installation import BUILT, SECONDS_MAX
 from operations.upgrade.upgrade_case import UpgradeCase, fetch_request, framed, is_served
 
-FIND_COORDINATOR, JOIN_GROUP, HEARTBEAT, CREATE_ACLS, DESCRIBE_CONFIGS = 10, 11, 12, 30, 32
 UNKNOWN_TOPIC_OR_PARTITION, NOT_COORDINATOR, UNKNOWN_MEMBER_ID, TOPIC_AUTHORIZATION_FAILED = 3, 16, 25, 29
 TOPIC, LITERAL, ALL, ALLOW = 2, 3, 2, 3
 HOUR_MS = 3_600_000
@@ -41,8 +40,8 @@ def plain_users(listener: str, *users: str) -> dict[str, str]:
 
 
 def topic_error(connection: RawConnection, topic: str = "guarded") -> int:
-    body = struct.pack(">ib", 1, TOPIC) + string(topic) + struct.pack(">i?", -1, False)
-    return int(Cursor(connection.call(request_header(DESCRIBE_CONFIGS, 1, 1) + body)).take("iiih")[3])
+    resources = [{"resource_type": TOPIC, "resource_name": topic, "configuration_keys": None}]
+    return call_once(connection, "DescribeConfigs", 1, resources=resources).results[0].error_number
 
 
 def begin(connection: RawConnection, data: bytes) -> None:
@@ -58,14 +57,13 @@ class Requests(UpgradeCase):
         self.assertEqual(create_topic(fetcher, "empty"), 0)
 
         def is_loaded() -> bool:
-            joiner.call(request_header(FIND_COORDINATOR, 0, 1) + string("g"))
-            beat = joiner.call(request_header(HEARTBEAT, 0, 1) + string("g") + struct.pack(">i", 1) + string("m"))
-            return bool(Cursor(beat).take("ih")[1] == UNKNOWN_MEMBER_ID)
+            call_once(joiner, "FindCoordinator", 0, key="g")
+            return call_once(joiner, "Heartbeat", 0, group_id="g", generation_id=1, member_id="m").error_number == UNKNOWN_MEMBER_ID
         eventually("the coordinator is loaded", is_loaded)
         eventually("the topic has a leader", lambda: self.fetch_error(fetcher.call(fetch_request("empty", 0, 20))) == 0)
         begin(fetcher, framed(fetch_request("empty", HOUR_MS, 20)) + after_fetch)
-        join = string("g") + struct.pack(">ii", 60000, HOUR_MS) + string("") + string("other") + struct.pack(">i", 1)
-        begin(joiner, framed(request_header(JOIN_GROUP, 1, 21) + join + string("p") + struct.pack(">i", 0)))
+        begin(joiner, framed(request_frame("JoinGroup", 1, 21, group_id="g", session_timeout_ms=60000, rebalance_timeout_ms=HOUR_MS,
+                                           protocol_type="other", protocols=[{"name": "p"}])))
         return fetcher, joiner
 
     def fetch_error(self, response: bytes) -> int:
@@ -120,8 +118,9 @@ class Logins(UpgradeCase):
 
     def allow_only(self, principal: str, host: str) -> None:
         operator = self.connect()
-        acl = struct.pack(">b", TOPIC) + string("guarded") + struct.pack(">b", LITERAL) + string(principal) + string(host)
-        operator.call(request_header(CREATE_ACLS, 1, 1) + struct.pack(">i", 1) + acl + struct.pack(">bb", ALL, ALLOW))
+        acl = {"resource_type": TOPIC, "resource_name": "guarded", "resource_pattern_type": LITERAL, "principal": principal, "host": host,
+               "operation": ALL, "permission_type": ALLOW}
+        call_once(operator, "CreateAcls", 1, creations=[acl])
         eventually("the ACL applies", lambda: topic_error(operator) == TOPIC_AUTHORIZATION_FAILED)
 
     def test_each_connection_keeps_its_principal_or_has_none(self) -> None:

@@ -6,8 +6,9 @@ import tempfile
 import unittest
 
 from harness.broker_process import Broker
-from harness.kafka_messages import METADATA, string
-from harness.raw_connection import RawConnection, request_header
+from harness.raw_connection import RawConnection
+from harness.schema_client import request_frame
+from harness.security.raw_login import metadata_request
 from operations.upgrade.installation import SECONDS_MAX, Installation, Upgraded
 
 
@@ -18,14 +19,14 @@ def framed(*requests: bytes) -> bytes:
 def is_served(connection: RawConnection) -> bool:
     """Sends a request that needs authentication."""
     try:
-        return connection.call(request_header(METADATA, 1, 9) + struct.pack(">i", 0)) is not None
+        return connection.call(metadata_request()) is not None
     except ConnectionError:
         return False
 
 
 def fetch_request(topic: str, wait_ms: int, correlation_id: int) -> bytes:
-    body = struct.pack(">iiiibi", -1, wait_ms, 1, 50 << 20, 0, 1) + string(topic) + struct.pack(">iiqi", 1, 0, 0, 50 << 20)
-    return request_header(1, 4, correlation_id) + body
+    topics = [{"topic": topic, "partitions": [{"partition": 0, "fetch_offset": 0, "partition_max_bytes": 50 << 20}]}]
+    return request_frame("Fetch", 4, correlation_id, max_wait_ms=wait_ms, min_bytes=1, max_bytes=50 << 20, topics=topics)
 
 
 class UpgradeCase(unittest.TestCase):

@@ -7,10 +7,10 @@ import subprocess
 import tempfile
 import unittest
 
-from harness import kafka_messages as kafka, private_machine
+from harness import private_machine
 from harness.broker_process import Broker, command_of, default_kind, die_with_parent
-from harness.cursor import Cursor
-from harness.raw_connection import RawConnection, request_header
+from harness.raw_connection import RawConnection
+from harness.schema_client import call_once
 
 SECONDS_MAX = 90
 PORT = 23070
@@ -39,10 +39,9 @@ def answers(host: str, port: int = PORT) -> bool:
 def advertised(address: str) -> tuple[str, int]:
     """(host, port) of the only broker, as Metadata says it."""
     with RawConnection(address) as connection:
-        cursor = Cursor(connection.call(request_header(kafka.METADATA, 1, 1) + b"\0\0\0\0"))
-    _, brokers, _ = cursor.take("iii")
-    assert brokers == 1, brokers
-    return cursor.string(), cursor.take("i")
+        brokers = call_once(connection, "Metadata", 1, topics=[]).brokers
+    assert len(brokers) == 1, len(brokers)
+    return brokers[0].host, brokers[0].port
 
 
 class Addresses(unittest.TestCase):

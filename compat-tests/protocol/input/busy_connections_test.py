@@ -10,21 +10,21 @@ import unittest
 from harness import kafka_messages as kafka
 from harness.broker_process import Broker
 from harness.polling import eventually, last_result
-from harness.raw_connection import RawConnection, api_versions_request, request_header
+from harness.raw_connection import RawConnection, api_versions_request
 from harness.record_batch import record_batch
+from harness.schema_client import request_frame
 
 NOW = int(time.time() * 1000)
 PATIENCE_SECONDS = 30.0
 TOPIC, PARTITIONS = "busy", 4
-FETCH, FETCH_VERSION = 1, 4
+FETCH_VERSION = 4
 NOT_LED_YET = (3, 5, 6)  # UNKNOWN_TOPIC_OR_PARTITION, LEADER_NOT_AVAILABLE, NOT_LEADER_OR_FOLLOWER
 
 
 def fetch_request(partition, offset, correlation_id, max_wait_ms=60_000):
     """Waits for a byte behind `offset`."""
-    body = struct.pack(">iiiibi", -1, max_wait_ms, 1, 1 << 20, 0, 1) + kafka.string(TOPIC)
-    body += struct.pack(">iiqi", 1, partition, offset, 1 << 20)
-    return request_header(FETCH, FETCH_VERSION, correlation_id) + body
+    topics = [{"topic": TOPIC, "partitions": [{"partition": partition, "fetch_offset": offset, "partition_max_bytes": 1 << 20}]}]
+    return request_frame("Fetch", FETCH_VERSION, correlation_id, max_wait_ms=max_wait_ms, min_bytes=1, max_bytes=1 << 20, topics=topics)
 
 
 def framed(payload):

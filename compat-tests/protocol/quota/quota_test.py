@@ -17,6 +17,7 @@ import unittest
 
 from harness import kafka_messages as kafka
 from harness.broker_process import default_kind
+from harness.polling import eventually
 from harness.raw_connection import RawConnection, request_header
 from harness.record_batch import record_batch
 from harness.security.logins import JAVA, run
@@ -105,9 +106,7 @@ class Quotas(unittest.TestCase):
         cls.broker.start()
         with cls.plain_connection() as connection:
             assert kafka.create_topic(connection, TOPIC, 1) == 0
-            deadline = time.monotonic() + PATIENCE_SECONDS
-            while kafka.produce(connection, TOPIC, 0, BATCH).error != 0:
-                assert time.monotonic() < deadline
+            eventually("the topic has a leader", lambda: kafka.produce(connection, TOPIC, 0, BATCH).error == 0, PATIENCE_SECONDS)
 
     @classmethod
     def tearDownClass(cls):

@@ -18,12 +18,12 @@ import tempfile
 import time
 
 from harness.broker_process import Broker, default_kind
-from harness.cursor import Cursor
 from harness.disk.dumps import compare
 from harness.disk.remote import Remote
 from harness.kafka_messages import EARLIEST, LATEST, fetch, offset_at
 from harness.polling import eventually
-from harness.raw_connection import RawConnection, request_header
+from harness.raw_connection import RawConnection
+from harness.schema_client import call_once
 from storage.disk.cleaned_logs import checkpointed_in, contents_of, first_difference
 
 BOTH = {"theirs": "kafka", "ours": default_kind()}
@@ -39,12 +39,9 @@ WAIT_SECONDS_MAX = 60
 
 def listed(connection, topic, timestamp):
     """(error, timestamp, offset, leader epoch) of ListOffsets 7, which knows the largest timestamp (KIP-734)."""
-    body = b"\x00" + struct.pack(">ib", -1, 0) + b"\x02" + bytes([len(topic) + 1]) + topic.encode()
-    body += b"\x02" + struct.pack(">iiq", 0, -1, timestamp) + b"\x00\x00\x00"
-    cursor = Cursor(connection.call(request_header(2, 7, 12) + body))
-    cursor.take("i"), cursor.tags(), cursor.take("i"), cursor.uvarint(), cursor.compact_string(), cursor.uvarint()
-    cursor.take("i")
-    return cursor.take("hqqi")
+    topics = [{"name": topic, "partitions": [{"partition_index": 0, "timestamp": timestamp}]}]
+    found = call_once(connection, "ListOffsets", 7, replica_id=-1, topics=topics).topics[0].partitions[0]
+    return found.error_number, found.timestamp, found.offset, found.leader_epoch
 
 
 def formats_of(segment):

@@ -5,7 +5,6 @@ records that have left the page cache, and other connections are answered meanwh
 import fcntl
 import os
 import pathlib
-import struct
 import subprocess
 import sys
 import tempfile
@@ -17,14 +16,15 @@ from harness import kafka_messages as kafka
 from harness.broker_process import Broker, default_kind, die_with_parent
 from harness.cursor import Cursor
 from harness.polling import eventually
-from harness.raw_connection import RawConnection, api_versions_request, request_header
+from harness.raw_connection import RawConnection, api_versions_request
 from harness.record_batch import record_batch
+from harness.schema_client import request_frame
 
 PATIENCE_SECONDS = 60.0
 SYNC_DELAY_MICROSECONDS = 5_000_000
 READ_DELAY_MICROSECONDS = 1_000_000  # Of each of some ten.
 OTHERS = 20
-FETCH, FETCH_VERSION = 1, 4
+FETCH_VERSION = 4
 NOW = int(time.time() * 1000)
 
 
@@ -53,9 +53,8 @@ class Delay:
 
 
 def fetch_request(topic, offset):
-    body = struct.pack(">iiiibi", -1, 0, 0, 1 << 20, 0, 1) + kafka.string(topic)
-    body += struct.pack(">iiqi", 1, 0, offset, 1 << 20)
-    return request_header(FETCH, FETCH_VERSION, 11) + body
+    topics = [{"topic": topic, "partitions": [{"partition": 0, "fetch_offset": offset, "partition_max_bytes": 1 << 20}]}]
+    return request_frame("Fetch", FETCH_VERSION, 11, max_bytes=1 << 20, topics=topics)
 
 
 def fetch(connection, topic, offset):

@@ -9,34 +9,31 @@ it loses its indexes and has to make the same ones again from the batches.
 
 import pathlib
 import shutil
-import struct
 import subprocess
 import tempfile
 
 from harness.broker_process import Broker, default_kind
-from harness.cursor import Cursor
 from harness.disk.dumps import compare
 from harness.disk.remote import Remote
-from harness.kafka_messages import LATEST, offset_at, string
-from harness.raw_connection import RawConnection, request_header
+from harness.kafka_messages import LATEST, offset_at
+from harness.raw_connection import RawConnection
+from harness.schema_client import call_once
 
 TOPIC, PARTITIONS, ROUNDS = "transactions", 2, 12
 SETTINGS = {"group.initial.rebalance.delay.ms": "0", "transaction.state.log.num.partitions": "2"}
 # So small that a transaction begins in one segment and ends in another.
 SMALL_SEGMENTS = "internal.segment.bytes=6000", "index.interval.bytes=500"
-FETCH, FETCH_VERSION = 1, 4
+FETCH_VERSION = 4
 SIZES = (0, 1, 900, 3000, 1 << 20)
 
 
 def fetch(connection, partition, offset, partition_bytes, isolation):
     """(error, high watermark, last stable offset, aborted transactions or None) of a Fetch that waits for nothing."""
-    body = struct.pack(">iiiib", -1, 0, 0, 1 << 20, isolation)
-    body += struct.pack(">i", 1) + string(TOPIC) + struct.pack(">iiqi", 1, partition, offset, partition_bytes)
-    cursor = Cursor(connection.call(request_header(FETCH, FETCH_VERSION, 3) + body))
-    cursor.take("iii"), cursor.string(), cursor.take("i"), cursor.take("i")
-    error, high_watermark, last_stable = cursor.take("hqq")
-    count = cursor.take("i")
-    return error, high_watermark, last_stable, None if count < 0 else [cursor.take("qq") for _ in range(count)]
+    topics = [{"topic": TOPIC, "partitions": [{"partition": partition, "fetch_offset": offset, "partition_max_bytes": partition_bytes}]}]
+    response = call_once(connection, "Fetch", FETCH_VERSION, max_bytes=1 << 20, isolation_level=isolation, topics=topics)
+    found = response.responses[0].partitions[0]
+    aborted = found.aborted_transactions and [(one.producer_id, one.first_offset) for one in found.aborted_transactions]
+    return found.error_number, found.high_watermark, found.last_stable_offset, aborted
 
 
 def fetches(address, file):

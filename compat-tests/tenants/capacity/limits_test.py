@@ -14,10 +14,10 @@ import unittest
 from collections.abc import Callable
 
 from harness import kafka_messages as kafka
-from harness.cursor import Cursor
 from harness.polling import eventually
-from harness.raw_connection import RawConnection, request_header
+from harness.raw_connection import RawConnection
 from harness.record_batch import record_batch
+from harness.schema_client import call_once, request_frame
 from harness.tenants.capacity_broker import CapacityBroker
 
 RATE = 200_000
@@ -27,7 +27,6 @@ PATIENCE_SECONDS = 60.0
 CONNECTIONS = 6
 TOPIC = "orders"
 BATCH = record_batch([bytes(10_000)], int(time.time() * 1000))
-ALTER_CLIENT_QUOTAS = 49
 TENANTS: dict[str, dict[str, int]] = {
     "producing": {"max.produce.bytes.per.second": RATE},
     "fetching": {"max.fetch.bytes.per.second": RATE},
@@ -38,9 +37,9 @@ TENANTS: dict[str, dict[str, int]] = {
 SETTINGS = {"muir.shards": 3, "muir.tenants.usage.interval.ms": 100}
 
 PRODUCE = kafka.produce_request(TOPIC, 0, BATCH, acks=1)
-METADATA = request_header(kafka.METADATA, 3, 1) + struct.pack(">i", -1)
-FETCH = (request_header(kafka.FETCH, kafka.FETCH_VERSION, 1) + struct.pack(">iiiibi", -1, 0, 0, 100 << 20, 0, 1) +
-         kafka.string(TOPIC) + struct.pack(">iiqi", 1, 0, 0, 100 << 20))
+METADATA = request_frame("Metadata", 3, topics=None)
+FETCH = request_frame("Fetch", kafka.FETCH_VERSION, max_bytes=100 << 20,
+                      topics=[{"topic": TOPIC, "partitions": [{"partition": 0, "fetch_offset": 0, "partition_max_bytes": 100 << 20}]}])
 
 
 def throttle_ms(request: bytes, response: bytes) -> int:
@@ -50,9 +49,8 @@ def throttle_ms(request: bytes, response: bytes) -> int:
 
 def set_default_quota(connection: RawConnection, key: str, value: float | None) -> None:
     """Sets or removes the quota of all users."""
-    body = struct.pack(">ii", 1, 1) + kafka.string("user") + struct.pack(">hi", -1, 1) + kafka.string(key)
-    body += struct.pack(">d??", value or 0, value is None, False)
-    error = Cursor(connection.call(request_header(ALTER_CLIENT_QUOTAS, 0, 1) + body)).take("iiih")[-1]
+    entry = {"entity": [{"entity_type": "user", "entity_name": None}], "ops": [{"key": key, "value": value or 0, "remove": value is None}]}
+    error = call_once(connection, "AlterClientQuotas", 0, entries=[entry]).entries[0].error_number
     if error != 0:
         raise RuntimeError(f"AlterClientQuotas failed with error {error}")
 
@@ -143,9 +141,8 @@ class Limits(unittest.TestCase):
 
     def test_creating_topics_is_throttled(self) -> None:
         def create(connection: RawConnection, count: int) -> int:
-            topics = [kafka.string(f"new-{count}-{i}") + struct.pack(">ihii", 1, 1, 0, 0) for i in range(count)]
-            request = request_header(kafka.CREATE_TOPICS, 2, 1) + struct.pack(">i", count) + b"".join(topics)
-            return throttle_ms(request, connection.call(request + struct.pack(">i?", 30_000, False)))
+            topics = [{"name": f"new-{count}-{i}", "num_partitions": 1, "replication_factor": 1} for i in range(count)]
+            return int(call_once(connection, "CreateTopics", 2, topics=topics, timeout_ms=30_000).throttle_time_ms)
         with self.broker.connect("creating") as connection:
             self.assertEqual(create(connection, 2), 0)
             self.assertGreater(create(connection, 40), 0)

@@ -12,16 +12,16 @@ import unittest
 
 from harness.broker_process import Broker
 from harness.crc32c import crc32c
-from harness.cursor import Cursor
+from harness.disk import log_dirs
 from harness.disk.marked_records import (MARK, TENANT, TOPIC, create_tenant, files_with_marks, key_settings, marked, muir, new_key, read,
                                          tenant_listener, write)
-from harness.kafka_messages import EARLIEST, FETCH, create_topic, fetch, offset_at, produce, string
+from harness.kafka_messages import EARLIEST, create_topic, fetch, offset_at, produce
 from harness.polling import eventually
-from harness.raw_connection import RawConnection, request_header
+from harness.raw_connection import RawConnection
 from harness.record_batch import record_batch
+from harness.schema_client import call_once
 from harness.security.certificates import Authority
 
-ALTER_REPLICA_LOG_DIRS = 34
 CORRUPT_MESSAGE, NOT_LEADER_OR_FOLLOWER, KAFKA_STORAGE_ERROR = 2, 6, 56
 FIRST_SEGMENT = "00000000000000000000.log"
 QUICK = {"log.cleaner.backoff.ms": "100", "log.retention.check.interval.ms": "100", "log.initial.task.delay.ms": "100",
@@ -51,11 +51,9 @@ class OneBroker(unittest.TestCase):
 
     def fetch_error(self, offset: int = 0) -> int:
         """Uses version 6, the first that knows KAFKA_STORAGE_ERROR."""
-        body = struct.pack(">iiiibi", -1, 0, 0, 1 << 20, 0, 1) + string(TOPIC) + struct.pack(">iiqqi", 1, 0, offset, -1, 1 << 20)
+        topics = [{"topic": TOPIC, "partitions": [{"partition": 0, "fetch_offset": offset, "partition_max_bytes": 1 << 20}]}]
         with RawConnection(self.broker.address, 60) as connection:
-            cursor = Cursor(connection.call(request_header(FETCH, 6, 1) + body))
-        cursor.take("iii"), cursor.string()
-        return int(cursor.take("iih")[2])
+            return call_once(connection, "Fetch", 6, max_bytes=1 << 20, topics=topics).responses[0].partitions[0].error_number
 
     def produce_error(self, topic: str = TOPIC) -> int:
         return int(produce(self.connect(), topic, 0, record_batch([MARK.encode()], int(time.time() * 1000))).error)
@@ -91,10 +89,7 @@ class Storage(OneBroker):
             self.assert_stored(records)
 
         target = second if (self.broker.data / f"{TOPIC}-0").exists() else self.broker.data
-        body = struct.pack(">i", 1) + string(str(target)) + struct.pack(">i", 1) + string(TOPIC) + struct.pack(">ii", 1, 0)
-        cursor = Cursor(self.connect().call(request_header(ALTER_REPLICA_LOG_DIRS, 1, 1) + body))
-        cursor.take("iii"), cursor.string()
-        self.assertEqual(cursor.take("iih")[2], 0)
+        self.assertEqual(log_dirs.alter(self.connect(), target, TOPIC, 0), 0)
         eventually("the replica has moved", (target / f"{TOPIC}-0").exists)
         self.assert_stored(records)
 
