@@ -48,7 +48,7 @@ void add_source_options(const server::Command& command, server::ConfigurationSou
       .take_one_value();
 }
 
-server::Command add_broker(const server::Command& program, server::BrokerArguments& arguments) {
+void add_broker(const server::Command& program, server::BrokerArguments& arguments) {
   const server::Command broker =
       program.add_command("broker", "Start a broker; without FILE: on 127.0.0.1:9092, with its data in ./data");
   add_source_options(broker, arguments.source);
@@ -56,10 +56,10 @@ server::Command add_broker(const server::Command& program, server::BrokerArgumen
                   "Format the log directories before the first start; found a cluster only if this is its only node");
   broker.add("--check-upgrade", arguments.check_upgrade, "Used by a running broker to check its next program");
   broker.set_example("muir broker server.properties --format-if-needed --override log.retention.hours=24");
-  return broker;
+  broker.set_action([&arguments] { return server::run_broker(arguments); });
 }
 
-server::Command add_recover(const server::Command& program, server::RecoverQuorumArguments& arguments) {
+void add_recover(const server::Command& program, server::RecoverQuorumArguments& arguments) {
   const server::Command recover =
       program.add_command("recover-quorum", "Make this node the only controller, after most controllers were lost");
   add_source_options(recover, arguments.source);
@@ -67,10 +67,10 @@ server::Command add_recover(const server::Command& program, server::RecoverQuoru
   recover.add_flag("--truncate-damaged", arguments.truncate_damaged,
                    "Give up the first damaged record of the metadata log and all that follow");
   recover.set_example("muir recover-quorum server.properties");
-  return recover;
+  recover.set_action([&arguments] { return server::recover_quorum(arguments); });
 }
 
-server::Command add_format(const server::Command& program, server::FormatArguments& arguments) {
+void add_format(const server::Command& program, server::FormatArguments& arguments) {
   const server::Command format = program.add_command("format", "Prepare log directories, as kafka-storage format does");
   const server::Command settings = format.add_group("Settings", 1, 2);
   settings.add("-c,--config", arguments.source.file, "Settings in the format of Kafka's server.properties");
@@ -86,32 +86,32 @@ server::Command add_format(const server::Command& program, server::FormatArgumen
   format.add("-r,--release-version", arguments.release_version, "Initial metadata.version, for example 4.3");
   format.add("-f,--feature", arguments.features, "Initial level of a feature: NAME=LEVEL");
   format.set_example("muir format --standalone -t \"$(muir random-uuid)\" -c server.properties");
-  return format;
+  format.set_action([&arguments] { return server::run_format(arguments); });
 }
 
-server::Command add_proxy(const server::Command& program, server::ProxyArguments& arguments) {
+void add_proxy(const server::Command& program, server::ProxyArguments& arguments) {
   const server::Command proxy = program.add_command("proxy", "Start a proxy in front of an existing cluster");
   proxy.add("FILE", arguments.file, "Settings in the format of Kafka's server.properties").required();
   proxy.add("--override", arguments.overrides, "KEY=VALUE, overrides the file; may be repeated").take_one_value();
   proxy.set_example("muir proxy proxy.properties --override muir.proxy.upstream.bootstrap.servers=localhost:9092");
-  return proxy;
+  proxy.set_action([&arguments] { return server::run_proxy(arguments); });
 }
 
-server::Command add_health(const server::Command& program, server::ConfigurationSource& source) {
+void add_health(const server::Command& program, server::ConfigurationSource& source) {
   const server::Command health =
       program.add_command("health", "Check whether the broker with these settings responds on this machine");
   add_source_options(health, source);
   health.set_example("muir health server.properties");
-  return health;
+  health.set_action([&source] { return server::check_health(source); });
 }
 
-server::Command add_upgrade(const server::Command& program, server::UpgradeArguments& arguments) {
+void add_upgrade(const server::Command& program, server::UpgradeArguments& arguments) {
   const server::Command upgrade =
       program.add_command("upgrade", "Make a running broker execute its replaced program, and keep its connections");
   upgrade.add("--pid", arguments.pid, "Process id of the broker").required();
   upgrade.add("--timeout", arguments.timeout_seconds, "Seconds to wait for the outcome").show_default();
   upgrade.set_example("muir upgrade --pid \"$(systemctl show -p MainPID --value muir)\"");
-  return upgrade;
+  upgrade.set_action([&arguments] { return server::run_upgrade(arguments); });
 }
 
 server::Command add_config(const server::Command& program) {
@@ -127,7 +127,7 @@ server::Command add_acl(const server::Command& program) {
   return acl;
 }
 
-server::Command add_explain(const server::Command& acl, server::ExplainArguments& arguments) {
+void add_explain(const server::Command& acl, server::ExplainArguments& arguments) {
   const server::Command explain =
       acl.add_command("explain", "Show whether a principal may do something, and which rule decides");
   explain.add("--bootstrap-server", arguments.bootstrap_server, "Brokers to connect to first: HOST:PORT,...")
@@ -142,7 +142,7 @@ server::Command add_explain(const server::Command& acl, server::ExplainArguments
   explain.set_example(
       "muir acl explain --bootstrap-server localhost:9092 --principal User:alice --operation Read --resource "
       "topic:orders");
-  return explain;
+  explain.set_action([&arguments] { return server::explain_acl(arguments); });
 }
 
 }  // namespace
@@ -155,13 +155,13 @@ int main(int argc, char** argv) {
   const server::Command program = command_line.program();
 
   server::BrokerArguments broker_arguments;
-  const server::Command broker = add_broker(program, broker_arguments);
+  add_broker(program, broker_arguments);
   server::ProxyArguments proxy_arguments;
-  const server::Command proxy = add_proxy(program, proxy_arguments);
+  add_proxy(program, proxy_arguments);
   server::UpgradeArguments upgrade_arguments;
-  const server::Command upgrade = add_upgrade(program, upgrade_arguments);
+  add_upgrade(program, upgrade_arguments);
   server::FormatArguments arguments;
-  const server::Command format = add_format(program, arguments);
+  add_format(program, arguments);
 
   const server::Command config = add_config(program);
   bool list_protected = false;
@@ -171,15 +171,16 @@ int main(int argc, char** argv) {
                  "Print the settings that this version does not support and refuses to start with");
   shown.add("--env-config", printed.env_config, "Print the settings from environment variables, including passwords");
   config.add("FILE", printed.file, "With --env-config: a server.properties that the variables override");
+  config.set_action([&] { return list_protected ? server::list_protected_keys() : server::print_settings(printed); });
 
   server::ConfigurationSource checked;
-  const server::Command health = add_health(program, checked);
+  add_health(program, checked);
   server::RecoverQuorumArguments recover_arguments;
-  const server::Command recover = add_recover(program, recover_arguments);
+  add_recover(program, recover_arguments);
 
   const server::Command acl = add_acl(program);
   server::ExplainArguments explain_arguments;
-  const server::Command explain = add_explain(acl, explain_arguments);
+  add_explain(acl, explain_arguments);
   const server::AdminCommands admin(program, config, shown, acl);
   server::add_wait_verb(admin.verbs(), admin.cluster());
   server::add_balance_verb(admin.verbs(), admin.cluster());
@@ -192,28 +193,11 @@ int main(int argc, char** argv) {
   server::StorageCommand storage(program);
   const server::TenantCommand tenant(program);
   server::ShredCommand shred(tenant.command());
-  const server::Command random_uuid = program.add_command("random-uuid", "Print an id for a new cluster");
+  program.add_command("random-uuid", "Print an id for a new cluster").set_action([] {
+    fmt::print("{}\n", muir::Uuid::random().to_string());
+    return 0;
+  });
   server::HelpCommands help(command_line);
 
-  if (const auto exit_code = command_line.parse(argc, argv)) return *exit_code;
-  if (broker.was_chosen()) return server::run_broker(broker_arguments);
-  if (proxy.was_chosen()) return server::run_proxy(proxy_arguments);
-  if (upgrade.was_chosen()) return server::run_upgrade(upgrade_arguments);
-  if (format.was_chosen()) return server::run_format(arguments);
-  if (admin.was_chosen()) return admin.run();
-  if (help.was_chosen()) return help.run();
-  if (config.was_chosen()) return list_protected ? server::list_protected_keys() : server::print_settings(printed);
-  if (health.was_chosen()) return server::check_health(checked);
-  if (recover.was_chosen()) return server::recover_quorum(recover_arguments);
-  if (explain.was_chosen()) return server::explain_acl(explain_arguments);
-  if (migrate.was_chosen()) return migrate.run();
-  if (produce.was_chosen()) return produce.run();
-  if (consume.was_chosen()) return consume.run();
-  if (bench.was_chosen()) return bench.run();
-  if (log_dump.was_chosen()) return log_dump.run();
-  if (storage.was_chosen()) return storage.run();
-  if (shred.was_chosen()) return shred.run();
-  if (tenant.was_chosen()) return tenant.run();
-  if (random_uuid.was_chosen()) fmt::print("{}\n", muir::Uuid::random().to_string());
-  return 0;
+  return command_line.run(argc, argv);
 }

@@ -85,11 +85,10 @@ BenchCommand::BenchCommand(const Command& program)
   command_.add("COMMAND", options_->broker_command, "With --start-up: the broker's command, after --");
   command_.add_flag("--json", options_->as_json, "Print a JSON object on one line instead of a table");
   command_.set_example("muir bench -t load --create-topic 8 -c 16 -d 30");
+  command_.set_action([this] { return run(); });
 }
 
 BenchCommand::~BenchCommand() = default;
-
-bool BenchCommand::was_chosen() const { return command_.was_chosen(); }
 
 ClientResult<> BenchCommand::Options::hold_idle() const {
   const auto dialer = Dialer::from_file(command_config);

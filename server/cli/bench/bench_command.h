@@ -13,12 +13,10 @@ class BenchCommand {
   explicit BenchCommand(const Command& program);
   ~BenchCommand();
 
-  bool was_chosen() const;
-
+ private:
   // Returns the exit code: 1, with one line on stderr, if a response was wrong or the test could not run.
   int run() const;
 
- private:
   struct Options;
   std::unique_ptr<Options> options_;
   const Command command_;

@@ -60,10 +60,17 @@ void describe(const CLI::App& app, CommandTree& tree) {
   if (app.get_parent() == nullptr || !app.get_name().empty()) tree.options.push_back(describe(*app.get_help_ptr()));
 }
 
+// Returns the innermost command that the arguments name.
+const CLI::App* chosen_command(const CLI::App* app) {
+  for (const CLI::App* command : app->get_subcommands({}))
+    if (!command->get_name().empty() && command->parsed()) return chosen_command(command);
+  return app;
+}
+
 }  // namespace
 
 CommandLine::CommandLine(const std::string& description, const std::string& version)
-    : app_(std::make_unique<CLI::App>(description)) {
+    : app_(std::make_unique<CLI::App>(description)), actions_(std::make_unique<CommandActions>()) {
   app_->get_formatter()->column_width(kHelpColumn);  // Set first, because each command copies it.
   app_->require_subcommand(1);
   app_->set_version_flag("--version", version);
@@ -71,7 +78,7 @@ CommandLine::CommandLine(const std::string& description, const std::string& vers
 
 CommandLine::~CommandLine() = default;
 
-Command CommandLine::program() const { return Command(*app_); }
+Command CommandLine::program() const { return Command(*app_, *actions_); }
 
 CommandTree CommandLine::tree() const {
   CommandTree tree{"muir", "muir", app_->get_description()};
@@ -79,7 +86,7 @@ CommandTree CommandLine::tree() const {
   return tree;
 }
 
-std::optional<int> CommandLine::parse(int argc, char** argv) const {
+int CommandLine::run(int argc, char** argv) const {
   if (const auto error = argc > 1 ? unknown_command_error(*app_, argv[1]) : std::nullopt) {
     fmt::print(stderr, "muir: {}\n", *error);
     return 1;
@@ -89,7 +96,8 @@ std::optional<int> CommandLine::parse(int argc, char** argv) const {
   } catch (const CLI::ParseError& error) {
     return app_->exit(error);
   }
-  return std::nullopt;
+  const auto action = actions_->find(chosen_command(app_.get()));
+  return action == actions_->end() ? 0 : action->second();
 }
 
 Option& Option::required() {
@@ -118,11 +126,11 @@ Option& Option::not_empty() {
 }
 
 Command Command::add_command(const std::string& name, const std::string& description) const {
-  return Command(*app_->add_subcommand(name, description));
+  return Command(*app_->add_subcommand(name, description), *actions_);
 }
 
 Command Command::add_group(const std::string& name, std::size_t min, std::size_t max) const {
-  return Command(*app_->add_option_group(name)->require_option(min, max));
+  return Command(*app_->add_option_group(name)->require_option(min, max), *actions_);
 }
 
 void Command::require_command() const { app_->require_subcommand(1); }
@@ -169,6 +177,6 @@ Option Command::add_choice(const std::string& names, std::function<void(std::int
 
 void Command::set_example(const std::string& example) const { app_->footer(std::string(kExamplePrefix) + example); }
 
-bool Command::was_chosen() const { return app_->parsed(); }
+void Command::set_action(CommandAction action) const { (*actions_)[app_] = std::move(action); }
 
 }  // namespace muir::server

@@ -17,6 +17,10 @@ namespace muir::server {
 
 struct CommandTree;
 
+// Runs a command after its options are set.  Returns the exit code of the process.
+using CommandAction = std::function<int()>;
+using CommandActions = std::map<const CLI::App*, CommandAction>;
+
 // An option of a command.
 class Option {
  public:
@@ -36,7 +40,7 @@ class Option {
 // headers take ten seconds to compile in each file that uses them (ADR 108).  Copies are the same command.
 class Command {
  public:
-  explicit Command(CLI::App& app) : app_(&app) {}
+  Command(CLI::App& app, CommandActions& actions) : app_(&app), actions_(&actions) {}
 
   Command add_command(const std::string& name, const std::string& description) const;
   // Adds a group.  At least `min` and at most `max` of its options must be given; a `max` of 0 is no limit.
@@ -63,7 +67,9 @@ class Command {
 
   void set_example(const std::string& example) const;
 
-  bool was_chosen() const;
+  // Sets what the command does if none of its subcommands is given.  Everything that `action` refers to must live until
+  // CommandLine::run() returns.
+  void set_action(CommandAction action) const;
 
  private:
   Option add_choice(const std::string& names, std::function<void(std::int64_t)> take,
@@ -71,6 +77,7 @@ class Command {
                     const std::string& help) const;
 
   CLI::App* app_;
+  CommandActions* actions_;
 };
 
 // The command line of the program: one of several commands with its options.
@@ -84,12 +91,13 @@ class CommandLine {
 
   CommandTree tree() const;
 
-  // Sets the variables of the options.  Returns the exit code if the program has to end: after an error, which is
-  // printed, or when only help was wanted.
-  std::optional<int> parse(int argc, char** argv) const;
+  // Sets the variables of the options, and runs the action of the chosen command.  Prints the help or a usage error
+  // instead if the arguments require that.  Returns the exit code of the process.
+  int run(int argc, char** argv) const;
 
  private:
   std::unique_ptr<CLI::App> app_;
+  std::unique_ptr<CommandActions> actions_;
 };
 
 }  // namespace muir::server

@@ -32,9 +32,9 @@ HelpCommands::HelpCommands(const CommandLine& command_line)
   completion_.set_example("source <(muir completion bash)");
   manual_.add("DIRECTORY", directory_, "Directory for the pages; created if needed").required().not_empty();
   manual_.set_example("muir manual ~/.local/share/man/man1");
+  completion_.set_action([this] { return print_completion(); });
+  manual_.set_action([this] { return write_manual(); });
 }
-
-int HelpCommands::run() const { return completion_.was_chosen() ? print_completion() : write_manual(); }
 
 int HelpCommands::print_completion() const {
   const auto make = shell_ == Shell::bash ? bash_completion : shell_ == Shell::zsh ? zsh_completion : fish_completion;

@@ -11,9 +11,7 @@ namespace muir::server {
 class HelpCommands {
  public:
   explicit HelpCommands(const CommandLine& command_line);  // Adds itself to its commands.  It outlives this object.
-
-  bool was_chosen() const { return completion_.was_chosen() || manual_.was_chosen(); }
-  int run() const;  // Returns the exit code of the process.
+  HelpCommands(const HelpCommands&) = delete;
 
  private:
   enum class Shell : std::uint8_t { bash, zsh, fish };

@@ -30,8 +30,4 @@ AdminCommands::AdminCommands(const Command& program, const Command& config, cons
 
 AdminCommands::~AdminCommands() = default;
 
-bool AdminCommands::was_chosen() const { return verbs_->was_chosen(); }
-
-int AdminCommands::run() const { return verbs_->run(); }
-
 }  // namespace muir::server

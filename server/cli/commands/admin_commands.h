@@ -21,10 +21,6 @@ class AdminCommands {
   const Command& cluster() const { return cluster_; }
   Verbs& verbs() const { return *verbs_; }
 
-  // Returns whether one of verbs() was chosen.
-  bool was_chosen() const;
-  int run() const;  // Returns the exit code of the process.
-
  private:
   std::unique_ptr<Verbs> verbs_;
   const Command cluster_;

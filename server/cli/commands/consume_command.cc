@@ -127,11 +127,10 @@ ConsumeCommand::ConsumeCommand(const Command& program)
                "Join this consumer group: start at its committed offsets, and commit what is printed");
   command_.add("--command-config", options.command_config, "File with Kafka's client settings, for TLS and SASL");
   command_.set_example("muir consume -t greetings -o -10 -e -f '%p %o %s\\n'");
+  command_.set_action([this] { return run(); });
 }
 
 ConsumeCommand::~ConsumeCommand() = default;
-
-bool ConsumeCommand::was_chosen() const { return command_.was_chosen(); }
 
 int ConsumeCommand::run() const {
   const auto done = options_->consume();

@@ -12,10 +12,9 @@ class ConsumeCommand {
   explicit ConsumeCommand(const Command& program);  // Adds itself to the commands of `program`.
   ~ConsumeCommand();
 
-  bool was_chosen() const;
+ private:
   int run() const;  // Returns the exit code of the process.
 
- private:
   struct Options;
   std::unique_ptr<Options> options_;
   const Command command_;

@@ -96,6 +96,7 @@ MigrateCommand::MigrateCommand(const Command& program)
   common.add_choice("-o,--output", is_json_, {{"table", false}, {"json", true}}, "{table,json}",
                     "Format of the result; default: table");
   common.add_flag("--json", is_json_, "The same as --output json");
+  check.set_action([this] { return run(); });
 }
 
 int MigrateCommand::reject(const std::string& why) const {

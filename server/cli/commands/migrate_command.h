@@ -15,12 +15,10 @@ class MigrateCommand {
   explicit MigrateCommand(const Command& program);
   MigrateCommand(const MigrateCommand&) = delete;
 
-  bool was_chosen() const { return command_.was_chosen(); }
-
+ private:
   // Returns the exit code: 0 if the node would start, 1 if not, 2 for a wrong argument.
   int run() const;
 
- private:
   int reject(const std::string& why) const;
 
   Command command_;

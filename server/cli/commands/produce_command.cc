@@ -52,11 +52,10 @@ ProduceCommand::ProduceCommand(const Command& program)
   command_.add("-c,--count", options.count, "Stop after this many records");
   command_.add("--command-config", options.command_config, "File with Kafka's client settings, for TLS and SASL");
   command_.set_example("echo hello | muir produce -t greetings");
+  command_.set_action([this] { return run(); });
 }
 
 ProduceCommand::~ProduceCommand() = default;
-
-bool ProduceCommand::was_chosen() const { return command_.was_chosen(); }
 
 int ProduceCommand::run() const {
   std::uint64_t acknowledged = 0;

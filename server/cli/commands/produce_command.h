@@ -12,10 +12,9 @@ class ProduceCommand {
   explicit ProduceCommand(const Command& program);  // Adds itself to the commands of `program`.
   ~ProduceCommand();
 
-  bool was_chosen() const;
+ private:
   int run() const;  // Returns the exit code of the process.
 
- private:
   struct Options;
   std::unique_ptr<Options> options_;
   const Command command_;

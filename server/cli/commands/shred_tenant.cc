@@ -121,6 +121,7 @@ ShredCommand::ShredCommand(const Command& tenant)
   command_.add("--override", source_.overrides, "KEY=VALUE, as given to the broker; may be repeated").take_one_value();
   command_.add_flag("--yes", is_confirmed_, "Confirm that the records are lost for ever");
   command_.set_example("muir tenant shred acme --config server.properties --yes");
+  command_.set_action([this] { return run(); });
 }
 
 int ShredCommand::run() const {

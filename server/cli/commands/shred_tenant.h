@@ -15,12 +15,10 @@ class ShredCommand {
   ShredCommand(const ShredCommand&) = delete;
   ShredCommand& operator=(const ShredCommand&) = delete;
 
-  bool was_chosen() const { return command_.was_chosen(); }
-
+ private:
   // Returns the exit code.
   int run() const;
 
- private:
   Command command_;
   std::string tenant_;
   ConfigurationSource source_;

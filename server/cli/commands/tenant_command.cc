@@ -99,16 +99,11 @@ Command TenantCommand::add_verb(const std::string& name, const std::string& desc
   verb.add("-b,--bootstrap-server", options_->bootstrap_server, "Listeners of the operator: HOST:PORT,...")
       .show_default();
   verb.add("--command-config", options_->command_config, "File with Kafka's client settings, for TLS and SASL");
-  verbs_.emplace_back(verb, action);
+  verb.set_action([this, action] { return run(action); });
   return verb;
 }
 
-bool TenantCommand::was_chosen() const {
-  return std::ranges::any_of(verbs_, [](const auto& verb) { return verb.first.was_chosen(); });
-}
-
-int TenantCommand::run() const {
-  const Action action = std::ranges::find_if(verbs_, [](const auto& verb) { return verb.first.was_chosen(); })->second;
+int TenantCommand::run(Action action) const {
   const auto named = action == &Options::list ? ConfigResult<>() : check_tenant_name(options_->name);
   const auto done = named ? (*options_.*action)() : client_error(named.error().message);
   if (done) return 0;

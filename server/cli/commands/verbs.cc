@@ -1,6 +1,5 @@
 #include "server/cli/commands/verbs.h"
 
-#include <algorithm>
 #include <cstdio>
 
 #include <boost/json/serialize.hpp>
@@ -33,18 +32,11 @@ Command Verbs::add(const Command& parent, Verb verb) {
   common.add("--timeout-ms", timeout_ms_, "Maximum wait for each response, leader or coordinator").show_default();
   common.add_choice("-o,--output", output_, {{"table", Output::table}, {"json", Output::json}}, "{table,json}",
                     "Format of the result; default: table");
-  verbs_.emplace_back(command, std::move(verb));
+  command.set_action([this, chosen = std::move(verb)] {
+    const operations::JsonResult result = run(chosen);
+    return result ? print_result(chosen, *result) : print_error(result.error());
+  });
   return command;
-}
-
-bool Verbs::was_chosen() const {
-  return std::ranges::any_of(verbs_, [](const auto& verb) { return verb.first.was_chosen(); });
-}
-
-Verbs::ExitCode Verbs::run() const {
-  const Verb& verb = std::ranges::find_if(verbs_, [](const auto& one) { return one.first.was_chosen(); })->second;
-  const operations::JsonResult result = run(verb);
-  return result ? print_result(verb, *result) : print_error(result.error());
 }
 
 operations::JsonResult Verbs::run(const Verb& verb) const {

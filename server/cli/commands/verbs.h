@@ -39,9 +39,6 @@ class Verbs {
   // Adds `verb` to the commands of `parent`.  Returns it, for its own options.
   Command add(const Command& parent, Verb verb);
 
-  bool was_chosen() const;
-  ExitCode run() const;  // Runs the chosen verb.
-
  private:
   enum class Output : std::uint8_t { table, json };
 
@@ -49,7 +46,6 @@ class Verbs {
   ExitCode print_result(const Verb& verb, const boost::json::value& result) const;
   ExitCode print_error(const operations::OperationError& error) const;
 
-  std::vector<std::pair<Command, Verb>> verbs_;
   std::string bootstrap_server_ = "localhost:9092";
   std::string command_config_;
   Output output_ = Output::table;

@@ -132,6 +132,7 @@ LogDumpCommand::LogDumpCommand(const Command& program) : command_(add_log_dump(p
   command_.add("--max-message-size", options_.max_message_size, "Size of the largest batch that an index points to")
       .show_default();
   command_.set_example("muir log dump --print-data-log --files data/orders-0/00000000000000000000.log");
+  command_.set_action([this] { return run(); });
 }
 
 DumpOptions LogDumpCommand::chosen_options() const {
@@ -175,10 +176,8 @@ StorageCommand::StorageCommand(const Command& program)
   const Command mapping = command_.add_command("version-mapping", "Show the feature levels of a release");
   mapping.add("-r,--release-version", release_version_, "Release, for example 4.3; default: the latest");
   mapping.set_example("muir storage version-mapping -r 4.3");
-}
-
-int StorageCommand::run() const {
-  return info_.was_chosen() ? print_storage_info(config_file_) : print_version_mapping(release_version_);
+  info_.set_action([this] { return print_storage_info(config_file_); });
+  mapping.set_action([this] { return print_version_mapping(release_version_); });
 }
 
 }  // namespace muir::server

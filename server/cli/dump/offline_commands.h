@@ -14,10 +14,9 @@ class LogDumpCommand {
   explicit LogDumpCommand(const Command& program);
   LogDumpCommand(const LogDumpCommand&) = delete;
 
-  bool was_chosen() const { return command_.was_chosen(); }
+ private:
   int run() const;
 
- private:
   DumpOptions chosen_options() const;
 
   Command command_;
@@ -34,9 +33,6 @@ class StorageCommand {
  public:
   explicit StorageCommand(const Command& program);
   StorageCommand(const StorageCommand&) = delete;
-
-  bool was_chosen() const { return command_.was_chosen(); }
-  int run() const;
 
  private:
   Command command_;
