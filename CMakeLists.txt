@@ -82,9 +82,9 @@ muir_library(server/kraft/channel DEPENDS wire/base wire/codec wire/schema auth/
              server/metadata server/transport server/errors server/kraft/quorum server/kraft/controller)
 muir_library(server/replica/encryption DEPENDS storage/disk storage/encryption storage/log server/runtime server/config
              server/tenancy/tenant PRIVATE_LINK OpenSSL::Crypto)
-muir_library(server/replica/partitions DEPENDS wire/base wire/schema wire/record storage/disk storage/encryption
-             storage/log storage/replication server/runtime/metrics server/runtime server/config server/metadata
-             server/transport server/errors)
+muir_library(server/replica/partitions DEPENDS wire/base wire/codec wire/schema wire/record storage/disk
+             storage/encryption storage/log storage/replication server/runtime/metrics server/runtime server/config
+             server/metadata server/transport server/errors)
 muir_library(server/replica/fetching DEPENDS wire/base server/runtime/metrics server/runtime server/metadata
              server/errors server/replica/partitions)
 muir_library(server/request DEPENDS wire/base wire/codec wire/schema wire/record storage/disk auth/acl auth/sasl

@@ -3,12 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "server/errors/to_wire.h"
-#include "server/metadata/listener_view.h"
 #include "server/runtime/log.h"
 #include "server/runtime/log_rate_limiter.h"
-#include "wire/schema/produce_request.h"
-#include "wire/schema/produce_response.h"
 
 namespace muir::server {
 namespace {
@@ -25,10 +21,14 @@ constexpr std::uint64_t kOriginalsBytesMax = 1 << 20;
 
 Instant shard_time() { return Shard::current()->clock().now(); }
 
-DeadLetterResult<> result_of_produce(ErrorCode error) {
+DeadLetterResult<> result_of_produce(const InternalProducer::Produced& produced) {
+  using Cause = InternalProducer::Failure::Cause;
+  if (produced) return {};
+  if (produced.error().cause == Cause::unreachable) return DeadLetterFailure{produced.error().message, true};
+  if (produced.error().cause == Cause::empty_response)
+    return DeadLetterFailure{"the response to Produce has no partition"};
+  const ErrorCode error = produced.error().code;
   switch (error) {
-    case ErrorCode::NONE:
-      return {};
     case ErrorCode::NOT_LEADER_OR_FOLLOWER:
     case ErrorCode::LEADER_NOT_AVAILABLE:
     case ErrorCode::UNKNOWN_TOPIC_OR_PARTITION:
@@ -55,15 +55,8 @@ Task<OwnedBytes> read_originals(Partition& source, Offset offset) {
   co_return bytes;
 }
 
-Task<Result<void>> append_here(Partition& partition, MutableByteView batch) {
-  const auto appended = co_await partition.appender().append(batch, true, storage::AppendOrigin::client);
-  if (appended.error) co_return appended.error;
-  co_return co_await partition.appender().await_committed(appended.end_offset(), appended.leader_epoch,
-                                                          shard_time() + kProduceTimeout);
-}
-
-Task<void> close_here(NodeClients& clients) {
-  clients.close();
+Task<void> close_here(InternalProducer& producer) {
+  producer.close();
   co_return;
 }
 
@@ -79,8 +72,10 @@ void log_loss(std::string_view group_id, const Partition& source, OffsetRange of
 }  // namespace
 
 DeadLetterQueue::DeadLetterQueue(Dependencies dependencies) : dependencies_(std::move(dependencies)) {
+  const InternalProducer::Settings settings{.commit_timeout = kProduceTimeout, .response_timeout = kResponseTimeout};
   for (Shard* const shard : dependencies_.replicas.shards())
-    clients_.push_back(std::make_unique<NodeClients>(dependencies_.make_dialer(*shard)));
+    producers_.push_back(
+        std::make_unique<InternalProducer>(dependencies_.replicas, dependencies_.make_dialer(*shard), settings));
 }
 
 Task<std::optional<Offset>> DeadLetterQueue::write(std::string group_id, std::shared_ptr<Partition> source,
@@ -146,43 +141,17 @@ DeadLetterResult<TenantSet::TenantPtr> DeadLetterQueue::tenant_of(std::string_vi
 Task<DeadLetterResult<>> DeadLetterQueue::produce(const DeadLetterTopic& topic, PartitionId partition,
                                                   MutableByteView batch) {
   const auto config = dependencies_.cluster.broker_config();
-  const PartitionRegistration* const registration = topic.existing->partition(partition);
-  const NodeId leader = registration == nullptr ? kNoNode : registration->leader;
-  if (leader == config->node_id) {
-    const auto append = [batch](Partition& here) { return append_here(here, batch); };
-    const PartitionKey key{topic.existing->id, partition};
-    const auto appended = co_await dependencies_.replicas.on_partition(key, append);
-    co_return result_of_produce(to_wire(appended.error()));
-  }
-  const NodeEndpoint* const endpoint =
-      ListenerView(*topic.image, config->inter_broker_listener_name).alive_endpoint(leader);
-  if (endpoint == nullptr) co_return result_of_produce(ErrorCode::LEADER_NOT_AVAILABLE);
-  const NodeAddress address{endpoint->host, endpoint->port};
-  co_return co_await produce_remotely(address, *topic.existing, partition, batch);
-}
-
-Task<DeadLetterResult<>> DeadLetterQueue::produce_remotely(NodeAddress leader, const TopicImage& topic,
-                                                           PartitionId partition, ByteView batch) {
-  wire::ProduceRequest request;
-  request.acks = -1;
-  request.timeout_ms = static_cast<std::int32_t>(kProduceTimeout.count());
-  auto& data = request.topic_data.emplace_back();
-  data.name = topic.name.name;
-  data.topic_id = topic.id;
-  data.partition_data.push_back({.index = partition.value, .records = wire::Records::of(batch)});
-  NodeClient& client = clients_[Shard::current()->id().value]->of(leader);
-  const auto received = co_await client.call<wire::ProduceResponse>(request, kResponseTimeout);
-  if (!received) co_return DeadLetterFailure{received.error().message, true};
-  const auto& topics = received->message.responses;
-  if (topics.empty() || topics.front().partition_responses.empty())
-    co_return DeadLetterFailure{"the response to Produce has no partition"};
-  co_return result_of_produce(topics.front().partition_responses.front().error_code);
+  const InternalProducer::Destination destination{*topic.image, config->node_id, config->inter_broker_listener_name,
+                                                  *topic.existing, partition};
+  InternalProducer& producer = *producers_[Shard::current()->id().value];
+  const auto produced = co_await producer.produce(destination, batch);
+  co_return result_of_produce(produced);
 }
 
 Task<void> DeadLetterQueue::stop() {
   is_stopped_ = true;
-  for (std::size_t shard = 0; shard < clients_.size(); ++shard)
-    co_await call(*dependencies_.replicas.shards()[shard], [&] { return close_here(*clients_[shard]); });
+  for (std::size_t shard = 0; shard < producers_.size(); ++shard)
+    co_await call(*dependencies_.replicas.shards()[shard], [&] { return close_here(*producers_[shard]); });
 }
 
 }  // namespace muir::server

@@ -10,8 +10,8 @@
 #include "server/broker/share/dead_letter_batch.h"
 #include "server/broker/share/dead_letter_topic.h"
 #include "server/replica/partitions/hosted_replicas.h"
+#include "server/replica/partitions/internal_producer.h"
 #include "server/tenancy/tenant/tenant_cache.h"
-#include "server/transport/node_clients.h"
 #include "wire/codec/error_code.h"
 
 namespace muir::server {
@@ -50,12 +50,10 @@ class DeadLetterQueue {
                                             const std::vector<DeadLetters>& letters);
   DeadLetterResult<TenantSet::TenantPtr> tenant_of(std::string_view group_id) const;
   Task<DeadLetterResult<>> produce(const DeadLetterTopic& topic, PartitionId partition, MutableByteView batch);
-  Task<DeadLetterResult<>> produce_remotely(NodeAddress leader, const TopicImage& topic, PartitionId partition,
-                                            ByteView batch);
 
   const Dependencies dependencies_;
-  const TenantCache* tenants_ = nullptr;               // Null if the broker has no tenants.
-  std::vector<std::unique_ptr<NodeClients>> clients_;  // By shard, used there.
+  const TenantCache* tenants_ = nullptr;                      // Null if the broker has no tenants.
+  std::vector<std::unique_ptr<InternalProducer>> producers_;  // By shard, used there.
   std::atomic<bool> is_stopped_{false};
 };
 

@@ -5,11 +5,8 @@
 
 #include "server/metadata/internal_topics.h"
 #include "server/metadata/listener_view.h"
-#include "wire/record/batch.h"
 #include "wire/schema/fetch_request.h"
 #include "wire/schema/fetch_response.h"
-#include "wire/schema/produce_request.h"
-#include "wire/schema/produce_response.h"
 
 namespace muir::server {
 namespace {
@@ -43,16 +40,6 @@ Task<Result<Read>> read_here(Partition& partition, Offset from, bool waits) {
   co_return read;
 }
 
-Task<Result<Offset>> append_here(Partition& partition, MutableByteView batch) {
-  const auto appended = co_await partition.appender().append(batch, true, storage::AppendOrigin::coordinator);
-  if (appended.error) co_return appended.error;
-  const Instant deadline = Shard::current()->clock().now() + kCommitTimeout;
-  const auto committed =
-      co_await partition.appender().await_committed(appended.end_offset(), appended.leader_epoch, deadline);
-  if (!committed) co_return committed.error();
-  co_return appended.end_offset();
-}
-
 template <class T>
 BasicResult<T, std::string> with_text(Result<T> result) {
   if (!result) return result.error().message();
@@ -79,22 +66,6 @@ Task<BasicResult<Read, std::string>> read_there(NodeClient& client, Offset from,
   co_return Read{OwnedBytes(bytes.begin(), bytes.end()), Offset{partition.high_watermark}};
 }
 
-Task<BasicResult<Offset, std::string>> append_there(NodeClient& client, ByteView batch) {
-  wire::ProduceRequest request;
-  request.acks = -1;
-  request.timeout_ms = static_cast<std::int32_t>(kCommitTimeout.count());
-  auto& topic = request.topic_data.emplace_back();
-  topic.name = kTenantsTopic.name;
-  topic.partition_data.emplace_back().records = wire::Records::of(batch);
-  const auto received = co_await client.call<wire::ProduceResponse>(request, kRequestTimeout, kLastVersionWithNames);
-  if (!received) co_return received.error().message;
-  const auto& topics = received->message.responses;
-  if (topics.empty() || topics.front().partition_responses.empty()) co_return std::string("the response is empty");
-  const auto& partition = topics.front().partition_responses.front();
-  if (partition.error_code != ErrorCode::NONE) co_return std::string(name(partition.error_code));
-  co_return Offset{partition.base_offset} + wire::BatchView::parse(batch)->record_count();
-}
-
 }  // namespace
 
 TenantTopic::TenantTopic(NodeId self, std::string listener, const MetadataPublisher& metadata, HostedReplicas& replicas,
@@ -104,7 +75,12 @@ TenantTopic::TenantTopic(NodeId self, std::string listener, const MetadataPublis
       metadata_(metadata),
       replicas_(replicas),
       readers_(dialer),
-      writers_(dialer) {}
+      producer_(replicas, dialer,
+                {.origin = storage::AppendOrigin::coordinator,
+                 .commit_timeout = kCommitTimeout,
+                 .response_timeout = kRequestTimeout,
+                 .version_max = kLastVersionWithNames,
+                 .tries_fenced_leader = true}) {}
 
 Uuid TenantTopic::id() const {
   const TopicImage* const topic = metadata_.published()->topics.find(kTenantsTopic.view());
@@ -135,18 +111,17 @@ Task<BasicResult<Read, std::string>> TenantTopic::read(Offset from, bool waits) 
 }
 
 Task<BasicResult<Offset, std::string>> TenantTopic::append(OwnedBytes batch) {
-  if (is_led_here()) {
-    const auto append = [&batch](Partition& partition) { return append_here(partition, batch); };
-    co_return with_text(co_await replicas_.on_partition({id(), PartitionId{0}}, append));
-  }
-  const auto address = leader_address();
-  if (!address) co_return std::string(kNoLeader);
-  co_return co_await append_there(writers_.of(*address), batch);
+  const TopicImage* const topic = metadata_.published()->topics.find(kTenantsTopic.view());
+  if (topic == nullptr) co_return std::string(kNoLeader);
+  const InternalProducer::Destination destination{*metadata_.published(), self_, listener_, *topic, PartitionId{0}};
+  const auto end = co_await producer_.produce(destination, batch);
+  if (!end) co_return end.error().message;
+  co_return *end;
 }
 
 void TenantTopic::close() {
   readers_.close();
-  writers_.close();
+  producer_.close();
 }
 
 }  // namespace muir::server

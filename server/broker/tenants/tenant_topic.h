@@ -6,6 +6,7 @@
 
 #include "server/metadata/metadata_publisher.h"
 #include "server/replica/partitions/hosted_replicas.h"
+#include "server/replica/partitions/internal_producer.h"
 #include "server/transport/node_clients.h"
 
 namespace muir::server {
@@ -47,7 +48,7 @@ class TenantTopic {
   const MetadataPublisher& metadata_;
   HostedReplicas& replicas_;
   NodeClients readers_;  // Separate connections, because a waiting Fetch would hold up a Produce.
-  NodeClients writers_;
+  InternalProducer producer_;
 };
 
 }  // namespace muir::server
