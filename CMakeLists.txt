@@ -56,7 +56,7 @@ muir_library(server/transport DEPENDS wire/base wire/codec wire/schema auth/acl 
              server/runtime/metrics server/runtime server/config)
 
 # Floor 5
-muir_library(server/client/connection DEPENDS wire/base wire/codec auth/tls server/runtime server/config
+muir_library(server/client/connection DEPENDS wire/base wire/codec wire/schema auth/tls server/runtime server/config
              server/transport)
 muir_library(server/client/admin DEPENDS wire/base wire/codec wire/schema auth/acl auth/sasl server/config
              server/transport server/client/connection LINK Boost::json)

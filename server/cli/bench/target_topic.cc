@@ -1,11 +1,11 @@
 #include "server/cli/bench/target_topic.h"
 
 #include <algorithm>
-#include <map>
-#include <thread>
+#include <set>
 
 #include <fmt/format.h>
 
+#include "server/client/connection/cluster_layout.h"
 #include "wire/schema/create_topics_request.h"
 #include "wire/schema/create_topics_response.h"
 #include "wire/schema/delete_topics_request.h"
@@ -14,20 +14,15 @@
 #include "wire/schema/init_producer_id_response.h"
 #include "wire/schema/list_offsets_request.h"
 #include "wire/schema/list_offsets_response.h"
-#include "wire/schema/metadata_request.h"
-#include "wire/schema/metadata_response.h"
 
 namespace muir::server {
 namespace {
 
 using std::chrono::milliseconds;
-using std::chrono::steady_clock;
 using wire::ErrorCode;
 
 constexpr milliseconds kTimeout{30'000};
 constexpr milliseconds kRetry{2};
-constexpr std::int64_t kEarliest = -2;
-constexpr std::int64_t kLatest = -1;
 
 ClientResult<> create_topic(BrokerClient& client, const Workload& workload) {
   wire::CreateTopicsRequest request;
@@ -47,30 +42,21 @@ ClientResult<> create_topic(BrokerClient& client, const Workload& workload) {
 
 // Returns the topic with its leaders, or nullopt while a partition has none.
 ClientResult<std::optional<TargetTopic>> describe_topic(BrokerClient& client, const std::string& topic_name) {
-  wire::MetadataRequest request;
-  request.topics.emplace().emplace_back().name = topic_name;
-  request.allow_auto_topic_creation = false;
-  const auto response = client.call<wire::MetadataResponse>(request);
-  if (!response) return response.error();
-  if (response->topics.size() != 1) return client_error("Metadata: expected one response for one topic");
-  std::map<std::int32_t, std::string> addresses;
-  for (const auto& broker : response->brokers) {
-    addresses[broker.node_id] = fmt::format("{}:{}", broker.host, broker.port);
-  }
-  const auto& found = response->topics.front();
-  if (found.error_code != ErrorCode::NONE) return std::optional<TargetTopic>();
-  TargetTopic topic{topic_name, found.topic_id, {}};
-  for (const auto& partition : found.partitions) {
-    const auto leader = addresses.find(partition.leader_id);
-    if (leader == addresses.end()) return std::optional<TargetTopic>();
-    topic.partitions.push_back({PartitionId{partition.partition_index}, leader->second, Offset{0}, Offset{0}});
-  }
-  std::ranges::sort(topic.partitions, {}, &TargetTopic::Partition::id);
+  const auto layout = operations::read_layout_from(client, {topic_name});
+  if (!layout) return layout.error();
+  if (layout->topics.size() != 1) return client_error("Metadata: expected one response for one topic");
+  const auto& found = layout->topics.begin()->second;
+  const auto leaders = layout->leaders_of(found);
+  if (found.error_code != ErrorCode::NONE || !leaders) return std::optional<TargetTopic>();
+  TargetTopic topic{topic_name, found.id, {}};
+  std::int32_t index = 0;
+  for (const std::string& leader : *leaders)
+    topic.partitions.push_back({PartitionId{index++}, leader, Offset{0}, Offset{0}});
   return std::optional(std::move(topic));
 }
 
 ClientResult<TargetTopic> await_topic(BrokerClient& client, const Workload& workload) {
-  const auto deadline = steady_clock::now() + (workload.create_partitions > 0 ? kTimeout : milliseconds(0));
+  const RetryTimer timer(workload.create_partitions > 0 ? kTimeout : milliseconds(0), kRetry);
   for (;;) {
     auto topic = describe_topic(client, workload.topic);
     if (!topic) return topic.error();
@@ -79,11 +65,10 @@ ClientResult<TargetTopic> await_topic(BrokerClient& client, const Workload& work
       if (workload.create_partitions == 0 || partitions == workload.create_partitions) return std::move(**topic);
       return client_error(fmt::format("topic {} already exists with {} partitions", workload.topic, partitions));
     }
-    if (steady_clock::now() >= deadline) {
+    if (!timer.back_off()) {
       return client_error(fmt::format("topic {} does not exist or has no leaders; --create-topic PARTITIONS creates it",
                                       workload.topic));
     }
-    std::this_thread::sleep_for(kRetry);
   }
 }
 
@@ -125,11 +110,10 @@ ClientResult<bool> list_offsets(BrokerClient& client, TargetTopic& topic, std::i
 
 ClientResult<> await_offsets(BrokerClient& client, TargetTopic& topic, std::int64_t timestamp,
                              Offset TargetTopic::Partition::* member) {
-  for (const auto deadline = steady_clock::now() + kTimeout; steady_clock::now() < deadline;) {
+  for (const RetryTimer timer(kTimeout, kRetry); !timer.is_expired(); timer.back_off()) {
     const auto listed = list_offsets(client, topic, timestamp, member);
     if (!listed) return listed.error();
     if (*listed) return {};
-    std::this_thread::sleep_for(kRetry);
   }
   return client_error(fmt::format("{} rejects requests for partitions of topic {} that the cluster says it leads",
                                   client.address(), topic.name));
@@ -138,15 +122,16 @@ ClientResult<> await_offsets(BrokerClient& client, TargetTopic& topic, std::int6
 }  // namespace
 
 ClientResult<> read_offsets(TargetTopic& topic, const Dialer& dialer) {
-  std::map<std::string, std::optional<BrokerClient>> leaders;
-  for (const auto& partition : topic.partitions) leaders[partition.leader];
-  for (auto& [address, client] : leaders) {
-    auto connected = BrokerClient::connect(address, dialer);
-    if (!connected) return connected.error();
-    client.emplace(std::move(*connected));
-    for (const auto& [timestamp, member] : {std::pair{kEarliest, &TargetTopic::Partition::start_offset},
-                                            std::pair{kLatest, &TargetTopic::Partition::end_offset}}) {
-      const auto listed = await_offsets(*client, topic, timestamp, member);
+  operations::ClusterConnection cluster("", dialer, {});  // The leaders are known, so it needs no bootstrap server.
+  std::set<std::string> leaders;
+  for (const auto& partition : topic.partitions) leaders.insert(partition.leader);
+  for (const std::string& address : leaders) {
+    const auto client = cluster.broker(address);
+    if (!client) return client.error();
+    for (const auto& [timestamp, member] :
+         {std::pair{operations::kEarliestTimestamp, &TargetTopic::Partition::start_offset},
+          std::pair{operations::kLatestTimestamp, &TargetTopic::Partition::end_offset}}) {
+      const auto listed = await_offsets(**client, topic, timestamp, member);
       if (!listed) return listed.error();
     }
   }
@@ -179,7 +164,7 @@ ClientResult<ProducerIdentity> init_producer_id(BrokerClient& client) {
   wire::InitProducerIdRequest request;
   request.transactional_id = std::nullopt;
   request.transaction_timeout_ms = 60'000;
-  const auto deadline = steady_clock::now() + kTimeout;
+  const RetryTimer timer(kTimeout, kRetry);
   for (;;) {
     const auto response = client.call<wire::InitProducerIdResponse>(request);
     if (!response) return response.error();
@@ -189,10 +174,9 @@ ClientResult<ProducerIdentity> init_producer_id(BrokerClient& client) {
     const bool is_retriable = response->error_code == ErrorCode::COORDINATOR_LOAD_IN_PROGRESS ||
                               response->error_code == ErrorCode::COORDINATOR_NOT_AVAILABLE ||
                               response->error_code == ErrorCode::NOT_COORDINATOR;
-    if (!is_retriable || steady_clock::now() >= deadline) {
+    if (!is_retriable || !timer.back_off()) {
       return client_error(fmt::format("InitProducerId: {}", name(response->error_code)));
     }
-    std::this_thread::sleep_for(kRetry);
   }
 }
 

@@ -5,10 +5,10 @@
 
 #include <fmt/format.h>
 
-#include "server/client/admin/cluster_layout.h"
 #include "server/client/admin/json_values.h"
 #include "server/client/admin/liveness.h"
 #include "server/client/admin/metadata_quorum.h"
+#include "server/client/connection/cluster_layout.h"
 #include "wire/schema/api_versions_request.h"
 #include "wire/schema/api_versions_response.h"
 #include "wire/schema/describe_cluster_request.h"

@@ -4,8 +4,8 @@
 
 #include <fmt/format.h>
 
-#include "server/client/admin/cluster_layout.h"
 #include "server/client/admin/json_values.h"
+#include "server/client/connection/cluster_layout.h"
 #include "wire/schema/describe_configs_request.h"
 #include "wire/schema/describe_configs_response.h"
 #include "wire/schema/incremental_alter_configs_request.h"

@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "server/transport/node_address.h"
+#include "server/client/connection/cluster_layout.h"
 #include "wire/codec/reader.h"
 #include "wire/schema/alter_share_group_offsets_request.h"
 #include "wire/schema/alter_share_group_offsets_response.h"
@@ -13,8 +13,6 @@
 #include "wire/schema/describe_groups_response.h"
 #include "wire/schema/describe_share_group_offsets_request.h"
 #include "wire/schema/describe_share_group_offsets_response.h"
-#include "wire/schema/find_coordinator_request.h"
-#include "wire/schema/find_coordinator_response.h"
 #include "wire/schema/offset_commit_request.h"
 #include "wire/schema/offset_commit_response.h"
 #include "wire/schema/offset_fetch_request.h"
@@ -30,7 +28,6 @@ namespace {
 using wire::ErrorCode;
 
 // Later versions name several groups in a request, or topics by their ids.
-constexpr std::int16_t kFindCoordinatorVersionMax = 3;
 constexpr std::int16_t kOffsetFetchVersionMax = 7;
 constexpr std::int16_t kOffsetCommitVersionMax = 9;
 
@@ -172,12 +169,10 @@ OperationResult<> write_start_offsets(ClusterConnection& cluster, const std::str
 }  // namespace
 
 OperationResult<GroupState> find_coordinator(ClusterConnection& cluster, const std::string& group_id) {
-  const auto found = cluster.call<wire::FindCoordinatorResponse>(
-      kAnyBroker, wire::FindCoordinatorRequest{.key = group_id}, kFindCoordinatorVersionMax);
+  const auto found = locate_coordinator(cluster, group_id);
   if (!found) return found.error();
   if (found->error_code != ErrorCode::NONE) return refused(found->error_code, "the coordinator of group " + group_id);
-  const NodeAddress address{std::string(found->host), static_cast<std::uint16_t>(found->port)};
-  return GroupState{.coordinator = address.to_string(), .coordinator_id = found->node_id};
+  return GroupState{.coordinator = found->address, .coordinator_id = found->node_id};
 }
 
 OperationResult<GroupState> read_group(ClusterConnection& cluster, const std::string& group_id) {

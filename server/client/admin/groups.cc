@@ -4,9 +4,9 @@
 
 #include <fmt/format.h>
 
-#include "server/client/admin/cluster_layout.h"
 #include "server/client/admin/group_state.h"
 #include "server/client/admin/json_values.h"
+#include "server/client/connection/cluster_layout.h"
 #include "server/config/config_text.h"
 #include "wire/schema/delete_groups_request.h"
 #include "wire/schema/delete_groups_response.h"

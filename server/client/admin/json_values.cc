@@ -35,4 +35,13 @@ json::array sorted_by(json::array objects, std::initializer_list<std::string_vie
   return objects;
 }
 
+void add_warnings(json::array& warnings, const std::vector<OperationError>& errors) {
+  constexpr std::size_t kWarningsMax = 20;  // A failed broker may cause one for each of its partitions.
+  for (const OperationError& error : errors) {
+    if (warnings.size() >= kWarningsMax) return;
+    json::value text = json_text(error.to_string());
+    if (std::ranges::find(warnings, text) == warnings.end()) warnings.push_back(std::move(text));
+  }
+}
+
 }  // namespace muir::server::operations

@@ -10,6 +10,8 @@
 #include <boost/json/object.hpp>
 #include <boost/json/value.hpp>
 
+#include "server/client/connection/operation_result.h"
+
 namespace muir::server::operations {
 
 namespace json = boost::json;
@@ -24,5 +26,8 @@ json::value json_numbers(const std::vector<std::int32_t>& numbers);
 
 // Sorts objects by the values of `keys`, which are integers, strings or null.  Null is first.
 json::array sorted_by(json::array objects, std::initializer_list<std::string_view> keys);
+
+// Appends the text of each error that `warnings` does not have yet, up to 20 warnings.
+void add_warnings(boost::json::array& warnings, const std::vector<OperationError>& errors);
 
 }  // namespace muir::server::operations

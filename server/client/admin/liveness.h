@@ -5,8 +5,8 @@
 #include <set>
 #include <vector>
 
-#include "server/client/admin/cluster_layout.h"
 #include "server/client/connection/cluster_connection.h"
+#include "server/client/connection/cluster_layout.h"
 
 namespace muir::server::operations {
 

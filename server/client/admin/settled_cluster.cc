@@ -7,9 +7,9 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "server/client/admin/cluster_layout.h"
 #include "server/client/admin/json_values.h"
 #include "server/client/admin/metadata_quorum.h"
+#include "server/client/connection/cluster_layout.h"
 #include "wire/schema/elect_leaders_request.h"
 #include "wire/schema/elect_leaders_response.h"
 

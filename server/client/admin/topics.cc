@@ -4,9 +4,9 @@
 
 #include <fmt/format.h>
 
-#include "server/client/admin/cluster_layout.h"
 #include "server/client/admin/configs.h"
 #include "server/client/admin/json_values.h"
+#include "server/client/connection/cluster_layout.h"
 #include "wire/schema/create_partitions_request.h"
 #include "wire/schema/create_partitions_response.h"
 #include "wire/schema/create_topics_request.h"

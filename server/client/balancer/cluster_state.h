@@ -4,8 +4,8 @@
 #include <set>
 #include <vector>
 
-#include "server/client/admin/cluster_layout.h"
 #include "server/client/balancer/planner.h"
+#include "server/client/connection/cluster_layout.h"
 
 namespace muir::server::balancer {
 

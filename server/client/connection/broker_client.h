@@ -18,6 +18,8 @@ std::string format_address(std::string_view host, std::int32_t port);
 // A connection to a broker with one request at a time.  Its calls block.
 class BrokerClient {
  public:
+  static constexpr std::chrono::seconds kTimeout{60};  // For the response to call().
+
   // Connects, requests the broker's API versions, and logs in.  `address` is host:port.
   static ClientResult<BrokerClient> connect(const std::string& address, const Dialer& dialer = {});
 
@@ -49,8 +51,6 @@ class BrokerClient {
                                        std::int16_t version_max);
 
  private:
-  static constexpr std::chrono::seconds kTimeout{60};
-
   BrokerClient(std::string address, Dialer dialer, std::shared_ptr<NodeConnection> connection)
       : address_(std::move(address)), dialer_(std::move(dialer)), connection_(std::move(connection)) {}
 

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <limits>
 #include <map>
-#include <thread>
 
 #include <fmt/format.h>
 
@@ -13,8 +12,6 @@ namespace muir::server::operations {
 namespace {
 
 using wire::ErrorCode;
-
-constexpr std::chrono::milliseconds kRetryPause{100};
 
 bool is_temporary(ErrorCode code) {
   return code == ErrorCode::COORDINATOR_LOAD_IN_PROGRESS || code == ErrorCode::COORDINATOR_NOT_AVAILABLE ||
@@ -37,7 +34,7 @@ struct ClusterConnection::State {
   Settings settings;
   std::map<std::string, BrokerClient, std::less<>> clients;  // By address.
 
-  OperationResult<BrokerClient*> client(std::string_view address) {
+  ClientResult<BrokerClient*> client(std::string_view address) {
     if (const auto known = clients.find(address); known != clients.end()) {
       if (known->second.is_open()) return &known->second;
       clients.erase(known);
@@ -46,7 +43,7 @@ struct ClusterConnection::State {
       settings.on_progress(fmt::format("Connecting to {}", address == kAnyBroker ? bootstrap_servers : address));
     auto connected = address == kAnyBroker ? BrokerClient::connect_to_any(bootstrap_servers, dialer)
                                            : BrokerClient::connect(std::string(address), dialer);
-    if (!connected) return unreachable(connected.error().message);
+    if (!connected) return connected.error();
     return &clients.emplace(address, std::move(*connected)).first->second;
   }
 };
@@ -58,16 +55,22 @@ ClusterConnection::ClusterConnection(ClusterConnection&&) noexcept = default;
 ClusterConnection& ClusterConnection::operator=(ClusterConnection&&) noexcept = default;
 ClusterConnection::~ClusterConnection() = default;
 
+ClientResult<BrokerClient*> ClusterConnection::broker(std::string_view address) { return state_->client(address); }
+
+void ClusterConnection::disconnect(std::string_view address) { state_->clients.erase(std::string(address)); }
+
+void ClusterConnection::disconnect_all() { state_->clients.clear(); }
+
 OperationResult<std::int16_t> ClusterConnection::version_of(std::string_view address, wire::ApiKey key) {
   const auto client = state_->client(address);
-  if (!client) return client.error();
+  if (!client) return unreachable(client.error().message);
   return (*client)->versions().of(key);
 }
 
 OperationResult<std::shared_ptr<const void>> ClusterConnection::exchange(std::string_view address, MessagePair messages,
                                                                          std::int16_t version_max) {
   const auto client = state_->client(address);
-  if (!client) return client.error();
+  if (!client) return unreachable(client.error().message);
   if ((*client)->versions().of(messages.api_key()) < messages.versions().min) {
     return refused(ErrorCode::UNSUPPORTED_VERSION, "",
                    fmt::format("{} does not serve {}.", (*client)->address(), messages.request_name()));
@@ -78,12 +81,11 @@ OperationResult<std::shared_ptr<const void>> ClusterConnection::exchange(std::st
   return (*client)->is_open() ? invalid_argument(frame.error().message) : unreachable(frame.error().message);
 }
 
-bool ClusterConnection::pause_before_retry(const OperationError& error, std::chrono::steady_clock::time_point deadline,
+bool ClusterConnection::pause_before_retry(const OperationError& error, const RetryTimer& timer,
                                            std::string_view awaited) const {
-  if (!is_temporary(error.code) || std::chrono::steady_clock::now() >= deadline) return false;
+  if (!is_temporary(error.code) || timer.is_expired()) return false;
   report_progress(fmt::format("Waiting for {}", awaited));
-  std::this_thread::sleep_for(kRetryPause);
-  return true;
+  return timer.back_off();
 }
 
 void ClusterConnection::report_progress(std::string_view text) const {

@@ -7,10 +7,13 @@
 #include <string>
 #include <string_view>
 
+#include "server/client/connection/client_error.h"
 #include "server/client/connection/operation_result.h"
+#include "server/client/connection/retry_timer.h"
 #include "server/transport/message_pair.h"
 
 namespace muir::server {
+class BrokerClient;
 class Dialer;
 }  // namespace muir::server
 
@@ -56,6 +59,12 @@ class ClusterConnection {
     return received;
   }
 
+  // Returns the connection to `address`, and opens it if needed.  It is valid until it is disconnected, or until the
+  // next use of this address.
+  ClientResult<BrokerClient*> broker(std::string_view address);
+  void disconnect(std::string_view address);
+  void disconnect_all();
+
   // Returns the highest common version of an API, or -1.
   OperationResult<std::int16_t> version_of(std::string_view address, wire::ApiKey key);
 
@@ -63,10 +72,10 @@ class ClusterConnection {
   // the timeout.  `awaited` completes "Waiting for ...".
   template <class Attempt>
   auto retry(std::string_view awaited, const Attempt& attempt) {
-    const auto deadline = std::chrono::steady_clock::now() + timeout();
+    const RetryTimer timer(timeout());
     for (;;) {
       auto result = attempt();
-      if (result || !pause_before_retry(result.error(), deadline, awaited)) return result;
+      if (result || !pause_before_retry(result.error(), timer, awaited)) return result;
     }
   }
 
@@ -81,8 +90,7 @@ class ClusterConnection {
 
   OperationResult<std::shared_ptr<const void>> exchange(std::string_view address, MessagePair messages,
                                                         std::int16_t version_max);
-  bool pause_before_retry(const OperationError& error, std::chrono::steady_clock::time_point deadline,
-                          std::string_view awaited) const;
+  bool pause_before_retry(const OperationError& error, const RetryTimer& timer, std::string_view awaited) const;
 
   std::unique_ptr<State> state_;
 };

@@ -4,16 +4,13 @@
 
 #include <fmt/format.h>
 
+#include "server/client/connection/cluster_layout.h"
 #include "server/client/records/range_assignment.h"
-#include "wire/schema/find_coordinator_request.h"
-#include "wire/schema/find_coordinator_response.h"
 #include "wire/schema/heartbeat_request.h"
 #include "wire/schema/heartbeat_response.h"
 #include "wire/schema/join_group_request.h"
 #include "wire/schema/leave_group_request.h"
 #include "wire/schema/leave_group_response.h"
-#include "wire/schema/metadata_request.h"
-#include "wire/schema/metadata_response.h"
 #include "wire/schema/offset_commit_request.h"
 #include "wire/schema/offset_commit_response.h"
 #include "wire/schema/offset_fetch_request.h"
@@ -34,51 +31,47 @@ constexpr std::chrono::seconds kCoordinatorMax{60};  // A cluster that has just 
 constexpr std::chrono::minutes kJoinMax{6};  // Members that still process records may delay a rebalance: 5 min in Java.
 
 // The last versions that address a single group and identify topics by name.  Every broker supports them.
-constexpr std::int16_t kFindCoordinatorVersion = 3, kOffsetCommitVersion = 9, kOffsetFetchVersion = 7,
-                       kLeaveGroupVersion = 2;
+constexpr std::int16_t kOffsetCommitVersion = 9, kOffsetFetchVersion = 7, kLeaveGroupVersion = 2;
 
 }  // namespace
 
 ClientResult<BrokerClient*> GroupMember::coordinator() {
-  if (coordinator_) return &*coordinator_;
-  const auto began = steady_clock::now();
+  if (coordinator_) return coordinator_;
+  const RetryTimer timer(kCoordinatorMax, kCoordinatorBackoff);
   for (;;) {
     std::string why_not;
     auto found = find_coordinator(why_not);
     if (!found) return found.error();
-    if (*found) return &coordinator_.emplace(std::move(**found));
-    if (steady_clock::now() - began > kCoordinatorMax)
-      return client_error(fmt::format("group {} has no coordinator: {}", group_, why_not));
-    std::this_thread::sleep_for(kCoordinatorBackoff);
+    coordinator_ = *found;
+    if (coordinator_) return coordinator_;
+    if (!timer.back_off()) return client_error(fmt::format("group {} has no coordinator: {}", group_, why_not));
   }
 }
 
-ClientResult<std::optional<BrokerClient>> GroupMember::find_coordinator(std::string& why_not) {
-  const auto later = [&](std::string_view why) {
+ClientResult<BrokerClient*> GroupMember::find_coordinator(std::string& why_not) {
+  const auto later = [&](std::string_view why) -> BrokerClient* {
     why_not = why;
-    return std::optional<BrokerClient>();
+    return nullptr;
   };
-  auto client = BrokerClient::connect_to_any(bootstrap_servers_, dialer_);
-  if (!client) return later(client.error().message);
-  wire::FindCoordinatorRequest request;
-  request.key = group_;
-  const auto response = client->call<wire::FindCoordinatorResponse>(request, kFindCoordinatorVersion);
+  cluster_.disconnect_all();
+  const auto response = operations::locate_coordinator(cluster_, group_);
+  cluster_.disconnect(operations::kAnyBroker);
   if (!response) return later(response.error().message);
   const ErrorCode error = response->error_code;
   if (error == ErrorCode::COORDINATOR_NOT_AVAILABLE || error == ErrorCode::COORDINATOR_LOAD_IN_PROGRESS)
     return later(name(error));
   if (error != ErrorCode::NONE)
     return client_error(fmt::format("group {} has no coordinator: {}", group_, name(error)));
-  auto connected = BrokerClient::connect(format_address(response->host, response->port), dialer_);
+  const auto connected = cluster_.broker(response->address);
   if (!connected) return later(connected.error().message);
-  return std::optional(std::move(*connected));
+  return *connected;
 }
 
 ClientResult<> GroupMember::recover(std::string_view request, ErrorCode error) {
   switch (error) {
     case ErrorCode::NOT_COORDINATOR:
     case ErrorCode::COORDINATOR_NOT_AVAILABLE:
-      coordinator_.reset();
+      coordinator_ = nullptr;
       [[fallthrough]];
     case ErrorCode::COORDINATOR_LOAD_IN_PROGRESS:
       std::this_thread::sleep_for(kCoordinatorBackoff);
@@ -122,7 +115,7 @@ ClientResult<std::vector<std::int32_t>> GroupMember::join() {
 
 ClientResult<std::optional<std::vector<std::int32_t>>> GroupMember::join_again(const ClientError& error) {
   if (steady_clock::now() > join_deadline_) return error;
-  coordinator_.reset();
+  coordinator_ = nullptr;
   std::this_thread::sleep_for(kCoordinatorBackoff);
   return std::optional<std::vector<std::int32_t>>();
 }
@@ -156,9 +149,6 @@ ClientResult<std::optional<std::vector<std::int32_t>>> GroupMember::try_to_join(
 ClientResult<std::vector<wire::SyncGroupRequest::SyncGroupRequestAssignment>> GroupMember::assign(
     const wire::JoinGroupResponse& joined) {
   std::map<std::string, std::vector<std::string>> topics_of_member;
-  wire::MetadataRequest request;
-  request.allow_auto_topic_creation = false;
-  auto& wanted = request.topics.emplace();
   std::map<std::string, std::int32_t> partition_counts;
   for (const auto& member : joined.members) {
     auto topics = decode_subscription(member.metadata);
@@ -166,13 +156,16 @@ ClientResult<std::vector<wire::SyncGroupRequest::SyncGroupRequestAssignment>> Gr
     for (const std::string& topic : *topics) partition_counts.emplace(topic, 0);
     topics_of_member[std::string(member.member_id)] = std::move(*topics);
   }
-  for (const auto& [topic, count] : partition_counts) wanted.emplace_back().name = topic;
-  auto client = BrokerClient::connect_to_any(bootstrap_servers_, dialer_);
+  std::vector<std::string> subscribed;
+  subscribed.reserve(partition_counts.size());
+  for (const auto& [topic, count] : partition_counts) subscribed.push_back(topic);
+  const auto client = cluster_.broker(operations::kAnyBroker);
   if (!client) return client.error();
-  const auto response = client->call<wire::MetadataResponse>(request);
-  if (!response) return response.error();
-  for (const auto& topic : response->topics)
-    if (topic.name) partition_counts[std::string(*topic.name)] = static_cast<std::int32_t>(topic.partitions.size());
+  const auto layout = operations::read_layout_from(**client, subscribed);
+  cluster_.disconnect(operations::kAnyBroker);  // The broker may close an idle connection before the next rebalance.
+  if (!layout) return layout.error();
+  for (const auto& [topic, found] : layout->topics)
+    partition_counts[topic] = static_cast<std::int32_t>(found.partitions.size());
 
   std::vector<wire::SyncGroupRequest::SyncGroupRequestAssignment> assignments;
   assignments_.clear();
@@ -223,7 +216,7 @@ ClientResult<> GroupMember::send_heartbeat() {
   last_heartbeat_ = steady_clock::now();
   const auto response = (*broker)->call<wire::HeartbeatResponse>(request);
   if (!response) {
-    coordinator_.reset();  // The next heartbeat looks up the coordinator again.
+    coordinator_ = nullptr;  // The next heartbeat looks up the coordinator again.
     return {};
   }
   if (response->error_code == ErrorCode::NONE) return {};

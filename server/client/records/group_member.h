@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "server/client/connection/broker_client.h"
+#include "server/client/connection/cluster_connection.h"
 #include "wire/schema/join_group_response.h"
 #include "wire/schema/offset_commit_request.h"
 #include "wire/schema/sync_group_request.h"
@@ -18,9 +19,8 @@ namespace muir::server {
 // clients, so that it can share the topic with them.  Blocking; one thread, which must call poll() every few seconds.
 class GroupMember {
  public:
-  GroupMember(std::string bootstrap_servers, Dialer dialer, std::string group, std::string topic)
-      : bootstrap_servers_(std::move(bootstrap_servers)),
-        dialer_(std::move(dialer)),
+  GroupMember(std::string bootstrap_servers, const Dialer& dialer, std::string group, std::string topic)
+      : cluster_(std::move(bootstrap_servers), dialer, {.timeout = BrokerClient::kTimeout}),
         group_(std::move(group)),
         topic_(std::move(topic)) {}
 
@@ -42,8 +42,8 @@ class GroupMember {
 
  private:
   ClientResult<BrokerClient*> coordinator();
-  // Returns nullopt if another attempt may succeed; `why_not` then has the reason.
-  ClientResult<std::optional<BrokerClient>> find_coordinator(std::string& why_not);
+  // Returns null if another attempt may succeed; `why_not` then has the reason.
+  ClientResult<BrokerClient*> find_coordinator(std::string& why_not);
   ClientResult<std::vector<std::int32_t>> join();
 
   // Sends one JoinGroup and one SyncGroup request.  Returns nullopt if the member must try again.
@@ -60,8 +60,7 @@ class GroupMember {
   // Prepares another attempt after a retriable error, such as NOT_COORDINATOR.  Fails for any other error.
   ClientResult<> recover(std::string_view request, wire::ErrorCode error);
 
-  std::string bootstrap_servers_;
-  Dialer dialer_;
+  operations::ClusterConnection cluster_;
   std::string group_;
   std::string topic_;
   std::string member_id_;
@@ -69,7 +68,7 @@ class GroupMember {
   bool is_joined_ = false;
   std::chrono::steady_clock::time_point last_heartbeat_{};
   std::chrono::steady_clock::time_point join_deadline_{};
-  std::optional<BrokerClient> coordinator_;
+  BrokerClient* coordinator_ = nullptr;  // A connection of cluster_, or null if the coordinator is unknown.
   std::vector<OwnedBytes> assignments_;  // The SyncGroup request has views of them.
 };
 

@@ -2,11 +2,11 @@
 
 #include <chrono>
 #include <cstdint>
-#include <map>
 #include <string>
 #include <vector>
 
 #include "server/client/connection/broker_client.h"
+#include "server/client/connection/cluster_connection.h"
 #include "wire/base/uuid.h"
 
 namespace muir::server {
@@ -31,8 +31,8 @@ class TopicClient {
   // Returns the address of the broker that leads a partition.
   const std::string& leader_of(std::int32_t partition) const { return leaders_[static_cast<std::size_t>(partition)]; }
 
-  // Returns a connection to a broker of the cluster, valid until refresh().
-  ClientResult<BrokerClient*> broker(const std::string& address);
+  // Returns a connection to a broker of the cluster, valid until the next call or refresh().
+  ClientResult<BrokerClient*> broker(const std::string& address) { return cluster_.broker(address); }
 
   // Closes all connections and requests the current leaders.  To be called after a failed request, or after an error
   // such as NOT_LEADER_OR_FOLLOWER.  Fails if the topic has lost partitions.
@@ -41,22 +41,19 @@ class TopicClient {
  private:
   enum class Found { yes, without_leader, no };
 
-  TopicClient(std::string bootstrap_servers, Dialer dialer, std::string topic, bool creates_topic)
-      : bootstrap_servers_(std::move(bootstrap_servers)),
-        dialer_(std::move(dialer)),
+  TopicClient(std::string bootstrap_servers, const Dialer& dialer, std::string topic, bool creates_topic)
+      : cluster_(std::move(bootstrap_servers), dialer, {.timeout = BrokerClient::kTimeout}),
         topic_(std::move(topic)),
         creates_topic_(creates_topic) {}
 
   ClientResult<Found> look_up(BrokerClient& client);
 
-  std::string bootstrap_servers_;
-  Dialer dialer_;
+  operations::ClusterConnection cluster_;
   std::string topic_;
   bool creates_topic_;
   Deadline deadline_;
   Uuid topic_id_;
   std::vector<std::string> leaders_;  // By partition.
-  std::map<std::string, BrokerClient> connections_;
 };
 
 }  // namespace muir::server

@@ -1,11 +1,12 @@
-#include "server/client/admin/cluster_layout.h"
+#include "server/client/connection/cluster_layout.h"
 
 #include <algorithm>
 
 #include <fmt/format.h>
 
-#include "server/client/admin/json_values.h"
-#include "server/transport/node_address.h"
+#include "server/client/connection/broker_client.h"
+#include "wire/schema/find_coordinator_request.h"
+#include "wire/schema/find_coordinator_response.h"
 #include "wire/schema/list_offsets_request.h"
 #include "wire/schema/list_offsets_response.h"
 #include "wire/schema/metadata_request.h"
@@ -25,6 +26,23 @@ TopicLayout layout_of(const wire::MetadataResponse::MetadataResponseTopic& topic
     std::ranges::sort(added.isr);
   }
   return layout;
+}
+
+ClusterLayout layout_of(const wire::MetadataResponse& response) {
+  ClusterLayout layout;
+  layout.controller_id = response.controller_id;
+  for (const auto& broker : response.brokers) layout.brokers[broker.node_id] = format_address(broker.host, broker.port);
+  for (const auto& topic : response.topics) layout.topics[std::string(topic.name.value_or(""))] = layout_of(topic);
+  return layout;
+}
+
+// The request has views of `topics`.
+wire::MetadataRequest layout_request(const std::vector<std::string>& topics, bool creates_topics) {
+  wire::MetadataRequest request;
+  request.allow_auto_topic_creation = creates_topics;
+  auto& requested = request.topics.emplace();
+  for (const std::string& topic : topics) requested.emplace_back().name = topic;
+  return request;
 }
 
 std::string subject_of(std::string_view topic, std::int32_t partition) {
@@ -67,26 +85,39 @@ const PartitionLayout* ClusterLayout::find(const PartitionKey& partition) const 
   return found == of_topic->second.partitions.end() ? nullptr : &found->second;
 }
 
+std::optional<std::vector<std::string>> ClusterLayout::leaders_of(const TopicLayout& layout) const {
+  std::vector<std::string> leaders;
+  for (const auto& [index, partition] : layout.partitions) {
+    const auto leader = brokers.find(partition.leader);
+    if (leader == brokers.end() || std::cmp_not_equal(index, leaders.size())) return std::nullopt;
+    leaders.push_back(leader->second);
+  }
+  return leaders;
+}
+
 OperationResult<ClusterLayout> read_layout(ClusterConnection& cluster,
                                            const std::optional<std::vector<std::string>>& topics) {
-  wire::MetadataRequest request;
-  request.allow_auto_topic_creation = false;
-  if (topics) {
-    for (const std::string& topic : *topics) request.topics->emplace_back().name = topic;
-  } else {
-    request.topics.reset();
-  }
+  wire::MetadataRequest request = topics ? layout_request(*topics, false) : layout_request({}, false);
+  if (!topics) request.topics.reset();
   const auto response = cluster.call<wire::MetadataResponse>(kAnyBroker, request);
   if (!response) return response.error();
   if (response->error_code != ErrorCode::NONE) return refused(response->error_code, "metadata");
-  ClusterLayout layout;
-  layout.controller_id = response->controller_id;
-  for (const auto& broker : response->brokers) {
-    const NodeAddress address{std::string(broker.host), static_cast<std::uint16_t>(broker.port)};
-    layout.brokers[broker.node_id] = address.to_string();
-  }
-  for (const auto& topic : response->topics) layout.topics[std::string(topic.name.value_or(""))] = layout_of(topic);
-  return layout;
+  return layout_of(*response);
+}
+
+ClientResult<ClusterLayout> read_layout_from(BrokerClient& broker, const std::vector<std::string>& topics,
+                                             bool creates_topics) {
+  const auto response = broker.call<wire::MetadataResponse>(layout_request(topics, creates_topics));
+  if (!response) return response.error();
+  return layout_of(*response);
+}
+
+OperationResult<CoordinatorLocation> locate_coordinator(ClusterConnection& cluster, std::string_view group_id) {
+  constexpr std::int16_t kLastVersionWithOneKey = 3;
+  const auto found = cluster.call<wire::FindCoordinatorResponse>(
+      kAnyBroker, wire::FindCoordinatorRequest{.key = group_id}, kLastVersionWithOneKey);
+  if (!found) return found.error();
+  return CoordinatorLocation{found->error_code, found->node_id, format_address(found->host, found->port)};
 }
 
 std::int64_t PartitionOffsets::of(const PartitionKey& partition) const {
@@ -116,15 +147,6 @@ PartitionOffsets read_offsets(ClusterConnection& cluster, const ClusterLayout& l
     ask_leader(cluster, layout.brokers.at(leader), request, found);
   }
   return found;
-}
-
-void add_warnings(json::array& warnings, const std::vector<OperationError>& errors) {
-  constexpr std::size_t kWarningsMax = 20;  // A failed broker may cause one for each of its partitions.
-  for (const OperationError& error : errors) {
-    if (warnings.size() >= kWarningsMax) return;
-    json::value text = json_text(error.to_string());
-    if (std::ranges::find(warnings, text) == warnings.end()) warnings.push_back(std::move(text));
-  }
 }
 
 }  // namespace muir::server::operations

@@ -43,11 +43,27 @@ struct ClusterLayout {
   // Fails if the topic does not exist or may not be described.
   OperationResult<const TopicLayout*> topic(const std::string& name) const;
   const PartitionLayout* find(const PartitionKey& partition) const;
+  // Returns the address of each leader, by partition, or nullopt if a partition has none.
+  std::optional<std::vector<std::string>> leaders_of(const TopicLayout& layout) const;
 };
 
 // Reads the layout of these topics, or of all.  Creates no topic.
 OperationResult<ClusterLayout> read_layout(ClusterConnection& cluster,
                                            const std::optional<std::vector<std::string>>& topics);
+
+// Reads the layout of these topics from one broker.  With `creates_topics`, a broker with auto.create.topics.enable
+// creates those that do not exist.
+ClientResult<ClusterLayout> read_layout_from(BrokerClient& broker, const std::vector<std::string>& topics,
+                                             bool creates_topics = false);
+
+struct CoordinatorLocation {
+  wire::ErrorCode error_code = wire::ErrorCode::NONE;
+  std::int32_t node_id = -1;
+  std::string address;
+};
+
+// Requests the coordinator of a group from a bootstrap server.  The caller checks the error code.
+OperationResult<CoordinatorLocation> locate_coordinator(ClusterConnection& cluster, std::string_view group_id);
 
 inline constexpr std::int64_t kLatestTimestamp = -1;
 inline constexpr std::int64_t kEarliestTimestamp = -2;
@@ -62,8 +78,5 @@ struct PartitionOffsets {
 // Asks the leaders for the first offset at or after `timestamp`.  The latest offset is the high watermark.
 PartitionOffsets read_offsets(ClusterConnection& cluster, const ClusterLayout& layout,
                               const std::vector<PartitionKey>& partitions, std::int64_t timestamp);
-
-// Appends the text of each error that `warnings` does not have yet, up to 20 warnings.
-void add_warnings(boost::json::array& warnings, const std::vector<OperationError>& errors);
 
 }  // namespace muir::server::operations
