@@ -20,7 +20,7 @@ const std::map<std::string, Workload::Mode> kModes{
     {"produce", Workload::Mode::produce}, {"fetch", Workload::Mode::fetch}, {"both", Workload::Mode::both}};
 const std::map<std::string, std::int16_t> kAcks{{"1", 1}, {"all", -1}, {"-1", -1}};
 
-double milliseconds(std::chrono::nanoseconds time) { return std::chrono::duration<double, std::milli>(time).count(); }
+double fractional_ms(std::chrono::nanoseconds time) { return std::chrono::duration<double, std::milli>(time).count(); }
 
 }  // namespace
 
@@ -103,8 +103,8 @@ ClientResult<> BenchCommand::Options::shake_hands() const {
   if (!dialer->has_tls()) return client_error("--handshakes needs a --command-config with TLS");
   const auto report = measure_handshakes(workload, *dialer, resumes);
   if (!report) return report.error();
-  const double elapsed = milliseconds(report->elapsed) / 1000;
-  const double cpu = milliseconds(report->broker_cpu) / 1000;
+  const double elapsed = fractional_ms(report->elapsed) / 1000;
+  const double cpu = fractional_ms(report->broker_cpu) / 1000;
   if (as_json) {
     fmt::print("{{\"handshakes\": {}, \"resumed\": {}, \"elapsed_seconds\": {:.3f}, \"broker_cpu_seconds\": {:.6f}}}\n",
                report->handshakes, report->resumed, elapsed, cpu);
@@ -122,8 +122,8 @@ ClientResult<> BenchCommand::Options::time_start_up() const {
   if (broker_command.empty()) return client_error("--start-up needs the broker's command, after --");
   const auto timed = measure_start_up(broker_command, workload);
   if (!timed) return timed.error();
-  const double connection = milliseconds(timed->to_connection);
-  const double acknowledgement = milliseconds(timed->to_acknowledgement);
+  const double connection = fractional_ms(timed->to_connection);
+  const double acknowledgement = fractional_ms(timed->to_acknowledgement);
   fmt::print(fmt::runtime(as_json ? "{{\"to_connection_ms\": {:.3f}, \"to_acknowledgement_ms\": {:.3f}}}\n"
                                   : "first connection after {:.1f} ms, first acknowledged record after {:.1f} ms\n"),
              connection, acknowledgement);
