@@ -27,7 +27,7 @@ DeadLetterResult<> result_of_produce(const InternalProducer::Produced& produced)
   if (produced.error().cause == Cause::unreachable) return DeadLetterFailure{produced.error().message, true};
   if (produced.error().cause == Cause::empty_response)
     return DeadLetterFailure{"the response to Produce has no partition"};
-  const ErrorCode error = produced.error().code;
+  const ErrorCode error = produced.error().code();
   switch (error) {
     case ErrorCode::NOT_LEADER_OR_FOLLOWER:
     case ErrorCode::LEADER_NOT_AVAILABLE:

@@ -10,6 +10,11 @@
 
 namespace muir::server {
 
+wire::ErrorCode InternalProducer::Failure::code() const {
+  const Error* const local = std::get_if<Error>(&reason);
+  return local != nullptr ? to_wire(*local) : std::get<wire::ErrorCode>(reason);
+}
+
 InternalProducer::InternalProducer(HostedReplicas& replicas, NodeDialer dialer, const Settings& settings)
     : replicas_(replicas), settings_(settings), clients_(std::move(dialer)) {}
 
@@ -20,7 +25,7 @@ Task<InternalProducer::Produced> InternalProducer::produce(Destination destinati
     const auto append_batch = [this, batch](Partition& partition) { return append(partition, batch); };
     const PartitionKey key{destination.topic.id, destination.partition};
     const auto end = co_await replicas_.on_partition(key, append_batch);
-    if (!end) co_return Failure{Failure::Cause::rejected, to_wire(end.error()), end.error().message()};
+    if (!end) co_return Failure{Failure::Cause::rejected, end.error(), end.error().message()};
     co_return *end;
   }
   const ListenerView view(destination.image, destination.listener);

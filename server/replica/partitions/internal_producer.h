@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <variant>
 
 #include "server/metadata/metadata_image.h"
 #include "server/replica/partitions/hosted_replicas.h"
@@ -44,8 +45,11 @@ class InternalProducer {
     };
 
     Cause cause;
-    wire::ErrorCode code;
-    std::string message;  // For the log.
+    std::variant<wire::ErrorCode, Error> reason;  // An Error if this broker is the leader.
+    std::string message;                          // For the log.
+
+    // Returns the error code that a Kafka client would get.
+    wire::ErrorCode code() const;
   };
   using Produced = BasicResult<Offset, Failure>;
 
