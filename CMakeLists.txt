@@ -58,8 +58,8 @@ muir_library(server/transport DEPENDS wire/base wire/codec wire/schema auth/acl 
 # Floor 5
 muir_library(server/client/connection DEPENDS wire/base wire/codec wire/schema auth/tls server/runtime server/config
              server/transport)
-muir_library(server/client/admin DEPENDS wire/base wire/codec wire/schema auth/acl auth/sasl server/config
-             server/transport server/client/connection LINK Boost::json)
+muir_library(server/client/admin DEPENDS wire/codec wire/schema auth/acl auth/sasl server/config
+             server/client/connection LINK Boost::json)
 muir_library(server/client/balancer DEPENDS wire/schema server/runtime server/config server/client/connection
              server/client/admin)
 muir_library(server/client/doctor DEPENDS server/config server/client/connection server/client/admin
@@ -121,10 +121,9 @@ muir_library(server/broker/cluster DEPENDS wire/base wire/codec wire/schema serv
              server/config server/metadata server/errors server/kraft/quorum server/kraft/channel
              server/replica/partitions server/request)
 muir_library(server/broker/share DEPENDS wire/base wire/codec wire/schema wire/record storage/disk storage/log
-             server/runtime/metrics server/runtime server/config server/metadata server/transport server/errors
-             server/tenancy/tenant server/kraft/channel server/replica/partitions server/replica/fetching
-             server/coordinator/group server/coordinator/share_state server/coordinator/share_group
-             server/coordinator/host)
+             server/runtime/metrics server/runtime server/config server/metadata server/errors server/tenancy/tenant
+             server/kraft/channel server/replica/partitions server/replica/fetching server/coordinator/group
+             server/coordinator/share_state server/coordinator/share_group server/coordinator/host)
 muir_library(server/broker/services DEPENDS server/runtime server/replica/partitions server/replica/fetching
              server/coordinator/host server/broker/cluster server/broker/share)
 muir_library(server/broker/telemetry DEPENDS wire/base wire/codec wire/record server/runtime/metrics server/runtime
