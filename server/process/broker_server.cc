@@ -210,6 +210,8 @@ Task<void> BrokerServer::hand_over() {
   } else {
     lifecycle_.stop();
   }
+  // Its followers have another leader, so a write would wait for them until its time-out.
+  if (lifecycle_.is_replaced()) co_await replicas_.stop_leading();
 }
 
 Task<void> BrokerServer::stop_coordinators() {

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """A process that has lost its registration stops, and a replica on a new disk leads only if the operator says so."""
 
+import concurrent.futures
 import contextlib
 import os
 import pathlib
@@ -18,7 +19,7 @@ from harness.free_ports import free_ports
 from harness.kafka_messages import offset_at, produce
 from harness.polling import eventually
 from harness.record_batch import record_batch
-from harness.schema_client import Client
+from harness.schema_client import Client, call_once, errors_in
 
 LATEST = -1
 SHORT_SESSION = {"broker.session.timeout.ms": "2000", "broker.heartbeat.interval.ms": "200"}
@@ -100,6 +101,24 @@ class Replacement(unittest.TestCase):
         eventually("the new broker is in sync", lambda: in_sync(first, "orders") == {1, 2})
         first.stop()
         wait_for_end_offset(new, "orders", 1)
+
+    def test_a_broker_that_loses_its_registration_ends_waiting_writes(self) -> None:
+        cluster = self.start(LONG_SESSION, ["broker", "broker", "controller"])
+        (leader, follower), (controller,) = cluster.nodes, cluster.pure_controllers
+        create(leader, "orders", [1, 2])
+        append(leader, "orders")
+        os.kill(follower.process.pid, signal.SIGSTOP)
+        partition = {"index": 0, "records": record_batch([b"waiting"], int(time.time() * 1000))}
+        with contextlib.closing(Client(leader.address)) as client, concurrent.futures.ThreadPoolExecutor() as threads:
+            write = threads.submit(call_once, client.connection, "Produce", 9, acks=-1, timeout_ms=100_000,
+                                   topic_data=[{"name": "orders", "partition_data": [partition]}])
+            eventually("the leader has the record", lambda: b"waiting" in next(leader.data.glob("orders-0/*.log")).read_bytes())
+
+            must(controller, "UnregisterBroker", broker_id=1)
+
+            self.assertEqual(errors_in(write.result()), {"NOT_LEADER_OR_FOLLOWER"})
+        self.assert_stops(leader, "no longer registered as broker 1")
+        follower.kill()
 
     def test_a_second_process_is_told_that_the_id_is_taken(self) -> None:
         cluster = self.start(LONG_SESSION, ["broker", "controller"])

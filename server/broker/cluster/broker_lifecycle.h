@@ -68,6 +68,7 @@ class BrokerLifecycle final : public MetadataSubscriber {
   std::atomic<bool> stays_fenced{false};
 
   std::int64_t epoch() const { return epoch_; }  // On any thread.
+  bool is_replaced() const { return is_replaced_; }
 
  private:
   struct Beat {

@@ -120,6 +120,12 @@ Task<std::vector<std::string>> close_at_home(ShardReplicas& replicas, Periodic& 
   co_return dirty;
 }
 
+Task<void> stop_leaders_at_home(ShardReplicas& replicas) {
+  for (const auto& partition : replicas.all())
+    if (partition->state().is_leader()) partition->stop(ReplicaErrc::not_leader_or_follower);
+  co_return;
+}
+
 // A replica that was to move into the failed directory or out of it, and stays where it is.
 struct StoppedMove {
   PartitionKey key;
@@ -246,6 +252,12 @@ Task<void> ReplicaManager::write_log_offsets() {
   const bool has_recovery_points = co_await logs_.write_offsets(OffsetFile::recovery_points);
   const bool has_log_starts = co_await logs_.write_offsets(OffsetFile::log_start_offsets);
   if (!has_recovery_points || !has_log_starts) log_offsets_written_at_ = kNotWritten;
+}
+
+Task<void> ReplicaManager::stop_leading() {
+  const auto turn = co_await changes_.turn();
+  for (std::size_t shard = 0; shard < replicas_.shards().size(); ++shard)
+    co_await call(*replicas_.shards()[shard], [&] { return stop_leaders_at_home(replicas_.on(shard)); });
 }
 
 Task<void> ReplicaManager::stop() {

@@ -81,6 +81,10 @@ class ReplicaManager final : public MetadataSubscriber {
   // Begins the background work.
   void start();
 
+  // Ends all requests to the partitions that this broker leads with not_leader_or_follower, those that wait included.
+  // For a broker that gets no more metadata.  Only stop() may follow.
+  Task<void> stop_leading();
+
   // A clean stop: nobody can use a partition any more, every log is synced and closed, and checkpoints are written.
   Task<void> stop();
 
