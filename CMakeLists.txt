@@ -99,12 +99,12 @@ muir_library(server/coordinator/machine DEPENDS wire/base wire/codec)
 muir_library(server/coordinator/group DEPENDS wire/base wire/codec wire/schema server/config server/metadata
              server/coordinator/machine)
 muir_library(server/coordinator/consumer_group DEPENDS wire/base wire/codec wire/schema server/config server/metadata
-             server/coordinator/machine server/coordinator/group PRIVATE_LINK RE2)
+             server/errors server/coordinator/machine server/coordinator/group PRIVATE_LINK RE2)
 muir_library(server/coordinator/share_state DEPENDS wire/base wire/codec wire/schema server/coordinator/machine)
-muir_library(server/coordinator/share_group DEPENDS wire/base wire/schema server/metadata server/coordinator/machine
-             server/coordinator/group server/coordinator/share_state)
+muir_library(server/coordinator/share_group DEPENDS wire/base wire/schema server/metadata server/errors
+             server/coordinator/machine server/coordinator/group server/coordinator/share_state)
 muir_library(server/coordinator/streams_group DEPENDS wire/base wire/codec wire/schema server/config server/metadata
-             server/coordinator/machine server/coordinator/group)
+             server/errors server/coordinator/machine server/coordinator/group)
 muir_library(server/coordinator/transaction DEPENDS wire/base wire/codec wire/schema server/coordinator/machine)
 muir_library(server/coordinator/host DEPENDS wire/base wire/codec wire/schema wire/record storage/log server/runtime
              server/config server/metadata server/transport server/errors server/replica/partitions
@@ -164,7 +164,7 @@ muir_handlers(server/handlers DEPENDS wire/base wire/codec wire/schema wire/reco
               server/tenancy/audit server/tenancy/quota)
 muir_library(server/handlers/telemetry DEPENDS wire/schema server/metadata server/request server/broker/telemetry)
 muir_library(server/handlers/tenant DEPENDS wire/base wire/codec wire/schema server/runtime server/metadata
-             server/tenancy/tenant server/request server/handlers/steps LINK server_handlers)
+             server/errors server/tenancy/tenant server/request server/handlers/steps LINK server_handlers)
 
 # Floor 10
 muir_library(server/process DEPENDS wire/base wire/codec wire/schema storage/disk storage/log auth/acl auth/sasl

@@ -2,6 +2,7 @@
 
 #include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 
 #include "wire/codec/error_code.h"
@@ -23,6 +24,23 @@ struct ApiError {
 
   bool failed() const { return code != wire::ErrorCode::NONE; }
   bool operator==(const ApiError&) const = default;
+};
+
+// An ApiError that does not own its message, so that many elements of a response can share one.  The message is a
+// literal, or the request's context keeps it.
+struct ApiErrorView {
+  wire::ErrorCode code = wire::ErrorCode::NONE;
+  std::optional<std::string_view> message{};
+
+  // Returns true if there is an error.
+  explicit operator bool() const { return code != wire::ErrorCode::NONE; }
+
+  // Sets the error fields of a response, or of one of its elements.
+  template <class Element>
+  void set_in(Element& element) const {
+    element.error_code = code;
+    element.error_message = message;
+  }
 };
 
 }  // namespace muir::server

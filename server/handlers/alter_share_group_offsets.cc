@@ -19,7 +19,7 @@ using Response = wire::AlterShareGroupOffsetsResponse;
 using Topic = Response::AlterShareGroupOffsetsResponseTopic;
 using PartitionResult = Response::AlterShareGroupOffsetsResponsePartition;
 
-Response refuse(RequestContext& ctx, ShareGroupError error) {
+Response refuse(RequestContext& ctx, ApiError error) {
   Response response;
   response.error_code = error.code;
   response.error_message = error.message ? ctx.keep(std::move(*error.message)) : share_error_message(error.code);
@@ -64,10 +64,10 @@ Task<ShareStartOffsets> admit(RequestContext& ctx, const Request& request, Respo
 // AlterShareGroupOffsets (API key 91): sets the start offsets of a share group without members, and discards the
 // delivery state of their records (KIP-932).  Version 0.
 Task<Response> handle(RequestContext& ctx, const Request& request) {
-  if (!has_share_groups(ctx.image())) co_return refuse(ctx, {ErrorCode::UNSUPPORTED_VERSION, {}});
+  if (!has_share_groups(ctx.image())) co_return refuse(ctx, ApiError(ErrorCode::UNSUPPORTED_VERSION));
   if (!ctx.may_access_group(StoredGroupView(request.group_id)))
-    co_return refuse(ctx, {ErrorCode::GROUP_AUTHORIZATION_FAILED, {}});
-  if (request.group_id.empty()) co_return refuse(ctx, {ErrorCode::INVALID_GROUP_ID, {}});
+    co_return refuse(ctx, ApiError(ErrorCode::GROUP_AUTHORIZATION_FAILED));
+  if (request.group_id.empty()) co_return refuse(ctx, ApiError(ErrorCode::INVALID_GROUP_ID));
   Response response;
   const ShareStartOffsets offsets = co_await admit(ctx, request, response);
   ShareStateChange change =

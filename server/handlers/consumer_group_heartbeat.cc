@@ -18,11 +18,11 @@ using Response = wire::ConsumerGroupHeartbeatResponse;
 
 Response refuse(ErrorCode error) { return {.error_code = error}; }
 
-Response refuse(RequestContext& ctx, consumer::Refusal refusal) {
+Response refuse(RequestContext& ctx, ApiError refusal) {
   // A message repeats strings of the request, and may be too long for its field.
   constexpr std::size_t kMessageBytesMax = 32'767;
-  if (refusal.message.size() > kMessageBytesMax) return refuse(refusal.error);
-  return {.error_code = refusal.error, .error_message = ctx.keep(std::move(refusal.message))};
+  if (!refusal.message || refusal.message->size() > kMessageBytesMax) return refuse(refusal.code);
+  return {.error_code = refusal.code, .error_message = ctx.keep(std::move(*refusal.message))};
 }
 
 Task<bool> may_describe(RequestContext& ctx, const std::vector<std::string_view>& topics) {

@@ -16,7 +16,7 @@ namespace {
 using wire::ErrorCode;
 using Response = wire::DeleteShareGroupOffsetsResponse;
 
-Response refuse(RequestContext& ctx, ShareGroupError error) {
+Response refuse(RequestContext& ctx, ApiError error) {
   Response response;
   response.error_code = error.code;
   response.error_message = error.message ? ctx.keep(std::move(*error.message)) : share_error_message(error.code);
@@ -45,10 +45,10 @@ std::map<Uuid, ErrorCode> errors_by_topic(const std::vector<ShareStateCommand>& 
 // DeleteShareGroupOffsets (API key 92): deletes the state that a share group without members has for some topics
 // (KIP-932).  Version 0.
 Task<Response> handle(RequestContext& ctx, const wire::DeleteShareGroupOffsetsRequest& request) {
-  if (!has_share_groups(ctx.image())) co_return refuse(ctx, {ErrorCode::UNSUPPORTED_VERSION, {}});
+  if (!has_share_groups(ctx.image())) co_return refuse(ctx, ApiError(ErrorCode::UNSUPPORTED_VERSION));
   if (!ctx.may_access_group(StoredGroupView(request.group_id)))
-    co_return refuse(ctx, {ErrorCode::GROUP_AUTHORIZATION_FAILED, {}});
-  if (request.group_id.empty()) co_return refuse(ctx, {ErrorCode::INVALID_GROUP_ID, {}});
+    co_return refuse(ctx, ApiError(ErrorCode::GROUP_AUTHORIZATION_FAILED));
+  if (request.group_id.empty()) co_return refuse(ctx, ApiError(ErrorCode::INVALID_GROUP_ID));
   Response response;
   std::vector<StoredTopicView> authorized;
   std::set<Uuid> ids;

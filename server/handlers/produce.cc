@@ -4,6 +4,7 @@
 #include <boost/container/small_vector.hpp>
 
 #include "server/broker/services/broker_services.h"
+#include "server/errors/api_error.h"
 #include "server/errors/handler_errc.h"
 #include "server/errors/to_wire.h"
 #include "server/handlers/steps/current_leader.h"
@@ -117,20 +118,15 @@ std::optional<storage::RecordRejection> check_first_batches(const Request& reque
   return std::nullopt;
 }
 
-// The error that every partition gets when the whole request is refused.
-struct Refusal {
-  ErrorCode error;
-  std::optional<std::string> message;
-};
-
-void refuse_all(Produce& produce, const Refusal& why) {
+// Gives every partition of the request the same error.
+void refuse_all(Produce& produce, const ApiError& why) {
   produce.topics.clear();
   for (const auto& request_topic : produce.request.topic_data) {
     TopicWrites& of_topic = produce.topics.emplace_back(TopicWrites{request_topic.name, request_topic.topic_id, {}});
     for (const auto& partition : request_topic.partition_data) {
       Write& write = of_topic.writes.emplace_back();
       write.index = partition.index;
-      write.error = why.error;
+      write.error = why.code;
       write.queued.result.rejection.client_message = why.message;
     }
   }
@@ -361,7 +357,9 @@ Task<Result<PendingResponse>> begin_produce(RequestContext& ctx, ByteView body) 
   const Request& request = produce->request;
   produce->deadline = ctx.services().clock.now() + std::chrono::milliseconds(std::max(request.timeout_ms, 0));
   if (const auto refused = check_first_batches(request)) {
-    refuse_all(*produce, {to_wire(refused->error), refused->client_message});
+    ApiError error(to_wire(refused->error));
+    error.message = refused->client_message;
+    refuse_all(*produce, error);
     co_return finish(ctx, std::move(produce));
   }
   if (const auto why = ctx.session().tenant == nullptr ? "" : ctx.session().tenant->refusal_of_records();
@@ -371,7 +369,7 @@ Task<Result<PendingResponse>> begin_produce(RequestContext& ctx, ByteView body) 
   }
   const bool is_in_transaction = has_transactional_records(request);
   if (is_in_transaction && !may_transact(ctx, request)) {
-    refuse_all(*produce, {ErrorCode::TRANSACTIONAL_ID_AUTHORIZATION_FAILED, std::nullopt});
+    refuse_all(*produce, ApiError(ErrorCode::TRANSACTIONAL_ID_AUTHORIZATION_FAILED));
     co_return finish(ctx, std::move(produce));
   }
   co_await admit_all(ctx, *produce);

@@ -49,7 +49,7 @@ Task<Described> describe(RequestContext& ctx, std::string_view group_id, bool wi
   const auto found = std::make_shared<ShareGroupDescription>();
   *found = co_await ctx.services().get<BrokerServices>().shares.groups->describe(group_id);
   ctx.keep_alive(found);
-  if (const ShareGroupError& error = found->error; error.failed()) {
+  if (const ApiError& error = found->error; error.failed()) {
     const std::string_view message = error.message ? std::string_view(*error.message) : share_error_message(error.code);
     co_return refuse(group_id, error.code, message);
   }

@@ -27,10 +27,10 @@ using Response = wire::StreamsGroupHeartbeatResponse;
 
 constexpr std::size_t kListBytesMax = 16'000;  // A list of topics must fit into a string of the protocol.
 
-Response refuse(RequestContext& ctx, const streams::Refusal& refusal) {
+Response refuse(RequestContext& ctx, const ApiError& refusal) {
   Response response;
-  response.error_code = refusal.error;
-  if (!refusal.message.empty()) response.error_message = ctx.keep(refusal.message);
+  response.error_code = refusal.code;
+  if (refusal.message) response.error_message = ctx.keep(*refusal.message);
   return response;
 }
 
@@ -67,19 +67,18 @@ streams::MaybeRefusal check_topics(RequestContext& ctx, const Request::Topology&
   if (auto refusal = streams::check_size(topology)) return refusal;
   const std::vector<std::string_view> topics = topics_of(topology);
   if (const auto list = list_if(topics, [](auto topic) { return is_internal_topic(StoredTopicView(topic)); })) {
-    return streams::Refusal{
-        ErrorCode::STREAMS_INVALID_TOPOLOGY,
-        fmt::format("Use of Kafka internal topics {} in a Kafka Streams topology is prohibited.", *list)};
+    return ApiError{ErrorCode::STREAMS_INVALID_TOPOLOGY,
+                    fmt::format("Use of Kafka internal topics {} in a Kafka Streams topology is prohibited.", *list)};
   }
   if (const auto list = list_if(topics, [](auto topic) { return topic_name_problem(topic).has_value(); })) {
-    return streams::Refusal{ErrorCode::STREAMS_INVALID_TOPOLOGY,
-                            fmt::format("Topic names {} are not valid topic names.", *list)};
+    return ApiError{ErrorCode::STREAMS_INVALID_TOPOLOGY,
+                    fmt::format("Topic names {} are not valid topic names.", *list)};
   }
   const auto may_describe = [&ctx](auto topic) {
     return ctx.may_topic(auth::Operation::DESCRIBE, StoredTopicView(topic));
   };
   if (std::ranges::all_of(topics, may_describe)) return std::nullopt;
-  return streams::Refusal{ErrorCode::TOPIC_AUTHORIZATION_FAILED, {}};
+  return ApiError(ErrorCode::TOPIC_AUTHORIZATION_FAILED);
 }
 
 wire::CreateTopicsRequest creation_of(const streams::ConfiguredTopology& configured, Milliseconds timeout) {
@@ -148,10 +147,10 @@ void add_to_missing_topics_status(streams::HeartbeatReply& reply, std::string_vi
 
 streams::MaybeRefusal check(RequestContext& ctx, const Request& request) {
   if (!streams::is_protocol_enabled(ctx.services().config, ctx.image())) {
-    return streams::Refusal{ErrorCode::UNSUPPORTED_VERSION, {}};
+    return ApiError(ErrorCode::UNSUPPORTED_VERSION);
   }
   if (!ctx.may_access_group(StoredGroupView(request.group_id))) {
-    return streams::Refusal{ErrorCode::GROUP_AUTHORIZATION_FAILED, {}};
+    return ApiError(ErrorCode::GROUP_AUTHORIZATION_FAILED);
   }
   if (auto refusal = request.topology ? check_topics(ctx, *request.topology) : std::nullopt) return refusal;
   return streams::check_heartbeat(request);
@@ -168,7 +167,7 @@ Task<Response> serve_streams_heartbeat(RequestContext& ctx, const Request& reque
   };
   const MetadataImagePtr image = ctx.services().metadata.image();
   const auto outcome = co_await ctx.services().get<BrokerServices>().groups.execute(image, request.group_id, decide);
-  if (outcome.error != ErrorCode::NONE) co_return refuse(ctx, {outcome.error, {}});
+  if (outcome.error != ErrorCode::NONE) co_return refuse(ctx, ApiError(outcome.error));
   ctx.keep_alive(outcome.value);
   streams::HeartbeatReply& reply = *outcome.value;
   if (reply.incomplete != nullptr) {

@@ -10,7 +10,6 @@
 namespace muir::server::streams_group_topology_description_update_handler {
 namespace {
 
-using streams::Refusal;
 using wire::ErrorCode;
 using Request = wire::StreamsGroupTopologyDescriptionUpdateRequest;
 using Response = wire::StreamsGroupTopologyDescriptionUpdateResponse;
@@ -18,17 +17,17 @@ using Response = wire::StreamsGroupTopologyDescriptionUpdateResponse;
 streams::MaybeRefusal check(RequestContext& ctx, const Request& request) {
   const BrokerConfig& config = ctx.services().config;
   if (!streams::is_protocol_enabled(config, ctx.image())) {
-    return Refusal{ErrorCode::UNSUPPORTED_VERSION, {}};
+    return ApiError(ErrorCode::UNSUPPORTED_VERSION);
   }
   if (!ctx.may_access_group(StoredGroupView(request.group_id))) {
-    return Refusal{ErrorCode::GROUP_AUTHORIZATION_FAILED, {}};
+    return ApiError(ErrorCode::GROUP_AUTHORIZATION_FAILED);
   }
   if (!streams::keeps_topology_descriptions(config)) {
-    return Refusal{ErrorCode::UNSUPPORTED_VERSION,
-                   "The broker has no streams group topology description plugin configured."};
+    return ApiError{ErrorCode::UNSUPPORTED_VERSION,
+                    "The broker has no streams group topology description plugin configured."};
   }
-  if (trim(request.member_id).empty()) return Refusal{ErrorCode::INVALID_REQUEST, "MemberId can't be empty."};
-  if (trim(request.group_id).empty()) return Refusal{ErrorCode::INVALID_REQUEST, "GroupId can't be empty."};
+  if (trim(request.member_id).empty()) return ApiError{ErrorCode::INVALID_REQUEST, "MemberId can't be empty."};
+  if (trim(request.group_id).empty()) return ApiError{ErrorCode::INVALID_REQUEST, "GroupId can't be empty."};
   return std::nullopt;
 }
 
@@ -44,12 +43,12 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
     };
     const MetadataImagePtr image = ctx.services().metadata.image();
     const auto outcome = co_await ctx.services().get<BrokerServices>().groups.execute(image, request.group_id, decide);
-    refusal = outcome.error == ErrorCode::NONE ? outcome.value : Refusal{outcome.error, {}};
+    refusal = outcome.error == ErrorCode::NONE ? outcome.value : ApiError(outcome.error);
   }
   Response response;
   if (!refusal) co_return response;
-  response.error_code = refusal->error;
-  if (!refusal->message.empty()) response.error_message = ctx.keep(refusal->message);
+  response.error_code = refusal->code;
+  if (refusal->message) response.error_message = ctx.keep(*refusal->message);
   co_return response;
 }
 

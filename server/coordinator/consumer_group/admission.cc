@@ -54,15 +54,15 @@ std::optional<std::string_view> why_invalid(const HeartbeatRequest& request, std
   return reason ? reason : why_too_large(request);
 }
 
-std::optional<Refusal> check_assignor(std::string_view name, const ConsumerSettings& settings) {
+std::optional<ApiError> check_assignor(std::string_view name, const ConsumerSettings& settings) {
   std::vector<std::string> names;
   for (const Assignor assignor : {Assignor::uniform, Assignor::range}) {
     if (std::ranges::find(settings.assignors, assignor) == settings.assignors.end()) continue;
     if (name == name_of(assignor)) return std::nullopt;
     names.emplace_back(name_of(assignor));
   }
-  return Refusal{ErrorCode::UNSUPPORTED_ASSIGNOR,
-                 fmt::format("ServerAssignor {} is not supported. Supported assignors: {}.", name, join(names, ", "))};
+  return ApiError{ErrorCode::UNSUPPORTED_ASSIGNOR,
+                  fmt::format("ServerAssignor {} is not supported. Supported assignors: {}.", name, join(names, ", "))};
 }
 
 bool reports_only(const HeartbeatRequest& request, const PartitionEpochs& assigned) {
@@ -75,85 +75,86 @@ bool reports_only(const HeartbeatRequest& request, const PartitionEpochs& assign
   return true;
 }
 
-std::optional<Refusal> check_epoch(const CurrentAssignment& current, const HeartbeatRequest& request) {
+std::optional<ApiError> check_epoch(const CurrentAssignment& current, const HeartbeatRequest& request) {
   const std::int32_t epoch = request.member_epoch;
   // The previous epoch means that the member has not received the last response.
   const bool is_valid = epoch == current.epoch || (epoch < current.epoch && epoch == current.previous_epoch &&
                                                    reports_only(request, current.assigned));
   if (!is_valid) {
-    return Refusal{ErrorCode::FENCED_MEMBER_EPOCH,
-                   fmt::format("The consumer group member has a {} member epoch ({}) than the one known by the group "
-                               "coordinator ({}). {}",
-                               epoch > current.epoch ? "greater" : "smaller", epoch, current.epoch, kRejoin)};
+    return ApiError{ErrorCode::FENCED_MEMBER_EPOCH,
+                    fmt::format("The consumer group member has a {} member epoch ({}) than the one known by the group "
+                                "coordinator ({}). {}",
+                                epoch > current.epoch ? "greater" : "smaller", epoch, current.epoch, kRejoin)};
   }
   if (current.state == MemberState::unknown && !reports_only(request, {})) {
-    return Refusal{ErrorCode::FENCED_MEMBER_EPOCH,
-                   fmt::format("The consumer group member is in a unknown state. {}", kRejoin)};
+    return ApiError{ErrorCode::FENCED_MEMBER_EPOCH,
+                    fmt::format("The consumer group member is in a unknown state. {}", kRejoin)};
   }
   return std::nullopt;
 }
 
 // A static member takes the place of one that has left, or that uses the classic protocol.  It must not have the id of
 // a third member.
-std::optional<Refusal> check_take_over(const ConsumerGroup& group, MemberIdentity member) {
+std::optional<ApiError> check_take_over(const ConsumerGroup& group, MemberIdentity member) {
   const ConsumerGroup::Entry* owner = group.find_static(member.group_instance_id);
   if (owner == nullptr) return std::nullopt;
   const bool is_released = owner->second.current.epoch == kStaticLeaveEpoch || owner->second.metadata.classic;
   const bool is_id_free = owner->first == member.member_id || group.find(member.member_id) == nullptr;
   if (is_released && is_id_free) return std::nullopt;
-  return Refusal{ErrorCode::UNRELEASED_INSTANCE_ID,
-                 fmt::format("Static member {} with instance id {} cannot join the group because the instance id is "
-                             "owned by {} member.",
-                             member.member_id, *member.group_instance_id, owner->first)};
+  return ApiError{ErrorCode::UNRELEASED_INSTANCE_ID,
+                  fmt::format("Static member {} with instance id {} cannot join the group because the instance id is "
+                              "owned by {} member.",
+                              member.member_id, *member.group_instance_id, owner->first)};
 }
 
-std::optional<Refusal> check_regex(const ConsumerGroup& group, std::string_view regex) {
+std::optional<ApiError> check_regex(const ConsumerGroup& group, std::string_view regex) {
   if (regex.empty() || group.subscribers_of_regex(regex) > 0) return std::nullopt;
   const auto error = TopicRegex(regex).error();
   if (!error) return std::nullopt;
-  return Refusal{ErrorCode::INVALID_REGULAR_EXPRESSION,
-                 fmt::format("SubscribedTopicRegex `{}` is not a valid regular expression: {}.", regex, *error)};
+  return ApiError{ErrorCode::INVALID_REGULAR_EXPRESSION,
+                  fmt::format("SubscribedTopicRegex `{}` is not a valid regular expression: {}.", regex, *error)};
 }
 
 }  // namespace
 
-std::optional<Refusal> check_request(const HeartbeatRequest& request, std::int16_t version,
-                                     const BrokerConfig& config) {
+std::optional<ApiError> check_request(const HeartbeatRequest& request, std::int16_t version,
+                                      const BrokerConfig& config) {
   if (const auto reason = why_invalid(request, version)) {
-    return Refusal{ErrorCode::INVALID_REQUEST, std::string(*reason)};
+    return ApiError{ErrorCode::INVALID_REQUEST, std::string(*reason)};
   }
   if (!request.server_assignor) return std::nullopt;
   return check_assignor(*request.server_assignor, ConsumerSettings::from(config));
 }
 
-std::optional<Refusal> check_size(const ConsumerSettings& settings, const ConsumerGroup& group, MemberIdentity member) {
+std::optional<ApiError> check_size(const ConsumerSettings& settings, const ConsumerGroup& group,
+                                   MemberIdentity member) {
   if (group.members().size() < settings.group_max_size || group.find(member.member_id) != nullptr ||
       group.find_static(member.group_instance_id) != nullptr) {
     return std::nullopt;
   }
-  return Refusal{
+  return ApiError{
       ErrorCode::GROUP_MAX_SIZE_REACHED,
       fmt::format("The consumer group has reached its maximum capacity of {} members.", settings.group_max_size)};
 }
 
-std::optional<Refusal> check_member(const ConsumerGroup& group, MemberIdentity member) {
+std::optional<ApiError> check_member(const ConsumerGroup& group, MemberIdentity member) {
   if (!member.group_instance_id) {
     if (group.find(member.member_id) != nullptr) return std::nullopt;
-    return Refusal{ErrorCode::UNKNOWN_MEMBER_ID,
-                   fmt::format("Member {} is not a member of group {}.", member.member_id, group.id())};
+    return ApiError{ErrorCode::UNKNOWN_MEMBER_ID,
+                    fmt::format("Member {} is not a member of group {}.", member.member_id, group.id())};
   }
   const ConsumerGroup::Entry* owner = group.find_static(member.group_instance_id);
   if (owner == nullptr) {
-    return Refusal{ErrorCode::UNKNOWN_MEMBER_ID, fmt::format("Instance id {} is unknown.", *member.group_instance_id)};
+    return ApiError{ErrorCode::UNKNOWN_MEMBER_ID, fmt::format("Instance id {} is unknown.", *member.group_instance_id)};
   }
   if (owner->first == member.member_id) return std::nullopt;
-  return Refusal{ErrorCode::FENCED_INSTANCE_ID,
-                 fmt::format("Static member {} with instance id {} was fenced by member {}.", member.member_id,
-                             *member.group_instance_id, owner->first)};
+  return ApiError{ErrorCode::FENCED_INSTANCE_ID,
+                  fmt::format("Static member {} with instance id {} was fenced by member {}.", member.member_id,
+                              *member.group_instance_id, owner->first)};
 }
 
-std::optional<Refusal> check_heartbeat(const ConsumerSettings& settings, const ConsumerGroup& group,
-                                       const HeartbeatRequest& request, std::string_view member_id) {
+std::optional<ApiError> check_heartbeat(const ConsumerSettings& settings, const ConsumerGroup& group,
+                                        const HeartbeatRequest& request, std::string_view member_id) {
   const MemberIdentity member{member_id, request.instance_id};
   if (auto refusal = check_size(settings, group, member)) return refusal;
   if (request.member_epoch == kJoinEpoch) {

@@ -15,7 +15,7 @@ using wire::ErrorCode;
 
 namespace {
 
-ErrorCode error_of(const std::optional<Refusal>& refusal) { return refusal ? refusal->error : ErrorCode::NONE; }
+ErrorCode error_of(const std::optional<ApiError>& refusal) { return refusal ? refusal->code : ErrorCode::NONE; }
 
 // Sends `result` when everything that it depends on is committed.
 template <class Result>
@@ -56,7 +56,7 @@ class Join {
     const ConsumerSettings& settings = context_.settings;
     if (!settings.allows_upgrade && !settings.allows_downgrade) return ErrorCode::INCONSISTENT_GROUP_PROTOCOL;
     const MemberIdentity member{member_id_, command_.group_instance_id};
-    if (const auto refusal = check_size(settings, group_, member)) return refusal->error;
+    if (const auto refusal = check_size(settings, group_, member)) return refusal->code;
     const auto is_common = [this](const MemberProtocol& protocol) {
       return group_.is_offered_by_all_classic_members(protocol.name);
     };
@@ -127,7 +127,7 @@ void join_consumer_group(ConsumerGroups& groups, const JoinCommand& command, Joi
 }
 
 ErrorCode check_generation(const ConsumerGroup& group, MemberIdentity identity, std::int32_t generation) {
-  if (const auto refusal = check_member(group, identity)) return refusal->error;
+  if (const auto refusal = check_member(group, identity)) return refusal->code;
   const Member& member = group.find(identity.member_id)->second;
   if (!member.metadata.classic) return ErrorCode::UNKNOWN_MEMBER_ID;
   return generation == member.current.epoch ? ErrorCode::NONE : ErrorCode::ILLEGAL_GENERATION;

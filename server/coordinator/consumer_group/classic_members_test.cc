@@ -35,7 +35,7 @@ struct ClassicHarness : ConsumerTestHarness {
 
   std::string why_no_upgrade() {
     const std::size_t written = log.size();
-    const std::string message = send(first_request("x")).refusal->message;
+    const std::string message = send(first_request("x")).refusal->message.value();
     EXPECT_EQ(log.size(), written);
     return message.substr(message.find("because"));
   }

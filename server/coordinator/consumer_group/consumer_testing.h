@@ -107,7 +107,7 @@ class ConsumerTestHarness : public GroupTestHarness {
   // Returns the response as `epoch` or `epoch: partitions`, or the name of its error.
   std::string say(const HeartbeatRequest& sent, std::string_view hidden_topic = "") {
     const HeartbeatResult result = send(sent, hidden_topic);
-    if (result.refusal) return std::string(wire::name(result.refusal->error));
+    if (result.refusal) return std::string(wire::name(result.refusal->code));
     return std::to_string(result.member_epoch) + (result.assignment ? ": " + text_of(*result.assignment) : "");
   }
 

@@ -15,7 +15,7 @@ using wire::ErrorCode;
 namespace {
 
 HeartbeatResult group_not_found(std::string message) {
-  return {.refusal = Refusal{ErrorCode::GROUP_ID_NOT_FOUND, std::move(message)}};
+  return {.refusal = ApiError{ErrorCode::GROUP_ID_NOT_FOUND, std::move(message)}};
 }
 
 // A classic group can be upgraded before its leader has noticed new partitions.
@@ -65,7 +65,7 @@ class Heartbeat {
            (request_.subscribed_topic_names || request_.subscribed_topic_regex);
   }
 
-  std::optional<Refusal> check(const ConsumerGroup& group) const {
+  std::optional<ApiError> check(const ConsumerGroup& group) const {
     return check_heartbeat(context_.settings, group, request_, member_id_);
   }
 

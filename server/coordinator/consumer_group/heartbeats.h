@@ -18,7 +18,7 @@ struct RegexLookup {
 };
 
 struct HeartbeatResult {
-  std::optional<Refusal> refusal;
+  std::optional<ApiError> refusal;
   std::string member_id;
   std::int32_t member_epoch = 0;
   Milliseconds heartbeat_interval{};

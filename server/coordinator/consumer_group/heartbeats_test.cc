@@ -74,7 +74,7 @@ TEST(Join, RefusesIncompleteAndOversizedRequests) {
   const auto why = [&](const std::function<void(HeartbeatRequest&)>& change) {
     HeartbeatRequest request = HeartbeatHarness::first_request("x");
     change(request);
-    return harness.send(request).refusal.value_or(Refusal()).message;
+    return harness.send(request).refusal.value_or(ApiError()).message.value_or("");
   };
   EXPECT_EQ(why([](auto& r) { r.group_id = " "; }), "GroupId can't be empty.");
   EXPECT_EQ(why([](auto& r) { r.instance_id = ""; }), "InstanceId can't be empty.");

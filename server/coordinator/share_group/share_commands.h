@@ -9,17 +9,10 @@
 
 #include "server/coordinator/share_group/share_group.h"
 #include "server/coordinator/share_state/share_state_command.h"
+#include "server/errors/api_error.h"
 
 // The commands of share groups and their results.  Names are stored names.
 namespace muir::server {
-
-// The error of a whole command.
-struct ShareGroupError {
-  wire::ErrorCode code = wire::ErrorCode::NONE;
-  std::optional<std::string> message;
-
-  bool failed() const { return code != wire::ErrorCode::NONE; }
-};
 
 // A valid ShareGroupHeartbeat request, whose strings it views.
 struct ShareHeartbeatCommand {
@@ -36,7 +29,7 @@ struct ShareHeartbeatCommand {
 };
 
 struct ShareHeartbeatResult {
-  ShareGroupError error;
+  ApiError error;
   std::int32_t member_epoch = 0;
   std::int32_t heartbeat_interval_ms = 0;
   std::optional<SharedPartitions> assignment;  // Nullopt: unchanged.
@@ -45,13 +38,13 @@ struct ShareHeartbeatResult {
 
 // A command that has begun to change the state of share partitions.  The share coordinators do the rest.
 struct ShareStateChange {
-  ShareGroupError error;
+  ApiError error;
   std::vector<ShareStateCommand> commands;
   bool group_has_state = true;  // False if the group has never initialized a partition.
 };
 
 struct ShareGroupDescription {
-  ShareGroupError error;
+  ApiError error;
   ShareGroup group;  // Only its epochs and members.
 };
 

@@ -23,12 +23,12 @@ GroupTimers::Key session_of(std::string_view group_id, std::string_view member_i
   return {GroupTimers::Kind::heartbeat, std::string(group_id), std::string(member_id)};
 }
 
-ShareGroupError not_empty() {
+ApiError not_empty() {
   return {ErrorCode::NON_EMPTY_GROUP, std::string(share_error_message(ErrorCode::NON_EMPTY_GROUP))};
 }
 
 // A member may have missed the response with its current epoch, so the previous one is valid too.
-ShareGroupError validate_epoch(const ShareMemberAssignment& known, std::int32_t epoch) {
+ApiError validate_epoch(const ShareMemberAssignment& known, std::int32_t epoch) {
   const bool is_greater = epoch > known.epoch;
   if (epoch <= ShareHeartbeatCommand::kJoinEpoch || epoch == known.epoch) return {};
   if (!is_greater && epoch == known.previous_epoch) return {};
@@ -88,7 +88,7 @@ const ShareGroup* ShareGroups::find_or_new(std::string_view group_id) const {
   return machine_.type_of(group_id) ? nullptr : &new_group_;
 }
 
-ShareGroupError ShareGroups::not_found(std::string_view group_id, std::string_view what) const {
+ApiError ShareGroups::not_found(std::string_view group_id, std::string_view what) const {
   return {ErrorCode::GROUP_ID_NOT_FOUND, machine_.type_of(group_id)
                                              ? fmt::format("Group {} is not a share group.", group_id)
                                              : fmt::format("{} {} not found.", what, group_id)};
@@ -96,7 +96,7 @@ ShareGroupError ShareGroups::not_found(std::string_view group_id, std::string_vi
 
 // --- members
 
-ShareGroupError ShareGroups::validate(const ShareGroup* group, const ShareHeartbeatCommand& command) const {
+ApiError ShareGroups::validate(const ShareGroup* group, const ShareHeartbeatCommand& command) const {
   const bool leaves = command.member_epoch == ShareHeartbeatCommand::kLeaveEpoch;
   if (group == nullptr) return not_found(command.group_id, leaves ? "Group" : "Share group");
   if (const ShareMember* const member = group->find_member(command.member_id))
@@ -208,7 +208,7 @@ ShareStateChange ShareGroups::alter_offsets(std::string_view group_id, const Sha
                                             Effects& effects) {
   const ShareGroup* const group = find_or_new(group_id);
   if (group == nullptr) return {not_found(group_id, "Group"), {}};
-  if (!group->members.empty()) return {{ErrorCode::NON_EMPTY_GROUP, std::nullopt}, {}};
+  if (!group->members.empty()) return {ApiError(ErrorCode::NON_EMPTY_GROUP), {}};
   const MetadataImagePtr image = cluster_.image();
   return {{}, changes_.initialize({group_id, *group, *image, now.instant, effects}, offsets, group->epoch)};
 }

@@ -82,8 +82,8 @@ class ShareGroups final : public GroupKind {
   };
 
   const ShareGroup* find_or_new(std::string_view group_id) const;
-  ShareGroupError not_found(std::string_view group_id, std::string_view what) const;
-  ShareGroupError validate(const ShareGroup* group, const ShareHeartbeatCommand& command) const;
+  ApiError not_found(std::string_view group_id, std::string_view what) const;
+  ApiError validate(const ShareGroup* group, const ShareHeartbeatCommand& command) const;
   Refresh refresh(std::string_view group_id, const ShareGroup& group, const ShareGroupView& view, bool has_new_topics,
                   Effects& effects);
   void remove_member(std::string_view group_id, const ShareGroup& group, std::string_view member_id,

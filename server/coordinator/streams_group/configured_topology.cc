@@ -63,7 +63,7 @@ class Configurer {
   };
 
   bool refuse(std::string message) {
-    result_.refusal = Refusal{wire::ErrorCode::STREAMS_INVALID_TOPOLOGY, std::move(message)};
+    result_.refusal = ApiError{wire::ErrorCode::STREAMS_INVALID_TOPOLOGY, std::move(message)};
     return false;
   }
 

@@ -26,17 +26,17 @@ constexpr std::int16_t kFirstWithMissingClientTags = 1;
 MaybeRefusal check_membership(const Members& members, const Request& request) {
   if (!request.instance_id) {
     if (members.find(request.member_id) != nullptr) return std::nullopt;
-    return Refusal{ErrorCode::UNKNOWN_MEMBER_ID,
-                   fmt::format("Member {} is not a member of group {}.", request.member_id, request.group_id)};
+    return ApiError{ErrorCode::UNKNOWN_MEMBER_ID,
+                    fmt::format("Member {} is not a member of group {}.", request.member_id, request.group_id)};
   }
   const std::string* owner = members.id_of_instance(*request.instance_id);
   if (owner == nullptr) {
-    return Refusal{ErrorCode::UNKNOWN_MEMBER_ID, fmt::format("Instance id {} is unknown.", *request.instance_id)};
+    return ApiError{ErrorCode::UNKNOWN_MEMBER_ID, fmt::format("Instance id {} is unknown.", *request.instance_id)};
   }
   if (*owner == request.member_id) return std::nullopt;
-  return Refusal{ErrorCode::FENCED_INSTANCE_ID,
-                 fmt::format("Static member {} with instance id {} was fenced by member {}.", request.member_id,
-                             *request.instance_id, *owner)};
+  return ApiError{ErrorCode::FENCED_INSTANCE_ID,
+                  fmt::format("Static member {} with instance id {} was fenced by member {}.", request.member_id,
+                              *request.instance_id, *owner)};
 }
 
 // The previous epoch is accepted if the member has no task that it should not have: it has only missed a response.
@@ -46,10 +46,10 @@ MaybeRefusal check_epoch(const CurrentAssignment& current, const Request& reques
   if (epoch < current.epoch && epoch == current.previous_epoch && OwnedTasks(request).are_all_in(current.assigned)) {
     return std::nullopt;
   }
-  return Refusal{ErrorCode::FENCED_MEMBER_EPOCH,
-                 fmt::format("The streams group member has a {} member epoch ({}) than the one known by the group "
-                             "coordinator ({}). The member must abandon all its partitions and rejoin.",
-                             epoch > current.epoch ? "greater" : "smaller", epoch, current.epoch)};
+  return ApiError{ErrorCode::FENCED_MEMBER_EPOCH,
+                  fmt::format("The streams group member has a {} member epoch ({}) than the one known by the group "
+                              "coordinator ({}). The member must abandon all its partitions and rejoin.",
+                              epoch > current.epoch ? "greater" : "smaller", epoch, current.epoch)};
 }
 
 MaybeRefusal check_tasks_exist(const OwnedTasks& owned, const ConfiguredTopology& configured) {
@@ -58,15 +58,15 @@ MaybeRefusal check_tasks_exist(const OwnedTasks& owned, const ConfiguredTopology
     for (const auto& ids : owned.in_role(role)) {
       const auto found = configured.subtopologies.find(ids.subtopology_id);
       if (found == configured.subtopologies.end()) {
-        return Refusal{ErrorCode::INVALID_REQUEST,
-                       fmt::format("Subtopology {} does not exist in the topology.", ids.subtopology_id)};
+        return ApiError{ErrorCode::INVALID_REQUEST,
+                        fmt::format("Subtopology {} does not exist in the topology.", ids.subtopology_id)};
       }
       const std::int32_t count = found->second.task_count;
       for (const std::int32_t partition : ids.partitions) {
         if (partition >= 0 && partition < count) continue;
-        return Refusal{ErrorCode::INVALID_REQUEST,
-                       fmt::format("Task {} for subtopology {} is invalid. Number of tasks for this subtopology: {}",
-                                   partition, ids.subtopology_id, count)};
+        return ApiError{ErrorCode::INVALID_REQUEST,
+                        fmt::format("Task {} for subtopology {} is invalid. Number of tasks for this subtopology: {}",
+                                    partition, ids.subtopology_id, count)};
       }
     }
   }
@@ -77,9 +77,9 @@ MaybeRefusal read_offsets(const std::optional<std::vector<Request::TaskOffset>>&
   if (!listed) return std::nullopt;
   for (const auto& one : *listed) {
     if (offsets.emplace(TaskId{std::string(one.subtopology_id), one.partition}, one.offset).second) continue;
-    return Refusal{ErrorCode::INVALID_REQUEST,
-                   fmt::format("Task offsets contain a duplicate entry for subtopology {} and partition {}.",
-                               one.subtopology_id, one.partition)};
+    return ApiError{ErrorCode::INVALID_REQUEST,
+                    fmt::format("Task offsets contain a duplicate entry for subtopology {} and partition {}.",
+                                one.subtopology_id, one.partition)};
   }
   return std::nullopt;
 }
@@ -189,15 +189,15 @@ class Heartbeat {
     }
     const std::size_t size_max = std::stoul(*context_.cluster.broker_config()->value("group.streams.max.size"));
     if (group_.members.all().size() < size_max) return std::nullopt;
-    return Refusal{ErrorCode::GROUP_MAX_SIZE_REACHED,
-                   fmt::format("The streams group has reached its maximum capacity of {} members.", size_max)};
+    return ApiError{ErrorCode::GROUP_MAX_SIZE_REACHED,
+                    fmt::format("The streams group has reached its maximum capacity of {} members.", size_max)};
   }
 
   // The new member takes over the tasks of the one that has left, without a rebalance (KIP-345).
   MaybeRefusal replace_static_member(const std::string& old_id) {
     before_ = group_.members.find(old_id);
     if (before_->current.epoch != kStaticLeaveEpoch) {
-      return Refusal{
+      return ApiError{
           ErrorCode::UNRELEASED_INSTANCE_ID,
           fmt::format("Static member {} with instance id {} cannot join the group because the instance id is "
                       "owned by {} member.",
@@ -230,15 +230,15 @@ class Heartbeat {
     std::shared_ptr<const Topology> topology = group_.topology;
     if (request_.topology && (topology == nullptr || request_.topology->epoch >= topology->epoch())) {
       auto requested = Topology::from_request(*request_.topology);
-      if (requested == nullptr) return Refusal{ErrorCode::STREAMS_INVALID_TOPOLOGY, "The topology is too large."};
+      if (requested == nullptr) return ApiError{ErrorCode::STREAMS_INVALID_TOPOLOGY, "The topology is too large."};
       if (topology == nullptr) {
         topology = std::move(requested);
         records_.topology(*topology);
       } else if (!topology->is_same_as(*requested)) {
-        return Refusal{ErrorCode::INVALID_REQUEST, "Topology updates are not supported yet."};
+        return ApiError{ErrorCode::INVALID_REQUEST, "Topology updates are not supported yet."};
       }
     }
-    if (topology == nullptr) return Refusal{ErrorCode::FENCED_MEMBER_EPOCH, "The group has no topology. Rejoin it."};
+    if (topology == nullptr) return ApiError{ErrorCode::FENCED_MEMBER_EPOCH, "The group has no topology. Rejoin it."};
     if (member_.metadata.topology_epoch < topology->epoch()) {
       add_status(Status::Code::STALE_TOPOLOGY,
                  fmt::format("The member's topology epoch {} is behind the group's topology epoch {}.",
@@ -319,7 +319,7 @@ class Heartbeat {
     CurrentAssignment& current = member_.current;
     if (current.is_reconciled_to(target_epoch_)) return std::nullopt;
     if (current.state == MemberState::unknown && !owned_.are_all_in({})) {
-      return Refusal{
+      return ApiError{
           ErrorCode::FENCED_MEMBER_EPOCH,
           "The streams group member is in a unknown state. The member must abandon all its tasks and rejoin."};
     }

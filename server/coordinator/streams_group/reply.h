@@ -6,16 +6,12 @@
 #include <string>
 #include <string_view>
 
+#include "server/errors/api_error.h"
 #include "wire/codec/error_code.h"
 
 namespace muir::server::streams {
 
-// The reason why a command fails.
-struct Refusal {
-  wire::ErrorCode error = wire::ErrorCode::NONE;
-  std::string message;
-};
-using MaybeRefusal = std::optional<Refusal>;
+using MaybeRefusal = std::optional<ApiError>;
 
 // A condition that a heartbeat reports without failing.
 struct Status {

@@ -14,7 +14,7 @@ namespace {
 
 using Request = wire::StreamsGroupHeartbeatRequest;
 
-Refusal invalid(std::string message) { return {wire::ErrorCode::INVALID_REQUEST, std::move(message)}; }
+ApiError invalid(std::string message) { return {wire::ErrorCode::INVALID_REQUEST, std::move(message)}; }
 
 bool is_blank(std::optional<std::string_view> text) { return text && trim(*text).empty(); }
 
@@ -33,9 +33,9 @@ MaybeRefusal check_join(const Request& request) {
   for (const auto& subtopology : request.topology->subtopologies) {
     for (const auto& topic : subtopology.state_changelog_topics) {
       if (topic.partitions == 0) continue;
-      return Refusal{wire::ErrorCode::STREAMS_INVALID_TOPOLOGY,
-                     fmt::format("Changelog topic {} must have an undefined partition count, but it is set to {}.",
-                                 topic.name, topic.partitions)};
+      return ApiError{wire::ErrorCode::STREAMS_INVALID_TOPOLOGY,
+                      fmt::format("Changelog topic {} must have an undefined partition count, but it is set to {}.",
+                                  topic.name, topic.partitions)};
     }
   }
   return std::nullopt;

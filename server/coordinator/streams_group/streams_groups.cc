@@ -65,7 +65,7 @@ StreamsGroups::StreamsGroups(GroupMachine& machine, const GroupCluster& cluster)
       cluster_(cluster),
       keeps_descriptions_(keeps_topology_descriptions(*cluster.broker_config())) {}
 
-Refusal StreamsGroups::not_found(std::string_view group_id) const {
+ApiError StreamsGroups::not_found(std::string_view group_id) const {
   const std::string_view what = machine_.type_of(group_id) ? "is not a streams group" : "not found";
   return {ErrorCode::GROUP_ID_NOT_FOUND, fmt::format("Group {} {}.", group_id, what)};
 }
@@ -77,8 +77,8 @@ std::shared_ptr<HeartbeatReply> StreamsGroups::heartbeat(const HeartbeatCommand&
   if (!refusal) return reply;
   effects.records.clear();
   reply->response = {};
-  reply->response.error_code = refusal->error;
-  reply->response.error_message = reply->keep(refusal->message);
+  reply->response.error_code = refusal->code;
+  reply->response.error_message = reply->keep(refusal->message.value_or(""));
   return reply;
 }
 
@@ -92,7 +92,7 @@ MaybeRefusal StreamsGroups::run_heartbeat(const HeartbeatCommand& command, Momen
     const ClassicGroup* classic = machine_.groups().find(id);
     const bool is_free = classic == nullptr ? !machine_.type_of(id) : classic->is(ClassicState::empty);
     if (epoch > kJoinEpoch && !machine_.type_of(id)) {
-      return Refusal{ErrorCode::GROUP_ID_NOT_FOUND, fmt::format("Streams group {} not found.", id)};
+      return ApiError{ErrorCode::GROUP_ID_NOT_FOUND, fmt::format("Streams group {} not found.", id)};
     }
     if (epoch != kJoinEpoch || !is_free) return not_found(id);
     if (classic != nullptr) effects.records.push_back(group_metadata_tombstone(id));  // Its offsets stay.
@@ -121,21 +121,21 @@ MaybeRefusal StreamsGroups::update_description(const wire::StreamsGroupTopologyD
   if (!has(request.group_id)) return not_found(request.group_id);
   const Group& group = at(request.group_id);
   if (group.members.find(request.member_id) == nullptr) {
-    return Refusal{ErrorCode::UNKNOWN_MEMBER_ID,
-                   fmt::format("Member {} is not a member of group {}.", request.member_id, request.group_id)};
+    return ApiError{ErrorCode::UNKNOWN_MEMBER_ID,
+                    fmt::format("Member {} is not a member of group {}.", request.member_id, request.group_id)};
   }
   const std::int32_t epoch = group.topology == nullptr ? -1 : group.topology->epoch();
   if (request.topology_epoch != epoch) {
-    return Refusal{ErrorCode::INVALID_REQUEST,
-                   fmt::format("Topology epoch {} does not match the group's current topology epoch {}.",
-                               request.topology_epoch, epoch)};
+    return ApiError{ErrorCode::INVALID_REQUEST,
+                    fmt::format("Topology epoch {} does not match the group's current topology epoch {}.",
+                                request.topology_epoch, epoch)};
   }
   GroupMetadata metadata = group.metadata;
   MaybeRefusal refusal;
   if (request_bytes > kDescriptionBytesMax) {
     metadata.failed_description_epoch = epoch;
-    refusal = Refusal{ErrorCode::STREAMS_TOPOLOGY_DESCRIPTION_UPDATE_FAILED,
-                      fmt::format("A topology description may have at most {} bytes.", kDescriptionBytesMax)};
+    refusal = ApiError{ErrorCode::STREAMS_TOPOLOGY_DESCRIPTION_UPDATE_FAILED,
+                       fmt::format("A topology description may have at most {} bytes.", kDescriptionBytesMax)};
   } else {
     refusal = descriptions_.store(request.group_id, request.topology_description, effects);
     if (!refusal) metadata.stored_description_epoch = epoch;
@@ -159,7 +159,7 @@ std::shared_ptr<DescribeReply> StreamsGroups::describe(std::string_view group_id
   described.group_id = reply->keep(group_id);
   if (!has(group_id)) {
     described.error_code = ErrorCode::GROUP_ID_NOT_FOUND;
-    described.error_message = reply->keep(not_found(group_id).message);
+    described.error_message = reply->keep(not_found(group_id).message.value_or(""));
     return reply;
   }
   describe_group(at(group_id), described, reply->keep);

@@ -63,7 +63,7 @@ class StreamsGroups final : public GroupKind {
 
  private:
   const Group& at(std::string_view group_id) const { return groups_.find(group_id)->second; }
-  Refusal not_found(std::string_view group_id) const;
+  ApiError not_found(std::string_view group_id) const;
   MaybeRefusal run_heartbeat(const HeartbeatCommand& command, Moment now, Effects& effects, HeartbeatReply& reply);
   bool needs_description(const Group& group, const HeartbeatCommand& command, Moment now);
   void replay_tombstone(const Record& record);

@@ -368,7 +368,7 @@ class ConfiguredStreamsGroupTest : public StreamsGroupTest {
     Effects effects;
     const MaybeRefusal refusal = broker.groups().update_description(request, bytes, effects);
     broker.append(effects);
-    return refusal ? refusal->error : ErrorCode::NONE;
+    return refusal ? refusal->code : ErrorCode::NONE;
   }
 
   bool is_asked() { return a.beat(broker)->response.topology_description_required; }
@@ -462,7 +462,7 @@ TEST_F(ConfiguredTopologyTest, ExistingInternalTopicMustHaveTheRightCount) {
 TEST_F(ConfiguredTopologyTest, InvalidTopologiesAreRefused) {
   const RequestedTopology valid = requested;
   const auto expect_refusal = [&](std::string_view words) {
-    EXPECT_NE(configured().refusal.value_or(Refusal{}).message.find(words), std::string::npos) << words;
+    EXPECT_NE(configured().refusal.value_or(ApiError{}).message.value_or("").find(words), std::string::npos) << words;
     requested = valid;
   };
   requested.subtopologies[0].repartition_sink_topics.clear();
@@ -501,7 +501,7 @@ TEST(HeartbeatChecks, RefuseIncompleteAndOversizedRequests) {
   Request request = member.request();
   const auto expect_refusal = [&](std::string_view words) {
     const MaybeRefusal refusal = check_heartbeat(std::exchange(request, member.request()));
-    EXPECT_NE(refusal.value_or(Refusal{}).message.find(words), std::string::npos) << words;
+    EXPECT_NE(refusal.value_or(ApiError{}).message.value_or("").find(words), std::string::npos) << words;
   };
   request.member_id = " ";
   expect_refusal("MemberId");

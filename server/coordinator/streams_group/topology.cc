@@ -26,7 +26,7 @@ std::vector<InternalTopic> to_record(const RequestedTopics& requested) {
   return topics;
 }
 
-Refusal too_many(std::string_view what, std::size_t limit) {
+ApiError too_many(std::string_view what, std::size_t limit) {
   return {wire::ErrorCode::STREAMS_INVALID_TOPOLOGY, fmt::format("A topology may have at most {} {}.", limit, what)};
 }
 

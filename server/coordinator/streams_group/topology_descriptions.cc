@@ -31,7 +31,7 @@ std::vector<std::string_view> distinct(const std::vector<std::string_view>& name
 // Copies the fields that a node of its type has.
 MaybeRefusal copy_node(const PushedNode& pushed, Node& node, KeptTexts& keep) {
   if (pushed.node_type < kSource || pushed.node_type > kSink) {
-    return Refusal{wire::ErrorCode::INVALID_REQUEST, fmt::format("Unknown topology node type: {}", +pushed.node_type)};
+    return ApiError{wire::ErrorCode::INVALID_REQUEST, fmt::format("Unknown topology node type: {}", +pushed.node_type)};
   }
   node.name = keep(pushed.name);
   node.node_type = pushed.node_type;
@@ -55,8 +55,8 @@ MaybeRefusal copy_description(const TopologyDescriptions::Pushed& pushed, Topolo
     if (auto refusal = copy_node(one.source, store.source, copy.keep)) return refusal;
     if (auto refusal = copy_node(one.processor, store.processor, copy.keep)) return refusal;
     if (one.source.node_type != kSource || one.processor.node_type != kProcessor) {
-      return Refusal{wire::ErrorCode::INVALID_REQUEST,
-                     "Global store must be composed of a source and a processor node."};
+      return ApiError{wire::ErrorCode::INVALID_REQUEST,
+                      "Global store must be composed of a source and a processor node."};
     }
   }
   return std::nullopt;

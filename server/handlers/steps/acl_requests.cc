@@ -19,11 +19,11 @@ bool has_unknown(const Filter& filter) {
 
 }  // namespace
 
-std::optional<AclRefusal> refusal_to_change_acls(RequestContext& ctx) {
+std::optional<ApiErrorView> refusal_to_change_acls(RequestContext& ctx) {
   if (!ctx.may_access_cluster())
-    return AclRefusal{wire::ErrorCode::CLUSTER_AUTHORIZATION_FAILED, "Request needs ALTER permission."};
+    return ApiErrorView{wire::ErrorCode::CLUSTER_AUTHORIZATION_FAILED, "Request needs ALTER permission."};
   if (!ctx.authorizer().is_configured())
-    return AclRefusal{wire::ErrorCode::SECURITY_DISABLED, "No Authorizer is configured."};
+    return ApiErrorView{wire::ErrorCode::SECURITY_DISABLED, "No Authorizer is configured."};
   return std::nullopt;
 }
 

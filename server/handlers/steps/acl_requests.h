@@ -3,6 +3,7 @@
 #include <optional>
 #include <string_view>
 
+#include "server/errors/api_error.h"
 #include "wire/base/result.h"
 #include "wire/codec/error_code.h"
 
@@ -22,13 +23,8 @@ Result<> check_codes(const wire::CreateAclsRequest& request);
 Result<> check_codes(const wire::DeleteAclsRequest& request);
 Result<> check_codes(const wire::DescribeAclsRequest& request);
 
-struct AclRefusal {
-  wire::ErrorCode error;
-  std::optional<std::string_view> message;
-};
-
 // Returns why this principal, or any principal, may not change ACLs here.  The checks are in Kafka's order.
-std::optional<AclRefusal> refusal_to_change_acls(RequestContext& ctx);
+std::optional<ApiErrorView> refusal_to_change_acls(RequestContext& ctx);
 
 inline constexpr std::string_view kNeedsDescribe = "Request needs DESCRIBE permission.";
 

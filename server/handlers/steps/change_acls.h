@@ -20,14 +20,11 @@ Task<Response> change_acls(RequestContext& ctx, const Request& request, std::vec
   if (!refusal) {
     auto response = co_await forward(ctx, request);
     if (response) co_return std::move(*response);
-    refusal = AclRefusal{to_wire(response.error()), std::nullopt};
+    refusal = ApiErrorView{to_wire(response.error()), std::nullopt};
   }
   Response refused;
   (refused.*results).resize(count);
-  for (ResultOfOne& result : refused.*results) {
-    result.error_code = refusal->error;
-    result.error_message = refusal->message;
-  }
+  for (ResultOfOne& result : refused.*results) refusal->set_in(result);
   co_return refused;
 }
 

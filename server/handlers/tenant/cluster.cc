@@ -57,7 +57,7 @@ Task<wire::UpdateFeaturesResponse> update_features(RequestContext& ctx, const wi
   for (const auto& update : request.feature_updates) {
     if (update.max_version_level != level_of(ctx.image().features, update.feature)) {
       response.results.clear();
-      TenantRefusal{ErrorCode::INVALID_UPDATE_VERSION, "Only the operator of this cluster can change its features."}
+      ApiErrorView{ErrorCode::INVALID_UPDATE_VERSION, "Only the operator of this cluster can change its features."}
           .set_in(response);
       co_return response;
     }

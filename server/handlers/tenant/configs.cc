@@ -49,7 +49,7 @@ Task<wire::DescribeConfigsResponse> describe_configs(RequestContext& ctx, const 
 
 // Every key of a broker is read-only for a tenant.  The message is Kafka's for such keys.
 template <class Resource>
-TenantRefusal refuse_broker(RequestContext& ctx, const Resource& resource) {
+ApiErrorView refuse_broker(RequestContext& ctx, const Resource& resource) {
   if (!ctx.may_cluster(auth::Operation::ALTER_CONFIGS))
     return not_authorized(ctx, ErrorCode::CLUSTER_AUTHORIZATION_FAILED, std::nullopt);
   constexpr std::size_t kQuotedBytesMax = 1000;
@@ -61,7 +61,7 @@ TenantRefusal refuse_broker(RequestContext& ctx, const Resource& resource) {
 }
 
 template <class Resource>
-std::optional<TenantRefusal> refusal_for_topic(RequestContext& ctx, const Resource& resource) {
+std::optional<ApiErrorView> refusal_for_topic(RequestContext& ctx, const Resource& resource) {
   if (!ctx.may_topic(auth::Operation::ALTER_CONFIGS, StoredTopicView(resource.resource_name)))
     return not_authorized(ctx, ErrorCode::TOPIC_AUTHORIZATION_FAILED, "Topic authorization failed.");
   for (const auto& config : resource.configs)
@@ -72,9 +72,9 @@ std::optional<TenantRefusal> refusal_for_topic(RequestContext& ctx, const Resour
 // Returns nothing for the resources that the ordinary handler may get: those that the client may alter, and those
 // whose type it refuses itself.
 template <class Request, class Resource>
-std::optional<TenantRefusal> refusal_for(RequestContext& ctx, const Resource& resource) {
-  const TenantRefusal of_operator{ErrorCode::CLUSTER_AUTHORIZATION_FAILED,
-                                  "Only the operator of this cluster can alter this resource."};
+std::optional<ApiErrorView> refusal_for(RequestContext& ctx, const Resource& resource) {
+  const ApiErrorView of_operator{ErrorCode::CLUSTER_AUTHORIZATION_FAILED,
+                                 "Only the operator of this cluster can alter this resource."};
   switch (config_resource_type_of(resource.resource_type)) {
     case ConfigResourceType::TOPIC:
       return refusal_for_topic(ctx, resource);

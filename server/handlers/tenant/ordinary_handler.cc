@@ -7,15 +7,15 @@
 
 namespace muir::server {
 
-TenantRefusal not_authorized(RequestContext& ctx, wire::ErrorCode error, std::optional<std::string_view> message) {
+ApiErrorView not_authorized(RequestContext& ctx, wire::ErrorCode error, std::optional<std::string_view> message) {
   return {error, ctx.session().tenant->is_active() ? message : kTenantSuspended};
 }
 
-std::optional<TenantRefusal> refusal_of_setting(RequestContext& ctx, std::string_view key,
-                                                std::optional<std::string_view> value) {
+std::optional<ApiErrorView> refusal_of_setting(RequestContext& ctx, std::string_view key,
+                                               std::optional<std::string_view> value) {
   auto why = forbidden_topic_setting(key, value);
   if (!why) return std::nullopt;
-  return TenantRefusal{wire::ErrorCode::POLICY_VIOLATION, ctx.keep(std::move(*why))};
+  return ApiErrorView{wire::ErrorCode::POLICY_VIOLATION, ctx.keep(std::move(*why))};
 }
 
 }  // namespace muir::server

@@ -3,6 +3,7 @@
 #include <optional>
 #include <string_view>
 
+#include "server/errors/api_error.h"
 #include "server/request/request_context.h"
 #include "wire/base/task.h"
 #include "wire/codec/error_code.h"
@@ -70,23 +71,11 @@ Task<wire::MetadataResponse> handle(RequestContext& ctx, const wire::MetadataReq
 }
 using metadata_handler::handle;
 
-// The reason why one element of a tenant's request is not passed to such a handler.
-struct TenantRefusal {
-  wire::ErrorCode error;
-  std::optional<std::string_view> message;
-
-  template <class Result>
-  void set_in(Result& result) const {
-    result.error_code = error;
-    result.error_message = message;
-  }
-};
-
 // Returns the refusal for an element that the client is not authorized for.  It says so if the tenant is suspended.
-TenantRefusal not_authorized(RequestContext& ctx, wire::ErrorCode error, std::optional<std::string_view> message);
+ApiErrorView not_authorized(RequestContext& ctx, wire::ErrorCode error, std::optional<std::string_view> message);
 
 // Returns the refusal for a setting of a topic that only the operator may make, or nothing.
-std::optional<TenantRefusal> refusal_of_setting(RequestContext& ctx, std::string_view key,
-                                                std::optional<std::string_view> value);
+std::optional<ApiErrorView> refusal_of_setting(RequestContext& ctx, std::string_view key,
+                                               std::optional<std::string_view> value);
 
 }  // namespace muir::server

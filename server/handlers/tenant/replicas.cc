@@ -84,8 +84,8 @@ Task<wire::AlterReplicaLogDirsResponse> alter_replica_log_dirs(RequestContext& c
   co_return response;
 }
 
-TenantRefusal reassign(RequestContext& ctx, std::string_view topic,
-                       const wire::AlterPartitionReassignmentsRequest::ReassignablePartition& wanted) {
+ApiErrorView reassign(RequestContext& ctx, std::string_view topic,
+                      const wire::AlterPartitionReassignmentsRequest::ReassignablePartition& wanted) {
   const PartitionRegistration* const partition = find_registration(ctx, topic, wanted.partition_index);
   if (partition == nullptr) return {ErrorCode::UNKNOWN_TOPIC_OR_PARTITION, "Unable to find the partition."};
   const bool is_moving = !partition->adding_replicas.empty() || !partition->removing_replicas.empty();

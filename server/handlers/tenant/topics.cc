@@ -25,23 +25,23 @@ std::int64_t partitions_of(const NewTopic& topic) {
   return topic.assignments.empty() ? std::max(topic.num_partitions, 0) : std::ssize(topic.assignments);
 }
 
-std::optional<TenantRefusal> beyond_limits(RequestContext& ctx, TopicAllowance& allowance, TopicCounts more) {
+std::optional<ApiErrorView> beyond_limits(RequestContext& ctx, TopicAllowance& allowance, TopicCounts more) {
   auto why = allowance.take(more);
   if (!why) return std::nullopt;
-  return TenantRefusal{ErrorCode::POLICY_VIOLATION, ctx.keep(std::move(*why))};
+  return ApiErrorView{ErrorCode::POLICY_VIOLATION, ctx.keep(std::move(*why))};
 }
 
 // Returns the refusal of all new partitions while a broker cannot encrypt them.  Only the log names that broker.
-std::optional<TenantRefusal> refusal_to_store(RequestContext& ctx) {
+std::optional<ApiErrorView> refusal_to_store(RequestContext& ctx) {
   const Tenant& tenant = *ctx.session().tenant;
   if (!tenant.settings().is_encrypted) return std::nullopt;
   const auto checked = check_can_encrypt(ctx.image(), ctx.services().config, tenant.name());
   if (checked) return std::nullopt;
   log_warn("Refused topics of a tenant", field("tenant", tenant.name()), field("why", checked.error().message));
-  return TenantRefusal{ErrorCode::POLICY_VIOLATION, "Records cannot be encrypted at the moment."};
+  return ApiErrorView{ErrorCode::POLICY_VIOLATION, "Records cannot be encrypted at the moment."};
 }
 
-std::optional<TenantRefusal> admit(RequestContext& ctx, TopicAllowance& allowance, NewTopic& topic) {
+std::optional<ApiErrorView> admit(RequestContext& ctx, TopicAllowance& allowance, NewTopic& topic) {
   if (!RequestPermissions(ctx).may_create_topic(topic.name))
     return not_authorized(ctx, ErrorCode::TOPIC_AUTHORIZATION_FAILED, "Authorization failed.");
   for (const auto& config : topic.configs)
@@ -51,14 +51,13 @@ std::optional<TenantRefusal> admit(RequestContext& ctx, TopicAllowance& allowanc
     topic.num_partitions = ctx.services().config.num_partitions;
   if (ctx.image().topics.find(StoredTopicView(topic.name)) == nullptr)
     return beyond_limits(ctx, allowance, {1, partitions_of(topic)});
-  return TenantRefusal{ErrorCode::TOPIC_ALREADY_EXISTS,
-                       ctx.keep(fmt::format("Topic '{}' already exists.", topic.name))};
+  return ApiErrorView{ErrorCode::TOPIC_ALREADY_EXISTS, ctx.keep(fmt::format("Topic '{}' already exists.", topic.name))};
 }
 
 Task<wire::CreateTopicsResponse> create_topics(RequestContext& ctx, const wire::CreateTopicsRequest& request) {
   TopicAllowance allowance(*ctx.session().tenant, ctx.image());
   wire::CreateTopicsRequest allowed{.timeout_ms = request.timeout_ms, .validate_only = request.validate_only};
-  std::map<std::string_view, TenantRefusal> refused;
+  std::map<std::string_view, ApiErrorView> refused;
   const auto unstorable = refusal_to_store(ctx);
   for (NewTopic topic : request.topics) {
     if (ctx.budget.is_spent(2)) co_await ctx.budget.next();
@@ -121,13 +120,13 @@ Task<wire::CreatePartitionsResponse> create_partitions(RequestContext& ctx,
                                                        const wire::CreatePartitionsRequest& request) {
   TopicAllowance allowance(*ctx.session().tenant, ctx.image());
   wire::CreatePartitionsRequest allowed{.timeout_ms = request.timeout_ms, .validate_only = request.validate_only};
-  std::map<std::string_view, TenantRefusal> refused;
+  std::map<std::string_view, ApiErrorView> refused;
   std::map<std::string_view, std::size_t> counts;
   const auto unstorable = refusal_to_store(ctx);
   for (const auto& topic : request.topics) {
     if (ctx.budget.is_spent(1)) co_await ctx.budget.next();
     const TopicImage* const found = ctx.image().topics.find(StoredTopicView(topic.name));
-    std::optional<TenantRefusal> refusal;
+    std::optional<ApiErrorView> refusal;
     if (!RequestPermissions(ctx).may_alter_topic(topic.name)) {
       refusal = not_authorized(ctx, ErrorCode::TOPIC_AUTHORIZATION_FAILED, std::nullopt);
     } else if (found == nullptr) {

@@ -45,7 +45,7 @@ bool has_operations(const MessagePart& part, std::string_view field) {
 }  // namespace
 
 Task<bool> ApiCheck::restrict() {
-  Denial why = check_audience();
+  ApiErrorView why = check_audience();
   if (!why) why = co_await check_request();
   has_refused_ |= why || denied_;
   if (response_) co_return false;
@@ -58,34 +58,34 @@ Task<bool> ApiCheck::restrict() {
 }
 
 Task<void> ApiCheck::complete(AnyMessage& response) {
-  const Denial why = co_await check_response(response);
+  const ApiErrorView why = co_await check_response(response);
   if (why) co_await replace_by_error(response, why);
   co_await replace_authorized_operations(response);
   if (denied_) co_await add_denied(response);
 }
 
-Denial ApiCheck::check_audience() {
+ApiErrorView ApiCheck::check_audience() {
   if (rule_.audience == Audience::nobody) return {ErrorCode::UNSUPPORTED_VERSION, "This API is not available here."};
   if (rule_.audience == Audience::operators && tenant() != nullptr)
     return {ErrorCode::CLUSTER_AUTHORIZATION_FAILED, "Only the operator of this cluster may do this."};
   return {};
 }
 
-Task<Denial> ApiCheck::check_request() {
-  const Denial why = check_top_level();
+Task<ApiErrorView> ApiCheck::check_request() {
+  const ApiErrorView why = check_top_level();
   if (!why && has_elements_to_check()) co_await check_elements();
   co_return why;
 }
 
-Denial ApiCheck::check_top_level() {
+ApiErrorView ApiCheck::check_top_level() {
   if (permissions_.cluster != Operation::UNKNOWN) return check(permissions_.cluster, auth::kCluster);
   const MessagePart top = part(request_);
-  const auto check_named = [&](Operation operation, EntityKind kind, ResourceType type) -> Denial {
+  const auto check_named = [&](Operation operation, EntityKind kind, ResourceType type) -> ApiErrorView {
     if (operation == Operation::UNKNOWN || top.field(kind) == nullptr) return {};
     const auto name = top.text(kind);
-    return name ? check(operation, {type, *name}) : Denial{ErrorCode::INVALID_REQUEST};
+    return name ? check(operation, {type, *name}) : ApiErrorView{ErrorCode::INVALID_REQUEST};
   };
-  const Denial why =
+  const ApiErrorView why =
       check_named(permissions_.transactional_id, EntityKind::transactional_id, ResourceType::TRANSACTIONAL_ID);
   return why ? why : check_named(permissions_.group, EntityKind::group, ResourceType::GROUP);
 }
@@ -113,10 +113,10 @@ Task<std::vector<std::size_t>> ApiCheck::move_denied(PartList elements, PartList
   // If this fails, the client gets UNKNOWN_TOPIC_ID and tries again.
   co_await resolve_topics(elements);
   std::vector<std::size_t> indexes;
-  std::vector<Denial> denials;
+  std::vector<ApiErrorView> denials;
   for (std::size_t i = 0; i < elements.size(); ++i) {
     if (ctx_.budget.is_spent(1)) co_await ctx_.budget.next();
-    const Denial why = check_element(elements[i]);
+    const ApiErrorView why = check_element(elements[i]);
     if (!why) continue;
     indexes.push_back(i);
     denials.push_back(why);
@@ -132,12 +132,12 @@ Task<std::vector<std::size_t>> ApiCheck::move_denied(PartList elements, PartList
   co_return indexes;
 }
 
-Denial ApiCheck::check_element(const MessagePart& element) {
+ApiErrorView ApiCheck::check_element(const MessagePart& element) {
   const auto resource = resource_of(element);
   if (!resource) return denial(ErrorCode::UNKNOWN_TOPIC_ID);
   if (resource->type == ResourceType::GROUP) return check(permissions_.group, *resource);
   if (resource->type == ResourceType::TRANSACTIONAL_ID) return check(permissions_.transactional_id, *resource);
-  return may_by_cluster() ? Denial{} : check(rule_.topic, *resource);
+  return may_by_cluster() ? ApiErrorView{} : check(rule_.topic, *resource);
 }
 
 std::optional<auth::Resource> ApiCheck::resource_of(const MessagePart& element) const {
@@ -148,33 +148,33 @@ std::optional<auth::Resource> ApiCheck::resource_of(const MessagePart& element) 
   return std::nullopt;
 }
 
-Denial ApiCheck::check(Operation operation, const auth::Resource& resource) {
+ApiErrorView ApiCheck::check(Operation operation, const auth::Resource& resource) {
   if (ctx_.may(operation, resource)) return {};
   const ErrorCode error = authorization_error(resource.type);
-  return tenant() != nullptr && !tenant()->is_active() ? Denial{error, kTenantSuspended} : denial(error);
+  return tenant() != nullptr && !tenant()->is_active() ? ApiErrorView{error, kTenantSuspended} : denial(error);
 }
 
-Denial ApiCheck::check_settings(const MessagePart& topic) {
+ApiErrorView ApiCheck::check_settings(const MessagePart& topic) {
   const PartList configs = topic.list("configs");
   for (std::size_t i = 0; tenant() != nullptr && i < configs.size(); ++i)
-    if (const Denial why = check_setting(*configs[i].text("name"), configs[i].text("value"))) return why;
+    if (const ApiErrorView why = check_setting(*configs[i].text("name"), configs[i].text("value"))) return why;
   return {};
 }
 
-Denial ApiCheck::check_setting(std::string_view key, std::optional<std::string_view> value) {
+ApiErrorView ApiCheck::check_setting(std::string_view key, std::optional<std::string_view> value) {
   auto why = tenant() == nullptr ? std::nullopt : forbidden_topic_setting(key, value);
-  return why ? Denial{ErrorCode::POLICY_VIOLATION, ctx_.keep(std::move(*why))} : Denial{};
+  return why ? ApiErrorView{ErrorCode::POLICY_VIOLATION, ctx_.keep(std::move(*why))} : ApiErrorView{};
 }
 
-Denial ApiCheck::denial(ErrorCode error) {
+ApiErrorView ApiCheck::denial(ErrorCode error) {
   if (rule_.wording == Wording::none) return {error};
   if (rule_.wording == Wording::of_error) return explained(error);
   return {error, ctx_.keep(fmt::format("Request needs {} permission.", name(permissions_.cluster)))};
 }
 
-Denial ApiCheck::explained(ErrorCode error) {
+ApiErrorView ApiCheck::explained(ErrorCode error) {
   auto message = ApiError::with_default_message(error).message;
-  return message ? Denial{error, ctx_.keep(std::move(*message))} : Denial{error};
+  return message ? ApiErrorView{error, ctx_.keep(std::move(*message))} : ApiErrorView{error};
 }
 
 bool ApiCheck::may_by_cluster() {
@@ -206,10 +206,10 @@ std::optional<std::string_view> ApiCheck::topic_of(const MessagePart& element) c
   return found->second;
 }
 
-Task<Denial> ApiCheck::check_response(AnyMessage& response) {
-  if (rule_.listed == ResourceType::UNKNOWN || may_by_cluster()) co_return Denial{};
+Task<ApiErrorView> ApiCheck::check_response(AnyMessage& response) {
+  if (rule_.listed == ResourceType::UNKNOWN || may_by_cluster()) co_return ApiErrorView{};
   const bool is_complete = co_await hide_listed(part(response).results());
-  co_return Denial{is_complete ? ErrorCode::NONE : ErrorCode::COORDINATOR_NOT_AVAILABLE};
+  co_return ApiErrorView{is_complete ? ErrorCode::NONE : ErrorCode::COORDINATOR_NOT_AVAILABLE};
 }
 
 // Returns false if it cannot tell which topics the client may see.
@@ -233,7 +233,7 @@ Task<bool> ApiCheck::hide_listed(PartList results) {
 
 AnyMessage ApiCheck::new_response() const { return AnyMessage(*wire::find_response(rule_.api)); }
 
-Task<void> ApiCheck::replace_by_error(AnyMessage& response, Denial why) {
+Task<void> ApiCheck::replace_by_error(AnyMessage& response, ApiErrorView why) {
   const std::function<void()> replace = [&] {
     response = new_response();
     refuse_request(part(request_), part(response), why, rule_.form);

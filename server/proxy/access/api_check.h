@@ -41,19 +41,19 @@ class ApiCheck {
  protected:
   // Returns the denial of the whole request, if any.  May remove parts of it, or call respond().  The default checks
   // the top level, and then each element.
-  virtual Task<Denial> check_request();
+  virtual Task<ApiErrorView> check_request();
 
   // Returns the denial of one element of the request, if any.  The default goes by the row.
-  virtual Denial check_element(const MessagePart& element);
+  virtual ApiErrorView check_element(const MessagePart& element);
 
   // Changes the broker's response.  A denial replaces all of it.  The default hides the listed resources.
-  virtual Task<Denial> check_response(wire::AnyMessage& response);
+  virtual Task<ApiErrorView> check_response(wire::AnyMessage& response);
 
   // Corrects an error response where the API differs from what refuse_request() and refuse_element() write.
   virtual void correct(wire::AnyMessage&) {}
 
   // Checks the cluster, and the transactional id and group at the top level of the request.
-  Denial check_top_level();
+  ApiErrorView check_top_level();
 
   // Removes each denied element from the request, and keeps its result for the response.  May be called again.
   Task<void> check_elements();
@@ -61,17 +61,17 @@ class ApiCheck {
   // Removes each denied element from `elements`, and replaces `results` by their results.  Returns their indexes.
   Task<std::vector<std::size_t>> move_denied(PartList elements, PartList results);
 
-  Denial check(auth::Operation operation, const auth::Resource& resource);
-  Denial check_topic(auth::Operation operation, std::string_view topic) {
+  ApiErrorView check(auth::Operation operation, const auth::Resource& resource);
+  ApiErrorView check_topic(auth::Operation operation, std::string_view topic) {
     return check(operation, {auth::ResourceType::TOPIC, topic});
   }
   // Denies a tenant the topic settings that only the operator may make.  `topic` has a list `configs`.
-  Denial check_settings(const MessagePart& topic);
-  Denial check_setting(std::string_view key, std::optional<std::string_view> value);
+  ApiErrorView check_settings(const MessagePart& topic);
+  ApiErrorView check_setting(std::string_view key, std::optional<std::string_view> value);
   // Returns a denial with the message that the API has for this error.
-  Denial denial(wire::ErrorCode error);
+  ApiErrorView denial(wire::ErrorCode error);
   // Returns a denial with the usual message of the error.
-  Denial explained(wire::ErrorCode error);
+  ApiErrorView explained(wire::ErrorCode error);
   // Returns whether the client has the row's `or_cluster` permission.
   bool may_by_cluster();
 
@@ -102,11 +102,11 @@ class ApiCheck {
   wire::AnyMessage& request_;
 
  private:
-  Denial check_audience();
+  ApiErrorView check_audience();
   bool has_elements_to_check() const;
   std::optional<auth::Resource> resource_of(const MessagePart& element) const;
   Task<bool> hide_listed(PartList results);
-  Task<void> replace_by_error(wire::AnyMessage& response, Denial why);
+  Task<void> replace_by_error(wire::AnyMessage& response, ApiErrorView why);
   Task<void> add_denied(wire::AnyMessage& response);
   Task<void> replace_authorized_operations(wire::AnyMessage& response);
 

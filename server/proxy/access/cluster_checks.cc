@@ -38,11 +38,11 @@ class ConfigsCheck final : public ApiCheck {
   using ApiCheck::ApiCheck;
 
  private:
-  Denial check_element(const MessagePart& element) override {
+  ApiErrorView check_element(const MessagePart& element) override {
     const ConfigResourceType type = type_of(element);
     const std::string_view name = *element.text(EntityKind::config_resource_name);
     if (type == ConfigResourceType::TOPIC) {
-      const Denial why = check_topic(rule_.topic, name);
+      const ApiErrorView why = check_topic(rule_.topic, name);
       return why ? why : check_settings(element);
     }
     if (type == ConfigResourceType::GROUP) return check(rule_.topic, {auth::ResourceType::GROUP, name});
@@ -61,9 +61,9 @@ class ConfigsCheck final : public ApiCheck {
     }
   }
 
-  Task<Denial> check_response(AnyMessage& response) override {
+  Task<ApiErrorView> check_response(AnyMessage& response) override {
     auto* const described = response.as<wire::DescribeConfigsResponse>();
-    if (described == nullptr || tenant() == nullptr) co_return Denial{};
+    if (described == nullptr || tenant() == nullptr) co_return ApiErrorView{};
     const auto is_hidden = [](const auto& config) { return !is_shown_to_tenants(config.name); };
     for (auto& result : described->results) {
       if (ctx_.budget.is_spent(1 + result.configs.size())) co_await ctx_.budget.next();
@@ -75,7 +75,7 @@ class ConfigsCheck final : public ApiCheck {
         if (auto own = tenants_value_of(tenant()->settings(), config.name)) config.value = ctx_.keep(std::move(*own));
       }
     }
-    co_return Denial{};
+    co_return ApiErrorView{};
   }
 };
 
@@ -84,13 +84,13 @@ class ListConfigResourcesCheck final : public ApiCheck {
   using ApiCheck::ApiCheck;
 
  private:
-  Task<Denial> check_response(AnyMessage& response) override {
-    if (tenant() == nullptr) co_return Denial{};
+  Task<ApiErrorView> check_response(AnyMessage& response) override {
+    if (tenant() == nullptr) co_return ApiErrorView{};
     std::erase_if(response.as<wire::ListConfigResourcesResponse>()->config_resources, [](const auto& resource) {
       const ConfigResourceType type = config_resource_type_of(resource.resource_type);
       return type == ConfigResourceType::BROKER_LOGGER || type == ConfigResourceType::CLIENT_METRICS;
     });
-    co_return Denial{};
+    co_return ApiErrorView{};
   }
 };
 
@@ -100,12 +100,12 @@ class ElectLeadersCheck final : public ApiCheck {
 
  private:
   // Without a list, the broker would hold elections for the partitions of all tenants.
-  Task<Denial> check_request() override {
-    const Denial why = check_top_level();
+  Task<ApiErrorView> check_request() override {
+    const ApiErrorView why = check_top_level();
     auto& topics = request<wire::ElectLeadersRequest>().topic_partitions;
     if (why || tenant() == nullptr || topics) co_return why;
     const auto own = co_await look_up_all_topics(services_, tenant()->prefix());
-    if (!own) co_return Denial{ErrorCode::REQUEST_TIMED_OUT};
+    if (!own) co_return ApiErrorView{ErrorCode::REQUEST_TIMED_OUT};
     is_for_all_ = true;
     topics.emplace();
     for (const auto& [name, count] : *own) {
@@ -114,15 +114,15 @@ class ElectLeadersCheck final : public ApiCheck {
       topic.partitions.resize(static_cast<std::size_t>(count));
       std::iota(topic.partitions.begin(), topic.partitions.end(), 0);
     }
-    co_return Denial{};
+    co_return ApiErrorView{};
   }
 
-  Task<Denial> check_response(AnyMessage& response) override {
-    if (!is_for_all_) co_return Denial{};
+  Task<ApiErrorView> check_response(AnyMessage& response) override {
+    if (!is_for_all_) co_return ApiErrorView{};
     for (auto& topic : response.as<wire::ElectLeadersResponse>()->replica_election_results)
       std::erase_if(topic.partition_result,
                     [](const auto& partition) { return partition.error_code == ErrorCode::ELECTION_NOT_NEEDED; });
-    co_return Denial{};
+    co_return ApiErrorView{};
   }
 
   bool is_for_all_ = false;
@@ -154,19 +154,19 @@ class DescribeRulesCheck final : public ApiCheck {
   using ApiCheck::ApiCheck;
 
  private:
-  Task<Denial> check_request() override {
+  Task<ApiErrorView> check_request() override {
     if (rule_.api == ApiKey::DESCRIBE_ACLS) return describe<wire::DescribeAclsRequest>();
     if (rule_.api == ApiKey::DESCRIBE_CLIENT_QUOTAS) return describe<wire::DescribeClientQuotasRequest>();
     return describe<wire::DescribeUserScramCredentialsRequest>();
   }
 
   template <class Request>
-  Task<Denial> describe() {
+  Task<ApiErrorView> describe() {
     auto described = co_await handle(ctx_, request<Request>());
     AnyMessage response = new_response();
     *response.as<decltype(described)>() = std::move(described);
     respond(std::move(response));
-    co_return Denial{};
+    co_return ApiErrorView{};
   }
 };
 
@@ -176,7 +176,7 @@ class AlterRulesCheck final : public ApiCheck {
   using ApiCheck::ApiCheck;
 
  private:
-  Task<Denial> check_request() override {
+  Task<ApiErrorView> check_request() override {
     why_ = check_top_level();
     if (!why_) why_ = {ErrorCode::POLICY_VIOLATION, where_rules_are()};
     co_return why_;
@@ -208,10 +208,10 @@ class AlterRulesCheck final : public ApiCheck {
     for (const auto& upsertion : alter.upsertions) users.insert(upsertion.name);
     response.results.clear();
     for (const std::string_view user : users)
-      response.results.push_back({.user = user, .error_code = why_.error, .error_message = why_.message});
+      response.results.push_back({.user = user, .error_code = why_.code, .error_message = why_.message});
   }
 
-  Denial why_;
+  ApiErrorView why_;
 };
 
 }  // namespace

@@ -15,13 +15,14 @@ void copy_names(const MessagePart& element, const MessagePart& result) {
     if (const auto number = element.number(name)) result.set_number(name, *number);
 }
 
-void set_error(const MessagePart& result, const Denial& denial, const ErrorForm& form) {
-  result.set_error_code(denial.error);
+void set_error(const MessagePart& result, const ApiErrorView& denial, const ErrorForm& form) {
+  result.set_error_code(denial.code);
+  // Without a message, the field keeps the default of its schema.
   if (denial.message) result.set_text(EntityKind::error_message, denial.message);
   for (const std::string_view name : form.unset) result.set_number(name, -1);
 }
 
-void refuse_elements(const MessagePart& of, const MessagePart& in, const Denial& denial, const ErrorForm& form) {
+void refuse_elements(const MessagePart& of, const MessagePart& in, const ApiErrorView& denial, const ErrorForm& form) {
   const PartList elements = of.list(), results = in.results();
   if (!results.exists()) return;
   results.reset(elements.size());
@@ -30,14 +31,14 @@ void refuse_elements(const MessagePart& of, const MessagePart& in, const Denial&
 
 }  // namespace
 
-void refuse_element(const MessagePart& element, const MessagePart& result, const Denial& denial,
+void refuse_element(const MessagePart& element, const MessagePart& result, const ApiErrorView& denial,
                     const ErrorForm& form) {
   copy_names(element, result);
   if (result.has_error_code()) return set_error(result, denial, form);
   refuse_elements(element, result, denial, form);
 }
 
-void refuse_request(const MessagePart& request, const MessagePart& response, const Denial& denial,
+void refuse_request(const MessagePart& request, const MessagePart& response, const ApiErrorView& denial,
                     const ErrorForm& form) {
   if (form.place != ErrorPlace::results) set_error(response, denial, form);
   if (form.place == ErrorPlace::top_only || (form.place == ErrorPlace::outermost && response.has_error_code())) return;

@@ -5,17 +5,10 @@
 #include <optional>
 #include <string_view>
 
+#include "server/errors/api_error.h"
 #include "server/proxy/access/message_part.h"
 
 namespace muir::server {
-
-// The reason why a request, or one of its topics or groups, is refused.
-struct Denial {
-  wire::ErrorCode error = wire::ErrorCode::NONE;
-  std::optional<std::string_view> message{};  // Without a value, the field keeps the default of its schema.
-
-  explicit operator bool() const { return error != wire::ErrorCode::NONE; }
-};
 
 // Selects the levels of a response that get the error of a whole request.
 enum class ErrorPlace : std::uint8_t {
@@ -33,10 +26,11 @@ struct ErrorForm {
 
 // Fills `result` with the names of `element`, a topic, group or partition of a request, and gives it the error.  If
 // the result has no error code, the results for the parts of `element` get the error.
-void refuse_element(const MessagePart& element, const MessagePart& result, const Denial& denial, const ErrorForm& form);
+void refuse_element(const MessagePart& element, const MessagePart& result, const ApiErrorView& denial,
+                    const ErrorForm& form);
 
 // Fills an empty response with the error for all of `request`.
-void refuse_request(const MessagePart& request, const MessagePart& response, const Denial& denial,
+void refuse_request(const MessagePart& request, const MessagePart& response, const ApiErrorView& denial,
                     const ErrorForm& form);
 
 }  // namespace muir::server

@@ -31,17 +31,17 @@ class FindCoordinatorCheck final : public ApiCheck {
  private:
   enum KeyType : std::int8_t { kGroup = 0, kTransaction = 1, kShare = 2 };
 
-  Task<Denial> check_request() override {
+  Task<ApiErrorView> check_request() override {
     const MessagePart top = part(request_);
     if (top.list().exists()) {
       co_await check_elements();
-      co_return Denial{};
+      co_return ApiErrorView{};
     }
-    const Denial why = check_element(top);
-    co_return why ? explained(why.error) : why;
+    const ApiErrorView why = check_element(top);
+    co_return why ? explained(why.code) : why;
   }
 
-  Denial check_element(const MessagePart& element) override {
+  ApiErrorView check_element(const MessagePart& element) override {
     const std::string_view key = *element.text(EntityKind::coordinator_key);
     switch (part(request_).number("key_type").value_or(kGroup)) {
       case kGroup:
@@ -49,8 +49,8 @@ class FindCoordinatorCheck final : public ApiCheck {
       case kTransaction:
         return check(permissions_.transactional_id, {ResourceType::TRANSACTIONAL_ID, key});
       case kShare: {
-        const Denial why = check(permissions_.as_node, auth::kCluster);
-        return why ? explained(why.error) : why;
+        const ApiErrorView why = check(permissions_.as_node, auth::kCluster);
+        return why ? explained(why.code) : why;
       }
       default:
         return {ErrorCode::INVALID_REQUEST};
@@ -64,8 +64,8 @@ class GroupOffsetsCheck final : public ApiCheck {
   using ApiCheck::ApiCheck;
 
  private:
-  Task<Denial> check_request() override {
-    const Denial why = co_await ApiCheck::check_request();
+  Task<ApiErrorView> check_request() override {
+    const ApiErrorView why = co_await ApiCheck::check_request();
     if (why || part(request_).field(EntityKind::group) != nullptr) co_return why;
     const PartList groups = part(request_).list(), denied = part(denied_topics_).results();
     denied.reset(groups.size());
@@ -74,16 +74,16 @@ class GroupOffsetsCheck final : public ApiCheck {
       const auto indexes = co_await move_denied(groups[i].list(), denied[i].results());
       if (!indexes.empty()) places_.emplace(*groups[i].text(EntityKind::group), i);
     }
-    co_return Denial{};
+    co_return ApiErrorView{};
   }
 
-  Denial check_element(const MessagePart& element) override {
-    const Denial why = ApiCheck::check_element(element);
-    return why.error == ErrorCode::TOPIC_AUTHORIZATION_FAILED ? explained(why.error) : why;
+  ApiErrorView check_element(const MessagePart& element) override {
+    const ApiErrorView why = ApiCheck::check_element(element);
+    return why.code == ErrorCode::TOPIC_AUTHORIZATION_FAILED ? explained(why.code) : why;
   }
 
-  Task<Denial> check_response(AnyMessage& response) override {
-    const Denial why = co_await ApiCheck::check_response(response);
+  Task<ApiErrorView> check_response(AnyMessage& response) override {
+    const ApiErrorView why = co_await ApiCheck::check_response(response);
     if (why || places_.empty()) co_return why;
     AnyMessage copy = copy_of(response);
     const PartList groups = part(response).results(), allowed = part(copy).results();
@@ -93,7 +93,7 @@ class GroupOffsetsCheck final : public ApiCheck {
       if (place && groups[i].error_code() == ErrorCode::NONE)
         groups[i].results().assign(allowed[i].results(), part(denied_topics_).results()[place.mapped()].results());
     }
-    co_return Denial{};
+    co_return ApiErrorView{};
   }
 
   AnyMessage denied_topics_ = new_response();            // Has an element for each group that is forwarded.
@@ -106,8 +106,8 @@ class SubscriptionCheck final : public ApiCheck {
   using ApiCheck::ApiCheck;
 
  private:
-  Task<Denial> check_request() override {
-    Denial why = check_top_level();
+  Task<ApiErrorView> check_request() override {
+    ApiErrorView why = check_top_level();
     const PartList topics = part(request_).list();
     for (std::size_t i = 0; !why && i < topics.size(); ++i) {
       if (ctx_.budget.is_spent(1)) co_await ctx_.budget.next();
@@ -118,9 +118,9 @@ class SubscriptionCheck final : public ApiCheck {
 
   // The broker has resolved regular expressions with the proxy's permissions.  An id that this broker does not know yet
   // stays, because the assignment is not sent again.
-  Task<Denial> check_response(AnyMessage& response) override {
+  Task<ApiErrorView> check_response(AnyMessage& response) override {
     auto* const heartbeat = response.as<wire::ConsumerGroupHeartbeatResponse>();
-    if (heartbeat == nullptr || !heartbeat->assignment) co_return Denial{};
+    if (heartbeat == nullptr || !heartbeat->assignment) co_return ApiErrorView{};
     auto& assigned = heartbeat->assignment->topic_partitions;
     const auto names = services_.cluster_memory().topic_names();
     std::vector<Uuid> unknown;
@@ -128,13 +128,13 @@ class SubscriptionCheck final : public ApiCheck {
       if (!names->contains(topic.topic_id)) unknown.push_back(topic.topic_id);
     if (!unknown.empty()) {
       const bool is_resolved = co_await look_up_topic_names(services_, unknown, *names);
-      if (!is_resolved) co_return Denial{ErrorCode::COORDINATOR_NOT_AVAILABLE};
+      if (!is_resolved) co_return ApiErrorView{ErrorCode::COORDINATOR_NOT_AVAILABLE};
     }
     std::erase_if(assigned, [&](const auto& topic) {
       const auto name = names->find(topic.topic_id);
       return name != names->end() && !ctx_.may_see_topic(Operation::DESCRIBE, StoredTopicView(name->second));
     });
-    co_return Denial{};
+    co_return ApiErrorView{};
   }
 };
 
@@ -156,34 +156,34 @@ class StreamsHeartbeatCheck final : public ApiCheck {
  private:
   using Request = wire::StreamsGroupHeartbeatRequest;
 
-  Task<Denial> check_request() override {
-    if (const Denial why = check_top_level()) co_return why;
+  Task<ApiErrorView> check_request() override {
+    if (const ApiErrorView why = check_top_level()) co_return why;
     auto& topology = request<Request>().topology;
-    if (!topology) co_return Denial{};
+    if (!topology) co_return ApiErrorView{};
     Names names;
     for (auto& subtopology : topology->subtopologies) {
       if (!subtopology.source_topic_regex.empty() && ctx_.authorizer().is_configured())
-        co_return Denial{ErrorCode::INVALID_REQUEST, "Regular expressions for source topics are not supported."};
+        co_return ApiErrorView{ErrorCode::INVALID_REQUEST, "Regular expressions for source topics are not supported."};
       add_topics_of(subtopology, names);
       for (auto& topic : subtopology.repartition_source_topics) internal_.push_back(&topic);
       for (auto& topic : subtopology.state_changelog_topics) internal_.push_back(&topic);
     }
     for (const std::string_view name : names) {
       if (ctx_.budget.is_spent(1)) co_await ctx_.budget.next();
-      if (const Denial why = check_topic(Operation::DESCRIBE, name)) co_return why;
+      if (const ApiErrorView why = check_topic(Operation::DESCRIBE, name)) co_return why;
     }
     for (const Request::TopicInfo* topic : internal_) {
       for (const auto& config : topic->topic_configs)
-        if (const Denial why = check_setting(config.key, config.value))
-          co_return Denial{ErrorCode::STREAMS_INVALID_TOPOLOGY, why.message};
+        if (const ApiErrorView why = check_setting(config.key, config.value))
+          co_return ApiErrorView{ErrorCode::STREAMS_INVALID_TOPOLOGY, why.message};
     }
-    if (internal_.empty()) co_return Denial{};
+    if (internal_.empty()) co_return ApiErrorView{};
     const auto existing = co_await look_up_topics(services_, names);
-    if (!existing) co_return Denial{ErrorCode::COORDINATOR_NOT_AVAILABLE};
+    if (!existing) co_return ApiErrorView{ErrorCode::COORDINATOR_NOT_AVAILABLE};
     co_return co_await check_creation(*existing);
   }
 
-  Task<Denial> check_creation(const PartitionCounts& existing) {
+  Task<ApiErrorView> check_creation(const PartitionCounts& existing) {
     // The broker derives a number of partitions that is not given.  It is at most the largest one in the topology.
     std::int64_t largest = 1;
     for (const auto& [name, count] : existing) largest = std::max(largest, count);
@@ -195,21 +195,21 @@ class StreamsHeartbeatCheck final : public ApiCheck {
       if (ctx_.budget.is_spent(1)) co_await ctx_.budget.next();
       if (existing.contains(topic->name)) continue;
       if (!may_create_any && check_topic(Operation::CREATE, topic->name))
-        co_return Denial{ErrorCode::TOPIC_AUTHORIZATION_FAILED,
-                         ctx_.keep(fmt::format("Unauthorized to CREATE on topics {}.", topic->name))};
+        co_return ApiErrorView{ErrorCode::TOPIC_AUTHORIZATION_FAILED,
+                               ctx_.keep(fmt::format("Unauthorized to CREATE on topics {}.", topic->name))};
       missing.push_back({topic->name, topic->partitions > 0 ? topic->partitions : largest});
     }
     co_await new_topics_.reserve(missing);
     for (const WantedTopic& topic : missing) {
-      const Denial why = new_topics_.denial_of(topic.name);
+      const ApiErrorView why = new_topics_.denial_of(topic.name);
       if (!why) continue;
       new_topics_.release_all();
       // Clients know only these codes in this response.
-      const bool is_final = why.error == ErrorCode::POLICY_VIOLATION;
-      co_return Denial{is_final ? ErrorCode::STREAMS_INVALID_TOPOLOGY : ErrorCode::COORDINATOR_NOT_AVAILABLE,
-                       why.message};
+      const bool is_final = why.code == ErrorCode::POLICY_VIOLATION;
+      co_return ApiErrorView{is_final ? ErrorCode::STREAMS_INVALID_TOPOLOGY : ErrorCode::COORDINATOR_NOT_AVAILABLE,
+                             why.message};
     }
-    co_return Denial{};
+    co_return ApiErrorView{};
   }
 
   NewTopics new_topics_;
@@ -227,7 +227,7 @@ class GroupDescriptionCheck final : public ApiCheck {
   static constexpr std::string_view kOfTopology =
       "The described group uses topics that the client is not authorized to describe.";
 
-  Task<Denial> check_response(AnyMessage& response) override {
+  Task<ApiErrorView> check_response(AnyMessage& response) override {
     if (auto* consumers = response.as<wire::ConsumerGroupDescribeResponse>())
       return hide(consumers->groups, kOfMembers);
     if (auto* shares = response.as<wire::ShareGroupDescribeResponse>()) return hide(shares->groups, kOfMembers);
@@ -235,7 +235,7 @@ class GroupDescriptionCheck final : public ApiCheck {
   }
 
   template <class Group>
-  Task<Denial> hide(std::vector<Group>& groups, std::string_view message) {
+  Task<ApiErrorView> hide(std::vector<Group>& groups, std::string_view message) {
     for (Group& group : groups) {
       Names names = topics_of(group);
       std::ranges::sort(names);
@@ -246,7 +246,7 @@ class GroupDescriptionCheck final : public ApiCheck {
       group = Group{
           .error_code = ErrorCode::TOPIC_AUTHORIZATION_FAILED, .error_message = message, .group_id = group.group_id};
     }
-    co_return Denial{};
+    co_return ApiErrorView{};
   }
 
   // A member with a regular expression is not shown the topics that were removed from its assignment.

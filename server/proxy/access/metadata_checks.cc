@@ -46,12 +46,12 @@ class MetadataCheck final : public ApiCheck {
   static constexpr std::int16_t kFirstByTopicId = 12;
   static constexpr std::int16_t kCreateTopicsWithDefaults = 4;
 
-  Task<Denial> check_request() override {
+  Task<ApiErrorView> check_request() override {
     auto& metadata = request<Request>();
     is_for_all_ = !metadata.topics || (ctx_.api_version == 0 && metadata.topics->empty());
     const auto has_id = [](const auto& topic) { return !topic.topic_id.is_zero(); };
     is_for_ids_ = !is_for_all_ && ctx_.api_version >= kFirstByTopicId && std::ranges::any_of(*metadata.topics, has_id);
-    if (is_for_all_ || !metadata.allow_auto_topic_creation) co_return Denial{};
+    if (is_for_all_ || !metadata.allow_auto_topic_creation) co_return ApiErrorView{};
     std::vector<std::string_view> names;
     is_creation_deferred_ = is_for_ids_ || new_topics_.has_policy();
     for (const auto& topic : *metadata.topics) {
@@ -60,10 +60,10 @@ class MetadataCheck final : public ApiCheck {
       is_creation_deferred_ = is_creation_deferred_ || !ctx_.may_see_topic(Operation::DESCRIBE, name) ||
                               !(may_create_any() || ctx_.may_see_topic(Operation::CREATE, name));
     }
-    if (!is_creation_deferred_) co_return Denial{};
+    if (!is_creation_deferred_) co_return ApiErrorView{};
     if (ctx_.api_version >= kFirstWithCreationFlag) {
       metadata.allow_auto_topic_creation = false;
-      co_return Denial{};
+      co_return ApiErrorView{};
     }
     // These versions always create.  So the topics come from another request, and only the brokers from this one.
     auto described = co_await look_up_metadata(services_, names);
@@ -75,10 +75,10 @@ class MetadataCheck final : public ApiCheck {
         own_topics_->push_back({.error_code = ErrorCode::LEADER_NOT_AVAILABLE, .name = name});
     }
     metadata.topics->clear();
-    co_return Denial{};
+    co_return ApiErrorView{};
   }
 
-  Task<Denial> check_response(AnyMessage& message) override {
+  Task<ApiErrorView> check_response(AnyMessage& message) override {
     auto& response = *message.as<Response>();
     if (own_topics_) response.topics = std::move(*own_topics_);
     std::vector<Topic> shown;
@@ -94,7 +94,7 @@ class MetadataCheck final : public ApiCheck {
     }
     response.topics = std::move(shown);
     if (is_creation_deferred_) co_await create_missing(response);
-    co_return Denial{};
+    co_return ApiErrorView{};
   }
 
   bool may_describe(StoredTopicView topic) const {
@@ -158,7 +158,7 @@ class MetadataCheck final : public ApiCheck {
     co_await new_topics_.add_defaults(create);
     co_await new_topics_.reserve(wanted_topics(create));
     for (Topic* topic : topics)
-      if (new_topics_.denial_of(*topic->name).error == ErrorCode::POLICY_VIOLATION)
+      if (new_topics_.denial_of(*topic->name).code == ErrorCode::POLICY_VIOLATION)
         topic->error_code = ErrorCode::POLICY_VIOLATION;
     std::erase_if(create.topics, [this](const auto& topic) { return bool(new_topics_.denial_of(topic.name)); });
     if (create.topics.empty()) co_return;
@@ -187,19 +187,19 @@ class DescribeTopicPartitionsCheck final : public ApiCheck {
 
   static constexpr std::size_t kTopicsPerPageMax = 2000;
 
-  Task<Denial> check_request() override {
+  Task<ApiErrorView> check_request() override {
     auto& describe = request<Request>();
     is_for_all_ = describe.topics.empty();
     if (is_for_all_) {
       const auto all = co_await look_up_all_topics(services_, "");
       if (!all) {
         describe.topics.emplace_back();  // Only topics have an error code, and an empty page would be wrong.
-        co_return Denial{ErrorCode::REQUEST_TIMED_OUT};
+        co_return ApiErrorView{ErrorCode::REQUEST_TIMED_OUT};
       }
       co_await name_visible_topics(describe, *all);
     } else {
       const bool is_cursor_invalid = describe.cursor && !has_cursor_topic();
-      if (is_cursor_invalid) co_return Denial{ErrorCode::INVALID_REQUEST};
+      if (is_cursor_invalid) co_return ApiErrorView{ErrorCode::INVALID_REQUEST};
       co_await check_elements();
     }
     // The broker requires that the topic of the cursor is one of those in the request.
@@ -209,7 +209,7 @@ class DescribeTopicPartitionsCheck final : public ApiCheck {
     }
     // The broker would take an empty list for all topics.
     if (describe.topics.empty() && denied() == nullptr) respond(new_response());
-    co_return Denial{};
+    co_return ApiErrorView{};
   }
 
   bool has_cursor_topic() const {
@@ -230,7 +230,7 @@ class DescribeTopicPartitionsCheck final : public ApiCheck {
     }
   }
 
-  Task<Denial> check_response(AnyMessage& message) override {
+  Task<ApiErrorView> check_response(AnyMessage& message) override {
     auto& response = *message.as<Response>();
     if (is_for_all_)
       std::erase_if(response.topics, [](const auto& topic) { return topic.error_code != ErrorCode::NONE; });
@@ -240,7 +240,7 @@ class DescribeTopicPartitionsCheck final : public ApiCheck {
       if (ctx_.budget.is_spent(1)) co_await ctx_.budget.next();
       if (topic.name) replace_topic_operations(ctx_, topic);
     }
-    co_return Denial{};
+    co_return ApiErrorView{};
   }
 
   bool is_for_all_ = false;

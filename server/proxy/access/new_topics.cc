@@ -69,9 +69,9 @@ Task<void> NewTopics::reserve(std::vector<WantedTopic> topics) {
   }
 }
 
-Denial NewTopics::denial_of(std::string_view topic) const {
+ApiErrorView NewTopics::denial_of(std::string_view topic) const {
   const auto found = denials_.find(topic);
-  return found == denials_.end() ? Denial{} : found->second;
+  return found == denials_.end() ? ApiErrorView{} : found->second;
 }
 
 void NewTopics::settle(std::string_view topic, ErrorCode error) {

@@ -32,7 +32,7 @@ class NewTopics {
   Task<void> reserve(std::vector<WantedTopic> topics);
 
   // Returns the denial of a topic that was passed to reserve(), if any.
-  Denial denial_of(std::string_view topic) const;
+  ApiErrorView denial_of(std::string_view topic) const;
 
   // Returns whether the topic existed when reserve() was called.
   bool has_existed(std::string_view topic) const { return existing_.contains(topic); }
@@ -46,7 +46,7 @@ class NewTopics {
   AccessServices& services_;
   PartitionCounts existing_;
   std::map<std::string_view, WantedTopic> reserved_;
-  std::map<std::string_view, Denial> denials_;
+  std::map<std::string_view, ApiErrorView> denials_;
 };
 
 // Returns the topics of a request with their numbers of partitions.

@@ -30,17 +30,17 @@ class ProduceCheck final : public ApiCheck {
 
  private:
   // Transactional records need a transactional id that the client may use (CVE-2018-17196).
-  Task<Denial> check_request() override {
+  Task<ApiErrorView> check_request() override {
     if (const std::string_view why = tenant() == nullptr ? "" : tenant()->refusal_of_records(); !why.empty())
-      co_return Denial{ErrorCode::POLICY_VIOLATION, why};
+      co_return ApiErrorView{ErrorCode::POLICY_VIOLATION, why};
     auto& id = request<wire::ProduceRequest>().transactional_id;
     if (!has_transactional_records(request<wire::ProduceRequest>())) {
       id.reset();  // An id that was not checked does not reach the broker.
     } else if (!id || !ctx_.may_access_transaction(*id)) {
-      co_return Denial{ErrorCode::TRANSACTIONAL_ID_AUTHORIZATION_FAILED};
+      co_return ApiErrorView{ErrorCode::TRANSACTIONAL_ID_AUTHORIZATION_FAILED};
     }
     co_await check_elements();
-    co_return Denial{};
+    co_return ApiErrorView{};
   }
 };
 
@@ -71,27 +71,27 @@ class FetchCheck final : public SessionCheck {
  private:
   static constexpr std::int16_t kFirstWithSessions = 7;
 
-  Task<Denial> check_request() override {
+  Task<ApiErrorView> check_request() override {
     auto& fetch = request<wire::FetchRequest>();
     if (is_from_replica())  // CVE-2018-1288.
-      co_return Denial{ctx_.may_act_as_node() ? ErrorCode::NONE : ErrorCode::TOPIC_AUTHORIZATION_FAILED};
+      co_return ApiErrorView{ctx_.may_act_as_node() ? ErrorCode::NONE : ErrorCode::TOPIC_AUTHORIZATION_FAILED};
     co_await check_elements();
-    if (denied() == nullptr) co_return Denial{};
+    if (denied() == nullptr) co_return ApiErrorView{};
     if (is_incremental()) {
       respond(lost_session());
     } else if (ctx_.api_version >= kFirstWithSessions) {
       fetch.session_epoch = kFinalEpoch;
     }
-    co_return Denial{};
+    co_return ApiErrorView{};
   }
 
-  Task<Denial> check_response(AnyMessage& response) override {
-    if (is_from_replica()) co_return Denial{};
+  Task<ApiErrorView> check_response(AnyMessage& response) override {
+    if (is_from_replica()) co_return ApiErrorView{};
     const bool may_read = co_await may_read_all(response);
-    if (may_read) co_return Denial{};
+    if (may_read) co_return ApiErrorView{};
     if (is_incremental()) {
       response = lost_session();
-      co_return Denial{};
+      co_return ApiErrorView{};
     }
     // The permission was revoked while the request waited.
     AnyMessage revoked = new_response();
@@ -100,7 +100,7 @@ class FetchCheck final : public SessionCheck {
     auto& fetched = *response.as<wire::FetchResponse>();
     std::ranges::move(revoked.as<wire::FetchResponse>()->responses, std::back_inserter(fetched.responses));
     fetched.session_id = 0;
-    co_return Denial{};
+    co_return ApiErrorView{};
   }
 
   // Clients treat null records as a malformed response.
@@ -140,13 +140,13 @@ class ShareFetchCheck final : public SessionCheck {
   // Further partitions get their error once, and are not fetched until the next session.
   static constexpr std::size_t kWithheldMax = 10'000;
 
-  Task<Denial> check_request() override {
-    if (const Denial why = check_top_level()) co_return why;
+  Task<ApiErrorView> check_request() override {
+    if (const ApiErrorView why = check_top_level()) co_return why;
     add_withheld();
     note_acknowledged();
     co_await check_elements();
     if (denied() != nullptr) withhold(*denied()->as<Response>());
-    co_return Denial{};
+    co_return ApiErrorView{};
   }
 
   void add_withheld() {
@@ -199,9 +199,9 @@ class ShareFetchCheck final : public SessionCheck {
 
   // The broker has acquired records that the client may no longer read.  Closing the session releases them, and keeps
   // the client from acquiring more.  It then opens a new session, and names all of its partitions.
-  Task<Denial> check_response(AnyMessage& response) override {
+  Task<ApiErrorView> check_response(AnyMessage& response) override {
     const bool may_read = co_await may_read_all(response);
-    if (may_read) co_return Denial{};
+    if (may_read) co_return ApiErrorView{};
     AnyMessage close(wire::ShareAcknowledgeRequest::table()), closed(wire::ShareAcknowledgeResponse::table());
     auto& last = *close.as<wire::ShareAcknowledgeRequest>();
     last.group_id = request<Request>().group_id;
@@ -209,7 +209,7 @@ class ShareFetchCheck final : public SessionCheck {
     last.share_session_epoch = kFinalEpoch;
     const auto called = co_await services_.call(kNoNode, wire::ShareAcknowledgeRequest::kVersions.min, close, closed);
     if (!called) ctx_.session().is_closed = true;  // The broker also closes the session with its connection.
-    co_return Denial{ErrorCode::SHARE_SESSION_NOT_FOUND};
+    co_return ApiErrorView{ErrorCode::SHARE_SESSION_NOT_FOUND};
   }
 
   std::vector<std::pair<Uuid, std::int32_t>> acknowledged_;

@@ -35,20 +35,20 @@ class GrowthCheck : public ApiCheck {
     co_await check_elements();
   }
 
-  virtual Denial check_permission(const MessagePart& topic) { return ApiCheck::check_element(topic); }
-  virtual Denial check_limit(std::string_view topic) { return new_topics_.denial_of(topic); }
+  virtual ApiErrorView check_permission(const MessagePart& topic) { return ApiCheck::check_element(topic); }
+  virtual ApiErrorView check_limit(std::string_view topic) { return new_topics_.denial_of(topic); }
 
-  Denial check_element(const MessagePart& element) final {
+  ApiErrorView check_element(const MessagePart& element) final {
     return is_authorized_ ? check_limit(*topic_of(element)) : check_permission(element);
   }
 
-  Task<Denial> check_response(AnyMessage& response) override {
+  Task<ApiErrorView> check_response(AnyMessage& response) override {
     const PartList results = part(response).results();
     for (std::size_t i = 0; i < results.size(); ++i) {
       if (ctx_.budget.is_spent(1)) co_await ctx_.budget.next();
       new_topics_.settle(*topic_of(results[i]), results[i].error_code());
     }
-    co_return Denial{};
+    co_return ApiErrorView{};
   }
 
   NewTopics new_topics_;
@@ -60,26 +60,26 @@ class CreateTopicsCheck final : public GrowthCheck {
   using GrowthCheck::GrowthCheck;
 
  private:
-  Task<Denial> check_request() override {
+  Task<ApiErrorView> check_request() override {
     auto& create = request<wire::CreateTopicsRequest>();
     co_await check_elements();
     co_await new_topics_.add_defaults(create);
     co_await check_limits(wanted_topics(create), create.validate_only);
-    co_return Denial{};
+    co_return ApiErrorView{};
   }
 
-  Denial check_permission(const MessagePart& topic) override {
-    const Denial why = GrowthCheck::check_permission(topic);
-    return why ? Denial{why.error, why.message.value_or("Authorization failed.")} : check_settings(topic);
+  ApiErrorView check_permission(const MessagePart& topic) override {
+    const ApiErrorView why = GrowthCheck::check_permission(topic);
+    return why ? ApiErrorView{why.code, why.message.value_or("Authorization failed.")} : check_settings(topic);
   }
 
-  Denial check_limit(std::string_view topic) override {
-    const Denial why = GrowthCheck::check_limit(topic);
+  ApiErrorView check_limit(std::string_view topic) override {
+    const ApiErrorView why = GrowthCheck::check_limit(topic);
     if (!why || !new_topics_.has_existed(topic)) return why;
     return {ErrorCode::TOPIC_ALREADY_EXISTS, ctx_.keep(fmt::format("Topic '{}' already exists.", topic))};
   }
 
-  Task<Denial> check_response(AnyMessage& response) override {
+  Task<ApiErrorView> check_response(AnyMessage& response) override {
     for (auto& topic : response.as<wire::CreateTopicsResponse>()->topics) {
       if (ctx_.budget.is_spent(1)) co_await ctx_.budget.next();
       if (topic.error_code != ErrorCode::NONE ||
@@ -98,14 +98,14 @@ class CreatePartitionsCheck final : public GrowthCheck {
   using GrowthCheck::GrowthCheck;
 
  private:
-  Task<Denial> check_request() override {
+  Task<ApiErrorView> check_request() override {
     const auto& create = request<wire::CreatePartitionsRequest>();
     co_await check_elements();
     std::vector<WantedTopic> wanted;
     wanted.reserve(create.topics.size());
     for (const auto& topic : create.topics) wanted.push_back({topic.name, topic.count});
     co_await check_limits(std::move(wanted), create.validate_only);
-    co_return Denial{};
+    co_return ApiErrorView{};
   }
 };
 
@@ -115,9 +115,9 @@ class DeleteTopicsCheck final : public ApiCheck {
   using ApiCheck::ApiCheck;
 
  private:
-  Task<Denial> check_request() override {
+  Task<ApiErrorView> check_request() override {
     co_await check_elements();
-    if (denied() == nullptr) co_return Denial{};
+    if (denied() == nullptr) co_return ApiErrorView{};
     auto& results = denied()->as<wire::DeleteTopicsResponse>()->responses;
     const PartList parts = part(*denied()).results();
     std::vector<std::size_t> indexes;
@@ -131,18 +131,18 @@ class DeleteTopicsCheck final : public ApiCheck {
       indexes.push_back(i);
       names.push_back(topic);
     }
-    if (names.empty()) co_return Denial{};
+    if (names.empty()) co_return ApiErrorView{};
     const auto existing = co_await look_up_topics(services_, names);
-    const Denial unknown = explained(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION);
+    const ApiErrorView unknown = explained(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION);
     for (std::size_t i = 0; existing && i < names.size(); ++i) {
       if (existing->contains(names[i])) continue;
-      results[indexes[i]].error_code = unknown.error;
+      results[indexes[i]].error_code = unknown.code;
       results[indexes[i]].error_message = unknown.message;
     }
-    co_return Denial{};
+    co_return ApiErrorView{};
   }
 
-  Denial check_element(const MessagePart& element) override {
+  ApiErrorView check_element(const MessagePart& element) override {
     const auto name = element.text(EntityKind::topic_name);
     const bool has_id = !element.topic_id().value_or(kZeroUuid).is_zero();
     if (name && has_id) return {ErrorCode::INVALID_REQUEST, "You may not specify both topic name and topic id."};
@@ -150,13 +150,13 @@ class DeleteTopicsCheck final : public ApiCheck {
     return ApiCheck::check_element(element);
   }
 
-  Task<Denial> check_response(AnyMessage& response) override {
+  Task<ApiErrorView> check_response(AnyMessage& response) override {
     for (const auto& topic : response.as<wire::DeleteTopicsResponse>()->responses) {
       if (ctx_.budget.is_spent(1)) co_await ctx_.budget.next();
       if (topic.error_code == ErrorCode::NONE && topic.name)
         services_.cluster_memory().reservations().remove(*topic.name);
     }
-    co_return Denial{};
+    co_return ApiErrorView{};
   }
 };
 

@@ -22,12 +22,12 @@ class ProducerGrantCheck : public ApiCheck {
   using ApiCheck::ApiCheck;
 
  private:
-  Task<Denial> check_response(AnyMessage& response) override {
+  Task<ApiErrorView> check_response(AnyMessage& response) override {
     const auto id = part(request_).text(wire::EntityKind::transactional_id);
     const std::int64_t producer_id = part(response).number("producer_id").value_or(-1);
     if (tenant() != nullptr && id && producer_id >= 0 && part(response).error_code() == ErrorCode::NONE)
       services_.cluster_memory().producers().add(producer_id, *id);
-    co_return Denial{};
+    co_return ApiErrorView{};
   }
 };
 
@@ -36,15 +36,15 @@ class InitProducerIdCheck final : public ProducerGrantCheck {
   using ProducerGrantCheck::ProducerGrantCheck;
 
  private:
-  Task<Denial> check_request() override {
+  Task<ApiErrorView> check_request() override {
     const auto& init = request<wire::InitProducerIdRequest>();
     if (!init.transactional_id) {
       const bool may =
           ctx_.may_see(Operation::IDEMPOTENT_WRITE, auth::kCluster) || ctx_.may_any_topic(Operation::WRITE);
-      co_return Denial{may ? ErrorCode::NONE : ErrorCode::CLUSTER_AUTHORIZATION_FAILED};
+      co_return ApiErrorView{may ? ErrorCode::NONE : ErrorCode::CLUSTER_AUTHORIZATION_FAILED};
     }
     const auth::Resource id{auth::ResourceType::TRANSACTIONAL_ID, *init.transactional_id};
-    const Denial why = check(permissions_.transactional_id, id);
+    const ApiErrorView why = check(permissions_.transactional_id, id);
     co_return why || !init.enable2_pc ? why : check(Operation::TWO_PHASE_COMMIT, id);
   }
 };
@@ -57,19 +57,19 @@ class AddPartitionsToTxnCheck final : public ApiCheck {
  private:
   static constexpr std::int16_t kFirstOfBrokers = 4;
 
-  Task<Denial> check_request() override {
+  Task<ApiErrorView> check_request() override {
     if (ctx_.api_version >= kFirstOfBrokers) co_return check(permissions_.as_node, auth::kCluster);
-    const Denial why = co_await ApiCheck::check_request();
+    const ApiErrorView why = co_await ApiCheck::check_request();
     const auto& allowed = request<wire::AddPartitionsToTxnRequest>().v3_and_below_topics;
     if (why || denied() == nullptr || allowed.empty()) co_return why;
     std::vector<std::string_view> names;
     names.reserve(allowed.size());
     for (const auto& topic : allowed) names.push_back(topic.name);
     existing_ = co_await look_up_topics(services_, names);
-    co_return Denial{ErrorCode::OPERATION_NOT_ATTEMPTED};
+    co_return ApiErrorView{ErrorCode::OPERATION_NOT_ATTEMPTED};
   }
 
-  Denial check_element(const MessagePart& element) override {
+  ApiErrorView check_element(const MessagePart& element) override {
     if (is_internal_topic(StoredTopicView(*topic_of(element)))) return {ErrorCode::TOPIC_AUTHORIZATION_FAILED};
     return ApiCheck::check_element(element);
   }
@@ -96,17 +96,17 @@ class TxnOffsetCommitCheck final : public ApiCheck {
   using ApiCheck::ApiCheck;
 
  private:
-  Task<Denial> check_request() override {
-    const Denial why = co_await ApiCheck::check_request();
+  Task<ApiErrorView> check_request() override {
+    const ApiErrorView why = co_await ApiCheck::check_request();
     const auto& commit = request<wire::TxnOffsetCommitRequest>();
     ProducerOwners& owners = services_.cluster_memory().producers();
     if (why || tenant() == nullptr || owners.contains(commit.producer_id, commit.transactional_id)) co_return why;
     const auto producer_id = co_await look_up_producer_id(services_, commit.transactional_id);
-    if (!producer_id) co_return Denial{ErrorCode::COORDINATOR_NOT_AVAILABLE};
+    if (!producer_id) co_return ApiErrorView{ErrorCode::COORDINATOR_NOT_AVAILABLE};
     if (*producer_id < 0 || *producer_id != commit.producer_id)
-      co_return Denial{ErrorCode::INVALID_PRODUCER_ID_MAPPING};
+      co_return ApiErrorView{ErrorCode::INVALID_PRODUCER_ID_MAPPING};
     owners.add(*producer_id, commit.transactional_id);
-    co_return Denial{};
+    co_return ApiErrorView{};
   }
 };
 
@@ -116,8 +116,8 @@ class WriteTxnMarkersCheck final : public ApiCheck {
   using ApiCheck::ApiCheck;
 
  private:
-  Task<Denial> check_request() override {
-    if (ctx_.may_see(Operation::ALTER, auth::kCluster)) co_return Denial{};
+  Task<ApiErrorView> check_request() override {
+    if (ctx_.may_see(Operation::ALTER, auth::kCluster)) co_return ApiErrorView{};
     co_return check(permissions_.cluster, auth::kCluster);
   }
 };
