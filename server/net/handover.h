@@ -8,9 +8,9 @@
 #include "server/config/endpoint.h"
 #include "server/request/login/sasl_session.h"
 #include "server/request/session.h"
-#include "server/runtime/owned_fd.h"
 #include "server/transport/transport.h"
 #include "wire/base/bytes.h"
+#include "wire/base/owned_fd.h"
 
 // The sockets that a process passes to the next one in an upgrade in place (docs/internals/formats/upgrade-state.md).
 namespace muir::server {

@@ -4,9 +4,9 @@
 #include <string>
 
 #include "server/config/endpoint.h"
-#include "server/runtime/owned_fd.h"
 #include "server/runtime/socket_poll.h"
 #include "server/transport/transport.h"
+#include "wire/base/owned_fd.h"
 #include "wire/base/result.h"
 #include "wire/base/task.h"
 

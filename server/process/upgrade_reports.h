@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "server/config/config_error.h"
-#include "server/runtime/owned_fd.h"
+#include "wire/base/owned_fd.h"
 
 // A broker reports on its upgrades in a file in memory, one line for each event.  `muir upgrade` finds the file in
 // /proc/PID/fd.  Only a broker that handles SIGUSR2 has it, so no other process gets that signal.

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "server/runtime/owned_fd.h"
+#include "wire/base/owned_fd.h"
 
 namespace muir::server {
 

@@ -18,6 +18,7 @@
 #include "storage/disk/open_files.h"
 #include "storage/disk/page_cache.h"
 #include "storage/disk/unsynced_changes.h"
+#include "wire/base/owned_fd.h"
 
 namespace muir::storage {
 namespace {
@@ -46,24 +47,9 @@ Result<void> sync_outcome(int result) {
   return ok();
 }
 
-class Descriptor {
- public:
-  explicit Descriptor(int fd) : fd_(fd) {}
-  Descriptor(Descriptor&& other) noexcept : fd_(std::exchange(other.fd_, -1)) {}
-  Descriptor(const Descriptor&) = delete;
-  Descriptor& operator=(const Descriptor&) = delete;
-  ~Descriptor() {
-    if (fd_ >= 0) ::close(fd_);
-  }
-  int get() const { return fd_; }
-
- private:
-  int fd_;
-};
-
 class PosixFile final : public File {
  public:
-  explicit PosixFile(Descriptor fd) : fd_(std::move(fd)) {}
+  explicit PosixFile(OwnedFd fd) : fd_(std::move(fd)) {}
 
   Io<std::size_t> read(std::uint64_t position, MutableByteView into) override {
     std::size_t done = 0;
@@ -159,16 +145,16 @@ class PosixFile final : public File {
     return ok();
   }
 
-  Descriptor fd_;
+  OwnedFd fd_;
   UnsyncedChanges changes_;
 };
 
 class PosixLock final : public DiskLock {
  public:
-  explicit PosixLock(Descriptor fd) : fd_(std::move(fd)) {}
+  explicit PosixLock(OwnedFd fd) : fd_(std::move(fd)) {}
 
  private:
-  Descriptor fd_;
+  OwnedFd fd_;
 };
 
 int open_flags(OpenMode mode) {
@@ -195,10 +181,10 @@ bool make_room_after(const Error& error) {
   return true;
 }
 
-Result<Descriptor> open_descriptor(const std::string& path, int flags, mode_t mode = kFileMode) {
+Result<OwnedFd> open_descriptor(const std::string& path, int flags, mode_t mode = kFileMode) {
   for (;;) {
     const int fd = uninterrupted([&] { return ::open(path.c_str(), flags | O_CLOEXEC, mode); });
-    if (fd >= 0) return Descriptor{fd};
+    if (fd >= 0) return OwnedFd{fd};
     const Error error = last_system_error();
     if (!make_room_after(error)) return error;
   }

@@ -9,23 +9,13 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "wire/base/owned_fd.h"
 #include "wire/base/result.h"
 
 namespace muir {
 namespace {
 
 constexpr std::size_t kReadBytes = 64 << 10;
-
-struct Descriptor {
-  explicit Descriptor(int number) : fd(number) {}
-  Descriptor(const Descriptor&) = delete;
-  Descriptor& operator=(const Descriptor&) = delete;
-  ~Descriptor() {
-    if (fd >= 0) ::close(fd);
-  }
-
-  const int fd;
-};
 
 FileError cannot_read(const std::string& path, std::string_view cause) {
   return {fmt::format("cannot read {}: {}", path, cause)};
@@ -44,19 +34,19 @@ bool has_input(int fd, std::chrono::milliseconds timeout) {
 
 FileText read_named_file(const std::string& path, std::chrono::milliseconds pipe_timeout) {
   // Opening a pipe that nobody writes to would block for ever.
-  const Descriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));
+  const OwnedFd file(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));
   struct ::stat status{};
-  if (file.fd < 0 || ::fstat(file.fd, &status) != 0) return cannot_read(path, last_system_error().message());
+  if (!file || ::fstat(file.get(), &status) != 0) return cannot_read(path, last_system_error().message());
   if (S_ISDIR(status.st_mode))
     return cannot_read(path, "it is a directory (Docker makes one for a volume whose file is missing on the host)");
   const bool is_pipe = S_ISFIFO(status.st_mode);
-  if (!is_pipe) ::fcntl(file.fd, F_SETFL, O_RDONLY);  // A terminal blocks until something is typed.
+  if (!is_pipe) ::fcntl(file.get(), F_SETFL, O_RDONLY);  // A terminal blocks until something is typed.
   std::string text;
   for (;;) {
-    if (is_pipe && !has_input(file.fd, pipe_timeout)) return cannot_read(path, "it is a pipe that nobody writes to");
+    if (is_pipe && !has_input(file.get(), pipe_timeout)) return cannot_read(path, "it is a pipe that nobody writes to");
     const std::size_t size = text.size();
     text.resize(size + kReadBytes);
-    const ssize_t got = ::read(file.fd, text.data() + size, kReadBytes);
+    const ssize_t got = ::read(file.get(), text.data() + size, kReadBytes);
     if (got < 0 && (errno == EINTR || (is_pipe && errno == EAGAIN))) {
       text.resize(size);
       continue;

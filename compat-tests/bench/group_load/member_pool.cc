@@ -36,7 +36,7 @@ void MemberPool::add(const std::string& address, std::unique_ptr<GroupMember> me
   GroupMember* const added = member.get();
   connections_.push_back({added, {std::move(*client).release(), std::move(member), 1, scratch_}});
   epoll_event event{.events = EPOLLIN, .data = {.ptr = &connections_.back()}};
-  if (::epoll_ctl(poll_.fd(), EPOLL_CTL_ADD, connections_.back().load.fd(), &event) != 0) {
+  if (::epoll_ctl(poll_.get(), EPOLL_CTL_ADD, connections_.back().load.fd(), &event) != 0) {
     keep(server::client_system_error("epoll_ctl"));
   }
 }
@@ -62,7 +62,7 @@ bool MemberPool::turn(Instant until) {
   const Instant now = system_clock().now();
   const auto wait = std::chrono::ceil<std::chrono::milliseconds>(std::max(until, now) - now);
   std::array<epoll_event, kEventsMax> events;
-  const int count = ::epoll_wait(poll_.fd(), events.data(), kEventsMax, static_cast<int>(wait.count()));
+  const int count = ::epoll_wait(poll_.get(), events.data(), kEventsMax, static_cast<int>(wait.count()));
   if (count < 0 && errno != EINTR) keep(server::client_system_error("epoll_wait"));
   for (int i = 0; i < count; ++i) serve(*static_cast<Connection*>(events[static_cast<std::size_t>(i)].data.ptr));
   return count != 0;

@@ -12,6 +12,7 @@
 #include "server/cli/bench/load_connection.h"
 #include "server/client/connection/dialer.h"
 #include "server/client/connection/socket.h"
+#include "wire/base/owned_fd.h"
 
 namespace muir::compat {
 
@@ -67,7 +68,7 @@ class MemberPool {
 
   const std::size_t partitions_;
   const server::Dialer dialer_;
-  const server::Socket poll_{::epoll_create1(EPOLL_CLOEXEC)};
+  const OwnedFd poll_{::epoll_create1(EPOLL_CLOEXEC)};
   server::LoadConnection::Scratch scratch_ = server::LoadConnection::Scratch(4096);
   std::deque<Connection> connections_;
   std::size_t busy_ = 0;  // The number of members for which is_busy() holds.

@@ -21,6 +21,7 @@
 #include "server/cli/bench/latency_histogram.h"
 #include "server/cli/bench/load_connection.h"
 #include "server/client/connection/socket.h"
+#include "wire/base/owned_fd.h"
 #include "wire/schema/find_coordinator_request.h"
 #include "wire/schema/find_coordinator_response.h"
 #include "wire/schema/init_producer_id_request.h"
@@ -143,7 +144,7 @@ class TransactionLoad {
     auto lane = std::make_unique<TransactionLane>(index, transactional_id, *identity, topic_, client->versions());
     producers_.push_back({*lane, {std::move(*client).release(), std::move(lane), 1, scratch_}});
     epoll_event event{.events = EPOLLIN, .data = {.ptr = &producers_.back()}};
-    if (::epoll_ctl(poll_.fd(), EPOLL_CTL_ADD, producers_.back().connection.fd(), &event) != 0) {
+    if (::epoll_ctl(poll_.get(), EPOLL_CTL_ADD, producers_.back().connection.fd(), &event) != 0) {
       return server::client_system_error("epoll_ctl");
     }
     return {};
@@ -179,7 +180,7 @@ class TransactionLoad {
     if (now >= send_at_) return send_all();
     const auto wait = std::chrono::ceil<milliseconds>(std::max(std::min(until, send_at_), now) - now);
     std::array<epoll_event, kEventsMax> events;
-    const int count = ::epoll_wait(poll_.fd(), events.data(), kEventsMax, static_cast<int>(wait.count()));
+    const int count = ::epoll_wait(poll_.get(), events.data(), kEventsMax, static_cast<int>(wait.count()));
     if (count < 0 && errno != EINTR) return server::client_system_error("epoll_wait");
     for (int i = 0; i < count; ++i) {
       auto served = serve(*static_cast<Producer*>(events[static_cast<std::size_t>(i)].data.ptr));
@@ -202,7 +203,7 @@ class TransactionLoad {
   const Options& options_;
   const server::TargetTopic& topic_;
   const server::Dialer dialer_;
-  const server::Socket poll_{::epoll_create1(EPOLL_CLOEXEC)};
+  const OwnedFd poll_{::epoll_create1(EPOLL_CLOEXEC)};
   server::LoadConnection::Scratch scratch_ = server::LoadConnection::Scratch(4096);
   std::deque<Producer> producers_;
   Instant send_at_ = Instant::min();  // When the next producer without a request in flight is due.

@@ -8,6 +8,7 @@
 
 #include "server/cli/bench/cpu_usage.h"
 #include "server/client/connection/socket.h"
+#include "wire/base/owned_fd.h"
 
 namespace muir::server {
 namespace {
@@ -26,15 +27,15 @@ std::string host_of(const std::string& address) {
 
 // Ends the TLS session and reads until the broker ends it too.  What the broker sends before, such as session tickets,
 // shows that its side of the handshake is complete.
-ClientResult<> finish(const Socket& socket, SSL* tls) {
+ClientResult<> finish(const OwnedFd& socket, SSL* tls) {
   ::SSL_shutdown(tls);
-  ::shutdown(socket.fd(), SHUT_WR);
+  ::shutdown(socket.get(), SHUT_WR);
   std::byte unexpected;
   while (::SSL_read(tls, &unexpected, 1) > 0) {
   }
   const int state = ::SSL_get_shutdown(tls);
   std::byte end;
-  const bool is_over = (state & SSL_RECEIVED_SHUTDOWN) != 0 || ::recv(socket.fd(), &end, 1, 0) == 0;
+  const bool is_over = (state & SSL_RECEIVED_SHUTDOWN) != 0 || ::recv(socket.get(), &end, 1, 0) == 0;
   if (!is_over) return client_error("the broker did not complete a handshake");
   return {};
 }
@@ -51,7 +52,7 @@ class HandshakeLoop {
     const auth::SslPtr tls = dialer_.security().tls()->new_connection(host_of(workload_.bootstrap));
     if (!tls) return client_error("cannot create a TLS client: out of memory");
     if (session_) ::SSL_set_session(tls.get(), session_.get());
-    ::SSL_set_fd(tls.get(), socket->fd());
+    ::SSL_set_fd(tls.get(), socket->get());
     if (::SSL_connect(tls.get()) != 1) return client_error("TLS handshake failed: " + auth::openssl_reason());
     const auto finished = finish(*socket, tls.get());
     if (!finished) return finished;

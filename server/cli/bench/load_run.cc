@@ -61,7 +61,7 @@ ClientResult<> LoadRun::watch(Member& member, bool for_writing) {
   event.events = for_writing ? EPOLLIN | EPOLLOUT : EPOLLIN;
   event.data.ptr = &member;
   const int how = member.is_watched_for_writing == for_writing ? EPOLL_CTL_ADD : EPOLL_CTL_MOD;
-  if (::epoll_ctl(poll_.fd(), how, member.connection.fd(), &event) != 0) return client_system_error("epoll_ctl");
+  if (::epoll_ctl(poll_.get(), how, member.connection.fd(), &event) != 0) return client_system_error("epoll_ctl");
   member.is_watched_for_writing = for_writing;
   return {};
 }
@@ -121,7 +121,7 @@ ClientResult<> LoadRun::open_consumers(std::int16_t version, std::int32_t count)
 }
 
 ClientResult<> LoadRun::open(const ApiVersionTable& versions, BrokerClient& client) {
-  if (poll_.fd() < 0) return client_system_error("epoll_create1");
+  if (poll_.get() < 0) return client_system_error("epoll_create1");
   const auto partitions = static_cast<std::int32_t>(topic_.partitions.size());
   const bool has_one_leader = std::ranges::all_of(
       topic_.partitions, [&](const auto& partition) { return partition.leader == topic_.partitions.front().leader; });
@@ -196,7 +196,7 @@ ClientResult<> LoadRun::turn(Instant wait_until, bool is_draining) {
   const nanoseconds left = std::max<nanoseconds>(wait_until - system_clock().now(), nanoseconds(0));
   const timespec timeout{left.count() / 1'000'000'000, left.count() % 1'000'000'000};
   std::array<epoll_event, kEventsMax> events;
-  const int count = ::epoll_pwait2(poll_.fd(), events.data(), kEventsMax, &timeout, nullptr);
+  const int count = ::epoll_pwait2(poll_.get(), events.data(), kEventsMax, &timeout, nullptr);
   if (count < 0 && errno != EINTR) return client_system_error("epoll_pwait2");
   for (int i = 0; i < count; ++i) {
     const auto served = serve(*static_cast<Member*>(events[static_cast<std::size_t>(i)].data.ptr), is_draining);

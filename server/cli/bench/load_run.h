@@ -10,6 +10,7 @@
 #include "server/cli/bench/target_topic.h"
 #include "server/cli/bench/workload.h"
 #include "server/client/connection/socket.h"
+#include "wire/base/owned_fd.h"
 
 namespace muir::server {
 
@@ -49,7 +50,7 @@ class LoadRun {
   const Dialer& dialer_;
   TargetTopic before_;
   LoadConnection::Scratch scratch_;
-  Socket poll_;
+  OwnedFd poll_;
   std::vector<std::unique_ptr<Member>> members_;
   std::size_t scheduled_members_ = 0;  // The first this many members follow the schedule or the closed loop.
   std::vector<std::int64_t> acknowledged_;

@@ -11,6 +11,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "wire/base/owned_fd.h"
+
 namespace muir::server {
 namespace {
 
@@ -45,19 +47,15 @@ void set_options(int fd, std::chrono::seconds patience) {
 
 }  // namespace
 
-Socket::~Socket() {
-  if (fd_ >= 0) ::close(fd_);
-}
-
-ClientResult<Socket> connect_to(const std::string& address, std::chrono::seconds patience) {
+ClientResult<OwnedFd> connect_to(const std::string& address, std::chrono::seconds patience) {
   const auto addresses = resolve(address);
   if (!addresses) return addresses.error();
   for (const addrinfo* one = addresses->get(); one != nullptr; one = one->ai_next) {
-    Socket socket(::socket(one->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0));
-    if (socket.fd() < 0) continue;
-    set_options(socket.fd(), std::min(patience, kConnectSecondsMax));
-    if (::connect(socket.fd(), one->ai_addr, one->ai_addrlen) != 0) continue;
-    set_options(socket.fd(), patience);
+    OwnedFd socket(::socket(one->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0));
+    if (socket.get() < 0) continue;
+    set_options(socket.get(), std::min(patience, kConnectSecondsMax));
+    if (::connect(socket.get(), one->ai_addr, one->ai_addrlen) != 0) continue;
+    set_options(socket.get(), patience);
     return socket;
   }
   return client_system_error("cannot connect to " + address);

@@ -20,7 +20,7 @@ ClientResult<> greet_over_tls(const std::string& address, std::chrono::seconds p
   if (!socket) return socket.error();
   const auth::ContextPtr context(::SSL_CTX_new(::TLS_client_method()));
   const auth::SslPtr tls(context ? ::SSL_new(context.get()) : nullptr);
-  if (!tls || ::SSL_set_fd(tls.get(), socket->fd()) != 1) return client_error("cannot create a TLS client");
+  if (!tls || ::SSL_set_fd(tls.get(), socket->get()) != 1) return client_error("cannot create a TLS client");
   ::ERR_clear_error();
   if (::SSL_connect(tls.get()) == 1 || is_alert(::ERR_peek_error())) return {};
   return client_error(address + " does not respond to a TLS handshake");

@@ -4,7 +4,7 @@
 
 #include <unistd.h>
 
-namespace muir::server {
+namespace muir {
 
 // Owns a file descriptor, and closes it.  A negative number means that there is none.
 class OwnedFd {
@@ -28,4 +28,4 @@ class OwnedFd {
   int fd_ = -1;
 };
 
-}  // namespace muir::server
+}  // namespace muir
