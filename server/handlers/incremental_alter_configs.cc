@@ -83,7 +83,7 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
     if (!committed) co_return refuse(request, committed.error());
     decided = std::move(*committed);
   }
-  const auto texts = std::make_shared<Texts>();
+  const auto texts = std::make_shared<KeptTexts>();
   ctx.keep_alive(texts);
   Response response;
   co_await run_in_background_if_large(ctx, [&] { response = reassemble(request, screened.answers, decided, *texts); });

@@ -10,7 +10,7 @@ namespace muir::server {
 
 struct AccessDecision {
   TenantRecords records;
-  Texts texts;  // The response has views of them.
+  KeptTexts texts;  // The response has views of them.
 };
 
 // Decides a request about ACLs, SCRAM users or quotas by a controller that knows only `access`, so that a tenant gets

@@ -226,8 +226,8 @@ Task<ConfigResult<>> TenantStore::change(TenantChange change) {
   co_return ConfigResult<>();
 }
 
-Task<Result<Texts>> TenantStore::change_access(std::string tenant, DecisionToMake decision,
-                                               ControllerRequest surroundings) {
+Task<Result<KeptTexts>> TenantStore::change_access(std::string tenant, DecisionToMake decision,
+                                                   ControllerRequest surroundings) {
   const auto has_turn = co_await take_turn(tenant);
   if (!has_turn) co_return has_turn.error();
   const Turn turn(*this, tenant);

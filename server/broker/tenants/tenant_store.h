@@ -60,7 +60,7 @@ class TenantStore {
 
   // Decides a tenant's request about its ACLs, SCRAM users or quotas as the controller would, and stores the result.
   // Returns the texts that the response views.  Fails as write(), or with policy_violation beyond the limits above.
-  Task<Result<Texts>> change_access(std::string tenant, DecisionToMake decision, ControllerRequest surroundings);
+  Task<Result<KeptTexts>> change_access(std::string tenant, DecisionToMake decision, ControllerRequest surroundings);
 
  private:
   class Turn;

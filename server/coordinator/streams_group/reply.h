@@ -1,12 +1,11 @@
 #pragma once
 
 #include <cstdint>
-#include <forward_list>
 #include <optional>
 #include <string>
-#include <string_view>
 
 #include "server/errors/api_error.h"
+#include "wire/base/kept_texts.h"
 #include "wire/codec/error_code.h"
 
 namespace muir::server::streams {
@@ -27,20 +26,6 @@ struct Status {
 
   Code code = Code::STALE_TOPOLOGY;
   std::string detail;
-};
-
-// Owns the strings of a response, which is encoded on another shard while the group goes on changing.
-class KeptTexts {
- public:
-  KeptTexts() = default;
-  KeptTexts(const KeptTexts&) = delete;
-  KeptTexts& operator=(const KeptTexts&) = delete;
-
-  // Returns a view of a copy of `text`.
-  std::string_view operator()(std::string_view text) { return texts_.emplace_front(text); }
-
- private:
-  std::forward_list<std::string> texts_;
 };
 
 }  // namespace muir::server::streams

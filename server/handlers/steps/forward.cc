@@ -38,7 +38,7 @@ Task<Result<ControllerReply>> decide_for_tenant(RequestContext& ctx, ControllerM
   const auto change = [&] { return store.change_access(tenant, messages.here, surroundings); };
   auto texts = co_await call(*services.shards.front(), change);
   if (!texts) co_return texts.error();
-  co_return ControllerReply{std::make_shared<const Texts>(std::move(*texts)), std::nullopt};
+  co_return ControllerReply{std::make_shared<const KeptTexts>(std::move(*texts)), std::nullopt};
 }
 
 Task<Result<ControllerReply>> decide(RequestContext& ctx, ControllerMessages messages, ControllerRequest surroundings) {

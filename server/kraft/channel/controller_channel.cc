@@ -41,7 +41,7 @@ Task<Result<ControllerReply>> ControllerChannel::decide(ControllerMessages messa
   if (local_ == nullptr) co_return QuorumErrc::not_leader;
   auto committed = co_await local_->submit(messages.here, surroundings);
   if (!committed) co_return committed.error();
-  co_return ControllerReply{std::make_shared<const Texts>(std::move(committed->texts)), committed->end};
+  co_return ControllerReply{std::make_shared<const KeptTexts>(std::move(committed->texts)), committed->end};
 }
 
 }  // namespace muir::server

@@ -50,7 +50,7 @@ std::optional<ApiError> problem_with_node(const ConfigResource& resource, NodeId
 
 template <class Request, class Response>
 Response reassemble_any(const Request& request, const std::vector<std::optional<ApiError>>& answers,
-                        const Response& controller, Texts& texts) {
+                        const Response& controller, KeptTexts& texts) {
   std::map<Key, const typename decltype(Response::responses)::value_type*> by_resource;
   for (const auto& one : controller.responses) by_resource[{one.resource_type, one.resource_name}] = &one;
   Response response;
@@ -161,13 +161,13 @@ template class Screening<wire::AlterConfigsRequest>;
 wire::IncrementalAlterConfigsResponse reassemble(const wire::IncrementalAlterConfigsRequest& request,
                                                  const std::vector<std::optional<ApiError>>& answers,
                                                  const wire::IncrementalAlterConfigsResponse& controller,
-                                                 Texts& texts) {
+                                                 KeptTexts& texts) {
   return reassemble_any(request, answers, controller, texts);
 }
 
 wire::AlterConfigsResponse reassemble(const wire::AlterConfigsRequest& request,
                                       const std::vector<std::optional<ApiError>>& answers,
-                                      const wire::AlterConfigsResponse& controller, Texts& texts) {
+                                      const wire::AlterConfigsResponse& controller, KeptTexts& texts) {
   return reassemble_any(request, answers, controller, texts);
 }
 

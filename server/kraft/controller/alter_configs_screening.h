@@ -80,9 +80,10 @@ void refuse_own(Screened<wire::AlterConfigsRequest>& screened, const wire::Alter
 // Both halves in the order of the request.  Strings view the request, `controller` and `texts`.
 wire::IncrementalAlterConfigsResponse reassemble(const wire::IncrementalAlterConfigsRequest& request,
                                                  const std::vector<std::optional<ApiError>>& answers,
-                                                 const wire::IncrementalAlterConfigsResponse& controller, Texts& texts);
+                                                 const wire::IncrementalAlterConfigsResponse& controller,
+                                                 KeptTexts& texts);
 wire::AlterConfigsResponse reassemble(const wire::AlterConfigsRequest& request,
                                       const std::vector<std::optional<ApiError>>& answers,
-                                      const wire::AlterConfigsResponse& controller, Texts& texts);
+                                      const wire::AlterConfigsResponse& controller, KeptTexts& texts);
 
 }  // namespace muir::server

@@ -106,7 +106,7 @@ TEST(AlterConfigsScreening, PutsBothHalvesInTheOrderOfTheRequest) {
   result.resource_type = 2;
   result.resource_name = "t";
   result.error_message.reset();
-  Texts texts;
+  KeptTexts texts;
 
   const auto response = reassemble(request, screened.answers, controller, texts);
 

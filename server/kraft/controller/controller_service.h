@@ -58,7 +58,7 @@ class DecisionToMake {
 
 // The result of a decision, without its response, after its records are committed.
 struct Committed {
-  Texts texts;                // The response's strings may be views of them.
+  KeptTexts texts;            // The response's strings may be views of them.
   std::optional<Offset> end;  // The end offset of the records in the metadata log, exclusive; absent if there are none.
 };
 

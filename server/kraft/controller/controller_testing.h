@@ -101,7 +101,7 @@ class ControllerFixture {
   Instant now{std::chrono::hours{1}};
   Controller controller;
   std::vector<OwnedBytes> log;
-  std::vector<Texts> texts;  // Owns the texts that the responses view.
+  std::vector<KeptTexts> texts;  // Owns the texts that the responses view.
 
  private:
   std::uint64_t uuids_ = 1000;

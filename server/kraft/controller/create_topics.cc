@@ -25,7 +25,7 @@ using TopicResult = CreateResponse::CreatableTopicResult;
 
 constexpr std::string_view kClusterMetadataTopic = "__cluster_metadata";
 
-TopicResult failed_result(std::string_view name, const ApiError& error, Texts& texts) {
+TopicResult failed_result(std::string_view name, const ApiError& error, KeptTexts& texts) {
   TopicResult result;
   result.name = name;
   result.error_code = error.code;
@@ -159,7 +159,7 @@ class TopicCreation {
   TopicCreation(const DecideContext& context, const NewTopic& topic) : context_(context), topic_(topic) {}
 
   // Adds the topic's records and returns its result, or says why it cannot be created.
-  TopicResult create(RecordBatch& records, Texts& texts) {
+  TopicResult create(RecordBatch& records, KeptTexts& texts) {
     ConfigOperations operations;
     auto error = problem_with_new_name(context_.state, topic_.name);
     if (!error.failed()) error = creation_configs(topic_, operations);
@@ -194,7 +194,7 @@ class TopicCreation {
     }
   }
 
-  TopicResult result(const Uuid& id, const Layout& layout, Texts& texts) const {
+  TopicResult result(const Uuid& id, const Layout& layout, KeptTexts& texts) const {
     TopicResult result;
     result.name = topic_.name;
     result.topic_id = id;
@@ -243,7 +243,7 @@ ApiError problem_with_request(const DecideContext& context, const NewTopic& topi
 }
 
 // What every topic of the request is answered when the request as a whole is refused.
-CreateResponse refuse_all_creations(const CreateRequest& request, const ApiError& error, Texts& texts) {
+CreateResponse refuse_all_creations(const CreateRequest& request, const ApiError& error, KeptTexts& texts) {
   CreateResponse response;
   for (const auto& topic : request.topics) response.topics.push_back(failed_result(topic.name, error, texts));
   return response;

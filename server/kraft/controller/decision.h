@@ -1,6 +1,5 @@
 #pragma once
 
-#include <deque>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -9,27 +8,9 @@
 
 #include "server/kraft/controller/record_batch.h"
 #include "wire/base/bytes.h"
+#include "wire/base/kept_texts.h"
 
 namespace muir::server {
-
-// Strings that a response refers to and that are in no request.  They stay where they are when this is moved.
-class Texts {
- public:
-  Texts() = default;
-  Texts(Texts&&) = default;
-  Texts& operator=(Texts&&) = default;
-  Texts(const Texts&) = delete;
-  Texts& operator=(const Texts&) = delete;
-
-  std::string_view keep(std::string text) { return kept_.emplace_back(std::move(text)); }
-  std::optional<std::string_view> keep(std::optional<std::string> text) {
-    if (!text) return std::nullopt;
-    return keep(std::move(*text));
-  }
-
- private:
-  std::deque<std::string> kept_;  // Elements never move.
-};
 
 // Stands for a response that is kept elsewhere.
 struct NoResponse {};
@@ -43,7 +24,7 @@ struct Decision {
   bool is_atomic = true;                // All in one batch.  Otherwise the log may cut them into several.
   bool upgrades_kraft_version = false;  // The quorum has to become dynamic before the records are appended (KIP-853).
   Response response;
-  Texts texts;
+  KeptTexts texts;
   std::string reason;  // For the log: why leaders change or a broker is fenced, or why a broker is refused.
 };
 
