@@ -36,9 +36,8 @@ std::optional<std::string_view> problem_of(const Request& request) {
   if (is_blank(request.group_id)) return "GroupId can't be empty.";
   if (request.rack_id && is_blank(*request.rack_id)) return "RackId can't be empty.";
   const std::size_t topics = request.subscribed_topic_names ? request.subscribed_topic_names->size() : 0;
-  if (request.member_epoch == ShareHeartbeatCommand::kJoinEpoch && topics == 0)
-    return "SubscribedTopicNames must be set in first request.";
-  if (request.member_epoch < ShareHeartbeatCommand::kLeaveEpoch) return "MemberEpoch is invalid.";
+  if (request.member_epoch == kJoinEpoch && topics == 0) return "SubscribedTopicNames must be set in first request.";
+  if (request.member_epoch < kLeaveEpoch) return "MemberEpoch is invalid.";
   if (topics > kSubscribedTopicsMax) return "SubscribedTopicNames has more than 50000 names.";
   return std::nullopt;
 }

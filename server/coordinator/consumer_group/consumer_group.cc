@@ -42,8 +42,8 @@ const ConsumerGroup::Entry* ConsumerGroup::find(std::string_view member_id) cons
 }
 
 const ConsumerGroup::Entry* ConsumerGroup::find_static(std::optional<std::string_view> instance_id) const {
-  const auto found = instance_id ? static_members_.find(*instance_id) : static_members_.end();
-  return found == static_members_.end() ? nullptr : find(found->second);
+  const std::string* member_id = instance_id ? static_members_.find(*instance_id) : nullptr;
+  return member_id == nullptr ? nullptr : find(*member_id);
 }
 
 const ResolvedRegex* ConsumerGroup::find_resolved(std::string_view regex) const {
@@ -87,12 +87,8 @@ void ConsumerGroup::set_metadata(std::string_view member_id, MemberMetadata meta
   auto& [id, member] = get_or_create(member_id);
   count(metadata, +1);
   count(member.metadata, -1);
-  if (member.metadata.instance_id) {
-    auto of_instance = static_members_.lower_bound(*member.metadata.instance_id);
-    while (of_instance->second != id) ++of_instance;
-    static_members_.erase(of_instance);
-  }
-  if (metadata.instance_id) static_members_.emplace(*metadata.instance_id, id);
+  if (member.metadata.instance_id) static_members_.remove(*member.metadata.instance_id, id);
+  if (metadata.instance_id) static_members_.add(*metadata.instance_id, id);
   member.metadata = std::move(metadata);
 }
 

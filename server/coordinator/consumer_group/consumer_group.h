@@ -125,7 +125,7 @@ class ConsumerGroup {
   Members members_;
   Regexes resolved_;
 
-  std::multimap<std::string, std::string, std::less<>> static_members_;  // Instance id -> member id.
+  StaticMembers static_members_;
   Counts topics_, regexes_, assignors_, classic_protocols_;
   std::size_t classic_members_ = 0;
   // While a compacted log is loaded, a partition can have several owners, and an instance several members.

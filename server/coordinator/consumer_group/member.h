@@ -9,16 +9,12 @@
 #include <vector>
 
 #include "server/coordinator/group/classic_member.h"
+#include "server/coordinator/group/membership.h"
 #include "wire/base/uuid.h"
 
 // Consumer groups (KIP-848): the coordinator computes the assignment, and each member moves to its part with its own
 // heartbeats.  See docs/features/consumer-groups.md.
 namespace muir::server::consumer {
-
-// The member epochs with which a heartbeat joins or leaves a group.
-inline constexpr std::int32_t kJoinEpoch = 0;
-inline constexpr std::int32_t kLeaveEpoch = -1;
-inline constexpr std::int32_t kStaticLeaveEpoch = -2;  // A static member leaves, and its instance keeps the partitions.
 
 struct TopicIdPartition {
   Uuid topic_id;

@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include "server/coordinator/group/membership.h"
 #include "server/coordinator/share_group/share_group.h"
 #include "server/coordinator/share_state/share_state_command.h"
 #include "server/errors/api_error.h"
@@ -16,9 +17,6 @@ namespace muir::server {
 
 // A valid ShareGroupHeartbeat request, whose strings it views.
 struct ShareHeartbeatCommand {
-  static constexpr std::int32_t kJoinEpoch = 0;
-  static constexpr std::int32_t kLeaveEpoch = -1;
-
   std::string_view group_id;
   std::string_view member_id;
   std::int32_t member_epoch = kJoinEpoch;

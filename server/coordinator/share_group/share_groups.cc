@@ -30,7 +30,7 @@ ApiError not_empty() {
 // A member may have missed the response with its current epoch, so the previous one is valid too.
 ApiError validate_epoch(const ShareMemberAssignment& known, std::int32_t epoch) {
   const bool is_greater = epoch > known.epoch;
-  if (epoch <= ShareHeartbeatCommand::kJoinEpoch || epoch == known.epoch) return {};
+  if (epoch <= kJoinEpoch || epoch == known.epoch) return {};
   if (!is_greater && epoch == known.previous_epoch) return {};
   const std::string previous =
       is_greater ? "" : fmt::format(", and it does not match the previous member epoch ({})", known.previous_epoch);
@@ -97,7 +97,7 @@ ApiError ShareGroups::not_found(std::string_view group_id, std::string_view what
 // --- members
 
 ApiError ShareGroups::validate(const ShareGroup* group, const ShareHeartbeatCommand& command) const {
-  const bool leaves = command.member_epoch == ShareHeartbeatCommand::kLeaveEpoch;
+  const bool leaves = command.member_epoch == kLeaveEpoch;
   if (group == nullptr) return not_found(command.group_id, leaves ? "Group" : "Share group");
   if (const ShareMember* const member = group->find_member(command.member_id))
     return validate_epoch(member->assignment, command.member_epoch);
@@ -105,18 +105,18 @@ ApiError ShareGroups::validate(const ShareGroup* group, const ShareHeartbeatComm
     return {ErrorCode::GROUP_MAX_SIZE_REACHED,
             fmt::format("The share group has reached its maximum capacity of {} members.", members_max_)};
   }
-  if (command.member_epoch == ShareHeartbeatCommand::kJoinEpoch) return {};
+  if (command.member_epoch == kJoinEpoch) return {};
   return {ErrorCode::UNKNOWN_MEMBER_ID,
           fmt::format("Member {} is not a member of group {}.", command.member_id, command.group_id)};
 }
 
 ShareHeartbeatResult ShareGroups::heartbeat(const ShareHeartbeatCommand& command, Moment now, Effects& effects) {
-  const bool joins = command.member_epoch == ShareHeartbeatCommand::kJoinEpoch;
+  const bool joins = command.member_epoch == kJoinEpoch;
   const ShareGroup* const group = joins ? find_or_new(command.group_id) : find(command.group_id);
   ShareHeartbeatResult result;
   result.error = validate(group, command);
   if (result.error.failed()) return result;
-  if (command.member_epoch == ShareHeartbeatCommand::kLeaveEpoch) {
+  if (command.member_epoch == kLeaveEpoch) {
     remove_member(command.group_id, *group, command.member_id, effects);
     result.member_epoch = command.member_epoch;
     return result;

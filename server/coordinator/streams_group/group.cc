@@ -10,10 +10,7 @@ const Member* Members::find(std::string_view member_id) const {
   return found == members_.end() ? nullptr : &found->second;
 }
 
-const std::string* Members::id_of_instance(std::string_view instance_id) const {
-  const auto found = instances_.find(instance_id);
-  return found == instances_.end() ? nullptr : &found->second;
-}
+const std::string* Members::id_of_instance(std::string_view instance_id) const { return instances_.find(instance_id); }
 
 std::size_t Members::holders_in_process(const TaskInRole& task, std::string_view process_id) const {
   const auto found = holders_.find(task);
@@ -42,17 +39,14 @@ void Members::erase(const std::string& member_id) {
 }
 
 void Members::index(const std::string& member_id, const Member& member) {
-  if (member.metadata.instance_id) instances_[*member.metadata.instance_id] = member_id;
+  if (member.metadata.instance_id) instances_.add(*member.metadata.instance_id, member_id);
   for (const Tasks* tasks : {&member.current.assigned, &member.current.revoking}) {
     for (const auto& [task, epoch] : *tasks) holders_[task].insert(member.metadata.process_id);
   }
 }
 
 void Members::unindex(const std::string& member_id, const Member& member) {
-  if (member.metadata.instance_id) {
-    const auto instance = instances_.find(*member.metadata.instance_id);
-    if (instance != instances_.end() && instance->second == member_id) instances_.erase(instance);
-  }
+  if (member.metadata.instance_id) instances_.remove(*member.metadata.instance_id, member_id);
   for (const Tasks* tasks : {&member.current.assigned, &member.current.revoking}) {
     for (const auto& [task, epoch] : *tasks) {
       const auto holders = holders_.find(task);

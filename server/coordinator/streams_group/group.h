@@ -9,6 +9,7 @@
 #include <string>
 #include <string_view>
 
+#include "server/coordinator/group/membership.h"
 #include "server/coordinator/streams_group/configured_topology.h"
 #include "server/coordinator/streams_group/tasks.h"
 #include "wire/base/clock.h"
@@ -16,10 +17,6 @@
 namespace muir::server::streams {
 
 inline constexpr std::int32_t kFirstGroupEpoch = 1;
-inline constexpr std::int32_t kJoinEpoch = 0;
-inline constexpr std::int32_t kLeaveEpoch = -1;
-inline constexpr std::int32_t kStaticLeaveEpoch = -2;  // The instance will return, and keeps its tasks until then.
-
 template <class Value>
 using ById = std::map<std::string, Value, std::less<>>;
 
@@ -109,7 +106,7 @@ class Members {
   void unindex(const std::string& member_id, const Member& member);
 
   ById<Member> members_;
-  ById<std::string> instances_;
+  StaticMembers instances_;
   std::map<TaskInRole, std::multiset<std::string, std::less<>>> holders_;  // Their process ids.
 };
 
