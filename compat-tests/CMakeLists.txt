@@ -149,8 +149,6 @@ file(GLOB simulation CONFIGURE_DEPENDS faults/simulation/*.cc)
 add_library(simulation OBJECT ${simulation})
 target_link_libraries(simulation PUBLIC server_kraft_controller_testing server_replica_partitions_testing
                       server_kraft_quorum_testing)
-# The batches of server/transport also need the rest of socket_poll.cc.  The definitions of no_sockets.cc come first.
-target_link_options(simulation INTERFACE LINKER:--allow-multiple-definition)
 add_executable(cluster_simulation)
 target_link_libraries(cluster_simulation PRIVATE simulation)
 muir_compat_test(simulation 600 ${CMAKE_COMMAND} -E env $<TARGET_FILE:cluster_simulation> 0 999)

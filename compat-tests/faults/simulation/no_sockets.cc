@@ -1,4 +1,4 @@
-// Replaces these functions of server/runtime/socket_poll.cc.  Simulated nodes have no sockets and never sleep, and the
+// Replaces server/runtime/socket_poll.cc.  Simulated nodes have no sockets and never sleep, and the
 // system calls of their loop turns would take half of the time.
 #include "server/runtime/socket_poll.h"
 
