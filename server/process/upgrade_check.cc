@@ -9,7 +9,6 @@
 #include <fmt/ranges.h>
 #include <poll.h>
 #include <signal.h>
-#include <spawn.h>
 #include <sys/wait.h>
 
 #include "server/broker/tenants/tenant_change.h"
@@ -23,6 +22,7 @@
 #include "server/process/storage_directories.h"
 #include "server/process/upgrade_state.h"
 #include "server/process/version.h"
+#include "server/runtime/child_process.h"
 #include "server/runtime/stop_signals.h"
 #include "storage/disk/posix_disk.h"
 
@@ -34,32 +34,6 @@ constexpr std::string_view kConsent = "Ready to take over: muir ";
 constexpr std::chrono::seconds kCheckMax{30};
 constexpr int kPollMs = 5;
 constexpr std::size_t kOutputBytesMax = 4096;
-
-// Starts a program in a process group of its own, with no descriptor of this process except `output`.
-Result<pid_t> spawn(const std::string& program, std::vector<std::string> words, int output) {
-  std::vector<char*> arguments;
-  arguments.reserve(words.size() + 1);
-  for (std::string& word : words) arguments.push_back(word.data());
-  arguments.push_back(nullptr);
-  posix_spawn_file_actions_t files;
-  ::posix_spawn_file_actions_init(&files);
-  ::posix_spawn_file_actions_adddup2(&files, output, STDOUT_FILENO);
-  ::posix_spawn_file_actions_adddup2(&files, output, STDERR_FILENO);
-  ::posix_spawn_file_actions_addopen(&files, STDIN_FILENO, "/dev/null", O_RDONLY, 0);
-  ::posix_spawn_file_actions_addclosefrom_np(&files, STDERR_FILENO + 1);
-  posix_spawnattr_t attributes;
-  ::posix_spawnattr_init(&attributes);
-  sigset_t none;
-  ::sigemptyset(&none);
-  ::posix_spawnattr_setsigmask(&attributes, &none);
-  ::posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETPGROUP);
-  pid_t pid = 0;
-  const int failure = ::posix_spawn(&pid, program.c_str(), &files, &attributes, arguments.data(), environ);
-  ::posix_spawnattr_destroy(&attributes);
-  ::posix_spawn_file_actions_destroy(&files);
-  if (failure != 0) return Error{failure, boost::system::system_category()};
-  return pid;
-}
 
 // Waits briefly for output, and keeps the last kOutputBytesMax of it.  Returns whether there was any.
 bool read_output(int fd, std::string& output) {
@@ -157,7 +131,7 @@ ConfigResult<> ask_successor(const std::string& program, std::vector<std::string
   if (::pipe2(pipe.data(), O_CLOEXEC) != 0) return invalid_config(last_system_error().message());
   const OwnedFd reading(pipe[0]);
   const OwnedFd writing(pipe[1]);
-  const auto pid = spawn(program, std::move(arguments), writing.get());
+  const auto pid = start_child(program, std::move(arguments), {.output = writing.get(), .redirects_stderr = true});
   if (!pid) return invalid_config(fmt::format("it does not run: {}", pid.error().message()));
   std::string output;
   const auto status = wait_for(*pid, reading.get(), output);

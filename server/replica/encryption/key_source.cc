@@ -10,9 +10,10 @@
 #include <fmt/format.h>
 #include <openssl/crypto.h>
 #include <poll.h>
-#include <spawn.h>
 #include <sys/wait.h>
 #include <unistd.h>
+
+#include "server/runtime/child_process.h"
 
 namespace muir::server {
 namespace {
@@ -72,36 +73,6 @@ class KeyText {
   std::size_t size_ = 0;
 };
 
-// Starts a command in a process group of its own, with default signals, and no descriptor of this process except
-// `output` and stderr.
-Result<pid_t> spawn(std::vector<std::string> words, int output) {
-  std::vector<char*> arguments;
-  arguments.reserve(words.size() + 1);
-  for (std::string& word : words) arguments.push_back(word.data());
-  arguments.push_back(nullptr);
-
-  posix_spawn_file_actions_t files;
-  ::posix_spawn_file_actions_init(&files);
-  ::posix_spawn_file_actions_adddup2(&files, output, STDOUT_FILENO);
-  ::posix_spawn_file_actions_addopen(&files, STDIN_FILENO, "/dev/null", O_RDONLY, 0);
-  ::posix_spawn_file_actions_addclosefrom_np(&files, STDERR_FILENO + 1);
-  posix_spawnattr_t attributes;
-  ::posix_spawnattr_init(&attributes);
-  sigset_t signals;
-  ::sigemptyset(&signals);
-  ::posix_spawnattr_setsigmask(&attributes, &signals);
-  ::sigfillset(&signals);
-  ::posix_spawnattr_setsigdefault(&attributes, &signals);
-  ::posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF | POSIX_SPAWN_SETPGROUP);
-
-  pid_t pid = 0;
-  const int failure = ::posix_spawnp(&pid, arguments.front(), &files, &attributes, arguments.data(), environ);
-  ::posix_spawnattr_destroy(&attributes);
-  ::posix_spawn_file_actions_destroy(&files);
-  if (failure != 0) return Error{failure, boost::system::system_category()};
-  return pid;
-}
-
 // Returns the status of a child process, or nothing if it had to be killed.
 std::optional<int> wait_or_kill(pid_t pid, const Limit& limit) {
   int status = 0;
@@ -125,7 +96,8 @@ KeyReading read_key_command(const EncryptionSettings& settings, const std::strin
   if (::pipe2(pipe.data(), O_CLOEXEC) != 0)
     return invalid_config(fmt::format("failed to start {}: {}", program, last_system_error().message()));
   KeyText text(pipe[0]);
-  const auto pid = spawn(std::move(words), pipe[1]);
+  const auto pid =
+      start_child(program, std::move(words), {.output = pipe[1], .searches_path = true, .resets_signals = true});
   ::close(pipe[1]);
   if (!pid) return invalid_config(fmt::format("failed to start {}: {}", program, pid.error().message()));
 
