@@ -222,7 +222,8 @@ muir_compiled_alone(
 muir_compiled_alone(server/admin/http/http_parsing.cc server/cli/command_line/command_line.cc
                     server/runtime/http/http_connection.cc server/runtime/http/http_get.cc)
 # These define macros for the headers that they include.
-muir_compiled_alone(server/coordinator/group/topics_hash.cc server/net/idle_connection_test.cc wire/base/frame_pool_test.cc)
+muir_compiled_alone(server/coordinator/group/topics_hash.cc server/net/idle_connection_test.cc
+                    wire/base/frame_pool_test.cc wire/record/xxhash32.cc)
 
 add_executable(muir server/cli/main.cc)
 target_link_libraries(muir PRIVATE server_cli)
