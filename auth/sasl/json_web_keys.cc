@@ -15,7 +15,7 @@
 #include <openssl/param_build.h>
 #include <openssl/rsa.h>
 
-#include "auth/sasl/base64url.h"
+#include "wire/codec/base64.h"
 
 namespace muir::auth {
 namespace {
@@ -96,7 +96,8 @@ OrReason<Key> known(Key key) {
 }
 
 OrReason<Key> rsa_key(const json::object& jwk) {
-  const OwnedBytes n_bytes = from_base64url(key_member(jwk, "n")), e_bytes = from_base64url(key_member(jwk, "e"));
+  const OwnedBytes n_bytes = wire::from_base64url(key_member(jwk, "n")),
+                   e_bytes = wire::from_base64url(key_member(jwk, "e"));
   if (n_bytes.empty() || e_bytes.empty()) return std::string("it has no `n` or no `e`");
   if (n_bytes.size() > kModulusBytesMax || e_bytes.size() > sizeof(std::uint64_t))
     return std::string("its `n` or `e` is too long");
@@ -113,7 +114,7 @@ OrReason<Key> rsa_key(const json::object& jwk) {
 
 // Appends a coordinate of a point.  Some issuers drop leading zeros, others write one too many.
 bool append_coordinate(std::string_view text, std::size_t size, OwnedBytes& point) {
-  const OwnedBytes bytes = from_base64url(text);
+  const OwnedBytes bytes = wire::from_base64url(text);
   const auto first = std::ranges::find_if(bytes, [](std::byte each) { return each != std::byte{0}; });
   const auto digits = static_cast<std::size_t>(bytes.end() - first);
   if (digits == 0 || digits > size) return false;
@@ -143,7 +144,7 @@ OrReason<Key> okp_key(const json::object& jwk) {
   const std::string_view curve = key_member(jwk, "crv");
   const int type = curve == "Ed25519" ? EVP_PKEY_ED25519 : curve == "Ed448" ? EVP_PKEY_ED448 : EVP_PKEY_NONE;
   if (type == EVP_PKEY_NONE) return fmt::format("its curve is `crv`={}, neither Ed25519 nor Ed448", curve);
-  const OwnedBytes x = from_base64url(key_member(jwk, "x"));
+  const OwnedBytes x = wire::from_base64url(key_member(jwk, "x"));
   return known({EVP_PKEY_new_raw_public_key(type, nullptr, raw(x), x.size()), EVP_PKEY_free});
 }
 

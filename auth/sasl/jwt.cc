@@ -8,7 +8,7 @@
 #include <boost/json/parse.hpp>
 #include <boost/json/value.hpp>
 
-#include "auth/sasl/base64url.h"
+#include "wire/codec/base64.h"
 
 namespace muir::auth {
 namespace {
@@ -30,7 +30,7 @@ struct Jws {
 
 std::optional<json::object> object_of(std::string_view part) {
   boost::system::error_code error;
-  json::value value = json::parse(as_text(from_base64url(part)), error);
+  json::value value = json::parse(as_text(wire::from_base64url(part)), error);
   if (error || !value.is_object()) return std::nullopt;
   return std::move(value.get_object());
 }
@@ -75,7 +75,7 @@ bool is_signed(const Jws& jws, const json::object& header, const JsonWebKeys& ke
   const auto algorithm = parse_jws_algorithm(text_of(header, "alg"));
   // An extension that one must understand (RFC 7515, section 4.1.11), and we know none.
   if (!algorithm || header.contains("crit") || jws.signature.size() > kSignatureTextMax) return false;
-  const OwnedBytes signature = from_base64url(jws.signature);
+  const OwnedBytes signature = wire::from_base64url(jws.signature);
   for (const JsonWebKey* key : keys.candidates(text_of(header, "kid"), *algorithm))
     if (key->verifies(*algorithm, as_bytes(jws.signed_text), signature)) return true;
   return false;

@@ -11,7 +11,6 @@
 #include <openssl/hmac.h>
 #include <openssl/rsa.h>
 
-#include "auth/sasl/base64url.h"
 #include "auth/sasl/oauth_bearer_exchange.h"
 #include "wire/codec/base64.h"
 
@@ -287,7 +286,7 @@ TEST(JsonWebKeys, NumbersAreReadFromAnyBase64) {
   std::string standard = n;
   for (char& c : standard) c = c == '-' ? '+' : c == '_' ? '/' : c;
   const std::string with_zero = base64url([&] {
-    OwnedBytes bytes = from_base64url(n);
+    OwnedBytes bytes = wire::from_base64url(n);
     bytes.insert(bytes.begin(), std::byte{0});
     return bytes;
   }());
@@ -318,7 +317,7 @@ TEST(JsonWebKeys, EdwardsCurvesVerify) {
   ASSERT_EQ(keys.size(), 1u);
   const std::string_view text = "eyJhbGciOiJFZERTQSJ9.RXhhbXBsZSBvZiBFZDI1NTE5IHNpZ25pbmc";
   OwnedBytes signature =
-      from_base64url("hgyY0il_MGCjP0JzlnLWG1PPOt7-09PGcvMg3AIbQR6dWbhijcNR4ki4iylGjg5BhVsPt9g7sVvpAr_MuM0KAg");
+      wire::from_base64url("hgyY0il_MGCjP0JzlnLWG1PPOt7-09PGcvMg3AIbQR6dWbhijcNR4ki4iylGjg5BhVsPt9g7sVvpAr_MuM0KAg");
   EXPECT_TRUE(keys.front()->verifies(JwsAlgorithm::EdDSA, as_bytes(text), signature));
   EXPECT_FALSE(keys.front()->verifies(JwsAlgorithm::EdDSA, as_bytes(text.substr(1)), signature));
   EXPECT_FALSE(keys.front()->fits(JwsAlgorithm::ES256));

@@ -1,5 +1,6 @@
 #include "wire/codec/base64.h"
 
+#include <array>
 #include <cstdint>
 
 namespace muir::wire {
@@ -7,6 +8,18 @@ namespace {
 
 constexpr std::string_view kAlphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
 constexpr std::size_t kQuantum = 4;  // Characters that carry three bytes.
+
+constexpr std::int8_t kNoDigit = -1;
+
+constexpr std::array<std::int8_t, 256> kBase64Digits = [] {
+  std::array<std::int8_t, 256> digits{};
+  digits.fill(kNoDigit);
+  for (std::size_t i = 0; i < kAlphabet.size(); ++i)
+    digits[static_cast<std::uint8_t>(kAlphabet[i])] = static_cast<std::int8_t>(i);
+  digits['-'] = digits['+'];
+  digits['_'] = digits['/'];
+  return digits;
+}();
 
 }  // namespace
 
@@ -27,13 +40,18 @@ std::string to_base64(ByteView bytes) {
 std::optional<OwnedBytes> from_base64(std::string_view text) {
   if (text.size() % kQuantum != 0) return std::nullopt;
   for (int padding = 0; padding < 2 && text.ends_with('='); ++padding) text.remove_suffix(1);
+  if (text.find_first_not_of(kAlphabet) != std::string_view::npos) return std::nullopt;
+  return from_base64url(text);
+}
 
+OwnedBytes from_base64url(std::string_view text) {
   OwnedBytes bytes;
+  bytes.reserve(text.size() / 4 * 3 + 2);
   std::uint32_t bits = 0;
   int bit_count = 0;
-  for (const char c : text) {
-    const auto digit = kAlphabet.find(c);
-    if (digit == std::string_view::npos) return std::nullopt;
+  for (const char c : text.substr(0, text.find('='))) {
+    const std::int8_t digit = kBase64Digits[static_cast<std::uint8_t>(c)];
+    if (digit == kNoDigit) continue;
     bits = bits << 6 | static_cast<std::uint32_t>(digit);
     bit_count += 6;
     if (bit_count < 8) continue;

@@ -28,5 +28,14 @@ TEST(Base64, RefusesWhatIsNot) {
   for (const std::string_view text : {"Zg", "Zg=", "Z===", "Zm9*", "Zm 9"}) EXPECT_FALSE(from_base64(text)) << text;
 }
 
+TEST(Base64, OnlyTheUrlFormAcceptsBothAlphabetsAndSkipsOtherCharacters) {
+  const OwnedBytes expected{std::byte{0xfb}, std::byte{0xff}};
+  EXPECT_EQ(from_base64("+/8="), expected);
+  for (const std::string_view text : {"-_8=", "+/8", "+/\n8", "+/8=AAAA"}) {
+    EXPECT_FALSE(from_base64(text)) << text;
+    EXPECT_EQ(from_base64url(text), expected) << text;
+  }
+}
+
 }  // namespace
 }  // namespace muir::wire
