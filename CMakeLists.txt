@@ -37,7 +37,7 @@ muir_library(auth/acl DEPENDS wire/base)
 muir_library(auth/principal LINK RE2)
 muir_library(auth/sasl DEPENDS wire/base wire/codec auth/principal LINK OpenSSL::Crypto Boost::json RE2 PRIVATE_LINK
              PkgConfig::KERBEROS PkgConfig::SASL2)
-muir_library(auth/tls DEPENDS wire/base auth/acl auth/principal LINK OpenSSL::SSL OpenSSL::Crypto RE2)
+muir_library(auth/tls DEPENDS wire/base wire/codec auth/acl auth/principal LINK OpenSSL::SSL OpenSSL::Crypto RE2)
 
 # Floor 2
 muir_library(server/runtime/metrics DEPENDS wire/base wire/codec)

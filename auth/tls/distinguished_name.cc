@@ -8,7 +8,7 @@
 #include <openssl/crypto.h>
 #include <openssl/obj_mac.h>
 
-#include "auth/tls/unicode.h"
+#include "wire/codec/utf8.h"
 
 namespace muir::auth {
 namespace {
@@ -100,7 +100,7 @@ std::string attribute(const X509_NAME_ENTRY* entry) {
   if (!is_text(value)) return std::string(keyword) + "=" + der_in_hex(value);
   const std::string_view text(reinterpret_cast<const char*>(::ASN1_STRING_get0_data(value)),
                               static_cast<std::size_t>(::ASN1_STRING_length(value)));
-  return std::string(keyword) + "=" + escape(to_valid_utf8(text));
+  return std::string(keyword) + "=" + escape(wire::replace_invalid_utf8(text));
 }
 
 }  // namespace

@@ -104,5 +104,13 @@ TEST(PrincipalMapper, AValueCannotPoseAsAnAttribute) {
   EXPECT_EQ(mapped("RULE:^.*[,]?CN=([a-z]*)$/$1/", distinguished_name(name.get())), "=mallory");
 }
 
+// The values are T61Strings, in which OpenSSL accepts any byte.
+TEST(DistinguishedName, ReplacesInvalidUtf8AsJavaDoes) {
+  EXPECT_EQ(name_of("300e310c300a0603550403140361fc62"), "CN=a\ufffdb");            // Latin-1.
+  EXPECT_EQ(name_of("300e310c300a06035504031403e4b878"), "CN=\ufffdx");             // An incomplete character.
+  EXPECT_EQ(name_of("300e310c300a06035504031403eda080"), "CN=\ufffd");              // A surrogate.
+  EXPECT_EQ(name_of("300e310c300a06035504031403e08080"), "CN=\ufffd\ufffd\ufffd");  // An overlong form.
+}
+
 }  // namespace
 }  // namespace muir::auth

@@ -43,17 +43,4 @@ OwnedBytes to_utf16(std::string_view text) {
   return out;
 }
 
-std::string to_valid_utf8(std::string_view text) {
-  constexpr std::string_view kReplaced = "\xEF\xBF\xBD";
-  std::string out;
-  while (!text.empty()) {
-    const std::string_view before = text;
-    if (take_code_point(text) == kReplacement)
-      out += kReplaced;
-    else
-      out += before.substr(0, before.size() - text.size());
-  }
-  return out;
-}
-
 }  // namespace muir::auth
