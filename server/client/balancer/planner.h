@@ -7,11 +7,13 @@
 #include <utility>
 #include <vector>
 
+#include "server/client/admin/cluster_layout.h"
+
 // Decides which replicas and leaders move, without I/O: docs/operate/balancing.md.
 namespace muir::server::balancer {
 
 using BrokerId = std::int32_t;
-using PartitionKey = std::pair<std::string, std::int32_t>;  // The topic and the index.
+using operations::PartitionKey;
 
 // A broker that is running and not fenced.
 struct BrokerLoad {

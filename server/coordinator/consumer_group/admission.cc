@@ -69,7 +69,7 @@ bool reports_only(const HeartbeatRequest& request, const PartitionEpochs& assign
   if (!request.topic_partitions) return false;
   for (const auto& topic : *request.topic_partitions) {
     for (const std::int32_t index : topic.partitions) {
-      if (!assigned.contains({topic.topic_id, index})) return false;
+      if (!assigned.contains({topic.topic_id, PartitionId{index}})) return false;
     }
   }
   return true;

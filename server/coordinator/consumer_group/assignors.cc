@@ -21,7 +21,7 @@ std::vector<Partitions> assign_ranges(const AssignorInput& input) {
     for (std::size_t i = 0; next < topic.partitions; ++i) {
       const std::size_t size = topic.partitions / members.size() + (i < topic.partitions % members.size() ? 1 : 0);
       for (const std::size_t end = next + size; next < end; ++next) {
-        result[members[i]].push_back({topic.id, static_cast<std::int32_t>(next)});
+        result[members[i]].push_back({topic.id, PartitionId{static_cast<std::int32_t>(next)}});
       }
     }
   }
@@ -67,7 +67,7 @@ class UniformAssignment {
     if (input_.previous[member] == nullptr) return;
     for (const auto& [topic_id, index] : *input_.previous[member]) {
       const auto found = std::ranges::lower_bound(input_.topics, topic_id, {}, &AssignorInput::Topic::id);
-      const auto partition = static_cast<std::size_t>(index);
+      const auto partition = static_cast<std::size_t>(index.value);
       if (found == input_.topics.end() || found->id != topic_id || partition >= found->partitions) continue;
       const auto topic = static_cast<std::size_t>(found - input_.topics.begin());
       MemberIndex& owner = owners_[topic][partition];
@@ -172,7 +172,8 @@ class UniformAssignment {
     std::vector<Partitions> result(loads_.size());
     for (std::size_t topic = 0; topic < owners_.size(); ++topic) {
       std::int32_t index = 0;
-      for (const MemberIndex owner : owners_[topic]) result[owner].push_back({input_.topics[topic].id, index++});
+      for (const MemberIndex owner : owners_[topic])
+        result[owner].push_back({input_.topics[topic].id, PartitionId{index++}});
     }
     return result;
   }

@@ -157,7 +157,7 @@ ErrorCode check_sync(ConsumerGroups& groups, const ConsumerGroup& group, const S
 }
 
 bool waits_for_other_members(const ConsumerGroup& group, const Member& member) {
-  const auto is_unreleased = [&](const TopicIdPartition& partition) {
+  const auto is_unreleased = [&](const PartitionKey& partition) {
     return !member.current.assigned.contains(partition) && group.is_owned(partition);
   };
   return member.target && std::ranges::any_of(*member.target, is_unreleased);

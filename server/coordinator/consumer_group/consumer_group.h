@@ -82,7 +82,7 @@ class ConsumerGroup {
   bool is_offered_by_all_classic_members(std::string_view protocol) const;
 
   // Returns whether the partition is assigned to a member, or a member has not yet confirmed its revocation.
-  bool is_owned(const TopicIdPartition& partition) const { return owners_.contains(partition); }
+  bool is_owned(const PartitionKey& partition) const { return owners_.contains(partition); }
 
   // Returns the assignor that most members request, after one of them has changed its request.
   Assignor preferred_assignor(const ConsumerSettings& settings, const std::optional<std::string>& from = {},
@@ -129,7 +129,7 @@ class ConsumerGroup {
   Counts topics_, regexes_, assignors_, classic_protocols_;
   std::size_t classic_members_ = 0;
   // While a compacted log is loaded, a partition can have several owners, and an instance several members.
-  std::map<TopicIdPartition, std::ptrdiff_t> owners_;
+  std::map<PartitionKey, std::ptrdiff_t> owners_;
   mutable KnownHash known_hash_;
 };
 

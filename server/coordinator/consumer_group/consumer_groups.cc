@@ -28,7 +28,7 @@ ErrorCode stale_epoch_error(const Member& member) {
   return member.metadata.classic ? ErrorCode::ILLEGAL_GENERATION : ErrorCode::STALE_MEMBER_EPOCH;
 }
 
-bool has_owned_since(const CurrentAssignment& current, const TopicIdPartition& partition, std::int32_t epoch) {
+bool has_owned_since(const CurrentAssignment& current, const PartitionKey& partition, std::int32_t epoch) {
   for (const PartitionEpochs* partitions : {&current.assigned, &current.revoking}) {
     if (const auto found = partitions->find(partition); found != partitions->end()) return found->second <= epoch;
   }
@@ -41,7 +41,7 @@ bool has_owned_all(const CurrentAssignment& current, const CommitCommand& comman
   for (const CommitCommand::Topic& topic : command.topics) {
     for (const CommitCommand::Partition& partition : topic.partitions) {
       if (wire::java_length(partition.metadata) > metadata_max) continue;
-      if (!has_owned_since(current, {topic.id, partition.index}, command.generation_id)) return false;
+      if (!has_owned_since(current, {topic.id, PartitionId{partition.index}}, command.generation_id)) return false;
     }
   }
   return true;

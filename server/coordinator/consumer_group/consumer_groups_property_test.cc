@@ -66,7 +66,7 @@ void set_previous(AssignorInput& input, const std::vector<Partitions>& targets) 
 
 // Returns the owners of each topic's partitions, after checking that each has one and that it is a subscriber.
 std::vector<std::vector<std::size_t>> owners_of(const AssignorInput& input, const std::vector<Partitions>& targets) {
-  std::map<TopicIdPartition, std::size_t> owner_of;
+  std::map<PartitionKey, std::size_t> owner_of;
   for (std::size_t member = 0; member < targets.size(); ++member) {
     EXPECT_TRUE(std::ranges::is_sorted(targets[member]));
     for (const auto& partition : targets[member]) EXPECT_TRUE(owner_of.emplace(partition, member).second);
@@ -75,8 +75,8 @@ std::vector<std::vector<std::size_t>> owners_of(const AssignorInput& input, cons
   for (const auto& topic : input.topics) {
     owners.emplace_back();
     for (std::int32_t index = 0; std::cmp_less(index, topic.partitions); ++index) {
-      owners.back().push_back(owner_of.at({topic.id, index}));
-      owner_of.erase({topic.id, index});
+      owners.back().push_back(owner_of.at({topic.id, PartitionId{index}}));
+      owner_of.erase({topic.id, PartitionId{index}});
       EXPECT_TRUE(std::ranges::binary_search(input.subscriber_lists[topic.subscribers], owners.back().back()));
     }
   }
@@ -90,7 +90,8 @@ TEST(UniformAssignor, BalancesFromAnyPreviousTargetsAndThenMovesNothing) {
     std::vector<Partitions> previous(input.previous.size());
     for (Partitions& target : previous) {
       for (std::size_t i = random.below(30); i > 0; --i) {
-        target.push_back({Uuid::from_halves(0, random.below(6)), static_cast<std::int32_t>(random.below(22)) - 1});
+        target.push_back(
+            {Uuid::from_halves(0, random.below(6)), PartitionId{static_cast<std::int32_t>(random.below(22)) - 1}});
       }
       target = to_sorted(target);
     }
@@ -250,7 +251,7 @@ class RandomGroup {
   void check_owners() {
     EXPECT_LE(harness_.machine().list().size(), 1);
     if (harness_.find_group() == nullptr) return;
-    std::set<TopicIdPartition> owned;
+    std::set<PartitionKey> owned;
     for (const auto& [id, member] : harness_.consumer_group().members()) {
       for (const auto& [partition, epoch] : member.current.assigned) EXPECT_TRUE(owned.insert(partition).second);
       for (const auto& [partition, epoch] : member.current.revoking) EXPECT_TRUE(owned.insert(partition).second);
@@ -303,7 +304,7 @@ class RandomGroup {
       names.emplace_back(name);
       const TopicImage* topic = harness_.image().topics.find(StoredTopicView(name));
       if (topic == nullptr) continue;
-      for (const auto& [index, partition] : topic->partitions) EXPECT_TRUE(group.is_owned({topic->id, index.value}));
+      for (const auto& [index, partition] : topic->partitions) EXPECT_TRUE(group.is_owned({topic->id, index}));
     }
     EXPECT_EQ(group.group_epoch.topics_hash, hash_of_topics(harness_.image(), names));
   }

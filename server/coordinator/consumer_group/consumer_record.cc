@@ -61,9 +61,9 @@ MemberMetadata from_wire(const MetadataValue& value) {
 }
 
 Partitions from_wire(const TargetValue& value) {
-  std::vector<TopicIdPartition> partitions;
+  std::vector<PartitionKey> partitions;
   for (const auto& topic : value.topic_partitions) {
-    for (const std::int32_t index : topic.partitions) partitions.push_back({topic.topic_id, index});
+    for (const std::int32_t index : topic.partitions) partitions.push_back({topic.topic_id, PartitionId{index}});
   }
   return to_sorted(std::move(partitions));
 }
@@ -74,7 +74,7 @@ PartitionEpochs from_wire(const std::vector<CurrentValue::TopicPartitions>& topi
   for (const auto& topic : topics) {
     const bool has_epochs = topic.assignment_epochs && topic.assignment_epochs->size() == topic.partitions.size();
     for (std::size_t i = 0; i < topic.partitions.size(); ++i) {
-      epochs[{topic.topic_id, topic.partitions[i]}] =
+      epochs[{topic.topic_id, PartitionId{topic.partitions[i]}}] =
           has_epochs ? (*topic.assignment_epochs)[i] : std::max(member_epoch, 0);
     }
   }

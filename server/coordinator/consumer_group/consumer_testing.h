@@ -66,16 +66,16 @@ class ConsumerTestHarness : public GroupTestHarness {
     std::string text;
     for (const auto& [topic_id, index] : partitions) {
       const TopicImage* topic = image_->topics.find(topic_id);
-      text += (text.empty() ? "" : " ") + (topic != nullptr ? topic->name.name : "?") + std::to_string(index);
+      text += (text.empty() ? "" : " ") + (topic != nullptr ? topic->name.name : "?") + std::to_string(index.value);
     }
     return text;
   }
 
   // The inverse of text_of(), for names of one letter and indexes of one digit.
   Partitions partitions(std::string_view text) const {
-    std::vector<TopicIdPartition> parsed;
+    std::vector<PartitionKey> parsed;
     for (std::size_t at = 0; at < text.size(); at += 3)
-      parsed.push_back({id_of(text.substr(at, 1)), text[at + 1] - '0'});
+      parsed.push_back({id_of(text.substr(at, 1)), PartitionId{text[at + 1] - '0'}});
     return to_sorted(std::move(parsed));
   }
 
@@ -163,7 +163,8 @@ class ConsumerTestHarness : public GroupTestHarness {
   CommitCommand commit_of(std::string_view id, std::int32_t epoch, std::string_view text) const {
     CommitCommand command{.group_id = kGroup, .member = {id}, .generation_id = epoch, .version = 9};
     for (const auto& [topic_id, index] : partitions(text)) {
-      command.topics.push_back({image_->topics.find(topic_id)->name.name, topic_id, {{.index = index, .offset = 7}}});
+      command.topics.push_back(
+          {image_->topics.find(topic_id)->name.name, topic_id, {{.index = index.value, .offset = 7}}});
     }
     return command;
   }

@@ -24,7 +24,7 @@ bool has_unowned_partitions(const ConsumerGroup& group, const MetadataImage& ima
     const TopicImage* topic = image.topics.find(StoredTopicView(name));
     if (topic == nullptr) continue;
     for (const auto& [index, partition] : topic->partitions) {
-      if (!group.is_owned({topic->id, index.value})) return true;
+      if (!group.is_owned({topic->id, index})) return true;
     }
   }
   return false;

@@ -11,7 +11,7 @@ Partitions partitions_of(const PartitionEpochs& epochs) {
   return partitions;
 }
 
-Partitions to_sorted(std::vector<TopicIdPartition> partitions) {
+Partitions to_sorted(std::vector<PartitionKey> partitions) {
   std::sort(partitions.begin(), partitions.end());
   partitions.erase(std::unique(partitions.begin(), partitions.end()), partitions.end());
   return partitions;

@@ -10,24 +10,18 @@
 
 #include "server/coordinator/group/classic_member.h"
 #include "server/coordinator/group/membership.h"
+#include "server/metadata/partition_key.h"
 #include "wire/base/uuid.h"
 
 // Consumer groups (KIP-848): the coordinator computes the assignment, and each member moves to its part with its own
 // heartbeats.  See docs/features/consumer-groups.md.
 namespace muir::server::consumer {
 
-struct TopicIdPartition {
-  Uuid topic_id;
-  std::int32_t index = 0;
-
-  auto operator<=>(const TopicIdPartition&) const = default;
-};
-
-using Partitions = std::vector<TopicIdPartition>;  // Sorted, without duplicates.
-using TopicNames = std::vector<std::string>;       // Sorted, without duplicates.
+using Partitions = std::vector<PartitionKey>;  // Sorted, without duplicates.
+using TopicNames = std::vector<std::string>;   // Sorted, without duplicates.
 
 // Partitions, each with the epoch in which the member got it (KIP-1251).
-using PartitionEpochs = std::map<TopicIdPartition, std::int32_t>;
+using PartitionEpochs = std::map<PartitionKey, std::int32_t>;
 
 // The fields of the JoinGroup of a member that uses the classic protocol.
 struct ClassicMetadata {
@@ -84,17 +78,17 @@ struct Member {
 template <class Topic>
 std::vector<Topic> by_topic(const Partitions& partitions) {
   std::vector<Topic> topics;
-  for (const TopicIdPartition& partition : partitions) {
+  for (const PartitionKey& partition : partitions) {
     if (topics.empty() || topics.back().topic_id != partition.topic_id) {
       topics.emplace_back().topic_id = partition.topic_id;
     }
-    topics.back().partitions.push_back(partition.index);
+    topics.back().partitions.push_back(partition.partition.value);
   }
   return topics;
 }
 
 Partitions partitions_of(const PartitionEpochs& epochs);
-Partitions to_sorted(std::vector<TopicIdPartition> partitions);
+Partitions to_sorted(std::vector<PartitionKey> partitions);
 TopicNames to_sorted(std::vector<std::string_view> names);
 
 }  // namespace muir::server::consumer

@@ -47,7 +47,8 @@ std::optional<std::string_view> read_assignment(ByteView bytes, std::int32_t gen
            "assignor before re-attempting the upgrade.";
   }
   for (const ReportedTopic& topic : with_ids(assignment->assigned_partitions, image)) {
-    for (const std::int32_t index : topic.partitions) current.assigned[{topic.topic_id, index}] = generation;
+    for (const std::int32_t index : topic.partitions)
+      current.assigned[{topic.topic_id, PartitionId{index}}] = generation;
   }
   return std::nullopt;
 }

@@ -20,7 +20,7 @@ bool Reconciliation::reports_any_of(const PartitionEpochs& partitions) const {
   if (!reported) return true;
   for (const ReportedTopic& topic : *reported) {
     for (const std::int32_t index : topic.partitions) {
-      if (partitions.contains({topic.topic_id, index})) return true;
+      if (partitions.contains({topic.topic_id, PartitionId{index}})) return true;
     }
   }
   return false;
@@ -37,7 +37,7 @@ CurrentAssignment Reconciliation::move_to_target() const {
   next.revoking.clear();
   next.epoch = target_epoch;
   next.state = MemberState::stable;
-  for (const TopicIdPartition& partition : target) {
+  for (const PartitionKey& partition : target) {
     if (next.assigned.contains(partition) || !is_subscribed_to(partition.topic_id)) continue;
     if (group.is_owned(partition) && !current.revoking.contains(partition)) {
       next.state = MemberState::unreleased;
