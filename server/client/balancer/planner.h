@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "server/client/admin/cluster_layout.h"
+#include "server/client/connection/cluster_layout.h"
 
 // Decides which replicas and leaders move, without I/O: docs/operate/balancing.md.
 namespace muir::server::balancer {
