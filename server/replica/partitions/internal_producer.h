@@ -15,8 +15,9 @@
 namespace muir::server {
 
 // Appends the broker's own batches to a partition with acks=all: directly if this broker is the leader, otherwise by a
-// Produce request.  It does not retry. Owner: a component on the shard of the dialer, which closes it before the shard
-// stops.
+// Produce request.  It does not retry.
+//
+// Owner: a component on the shard of the dialer, which closes it before the shard stops.
 class InternalProducer {
  public:
   struct Settings {

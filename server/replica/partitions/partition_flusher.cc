@@ -1,6 +1,7 @@
 #include "server/replica/partitions/partition_flusher.h"
 
 #include <chrono>
+#include <tuple>
 
 #include "server/errors/replica_errc.h"
 #include "server/replica/partitions/partition.h"
@@ -74,7 +75,7 @@ Task<Result<void>> PartitionFlusher::settle_appended() {
 // Nothing of what waited will ever count here.
 void PartitionFlusher::flush_failed(const Error& error) {
   owes_flush_ = false;
-  static_cast<void>(failures_.failed(error));
+  std::ignore = failures_.failed(error);
   core_.flush_waits.wake_all();
   core_.commit_waits.wake_all();
 }

@@ -41,6 +41,7 @@ void log_follower_without_keys(const TopicIdPartition& id, NodeId follower, Inst
 
 std::vector<AbortedTransaction> as_told(const std::vector<storage::AbortedTxn>& txns) {
   std::vector<AbortedTransaction> aborted;
+  aborted.reserve(txns.size());
   for (const storage::AbortedTxn& txn : txns) aborted.push_back({txn.producer_id, txn.first_offset});
   return aborted;
 }

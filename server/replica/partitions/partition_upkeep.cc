@@ -1,5 +1,7 @@
 #include "server/replica/partitions/partition_upkeep.h"
 
+#include <tuple>
+
 #include "server/errors/replica_errc.h"
 #include "server/replica/partitions/partition.h"
 #include "server/replica/partitions/special_timestamp.h"
@@ -14,7 +16,7 @@ Task<void> PartitionUpkeep::apply_retention() {
   const auto turn = co_await core_.changes.turn();
   if (core_.stopped) co_return;
   const auto deleted = co_await core_.log->retention().delete_old_segments();
-  if (!deleted) static_cast<void>(failures_.failed(deleted.error()));
+  if (!deleted) std::ignore = failures_.failed(deleted.error());
   if (core_.state.log_start_offset() < core_.log->log_start_offset())
     core_.carry_out(core_.state.log_start_moved(core_.log->log_start_offset()));
 }
@@ -29,7 +31,7 @@ Task<void> PartitionUpkeep::do_chores() {
   const auto done = co_await log->flusher().do_chores();
   if (log->recovery_point() > recovery_point) record(Measure::log_flush, core_.host.shard.clock().now() - began);
   is_doing_chores_ = false;
-  if (!done) static_cast<void>(failures_.failed(*log, done.error()));
+  if (!done) std::ignore = failures_.failed(*log, done.error());
   core_.partition.log_moved();  // The recovery point, perhaps.
 }
 
