@@ -67,7 +67,7 @@ class Cves(unittest.TestCase):
 
     @classmethod
     def alice(cls):
-        connection = RawConnection(cls.broker.sasl_address)
+        connection = RawConnection(cls.broker.sasl_address, 120)  # The broker decompresses large batches at a low priority.
         assert handshake(connection, "PLAIN")[0] == 0
         assert authenticate(connection, plain("alice", PASSWORD))[0] == 0
         return connection
