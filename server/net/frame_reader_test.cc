@@ -16,7 +16,7 @@ namespace muir::server {
 namespace {
 
 // Returns a prepared stream in pieces of `piece` bytes, then ends.
-class FakeTransport : public Transport {
+class ScriptedTransport : public Transport {
  public:
   std::string stream;
   std::size_t piece = 1 << 20;
@@ -52,7 +52,7 @@ std::string framed(std::string_view body) {
 
 struct FrameReaderTest : ::testing::Test {
   BufferPool pool;
-  FakeTransport transport;
+  ScriptedTransport transport;
   RequestMemory unbounded{{}};
   FrameReader reader{transport, pool, unbounded, unbounded.account_of("alice"), 1'000'000};
 };
@@ -205,7 +205,7 @@ struct Sender {
     const auto frame = co_await reader.next();
     size = frame->bytes.size();
   }
-  FakeTransport transport;
+  ScriptedTransport transport;
   FrameReader reader;
   std::size_t size = 0;
 };

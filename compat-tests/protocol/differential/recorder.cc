@@ -64,7 +64,7 @@ bool says_something(const json::value& id) {
   return id.is_int64() && id.get_int64() > 0;
 }
 
-std::string quoted(const std::string& text) {
+std::string json_string(const std::string& text) {
   if (text.starts_with("0x")) return text;
   std::string made = "\"";
   for (const char c : text) {
@@ -112,14 +112,14 @@ class Printer {
       const std::string variable = made_up().variable_for(value);
       if (!variable.empty()) return variable;
     }
-    return value.is_string() ? quoted(std::string(value.get_string())) : json::serialize(value);
+    return value.is_string() ? json_string(std::string(value.get_string())) : json::serialize(value);
   }
 
   static std::string batches(const json::value& value) {
     std::string made;
     for (const json::value& one : value.as_array()) {
       if (!made.empty()) made += ", ";
-      made += one.is_object() ? batch(one.get_object()) : quoted(std::string(one.as_string()));
+      made += one.is_object() ? batch(one.get_object()) : json_string(std::string(one.as_string()));
     }
     return value.as_array().size() == 1 ? made : "[" + made + "]";
   }
@@ -149,13 +149,13 @@ class Printer {
     for (const char* field : {"key", "value"}) {
       const json::value& one = fields->at(field);
       if (!one.is_null())
-        made += fmt::format("{}{}: {}", made.empty() ? "" : ", ", field, quoted(std::string(one.as_string())));
+        made += fmt::format("{}{}: {}", made.empty() ? "" : ", ", field, json_string(std::string(one.as_string())));
     }
     if (const json::value* headers = fields->if_contains("headers")) {
       std::string all;
       for (const auto& header : headers->as_object())
-        all += fmt::format("{}{}: {}", all.empty() ? "" : ", ", quoted(std::string(header.key())),
-                           header.value().is_null() ? "null" : quoted(std::string(header.value().as_string())));
+        all += fmt::format("{}{}: {}", all.empty() ? "" : ", ", json_string(std::string(header.key())),
+                           header.value().is_null() ? "null" : json_string(std::string(header.value().as_string())));
       made += fmt::format(", headers: {{{}}}", all);
     }
     return "{" + made + "}";
@@ -203,7 +203,7 @@ void Recorder::request(ByteView frame) {
               {}};
   if (header.client_id && *header.client_id != client_id_) {
     client_id_ = *header.client_id;
-    asked.line = fmt::format("{}: client {}\n", connection_, quoted(client_id_));
+    asked.line = fmt::format("{}: client {}\n", connection_, json_string(client_id_));
   }
   std::string complaint;
   const auto body = read_message(*request, version, frame.subspan(frame.size() - reader.remaining()), complaint);

@@ -54,7 +54,8 @@ struct PartitionReaderTest : ::testing::Test, testing::TestBroker {
 TEST_F(PartitionReaderTest, AReadThatOutlastsAMoveTakesRecordsAndAbortedTransactionsFromOneLog) {
   for (int i = 0; i < 20; ++i) append(partition, 1, true, 200);
   append_aborted_transaction(ProducerId{7});
-  pass(std::chrono::minutes{1});  // Older records are checked on the disk before they are served.
+  pass(std::chrono::minutes{1});
+  disk.evict("/data/t-0/00000000000000000000.log");  // The next read checks the records on the disk.
   held_disk.hold_reads();
   const PartitionFetch fetch{Offset{0}, 1 << 20, true};
   const auto pending = start(home(partition), partition->reader().read(fetch, {FetchIsolation::txn_committed}));
