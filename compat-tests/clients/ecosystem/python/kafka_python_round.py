@@ -24,6 +24,9 @@ class Member:
     def __init__(self, topic, group):
         self.consumer = kafka.KafkaConsumer(topic, bootstrap_servers=one_round.address(), group_id=group,
                                             auto_offset_reset="earliest", enable_auto_commit=False, fetch_max_wait_ms=100)
+        # Without metadata, this client assigns nothing and joins again when the metadata arrives.  If a poll times out
+        # during that second join, it ignores the assignment that it receives.
+        self.consumer.partitions_for_topic(topic)
 
     def poll(self):
         return [(one.partition, one.key.decode(), one.value.decode())
