@@ -5,11 +5,11 @@ set(TEST_ENVIRONMENT PYTHONPATH=${CMAKE_CURRENT_SOURCE_DIR}:${PROJECT_SOURCE_DIR
 
 add_test(NAME tidy COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/tidy/tidy.py)
 add_test(NAME tidy/self COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/tidy/tidy_test.py)
-set_tests_properties(tidy tidy/self PROPERTIES TIMEOUT 60 LABELS tidy)
+set_tests_properties(tidy tidy/self PROPERTIES TIMEOUT 180 LABELS tidy)
 add_test(NAME lint/python COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/tidy/lint.py python)
 set_tests_properties(lint/python PROPERTIES TIMEOUT 300 LABELS tidy SKIP_RETURN_CODE 77)
 add_test(NAME lint/cpp COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/tidy/lint.py changed-cpp)
-set_tests_properties(lint/cpp PROPERTIES TIMEOUT 1200 LABELS "compat;tidy;deep" PROCESSORS 2 SKIP_RETURN_CODE 77)
+set_tests_properties(lint/cpp PROPERTIES TIMEOUT 1200 LABELS "compat;tidy;deep" PROCESSORS 4 SKIP_RETURN_CODE 77)
 add_test(NAME suites/verdicts COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/clients/suites/verdicts_test.py)
 set_tests_properties(suites/verdicts PROPERTIES TIMEOUT 60 LABELS compat)
 add_test(NAME format COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/tidy/format-check)
@@ -83,7 +83,8 @@ foreach(subject invalid-text=invalid_text min-bytes=min_bytes timestamps=timesta
   string(REPLACE "=" ";" subject ${subject})
   list(GET subject 0 name)
   list(GET subject 1 script)
-  muir_compat_test(${name} 180 ${BROKER} run -- ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/clients/${script}_test.py)
+  muir_compat_test(${name} 180 ${BROKER} run --set group.initial.rebalance.delay.ms=0
+                   -- ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/clients/${script}_test.py)
 endforeach()
 
 # One data shard, so that each client's requests meet those of the other.
@@ -198,7 +199,7 @@ muir_compat_test(container-settings 120 ${CMAKE_COMMAND} -E env LC_ALL=C.UTF-8 $
 muir_compat_test(client-settings 120 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/protocol/input/client_settings_test.py)
 muir_compat_test(attacks 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/security/attacks/attacks.py)
 set_tests_properties(compat/attacks PROPERTIES SKIP_RETURN_CODE 77)
-muir_compat_test(cves 180 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/security/cves_test.py)
+muir_compat_test(cves 400 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/security/cves_test.py)
 muir_compat_test(tls 600 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/security/tls_test.py)
 muir_compat_test(client-certificates 180 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/security/client_certificates_test.py)
 muir_compat_test(key-stores 180 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/security/key_stores_test.py)

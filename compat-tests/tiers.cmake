@@ -1,5 +1,7 @@
 # When each test of compat-tests runs, and what may run beside it.  Each list has regular expressions for whole names
 # after "compat/".  A test that is in no list runs in `./dev test`, beside others.
+#
+# Most tests wait more than they compute, so run-tests gives ctest two slots for each processor, and a test takes one.
 
 # Only `./dev test deep` runs these: long faults, deliberate bugs, and most comparisons with a running Apache Kafka.
 set(TESTS_deep
@@ -14,6 +16,13 @@ set(TESTS_schedule cluster "cluster/(dedicated|mixed)" "exactly-once/(one-node|t
 # These measure rates, so not even a compiler runs beside them.
 set(TESTS_undisturbed attacks quotas)
 
+# These keep a processor busy, most of them with JVMs.
+set(TESTS_one_processor
+    acl adoption cli "cluster/(disk_faults|growth|recovery)" compaction delegation-tokens differential "directory-swap.*"
+    "ecosystem.*" "groups/(churn|tools)" "java-.*" key-stores large-requests logins "migrate-check/.*"
+    "migration/(levels|quorums)" "mutants/.*" offsets-compaction old-clients old-formats proxy-acl-matrix readme
+    released-directories scram-users simulation streams-groups "suites/.*" tls "transactions.*" upgrade)
+
 # These run a cluster under load and several JVMs at once.
 set(TESTS_two_processors "cluster/(roles|tools)")
 
@@ -26,7 +35,7 @@ endfunction()
 
 # muir_assign_tier(name): sets the labels and the processors of the test compat/NAME.
 function(muir_assign_tier name)
-  foreach(list deep schedule undisturbed two_processors)
+  foreach(list deep schedule undisturbed one_processor two_processors)
     muir_is_listed(is_${list} ${name} ${list})
     if(is_${list})
       set_property(TEST compat/${name} APPEND PROPERTY LABELS ${list})
@@ -35,6 +44,8 @@ function(muir_assign_tier name)
   if(is_schedule OR is_undisturbed)
     set_tests_properties(compat/${name} PROPERTIES RUN_SERIAL ON)
   elseif(is_two_processors)
+    set_tests_properties(compat/${name} PROPERTIES PROCESSORS 4)
+  elseif(is_one_processor)
     set_tests_properties(compat/${name} PROPERTIES PROCESSORS 2)
   endif()
 endfunction()
