@@ -1,0 +1,46 @@
+#pragma once
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "compat-tests/faults/simulation/clients/cluster_client.h"
+
+namespace muir::simulation {
+
+// Describes the cluster to a workload.  It outlives the workload.
+struct WorkloadContext {
+  std::vector<server::NodeAddress> bootstrap;       // Without authentication: the brokers, or a proxy.
+  std::vector<server::NodeAddress> sasl_bootstrap;  // The listener SASL of the brokers, which has no TLS.
+  bool is_stopping = false;                         // The faults have ended, and run() has to return.
+};
+
+// An application that uses the cluster, and checks the promises that it relies on.  It reports by violation().
+// Its threads take turns only where they block, so they need no locks.
+class Workload {
+ public:
+  virtual ~Workload() = default;
+
+  // Adds the settings that this workload needs on every node.  Called before the nodes start.
+  virtual void configure(Settings& /*nodes*/) {}
+  // Creates its topics, in a healthy cluster.
+  virtual void prepare() = 0;
+  // Works during the faults, until the context is stopping.
+  virtual void run() = 0;
+  // Checks the healed cluster: it makes progress, and its state agrees with all responses.  Returns a short summary,
+  // such as "records=120".
+  virtual std::string verify() = 0;
+};
+
+using WorkloadPtr = std::unique_ptr<Workload>;
+
+WorkloadPtr idempotent_producers(const WorkloadContext& context, Random random);
+WorkloadPtr transactions(const WorkloadContext& context, Random random);
+WorkloadPtr compaction_and_retention(const WorkloadContext& context, Random random);
+WorkloadPtr tenants(const WorkloadContext& context, Random random);
+WorkloadPtr consumer_groups(const WorkloadContext& context, Random random);  // Classic, KIP-848, or both in one group.
+WorkloadPtr share_groups(const WorkloadContext& context, Random random);
+WorkloadPtr streams_groups(const WorkloadContext& context, Random random);
+WorkloadPtr administration(const WorkloadContext& context, Random random);
+
+}  // namespace muir::simulation
