@@ -35,8 +35,10 @@ class ClusterClient {
   // Empties the cache and sleeps for 50 to 250 ms.  Call it after an error.
   void back_off();
 
-  // Creates a topic with up to three replicas, and waits until its partitions have leaders.  Needs a healthy cluster.
+  // Creates a topic with the default number of replicas, and waits for its leaders.  Needs a healthy cluster.
   void create_topic(const std::string& name, std::int32_t partitions, const Settings& settings = {});
+  // Sends CreateTopics once.  Returns whether the topic exists.
+  bool try_create_topic(const std::string& name, std::int32_t partitions, const Settings& settings = {});
 
   // Repeats `attempt`, with back_off(), until it returns true.  After 90 s that is the violation "no progress".
   void insist(std::string_view purpose, const std::function<bool()>& attempt);
@@ -44,7 +46,21 @@ class ClusterClient {
   Random& random() { return random_; }
 
  private:
+  struct CachedTopic {
+    std::optional<Uuid> id;
+    std::map<std::int32_t, Connection*> leaders;
+  };
+
+  Connection& connection_to(std::string_view host, std::int32_t port);
+  void load_topic(const std::string& topic);
+  Connection* find_coordinator(CoordinatorType type, const std::string& key);
+
+  std::vector<server::NodeAddress> bootstrap_;
   Random random_;
+  std::optional<Login> login_;
+  std::map<std::string, Connection> connections_;  // By address.
+  std::map<std::string, CachedTopic> topics_;
+  std::map<std::pair<CoordinatorType, std::string>, Connection*> coordinators_;
 };
 
 }  // namespace muir::simulation

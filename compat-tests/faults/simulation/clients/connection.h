@@ -15,7 +15,7 @@ namespace muir::simulation {
 
 using namespace std::chrono_literals;
 
-// The credentials of SASL.
+// The credentials of SASL/PLAIN.
 struct Login {
   std::string user;
   std::string password;
@@ -41,7 +41,16 @@ class Connection {
   void close() { socket_ = OwnedFd(); }
 
  private:
+  using Deadline = std::chrono::steady_clock::time_point;
+
   bool exchange(const server::MessagePair& messages, std::int16_t version, Duration timeout);
+  bool connect(Deadline deadline);
+  bool authenticate(Deadline deadline);
+  bool round_trip(const server::MessagePair& messages, std::int16_t version, Deadline deadline, OwnedBytes& frame);
+  void decode_frame(const server::MessagePair& messages, std::int16_t version, ByteView frame) const;
+  bool send_all(ByteView bytes, Deadline deadline) const;
+  bool receive_all(MutableByteView bytes, Deadline deadline) const;
+  bool wait_for(short events, Deadline deadline) const;
 
   server::NodeAddress address_;
   std::optional<Login> login_;

@@ -9,10 +9,13 @@
 
 namespace muir::simulation {
 
+// An empty key or value stands for null.
 struct Record {
   std::int64_t offset = -1;
   std::string key;
   std::string value;
+  std::int64_t timestamp = -1;
+  std::int32_t leader_epoch = -1;
 };
 
 // Sends one record with acks=all and without a producer id, once.  Returns its offset if it was acknowledged.
