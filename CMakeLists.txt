@@ -201,7 +201,7 @@ muir_runs_rarely(server/config server/config/container server/config/documentati
                  server/admin/http server/admin/metrics server/admin/console server/process server/process/migration
                  server/cli/command_line server/cli/commands server/cli/dump server/runtime/http server/handlers/tenant
                  server/broker/cluster server/kraft/channel)
-# Tests link other objects in place of these: the mutants, and the simulation's socket_poll.cc.
+# The mutants are linked in place of these.
 muir_compiled_alone(
   server/coordinator/host/marker_writer.cc
   server/coordinator/host/state_machine_partition.cc
@@ -210,7 +210,6 @@ muir_compiled_alone(
   server/kraft/quorum/metadata_replay.cc
   server/metadata/partition_registration.cc
   server/replica/partitions/partition_reader.cc
-  server/runtime/socket_poll.cc
   storage/log/log.cc
   storage/log/log_appender.cc
   storage/log/log_loader.cc
@@ -228,6 +227,9 @@ muir_compiled_alone(server/coordinator/group/topics_hash.cc server/net/idle_conn
 add_executable(muir server/cli/main.cc)
 target_link_libraries(muir PRIVATE server_cli)
 include(cmake/package/package.cmake)
+if(MUIR_TESTS)
+  add_subdirectory(compat-tests/faults/simulation)
+endif()
 if(MUIR_CLIENT_TESTS)
   add_subdirectory(compat-tests/bench/floor)
   add_subdirectory(compat-tests)

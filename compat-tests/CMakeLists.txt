@@ -145,14 +145,7 @@ foreach(name ${scripts})
   set_tests_properties(compat/cluster/${name} PROPERTIES SKIP_RETURN_CODE 77)
 endforeach()
 muir_compat_test(cluster/security 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/faults/cluster/secure_cluster_test.py)
-# Whole nodes on a simulated clock, network and disk.  `cluster_simulation 0 99999` is the long form.
-file(GLOB simulation CONFIGURE_DEPENDS faults/simulation/*.cc)
-add_library(simulation OBJECT ${simulation})
-target_link_libraries(simulation PUBLIC server_kraft_controller_testing server_replica_partitions_testing
-                      server_kraft_quorum_testing)
-add_executable(cluster_simulation)
-target_link_libraries(cluster_simulation PRIVATE simulation)
-muir_compat_test(simulation 600 ${CMAKE_COMMAND} -E env $<TARGET_FILE:cluster_simulation> 0 999)
+muir_compat_test(simulation 1800 ${CMAKE_COMMAND} -E env $<TARGET_FILE:cluster_simulation> 0 200)
 # The same with a deliberate bug in one source, whose object is linked instead of that in the library.
 set(MUTANTS ${CMAKE_CURRENT_SOURCE_DIR}/faults/simulation/mutants.py)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${MUTANTS})
@@ -263,7 +256,7 @@ muir_compat_test(oauth 240 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/sec
 muir_compat_test(oauth-keys 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/security/oauth_keys_test.py)
 
 muir_unoptimized(librdkafka_test every_version_test golden_samples golden_schemas differential trace_player trace_recorder)
-muir_lightly_optimized(large_requests_test simulation compat_load)
+muir_lightly_optimized(large_requests_test compat_load)
 
 add_subdirectory(tenants/encryption)
 add_subdirectory(operations/console)

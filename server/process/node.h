@@ -50,6 +50,9 @@ class Node {
   // For an upgrade in place, which passes their sockets.
   NodeListeners& listeners() { return listeners_; }
 
+  // Returns null until start() has opened the node.
+  const Services* services() const { return services_.get(); }
+
   // Returns the bound ports, with that of the admin listener.
   std::vector<std::uint16_t> ports() const;
 

@@ -88,6 +88,7 @@ int start_and_serve(const BrokerArguments& arguments, InPlaceUpgrade& upgrade) {
   prepare_to_serve(signals);
   const BrokerConfig shown = *config;
   Node node(std::move(*config), std::move(*directories));
+  if (arguments.on_created) arguments.on_created(node);
   std::atomic<bool> has_failed{false};
   node.on_fatal([&has_failed] {
     has_failed = true;

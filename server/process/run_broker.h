@@ -1,13 +1,18 @@
 #pragma once
 
+#include <functional>
+
 #include "server/process/configuration_file.h"
 
 namespace muir::server {
 
+class Node;
+
 struct BrokerArguments {
   ConfigurationSource source;
-  bool format_if_needed = false;             // Implied by the embedded default.
-  std::optional<std::string> check_upgrade;  // If set, no broker starts: see upgrade_check.h.
+  bool format_if_needed = false;                // Implied by the embedded default.
+  std::optional<std::string> check_upgrade;     // If set, no broker starts: see upgrade_check.h.
+  std::function<void(const Node&)> on_created;  // Optional.  Lets a caller observe the node from before its start.
 };
 
 // `muir broker [FILE] [--env-config IMAGE] [--override key=value ...] [--format-if-needed]`: reads the configuration,

@@ -4,16 +4,14 @@
 
 #include "server/request/response_shares.h"
 #include "server/tenancy/tenant/tenant.h"
+#include "wire/base/process_singleton.h"
 
 namespace muir::server {
 namespace {
 
 constexpr std::size_t kResponseToRequestLimit = 4;
 
-ResponseShares& shares_of_process() {
-  static ResponseShares shares;
-  return shares;
-}
+ResponseShares& shares_of_process() { return process_singleton<ResponseShares>(); }
 
 // The name of a tenant has no colon, and that of a principal has one.
 std::string owner_of(const Session& session) {

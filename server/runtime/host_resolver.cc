@@ -12,6 +12,7 @@
 
 #include "server/runtime/host_lookup.h"
 #include "server/runtime/printed_address.h"
+#include "wire/base/process_singleton.h"
 
 namespace muir::server {
 namespace {
@@ -131,8 +132,10 @@ HostResolver::HostResolver(LookUp look_up, Settings settings)
     : names_(std::make_shared<Names>(std::move(look_up), settings)) {}
 
 HostResolver& HostResolver::of_process() {
-  static HostResolver resolver(try_addresses_of, Settings{});
-  return resolver;
+  struct SystemResolver {
+    HostResolver resolver{try_addresses_of, Settings{}};
+  };
+  return process_singleton<SystemResolver>().resolver;
 }
 
 Task<ResolvedHost> HostResolver::resolve(std::string host, Pool& pool, milliseconds timeout, const bool* is_aborted) {

@@ -1,5 +1,4 @@
-// The functions of socket_poll.h that deal with one socket.  They are not in socket_poll.cc, because the simulation
-// replaces that file.
+// The functions of socket_poll.h that deal with one socket.
 #include <utility>
 
 #include <sys/epoll.h>

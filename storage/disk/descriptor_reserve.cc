@@ -8,6 +8,8 @@
 #include <sys/eventfd.h>
 #include <unistd.h>
 
+#include "wire/base/process_singleton.h"
+
 namespace muir::storage {
 namespace {
 
@@ -21,10 +23,7 @@ struct Reserve {
   SteadyClock::time_point waits_until = SteadyClock::time_point::max();
 };
 
-Reserve& reserve() {
-  static Reserve instance;
-  return instance;
-}
+Reserve& reserve() { return process_singleton<Reserve>(); }
 
 }  // namespace
 

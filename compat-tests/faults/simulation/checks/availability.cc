@@ -1,0 +1,76 @@
+#include "compat-tests/faults/simulation/checks/availability.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "compat-tests/faults/simulation/clients/records.h"
+#include "compat-tests/faults/simulation/system/journal.h"
+
+namespace muir::simulation {
+namespace {
+
+constexpr Duration kProbeInterval = 500ms;
+// The time to elect another controller, which begins all sessions again, and for a follower to find the new leader.
+constexpr Duration kFailoverGrace = 8s;
+
+bool was_healthy_since(const Node& node, Time time) {
+  return node.harms == 0 && node.is_recovered && node.last_harm < time;
+}
+
+bool had_working_quorum_since(const Cluster& cluster, Time time) {
+  const auto healthy = std::ranges::count_if(
+      cluster.nodes, [&](const Node& node) { return node.is_controller() && was_healthy_since(node, time); });
+  return cluster.partial_failures == 0 && cluster.last_partial_failure < time &&
+         2 * healthy > cluster.layout.controllers;
+}
+
+}  // namespace
+
+void check_fencing(Cluster& cluster, const server::MetadataImage& next) {
+  const Time since = now() - cluster.layout.session - kFailoverGrace;
+  for (const auto& [id, broker] : next.cluster.brokers()) {
+    const server::BrokerRegistration* const before = cluster.image->cluster.broker(id);
+    if (before == nullptr || before->is_fenced || !broker->is_fenced) continue;
+    Node& node = cluster.node(id);
+    if (was_healthy_since(node, since) && had_working_quorum_since(cluster, since))
+      violation("healthy broker was fenced", node.process().name());
+    node.is_recovered = false;
+  }
+}
+
+void AvailabilityProbe::start(Random random) {
+  ClusterClient(cluster_.broker_addresses(), random).create_topic(kProbedTopic, kPartitions);
+  waiting_since_.fill(now());
+  for (std::int32_t partition = 0; partition < kPartitions; ++partition) {
+    for (const NodeId broker : registration(partition).replicas)
+      this_process().start_thread([this, partition, broker] { probe(partition, broker); });
+    this_process().start_thread([this, partition] {
+      for (;; sleep_for(kProbeInterval)) judge(partition);
+    });
+  }
+}
+
+const server::PartitionRegistration& AvailabilityProbe::registration(std::int32_t partition) const {
+  return *cluster_.image->topics.find(server::StoredTopicView{kProbedTopic})->partition(PartitionId{partition});
+}
+
+void AvailabilityProbe::probe(std::int32_t partition, NodeId broker) {
+  Connection connection({Layout::host_of(broker.value), kClientPort});
+  for (;; sleep_for(kProbeInterval))
+    if (registration(partition).leader == broker && produce_once(connection, kProbedTopic, partition, "probe", 2s))
+      waiting_since_[static_cast<std::size_t>(partition)] = now();
+}
+
+void AvailabilityProbe::judge(std::int32_t partition) {
+  const Time since = now() - cluster_.layout.session - kFailoverGrace;
+  const auto healthy = std::ranges::count_if(
+      registration(partition).replicas, [&](NodeId broker) { return was_healthy_since(cluster_.node(broker), since); });
+  if (healthy < 2 || !had_working_quorum_since(cluster_, since) || cluster_.last_fault > since) return;
+  const Time last = waiting_since_[static_cast<std::size_t>(partition)];
+  if (last < since)
+    violation("partition is unavailable",
+              fmt::format("{}-{} has acknowledged nothing since {:.1f}", kProbedTopic, partition, in_seconds(last)));
+}
+
+}  // namespace muir::simulation

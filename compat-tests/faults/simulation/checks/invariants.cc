@@ -1,0 +1,153 @@
+#include "compat-tests/faults/simulation/checks/invariants.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "compat-tests/faults/simulation/checks/availability.h"
+#include "compat-tests/faults/simulation/system/journal.h"
+#include "compat-tests/faults/simulation/system/network.h"
+#include "server/broker/services/broker_services.h"
+#include "server/kraft/quorum/quorum_state_file.h"
+#include "server/process/node.h"
+
+namespace muir::simulation {
+namespace {
+
+constexpr std::size_t kRecentImages = 64;
+
+TopicPartition key_of(const server::Partition& partition) {
+  return {partition.id().key.topic_id, partition.id().key.partition};
+}
+
+std::string describe(const server::Partition& partition) {
+  return fmt::format("{} on {} in leader epoch {}", partition.id().to_string(), this_process().name(),
+                     partition.state().leader_epoch().value);
+}
+
+std::optional<Epoch> epoch_before(const storage::Log& log, Offset end) {
+  return end > log.log_start_offset() ? log.leader_epochs().epoch_for_offset(Offset{end.value - 1}) : std::nullopt;
+}
+
+// Returns whether the machine would still know of this epoch after a power cut.
+bool has_stored_epoch(const Machine& machine, const std::string& disk, Epoch epoch) {
+  const InodePtr file =
+      machine.disks.contains(disk) ? machine.disks.at(disk)->find("__cluster_metadata-0/quorum-state") : nullptr;
+  if (!file) return false;
+  const auto election = server::parse_quorum_state(file->contents.stored());
+  return election && election->epoch >= epoch;
+}
+
+std::string list_nodes(const server::Replicas& replicas) {
+  std::string text;
+  for (const NodeId replica : replicas) text += (text.empty() ? "" : ",") + std::to_string(replica.value);
+  return text;
+}
+
+void note_partition_changes(const server::MetadataImage& before, const server::MetadataImage& after) {
+  for (const auto& [id, topic] : after.topics.by_id()) {
+    for (const auto& [index, partition] : topic->partitions) {
+      const auto* const former = before.topics.find(id, index);
+      if (former != nullptr && former->partition_epoch == partition->partition_epoch) continue;
+      note(fmt::format("committed at {}: {}-{} leader={} leader_epoch={} replicas={} isr={} elr={}",
+                       after.last_offset.value, topic->name.name, index.value, partition->leader.value,
+                       partition->leader_epoch.value, list_nodes(partition->replicas), list_nodes(partition->isr),
+                       list_nodes(partition->elr)));
+    }
+  }
+}
+
+}  // namespace
+
+void Invariants::check(Node& node, Incarnation& incarnation) {
+  server::Shard* const shard = server::Shard::current();
+  const server::Services* const services = incarnation.product != nullptr ? incarnation.product->services() : nullptr;
+  if (shard == nullptr || services == nullptr) return;
+  Incarnation::ShardState& state = incarnation.shards[shard->id().value];
+  state.tasks = shard->tasks().size();
+  state.timers = shard->timers().size();
+  const auto& kraft = services->get<server::NodeServices>();
+  if (shard == &kraft.controller_shard) {
+    incarnation.directory_id = kraft.quorum.local_key().directory_id;
+    if (kraft.quorum.is_leader()) check_controller(node, kraft.quorum);
+    const server::MetadataImagePtr image = kraft.publisher.latest().run_inline();
+    if (std::exchange(incarnation.metadata_offset, image->last_offset) != image->last_offset) check_image(image);
+    return;
+  }
+  if (shard == services->shards.front()) incarnation.published_offset = services->metadata.image()->last_offset;
+  if (!node.is_broker() || shard->id().value >= services->shards.size()) return;
+  const server::ShardReplicas& replicas = services->get<server::BrokerServices>().replicas.on(shard->id().value);
+  const std::uint64_t version = replicas.moves() + static_cast<std::uint64_t>(cluster_.image->last_offset.value);
+  if (std::exchange(state.version_checked, version) == version) return;
+  for (const auto& partition : replicas.all()) {
+    if (partition->is_stopped()) continue;
+    if (partition->state().is_leader()) check_leader(incarnation, *partition);
+    if (&incarnation == &node.incarnation()) check_replica(node, *partition);
+  }
+}
+
+void Invariants::check_controller(Node& node, const server::MetadataQuorum& quorum) {
+  const Epoch epoch = quorum.epoch();
+  const auto [known, is_new] = controllers_.emplace(epoch, node.id());
+  const auto who = [&] { return fmt::format("{} in epoch {}", this_process().name(), epoch.value); };
+  if (known->second != node.id())
+    violation("two controllers", fmt::format("node {} and {}", known->second.value, who()));
+  if (std::next(known) != controllers_.end()) return;
+  cluster_.active_controller = node.id();
+  cluster_.are_voters_committed = quorum.has_committed_epoch() && quorum.has_committed_voters();
+  if (cluster_.voters != quorum.voters()) cluster_.voters = quorum.voters();
+  if (!is_new) return;
+  note_in_timeline("the active controller is " + who());
+  if (quorum.log_end_offset() <= cluster_.image->last_offset) violation("committed metadata is lost", who());
+  const auto stored = std::ranges::count_if(network().machines(), [&](const Machine& machine) {
+    return has_stored_epoch(machine, cluster_.layout.metadata_disk, epoch);
+  });
+  if (static_cast<std::size_t>(stored) < quorum.voters().majority()) violation("votes are not on the disks", who());
+}
+
+void Invariants::check_image(const server::MetadataImagePtr& image) {
+  const auto [known, is_new] = recent_images_.emplace(image->last_offset, image);
+  if (!is_new && (known->second->last_epoch != image->last_epoch || !known->second->is_same_cluster(*image)))
+    violation("metadata differs", fmt::format("{} at offset {}", this_process().name(), image->last_offset.value));
+  if (recent_images_.size() > kRecentImages) recent_images_.erase(recent_images_.begin());
+  if (image->last_offset <= cluster_.image->last_offset) return;
+  note_partition_changes(*cluster_.image, *image);
+  check_fencing(cluster_, *image);
+  cluster_.image = image;
+}
+
+void Invariants::check_leader(const Incarnation& incarnation, const server::Partition& partition) {
+  const storage::PartitionState& state = partition.state();
+  const Offset high_watermark = state.high_watermark();
+  Leadership& leadership =
+      leaderships_.try_emplace({key_of(partition), state.leader_epoch()}, Leadership{&incarnation}).first->second;
+  if (leadership.leader != &incarnation)
+    violation("two leaders", fmt::format("{}, and {}", describe(partition), leadership.leader->process->name()));
+  if (high_watermark < std::exchange(leadership.high_watermark, high_watermark))
+    violation("high watermark moved back", fmt::format("{}, to {}", describe(partition), high_watermark.value));
+  CommittedEnd& committed = committed_[key_of(partition)];
+  committed.was_compacted = committed.was_compacted || partition.log().config().cleanup_compact;
+  if (high_watermark <= committed.offset) return;
+  committed = {high_watermark, epoch_before(partition.log(), high_watermark), state.partition_epoch(),
+               committed.was_compacted};
+}
+
+// Each member of the ISR has all committed records.
+void Invariants::check_replica(const Node& node, const server::Partition& partition) {
+  const TopicPartition key = key_of(partition);
+  const CommittedEnd& committed = committed_[key];
+  const auto* const registration = cluster_.image->topics.find(key.first, key.second);
+  if (registration == nullptr || registration->partition_epoch < committed.partition_epoch) return;
+  if (!server::contains(registration->isr, node.id()) || partition.log().is_offline()) return;
+  const Offset end = partition.log().log_end_offset();
+  if (end < committed.offset)
+    violation("in-sync replica lacks records", fmt::format("{} ends at {}, and {} is committed", describe(partition),
+                                                           end.value, committed.offset.value));
+  const std::optional<Epoch> epoch = epoch_before(partition.log(), committed.offset);
+  if (epoch && committed.epoch_of_last_record && epoch != committed.epoch_of_last_record)
+    violation("in-sync replica has other records",
+              fmt::format("{}, before {}", describe(partition), committed.offset.value));
+}
+
+}  // namespace muir::simulation

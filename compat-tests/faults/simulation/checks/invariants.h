@@ -1,0 +1,55 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <utility>
+
+#include "compat-tests/faults/simulation/cluster/cluster.h"
+
+namespace muir::server {
+class MetadataQuorum;
+class Partition;
+}  // namespace muir::server
+
+namespace muir::simulation {
+
+// The highest high watermark that any leader of a partition has had.
+struct CommittedEnd {
+  Offset offset{0};
+  std::optional<Epoch> epoch_of_last_record;
+  std::int32_t partition_epoch = 0;  // That leader's, at that time.
+  bool was_compacted = false;
+};
+
+using TopicPartition = std::pair<Uuid, PartitionId>;
+using CommittedEnds = std::map<TopicPartition, CommittedEnd>;
+
+// Looks into a node after each turn of one of its shards, and checks what must always hold.
+class Invariants {
+ public:
+  explicit Invariants(Cluster& cluster) : cluster_(cluster) {}
+
+  // Runs on the shard.  It does not block, and changes nothing in the node.
+  void check(Node& node, Incarnation& incarnation);
+
+  const CommittedEnds& committed() const { return committed_; }
+
+ private:
+  struct Leadership {
+    const Incarnation* leader = nullptr;
+    Offset high_watermark{0};
+  };
+
+  void check_controller(Node& node, const server::MetadataQuorum& quorum);
+  void check_image(const server::MetadataImagePtr& image);
+  void check_leader(const Incarnation& incarnation, const server::Partition& partition);
+  void check_replica(const Node& node, const server::Partition& partition);
+
+  Cluster& cluster_;
+  std::map<Epoch, NodeId> controllers_;
+  std::map<Offset, server::MetadataImagePtr> recent_images_;
+  std::map<std::pair<TopicPartition, Epoch>, Leadership> leaderships_;
+  CommittedEnds committed_;
+};
+
+}  // namespace muir::simulation

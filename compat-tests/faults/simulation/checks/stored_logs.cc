@@ -1,0 +1,77 @@
+#include "compat-tests/faults/simulation/checks/stored_logs.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "compat-tests/faults/simulation/system/journal.h"
+#include "wire/record/batch.h"
+
+namespace muir::simulation {
+namespace {
+
+// Compares the replicas of one partition.
+class ReplicaComparison {
+ public:
+  ReplicaComparison(const Cluster& cluster, std::string partition, CommittedEnd committed)
+      : cluster_(cluster), partition_(std::move(partition)), committed_(committed) {}
+
+  void add(const Machine& machine) {
+    where_ = fmt::format("{} on {}", partition_, machine.name);
+    std::vector<InodePtr> directories;
+    for (const auto& [name, disk] : machine.disks)
+      if (InodePtr directory = disk->find(partition_)) directories.push_back(std::move(directory));
+    if (directories.size() != 1) fail(fmt::format("is on {} disks", directories.size()));
+    std::optional<Offset> end;
+    for (const auto& [name, file] : directories.front()->entries) {
+      if (!name.ends_with(".log")) continue;
+      if (std::ranges::count(cluster_.damaged_files, file) > 0) return;  // Only a reader causes a repair.
+      const Offset base{std::stoll(name)};
+      if (end) expect_next(*end, base);
+      end = read_segment(base, as_bytes(file->contents.stored()));
+    }
+    if (end.value_or(Offset{0}) < committed_.offset)
+      fail(fmt::format("ends before the committed {}", committed_.offset.value));
+  }
+
+ private:
+  Offset read_segment(Offset end, ByteView bytes) {
+    while (!bytes.empty()) {
+      const auto batch = wire::BatchView::parse(bytes);
+      if (!batch || !batch->crc_is_valid()) fail(fmt::format("is damaged at offset {}", end.value));
+      expect_next(end, batch->base_offset());
+      end = batch->end_offset();
+      const std::pair identity(batch->leader_epoch(), committed_.was_compacted ? 0 : batch->crc());
+      if (end <= committed_.offset && batches_.emplace(end, identity).first->second != identity)
+        fail(fmt::format("has another batch at offset {}", batch->base_offset().value));
+      bytes = bytes.subspan(batch->size_bytes());
+    }
+    return end;
+  }
+
+  void expect_next(Offset end, Offset next) const {
+    if (next < end || (next > end && !committed_.was_compacted))
+      fail(fmt::format("continues at offset {} instead of {}", next.value, end.value));
+  }
+
+  [[noreturn]] void fail(const std::string& what) const { violation("stored log is wrong", where_ + " " + what); }
+
+  const Cluster& cluster_;
+  const std::string partition_;
+  const CommittedEnd committed_;
+  std::string where_;
+  std::map<Offset, std::pair<Epoch, std::uint32_t>> batches_;
+};
+
+}  // namespace
+
+void compare_stored_logs(Cluster& cluster, const CommittedEnds& committed) {
+  for (const auto& [key, end] : committed) {
+    const server::TopicImage* const topic = cluster.image->topics.find(key.first);
+    if (topic == nullptr || end.offset == Offset{0}) continue;
+    ReplicaComparison comparison(cluster, fmt::format("{}-{}", topic->name.name, key.second.value), end);
+    for (const NodeId replica : topic->partition(key.second)->replicas) comparison.add(cluster.node(replica).machine());
+  }
+}
+
+}  // namespace muir::simulation

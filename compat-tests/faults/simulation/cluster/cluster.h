@@ -1,0 +1,62 @@
+#pragma once
+
+#include <deque>
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "compat-tests/faults/simulation/cluster/node.h"
+#include "server/metadata/metadata_image.h"
+#include "storage/raft/voter_set.h"
+
+namespace muir::simulation {
+
+// The nodes of one simulation, and the newest state that any of them knows to be committed.
+class Cluster {
+ public:
+  explicit Cluster(Layout drawn) : layout(std::move(drawn)) {}
+
+  // Formats and starts all nodes, and the proxy.  `check` runs after each turn of each shard.
+  void start(const Random& random, const Node::TurnCheck& check);
+  // Stops all processes for good.  It is a violation if one does not end.
+  void stop();
+
+  // Waits until all nodes run, vote and are in sync.  It is a violation if that takes too long.
+  void wait_until_whole();
+  // Marks the nodes as recovered that have no fault and are in sync.
+  void note_recoveries();
+
+  Node& node(NodeId id) { return nodes[static_cast<std::size_t>(id.value - 1)]; }
+  std::vector<server::NodeAddress> broker_addresses(std::uint16_t port = kClientPort) const;
+  std::vector<server::NodeAddress> bootstrap_of_applications() const;
+
+  Layout layout;
+  std::deque<Node> nodes;
+
+  // The invariants keep these up to date.
+  server::MetadataImagePtr image = std::make_shared<server::MetadataImage>();
+  storage::VoterSet voters;  // Of the newest leader.
+  bool are_voters_committed = false;
+  NodeId active_controller = kNoNode;
+
+  // The state of faults.
+  int partial_failures = 0;  // Faults that leave a node half working, so that no bound is promised.
+  Time last_partial_failure = -1h;
+  Time last_fault = -1h;  // When one began or ended.
+  bool is_changing_voters = false;
+  bool is_healing = false;
+  std::vector<InodePtr> damaged_files;
+
+ private:
+  void start_proxy();
+  // Returns what a node still lacks, or nothing.
+  std::optional<std::string> shortcoming(Node& node) const;
+
+  Process* proxy_ = nullptr;
+};
+
+// Polls until the condition holds, and returns false at the deadline.
+bool wait_until(const std::function<bool()>& condition, Time deadline = kNever, Duration interval = 100ms);
+
+}  // namespace muir::simulation

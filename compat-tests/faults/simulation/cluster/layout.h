@@ -1,0 +1,44 @@
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "compat-tests/faults/simulation/clients/cluster_client.h"
+
+namespace muir::simulation {
+
+inline constexpr std::uint16_t kClientPort = 9092;
+inline constexpr std::uint16_t kControllerPort = 9093;
+inline constexpr std::uint16_t kSaslPort = 9094;
+inline constexpr std::uint16_t kProxyPort = 19092;
+inline constexpr const char* kClusterId = "c2ltdWxhdGVkLWNsdXN0ZQ";
+
+// The nodes and the settings of one seed's cluster.
+struct Layout {
+  static Layout draw(Random random);
+
+  // Nodes are numbered from 1.  The brokers come first, and the controllers last.  Those in between have both roles.
+  bool is_broker(int node) const { return node <= brokers; }
+  bool is_controller(int node) const { return node > nodes - controllers; }
+  static std::string host_of(int node) { return "node-" + std::to_string(node); }
+
+  Settings settings_of(int node) const;
+  // Returns the value of `muir format --initial-controllers`.
+  std::string initial_controllers() const;
+  std::string describe() const;
+
+  int nodes = 3;
+  int brokers = 3;
+  int controllers = 3;
+  bool has_dynamic_quorum = false;
+  bool has_proxy = false;
+  bool syncs_every_record = false;
+  std::vector<std::string> data_disks;  // The log directory on the disk NAME is /NAME.
+  std::string metadata_disk;
+  std::chrono::milliseconds session{};
+  Settings common;  // For all nodes.
+};
+
+}  // namespace muir::simulation

@@ -1,0 +1,63 @@
+#pragma once
+
+#include <functional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "compat-tests/faults/simulation/cluster/cluster.h"
+
+namespace muir::simulation {
+
+// One fault or operation while it runs, on a thread of its own.  Its destructor undoes what it has done.
+class Fault {
+ public:
+  Fault(Cluster& target, Random numbers, std::string title)
+      : cluster(target), random(numbers), title_(std::move(title)) {}
+  Fault(const Fault&) = delete;
+  Fault& operator=(const Fault&) = delete;
+  ~Fault();
+
+  // The active controller is chosen more often than other nodes.
+  Node& pick_node();
+  Node& pick_broker();
+  Node& pick_other_than(const Node& node);
+
+  // Writes the beginning into the timeline.
+  void begin(std::string_view details);
+  // Waits for a random time between milliseconds and several sessions, or until the cluster heals.
+  void last();
+
+  // These hold until the fault ends.
+  void raise(int& count);
+  void harm(Node& node);  // The node need not work.
+  void suspend_bounds();  // Other nodes may suffer too, because they cannot tell which node has failed.
+  void at_end(std::function<void()> undo) { undos_.push_back(std::move(undo)); }
+
+  // Records are not synced, and the controller trusts no replica that has crashed.  So the manual promises that they
+  // survive any number of crashes, or one loss without another crash.  These return false if the fault would exceed
+  // that, and else harm the node.
+  bool try_crash(Node& node);
+  bool try_loss(Node& node);
+
+  Cluster& cluster;
+  Random random;
+
+ private:
+  const std::string title_;
+  std::vector<std::function<void()>> undos_;
+  bool has_begun_ = false;
+};
+
+struct FaultKind {
+  std::string_view name;
+  void (*run)(Fault&);
+};
+
+std::vector<FaultKind> process_faults();
+std::vector<FaultKind> network_faults();
+std::vector<FaultKind> disk_faults();
+std::vector<FaultKind> operations();
+
+}  // namespace muir::simulation

@@ -1,0 +1,54 @@
+#include "compat-tests/faults/simulation/faults/schedule.h"
+
+#include <set>
+
+#include <fmt/format.h>
+
+#include "compat-tests/faults/simulation/system/journal.h"
+
+namespace muir::simulation {
+namespace {
+
+constexpr Duration kHealingMax = 120s;
+
+std::vector<FaultKind> draw_kinds(Random& random) {
+  const std::vector<FaultKind> families[] = {process_faults(), network_faults(), disk_faults(), operations()};
+  std::vector<FaultKind> kinds;
+  for (int left = random.between(2, 7); left > 0; --left) kinds.push_back(random.pick(families[random.below(4)]));
+  return kinds;
+}
+
+}  // namespace
+
+Schedule Schedule::draw(Random random) {
+  const std::vector<FaultKind> kinds = draw_kinds(random);
+  Schedule schedule{.length = random.between(25s, 45s)};
+  const Duration gap_max = random.one_of({3s, 6s, 6s, 12s, 30s});
+  for (Duration after = random.between(0s, 4s); after < schedule.length;) {
+    const FaultKind kind = random.pick(kinds);
+    schedule.entries.push_back({static_cast<int>(schedule.entries.size()) + 1, after, kind, Random(random.next())});
+    const Duration longest = random.one_of<Duration>({10ms, 300ms, gap_max, gap_max, gap_max, gap_max});
+    after += random.between(0s, longest);
+  }
+  return schedule;
+}
+
+void Schedule::run(Cluster& cluster) const {
+  std::set<std::string> unfinished;
+  for (const Entry& entry : entries) {
+    const std::string title = *unfinished.insert(fmt::format("fault {}, {}", entry.number, entry.kind.name)).first;
+    this_process().start_thread([&, title] {
+      sleep_for(entry.after);
+      Fault fault(cluster, entry.random, title);
+      entry.kind.run(fault);
+      unfinished.erase(title);
+    });
+  }
+  sleep_for(length);
+  note_in_timeline("healing");
+  cluster.is_healing = true;
+  if (!wait_until([&] { return unfinished.empty(); }, now() + kHealingMax))
+    violation("operation hangs", *unfinished.begin());
+}
+
+}  // namespace muir::simulation

@@ -1,0 +1,29 @@
+#pragma once
+
+#include <vector>
+
+#include "compat-tests/faults/simulation/faults/fault.h"
+
+namespace muir::simulation {
+
+// The faults of one seed.  Each has its own random numbers, so leaving one out does not change the others.
+struct Schedule {
+  struct Entry {
+    int number;
+    Duration after;  // From the beginning of the schedule.
+    FaultKind kind;
+    Random random;
+  };
+
+  // Chooses a few kinds of fault, and draws only from these.  That tries their combinations more often than one mix
+  // of all kinds would.
+  static Schedule draw(Random random);
+
+  // Returns when all faults have ended.
+  void run(Cluster& cluster) const;
+
+  std::vector<Entry> entries;
+  Duration length{};
+};
+
+}  // namespace muir::simulation
