@@ -37,7 +37,7 @@ const SettingChoice kSettingChoices[] = {
     {"log.initial.task.delay.ms", {nullptr, "0", "0"}},
     {"log.segment.delete.delay.ms", {nullptr, "0", "2000"}},
     {"log.cleaner.backoff.ms", {nullptr, "2000"}},
-    {"log.cleaner.dedupe.buffer.size", {"1048576"}},
+    {"log.cleaner.dedupe.buffer.size", {"2000000"}},
     {"metadata.log.max.record.bytes.between.snapshots", {nullptr, "1000", "3000"}},
     {"metadata.max.retention.bytes", {nullptr, "1", "5000"}},
     {"metadata.max.idle.interval.ms", {nullptr, nullptr, "0"}},

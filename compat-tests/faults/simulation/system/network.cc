@@ -17,7 +17,7 @@ Network& network() {
 Machine& Network::add_machine(const std::string& name) {
   const auto address = static_cast<std::uint32_t>(kFirstAddress + machines_.size());
   names[name] = {address};
-  return machines_.emplace_back(Machine{.name = name, .address = address});
+  return machines_.emplace_back(Machine{.name = name, .address = address, .disks = {{"", std::make_shared<Disk>()}}});
 }
 
 Machine* Network::find(std::uint32_t address) {
