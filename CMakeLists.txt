@@ -201,22 +201,6 @@ muir_runs_rarely(server/config server/config/container server/config/documentati
                  server/admin/http server/admin/metrics server/admin/console server/process server/process/migration
                  server/cli/command_line server/cli/commands server/cli/dump server/runtime/http server/handlers/tenant
                  server/broker/cluster server/kraft/channel)
-# The mutants are linked in place of these.
-muir_compiled_alone(
-  server/coordinator/host/marker_writer.cc
-  server/coordinator/host/state_machine_partition.cc
-  server/coordinator/host/transaction_marker.cc
-  server/kraft/quorum/metadata_quorum.cc
-  server/kraft/quorum/metadata_replay.cc
-  server/metadata/partition_registration.cc
-  server/replica/partitions/partition_reader.cc
-  storage/log/log.cc
-  storage/log/log_appender.cc
-  storage/log/log_loader.cc
-  storage/log/segment_recovery.cc
-  storage/raft/leader_state.cc
-  storage/replication/partition_state.cc
-  storage/replication/truncation.cc)
 # Beast, Asio and CLI11 need much memory.
 muir_compiled_alone(server/admin/http/http_parsing.cc server/cli/command_line/command_line.cc
                     server/runtime/http/http_connection.cc server/runtime/http/http_get.cc)

@@ -12,7 +12,7 @@ TESTS = "compat-tests"
 HARNESS = "harness"
 FOLDERS = {HARNESS, "bench", "clients", "faults", "install", "operations", "protocol", "proxy", "security", "storage", "tenants", "tidy"}
 # These are no packages.  Their scripts import the files beside them by name, and nothing else imports those.
-PLAIN_FOLDERS = {"bench", "tidy", "clients/ecosystem/python"}
+PLAIN_FOLDERS = {"bench", "tidy", "clients/ecosystem/python", "faults/simulation/mutants"}
 # The client repeats a request with a growing pause, and tells its observer which exchange is the last.
 MAY_POLL = {f"{HARNESS}/polling.py", f"{HARNESS}/schema_client.py"}
 # These send malformed requests, or need exact bytes or speed.  All others encode requests from the schemas.

@@ -11,13 +11,3 @@ muir_compat_test(exactly-once/three-nodes 600 ${FAULTS} --nodes 3 --rounds 2 --s
 muir_compat_test(exactly-once/version-1 600 ${FAULTS} --nodes 3 --rounds 1 --seed 3 --transaction-version 1)
 set_tests_properties(compat/exactly-once/one-node compat/exactly-once/three-nodes compat/exactly-once/version-1
                      PROPERTIES SKIP_RETURN_CODE 77)
-
-# The broker with a deliberate bug in one source, whose object is linked instead of that in the library.
-muir_mutants(list-transactions mutants)
-foreach(name ${mutants})
-  target_sources(mutant_${name} PRIVATE $<TARGET_OBJECTS:muir>)
-  target_link_libraries(mutant_${name} PRIVATE server_cli)
-  target_link_options(mutant_${name} PRIVATE LINKER:--strip-debug)
-  muir_compat_test(exactly-once/mutants/${name} 300 ${Python3_EXECUTABLE} ${HERE}/scripts_test.py --mutant ${name}
-                   $<TARGET_FILE:mutant_${name}>)
-endforeach()

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """scripts_test.py [SCRIPT ...]: short transactional workloads, each on a new cluster.  The checker must find nothing.
 
-scripts_test.py --mutant NAME PROGRAM: runs the script for a deliberate bug of faults/simulation/mutants.py on a broker that has
+scripts_test.py --mutant NAME PROGRAM: runs the script for a deliberate bug of faults/simulation/mutants on a broker that has
 it.  The checker must flag it.
 """
 
@@ -204,7 +204,7 @@ def run(script: Script) -> list[Complaint]:
 def main() -> int:
     match sys.argv[1:]:
         case ["--mutant", name, program]:
-            os.environ.update(MUIR=program, BROKER_KIND="muir")
+            os.environ.update(MUIR=program, MUIR_MUTANT=name, BROKER_KIND="muir")
             script, check = MUTANTS[name]
             return 0 if any(complaint.check == check for complaint in run(script)) else 1
         case names:

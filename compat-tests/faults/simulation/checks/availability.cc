@@ -6,11 +6,13 @@
 
 #include "compat-tests/faults/simulation/clients/records.h"
 #include "compat-tests/faults/simulation/system/journal.h"
+#include "compat-tests/faults/simulation/system/network.h"
 
 namespace muir::simulation {
 namespace {
 
 constexpr Duration kProbeInterval = 500ms;
+constexpr Duration kPublicationMax = 2500ms;
 // The time to elect another controller, which begins all sessions again, and for a follower to find the new leader.
 constexpr Duration kFailoverGrace = 8s;
 
@@ -22,7 +24,7 @@ bool had_working_quorum_since(const Cluster& cluster, Time time) {
   const auto healthy = std::ranges::count_if(
       cluster.nodes, [&](const Node& node) { return node.is_controller() && was_healthy_since(node, time); });
   return cluster.partial_failures == 0 && cluster.last_partial_failure < time &&
-         2 * healthy > cluster.layout.controllers;
+         network().last_first_lookup_failure < time && 2 * healthy > cluster.layout.controllers;
 }
 
 }  // namespace
@@ -36,6 +38,20 @@ void check_fencing(Cluster& cluster, const server::MetadataImage& next) {
     if (was_healthy_since(node, since) && had_working_quorum_since(cluster, since))
       violation("healthy broker was fenced", node.process().name());
     node.is_recovered = false;
+  }
+}
+
+void keep_checking_publication(Node& node) {
+  for (;;) {
+    const Time began = now();
+    const Incarnation& incarnation = node.incarnation();
+    const Offset read = incarnation.metadata_offset;
+    const auto is_settled = [&] {
+      return incarnation.published_offset >= read || incarnation.is_stopping || !was_healthy_since(node, began);
+    };
+    if (!wait_until(is_settled, began + kPublicationMax))
+      violation("metadata is not published", fmt::format("{}, offset {}", incarnation.process->name(), read.value));
+    sleep_for(kProbeInterval);
   }
 }
 

@@ -12,6 +12,9 @@ inline constexpr const char* kProbedTopic = "probed";
 // Checks that `next`, which follows the cluster's image, fences no healthy broker.
 void check_fencing(Cluster& cluster, const server::MetadataImage& next);
 
+// Checks that a healthy node soon shows its clients the metadata that it has read, whatever the other nodes do.
+[[noreturn]] void keep_checking_publication(Node& node);
+
 // Checks that a partition acknowledges records within its bound, while most of its replicas and most controllers are
 // healthy.  It takes the leaders from the committed metadata, so that no client's time-out counts as a pause.
 class AvailabilityProbe {

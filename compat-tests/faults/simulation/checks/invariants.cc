@@ -95,8 +95,7 @@ void Invariants::check_controller(Node& node, const server::MetadataQuorum& quor
     violation("two controllers", fmt::format("node {} and {}", known->second.value, who()));
   if (std::next(known) != controllers_.end()) return;
   cluster_.active_controller = node.id();
-  cluster_.are_voters_committed = quorum.has_committed_epoch() && quorum.has_committed_voters();
-  if (cluster_.voters != quorum.voters()) cluster_.voters = quorum.voters();
+  check_voters(quorum, is_new);
   if (!is_new) return;
   note_in_timeline("the active controller is " + who());
   if (quorum.log_end_offset() <= cluster_.image->last_offset) violation("committed metadata is lost", who());
@@ -104,6 +103,23 @@ void Invariants::check_controller(Node& node, const server::MetadataQuorum& quor
     return has_stored_epoch(machine, cluster_.layout.metadata_disk, epoch);
   });
   if (static_cast<std::size_t>(stored) < quorum.voters().majority()) violation("votes are not on the disks", who());
+}
+
+// Two majorities overlap only if the voters change one at a time, and only after the leader has committed its epoch.
+void Invariants::check_voters(const server::MetadataQuorum& quorum, bool is_new_leader) {
+  if (cluster_.voters != quorum.voters()) {
+    std::vector<NodeId> changed;
+    std::ranges::set_symmetric_difference(cluster_.voters.ids(), quorum.voters().ids(), std::back_inserter(changed));
+    const bool is_early = !quorum.has_committed_epoch() || quorum.high_watermark() <= voters_offset_;
+    const std::string event =
+        fmt::format("{} has the voters {}", this_process().name(), list_nodes(quorum.voters().ids()));
+    if (!is_new_leader && (changed.size() > 1 || (is_early && !changed.empty())))
+      violation("voters change too early", event);
+    note_in_timeline(event);
+    cluster_.voters = quorum.voters();
+  }
+  voters_offset_ = quorum.voters_offset().value_or(kNoOffset);
+  cluster_.are_voters_committed = quorum.has_committed_epoch() && quorum.has_committed_voters();
 }
 
 void Invariants::check_image(const server::MetadataImagePtr& image) {

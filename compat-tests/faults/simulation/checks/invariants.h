@@ -41,6 +41,7 @@ class Invariants {
   };
 
   void check_controller(Node& node, const server::MetadataQuorum& quorum);
+  void check_voters(const server::MetadataQuorum& quorum, bool is_new_leader);
   void check_image(const server::MetadataImagePtr& image);
   void check_leader(const Incarnation& incarnation, const server::Partition& partition);
   void check_replica(const Node& node, const server::Partition& partition);
@@ -50,6 +51,7 @@ class Invariants {
   std::map<Offset, server::MetadataImagePtr> recent_images_;
   std::map<std::pair<TopicPartition, Epoch>, Leadership> leaderships_;
   CommittedEnds committed_;
+  Offset voters_offset_ = kNoOffset;  // Where the newest leader's log has the cluster's voters.
 };
 
 }  // namespace muir::simulation

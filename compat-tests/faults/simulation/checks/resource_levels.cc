@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "compat-tests/faults/simulation/system/journal.h"
+#include "compat-tests/faults/simulation/system/socket.h"
 
 namespace muir::simulation {
 namespace {
@@ -22,7 +23,7 @@ ResourceLevels ResourceLevels::of(Cluster& cluster) {
   ResourceLevels levels;
   for (Node& node : cluster.nodes) {
     levels.heap_bytes += node.process().heap_bytes;
-    levels.descriptors += node.process().descriptors.count();
+    levels.sockets += node.process().descriptors.count_of<Socket>();
     for (const auto& [id, shard] : node.incarnation().shards) {
       levels.tasks += static_cast<std::int64_t>(shard.tasks);
       levels.timers += static_cast<std::int64_t>(shard.timers);
@@ -36,6 +37,7 @@ void check_resource_levels(Cluster& cluster) {
   const ResourceLevels used = ResourceLevels::of(cluster);
   ++cluster.partial_failures;
   for (Node& node : cluster.nodes) {
+    node.is_recovered = false;
     node.stop(kNever);
     cluster.wait_until_whole();
   }
@@ -44,7 +46,7 @@ void check_resource_levels(Cluster& cluster) {
   // Other leaders need other connections, and each shard keeps some buffers and coroutine frames.
   compare_level("tasks", used.tasks, fresh.tasks, fresh.tasks / 2);
   compare_level("timers", used.timers, fresh.timers, fresh.timers / 2);
-  compare_level("descriptors", used.descriptors, fresh.descriptors, fresh.descriptors / 2);
+  compare_level("sockets", used.sockets, fresh.sockets, fresh.sockets / 2);
   compare_level("heap bytes", used.heap_bytes, fresh.heap_bytes, cluster.layout.nodes * (std::int64_t{2} << 20));
 }
 

@@ -13,7 +13,7 @@ struct ResourceLevels {
   std::int64_t heap_bytes = 0;
   std::int64_t tasks = 0;
   std::int64_t timers = 0;
-  std::int64_t descriptors = 0;
+  std::int64_t sockets = 0;
 };
 
 // Lets a cluster without clients idle until its connections and sessions have expired.  Then checks that it holds

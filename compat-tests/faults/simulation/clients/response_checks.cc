@@ -6,6 +6,8 @@
 
 namespace muir::simulation {
 
+bool has_damaged_records = false;
+
 bool is_caused_by_faults(wire::ErrorCode error) {
   using enum wire::ErrorCode;
   switch (error) {
@@ -25,6 +27,8 @@ bool is_caused_by_faults(wire::ErrorCode error) {
     case COORDINATOR_NOT_AVAILABLE:
     case NOT_COORDINATOR:
       return true;
+    case CORRUPT_MESSAGE:
+      return has_damaged_records;
     default:
       return false;
   }

@@ -9,6 +9,9 @@
 
 namespace muir::simulation {
 
+// Set when a fault damages a segment.  Readers may then get CORRUPT_MESSAGE until another replica leads.
+extern bool has_damaged_records;
+
 // Functions that return the error code of a request use these two if there is no response.
 inline constexpr wire::ErrorCode kRequestNotSent = wire::ErrorCode::BROKER_NOT_AVAILABLE;
 inline constexpr wire::ErrorCode kResponseMissing = wire::ErrorCode::NETWORK_EXCEPTION;

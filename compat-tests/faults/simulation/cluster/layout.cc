@@ -40,6 +40,8 @@ const SettingChoice kSettingChoices[] = {
     {"log.cleaner.dedupe.buffer.size", {"2000000"}},
     {"metadata.log.max.record.bytes.between.snapshots", {nullptr, "1000", "3000"}},
     {"metadata.max.retention.bytes", {nullptr, "1", "5000"}},
+    {"metadata.log.max.snapshot.interval.ms", {"60000"}},
+    {"metadata.max.retention.ms", {"60000"}},
     {"metadata.max.idle.interval.ms", {nullptr, nullptr, "0"}},
     {"internal.metadata.log.segment.bytes", {nullptr, "20000"}},
     {"metadata.log.segment.ms", {nullptr, "3000", "3000"}},

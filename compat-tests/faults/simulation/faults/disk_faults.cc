@@ -1,6 +1,7 @@
 // Faults of disks and of the files on them.
 #include <fmt/format.h>
 
+#include "compat-tests/faults/simulation/clients/response_checks.h"
 #include "compat-tests/faults/simulation/faults/fault.h"
 
 namespace muir::simulation {
@@ -61,19 +62,19 @@ void damage_segment(Fault& fault, void (*damage)(Fault&, const InodePtr&)) {
   const auto& [path, file] = fault.random.pick(segments);
   fault.begin(path);
   damage(fault, file);
+  fault.cluster.damaged_files.push_back(file);
+  has_damaged_records = true;
 }
 
 void flip_bit(Fault& fault, const InodePtr& file) {
   const std::size_t position = fault.random.below(file->contents.cached().size());
   fault.begin(fmt::format("at byte {}", position));
   file->contents.flip_bit(position, fault.random.between(0, 7));
-  fault.cluster.damaged_files.push_back(file);
 }
 
 void cut_end(Fault& fault, const InodePtr& file) {
   file->contents.resize(fault.random.below(file->contents.cached().size()));
   file->contents.store(file->contents.unsynced_changes());
-  fault.cluster.damaged_files.push_back(file);
 }
 
 void replace_data_disk(Fault& fault) {

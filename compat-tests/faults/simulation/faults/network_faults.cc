@@ -79,8 +79,6 @@ void break_connections(Fault& fault, void (*harm)(Socket&)) {
 void hang_lookups(Fault& fault) {
   Node& node = fault.pick_node();
   fault.begin(node.machine().name);
-  fault.harm(node);
-  fault.suspend_bounds();  // It cannot reach a node whose name it has never resolved.
   fault.raise(node.machine().name_server_outages);
   fault.last();
 }

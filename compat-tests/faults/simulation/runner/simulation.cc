@@ -8,8 +8,9 @@
 #include "compat-tests/faults/simulation/checks/resource_levels.h"
 #include "compat-tests/faults/simulation/checks/stored_logs.h"
 #include "compat-tests/faults/simulation/faults/schedule.h"
+#include "compat-tests/faults/simulation/system/heap.h"
 #include "compat-tests/faults/simulation/system/journal.h"
-#include "compat-tests/faults/simulation/system/network.h"
+#include "compat-tests/faults/simulation/system/socket.h"
 #include "compat-tests/faults/simulation/workloads/workload.h"
 #include "wire/base/thread_count.h"
 
@@ -24,14 +25,10 @@ struct WorkloadKind {
   std::size_t percent_of_seeds;
 };
 
-constexpr WorkloadKind kWorkloadKinds[] = {{"producers", idempotent_producers, 100},
-                                           {"transactions", transactions, 35},
-                                           {"compaction", compaction_and_retention, 20},
-                                           {"tenants", tenants, 10},
-                                           {"groups", consumer_groups, 30},
-                                           {"shares", share_groups, 20},
-                                           {"streams", streams_groups, 10},
-                                           {"admin", administration, 25}};
+constexpr WorkloadKind kWorkloadKinds[] = {{"producers", idempotent_producers, 100}, {"transactions", transactions, 35},
+                                           {"compaction", log_cleanup, 20},          {"tenants", tenants, 10},
+                                           {"groups", consumer_groups, 30},          {"shares", share_groups, 20},
+                                           {"streams", streams_groups, 10},          {"admin", administration, 25}};
 
 Schedule schedule_of(const Scenario& scenario) {
   Schedule schedule = Schedule::draw(Random(scenario.seed).branch("faults"));
@@ -53,6 +50,8 @@ class Simulation {
     start_clients();
     schedule_.run(cluster_);
     context_.is_stopping = true;
+    for (const auto& socket : network().sockets_of(probing_->machine()))
+      if (socket->is_silenced()) socket->abort(ECONNRESET);
     cluster_.wait_until_whole();
     note_in_timeline("the cluster is whole");
     is_healed_ = true;
@@ -83,6 +82,7 @@ class Simulation {
     this_process().start_thread([this] {
       for (;; sleep_for(130ms)) cluster_.note_recoveries();
     });
+    for (Node& node : cluster_.nodes) this_process().start_thread([&node] { keep_checking_publication(node); });
   }
 
   // Returns when all are prepared.
@@ -129,6 +129,7 @@ std::vector<int> fault_numbers(const Scenario& scenario) {
 }
 
 void simulate(const Scenario& scenario) {
+  begin_repeatable_heap();
   Random random = Random(scenario.seed).branch("system");
   scheduler().random = random.branch("order", scenario.order);
   scheduler().wake_delay_max = random.one_of({20us, 100us, 300us});

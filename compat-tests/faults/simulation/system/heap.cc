@@ -1,34 +1,75 @@
 #include "compat-tests/faults/simulation/system/heap.h"
 
+#include <array>
 #include <cstddef>
 #include <cstdlib>
 #include <new>
 
+#include <sys/mman.h>
+
+#include "wire/base/check.h"
+
 std::int64_t* muir::simulation::HeapAccount::current_ = nullptr;
 
-#ifndef MUIR_SANITIZED
+#ifdef MUIR_SANITIZED
+void muir::simulation::begin_repeatable_heap() {}
+#else
 namespace {
 
-struct alignas(std::max_align_t) BlockHeader {
-  std::int64_t* account;
-  std::int64_t bytes;
+struct alignas(16) BlockHeader {
+  union {
+    std::int64_t* account;
+    BlockHeader* next_free;
+  };
+  std::size_t units;  // The size of the block with its header, in headers.
 };
+
+constexpr std::uintptr_t kArenaAddress = std::uintptr_t{1} << 36;
+constexpr std::size_t kArenaUnits = std::size_t{1} << 27;  // 2 GiB.
+constexpr std::size_t kSmallUnits = 1024;                  // Larger blocks are buffers, and come from malloc().
+
+BlockHeader* arena = nullptr;
+std::size_t arena_units_used = 0;
+std::array<BlockHeader*, kSmallUnits> free_blocks;
+
+BlockHeader* take_block(std::size_t units) {
+  if (arena == nullptr || units >= kSmallUnits)
+    return static_cast<BlockHeader*>(std::malloc(units * sizeof(BlockHeader)));
+  if (free_blocks[units] != nullptr) return std::exchange(free_blocks[units], free_blocks[units]->next_free);
+  arena_units_used += units;
+  return arena_units_used <= kArenaUnits ? arena + arena_units_used - units : nullptr;
+}
+
+void charge(const BlockHeader& header, std::int64_t sign) {
+  if (header.account != nullptr) *header.account += sign * static_cast<std::int64_t>(header.units * sizeof header);
+}
 
 }  // namespace
 
+void muir::simulation::begin_repeatable_heap() {
+  void* const wanted = reinterpret_cast<void*>(kArenaAddress);  // NOLINT(performance-no-int-to-ptr)
+  CHECK(::mmap(wanted, kArenaUnits * sizeof(BlockHeader), PROT_READ | PROT_WRITE,
+               MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0) == wanted);
+  ::madvise(wanted, kArenaUnits * sizeof(BlockHeader), MADV_HUGEPAGE);
+  arena = static_cast<BlockHeader*>(wanted);
+}
+
 [[gnu::noinline]] void* operator new(std::size_t bytes) {
-  auto* const header = static_cast<BlockHeader*>(std::malloc(sizeof(BlockHeader) + bytes));
+  const std::size_t units = (bytes + 2 * sizeof(BlockHeader) - 1) / sizeof(BlockHeader);
+  BlockHeader* const header = take_block(units);
   if (header == nullptr) throw std::bad_alloc();
-  *header = {muir::simulation::HeapAccount::current(), static_cast<std::int64_t>(bytes)};
-  if (header->account != nullptr) *header->account += header->bytes;
+  *header = {{muir::simulation::HeapAccount::current()}, units};
+  charge(*header, 1);
   return header + 1;
 }
 
 [[gnu::noinline]] void operator delete(void* block) noexcept {
   if (block == nullptr) return;
   BlockHeader* const header = static_cast<BlockHeader*>(block) - 1;
-  if (header->account != nullptr) *header->account -= header->bytes;
-  std::free(header);
+  charge(*header, -1);
+  if (reinterpret_cast<std::uintptr_t>(header) - kArenaAddress >= arena_units_used * sizeof(BlockHeader))
+    return std::free(header);
+  header->next_free = std::exchange(free_blocks[header->units], header);
 }
 
 void operator delete(void* block, std::size_t /*bytes*/) noexcept { operator delete(block); }

@@ -5,6 +5,9 @@
 
 namespace muir::simulation {
 
+// From now on operator new returns the same addresses in each run.  The product orders some objects by address.
+void begin_repeatable_heap();
+
 // While it lives, operator new adds the size of each block to `*bytes`, and operator delete later subtracts it there.
 // Null counts for nobody.  With AddressSanitizer, which has its own operators, nothing is counted.
 class HeapAccount {

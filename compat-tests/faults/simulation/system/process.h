@@ -1,11 +1,13 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <deque>
 #include <functional>
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -31,6 +33,10 @@ class DescriptorTable {
   void close_all();
 
   int count() const { return count_; }
+  template <class T>
+  std::int64_t count_of() const {
+    return std::ranges::count_if(files_, [](const auto& file) { return dynamic_cast<T*>(file.get()) != nullptr; });
+  }
   bool is_full() const { return count_ + withheld >= limit; }
 
   int limit = 1 << 16;
@@ -82,7 +88,8 @@ class Process {
   std::int64_t heap_bytes = 0;
   std::size_t preemption_percent = 0;       // With 0, its threads take turns only where they block.
   std::map<const void*, void*> singletons;  // See wire/base/process_singleton.h.
-  std::function<void()> on_loop_turn;       // Called on each thread that enters epoll_wait().
+  std::set<std::string> resolved_names;
+  std::function<void()> on_loop_turn;  // Called on each thread that enters epoll_wait().
 
  private:
   Process(Machine& machine, std::string name)

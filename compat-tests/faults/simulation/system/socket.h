@@ -46,6 +46,7 @@ class Socket final : public OpenFile, public std::enable_shared_from_this<Socket
   void abort(int error);
   // Drops all further packets of this connection in both directions, as a firewall does that has forgotten it.
   void silence();
+  bool is_silenced() const { return is_silenced_; }
 
   Machine& machine() const { return machine_; }
   std::uint16_t port() const { return port_; }

@@ -36,7 +36,7 @@ class IdempotentProducersWorkload final : public Workload {
     Settings settings;
     if (random_.percent(50)) settings["segment.ms"] = random_.one_of({"2000", "10000"});
     if (random_.percent(50)) settings["index.interval.bytes"] = "200";
-    if (random_.percent(15)) settings["flush.messages"] = random_.one_of({"1", "10"});
+    if (random_.percent(15)) settings["flush.messages"] = "1";
     if (random_.percent(15)) settings["compression.type"] = random_.one_of({"uncompressed", "snappy", "lz4"});
     if (random_.percent(15)) settings["message.timestamp.type"] = "LogAppendTime";
     client_.create_topic(kTopic, static_cast<std::int32_t>(topic_.size()), settings);

@@ -36,7 +36,7 @@ using WorkloadPtr = std::unique_ptr<Workload>;
 
 WorkloadPtr idempotent_producers(const WorkloadContext& context, Random random);
 WorkloadPtr transactions(const WorkloadContext& context, Random random);
-WorkloadPtr compaction_and_retention(const WorkloadContext& context, Random random);
+WorkloadPtr log_cleanup(const WorkloadContext& context, Random random);
 WorkloadPtr tenants(const WorkloadContext& context, Random random);
 WorkloadPtr consumer_groups(const WorkloadContext& context, Random random);  // Classic, KIP-848, or both in one group.
 WorkloadPtr share_groups(const WorkloadContext& context, Random random);

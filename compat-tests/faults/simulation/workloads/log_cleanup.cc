@@ -182,7 +182,7 @@ class CompactionAndRetentionWorkload final : public Workload {
 
 }  // namespace
 
-WorkloadPtr compaction_and_retention(const WorkloadContext& context, Random random) {
+WorkloadPtr log_cleanup(const WorkloadContext& context, Random random) {
   return std::make_unique<CompactionAndRetentionWorkload>(context, random);
 }
 
