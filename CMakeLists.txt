@@ -211,7 +211,7 @@ muir_compiled_alone(server/coordinator/group/topics_hash.cc server/net/idle_conn
 add_executable(muir server/cli/main.cc)
 target_link_libraries(muir PRIVATE server_cli)
 include(cmake/package/package.cmake)
-if(MUIR_TESTS)
+if(MUIR_CLIENT_TESTS OR MUIR_SANITIZE MATCHES address)
   add_subdirectory(compat-tests/faults/simulation)
 endif()
 if(MUIR_CLIENT_TESTS)

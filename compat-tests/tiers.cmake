@@ -21,7 +21,7 @@ set(TESTS_one_processor
     acl adoption cli "cluster/(disk_faults|growth|recovery)" compaction delegation-tokens differential "directory-swap.*"
     "ecosystem.*" "groups/(churn|tools)" "java-.*" key-stores large-requests logins "migrate-check/.*"
     "migration/(levels|quorums)" "mutants/.*" offsets-compaction old-clients old-formats proxy-acl-matrix readme
-    released-directories scram-users simulation streams-groups "suites/.*" tls "transactions.*" upgrade)
+    released-directories scram-users "simulation.*" streams-groups "suites/.*" tls "transactions.*" upgrade)
 
 # These run a cluster under load and several JVMs at once.
 set(TESTS_two_processors "cluster/(roles|tools)")

@@ -59,7 +59,7 @@ void AvailabilityProbe::start(Random random) {
   ClusterClient(cluster_.broker_addresses(), random).create_topic(kProbedTopic, kPartitions);
   waiting_since_.fill(now());
   for (std::int32_t partition = 0; partition < kPartitions; ++partition) {
-    for (const NodeId broker : registration(partition).replicas)
+    for (const NodeId broker : probed_partition(cluster_, partition).replicas)
       this_process().start_thread([this, partition, broker] { probe(partition, broker); });
     this_process().start_thread([this, partition] {
       for (;; sleep_for(kProbeInterval)) judge(partition);
@@ -67,21 +67,23 @@ void AvailabilityProbe::start(Random random) {
   }
 }
 
-const server::PartitionRegistration& AvailabilityProbe::registration(std::int32_t partition) const {
-  return *cluster_.image->topics.find(server::StoredTopicView{kProbedTopic})->partition(PartitionId{partition});
+const server::PartitionRegistration& probed_partition(const Cluster& cluster, std::int32_t partition) {
+  return *cluster.image->topics.find(server::StoredTopicView{kProbedTopic})->partition(PartitionId{partition});
 }
 
 void AvailabilityProbe::probe(std::int32_t partition, NodeId broker) {
   Connection connection({Layout::host_of(broker.value), kClientPort});
   for (;; sleep_for(kProbeInterval))
-    if (registration(partition).leader == broker && produce_once(connection, kProbedTopic, partition, "probe", 2s))
+    if (probed_partition(cluster_, partition).leader == broker &&
+        produce_once(connection, kProbedTopic, partition, "probe", 2s))
       waiting_since_[static_cast<std::size_t>(partition)] = now();
 }
 
 void AvailabilityProbe::judge(std::int32_t partition) {
   const Time since = now() - cluster_.layout.session - kFailoverGrace;
-  const auto healthy = std::ranges::count_if(
-      registration(partition).replicas, [&](NodeId broker) { return was_healthy_since(cluster_.node(broker), since); });
+  const auto healthy = std::ranges::count_if(probed_partition(cluster_, partition).replicas, [&](NodeId broker) {
+    return was_healthy_since(cluster_.node(broker), since);
+  });
   if (healthy < 2 || !had_working_quorum_since(cluster_, since) || cluster_.last_fault > since) return;
   const Time last = waiting_since_[static_cast<std::size_t>(partition)];
   if (last < since)

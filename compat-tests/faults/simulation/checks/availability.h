@@ -9,6 +9,8 @@ namespace muir::simulation {
 
 inline constexpr const char* kProbedTopic = "probed";
 
+const server::PartitionRegistration& probed_partition(const Cluster& cluster, std::int32_t partition);
+
 // Checks that `next`, which follows the cluster's image, fences no healthy broker.
 void check_fencing(Cluster& cluster, const server::MetadataImage& next);
 
@@ -27,7 +29,6 @@ class AvailabilityProbe {
  private:
   static constexpr std::int32_t kPartitions = 2;
 
-  const server::PartitionRegistration& registration(std::int32_t partition) const;
   void probe(std::int32_t partition, NodeId broker);
   void judge(std::int32_t partition);
 

@@ -144,9 +144,11 @@ void Invariants::check_leader(const Incarnation& incarnation, const server::Part
     violation("high watermark moved back", fmt::format("{}, to {}", describe(partition), high_watermark.value));
   CommittedEnd& committed = committed_[key_of(partition)];
   committed.was_compacted = committed.was_compacted || partition.log().config().cleanup_compact;
+  committed.log_start = std::max(committed.log_start, partition.log().log_start_offset());
   if (high_watermark <= committed.offset) return;
-  committed = {high_watermark, epoch_before(partition.log(), high_watermark), state.partition_epoch(),
-               committed.was_compacted};
+  committed.offset = high_watermark;
+  committed.epoch_of_last_record = epoch_before(partition.log(), high_watermark);
+  committed.partition_epoch = state.partition_epoch();
 }
 
 // Each member of the ISR has all committed records.

@@ -19,6 +19,7 @@ struct CommittedEnd {
   std::optional<Epoch> epoch_of_last_record;
   std::int32_t partition_epoch = 0;  // That leader's, at that time.
   bool was_compacted = false;
+  Offset log_start{0};  // The highest of any leader.  Replicas may differ below it.
 };
 
 using TopicPartition = std::pair<Uuid, PartitionId>;

@@ -26,6 +26,7 @@ class ReplicaComparison {
     for (const auto& [name, file] : directories.front()->entries) {
       if (!name.ends_with(".log")) continue;
       if (std::ranges::count(cluster_.damaged_files, file) > 0) return;  // Only a reader causes a repair.
+      note(fmt::format("{}: {} has {} bytes", where_, name, file->contents.stored().size()));
       const Offset base{std::stoll(name)};
       if (end) expect_next(*end, base);
       end = read_segment(base, as_bytes(file->contents.stored()));
@@ -42,7 +43,8 @@ class ReplicaComparison {
       expect_next(end, batch->base_offset());
       end = batch->end_offset();
       const std::pair identity(batch->leader_epoch(), committed_.was_compacted ? 0 : batch->crc());
-      if (end <= committed_.offset && batches_.emplace(end, identity).first->second != identity)
+      if (committed_.log_start < end && end <= committed_.offset &&
+          batches_.emplace(end, identity).first->second != identity)
         fail(fmt::format("has another batch at offset {}", batch->base_offset().value));
       bytes = bytes.subspan(batch->size_bytes());
     }
@@ -50,7 +52,7 @@ class ReplicaComparison {
   }
 
   void expect_next(Offset end, Offset next) const {
-    if (next < end || (next > end && !committed_.was_compacted))
+    if (next < end || (next > std::max(end, committed_.log_start) && !committed_.was_compacted))
       fail(fmt::format("continues at offset {} instead of {}", next.value, end.value));
   }
 

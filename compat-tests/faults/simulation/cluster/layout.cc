@@ -45,7 +45,6 @@ const SettingChoice kSettingChoices[] = {
     {"metadata.max.idle.interval.ms", {nullptr, nullptr, "0"}},
     {"internal.metadata.log.segment.bytes", {nullptr, "20000"}},
     {"metadata.log.segment.ms", {nullptr, "3000", "3000"}},
-    {"internal.metadata.delete.delay.millis", {nullptr, "100"}},
     {"controller.quorum.fetch.max.bytes", {nullptr, nullptr, "200"}},
     {"controller.quorum.fetch.snapshot.max.bytes", {nullptr, "300"}},
 };
@@ -56,6 +55,8 @@ Settings draw_settings(const Layout& layout, const Random& random) {
     if (const char* const value = random.branch(choice.key).pick(choice.values)) settings[choice.key] = value;
   settings["broker.session.timeout.ms"] = std::to_string(layout.session.count());
   settings["broker.heartbeat.interval.ms"] = std::to_string(layout.session.count() * 2 / 9);
+  if (random.branch("admin").percent(30))
+    settings["muir.admin.listener"] = fmt::format("http://127.0.0.1:{}", kAdminPort);
   if (layout.syncs_every_record) settings["log.flush.interval.messages"] = "1";
   if (layout.has_dynamic_quorum && random.branch("join").percent(50))
     settings["controller.quorum.auto.join.enable"] = "true";

@@ -12,6 +12,7 @@ namespace muir::simulation {
 inline constexpr std::uint16_t kClientPort = 9092;
 inline constexpr std::uint16_t kControllerPort = 9093;
 inline constexpr std::uint16_t kSaslPort = 9094;
+inline constexpr std::uint16_t kAdminPort = 9644;
 inline constexpr std::uint16_t kProxyPort = 19092;
 inline constexpr const char* kClusterId = "c2ltdWxhdGVkLWNsdXN0ZQ";
 

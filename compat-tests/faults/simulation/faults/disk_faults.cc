@@ -30,11 +30,15 @@ void allow_failure(Fault& fault, Node& node) {
   node.incarnation().may_fail = true;
 }
 
+// A directory that was full at the start may stay offline until the node restarts.
 void fill_disk(Fault& fault) {
   Node& node = fault.pick_node();
+  const bool was_recovered = node.is_recovered;
   if (!fault.try_crash(node)) return;
   allow_failure(fault, node);
+  const Process* const started = node.is_running() && was_recovered ? &node.process() : nullptr;
   disturb_disk(fault, node, &DiskFaults::full);
+  if (node.is_running() && &node.process() != started) node.stop(kNever);
 }
 
 // A directory that has failed stays offline until the node restarts.

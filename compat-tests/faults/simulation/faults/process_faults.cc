@@ -19,8 +19,18 @@ bool crash(Fault& fault, Node& node, bool loses_power) {
   return true;
 }
 
+// A crash is hardest to recover from while files are being replaced.
+void await_change_of_files(Fault& fault, Node& node) {
+  const Layout& layout = fault.cluster.layout;
+  const auto disk =
+      node.machine().disks.at(node.is_broker() ? fault.random.pick(layout.data_disks) : layout.metadata_disk);
+  const Time deadline = now() + 3s;
+  for (int left = fault.random.between(1, 8); left > 0; --left) disk->truncations_and_renames.wait(deadline);
+}
+
 void crash_one(Fault& fault, bool loses_power) {
   Node& node = fault.pick_node();
+  if (fault.random.percent(50)) await_change_of_files(fault, node);
   if (!crash(fault, node, loses_power)) return;
   fault.raise(node.holds);
   fault.last();
@@ -61,6 +71,8 @@ void restart(Fault& fault) {
   fault.begin(node.process().name());
   fault.raise(node.holds);
   Process& process = node.process();
+  if (fault.random.branch("timeout").percent(25) && !node.stop(now() + fault.random.between(0s, 2s)))
+    crash(fault, node, fault.random.percent(50));
   node.stop(kNever);
   const bool is_clean = was_clean && process.wait_for_exit() == 0 && !node.incarnation().may_fail && node.holds == 1;
   if (fault.random.percent(50) && is_clean) {

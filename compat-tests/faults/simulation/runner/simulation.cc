@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "compat-tests/faults/simulation/checks/availability.h"
+#include "compat-tests/faults/simulation/checks/readiness.h"
 #include "compat-tests/faults/simulation/checks/resource_levels.h"
 #include "compat-tests/faults/simulation/checks/stored_logs.h"
 #include "compat-tests/faults/simulation/faults/schedule.h"
@@ -90,6 +91,9 @@ class Simulation {
     Machine& machine = network().add_machine("clients");
     probing_ = &Process::start(machine, "probe", [this] {
       probe_.start(random_.branch("probe"));
+      for (Node& node : cluster_.nodes)
+        if (node.is_broker() && cluster_.layout.common.contains("muir.admin.listener"))
+          this_process().start_thread([this, &node] { keep_checking_readiness(cluster_, node); });
       ++prepared_;
       return *this_process().wait_for_exit();
     });

@@ -13,6 +13,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "compat-tests/faults/simulation/runner/breakpoints.h"
 #include "compat-tests/faults/simulation/runner/simulation.h"
 #include "compat-tests/faults/simulation/system/heap.h"
 #include "compat-tests/faults/simulation/system/journal.h"
@@ -63,6 +64,7 @@ void report_crash(int signal) {
   const rlimit cpu{kCpuSecondsMax, kCpuSecondsMax + 10};
   ::setrlimit(RLIMIT_CPU, &cpu);
   for (const int signal : {SIGABRT, SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGXCPU}) ::sysv_signal(signal, report_crash);
+  if (const char* const marks = std::getenv("MUIR_BREAKPOINTS")) set_breakpoints(marks);
   ::clearenv();
   ::setenv("TZ", "UTC0", 1);
   simulate(scenario);

@@ -32,6 +32,7 @@ Disk::Disk() : root_(std::make_shared<Inode>()) { root_->is_directory = true; }
 Outcome Disk::access(Access kind) {
   Random& random = scheduler().random;
   const bool is_sync = kind == Access::sync;
+  if (kind == Access::change) truncations_and_renames.wake_all();
   allow_preemption();
   if (is_sync) sleep_for(random.between(50us, faults.slow > 0 ? 300ms : sync_time_max));
   if (faults.slow > 0 && random.percent(20)) sleep_for(random.between(1ms, 20ms));

@@ -60,6 +60,7 @@ class Disk {
   std::map<std::string, InodePtr> files() const;
 
   DiskFaults faults;
+  WaitQueue truncations_and_renames;  // Woken at each, and at each removal.
   Duration sync_time_max = 2ms;
   std::size_t cache_miss_percent = 0;
 

@@ -9,7 +9,7 @@ bool judge_error(ClusterClient& client, std::string_view request, ErrorCode erro
   if (error == ErrorCode::NONE) return true;
   const std::string event = fmt::format("Failed {} error={}", request, wire::name(error));
   note(event);
-  if (is_caused_by_faults(error) || error == ErrorCode::NOT_CONTROLLER) {
+  if (is_caused_by_faults(error)) {
     client.back_off();
   } else if (std::ranges::count(expected, error) == 0) {
     violation("unexpected error", event);

@@ -63,7 +63,9 @@ void ListedOffsets::check_searches(const LogRange& log) const {
 void ListedOffsets::check_ends(const LogRange& log) const {
   for (const auto& [epoch, offset] : first_end_offsets_) {
     const auto next = std::ranges::lower_bound(log.records, offset, {}, &Record::offset);
-    if (next != log.records.end() && next->leader_epoch < epoch)
+    // Without a record of this epoch, a later leader may have committed older records that this one lacked.
+    const bool has_lasted = std::ranges::count(log.records, epoch, &Record::leader_epoch) > 0;
+    if (has_lasted && next != log.records.end() && next->leader_epoch < epoch)
       history_.report("end offset is before the leader epoch", *next, fmt::format("leader_epoch={}", epoch));
   }
 }
