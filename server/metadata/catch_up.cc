@@ -31,10 +31,19 @@ std::size_t CatchUp::replicas_to_copy(const MetadataImage& image) {
   std::erase_if(pending_, [&](const std::pair<Uuid, PartitionId>& key) {
     const PartitionRegistration* const partition = image.topics.find(key.first, key.second);
     if (partition == nullptr || !is_behind(*partition, broker_)) return true;
-    if (can_copy(image, *partition, broker_)) ++count;
+    if (can_copy(image, *partition, broker_) || (partition->has_leader() && is_on_replaced_disk(image, *partition)))
+      ++count;
     return false;
   });
   return count > 0 && is_awaited(image) ? 0 : count;
+}
+
+// The metadata names the former directory until the broker has reported the new one.  That looks like a directory that
+// is offline, but none is.
+bool CatchUp::is_on_replaced_disk(const MetadataImage& image, const PartitionRegistration& partition) const {
+  const BrokerRegistration* const registration = image.cluster.broker(broker_);
+  return registration != nullptr && registration->log_dirs.size() == log_dirs_ &&
+         !is_reserved_directory(partition.directory_of(broker_));
 }
 
 bool CatchUp::is_awaited(const MetadataImage& image) const {

@@ -14,7 +14,8 @@ namespace muir::server {
 // write depends on.  Owner: the AdminListener.  May be used on any thread.
 class CatchUp {
  public:
-  explicit CatchUp(NodeId broker) : broker_(broker) {}
+  // `log_dirs` is the number of the configured ones.
+  CatchUp(NodeId broker, std::size_t log_dirs) : broker_(broker), log_dirs_(log_dirs) {}
 
   // `image` is that of the end of the start.
   void begin(const MetadataImage& image);
@@ -27,9 +28,11 @@ class CatchUp {
   std::size_t replicas_to_copy(const MetadataImage& image);
 
  private:
+  bool is_on_replaced_disk(const MetadataImage& image, const PartitionRegistration& partition) const;
   bool is_awaited(const MetadataImage& image) const;
 
   const NodeId broker_;
+  const std::size_t log_dirs_;
   std::mutex mutex_;
   std::vector<std::pair<Uuid, PartitionId>> pending_;
 };

@@ -47,7 +47,7 @@ class CatchUpOfABroker : public testing::Test {
 
   MetadataImage image_;
   MetadataChanges changes_;
-  CatchUp catch_up_{NodeId{2}};
+  CatchUp catch_up_{NodeId{2}, 2};
 };
 
 TEST_F(CatchUpOfABroker, EndsWhenEachReplicaHasBeenInSyncOnce) {
@@ -85,6 +85,15 @@ TEST_F(CatchUpOfABroker, DoesNotWaitForAnOfflineDirectory) {
   set(lost);
   catch_up_.begin(image_);
   EXPECT_EQ(to_copy(), 0U);
+}
+
+TEST_F(CatchUpOfABroker, WaitsForAReplicaWhoseDiskWasReplaced) {
+  auto replaced = partition(0, 1, {1, 3});
+  replaced.directories[1] = Uuid::from_halves(9, 9);
+  set(replaced);
+  CatchUp with_one_directory(NodeId{2}, 1);
+  with_one_directory.begin(image_);
+  EXPECT_EQ(with_one_directory.replicas_to_copy(image_), 1U);
 }
 
 TEST_F(CatchUpOfABroker, ForgetsADeletedTopic) {

@@ -67,7 +67,7 @@ AdminListener::AdminListener(const MetricSources& sources, const AdminSettings& 
       settings_(settings),
       credentials_(tls_of(services_.config, settings), settings.users_file, services_.clock),
       collector_(sources),
-      catch_up_(std::make_unique<CatchUp>(services_.config.node_id)) {}
+      catch_up_(std::make_unique<CatchUp>(services_.config.node_id, services_.config.log_dirs.size())) {}
 
 AdminListener::~AdminListener() = default;
 
