@@ -117,7 +117,9 @@ Task<Result<void>> forward(RequestContext& ctx, ControllerMessages messages,
     const Instant now = ctx.services().clock.now();
     ctx.throttle_time_ms = static_cast<std::int32_t>(std::min<std::int64_t>(mutations->throttle_ms(now), INT32_MAX));
   }
-  if (!reply && reply.error() == QuorumErrc::not_leader && ctx.session().is_forwarded)
+  const bool needs_other_controller =
+      !reply && (reply.error() == QuorumErrc::not_leader || reply.error() == QuorumErrc::log_failed);
+  if (needs_other_controller && ctx.session().is_forwarded)
     static_cast<EnvelopedSession&>(ctx.session()).must_be_sent_again = true;
   if (!reply) co_return reply.error();
   if (reply->end) co_await until_published(ctx, *reply->end);

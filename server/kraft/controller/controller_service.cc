@@ -11,6 +11,8 @@
 namespace muir::server {
 namespace {
 
+constexpr std::chrono::seconds kActivationMax{5};
+constexpr std::chrono::milliseconds kActivationCheckInterval{5};
 // The longest sleep of run_housekeeping().
 constexpr std::chrono::seconds kIdleSleep{1};
 
@@ -56,6 +58,12 @@ Task<Result<Committed>> ControllerService::submit(DecisionToMake decision, Contr
 
 Task<Result<Committed>> ControllerService::decide_at_home(DecisionToMake to_make, ControllerRequest surroundings) {
   const auto* const heartbeat = to_make.request_if<wire::BrokerHeartbeatRequest>();
+  // A new leader becomes active when its epoch is committed.  A broker in its process has no other one to turn to.
+  const auto is_activating = [this] {
+    return !is_active() && !is_stopping_ && quorum_.leader_id() == quorum_.local_id();
+  };
+  while (surroundings.is_forwarded && is_activating() && shard_.clock().now() < surroundings.now + kActivationMax)
+    co_await sleep_until(shard_.clock().now() + kActivationCheckInterval);
   LogEnds log_ends;
   if (const auto* const election = to_make.request_if<wire::ElectLeadersRequest>())
     log_ends = co_await log_ends_for(election);

@@ -7,6 +7,7 @@
 namespace muir::simulation {
 
 bool has_damaged_records = false;
+bool has_failed_controller = false;
 
 bool is_caused_by_faults(wire::ErrorCode error) {
   using enum wire::ErrorCode;
@@ -29,6 +30,8 @@ bool is_caused_by_faults(wire::ErrorCode error) {
       return true;
     case CORRUPT_MESSAGE:
       return has_damaged_records;
+    case NOT_CONTROLLER:
+      return has_failed_controller;
     default:
       return false;
   }

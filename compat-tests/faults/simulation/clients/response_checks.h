@@ -11,6 +11,8 @@ namespace muir::simulation {
 
 // Set when a fault damages a segment.  Readers may then get CORRUPT_MESSAGE until another replica leads.
 extern bool has_damaged_records;
+// Set when a disk of a node with both roles fails or is full.  Its controller may then reject changes.
+extern bool has_failed_controller;
 
 // Functions that return the error code of a request use these two if there is no response.
 inline constexpr wire::ErrorCode kRequestNotSent = wire::ErrorCode::BROKER_NOT_AVAILABLE;

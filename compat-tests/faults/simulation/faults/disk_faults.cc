@@ -27,6 +27,7 @@ void delay_disk(Fault& fault) {
 
 void allow_failure(Fault& fault, Node& node) {
   fault.raise(node.fatal_faults);
+  if (node.is_broker() && node.is_controller()) has_failed_controller = true;
   node.incarnation().may_fail = true;
 }
 
