@@ -66,7 +66,10 @@ void PartitionChange::complete_reassignment() {
   auto isr = without(isr_, removing_);
   auto replicas = without(replicas_, removing_);
   if (!removing_.empty() && (isr.empty() || replicas.empty())) return;
-  if (!contains_all(isr, adding_)) return;
+  if (!contains_all(isr, without(adding_, removing_))) return;  // A later reassignment may remove a new replica.
+  // The replicas that leave may be the only other copies of committed records.
+  if (isr.size() < isr_.size() && std::ssize(isr) < std::min<std::int64_t>(cluster_.min_isr, std::ssize(replicas)))
+    return;
   // With fewer replicas than before, ending early could shrink the ISR needlessly.
   if (adding_.size() < removing_.size() && !contains_all(isr, replicas)) return;
   isr_ = std::move(isr);
@@ -87,7 +90,8 @@ void PartitionChange::populate_elr() {
     if (!contains(candidates, id)) candidates.push_back(id);
   }
   std::sort(candidates.begin(), candidates.end());
-  std::erase_if(candidates, [&](NodeId id) { return contains(isr_, id) || id == unclean_broker_; });
+  std::erase_if(candidates,
+                [&](NodeId id) { return contains(isr_, id) || id == unclean_broker_ || !contains(replicas_, id); });
   elr_ = std::move(candidates);
 }
 

@@ -96,7 +96,7 @@ ApiError reassign(const Reassigned& it, const std::vector<std::int32_t>& brokers
 
   auto change = it.change();
   if (replicas != current) change.target_replicas(std::move(replicas));
-  if (!removing.empty()) change.target_removing(std::move(removing));
+  change.target_removing(std::move(removing));  // Also if it is empty: this replaces an unfinished reassignment.
   if (!adding.empty()) change.target_adding(std::move(adding));
   it.add(change);
   return {};

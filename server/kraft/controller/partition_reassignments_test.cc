@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "server/kraft/controller/controller_testing.h"
+#include "server/kraft/controller/election_log.h"
 
 namespace muir::server {
 namespace {
@@ -65,6 +66,15 @@ class PartitionReassignments : public testing::Test {
       member.broker_epoch = world.epoch_of(id);
     }
     world.run(world.controller.alter_partition(world.context(3), request));
+  }
+
+  void set_min_isr(std::string_view value) {
+    wire::ConfigRecord record;
+    record.resource_type = static_cast<std::int8_t>(ConfigResourceType::TOPIC);
+    record.resource_name = "t";
+    record.name = "min.insync.replicas";
+    record.value = value;
+    world.append({frame_of(record)});
   }
 
   ControllerFixture world;
@@ -155,6 +165,64 @@ TEST_F(PartitionReassignments, AreRefusedInKafkasWords) {
   EXPECT_EQ(alter({{1, 2, 4}}, false), Answer());
   EXPECT_EQ(alter({{1, 2, 3, 4}}, false),
             Answer(ErrorCode::INVALID_REPLICATION_FACTOR, "The replication factor is changed from 3 to 4"));
+}
+
+TEST_F(PartitionReassignments, KeepTheReplicasThatTheMinimumIsrNeeds) {
+  set_min_isr("2");
+  ASSERT_EQ(alter({{4, 2, 3}}), Answer());
+
+  set_isr({1, 4});
+  EXPECT_EQ(world.partition("t").isr, replica_ids({1, 4}));
+
+  set_isr({1, 2, 4});
+  EXPECT_EQ(world.partition("t").replicas, replica_ids({4, 2, 3}));
+}
+
+TEST_F(PartitionReassignments, MayAskForFewerReplicasThanTheMinimumIsr) {
+  set_min_isr("2");
+  ASSERT_EQ(alter({{1}}), Answer());
+  EXPECT_EQ(world.partition("t").replicas, replica_ids({1}));
+}
+
+TEST_F(PartitionReassignments, LeaveNoRemovedReplicaInTheElr) {
+  set_min_isr("3");
+  set_isr({1, 2});
+  ASSERT_EQ(world.partition("t").elr, replica_ids({3}));
+
+  ASSERT_EQ(alter({{1, 2}}), Answer());
+
+  EXPECT_TRUE(world.partition("t").elr.empty());
+}
+
+TEST_F(PartitionReassignments, RemoveAReplicaThatAnUnfinishedOneHasAdded) {
+  ASSERT_EQ(alter({{4, 2, 3}}), Answer());
+  ASSERT_EQ(alter({{1, 2, 3}}), Answer());
+
+  EXPECT_EQ(world.partition("t").replicas, replica_ids({1, 2, 3}));
+  EXPECT_FALSE(world.partition("t").is_reassigning());
+}
+
+TEST_F(PartitionReassignments, KeepAReplicaThatAnUnfinishedOneWasRemoving) {
+  ASSERT_EQ(alter({{4, 2, 3}}), Answer());
+  ASSERT_EQ(alter({{1, 2, 3, 4}}), Answer());
+
+  set_isr({1, 2, 3, 4});
+
+  EXPECT_EQ(world.partition("t").replicas, replica_ids({1, 2, 3, 4}));
+  EXPECT_FALSE(world.partition("t").is_reassigning());
+}
+
+TEST_F(PartitionReassignments, LogACleanElectionOfAReplicaThatJoinsTheIsrInTheSameChange) {
+  ASSERT_EQ(alter({{4, 2, 3}}), Answer());
+  const MetadataImage before = world.controller.image();
+  set_isr({1, 2, 3, 4});
+  const std::vector<ByteView> frames{ByteView(world.log.back())};
+  testing::internal::CaptureStdout();
+
+  ElectionLog().note(before, world.controller.image(), frames, "test", world.now);
+
+  const std::string log = testing::internal::GetCapturedStdout();
+  EXPECT_NE(log.find("Elected a leader partition=t-0 leader=4"), std::string::npos) << log;
 }
 
 }  // namespace
