@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "storage/raft/quorum_state.h"
+#include "storage/raft/state_change.h"
 
 namespace muir::storage {
 
@@ -95,6 +96,7 @@ Actions QuorumState::receive(Answered request, const BeginQuorumEpochResponse& r
   Actions actions;
   if (!pacing_.answered(request.from, request.number)) return actions;
   absorb(response.error, response.leader, actions, now);  // That it follows us, its fetches will say.
+  if (is_leader()) pacing_.failed(request.from, now);     // A voter that cannot fetch is told again, but not at once.
   return actions;
 }
 
@@ -126,7 +128,10 @@ std::chrono::milliseconds QuorumState::backoff_after_end(const std::vector<Repli
 Actions QuorumState::receive(Answered request, const EndQuorumEpochResponse& response, Instant now) {
   Actions actions;
   if (!pacing_.answered(request.from, request.number)) return actions;
-  if (absorb(response.error, response.leader, actions, now)) return actions;
+  if (absorb(response.error, response.leader, actions, now)) {
+    if (!has_changed_state(actions)) pacing_.failed(request.from, now);
+    return actions;
+  }
   if (auto* resigned = std::get_if<ResignedState>(&state_)) std::erase(resigned->unacknowledged, request.from);
   return actions;
 }

@@ -1,6 +1,7 @@
 #include <algorithm>
 
 #include "storage/raft/quorum_state.h"
+#include "storage/raft/state_change.h"
 
 namespace muir::storage {
 
@@ -77,9 +78,9 @@ Actions QuorumState::receive(Answered request, const QuorumFetchResponse& respon
   Actions actions;
   if (!pacing_.answered(request.from, request.number)) return actions;
   if (absorb(response.error, response.leader, actions, now)) {
-    if (!actions.empty() || response.error == QuorumError::none) return actions;
+    if (has_changed_state(actions) || response.error == QuorumError::none) return actions;
     // A refusal without news would be repeated at once.
-    if (!is_voter()) return request_failed(request.from, now);
+    if (!is_voter() && actions.empty()) return request_failed(request.from, now);
     pacing_.failed(request.from, now);
     return actions;
   }

@@ -1,6 +1,7 @@
 #include <optional>
 
 #include "storage/raft/quorum_state.h"
+#include "storage/raft/state_change.h"
 
 namespace muir::storage {
 
@@ -70,7 +71,10 @@ Actions QuorumState::receive(Answered request, const VoteResponse& response, Ins
     become_candidate(actions, now);  // It does not know pre-votes.
     return actions;
   }
-  if (absorb(response.error, response.leader, actions, now)) return actions;
+  if (absorb(response.error, response.leader, actions, now)) {
+    if (!has_changed_state(actions)) pacing_.failed(request.from, now);
+    return actions;
+  }
 
   if (auto* prospective = std::get_if<ProspectiveState>(&state_)) {
     prospective->tally.record(request.from, response.granted);
