@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include "server/broker/cluster/registration_refusal.h"
 #include "server/kraft/quorum/bootstrap_checkpoint.h"
 #include "server/kraft/quorum/log_inspection.h"
 #include "server/kraft/quorum/quorum_messages.h"
@@ -163,6 +164,10 @@ ConfigResult<> SharedServer::open_network() {
       NodeQuorumNetwork::Settings::from(*config, directories.cluster_id));
   quorum_driver = std::make_unique<QuorumDriver>(controller_shard, *quorum);
   quorum->set_network(*network);
+  network->on_replaced = [this] {
+    has_lost_controller = true;
+    give_up(lost_registration_message("controller", config->node_id));
+  };
   const auto timeout = config->controller_quorum_request_timeout_ms;
   const NodeDialer::Settings of_probe{.setup_timeout = timeout, .login_timeout = timeout};
   quorum->set_voter_probe(

@@ -93,7 +93,19 @@ Task<void> NodeQuorumNetwork::exchange(NodeAddress address, storage::Answered an
     records.assign(bytes.begin(), bytes.end());
     if (!records.empty()) download_.abandon();
   }
-  quorum_.responded(answered, read_response(received->message), std::move(records));
+  auto response = read_response(received->message);
+  check_for_successor(response.leader);
+  quorum_.responded(answered, std::move(response), std::move(records));
+}
+
+// A leader that has lost its disk is named in the same way, but only until the next election.
+void NodeQuorumNetwork::check_for_successor(const storage::LeaderHint& leader) {
+  constexpr int kTimeoutsToWait = 15;
+  if (!leader.leader_id) return;
+  if (leader.leader_id != quorum_.local_id() || leader.epoch <= quorum_.epoch()) return successor_named_since_.reset();
+  const Instant now = shard_.clock().now();
+  if (!successor_named_since_) successor_named_since_ = now;
+  if (now - *successor_named_since_ > kTimeoutsToWait * settings_.request_timeout) std::exchange(on_replaced, [] {})();
 }
 
 void NodeQuorumNetwork::note_failure(const NodeAddress& address, const std::string& reason) {

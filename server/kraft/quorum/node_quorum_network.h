@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <chrono>
+#include <functional>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -55,6 +57,10 @@ class NodeQuorumNetwork final : public QuorumNetwork {
   // Fails all requests.
   void close();
 
+  // Called when the other replicas keep following a leader that has this node's id, and is another process.  This one
+  // cannot learn that from the log, which that leader does not send to it.
+  std::function<void()> on_replaced = [] {};
+
  private:
   // How long the leader waits for records before it responds to a fetch, as in Kafka.
   static constexpr std::chrono::milliseconds kFetchWaitMax{500};
@@ -64,6 +70,7 @@ class NodeQuorumNetwork final : public QuorumNetwork {
   template <class Response, class Request>
   Task<void> exchange(NodeAddress address, storage::Answered answered, Request request);
   void note_failure(const NodeAddress& address, const std::string& reason);
+  void check_for_successor(const storage::LeaderHint& leader);
   Task<void> look_for_leader(NodeAddress address, NodeId leader);
 
   MetadataQuorum& quorum_;
@@ -76,6 +83,7 @@ class NodeQuorumNetwork final : public QuorumNetwork {
   LinkFailures failures_;
   std::set<NodeId> failed_;       // The replicas whose last request got no response.
   int requests_in_progress_ = 0;  // Without fetches, which wait for records.
+  std::optional<Instant> successor_named_since_;
   SnapshotDownload download_{
       quorum_, clients_, {settings_.cluster_id, settings_.request_timeout, settings_.fetch_snapshot_bytes_max}};
 };
