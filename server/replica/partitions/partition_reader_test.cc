@@ -73,5 +73,13 @@ TEST_F(PartitionReaderTest, AReadThatOutlastsAMoveTakesRecordsAndAbortedTransact
   EXPECT_EQ(read(partition, 20, {FetchIsolation::txn_committed})->aborted_transactions->size(), 1u);
 }
 
+TEST_F(PartitionReaderTest, AnEmptyLogKeepsTheEpochOfItsLeaderInAMove) {
+  ASSERT_EQ(partition->log().leader_epochs().latest_epoch(), Epoch{0});
+
+  move_to_small_segments();
+
+  EXPECT_EQ(partition->log().leader_epochs().latest_epoch(), Epoch{0});
+}
+
 }  // namespace
 }  // namespace muir::server
