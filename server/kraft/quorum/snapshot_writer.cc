@@ -7,10 +7,16 @@ namespace {
 
 // The pause after a failed attempt, for example on a full disk.
 constexpr std::chrono::seconds kRetryPause{10};
+constexpr std::chrono::seconds kCommitPause{1};
 
 }  // namespace
 
 Task<void> SnapshotWriter::write(const MetadataImage& image, storage::OffsetAndEpoch end, std::int64_t timestamp_ms) {
+  // The records that have made it due are not committed yet, as after a start.
+  if (const auto latest = quorum_.log().latest_snapshot(); latest && end.offset <= latest->offset) {
+    next_attempt_ = clock_.now() + kCommitPause;
+    co_return;
+  }
   const auto written = co_await quorum_.write_snapshot(end, timestamp_ms, image.to_records());
   if (written) {
     log_info("Wrote a snapshot of the metadata", field("end_offset", end.offset.value),
