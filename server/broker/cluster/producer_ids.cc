@@ -34,8 +34,7 @@ Task<Result<void>> ProducerIds::ask_controller() {
   request.broker_epoch = broker_epoch_();
   wire::AllocateProducerIdsResponse response;
   const auto reply = co_await controller_.send({request, response});
-  if (!reply) co_return reply.error();
-  const bool was_refused = response.error_code != wire::ErrorCode::NONE;
+  const bool was_refused = !reply || response.error_code != wire::ErrorCode::NONE;
   if (was_refused) co_return HandlerErrc::no_producer_ids;
   next_ = response.producer_id_start;
   end_ = next_ + response.producer_id_len;
