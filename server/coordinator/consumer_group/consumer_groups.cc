@@ -134,7 +134,8 @@ bool ConsumerGroups::begin_resolving(const ConsumerGroup& group, const std::stri
     // Only the long interval notices changed ACLs.
     const bool has_old_names = resolved->version < names_changed_at_.value;
     const Milliseconds interval = has_old_names ? kRegexRefreshIntervalMin : settings_.regex_refresh_interval;
-    if (resolved->timestamp_ms >= now_.wall_ms - interval.count()) return false;
+    const bool is_in_future = resolved->timestamp_ms > now_.wall_ms;  // By a clock that was wrong.
+    if (!is_in_future && resolved->timestamp_ms >= now_.wall_ms - interval.count()) return false;
   }
   return resolving_.emplace(group.id(), regex).second;
 }

@@ -318,6 +318,14 @@ TEST(Regex, NoticesNewTopicsAfterTenSecondsAndNewRightsAfterTheRefreshInterval) 
   EXPECT_EQ(harness.beat("x", 3), "3: c0");
 }
 
+TEST(Regex, IsResolvedAgainIfItsTimestampIsInTheFuture) {
+  HeartbeatHarness harness;
+  harness.send(HeartbeatHarness::by_regex("x", "[bc]"));
+  harness.set_topic("c", 1);
+  harness.advance(-1ms);
+  EXPECT_TRUE(harness.send(HeartbeatHarness::request("x", 1)).lookup);
+}
+
 TEST(Regex, GivesThePartitionsOfAMemberToOthersIfItsNewPatternMatchesNothing) {
   HeartbeatHarness harness;
   harness.join("x");

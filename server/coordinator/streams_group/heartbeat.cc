@@ -299,7 +299,8 @@ class Heartbeat {
     if (group_.target_epoch >= metadata_.epoch) return;
     const std::int64_t interval_ms = config_->number("streams.assignment.interval.ms");
     const std::int64_t last_ms = group_.target_timestamp_ms;
-    if (last_ms != 0 && interval_ms != 0 && context_.now.wall_ms - interval_ms < last_ms) {
+    const bool is_in_future = last_ms > context_.now.wall_ms;  // By a clock that was wrong.
+    if (last_ms != 0 && !is_in_future && context_.now.wall_ms - interval_ms < last_ms) {
       return add_status(Status::Code::ASSIGNMENT_DELAYED,
                         "Assignment delayed due to the configured assignment interval.");
     }

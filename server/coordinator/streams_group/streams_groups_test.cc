@@ -241,6 +241,13 @@ TEST_F(StreamsGroupTest, AssignmentWaitsForTheInterval) {
   settle({&a, &b});
 }
 
+TEST_F(StreamsGroupTest, AssignmentDoesNotWaitForATimestampInTheFuture) {
+  broker.topics.configure_group("streams.assignment.interval.ms", "1000");
+  a.beat(broker);
+  broker.advance(-1ms);
+  EXPECT_EQ(status_of(b.beat(broker), ASSIGNMENT_DELAYED), "none");
+}
+
 // One member can ask all others to shut down.  The request ends when the group is empty.
 TEST_F(StreamsGroupTest, ShutdownRequestLastsUntilTheGroupIsEmpty) {
   settle({&a, &b});
