@@ -1,6 +1,7 @@
 #include "server/broker/tenants/tenant_change.h"
 
 #include <algorithm>
+#include <array>
 #include <set>
 
 #include <fmt/format.h>
@@ -94,6 +95,10 @@ void add_differences(const std::string& name, const ConfigMap& before, const Con
   }
 }
 
+std::array<StoredTopic, 3> coordinator_topics() {
+  return {kOffsetsTopic, kTransactionStateTopic, StoredTopic{"__share_group_state"}};
+}
+
 }  // namespace
 
 ConfigResult<TenantRecords> decide_tenant_change(const TenantChange& change, const TenantTable& table,
@@ -146,18 +151,28 @@ ConfigResult<std::vector<TenantChange>> configured_tenants(const BrokerConfig& b
   return changes;
 }
 
+std::int64_t sweep_mark(const MetadataImage& cluster) {
+  std::int64_t mark = kSweptAtAnyTime + 1;
+  for (const StoredTopic& name : coordinator_topics()) {
+    if (const TopicImage* const topic = cluster.topics.find(name.view()))
+      for (const auto& [index, partition] : topic->partitions) mark += partition->leader_epoch.value + 1;
+  }
+  return mark;
+}
+
 std::string what_deletion_waits_for(const TenantTable::Entry& entry, const MetadataImage& cluster) {
   if (!entry.tenant) return "valid settings";
   const std::string& prefix = entry.tenant->prefix();
   if (const auto topics = count_topics(cluster, prefix).topics; topics > 0) return fmt::format("{} topics", topics);
   if (!groups_with_configs(cluster, prefix).empty()) return "the settings of groups";
-  for (const StoredTopic& name : {kOffsetsTopic, kTransactionStateTopic}) {
+  const std::int64_t mark = sweep_mark(cluster);
+  for (const StoredTopic& name : coordinator_topics()) {
     const TopicImage* const topic = cluster.topics.find(name.view());
     if (topic == nullptr) continue;
     for (const auto& [index, partition] : topic->partitions) {
       if (partition->leader == kNoNode) return fmt::format("a leader of {}-{}", name.name, index.value);
       const auto usage = entry.usage.find(partition->leader.value);
-      if (usage == entry.usage.end() || usage->second.is_swept == 0)
+      if (usage == entry.usage.end() || (usage->second.swept != mark && usage->second.swept != kSweptAtAnyTime))
         return fmt::format("the groups and transactional ids on broker {}", partition->leader.value);
     }
   }

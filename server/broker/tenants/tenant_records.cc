@@ -24,7 +24,7 @@ constexpr std::pair<std::string_view, std::int64_t UsageFigures::*> kFigures[] =
     {"cpu.microseconds", &UsageFigures::cpu_microseconds},
     {"stored.bytes", &UsageFigures::stored_bytes},
     {"connections", &UsageFigures::connections},
-    {"swept", &UsageFigures::is_swept},
+    {"swept", &UsageFigures::swept},
 };
 
 // The record that removes what another record names, and whether the other one is itself a removal.

@@ -47,7 +47,7 @@ struct UsageFigures {
   // At the moment:
   std::int64_t stored_bytes = 0;
   std::int64_t connections = 0;
-  std::int64_t is_swept = 0;  // 1: the tenant is deleted, and the broker has none of its groups and transactional ids.
+  std::int64_t swept = 0;  // The sweep_mark() at which the broker had no state of this deleted tenant; else 0.
 };
 
 TenantRecord setting_record(std::string_view tenant, std::string_view key, std::optional<std::string> value);

@@ -125,11 +125,13 @@ Task<void> TenantUpkeep::do_round() {
   if (image()->topics.find(kTenantsTopic.view()) == nullptr) co_await create_topic();
   if (!store_.is_loaded()) co_return;
   co_await remove_audit_files();
-  std::set<std::string> swept;
+  SweepMarks swept;
   const auto deleted = deleted_tenants();
   for (const auto& tenant : deleted) {
-    const bool is_swept = co_await sweep_coordinators(services_.get<BrokerServices>(), image(), tenant->prefix());
-    if (is_swept) swept.insert(tenant->name());
+    BrokerServices& broker = services_.get<BrokerServices>();
+    const std::int64_t mark = sweep_mark(*image());
+    const bool is_swept = co_await sweep_coordinators(broker, image(), tenant->prefix());
+    if (is_swept && mark == sweep_mark(*broker.replica_manager.newest_image())) swept.emplace(tenant->name(), mark);
   }
   const bool has_news = std::exchange(swept_, swept) != swept;
   if (has_news || services_.clock.now() >= next_report_) co_await report_usage();

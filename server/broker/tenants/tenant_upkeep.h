@@ -51,7 +51,7 @@ class TenantUpkeep {
   Periodic pauses_;
   TaskGroup following_;
   TaskGroup working_;
-  std::set<std::string> swept_;
+  SweepMarks swept_;
   std::shared_ptr<const TenantSet> audited_;  // The tenants at the last remove_audit_files().
   Instant next_report_{};
   int rounds_undone_ = 0;  // For how many rounds the leader has left work undone.

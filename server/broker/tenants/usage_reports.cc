@@ -50,7 +50,7 @@ Task<StoredBytes> measure_stored_bytes(HostedReplicas& replicas, std::shared_ptr
 }
 
 TenantRecords UsageReports::report(const TenantTable& table, const MetadataImage& cluster, const StoredBytes& stored,
-                                   const std::set<std::string>& swept) {
+                                   const SweepMarks& swept) {
   std::erase_if(starts_, [&table](const auto& start) { return table.find(start.first) == nullptr; });
   TenantRecords records;
   for (const auto& [name, entry] : table.entries()) {
@@ -61,7 +61,7 @@ TenantRecords UsageReports::report(const TenantTable& table, const MetadataImage
     if (start.counters != entry.tenant->usage()) start = {entry.tenant->usage(), last};
     UsageFigures figures = continued(start.figures, *start.counters);
     figures.stored_bytes = stored.contains(name) ? stored.at(name) : 0;
-    figures.is_swept = swept.contains(name) ? 1 : 0;
+    figures.swept = swept.contains(name) ? swept.at(name) : 0;
     if (figures != last) records.push_back(usage_record(name, self_.value, figures));
     clear_unregistered(name, entry, cluster, records);
   }

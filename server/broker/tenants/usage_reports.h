@@ -11,6 +11,8 @@
 
 namespace muir::server {
 
+using SweepMarks = std::map<std::string, std::int64_t>;  // By tenant.
+
 using StoredBytes = std::map<std::string, std::int64_t, std::less<>>;  // By tenant.
 
 // Returns the sizes of the logs that each tenant has on this broker.
@@ -26,7 +28,7 @@ class UsageReports {
   // Returns the records whose figures have changed.  `table` has all earlier records of this broker.  `swept` are the
   // deleted tenants of which this broker has no groups and transactional ids.
   TenantRecords report(const TenantTable& table, const MetadataImage& cluster, const StoredBytes& stored,
-                       const std::set<std::string>& swept);
+                       const SweepMarks& swept);
 
  private:
   struct Start {
