@@ -22,7 +22,7 @@ class ProducerIds {
   ProducerIds(NodeId node_id, std::function<std::int64_t()> broker_epoch, ControllerChannel& controller)
       : node_id_(node_id), broker_epoch_(std::move(broker_epoch)), controller_(controller) {}
 
-  // Returns a new id.  Waits for a new block when the last one is used up.  Fails with the controller's error.
+  // Returns a new id.  Waits for a new block when the last one is used up.  Fails with no_producer_ids.
   Task<Result<ProducerId>> next();
 
  private:

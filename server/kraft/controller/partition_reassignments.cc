@@ -91,6 +91,8 @@ ApiError reassign(const Reassigned& it, const std::vector<std::int32_t>& brokers
   }
   auto removing = difference(current, target);
   auto adding = difference(target, current);
+  // The new replicas of an unfinished reassignment stay new, so that a cancellation returns to the original ones.
+  adding.insert(adding.begin(), it.partition.adding_replicas.begin(), it.partition.adding_replicas.end());
   auto replicas = target;
   replicas.insert(replicas.end(), removing.begin(), removing.end());
 

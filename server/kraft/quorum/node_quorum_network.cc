@@ -104,7 +104,8 @@ void NodeQuorumNetwork::check_for_successor(const storage::LeaderHint& leader) {
   if (!leader.leader_id) return;
   if (leader.leader_id != quorum_.local_id() || leader.epoch <= quorum_.epoch()) return successor_named_since_.reset();
   const Instant now = shard_.clock().now();
-  if (!successor_named_since_) successor_named_since_ = now;
+  const bool was_interrupted = now - std::exchange(successor_named_last_, now) > 2 * settings_.request_timeout;
+  if (!successor_named_since_ || was_interrupted) successor_named_since_ = now;
   if (now - *successor_named_since_ > kTimeoutsToWait * settings_.request_timeout) std::exchange(on_replaced, [] {})();
 }
 

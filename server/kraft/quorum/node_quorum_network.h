@@ -84,6 +84,7 @@ class NodeQuorumNetwork final : public QuorumNetwork {
   std::set<NodeId> failed_;       // The replicas whose last request got no response.
   int requests_in_progress_ = 0;  // Without fetches, which wait for records.
   std::optional<Instant> successor_named_since_;
+  Instant successor_named_last_;
   SnapshotDownload download_{
       quorum_, clients_, {settings_.cluster_id, settings_.request_timeout, settings_.fetch_snapshot_bytes_max}};
 };
