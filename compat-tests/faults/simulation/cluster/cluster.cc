@@ -85,6 +85,11 @@ void Cluster::note_recoveries() {
   }
 }
 
+bool Cluster::is_undisturbed() {
+  return partial_failures == 0 && damaged_files.empty() &&
+         std::ranges::all_of(nodes, [this](Node& node) { return node.is_recovered && !shortcoming(node); });
+}
+
 void Cluster::wait_until_whole() {
   std::string missing;
   const auto is_whole = [&] {

@@ -24,6 +24,8 @@ class Cluster {
 
   // Waits until all nodes run, vote and are in sync.  It is a violation if that takes too long.
   void wait_until_whole();
+  // Returns whether they do so now, and no fault is in effect.
+  bool is_undisturbed();
   // Marks the nodes as recovered that have no fault and are in sync.
   void note_recoveries();
 

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "compat-tests/faults/simulation/clients/cluster_client.h"
+#include "compat-tests/faults/simulation/cluster/format_choices.h"
 
 namespace muir::simulation {
 
@@ -40,6 +41,7 @@ struct Layout {
   std::string metadata_disk;
   std::chrono::milliseconds session{};
   Settings common;  // For all nodes.
+  FormatChoices format;
 };
 
 }  // namespace muir::simulation

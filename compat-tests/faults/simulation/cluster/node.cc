@@ -1,5 +1,7 @@
 #include "compat-tests/faults/simulation/cluster/node.h"
 
+#include <cstdlib>
+
 #include <fmt/format.h>
 
 #include "compat-tests/faults/simulation/system/journal.h"
@@ -42,8 +44,12 @@ void Node::replace_machine() {
 }
 
 void Node::format(bool is_new_cluster) {
-  server::FormatArguments arguments{.cluster_id = kClusterId, .ignore_formatted = true};
-  arguments.source.file = write_settings(*machine_, layout_.settings_of(id_));
+  server::FormatArguments arguments{.cluster_id = kClusterId,
+                                    .ignore_formatted = true,
+                                    .release_version = layout_.format.release_version,
+                                    .features = layout_.format.features,
+                                    .add_scram = layout_.format.add_scram};
+  arguments.source.file = write_settings(*machine_, settings());
   if (layout_.has_dynamic_quorum && is_controller()) {
     if (is_new_cluster) arguments.initial_controllers = layout_.initial_controllers();
     arguments.no_initial_controllers = !is_new_cluster;
@@ -55,11 +61,27 @@ void Node::format(bool is_new_cluster) {
   }
 }
 
+void Node::format_at_start() {
+  ::setenv("CLUSTER_ID", kClusterId, 1);  // All processes share it, but only those with --env-config read it.
+  formats_at_start_ = true;
+}
+
+Settings Node::settings() const {
+  Settings all = layout_.settings_of(id_);
+  if (formats_at_start_ && is_controller()) {
+    const int other = id_ == layout_.nodes ? id_ - 1 : layout_.nodes;
+    all["controller.quorum.bootstrap.servers"] = fmt::format("{}:{}", Layout::host_of(other), kControllerPort);
+  }
+  return all;
+}
+
 void Node::start() {
   machine_->has_power = true;
   Incarnation& started = incarnations_.emplace_back(Incarnation{.may_fail = fatal_faults > 0});
   server::BrokerArguments arguments;
-  arguments.source.file = write_settings(*machine_, layout_.settings_of(id_));
+  arguments.source.file = write_settings(*machine_, settings());
+  if (formats_at_start_) arguments.source.env_config = "apache";
+  arguments.format_if_needed = formats_at_start_ || random_.branch("format").percent(10);
   arguments.on_created = [&started](const server::Node& node) { started.product = &node; };
   started.process = &Process::start(*machine_, fmt::format("{}.{}", machine_->name, incarnations_.size()),
                                     [arguments] { return server::run_broker(arguments); });

@@ -43,6 +43,8 @@ class Node {
 
   // Runs `muir format` on the disks that are empty.
   void format(bool is_new_cluster);
+  // Leaves an empty machine to `muir broker --format-if-needed`.  A controller then knows only one other controller.
+  void format_at_start();
   // Starts the supervisor, as a thread of the calling process.
   void supervise();
 
@@ -74,6 +76,7 @@ class Node {
 
  private:
   void start();
+  Settings settings() const;
   void judge_exit(int status);
 
   const int id_;
@@ -81,6 +84,7 @@ class Node {
   Random random_;
   TurnCheck check_;
   Machine* machine_ = nullptr;
+  bool formats_at_start_ = false;
   std::deque<Incarnation> incarnations_;
 };
 

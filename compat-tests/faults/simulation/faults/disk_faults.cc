@@ -1,8 +1,12 @@
 // Faults of disks and of the files on them.
+#include <algorithm>
+
 #include <fmt/format.h>
 
 #include "compat-tests/faults/simulation/clients/response_checks.h"
 #include "compat-tests/faults/simulation/faults/fault.h"
+#include "wire/schema/elect_leaders_request.h"
+#include "wire/schema/elect_leaders_response.h"
 
 namespace muir::simulation {
 namespace {
@@ -82,12 +86,59 @@ void cut_end(Fault& fault, const InodePtr& file) {
   file->contents.store(file->contents.unsynced_changes());
 }
 
+wire::ElectLeadersRequest unclean_election_of_leaderless(const server::MetadataImage& image) {
+  wire::ElectLeadersRequest request{.election_type = 1};
+  for (const auto& [id, topic] : image.topics.by_id()) {
+    std::vector<std::int32_t> leaderless;
+    for (const auto& [index, partition] : topic->partitions)
+      if (!partition->has_leader()) leaderless.push_back(index.value);
+    if (!leaderless.empty()) request.topic_partitions->push_back({topic->name.name, leaderless});
+  }
+  return request;
+}
+
+// Follows docs/operate/elections.md, when all brokers have registered again and no other fault harms them.
+void elect_after_healing(Fault& fault, const server::MetadataImage& before) {
+  Cluster& cluster = fault.cluster;
+  const auto is_back = [&](Node& node) {
+    if (!node.is_broker()) return node.harms == 0;
+    return node.harms == 1 && node.is_running() && cluster.image->cluster.is_active(node.id()) &&
+           cluster.image->cluster.broker(node.id())->epoch != before.cluster.broker(node.id())->epoch;
+  };
+  for (;; sleep_for(1s)) {
+    if (!cluster.is_healing || cluster.partial_failures > 0 || !std::ranges::all_of(cluster.nodes, is_back)) continue;
+    const server::MetadataImagePtr image = cluster.image;
+    const wire::ElectLeadersRequest request = unclean_election_of_leaderless(*image);
+    if (request.topic_partitions->empty()) return;
+    fault.begin(fmt::format("unclean election in {} topics", request.topic_partitions->size()));
+    Connection({fault.pick_broker().machine().name, kClientPort}).call<wire::ElectLeadersResponse>(request, 2, 10s);
+  }
+}
+
+// The other replicas were in sync and keep their records, so none may be lost.
+void replace_disk_in_outage(Fault& fault, Node& node, const std::string& name) {
+  const server::MetadataImagePtr before = fault.cluster.image;
+  fault.begin(fmt::format("{} of {}, and all brokers are killed", name, node.machine().name));
+  ++node.holds;
+  for (Node& one : fault.cluster.nodes)
+    if (one.is_broker() && fault.try_crash(one)) one.process().kill();
+  node.may_lack_records = true;
+  node.replace_disk(name);
+  node.format(false);
+  if (fault.random.percent(50)) fault.last();
+  --node.holds;
+  elect_after_healing(fault, *before);
+}
+
 void replace_data_disk(Fault& fault) {
   Node& node = fault.pick_broker();
   const std::string name = fault.random.pick(fault.cluster.layout.data_disks);
-  if ((node.is_controller() && name == fault.cluster.layout.metadata_disk) || !node.is_running() ||
-      !fault.try_loss(node))
+  if ((node.is_controller() && name == fault.cluster.layout.metadata_disk) || !node.is_running()) return;
+  if (fault.random.branch("outage").percent(50) && fault.cluster.is_undisturbed()) {
+    replace_disk_in_outage(fault, node, name);
     return;
+  }
+  if (!fault.try_loss(node)) return;
   fault.begin(fmt::format("{} of {}", name, node.machine().name));
   fault.raise(node.holds);
   if (fault.random.percent(50)) node.stop(kNever);

@@ -150,7 +150,11 @@ void replace_node(Fault& fault) {
   former.pause();
   ++node.holds;
   node.replace_machine();
-  node.format(false);
+  if (fault.random.branch("format").percent(50)) {
+    node.format_at_start();
+  } else {
+    node.format(false);
+  }
   --node.holds;
   if (node.is_controller()) restore_voters(fault);
   wait_until([&] { return broker_epoch(fault.cluster, node) != former_epoch; }, kNever, 20ms);

@@ -55,6 +55,8 @@ UNDONE_FIXES: dict[str, Mutant] = {
             "co_await sleep_until(Shard::current()->clock().now() + std::chrono::seconds(10)); } +}"
             "if (error == ErrorCode::STALE_BROKER_EPOCH ||"],
         "server/process/controller_server.cc": ["} else if (has_seen_registration_{+ && !MUTANT+}) {"]},
+    "elects_a_new_disk": {"server/kraft/controller/partition_change.cc": [
+        "{+if (MUTANT) return *this; +}replaced_broker_ = unclean_broker_ = broker;"]},
     "claims_lost_records": {"server/replica/partitions/log_manager.cc": ["{+if (!MUTANT) +}manager->find_incomplete_logs();"]},
     "continues_after_a_gap": {"server/replica/partitions/log_loading.cc": ["if ({+!MUTANT && +}!dir.was_clean && has_other_copy"]},
     "keeps_unrepaired_damage": {"server/replica/partitions/damage_repairs.cc": ["if (is_intact{+ && !MUTANT+}) partition.recopier()"]},

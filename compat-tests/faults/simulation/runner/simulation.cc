@@ -24,12 +24,16 @@ struct WorkloadKind {
   const char* name;
   WorkloadPtr (*create)(const WorkloadContext&, Random);
   std::size_t percent_of_seeds;
+  std::string_view excluded_by;  // An earlier kind that needs other settings.
 };
 
-constexpr WorkloadKind kWorkloadKinds[] = {{"producers", idempotent_producers, 100}, {"transactions", transactions, 35},
-                                           {"compaction", log_cleanup, 20},          {"tenants", tenants, 10},
-                                           {"groups", consumer_groups, 30},          {"shares", share_groups, 20},
-                                           {"streams", streams_groups, 10},          {"admin", administration, 25}};
+constexpr WorkloadKind kWorkloadKinds[] = {
+    {"producers", idempotent_producers, 100},  {"transactions", transactions, 35},
+    {"compaction", log_cleanup, 20},           {"tenants", tenants, 10},
+    {"groups", consumer_groups, 30},           {"shares", share_groups, 20},
+    {"streams", streams_groups, 10},           {"admin", administration, 25},
+    {"access", access_control, 13, "tenants"}, {"rejections", rejected_requests, 12},
+    {"upgrade", feature_upgrade, 12}};
 
 Schedule schedule_of(const Scenario& scenario) {
   Schedule schedule = Schedule::draw(Random(scenario.seed).branch("faults"));
@@ -68,11 +72,15 @@ class Simulation {
 
  private:
   void choose_workloads() {
-    context_ = {cluster_.bootstrap_of_applications(), cluster_.broker_addresses(kSaslPort)};
+    context_ = {cluster_.bootstrap_of_applications(), cluster_.broker_addresses(kSaslPort),
+                cluster_.broker_addresses()};
     for (const WorkloadKind& kind : kWorkloadKinds) {
       Random random = random_.branch(kind.name);
       if (!random.percent(kind.percent_of_seeds)) continue;
-      workloads_.emplace_back(kind.name, kind.create(context_, random)).second->configure(cluster_.layout.common);
+      if (std::ranges::any_of(workloads_, [&](const auto& one) { return one.first == kind.excluded_by; })) continue;
+      Workload& workload = *workloads_.emplace_back(kind.name, kind.create(context_, random)).second;
+      workload.configure(cluster_.layout.common);
+      workload.configure_format(cluster_.layout.format);
     }
   }
 

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "compat-tests/faults/simulation/clients/cluster_client.h"
+#include "compat-tests/faults/simulation/cluster/format_choices.h"
 
 namespace muir::simulation {
 
@@ -12,6 +13,7 @@ namespace muir::simulation {
 struct WorkloadContext {
   std::vector<server::NodeAddress> bootstrap;       // Without authentication: the brokers, or a proxy.
   std::vector<server::NodeAddress> sasl_bootstrap;  // The listener SASL of the brokers, which has no TLS.
+  std::vector<server::NodeAddress> brokers;         // Without authentication, and never a proxy.
   bool is_stopping = false;                         // The faults have ended, and run() has to return.
 };
 
@@ -23,6 +25,7 @@ class Workload {
 
   // Adds the settings that this workload needs on every node.  Called before the nodes start.
   virtual void configure(Settings& /*nodes*/) {}
+  virtual void configure_format(FormatChoices& /*choices*/) {}
   // Creates its topics, in a healthy cluster.
   virtual void prepare() = 0;
   // Works during the faults, until the context is stopping.
@@ -42,5 +45,8 @@ WorkloadPtr consumer_groups(const WorkloadContext& context, Random random);  // 
 WorkloadPtr share_groups(const WorkloadContext& context, Random random);
 WorkloadPtr streams_groups(const WorkloadContext& context, Random random);
 WorkloadPtr administration(const WorkloadContext& context, Random random);
+WorkloadPtr rejected_requests(const WorkloadContext& context, Random random);
+WorkloadPtr access_control(const WorkloadContext& context, Random random);
+WorkloadPtr feature_upgrade(const WorkloadContext& context, Random random);
 
 }  // namespace muir::simulation
