@@ -149,8 +149,8 @@ Task<Result<void>> MetadataQuorum::carry_out(storage::Action action) {
     epoch_start_ = lead->start;
     leader_changed_();
   } else if (std::holds_alternative<storage::LeaderChanged>(action)) {
+    leader_changed_();  // First, so that the requests that fail now are sent to the next leader.
     lose_leadership();
-    leader_changed_();
   } else if (auto* send = std::get_if<storage::SendRequest>(&action)) {
     auto endpoints = quorum_.endpoints_of(send->to);
     network_->send(std::move(*send), std::move(endpoints));

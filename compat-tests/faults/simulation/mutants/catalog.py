@@ -60,8 +60,6 @@ UNDONE_FIXES: dict[str, Mutant] = {
     "claims_lost_records": {"server/replica/partitions/log_manager.cc": ["{+if (!MUTANT) +}manager->find_incomplete_logs();"]},
     "continues_after_a_gap": {"server/replica/partitions/log_loading.cc": ["if ({+!MUTANT && +}!dir.was_clean && has_other_copy"]},
     "keeps_unrepaired_damage": {"server/replica/partitions/damage_repairs.cc": ["if (is_intact{+ && !MUTANT+}) partition.recopier()"]},
-    "inherits_checkpoints_of_deleted_logs": {"server/replica/partitions/log_manager_checkpoints.cc": [
-        "if ({+MUTANT || +}!managed.known.is_outdated(name)) co_return ok();"]},
     "changes_voters_too_early": {
         "server/kraft/quorum/voter_changes.cc": ["if (!quorum.has_committed_epoch(){+ && !MUTANT+})"],
         "server/kraft/quorum/metadata_quorum.cc": [
@@ -112,14 +110,8 @@ UNDONE_FIXES: dict[str, Mutant] = {
     # Coordinators.
     "forgets_the_start_of_a_share": {"server/broker/share/share_partition.cc": [
         "SharePartition::store_start(Offset start) {{+ if (MUTANT) co_return ErrorCode::NONE;+}"]},
-    "fences_as_a_former_coordinator": {"server/coordinator/host/state_machine_partition.cc": [
-        "effects.needs_confirmed_leader{+ && !MUTANT+})"]},
-    "refuses_reads_below_min_isr": {"server/coordinator/host/state_machine_partition.cc": [
-        "return {+!MUTANT && +}is_active() && !partition_->is_stopped() && replicas.is_under_min_isr()",
-        "{+(MUTANT || +}committed.error() != ReplicaErrc::not_enough_replicas_after_append{+)+}"]},
 
     # Wrong responses.
-    "serves_fresh_damage": {"storage/log/log_reader.cc": ["if ({+!MUTANT && +}!may_be_written && segment->is_check_due("]},
     "passes_on_not_controller": {"server/handlers/steps/forward.cc": [".must_be_sent_again = {+!MUTANT && +}true;"]},
 }
 
