@@ -70,7 +70,12 @@ void damage_segment(Fault& fault, void (*damage)(Fault&, const InodePtr&)) {
   if (segments.empty()) return;
   const auto& [path, file] = fault.random.pick(segments);
   fault.begin(path);
+  const std::size_t size = file->contents.cached().size();
   damage(fault, file);
+  // The start finds the lost end of a log.  Other damage stays until it is read.
+  const auto next = segments.upper_bound(path);
+  const bool is_last = next == segments.end() || !next->first.starts_with(path.substr(0, path.find('/') + 1));
+  if (is_last && file->contents.cached().size() < size) return;
   fault.cluster.damaged_files.push_back(file);
   has_damaged_records = true;
 }

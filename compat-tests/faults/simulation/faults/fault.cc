@@ -15,7 +15,7 @@ Fault::~Fault() {
 
 Node& Fault::pick_node() {
   Node& any = random.pick(cluster.nodes);
-  return random.percent(25) ? cluster.node(cluster.active_controller) : any;
+  return random.percent(is_long ? 50 : 25) ? cluster.node(cluster.active_controller) : any;
 }
 
 Node& Fault::pick_broker() { return cluster.node(NodeId{random.between(1, cluster.layout.brokers)}); }
@@ -33,7 +33,8 @@ void Fault::begin(std::string_view details) {
 
 void Fault::last() {
   const Duration longest = random.one_of<Duration>({200ms, 3s, 8s, 15s, 40s});
-  wait_until([this] { return cluster.is_healing; }, now() + random.between(longest / 4, longest), longest / 40);
+  wait_until([this] { return cluster.is_healing; }, now() + (is_long ? 21s : random.between(longest / 4, longest)),
+             longest / 40);
 }
 
 void Fault::raise(int& count) {

@@ -43,6 +43,7 @@ class Fault {
 
   Cluster& cluster;
   Random random;
+  bool is_long = false;
 
  private:
   const std::string title_;

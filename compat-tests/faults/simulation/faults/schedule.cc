@@ -24,11 +24,12 @@ Schedule Schedule::draw(Random random) {
   const std::vector<FaultKind> kinds = draw_kinds(random);
   Schedule schedule{.length = random.between(25s, 45s)};
   const Duration gap_max = random.one_of({3s, 6s, 6s, 12s, 30s});
+  schedule.has_long_faults = gap_max == 30s;
   for (Duration after = random.between(0s, 4s); after < schedule.length;) {
     const FaultKind kind = random.pick(kinds);
     schedule.entries.push_back({static_cast<int>(schedule.entries.size()) + 1, after, kind, Random(random.next())});
     const Duration longest = random.one_of<Duration>({10ms, 300ms, gap_max, gap_max, gap_max, gap_max});
-    after += random.between(0s, longest);
+    after += schedule.has_long_faults ? 26s : random.between(0s, longest);
   }
   return schedule;
 }
@@ -40,6 +41,7 @@ void Schedule::run(Cluster& cluster) const {
     this_process().start_thread([&, title] {
       sleep_for(entry.after);
       Fault fault(cluster, entry.random, title);
+      fault.is_long = has_long_faults;
       entry.kind.run(fault);
       unfinished.erase(title);
     });

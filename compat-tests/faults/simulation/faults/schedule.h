@@ -24,6 +24,7 @@ struct Schedule {
 
   std::vector<Entry> entries;
   Duration length{};
+  bool has_long_faults = false;  // They are few, and outlast the time bounds.
 };
 
 }  // namespace muir::simulation

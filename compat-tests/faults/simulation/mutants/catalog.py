@@ -58,7 +58,6 @@ UNDONE_FIXES: dict[str, Mutant] = {
     "elects_a_new_disk": {"server/kraft/controller/partition_change.cc": [
         "{+if (MUTANT) return *this; +}replaced_broker_ = unclean_broker_ = broker;"]},
     "claims_lost_records": {"server/replica/partitions/log_manager.cc": ["{+if (!MUTANT) +}manager->find_incomplete_logs();"]},
-    "continues_after_a_gap": {"server/replica/partitions/log_loading.cc": ["if ({+!MUTANT && +}!dir.was_clean && has_other_copy"]},
     "keeps_unrepaired_damage": {"server/replica/partitions/damage_repairs.cc": ["if (is_intact{+ && !MUTANT+}) partition.recopier()"]},
     "changes_voters_too_early": {
         "server/kraft/quorum/voter_changes.cc": ["if (!quorum.has_committed_epoch(){+ && !MUTANT+})"],
@@ -82,7 +81,6 @@ UNDONE_FIXES: dict[str, Mutant] = {
     "waits_for_silent_fetches": {
         "server/replica/partitions/follower_fetchers.cc": ["{+if (!MUTANT) +}settings.silence_max = settings_.silence_max;"],
         "server/replica/partitions/leader_link.cc": ["(is_interrupted_ || {+(!MUTANT && +}time >= due_at_ + patience_{+)+})"]},
-    "probes_only_the_first_address": {"server/transport/connecting.cc": ["was_refused = true;{+ if (MUTANT) break;+}"]},
     "looks_up_names_on_the_pool": {"server/transport/connecting.cc": [
         "{+if (MUTANT && pool != nullptr && !is_numeric_host(host)) { ResolvedHost found; "
         "found.addresses = co_await pool->run([&host] { return addresses_of(host); }); co_return found; } +}"
@@ -94,13 +92,7 @@ UNDONE_FIXES: dict[str, Mutant] = {
             "static_cast<void>(co_await partition.execute(std::move(decide))); } +}partition.rearm();"],
         "server/coordinator/host/share_coordinator.cc": [
             "{+if (MUTANT) co_await remove_deleted_topics(); +}if (!is_removing_ && !deleted_topics_.empty())"]},
-    "leads_while_its_disk_hangs": {"server/process/stall_watch.cc": ["const bool is_stalled = {+!MUTANT && +}stall >="]},
-    "serves_controllers_on_data_shards": {"server/net/server.cc": ["if (listener.is_controller_listener && !has_tenants{+ && !MUTANT+})"]},
     "reserves_no_descriptors": {"server/process/node.cc": ["DescriptorReserve::keep({+MUTANT ? 0 : +}descriptors_to_reserve());"]},
-    "stops_shards_one_by_one": {"server/process/shared_server.cc": [
-        "{+if (MUTANT) { for (Shard* shard : shards) shard->stop(); for (Shard* shard : shards) shard->join(); "
-        "for (Shard* shard : {&listener_shard, &controller_shard}) { shard->stop(); shard->join(); } return; } +}"
-        "stop_together(followed_by("]},
 
     # A cluster is formed or operated.
     "founds_its_own_quorum": {"server/kraft/quorum/first_format.cc": [

@@ -24,6 +24,7 @@ from catalog import SIMULATION_MUTANTS, TRANSACTION_MUTANTS
 HERE = pathlib.Path(__file__).resolve().parent
 ROOT = HERE.parents[3]
 FIRST_SEEDS = HERE / "first-seeds.txt"
+ORDERS_PER_TEST = 20
 SEEDS_PER_TEST = 3000
 MUTANTS = SIMULATION_MUTANTS | TRANSACTION_MUTANTS
 SOURCES = sorted({source for mutant in MUTANTS.values() for source in mutant})
@@ -67,7 +68,7 @@ def write_copies(folder: pathlib.Path) -> None:
             copy.write_text(text, encoding="utf-8")
 
 
-def passes_without_bug(program: str, seed: int) -> bool:
+def passes_without_bug(program: str, seed: int | str) -> bool:
     environment = {key: value for key, value in os.environ.items() if key != "MUIR_MUTANT"}
     return subprocess.run([program, "run", str(seed)], env=environment, stdout=subprocess.DEVNULL, check=False).returncode == 0
 
@@ -102,8 +103,21 @@ def store_first_seed(name: str, seed: int) -> None:
     FIRST_SEEDS.write_text(f"# The seed at which each test begins.  Written by `mutants.py search`.\n{rows}", encoding="utf-8")
 
 
+def is_noticed_by_seed(program: str, name: str, seed: int) -> bool:
+    """A change of the product shifts the timing.  Another order of the same seed is then quicker than a new search."""
+    for order in range(ORDERS_PER_TEST):
+        result = subprocess.run([program, "run", f"{seed}/{order}"], env={**os.environ, "MUIR_MUTANT": name},
+                                stdout=subprocess.PIPE, text=True, errors="replace", check=False)
+        if " failed: " in result.stdout and passes_without_bug(program, f"{seed}/{order}"):
+            print(f"{name}: {result.stdout}", end="")
+            return True
+    return False
+
+
 def run(program: str, name: str) -> bool:
     first = read_first_seeds().get(name, 0)
+    if is_noticed_by_seed(program, name, first):
+        return True
     failure = find_failure(program, name, first, SEEDS_PER_TEST)
     if failure:
         print(f"{name} took {failure.seed - first + 1} seeds from {first} on: {failure.rule}: {failure.details}")
