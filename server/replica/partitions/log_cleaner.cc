@@ -65,6 +65,9 @@ Result<std::vector<std::int64_t>> first_timestamps(storage::Disk& disk, const st
   return timestamps;
 }
 
+constexpr Instant::duration kDamagePauseMin = std::chrono::seconds(30);
+constexpr Instant::duration kDamagePauseMax = std::chrono::hours(1);
+
 // The log's content is to blame, and will be the same tomorrow.  An invalid record is above
 // max.decompressed.message.bytes.
 bool is_lasting(const Error& error) {
@@ -185,7 +188,9 @@ Task<std::optional<LogCleaner::Candidate>> LogCleaner::choose() {
   std::optional<Candidate> filthiest;
   std::int64_t delay_ms_max = 0;
   for (Candidate& candidate : hosted.compacted) {
-    if (in_progress_.contains(candidate.key) || uncleanable_.contains(candidate.key)) continue;
+    if (in_progress_.contains(candidate.key)) continue;
+    const auto failed = uncleanable_.find(candidate.key);
+    if (failed != uncleanable_.end() && shard_.clock().now() < failed->second.retry_at) continue;
     co_await judge(candidate);
     delay_ms_max = std::max(delay_ms_max, candidate.delay_ms);
     if (!storage::is_worth_cleaning(candidate.dirt, candidate.log.config, candidate.delay_ms)) continue;
@@ -230,6 +235,7 @@ Task<bool> LogCleaner::clean(Candidate candidate) {
     give_up(candidate, done.error());
     co_return false;
   }
+  if (uncleanable_.erase(candidate.key) > 0) publish_uncleanable();
   checkpoints_.set(candidate.dir, candidate.name, candidate.key.topic_id, round.end_offset());
   co_await write_checkpoints();
   const auto took = std::chrono::duration_cast<std::chrono::milliseconds>(shard_.clock().now() - began);
@@ -279,12 +285,24 @@ void LogCleaner::give_up(const Candidate& candidate, const Error& error) {
              field("partition", candidate.name.partition.value), field("why", error.message()));
     return;
   }
-  uncleanable_.insert(candidate.key);
-  if (ShardMetrics* const metrics = shard_metrics())
-    metrics->uncleanable[candidate.key.topic_id].push_back({candidate.dir, candidate.dirt.cleanable_bytes});
-  log_error("Failed to clean log, which is not cleaned again until the next start",
+  const bool is_damaged = error == storage::Errc::corrupt_batch || error == storage::Errc::corrupt_segment;
+  Uncleanable& failed = uncleanable_[candidate.key];
+  failed = {candidate.dir, candidate.dirt.cleanable_bytes,
+            std::clamp(2 * failed.pause, kDamagePauseMin, kDamagePauseMax)};
+  if (is_damaged) failed.retry_at = shard_.clock().now() + failed.pause;
+  publish_uncleanable();
+  log_error(is_damaged ? "Failed to clean log, which is not cleaned again until its damage is repaired"
+                       : "Failed to clean log, which is not cleaned again until the next start",
             field("topic", candidate.name.topic), field("partition", candidate.name.partition.value),
             field("dir", candidate.dir), field("error", error.message()));
+}
+
+void LogCleaner::publish_uncleanable() const {
+  ShardMetrics* const metrics = shard_metrics();
+  if (metrics == nullptr) return;
+  metrics->uncleanable.clear();
+  for (const auto& [key, failed] : uncleanable_)
+    metrics->uncleanable[key.topic_id].push_back({failed.dir, failed.bytes});
 }
 
 Task<void> LogCleaner::load_checkpoints() {

@@ -5,6 +5,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <unordered_map>
 #include <unordered_set>
 #include <vector>
 
@@ -47,6 +48,14 @@ class LogCleaner {
   void logs_deleted(std::vector<std::string> log_directories);
 
  private:
+  // A log that could not be cleaned.  Damage may be repaired, so it is tried again after a pause that doubles.
+  struct Uncleanable {
+    std::string dir;
+    std::uint64_t bytes = 0;
+    Instant::duration pause{};
+    Instant retry_at = Instant::max();
+  };
+
   struct Candidate {
     PartitionKey key;
     std::string dir;
@@ -74,6 +83,7 @@ class LogCleaner {
   void wake();
   Task<bool> clean(Candidate candidate);
   Task<Result<void>> carry_out(storage::CleaningRound& round, PartitionKey key);
+  void publish_uncleanable() const;
   void give_up(const Candidate& candidate, const Error& error);
   storage::CleanerResources resources() const;
 
@@ -90,7 +100,7 @@ class LogCleaner {
   storage::AppendQueue writing_;   // Of checkpoints: an older one must not replace a newer.
   std::map<std::string, std::set<storage::PartitionName>> hosted_;  // As seen last.
   std::unordered_set<PartitionKey> in_progress_;
-  std::unordered_set<PartitionKey> uncleanable_;
+  std::unordered_map<PartitionKey, Uncleanable> uncleanable_;
   std::size_t threads_ = 0;
   bool is_loaded_ = false;
   bool is_stopping_ = false;

@@ -217,6 +217,19 @@ TEST_F(LogCleanerTest, GoesOnWithTheOtherLogsWhenOneIsDamaged) {
   for (const std::string& path : disk.paths()) EXPECT_FALSE(path.ends_with(".cleaned")) << path;
 }
 
+TEST_F(LogCleanerTest, TriesAgainAfterAPauseWhenTheLogWasDamaged) {
+  const auto partition = open_compacted(0);
+  put(partition, 40, 5), roll(partition);
+  disk.flip_bit("/data/t-0/00000000000000000000.log", 70, 1);
+  EXPECT_FALSE(clean());
+  disk.flip_bit("/data/t-0/00000000000000000000.log", 70, 1);
+  EXPECT_FALSE(clean());
+
+  clock.advance(std::chrono::seconds(30));
+
+  EXPECT_TRUE(clean());
+}
+
 TEST_F(LogCleanerTest, TriesAgainWhenTheDiskWasFull) {
   const auto partition = open_compacted(0);
   put(partition, 40, 5), roll(partition);
