@@ -133,8 +133,11 @@ Task<Result<void>> MetadataQuorum::append_fetched() {
     rest = rest.subspan(batch->size_bytes);
   }
   next_offset_ = log_->end_offset();
-  if (!has_appended) co_return ok();
-  co_return co_await sync_if_there_is_room();
+  if (has_appended) co_return co_await sync_if_there_is_room();
+  // The leader would send the same records again at once.
+  if (const auto leader = leader_id(); leader && !fetched.empty())
+    enqueue(quorum_.request_failed(*leader, clock_.now()));
+  co_return ok();
 }
 
 // A voter set counts as soon as it is in the log (KIP-853).

@@ -70,8 +70,9 @@ class Node {
   // The state of faults.  Cluster::note_recoveries() resets the flags.
   int harms = 0;
   bool is_recovered = true;
-  bool has_crashed = false;       // A process may have ended without a clean stop.
-  bool may_lack_records = false;  // Records that it has acknowledged may be lost.
+  bool has_crashed = false;        // A process may have ended without a clean stop.
+  bool may_lack_records = false;   // Records that it has acknowledged may be lost.
+  bool has_hidden_damage = false;  // That loss stays possible after it is in sync.
   Time last_harm = -1h;
 
  private:

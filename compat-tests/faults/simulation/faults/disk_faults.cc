@@ -77,7 +77,7 @@ void damage_segment(Fault& fault, void (*damage)(Fault&, const InodePtr&)) {
   const bool is_last = next == segments.end() || !next->first.starts_with(path.substr(0, path.find('/') + 1));
   if (is_last && file->contents.cached().size() < size) return;
   fault.cluster.damaged_files.push_back(file);
-  has_damaged_records = true;
+  node.has_hidden_damage = has_damaged_records = true;
 }
 
 void flip_bit(Fault& fault, const InodePtr& file) {
