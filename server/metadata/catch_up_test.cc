@@ -108,7 +108,7 @@ TEST_F(CatchUpOfABroker, ForgetsADeletedTopic) {
 TEST_F(CatchUpOfABroker, LetsOneOfTwoBrokersThatCopyFromEachOtherBeReady) {
   set(partition(0, 2, {1, 2}));
   set(partition(1, 3, {1, 3}));
-  CatchUp other(NodeId{3});
+  CatchUp other(NodeId{3}, 1);
   other.begin(image_);
   catch_up_.begin(image_);
   EXPECT_EQ(to_copy(), 0U);
