@@ -22,7 +22,7 @@ from harness.cluster.machines import NetworkedMachine, make_bridge
 from harness.private_machine import enter
 from operations.migration.check_applications import longest_pauses
 from operations.migration.migrating_cluster import Layout, MigratingCluster
-from operations.migration.migration_load import MigrationLoad
+from operations.migration.migration_load import MigrationLoad, classes
 from operations.migration.secured import Security
 
 RESTART, TO_MUIR, BACK = "restart of Kafka", "Kafka to Muir", "Muir to Kafka"
@@ -136,6 +136,7 @@ def main() -> int:
     parser.add_argument("--other", default="muir", help="the kind of broker in the place of Muir; with `kafka`, the checkers are tested")
     parser.add_argument("--seed", type=int, default=time.time_ns() % 10**6)
     options = parser.parse_args()
+    classes()  # It fetches jars, and the private machine has no network.
     enter()
     print(f"== {' '.join(sys.argv[1:])}, seed {options.seed}", flush=True)
     make_bridge()
