@@ -26,7 +26,7 @@ add_executable(cluster_simulation)
 target_link_libraries(cluster_simulation PRIVATE simulation)
 
 if(MUIR_SANITIZE)
-  add_test(NAME simulation/sanitized COMMAND cluster_simulation list 0 6)
+  add_test(NAME simulation/sanitized COMMAND cluster_simulation list 6 4)
   set_tests_properties(simulation/sanitized PROPERTIES TIMEOUT 1800 PROCESSORS 2)
 else()
   add_executable(simulated_system_test system/system_test.cc)
