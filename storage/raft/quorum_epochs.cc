@@ -32,7 +32,8 @@ bool QuorumState::is_meant_for_us(const std::optional<ReplicaKey>& voter) const 
 
 bool QuorumState::is_consistent(Epoch epoch, std::optional<NodeId> leader) const {
   // Others may still name a leader that has resigned or was started again.
-  if (leader == config_.local.id) return is_leader() || std::holds_alternative<ResignedState>(state_);
+  if (leader == config_.local.id)
+    return epoch <= epoch_ && (is_leader() || std::holds_alternative<ResignedState>(state_));
   const auto known = leader_id();
   return epoch != epoch_ || !leader || !known || leader == known;
 }
