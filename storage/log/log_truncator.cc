@@ -1,6 +1,8 @@
 #include "storage/log/log_truncator.h"
 
 #include <algorithm>
+#include <array>
+#include <limits>
 #include <memory>
 
 #include "storage/log/errc.h"
@@ -8,6 +10,40 @@
 #include "storage/log/producer_state.h"
 
 namespace muir::storage {
+namespace {
+
+constexpr std::array kNewSegmentSuffixes{kLogSuffix, kIndexSuffix, kTimeIndexSuffix};
+
+// Named like a file that compaction left unfinished, so Muir and Apache Kafka remove it at the next start.  The name is
+// the same for each attempt.
+std::string spare_file_path(const LogState& log, std::string_view suffix) {
+  const Offset above_all_swaps{std::numeric_limits<std::int64_t>::max()};
+  return log.path(offset_file_name(above_all_swaps, suffix)) + std::string(kCleanedSuffix);
+}
+
+// Creates the files of an empty segment in advance, so that a full disk shows while the log is still whole.
+Task<Result<void>> create_spare_files(LogState& log) {
+  for (const std::string_view suffix : kNewSegmentSuffixes) {
+    const std::string path = spare_file_path(log, suffix);
+    const auto file = co_await log.disk.open(path, OpenMode::replace);
+    if (!file) co_return file.error();
+  }
+  co_return ok();
+}
+
+Task<Result<std::shared_ptr<Segment>>> create_from_spare_files(LogState& log, Segment::Place place) {
+  for (const std::string_view suffix : kNewSegmentSuffixes) {
+    const std::string spare = spare_file_path(log, suffix);
+    const std::string target = log.path(offset_file_name(place.base_offset, suffix));
+    const auto renamed = co_await log.disk.rename(spare, target);
+    if (!renamed) co_return renamed.error();
+  }
+  LogConfig config = log.config;
+  config.preallocate = false;
+  co_return co_await Segment::create(place, config, log.clock.wall_ms());
+}
+
+}  // namespace
 
 Task<Result<std::int64_t>> LogTruncator::truncate_to(Offset offset) {
   const auto change = co_await state_.changes.turn();
@@ -16,6 +52,7 @@ Task<Result<std::int64_t>> LogTruncator::truncate_to(Offset offset) {
   if (!may) co_return may.error();
   if (offset.value < 0) co_return Errc::offset_out_of_range;
   const auto truncated = co_await truncate_in_turn(offset);
+  if (!truncated && !state_.is_truncating) co_return state_.failed(truncated.error());
   if (!truncated) {
     state_.offline = true;  // Also on a full disk: a half-truncated log must not be appended to.
     co_return Errc::log_offline;
@@ -107,6 +144,8 @@ Task<Result<void>> LogTruncator::truncate_fully_and_start_at(Offset offset, std:
 }
 
 Task<Result<void>> LogTruncator::truncate_fully_in_turn(Offset offset, Offset log_start_offset) {
+  const auto prepared = co_await create_spare_files(state_);
+  if (!prepared) co_return prepared;
   begin_truncation(offset);
   state_.log_end_offset = offset;
   state_.log_start_offset = log_start_offset;
@@ -121,7 +160,7 @@ Task<Result<void>> LogTruncator::truncate_fully_in_turn(Offset offset, Offset lo
     }
   }
   const Segment::Place place(state_.disk, state_.directory, offset);
-  auto segment = co_await Segment::create(place, state_.config, state_.clock.wall_ms());
+  auto segment = co_await create_from_spare_files(state_, place);
   state_.segments = {};
   if (!segment) {
     state_.offline = true;
