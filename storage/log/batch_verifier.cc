@@ -1,24 +1,63 @@
 #include "storage/log/batch_verifier.h"
 
+#include "storage/log/unprotected_fields.h"
+
 namespace muir::storage {
 namespace {
 
 constexpr std::size_t kChunkBytes = std::size_t{256} << 10;
 
-// Where the offsets of the batches before `position` end; the segment's base offset when it cannot be told.
-Task<Result<Offset>> end_before(FilePtr file, BatchRange range, std::uint32_t position) {
+// Returns the header of the batch that ends at `position`, or nothing if there is none or it cannot be reached.
+Task<Result<std::optional<BatchHeader>>> header_before(FilePtr file, std::uint32_t position) {
   BatchScanner scanner(file, 0, position, BatchScanner::kLookupChunkBytes);
-  Offset end = range.segment_base_offset;
+  std::optional<BatchHeader> header;
   for (;;) {
     const auto batch = co_await scanner.next();
-    if (!batch && is_damage(batch.error())) co_return range.segment_base_offset;
+    if (!batch && is_damage(batch.error())) co_return std::optional<BatchHeader>();
     if (!batch) co_return batch.error();
-    if (!*batch) co_return end;
-    end = (*batch)->header.last_offset() + 1;
+    if (!*batch) co_return header;
+    header = (*batch)->header;
   }
 }
 
+bool differs_from_stored_epoch(const BatchHeader& header, const LeaderEpochs* epochs) {
+  if (epochs == nullptr || header.leader_epoch == kNoEpoch) return false;
+  return epochs->epoch_for_offset(header.last_offset()).value_or(header.leader_epoch) != header.leader_epoch;
+}
+
+// Stored epochs stand in for neighbours in other segments.  The previous batch is expensive to find, so it is asked
+// last.
+Task<Result<std::optional<Epoch>>> lost_epoch_of(FilePtr file, BatchRange range, ScannedBatch batch) {
+  const BatchHeader& header = batch.header;
+  const std::optional<Epoch> none;
+  const auto next = co_await read_header_at(file, batch.end_position(), range.file_end);
+  if (!next) co_return next.error();
+  if ((*next ? (*next)->base_offset : range.segment_end_offset) <= header.last_offset()) co_return none;
+  const LeaderEpochs& epochs = *range.epochs;
+  SurroundingEpochs around{epochs.epoch_for_offset(header.base_offset + -1),
+                           epochs.epoch_for_offset(header.last_offset()),
+                           *next ? (*next)->leader_epoch : epochs.epoch_for_offset(header.last_offset() + 1)};
+  if (!around.contradict(header.leader_epoch)) co_return none;
+  const auto previous = co_await header_before(file, batch.position);
+  if (!previous) co_return previous.error();
+  if (header.base_offset < (*previous ? (*previous)->last_offset() + 1 : range.segment_base_offset)) co_return none;
+  if (*previous) around.previous = (*previous)->leader_epoch;
+  co_return around.contradict(header.leader_epoch) ? around.stored : none;
+}
+
 }  // namespace
+
+Task<Result<std::optional<Epoch>>> find_lost_epoch(FilePtr file, BatchRange range) {
+  const std::optional<Epoch> none;
+  BatchScanner scanner(file, range.begin, range.file_end, BatchScanner::kLookupChunkBytes);
+  const auto batch = co_await scanner.next();
+  if (!batch && !is_damage(batch.error())) co_return batch.error();
+  if (!batch || !*batch || !differs_from_stored_epoch((*batch)->header, range.epochs)) co_return none;
+  const auto intact = co_await scanner.check_crc();
+  if (!intact && !is_damage(intact.error())) co_return intact.error();
+  if (!intact) co_return none;
+  co_return co_await lost_epoch_of(file, range, **batch);
+}
 
 Task<Result<Verdict>> verify_batches(FilePtr file, BatchRange range) {
   BatchScanner scanner(file, range.begin, range.file_end, kChunkBytes);
@@ -37,9 +76,9 @@ Task<Result<Verdict>> verify_batches(FilePtr file, BatchRange range) {
     const bool is_torn = !next && scanner.position() < range.file_end;
     if (last && !is_torn && next_base <= last->header.last_offset()) {
       if (!end_before_last) {
-        const auto end = co_await end_before(file, range, last->position);
-        if (!end) co_return end.error();
-        end_before_last = *end;
+        const auto before = co_await header_before(file, last->position);
+        if (!before) co_return before.error();
+        end_before_last = *before ? (*before)->last_offset() + 1 : range.segment_base_offset;
       }
       verdict.bad_offset = next_base;
       if (last->header.base_offset == *end_before_last) verdict.good_end = last->end_position();
@@ -56,6 +95,11 @@ Task<Result<Verdict>> verify_batches(FilePtr file, BatchRange range) {
     const auto intact = co_await scanner.check_crc();
     if (!intact && !is_damage(intact.error())) co_return intact.error();
     if (!intact) co_return verdict;
+    if (differs_from_stored_epoch(next->header, range.epochs)) {
+      const auto lost = co_await lost_epoch_of(file, range, *next);
+      if (!lost) co_return lost.error();
+      if (*lost) co_return verdict;
+    }
     verdict.bad_offset = kNoOffset;
     if (last) end_before_last = last->header.last_offset() + 1;
     last = next;

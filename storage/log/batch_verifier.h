@@ -4,6 +4,7 @@
 
 #include "storage/disk/disk.h"
 #include "storage/log/batch_scanner.h"
+#include "storage/log/leader_epochs.h"
 #include "wire/base/ids.h"
 
 namespace muir::storage {
@@ -14,7 +15,8 @@ struct BatchRange {
   std::uint32_t end = 0;
   std::uint32_t file_end = 0;  // Where the last batch of the file ends.
   Offset segment_base_offset;
-  Offset segment_end_offset;  // What comes behind the last batch of the file begins there, or later.
+  Offset segment_end_offset;             // What comes behind the last batch of the file begins there, or later.
+  const LeaderEpochs* epochs = nullptr;  // Null: leader epochs are not checked.
 };
 
 // How far the batches of a range are what was written.
@@ -25,7 +27,11 @@ struct Verdict {
 };
 
 // Computes the CRC of every batch of `range`.  The base offset lies outside of the CRC: of two neighbours whose offsets
-// overlap, the one that does not continue what comes before it is wrong.  Fails only with what the disk said.
+// overlap, the one that does not continue what comes before it is wrong.  So is a batch whose leader epoch is out of
+// order.  Fails only with what the disk said.
 Task<Result<Verdict>> verify_batches(FilePtr file, BatchRange range);
+
+// Returns the right leader epoch of the batch at range.begin if only that field of it is damaged.
+Task<Result<std::optional<Epoch>>> find_lost_epoch(FilePtr file, BatchRange range);
 
 }  // namespace muir::storage

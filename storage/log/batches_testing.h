@@ -83,6 +83,7 @@ struct LogBench {
     params.recovery_point = recovery_point;
     params.log_start_offset = log_start_offset;
     params.key_slot = key_slot;
+    params.has_other_copy = has_other_copy;
     return Log::open(disk, params, clock);
   }
   void open(bool clean = false) {
@@ -142,6 +143,7 @@ struct LogBench {
   Offset recovery_point{0};
   Offset log_start_offset{0};
   Epoch leader_epoch{0};
+  bool has_other_copy = false;
   std::shared_ptr<KeySlot> key_slot;  // Null: the log is not encrypted.
   std::unique_ptr<Log> log;
 };

@@ -36,6 +36,7 @@ struct LogOpenParams {
   // Of a directory that is not there yet: whose epoch begins with its first record, if that is known.
   std::optional<Epoch> first_epoch;
   std::shared_ptr<KeySlot> key_slot;  // Set: new records are encrypted with the key there, which may come later.
+  bool has_other_copy = false;        // Records that are missing here can be fetched from another replica.
 };
 
 // What opening a log has done to it, for whoever tells the operator.
@@ -44,7 +45,8 @@ struct LogRecovery {
   std::uint64_t bytes_cut = 0;     // Of the first segment that ended in something that was no batch.
   std::string cut_file;
   std::uint32_t cut_position = 0;
-  std::string mended;  // What else was found wrong, and put right; empty: nothing.
+  std::string mended;                        // What else was found wrong, and put right; empty: nothing.
+  std::vector<std::string> shortened_files;  // Closed segments that have lost their end.
 };
 
 // One replica of one partition: its batches in segments, their indexes, leader epochs and idempotent producers, as

@@ -10,7 +10,6 @@ using testing::LogBench;
 
 constexpr int kBatches = 14;
 constexpr int kRecords = 3;
-constexpr std::size_t kEpochBegins = 12, kEpochEnds = 16;  // Outside of the CRC, and of no record.
 const std::string kFirstSegment = "/data/t-0/00000000000000000000";
 
 Offset base_of(int batch) { return Offset{batch * kRecords}; }
@@ -26,18 +25,11 @@ void write(LogBench& bench) {
   bench.close();
 }
 
-// Every batch as it was appended; the leader epoch may differ.
+// Every batch as it was appended.
 std::vector<OwnedBytes> read_all(LogBench& bench) {
   std::vector<OwnedBytes> batches;
   for (int i = 0; i < kBatches; ++i) batches.push_back(bench.read(base_of(i), 1).value());
   return batches;
-}
-
-bool is_same(ByteView a, ByteView b) {
-  if (a.size() != b.size()) return false;
-  for (std::size_t i = 0; i < a.size(); ++i)
-    if (a[i] != b[i] && (i < kEpochBegins || i >= kEpochEnds)) return false;
-  return true;
 }
 
 // Asks for every offset; how many batches were refused.
@@ -52,7 +44,7 @@ int refused_of(LogBench& bench, const std::vector<OwnedBytes>& expected, const s
         refused += record == 0;
         continue;
       }
-      EXPECT_TRUE(is_same(*bytes, expected[static_cast<std::size_t>(i)]))
+      EXPECT_TRUE(*bytes == expected[static_cast<std::size_t>(i)])
           << what << ": a wrong batch for offset " << (base_of(i) + record).value;
     }
   }
@@ -108,6 +100,105 @@ TEST(LogDamage, NoFlippedBitOfASegmentIsHandedOut) {
     EXPECT_GE(appended->first_offset, base_of(kBatches)) << what;
   });
   EXPECT_GT(flips, 1000);
+}
+
+// Returns the batches of a log after write().
+std::vector<OwnedBytes> written_batches() {
+  LogBench bench;
+  write(bench);
+  bench.open(true);
+  return read_all(bench);
+}
+
+// Flips each bit of the bytes [begin, end) of each batch, and calls `check` with the index of the batch.
+template <class Check>
+void flip_in_headers(std::size_t begin, std::size_t end, bool is_clean, Check check) {
+  const std::size_t batch_bytes = written_batches()[0].size();
+  for (int batch = 0; batch < kBatches; ++batch) {
+    for (std::size_t bit = 8 * begin; bit < 8 * end; ++bit) {
+      SCOPED_TRACE("batch " + std::to_string(batch) + " bit " + std::to_string(bit));
+      LogBench bench;
+      bench.leader_epoch = Epoch{5};
+      bench.has_other_copy = true;
+      write(bench);
+      const int index = batch % (bench.config.segment_bytes / static_cast<int>(batch_bytes));
+      bench.disk.flip_bit("/data/t-0/" + offset_file_name(base_of(batch - index), kLogSuffix),
+                          static_cast<std::size_t>(index) * batch_bytes + bit / 8, static_cast<int>(bit % 8));
+      if (!is_clean) bench.recovery_point = Offset{0};
+      bench.open(is_clean);
+      check(bench, batch);
+    }
+  }
+}
+
+TEST(LogDamage, RecoveryCutsAtABatchWithAWrongBaseOffset) {
+  flip_in_headers(0, 8, false,
+                  [](LogBench& bench, int batch) { EXPECT_EQ(bench.log->log_end_offset(), base_of(batch)); });
+}
+
+// The first batch of a log may have any lower epoch, and after a crash the last one may have any higher epoch.
+TEST(LogDamage, ALeaderEpochThatIsOutOfOrderIsCorrected) {
+  for (const bool is_clean : {true, false}) {
+    flip_in_headers(12, 16, is_clean, [is_clean](LogBench& bench, int batch) {
+      const auto batches = read_all(bench);
+      if (batch == 0 || (batch == kBatches - 1 && !is_clean)) return;
+      EXPECT_EQ(bench.log->leader_epochs().entries(), (std::vector<EpochEntry>{{Epoch{5}, Offset{0}}}));
+      for (const OwnedBytes& bytes : batches) EXPECT_EQ(wire::BatchView::parse(bytes)->leader_epoch(), Epoch{5});
+    });
+  }
+}
+
+TEST(LogDamage, NoReaderSkipsTheLostEndOfAClosedSegment) {
+  const auto expected = written_batches();
+  const std::size_t batch_bytes = expected[0].size();
+  for (const bool is_clean : {true, false}) {
+    for (std::size_t size = 0; size < 5 * batch_bytes; ++size) {
+      LogBench bench;
+      bench.has_other_copy = true;
+      write(bench);
+      bench.disk.lose_last_bytes(kFirstSegment + ".log", 5 * batch_bytes - size);
+      const std::string what = std::to_string(size) + (is_clean ? " bytes" : " bytes after a crash");
+      for (int start = 0; start < 2; ++start) {
+        bench.open(is_clean);
+        // A batch that lacks only its last byte, a zero, is whole again if the file is filled up.
+        EXPECT_EQ(refused_of(bench, expected, what), 5 - std::min(4, static_cast<int>((size + 1) / batch_bytes)))
+            << what;
+        check_timestamps(bench, what);
+        bench.close();
+      }
+    }
+  }
+}
+
+TEST(LogDamage, ReadersOfTheOnlyCopySkipAnEmptiedSegment) {
+  LogBench bench;
+  write(bench);
+  bench.disk.put(kFirstSegment + ".log", {});
+  bench.open(true);
+  EXPECT_EQ(bench.read(Offset{0}, 1).value(), written_batches()[5]);
+  EXPECT_EQ(bench.log->recovery().shortened_files, std::vector{kFirstSegment + ".log"});
+}
+
+TEST(LogDamage, ATornSegmentWithoutAnIndexEndsTheLog) {
+  LogBench bench;
+  write(bench);
+  bench.disk.lose_last_bytes(kFirstSegment + ".log", 1);
+  ASSERT_TRUE(bench.disk.remove(kFirstSegment + ".index").get());
+  bench.recovery_point = Offset{0};
+  bench.open();
+  EXPECT_EQ(bench.log->log_end_offset(), base_of(4));
+}
+
+TEST(LogDamage, ALogThatCannotStartAnewOnAFullDiskStaysWhole) {
+  LogBench bench;
+  write(bench);
+  bench.open(true);
+  bench.disk.fill_between(0, std::numeric_limits<std::uint64_t>::max());
+  EXPECT_EQ(bench.log->truncator().truncate_fully_and_start_at(Offset{100}).run_inline().error(), Errc::disk_full);
+  bench.disk.heal();
+  EXPECT_EQ(read_all(bench), written_batches());
+  ASSERT_TRUE(bench.log->truncator().truncate_fully_and_start_at(Offset{100}).run_inline());
+  EXPECT_EQ(bench.append({})->first_offset, Offset{100});
 }
 
 TEST(LogDamage, AFlippedBitOfAnIndexChangesNoAnswer) {

@@ -8,7 +8,8 @@
 #include "storage/log/log_encryption.h"
 #include "storage/log/partition_metadata.h"
 #include "storage/log/producer_replay.h"
-#include "storage/log/segment_recovery.h"
+#include "storage/log/shortened_segment.h"
+#include "storage/log/unprotected_fields.h"
 
 namespace muir::storage {
 
@@ -187,69 +188,113 @@ void LogLoader::mended(std::string_view what) {
 }
 
 Result<void> LogLoader::load_segments() {
-  for (const std::string& name : names_) {
-    const auto offset = offset_of_file(name);
-    if (offset && name == offset_file_name(*offset, kSnapshotSuffix)) log_.snapshots.add_existing(*offset);
-  }
+  std::vector<Offset> base_offsets;
   for (const std::string& name : names_) {
     const auto offset = offset_of_file(name);
     if (!offset) continue;
-    if (name == offset_file_name(*offset, kLogSuffix)) {
-      const auto loaded = load_segment(name);
-      if (!loaded) return loaded;
-    } else if ((name.ends_with(kIndexSuffix) || name.ends_with(kTimeIndexSuffix) || name.ends_with(kTxnIndexSuffix)) &&
-               !has_file(offset_file_name(*offset, kLogSuffix))) {
-      const auto removed = log_.disk.remove(log_.path(name)).get();
-      if (!removed) return removed;
-    }
+    if (name == offset_file_name(*offset, kSnapshotSuffix)) log_.snapshots.add_existing(*offset);
+    if (name == offset_file_name(*offset, kLogSuffix)) base_offsets.push_back(*offset);
+    const bool is_index =
+        name.ends_with(kIndexSuffix) || name.ends_with(kTimeIndexSuffix) || name.ends_with(kTxnIndexSuffix);
+    if (!is_index || has_file(offset_file_name(*offset, kLogSuffix))) continue;
+    const auto removed = log_.disk.remove(log_.path(name)).get();
+    if (!removed) return removed;
+  }
+  for (std::size_t i = 0; i < base_offsets.size(); ++i) {
+    const auto next = i + 1 < base_offsets.size() ? std::optional(base_offsets[i + 1]) : std::nullopt;
+    const auto loaded = load_segment(base_offsets[i], next);
+    if (!loaded) return loaded;
   }
   return ok();
 }
 
-Result<void> LogLoader::load_segment(const std::string& name) {
-  const Offset base_offset = *offset_of_file(name);
-  const auto status = log_.disk.status(log_.path(name)).get();
+// Returns null if the file does not exist.
+Result<std::shared_ptr<Segment>> LogLoader::open_segment(Offset base_offset) {
+  const auto status = log_.disk.status(log_.path(offset_file_name(base_offset, kLogSuffix))).get();
   if (!status) return status.error();
-  if (!*status) return ok();
+  if (!*status) return std::shared_ptr<Segment>();
   if ((*status)->size_bytes > std::numeric_limits<std::int32_t>::max()) return Errc::corrupt_segment;
-  auto segment =
-      Segment::existing({log_.disk, log_.directory, base_offset}, log_.config, **status, log_.clock.wall_ms());
+  return Segment::existing({log_.disk, log_.directory, base_offset}, log_.config, **status, log_.clock.wall_ms());
+}
 
+Result<void> LogLoader::load_segment(Offset base_offset, std::optional<Offset> next_base_offset) {
+  const auto segment = open_segment(base_offset);
+  if (!segment) return segment.error();
+  if (!*segment) return ok();
   const bool has_indexes = has_file(offset_file_name(base_offset, kIndexSuffix)) &&
                            has_file(offset_file_name(base_offset, kTimeIndexSuffix));
-  const auto loaded = has_indexes ? segment->load_indexes().run_inline() : Result<void>{Errc::corrupt_index};
+  auto loaded = has_indexes ? (*segment)->load_indexes().run_inline() : Result<void>{Errc::corrupt_index};
   if (!loaded && loaded.error() != Errc::corrupt_index) return loaded;
-  if (!loaded) {
-    mended(offset_file_name(base_offset, kIndexSuffix));
-    const auto recovered = recover(segment, nullptr);
-    if (!recovered) return recovered;
+  if (has_indexes && next_base_offset && params_.may_cut && (!loaded || (*segment)->size_bytes() == 0)) {
+    const auto is_marked = mark_lost_end(**segment, *next_base_offset);
+    if (!is_marked) return is_marked.error();
+    if (*is_marked) return load_segment(base_offset, std::nullopt);
   }
-  log_.segments.add(std::move(segment));
-  return ok();
+  if (!loaded) loaded = rebuild_indexes(*segment);
+  if (loaded) log_.segments.add(*segment);
+  return loaded;
 }
 
-Result<void> LogLoader::recover(const std::shared_ptr<Segment>& segment, std::uint32_t* cut_bytes) {
+// Fills a shortened file with zeros as far as its indexes reach, and returns whether it did.  Readers and the cleaner
+// then find damage there, also after the next start.  With new indexes the loss would look like a gap of compaction,
+// and the aborted transactions and timestamps of the lost part would be forgotten.
+Result<bool> LogLoader::mark_lost_end(Segment& segment, Offset next_base_offset) {
+  const auto shortened = check_for_lost_end(log_.disk, log_.directory, segment, next_base_offset);
+  if (!shortened) return shortened.error();
+  if (!*shortened) return false;
+  recovery_.shortened_files.push_back(segment.file_path());
+  if (!(*shortened)->is_torn && !params_.has_other_copy) return false;  // Readers skip the gap, as with Kafka.
+  const auto file = segment.file().get();
+  if (!file) return file.error();
+  const auto filled = (*file)->truncate((*shortened)->indexed_bytes).get();
+  if (!filled) return filled.error();
+  const auto synced = (*file)->sync_data().get();
+  if (!synced) return synced.error();
+  return true;
+}
+
+// Cuts nothing, because that would leave a gap before the next segment.  A torn segment is recovered later.  Other
+// damage stays until a reader finds it.
+Result<void> LogLoader::rebuild_indexes(const std::shared_ptr<Segment>& segment) {
+  mended(offset_file_name(segment->base_offset(), kIndexSuffix));
+  const auto recovered = recover(segment, {});
+  if (recovered) return ok();
+  const bool may_be_damaged = params_.may_cut || params_.clean_shutdown;
+  if (!is_damage(recovered.error()) || !may_be_damaged) return recovered.error();
+  return segment->end_rebuild(segment->damaged_at(), false).run_inline();
+}
+
+// Returns how many bytes were cut.
+Result<std::uint32_t> LogLoader::recover(const std::shared_ptr<Segment>& segment, const RecoveryRules& rules) {
   has_recovered_ = true;
   const auto before = load_producers_before(segment->base_offset());
-  if (!before) return before;
-  // After a clean stop nothing is torn: what looks so is damage, and stays for readers to be told.
-  const bool may_cut = params_.may_cut && !params_.clean_shutdown;
-  const auto cut = recover_segment(*segment, epochs_, recovered_producers_, may_cut).run_inline();
+  if (!before) return before.error();
+  const auto cut = recover_segment(*segment, epochs_, recovered_producers_, rules).run_inline();
   rebuilt_.push_back(segment);
-  if (!cut && is_damage(cut.error()) && params_.clean_shutdown) {
-    const auto kept = segment->end_rebuild(segment->damaged_at(), false).run_inline();
-    if (!kept) return kept;
-    return ok();
-  }
-  if (!cut) return cut.error();
+  if (!cut) return cut;
   recovery_.bytes_walked += segment->size_bytes() + *cut;
-  if (*cut > 0 && recovery_.bytes_cut == 0) {
+  if (*cut > 0) {
     recovery_.cut_file = segment->file_path();
     recovery_.cut_position = segment->size_bytes();
+    recovery_.bytes_cut = *cut;
   }
-  recovery_.bytes_cut += *cut;
-  if (cut_bytes != nullptr) *cut_bytes = *cut;
-  return ok();
+  return cut;
+}
+
+Result<RecoveryRules> LogLoader::rules_after_crash(std::size_t index) {
+  RecoveryRules rules{.may_cut = params_.may_cut};
+  if (index + 1 == log_.segments.size()) {
+    rules.distrusts_last_gap = params_.has_other_copy && !log_.config.cleanup_compact;
+    return rules;
+  }
+  Segment& next = *log_.segments[index + 1];
+  rules.next_base_offset = next.base_offset();
+  const auto file = next.file().get();
+  if (!file) return file.error();
+  const auto header = read_header_at(*file, 0, next.size_bytes()).run_inline();
+  if (!header) return header.error();
+  if (*header) rules.next_epoch = (*header)->leader_epoch;
+  return rules;
 }
 
 // From where the segment recovered last ended, or the newest snapshot, by the batches that follow.  A segment that is
@@ -278,11 +323,12 @@ Result<void> LogLoader::recover_unflushed_segments() {
   recovered_producers_.clear(kNoOffset);
   const std::size_t floor = log_.segments.floor(params_.recovery_point);
   for (std::size_t i = floor == SegmentList::kNone ? 0 : floor; i < log_.segments.size(); ++i) {
-    std::uint32_t cut_bytes = 0;
-    const auto recovered = recover(log_.segments[i], &cut_bytes);
-    if (!recovered) return recovered;
+    const auto rules = rules_after_crash(i);
+    if (!rules) return rules.error();
+    const auto cut_bytes = recover(log_.segments[i], *rules);
+    if (!cut_bytes) return cut_bytes.error();
     // What follows a hole is not the log any more.
-    if (cut_bytes > 0) return remove_segments_from(i + 1);
+    if (*cut_bytes > 0) return remove_segments_from(i + 1);
     const auto forgotten = forget_what_was_lost_before(i + 1);
     if (!forgotten) return forgotten;
   }

@@ -3,6 +3,7 @@
 #include <vector>
 
 #include "storage/log/log.h"
+#include "storage/log/segment_recovery.h"
 
 namespace muir::storage {
 
@@ -28,11 +29,15 @@ class LogLoader {
   Result<Offset> next_offset_of_swap(const std::string& name);
   Result<void> load_epochs();
   Result<void> load_segments();
-  Result<void> load_segment(const std::string& name);
+  Result<void> load_segment(Offset base_offset, std::optional<Offset> next_base_offset);
+  Result<std::shared_ptr<Segment>> open_segment(Offset base_offset);
+  Result<bool> mark_lost_end(Segment& segment, Offset next_base_offset);
+  Result<void> rebuild_indexes(const std::shared_ptr<Segment>& segment);
   Result<void> recover_unflushed_segments();
   Result<void> forget_what_was_lost_before(std::size_t index);
   Result<void> load_producers_before(Offset base_offset);
-  Result<void> recover(const std::shared_ptr<Segment>& segment, std::uint32_t* cut_bytes);
+  Result<RecoveryRules> rules_after_crash(std::size_t index);
+  Result<std::uint32_t> recover(const std::shared_ptr<Segment>& segment, const RecoveryRules& rules);
   void mended(std::string_view what);
   Result<void> remove_segments_from(std::size_t index);
   Result<void> drop_unused_segment();

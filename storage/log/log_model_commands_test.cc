@@ -113,6 +113,7 @@ void LogStory::replicate() {
       aborts = dice(2) == 0;
       const auto producer_id = kIdempotentProducers + static_cast<std::int64_t>(dice(kTransactionalProducers));
       bytes = make_marker(producer_id, 0, *aborts, next.value);
+      store_big_endian(bytes.data() + wire::kBatchMagicAt - sizeof(epoch_.value), epoch_.value);
     } else {
       spec = random_batch();
       spec.value_bytes = dice(60);

@@ -3,10 +3,12 @@
 #include <algorithm>
 #include <utility>
 
+#include "storage/log/batch_verifier.h"
 #include "storage/log/errc.h"
 #include "storage/log/file_names.h"
 #include "storage/log/log_encryption.h"
 #include "storage/log/segment_list.h"
+#include "storage/log/unprotected_fields.h"
 
 namespace muir::storage {
 namespace {
@@ -26,6 +28,25 @@ Task<Result<std::vector<AbortedTxn>>> collect(std::vector<std::shared_ptr<Segmen
     if (search->is_complete) break;
   }
   co_return all;
+}
+
+// Corrects the leader epoch of the batch at `position`, if nothing else of it is damaged.  Returns whether it did.
+Task<Result<bool>> restore_leader_epoch(LogState& log, Segment& segment, std::uint32_t position, Offset end_offset) {
+  const std::uint64_t truncations = log.truncations;
+  const auto file = co_await segment.file();
+  if (!file) co_return file.error();
+  const std::uint32_t size = segment.size_bytes();
+  if (size <= position) co_return false;
+  const BatchRange range{position, size, size, segment.base_offset(), end_offset, &log.epochs.epochs()};
+  const auto epoch = co_await find_lost_epoch(*file, range);
+  if (!epoch) co_return epoch.error();
+  if (!*epoch) co_return false;
+  const auto change = co_await log.changes.turn();
+  const auto flush = co_await log.flushes.turn();
+  if (!log.usable() || log.truncations != truncations) co_return false;
+  const auto written = co_await overwrite_leader_epoch(*file, position, **epoch);
+  if (!written) co_return written.error();
+  co_return true;
 }
 
 }  // namespace
@@ -124,7 +145,14 @@ Task<Result<LogSlice>> LogReader::hand_out(std::shared_ptr<Segment> segment, Off
   if (!may_be_written && segment->is_check_due(state_.clock.wall_ms(), is_active))
     co_await segment->check_for_changes(state_.clock.wall_ms());
   if (!segment->is_fresh(begin, state_.clock.wall_ms())) {
-    const auto good_end = co_await segment->verified_end(begin, end, segment_end_offset);
+    const LeaderEpochs* const epochs = &state_.epochs.epochs();
+    auto good_end = co_await segment->verified_end(begin, end, segment_end_offset, epochs);
+    if (!good_end && is_damage(good_end.error())) {
+      const auto is_restored = co_await restore_leader_epoch(state_, *segment, begin, segment_end_offset);
+      if (!is_restored) good_end = is_restored.error();
+      if (is_restored && *is_restored)
+        good_end = co_await segment->verified_end(begin, end, segment_end_offset, epochs);
+    }
     if (!good_end) co_return read_failed(*segment, asked, good_end.error());
     slice.bytes.size_bytes = *good_end - begin;
   }

@@ -17,6 +17,7 @@
 
 namespace muir::storage {
 
+class LeaderEpochs;
 class LogCipher;
 
 // One segment of a partition's log: a file of whole record batches, oldest first, with its indexes.
@@ -98,8 +99,9 @@ class Segment {
   // Of the whole batches [begin, end), how far they are what was written: the end of a batch, which may be lower than
   // `end` also because not everything is verified at once.  Computes CRCs, unless it has since the bytes came into
   // memory.  `segment_end_offset`: where the next segment, or what is appended next, begins.  Fails with corrupt_batch
-  // when the first is wrong.
-  Task<Result<std::uint32_t>> verified_end(std::uint32_t begin, std::uint32_t end, Offset segment_end_offset);
+  // when the first is wrong.  Without `epochs` it does not check leader epochs, and does not remember the result.
+  Task<Result<std::uint32_t>> verified_end(std::uint32_t begin, std::uint32_t end, Offset segment_end_offset,
+                                           const LeaderEpochs* epochs = nullptr);
   // Where damage was found last.
   std::uint32_t damaged_at() const { return damaged_at_; }
   // Remembers `position`, if `error` is damage; yields it.

@@ -1,6 +1,9 @@
 #include "storage/log/segment_recovery.h"
 
 #include <algorithm>
+#include <bit>
+
+#include "storage/log/unprotected_fields.h"
 
 namespace muir::storage {
 namespace {
@@ -51,27 +54,85 @@ Result<void> note_producer(Segment& segment, ProducerState& producers, const Bat
   return ok();
 }
 
+// Compares the base offset and the leader epoch of each batch of a segment with those of its neighbours.
+class NeighbourCheck {
+ public:
+  NeighbourCheck(FilePtr file, const Segment& segment, const LeaderEpochs& epochs, const RecoveryRules& rules)
+      : file_(std::move(file)),
+        size_bytes_(segment.size_bytes()),
+        epochs_(epochs),
+        rules_(rules),
+        end_offset_(segment.base_offset()),
+        epoch_(epochs.epoch_for_offset(segment.base_offset() + -1)) {}
+
+  // Returns false if the offsets of the batch are wrong.  Corrects its leader epoch, in `batch` and in the file.
+  Io<bool> accept(ScannedBatch& batch) {
+    const BatchHeader& header = batch.header;
+    if (!is_in_order(header, end_offset_)) return false;
+    // A message of an old format has no epoch, and does not state its first offset if it is compressed.
+    const bool continues = header.base_offset == end_offset_ && header.leader_epoch == epoch_;
+    if (!continues && header.leader_epoch != kNoEpoch) return compare_with_next(batch);
+    end_offset_ = header.last_offset() + 1;
+    return true;
+  }
+
+ private:
+  Task<Result<bool>> compare_with_next(ScannedBatch& batch) {
+    BatchHeader& header = batch.header;
+    const auto next = co_await read_header_at(file_, batch.end_position(), size_bytes_);
+    if (!next) co_return next.error();
+    if (is_misplaced(header, *next ? (*next)->base_offset : rules_.next_base_offset)) co_return false;
+    const SurroundingEpochs around{epoch_, epochs_.epoch_for_offset(header.last_offset()),
+                                   *next ? (*next)->leader_epoch : rules_.next_epoch};
+    if (rules_.may_cut && around.contradict(header.leader_epoch)) {
+      header.leader_epoch = *around.stored;
+      const auto written = co_await overwrite_leader_epoch(file_, batch.position, header.leader_epoch);
+      if (!written) co_return written.error();
+    }
+    has_gap_ |= header.base_offset != end_offset_;
+    end_offset_ = header.last_offset() + 1;
+    epoch_ = header.leader_epoch;
+    co_return true;
+  }
+
+  bool is_misplaced(const BatchHeader& header, std::optional<Offset> next_base) const {
+    if (next_base) return has_raised_base_offset(header, end_offset_, *next_base);
+    const auto difference = static_cast<std::uint64_t>(header.base_offset.value ^ end_offset_.value);
+    return rules_.distrusts_last_gap && !has_gap_ && std::has_single_bit(difference);
+  }
+
+  const FilePtr file_;
+  const std::uint32_t size_bytes_;
+  const LeaderEpochs& epochs_;
+  const RecoveryRules& rules_;
+  Offset end_offset_;  // These three describe the accepted batches.
+  std::optional<Epoch> epoch_;
+  bool has_gap_ = false;
+};
+
 }  // namespace
 
 Task<Result<std::uint32_t>> recover_segment(Segment& segment, LeaderEpochs& epochs, ProducerState& producers,
-                                            bool may_cut) {
+                                            RecoveryRules rules) {
   const auto file = co_await segment.file();
   if (!file) co_return file.error();
   const std::uint32_t size_before = segment.size_bytes();
   BatchScanner scanner(*file, 0, size_before, BatchScanner::kSequentialChunkBytes);
   segment.begin_rebuild();
   std::uint32_t valid_bytes = 0;
-  Offset end_offset = segment.base_offset();
+  NeighbourCheck neighbours(*file, segment, epochs, rules);
   for (;;) {
-    const auto batch = co_await scanner.next();
+    auto batch = co_await scanner.next();
     if (!batch && batch.error() != Errc::corrupt_segment) co_return batch.error();
     if (!batch || !*batch) break;
     const BatchHeader& header = (*batch)->header;
     const auto intact = co_await scanner.check_crc();
     if (!intact && intact.error() != Errc::corrupt_batch) co_return intact.error();
-    if (!intact || !is_in_order(header, end_offset)) break;
-    if (!segment.index_batch(header, (*batch)->position)) break;
-    if (may_cut) remove_contradicted_epochs(header, epochs);
+    if (!intact) break;
+    const auto fits = co_await neighbours.accept(**batch);
+    if (!fits) co_return fits.error();
+    if (!*fits || !segment.index_batch(header, (*batch)->position)) break;
+    if (rules.may_cut) remove_contradicted_epochs(header, epochs);
     note_epoch(header, epochs);
     const auto marker = co_await marker_of(scanner, header);
     if (!marker) co_return marker.error();
@@ -81,10 +142,9 @@ Task<Result<std::uint32_t>> recover_segment(Segment& segment, LeaderEpochs& epoc
       const auto written = co_await segment.transaction_index().write_out();
       if (!written) co_return written.error();
     }
-    end_offset = header.last_offset() + 1;
     valid_bytes = (*batch)->end_position();
   }
-  if (valid_bytes < size_before && !may_cut) co_return segment.damaged(valid_bytes, Errc::corrupt_segment);
+  if (valid_bytes < size_before && !rules.may_cut) co_return segment.damaged(valid_bytes, Errc::corrupt_segment);
   const auto ended = co_await segment.end_rebuild(valid_bytes);
   if (!ended) co_return ended.error();
   co_return size_before - valid_bytes;

@@ -6,13 +6,22 @@
 
 namespace muir::storage {
 
+// Tells recover_segment() what it may change, and what follows the segment.
+struct RecoveryRules {
+  bool may_cut = false;
+  // The last batch counts as damaged if one flipped bit of its base offset explains the only gap in the segment.
+  bool distrusts_last_gap = false;
+  std::optional<Offset> next_base_offset;  // Both describe the start of the next segment, if they are known.
+  std::optional<Epoch> next_epoch;
+};
+
 // Walks every batch of a segment that may be torn: checks structure and CRC, cuts the file where the first is wrong,
 // rebuilds the indexes, and notes leader epochs that `epochs` does not know yet.  `producers` is the state of the
 // batches before the segment, and afterwards that of those in it too: it tells where an aborted transaction began.
-// Returns how many bytes were cut.
+// Corrects damaged leader epochs if it may cut.  Returns how many bytes were cut.
 // Fails with corrupt_segment when something would have to be cut and may not be; otherwise with what the disk said.
 Task<Result<std::uint32_t>> recover_segment(Segment& segment, LeaderEpochs& epochs, ProducerState& producers,
-                                            bool may_cut = true);
+                                            RecoveryRules rules);
 
 // Notes the epochs of all batches that can be walked, without looking at anything else.
 Task<Result<void>> note_epochs(Segment& segment, LeaderEpochs& epochs);

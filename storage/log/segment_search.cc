@@ -139,18 +139,19 @@ Task<void> Segment::check_for_changes(std::int64_t now_ms) {
   fresh_ = {};
 }
 
-Task<Result<std::uint32_t>> Segment::verified_end(std::uint32_t begin, std::uint32_t end, Offset segment_end_offset) {
+Task<Result<std::uint32_t>> Segment::verified_end(std::uint32_t begin, std::uint32_t end, Offset segment_end_offset,
+                                                  const LeaderEpochs* epochs) {
   const auto file = co_await file_.get();
   if (!file) co_return file.error();
   const auto forgotten = co_await forget_evicted(**file, begin, end, size_bytes_, verified_);
   if (!forgotten) co_return forgotten.error();
   if (verified_.covers(begin, end)) co_return end;
-  const BatchRange range{begin, std::min(end, begin + kVerifiedAtOnceBytes), size_bytes_, base_offset_,
-                         segment_end_offset};
+  const BatchRange range{
+      begin, std::min(end, begin + kVerifiedAtOnceBytes), size_bytes_, base_offset_, segment_end_offset, epochs};
   const auto verdict = co_await verify_batches(*file, range);
   if (!verdict) co_return verdict.error();
   if (verdict->good_end == begin) co_return damaged(begin, Errc::corrupt_batch);
-  verified_.add(begin, verdict->good_end);
+  if (epochs != nullptr) verified_.add(begin, verdict->good_end);
   co_return std::min(verdict->good_end, end);
 }
 

@@ -239,6 +239,12 @@ Task<void> LeaderFetcher::take(std::shared_ptr<Partition> partition, const Respo
 
 // The leader does not have the offset that this replica needs next: it lost records, or has deleted old ones.
 Task<Result<void>> LeaderFetcher::find_range(Partition& partition, Epoch leader_epoch) {
+  // The leader rejects an unknown epoch in the same way.  Recovery takes one from the last batch, if that is damaged.
+  const auto& epochs = partition.log().leader_epochs();
+  if (leader_epoch < epochs.latest_epoch() && leader_epoch == partition.state().leader_epoch()) {
+    partition.recopier().copy_again_from(epochs.entries().back().start_offset);
+    co_return storage::Errc::corrupt_batch;
+  }
   const auto leader_end = co_await leader_offset(partition, leader_epoch, kLatest);
   if (!leader_end) co_return leader_end.error();
   const Offset own_end = partition.log().log_end_offset();

@@ -160,6 +160,7 @@ void LogLoading::tell_recovery(Dir& dir, const storage::Log& log) {
              field("position", recovery.cut_position), field("bytes", recovery.bytes_cut),
              field("log_end_offset", log.log_end_offset().value));
   }
+  for (const std::string& file : recovery.shortened_files) log_warn("Segment has lost its end", field("file", file));
   if (!recovery.mended.empty())
     log_warn("Repaired log", field("dir", log.directory()), field("rebuilt", recovery.mended));
 }
@@ -193,17 +194,21 @@ Result<void> LogLoading::open(Dir& dir, const storage::FoundPartition& found, co
   // The only replica keeps its end offset instead, so that no offset is given twice.
   const bool must_cut = manager_.incomplete_.contains({found.name.topic, found.name.partition}) &&
                         plan_.is_replicated && plan_.is_replicated(key);
-  auto log = manager_.open_log({found.path, plan_.config_of(found.name.topic), key.topic_id, dir.was_clean && !must_cut,
-                                offset_of(dir.checkpoints.recovery_points, found.name),
-                                offset_of(dir.checkpoints.log_start_offsets, found.name)},
+  const bool is_future = found.name.state == storage::PartitionDirectory::State::future;
+  const bool has_other_copy = is_future || (plan_.is_replicated && plan_.is_replicated(key));
+  auto log = manager_.open_log({.directory = found.path,
+                                .config = plan_.config_of(found.name.topic),
+                                .topic_id = key.topic_id,
+                                .clean_shutdown = dir.was_clean && !must_cut,
+                                .recovery_point = offset_of(dir.checkpoints.recovery_points, found.name),
+                                .log_start_offset = offset_of(dir.checkpoints.log_start_offsets, found.name),
+                                .has_other_copy = has_other_copy},
                                found.name.topic);
   if (!log) {
     log_error("Failed to open log", field("dir", found.path), field("error", log.error().message()));
     return log.error();
   }
   OpenedLog opened{std::move(*log), offset_of(dir.checkpoints.high_watermarks, found.name)};
-  const bool is_future = found.name.state == storage::PartitionDirectory::State::future;
-  const bool has_other_copy = is_future || (plan_.is_replicated && plan_.is_replicated(key));
   // Without the checkpoint, all of the log would count as unsynced.
   if (!dir.was_clean && has_other_copy && !dir.checkpoints.recovery_points.empty()) {
     const auto closed = close_gap(manager_.disk_, *opened.log);
