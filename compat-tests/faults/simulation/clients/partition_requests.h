@@ -53,7 +53,7 @@ std::optional<ListedOffset> list_offset(ClusterClient& client, const PartitionNa
 std::optional<std::vector<wire::DescribeProducersResponse::ProducerState>> describe_producers(
     ClusterClient& client, const PartitionName& partition);
 
-// What a consumer gets from the offsets [start_offset, end_offset) of a partition.
+// The records that a consumer gets from the offsets [start_offset, end_offset) of a partition.
 struct LogRange {
   IsolationLevel isolation = IsolationLevel::read_uncommitted;
   std::int64_t start_offset = 0;

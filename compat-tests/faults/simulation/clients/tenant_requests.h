@@ -16,7 +16,7 @@ bool try_alter_tenant(ClusterClient& client, const std::string& tenant, const Se
 // Returns the keys of a tenant, which are empty if it does not exist.  Returns nothing after an error.
 std::optional<Settings> try_describe_tenant(ClusterClient& client, const std::string& tenant);
 
-// What one broker shows to a client.
+// The resources that one broker shows to a client.
 struct VisibleNames {
   std::string cluster_id;
   std::set<std::string> topics;

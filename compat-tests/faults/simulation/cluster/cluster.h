@@ -38,7 +38,7 @@ class Cluster {
 
   // The invariants keep these up to date.
   server::MetadataImagePtr image = std::make_shared<server::MetadataImage>();
-  storage::VoterSet voters;  // Of the newest leader.
+  storage::VoterSet voters;  // As the newest leader knows them.
   bool are_voters_committed = false;
   NodeId active_controller = kNoNode;
 

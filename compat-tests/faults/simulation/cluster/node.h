@@ -28,7 +28,7 @@ struct Incarnation {
   const server::Node* product = nullptr;  // May be used only in a turn of one of its shards.
   Offset metadata_offset = kNoOffset;     // The last committed record that it has read.
   Offset published_offset = kNoOffset;    // The last one that its requests see.
-  Uuid directory_id;                      // Of its metadata log.
+  Uuid directory_id;                      // Identifies the directory of its metadata log.
   std::map<std::uint32_t, ShardState> shards;
   bool is_stopping = false;
   bool may_fail = false;  // It has met a fault for which the manual lets it exit.

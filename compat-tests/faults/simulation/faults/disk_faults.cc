@@ -5,6 +5,7 @@
 
 #include "compat-tests/faults/simulation/clients/response_checks.h"
 #include "compat-tests/faults/simulation/faults/fault.h"
+#include "wire/record/batch.h"
 #include "wire/schema/elect_leaders_request.h"
 #include "wire/schema/elect_leaders_response.h"
 
@@ -55,14 +56,30 @@ void fail_disk(Fault& fault) {
   if (node.is_running()) node.stop(kNever);
 }
 
+// One segment of a stopped broker.
+struct SegmentFiles {
+  InodePtr log;
+  InodePtr index;  // May be null.
+  bool is_last = false;
+};
+
+SegmentFiles files_of_segment(const Disk& disk, const std::string& path) {
+  const std::size_t slash = path.find('/');
+  const auto& entries = disk.find(path.substr(0, slash))->entries;
+  const bool is_last = std::none_of(entries.upper_bound(path.substr(slash + 1)), entries.end(),
+                                    [](const auto& entry) { return entry.first.ends_with(".log"); });
+  return {disk.find(path), disk.find(path.substr(0, path.rfind('.')) + ".index"), is_last};
+}
+
 // Stops a broker, and damages a segment of one of its partitions.
-void damage_segment(Fault& fault, void (*damage)(Fault&, const InodePtr&)) {
+void damage_segment(Fault& fault, void (*damage)(Fault&, const SegmentFiles&)) {
   Node& node = fault.pick_broker();
   if (!node.is_recovered || !fault.cluster.damaged_files.empty() || !fault.try_loss(node)) return;
   fault.begin(node.process().name() + " stops");
   fault.raise(node.holds);
   node.stop(kNever);
-  auto segments = node.machine().disks.at(fault.random.pick(fault.cluster.layout.data_disks))->files();
+  const Disk& disk = *node.machine().disks.at(fault.random.pick(fault.cluster.layout.data_disks));
+  auto segments = disk.files();
   std::erase_if(segments, [](const auto& file) {
     return !file.first.ends_with(".log") || file.first.starts_with("__cluster_metadata") ||
            file.second->contents.cached().empty();
@@ -71,23 +88,49 @@ void damage_segment(Fault& fault, void (*damage)(Fault&, const InodePtr&)) {
   const auto& [path, file] = fault.random.pick(segments);
   fault.begin(path);
   const std::size_t size = file->contents.cached().size();
-  damage(fault, file);
+  const SegmentFiles segment = files_of_segment(disk, path);
+  damage(fault, segment);
   // The start finds the lost end of a log.  Other damage stays until it is read.
-  const auto next = segments.upper_bound(path);
-  const bool is_last = next == segments.end() || !next->first.starts_with(path.substr(0, path.find('/') + 1));
-  if (is_last && file->contents.cached().size() < size) return;
+  if (segment.is_last && file->contents.cached().size() < size) return;
   fault.cluster.damaged_files.push_back(file);
   node.has_hidden_damage = has_damaged_records = true;
 }
 
-void flip_bit(Fault& fault, const InodePtr& file) {
-  const std::size_t position = fault.random.below(file->contents.cached().size());
+std::size_t start_of_batch_at(const InodePtr& file, std::size_t position) {
+  const ByteView bytes = as_bytes(file->contents.cached());
+  for (std::size_t start = 0;;) {
+    const auto batch = wire::BatchView::parse(bytes.subspan(start));
+    if (!batch || position < start + batch->size_bytes()) return start;
+    start += batch->size_bytes();
+  }
+}
+
+// Prefers the first bytes of a batch, which its CRC does not cover.
+void flip_bit(Fault& fault, const SegmentFiles& segment) {
+  const InodePtr& file = segment.log;
+  std::size_t position = fault.random.below(file->contents.cached().size());
+  if (Random choice = fault.random.branch("header"); choice.percent(30))
+    position = std::min(position, start_of_batch_at(file, position) + choice.below(wire::kBatchFrameBytes));
   fault.begin(fmt::format("at byte {}", position));
   file->contents.flip_bit(position, fault.random.between(0, 7));
 }
 
-void cut_end(Fault& fault, const InodePtr& file) {
-  file->contents.resize(fault.random.below(file->contents.cached().size()));
+std::size_t last_indexed_position(const InodePtr& index) {
+  const ByteView entries = index ? as_bytes(index->contents.cached()) : ByteView();
+  constexpr std::size_t kPositionBytes = sizeof(std::uint32_t);
+  return entries.size() < kPositionBytes ? 0 : load_big_endian<std::uint32_t>(entries.last(kPositionBytes).data());
+}
+
+// A closed segment that loses only whole batches after its last index entry looks like a compacted one
+// (docs/operate/recovery.md), so it loses the indexed batch too.
+void cut_end(Fault& fault, const SegmentFiles& segment) {
+  const InodePtr& file = segment.log;
+  std::size_t size = fault.random.below(file->contents.cached().size());
+  const std::size_t border = start_of_batch_at(file, size);
+  if (size == border || fault.random.branch("between batches").percent(30))
+    size = segment.is_last ? border : std::min(border, last_indexed_position(segment.index));
+  fault.begin(fmt::format("at byte {}", size));
+  file->contents.resize(size);
   file->contents.store(file->contents.unsynced_changes());
 }
 

@@ -1,4 +1,4 @@
-// What an operator does to a running cluster.
+// The operations of an operator on a running cluster.
 #include <algorithm>
 
 #include <fmt/format.h>

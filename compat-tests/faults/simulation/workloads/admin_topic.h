@@ -34,7 +34,7 @@ class AdminTopic {
   struct Incarnation {
     Uuid id;
     std::int32_t partitions = 0;
-    std::map<std::int64_t, std::string> records;  // Of partition 0.
+    std::map<std::int64_t, std::string> records;  // The records of partition 0.
     bool has_setting = false;
   };
 

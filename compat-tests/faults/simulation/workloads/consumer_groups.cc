@@ -120,7 +120,7 @@ class ConsumerGroupsWorkload final : public GroupWorkload {
   const bool has_equal_subscriptions_;
   ClassicGenerations generations_;
   std::int64_t simple_groups_ = 0;
-  std::map<std::string, std::int64_t> simple_offsets_;  // Of the groups whose requests were all acknowledged.
+  std::map<std::string, std::int64_t> simple_offsets_;  // Only groups whose requests were all acknowledged.
 };
 
 }  // namespace

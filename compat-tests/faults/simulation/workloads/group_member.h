@@ -10,7 +10,7 @@
 
 namespace muir::simulation {
 
-// What the members of one group have observed.  Owner: GroupWorkload.
+// The observations of the members of one group.  Owner: GroupWorkload.
 struct ObservedGroup {
   const WorkloadContext& context;
   std::string id;

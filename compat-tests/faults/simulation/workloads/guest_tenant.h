@@ -35,7 +35,7 @@ class GuestTenant {
   std::string name_;
   ClusterClient operator_;
   ClusterClient client_;
-  ClusterClient successor_;  // Of the new tenant with the same name.
+  ClusterClient successor_;  // Acts as the new tenant with the same name.
   PartitionName partition_{kTenantTopic, 0};
   Stage stage_ = Stage::create;
 };

@@ -36,7 +36,7 @@ class IdempotentProducer {
     std::vector<Record> records;
     OwnedBytes batch;
     bool is_pending = false;
-    const Connection* acknowledged_by = nullptr;  // Of the last acknowledged batch.
+    const Connection* acknowledged_by = nullptr;  // The last acknowledgement came from there.
   };
 
   void begin_batch(Stream& stream);

@@ -17,7 +17,7 @@ class LiveReader {
   struct Options {
     IsolationLevel isolation = IsolationLevel::read_uncommitted;
     bool uses_sessions = false;
-    int version_min = 4;                                                    // Of Fetch.
+    int version_min = 4;                                                    // Applies to Fetch.
     std::function<void(const PartitionHistory&, const Record&)> on_record;  // Optional.
   };
 

@@ -9,7 +9,7 @@
 
 namespace muir::simulation {
 
-// What clients have written to one partition and read from it.  A contradiction is a violation at once.
+// The writes and reads of all clients in one partition.  A contradiction is a violation at once.
 // Key and value together identify a record.  Owner: one workload.
 class PartitionHistory {
  public:

@@ -186,9 +186,9 @@ class ShareMember final : public GroupMember {
   const Uuid topic_id_;
   const std::int16_t version_;
   std::vector<std::string_view> subscription_;
-  std::map<std::string, std::int32_t> session_epochs_;  // Of the next request, by broker.
-  std::int32_t partition_ = 0;                          // Of the current poll.
-  Connection* leader_ = nullptr;                        // Of that partition.
+  std::map<std::string, std::int32_t> session_epochs_;  // The next epoch for each broker.
+  std::int32_t partition_ = 0;                          // The current poll reads it.
+  Connection* leader_ = nullptr;                        // Leads that partition.
 };
 
 }  // namespace
