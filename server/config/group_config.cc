@@ -61,6 +61,8 @@ Limits limits(const Between& rule, const BrokerConfig& broker) {
 }
 
 ConfigMap inherit(ConfigMap own, const BrokerConfig& broker) {
+  // The broker's key is a list, and `sticky` is the only assignor that is loaded.
+  own.emplace("streams.assignor.name", "sticky");
   for (const ConfigKey& key : group_keys()) {
     const std::string_view synonym = synonym_of_group_key(key.name);
     if (synonym.empty() || own.contains(key.name)) continue;

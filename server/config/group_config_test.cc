@@ -21,6 +21,13 @@ TEST(GroupConfig, InheritsTheBrokersKeysAndHasAllOfItsOwn) {
   EXPECT_EQ(resolved.at("share.auto.offset.reset"), "latest");
 }
 
+TEST(GroupConfig, DefaultAssignorIsTheOneInUse) {
+  for (const char* listed : {"sticky,com.example.Custom", "com.example.Custom,sticky"}) {
+    const auto resolved = resolve_group_configs({}, broker_for_groups({{"group.streams.assignors", listed}}));
+    EXPECT_EQ(resolved.at("streams.assignor.name"), "sticky");
+  }
+}
+
 TEST(GroupConfig, StoredValueOutsideTheBrokersBoundsIsBentIntoThem) {
   const auto resolved = resolve_group_configs(
       {{"consumer.session.timeout.ms", "1"}, {"streams.num.standby.replicas", "9"}, {"share.isolation.level", "x"}},
