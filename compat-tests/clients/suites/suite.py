@@ -33,7 +33,6 @@ class Suite:
     node_id = 1
     seconds_max = 900
     own_settings = {}
-    pending_tests_wait = False  # Each until its time is up, hours in all.  Then they run only when they are asked for.
 
     def settings(self, kind):
         return {**SETTINGS, **AUTHORIZER, **self.own_settings}

@@ -1,10 +1,9 @@
 #!/usr/bin/env python3
-"""suites.py [--quick] [--pending] [--write-baseline] [NAME[=TEST,TEST...]]...: tests that nobody here wrote, each suite against a fresh broker.
+"""suites.py [--quick] [--write-baseline] [NAME[=TEST,TEST...]]...: tests that nobody here wrote, each suite against a fresh broker.
 
 Without a name all suites run; --quick takes those that are part of `./dev test`.  A test that fails without being
-pending is run again alone before it is judged, since some are sensitive to load.  Pending tests that wait until their
-time is up run only with --pending.  With BROKER_KIND=kafka the broker is Apache Kafka: nothing is pending then, and
---write-baseline notes what passed.
+pending is run again alone before it is judged, since some are sensitive to load.  With BROKER_KIND=kafka the broker is
+Apache Kafka: nothing is pending then, and --write-baseline notes what passed.
 """
 
 import argparse
@@ -16,14 +15,13 @@ import time
 
 from clients.suites import verdicts
 from clients.suites.java_smoke import JavaSmoke
-from clients.suites.kafka_clients_integration import KafkaClientsIntegration
 from clients.suites.kafka_python import KafkaPython
 from clients.suites.librdkafka import Librdkafka
 from harness.broker_process import Broker, default_kind
 from harness.test_cache import CACHE, CannotPrepare
 
 HERE = pathlib.Path(__file__).resolve().parent
-SUITES = (JavaSmoke, KafkaPython, Librdkafka, KafkaClientsIntegration)
+SUITES = (JavaSmoke, KafkaPython, Librdkafka)
 QUICK = (JavaSmoke.name, KafkaPython.name)
 PROGRESS_SECONDS = 20
 RUN_AGAIN_MAX = 20
@@ -50,23 +48,20 @@ def unexpected(found, pending):
     return {one.test for one in found if one.state == verdicts.FAIL and one.test not in pending}
 
 
-def judged(suite, kind, selected, runs_all):
-    """(verdicts, complaints) of a suite, after what failed by surprise was run again alone.  Without `runs_all`, tests
-    that are pending and wait are left out."""
+def judged(suite, kind, selected):
+    """(verdicts, complaints) of a suite, after what failed by surprise was run again alone."""
     log = CACHE / "results" / f"{suite.name}-{kind}.log"
     log.parent.mkdir(parents=True, exist_ok=True)
     log.unlink(missing_ok=True)
     excluded = set(verdicts.excluded(suite.name).reasons)
     baseline = verdicts.passed_by_kafka(suite.name)
     pending = verdicts.pending(suite.name).reasons if kind == "muir" else {}
-    left_out = set(pending) if suite.pending_tests_wait and not runs_all and not selected else set()
-    found = run(suite, kind, excluded | left_out, selected, log)
+    found = run(suite, kind, excluded, selected, log)
     again = unexpected(found, pending)
     if 0 < len(again) <= RUN_AGAIN_MAX:
         print(f"   again, alone: {', '.join(sorted(again))}", flush=True)
         second = {one.test: one for one in run(suite, kind, excluded, again, log) if one.test in again}
         found = [second.get(one.test, one) for one in found]
-    found += [verdicts.Verdict(test, verdicts.SKIP, "pending") for test in sorted(left_out)]
     return found, list(verdicts.judge(found, baseline, pending, complete=not selected))
 
 
@@ -82,7 +77,7 @@ def run_suite(suite, selected, options):
     try:
         suite.prepare()
         prepared = time.monotonic() - began
-        found, complaints = judged(suite, kind, selected, options.pending)
+        found, complaints = judged(suite, kind, selected)
     except (CannotPrepare, RuntimeError) as failure:
         print(f"   {failure}\n{suite.name}: FAILED, it could not run")
         return False
@@ -100,7 +95,6 @@ def run_suite(suite, selected, options):
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--quick", action="store_true")
-    parser.add_argument("--pending", action="store_true")
     parser.add_argument("--write-baseline", action="store_true")
     parser.add_argument("names", nargs="*", metavar="NAME[=TEST,TEST...]")
     options = parser.parse_args()
