@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "storage/log/batches_testing.h"
+#include "storage/log/segment_batches.h"
 
 namespace muir::storage {
 namespace {
@@ -134,6 +135,16 @@ void flip_in_headers(std::size_t begin, std::size_t end, bool is_clean, Check ch
 TEST(LogDamage, RecoveryCutsAtABatchWithAWrongBaseOffset) {
   flip_in_headers(0, 8, false,
                   [](LogBench& bench, int batch) { EXPECT_EQ(bench.log->log_end_offset(), base_of(batch)); });
+}
+
+TEST(LogDamage, TheCleanerRejectsASegmentWithAWrongBaseOffset) {
+  flip_in_headers(0, 8, true, [](LogBench& bench, int batch) {
+    const CleanableLog log = bench.log->compactor().cleanable();
+    auto batches = SegmentBatches::open(bench.disk, log, log.segments[static_cast<std::size_t>(batch) / 5], 4096);
+    auto header = batches->next();
+    while (header && *header) header = batches->next();
+    EXPECT_EQ(header.error(), Errc::corrupt_segment);
+  });
 }
 
 // The first batch of a log may have any lower epoch, and after a crash the last one may have any higher epoch.

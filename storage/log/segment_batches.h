@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <optional>
 #include <string>
 
@@ -7,6 +8,7 @@
 #include "storage/log/cleanable_log.h"
 #include "storage/log/file_names.h"
 #include "storage/log/log_encryption.h"
+#include "storage/log/unprotected_fields.h"
 
 namespace muir::storage {
 
@@ -19,17 +21,23 @@ class SegmentBatches {
     auto file =
         disk.open(log.directory + "/" + offset_file_name(segment.base_offset, kLogSuffix), OpenMode::read).get();
     if (!file) return file.error();
-    return SegmentBatches(std::move(*file), segment.size_bytes, chunk_bytes, log.cipher);
+    const auto next = std::ranges::upper_bound(log.segments, segment.base_offset, {}, &CleanableSegment::base_offset);
+    return SegmentBatches(std::move(*file), segment,
+                          next == log.segments.end() ? log.log_end_offset : next->base_offset, chunk_bytes, log.cipher);
   }
 
-  // The next batch's header; nothing at the end.  Fails with corrupt_segment where no whole batch is left: this segment
-  // has been closed.
+  // Returns the header of the next batch, or nothing at the end.  Fails with corrupt_segment if no whole batch is left,
+  // or if offsets overlap: the CRC does not cover them, and they decide which record of a key is the newest.
   Result<std::optional<BatchHeader>> next() {
     const auto batch = scanner_.next().get();
     if (!batch) return batch.error();
-    if (*batch) return std::optional((*batch)->header);
-    if (scanner_.position() != size_bytes_) return Errc::corrupt_segment;
-    return std::optional<BatchHeader>{};
+    if (!*batch && scanner_.position() != size_bytes_) return Errc::corrupt_segment;
+    if (!*batch) return std::optional<BatchHeader>{};
+    const BatchHeader& header = (*batch)->header;
+    if (header.base_offset < end_offset_ || has_raised_base_offset(header, end_offset_, next_segment_))
+      return Errc::corrupt_segment;
+    end_offset_ = header.last_offset() + 1;
+    return std::optional(header);
   }
 
   // All of that batch, decrypted; valid until the next call.
@@ -39,12 +47,18 @@ class SegmentBatches {
   }
 
  private:
-  SegmentBatches(FilePtr file, std::uint32_t size_bytes, std::size_t chunk_bytes,
+  SegmentBatches(FilePtr file, const CleanableSegment& segment, Offset next_segment, std::size_t chunk_bytes,
                  std::shared_ptr<const LogCipher> cipher)
-      : scanner_(std::move(file), 0, size_bytes, chunk_bytes), size_bytes_(size_bytes), cipher_(std::move(cipher)) {}
+      : scanner_(std::move(file), 0, segment.size_bytes, chunk_bytes),
+        size_bytes_(segment.size_bytes),
+        end_offset_(segment.base_offset),
+        next_segment_(next_segment),
+        cipher_(std::move(cipher)) {}
 
   BatchScanner scanner_;
   std::uint32_t size_bytes_;
+  Offset end_offset_;  // The batches so far end here.
+  Offset next_segment_;
   std::shared_ptr<const LogCipher> cipher_;
   OwnedBytes decrypted_;
 };
