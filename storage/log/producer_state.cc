@@ -123,11 +123,11 @@ void ProducerState::apply(const ProducerChanges& changes, std::vector<AbortedTxn
   }
 }
 
-// Where the oldest transaction of somebody else begins, or behind the marker (Kafka's lastStableOffset): what a reader
-// may see at most when `completed` has just ended.
+// Returns where the oldest transaction begins that is open at the marker of `completed`, or the offset after the
+// marker. A follower appends many batches at once, so ongoing_ may have transactions that begin after the marker.
 Offset ProducerState::last_stable_offset_after(const PartitionTxn& completed) const {
   for (const auto& [first_offset, txn] : ongoing_)
-    if (txn.producer_id != completed.producer_id) return first_offset;
+    if (txn.producer_id != completed.producer_id) return std::min(first_offset, completed.last_offset + 1);
   return completed.last_offset + 1;
 }
 

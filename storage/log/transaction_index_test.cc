@@ -64,6 +64,34 @@ TEST(TransactionIndex, WritesTheBytesOfKafka) {
   EXPECT_EQ(AbortedTxn::decode(bytes.data()), txn(1000, 10, 11, 12));
 }
 
+TEST(TransactionIndex, DoesNotBelieveAStableOffsetBeyondTheMarker) {
+  IndexBench bench;
+  TransactionIndex index = bench.load();
+  const std::vector<AbortedTxn> all = {txn(1, 0, 1, 4), txn(1, 2, 3, 4)};
+  for (const AbortedTxn& one : all) ASSERT_TRUE(index.append(one));
+  EXPECT_EQ(found(index, 0, 3), all);
+}
+
+TEST(TransactionIndex, OfAFollowerIgnoresTransactionsThatBeginLaterInTheSameFetch) {
+  const auto record = [](std::int64_t producer_id, std::int32_t sequence, std::int64_t offset) {
+    return make_batch({.producer_id = producer_id,
+                       .producer_epoch = 0,
+                       .base_sequence = sequence,
+                       .is_transactional = true,
+                       .base_offset = offset,
+                       .leader_epoch = 0});
+  };
+  OwnedBytes fetched;
+  for (const OwnedBytes& batch :
+       {record(1, 0, 0), make_marker(1, 0, true, 1), record(1, 1, 2), make_marker(1, 0, true, 3), record(2, 0, 4)})
+    fetched.insert(fetched.end(), batch.begin(), batch.end());
+  LogBench bench;
+  bench.open();
+  ASSERT_TRUE(bench.replicate(fetched));
+  EXPECT_EQ(bench.log->reader().aborted_transactions(Offset{0}, Offset{3}).run_inline().value(),
+            (std::vector{txn(1, 0, 1, 2), txn(1, 2, 3, 4)}));
+}
+
 TEST(TransactionIndex, FindsWhatReachesIntoTheRangeWhetherWrittenOutOrNot) {
   IndexBench bench;
   TransactionIndex index = bench.load();
