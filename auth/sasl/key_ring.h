@@ -8,6 +8,7 @@
 
 #include "auth/sasl/json_web_keys.h"
 #include "wire/base/clock.h"
+#include "wire/base/locked_pointer.h"
 
 namespace muir::auth {
 
@@ -48,7 +49,7 @@ class KeyRing {
 
  private:
   const Intervals intervals_;
-  std::atomic<std::shared_ptr<const JsonWebKeys>> keys_;
+  LockedPointer<JsonWebKeys> keys_;
   std::atomic<Instant> fetched_at_{Instant()};
   std::atomic<Instant> tried_at_{Instant() - std::chrono::hours(24)};
   std::atomic<bool> is_fetching_{false};

@@ -6,6 +6,7 @@
 #include "server/metadata/supported_features.h"
 #include "server/transport/node_address.h"
 #include "storage/replication/registration.h"
+#include "wire/base/locked_pointer.h"
 
 namespace muir::server {
 
@@ -52,7 +53,7 @@ class ImageLiveness final : public storage::BrokerLiveness {
   }
 
  private:
-  std::atomic<MetadataImagePtr> image_;
+  LockedPointer<MetadataImage> image_;
   std::atomic<std::int64_t> own_epoch_{-1};
 };
 
