@@ -41,7 +41,6 @@ Task<Result<void>> Log::close() {
   const auto flushed = co_await flusher_.flush_up_to(state_.log_end_offset);
   if (!flushed) co_return flushed;
   const auto flush = co_await state_.flushes.turn();
-  state_.closed = true;
   const auto taken = co_await state_.snapshots.take(state_.producers);
   if (!taken) co_return state_.failed(taken.error());
   if (state_.snapshots.has_unsynced()) state_.names.note_change();
@@ -49,6 +48,7 @@ Task<Result<void>> Log::close() {
   if (!synced) co_return state_.failed(synced.error());
   const auto active = co_await state_.segments.active()->close();
   if (!active) co_return state_.failed(active.error());
+  state_.closed = true;  // Up to here a full disk leaves the log open, so that the caller can try again.
   const auto epochs = co_await state_.write_epochs();
   if (!epochs) co_return epochs;
   if (state_.names.has_unsynced()) {

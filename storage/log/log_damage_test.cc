@@ -212,6 +212,18 @@ TEST(LogDamage, ALogThatCannotStartAnewOnAFullDiskStaysWhole) {
   EXPECT_EQ(bench.append({})->first_offset, Offset{100});
 }
 
+TEST(LogDamage, ALogThatCannotCloseOnAFullDiskStaysOpen) {
+  LogBench bench;
+  bench.open();
+  ASSERT_TRUE(bench.append({}));
+  ASSERT_TRUE(bench.log->flusher().flush().run_inline());
+  bench.disk.fill_between(0, std::numeric_limits<std::uint64_t>::max());
+  EXPECT_EQ(bench.log->close().run_inline().error(), Errc::disk_full);
+  bench.disk.heal();
+  EXPECT_TRUE(bench.append({}));
+  bench.close();
+}
+
 TEST(LogDamage, AFlippedBitOfAnIndexChangesNoAnswer) {
   for (const std::string_view suffix : {".index", ".timeindex"}) {
     const auto check = [](LogBench& bench, const auto& expected, const std::string& what) {

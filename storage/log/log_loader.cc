@@ -463,7 +463,8 @@ Result<void> LogLoader::make_epochs_consistent(Offset log_start_offset) {
   const bool has_less = begins_ && params_.first_epoch && epochs_.entries() != stored_epochs_;
   const bool must_write_now = has_more_than_file || has_less;
   log_.epochs.set_loaded(std::move(epochs_), must_write_now || file_has_too_many);
-  return must_write_now ? log_.epochs.write().run_inline() : ok();
+  if (!must_write_now) return ok();
+  return (begins_ ? log_.epochs.write() : log_.epochs.write_if_there_is_room()).run_inline();
 }
 
 Result<void> LogLoader::load_producers() {

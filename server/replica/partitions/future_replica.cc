@@ -112,6 +112,7 @@ Task<Result<void>> FutureReplica::finish(const storage::Log& current) {
   }
   is_finished_ = true;
   const auto closed = co_await log_->close();
+  if (!closed && closed.error() == storage::Errc::disk_full) is_finished_ = false;  // The move is tried again.
   co_return closed;
 }
 
