@@ -12,11 +12,11 @@
 namespace muir::server {
 namespace {
 
-// DeleteRecords can put the start of the leader's log into a batch.  An empty replica then has to begin where that
-// batch does: returns this offset.
-std::optional<Offset> start_of_split_batch(const storage::Log& log, ByteView records) {
-  const Offset start = log.log_start_offset();
-  if (start != log.log_end_offset()) return std::nullopt;
+// DeleteRecords can put the start of the leader's log into a batch.  A replica that ends there, and is empty
+// or has only deleted records, has to begin where that batch does: returns this offset.
+std::optional<Offset> start_of_split_batch(const storage::Log& log, ByteView records, Offset leader_log_start) {
+  const Offset start = log.log_end_offset();
+  if (std::max(log.log_start_offset(), leader_log_start) < start) return std::nullopt;
   const auto first = wire::BatchView::parse(records);
   if (!first || start <= first->base_offset() || first->last_offset() < start) return std::nullopt;
   return first->base_offset();
@@ -47,7 +47,7 @@ Task<Result<void>> PartitionFollower::append_fetched(ByteView records, Epoch lea
                                                      Offset leader_log_start) {
   const auto self = core_.partition.shared_from_this();
   StorageWait waiting(core_.host.shard.clock().now());
-  if (const auto start = start_of_split_batch(*core_.log, records)) {
+  if (const auto start = start_of_split_batch(*core_.log, records, leader_log_start)) {
     const auto restarted = co_await restart_at(*start, leader_epoch);
     if (!restarted) co_return restarted.error();
   }

@@ -121,6 +121,19 @@ TEST_F(PartitionTest, AFollowerCopiesALogThatStartsWithinABatch) {
   EXPECT_EQ(partition->log().log_end_offset(), Offset{10});
 }
 
+TEST_F(PartitionTest, AFollowerDropsItsRecordsIfTheyEndWithinTheFirstBatchOfTheLeader) {
+  const auto partition = open(0);
+  follow(partition, 1);
+  const OwnedBytes own = storage::testing::make_batch({.records = 7, .leader_epoch = 0});
+  ASSERT_TRUE(run(home(partition), partition->follower().append_fetched(own, Epoch{1}, Offset{0}, Offset{0})));
+  const OwnedBytes batch = storage::testing::make_batch({.records = 5, .base_offset = 5, .leader_epoch = 1});
+
+  ASSERT_TRUE(run(home(partition), partition->follower().append_fetched(batch, Epoch{1}, Offset{10}, Offset{7})));
+
+  EXPECT_EQ(partition->log().log_start_offset(), Offset{7});
+  EXPECT_EQ(partition->log().log_end_offset(), Offset{10});
+}
+
 TEST_F(PartitionTest, ACommitDoesNotWaitForAFollowerWhoseDiskIsOffline) {
   const auto partition = open(0);
   lead(partition, kBoth, kBoth);
