@@ -53,8 +53,10 @@ Task<void> NodeQuorumNetwork::exchange(NodeAddress address, storage::SendRequest
   if (const auto* vote = std::get_if<storage::VoteRequest>(&request.request)) {
     co_await exchange<wire::VoteResponse>(address, answered, to_message(*vote, cluster));
   } else if (const auto* begin = std::get_if<storage::BeginQuorumEpochRequest>(&request.request)) {
+    led_epoch_ = begin->epoch;
     co_await exchange<wire::BeginQuorumEpochResponse>(address, answered, to_message(*begin, cluster));
   } else if (const auto* end = std::get_if<storage::EndQuorumEpochRequest>(&request.request)) {
+    led_epoch_ = end->epoch;
     co_await exchange<wire::EndQuorumEpochResponse>(address, answered, to_message(*end, cluster));
   } else if (const auto* fetch = std::get_if<storage::QuorumFetchRequest>(&request.request)) {
     auto message = to_message(*fetch, cluster);
@@ -102,7 +104,8 @@ Task<void> NodeQuorumNetwork::exchange(NodeAddress address, storage::Answered an
 void NodeQuorumNetwork::check_for_successor(const storage::LeaderHint& leader) {
   constexpr int kTimeoutsToWait = 15;
   if (!leader.leader_id) return;
-  if (leader.leader_id != quorum_.local_id() || leader.epoch <= quorum_.epoch()) return successor_named_since_.reset();
+  const bool may_be_this_node = leader.epoch < quorum_.epoch() || leader.epoch == led_epoch_;
+  if (leader.leader_id != quorum_.local_id() || may_be_this_node) return successor_named_since_.reset();
   const Instant now = shard_.clock().now();
   const bool was_interrupted = now - std::exchange(successor_named_last_, now) > 2 * settings_.request_timeout;
   if (!successor_named_since_ || was_interrupted) successor_named_since_ = now;

@@ -85,6 +85,7 @@ class NodeQuorumNetwork final : public QuorumNetwork {
   int requests_in_progress_ = 0;  // Without fetches, which wait for records.
   std::optional<Instant> successor_named_since_;
   Instant successor_named_last_;
+  Epoch led_epoch_ = kNoEpoch;  // The last one whose beginning or end this node has announced.
   SnapshotDownload download_{
       quorum_, clients_, {settings_.cluster_id, settings_.request_timeout, settings_.fetch_snapshot_bytes_max}};
 };
