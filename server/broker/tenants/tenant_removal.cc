@@ -91,10 +91,12 @@ Task<bool> sweep_transactions(TransactionCoordinator& transactions, MetadataImag
   const bool are_loaded = co_await transactions.for_each(collect);
   for (const std::string& id : ids) {
     // Returns whether the id has an open transaction.
-    const auto remove = [&id](TransactionMachine& machine, Moment now, Effects& effects) {
+    const auto remove = [&id](TransactionMachine& machine, Moment, Effects& effects) {
       const TransactionMachine::Entry* const entry = machine.find(id);
       if (entry == nullptr) return false;
-      if (entry->metadata.has_expired(now.wall_ms, 0)) effects.records.push_back(transaction_tombstone(id));
+      // The clock of an earlier coordinator may have been ahead of this one.
+      if (entry->metadata.has_expired(entry->metadata.last_update_ms, 0))
+        effects.records.push_back(transaction_tombstone(id));
       return entry->metadata.state == TransactionState::ongoing;
     };
     const auto is_open = co_await transactions.execute(image, id, remove);
