@@ -57,6 +57,7 @@ void keep_checking_publication(Node& node) {
 
 void AvailabilityProbe::start(Random random) {
   ClusterClient(cluster_.broker_addresses(), random).create_topic(kProbedTopic, kPartitions);
+  wait_until([this] { return cluster_.image->topics.find(server::StoredTopicView{kProbedTopic}) != nullptr; });
   waiting_since_.fill(now());
   for (std::int32_t partition = 0; partition < kPartitions; ++partition) {
     for (const NodeId broker : probed_partition(cluster_, partition).replicas)
