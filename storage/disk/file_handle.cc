@@ -4,9 +4,9 @@
 
 namespace muir::storage {
 
-// The file is held open meanwhile, because a reader that opened it now would not find it under path_.
+// Opens the file if it can: a segment that is renamed for deletion may be removed while it still has readers.
 Task<Result<void>> FileHandle::rename_to(std::string path) {
-  const auto pinned = co_await get();
+  static_cast<void>(co_await get());
   const auto renamed = co_await disk_->rename(path_, path);
   if (!renamed) co_return renamed.error();
   path_ = std::move(path);

@@ -224,6 +224,15 @@ TEST(LogDamage, ALogThatCannotCloseOnAFullDiskStaysOpen) {
   bench.close();
 }
 
+TEST(LogDamage, ALateReaderOfADeletedLogDoesNotBlameTheDisk) {
+  LogBench bench;
+  write(bench);
+  bench.open(true);
+  ASSERT_TRUE(bench.log->mark_deleted().run_inline());
+  EXPECT_EQ(bench.read(Offset{0}).error(), Errc::closed);
+  EXPECT_FALSE(bench.log->is_offline());
+}
+
 TEST(LogDamage, AFlippedBitOfAnIndexChangesNoAnswer) {
   for (const std::string_view suffix : {".index", ".timeindex"}) {
     const auto check = [](LogBench& bench, const auto& expected, const std::string& what) {

@@ -118,6 +118,9 @@ Task<Result<LogSlice>> LogReader::read_between_truncations(Offset from, std::uin
   } else {
     slice = co_await read_from_disk(from, bytes_max, at_least_one_batch, upper_bound);
   }
+  if (!slice && slice.error() == Errc::offset_out_of_range) {
+    const auto turn = co_await state_.changes.turn();  // A compaction may be replacing the segment.
+  }
   if (state_.truncations != truncations) co_return LogSlice{{}, from};
   const bool was_compacted = state_.positions.clearings() != clearings;
   if (was_compacted) co_return co_await read(from, bytes_max, at_least_one_batch, upper_bound);
@@ -127,7 +130,9 @@ Task<Result<LogSlice>> LogReader::read_between_truncations(Offset from, std::uin
 // A failing disk takes the log offline, a damaged batch does not: the others are as good as ever.
 Error LogReader::read_failed(const Segment& segment, Offset asked, Error error) {
   if (error == Errc::invalid_record) return error;  // Of a look-up by time: the batch is above a limit.
+  if (state_.closed) return Errc::closed;           // The directory may have been renamed for deletion.
   const bool is_deleted =
+      segment.file_path().ends_with(kDeletedSuffix) ||
       std::ranges::find(state_.segments, &segment, &std::shared_ptr<Segment>::get) == state_.segments.end();
   // Its files may be gone or cut, which says nothing about the disk.
   if (is_deleted || state_.is_truncating) return Errc::offset_out_of_range;
