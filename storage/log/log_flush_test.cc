@@ -112,38 +112,58 @@ TEST_F(LogFlush, ASegmentThatRetentionRemovesDuringItsSyncIsNoFailure) {
   EXPECT_FALSE(log->is_offline());
 }
 
+// A search by time waits to open a segment that retention deletes meanwhile.
 // A full disk removes deleted segments at once.
-TEST_F(LogFlush, AReadOfASegmentThatIsDeletedMeanwhileIsNoFailureOfTheDisk) {
-  held.release_all();
-  for (int i = 0; i < 2; ++i) {
-    ASSERT_TRUE(append({}));
-    ASSERT_TRUE(log->appender().roll().run_inline());
+struct ReadOfADeletedSegment : LogFlush {
+  void begin_search() {
+    held.release_all();
+    for (int i = 0; i < 2; ++i) {
+      ASSERT_TRUE(append({}));
+      ASSERT_TRUE(log->appender().roll().run_inline());
+    }
+    ASSERT_TRUE(log->close().run_inline());
+    LogOpenParams params;
+    params.directory = "/data/t-0";
+    params.config = config;
+    params.config.retention_ms = 1;
+    auto reopened = Log::open(held, std::move(params), clock);
+    ASSERT_TRUE(reopened);
+    log = std::move(*reopened);
+    log->set_high_watermark(log->log_end_offset());
+
+    held.hold_opens();
+    tasks.spawn("look up", keep(log->reader().offset_for_timestamp(0), &found));
+    ASSERT_EQ(held.held(), 1u);
+    clock.advance(std::chrono::hours(1));
+    held.stop_holding();
   }
-  ASSERT_TRUE(log->close().run_inline());
-  LogOpenParams params;
-  params.directory = "/data/t-0";
-  params.config = config;
-  params.config.retention_ms = 1;
-  auto reopened = Log::open(held, std::move(params), clock);
-  ASSERT_TRUE(reopened);
-  log = std::move(*reopened);
-  log->set_high_watermark(log->log_end_offset());
 
-  held.hold_opens();
+  void delete_segments() {
+    std::optional<Result<std::size_t>> deleted;
+    tasks.spawn("retention", keep(log->retention().delete_old_segments(), &deleted));
+    for (const std::string& path : disk.paths())
+      if (path.ends_with(".deleted")) disk.remove(path).get().value();
+    held.release_all();
+
+    ASSERT_TRUE(deleted && *deleted);
+    ASSERT_TRUE(found);
+    EXPECT_FALSE(log->is_offline());
+  }
+
   std::optional<Result<std::optional<TimestampedOffset>>> found;
-  tasks.spawn("look up", keep(log->reader().offset_for_timestamp(0), &found));
-  ASSERT_EQ(held.held(), 1u);
-  clock.advance(std::chrono::hours(1));
-  std::optional<Result<std::size_t>> deleted;
-  tasks.spawn("retention", keep(log->retention().delete_old_segments(), &deleted));
-  for (const std::string& path : disk.paths())
-    if (path.ends_with(".deleted")) disk.remove(path).get().value();
-  held.release_all();
+};
 
-  ASSERT_TRUE(deleted && *deleted);
-  ASSERT_TRUE(found);
+TEST_F(ReadOfADeletedSegment, Succeeds) {
+  begin_search();
+  delete_segments();
+  EXPECT_EQ(found->value()->offset, Offset{0});
+}
+
+TEST_F(ReadOfADeletedSegment, IsNoFailureOfTheDiskIfTheFileCouldNotBeKeptOpen) {
+  begin_search();
+  disk.fail_operation(disk.operations() + 1, EMFILE);  // Retention reads the status of the file, and then opens it.
+  delete_segments();
   EXPECT_EQ(found->error(), Errc::offset_out_of_range);
-  EXPECT_FALSE(log->is_offline());
 }
 
 TEST_F(LogFlush, ATruncationLeavesNoRolledSegmentToBeSynced) {
