@@ -27,6 +27,14 @@ std::chrono::milliseconds patience_of(const BrokerConfig& config) {
   return std::clamp<std::chrono::milliseconds>(limit / 4, kPatienceMin, kPatienceMax);
 }
 
+// The leader has no epochs below its log start, so uncommitted records there may have diverged too.
+Task<Result<void>> remove_diverged_records(Partition& partition, storage::EpochEnd leader_end, Offset leader_log_start,
+                                           Epoch leader_epoch) {
+  if (leader_end.end_offset == leader_log_start && partition.log().high_watermark() < leader_log_start)
+    return partition.follower().restart_at(leader_log_start, leader_epoch);
+  return partition.follower().truncate_diverged(leader_end, leader_epoch);
+}
+
 }  // namespace
 
 LeaderFetcher::Settings LeaderFetcher::Settings::from(const BrokerConfig& config) {
@@ -215,8 +223,8 @@ Task<void> LeaderFetcher::take(std::shared_ptr<Partition> partition, const Respo
     co_return delay(partition->id().key, kFirstDelay);
   } else if (diverging.epoch >= 0 || diverging.end_offset >= 0) {
     const Offset before = partition->log().log_end_offset();
-    taken = co_await partition->follower().truncate_diverged({Epoch{diverging.epoch}, Offset{diverging.end_offset}},
-                                                             leader_epoch);
+    taken = co_await remove_diverged_records(*partition, {Epoch{diverging.epoch}, Offset{diverging.end_offset}},
+                                             Offset{data.log_start_offset}, leader_epoch);
     log_info("Truncated a replica to its leader's log", field("partition", partition->id().to_string()),
              field("from", before.value), field("to", partition->log().log_end_offset().value));
   } else {
