@@ -15,7 +15,7 @@ struct BatchRange {
   std::uint32_t end = 0;
   std::uint32_t file_end = 0;  // Where the last batch of the file ends.
   Offset segment_base_offset;
-  Offset segment_end_offset;             // What comes behind the last batch of the file begins there, or later.
+  Offset segment_end_offset;             // All offsets of the segment are below this one.
   const LeaderEpochs* epochs = nullptr;  // Null: leader epochs are not checked.
 };
 

@@ -45,7 +45,7 @@ struct LogRecovery {
   std::uint64_t bytes_cut = 0;     // Of the first segment that ended in something that was no batch.
   std::string cut_file;
   std::uint32_t cut_position = 0;
-  std::string mended;                        // What else was found wrong, and put right; empty: nothing.
+  std::string mended;                        // Lists the other repairs.  Empty if there were none.
   std::vector<std::string> shortened_files;  // Closed segments that have lost their end.
 };
 
