@@ -9,7 +9,7 @@ namespace {
 
 std::shared_ptr<TenantUsage> usage_of(const std::string& name, const TenantSet* before) {
   if (before != nullptr) {
-    if (const auto found = before->all().find(name); found != before->all().end()) return found->second->usage();
+    if (const auto found = before->find(name)) return found->usage();
   }
   return std::make_shared<TenantUsage>();
 }
@@ -23,7 +23,7 @@ ConfigResult<std::shared_ptr<const TenantSet>> make_tenants(const ProxySettings&
     Tenant::Parts parts{.settings = tenant, .access = access, .nodes = nodes, .usage = usage_of(tenant.name, before)};
     tenants[tenant.name] = std::make_shared<const Tenant>(std::move(parts));
   }
-  auto set = std::make_shared<const TenantSet>(std::move(tenants));
+  auto set = std::make_shared<const TenantSet>(tenants);
   for (const auto& [name, tenant] : set->all()) {
     const auto checked = set->check_addresses(tenant->settings());
     if (!checked) return invalid_config(fmt::format("Tenant {}: {}", name, checked.error().message));

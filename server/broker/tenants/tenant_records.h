@@ -44,7 +44,11 @@ struct UsageFigures {
   std::int64_t produced_bytes = 0;
   std::int64_t fetched_bytes = 0;
   std::int64_t cpu_microseconds = 0;
+  std::int64_t written_bytes = 0;
+  std::int64_t logins = 0;
+  std::int64_t mutations = 0;
   // At the moment:
+  std::int64_t state_bytes = 0;
   std::int64_t stored_bytes = 0;
   std::int64_t connections = 0;
   std::int64_t swept = 0;  // The sweep_mark() at which the broker had no state of this deleted tenant; else 0.

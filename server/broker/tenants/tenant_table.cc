@@ -111,9 +111,8 @@ void TenantTable::rebuild(const std::string& name, Entry& entry) {
   }
   std::shared_ptr<TenantUsage> usage = std::make_shared<TenantUsage>();
   if (last_set_) {
-    const auto before = last_set_->all().find(name);
-    if (before != last_set_->all().end() && before->second->settings().secret == settings->secret)
-      usage = before->second->usage();
+    const auto before = last_set_->find(name);
+    if (before && before->settings().secret == settings->secret) usage = before->usage();
   }
   const bool is_full = is_storage_full(*settings, entry);
   entry.tenant = std::make_shared<const Tenant>(Tenant::Parts{

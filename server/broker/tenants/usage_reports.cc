@@ -13,9 +13,8 @@ Task<void> add_sizes(const ShardReplicas& replicas, const TenantSet& tenants, St
   for (const auto& partition : partitions) {
     if (budget.is_spent(1)) co_await budget.next();
     const std::string_view topic = partition->id().topic.name;
-    const auto owner = tenants.all().find(topic.substr(0, topic.find('_')));
-    if (owner != tenants.all().end() && owner->second->owns(topic))
-      sizes[owner->first] += static_cast<std::int64_t>(partition->log().size_bytes());
+    if (const auto owner = tenants.owner_of(topic))
+      sizes[owner->name()] += static_cast<std::int64_t>(partition->log().size_bytes());
   }
 }
 

@@ -24,6 +24,7 @@ std::chrono::nanoseconds TenantMeter::end_period(Instant now) {
   usage.produced_bytes += counts.produced_bytes;
   usage.fetched_bytes += counts.fetched_bytes;
   usage.cpu_microseconds += whole.count();
+  usage.note_change();
   return counts.time;
 }
 

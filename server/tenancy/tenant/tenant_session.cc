@@ -5,7 +5,9 @@
 namespace muir::server {
 
 TenantSession::~TenantSession() {
-  if (counted_in_) --counted_in_->connections;
+  if (!counted_in_) return;
+  --counted_in_->connections;
+  counted_in_->note_change();
 }
 
 bool TenantSession::count_connection(const Tenant& of) {
@@ -16,6 +18,7 @@ bool TenantSession::count_connection(const Tenant& of) {
     return false;
   }
   counted_in_ = of.usage();
+  counted_in_->note_change();
   return true;
 }
 

@@ -12,19 +12,13 @@ namespace {
 using TenantPtr = TenantSet::TenantPtr;
 
 constexpr std::string_view kDecimalDigits = "0123456789";
+constexpr std::string_view kNodeAdvice =
+    ": {node} stands for any number. With advertised.host={node}-NAME.DOMAIN no two tenants conflict";
 
 std::uint64_t next_version() {
   static std::atomic<std::uint64_t> last{0};
   return ++last;
 }
-
-template <class Index>
-void add_matches(const Index& index, std::string_view key, std::vector<TenantPtr>& found) {
-  for (auto [at, end] = index.equal_range(key); at != end; ++at)
-    if (std::ranges::find(found, at->second) == found.end()) found.push_back(at->second);
-}
-
-TenantPtr only_one(const std::vector<TenantPtr>& found) { return found.size() == 1 ? found.front() : nullptr; }
 
 // Returns every pattern that `host` matches, with one sequence of its digits replaced by the placeholder.
 std::vector<std::string> patterns_of(std::string_view host) {
@@ -44,51 +38,111 @@ std::vector<std::string> hosts_of(const TenantSettings& settings) {
   return hosts;
 }
 
-bool overlap(const std::string& a, const std::string& b) {
-  return a == b || std::ranges::count(patterns_of(a), b) > 0 || std::ranges::count(patterns_of(b), a) > 0;
+bool have_same_keys(const TenantSettings& a, const TenantSettings& b) {
+  return a.listeners == b.listeners && a.server_names == b.server_names && a.advertised_host == b.advertised_host &&
+         a.principals == b.principals;
 }
 
 }  // namespace
 
-TenantSet::TenantSet(Tenants tenants) : version_(next_version()), tenants_(std::move(tenants)) {
-  for (const auto& [name, tenant] : tenants_) {
-    for (const std::string& listener : tenant->settings().listeners) by_listener_.emplace(listener, tenant);
-    for (const std::string& host : hosts_of(tenant->settings())) by_host_.emplace(host, tenant);
-    for (const auth::Principal& one : tenant->settings().principals) by_principal_.emplace(one.to_string(), tenant);
+void TenantSet::Index::set(const std::string& key, const std::string& tenant, bool is_present) {
+  if (is_present) {
+    entries_.set({key, tenant}, true);
+  } else {
+    entries_.erase(std::pair(key, tenant));
   }
 }
 
-std::vector<TenantPtr> TenantSet::with_host(std::string_view host) const {
-  std::vector<TenantPtr> found;
-  add_matches(by_host_, host, found);
-  for (const std::string& pattern : patterns_of(host)) add_matches(by_host_, pattern, found);
+void TenantSet::Index::add_matches(std::string_view key, std::vector<std::string_view>& tenants) const {
+  auto at = entries_.lower_bound(std::pair(std::string(key), std::string()));
+  for (int count = 0; count < 2 && at != entries_.end() && at->first.first == key; ++count, ++at)
+    if (std::ranges::count(tenants, at->first.second) == 0) tenants.emplace_back(at->first.second);
+}
+
+TenantSet::TenantSet(const Tenants& tenants) { apply(tenants); }
+
+TenantSet TenantSet::with(const Tenants& changed) const {
+  TenantSet next = *this;
+  next.apply(changed);
+  return next;
+}
+
+void TenantSet::apply(const Tenants& changed) {
+  version_ = next_version();
+  for (const auto& [name, tenant] : changed) {
+    const TenantPtr before = find(name);
+    if (!before || !tenant || !have_same_keys(before->settings(), tenant->settings())) {
+      if (before) set_keys(before->settings(), false);
+      if (tenant) set_keys(tenant->settings(), true);
+    }
+    if (tenant) {
+      tenants_.set(name, tenant);
+    } else {
+      tenants_.erase(name);
+    }
+  }
+}
+
+void TenantSet::set_keys(const TenantSettings& settings, bool are_present) {
+  for (const std::string& listener : settings.listeners) by_listener_.set(listener, settings.name, are_present);
+  for (const auth::Principal& one : settings.principals) by_principal_.set(one.to_string(), settings.name, are_present);
+  for (const std::string& host : hosts_of(settings)) {
+    by_host_.set(host, settings.name, are_present);
+    if (host.find(TenantSettings::kNodeInHost) != std::string::npos) continue;
+    for (const std::string& pattern : patterns_of(host)) by_pattern_.set(pattern, settings.name, are_present);
+  }
+}
+
+TenantPtr TenantSet::find(std::string_view name) const {
+  const TenantPtr* const found = tenants_.find(name);
+  return found != nullptr ? *found : nullptr;
+}
+
+TenantPtr TenantSet::owner_of(std::string_view stored) const {
+  const TenantPtr* const found = tenants_.find(stored.substr(0, stored.find('_')));
+  return found != nullptr && (*found)->owns(stored) ? *found : nullptr;
+}
+
+TenantPtr TenantSet::only_one(const std::vector<std::string_view>& names) const {
+  return names.size() == 1 ? find(names.front()) : nullptr;
+}
+
+std::vector<std::string_view> TenantSet::with_host(std::string_view host) const {
+  std::vector<std::string_view> found;
+  by_host_.add_matches(host, found);
+  for (const std::string& pattern : patterns_of(host)) by_host_.add_matches(pattern, found);
   return found;
 }
 
 TenantSet::Choice TenantSet::by_address(std::string_view listener, std::string_view server_name) const {
-  std::vector<TenantPtr> found;
-  add_matches(by_listener_, listener, found);
+  std::vector<std::string_view> found;
+  by_listener_.add_matches(listener, found);
   if (!found.empty()) return {only_one(found), found.size() == 1};
   return {only_one(with_host(server_name)), false};
 }
 
 TenantPtr TenantSet::by_principal(const auth::Principal& principal) const {
-  std::vector<TenantPtr> found;
-  add_matches(by_principal_, principal.to_string(), found);
+  std::vector<std::string_view> found;
+  by_principal_.add_matches(principal.to_string(), found);
   return only_one(found);
 }
 
 ConfigResult<> TenantSet::check_addresses(const TenantSettings& wanted) const {
-  const auto taken = [](std::string_view what, std::string_view address, const Tenant& owner) {
-    return invalid_config(fmt::format("The {} {} belongs to the tenant {}", what, address, owner.name()));
-  };
-  for (const auto& [listener, owner] : by_listener_) {
-    if (owner->name() != wanted.name && std::ranges::count(wanted.listeners, listener) > 0)
-      return taken("listener", listener, *owner);
+  std::vector<std::string_view> owners;
+  for (const std::string& listener : wanted.listeners) {
+    by_listener_.add_matches(listener, owners);
+    std::erase(owners, wanted.name);
+    if (!owners.empty())
+      return invalid_config(fmt::format("The listener {} belongs to the tenant {}", listener, owners.front()));
   }
   for (const std::string& host : hosts_of(wanted)) {
-    for (const auto& [other, owner] : by_host_)
-      if (owner->name() != wanted.name && overlap(host, other)) return taken("host name", host, *owner);
+    owners = with_host(host);
+    by_pattern_.add_matches(host, owners);
+    std::erase(owners, wanted.name);
+    if (owners.empty()) continue;
+    const bool is_same_text = std::ranges::count(hosts_of(find(owners.front())->settings()), host) > 0;
+    return invalid_config(fmt::format("The host name {} belongs to the tenant {}{}", host, owners.front(),
+                                      is_same_text ? "" : kNodeAdvice));
   }
   return {};
 }

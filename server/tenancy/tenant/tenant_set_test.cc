@@ -42,7 +42,7 @@ TEST_F(TenantSetTest, OnlyExactServerNamesAndThoseOfNodesMatch) {
 }
 
 TEST_F(TenantSetTest, APrincipalOfTwoTenantsChoosesNone) {
-  EXPECT_EQ(set_.by_principal({"User", "ann"}), set_.all().at("a"));
+  EXPECT_EQ(set_.by_principal({"User", "ann"}), set_.find("a"));
   EXPECT_EQ(set_.by_principal({"User", "both"}), nullptr);
   EXPECT_EQ(set_.by_principal({"Group", "ann"}), nullptr);
 }
@@ -58,9 +58,33 @@ TEST_F(TenantSetTest, AnAddressOfTwoTenantsChoosesNone) {
 
 TEST_F(TenantSetTest, RefusesTheAddressesOfAnotherTenant) {
   EXPECT_EQ(conflict("c", {{"listeners", "OWN"}}), "The listener OWN belongs to the tenant a");
-  EXPECT_EQ(conflict("c", {{"server.names", "k8s-3.b.test"}}), "The host name k8s-3.b.test belongs to the tenant b");
+  EXPECT_EQ(conflict("c", {{"server.names", "b.test"}}), "The host name b.test belongs to the tenant b");
+  EXPECT_TRUE(conflict("c", {{"server.names", "k8s-3.b.test"}})
+                  .starts_with("The host name k8s-3.b.test belongs to the tenant b: {node} stands for any number"));
   EXPECT_EQ(conflict("b", {{"server.names", "b.test"}}), "");
   EXPECT_EQ(conflict("c", {{"advertised.host", "all.test"}}), "");
+}
+
+TEST_F(TenantSetTest, RejectsAPatternThatMatchesTheServerNameOfAnotherTenant) {
+  const TenantSet set(
+      {{"c-2", make_tenant("c-2", {{"server.names", "c-2.test"}, {"advertised.host", "{node}-c-2.test"}})}});
+  const auto accepts = [&set](const char* pattern) {
+    return static_cast<bool>(
+        set.check_addresses(make_tenant("c", {{"server.names", "c.test"}, {"advertised.host", pattern}})->settings()));
+  };
+  EXPECT_FALSE(accepts("c-{node}.test"));
+  EXPECT_TRUE(accepts("{node}-c.test"));
+}
+
+TEST_F(TenantSetTest, AChangeReleasesOldAddressesAndLeavesTheEarlierSetAsItIs) {
+  const TenantSet next = set_.with({{"a", nullptr}, {"b", make_tenant("b", {{"server.names", "new.test"}})}});
+  EXPECT_EQ(next.by_address("OWN", "b.test").tenant, nullptr);
+  EXPECT_EQ(next.by_address("OWN", "new.test").tenant, next.owner_of("b__orders"));
+  EXPECT_EQ(next.by_principal({"User", "both"}), nullptr);
+  EXPECT_EQ(next.owner_of("b_orders"), nullptr);
+  EXPECT_EQ(next.all().size(), 1U);
+  EXPECT_EQ(by_address("OWN", ""), "a");
+  EXPECT_EQ(by_address("SHARED", "b.test"), "b");
 }
 
 }  // namespace

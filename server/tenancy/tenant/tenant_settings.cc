@@ -9,6 +9,8 @@
 
 #include "server/config/broker_config.h"
 #include "server/config/config_text.h"
+#include "server/config/topic_policy.h"
+#include "server/tenancy/tenant/tenant_security.h"
 #include "wire/base/closest_name.h"
 
 namespace muir::server {
@@ -105,11 +107,16 @@ std::map<std::string_view, ReadValue> readers_for(TenantSettings& settings) {
        number(settings.default_replication_factor, 1, std::numeric_limits<std::int16_t>::max())},
       {"encryption", boolean(settings.is_encrypted)},
       {"listeners", listeners},
+      {"max.changes.per.second", number(limits.changes_per_second, 1)},
+      {"max.cluster.fetch.bytes.per.second", number(limits.cluster_fetch.limit, 1)},
+      {"max.cluster.produce.bytes.per.second", number(limits.cluster_produce.limit, 1)},
       {"max.connections", number(limits.connections, 0)},
       {"max.cpu.percent", number(limits.cpu_percent, 1)},
       {"max.fetch.bytes.per.second", number(limits.fetch_bytes_per_second, 1)},
+      {"max.logins.per.second", number(limits.logins_per_second, 1)},
       {"max.partitions", number(limits.partitions, 0)},
       {"max.produce.bytes.per.second", number(limits.produce_bytes_per_second, 1)},
+      {"max.state.bytes", number(limits.state_bytes, 1)},
       {"max.stored.bytes", number(limits.stored_bytes, 1)},
       {"max.topic.mutations.per.second", number(limits.mutations_per_second, 1)},
       {"max.topics", number(limits.topics, 0)},
@@ -132,6 +139,15 @@ ConfigError unknown_key(std::string_view key, const std::map<std::string_view, R
                                     closest ? fmt::format(" (did you mean {}?)", *closest) : ""));
 }
 
+template <class Part>
+ConfigResult<> read_part(const ConfigMap& keys, std::shared_ptr<const Part>& out) {
+  if (keys.empty()) return {};
+  auto part = Part::parse(keys);
+  if (!part) return part.error();
+  out = std::make_shared<const Part>(std::move(*part));
+  return {};
+}
+
 }  // namespace
 
 ConfigResult<TenantSettings> TenantSettings::parse(std::string_view name, const ConfigMap& keys) {
@@ -139,9 +155,14 @@ ConfigResult<TenantSettings> TenantSettings::parse(std::string_view name, const 
   TenantSettings settings;
   settings.name = name;
   const auto readers = readers_for(settings);
+  ConfigMap security_keys, policy_keys;
   for (const auto& [key, value] : keys) {
     if (key == "secret") {
       settings.secret = value;
+    } else if (TenantSecurity::has_key(key)) {
+      security_keys[key] = trim(value);
+    } else if (TopicPolicy::has_key(key)) {
+      policy_keys[key] = trim(value);
     } else if (key.starts_with(kTopicDefault)) {
       settings.topic_defaults[key.substr(kTopicDefault.size())] = trim(value);
     } else if (const auto reader = readers.find(key); reader == readers.end()) {
@@ -150,6 +171,8 @@ ConfigResult<TenantSettings> TenantSettings::parse(std::string_view name, const 
       return invalid_value(key, value, problem);
     }
   }
+  if (auto read = read_part(security_keys, settings.security); !read) return read.error();
+  if (auto read = read_part(policy_keys, settings.topic_policy); !read) return read.error();
   if (settings.secret.size() < kSecretBytesMin)
     return invalid_config(fmt::format("The secret of a tenant needs at least {} characters", kSecretBytesMin));
   return settings;

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -13,6 +14,8 @@
 namespace muir::server {
 
 struct BrokerConfig;
+struct TenantSecurity;
+class TopicPolicy;
 
 enum class TenantState : std::uint8_t {
   active,
@@ -20,7 +23,15 @@ enum class TenantState : std::uint8_t {
   deleting,   // Its clients are refused, and the brokers remove its data.
 };
 
-// The limits of a tenant.  One without a value does not apply.
+// A rate limit for all brokers together.
+struct ClusterRate {
+  std::optional<std::int64_t> limit;
+  double own_share = 1;  // The part of it that this broker may use now, above 0.
+
+  bool operator==(const ClusterRate&) const = default;
+};
+
+// The limits of a tenant.  One without a value does not apply, or has a default that follows from the others.
 struct TenantLimits {
   std::optional<std::int64_t> topics;        // In the whole cluster.
   std::optional<std::int64_t> partitions;    // In the whole cluster.
@@ -30,7 +41,13 @@ struct TenantLimits {
   std::optional<std::int64_t> fetch_bytes_per_second;
   std::optional<std::int64_t> cpu_percent;           // 100 is one thread.
   std::optional<std::int64_t> mutations_per_second;  // Topics created, extended and deleted.
-  std::int64_t weight = 1;                           // Its share, relative to the others, when the machine is full.
+  std::optional<std::int64_t> changes_per_second;    // Of settings, ACLs, users and quotas.
+  std::optional<std::int64_t> logins_per_second;
+  std::optional<std::int64_t> state_bytes;
+  std::int64_t weight = 1;  // Its share, relative to the others, when the machine is full.
+
+  ClusterRate cluster_produce;  // Bytes per second.
+  ClusterRate cluster_fetch;
 
   bool operator==(const TenantLimits&) const = default;
 };
@@ -53,14 +70,16 @@ struct TenantSettings {
   std::string advertised_host;            // Lower case, with kNodeInHost for the node id.  Empty: the listener's.
   std::vector<auth::Principal> principals;
   bool shows_racks = false;
+  std::shared_ptr<const TenantSecurity> security;  // Null if it has none of these keys.
 
   std::vector<auth::Principal> super_users;  // Empty: the tenant has no authorizer.
   bool allow_everyone_if_no_acl_found = false;
 
   std::optional<std::int64_t> num_partitions;
   std::optional<std::int64_t> default_replication_factor;
-  bool auto_create_topics_enable = true;  // Can only turn off what the broker allows.
-  ConfigMap topic_defaults;               // Stored with each new topic that does not set the key itself.
+  bool auto_create_topics_enable = true;            // Can only turn off what the broker allows.
+  ConfigMap topic_defaults;                         // Stored with each new topic that does not set the key itself.
+  std::shared_ptr<const TopicPolicy> topic_policy;  // Null if it has no rules.
 
   TenantLimits limits;
 };

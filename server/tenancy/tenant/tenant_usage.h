@@ -2,23 +2,37 @@
 
 #include <atomic>
 #include <cstdint>
+#include <functional>
 
 namespace muir::server {
 
 // The use that a tenant makes of this process.  It lasts through changes of the tenant's settings.  Used from every
 // shard.
 struct TenantUsage {
-  std::atomic<std::int64_t> connections{0};  // Authenticated, and open now.
+  // Call this after a change of a figure that is reported.  A broker does not look at the figures of idle tenants.
+  void note_change() {
+    if (!is_changed && !is_changed.exchange(true) && on_first_change) on_first_change();
+  }
+
+  std::atomic<std::int64_t> connections{0};     // Authenticated, and open now.
+  std::atomic<std::int64_t> state_bytes{0};     // The memory that max.state.bytes limits.
+  std::atomic<std::int64_t> internal_bytes{0};  // Its records in the internal partitions led here, with their replicas.
 
   // Totals since the start of the process:
   std::atomic<std::int64_t> requests{0};
   std::atomic<std::int64_t> produced_bytes{0};  // Sizes of Produce requests.
+  std::atomic<std::int64_t> written_bytes{0};   // Sizes of the produced batches as the leader has stored them.
   std::atomic<std::int64_t> fetched_bytes{0};   // Sizes of Fetch responses.
   std::atomic<std::int64_t> cpu_microseconds{0};
+  std::atomic<std::int64_t> logins{0};     // Successful SASL authentications.
+  std::atomic<std::int64_t> mutations{0};  // Changes of topics, settings, ACLs, users and quotas.
 
   // Topics and partitions that this broker has asked the controller for, and that are not in its image yet.
   std::atomic<std::int64_t> pending_topics{0};
   std::atomic<std::int64_t> pending_partitions{0};
+
+  std::atomic<bool> is_changed{false};    // The reader resets it before it reads the figures.
+  std::function<void()> on_first_change;  // Set before the object is shared.  Runs on any thread.
 };
 
 }  // namespace muir::server
