@@ -1,9 +1,11 @@
 #pragma once
 
+#include <chrono>
 #include <condition_variable>
 #include <cstddef>
 #include <deque>
 #include <functional>
+#include <memory>
 #include <mutex>
 #include <string>
 #include <thread>
@@ -15,13 +17,20 @@
 
 namespace muir::server {
 
+template <class Job>
+class JobQueue;
+
 // Threads for work that would block a shard: recovery of logs, reads from disk, decompression of large batches, key
 // derivation.
-// Jobs wait in one queue.  A coroutine awaits each job, so the number of requests in progress limits the queue.
+// Each tenant has its own queue (job_queue.h).  A coroutine awaits each job, so the number of requests in progress
+// limits the queues.
 class Pool {
  public:
   // The priority of the threads: the same as shards, or lower than shards, for long computations.
   enum class Standing { beside_shards, behind_shards };
+
+  // Limits the threads that are added so that no tenant waits for the jobs of another.  They start when first needed.
+  static constexpr std::size_t kSpareThreadsMax = 8;
 
   // With 0 threads, work runs on the caller's thread; some tests use this.
   explicit Pool(std::size_t threads, Standing standing = Standing::beside_shards);
@@ -35,12 +44,20 @@ class Pool {
     co_return co_await Job<F, R>(*this, work);
   }
 
-  // Like run(), but charges the work to the caller's CPU account, and restores that account afterwards.
+  // Like run(), but queues the work for the owner of the caller's CPU account and charges that account.  Restores the
+  // account afterwards.
   Task<void> run_paid(std::function<void()> work);
+
+  // Like run(), but queues the work for `owner`, which may be null and outlives the call.  Returns the CPU time of the
+  // work, and charges nothing.
+  Task<std::chrono::nanoseconds> run_for(const CpuOwner* owner, std::function<void()> work);
 
  private:
   struct Work {
     virtual void execute() = 0;
+    virtual void resume_caller() = 0;  // The caller may destroy the job at once.
+
+    const CpuOwner* owner = nullptr;
 
    protected:
     ~Work() = default;
@@ -56,10 +73,8 @@ class Pool {
       pool_.enqueue(*this);
     }
     R await_resume() { return result_.take(); }
-    void execute() override {
-      result_.emplace(work_());
-      caller_.send(*this);
-    }
+    void execute() override { result_.emplace(work_()); }
+    void resume_caller() override { caller_.send(*this); }
     void run() override { awaiter_.resume(); }
 
    private:
@@ -71,12 +86,14 @@ class Pool {
   };
 
   void enqueue(Work& work);
-  void work_until_stopped();
+  void add_thread();
+  void work_until_stopped(std::size_t number);
 
   const Standing standing_;
   std::mutex mutex_;
   std::condition_variable changed_;
-  std::deque<Work*> queue_;
+  std::unique_ptr<JobQueue<Work*>> queue_;  // Null without threads.
+  std::deque<Work*> started_;               // The queue has released them, and no thread has taken them yet.
   bool stopping_ = false;
   std::vector<std::thread> threads_;
 };

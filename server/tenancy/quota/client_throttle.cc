@@ -19,7 +19,7 @@ void ClientThrottle::collect_time() {
 
 std::chrono::nanoseconds ClientThrottle::take_time() {
   collect_time();
-  return std::exchange(untaken_, {});
+  return std::exchange(untaken_, {}) + account_->take_jobs();
 }
 
 }  // namespace muir::server
