@@ -1,5 +1,7 @@
 #pragma once
 
+#include <memory>
+
 #include "server/broker/cluster/auto_topic_creation.h"
 #include "server/broker/cluster/producer_ids.h"
 #include "server/broker/share/share_services.h"
@@ -12,6 +14,8 @@
 #include "server/runtime/service_groups.h"
 
 namespace muir::server {
+
+class KeyStatuses;
 
 // The parts of a broker that its handlers call.  They outlive every connection; each says on which shard it may be
 // used.
@@ -27,6 +31,8 @@ struct BrokerServices {
   AutoTopicCreation& topic_creation;  // Owner: the first shard.
   LogManager& logs;                   // Owner: the first shard.
   ReplicaManager& replica_manager;    // Owner: the first shard.
+
+  std::shared_ptr<KeyStatuses> key_statuses{};  // Any thread may use it.
 };
 
 }  // namespace muir::server

@@ -16,7 +16,7 @@ struct KeyThreads {
 
 }  // namespace
 
-ConfigResult<KeySlotOfTopic> start_key_slots(const BrokerConfig& config) {
+ConfigResult<KeySlotOfTopic> start_key_slots(const BrokerConfig& config, std::shared_ptr<KeyStatuses>) {
   const auto settings = EncryptionSettings::from(config);
   if (!settings) return settings.error();
   if (!*settings) return KeySlotOfTopic();
