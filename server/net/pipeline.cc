@@ -112,9 +112,11 @@ Task<Result<EncodedResponse>> finish_request(std::unique_ptr<Request> request, P
   co_return refuse(request->context.session(), response.error().message(), target_of(request->frame.bytes));
 }
 
-Task<Result<EncodedResponse>> count_fetched_bytes(Session& session, PendingResponse finish) {
+// Using the meter also publishes the CPU time of a request that has waited for longer than one of its periods.
+Task<Result<EncodedResponse>> count_response(RequestContext& context, PendingResponse finish) {
   auto response = co_await finish;
-  if (response) session.throttle->tenant_share()->meter().count_fetched(response->writer.size());
+  TenantMeter& meter = context.session().throttle->tenant_share()->meter();
+  if (response && fetches_records(context.api_key)) meter.count_fetched(response->writer.size());
   co_return response;
 }
 
@@ -173,7 +175,7 @@ Task<Result<PendingResponse>> begin_request(Services& services, Session& session
   if (!body) co_return refuse(session, body.error().message(), target);
   const bool is_of_tenant = session.tenant != nullptr && session.is_authenticated;
   if (is_of_tenant) {
-    if (!needs_no_wait(session)) {
+    if (!needs_no_wait(session, api->key)) {
       const std::string_view why = co_await wait_for_capacity(request->context, *body);
       if (!why.empty()) co_return refuse_client(session, why);
     }
@@ -184,7 +186,7 @@ Task<Result<PendingResponse>> begin_request(Services& services, Session& session
   auto begun = co_await api->begin(request->context, *body);
   if (!begun && is_reported(begun.error())) co_return begun.error();
   if (!begun) co_return refuse(session, begun.error().message(), target);
-  if (is_of_tenant && fetches_records(api->key)) *begun = count_fetched_bytes(session, std::move(*begun));
+  if (is_of_tenant && api->key != wire::ApiKey::PRODUCE) *begun = count_response(request->context, std::move(*begun));
   co_return finish_request(std::move(request), std::move(*begun));
 }
 

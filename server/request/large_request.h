@@ -16,6 +16,9 @@ inline constexpr std::size_t kSmallBodyBytesMax = 128 << 10;
 // large.
 bool is_large(const RequestContext& ctx);
 
+// Runs `work` on the pool for large requests, in the queue of the client's tenant, and charges the client.
+Task<void> run_for_client(RequestContext& ctx, std::function<void()> work);
+
 // Runs `work` on the thread pool if the request is large, else on this shard.  `work` uses nothing that belongs to a
 // shard.
 Task<void> run_in_background_if_large(RequestContext& ctx, std::function<void()> work);

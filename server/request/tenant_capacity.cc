@@ -6,8 +6,6 @@
 #include "server/request/tenancy.h"
 #include "server/tenancy/quota/client_quota_manager.h"
 #include "server/tenancy/tenant/tenant_session.h"
-#include "wire/codec/reader.h"
-#include "wire/schema/registry.h"
 
 namespace muir::server {
 namespace {
@@ -31,23 +29,23 @@ Task<std::string_view> wait_for(RequestContext& ctx, RateLimit& limit, double am
   const Clock& clock = ctx.services().clock;
   Instant now = clock.now();
   const Instant deadline = now + kTenantWaitMax;
-  for (;;) {
-    const Instant reserved_at = now;
-    const double rate = limit.rate();
-    const auto turn = limit.reserve(amount, now, deadline);
-    const Instant until = turn ? turn->begins : deadline;
-    while (now < until && limit.rate() == rate) {
-      co_await sleep_until(std::min(until, now + kTenantCheckInterval));
-      if (session.is_closed) co_return kClosed;
-      if (const std::string_view why = attend_tenant(ctx.services(), session); !why.empty()) co_return why;
-      attend_quotas(ctx);
-      now = clock.now();
-    }
-    if (limit.rate() != rate) continue;
-    if (!turn) co_return kWaitedTooLong;
-    throttle_for_tenant(session, turn->paid - reserved_at, now);
-    co_return std::string_view();
+  Instant reserved_at = now;
+  double rate = limit.rate();
+  auto turn = limit.reserve(amount, now, deadline);
+  while (now < deadline && (!turn || now < turn->begins)) {
+    co_await sleep_until(std::min(turn ? turn->begins : deadline, now + kTenantCheckInterval));
+    if (session.is_closed) co_return kClosed;
+    if (const std::string_view why = attend_tenant(ctx.services(), session); !why.empty()) co_return why;
+    attend_quotas(ctx);
+    now = clock.now();
+    if (turn ? limit.update(*turn, now) : limit.rate() == rate) continue;
+    reserved_at = now;
+    rate = limit.rate();
+    turn = limit.reserve(amount, now, deadline);
   }
+  if (!turn) co_return kWaitedTooLong;
+  throttle_for_tenant(session, turn->paid - reserved_at, now);
+  co_return std::string_view();
 }
 
 // The time of a request is known only afterwards.  So waiting requests reserve an estimate, which spreads their turns,
@@ -64,18 +62,20 @@ Task<std::string_view> wait_for_cpu(RequestContext& ctx, TenantShare& share) {
   co_return why;
 }
 
-bool mutates_topics(wire::ApiKey api) {
-  return api == wire::ApiKey::CREATE_TOPICS || api == wire::ApiKey::CREATE_PARTITIONS ||
-         api == wire::ApiKey::DELETE_TOPICS;
+Task<std::string_view> wait_for_changes(RequestContext& ctx, TenantShare& share, ByteView body) {
+  const ChangeCost cost = ChangeCost::of(ctx.api_key, ctx.api_version, body);
+  TenantBudget& budget = share.budget();
+  std::string_view why;
+  if (cost.mutations > 0) why = co_await wait_for(ctx, budget.mutations, static_cast<double>(cost.mutations));
+  if (why.empty() && cost.changes > 0) why = co_await wait_for(ctx, budget.changes, static_cast<double>(cost.changes));
+  if (why.empty()) share.meter().count_mutations(cost.entries);
+  ctx.throttle = ctx.session().throttle.get();  // Every tenant has these limits, and the response reports them.
+  co_return why;
 }
 
-// Every version of these requests begins with the array of its topics.  Counting them here also works if the controller
-// is in another process.
-double topics_in(const RequestContext& ctx, ByteView body) {
-  constexpr std::int16_t kFlexibleHeader = 2;
-  const auto header_version = wire::request_header_version(ctx.api_key, ctx.api_version);
-  const bool is_flexible = header_version && *header_version == kFlexibleHeader;
-  return std::max(1, wire::Reader(body).read_count(is_flexible, 1, 1));
+// Returns null for a request that has not come through a listener of tenants.
+TenantShare* tenant_share_of(RequestContext& ctx) {
+  return ctx.session().throttle == nullptr ? nullptr : ctx.session().throttle->tenant_share();
 }
 
 }  // namespace
@@ -88,13 +88,31 @@ Task<std::string_view> wait_for_capacity(RequestContext& ctx, ByteView body) {
   if (ctx.throttle != nullptr && budget.cpu.rate() > 0) why = co_await wait_for_cpu(ctx, share);
   if (why.empty() && ctx.api_key == wire::ApiKey::PRODUCE && budget.produce.rate() > 0)
     why = co_await wait_for(ctx, budget.produce, static_cast<double>(ctx.request_bytes));
-  if (why.empty() && mutates_topics(ctx.api_key) && budget.mutations.rate() > 0)
-    why = co_await wait_for(ctx, budget.mutations, topics_in(ctx, body));
+  if (why.empty() && changes_metadata(ctx.api_key)) why = co_await wait_for_changes(ctx, share, body);
   // Responses wait for the fetch limit, but not for that long.
   if (why.empty() && fetches_records(ctx.api_key) && budget.fetch.debt(ctx.services().clock.now()) > kTenantWaitMax)
     why = co_await wait_for(ctx, budget.fetch, 0);
   if (why.empty() && share.scheduler().is_contended()) co_await share.scheduler().wait_for_turn(share);
   co_return why;
+}
+
+void count_written(RequestContext& ctx, std::size_t received_bytes, std::size_t stored_bytes) {
+  TenantShare* const share = tenant_share_of(ctx);
+  if (share == nullptr) return;
+  share->meter().count_written(stored_bytes);
+  if (stored_bytes <= received_bytes || ctx.throttle == nullptr) return;
+  const Instant now = ctx.services().clock.now();
+  if (const auto turn = share->budget().produce.reserve(static_cast<double>(stored_bytes - received_bytes), now))
+    throttle_for_tenant(ctx.session(), turn->paid - now, now);
+}
+
+bool admit_automatic_topic(RequestContext& ctx) {
+  TenantShare* const share = tenant_share_of(ctx);
+  if (share == nullptr) return true;
+  const Instant now = ctx.services().clock.now();
+  if (!share->budget().mutations.reserve(1, now, now)) return false;
+  share->meter().count_mutations(1);
+  return true;
 }
 
 void throttle_for_tenant(Session& session, Instant::duration time, Instant now) {

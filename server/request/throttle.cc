@@ -48,17 +48,19 @@ std::int32_t throttled_by_tenant_ms(RequestContext& ctx) {
 Task<bool> wait_to_send(RequestContext& ctx, RateLimit& limit, double bytes, bool may_refuse) {
   const Clock& clock = ctx.services().clock;
   const Instant now = clock.now();
-  const double rate = limit.rate();
-  const auto turn = limit.reserve(bytes, now, may_refuse ? now + kFetchDelayMax : Instant::max());
+  auto turn = limit.reserve(bytes, now, may_refuse ? now + kFetchDelayMax : Instant::max());
   if (!turn) {
     throttle_for_tenant(ctx.session(), limit.debt(now), now);
     co_return false;
   }
-  const Instant until = std::min(turn->begins, now + kTenantWaitMax);
-  while (clock.now() < until && limit.rate() == rate && !ctx.session().is_closed)
-    co_await sleep_until(std::min(until, clock.now() + kTenantCheckInterval));
+  const auto until = [&turn, now] { return std::min(turn->begins, now + kTenantWaitMax); };
+  bool is_reserved = true;
+  while (is_reserved && clock.now() < until() && !ctx.session().is_closed) {
+    co_await sleep_until(std::min(until(), clock.now() + kTenantCheckInterval));
+    is_reserved = limit.update(*turn, clock.now());
+  }
   CpuAccount::enter(ctx.throttle->payer());
-  if (limit.rate() == rate) throttle_for_tenant(ctx.session(), turn->paid - now, until);
+  if (is_reserved) throttle_for_tenant(ctx.session(), turn->paid - now, until());
   co_return true;
 }
 

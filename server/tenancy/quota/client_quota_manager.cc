@@ -1,6 +1,8 @@
 #include "server/tenancy/quota/client_quota_manager.h"
 
+#include <mutex>
 #include <random>
+#include <unordered_map>
 
 #include "server/config/broker_config.h"
 #include "server/runtime/host_lookup.h"
@@ -77,6 +79,18 @@ QuotaLimits default_limits(const ClientQuotasImage& quotas) {
 
 }  // namespace
 
+// The budgets that are in use.  Each removes its own entry, and may outlive the manager.
+struct ClientQuotaManager::Budgets {
+  void remove_expired(const TenantUsage* usage) {
+    const std::lock_guard lock(mutex);
+    const auto found = by_usage.find(usage);
+    if (found != by_usage.end() && found->second.expired()) by_usage.erase(found);
+  }
+
+  std::mutex mutex;  // Taken once for each connection of a tenant.
+  std::unordered_map<const TenantUsage*, std::weak_ptr<TenantBudget>> by_usage;
+};
+
 // The quotas of one shard.
 struct ClientQuotaManager::ShardQuotas {
   explicit ShardQuotas(Shard& shard) : tenants(shard, thread_busy_time, std::random_device{}()) {}
@@ -98,7 +112,8 @@ ClientQuotaManager::ClientQuotaManager(std::vector<Shard*> shards, Pool& pool, S
       pool_(pool),
       apply_ip_rates_(std::move(apply_ip_rates)),
       settings_(settings),
-      scope_(std::make_shared<QuotaScope>(shards_, settings, QuotaSensors::kEntitiesMax)) {
+      scope_(std::make_shared<QuotaScope>(shards_, settings, QuotaSensors::kEntitiesMax)),
+      budgets_(std::make_shared<Budgets>()) {
   for (Shard* shard : shards_) parts_.push_back(std::make_unique<ShardQuotas>(*shard));
 }
 
@@ -153,18 +168,18 @@ ClientThrottle* ClientQuotaManager::attend(std::shared_ptr<ClientThrottle>& cach
                                            const std::shared_ptr<const Tenant>& tenant, std::uint64_t version,
                                            std::string_view user, std::string_view client_id) {
   if (!cached) {
-    cached = std::make_shared<ClientThrottle>();
-    cached->share_ = parts_[Shard::current()->id().value]->tenants.share_of(budget_of(*tenant));
-    const std::shared_ptr<TenantBudget>& budget = cached->share_->meter().budget();
+    const std::shared_ptr<TenantBudget> budget = budget_of(*tenant);
+    cached = std::make_shared<ClientThrottle>(budget);
+    cached->share_ = parts_[Shard::current()->id().value]->tenants.share_of(budget);
     cached->scope_ = std::shared_ptr<QuotaScope>(budget, &budget->client_quotas);
   }
   ClientThrottle& throttle = *cached;
-  if (!throttle.is_of(version, user, client_id)) {
+  // The version also changes with every other tenant, so it is not compared.
+  if (throttle.tenant_ != tenant || !throttle.is_of(0, user, client_id)) {
     const TenantLimits& limits = tenant->settings().limits;
-    if (throttle.version_ != version) throttle.share_->budget().follow(limits, version);
+    if (throttle.tenant_ != tenant) throttle.share_->budget().follow(limits, version, Shard::current()->clock().now());
     if (throttle.request()) throttle.collect_time();
     throttle.tenant_ = tenant;
-    throttle.version_ = version;
     throttle.user_ = user;
     throttle.client_id_ = client_id;
     const ClientQuotasImage& quotas = tenant->access()->client_quotas;
@@ -179,11 +194,15 @@ ClientThrottle* ClientQuotaManager::attend(std::shared_ptr<ClientThrottle>& cach
 }
 
 std::shared_ptr<TenantBudget> ClientQuotaManager::budget_of(const Tenant& tenant) {
-  const std::lock_guard lock(budgets_mutex_);
-  if (auto budget = budgets_[tenant.usage().get()].lock()) return budget;
-  std::erase_if(budgets_, [](const auto& item) { return item.second.expired(); });
-  auto budget = std::make_shared<TenantBudget>(tenant.usage(), shards_, settings_);
-  budgets_[tenant.usage().get()] = budget;
+  const std::lock_guard lock(budgets_->mutex);
+  std::weak_ptr<TenantBudget>& entry = budgets_->by_usage[tenant.usage().get()];
+  if (auto budget = entry.lock()) return budget;
+  const auto destroy = [budgets = budgets_](const TenantBudget* unused) {
+    budgets->remove_expired(unused->usage.get());
+    delete unused;
+  };
+  std::shared_ptr<TenantBudget> budget(new TenantBudget(tenant.usage(), shards_, settings_), destroy);
+  entry = budget;
   return budget;
 }
 

@@ -3,10 +3,8 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <string_view>
-#include <unordered_map>
 #include <vector>
 
 #include "server/metadata/metadata_publisher.h"
@@ -21,7 +19,6 @@ namespace muir::server {
 struct BrokerConfig;
 class Pool;
 class TenantBudget;
-struct TenantUsage;
 
 // Enforces the cluster's client quotas.  Follows the metadata and finds the quotas that apply to each connection.  Each
 // data shard has its own part.  The clients of a tenant get the tenant's limits and its own client quotas instead.
@@ -50,13 +47,17 @@ class ClientQuotaManager final : public MetadataSubscriber {
   ClientThrottle* attend(std::shared_ptr<ClientThrottle>& cached, const std::shared_ptr<const Tenant>& tenant,
                          std::uint64_t version, std::string_view user, std::string_view client_id);
 
+  // Returns the budget of a tenant, for work outside of its requests.  It is the same object for as long as a caller or
+  // a shard holds it.  May be called on any thread; takes a lock.
+  std::shared_ptr<TenantBudget> budget_of(const Tenant& tenant);
+
  private:
+  struct Budgets;
   struct ShardQuotas;
   using LimitsPtr = std::shared_ptr<const QuotaLimits>;
 
   Task<void> use(ShardQuotas& on_shard, LimitsPtr limits, std::uint64_t version);
   static void resolve(const ClientQuotasImage& quotas, const QuotaLimits* defaults, ClientThrottle& throttle);
-  std::shared_ptr<TenantBudget> budget_of(const Tenant& tenant);
   Task<std::string> address_of_host(std::string host) const;
   Task<void> follow_ip_rates();
   Task<void> apply_ip_rates(const MetadataImage& image);
@@ -71,8 +72,7 @@ class ClientQuotaManager final : public MetadataSubscriber {
   IpConnectionRates ip_rates_;
   MetadataImagePtr next_ip_quotas_;  // Null unless follow_ip_rates() has yet to apply them.
   bool is_following_ip_rates_ = false;
-  std::mutex budgets_mutex_;  // Taken once for each connection of a tenant.
-  std::unordered_map<const TenantUsage*, std::weak_ptr<TenantBudget>> budgets_;
+  const std::shared_ptr<Budgets> budgets_;
 };
 
 }  // namespace muir::server

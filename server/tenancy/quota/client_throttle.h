@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "server/runtime/cpu_account.h"
 #include "server/tenancy/quota/quota_limits.h"
@@ -34,7 +35,9 @@ class ClientThrottle {
     Task<void> throttled(std::int64_t throttle_ms) const { return share->throttled(throttle_ms); }
   };
 
-  ClientThrottle() = default;
+  // `tenant` is null for a client of the operator.
+  explicit ClientThrottle(std::shared_ptr<CpuOwner> tenant = nullptr)
+      : account_(CpuAccount::create(CpuAccount::WakeUps::charged, std::move(tenant))) {}
   ClientThrottle(const ClientThrottle&) = delete;
   ClientThrottle& operator=(const ClientThrottle&) = delete;
   ~ClientThrottle();
@@ -80,12 +83,12 @@ class ClientThrottle {
   bool is_sampled_ = false;
   std::shared_ptr<const Tenant> tenant_;  // No other tenant gets its address meanwhile.
   std::shared_ptr<QuotaScope> scope_;
-  std::uint64_t version_ = 0;  // The version of the quotas, or of the tenants; starts at 1.
+  std::uint64_t version_ = 0;  // The version of the cluster's quotas; starts at 1.  0 with a tenant.
   std::string user_;
   std::string client_id_;
   std::array<Part, kQuotaTypes> parts_;
   std::optional<QuotaLimits::Limit> mutations_;
-  const CpuAccountPtr account_ = CpuAccount::create(CpuAccount::WakeUps::charged);
+  const CpuAccountPtr account_;
   std::chrono::nanoseconds untaken_{0};
 };
 

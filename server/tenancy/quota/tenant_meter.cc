@@ -15,7 +15,7 @@ std::chrono::nanoseconds TenantMeter::end_period(Instant now) {
   collect_time(now);
   sampler_.begin_period();
   const Counts counts = std::exchange(counts_, {});
-  if (counts.requests > 0) time_per_request_ = counts.time / counts.requests;
+  if (counts.requests > 0) time_per_request_ = (counts.time + exact_->take_jobs()) / counts.requests;
   below_microsecond_ += counts.time;
   const auto whole = std::chrono::floor<std::chrono::microseconds>(below_microsecond_);
   below_microsecond_ -= whole;
@@ -23,6 +23,8 @@ std::chrono::nanoseconds TenantMeter::end_period(Instant now) {
   usage.requests += counts.requests;
   usage.produced_bytes += counts.produced_bytes;
   usage.fetched_bytes += counts.fetched_bytes;
+  usage.written_bytes += counts.written_bytes;
+  usage.mutations += counts.mutations;
   usage.cpu_microseconds += whole.count();
   usage.note_change();
   return counts.time;

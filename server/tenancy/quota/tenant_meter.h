@@ -24,11 +24,13 @@ class TenantMeter {
     counts_.produced_bytes += static_cast<std::int64_t>(produced_bytes);
   }
   void count_fetched(std::size_t bytes) { counts_.fetched_bytes += static_cast<std::int64_t>(bytes); }
+  void count_written(std::size_t bytes) { counts_.written_bytes += static_cast<std::int64_t>(bytes); }
+  void count_mutations(std::int64_t count) { counts_.mutations += count; }
 
-  // Returns the account for the next request, or null if its time is not measured.  Accounts live as long as the meter.
+  // Returns the account for the next request.  Accounts live as long as the meter.
   CpuAccount* next_payer() {
     const CpuSampler::Choice choice = sampler_.next();
-    if (choice == CpuSampler::Choice::skipped) return nullptr;
+    if (choice == CpuSampler::Choice::skipped) return skipped_.get();
     return choice == CpuSampler::Choice::exact ? exact_.get() : samples_.get();
   }
   // Returns the account for a request that has to be measured.
@@ -37,7 +39,8 @@ class TenantMeter {
   // Counts CPU time that was measured on another account, and takes it from the tenant's limit.
   void count_time(std::chrono::nanoseconds time, Instant now);
 
-  // Does the same with the time on the meter's own accounts.
+  // Does the same with the time on the meter's own accounts.  Jobs on pools are not part of it: each is measured, and
+  // charged to the budget when it ends.
   void collect_time(Instant now);
 
   // Adds all counts to the tenant's usage.  Returns the CPU time since the last call.
@@ -51,14 +54,17 @@ class TenantMeter {
     std::int64_t requests = 0;
     std::int64_t produced_bytes = 0;
     std::int64_t fetched_bytes = 0;
+    std::int64_t written_bytes = 0;
+    std::int64_t mutations = 0;
     std::chrono::nanoseconds time{0};
   };
 
   const std::shared_ptr<TenantBudget> budget_;
   Counts counts_;
   CpuSampler sampler_;
-  const CpuAccountPtr exact_ = CpuAccount::create();
-  const CpuAccountPtr samples_ = CpuAccount::create();
+  const CpuAccountPtr exact_ = CpuAccount::create(CpuAccount::WakeUps::charged, budget_);
+  const CpuAccountPtr samples_ = CpuAccount::create(CpuAccount::WakeUps::charged, budget_);
+  const CpuAccountPtr skipped_ = CpuAccount::create_for_jobs(budget_);
   std::chrono::nanoseconds below_microsecond_{0};  // The rest that TenantUsage could not take yet.
   std::chrono::nanoseconds time_per_request_{0};
 };

@@ -4,11 +4,31 @@
 
 namespace muir::server {
 
+void TenantShare::fired() { scheduler_.remove_if_unused(*this); }
+
 std::shared_ptr<TenantShare> TenantScheduler::share_of(const std::shared_ptr<TenantBudget>& budget) {
-  if (const auto found = shares_.find(budget.get()); found != shares_.end()) return found->second;
-  // Each Tenant refers to its usage, so a tenant is deleted if only the budget does.
-  std::erase_if(shares_, [](const auto& item) { return item.second->budget().usage.use_count() == 1; });
-  return shares_[budget.get()] = std::make_shared<TenantShare>(*this, budget, seed_++);
+  std::shared_ptr<TenantShare>& share = shares_[budget.get()];
+  if (share != nullptr) return share;
+  share = std::make_shared<TenantShare>(*this, budget, seed_++);
+  note_idle(*share, shard_.clock().now());
+  return share;
+}
+
+void TenantScheduler::note_idle(TenantShare& share, Instant now) {
+  share.idle_since_ = now;
+  shard_.timers().arm(share, now + kIdleKept);
+}
+
+// A share with idle connections needs no timer: each of them uses the meter when it closes.
+void TenantScheduler::remove_if_unused(TenantShare& share) {
+  const auto at = shares_.find(&share.budget());
+  if (at->second.use_count() > 1) return;
+  const Instant now = shard_.clock().now();
+  if (share.budget().may_be_dropped(now - share.idle_since_, now)) {
+    shares_.erase(at);
+  } else {
+    shard_.timers().arm(share, now + kIdleKept);
+  }
 }
 
 void TenantScheduler::activate(TenantShare& share) {
@@ -28,10 +48,11 @@ bool TenantScheduler::is_saturated(Instant now) {
 void TenantScheduler::fired() {
   const Instant now = shard_.clock().now();
   for (const auto& share : active_) {
-    // The turns miss the time for reading and sending, and the work on other threads.  The meter has all of it.
+    // The turns miss the time for reading and sending, and the work on other shards.  The meter has all of it.
     const auto missed = share->meter_.end_period(now) - std::exchange(share->in_turns_, {});
     if (is_contended_) order_.charge(*share, missed);
     share->is_active_ = share->is_waiting();
+    if (!share->is_active_) note_idle(*share, now);
     if (share->is_waiting() && now - share->waiting_since_ >= kStarvedAfter) order_.forgive(*share);
     const TenantShare* const before = std::exchange(last_user_, share.get());
     if (before != nullptr && before != share.get()) is_shared_until_ = now + kUserKept;

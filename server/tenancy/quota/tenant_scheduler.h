@@ -19,7 +19,7 @@ class TenantScheduler;
 
 // One tenant on one shard: its meter, and its requests that wait for their turn.
 // Owner: the shard's TenantScheduler, and the tenant's connections on that shard.
-class TenantShare final : private FairOrder::Member, public std::enable_shared_from_this<TenantShare> {
+class TenantShare final : private FairOrder::Member, private Timer, public std::enable_shared_from_this<TenantShare> {
  public:
   TenantShare(TenantScheduler& scheduler, std::shared_ptr<TenantBudget> budget, std::uint32_t seed)
       : scheduler_(scheduler), meter_(std::move(budget), seed) {}
@@ -33,11 +33,14 @@ class TenantShare final : private FairOrder::Member, public std::enable_shared_f
  private:
   friend class TenantScheduler;
 
+  void fired() override;  // It has been idle for TenantScheduler::kIdleKept.
+
   TenantScheduler& scheduler_;
   TenantMeter meter_;
   bool is_active_ = false;                 // It is in the scheduler's list for this period.
   std::list<Completion<bool>*> requests_;  // Oldest first; at most one for each connection.
   Instant waiting_since_{};                // Its last turn, or the arrival of the first of `requests_`.
+  Instant idle_since_{};                   // The end of its last period.
   std::chrono::nanoseconds in_turns_{0};   // The length of its turns in this period.
 };
 
@@ -54,13 +57,15 @@ class TenantScheduler final : private Timer, private TurnEnd {
   static constexpr std::chrono::seconds kUserKept{1};
   // A tenant that has had no turn for this long gets one, whatever its weight.
   static constexpr std::chrono::seconds kStarvedAfter{1};
+  // A tenant without connections is removed after this time, unless that would cancel a debt.
+  static constexpr std::chrono::seconds kIdleKept{60};
 
   using BusyTime = std::function<std::chrono::nanoseconds()>;  // See thread_busy_time().
 
   TenantScheduler(Shard& shard, BusyTime busy_time, std::uint32_t seed)
       : shard_(shard), busy_time_(std::move(busy_time)), seed_(seed) {}
 
-  // Returns the part of the tenant that has this budget.  Forgets deleted tenants.
+  // Returns the part of the tenant that has this budget.
   std::shared_ptr<TenantShare> share_of(const std::shared_ptr<TenantBudget>& budget);
 
   bool is_contended() const { return is_contended_; }
@@ -72,6 +77,8 @@ class TenantScheduler final : private Timer, private TurnEnd {
   friend class TenantShare;
 
   void activate(TenantShare& share);
+  void note_idle(TenantShare& share, Instant now);
+  void remove_if_unused(TenantShare& share);
   void fired() override;
   void turn_ended() override;
   bool is_saturated(Instant now);

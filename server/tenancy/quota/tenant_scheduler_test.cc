@@ -58,6 +58,11 @@ struct TenantSchedulerTest : testing::Test {
     for (const Instant end = clock.now() + time; clock.now() < end;) ASSERT_TRUE(shard.run_turn()) << "the loop sleeps";
   }
 
+  void stay_idle() {
+    clock.advance(TenantScheduler::kIdleKept + 1s);
+    shard.run_turn();
+  }
+
   ManualClock clock;
   Shard shard{ShardId{0}, "test", clock};
   int busy_percent = 100;
@@ -120,15 +125,34 @@ TEST_F(TenantSchedulerTest, PublishesTheUsageAfterAPeriodAndThenRests) {
   EXPECT_EQ(first.usage->produced_bytes, 100);
   EXPECT_EQ(first.usage->fetched_bytes, 7);
   EXPECT_EQ(first.usage->cpu_microseconds, 3);
+  stay_idle();
   EXPECT_EQ(shard.timers().size(), 0u);
 }
 
-TEST_F(TenantSchedulerTest, ForgetsOnlyDeletedTenants) {
-  const std::weak_ptr<TenantShare> kept = share_for(first.usage);
-  const std::weak_ptr<TenantShare> deleted = share_for(std::make_shared<TenantUsage>());
-  share_for(second.usage);
+TEST_F(TenantSchedulerTest, RemovesATenantWithoutConnections) {
+  auto connected = share_for(first.usage);
+  const std::weak_ptr<TenantBudget> budget = connected->meter().budget();
+  for (int i = 0; i < 2; ++i) stay_idle();
+  EXPECT_EQ(scheduler.share_of(budget.lock()), connected);
+  std::exchange(connected, nullptr)->meter();
+  for (int i = 0; i < 2; ++i) stay_idle();
+  EXPECT_TRUE(budget.expired());
+}
+
+TEST_F(TenantSchedulerTest, KeepsADebtUntilItIsPaidOrTheTenantIsDeleted) {
+  const auto in_debt = [this](const std::shared_ptr<TenantUsage>& usage) {
+    const auto share = share_for(usage);
+    share->budget().produce.set_rate(1);
+    share->budget().produce.reserve(100, clock.now());
+    return std::weak_ptr(share);
+  };
+  const auto kept = in_debt(first.usage);
+  const auto deleted = in_debt(std::make_shared<TenantUsage>());
+  stay_idle();
   EXPECT_FALSE(kept.expired());
   EXPECT_TRUE(deleted.expired());
+  stay_idle();
+  EXPECT_TRUE(kept.expired());
 }
 
 }  // namespace
