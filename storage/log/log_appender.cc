@@ -396,8 +396,10 @@ Task<Result<void>> LogAppender::prepare_roll(std::shared_ptr<Segment> old, std::
   if (!closed) co_return state_.failed(closed.error());
   // Parts of the old segment count as synced already: as soon as a new one is there it will not be recovered any more,
   // and its indexes must be on stable storage before.
-  if (state_.flushed.recovery_point() > old->base_offset()) {
-    const auto synced = co_await old->sync(true);
+  // In a compacted log, recovery could not tell the lost end of a closed segment from a gap of the cleaner.
+  if (state_.flushed.recovery_point() > old->base_offset() || state_.config.cleanup_compact) {
+    auto synced = co_await old->sync(true);
+    if (synced && state_.config.cleanup_compact) synced = co_await state_.disk.sync_directory(state_.directory);
     if (!synced) {
       state_.offline = true;
       co_return Errc::log_offline;

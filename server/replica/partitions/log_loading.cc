@@ -38,6 +38,20 @@ Result<void> close_gap(storage::Disk& disk, storage::Log& log) {
   return ok();
 }
 
+bool has_recovery_checkpoint(storage::Disk& disk, const LogDir& dir) {
+  const auto status = disk.status(dir.path() + "/" + std::string(storage::kRecoveryPointCheckpoint)).get();
+  return status && *status && (*status)->size_bytes > 0 &&
+         storage::read_offset_checkpoint(disk, dir.path(), storage::kRecoveryPointCheckpoint).run_inline();
+}
+
+// A checkpoint without entries tells the next start that nothing was synced yet.  A missing one may have been lost.
+void begin_recovery_checkpoint(LogDir& dir) {
+  const auto written = dir.write_checkpoint(storage::kRecoveryPointCheckpoint, {}).run_inline();
+  if (!written)
+    log_warn("Failed to write the first checkpoint", field("dir", dir.path()),
+             field("error", written.error().message()));
+}
+
 // False if the system refuses it.
 bool start_thread(std::vector<std::thread>& threads, std::function<void()> work) {
   try {
@@ -119,6 +133,8 @@ Result<void> LogLoading::prepare(Dir& dir) {
   if (!found) return found.error();
   dir.found = std::move(*found);
   std::erase_if(dir.found, [](const auto& partition) { return partition.name.topic == kMetadataTopic; });
+  dir.knows_recovery_points = !dir.checkpoints.recovery_points.empty() || has_recovery_checkpoint(manager_.disk_, open);
+  if (!dir.knows_recovery_points && dir.found.empty()) begin_recovery_checkpoint(open);
   log_info("Loading logs", field("dir", open.path()), field("logs", dir.found.size()),
            field("clean", dir.was_clean ? "yes" : "no"));
   return ok();
@@ -209,8 +225,8 @@ Result<void> LogLoading::open(Dir& dir, const storage::FoundPartition& found, co
     return log.error();
   }
   OpenedLog opened{std::move(*log), offset_of(dir.checkpoints.high_watermarks, found.name)};
-  // Without the checkpoint, all of the log would count as unsynced.
-  if (!dir.was_clean && has_other_copy && !dir.checkpoints.recovery_points.empty()) {
+  // After the loss of the checkpoint, old gaps would count as unsynced too.
+  if (!dir.was_clean && has_other_copy && dir.knows_recovery_points) {
     const auto closed = close_gap(manager_.disk_, *opened.log);
     if (!closed) return closed;
   }

@@ -29,6 +29,7 @@ class LogLoading {
     std::uint64_t bytes_recovered = 0;
     Instant began{};
     Instant told_at{};
+    bool knows_recovery_points = false;      // Their checkpoint is readable.  It may have no entries.
     bool has_lower_recovery_points = false;  // Than the checkpoint says.
     Error failure;
   };

@@ -214,6 +214,8 @@ TEST_F(LogManagerTest, ADirectoryWithALogThatNoPartitionHasTakenIsNotMarkedClean
 struct LogManagerGaps : LogManagerTest {
   void SetUp() override {
     is_replicated = true;
+    boot();
+    logs.reset();
     auto log = storage::Log::open(disk, {"/a/t-0", {}, id_of(0).key.topic_id, true}, clock);
     for (int i = 0; i < 6; ++i) {
       if (i % 2 == 0) static_cast<void>((*log)->appender().roll().run_inline());
@@ -240,6 +242,17 @@ TEST_F(LogManagerGaps, AReplicaEndsAtTheGap) { EXPECT_EQ(end_with_recovery_point
 TEST_F(LogManagerGaps, AReplicaEndsAtAGapBeforeAnEmptySegment) {
   disk.put("/a/t-0/00000000000000000004.log", {});
   EXPECT_EQ(end_with_recovery_point(2), 3);
+}
+
+TEST_F(LogManagerGaps, AReplicaEndsAtAGapBeforeTheFirstRecoveryPoint) {
+  boot();
+  EXPECT_EQ(logs->take(id_of(0).key)->log->log_end_offset(), Offset{3});
+}
+
+TEST_F(LogManagerGaps, AGapStaysIfTheCheckpointIsLost) {
+  ASSERT_TRUE(disk.remove("/a/recovery-point-offset-checkpoint").get());
+  boot();
+  EXPECT_EQ(logs->take(id_of(0).key)->log->log_end_offset(), Offset{6});
 }
 
 TEST_F(LogManagerGaps, AGapBelowTheRecoveryPointStays) { EXPECT_EQ(end_with_recovery_point(4), 6); }

@@ -58,9 +58,7 @@ class CompactionAndRetentionWorkload final : public Workload {
   }
 
   void prepare() override {
-    // Without flush.messages a power cut may leave a gap in a compacted topic (docs/operate/durability.md).
     compacted_.create({{"cleanup.policy", random_.one_of({"compact", "compact,delete"})},
-                       {"flush.messages", "1"},
                        {"min.cleanable.dirty.ratio", "0"},
                        {"delete.retention.ms", keeps_tombstones_ ? "86400000" : "2000"}});
     trimmed_.create({});
