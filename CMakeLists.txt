@@ -80,13 +80,14 @@ muir_library(server/kraft/controller DEPENDS wire/base wire/codec wire/schema au
              server/runtime server/config server/metadata server/errors server/kraft/quorum TEST_DEPENDS storage/disk)
 muir_library(server/kraft/channel DEPENDS wire/base wire/codec wire/schema auth/acl server/runtime server/config
              server/metadata server/transport server/errors server/kraft/quorum server/kraft/controller)
-muir_library(server/replica/encryption DEPENDS storage/disk storage/encryption storage/log server/runtime server/config
-             server/tenancy/tenant PRIVATE_LINK OpenSSL::Crypto)
+muir_library(server/replica/encryption DEPENDS wire/base wire/codec wire/record storage/disk storage/encryption
+             storage/log server/runtime server/runtime/http server/config server/tenancy/tenant PRIVATE_LINK
+             OpenSSL::Crypto)
 muir_library(server/replica/partitions DEPENDS wire/base wire/codec wire/schema wire/record storage/disk
              storage/encryption storage/log storage/replication server/runtime/metrics server/runtime server/config
              server/metadata server/transport server/errors)
 muir_library(server/replica/fetching DEPENDS wire/base server/runtime/metrics server/runtime server/metadata
-             server/errors server/replica/partitions)
+             server/errors server/tenancy/tenant server/replica/partitions)
 muir_library(server/request DEPENDS wire/base wire/codec wire/schema wire/record storage/disk auth/acl auth/sasl
              server/runtime/metrics server/runtime server/config server/metadata server/errors server/tenancy/tenant
              server/tenancy/audit server/tenancy/quota)
@@ -107,10 +108,10 @@ muir_library(server/coordinator/streams_group DEPENDS wire/base wire/codec wire/
              server/errors server/coordinator/machine server/coordinator/group)
 muir_library(server/coordinator/transaction DEPENDS wire/base wire/codec wire/schema server/coordinator/machine)
 muir_library(server/coordinator/host DEPENDS wire/base wire/codec wire/schema wire/record storage/log server/runtime
-             server/config server/metadata server/transport server/errors server/replica/partitions
-             server/coordinator/machine server/coordinator/group server/coordinator/consumer_group
-             server/coordinator/share_state server/coordinator/share_group server/coordinator/streams_group
-             server/coordinator/transaction)
+             server/config server/metadata server/transport server/errors server/tenancy/tenant
+             server/replica/partitions server/coordinator/machine server/coordinator/group
+             server/coordinator/consumer_group server/coordinator/share_state server/coordinator/share_group
+             server/coordinator/streams_group server/coordinator/transaction)
 muir_library(server/net DEPENDS wire/base wire/codec wire/schema storage/disk auth/tls server/runtime/metrics
              server/runtime server/config server/transport server/errors server/tenancy/tenant server/tenancy/audit
              server/tenancy/quota server/replica/fetching server/request server/request/login TEST_DEPENDS
@@ -128,9 +129,9 @@ muir_library(server/broker/services DEPENDS server/runtime server/replica/partit
              server/coordinator/host server/broker/cluster server/broker/share)
 muir_library(server/broker/telemetry DEPENDS wire/base wire/codec wire/record server/runtime/metrics server/runtime
              server/config PRIVATE_LINK RE2)
-muir_library(server/broker/tenants DEPENDS wire/base wire/codec wire/schema wire/record auth/sasl server/runtime
-             server/config server/metadata server/transport server/tenancy/tenant server/tenancy/audit
-             server/kraft/controller server/kraft/channel server/replica/partitions server/request
+muir_library(server/broker/tenants DEPENDS wire/base wire/codec wire/schema wire/record storage/disk storage/log
+             auth/sasl server/runtime server/config server/metadata server/transport server/tenancy/tenant
+             server/tenancy/audit server/kraft/controller server/kraft/channel server/replica/partitions server/request
              server/coordinator/transaction server/coordinator/host server/broker/share server/broker/services)
 muir_library(server/proxy/access DEPENDS wire/base wire/codec wire/schema auth/acl auth/sasl server/runtime
              server/config server/metadata server/errors server/tenancy/tenant server/kraft/quorum server/request
@@ -150,9 +151,9 @@ muir_library(server/admin/metrics DEPENDS wire/codec wire/schema server/runtime/
              server/transport server/kraft/quorum server/kraft/controller server/kraft/channel server/replica/partitions
              server/replica/fetching server/request server/coordinator/consumer_group server/coordinator/streams_group
              server/coordinator/host server/net server/broker/share server/broker/services)
-muir_library(server/handlers/steps DEPENDS wire/base wire/codec wire/schema storage/log server/runtime/metrics
-             server/runtime server/config server/metadata server/errors server/tenancy/tenant server/kraft/quorum
-             server/kraft/controller server/kraft/channel server/replica/partitions server/request
+muir_library(server/handlers/steps DEPENDS wire/base wire/codec wire/schema wire/record storage/log
+             server/runtime/metrics server/runtime server/config server/metadata server/errors server/tenancy/tenant
+             server/kraft/quorum server/kraft/controller server/kraft/channel server/replica/partitions server/request
              server/coordinator/transaction server/coordinator/host server/net server/broker/share
              server/broker/services server/broker/tenants)
 muir_handlers(server/handlers DEPENDS wire/base wire/codec wire/schema wire/record storage/disk storage/log

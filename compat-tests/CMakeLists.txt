@@ -188,6 +188,8 @@ add_executable(group_load bench/group_load/group_member.cc bench/group_load/grou
 target_link_libraries(group_load PRIVATE server_cli_bench)
 muir_compat_test(bench-groups 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/bench/group_load_test.py
                  $<TARGET_FILE:group_load>)
+muir_compat_test(bench-tenants 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/bench/many_tenants.py --few 10 --many 200
+                 --pairs 1 --idle-seconds 0.1 --no-verdict)
 muir_compat_test(negotiation 60 ${BROKER} run -- ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/protocol/input/negotiation_test.py)
 
 # Suites that nobody here wrote, as far as they take no minutes; `./dev suites` runs all.

@@ -69,6 +69,17 @@ constexpr ConfigKey kMuirKeys[] = {
     {"muir.encryption.key.refresh.ms", INT, "60000", at_least(100), LOW, read_only, honoured,
      "How often the broker reads the encryption keys that it uses again. A missing or wrong key is read at least every "
      "5 seconds."},
+    {"muir.encryption.transit.ca.file", STRING, kNull, any_value(), LOW, read_only, honoured,
+     "A PEM file with the authorities that may certify `muir.encryption.transit.url`, instead of the system's."},
+    {"muir.encryption.transit.key.prefix", STRING, "muir-", any_value(), LOW, read_only, honoured,
+     "The name of a tenant's transit key is this prefix and the name of the tenant."},
+    {"muir.encryption.transit.timeout.ms", INT, "5000", at_least(1), LOW, read_only, honoured,
+     "How long one request to the transit engine may take."},
+    {"muir.encryption.transit.token.file", STRING, kNull, any_value(), MEDIUM, read_only, honoured,
+     "A file with the token for the transit engine. It is read for each request."},
+    {"muir.encryption.transit.url", STRING, kNull, any_value(), MEDIUM, read_only, honoured,
+     "The transit engine of Vault or OpenBao that wraps the keys of encrypted tenants, such as "
+     "`https://vault.example.com:8200/v1/transit`."},
     {"muir.fast.failure.detection", BOOLEAN, "true", any_value(), MEDIUM, read_only, honoured,
      "Whether a node is replaced at once when its connections were reset and its listener refuses new ones. Otherwise "
      "this takes `broker.session.timeout.ms` for a broker and `controller.quorum.fetch.timeout.ms` for the active "

@@ -9,6 +9,7 @@
 #include "server/errors/to_wire.h"
 #include "server/handlers/steps/current_leader.h"
 #include "server/handlers/steps/fan_out.h"
+#include "server/handlers/steps/tenant_appends.h"
 #include "server/handlers/steps/topic_lookup.h"
 #include "server/handlers/steps/verification.h"
 #include "server/metadata/internal_topics.h"
@@ -54,8 +55,9 @@ struct Write {
   std::int32_t index = 0;
   ErrorCode error = ErrorCode::NONE;
   QueuedAppend queued;
-  bool is_queued = false;   // Submitted to its partition, and not awaited yet.
-  bool ends_piece = false;  // Its shard yields to the event loop after it has queued this one.
+  TenantUsage* usage = nullptr;  // Null without a tenant.
+  bool is_queued = false;        // Submitted to its partition, and not awaited yet.
+  bool ends_piece = false;       // Its shard yields to the event loop after it has queued this one.
 };
 
 struct TopicWrites {
@@ -148,6 +150,7 @@ Task<void> admit_all(RequestContext& ctx, Produce& produce) {
       write.error = of_whole != ErrorCode::NONE ? of_whole : admit(ctx, topic, partition);
       if (write.error != ErrorCode::NONE) continue;
       write.key = {topic->id, PartitionId{partition.index}};
+      if (ctx.session().tenant != nullptr) write.usage = ctx.session().tenant->usage().get();
       // No other request uses the frame, so the offsets are assigned in place.
       write.queued.append.records = {const_cast<std::byte*>(partition.records.bytes.data()),
                                      partition.records.bytes.size()};
@@ -163,6 +166,27 @@ std::vector<Write*> without_error(Produce& produce) {
     }
   }
   return writes;
+}
+
+Task<void> reject_if_new_producer(Result<std::shared_ptr<Partition>> partition, Write& write) {
+  if (!partition || !has_new_producer((*partition)->log(), write.queued.append.records)) co_return;
+  write.error = ErrorCode::POLICY_VIOLATION;
+  write.queued.result.rejection.client_message = std::string(kNoRoomForProducers);
+}
+
+// Returns whether the request is of a tenant whose budget of state it could exceed.
+bool may_exceed_state(RequestContext& ctx, const Produce& produce) {
+  if (ctx.session().tenant == nullptr) return false;
+  std::size_t count = 0;
+  for (const TopicWrites& topic : produce.topics) count += topic.writes.size();
+  return !has_room_for_producers(*ctx.session().tenant, count);
+}
+
+void count_appends(RequestContext& ctx, const Produce& produce) {
+  for (const TopicWrites& topic : produce.topics) {
+    for (const Write& write : topic.writes)
+      count_append(ctx, write.queued.append.records.size(), write.queued.result.info);
+  }
 }
 
 // Old producers would not retry after the error of a coordinator, so it becomes NOT_ENOUGH_REPLICAS, as in Kafka.
@@ -200,13 +224,17 @@ Task<void> verify_transaction(RequestContext& ctx, Produce& produce) {
   co_await verify_writes(ctx, who, ctx.api_version >= kFirstVersionWithAbortable, std::move(unverified));
   for (const auto& [write, verified] : writes) {
     write->queued.append.checks = verified.checks;
-    if (verified.error != ErrorCode::NONE) refuse_unverified(*write, verified.error, who.version);
+    if (verified.error == ErrorCode::NONE) continue;
+    refuse_unverified(*write, verified.error, who.version);
+    if (write->usage != nullptr) count_new_producer(*write->usage);  // The log keeps the verification.
   }
 }
 
 Task<void> submit_one(Result<std::shared_ptr<Partition>> partition, Write& write) {
   write.is_queued = partition.has_value();
   if (partition) {
+    if (write.usage != nullptr && has_new_producer((*partition)->log(), write.queued.append.records))
+      count_new_producer(*write.usage);
     (*partition)->appender().submit(write.queued);
   } else {
     write.error = to_wire(partition.error());
@@ -333,6 +361,7 @@ Task<Result<EncodedResponse>> finish(RequestContext& ctx, std::unique_ptr<Produc
                      });
     if (is_measured) ctx.measures->waited = ctx.services().clock.now() - began;
   }
+  if (ctx.session().tenant != nullptr) count_appends(ctx, *produce);
   std::int32_t throttle_time_ms = 0;
   if (ctx.throttle != nullptr) throttle_time_ms = co_await throttle_produce(ctx, has_response);
   if (!has_response) co_return finish_silently(ctx, *produce);
@@ -373,6 +402,8 @@ Task<Result<PendingResponse>> begin_produce(RequestContext& ctx, ByteView body) 
     co_return finish(ctx, std::move(produce));
   }
   co_await admit_all(ctx, *produce);
+  if (may_exceed_state(ctx, *produce))
+    co_await fan_out(ctx.services().get<BrokerServices>().replicas, without_error(*produce), reject_if_new_producer);
   if (is_in_transaction) co_await verify_transaction(ctx, *produce);
   std::vector<Write*> writes = without_error(*produce);
   for (Write* write : writes) write->error = admit_append(ctx, request, write->topic->name);

@@ -37,13 +37,16 @@ Task<void> use_here(storage::OpenFiles& files) {
 }  // namespace
 
 ConfigResult<std::unique_ptr<BrokerServer>> BrokerServer::open(SharedServer& shared, ControllerChannel& controller) {
-  auto key_slot_of = start_key_slots(*shared.config);
+  const auto key_statuses = std::make_shared<KeyStatuses>();
+  auto key_slot_of = start_key_slots(*shared.config, key_statuses);
   if (!key_slot_of) return key_slot_of.error();
   auto disk = std::make_unique<ThreadedDisk>(shared.disk, shared.config->log_dirs);
   shared.log_dir_locks.clear();  // The LogManager takes its own locks.
   auto logs = LogManager::start(*disk, log_settings(shared, std::move(*key_slot_of)), shared.clock);
   if (!logs) return invalid_config(fmt::format("Cannot open the log directories: {}", logs.error().message()));
-  return std::unique_ptr<BrokerServer>(new BrokerServer(shared, controller, std::move(disk), std::move(*logs)));
+  std::unique_ptr<BrokerServer> broker(new BrokerServer(shared, controller, std::move(disk), std::move(*logs)));
+  broker->services_.key_statuses = key_statuses;
+  return broker;
 }
 
 BrokerServer::BrokerServer(SharedServer& shared, ControllerChannel& controller, std::unique_ptr<ThreadedDisk> disk,

@@ -26,6 +26,7 @@ struct AppendInfo {
   Offset log_start_offset;
   std::size_t size_bytes = 0;  // As appended.
   bool is_duplicate = false;   // An idempotent producer's retry: the offsets are the original's, nothing was appended.
+  std::uint32_t roll_bytes = 0;  // If it has begun a segment: the space of the files that this has added.
 };
 
 }  // namespace muir::storage

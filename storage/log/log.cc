@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "storage/log/disk_blocks.h"
 #include "storage/log/errc.h"
 #include "storage/log/file_names.h"
 #include "storage/log/log_loader.h"
@@ -27,6 +28,16 @@ Result<std::unique_ptr<Log>> Log::open(Disk& disk, LogOpenParams params, const C
 SegmentRepair Log::begin_repair(const std::string& file, std::vector<SegmentRepair::Source> sources,
                                 std::size_t patch_bytes_max) {
   return {state_, appender_, file, std::move(sources), patch_bytes_max};
+}
+
+std::uint64_t Log::disk_bytes() const {
+  std::uint64_t sum = state_.snapshots.disk_bytes();
+  for (const auto& segment : state_.segments) {
+    const std::uint64_t files[] = {segment->size_bytes(), segment->offset_index_bytes(), segment->time_index_bytes(),
+                                   segment->transaction_index().size() * AbortedTxn::kBytes};
+    for (const std::uint64_t bytes : files) sum += segment == state_.segments.active() ? bytes : in_whole_blocks(bytes);
+  }
+  return sum;
 }
 
 void Log::set_high_watermark(Offset high_watermark) {

@@ -96,6 +96,9 @@ class Log {
   // Returns the first offset of an open transaction, or the high watermark.
   Offset last_stable_offset() const { return state_.last_stable_offset(); }
   std::uint64_t size_bytes() const { return state_.segments.size_bytes(); }
+  // Returns the size with indexes and snapshots.  Files that no longer grow count in whole blocks.  Deleted files and
+  // the few that every log has do not count, so a new log has 0.
+  std::uint64_t disk_bytes() const;
   std::size_t segment_count() const { return state_.segments.size(); }
 
   // The high watermark belongs to storage/replication, which tells it to the log: reads at read_committed, deletion and

@@ -11,6 +11,7 @@
 
 #include "storage/disk/memory_file.h"
 #include "storage/log/aborted_txn.h"
+#include "storage/log/disk_blocks.h"
 #include "storage/log/errc.h"
 #include "storage/log/gathered_appends.h"
 #include "storage/log/log_encryption.h"
@@ -261,8 +262,12 @@ Task<Result<void>> LogAppender::gather(AppendBatches& batches, GatheredAppends& 
   const std::size_t size = stored_bytes(batches.bytes.size(), batches.headers.size());
   if (gathered.is_empty() && state_.segments.active()->should_roll(state_.config, info.max_timestamp, info.last_offset,
                                                                    size, state_.clock.wall_ms())) {
+    const std::uint64_t snapshots_before = state_.snapshots.disk_bytes();
     const auto rolled = co_await roll_to(std::max(info.first_offset, state_.log_end_offset));
     if (!rolled) co_return rolled;
+    // A closed segment has a time index, and usually a snapshot.
+    info.roll_bytes = static_cast<std::uint32_t>(
+        kDiskBlockBytes + std::max(state_.snapshots.disk_bytes(), snapshots_before) - snapshots_before);
   }
   const auto checked = check_producers(batches, gathered, info);
   if (checked && !info.is_duplicate) gathered.add(std::move(batches));

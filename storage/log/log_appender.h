@@ -53,6 +53,8 @@ class LogAppender {
   }
   // Removes the producers and verifications that were idle for producer.id.expiration.ms.
   void forget_expired_producers();
+  // Returns how many of both are in memory.
+  std::size_t producer_count() const { return state_.producers.producers().size() + guards_.size(); }
 
   // Prepares an encrypted log, so that the cleaner or a repair can write its batches.  Fails as an append.
   Task<Result<void>> prepare_encryption();

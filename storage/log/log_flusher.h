@@ -25,6 +25,8 @@ class LogFlusher {
   Task<Result<void>> do_chores();
   bool has_chores() const { return state_.flushed.has_unsynced_segments(); }
   bool has_timed_chores() const;
+  // The next do_chores() removes deleted files without waiting for file.delete.delay.ms.
+  void remove_deleted_files_soon() { state_.needs_space |= state_.trash.size() > 0; }
 
  private:
   Task<Result<void>> sync_segments(Offset begin, Offset end);

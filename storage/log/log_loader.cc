@@ -192,7 +192,11 @@ Result<void> LogLoader::load_segments() {
   for (const std::string& name : names_) {
     const auto offset = offset_of_file(name);
     if (!offset) continue;
-    if (name == offset_file_name(*offset, kSnapshotSuffix)) log_.snapshots.add_existing(*offset);
+    if (name == offset_file_name(*offset, kSnapshotSuffix)) {
+      const auto status = log_.disk.status(log_.path(name)).get();
+      if (!status) return status.error();
+      if (*status) log_.snapshots.add_existing(*offset, (*status)->size_bytes);
+    }
     if (name == offset_file_name(*offset, kLogSuffix)) base_offsets.push_back(*offset);
     const bool is_index =
         name.ends_with(kIndexSuffix) || name.ends_with(kTimeIndexSuffix) || name.ends_with(kTxnIndexSuffix);

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "storage/disk/atomic_file.h"
+#include "storage/log/disk_blocks.h"
 #include "storage/log/file_names.h"
 #include "wire/record/crc32c.h"
 
@@ -81,13 +82,19 @@ std::string ProducerSnapshots::path(Offset offset) const {
   return directory_ + "/" + offset_file_name(offset, kSnapshotSuffix);
 }
 
+void ProducerSnapshots::add_existing(Offset offset, std::uint64_t size_bytes) {
+  offsets_.insert(offset);
+  disk_bytes_ -= std::exchange(sizes_[offset], in_whole_blocks(size_bytes));
+  disk_bytes_ += in_whole_blocks(size_bytes);
+}
+
 Task<Result<void>> ProducerSnapshots::take(const ProducerState& state) {
   const Offset offset = state.end_offset();
   if (offset <= last_taken_) co_return ok();
   const auto file = co_await disk_->open(path(offset), OpenMode::replace);
   if (!file) co_return file.error();
-  offsets_.insert(offset);
   const OwnedBytes bytes = encode_producer_snapshot(state);
+  add_existing(offset, bytes.size());
   const ByteView whole = bytes;
   const auto written = co_await (*file)->write(0, {&whole, 1});
   if (!written) {
@@ -178,6 +185,7 @@ Task<Result<void>> ProducerSnapshots::remove_stray(const std::vector<Offset>& se
 
 Task<Result<void>> ProducerSnapshots::remove(Offset offset) {
   if (offsets_.erase(offset) == 0) co_return ok();
+  disk_bytes_ -= sizes_.extract(offset).mapped();
   has_removed_ = true;
   std::erase_if(unsynced_, [offset](const Unsynced& unsynced) { return unsynced.offset == offset; });
   const auto removed = co_await disk_->remove(path(offset));

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <map>
 #include <set>
 #include <string>
 #include <utility>
@@ -22,7 +23,8 @@ class ProducerSnapshots {
  public:
   ProducerSnapshots(Disk& disk, std::string directory) : disk_(&disk), directory_(std::move(directory)) {}
 
-  void add_existing(Offset offset) { offsets_.insert(offset); }
+  void add_existing(Offset offset, std::uint64_t size_bytes);
+  std::uint64_t disk_bytes() const { return disk_bytes_; }  // Of all files, in whole blocks.
   const std::set<Offset>& offsets() const { return offsets_; }
 
   // Writes one at state.end_offset(), unless that is where the last one was.  Not synced until sync().
@@ -67,6 +69,8 @@ class ProducerSnapshots {
   Disk* disk_;
   std::string directory_;
   std::set<Offset> offsets_;
+  std::map<Offset, std::uint64_t> sizes_;
+  std::uint64_t disk_bytes_ = 0;
   Offset last_taken_{0};
   bool has_removed_ = false;
   std::vector<Unsynced> unsynced_;

@@ -49,6 +49,7 @@ class TransactionGuards {
   void appended(const BatchHeader& batch);
 
   void remove_expired(std::int64_t now_ms, std::int64_t expiration_ms);
+  std::size_t size() const { return pending_.size(); }
 
  private:
   struct Pending {

@@ -3,6 +3,7 @@
 
 import pathlib
 import tempfile
+import threading
 import unittest
 from typing import Any
 
@@ -33,6 +34,7 @@ class ThreeBrokers(unittest.TestCase):
         clients = [self.client(host, "ONE") for host in self.hosts]
         self.check_one_view(clients)
         self.check_own_acls_decide_about_topics()
+        self.check_a_cluster_rate_follows_the_use()
         self.check_loss_of_the_leader()
 
     def check_one_view(self, clients: list[Client]) -> None:
@@ -72,6 +74,28 @@ class ThreeBrokers(unittest.TestCase):
         by_id = client.call("DeleteTopics", 6, topics=[{"topic_id": kept_id}]).responses[0]
         self.assertEqual((by_id.error_code, by_id.name), ("TOPIC_AUTHORIZATION_FAILED", None))
 
+    def check_a_cluster_rate_follows_the_use(self) -> None:
+        def rates() -> list[int]:
+            return [int(host.describe("zenith")["broker.produce.bytes.per.second"]) for host in self.hosts]
+
+        self.hosts[0].tenant("alter", "zenith", "--set", "max.cluster.produce.bytes.per.second=30000")
+        eventually("idle brokers have equal parts", lambda: rates() == [10_000] * 3)
+        busy = self.client(self.hosts[1], "TWO")
+        is_done = threading.Event()
+
+        def keep_producing() -> None:
+            while not is_done.is_set():
+                busy.call("Produce", 12, **produce("unknown", value=bytes(1000)))
+
+        producer = threading.Thread(target=keep_producing)
+        producer.start()
+        try:
+            eventually("the busy broker has nearly all", lambda: rates() == [500, 29_000, 500])
+        finally:
+            is_done.set()
+            producer.join()
+        eventually("the parts are equal again", lambda: rates() == [10_000] * 3)
+
     def check_loss_of_the_leader(self) -> None:
         for host in self.hosts:
             client = self.client(host, "ONE")
@@ -92,11 +116,16 @@ class ThreeBrokers(unittest.TestCase):
         eventually("the change is made", lambda: others[0].try_tenant("suspend", "zenith").returncode == 0)
         self.assertEqual(others[1].tenant("list"), "acme\tactive\nzenith\tsuspended\n")
         leader.broker.settings = {key: value for key, value in leader.broker.settings.items() if key not in FROM_FILE}
+        eventually("the last report of the dead broker does not count",
+                   lambda: int(others[0].describe("acme")["usage.stored.bytes"]) < 150_000)
         others[1].tenant("delete", "acme", "--yes")
+        self.assertEqual(others[0].describe("acme")["stopped.brokers"], str(leader.broker.node_id))
+        self.assertEqual([host for host in self.hosts if list(host.broker.data.glob("acme__*"))], [leader])
         leader.broker.start()
         eventually("it has the changes", lambda: leader.try_tenant("list").stdout == "zenith\tsuspended\n")
         for host in self.hosts:
             self.assertEqual(stored_names(self.client(host), "acme"), {})
+            self.assertEqual(list(host.broker.data.glob("acme__*")), [])
 
 
 if __name__ == "__main__":

@@ -1,17 +1,18 @@
 #include "server/broker/tenants/tenant_change.h"
 
 #include <algorithm>
-#include <array>
 #include <set>
 
 #include <fmt/format.h>
 
+#include "server/broker/tenants/tenant_deletion.h"
 #include "server/config/config_text.h"
 #include "server/config/topic_config.h"
-#include "server/metadata/internal_topics.h"
 #include "server/metadata/record_frame.h"
 #include "server/tenancy/tenant/encryption_check.h"
+#include "server/tenancy/tenant/key_statuses.h"
 #include "server/tenancy/tenant/owned_topics.h"
+#include "server/tenancy/tenant/tenant_security.h"
 
 namespace muir::server {
 namespace {
@@ -54,10 +55,13 @@ ConfigResult<> check_new(const TenantSettings& settings, const MetadataImage& cl
 }
 
 ConfigResult<> check_among_others(const TenantSettings& settings, const TenantTable& table) {
-  TenantSet::Tenants others;
-  for (const auto& [name, entry] : table.entries())
-    if (entry.tenant) others.emplace(name, entry.tenant);
-  return TenantSet(std::move(others)).check_addresses(settings);
+  return table.last_set() ? table.last_set()->check_addresses(settings) : ConfigResult<>();
+}
+
+ConfigResult<> check_changed_security(const TenantChange& change, const TenantSettings& settings) {
+  const auto is_of_security = [](const auto& setting) { return TenantSecurity::has_key(setting.first); };
+  if (!settings.security || std::ranges::none_of(change.settings, is_of_security)) return {};
+  return settings.security->check();
 }
 
 ConfigResult<ConfigMap> changed_settings(const TenantChange& change, ConfigMap settings) {
@@ -95,10 +99,6 @@ void add_differences(const std::string& name, const ConfigMap& before, const Con
   }
 }
 
-std::array<StoredTopic, 3> coordinator_topics() {
-  return {kOffsetsTopic, kTransactionStateTopic, StoredTopic{"__share_group_state"}};
-}
-
 }  // namespace
 
 ConfigResult<TenantRecords> decide_tenant_change(const TenantChange& change, const TenantTable& table,
@@ -120,6 +120,7 @@ ConfigResult<TenantRecords> decide_tenant_change(const TenantChange& change, con
   ConfigResult<> checked;
   if (!is_deleted) checked = check_against_broker(*settings, broker);
   if (checked && !is_deleted) checked = check_among_others(*settings, table);
+  if (checked && !is_deleted) checked = check_changed_security(change, *settings);
   if (checked && entry == nullptr) checked = check_new(*settings, cluster, broker);
   // Users of a former tenant of this name must not get into the new one.
   TenantRecords records = entry == nullptr ? table.removal_of(change.name) : TenantRecords();
@@ -151,43 +152,28 @@ ConfigResult<std::vector<TenantChange>> configured_tenants(const BrokerConfig& b
   return changes;
 }
 
-std::int64_t sweep_mark(const MetadataImage& cluster) {
-  std::int64_t mark = kSweptAtAnyTime + 1;
-  for (const StoredTopic& name : coordinator_topics()) {
-    if (const TopicImage* const topic = cluster.topics.find(name.view()))
-      for (const auto& [index, partition] : topic->partitions) mark += partition->leader_epoch.value + 1;
+std::string problem_of(const std::string& name, const TenantTable::Entry& entry, const MetadataImage& /*cluster*/) {
+  if (!entry.tenant) {
+    const auto settings = TenantSettings::parse(name, entry.settings);
+    return settings ? "" : settings.error().message;
   }
-  return mark;
-}
-
-std::string what_deletion_waits_for(const TenantTable::Entry& entry, const MetadataImage& cluster) {
-  if (!entry.tenant) return "valid settings";
-  const std::string& prefix = entry.tenant->prefix();
-  if (const auto topics = count_topics(cluster, prefix).topics; topics > 0) return fmt::format("{} topics", topics);
-  if (!groups_with_configs(cluster, prefix).empty()) return "the settings of groups";
-  const std::int64_t mark = sweep_mark(cluster);
-  for (const StoredTopic& name : coordinator_topics()) {
-    const TopicImage* const topic = cluster.topics.find(name.view());
-    if (topic == nullptr) continue;
-    for (const auto& [index, partition] : topic->partitions) {
-      if (partition->leader == kNoNode) return fmt::format("a leader of {}-{}", name.name, index.value);
-      const auto usage = entry.usage.find(partition->leader.value);
-      if (usage == entry.usage.end() || (usage->second.swept != mark && usage->second.swept != kSweptAtAnyTime))
-        return fmt::format("the groups and transactional ids on broker {}", partition->leader.value);
-    }
+  std::vector<std::string> problems;
+  for (const auto& [node_id, figures] : entry.usage) {
+    if (figures.key_problem == 0 || entry.is_deleted() || !entry.brokers->trusts_report_of(node_id)) continue;
+    const KeyStatus status{.problem = static_cast<KeyStatus::Problem>(figures.key_problem)};
+    problems.push_back(fmt::format("broker {}: {}", node_id, status.problem_text()));
   }
-  return {};
+  return join(problems, "; ");
 }
 
 ConfigMap describe_tenant(const std::string& name, const TenantTable::Entry& entry, const MetadataImage& cluster) {
   ConfigMap shown = entry.settings;
   shown.erase("secret");
   shown.try_emplace("state", "active");
-  if (!entry.tenant) {
-    const auto settings = TenantSettings::parse(name, entry.settings);
-    if (!settings) shown["problem"] = settings.error().message;
-    return shown;
-  }
+  for (auto& [key, value] : shown)
+    if (TenantSecurity::is_secret(key)) value = kHiddenSetting;
+  if (std::string problem = problem_of(name, entry, cluster); !problem.empty()) shown["problem"] = std::move(problem);
+  if (!entry.tenant) return shown;
   shown["cluster.id"] = entry.tenant->cluster_id();
   shown["prefix"] = entry.tenant->prefix();
   std::set<std::string> users;
@@ -199,15 +185,34 @@ ConfigMap describe_tenant(const std::string& name, const TenantTable::Entry& ent
       {"connections", usage.connections},
       {"cpu.microseconds", usage.cpu_microseconds},
       {"fetched.bytes", usage.fetched_bytes},
+      {"logins", usage.logins},
+      {"mutations", usage.mutations},
       {"partitions", counts.partitions},
       {"produced.bytes", usage.produced_bytes},
       {"requests", usage.requests},
+      {"state.bytes", usage.state_bytes},
       {"stored.bytes", usage.stored_bytes},
       {"topics", counts.topics},
       {"users", std::ssize(users)},
+      {"written.bytes", usage.written_bytes},
   };
   for (const auto& [key, value] : figures) shown[fmt::format("usage.{}", key)] = std::to_string(value);
-  if (entry.is_deleted()) shown["waiting.for"] = what_deletion_waits_for(entry, cluster);
+  const TenantLimits& limits = entry.tenant->settings().limits;
+  for (const auto& [kind, rate] :
+       {std::pair("produce", limits.cluster_produce), std::pair("fetch", limits.cluster_fetch)}) {
+    if (rate.limit)
+      shown[fmt::format("broker.{}.bytes.per.second", kind)] =
+          fmt::format("{:.0f}", static_cast<double>(*rate.limit) * rate.own_share);
+  }
+  for (const auto& [node_id, report] : entry.usage) {
+    if (!report.key_rotation.empty() && cluster.cluster.broker(NodeId{node_id}) != nullptr)
+      shown[fmt::format("key.rotation.{}", node_id)] = report.key_rotation;
+  }
+  if (!entry.is_deleted()) return shown;
+  const DeletionProgress progress = progress_of_deletion(entry, cluster);
+  shown["waiting.for"] = progress.waiting_for;
+  if (!progress.stopped_brokers.empty())
+    shown["stopped.brokers"] = fmt::format("{}", fmt::join(progress.stopped_brokers, ","));
   return shown;
 }
 

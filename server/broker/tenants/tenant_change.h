@@ -34,13 +34,11 @@ ConfigResult<TenantRecords> decide_tenant_change(const TenantChange& change, con
 // keys ask for.
 ConfigResult<std::vector<TenantChange>> configured_tenants(const BrokerConfig& broker);
 
-// Returns what is left of a deleted tenant outside of its records, in words, or an empty text if nothing is.
-std::string what_deletion_waits_for(const TenantTable::Entry& entry, const MetadataImage& cluster);
+// Returns why the clients of a tenant cannot work, for the operator, or an empty text.
+std::string problem_of(const std::string& name, const TenantTable::Entry& entry, const MetadataImage& cluster);
 
-// Returns a number that grows whenever a coordinator moves.  A broker's sweep counts only while the number stays the
-// same: it says nothing about the partitions that the broker has taken over since.
-std::int64_t sweep_mark(const MetadataImage& cluster);
-inline constexpr std::int64_t kSweptAtAnyTime = 1;  // Earlier releases report this instead.
+// A description has this in the place of a private key.
+inline constexpr std::string_view kHiddenSetting = "[hidden]";
 
 // Returns what `muir tenant describe` shows of a tenant: its settings without the secret, and its usage.
 ConfigMap describe_tenant(const std::string& name, const TenantTable::Entry& entry, const MetadataImage& cluster);

@@ -17,6 +17,8 @@
 namespace muir::server {
 namespace {
 
+constexpr std::string_view kKeyRotationFigure = "key.rotation=";
+constexpr std::size_t kFiguresAlwaysWritten = 7;
 constexpr std::pair<std::string_view, std::int64_t UsageFigures::*> kFigures[] = {
     {"requests", &UsageFigures::requests},
     {"produced.bytes", &UsageFigures::produced_bytes},
@@ -25,6 +27,15 @@ constexpr std::pair<std::string_view, std::int64_t UsageFigures::*> kFigures[] =
     {"stored.bytes", &UsageFigures::stored_bytes},
     {"connections", &UsageFigures::connections},
     {"swept", &UsageFigures::swept},
+    {"written.bytes", &UsageFigures::written_bytes},
+    {"logins", &UsageFigures::logins},
+    {"mutations", &UsageFigures::mutations},
+    {"state.bytes", &UsageFigures::state_bytes},
+    {"directories.left", &UsageFigures::directories_left},
+    {"offline.dirs", &UsageFigures::offline_dirs},
+    {"produce.demand", &UsageFigures::produce_demand},
+    {"fetch.demand", &UsageFigures::fetch_demand},
+    {"key.problem", &UsageFigures::key_problem},
 };
 
 // The record that removes what another record names, and whether the other one is itself a removal.
@@ -84,6 +95,7 @@ std::string TenantKey::to_string() const { return fmt::format("{}/{}/{}", tenant
 UsageFigures UsageFigures::parse(std::string_view text) {
   UsageFigures figures;
   for (const std::string& part : split_list(text)) {
+    if (part.starts_with(kKeyRotationFigure)) figures.key_rotation = part.substr(kKeyRotationFigure.size());
     for (const auto& [name, member] : kFigures) {
       if (part.starts_with(name) && part[name.size()] == '=')
         std::from_chars(part.data() + name.size() + 1, part.data() + part.size(), figures.*member);
@@ -94,7 +106,10 @@ UsageFigures UsageFigures::parse(std::string_view text) {
 
 std::string UsageFigures::to_string() const {
   std::vector<std::string> parts;
-  for (const auto& [name, member] : kFigures) parts.push_back(fmt::format("{}={}", name, this->*member));
+  for (const auto& [name, member] : kFigures)
+    if (this->*member != 0 || parts.size() < kFiguresAlwaysWritten)
+      parts.push_back(fmt::format("{}={}", name, this->*member));
+  if (!key_rotation.empty()) parts.push_back(std::string(kKeyRotationFigure) + key_rotation);
   return join(parts, ",");
 }
 

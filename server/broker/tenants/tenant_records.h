@@ -52,6 +52,12 @@ struct UsageFigures {
   std::int64_t stored_bytes = 0;
   std::int64_t connections = 0;
   std::int64_t swept = 0;  // The sweep_mark() at which the broker had no state of this deleted tenant; else 0.
+  std::int64_t directories_left = 0;  // The partition directories of this deleted tenant.
+  std::int64_t offline_dirs = 0;      // The log directories in which the broker could not look for them.
+  std::int64_t produce_demand = 0;    // The bytes per second that the broker asks for, of a limit of the whole cluster.
+  std::int64_t fetch_demand = 0;
+  std::int64_t key_problem = 0;  // A KeyStatus::Problem.
+  std::string key_rotation;      // KeyStatus::rotation_text(), which has no comma.  Sums leave it out.
 };
 
 TenantRecord setting_record(std::string_view tenant, std::string_view key, std::optional<std::string> value);

@@ -10,6 +10,7 @@
 #include "server/runtime/log.h"
 #include "server/runtime/log_rate_limiter.h"
 #include "server/tenancy/tenant/owned_topics.h"
+#include "storage/log/log_directory.h"
 
 namespace muir::server {
 namespace {
@@ -106,7 +107,43 @@ Task<bool> sweep_transactions(TransactionCoordinator& transactions, MetadataImag
   co_return are_loaded&& ids.empty();
 }
 
+// Returns how many partition directories with this prefix it has found.  Blocks.
+Result<std::int64_t> remove_unused_directories(storage::Disk& disk, const std::string& dir, const std::string& prefix) {
+  using State = storage::PartitionDirectory::State;
+  constexpr std::int64_t kDirectoriesAtOnceMax = 100;
+  const auto names = disk.list(dir).get();
+  if (!names) return names.error();
+  std::int64_t found = 0, removed_count = 0;
+  for (const std::string& name : *names) {
+    const auto partition = name.starts_with(prefix) ? storage::parse_partition_directory(name) : std::nullopt;
+    if (!partition) continue;
+    ++found;
+    const bool is_unused = partition->state == State::stray || partition->state == State::deleted;
+    if (!is_unused || ++removed_count > kDirectoriesAtOnceMax) continue;
+    const auto removed = storage::remove_partition_directory(disk, fmt::format("{}/{}", dir, name)).run_inline();
+    if (!removed) return removed.error();
+  }
+  // A power cut must not bring them back after the deletion is reported.
+  if (const auto synced = found == 0 ? disk.sync_directory(dir).get() : ok(); !synced) return synced.error();
+  return found;
+}
+
 }  // namespace
+
+Task<void> sweep_log_dirs(LogManager& logs, Pool& pool, std::string prefix, UsageFigures& figures) {
+  figures.directories_left = figures.offline_dirs = 0;
+  const std::vector<LogManager::DirStatus> dirs = logs.dirs();
+  for (const LogManager::DirStatus& dir : dirs) {
+    if (!dir.is_online) {
+      ++figures.offline_dirs;
+      continue;
+    }
+    const auto remove = [&] { return remove_unused_directories(logs.disk(), dir.path, prefix); };
+    const auto found = co_await pool.run(remove);
+    if (!found) note_failure("files", found.error().message());
+    figures.directories_left += found ? *found : 1;
+  }
+}
 
 Task<void> remove_from_metadata(ControllerChannel& controller, MetadataImagePtr image, std::string prefix) {
   co_await delete_topics(controller, *image, prefix);

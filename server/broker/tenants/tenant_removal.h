@@ -3,6 +3,7 @@
 #include <string>
 
 #include "server/broker/services/broker_services.h"
+#include "server/broker/tenants/tenant_records.h"
 #include "server/kraft/channel/controller_channel.h"
 #include "server/metadata/metadata_image.h"
 #include "server/request/services.h"
@@ -18,5 +19,9 @@ Task<void> remove_from_metadata(ControllerChannel& controller, MetadataImagePtr 
 // Deletes the groups and transactional ids with this prefix that this broker coordinates.  Returns whether there were
 // none.  An open transaction is aborted first; a group is deleted when the sessions of its members have expired.
 Task<bool> sweep_coordinators(BrokerServices& broker, MetadataImagePtr image, std::string prefix);
+
+// Removes the deleted and the stray partition directories with this prefix, without waiting for file.delete.delay.ms.
+// Sets `directories_left` and `offline_dirs` of `figures`.
+Task<void> sweep_log_dirs(LogManager& logs, Pool& pool, std::string prefix, UsageFigures& figures);
 
 }  // namespace muir::server

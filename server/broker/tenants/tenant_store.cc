@@ -1,5 +1,6 @@
 #include "server/broker/tenants/tenant_store.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "auth/sasl/digest.h"
@@ -46,6 +47,17 @@ Result<std::vector<OwnedBytes>> to_batches(const TenantRecords& records, std::in
   return batches;
 }
 
+ServingBrokers serving_brokers(const MetadataImage& cluster, const std::vector<std::string>& listeners, NodeId self) {
+  ServingBrokers brokers{.self = self.value, .running = {self.value}};
+  for (const auto& [id, unused] : cluster.cluster.brokers()) {
+    const BrokerRegistration& broker = *cluster.cluster.broker(id);
+    const auto is_open = [&broker](const std::string& name) { return broker.listener(name) != nullptr; };
+    if (id != self && std::ranges::any_of(listeners, is_open))
+      (broker.is_fenced ? brokers.stopped : brokers.running).insert(id.value);
+  }
+  return brokers;
+}
+
 bool has_room_for(const TenantTable::Entry& entry, const TenantRecords& records) {
   std::size_t count = 0, bytes = 0;
   for (const TenantRecord& record : records) {
@@ -75,6 +87,7 @@ class TenantStore::Turn {
 
 TenantStore::TenantStore(Dependencies dependencies, const NodeDialer& dialer)
     : dependencies_(dependencies),
+      listeners_(tenant_listeners(dependencies.config)),
       shard_(dialer.shard()),
       topic_(dependencies.config.node_id, dependencies.config.inter_broker_listener_name, dependencies.metadata,
              dependencies.replicas, dialer) {}
@@ -146,6 +159,7 @@ Result<> TenantStore::apply(ByteView batches) {
 }
 
 Task<void> TenantStore::publish() {
+  table_.set_brokers(serving_brokers(*dependencies_.metadata.published(), listeners_, dependencies_.config.node_id));
   if (const auto set = table_.take_set()) {
     TenantCache& cache = dependencies_.cache;
     for (Shard* const shard : dependencies_.replicas.shards()) {

@@ -47,6 +47,8 @@ class TenantStore {
   bool is_loaded() const { return is_loaded_; }
   bool is_led_here() const { return topic_.is_led_here(); }
   const TenantTable& table() const { return table_; }
+  TenantNames take_active() { return table_.take_active(); }
+  std::vector<TenantSet::TenantPtr> take_deleted() { return table_.take_deleted(); }
 
   // Appends records, and returns when this broker's shards have the result.  Fails with request_timed_out; the records
   // may have been appended then.
@@ -74,6 +76,7 @@ class TenantStore {
   Task<bool> pause_before(Instant deadline);
 
   const Dependencies dependencies_;
+  const std::vector<std::string> listeners_;  // Those that have tenants.
   Shard& shard_;
   TenantTopic topic_;
   TenantTable table_;

@@ -1,8 +1,11 @@
 #include "server/broker/tenants/tenant_table.h"
 
+#include <cmath>
 #include <utility>
 
+#include "server/broker/tenants/rate_shares.h"
 #include "server/runtime/log.h"
+#include "server/tenancy/tenant/tenant_security.h"
 #include "server/tenancy/tenant/translation_state.h"
 
 namespace muir::server {
@@ -39,7 +42,51 @@ bool is_storage_full(const TenantSettings& settings, const Entry& entry) {
   return settings.limits.stored_bytes && entry.total_usage().stored_bytes >= *settings.limits.stored_bytes;
 }
 
-// Figures change all the time, and concern requests only when the tenant reaches or leaves its limit.
+// Returns whether the share has changed by more than a per cent.  Smaller changes are not worth a new Tenant.
+bool update_share(ClusterRate& rate, std::int64_t UsageFigures::* demand, const Entry& entry) {
+  constexpr double kTolerance = 0.01;
+  if (!rate.limit) return false;
+  std::vector<std::int64_t> others;
+  for (const std::int32_t node_id : entry.brokers->running)
+    if (node_id != entry.brokers->self) others.push_back(entry.usage_of(node_id).*demand);
+  const double share = share_of_rate(*rate.limit, entry.usage_of(entry.brokers->self).*demand, std::move(others));
+  return std::abs(std::exchange(rate.own_share, share) - share) > kTolerance * share;
+}
+
+bool update_shares(TenantLimits& limits, const Entry& entry) {
+  const bool has_new_produce_share = update_share(limits.cluster_produce, &UsageFigures::produce_demand, entry);
+  return update_share(limits.cluster_fetch, &UsageFigures::fetch_demand, entry) || has_new_produce_share;
+}
+
+std::int64_t stored_on_others(const Entry& entry) {
+  return entry.total_usage().stored_bytes - entry.usage_of(entry.brokers->self).stored_bytes;
+}
+
+// Returns whether the reports need a new Tenant: it has reached or left its limit, or has another share of a rate.
+bool follow_reports(const Entry& entry) {
+  if (!entry.tenant) return false;
+  entry.tenant->usage()->stored_on_others = stored_on_others(entry);
+  TenantLimits limits = entry.tenant->settings().limits;
+  return update_shares(limits, entry) ||
+         entry.tenant->is_storage_full() != is_storage_full(entry.tenant->settings(), entry);
+}
+
+bool apply_setting(Entry& entry, std::string_view key, Value value) {
+  if (!set(entry.settings, key, value)) return false;
+  entry.has_new_settings = true;
+  entry.has_new_security |= key == "secret" || TenantSecurity::has_key(key);
+  return true;
+}
+
+// Keeps the parts that have not changed, and so the TLS contexts and the keys of an issuer.
+ConfigResult<TenantSettings> settings_of_entry(const std::string& name, Entry& entry) {
+  if (!std::exchange(entry.has_new_settings, false) && entry.tenant) return entry.tenant->settings();
+  auto settings = TenantSettings::parse(name, entry.settings);
+  if (!std::exchange(entry.has_new_security, false) && settings && entry.tenant)
+    settings->security = entry.tenant->settings().security;
+  return settings;
+}
+
 bool apply_usage(Entry& entry, std::string_view id, Value value) {
   const auto node_id = parse_node_id(id);
   if (!node_id) return false;
@@ -48,7 +95,7 @@ bool apply_usage(Entry& entry, std::string_view id, Value value) {
   } else {
     entry.usage.erase(*node_id);
   }
-  return entry.tenant && entry.tenant->is_storage_full() != is_storage_full(entry.tenant->settings(), entry);
+  return follow_reports(entry);
 }
 
 }  // namespace
@@ -58,9 +105,17 @@ bool Entry::is_deleted() const {
   return state != settings.end() && state->second == "deleted";
 }
 
+UsageFigures Entry::usage_of(std::int32_t node_id) const {
+  const auto found = usage.find(node_id);
+  return found == usage.end() ? UsageFigures() : found->second;
+}
+
 UsageFigures Entry::total_usage() const {
   UsageFigures total;
-  for (const auto& [node_id, figures] : usage) total += figures;
+  for (auto [node_id, figures] : usage) {
+    if (!brokers->trusts_report_of(node_id)) figures.stored_bytes = figures.state_bytes = figures.connections = 0;
+    total += figures;
+  }
   return total;
 }
 
@@ -73,13 +128,30 @@ void TenantTable::apply(std::string_view key_text, Value value) {
   }
   const auto at = entries_.try_emplace(std::string(key->tenant)).first;
   Entry& entry = at->second;
+  if (!entry.brokers) entry.brokers = brokers_;
   bool has_changed = false;
-  if (key->kind == TenantKey::kSetting) has_changed = set(entry.settings, key->id, value);
+  if (key->kind == TenantKey::kSetting) has_changed = apply_setting(entry, key->id, value);
   if (key->kind == TenantKey::kAccess) has_changed = apply_access(entry, key->id, value);
   if (key->kind == TenantKey::kUsage) has_changed = apply_usage(entry, key->id, value);
-  entry.is_changed |= has_changed;
-  is_changed_ |= has_changed;
-  if (entry.settings.empty() && entry.access_records.empty() && entry.usage.empty()) entries_.erase(at);
+  if (has_changed) changed_.insert(at->first);
+  const bool is_empty = entry.settings.empty() && entry.access_records.empty() && entry.usage.empty();
+  if (!is_empty && (!entry.exists() || entry.is_deleted())) {
+    leaving_.insert(at->first);
+  } else {
+    leaving_.erase(at->first);
+  }
+  if (is_empty) entries_.erase(at);
+}
+
+void TenantTable::set_brokers(ServingBrokers brokers) {
+  if (brokers == *brokers_) return;
+  *brokers_ = std::move(brokers);
+  for (const auto& [name, entry] : entries_)
+    if (follow_reports(entry)) changed_.insert(name);
+}
+
+void TenantTable::note_all_changed() {
+  for (const auto& [name, entry] : entries_) changed_.insert(name);
 }
 
 // Two brokers may number a new node at the same time.  Its lowest number counts.
@@ -96,45 +168,62 @@ void TenantTable::apply_node(std::string_view number_text, Value node_id_text) {
   for (const auto& [one_number, one_id] : node_ids_)
     if (!nodes->number_of(one_id)) nodes->set(one_id, one_number);
   nodes_ = std::move(nodes);
-  for (auto& [name, entry] : entries_) entry.is_changed = true;
-  is_changed_ = true;
+  note_all_changed();
 }
 
-void TenantTable::rebuild(const std::string& name, Entry& entry) {
-  entry.tenant = nullptr;
-  if (!entry.exists()) return;
-  auto settings = TenantSettings::parse(name, entry.settings);
+TenantSet::TenantPtr TenantTable::build(const std::string& name, Entry& entry, const TenantSet::TenantPtr& before) {
+  if (!entry.exists()) return nullptr;
+  auto settings = settings_of_entry(name, entry);
   if (!settings) {
     log_error("Refusing the clients of a tenant: its settings are not valid", field("tenant", name),
               field("why", settings.error().message));
-    return;
+    return nullptr;
   }
-  std::shared_ptr<TenantUsage> usage = std::make_shared<TenantUsage>();
-  if (last_set_) {
-    const auto before = last_set_->find(name);
-    if (before && before->settings().secret == settings->secret) usage = before->usage();
+  std::shared_ptr<TenantUsage> usage =
+      before && before->settings().secret == settings->secret ? before->usage() : nullptr;
+  if (!usage) {
+    usage = std::make_shared<TenantUsage>();
+    usage->on_first_change = [active = active_, name] { active->add(name); };
   }
+  usage->stored_on_others = stored_on_others(entry);
+  update_shares(settings->limits, entry);
   const bool is_full = is_storage_full(*settings, entry);
-  entry.tenant = std::make_shared<const Tenant>(Tenant::Parts{
+  return std::make_shared<const Tenant>(Tenant::Parts{
       std::move(*settings), std::make_shared<const MetadataImage>(entry.access), nodes_, std::move(usage), is_full});
 }
 
 std::shared_ptr<const TenantSet> TenantTable::take_set() {
-  if (!std::exchange(is_changed_, false)) return nullptr;
-  TenantSet::Tenants tenants;
-  for (auto& [name, entry] : entries_) {
-    if (std::exchange(entry.is_changed, false)) rebuild(name, entry);
-    if (entry.tenant) tenants.emplace(name, entry.tenant);
+  if (changed_.empty() && last_set_) return nullptr;
+  TenantSet::Tenants changed;
+  for (const std::string& name : std::exchange(changed_, {})) {
+    const TenantSet::TenantPtr before = last_set_ ? last_set_->find(name) : nullptr;
+    TenantSet::TenantPtr& after = changed[name];
+    if (const auto at = entries_.find(name); at != entries_.end())
+      after = at->second.tenant = build(name, at->second, before);
+    if (before && (find(name) == nullptr || (after && after->usage() != before->usage()))) deleted_.push_back(before);
+    if (after && after->settings().state == TenantState::deleting) deleted_.push_back(after);
+    active_->add(name);
   }
-  last_set_ = std::make_shared<const TenantSet>(std::move(tenants));
+  last_set_ = std::make_shared<const TenantSet>(last_set_ ? last_set_->with(changed) : TenantSet(changed));
   return last_set_;
 }
 
+void TenantTable::ActiveNames::add(const std::string& name) {
+  const std::lock_guard lock(mutex);
+  names.insert(name);
+}
+
+TenantNames TenantTable::take_active() {
+  const std::lock_guard lock(active_->mutex);
+  return std::exchange(active_->names, {});
+}
+
 void TenantTable::clear() {
+  note_all_changed();
   entries_.clear();
+  leaving_.clear();
   node_ids_.clear();
   nodes_ = std::make_shared<NodeNumbers>();
-  is_changed_ = true;
 }
 
 const Entry* TenantTable::find(std::string_view name) const {

@@ -104,13 +104,48 @@ TEST(TenantTable, LeavesOutATenantWithAnUnknownSetting) {
 TEST(TenantTable, UsageMakesANewSetOnlyAtTheLimit) {
   TenantTable table = with_acme();
   add(table, setting_record("acme", "max.stored.bytes", "100"));
-  const auto counters = table.take_set()->all().at("acme")->usage();
+  const auto counters = table.take_set()->find("acme")->usage();
   add(table, usage_record("acme", 1, {.stored_bytes = 60}));
   EXPECT_EQ(table.take_set(), nullptr);
   add(table, usage_record("acme", 2, {.stored_bytes = 40}));
-  const auto full = table.take_set()->all().at("acme");
+  const auto full = table.take_set()->find("acme");
   EXPECT_TRUE(full->is_storage_full());
   EXPECT_EQ(full->usage(), counters);
+}
+
+TEST(TenantTable, AChangeLeavesOtherTenantsAsTheyAre) {
+  TenantTable table = with_acme();
+  const auto acme = table.take_set()->find("acme");
+  table.take_active();
+  add(table, setting_record("zenith", "secret", std::string(kSecret)));
+  EXPECT_EQ(table.take_set()->find("acme"), acme);
+  EXPECT_EQ(table.take_active(), TenantNames{"zenith"});
+  acme->usage()->note_change();
+  EXPECT_EQ(table.take_active(), TenantNames{"acme"});
+}
+
+TEST(TenantTable, ReadingAgainRemovesTheTenantsThatAreNoLongerThere) {
+  TenantTable table = with_acme();
+  const auto acme = table.take_set()->find("acme");
+  table.clear();
+  EXPECT_TRUE(table.take_set()->all().empty());
+  EXPECT_EQ(table.take_deleted(), std::vector{acme});
+}
+
+TEST(TenantTable, TheReportOfAStoppedBrokerCountsOnlyForTheTotals) {
+  TenantTable table = with_acme();
+  table.set_brokers({.self = 1, .running = {1, 2}});
+  add(table, setting_record("acme", "max.stored.bytes", "100"));
+  add(table, setting_record("acme", "max.cluster.fetch.bytes.per.second", "1000"));
+  add(table, usage_record("acme", 2, {.requests = 7, .stored_bytes = 100, .fetch_demand = 1000}));
+  const auto before = table.take_set()->find("acme");
+  EXPECT_NE(before->refusal_of_records(), "");
+  EXPECT_LT(before->settings().limits.cluster_fetch.own_share, 0.05);
+  table.set_brokers({.self = 1, .running = {1}, .stopped = {2}});
+  const auto after = table.take_set()->find("acme");
+  EXPECT_EQ(after->refusal_of_records(), "");
+  EXPECT_DOUBLE_EQ(after->settings().limits.cluster_fetch.own_share, 1);
+  EXPECT_EQ(table.find("acme")->total_usage().requests, 7);
 }
 
 TEST(TenantTable, ANodeWithTwoNumbersKeepsTheLowest) {

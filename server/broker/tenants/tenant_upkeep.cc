@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "server/broker/services/broker_services.h"
+#include "server/broker/tenants/tenant_deletion.h"
 #include "server/broker/tenants/tenant_removal.h"
 #include "server/broker/tenants/tenant_store.h"
 #include "server/kraft/channel/controller_channel.h"
@@ -12,6 +13,7 @@
 #include "server/runtime/log.h"
 #include "server/runtime/pool.h"
 #include "server/tenancy/audit/audit_log.h"
+#include "server/tenancy/tenant/owned_topics.h"
 
 namespace muir::server {
 namespace {
@@ -35,6 +37,15 @@ constexpr std::pair<std::string_view, std::string_view> kTopicConfigs[] = {
     {"unclean.leader.election.enable", "false"},
 };
 
+bool is_in_effect(const TenantChange& change, const TenantTable& table) {
+  const TenantTable::Entry* const entry = table.find(change.name);
+  const auto is_set = [entry](const auto& setting) {
+    const auto found = entry->settings.find(setting.first);
+    return found != entry->settings.end() && found->second == setting.second;
+  };
+  return entry != nullptr && !entry->is_deleted() && std::ranges::all_of(change.settings, is_set);
+}
+
 }  // namespace
 
 TenantUpkeep::TenantUpkeep(Services& services, std::vector<TenantChange> configured)
@@ -42,7 +53,7 @@ TenantUpkeep::TenantUpkeep(Services& services, std::vector<TenantChange> configu
       store_(services.get<TenantStore>()),
       configured_(std::move(configured)),
       usage_interval_(std::stoll(*services.config.value("muir.tenants.usage.interval.ms"))),
-      usage_(services.config.node_id),
+      usage_(services.config.node_id, *services.get<BrokerServices>().key_statuses),
       pauses_(*services.shards.front()) {}
 
 const MetadataImagePtr& TenantUpkeep::image() const { return services_.get<NodeServices>().publisher.published(); }
@@ -114,6 +125,7 @@ Task<void> TenantUpkeep::apply_configured() {
     if (!is_running) co_return;
   }
   for (const TenantChange& change : configured_) {
+    if (is_in_effect(change, store_.table())) continue;
     const auto changed = co_await store_.change(change);
     if (!changed)
       log_error("Failed to apply a tenant of the configuration file", field("tenant", change.name),
@@ -125,35 +137,49 @@ Task<void> TenantUpkeep::do_round() {
   if (image()->topics.find(kTenantsTopic.view()) == nullptr) co_await create_topic();
   if (!store_.is_loaded()) co_return;
   co_await remove_audit_files();
-  SweepMarks swept;
+  TenantFindings swept;
+  bool has_deletions = false;
   const auto deleted = deleted_tenants();
   for (const auto& tenant : deleted) {
-    BrokerServices& broker = services_.get<BrokerServices>();
-    const std::int64_t mark = sweep_mark(*image());
-    const bool is_swept = co_await sweep_coordinators(broker, image(), tenant->prefix());
-    if (is_swept && mark == sweep_mark(*broker.replica_manager.newest_image())) swept.emplace(tenant->name(), mark);
+    // That may last for days, and the running brokers have nothing to do meanwhile.
+    const bool is_paused = swept_.contains(tenant->name()) && is_waiting_for_stopped_brokers(*tenant);
+    has_deletions |= !is_paused;
+    UsageFigures& left = swept[tenant->name()];
+    if (is_paused) {
+      left = swept_.at(tenant->name());
+    } else {
+      left = co_await sweep(tenant);
+    }
   }
-  const bool has_news = std::exchange(swept_, swept) != swept;
+  const auto with_new_keys = services_.get<BrokerServices>().key_statuses->take_changed();
+  active_.insert(with_new_keys.begin(), with_new_keys.end());
+  const bool has_news = std::exchange(swept_, swept) != swept || !with_new_keys.empty();
   if (has_news || services_.clock.now() >= next_report_) co_await report_usage();
-  const bool has_work = !deleted.empty() || !unnumbered_brokers().empty() || !finished_deletions().empty();
+  const bool has_work = has_deletions || !unnumbered_brokers().empty() || !finished_deletions().empty();
   rounds_undone_ = has_work ? rounds_undone_ + 1 : 0;
   if (!has_work || (!store_.is_led_here() && rounds_undone_ < kRoundsLeftToLeader)) co_return;
   rounds_undone_ = 0;
   co_await do_cluster_work();
 }
 
-// A deletion can begin and end between two rounds, so this also looks for tenants that no longer exist.
+Task<UsageFigures> TenantUpkeep::sweep(TenantSet::TenantPtr tenant) {
+  BrokerServices& broker = services_.get<BrokerServices>();
+  UsageFigures left;
+  const std::int64_t mark = sweep_mark(*image());
+  const bool is_swept = co_await sweep_coordinators(broker, image(), tenant->prefix());
+  if (is_swept && mark == sweep_mark(*broker.replica_manager.newest_image())) left.swept = mark;
+  left.directories_left = count_topics(*image(), tenant->prefix()).partitions;
+  if (left.directories_left == 0) co_await sweep_log_dirs(broker.logs, services_.pool, tenant->prefix(), left);
+  co_return left;
+}
+
+bool TenantUpkeep::is_waiting_for_stopped_brokers(const Tenant& tenant) const {
+  const TenantTable::Entry* const entry = store_.table().find(tenant.name());
+  return entry != nullptr && !progress_of_deletion(*entry, *image()).stopped_brokers.empty();
+}
+
 Task<void> TenantUpkeep::remove_audit_files() {
-  const auto before = std::exchange(audited_, store_.table().last_set());
-  if (before == audited_) co_return;
-  auto deleted = deleted_tenants();
-  if (before != nullptr) {
-    for (const auto& [name, tenant] : before->all()) {
-      const TenantTable::Entry* const now = store_.table().find(name);
-      if (now == nullptr || (now->tenant && now->tenant->cluster_id() != tenant->cluster_id()))
-        deleted.push_back(tenant);
-    }
-  }
+  const auto deleted = store_.take_deleted();
   for (const auto& tenant : deleted) {
     const auto remove = [this, &tenant] { return services_.audit.remove_tenant_files(*tenant); };
     const auto removed = co_await services_.pool.run(remove);
@@ -183,8 +209,10 @@ Task<void> TenantUpkeep::do_cluster_work() {
 
 std::vector<std::shared_ptr<const Tenant>> TenantUpkeep::deleted_tenants() const {
   std::vector<std::shared_ptr<const Tenant>> deleted;
-  for (const auto& [name, entry] : store_.table().entries())
-    if (entry.tenant && entry.tenant->settings().state == TenantState::deleting) deleted.push_back(entry.tenant);
+  for (const std::string& name : store_.table().leaving()) {
+    const auto& tenant = store_.table().entries().at(name).tenant;
+    if (tenant && tenant->settings().state == TenantState::deleting) deleted.push_back(tenant);
+  }
   return deleted;
 }
 
@@ -198,9 +226,9 @@ TenantRecords TenantUpkeep::unnumbered_brokers() const {
 
 TenantRecords TenantUpkeep::finished_deletions() const {
   TenantRecords records;
-  for (const auto& [name, entry] : store_.table().entries()) {
-    const bool is_finished =
-        !entry.exists() || (entry.is_deleted() && what_deletion_waits_for(entry, *image()).empty());
+  for (const std::string& name : store_.table().leaving()) {
+    const TenantTable::Entry& entry = store_.table().entries().at(name);
+    const bool is_finished = !entry.exists() || progress_of_deletion(entry, *image()).is_complete();
     if (is_finished) std::ranges::move(store_.table().removal_of(name), std::back_inserter(records));
   }
   return records;
@@ -209,10 +237,16 @@ TenantRecords TenantUpkeep::finished_deletions() const {
 Task<void> TenantUpkeep::report_usage() {
   next_report_ = services_.clock.now() + usage_interval_;
   if (!store_.is_loaded()) co_return;
-  const StoredBytes stored =
-      co_await measure_stored_bytes(services_.get<BrokerServices>().replicas, store_.table().last_set());
+  const auto tenants = store_.table().last_set();
+  active_.merge(store_.take_active());
+  std::vector<std::shared_ptr<TenantUsage>> counters;
+  for (const std::string& name : active_)
+    if (const auto tenant = tenants->find(name)) counters.push_back(tenant->usage());
+  co_await log_usage_.measure(services_.get<BrokerServices>(), tenants, std::move(counters));
   if (!store_.is_loaded()) co_return;
-  static_cast<void>(co_await store_.write(usage_.report(store_.table(), *image(), stored, swept_)));
+  active_.merge(store_.take_active());
+  TenantRecords records = usage_.report(store_.table(), std::exchange(active_, {}), swept_, services_.clock.now());
+  static_cast<void>(co_await store_.write(std::move(records)));
 }
 
 }  // namespace muir::server

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "server/broker/tenants/log_usage.h"
 #include "server/broker/tenants/tenant_store.h"
 #include "server/broker/tenants/usage_reports.h"
 #include "server/request/services.h"
@@ -35,6 +36,8 @@ class TenantUpkeep {
   Task<void> create_topic();
   Task<void> apply_configured();
   Task<void> do_round();
+  Task<UsageFigures> sweep(TenantSet::TenantPtr tenant);
+  bool is_waiting_for_stopped_brokers(const Tenant& tenant) const;
   Task<void> do_cluster_work();
   Task<void> remove_audit_files();
   TenantRecords unnumbered_brokers() const;
@@ -51,8 +54,9 @@ class TenantUpkeep {
   Periodic pauses_;
   TaskGroup following_;
   TaskGroup working_;
-  SweepMarks swept_;
-  std::shared_ptr<const TenantSet> audited_;  // The tenants at the last remove_audit_files().
+  LogUsage log_usage_;
+  TenantFindings swept_;  // What this broker has left of each deleted tenant.
+  TenantNames active_;    // The tenants for the next report.
   Instant next_report_{};
   int rounds_undone_ = 0;  // For how many rounds the leader has left work undone.
   bool is_ready_ = false;

@@ -1,68 +1,65 @@
 #include "server/broker/tenants/usage_reports.h"
 
-#include <string_view>
+#include <algorithm>
+#include <utility>
 
-#include "server/runtime/yield_to_loop.h"
+#include "server/broker/tenants/rate_shares.h"
 
 namespace muir::server {
 namespace {
 
-Task<void> add_sizes(const ShardReplicas& replicas, const TenantSet& tenants, StoredBytes& sizes) {
-  TurnBudget budget;
-  const auto partitions = replicas.all();
-  for (const auto& partition : partitions) {
-    if (budget.is_spent(1)) co_await budget.next();
-    const std::string_view topic = partition->id().topic.name;
-    if (const auto owner = tenants.owner_of(topic))
-      sizes[owner->name()] += static_cast<std::int64_t>(partition->log().size_bytes());
-  }
-}
-
-UsageFigures continued(UsageFigures start, const TenantUsage& counters) {
-  start.requests += counters.requests;
-  start.produced_bytes += counters.produced_bytes;
-  start.fetched_bytes += counters.fetched_bytes;
-  start.cpu_microseconds += counters.cpu_microseconds;
-  start.connections = counters.connections;
-  return start;
-}
-
-// A broker that has left the cluster cannot report that it stores nothing any more.
-void clear_unregistered(const std::string& name, const TenantTable::Entry& entry, const MetadataImage& cluster,
-                        TenantRecords& records) {
-  for (auto [node_id, figures] : entry.usage) {
-    if (cluster.cluster.broker(NodeId{node_id}) != nullptr || figures.stored_bytes + figures.connections == 0) continue;
-    figures.stored_bytes = figures.connections = 0;
-    records.push_back(usage_record(name, node_id, figures));
-  }
+UsageFigures continued(const UsageFigures& start, const TenantUsage& counters) {
+  return {.requests = start.requests + counters.requests,
+          .produced_bytes = start.produced_bytes + counters.produced_bytes,
+          .fetched_bytes = start.fetched_bytes + counters.fetched_bytes,
+          .cpu_microseconds = start.cpu_microseconds + counters.cpu_microseconds,
+          .written_bytes = start.written_bytes + counters.written_bytes,
+          .logins = start.logins + counters.logins,
+          .mutations = start.mutations + counters.mutations,
+          .state_bytes = counters.state_bytes,
+          .stored_bytes = counters.log_bytes + counters.internal_bytes,
+          .connections = counters.connections};
 }
 
 }  // namespace
 
-Task<StoredBytes> measure_stored_bytes(HostedReplicas& replicas, std::shared_ptr<const TenantSet> tenants) {
-  StoredBytes sizes;
-  for (std::size_t shard = 0; shard < replicas.shards().size() && !tenants->all().empty(); ++shard) {
-    const auto add = [&] { return add_sizes(replicas.on(shard), *tenants, sizes); };
-    co_await call(*replicas.shards()[shard], add);
-  }
-  co_return sizes;
+UsageFigures UsageReports::figures_of(const Tenant& tenant, const UsageFigures& last, double seconds) {
+  Start& start = starts_[tenant.name()];
+  if (start.counters != tenant.usage()) start = {tenant.usage(), last};
+  TenantUsage& counters = *start.counters;
+  counters.is_changed = false;
+  UsageFigures figures = continued(start.figures, counters);
+  const auto rate = [seconds](std::int64_t now, std::int64_t& before) {
+    return static_cast<double>(now - std::exchange(before, now)) / seconds;
+  };
+  const TenantLimits& limits = tenant.settings().limits;
+  const double produced =
+      std::max(rate(counters.produced_bytes, start.produced_bytes), rate(counters.written_bytes, start.written_bytes));
+  figures.produce_demand = demand_after(produced, limits.cluster_produce);
+  figures.fetch_demand = demand_after(rate(counters.fetched_bytes, start.fetched_bytes), limits.cluster_fetch);
+  const KeyStatus key = keys_.of(tenant.name());
+  figures.key_problem = static_cast<std::int64_t>(key.problem);
+  figures.key_rotation = key.rotation_text();
+  return figures;
 }
 
-TenantRecords UsageReports::report(const TenantTable& table, const MetadataImage& cluster, const StoredBytes& stored,
-                                   const SweepMarks& swept) {
-  std::erase_if(starts_, [&table](const auto& start) { return table.find(start.first) == nullptr; });
+TenantRecords UsageReports::report(const TenantTable& table, TenantNames active, const TenantFindings& findings,
+                                   Instant now) {
+  constexpr double kSecondsMin = 0.001;
+  const double seconds =
+      std::max(kSecondsMin, std::chrono::duration<double>(now - std::exchange(reported_at_, now)).count());
+  active.merge(std::exchange(unsettled_, {}));
+  for (const auto& [name, found] : findings) active.insert(name);
   TenantRecords records;
-  for (const auto& [name, entry] : table.entries()) {
-    if (!entry.tenant) continue;
-    const auto own = entry.usage.find(self_.value);
-    const UsageFigures last = own == entry.usage.end() ? UsageFigures() : own->second;
-    Start& start = starts_[name];
-    if (start.counters != entry.tenant->usage()) start = {entry.tenant->usage(), last};
-    UsageFigures figures = continued(start.figures, *start.counters);
-    figures.stored_bytes = stored.contains(name) ? stored.at(name) : 0;
-    figures.swept = swept.contains(name) ? swept.at(name) : 0;
+  for (const std::string& name : active) {
+    const TenantTable::Entry* const entry = table.find(name);
+    if (entry == nullptr) starts_.erase(name);
+    if (entry == nullptr || !entry->tenant) continue;
+    const UsageFigures last = entry->usage_of(self_.value);
+    UsageFigures figures = figures_of(*entry->tenant, last, seconds);
+    if (findings.contains(name)) figures += findings.at(name);
     if (figures != last) records.push_back(usage_record(name, self_.value, figures));
-    clear_unregistered(name, entry, cluster, records);
+    if (figures != last || findings.contains(name)) unsettled_.insert(name);
   }
   return records;
 }

@@ -139,6 +139,11 @@ void LogManager::deleted(const std::string& log_directory, const std::string& re
   if (!renamed_to.empty()) doomed_.push_back({renamed_to, remove_at});
 }
 
+void LogManager::remove_deleted_soon(const std::function<bool(std::string_view topic)>& is_chosen) {
+  for (PendingRemoval& removal : doomed_)
+    if (is_chosen(partition_of(removal.directory).topic)) removal.remove_at = clock_.now();
+}
+
 Task<void> LogManager::remove_deleted(Pool& pool) {
   std::vector<std::string> due;
   std::erase_if(doomed_, [&](const PendingRemoval& doomed) {

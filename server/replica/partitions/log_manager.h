@@ -119,6 +119,8 @@ class LogManager {
   void deleted(const std::string& log_directory, const std::string& renamed_to, Instant remove_at);
   // Removes what is due.
   Task<void> remove_deleted(Pool& pool);
+  // Makes the deleted partitions of some topics due.
+  void remove_deleted_soon(const std::function<bool(std::string_view topic)>& is_chosen);
 
   // Nothing more is read or written there.  The last one's failure is log_dirs_all_failed: the broker must stop.
   Result<void> dir_failed(const std::string& dir);

@@ -37,7 +37,10 @@ bool Tenant::admits(const auth::Principal& principal) const {
 
 std::string_view Tenant::refusal_of_records() const {
   if (!is_active()) return kTenantSuspended;
-  if (!is_storage_full()) return {};
+  const std::optional<std::int64_t>& limit = settings().limits.stored_bytes;
+  const TenantUsage& used = *usage();
+  const bool has_filled_up = limit && used.log_bytes + used.internal_bytes + used.stored_on_others >= *limit;
+  if (!is_storage_full() && !has_filled_up) return {};
   return "This cluster has reached its limit of stored bytes. Delete records or topics, or ask for a higher limit.";
 }
 

@@ -4,11 +4,15 @@
 #include <cstdint>
 #include <functional>
 
+#include "server/tenancy/tenant/draining_bytes.h"
+
 namespace muir::server {
 
 // The use that a tenant makes of this process.  It lasts through changes of the tenant's settings.  Used from every
 // shard.
 struct TenantUsage {
+  static constexpr std::int64_t kProducerBytes = 256;  // The state of one producer in one partition.
+
   // Call this after a change of a figure that is reported.  A broker does not look at the figures of idle tenants.
   void note_change() {
     if (!is_changed && !is_changed.exchange(true) && on_first_change) on_first_change();
@@ -17,6 +21,9 @@ struct TenantUsage {
   std::atomic<std::int64_t> connections{0};     // Authenticated, and open now.
   std::atomic<std::int64_t> state_bytes{0};     // The memory that max.state.bytes limits.
   std::atomic<std::int64_t> internal_bytes{0};  // Its records in the internal partitions led here, with their replicas.
+  std::atomic<std::int64_t> producer_bytes{0};  // The part of state_bytes that its logs hold.
+  std::atomic<std::int64_t> log_bytes{0};       // The disk space of its logs.
+  std::atomic<std::int64_t> stored_on_others{0};  // The bytes that the other brokers have reported.
 
   // Totals since the start of the process:
   std::atomic<std::int64_t> requests{0};
@@ -30,6 +37,9 @@ struct TenantUsage {
   // Topics and partitions that this broker has asked the controller for, and that are not in its image yet.
   std::atomic<std::int64_t> pending_topics{0};
   std::atomic<std::int64_t> pending_partitions{0};
+
+  DrainingBytes recent_state_writes;  // Its records that the coordinators have appended.
+  DrainingBytes recent_tombstones;    // The tombstones among them, which compaction keeps for a day.
 
   std::atomic<bool> is_changed{false};    // The reader resets it before it reads the figures.
   std::function<void()> on_first_change;  // Set before the object is shared.  Runs on any thread.

@@ -1,4 +1,4 @@
-#include "server/broker/tenants/tenant_change.h"
+#include "server/broker/tenants/tenant_deletion.h"
 
 #include <gtest/gtest.h>
 
@@ -17,7 +17,8 @@ class TenantDeletion : public ::testing::TestWithParam<const char*> {
 
   void add(const TenantRecord& record) { table.apply(record.key, record.value); }
   void report(std::int64_t mark) { add(usage_record("acme", 1, {.swept = mark})); }
-  bool is_waiting() const { return !what_deletion_waits_for(*table.find("acme"), cluster).empty(); }
+  bool is_waiting() const { return !progress().is_complete(); }
+  DeletionProgress progress() const { return progress_of_deletion(*table.find("acme"), cluster); }
 
   void lead_in_epoch(std::int32_t epoch) {
     wire::PartitionRecord partition;
@@ -52,6 +53,19 @@ TEST_P(TenantDeletion, AcceptsTheSweepOfAnEarlierReleaseInAnyEpoch) {
   EXPECT_TRUE(is_waiting());
   report(1);
   lead_in_epoch(5);
+  EXPECT_FALSE(is_waiting());
+}
+
+TEST_P(TenantDeletion, WaitsForTheFilesOfEveryRegisteredBroker) {
+  table.set_brokers({.self = 1, .running = {1, 2}, .stopped = {3}});
+  report(sweep_mark(cluster));
+  add(usage_record("acme", 2, {.swept = 1, .directories_left = 4}));
+  EXPECT_EQ(progress().waiting_for, "the files on broker 2");
+  EXPECT_TRUE(progress().stopped_brokers.empty());
+  add(usage_record("acme", 2, {.swept = 1, .offline_dirs = 1}));
+  EXPECT_EQ(progress().stopped_brokers, (std::vector{2, 3}));
+  add(usage_record("acme", 2, {.swept = 1}));
+  table.set_brokers({.self = 1, .running = {1, 2}});
   EXPECT_FALSE(is_waiting());
 }
 
