@@ -37,6 +37,7 @@ struct TenantUsage {
   // Topics and partitions that this broker has asked the controller for, and that are not in its image yet.
   std::atomic<std::int64_t> pending_topics{0};
   std::atomic<std::int64_t> pending_partitions{0};
+  std::atomic<std::int64_t> pending_metadata_bytes{0};  // The same for settings of topics and groups.
 
   DrainingBytes recent_state_writes;  // Its records that the coordinators have appended.
   DrainingBytes recent_tombstones;    // The tombstones among them, which compaction keeps for a day.
