@@ -85,7 +85,7 @@ muir_library(server/replica/encryption DEPENDS wire/base wire/codec wire/record 
              OpenSSL::Crypto)
 muir_library(server/replica/partitions DEPENDS wire/base wire/codec wire/schema wire/record storage/disk
              storage/encryption storage/log storage/replication server/runtime/metrics server/runtime server/config
-             server/metadata server/transport server/errors)
+             server/metadata server/transport server/errors server/tenancy/quota)
 muir_library(server/replica/fetching DEPENDS wire/base server/runtime/metrics server/runtime server/metadata
              server/errors server/tenancy/tenant server/replica/partitions)
 muir_library(server/request DEPENDS wire/base wire/codec wire/schema wire/record storage/disk auth/acl auth/sasl
@@ -158,11 +158,11 @@ muir_library(server/handlers/steps DEPENDS wire/base wire/codec wire/schema wire
              server/broker/services server/broker/tenants)
 muir_handlers(server/handlers DEPENDS wire/base wire/codec wire/schema wire/record storage/disk storage/log
               server/runtime/metrics server/runtime server/config server/metadata server/errors server/tenancy/tenant
-              server/kraft/quorum server/kraft/controller server/kraft/channel server/replica/partitions
-              server/replica/fetching server/request server/request/login server/coordinator/consumer_group
-              server/coordinator/streams_group server/coordinator/host server/net server/broker/cluster
-              server/broker/share server/broker/services server/handlers/steps TEST_DEPENDS auth/acl server/transport
-              server/tenancy/audit server/tenancy/quota)
+              server/tenancy/quota server/kraft/quorum server/kraft/controller server/kraft/channel
+              server/replica/partitions server/replica/fetching server/request server/request/login
+              server/coordinator/consumer_group server/coordinator/streams_group server/coordinator/host server/net
+              server/broker/cluster server/broker/share server/broker/services server/handlers/steps TEST_DEPENDS
+              auth/acl server/transport server/tenancy/audit server/tenancy/quota)
 muir_library(server/handlers/telemetry DEPENDS wire/schema server/metadata server/request server/broker/telemetry)
 muir_library(server/handlers/tenant DEPENDS wire/base wire/codec wire/schema server/runtime server/metadata
              server/errors server/tenancy/tenant server/request server/handlers/steps LINK server_handlers)

@@ -22,6 +22,7 @@
 #include "server/request/throttle.h"
 #include "server/request/transactional_records.h"
 #include "server/runtime/log.h"
+#include "server/tenancy/quota/client_throttle.h"
 #include "server/tenancy/tenant/tenant.h"
 #include "storage/log/record_analysis.h"
 #include "wire/base/pooled.h"
@@ -404,7 +405,10 @@ Task<Result<PendingResponse>> begin_produce(RequestContext& ctx, ByteView body) 
   co_await admit_all(ctx, *produce);
   if (may_exceed_state(ctx, *produce))
     co_await fan_out(ctx.services().get<BrokerServices>().replicas, without_error(*produce), reject_if_new_producer);
-  if (is_in_transaction) co_await verify_transaction(ctx, *produce);
+  if (is_in_transaction) {
+    co_await verify_transaction(ctx, *produce);
+    CpuAccount::enter(payer_of(ctx.session().throttle));  // The wait for the coordinator loses the account.
+  }
   std::vector<Write*> writes = without_error(*produce);
   for (Write* write : writes) write->error = admit_append(ctx, request, write->topic->name);
   std::erase_if(writes, [](const Write* write) { return write->error != ErrorCode::NONE; });

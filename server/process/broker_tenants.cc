@@ -8,6 +8,7 @@
 #include "server/broker/share/dead_letter_queue.h"
 #include "server/broker/share/share_services.h"
 #include "server/handlers/tenant/tenant_apis.h"
+#include "server/replica/partitions/log_cleaner.h"
 #include "server/transport/silence.h"
 
 namespace muir::server {
@@ -41,7 +42,9 @@ BrokerTenants::BrokerTenants(SharedServer& shared, Services& services, std::vect
   services.tenants = &cache_;
   services.tenant_apis = &apis_;
   services.groups.add(store_);
-  services.get<BrokerServices>().shares.dead_letters->serve_tenants(cache_);
+  BrokerServices& broker = services.get<BrokerServices>();
+  broker.shares.dead_letters->serve_tenants(cache_);
+  broker.replica_manager.cleaner().serve_tenants(cache_);
   upkeep_.emplace(services, std::move(configured));
 }
 

@@ -35,9 +35,19 @@ Result<BatchHeader> old_message_of(const wire::BatchWalker::Step& step, AppendOr
 constexpr std::size_t kUnfoldedHereMax = 256 << 10;
 constexpr std::size_t kGzipUnfoldedHereMax = 64 << 10;
 constexpr std::size_t kRewrittenHereMax = 16 << 10;
+constexpr std::size_t kSlowlyRewrittenHereMax = 256;  // zstd at level 22 takes more than a microsecond for each byte.
 
 // What is checked on a shard of a batch that is not compressed.  The largest that Kafka's defaults allow has 1 MiB.
 constexpr std::size_t kPlainHereMax = 2 << 20;
+
+// Returns whether the topic compresses at a higher level than the default of its codec.
+bool compresses_slowly(const LogConfig& config) {
+  using enum wire::CompressionType;
+  constexpr int kGzipDefault = 6, kLz4Default = 9, kZstdDefault = 3;
+  return (config.compression == gzip && config.compression_gzip_level > kGzipDefault) ||
+         (config.compression == lz4 && config.compression_lz4_level > kLz4Default) ||
+         (config.compression == zstd && config.compression_zstd_level > kZstdDefault);
+}
 
 // How much of `records` may be unfolded on a shard.  Nothing: it is to be done aside at once, since there will be more.
 std::optional<std::size_t> unfolded_here_max(ByteView records, const LogConfig& config) {
@@ -48,7 +58,7 @@ std::optional<std::size_t> unfolded_here_max(ByteView records, const LogConfig& 
   const CompressionType to = config.compression.value_or(from);
   std::size_t max = kUnfoldedHereMax;
   if (from == CompressionType::gzip) max = kGzipUnfoldedHereMax;
-  if (from != to) max = kRewrittenHereMax;
+  if (from != to) max = compresses_slowly(config) ? kSlowlyRewrittenHereMax : kRewrittenHereMax;
   const bool stays_plain = from == CompressionType::none && to == from;
   if (records.size() > (stays_plain ? kPlainHereMax : max)) return std::nullopt;
   return max;

@@ -226,8 +226,11 @@ Result<OwnedBytes> RecordValidator::build(const Job& job, ByteView section) cons
 
 Validation RecordValidator::rewrite(Job& job) {
   ByteView section;
-  if (auto refused = unfold_and_walk(job, section)) return *std::move(refused);
-  auto built = build(job, section);
+  auto refused = unfold_and_walk(job, section);
+  auto built = refused ? Result<OwnedBytes>(OwnedBytes()) : build(job, section);
+  // Each thread of a pool has a validator, and its next batch may never come.
+  if (section.size() > wire::Decompressor::kBufferKeptMax) decompressor_ = {};
+  if (refused) return *std::move(refused);
   if (!built) return RecordRejection(RecordErrc::not_rewritable, built.error().message());
   rewritten_ = *std::move(built);
 

@@ -25,6 +25,22 @@ Result<std::optional<TimestampOffset>> first_stored_record(ByteView stored, cons
   return first_record_at_or_after(*batch, timestamp, from, limits);
 }
 
+// Does the same, and on the thread pool if the batch is large before or after decompression.
+Task<Result<std::optional<TimestampOffset>>> search_batch(Disk& disk, ByteView stored, const LogCipher* cipher,
+                                                          std::int64_t timestamp, Offset from,
+                                                          wire::DecompressionLimits limits) {
+  constexpr std::size_t kSearchedHereMax = 64 << 10;
+  wire::DecompressionLimits here = limits;
+  here.batch_bytes_max = std::min(here.batch_bytes_max, kSearchedHereMax);
+  Result<std::optional<TimestampOffset>> found = Errc::invalid_record;
+  if (stored.size() <= kSearchedHereMax) found = first_stored_record(stored, cipher, timestamp, from, here);
+  if (found || found.error() != Errc::invalid_record) co_return found;
+  const auto search = [&] { found = first_stored_record(stored, cipher, timestamp, from, limits); };
+  const auto done = co_await disk.aside(search);
+  if (!done) co_return done.error();
+  co_return found;
+}
+
 }  // namespace
 
 Error Segment::damaged(std::uint32_t position, Error error) {
@@ -195,7 +211,7 @@ Task<Result<std::optional<TimestampOffset>>> Segment::find_by_timestamp(std::int
     if (!verified) co_return verified.error();
     const auto bytes = co_await scanner.bytes();
     if (!bytes) co_return bytes.error();
-    const auto found = first_stored_record(*bytes, cipher, timestamp, from, limits);
+    const auto found = co_await search_batch(disk_, *bytes, cipher, timestamp, from, limits);
     if (!found && found.error() == Errc::invalid_record) co_return found.error();
     if (!found) co_return damaged((*batch)->position, found.error());
     if (!*found) continue;
@@ -228,7 +244,7 @@ Task<Result<std::optional<TimestampOffset>>> Segment::find_max_timestamp(Offset 
   if (!verified) co_return verified.error();
   const auto bytes = co_await scanner.bytes();
   if (!bytes) co_return bytes.error();
-  const auto first = first_stored_record(*bytes, cipher, kNoTimestamp, base_offset_, limits);
+  const auto first = co_await search_batch(disk_, *bytes, cipher, kNoTimestamp, base_offset_, limits);
   if (!first && first.error() == Errc::invalid_record) co_return first.error();
   if (!first) co_return damaged(0, first.error());
   if (*first) *leader_epoch = header.leader_epoch;

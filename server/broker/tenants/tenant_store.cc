@@ -6,6 +6,7 @@
 #include "auth/sasl/digest.h"
 #include "server/broker/tenants/access_decision.h"
 #include "server/metadata/internal_topics.h"
+#include "server/replica/partitions/same_payer.h"
 #include "server/runtime/log.h"
 #include "server/runtime/pool.h"
 #include "wire/codec/base64.h"
@@ -104,6 +105,7 @@ Task<void> TenantStore::run() {
   bool has_warned = false;
   for (bool is_running = true; is_running;) {
     const auto read = co_await read_once();
+    CpuAccount::leave();
     const Instant now = shard_.clock().now();
     if (read) {
       last_read_ = now;
@@ -150,12 +152,21 @@ Result<> TenantStore::apply(ByteView batches) {
       wire::RecordView record;
       if (const auto read = reader.next(record); !read) return read;
       const auto value = record.value ? std::optional(as_text(*record.value)) : std::nullopt;
-      table_.apply(as_text(record.key.value_or(ByteView())), value);
+      const std::string_view key = as_text(record.key.value_or(ByteView()));
+      if (!changing_.empty()) enter_payer_of(key);
+      table_.apply(key, value);
     }
     read_end_ = batch->end_offset();
     batches = batches.subspan(batch->size_bytes());
   }
   return ok();
+}
+
+// The request that waits for a record also pays for applying and publishing it.
+void TenantStore::enter_payer_of(std::string_view key_text) const {
+  const auto key = TenantKey::parse(key_text);
+  const auto found = key ? changing_.find(key->tenant) : changing_.end();
+  CpuAccount::enter(found == changing_.end() ? nullptr : found->second.get());
 }
 
 Task<void> TenantStore::publish() {
@@ -175,12 +186,14 @@ Task<void> TenantStore::publish() {
 // --- changes
 
 Task<bool> TenantStore::pause_before(Instant deadline) {
+  const SamePayer payer;
   if (shard_.clock().now() >= deadline) co_return false;
   co_return co_await pauses_.sleep(kPollPause);
 }
 
 // A batch may be appended twice, which changes nothing.
 Task<Result<>> TenantStore::append(OwnedBytes batch, Instant deadline) {
+  const SamePayer payer;
   auto end = co_await topic_.append(batch);
   while (!end) {
     const bool is_running = co_await pauses_.sleep(kRetryPause);
@@ -190,6 +203,7 @@ Task<Result<>> TenantStore::append(OwnedBytes batch, Instant deadline) {
     }
     end = co_await topic_.append(batch);
   }
+  payer.enter();
   while (published_end_ < *end) {
     const bool has_time = co_await pause_before(deadline);
     if (!has_time) co_return ReplicaErrc::request_timed_out;
@@ -212,8 +226,10 @@ Task<Result<>> TenantStore::catch_up() { return write({{TenantKey{"", "barrier",
 
 Task<Result<>> TenantStore::take_turn(const std::string& tenant) {
   const Instant deadline = shard_.clock().now() + kPatience;
-  while (!changing_.insert(tenant).second) {
+  const CpuAccountPtr payer(CpuAccount::current());
+  while (!changing_.try_emplace(tenant, payer).second) {
     const bool is_running = co_await pauses_.sleep(kRetryPause);
+    CpuAccount::enter(payer);
     if (!is_running || shard_.clock().now() >= deadline) co_return ReplicaErrc::request_timed_out;
   }
   const auto caught_up = co_await catch_up();
@@ -249,8 +265,9 @@ Task<Result<KeptTexts>> TenantStore::change_access(std::string tenant, DecisionT
   if (entry == nullptr || entry->is_deleted()) co_return ReplicaErrc::policy_violation;
   MetadataImage access = entry->access;
   access.features = dependencies_.metadata.published()->features;
-  const auto decide = [&] { return decide_access(tenant, access, dependencies_.config, decision, surroundings); };
-  auto decided = co_await dependencies_.pool.run(decide);
+  Result<AccessDecision> decided = ReplicaErrc::request_timed_out;
+  const auto decide = [&] { decided = decide_access(tenant, access, dependencies_.config, decision, surroundings); };
+  co_await dependencies_.pool.run_paid(decide);
   if (!decided) co_return decided.error();
   entry = table_.find(tenant);
   if (entry == nullptr || !has_room_for(*entry, decided->records)) co_return ReplicaErrc::policy_violation;

@@ -2,7 +2,7 @@
 
 #include <chrono>
 #include <functional>
-#include <set>
+#include <map>
 #include <string>
 
 #include "server/broker/tenants/tenant_change.h"
@@ -69,6 +69,7 @@ class TenantStore {
 
   Task<BasicResult<void, std::string>> read_once();
   Result<> apply(ByteView batches);
+  void enter_payer_of(std::string_view key_text) const;
   Task<void> publish();
   void restart();
   Task<Result<>> take_turn(const std::string& tenant);
@@ -86,7 +87,8 @@ class TenantStore {
   Offset published_end_{0};  // The shards have all records below it.
   Instant last_read_{};
   bool is_loaded_ = false;
-  std::set<std::string, std::less<>> changing_;  // The tenants for which a change is in progress.
+  // The tenants for which a change is in progress, and the accounts that pay for it.
+  std::map<std::string, CpuAccountPtr, std::less<>> changing_;
 };
 
 }  // namespace muir::server

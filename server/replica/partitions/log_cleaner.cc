@@ -186,6 +186,7 @@ Task<std::optional<LogCleaner::Candidate>> LogCleaner::choose() {
   auto hosted = co_await collect();
   hosted_ = std::move(hosted.names);
   std::optional<Candidate> filthiest;
+  Instant first_place = Instant::max();
   std::int64_t delay_ms_max = 0;
   for (Candidate& candidate : hosted.compacted) {
     if (in_progress_.contains(candidate.key)) continue;
@@ -194,8 +195,13 @@ Task<std::optional<LogCleaner::Candidate>> LogCleaner::choose() {
     co_await judge(candidate);
     delay_ms_max = std::max(delay_ms_max, candidate.delay_ms);
     if (!storage::is_worth_cleaning(candidate.dirt, candidate.log.config, candidate.delay_ms)) continue;
-    if (!filthiest || filthiest->dirt.ratio() < candidate.dirt.ratio()) filthiest = std::move(candidate);
+    const auto place = turns_.place_of(candidate.name.topic, shard_.clock().now());
+    if (!place || *place > first_place) continue;
+    if (!filthiest || *place < first_place || filthiest->dirt.ratio() < candidate.dirt.ratio())
+      filthiest = std::move(candidate);
+    first_place = *place;
   }
+  if (!filthiest) turns_.reset_order(shard_.clock().now());
   if (filthiest) in_progress_.insert(filthiest->key);
   set_level(Level::cleaner_dirty_percent, filthiest ? static_cast<std::int64_t>(100 * filthiest->dirt.ratio()) : 0);
   set_level(Level::cleaner_delay_seconds, delay_ms_max / 1000);
@@ -229,7 +235,7 @@ Task<bool> LogCleaner::clean(Candidate candidate) {
   const storage::CleaningPlan plan{candidate.offsets.first_dirty, candidate.dirt.first_uncleanable,
                                    shard_.clock().wall_ms()};
   storage::CleaningRound round(logs_.disk(), std::move(prepared->log), plan, std::move(prepared->aborted), resources());
-  const auto done = co_await carry_out(round, candidate.key);
+  const auto done = co_await carry_out(round, candidate);
   if (!done) {
     co_await pool_.run([&] { return round.abandon(), true; });
     give_up(candidate, done.error());
@@ -256,16 +262,19 @@ Task<bool> LogCleaner::clean(Candidate candidate) {
   co_return true;
 }
 
-Task<Result<void>> LogCleaner::carry_out(storage::CleaningRound& round, PartitionKey key) {
+Task<Result<void>> LogCleaner::carry_out(storage::CleaningRound& round, const Candidate& candidate) {
   for (;;) {
     if (is_stopping_) co_return storage::Errc::closed;
     const std::uint64_t before = round.bytes_moved();
-    const auto progress = co_await pool_.run([&] { return round.advance(throttle_.slice_bytes()); });
+    Result<Progress> progress = Progress::finished;
+    const auto advance = [&] { progress = round.advance(throttle_.slice_bytes()); };
+    const std::chrono::nanoseconds time = co_await pool_.run_for(nullptr, advance);
+    turns_.count(candidate.name.topic, time, shard_.clock().now());
     if (!progress) co_return progress.error();
     if (*progress == Progress::finished) co_return ok();
     if (*progress == Progress::segment_ready) {
       const auto swapped = co_await replicas_.on_partition(
-          key, [&](Partition& partition) { return replace_at_home(partition, round.ready()); });
+          candidate.key, [&](Partition& partition) { return replace_at_home(partition, round.ready()); });
       if (!swapped) co_return swapped.error();
       round.swapped();
     }

@@ -13,6 +13,7 @@
 #include "server/replica/partitions/cleaner_checkpoints.h"
 #include "server/replica/partitions/hosted_replicas.h"
 #include "server/runtime/pool.h"
+#include "server/tenancy/quota/cleaner_turns.h"
 #include "storage/log/cleaner_plan.h"
 #include "storage/log/cleaner_throttle.h"
 #include "storage/log/cleaning_round.h"
@@ -31,6 +32,8 @@ class LogCleaner {
   // Everything passed outlives it.
   LogCleaner(Shard& shard, HostedReplicas& replicas, LogManager& logs, Pool& pool,
              std::shared_ptr<const BrokerConfig> config);
+
+  void serve_tenants(const TenantCache& tenants) { turns_.serve_tenants(tenants); }
 
   // Begins: reads the checkpoints first.
   void start();
@@ -82,7 +85,7 @@ class LogCleaner {
   Task<bool> sleep(std::chrono::milliseconds time);
   void wake();
   Task<bool> clean(Candidate candidate);
-  Task<Result<void>> carry_out(storage::CleaningRound& round, PartitionKey key);
+  Task<Result<void>> carry_out(storage::CleaningRound& round, const Candidate& candidate);
   void publish_uncleanable() const;
   void give_up(const Candidate& candidate, const Error& error);
   storage::CleanerResources resources() const;
@@ -95,6 +98,7 @@ class LogCleaner {
   std::set<Sleep*> sleeping_;  // Between rounds, or as the throttle says.  New settings wake them.
   TaskGroup tasks_;
   storage::CleanerThrottle throttle_;
+  CleanerTurns turns_;
   CleanerCheckpoints checkpoints_;
   storage::AppendQueue choosing_;  // One at a time, so that two do not take the same log.
   storage::AppendQueue writing_;   // Of checkpoints: an older one must not replace a newer.

@@ -68,6 +68,8 @@ class ReplicaManager final : public MetadataSubscriber {
   // New broker settings: the defaults of all topics may have changed.
   Task<void> set_broker_config(BrokerConfigPtr config);
 
+  LogCleaner& cleaner() { return *cleaner_; }
+
   // AlterReplicaLogDirs for one partition; see LogDirMoves::alter().
   Task<Result<void>> alter_log_dir(StoredTopic topic, PartitionId partition, std::string dir);
 

@@ -229,11 +229,15 @@ class ThreadedFile final : public storage::File, public std::enable_shared_from_
   }
   static Task<Result<std::size_t>> read_on_pool(FilePtr file, Pool* pool, std::uint64_t position,
                                                 MutableByteView into) {
-    const auto count = co_await pool->run([&] { return file->read(position, into).get(); });
+    Result<std::size_t> count = std::size_t{0};
+    const auto read_it = [&] { count = file->read(position, into).get(); };
+    co_await pool->run_paid(read_it);
     co_return count;
   }
   static Task<Result<void>> fill_on_pool(FilePtr file, Pool* pool, std::uint64_t position, std::uint64_t size_bytes) {
-    const auto filled = co_await pool->run([&] { return fill_cache(*file, position, size_bytes); });
+    Result<void> filled = ok();
+    const auto fill = [&] { filled = fill_cache(*file, position, size_bytes); };
+    co_await pool->run_paid(fill);
     co_return filled;
   }
   static Task<Result<void>> sync_on_thread(std::shared_ptr<ThreadedFile> self, std::uint64_t bytes) {
