@@ -9,17 +9,27 @@
 
 namespace muir::server {
 
+// The keys `muir.encryption.transit.*`: the transit engine of Vault or OpenBao.
+struct TransitSettings {
+  std::string url;  // Ends with the path of the engine, without a slash.
+  std::string token_file;
+  std::string ca_file;  // May be empty.
+  std::string key_prefix;
+  std::chrono::milliseconds timeout{};
+};
+
 // The keys `muir.encryption.*` of a broker: where the keys of encrypted tenants come from
 // (docs/features/encryption.md).
 struct EncryptionSettings {
-  // Returns nothing if the broker has no key source.  Fails if it has two.
+  // Returns nothing if the broker has no key source.  Fails if the keys are invalid or contradict each other.
   static ConfigResult<std::optional<EncryptionSettings>> from(const BrokerConfig& config);
 
-  std::string key_dir;                   // Exactly one of key_dir and key_command is not empty.
+  std::string key_dir;                   // At most one of key_dir and key_command is not empty.
   std::vector<std::string> key_command;  // The program and its first arguments.
   std::chrono::milliseconds command_timeout{};
   std::chrono::milliseconds refresh_interval{};
   bool allows_old_plaintext = true;
+  std::optional<TransitSettings> transit{};
 };
 
 // Returns whether a broker with this configuration can encrypt.

@@ -14,7 +14,8 @@ const char* text_of(EncryptionErrc errc) {
     case EncryptionErrc::not_authentic:
       return "a batch was not written with the encryption key of the tenant";
     case EncryptionErrc::no_key_source:
-      return "the log is encrypted: set muir.encryption.key.dir or muir.encryption.key.command";
+      return "the log is encrypted: set muir.encryption.key.dir or muir.encryption.key.command or "
+             "muir.encryption.transit.url";
   }
   return "unknown encryption error";
 }

@@ -2,10 +2,12 @@
 
 #include <atomic>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <mutex>
 #include <string>
+#include <utility>
 
 #include "storage/encryption/errc.h"
 #include "storage/encryption/tenant_key.h"
@@ -25,17 +27,25 @@ class KeySlot {
   using Use = std::shared_ptr<void>;
 
   // Without `allows_old_plaintext`, records that were written before their log was encrypted count as tampering.
-  explicit KeySlot(bool allows_old_plaintext = true) : allows_old_plaintext_(allows_old_plaintext) {}
+  // use() calls `on_wrong_key` when the first log names a key that the slot's key does not include.
+  explicit KeySlot(bool allows_old_plaintext = true, std::function<void()> on_wrong_key = {})
+      : allows_old_plaintext_(allows_old_plaintext), on_wrong_key_(std::move(on_wrong_key)) {}
 
   bool allows_old_plaintext() const { return allows_old_plaintext_; }
 
   // Replaces the key, which may be null.  Returns the previous one.
   TenantKeyPtr exchange(TenantKeyPtr key);
 
-  // Returns the key if it has this id.  An empty id stands for a log without a key of its own, which takes the key
+  // Returns the key if it includes `id`.  An empty id stands for a log without a key of its own, which takes the key
   // unless the open logs use only others: a wrong key must not spread to new partitions.  Fails with key_missing and
   // wrong_key.
   Result<TenantKeyPtr> get(const std::string& id = {}) const;
+
+  // Returns the key, right or wrong, or null.
+  TenantKeyPtr current() const;
+
+  // Fails with key_missing, or with wrong_key if any open log needs another key.
+  Result<void> check() const;
 
   Use use(const std::string& id);
 
@@ -44,6 +54,7 @@ class KeySlot {
 
  private:
   const bool allows_old_plaintext_;
+  const std::function<void()> on_wrong_key_;
   std::atomic<std::uint64_t> decrypted_bytes_{0};
   mutable std::mutex mutex_;  // Guards the rest.
   TenantKeyPtr key_;

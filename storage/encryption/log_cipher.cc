@@ -83,13 +83,19 @@ LogCipher::LogCipher(std::shared_ptr<KeySlot> slot, const Uuid& topic_id, Partit
 }
 
 std::string LogCipher::signature_by(const TenantKey& key) const {
-  return key.sign(std::string(as_text(place_)) + std::to_string(metadata_.plain_end_offset.value));
+  return key.find(metadata_.newest_key_id())
+      ->sign(std::string(as_text(place_)) + std::to_string(metadata_.plain_end_offset.value));
 }
 
 LogCipher LogCipher::bound_to(const TenantKey& key) const {
   LogCipher bound = *this;
   bound.metadata_.key_id = key.id();
-  bound.metadata_.signature = signature_by(key);
+  if (!metadata_.key_id.empty()) {
+    const std::string_view oldest = std::string_view(metadata_.key_id).substr(metadata_.key_id.rfind(',') + 1);
+    bound.metadata_.key_id.append(",").append(oldest == key.id() ? metadata_.newest_key_id() : oldest);
+    if (signature_by(key) != metadata_.signature) return bound;  // A rotation must not sign a forged offset.
+  }
+  bound.metadata_.signature = bound.signature_by(key);
   return bound;
 }
 
@@ -98,7 +104,7 @@ Result<void> LogCipher::encrypt(ByteView plain, WriteKey& write_key, MutableByte
   const auto tenant_key = slot_->get(metadata_.key_id);
   if (!tenant_key) return tenant_key.error();
   if (!write_key.wrapped_) {
-    write_key.wrapped_ = (*tenant_key)->new_data_key();
+    write_key.wrapped_ = (*tenant_key)->find(metadata_.newest_key_id())->new_data_key();
     write_key.next_nonce_ = 0;
   }
   auto data_key = (*tenant_key)->unwrap(*write_key.wrapped_);

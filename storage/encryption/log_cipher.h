@@ -16,9 +16,12 @@ inline constexpr std::string_view kEncryptionMetadataFile = "encryption.metadata
 
 // The content of a partition's kEncryptionMetadataFile, which is durable before the first encrypted batch is written.
 struct EncryptionMetadata {
-  std::string key_id;          // Empty until the log is bound to a key.
+  std::string key_id;          // Empty until the log is bound to a key.  After a rotation: "NEWEST,OLDEST".
   Offset plain_end_offset{0};  // Only batches below it may be plain: they are older than the encryption.
   std::string signature;       // Covers the partition and plain_end_offset.
+
+  // Returns the id of the key that signs the metadata and wraps new data keys.
+  std::string_view newest_key_id() const { return std::string_view(key_id).substr(0, key_id.find(',')); }
 
   static std::optional<EncryptionMetadata> parse(std::string_view text);
   std::string format() const;
@@ -50,7 +53,7 @@ class LogCipher {
   const std::shared_ptr<KeySlot>& slot() const { return slot_; }
   const EncryptionMetadata& metadata() const { return metadata_; }
 
-  // Returns a copy whose metadata names `key` and is signed by it.
+  // Returns a copy whose metadata names `key` and is signed by it.  `key` includes those that it names now.
   LogCipher bound_to(const TenantKey& key) const;
 
   // Encrypts whole batches of format v2.  `stored` has kEncryptionTrailerBytes more for each of them.  The metadata

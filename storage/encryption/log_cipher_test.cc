@@ -160,5 +160,30 @@ TEST(LogCipher, AcceptsPlainBatchesOnlyBelowASignedOffset) {
   EXPECT_EQ(decrypted(strict, plain).error(), EncryptionErrc::not_authentic);
 }
 
+TenantKeyPtr rotated_key() { return test_key('2')->with_earlier({{test_key()->id(), test_key()}}); }
+
+LogCipher rotated_cipher(const EncryptionMetadata& metadata) {
+  return LogCipher(slot_with(rotated_key()), kTopicId, PartitionId{0}, metadata).bound_to(*rotated_key());
+}
+
+TEST(LogCipher, WritesWithTheNewKeyAfterARotationAndNeedsBoth) {
+  const LogCipher cipher = rotated_cipher(cipher_of().metadata());
+  WriteKey write_key;
+  const OwnedBytes plain = batch_of(), stored = cipher.encrypt(plain, write_key).value();
+  EXPECT_FALSE(test_key()->unwrap(wrapped_key_of(stored)));
+  EXPECT_EQ(decrypted(cipher, joined(encrypted(plain), stored)).value(), joined(plain, plain));
+  for (const char digit : {'1', '2'}) {
+    cipher.slot()->exchange(test_key(digit));
+    EXPECT_EQ(decrypted(cipher, stored).error(), EncryptionErrc::wrong_key);
+  }
+}
+
+TEST(LogCipher, SignsNoForgedOffsetInARotation) {
+  EncryptionMetadata metadata = cipher_of(5).metadata();
+  EXPECT_TRUE(decrypted(rotated_cipher(metadata), batch_of()));
+  metadata.plain_end_offset = Offset{6};
+  EXPECT_EQ(decrypted(rotated_cipher(metadata), batch_of()).error(), EncryptionErrc::not_authentic);
+}
+
 }  // namespace
 }  // namespace muir::storage

@@ -1,5 +1,8 @@
 #include "storage/encryption/tenant_key.h"
 
+#include <algorithm>
+#include <utility>
+
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <openssl/crypto.h>
@@ -37,6 +40,23 @@ CipherContext new_context(const EVP_CIPHER* cipher, const unsigned char* key, bo
   return context;
 }
 
+WrappedKey wrap_key(const Digest& wrapping_key, const unsigned char* key) {
+  const CipherContext wrapping = new_context(EVP_aes_256_wrap(), wrapping_key.data(), true);
+  WrappedKey wrapped;
+  int size = 0;
+  CHECK(EVP_CipherUpdate(wrapping.get(), writable_chars_of(wrapped), &size, key, TenantKey::kBytes) == 1);
+  return wrapped;
+}
+
+bool unwrap_key(const Digest& wrapping_key, const WrappedKey& wrapped, ScratchKey& key) {
+  const CipherContext unwrapping = new_context(EVP_aes_256_wrap(), wrapping_key.data(), false);
+  int size = 0;
+  ERR_set_mark();  // TLS connections of this thread must not find the error in OpenSSL's queue.
+  const int result = EVP_CipherUpdate(unwrapping.get(), key.bytes.data(), &size, chars_of(wrapped), sizeof(wrapped));
+  ERR_pop_to_mark();
+  return result == 1 && size == TenantKey::kBytes;
+}
+
 }  // namespace
 
 void CipherContextDeleter::operator()(EVP_CIPHER_CTX* context) const { EVP_CIPHER_CTX_free(context); }
@@ -55,15 +75,47 @@ std::shared_ptr<const TenantKey> TenantKey::parse(std::string_view text) {
   return std::make_shared<const TenantKey>(std::span(secret.bytes).first<kBytes>());
 }
 
-TenantKey::TenantKey(std::span<const unsigned char, kBytes> secret) {
+TenantKey::TenantKey(std::span<const unsigned char, kBytes> secret, ById earlier) : earlier_(std::move(earlier)) {
+  std::ranges::copy(secret, secret_.begin());
+  hmac(secret, "muir rotation key", rotation_key_);
   hmac(secret, "muir wrapping key", wrapping_key_);
   hmac(secret, "muir signing key", signing_key_);
   id_ = sign("key id").substr(0, kIdDigits);
 }
 
 TenantKey::~TenantKey() {
-  OPENSSL_cleanse(wrapping_key_.data(), kBytes);
-  OPENSSL_cleanse(signing_key_.data(), kBytes);
+  for (Secret* const key : {&secret_, &rotation_key_, &wrapping_key_, &signing_key_})
+    OPENSSL_cleanse(key->data(), kBytes);
+}
+
+std::shared_ptr<const TenantKey> TenantKey::with_earlier(ById earlier) const {
+  return std::make_shared<const TenantKey>(secret_, std::move(earlier));
+}
+
+const TenantKey* TenantKey::find(std::string_view id) const {
+  if (id == id_) return this;
+  const auto found = earlier_.find(id);
+  return found == earlier_.end() ? nullptr : found->second.get();
+}
+
+bool TenantKey::includes(std::string_view ids) const {
+  const std::size_t comma = ids.find(',');
+  return find(ids.substr(0, comma)) != nullptr && (comma == std::string_view::npos || includes(ids.substr(comma + 1)));
+}
+
+bool TenantKey::has_same_keys(const TenantKey& other) const {
+  const auto has_same_id = [](const auto& left, const auto& right) { return left.first == right.first; };
+  return id_ == other.id_ && std::ranges::equal(earlier_, other.earlier_, has_same_id);
+}
+
+WrappedKey TenantKey::wrap_tenant_key(const TenantKey& earlier) const {
+  return wrap_key(rotation_key_, earlier.secret_.data());
+}
+
+std::shared_ptr<const TenantKey> TenantKey::unwrap_tenant_key(const WrappedKey& wrapped) const {
+  ScratchKey secret;
+  if (!unwrap_key(rotation_key_, wrapped, secret)) return nullptr;
+  return std::make_shared<const TenantKey>(std::span(secret.bytes).first<kBytes>());
 }
 
 std::string TenantKey::sign(std::string_view text) const {
@@ -75,11 +127,7 @@ std::string TenantKey::sign(std::string_view text) const {
 WrappedKey TenantKey::new_data_key() const {
   ScratchKey key;
   CHECK(RAND_priv_bytes(key.bytes.data(), kBytes) == 1);
-  const CipherContext wrapping = new_context(EVP_aes_256_wrap(), wrapping_key_.data(), true);
-  WrappedKey wrapped;
-  int size = 0;
-  CHECK(EVP_CipherUpdate(wrapping.get(), writable_chars_of(wrapped), &size, key.bytes.data(), kBytes) == 1);
-  return wrapped;
+  return wrap_key(wrapping_key_, key.bytes.data());
 }
 
 std::optional<DataKey> TenantKey::unwrap(const WrappedKey& wrapped) const {
@@ -87,13 +135,9 @@ std::optional<DataKey> TenantKey::unwrap(const WrappedKey& wrapped) const {
     const std::lock_guard guard(mutex_);
     if (auto cached = cache_.extract(wrapped)) return DataKey(*this, std::move(cached));
   }
-  const CipherContext unwrapping = new_context(EVP_aes_256_wrap(), wrapping_key_.data(), false);
   ScratchKey key;
-  int size = 0;
-  ERR_set_mark();  // TLS connections of this thread must not find the error in OpenSSL's queue.
-  const int result = EVP_CipherUpdate(unwrapping.get(), key.bytes.data(), &size, chars_of(wrapped), sizeof(wrapped));
-  ERR_pop_to_mark();
-  if (result != 1 || size != kBytes) return std::nullopt;
+  const auto unwraps = [&](const auto& earlier) { return unwrap_key(earlier.second->wrapping_key_, wrapped, key); };
+  if (!unwrap_key(wrapping_key_, wrapped, key) && std::ranges::none_of(earlier_, unwraps)) return std::nullopt;
   Cache one;
   return DataKey(*this, one.extract(one.emplace(wrapped, new_context(EVP_aes_256_gcm(), key.bytes.data(), true))));
 }

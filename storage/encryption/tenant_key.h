@@ -23,16 +23,18 @@ struct CipherContextDeleter {
 using CipherContext = std::unique_ptr<evp_cipher_ctx_st, CipherContextDeleter>;
 
 // The 256-bit key of one tenant, which wraps its data keys.  It holds every unwrapped data key too, and overwrites all
-// of them when it is destroyed.  Any thread may use it.
+// of them when it is destroyed.  After a rotation it includes the earlier keys.  Any thread may use it.
 class TenantKey {
  public:
   static constexpr std::size_t kBytes = 32;
   static constexpr std::size_t kCachedDataKeysMax = 4096;  // About 1 KiB each.
 
+  using ById = std::map<std::string, std::shared_ptr<const TenantKey>, std::less<>>;
+
   // Reads 64 hexadecimal digits, with optional white space around them.  Returns null for any other text.
   static std::shared_ptr<const TenantKey> parse(std::string_view text);
 
-  explicit TenantKey(std::span<const unsigned char, kBytes> secret);
+  explicit TenantKey(std::span<const unsigned char, kBytes> secret, ById earlier = {});
   TenantKey(const TenantKey&) = delete;
   TenantKey& operator=(const TenantKey&) = delete;
   ~TenantKey();
@@ -40,13 +42,29 @@ class TenantKey {
   // Returns 16 hexadecimal digits that identify the key and reveal nothing about it.
   const std::string& id() const { return id_; }
 
+  // Returns a copy of this key that includes `earlier` and no others.
+  std::shared_ptr<const TenantKey> with_earlier(ById earlier) const;
+
+  // Returns this key or an earlier one, or null.
+  const TenantKey* find(std::string_view id) const;
+
+  // Returns whether find() has every id of a comma-separated list.
+  bool includes(std::string_view ids) const;
+
+  bool has_same_keys(const TenantKey& other) const;
+
+  WrappedKey wrap_tenant_key(const TenantKey& earlier) const;
+
+  // Returns null if `wrapped` is no result of this key's wrap_tenant_key().
+  std::shared_ptr<const TenantKey> unwrap_tenant_key(const WrappedKey& wrapped) const;
+
   // Returns the HMAC of a text in hexadecimal digits.
   std::string sign(std::string_view text) const;
 
   // Creates a random data key.
   WrappedKey new_data_key() const;
 
-  // Returns nothing if this key has not wrapped the data key.  The result must not outlive this object.
+  // Returns nothing if no included key has wrapped the data key.  The result must not outlive this object.
   std::optional<DataKey> unwrap(const WrappedKey& wrapped) const;
 
   std::size_t cached_data_keys() const;
@@ -58,6 +76,9 @@ class TenantKey {
 
   void keep(Cache::node_type data_key) const;
 
+  const ById earlier_;
+  Secret secret_;
+  Secret rotation_key_;
   Secret wrapping_key_;
   Secret signing_key_;
   std::string id_;

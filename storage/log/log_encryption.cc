@@ -98,6 +98,7 @@ LogEncryption::LogEncryption(Disk& disk, std::string path, LogCipher cipher) : d
 
 void LogEncryption::set_cipher(LogCipher cipher) {
   cipher_ = std::make_shared<const LogCipher>(std::move(cipher));
+  write_key_.retire();
   if (!cipher_->metadata().key_id.empty()) key_use_ = cipher_->slot()->use(cipher_->metadata().key_id);
 }
 
@@ -110,7 +111,7 @@ Result<TenantKeyPtr> LogEncryption::key() const {
 Io<> LogEncryption::prepare_for_writing() {
   const auto current = key();
   if (!current) return current.error();
-  if (!key_use_) return bind_to(*current);
+  if (cipher_->metadata().newest_key_id() != (*current)->id()) return bind_to(*current);
   return ok();
 }
 

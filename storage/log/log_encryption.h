@@ -29,8 +29,9 @@ class LogEncryption {
   // Returns whether the slot has the key of this log.
   bool has_key() const { return key().has_value(); }
 
-  // Makes sure that batches can be encrypted now.  The first time, this binds the log to the tenant's key by writing
-  // the kEncryptionMetadataFile durably.  Fails with key_missing, wrong_key, or as the disk.  One call at a time.
+  // Makes sure that batches can be encrypted now.  The first time and after a rotation, this binds the log to the
+  // tenant's key by writing the kEncryptionMetadataFile durably.  Fails with key_missing, wrong_key, or as the disk.
+  // One call at a time.
   Io<> prepare_for_writing();
 
   // Identifies a segment between two truncations of its log.  Each has its own data key.

@@ -4,8 +4,10 @@
 
 #include <fmt/format.h>
 
+#include "server/replica/encryption/key_files.h"
 #include "server/replica/encryption/readability.h"
 #include "server/replica/encryption/shred_requests.h"
+#include "server/replica/encryption/transit_client.h"
 #include "server/tenancy/tenant/tenant_settings.h"
 #include "storage/disk/posix_disk.h"
 
@@ -47,10 +49,22 @@ ConfigResult<bool> delete_key_file(storage::Disk& disk, const std::string& path)
   return true;
 }
 
+ConfigResult<> check_no_transit_key(const EncryptionSettings& settings, const std::string& tenant) {
+  if (!settings.transit) return {};
+  const auto generated = TransitClient(*settings.transit).generate(tenant, {});
+  if (generated) {
+    return invalid_config(fmt::format("The transit engine still has the key {}{}: delete it there, and run shred again",
+                                      settings.transit->key_prefix, tenant));
+  }
+  if (generated.error().kind == TransitError::Kind::no_key) return {};
+  return invalid_config("Cannot tell whether the key is deleted: " + generated.error().message);
+}
+
 ConfigResult<> check_source_has_no_key(const EncryptionSettings& settings, const std::string& tenant) {
-  const KeyReading reading = read_tenant_key(settings, tenant);
+  const KeyReading reading = read_tenant_keys(settings, tenant);
   if (!reading) return invalid_config("Cannot tell whether the key is deleted: " + reading.error().message);
-  if (*reading) return invalid_config("The key source still gives the key: delete it there, and run shred again");
+  if (!reading->empty())
+    return invalid_config("The key source still gives the key: delete it there, and run shred again");
   fmt::print("The key source has no key for tenant {}.\n", tenant);
   return {};
 }
@@ -63,15 +77,17 @@ ConfigResult<std::vector<storage::TenantKeyPtr>> remaining_keys(storage::Disk& d
   if (!names) return invalid_config(fmt::format("Cannot list {}: {}", key_dir, names.error().message()));
   for (const std::string& name : *names) {
     const KeyReading reading = read_key_file(fmt::format("{}/{}", key_dir, name));
-    if (reading && *reading) keys.push_back(*reading);
+    if (reading) keys.insert(keys.end(), reading->begin(), reading->end());
   }
   return keys;
 }
 
 ConfigResult<Readability> try_segments(storage::Disk& disk, const BrokerConfig& config, const std::string& key_dir,
                                        const std::string& tenant) {
-  const auto keys = remaining_keys(disk, key_dir);
+  auto keys = remaining_keys(disk, key_dir);
   if (!keys) return keys.error();
+  const WrappedKeys wrapped = KeyFiles(disk, config.log_dirs, tenant).load();
+  for (storage::TenantKeyPtr& key : *keys) key = with_earlier_keys(*key, wrapped);
   Readability found;
   for (const std::string& dir : config.log_dirs) {
     const auto checked = check_readability(disk, dir, tenant_prefix(tenant, true), *keys, found);
@@ -86,6 +102,7 @@ ConfigResult<Readability> try_segments(storage::Disk& disk, const BrokerConfig& 
 }
 
 ConfigResult<> shred(const BrokerConfig& config, const EncryptionSettings& settings, const std::string& tenant) {
+  if (const auto deleted = check_no_transit_key(settings, tenant); !deleted) return deleted;
   storage::PosixDisk disk;
   ConfigResult<bool> had_file = false;
   if (!settings.key_dir.empty()) had_file = delete_key_file(disk, key_file_of(settings, tenant));
@@ -130,7 +147,10 @@ int ShredCommand::run() const {
   if (!loaded) return fail(loaded.error().message);
   const auto settings = EncryptionSettings::from(loaded->config);
   if (!settings) return fail(settings.error().message);
-  if (!*settings) return fail("The broker has no muir.encryption.key.dir and no muir.encryption.key.command");
+  if (!*settings)
+    return fail(
+        "The broker has no muir.encryption.key.dir and no muir.encryption.key.command, and no "
+        "muir.encryption.transit.url");
   if (!is_confirmed_) return fail(fmt::format("All records of tenant {} would be lost for ever: add --yes", tenant_));
   const auto shredded = shred(loaded->config, **settings, tenant_);
   return shredded ? 0 : fail(shredded.error().message);

@@ -1,95 +1,156 @@
 #include "server/replica/encryption/key_ring.h"
 
 #include <algorithm>
-#include <utility>
 
 #include "server/runtime/log.h"
+#include "server/tenancy/tenant/tenant_settings.h"
+#include "storage/log/meta_properties.h"
 
 namespace muir::server {
 namespace {
 
 constexpr std::chrono::milliseconds kCheckInterval{100};
 constexpr std::chrono::seconds kLastUseWait{10};  // For reads and writes that have taken the key before it was dropped.
+constexpr std::chrono::steady_clock::time_point kAtOnce{};
 
-// Returns what an operator has to know about the key of a slot; empty if all is well.
-std::string problem_of(const KeyReading& reading, const storage::KeySlot& slot) {
-  if (!reading) return reading.error().message;
-  const auto key = slot.get();
-  return key ? "" : key.error().message();
+struct TenantDirectories {
+  std::map<std::string, std::string> by_tenant;  // One partition directory of each encrypted tenant, in any state.
+  bool is_complete = true;                       // Every log directory was there.
+};
+
+TenantDirectories find_tenant_directories(const KeySources& sources) {
+  TenantDirectories found;
+  for (const std::string& log_dir : sources.log_dirs) {
+    const auto names = sources.disk.list(log_dir).get();
+    if (!names || std::ranges::count(*names, storage::kMetaPropertiesFile) == 0) found.is_complete = false;
+    if (!names) continue;
+    for (const std::string& name : *names) {
+      const std::string tenant(encrypted_tenant_of(name));
+      if (!tenant.empty()) found.by_tenant[tenant].assign(log_dir).append("/").append(name);
+    }
+  }
+  return found;
 }
 
 }  // namespace
 
-KeyRing::KeyRing(EncryptionSettings settings) : settings_(std::move(settings)) {
+KeyRing::KeyRing(EncryptionSettings settings, std::vector<std::string> log_dirs, std::shared_ptr<KeyStatuses> statuses)
+    : sources_{std::move(settings), disk_, std::move(log_dirs)}, statuses_(std::move(statuses)) {
+  const TenantDirectories found = find_tenant_directories(sources_);
+  for (const auto& [tenant, directory] : found.by_tenant) {
+    Entry& entry = entry_of(tenant);
+    entry.directory = directory;
+    schedule(entry, retry_time());
+    statuses_->set(tenant, {.sufficient_key = "unknown"});
+  }
   readers_.reserve(kReaders);
   for (std::size_t i = 0; i < kReaders; ++i)
     readers_.emplace_back([this](const std::stop_token& stop) { read_until_stopped(stop); });
 }
 
+KeyRing::Entry& KeyRing::entry_of(const std::string& tenant) {
+  return entries_.try_emplace(tenant, sources_, tenant).first->second;
+}
+
+// An entry that is being read is scheduled when that has ended.
+void KeyRing::schedule(Entry& entry, SteadyClock::time_point due_at) {
+  if (entry.is_being_read) return;
+  due_.erase({std::exchange(entry.due_at, due_at), entry.tenant});
+  due_.emplace(due_at, entry.tenant);
+  changed_.notify_all();
+}
+
+KeyRing::SteadyClock::time_point KeyRing::retry_time() const {
+  return SteadyClock::now() + std::min(sources_.settings.refresh_interval, kRetryInterval);
+}
+
 std::shared_ptr<storage::KeySlot> KeyRing::slot_of(const std::string& tenant) {
   Lock lock(mutex_);
-  Entry& entry = entries_[tenant];
+  Entry& entry = entry_of(tenant);
   if (auto slot = entry.slot.lock()) return slot;
-  auto slot = std::make_shared<storage::KeySlot>(settings_.allows_old_plaintext);
+  auto slot = std::make_shared<storage::KeySlot>(sources_.settings.allows_old_plaintext, [this, &entry] {
+    const Lock guard(mutex_);
+    schedule(entry, kAtOnce);
+  });
   entry.slot = slot;
-  entry.read_at.reset();
-  changed_.notify_all();
-  if (reads_in_progress_ < kReaders) changed_.wait_for(lock, kFirstReadWait, [&] { return entry.read_at.has_value(); });
+  entry.has_read = false;
+  schedule(entry, kAtOnce);
+  if (reads_in_progress_ < kReaders) changed_.wait_for(lock, kFirstReadWait, [&] { return entry.has_read; });
   return slot;
 }
 
 void KeyRing::read_until_stopped(const std::stop_token& stop) {
   Lock lock(mutex_);
-  while (!stop.stop_requested()) {
-    auto due = entries_.end();
-    if (changed_.wait_for(lock, stop, kCheckInterval, [&] { return (due = find_due()) != entries_.end(); }))
-      read(lock, *due, OnFailure::keep_key, stop);
+  while (changed_.wait(lock, stop, [this] { return !due_.empty(); }) && !stop.stop_requested()) {
+    const auto due_at = due_.begin()->first;
+    if (due_at <= SteadyClock::now())
+      read(lock, entries_.at(due_.begin()->second), OnFailure::keep_key, stop);
+    else
+      changed_.wait_until(lock, stop, due_at, [&] { return !due_.empty() && due_.begin()->first < due_at; });
   }
 }
 
-// Returns the tenant that has waited longest.  Removes the tenants that have no log any more.
-KeyRing::Entries::iterator KeyRing::find_due() {
-  std::erase_if(entries_, [](const auto& one) { return !one.second.is_being_read && one.second.slot.expired(); });
-  const auto now = SteadyClock::now();
-  auto oldest = entries_.end();
-  for (auto one = entries_.begin(); one != entries_.end(); ++one) {
-    const Entry& entry = one->second;
-    const auto slot = entry.slot.lock();
-    if (!slot || entry.is_being_read) continue;
-    if (entry.read_at && now < *entry.read_at + settings_.refresh_interval) {
-      if (now < *entry.read_at + kRetryInterval || slot->get()) continue;
-    }
-    if (oldest == entries_.end() || entry.read_at < oldest->second.read_at) oldest = one;
-  }
-  return oldest;
+bool KeyRing::may_have_directory(Entry& entry) {
+  if (const auto status = disk_.status(entry.directory).get(); status && *status) return true;
+  TenantDirectories found = find_tenant_directories(sources_);
+  entry.directory = found.by_tenant[entry.tenant];
+  return !entry.directory.empty() || !found.is_complete;
 }
 
-void KeyRing::read(Lock& lock, Entries::value_type& tenant, OnFailure on_failure, const std::stop_token& stop) {
-  Entry& entry = tenant.second;
+void KeyRing::read(Lock& lock, Entry& entry, OnFailure on_failure, const std::stop_token& stop) {
+  const auto slot = entry.slot.lock();
+  due_.erase({entry.due_at, entry.tenant});
   entry.is_being_read = true;
   ++reads_in_progress_;
   lock.unlock();
-  const KeyReading reading = read_tenant_key(settings_, tenant.first, stop);
+  const bool is_needed = slot || may_have_directory(entry);
+  if (!is_needed) entry.loader.remove_files();
+  const LoadedKey loaded = is_needed ? entry.loader.load(slot ? slot->current() : nullptr, stop) : LoadedKey();
   lock.lock();
   --reads_in_progress_;
   entry.is_being_read = false;
-  entry.read_at = SteadyClock::now();
   changed_.notify_all();
-  const auto slot = entry.slot.lock();
-  if (!slot || stop.stop_requested()) return;
-
-  const storage::TenantKeyPtr key = reading ? *reading : nullptr;
-  if (key && !slot->get(key->id())) {
-    slot->exchange(key);
-    entry.key = key;
-    log_info("Loaded encryption key", field("tenant", tenant.first), field("key_id", key->id()));
-  } else if (!key && (reading || on_failure == OnFailure::drop_key)) {
-    if (slot->exchange(nullptr)) log_warn("Dropped encryption key", field("tenant", tenant.first));
+  if (stop.stop_requested() || slot != entry.slot.lock()) return schedule(entry, kAtOnce);
+  if (!is_needed) {
+    statuses_->set(entry.tenant, {});
+    entries_.erase(entries_.find(entry.tenant));
+    return;
   }
-  const std::string problem = problem_of(reading, *slot);
-  if (std::exchange(entry.problem, problem) == problem || problem.empty()) return;
-  log_error("Failed to get encryption key", field("tenant", tenant.first), field("error", problem),
-            field("partitions", slot->get() ? "available" : "unavailable"));
+  entry.has_read = true;
+  if (slot && (loaded.source_failure.empty() || on_failure == OnFailure::drop_key)) install(entry, *slot, loaded.key);
+  const KeyStatus status = report(entry, slot.get(), loaded);
+  const bool is_urgent = status.is_unavailable() || status.is_rotation_unfinished;
+  schedule(entry, is_urgent ? retry_time() : SteadyClock::now() + sources_.settings.refresh_interval);
+}
+
+void KeyRing::install(Entry& entry, storage::KeySlot& slot, const storage::TenantKeyPtr& key) {
+  const storage::TenantKeyPtr held = slot.current();
+  if (held == key || (held && key && held->has_same_keys(*key))) return;
+  slot.exchange(key);
+  if (!key) return log_warn("Dropped encryption key", field("tenant", entry.tenant));
+  std::erase_if(entry.keys, [](const auto& earlier) { return earlier.expired(); });
+  entry.keys.emplace_back(key);
+  log_info("Loaded encryption key", field("tenant", entry.tenant), field("key_id", key->id()));
+}
+
+KeyStatus KeyRing::report(Entry& entry, const storage::KeySlot* slot, const LoadedKey& loaded) {
+  const Error error = slot == nullptr ? Error() : slot->check().error();
+  KeyStatus status{.is_rotation_unfinished = !loaded.rotation_failure.empty(),
+                   .sufficient_key = error || loaded.name.empty() ? "unknown" : loaded.name};
+  if (error)
+    status.problem =
+        error == storage::EncryptionErrc::wrong_key ? KeyStatus::Problem::wrong : KeyStatus::Problem::missing;
+  else if (slot != nullptr && !loaded.source_failure.empty())
+    status.problem = KeyStatus::Problem::source_fails;
+  statuses_->set(entry.tenant, status);
+
+  const std::string failure = error && loaded.source_failure.empty() ? error.message() : loaded.source_failure;
+  const std::string& problem = failure.empty() ? loaded.rotation_failure : failure;
+  if (std::exchange(entry.problem, problem) == problem || problem.empty()) return status;
+  log_error(failure.empty() ? "Failed to rotate encryption key" : "Failed to get encryption key",
+            field("tenant", entry.tenant), field("error", problem),
+            field("partitions", error ? "unavailable" : "available"));
+  return status;
 }
 
 bool KeyRing::drop_deleted_key(const std::string& tenant, const std::stop_token& stop) {
@@ -99,16 +160,17 @@ bool KeyRing::drop_deleted_key(const std::string& tenant, const std::stop_token&
   const auto is_idle = [&] {
     return (found = entries_.find(tenant)) == entries_.end() || !found->second.is_being_read;
   };
-  if (!changed_.wait_for(lock, stop, 2 * settings_.command_timeout, is_idle)) return false;
+  if (!changed_.wait_for(lock, stop, 2 * sources_.settings.command_timeout, is_idle)) return false;
   if (found == entries_.end()) return true;
-  read(lock, *found, OnFailure::drop_key, stop);
-  const auto key = found->second.key;
-  if (const auto slot = found->second.slot.lock(); slot && slot->get().error() != storage::EncryptionErrc::key_missing)
-    return false;
+  const auto keys = found->second.keys;
+  const auto slot = found->second.slot.lock();
+  read(lock, found->second, OnFailure::drop_key, stop);
+  if (slot && slot->current()) return false;
+  const auto is_dropped = [&] { return std::ranges::all_of(keys, [](const auto& key) { return key.expired(); }); };
   const auto deadline = SteadyClock::now() + kLastUseWait;
-  while (!key.expired() && !stop.stop_requested() && SteadyClock::now() < deadline)
+  while (!is_dropped() && !stop.stop_requested() && SteadyClock::now() < deadline)
     changed_.wait_for(lock, kCheckInterval);
-  return key.expired();
+  return is_dropped();
 }
 
 }  // namespace muir::server

@@ -7,8 +7,9 @@ namespace muir::server {
 namespace {
 
 struct KeyThreads {
-  KeyThreads(const EncryptionSettings& settings, const std::vector<std::string>& log_dirs)
-      : keys(settings), shred_requests(keys, log_dirs) {}
+  KeyThreads(const EncryptionSettings& settings, const std::vector<std::string>& log_dirs,
+             const std::shared_ptr<KeyStatuses>& statuses)
+      : keys(settings, log_dirs, statuses), shred_requests(keys, log_dirs) {}
 
   KeyRing keys;
   ShredRequests shred_requests;
@@ -16,11 +17,11 @@ struct KeyThreads {
 
 }  // namespace
 
-ConfigResult<KeySlotOfTopic> start_key_slots(const BrokerConfig& config, std::shared_ptr<KeyStatuses>) {
+ConfigResult<KeySlotOfTopic> start_key_slots(const BrokerConfig& config, const std::shared_ptr<KeyStatuses>& statuses) {
   const auto settings = EncryptionSettings::from(config);
   if (!settings) return settings.error();
   if (!*settings) return KeySlotOfTopic();
-  const auto threads = std::make_shared<KeyThreads>(**settings, config.log_dirs);
+  const auto threads = std::make_shared<KeyThreads>(**settings, config.log_dirs, statuses);
   return KeySlotOfTopic([threads](const std::string& topic) {
     const std::string tenant(encrypted_tenant_of(topic));
     return tenant.empty() ? nullptr : threads->keys.slot_of(tenant);

@@ -15,6 +15,6 @@ using KeySlotOfTopic = std::function<std::shared_ptr<storage::KeySlot>(const std
 
 // Starts the threads that serve a broker's key source.  They run until the last copy of the result is destroyed.  The
 // result is empty if the broker has no key source.  Fails as EncryptionSettings::from().
-ConfigResult<KeySlotOfTopic> start_key_slots(const BrokerConfig& config, std::shared_ptr<KeyStatuses> statuses = {});
+ConfigResult<KeySlotOfTopic> start_key_slots(const BrokerConfig& config, const std::shared_ptr<KeyStatuses>& statuses);
 
 }  // namespace muir::server

@@ -1,5 +1,6 @@
 #include "server/replica/encryption/key_source.h"
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <csignal>
@@ -20,7 +21,7 @@ namespace {
 
 using SteadyClock = std::chrono::steady_clock;
 
-constexpr std::size_t kTextBytesMax = 256;
+constexpr std::size_t kTextBytesMax = 4096;
 constexpr int kPollMs = 20;
 constexpr std::chrono::milliseconds kExitPoll{1};
 
@@ -43,7 +44,7 @@ class KeyText {
     ::close(fd_);
   }
 
-  // Reads to the end, or until the text is too long for a key.
+  // Reads to the end, or until the text is too long.
   Result<void> read(const Limit& limit) {
     while (!is_too_long()) {
       if (limit.is_reached()) return make_error_code(boost::system::errc::timed_out);
@@ -60,11 +61,17 @@ class KeyText {
   bool is_too_long() const { return size_ == text_.size(); }
 
   KeyReading parse(std::string_view origin) const {
-    const std::string_view text(text_.data(), size_);
-    if (!is_too_long() && text.find_first_not_of(" \t\r\n") == std::string_view::npos) return storage::TenantKeyPtr();
-    auto key = is_too_long() ? nullptr : storage::TenantKey::parse(text);
-    if (!key) return invalid_config(fmt::format("{} is not a key of 64 hexadecimal digits", origin));
-    return key;
+    KeyList keys;
+    for (std::string_view rest(text_.data(), size_); !rest.empty();) {
+      const std::string_view line = rest.substr(0, rest.find('\n'));
+      rest.remove_prefix(std::min(line.size() + 1, rest.size()));
+      if (line.find_first_not_of(" \t\r") != std::string_view::npos) keys.push_back(storage::TenantKey::parse(line));
+    }
+    if (is_too_long() && !keys.empty() && keys.front())
+      return invalid_config(fmt::format("{} has {} bytes or more: remove earlier keys", origin, kTextBytesMax));
+    if (is_too_long() || std::ranges::count(keys, storage::TenantKeyPtr()) > 0)
+      return invalid_config(fmt::format("{} is not a key of 64 hexadecimal digits", origin));
+    return keys;
   }
 
  private:
@@ -122,7 +129,7 @@ std::string key_file_of(const EncryptionSettings& settings, const std::string& t
 KeyReading read_key_file(const std::string& path) {
   constexpr std::chrono::seconds kTimeout{10};
   const int fd = ::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-  if (fd < 0 && errno == ENOENT) return storage::TenantKeyPtr();
+  if (fd < 0 && errno == ENOENT) return KeyList();
   if (fd < 0) return invalid_config(fmt::format("failed to open {}: {}", path, last_system_error().message()));
   KeyText text(fd);
   const auto read = text.read({SteadyClock::now() + kTimeout, {}});
@@ -130,8 +137,10 @@ KeyReading read_key_file(const std::string& path) {
   return text.parse("the content of " + path);
 }
 
-KeyReading read_tenant_key(const EncryptionSettings& settings, const std::string& tenant, const std::stop_token& stop) {
+KeyReading read_tenant_keys(const EncryptionSettings& settings, const std::string& tenant,
+                            const std::stop_token& stop) {
   if (!settings.key_command.empty()) return read_key_command(settings, tenant, stop);
+  if (settings.key_dir.empty()) return KeyList();
   std::error_code ignored;
   if (!std::filesystem::is_directory(settings.key_dir, ignored))
     return invalid_config(fmt::format("muir.encryption.key.dir {} is not a directory", settings.key_dir));

@@ -1,5 +1,6 @@
 #include "server/runtime/http/http_connection.h"
 
+#include <algorithm>
 #include <array>
 #include <cstdint>
 #include <cstring>
@@ -36,6 +37,17 @@ using OrReason = BasicResult<T, std::string>;
 
 constexpr std::size_t kReadBytes = 16 * 1024;
 
+// Calls `wait` with times up to `deadline` until it returns true.  Returns false after the deadline or a stop request.
+template <class Wait>
+bool wait_unless_stopped(Deadline deadline, const std::stop_token& stop, Wait wait) {
+  constexpr std::chrono::milliseconds kStopPoll{100};
+  for (;;) {
+    const Deadline until = std::min<Deadline>(deadline, std::chrono::steady_clock::now() + kStopPoll);
+    if (wait(until)) return true;
+    if (until == deadline || stop.stop_requested()) return false;
+  }
+}
+
 struct Server {
   std::string host;
   std::uint16_t port = 0;
@@ -48,7 +60,8 @@ struct Server {
 };
 
 // The C library cannot cancel a look-up.  It runs on a thread of its own, which ends by itself after a time-out.
-OrReason<std::vector<tcp::endpoint>> resolve_until(const Server& server, Deadline deadline) {
+OrReason<std::vector<tcp::endpoint>> resolve_until(const Server& server, Deadline deadline,
+                                                   const std::stop_token& stop) {
   const auto promise = std::make_shared<std::promise<std::vector<sockaddr_storage>>>();
   auto found = promise->get_future();
   try {
@@ -56,7 +69,8 @@ OrReason<std::vector<tcp::endpoint>> resolve_until(const Server& server, Deadlin
   } catch (const std::system_error& error) {
     return fmt::format("the host name cannot be resolved: no thread: {}", error.what());
   }
-  if (found.wait_until(deadline) != std::future_status::ready)
+  const auto is_found = [&](Deadline until) { return found.wait_until(until) == std::future_status::ready; };
+  if (!wait_unless_stopped(deadline, stop, is_found))
     return std::string("the host name cannot be resolved: no response in time");
   std::vector<tcp::endpoint> endpoints;
   for (const sockaddr_storage& address : found.get()) {
@@ -79,10 +93,11 @@ asio::ssl::context verifying_context() {
 
 class AsioConnection final : public HttpConnection {
  public:
-  AsioConnection(Server server, Deadline deadline) : server_(std::move(server)), deadline_(deadline) {}
+  AsioConnection(Server server, const HttpCall& call)
+      : server_(std::move(server)), deadline_(call.deadline), ca_file_(call.ca_file), stop_(call.stop) {}
 
   OrReason<void> open() {
-    const auto endpoints = resolve_until(server_, deadline_);
+    const auto endpoints = resolve_until(server_, deadline_, stop_);
     if (!endpoints) return endpoints.error();
     if (const auto connected = connect(*endpoints); !connected) return connected.error();
     return server_.is_tls ? handshake() : OrReason<void>();
@@ -132,8 +147,11 @@ class AsioConnection final : public HttpConnection {
     std::optional<Done> result;
     start(Handler{&result});
     context_.restart();
-    context_.run_until(until);
-    if (result) return *result;
+    const auto has_completed = [&](Deadline time) {
+      context_.run_until(time);
+      return result.has_value();
+    };
+    if (wait_unless_stopped(until, stop_, has_completed)) return *result;
     close();  // Ends the operation.
     context_.restart();
     context_.run();
@@ -161,8 +179,13 @@ class AsioConnection final : public HttpConnection {
 
   OrReason<void> handshake() {
     error_code error;
-    tls_.set_default_verify_paths(error);
-    if (error) return http_failure("the system's certificates cannot be read", error);
+    if (ca_file_.empty()) {
+      tls_.set_default_verify_paths(error);
+      if (error) return http_failure("the system's certificates cannot be read", error);
+    } else {
+      tls_.load_verify_file(ca_file_, error);
+      if (error) return fmt::format("{} is not a readable file of PEM certificates", ca_file_);
+    }
     stream_.set_verify_callback(asio::ssl::host_name_verification(server_.host));
     asio::ip::make_address(server_.host, error);
     if (error) SSL_set_tlsext_host_name(stream_.native_handle(), server_.host.c_str());  // Names only (RFC 6066).
@@ -177,6 +200,8 @@ class AsioConnection final : public HttpConnection {
 
   const Server server_;
   const Deadline deadline_;
+  const std::string ca_file_;
+  const std::stop_token stop_;
   asio::io_context context_{1};
   asio::ssl::context tls_ = verifying_context();
   TlsStream stream_{context_, tls_};
@@ -190,9 +215,9 @@ std::string http_failure(std::string_view step, const Error& error) {
   return fmt::format("{}: {}", step, error.message());
 }
 
-OrReason<std::unique_ptr<HttpConnection>> HttpConnection::open(const boost::urls::url& url, Deadline deadline) {
+OrReason<std::unique_ptr<HttpConnection>> HttpConnection::open(const boost::urls::url& url, const HttpCall& call) {
   try {
-    auto connection = std::make_unique<AsioConnection>(Server(url), deadline);
+    auto connection = std::make_unique<AsioConnection>(Server(url), call);
     if (const auto opened = connection->open(); !opened) return opened.error();
     return std::unique_ptr<HttpConnection>(std::move(connection));
   } catch (const boost::system::system_error& error) {  // Asio has no descriptor for its event loop.

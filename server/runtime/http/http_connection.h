@@ -1,6 +1,5 @@
 #pragma once
 
-#include <chrono>
 #include <cstddef>
 #include <memory>
 #include <string>
@@ -8,6 +7,7 @@
 
 #include <boost/url/url.hpp>
 
+#include "server/runtime/http/http_call.h"
 #include "wire/base/result.h"
 
 namespace muir::server {
@@ -18,7 +18,7 @@ class HttpConnection {
  public:
   // Connects to one of the server's addresses and checks its certificate.  Fails with the reason as a sentence.
   static BasicResult<std::unique_ptr<HttpConnection>, std::string> open(const boost::urls::url& url,
-                                                                        std::chrono::steady_clock::time_point deadline);
+                                                                        const HttpCall& call);
 
   virtual ~HttpConnection() = default;
 

@@ -7,7 +7,7 @@
 #include <boost/url/url.hpp>
 #include <fmt/format.h>
 
-#include "server/runtime/http/http_get.h"
+#include "server/runtime/http/http_exchange.h"
 #include "wire/base/read_file.h"
 
 namespace muir::server {
@@ -31,7 +31,7 @@ bool is_redirect(unsigned status) {
 }
 
 // Replaces `url` by the location that a redirect names.
-OrReason<void> follow(const HttpGetResponse& redirect, urls::url& url) {
+OrReason<void> follow(const HttpCallResponse& redirect, urls::url& url) {
   const auto reference = urls::parse_uri_reference(redirect.location);
   urls::url next;
   if (redirect.location.empty() || !reference || !urls::resolve(url, *reference, next))
@@ -47,7 +47,7 @@ OrReason<void> follow(const HttpGetResponse& redirect, urls::url& url) {
 
 OrReason<OwnedBytes> fetch_http(urls::url url, std::size_t bytes_max, std::chrono::steady_clock::time_point deadline) {
   for (int redirects = 0; redirects <= kRedirectsMax; ++redirects) {
-    const auto response = http_get(url, bytes_max, deadline);
+    const auto response = http_exchange(url, {.deadline = deadline, .response_bytes_max = bytes_max});
     if (!response) return response.error();
     if (response->status == 200) {
       const ByteView body = as_bytes(response->body);
@@ -75,6 +75,12 @@ OrReason<OwnedBytes> fetch_url(const std::string& url, std::size_t bytes_max, st
     default:
       return std::string("the URL's scheme is none of file, http and https");
   }
+}
+
+OrReason<HttpCallResponse> call_url(const std::string& url, const HttpCall& call) {
+  const auto parsed = urls::parse_uri(url);
+  if (!parsed) return std::string("the URL is not valid");
+  return http_exchange(urls::url(*parsed), call);
 }
 
 }  // namespace muir::server

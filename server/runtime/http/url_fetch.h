@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <string>
 
+#include "server/runtime/http/http_call.h"
 #include "wire/base/bytes.h"
 #include "wire/base/result.h"
 
@@ -19,5 +20,9 @@ namespace muir::server {
 inline constexpr int kRedirectsMax = 5;
 BasicResult<OwnedBytes, std::string> fetch_url(const std::string& url, std::size_t bytes_max,
                                                std::chrono::milliseconds time_limit);
+
+// Sends one request to an http: or https: URL, and returns the response with any status.  It follows no redirect, so
+// the headers reach no other server.  Blocks and fails as fetch_url().
+BasicResult<HttpCallResponse, std::string> call_url(const std::string& url, const HttpCall& call);
 
 }  // namespace muir::server

@@ -11,7 +11,7 @@ ConfigResult<> check_can_encrypt(const MetadataImage& image, const BrokerConfig&
   if (!has_key_source(config)) {
     return invalid_config(
         fmt::format("Tenant {} cannot be encrypted: broker {} has no key source; set muir.encryption.key.dir or "
-                    "muir.encryption.key.command",
+                    "muir.encryption.key.command or muir.encryption.transit.url",
                     tenant, config.node_id.value));
   }
   for (const auto& [id, broker] : image.cluster.brokers()) {

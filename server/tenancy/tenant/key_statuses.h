@@ -30,7 +30,7 @@ struct KeyStatus {
 
   Problem problem = Problem::none;
   bool is_rotation_unfinished = false;  // The broker still needs an earlier key.
-  // The only key that the broker needs: "line 2 (5a81509290608a59)", or "version 3" of a transit key.  May be empty.
+  // The only key that the broker needs: "line 2 (5a81509290608a59)", "version 3" of a transit key, or "unknown".
   std::string sufficient_key;
 };
 

@@ -1,4 +1,4 @@
-#include "server/runtime/http/http_get.h"
+#include "server/runtime/http/http_exchange.h"
 
 #include <cstdint>
 #include <utility>
@@ -39,30 +39,33 @@ error_code read(HttpConnection& connection, Parser& parser) {
 
 }  // namespace
 
-BasicResult<HttpGetResponse, std::string> http_get(const boost::urls::url& url, std::size_t body_bytes_max,
-                                                   std::chrono::steady_clock::time_point deadline) {
+BasicResult<HttpCallResponse, std::string> http_exchange(const boost::urls::url& url, const HttpCall& call) {
   std::string target(url.encoded_path());
   if (target.empty()) target = "/";
   if (url.has_query()) target.append("?").append(std::string(url.encoded_query()));
-  const auto request =
-      fmt::format("GET {} HTTP/1.1\r\nHost: {}\r\nUser-Agent: muir\r\nAccept: */*\r\nConnection: close\r\n\r\n", target,
-                  std::string(url.encoded_host_and_port()));
-  const auto connection = HttpConnection::open(url, deadline);
+  const bool is_post = !call.json_body.empty();
+  auto request = fmt::format("{} {} HTTP/1.1\r\nHost: {}\r\nUser-Agent: muir\r\nAccept: */*\r\nConnection: close\r\n{}",
+                             is_post ? "POST" : "GET", target, std::string(url.encoded_host_and_port()), call.headers);
+  if (is_post)
+    request += fmt::format("Content-Type: application/json\r\nContent-Length: {}\r\n", call.json_body.size());
+  request.append("\r\n").append(call.json_body);
+  const auto connection = HttpConnection::open(url, call);
   if (!connection) return connection.error();
   if (const auto sent = (*connection)->write(request); !sent)
     return http_failure("the request cannot be sent", sent.error());
 
   Parser parser;
   parser.header_limit(kHeaderBytesMax);
-  parser.body_limit(body_bytes_max);
+  parser.body_limit(call.response_bytes_max);
   parser.eager(true);
   const auto error = read(**connection, parser);
-  if (error == http::error::body_limit) return fmt::format("the document is larger than {} bytes", body_bytes_max);
+  if (error == http::error::body_limit)
+    return fmt::format("the document is larger than {} bytes", call.response_bytes_max);
   if (error == http::error::partial_message) return std::string("the document was cut off");
   if (error) return http_failure("the response cannot be read", error);
   auto response = parser.release();
-  return HttpGetResponse{response.result_int(), std::string(response.reason()),
-                         std::string(response[http::field::location]), std::move(response.body())};
+  return HttpCallResponse{response.result_int(), std::string(response.reason()),
+                          std::string(response[http::field::location]), std::move(response.body())};
 }
 
 }  // namespace muir::server
