@@ -204,7 +204,7 @@ muir_runs_rarely(server/config server/config/container server/config/documentati
                  server/broker/cluster server/kraft/channel)
 # Beast, Asio and CLI11 need much memory.
 muir_compiled_alone(server/admin/http/http_parsing.cc server/cli/command_line/command_line.cc
-                    server/runtime/http/http_connection.cc server/runtime/http/http_get.cc)
+                    server/runtime/http/http_connection.cc server/runtime/http/http_exchange.cc)
 # These define macros for the headers that they include.
 muir_compiled_alone(server/coordinator/group/topics_hash.cc server/net/idle_connection_test.cc
                     wire/base/frame_pool_test.cc wire/record/xxhash32.cc)
