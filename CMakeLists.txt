@@ -128,7 +128,7 @@ muir_library(server/broker/share DEPENDS wire/base wire/codec wire/schema wire/r
 muir_library(server/broker/services DEPENDS server/runtime server/replica/partitions server/replica/fetching
              server/coordinator/host server/broker/cluster server/broker/share)
 muir_library(server/broker/telemetry DEPENDS wire/base wire/codec wire/record server/runtime/metrics server/runtime
-             server/config PRIVATE_LINK RE2)
+             server/config server/tenancy/tenant PRIVATE_LINK RE2)
 muir_library(server/broker/tenants DEPENDS wire/base wire/codec wire/schema wire/record storage/disk storage/log
              auth/sasl server/runtime server/config server/metadata server/transport server/tenancy/tenant
              server/tenancy/audit server/kraft/controller server/kraft/channel server/replica/partitions server/request
@@ -147,10 +147,11 @@ muir_embedded_files(console_files server/admin/console/web)
 muir_library(server/admin/console DEPENDS wire/base wire/codec wire/schema auth/acl server/runtime server/config
              server/transport server/client/connection server/client/admin server/client/records server/admin/http
              SOURCES ${console_files})
-muir_library(server/admin/metrics DEPENDS wire/codec wire/schema server/runtime/metrics server/config server/metadata
-             server/transport server/kraft/quorum server/kraft/controller server/kraft/channel server/replica/partitions
+muir_library(server/admin/metrics DEPENDS wire/base wire/codec wire/schema auth/acl server/runtime/metrics
+             server/runtime server/config server/metadata server/transport server/tenancy/tenant server/tenancy/quota
+             server/kraft/quorum server/kraft/controller server/kraft/channel server/replica/partitions
              server/replica/fetching server/request server/coordinator/consumer_group server/coordinator/streams_group
-             server/coordinator/host server/net server/broker/share server/broker/services)
+             server/coordinator/host server/net server/broker/share server/broker/services server/broker/tenants)
 muir_library(server/handlers/steps DEPENDS wire/base wire/codec wire/schema wire/record storage/log
              server/runtime/metrics server/runtime server/config server/metadata server/errors server/tenancy/tenant
              server/kraft/quorum server/kraft/controller server/kraft/channel server/replica/partitions server/request
