@@ -35,7 +35,7 @@ Client identify(RequestContext& ctx, const MetadataImage& image, const Uuid& ins
     subscriptions.push_back(*one->second);
   }
   return {instance_id, session.principal.to_string(), std::string(ctx.client_id),
-          subscription_of(attributes, subscriptions)};
+          subscription_of(attributes, subscriptions), session.tenant};
 }
 
 ErrorCode receive(RequestContext& ctx, const MetadataImage& image, const wire::PushTelemetryRequest& request) {

@@ -68,6 +68,9 @@ constexpr wire::ApiKey kAboutOwnUsers[] = {
     ALTER_CLIENT_QUOTAS,
 };
 
+// Their ordinary handlers keep the clients of each tenant apart.  A broker serves them only if they are enabled.
+constexpr wire::ApiKey kTelemetry[] = {GET_TELEMETRY_SUBSCRIPTIONS, PUSH_TELEMETRY};
+
 constexpr std::int16_t kLastAddPartitionsOfClients = 3;  // Later versions are for brokers.
 
 }  // namespace
@@ -83,6 +86,9 @@ ApiTable tenant_apis(const ApiTable& of_operator) {
     add(key);
   }
   for (const wire::ApiKey key : kAboutOwnUsers) add(key);
+  for (const wire::ApiKey key : kTelemetry) {
+    if (of_operator.find(static_cast<std::int16_t>(key)) != nullptr) add(key);
+  }
   for (const auto& own : {tenant_topic_apis(), tenant_config_apis(), tenant_replica_apis(), tenant_cluster_apis()})
     apis.insert(apis.end(), own.begin(), own.end());
   return ApiTable(std::move(apis));
