@@ -18,34 +18,19 @@ bool is_under_replicated(const PartitionSample& one) { return one.is_leader && o
 bool is_under_min_isr(const PartitionSample& one) { return one.is_leader && one.in_sync < one.in_sync_min; }
 bool is_at_min_isr(const PartitionSample& one) { return one.is_leader && one.in_sync == one.in_sync_min; }
 
+std::string topic_metric_name(std::string_view middle) {
+  return fmt::format("kafka_server_brokertopicmetrics_{}_total", middle);
+}
+
 void write_topics(const Scrape& scrape) {
-  using enum TopicEvent;
   const Sample& sample = scrape.sample;
-  const auto name = [](std::string_view middle) {
-    return fmt::format("kafka_server_brokertopicmetrics_{}_total", middle);
-  };
-  const auto by_topic = [&](std::string_view middle, std::string_view help, TopicEvent event) {
-    auto& family = scrape.out.counter(name(middle), help);
-    family.add({}, sample.total.all_topics[event]);
-    for (const auto& [topic_id, counts] : sample.total.topics) {
-      const TopicImage* const topic = sample.image->topics.find(topic_id);
-      if (topic != nullptr && counts[event] > 0) family.add({{"topic", topic->name.name}}, counts[event]);
-    }
-  };
-  by_topic("bytesin", "Bytes appended as the leader.", bytes_in);
-  by_topic("bytesout", "Bytes of records sent to consumers.", bytes_out);
-  by_topic("bytesrejected", "Bytes of batches above max.message.bytes.", bytes_rejected);
-  by_topic("messagesin", "Records appended as the leader.", messages_in);
-  by_topic("totalproducerequests", "Attempts to append to a partition.", produces);
-  by_topic("failedproducerequests", "Attempts to append that failed unexpectedly.", failed_produces);
-  by_topic("totalfetchrequests", "Reads of a partition.", fetches);
-  by_topic("failedfetchrequests", "Reads that failed unexpectedly.", failed_fetches);
-  by_topic("totalsharefetchrequests", "Partitions in requests of share groups for records.", share_fetches);
-  by_topic("failedsharefetchrequests", "Partitions that failed in requests of share groups for records.",
-           failed_share_fetches);
-  by_topic("totalshareacknowledgementrequests", "Partitions in acknowledgements of share groups.", acknowledgements);
-  by_topic("failedshareacknowledgementrequests", "Partitions whose acknowledgements were refused.",
-           failed_acknowledgements);
+  TopicTraffic traffic;
+  for (const auto& [topic_id, counts] : sample.total.topics) {
+    if (const TopicImage* const topic = sample.image->topics.find(topic_id))
+      traffic.emplace_back(topic->name.name, &counts);
+  }
+  write_topic_traffic(scrape.out, traffic, &sample.total.all_topics);
+  const auto name = topic_metric_name;
   scrape.counter(name("replicationbytesin"), "Bytes copied from leaders.", Event::replication_bytes_in);
   scrape.counter(name("replicationbytesout"), "Bytes sent to followers.", Event::replication_bytes_out);
   scrape.counter(name("reassignmentbytesin"), "Bytes copied for a reassignment.", Event::reassignment_bytes_in);
@@ -59,38 +44,6 @@ void write_topics(const Scrape& scrape) {
                  Event::records_without_key);
   scrape.out.counter(name("fetchmessageconversions"), "Always 0: records are never converted.", 0);
   scrape.out.counter(name("producemessageconversions"), "Always 0: records are never converted.", 0);
-}
-
-void write_partitions(Exposition& out, const Partitions& partitions) {
-  std::vector<Labels> labels;
-  labels.reserve(partitions.size());
-  for (const PartitionSample& one : partitions)
-    labels.push_back({{"topic", one.topic}, {"partition", fmt::to_string(one.partition.value)}});
-  const auto write = [&](std::string_view name, std::string_view help,
-                         const std::function<double(const PartitionSample&)>& value) {
-    auto& family = out.gauge(name, help);
-    for (std::size_t i = 0; i < partitions.size(); ++i) family.add(labels[i], value(partitions[i]));
-  };
-  write("kafka_cluster_partition_underreplicated", "1 on the leader if a replica is not in sync.", is_under_replicated);
-  write("kafka_cluster_partition_underminisr", "1 on the leader if fewer than min.insync.replicas are in sync.",
-        is_under_min_isr);
-  write("kafka_cluster_partition_atminisr", "1 on the leader if just min.insync.replicas are in sync.", is_at_min_isr);
-  write("kafka_cluster_partition_insyncreplicascount", "Replicas in sync; 0 on followers.",
-        [](const auto& one) { return one.is_leader ? one.in_sync : 0; });
-  write("kafka_cluster_partition_replicascount", "Replicas; 0 on followers.",
-        [](const auto& one) { return one.is_leader ? one.replicas : 0; });
-  write("kafka_cluster_partition_laststableoffsetlag", "Records that open transactions hold back.",
-        [](const auto& one) { return one.high_watermark - one.last_stable; });
-  write("kafka_log_log_logstartoffset", "The first offset of a replica.",
-        [](const auto& one) { return one.log_start.value; });
-  write("kafka_log_log_logendoffset", "The next offset of a replica.",
-        [](const auto& one) { return one.log_end.value; });
-  write("kafka_log_log_numlogsegments", "Segments of a replica.", [](const auto& one) { return one.segments; });
-  write("kafka_log_log_size", "Bytes of a replica.", [](const auto& one) { return one.size_bytes; });
-  write("kafka_log_log_retentionsizein_percent", "Size of a replica in percent of retention.bytes; 0 without a limit.",
-        [](const auto& one) {
-          return one.retention_bytes > 0 ? 100 * static_cast<std::int64_t>(one.size_bytes) / one.retention_bytes : 0;
-        });
 }
 
 void write_replicas(const Scrape& scrape) {
@@ -269,6 +222,63 @@ void write_sessions(const Scrape& scrape) {
 
 }  // namespace
 
+void write_topic_traffic(Exposition& out, const TopicTraffic& topics, const TopicMetrics* total) {
+  using enum TopicEvent;
+  const auto by_topic = [&](std::string_view middle, std::string_view help, TopicEvent event) {
+    auto& family = out.counter(topic_metric_name(middle), help);
+    if (total != nullptr) family.add({}, (*total)[event]);
+    for (const auto& [topic, counts] : topics) {
+      if ((*counts)[event] > 0) family.add({{"topic", topic}}, (*counts)[event]);
+    }
+  };
+  by_topic("bytesin", "Bytes appended as the leader.", bytes_in);
+  by_topic("bytesout", "Bytes of records sent to consumers.", bytes_out);
+  by_topic("bytesrejected", "Bytes of batches above max.message.bytes.", bytes_rejected);
+  by_topic("messagesin", "Records appended as the leader.", messages_in);
+  by_topic("totalproducerequests", "Attempts to append to a partition.", produces);
+  by_topic("failedproducerequests", "Attempts to append that failed unexpectedly.", failed_produces);
+  by_topic("totalfetchrequests", "Reads of a partition.", fetches);
+  by_topic("failedfetchrequests", "Reads that failed unexpectedly.", failed_fetches);
+  by_topic("totalsharefetchrequests", "Partitions in requests of share groups for records.", share_fetches);
+  by_topic("failedsharefetchrequests", "Partitions that failed in requests of share groups for records.",
+           failed_share_fetches);
+  by_topic("totalshareacknowledgementrequests", "Partitions in acknowledgements of share groups.", acknowledgements);
+  by_topic("failedshareacknowledgementrequests", "Partitions whose acknowledgements were refused.",
+           failed_acknowledgements);
+}
+
+void write_partition_metrics(Exposition& out, const Partitions& partitions) {
+  std::vector<Labels> labels;
+  labels.reserve(partitions.size());
+  for (const PartitionSample& one : partitions)
+    labels.push_back({{"topic", one.topic}, {"partition", fmt::to_string(one.partition.value)}});
+  const auto write = [&](std::string_view name, std::string_view help,
+                         const std::function<double(const PartitionSample&)>& value) {
+    auto& family = out.gauge(name, help);
+    for (std::size_t i = 0; i < partitions.size(); ++i) family.add(labels[i], value(partitions[i]));
+  };
+  write("kafka_cluster_partition_underreplicated", "1 on the leader if a replica is not in sync.", is_under_replicated);
+  write("kafka_cluster_partition_underminisr", "1 on the leader if fewer than min.insync.replicas are in sync.",
+        is_under_min_isr);
+  write("kafka_cluster_partition_atminisr", "1 on the leader if just min.insync.replicas are in sync.", is_at_min_isr);
+  write("kafka_cluster_partition_insyncreplicascount", "Replicas in sync; 0 on followers.",
+        [](const auto& one) { return one.is_leader ? one.in_sync : 0; });
+  write("kafka_cluster_partition_replicascount", "Replicas; 0 on followers.",
+        [](const auto& one) { return one.is_leader ? one.replicas : 0; });
+  write("kafka_cluster_partition_laststableoffsetlag", "Records that open transactions hold back.",
+        [](const auto& one) { return one.high_watermark - one.last_stable; });
+  write("kafka_log_log_logstartoffset", "The first offset of a replica.",
+        [](const auto& one) { return one.log_start.value; });
+  write("kafka_log_log_logendoffset", "The next offset of a replica.",
+        [](const auto& one) { return one.log_end.value; });
+  write("kafka_log_log_numlogsegments", "Segments of a replica.", [](const auto& one) { return one.segments; });
+  write("kafka_log_log_size", "Bytes of a replica.", [](const auto& one) { return one.size_bytes; });
+  write("kafka_log_log_retentionsizein_percent", "Size of a replica in percent of retention.bytes; 0 without a limit.",
+        [](const auto& one) {
+          return one.retention_bytes > 0 ? 100 * static_cast<std::int64_t>(one.size_bytes) / one.retention_bytes : 0;
+        });
+}
+
 bool needs_broker_sample(const Exposition& out) {
   constexpr std::string_view kPrefixes[] = {"kafka_cluster_", "kafka_log_", "kafka_topic_", "kafka_server_replica",
                                             "kafka_server_sharesession"};
@@ -277,7 +287,7 @@ bool needs_broker_sample(const Exposition& out) {
 
 void write_broker_metrics(const Scrape& scrape) {
   write_topics(scrape);
-  write_partitions(scrape.out, scrape.sample.broker->partitions);
+  write_partition_metrics(scrape.out, scrape.sample.broker->partitions);
   write_replicas(scrape);
   write_followers(scrape);
   write_moves(scrape);

@@ -4,6 +4,7 @@
 #include <set>
 #include <unordered_set>
 
+#include "server/admin/metrics/tenant_view.h"
 #include "server/broker/services/broker_services.h"
 #include "server/broker/share/share_partitions.h"
 #include "server/broker/share/share_services.h"
@@ -57,14 +58,32 @@ PartitionSample sample_of(const Partition& partition, NodeId self, std::int64_t 
           .producers = log.producers().producers().size()};
 }
 
+std::int64_t late_transactions_before_ms(const Services& services) {
+  return services.clock.wall_ms() - (services.config.transaction_max_timeout_ms + kLateTransactionPadding).count();
+}
+
 Task<void> sample_partitions(const Services& services, std::size_t shard, std::vector<PartitionSample>& samples) {
-  const auto late_after = services.config.transaction_max_timeout_ms + kLateTransactionPadding;
-  const std::int64_t late_before_ms = services.clock.wall_ms() - late_after.count();
+  const std::int64_t late_before_ms = late_transactions_before_ms(services);
   const auto partitions = services.get<BrokerServices>().replicas.on(shard).all();
   TurnBudget budget;
   for (const auto& partition : partitions) {
     if (budget.is_spent(1)) co_await budget.next();
     if (!partition->is_stopped()) samples.push_back(sample_of(*partition, services.config.node_id, late_before_ms));
+  }
+}
+
+Task<void> sample_partitions_of(const Services& services, std::size_t shard,
+                                const std::vector<const TopicImage*>& topics, std::vector<PartitionSample>& samples) {
+  const std::int64_t late_before_ms = late_transactions_before_ms(services);
+  const ShardReplicas& replicas = services.get<BrokerServices>().replicas.on(shard);
+  TurnBudget budget;
+  for (const TopicImage* const topic : topics) {
+    for (const auto& entry : topic->partitions) {
+      if (budget.is_spent(1)) co_await budget.next();
+      const auto partition = replicas.get({topic->id, entry.first});
+      if (partition && !(*partition)->is_stopped())
+        samples.push_back(sample_of(**partition, services.config.node_id, late_before_ms));
+    }
   }
 }
 
@@ -114,17 +133,49 @@ std::size_t members_of(const GroupMachine& machine, const std::string& group_id)
   return group == nullptr ? 0 : group->members().size();
 }
 
-void add_groups(const GroupMachine& machine, std::map<std::string, GroupSample>& groups) {
-  for (const GroupListing& listed : machine.list()) {
-    if (listed.type != GroupType::share) groups[listed.group_id].members = members_of(machine, listed.group_id);
+// Copies the groups of one partition of the coordinator after another.
+class GroupSampler {
+ public:
+  GroupSampler(BrokerSample& sample, const TenantView* view) : sample_(sample), view_(view) {}
+
+  void add(const GroupMachine& machine) {
+    if (sample_.lacks_groups) return;
+    const std::string_view prefix = view_ == nullptr ? std::string_view() : std::string_view(view_->tenant.prefix());
+    for (const GroupListing& listed : machine.list()) {
+      if (listed.type != GroupType::share && shows_group(listed.group_id) && has_room(1, listed.group_id.size()))
+        sample_.groups[listed.group_id].members = members_of(machine, listed.group_id);
+    }
+    const OffsetTable::Groups& groups = machine.offsets().stable().groups();
+    for (auto at = groups.lower_bound(prefix); at != groups.end() && at->first.starts_with(prefix); ++at) {
+      if (shows_group(at->first)) add_offsets(at->first, at->second);
+    }
   }
-  for (const auto& [group_id, topics] : machine.offsets().stable().groups()) {
-    GroupSample& group = groups[group_id];
+
+ private:
+  bool shows_group(std::string_view id) const {
+    return view_ == nullptr || (!sample_.lacks_groups && view_->shows_group(id));
+  }
+
+  bool has_room(std::size_t series, std::size_t label_bytes) {
+    constexpr std::size_t kLineBytes = 64;
+    bytes_ += series * (kLineBytes + label_bytes);
+    sample_.lacks_groups = view_ != nullptr && bytes_ > TenantView::kGroupBytesMax;
+    return !sample_.lacks_groups;
+  }
+
+  void add_offsets(const std::string& group_id, const OffsetTable::Topics& topics) {
+    GroupSample& group = sample_.groups[group_id];
     for (const auto& [topic, partitions] : topics) {
+      if (view_ != nullptr && !view_->shows_topic(topic)) continue;
+      if (!has_room(partitions.size(), group_id.size() + topic.size())) return;
       for (const auto& [partition, committed] : partitions) group.offsets[{topic, partition}] = committed.offset;
     }
   }
-}
+
+  BrokerSample& sample_;
+  const TenantView* const view_;  // Null for the operator.
+  std::size_t bytes_ = 0;
+};
 
 // Takes the high watermarks that this broker knows.  Returns the other partitions by their leader.
 std::map<NodeId, std::set<TopicAndPartition>> find_unknown_ends(const MetadataImage& image, BrokerSample& sample) {
@@ -188,14 +239,26 @@ Task<BrokerSample> sample_broker(const MetricSources& sources, MetadataImagePtr 
   co_return sample;
 }
 
-Task<void> sample_groups(const MetricSources& sources, MetadataImagePtr image, BrokerSample& sample) {
+Task<void> sample_topics(const Services& services, const MetadataImage& image,
+                         const std::vector<const TopicImage*>& topics, BrokerSample& sample) {
+  for (std::size_t shard = 0; shard < services.shards.size(); ++shard) {
+    const auto at_home = [&] { return sample_partitions_of(services, shard, topics, sample.partitions); };
+    co_await call(*services.shards[shard], at_home);
+  }
+  co_await add_min_isr(services, image, sample.partitions);
+}
+
+Task<void> sample_groups(const MetricSources& sources, MetadataImagePtr image, BrokerSample& sample,
+                         const TenantView* view) {
   const Services& services = sources.services;
-  const std::function<void(const GroupMachine&)> add = [&sample](const GroupMachine& machine) {
-    add_groups(machine, sample.groups);
+  GroupSampler sampler(sample, view);
+  const std::function<void(const GroupMachine&)> add = [&sampler](const GroupMachine& machine) {
+    sampler.add(machine);
   };
   co_await services.get<BrokerServices>().groups.for_each(add);
-  const auto find = [&] { return find_unknown_ends(*image, sample); };
-  const auto unknown = co_await services.request_pool.run(find);
+  std::map<NodeId, std::set<TopicAndPartition>> unknown;
+  const auto find = [&] { unknown = find_unknown_ends(*image, sample); };
+  co_await services.request_pool.run_paid(find);
 
   const NodeDialer::Settings settings{"muir-metrics", kLeaderPatience, kLeaderPatience};
   NodeClients leaders(NodeDialer(*Shard::current(), &services.pool, sources.broker_security, settings));

@@ -5,13 +5,21 @@
 
 namespace muir::server {
 
+struct TenantView;
+
 // These functions run on the first shard, and visit the others.
 
 // Reads the log directories, the replicas and the sessions of a broker.
 Task<BrokerSample> sample_broker(const MetricSources& sources, MetadataImagePtr image);
 
+// Adds the replicas that this broker has of these topics.
+Task<void> sample_topics(const Services& services, const MetadataImage& image,
+                         const std::vector<const TopicImage*>& topics, BrokerSample& sample);
+
 // Adds the groups that this broker coordinates, and the ends of their partitions.  Asks the leaders of the partitions
 // that have no replica in sync here, and leaves out those that do not respond within a few seconds.
-Task<void> sample_groups(const MetricSources& sources, MetadataImagePtr image, BrokerSample& sample);
+// With a `view` it adds only what that shows.
+Task<void> sample_groups(const MetricSources& sources, MetadataImagePtr image, BrokerSample& sample,
+                         const TenantView* view = nullptr);
 
 }  // namespace muir::server

@@ -74,12 +74,15 @@ void write_groups(Exposition& out, const BrokerSample& broker) {
 
 }  // namespace
 
+void write_offset_metrics(Exposition& out, const BrokerSample& broker) {
+  write_offsets(out, broker);
+  write_groups(out, broker);
+}
+
 void write_lag_metrics(const Scrape& scrape) {
   const Sample& sample = scrape.sample;
   if (sample.is_controller) write_cluster(scrape.out, *sample.image, sample.quorum.is_active_controller);
-  if (!sample.broker) return;
-  write_offsets(scrape.out, *sample.broker);
-  write_groups(scrape.out, *sample.broker);
+  if (sample.broker) write_offset_metrics(scrape.out, *sample.broker);
 }
 
 }  // namespace muir::server

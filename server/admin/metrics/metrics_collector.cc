@@ -5,6 +5,8 @@
 #include <utility>
 
 #include "server/admin/metrics/broker_sample.h"
+#include "server/admin/metrics/tenant_metrics.h"
+#include "server/admin/metrics/tenant_scrape.h"
 #include "server/admin/metrics/writers.h"
 #include "server/broker/services/broker_services.h"
 #include "server/kraft/channel/node_services.h"
@@ -79,6 +81,7 @@ void MetricsCollector::attach() {
 }
 
 void MetricsCollector::set_readable(bool is_readable) {
+  tenant_scrapes_.set_open(is_readable);
   const std::lock_guard lock(scraping_);
   is_readable_ = is_readable;
 }
@@ -200,6 +203,25 @@ void MetricsCollector::write(Exposition& out) {
   if (sample.is_controller) write_controller_metrics(scrape);
   if (sample.broker) write_broker_metrics(scrape);
   if (sample.image) write_lag_metrics(scrape);
+  write_tenants(out, sample.image.get());
+}
+
+void MetricsCollector::write_tenants(Exposition& out, const MetadataImage* cluster) const {
+  const Services& services = sources_.services;
+  // A broker without listeners for tenants can have replicas of their topics.
+  if (services.has<BrokerServices>() && services.get<BrokerServices>().key_statuses)
+    write_encryption_metrics(out, *services.get<BrokerServices>().key_statuses);
+  if (services.tenants == nullptr || !out.wants("muir_tenant_")) return;
+  std::vector<TenantSample> tenants;
+  sources_.run_on(*shards_.front(), [&] { return sample_tenants(services, tenants); });
+  write_tenant_metrics(out, tenants, cluster, MetricsReader::the_operator);
+}
+
+TenantScrape MetricsCollector::write_for_tenant(Exposition& out, const Tenant& tenant, const auth::Subject& user) {
+  const TenantScrape outcome = tenant_scrapes_.begin(tenant.name(), sources_.services.clock.now());
+  if (outcome == TenantScrape::written)
+    tenant_scrapes_.end(tenant.name(), scrape_for_tenant(sources_, {tenant, user}, out));
+  return outcome;
 }
 
 }  // namespace muir::server

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "server/admin/metrics/metric_sources.h"
+#include "server/admin/metrics/scrape_gate.h"
 #include "server/metadata/metadata_subscriber.h"
 #include "server/runtime/metrics/exposition.h"
 #include "server/runtime/metrics/recent_values.h"
@@ -14,6 +15,7 @@
 
 namespace muir::server {
 
+class Tenant;
 struct Sample;
 struct ShardSample;
 
@@ -34,6 +36,10 @@ class MetricsCollector final : public MetadataSubscriber {
   // but those of the shards.
   void write(Exposition& out);
 
+  // Writes what the ACLs of a tenant let one of its users see, and nothing else.  Blocks like write(), but never waits
+  // for another scrape.
+  TenantScrape write_for_tenant(Exposition& out, const Tenant& tenant, const auth::Subject& user);
+
   // Counts elections, and forgets deleted topics.
   Task<void> apply(MetadataImagePtr image, const MetadataChanges& changes) override;
 
@@ -41,6 +47,7 @@ class MetricsCollector final : public MetadataSubscriber {
   MetadataImagePtr image() const;
 
  private:
+  void write_tenants(Exposition& out, const MetadataImage* cluster) const;
   Task<void> take(Sample& sample, bool wants_broker, bool wants_groups);
   Task<void> sample_shard(std::size_t index, ShardSample& sample);
   Task<void> sample_quorum(Sample& sample);
@@ -59,6 +66,8 @@ class MetricsCollector final : public MetadataSubscriber {
   std::mutex scraping_;
   bool is_readable_ = false;
   RecentValues recent_;
+
+  ScrapeGate tenant_scrapes_;
 };
 
 }  // namespace muir::server

@@ -71,6 +71,7 @@ struct BrokerSample {
   std::size_t share_session_partitions = 0;
   std::map<std::string, GroupSample> groups;                  // That this broker coordinates.
   std::map<TopicAndPartition, std::int64_t> high_watermarks;  // Lacks those whose leader did not respond.
+  bool lacks_groups = false;                                  // A tenant's scrape has reached its limit.
 };
 
 struct QuorumSample {

@@ -3,6 +3,8 @@
 #include <chrono>
 #include <string>
 #include <string_view>
+#include <utility>
+#include <vector>
 
 #include "server/admin/metrics/sample.h"
 #include "server/config/broker_config.h"
@@ -68,5 +70,11 @@ void write_metadata_metrics(const Scrape& scrape);
 void write_controller_metrics(const Scrape& scrape);
 void write_broker_metrics(const Scrape& scrape);
 void write_lag_metrics(const Scrape& scrape);
+
+// The parts of the last two that tenants get too.  They write nothing but what they are given.  `total` may be null.
+using TopicTraffic = std::vector<std::pair<std::string_view, const TopicMetrics*>>;
+void write_topic_traffic(Exposition& out, const TopicTraffic& topics, const TopicMetrics* total);
+void write_partition_metrics(Exposition& out, const std::vector<PartitionSample>& partitions);
+void write_offset_metrics(Exposition& out, const BrokerSample& broker);
 
 }  // namespace muir::server
