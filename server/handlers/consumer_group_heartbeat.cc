@@ -1,10 +1,13 @@
 #include "server/broker/services/broker_services.h"
 #include "server/coordinator/consumer_group/heartbeats.h"
 #include "server/coordinator/consumer_group/topic_regex.h"
+#include "server/coordinator/host/coordinator_error.h"
 #include "server/coordinator/host/group_coordinator.h"
 #include "server/metadata/metadata_cache.h"
 #include "server/request/serve.h"
 #include "server/request/services.h"
+#include "server/tenancy/tenant/owned_topics.h"
+#include "server/tenancy/tenant/tenant.h"
 #include "wire/schema/consumer_group_heartbeat_request.h"
 #include "wire/schema/consumer_group_heartbeat_response.h"
 
@@ -38,9 +41,12 @@ Task<bool> may_describe(RequestContext& ctx, const std::vector<std::string_view>
 Task<void> resolve(RequestContext& ctx, std::string_view group_id, consumer::RegexLookup lookup) {
   const consumer::TopicRegex regex(lookup.regex);
   consumer::TopicNames topics;
-  for (const auto& entry : lookup.image->topics.ids_by_name()) {
+  const Tenant* const tenant = ctx.session().tenant;
+  const std::string prefix = tenant != nullptr ? tenant->prefix() : "";
+  const std::vector<const TopicImage*> candidates = topics_with_prefix(*lookup.image, prefix);
+  for (const TopicImage* const candidate : candidates) {
     if (ctx.budget.is_spent(regex.cost())) co_await ctx.budget.next();
-    const StoredTopicView topic = entry.first.view();
+    const StoredTopicView topic = candidate->name.view();
     if (ctx.owns(topic) && regex.matches(topic.name) && ctx.may_see_topic(auth::Operation::DESCRIBE, topic)) {
       topics.emplace_back(topic.name);
     }
@@ -85,7 +91,7 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
   };
   auto beat = co_await ctx.services().get<BrokerServices>().groups.execute(image, group.id, decide);
   if (beat.value.lookup) co_await resolve(ctx, group.id, *beat.value.lookup);
-  if (beat.error != ErrorCode::NONE) co_return refuse(beat.error);
+  if (beat.error != ErrorCode::NONE) co_return refuse(ctx, explain_coordinator_error(beat.error));
   co_return to_response(ctx, std::move(beat.value));
 }
 

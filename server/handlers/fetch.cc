@@ -92,6 +92,7 @@ FetchSessionRequest session_of(RequestContext& ctx, const Request& request) {
       claims_to_follow(ctx, request) &&
       (request.session_epoch != kInitialFetchEpoch || ctx.may_see(auth::Operation::CLUSTER_ACTION, auth::kCluster));
   if (tenant != nullptr) session.tenant = tenant->name();
+  session.payer = tenant;
   for (const auto& topic : request.topics) {
     for (const auto& request_partition : topic.partitions) {
       FetchPartition& partition = session.partitions.emplace_back();

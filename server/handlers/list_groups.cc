@@ -5,6 +5,7 @@
 #include "server/coordinator/host/group_coordinator.h"
 #include "server/request/serve.h"
 #include "server/request/services.h"
+#include "server/tenancy/tenant/tenant.h"
 #include "wire/schema/list_groups_request.h"
 #include "wire/schema/list_groups_response.h"
 
@@ -36,8 +37,10 @@ bool passes_state(const std::vector<std::string_view>& filter, std::string_view 
 Task<Response> handle(RequestContext& ctx, const wire::ListGroupsRequest& request) {
   const auto listings = std::make_shared<std::vector<GroupListing>>();
   ctx.keep_alive(listings);
-  const auto collect = [&listings](const GroupMachine& machine) {
-    for (GroupListing& listing : machine.list()) listings->push_back(std::move(listing));
+  const Tenant* const tenant = ctx.session().tenant;
+  const std::string prefix = tenant != nullptr ? tenant->prefix() : "";
+  const auto collect = [&listings, &prefix](const GroupMachine& machine) {
+    for (GroupListing& listing : machine.list(prefix)) listings->push_back(std::move(listing));
   };
   const bool all_loaded = co_await ctx.services().get<BrokerServices>().groups.for_each(collect);
   Response response;

@@ -4,8 +4,11 @@
 
 #include "server/broker/services/broker_services.h"
 #include "server/coordinator/host/transaction_coordinator.h"
+#include "server/coordinator/machine/with_prefix.h"
+#include "server/request/large_request.h"
 #include "server/request/serve.h"
 #include "server/request/services.h"
+#include "server/tenancy/tenant/tenant.h"
 #include "wire/schema/list_transactions_request.h"
 #include "wire/schema/list_transactions_response.h"
 
@@ -65,10 +68,12 @@ bool keep_matching(std::string_view pattern, std::vector<Listing>& listings) {
 
 Task<ErrorCode> list(RequestContext& ctx, const Request& request, const Filter& filter,
                      std::vector<Listing>& listings) {
+  const Tenant* const tenant = ctx.session().tenant;
+  const std::string prefix = tenant != nullptr ? tenant->prefix() : "";
   const auto collect = [&](const TransactionMachine& machine) {
-    for (const auto& [id, entry] : machine.entries()) {
+    for_each_with_prefix(machine.entries(), prefix, [&](const std::string& id, const TransactionMachine::Entry& entry) {
       if (filter.accepts(entry.metadata)) listings.push_back({id, entry.metadata.producer.id, entry.metadata.state});
-    }
+    });
   };
   const bool all_loaded = co_await ctx.services().get<BrokerServices>().transactions.for_each(collect);
   if (!all_loaded) co_return ErrorCode::COORDINATOR_LOAD_IN_PROGRESS;
@@ -76,7 +81,7 @@ Task<ErrorCode> list(RequestContext& ctx, const Request& request, const Filter& 
   if (pattern.empty()) co_return ErrorCode::NONE;
   bool is_valid = false;
   const auto match = [&] { is_valid = keep_matching(pattern, listings); };
-  co_await ctx.services().request_pool.run_paid(match);
+  co_await run_for_client(ctx, match);
   co_return is_valid ? ErrorCode::NONE : ErrorCode::INVALID_REGULAR_EXPRESSION;
 }
 

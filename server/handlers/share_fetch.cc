@@ -70,6 +70,7 @@ ShareFetchQuery query_of(RequestContext& ctx, const Request& request) {
       std::min<std::int64_t>({request.max_bytes, ctx.services().config.fetch_max_bytes, fetch_bytes_max(ctx)});
   query.min_bytes = std::min<std::int64_t>(request.min_bytes, query.max_bytes);
   query.deadline = ctx.services().clock.now() + std::chrono::milliseconds(request.max_wait_ms);
+  query.payer = ctx.session().tenant;
   return query;
 }
 

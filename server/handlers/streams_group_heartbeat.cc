@@ -5,6 +5,7 @@
 
 #include "server/broker/services/broker_services.h"
 #include "server/config/config_text.h"
+#include "server/coordinator/host/coordinator_error.h"
 #include "server/coordinator/host/group_coordinator.h"
 #include "server/coordinator/streams_group/request_checks.h"
 #include "server/coordinator/streams_group/streams_groups.h"
@@ -167,7 +168,7 @@ Task<Response> serve_streams_heartbeat(RequestContext& ctx, const Request& reque
   };
   const MetadataImagePtr image = ctx.services().metadata.image();
   const auto outcome = co_await ctx.services().get<BrokerServices>().groups.execute(image, request.group_id, decide);
-  if (outcome.error != ErrorCode::NONE) co_return refuse(ctx, ApiError(outcome.error));
+  if (outcome.error != ErrorCode::NONE) co_return refuse(ctx, explain_coordinator_error(outcome.error));
   ctx.keep_alive(outcome.value);
   streams::HeartbeatReply& reply = *outcome.value;
   if (reply.incomplete != nullptr) {

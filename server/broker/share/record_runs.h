@@ -60,6 +60,7 @@ class RecordRuns {
   };
 
   bool empty() const { return runs_.empty(); }
+  std::size_t size() const { return runs_.size(); }
   const RecordRun& front() const { return runs_.begin()->second; }
   const RecordRun& back() const { return runs_.rbegin()->second; }
   Map::iterator begin() { return runs_.begin(); }

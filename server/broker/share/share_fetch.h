@@ -15,6 +15,8 @@
 // The requests of ShareFetch and ShareAcknowledge to the share partitions, and their results.
 namespace muir::server {
 
+class Tenant;
+
 struct ShareFetchQuery {
   std::string_view group_id;
   AcquireRequest acquire;  // records_max is for all partitions together.
@@ -22,6 +24,7 @@ struct ShareFetchQuery {
   std::int64_t min_bytes = 1;
   std::int64_t max_bytes = 0;
   Instant deadline{};
+  const Tenant* payer = nullptr;  // The client's tenant.  The share partitions count for its state.
 };
 
 // One partition of a share fetch.

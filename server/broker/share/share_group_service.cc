@@ -5,6 +5,7 @@
 
 #include "server/coordinator/host/broker_calls.h"
 #include "server/coordinator/host/concurrently.h"
+#include "server/coordinator/host/coordinator_error.h"
 #include "server/coordinator/host/group_coordinator.h"
 #include "server/coordinator/host/share_calls.h"
 #include "server/coordinator/host/share_state_client.h"
@@ -29,7 +30,7 @@ template <class Value>
 Value value_or_error(CoordinatorOutcome<Value> outcome) {
   if (outcome.error == ErrorCode::NONE) return std::move(outcome.value);
   Value failed;
-  failed.error.code = outcome.error;
+  failed.error = explain_coordinator_error(outcome.error);
   return failed;
 }
 

@@ -8,6 +8,7 @@
 #include "server/runtime/log.h"
 #include "server/runtime/log_rate_limiter.h"
 #include "server/runtime/metrics/shard_metrics.h"
+#include "server/tenancy/tenant/tenant.h"
 
 namespace muir::server {
 namespace {
@@ -54,6 +55,11 @@ Task<Result<Offset>> find_start(Partition& partition, std::int64_t timestamp) {
       co_await partition.reader().offset_for(timestamp, FetchIsolation::high_watermark, std::nullopt, true);
   if (!found) co_return found.error();
   co_return *found ? (*found)->offset : partition.state().high_watermark();
+}
+
+bool is_out_of_room(const Tenant* tenant) {
+  return tenant != nullptr &&
+         !has_room_for_state(*tenant->usage(), state_bytes_max(tenant->settings().limits), 0, StateUse::growth);
 }
 
 void complete_all(const std::vector<Completion<AcknowledgeResult>*>& waiting, const AcknowledgeResult& result) {
@@ -151,6 +157,7 @@ Task<void> SharePartition::fetch(Partition& partition, ShareFetchRound& round, S
   waiting_.add(round.shard, round.wait);
   if (!records_) co_return;
   rules_ = query.settings.rules;
+  if (is_out_of_room(query.payer)) rules_.record_locks_max = 1;  // Records in flight are state too.
   auto wanted = records_->next_read(round.records_left, rules_);
   if (const Offset log_start = partition.log().log_start_offset(); wanted && wanted->first < log_start) {
     if (!records_->skip_to(log_start)) co_return;
@@ -227,8 +234,14 @@ void SharePartition::partition_moved() {
 }
 
 // Starts everything that a change of the records may require.
+std::size_t SharePartition::memory_bytes() const {
+  const std::size_t runs = records_ ? records_->runs().size() : 0;
+  return 2 * (sizeof(SharePartition) + key_.group_id.size() + runs * sizeof(RecordRun));
+}
+
 void SharePartition::changed() {
   if (is_closed_) return;
+  charge_.set(memory_bytes());
   if (const auto deadline = records_->next_lock_deadline()) {
     Shard::current()->timers().arm(*this, *deadline);
   } else {

@@ -10,6 +10,7 @@
 #include "server/broker/share/share_fetch.h"
 #include "server/broker/share/waiting_fetches.h"
 #include "server/replica/partitions/partition.h"
+#include "server/tenancy/tenant/state_budget.h"
 
 namespace muir::server {
 
@@ -53,6 +54,9 @@ class SharePartition final : public std::enable_shared_from_this<SharePartition>
   SharePartition(std::string group_id, const std::shared_ptr<Partition>& partition, SharePartitionHost& host,
                  Owner& owner);
 
+  // Counts this object in the state of `payer`, which may be null.  Returns false if that has no room.
+  bool try_charge(const Tenant* payer) { return charge_.try_set(payer, memory_bytes(), StateUse::growth); }
+
   // Begins to load the state.  Called once, when the owner contains this object.
   void start(const ShareFetchRound& first_round);
 
@@ -81,6 +85,7 @@ class SharePartition final : public std::enable_shared_from_this<SharePartition>
   Task<wire::ErrorCode> restore(Partition& partition);
   Task<wire::ErrorCode> store_start(Offset start);
   void take(const BatchesRead& read, ShareFetchRound& round, ShareFetchItem& item);
+  std::size_t memory_bytes() const;
   void changed();
   void wake_if_readable();
   Task<void> write_changes(std::shared_ptr<SharePartition> self);
@@ -96,6 +101,7 @@ class SharePartition final : public std::enable_shared_from_this<SharePartition>
   std::optional<InFlightRecords> records_;  // Absent until the state is loaded.
   std::int32_t state_epoch_ = 0;
   wire::ErrorCode load_error_ = wire::ErrorCode::NONE;  // For the next fetch.
+  StateCharge charge_;
   BatchReader reader_;
   WaitingFetches waiting_;
   std::vector<Completion<AcknowledgeResult>*> awaiting_write_;  // At most one for each connection.

@@ -41,9 +41,11 @@ class SharePartitions::OnShard final : public SharePartition::Owner {
         item->error = to_wire(partition.error());
       } else if (is_stopped_ || (*partition)->is_stopped() || !(*partition)->state().is_leader()) {
         item->error = ErrorCode::NOT_LEADER_OR_FOLLOWER;
-      } else {
-        const auto share = find_or_start(round, *partition);
+      } else if (const auto share = find_or_start(round, *partition)) {
         co_await share->fetch(**partition, round, *item);
+      } else {
+        item->error = ErrorCode::POLICY_VIOLATION;
+        item->has_failed_to_load = true;
       }
     }
   }
@@ -99,6 +101,7 @@ class SharePartitions::OnShard final : public SharePartition::Owner {
     return found == group->second.end() ? nullptr : found->second;
   }
 
+  // Returns null if the tenant has no room for another one.
   std::shared_ptr<SharePartition> find_or_start(const ShareFetchRound& round,
                                                 const std::shared_ptr<Partition>& partition) {
     auto share = find(round.query.group_id, partition->id().key);
@@ -106,6 +109,7 @@ class SharePartitions::OnShard final : public SharePartition::Owner {
     if (share != nullptr) share->close();
     const std::string group_id(round.query.group_id);
     share = std::make_shared<SharePartition>(group_id, partition, host_, *this);
+    if (!share->try_charge(round.query.payer)) return nullptr;
     groups_[group_id][partition->id().key] = share;
     share->start(round);
     return share;

@@ -50,6 +50,13 @@ ShareSessions::Outcome ShareSessions::begin_fetch(const ShareSessionRequest& req
     outcome.error = ErrorCode::INVALID_REQUEST;
     return outcome;
   }
+  const std::size_t bytes = 2 * (sizeof(Session) + request.group_id.size() + request.member_id.size() +
+                                 session.partitions.size() * sizeof(SessionPartition));
+  if (!session.charge.try_set(request.payer, bytes, StateUse::growth)) {
+    end(found, outcome.cleanup);
+    outcome.error = ErrorCode::SHARE_SESSION_LIMIT_REACHED;
+    return outcome;
+  }
   outcome.partitions = session.partitions;
   const auto first =
       static_cast<std::ptrdiff_t>(session.fetches++ % std::max<std::size_t>(session.partitions.size(), 1));

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "server/replica/partitions/topic_id_partition.h"
+#include "server/tenancy/tenant/state_budget.h"
 #include "wire/codec/error_code.h"
 
 namespace muir::server {
@@ -31,7 +32,8 @@ struct ShareSessionRequest {
   std::string_view member_id;
   std::int32_t epoch = kInitialShareEpoch;
   std::uint64_t connection_id = 0;
-  std::string_view tenant;  // Empty for a client without one.
+  std::string_view tenant;        // Empty for a client without one.
+  const Tenant* payer = nullptr;  // The same tenant.  The session counts for its state.
 };
 
 // The work for the share partitions after sessions have ended.
@@ -50,6 +52,7 @@ struct SessionCleanup {
 // A session ends with its final request or with the connection that has opened it.
 //
 // When all slots are taken, no session is opened, unless another tenant has at least two sessions more: it loses one.
+// A session also ends if its tenant has no room for its partitions.
 // Owner: SharePartitions.  Any shard may call it, because a member may use several connections.
 class ShareSessions {
  public:
@@ -93,6 +96,7 @@ class ShareSessions {
     std::uint64_t connection_id = 0;
     std::string tenant;
     std::size_t fetches = 0;
+    StateCharge charge;
     std::vector<SessionPartition> partitions;
   };
   using Sessions = std::map<std::pair<std::string, std::string>, Session>;  // By group and member.

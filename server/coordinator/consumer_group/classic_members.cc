@@ -45,6 +45,11 @@ class Join {
     }
     auto subscription = parse_subscription(*command_.protocols.front().metadata, *context_.image);
     if (!subscription) return {.error = ErrorCode::INCONSISTENT_GROUP_PROTOCOL};
+    // A downgrade is admitted at any limit, so the metadata that comes with it is checked here.
+    const std::size_t metadata_bytes =
+        replaces_last_new_member() ? bytes_of_protocols(kProtocolType, command_.protocols) : 0;
+    if (!effects_.reserve(groups_.timers().growth_by_session(group_.id(), member_id_) + metadata_bytes))
+      return {.error = ErrorCode::POLICY_VIOLATION};
     return {.generation_id = update(*subscription),
             .protocol_type = std::string(kProtocolType),
             .protocol_name = command_.protocols.front().name,

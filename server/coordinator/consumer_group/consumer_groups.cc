@@ -5,6 +5,7 @@
 #include "server/coordinator/consumer_group/consumer_record.h"
 #include "server/coordinator/consumer_group/member_update.h"
 #include "server/coordinator/consumer_group/migration.h"
+#include "server/coordinator/machine/with_prefix.h"
 #include "wire/codec/java_string.h"
 
 namespace muir::server::consumer {
@@ -114,6 +115,7 @@ bool ConsumerGroups::try_downgrade(const Context& context, const ConsumerGroup& 
   records.push_back(classic.to_record(classic.assignments()));
   if (batch_bytes_of(records) > kDowngradeBytesMax) return false;
   effects.records = std::move(records);
+  effects.only_converts = true;
   effects.if_accepted.emplace_back([this, next = Downgrade{std::move(classic), needs_rebalance}](Effects&) mutable {
     downgrade_ = std::move(next);
   });
@@ -256,6 +258,7 @@ void ConsumerGroups::unloaded(Effects& effects) {
 
 void ConsumerGroups::tick(Moment now, Effects& effects) {
   const auto due = timers_.take_due(now.instant);
+  if (due) effects.expired_group = due->group;
   const ConsumerGroup* group = due ? find(due->group) : nullptr;
   const ConsumerGroup::Entry* member = group != nullptr ? group->find(due->member) : nullptr;
   if (member == nullptr) return;
@@ -297,8 +300,10 @@ bool ConsumerGroups::is_subscribed_to(std::string_view group_id, std::string_vie
   return find(group_id)->topics().contains(topic);
 }
 
-void ConsumerGroups::list(std::vector<GroupListing>& listings) const {
-  for (const auto& [id, group] : groups_) listings.push_back({id, std::string(kProtocolType), group.state(), kType});
+void ConsumerGroups::list(std::string_view prefix, std::vector<GroupListing>& listings) const {
+  for_each_with_prefix(groups_, prefix, [&](const std::string& id, const ConsumerGroup& group) {
+    listings.push_back({id, std::string(kProtocolType), group.state(), kType});
+  });
 }
 
 }  // namespace muir::server::consumer

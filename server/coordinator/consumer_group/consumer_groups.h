@@ -64,13 +64,14 @@ class ConsumerGroups final : public GroupKind {
 
   // --- GroupKind
   bool has(std::string_view group_id) const override { return groups_.contains(group_id); }
-  void list(std::vector<GroupListing>& listings) const override;
+  void list(std::string_view prefix, std::vector<GroupListing>& listings) const override;
   bool reads(std::int16_t record_type) const override;
   bool replay(const ReplayedRecord& record, bool is_live) override;
   void loaded(Moment now, Effects& effects) override;
   void unloaded(Effects& effects) override;
   std::optional<Instant> next_deadline() const override { return timers_.next(); }
   void tick(Moment now, Effects& effects) override;
+  std::size_t unlogged_bytes(std::string_view group_id) const override { return timers_.bytes_of(group_id); }
   wire::ErrorCode validate_commit(const CommitCommand& command) const override;
   wire::ErrorCode validate_fetch(const OffsetFetchCommand& command) const override;
   wire::ErrorCode validate_offset_delete(std::string_view) const override { return wire::ErrorCode::NONE; }

@@ -48,6 +48,7 @@ class Heartbeat {
   }
 
   HeartbeatResult run() {
+    if (is_joining() && !effects_.reserve(groups_.timers().growth_by_session(request_.group_id, member_id_))) return {};
     const ConsumerGroup* group = groups_.find(request_.group_id);
     if (group == nullptr) return run_without_group();
     if (is_leaving()) return leave(*group);

@@ -25,6 +25,22 @@ std::string_view name_of(ClassicState state) {
   return "Unknown";
 }
 
+// A consumer's topics count in advance, because the next generation copies them into a set.
+std::size_t bytes_of_protocols(std::string_view protocol_type, const std::vector<MemberProtocol>& protocols) {
+  constexpr std::size_t kProtocolBytes = 192;
+  constexpr std::size_t kTopicBytes = 32;
+  std::size_t bytes = 0;
+  for (const MemberProtocol& protocol : protocols) {
+    bytes += kProtocolBytes + 2 * protocol.name.size() + protocol.metadata->size();
+    if (protocol_type == "consumer") bytes += kTopicBytes * count_subscribed_topics(*protocol.metadata);
+  }
+  return bytes;
+}
+
+std::size_t ClassicGroup::memory_bytes() const {
+  return 2 * sizeof(ClassicGroup) + 4 * group_id_.size() + member_bytes_ + subscribed_bytes_;
+}
+
 ClassicGroup ClassicGroup::restore(std::string group_id, Stored stored) {
   ClassicGroup group(std::move(group_id), 0);
   group.is_stored_ = true;
@@ -238,6 +254,8 @@ ClassicGroup::Assignments ClassicGroup::assignments() const {
 }
 
 void ClassicGroup::count_protocols(const ClassicMember& member, int by) {
+  const std::size_t bytes = bytes_of_identity(member) + bytes_of_protocols(member.protocol_type, member.protocols);
+  member_bytes_ = by > 0 ? member_bytes_ + bytes : member_bytes_ - bytes;
   for (const MemberProtocol& offered : member.protocols) {
     std::size_t& count = offered_[offered.name];
     count += static_cast<std::size_t>(by);
@@ -246,12 +264,15 @@ void ClassicGroup::count_protocols(const ClassicMember& member, int by) {
 }
 
 void ClassicGroup::compute_subscribed_topics() {
+  constexpr std::size_t kNodeBytes = 64;
   subscribed_topics_.reset();
+  subscribed_bytes_ = 0;
   if (!uses_consumer_protocol()) return;
   std::set<std::string, std::less<>> topics;
   for (const auto& [id, member] : members_) {
     if (!protocol_name_ || !add_subscribed_topics(*member.metadata(*protocol_name_), topics)) return;
   }
+  for (const std::string& topic : topics) subscribed_bytes_ += kNodeBytes + topic.size();
   subscribed_topics_ = std::move(topics);
 }
 

@@ -19,6 +19,14 @@ enum class ClassicState { empty, preparing_rebalance, completing_rebalance, stab
 // Returns the state as DescribeGroups spells it, for example `PreparingRebalance`.
 std::string_view name_of(ClassicState state);
 
+// These two return estimates of the memory of a member: its protocols, and the rest without its id and assignment.
+std::size_t bytes_of_protocols(std::string_view protocol_type, const std::vector<MemberProtocol>& protocols);
+template <class Member>
+std::size_t bytes_of_identity(const Member& member) {
+  const std::size_t instance_bytes = member.group_instance_id ? member.group_instance_id->size() : 0;
+  return 2 * (sizeof(ClassicMember) + instance_bytes + member.protocol_type.size()) + member.client_id.size();
+}
+
 // One group of the classic protocol: its members, their assignments, and the phase of its rebalance.
 //
 //   empty -> preparing_rebalance (members join) -> completing_rebalance (the leader assigns) -> stable -> preparing ...
@@ -120,6 +128,9 @@ class ClassicGroup {
     return subscribed_topics_ ? subscribed_topics_->contains(topic) : uses_consumer_protocol();
   }
 
+  // Returns an estimate of its memory, without the ids and assignments of its members.
+  std::size_t memory_bytes() const;
+
  private:
   void count_protocols(const ClassicMember& member, int by);
   void compute_subscribed_topics();
@@ -134,6 +145,8 @@ class ClassicGroup {
   std::map<std::string, std::string, std::less<>> static_members_;  // Instance id -> member id.
   std::set<std::string, std::less<>> pending_join_;  // Ids that were assigned but not used yet (KIP-394).
   std::size_t awaiting_join_ = 0;
+  std::size_t member_bytes_ = 0;
+  std::size_t subscribed_bytes_ = 0;
   bool is_stored_ = false;
   std::map<std::string, std::size_t, std::less<>> offered_;  // Strategy -> number of members that offer it.
   std::optional<std::set<std::string, std::less<>>> subscribed_topics_;

@@ -124,6 +124,7 @@ void ClassicGroups::adopt(ClassicGroup group, bool needs_rebalance, Moment now) 
 }
 
 void ClassicGroups::expire(const GroupTimers::Key& key, Moment now, Effects& effects) {
+  effects.expired_group = key.group;
   ClassicGroup* group = find(key.group);
   if (!group) return;
   switch (key.kind) {

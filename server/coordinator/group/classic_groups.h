@@ -93,6 +93,7 @@ class ClassicGroups {
 
  private:
   // classic_join.cc
+  std::size_t growth_by(const JoinCommand& command);
   bool accepts(const ClassicGroup& group, std::string_view member_id) const;
   void join_new_member(ClassicGroup& group, JoinCommand& command, JoinReply reply, Moment now, Effects& effects);
   void join_static_member(ClassicGroup& group, JoinCommand& command, JoinReply reply, std::string new_id, Moment now,

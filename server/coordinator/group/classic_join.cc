@@ -1,3 +1,5 @@
+#include <algorithm>
+
 #include "server/coordinator/group/classic_groups.h"
 #include "wire/codec/java_string.h"
 
@@ -23,6 +25,9 @@ void ClassicGroups::join(JoinCommand command, JoinReply reply, Moment now, Effec
   if (is_new_group && !is_unknown_member) {
     return effects.answer(reply, refusal(ErrorCode::UNKNOWN_MEMBER_ID, command.member_id));
   }
+  if (!effects.reserve(growth_by(command))) {
+    return effects.answer(reply, refusal(ErrorCode::POLICY_VIOLATION, command.member_id));
+  }
   ClassicGroup& group = get_or_create(command.group_id, now);
   if (!accepts(group, command.member_id)) {
     group.remove(command.member_id);
@@ -40,6 +45,23 @@ void ClassicGroups::join(JoinCommand command, JoinReply reply, Moment now, Effec
       if (made && !made->is_stored()) forget(group_id, *failure, then);
     };
   }
+}
+
+// Returns about how much memory the command adds if it succeeds.
+std::size_t ClassicGroups::growth_by(const JoinCommand& command) {
+  ClassicGroup* const group = find(command.group_id);
+  const auto& instance_id = command.group_instance_id;
+  const bool needs_id = command.member_id.empty();
+  const std::string* const replaced = group && needs_id && instance_id ? group->static_member(*instance_id) : nullptr;
+  const ClassicMember* const known = group ? group->find(replaced ? *replaced : command.member_id) : nullptr;
+  std::size_t bytes = bytes_of_protocols(command.protocol_type, command.protocols);
+  if (known) {
+    bytes -= std::min(bytes, bytes_of_protocols(known->protocol_type, known->protocols));
+  } else {
+    bytes += bytes_of_identity(command);
+  }
+  if (needs_id) bytes += GroupTimers::bytes_of_timer(command.group_id, instance_id ? *instance_id : command.client_id);
+  return bytes;
 }
 
 bool ClassicGroups::accepts(const ClassicGroup& group, std::string_view member_id) const {
@@ -90,7 +112,7 @@ void ClassicGroups::replace_static_member(ClassicGroup& group, JoinCommand& comm
   const auto leader_before = group.leader();
   const std::string old_id = *group.static_member(*command.group_instance_id);
   ClassicMember& member = group.replace_static_member(*command.group_instance_id, old_id, new_id, effects);
-  // The timer of the old id will find no member.
+  cancel_timer(GroupTimers::Kind::heartbeat, group, old_id);
   restart_session(group, member, now);
   ClassicMember before = member;
   before.member_id = old_id;

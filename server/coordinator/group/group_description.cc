@@ -1,4 +1,5 @@
 #include "server/coordinator/group/group_machine.h"
+#include "server/coordinator/machine/with_prefix.h"
 
 namespace muir::server {
 
@@ -19,12 +20,12 @@ std::optional<GroupDescription> GroupMachine::describe(std::string_view group_id
   return description;
 }
 
-std::vector<GroupListing> GroupMachine::list() const {
+std::vector<GroupListing> GroupMachine::list(std::string_view prefix) const {
   std::vector<GroupListing> listings;
-  for (const auto& [id, group] : groups_.all()) {
+  for_each_with_prefix(groups_.all(), prefix, [&](const std::string& id, const ClassicGroup& group) {
     listings.push_back({id, group.protocol_type().value_or(""), name_of(group.state())});
-  }
-  for (const auto& [type, kind] : kinds_) kind->list(listings);
+  });
+  for (const auto& [type, kind] : kinds_) kind->list(prefix, listings);
   return listings;
 }
 

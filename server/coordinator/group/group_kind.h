@@ -18,7 +18,8 @@ class GroupKind {
   virtual ~GroupKind() = default;
 
   virtual bool has(std::string_view group_id) const = 0;
-  virtual void list(std::vector<GroupListing>& listings) const = 0;
+  // Adds the groups whose ids begin with `prefix`.
+  virtual void list(std::string_view prefix, std::vector<GroupListing>& listings) const = 0;
 
   // Returns whether replay() takes the records whose keys have this type.
   virtual bool reads(std::int16_t record_type) const = 0;
@@ -29,6 +30,7 @@ class GroupKind {
   virtual void unloaded(Effects& effects) = 0;
   virtual std::optional<Instant> next_deadline() const = 0;
   virtual void tick(Moment now, Effects& effects) = 0;
+  virtual std::size_t unlogged_bytes(std::string_view group_id) const = 0;
 
   // --- for groups that exist
   virtual wire::ErrorCode validate_commit(const CommitCommand& command) const = 0;

@@ -110,4 +110,11 @@ void GroupMachine::tick(Moment now, Effects& effects) {
   remove_expired(now, effects);
 }
 
+std::size_t GroupMachine::unlogged_bytes(std::string_view group_id) const {
+  std::size_t bytes = groups_.timers().bytes_of(group_id);
+  if (const ClassicGroup* const group = groups_.find(group_id)) bytes += group->memory_bytes();
+  for (const auto& [type, kind] : kinds_) bytes += kind->unlogged_bytes(group_id);
+  return bytes;
+}
+
 }  // namespace muir::server

@@ -58,7 +58,7 @@ class GroupMachine final : public StateMachine {
   // --- queries (group_description.cc)
   FetchedOffsets fetch_offsets(const OffsetFetchCommand& command) const;
   std::optional<GroupDescription> describe(std::string_view group_id) const;
-  std::vector<GroupListing> list() const;
+  std::vector<GroupListing> list(std::string_view prefix = {}) const;  // The groups whose ids begin with `prefix`.
 
   // --- StateMachine
   bool replay(const ReplayedRecord& record, bool is_live) override;
@@ -67,6 +67,7 @@ class GroupMachine final : public StateMachine {
   void unloaded(Effects& effects) override;
   std::optional<Instant> next_deadline() const override;
   void tick(Moment now, Effects& effects) override;
+  std::size_t unlogged_bytes(std::string_view group_id) const override;
 
  private:
   bool is_subscribed_to(std::string_view group_id, std::string_view topic) const;

@@ -10,6 +10,24 @@ namespace {
 
 constexpr std::int16_t kFirstTxnCommitWithStaleEpoch = 6;  // KIP-1319.
 
+// Each record repeats the group id, so a small request can become gigabytes of records, which no log would accept.
+template <class Topics>
+bool has_too_large_keys(std::string_view group_id, const Topics& topics) {
+  constexpr std::size_t kKeyBytesMax = 16 << 20;
+  std::size_t bytes = 0;
+  for (const auto& topic : topics) bytes += topic.partitions.size() * (group_id.size() + topic.name.size());
+  return bytes > kKeyBytesMax;
+}
+
+// Returns whether the tombstones fit into a batch with the default of max.message.bytes.
+bool fit_into_one_batch(const std::vector<CoordinatorRecord>& tombstones) {
+  constexpr std::size_t kFramingBytes = 16;
+  constexpr std::size_t kBatchBytesMax = 1'000'000;
+  std::size_t bytes = 0;
+  for (const CoordinatorRecord& record : tombstones) bytes += kFramingBytes + record.key.size();
+  return bytes <= kBatchBytesMax;
+}
+
 // Adds like a Java long, which wraps on overflow.  Clients and records can contain any number.
 std::int64_t add(std::int64_t a, std::int64_t b) {
   return static_cast<std::int64_t>(static_cast<std::uint64_t>(a) + static_cast<std::uint64_t>(b));
@@ -60,6 +78,7 @@ PartitionCodes GroupMachine::commit_offsets(const CommitCommand& command, Moment
   now_ms_ = now.wall_ms;
   PartitionCodes codes{validate_commit(command, now), {}};
   if (codes.error != ErrorCode::NONE) return codes;
+  if (has_too_large_keys(command.group_id, command.topics)) return {ErrorCode::UNKNOWN_SERVER_ERROR, {}};
   for (const CommitCommand::Topic& topic : command.topics) {
     auto& of_topic = codes.topics.emplace_back();
     if (!deleted_topics_.admit_commit(topic.name, topic.id, end_offset_)) {
@@ -102,6 +121,7 @@ PartitionCodes GroupMachine::delete_offsets(std::string_view group_id, const std
                                             Effects& effects) {
   PartitionCodes codes{validate_offset_delete(group_id), {}};
   if (codes.error != ErrorCode::NONE) return codes;
+  if (has_too_large_keys(group_id, topics)) return {ErrorCode::UNKNOWN_SERVER_ERROR, {}};
   for (const TopicPartitions& topic : topics) {
     const bool is_subscribed = is_subscribed_to(group_id, topic.name);
     codes.topics.emplace_back(topic.partitions.size(),
@@ -137,6 +157,7 @@ ErrorCode GroupMachine::delete_group(std::string_view group_id, Effects& effects
   } else {
     effects.records.push_back(group_metadata_tombstone(group_id));
   }
+  effects.is_atomic = fit_into_one_batch(effects.records);  // A group of any size can be deleted.
   return ErrorCode::NONE;
 }
 
@@ -148,7 +169,7 @@ void GroupMachine::remove_expired(Moment now, Effects& effects) {
   }
   for (const auto& [type, kind] : kinds_) {
     std::vector<GroupListing> listings;
-    kind->list(listings);
+    kind->list({}, listings);
     for (const GroupListing& group : listings) {
       const bool has_nothing_left = remove_expired_offsets(group.group_id, std::nullopt, now, effects);
       if (has_nothing_left && kind->is_empty(group.group_id) && kind->can_expire(group.group_id)) {

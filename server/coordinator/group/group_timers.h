@@ -2,6 +2,8 @@
 
 #include <compare>
 #include <cstddef>
+#include <functional>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -44,6 +46,13 @@ class GroupTimers {
   bool is_set(const Key& key) const { return by_key_.contains(key); }
   std::size_t size() const { return by_key_.size(); }
 
+  // Returns an estimate of the memory of a timer, and of the other copies of its member's id.
+  static std::size_t bytes_of_timer(std::string_view group, std::string_view member);
+  // Returns the same for all timers of a group.
+  std::size_t bytes_of(std::string_view group) const;
+  // Returns by how much the session timer of this member would raise bytes_of().
+  std::size_t growth_by_session(std::string_view group, std::string_view member) const;
+
  private:
   struct Deadline {
     Instant at;
@@ -57,6 +66,7 @@ class GroupTimers {
 
   std::set<Deadline> by_time_;
   std::unordered_map<Key, std::set<Deadline>::iterator, KeyHash> by_key_;
+  std::map<std::string, std::size_t, std::less<>> bytes_by_group_;
 };
 
 }  // namespace muir::server

@@ -19,4 +19,11 @@ bool add_subscribed_topics(ByteView subscription, std::set<std::string, std::les
   return true;
 }
 
+std::size_t count_subscribed_topics(ByteView subscription) {
+  wire::Reader reader(subscription);
+  reader.read_int16();
+  const std::int32_t count = reader.read_count(false, sizeof(std::int16_t), 0);
+  return count > 0 ? static_cast<std::size_t>(count) : 0;
+}
+
 }  // namespace muir::server

@@ -12,4 +12,7 @@ namespace muir::server {
 // unknown.
 bool add_subscribed_topics(ByteView subscription, std::set<std::string, std::less<>>& topics);
 
+// Returns the number of topics in a consumer's subscription without decoding them, or 0 if it is not valid.
+std::size_t count_subscribed_topics(ByteView subscription);
+
 }  // namespace muir::server

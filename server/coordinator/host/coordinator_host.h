@@ -36,6 +36,8 @@ class CoordinatorHost : public MetadataSubscriber {
                   std::function<std::unique_ptr<Machine>()> make_machine)
       : partitions_(replicas, node_id, std::move(settings), std::move(make_machine)) {}
 
+  void serve_tenants(const TenantCache& tenants) { partitions_.serve_tenants(tenants); }
+
   PartitionId partition_of(const MetadataImage& image, std::string_view key) const {
     return partitions_.partition_of(image, key);
   }
@@ -44,12 +46,15 @@ class CoordinatorHost : public MetadataSubscriber {
   }
 
   // Calls `decide(Machine&, Moment, Effects&) -> R` on the shard of the coordinator for `key`, and returns when its
-  // records are committed.  Fails with NOT_COORDINATOR, COORDINATOR_LOAD_IN_PROGRESS, or the error of the log.
+  // records are committed.  Fails with NOT_COORDINATOR, COORDINATOR_LOAD_IN_PROGRESS, the error of the log, or
+  // POLICY_VIOLATION at the limit of a tenant.
   template <class F, class R = std::invoke_result_t<F&, Machine&, Moment, Effects&>>
   Task<Outcome<R>> execute(MetadataImagePtr image, std::string_view key, F decide, InTransaction transaction = {}) {
     const auto home = partitions_.find_home(*image, key);
     if (!home) co_return Outcome<R>{wire::ErrorCode::NOT_COORDINATOR, {}};
-    auto there = [this, &home, &decide, &transaction] { return execute_at_home<F, R>(*home, decide, transaction); };
+    auto there = [this, &home, key, &decide, &transaction] {
+      return execute_at_home<F, R>(*home, key, decide, transaction);
+    };
     co_return co_await call(partitions_.shard_of(*home), std::move(there));
   }
 
@@ -59,7 +64,7 @@ class CoordinatorHost : public MetadataSubscriber {
   Task<Outcome<R>> execute_and_wait(MetadataImagePtr image, std::string_view key, F decide) {
     const auto home = partitions_.find_home(*image, key);
     if (!home) co_return Outcome<R>{wire::ErrorCode::NOT_COORDINATOR, {}};
-    auto there = [this, &home, &decide] { return wait_at_home<R, F>(*home, decide); };
+    auto there = [this, &home, key, &decide] { return wait_at_home<R, F>(*home, key, decide); };
     co_return co_await call(partitions_.shard_of(*home), std::move(there));
   }
 
@@ -103,7 +108,7 @@ class CoordinatorHost : public MetadataSubscriber {
   }
 
   template <class F, class R>
-  Task<Outcome<R>> execute_at_home(const CoordinatorPartitions::Home& home, F& decide,
+  Task<Outcome<R>> execute_at_home(const CoordinatorPartitions::Home& home, std::string_view key, F& decide,
                                    const InTransaction& transaction) {
     const auto hosted = partitions_.find_hosted(home.key);
     if (!hosted) co_return Outcome<R>{wire::ErrorCode::NOT_COORDINATOR, {}};
@@ -111,7 +116,7 @@ class CoordinatorHost : public MetadataSubscriber {
     StateMachinePartition::Decide run = [&](Moment now, Effects& effects) {
       outcome.value = decide(machine_of(*hosted), now, effects);
     };
-    outcome.error = co_await hosted->execute(std::move(run), transaction);
+    outcome.error = co_await hosted->execute(std::move(run), transaction, key);
     co_return outcome;
   }
 
@@ -128,7 +133,7 @@ class CoordinatorHost : public MetadataSubscriber {
   }
 
   template <class R, class F>
-  Task<Outcome<R>> wait_at_home(const CoordinatorPartitions::Home& home, F& decide) {
+  Task<Outcome<R>> wait_at_home(const CoordinatorPartitions::Home& home, std::string_view key, F& decide) {
     const auto hosted = partitions_.find_hosted(home.key);
     if (!hosted) co_return Outcome<R>{wire::ErrorCode::NOT_COORDINATOR, {}};
     Completion<R> response;
@@ -137,7 +142,8 @@ class CoordinatorHost : public MetadataSubscriber {
       was_decided = true;
       decide(machine_of(*hosted), [&response](R value) { response.complete(std::move(value)); }, now, effects);
     };
-    const wire::ErrorCode error = co_await hosted->execute(std::move(run));
+    const InTransaction none{};
+    const wire::ErrorCode error = co_await hosted->execute(std::move(run), none, key);
     if (!was_decided) co_return Outcome<R>{error, {}};
     // The machine calls the reply even if its records were not committed.
     R value = co_await response;

@@ -116,6 +116,7 @@ void CoordinatorPartitions::load(PartitionKey key, Epoch leader_epoch, HostedPtr
   Shard& shard = *Shard::current();
   auto loaded =
       std::make_shared<StateMachinePartition>(shard, *partition, make_machine_, settings_.writes, settings_.on_change);
+  if (tenants_ != nullptr) loaded->serve_tenants(*tenants_);
   hosted_[replicas_.shard_index(key)].emplace(key, Loaded{leader_epoch, loaded});
   shard.tasks().spawn("load a coordinator", load_and_keep(std::move(loaded), std::move(predecessor)));
 }

@@ -41,6 +41,9 @@ class CoordinatorPartitions {
   // `replicas` outlives this.
   CoordinatorPartitions(HostedReplicas& replicas, NodeId node_id, Settings settings, MakeMachine make_machine);
 
+  // Counts and limits the state of these tenants, which live until stop().  Called before the first follow().
+  void serve_tenants(const TenantCache& tenants) { tenants_ = &tenants; }
+
   // Returns the partition whose coordinator is responsible for `key`, a group id or a transactional id.
   PartitionId partition_of(const MetadataImage& image, std::string_view key) const;
 
@@ -82,6 +85,7 @@ class CoordinatorPartitions {
   const NodeId node_id_;
   const Settings settings_;
   const MakeMachine make_machine_;
+  const TenantCache* tenants_ = nullptr;
   std::vector<Hosted> hosted_;        // One per shard, used only on that shard.
   std::vector<TaskGroup> unloading_;  // The same.
   bool is_stopped_ = false;           // Used on the first shard.

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <span>
 
+#include "server/coordinator/host/state_ledger.h"
 #include "server/errors/to_wire.h"
 #include "server/replica/partitions/same_payer.h"
 #include "server/runtime/log.h"
@@ -70,6 +71,10 @@ StateMachinePartition::StateMachinePartition(Shard& shard, std::shared_ptr<Parti
 
 StateMachinePartition::~StateMachinePartition() = default;
 
+void StateMachinePartition::serve_tenants(const TenantCache& tenants) {
+  ledger_ = std::make_unique<StateLedger>(shard_, tenants, *partition_, *machine_);
+}
+
 Moment StateMachinePartition::now() const { return {shard_.clock().now(), shard_.clock().wall_ms()}; }
 
 ErrorCode StateMachinePartition::refusal() const {
@@ -97,6 +102,7 @@ Task<void> StateMachinePartition::load(std::shared_ptr<StateMachinePartition> pr
   state_ = State::active;
   Effects effects;
   machine_->loaded(now(), effects);
+  if (ledger_) ledger_->loaded();
   const auto took = std::chrono::duration_cast<std::chrono::milliseconds>(shard_.clock().now() - began);
   if (unreadable_ > 0) {
     log_warn("Skipped unreadable records", field("partition", name), field("records", unreadable_));
@@ -184,29 +190,44 @@ Result<void> StateMachinePartition::replay_batch(StateMachine& machine, const wi
     if (batch.is_control()) {
       if (!record.key || record.key->size() < kControlKeyBytes) continue;
       const auto type = load_big_endian<std::int16_t>(record.key->data() + 2);
-      if (type <= kCommitMarker) machine.replay_end_of_transaction(batch.producer_id(), type == kCommitMarker);
+      if (type <= kCommitMarker) replay_marker(machine, batch.producer_id(), type == kCommitMarker);
       continue;
     }
     const ProducerId producer = batch.is_transactional() ? batch.producer_id() : kNoProducerId;
     const ReplayedRecord replayed{record.offset, producer, record.key.value_or(ByteView()), record.value};
-    if (!machine.replay(replayed, false)) ++unreadable_;
+    if (!replay_record(machine, replayed, false)) ++unreadable_;
   }
   return ok();
 }
 
+bool StateMachinePartition::replay_record(StateMachine& machine, const ReplayedRecord& record, bool is_live) {
+  if (!machine.replay(record, is_live)) return false;
+  if (ledger_ && &machine == machine_.get()) ledger_->replay(record);
+  return true;
+}
+
+void StateMachinePartition::replay_marker(StateMachine& machine, ProducerId producer, bool is_commit) {
+  machine.replay_end_of_transaction(producer, is_commit);
+  if (ledger_ && &machine == machine_.get()) ledger_->replay_end_of_transaction(producer, is_commit);
+}
+
 // --- commands
 
-Task<ErrorCode> StateMachinePartition::execute(Decide decide, InTransaction transaction) {
+Task<ErrorCode> StateMachinePartition::execute(Decide decide, InTransaction transaction, std::string_view key) {
   ++executing_;
   Effects effects;
   const ErrorCode refused = refusal();
   ErrorCode result = refused;
+  std::chrono::milliseconds delay{0};
   if (refused == ErrorCode::NONE) {
-    const ErrorCode decided = co_await decide_in_turn(decide, effects, transaction);
-    if (on_change_ && decided == ErrorCode::NONE && !effects.records.empty()) on_change_(*this);
-    result = co_await settle(std::move(effects), decided);
+    const ErrorCode decided = co_await decide_in_turn(decide, effects, transaction, key);
+    const bool has_written = decided == ErrorCode::NONE && !effects.records.empty();
+    if (ledger_ && has_written && effects.records.back().value) delay = ledger_->write_delay(key);
+    if (on_change_ && has_written) on_change_(*this);
+    result = co_await settle(std::move(effects), decided, key);
   }
   end_execution();
+  if (delay.count() > 0) co_await sleep_until(Shard::current()->clock().now() + delay);
   co_return result;
 }
 
@@ -254,7 +275,7 @@ Task<ErrorCode> StateMachinePartition::end_transaction(TransactionMarker marker)
   ++executing_;
   const ErrorCode appended = co_await mark_in_turn(marker);
   Effects none;
-  const ErrorCode result = co_await settle(std::move(none), appended);
+  const ErrorCode result = co_await settle(std::move(none), appended, std::string_view());
   end_execution();
   co_return result;
 }
@@ -271,20 +292,27 @@ Task<ErrorCode> StateMachinePartition::mark_in_turn(TransactionMarker marker) {
   const auto appended = co_await append_marker(*partition_, marker, shard_.clock().wall_ms());
   if (appended.error) co_return coordinator_to_wire(appended.error);
   appended_end_ = appended.end_offset();
-  machine_->replay_end_of_transaction(marker.producer.id, marker.is_commit);
+  replay_marker(*machine_, marker.producer.id, marker.is_commit);
   co_return ErrorCode::NONE;
 }
 
-Task<ErrorCode> StateMachinePartition::decide_in_turn(const Decide& decide, Effects& effects,
-                                                      InTransaction transaction) {
+Task<ErrorCode> StateMachinePartition::decide_in_turn(const Decide& decide, Effects& effects, InTransaction transaction,
+                                                      std::string_view key) {
   const SamePayer payer;
   const auto turn = co_await turns_.turn();
   payer.enter();
   if (const ErrorCode refused = refusal(); refused != ErrorCode::NONE) co_return refused;
+  if (ledger_) effects.has_room = [this, &key](std::size_t bytes) { return ledger_->has_room(key, bytes); };
   decide(now(), effects);
-  const auto appended = co_await append(effects, transaction);
-  const ErrorCode error = appended ? ErrorCode::NONE : coordinator_to_wire(appended.error());
-  if (!appended) tell_refusal(effects, error);
+  effects.has_room = nullptr;
+  ErrorCode error = effects.is_over_limit ? ErrorCode::POLICY_VIOLATION : ErrorCode::NONE;
+  if (ledger_ && error == ErrorCode::NONE) error = ledger_->admit(effects, transaction.producer.id, !key.empty());
+  if (error == ErrorCode::NONE) {
+    const auto appended = co_await append(effects, transaction);
+    if (!appended) error = coordinator_to_wire(appended.error());
+  }
+  if (error != ErrorCode::NONE) tell_refusal(effects, error);
+  if (ledger_) ledger_->measure(key.empty() ? std::string_view(effects.expired_group) : key);
   rearm();
   co_return error;
 }
@@ -320,7 +348,7 @@ Task<ErrorCode> StateMachinePartition::confirm_leadership() {
 }
 
 // Calls the replies, waits for the commit, and continues with the effects that the machine then requests.
-Task<ErrorCode> StateMachinePartition::settle(Effects effects, ErrorCode failure) {
+Task<ErrorCode> StateMachinePartition::settle(Effects effects, ErrorCode failure, std::string_view key) {
   ErrorCode result = failure;
   for (bool is_first = true;; is_first = false) {
     for (auto& reply : effects.answers) reply();
@@ -332,7 +360,7 @@ Task<ErrorCode> StateMachinePartition::settle(Effects effects, ErrorCode failure
     const std::optional<ErrorCode> told = failure == ErrorCode::NONE ? std::nullopt : std::optional(failure);
     Effects then;
     const Decide tell = [&stored, told](Moment at, Effects& wanted) { stored(told, at, wanted); };
-    failure = co_await decide_in_turn(tell, then, InTransaction{});
+    failure = co_await decide_in_turn(tell, then, InTransaction{}, key);
     effects = std::move(then);
   }
 }
@@ -386,7 +414,7 @@ Task<Result<void>> StateMachinePartition::append_batch(std::span<const Coordinat
     if (budget.is_spent(1)) co_await budget.next();
     ReplayedRecord replayed{offset, options.producer_id, record.key, std::nullopt};
     if (record.value) replayed.value = ByteView(*record.value);
-    CHECK(machine_->replay(replayed, true));
+    CHECK(replay_record(*machine_, replayed, true));
     ++offset;
   }
   co_return ok();
@@ -425,6 +453,7 @@ Task<void> StateMachinePartition::unload() {
   state_ = State::unloaded;
   cancel();
   committed_.reset();
+  if (ledger_) ledger_->close();
   {
     const auto turn = co_await turns_.turn();
     Effects effects;

@@ -5,6 +5,7 @@
 #include <memory>
 #include <optional>
 #include <span>
+#include <string_view>
 
 #include "server/coordinator/host/transaction_marker.h"
 #include "server/coordinator/machine/state_machine.h"
@@ -17,6 +18,9 @@
 #include "wire/record/compression.h"
 
 namespace muir::server {
+
+class StateLedger;
+class TenantCache;
 
 // Settings for the writes of a coordinator.
 struct LogWrites {
@@ -55,6 +59,9 @@ class StateMachinePartition final : public std::enable_shared_from_this<StateMac
                         OnChange on_change = nullptr);
   ~StateMachinePartition() override;
 
+  // Counts and limits the state of these tenants, which live until unload().  Called before load().
+  void serve_tenants(const TenantCache& tenants);
+
   // Replays the whole log.  Commands fail with COORDINATOR_LOAD_IN_PROGRESS until it ends.  If the log cannot be read,
   // they fail with NOT_COORDINATOR afterwards.  `predecessor` ran on the same partition, and its unload() has begun.
   Task<void> load(std::shared_ptr<StateMachinePartition> predecessor = nullptr);
@@ -65,7 +72,9 @@ class StateMachinePartition final : public std::enable_shared_from_this<StateMac
 
   // Calls `decide`, writes its records and waits until they are committed.  Returns NONE or the error code for the
   // client, which is COORDINATOR_LOAD_IN_PROGRESS or NOT_COORDINATOR if `decide` was not called.
-  Task<wire::ErrorCode> execute(Decide decide, InTransaction transaction = {});
+  // `key` is the group id or transactional id of a client's command.  POLICY_VIOLATION means that its tenant has no
+  // room.
+  Task<wire::ErrorCode> execute(Decide decide, InTransaction transaction = {}, std::string_view key = {});
 
   // Like execute(), for a command that changes nothing.  While too few replicas are in sync to commit the last records,
   // `read` gets a second machine that lacks them.  It may be called twice; then the second call counts.
@@ -95,24 +104,28 @@ class StateMachinePartition final : public std::enable_shared_from_this<StateMac
   Task<Result<OwnedBytes>> read_log(Offset from, Offset end);
   Result<Offset> replay_batches(StateMachine& machine, ByteView bytes);
   Result<void> replay_batch(StateMachine& machine, const wire::BatchView& batch);
+  bool replay_record(StateMachine& machine, const ReplayedRecord& record, bool is_live);
+  void replay_marker(StateMachine& machine, ProducerId producer, bool is_commit);
   bool is_stalled() const;
   Task<wire::ErrorCode> read_stalled(const Read& read);
   Task<wire::ErrorCode> await_commit();
   Task<wire::ErrorCode> confirm_leadership();
   void tell_refusal(Effects& effects, wire::ErrorCode refusal);
-  Task<wire::ErrorCode> decide_in_turn(const Decide& decide, Effects& effects, InTransaction transaction);
+  Task<wire::ErrorCode> decide_in_turn(const Decide& decide, Effects& effects, InTransaction transaction,
+                                       std::string_view key);
   Task<wire::ErrorCode> mark_in_turn(TransactionMarker marker);
   Task<Result<void>> append(Effects& effects, const InTransaction& transaction);
   Task<Result<void>> append_batch(std::span<const CoordinatorRecord> records, Effects& effects,
                                   const InTransaction& transaction);
   void end_execution();
-  Task<wire::ErrorCode> settle(Effects effects, wire::ErrorCode failure);
+  Task<wire::ErrorCode> settle(Effects effects, wire::ErrorCode failure, std::string_view key);
   Task<void> run_timers();
 
   Shard& shard_;
   std::shared_ptr<Partition> partition_;
   const MakeMachine make_machine_;
   std::unique_ptr<StateMachine> machine_;
+  std::unique_ptr<StateLedger> ledger_;  // Null without tenants.
   const LogWrites writes_;
   const OnChange on_change_;
   Epoch leader_epoch_;

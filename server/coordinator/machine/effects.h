@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <functional>
 #include <optional>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -41,6 +42,19 @@ struct Effects {
   std::vector<std::function<void()>> answers;
   // Changes of memory that belong to the records.  They are dropped if the log refuses those.  They may add replies.
   std::vector<std::function<void(Effects&)>> if_accepted;
+
+  // --- the limit for the state of a tenant
+  // Set by the runtime if there are tenants.  Returns whether the command's group may have so many bytes more.
+  std::function<bool(std::size_t bytes)> has_room;
+  bool is_over_limit = false;  // Set by reserve().  The runtime then fails the command.
+  bool only_converts = false;  // The records replace a group by one of another type, and are admitted at any limit.
+  std::string expired_group;   // The group of the timer that tick() has handled.
+
+  // Called before a command adds memory that is in no record.  After false the command must change nothing.
+  bool reserve(std::size_t bytes) {
+    is_over_limit = bytes > 0 && has_room && !has_room(bytes);
+    return !is_over_limit;
+  }
 
   // Makes the changes of `if_accepted`.  The runtime calls it before it replays the first record, or if there is none.
   void accept() {

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <string_view>
 
 #include "server/coordinator/machine/effects.h"
 #include "wire/base/bytes.h"
@@ -49,6 +50,9 @@ class StateMachine {
   // Returns when tick() has something to do, or nullopt if it has nothing to do before another command.
   virtual std::optional<Instant> next_deadline() const = 0;
   virtual void tick(Moment now, Effects& effects) = 0;
+
+  // Returns an estimate of the memory of a group that does not follow from its records, such as timers.
+  virtual std::size_t unlogged_bytes(std::string_view /*group_id*/) const { return 0; }
 };
 
 }  // namespace muir::server

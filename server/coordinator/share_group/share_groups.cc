@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "server/coordinator/group/topics_hash.h"
+#include "server/coordinator/machine/with_prefix.h"
 #include "server/coordinator/share_group/share_group_record.h"
 #include "server/coordinator/share_group/share_group_view.h"
 
@@ -121,6 +122,7 @@ ShareHeartbeatResult ShareGroups::heartbeat(const ShareHeartbeatCommand& command
     result.member_epoch = command.member_epoch;
     return result;
   }
+  if (joins && !effects.reserve(sessions_.growth_by_session(command.group_id, command.member_id))) return result;
   const ShareMember new_member;
   const ShareMember* const known = group->find_member(command.member_id);
   const ShareMember& member = known != nullptr ? *known : new_member;
@@ -196,6 +198,7 @@ void ShareGroups::remove_member(std::string_view group_id, const ShareGroup& gro
 
 void ShareGroups::tick(Moment now, Effects& effects) {
   const auto due = sessions_.take_due(now.instant);
+  if (due) effects.expired_group = due->group;
   const ShareGroup* const group = due ? find(due->group) : nullptr;
   if (group == nullptr || group->find_member(due->member) == nullptr) return;
   remove_member(due->group, *group, due->member, effects);
@@ -261,8 +264,10 @@ ShareGroupDescription ShareGroups::describe(std::string_view group_id) const {
   return description;
 }
 
-void ShareGroups::list(std::vector<GroupListing>& listings) const {
-  for (const auto& [id, entry] : groups_) listings.push_back({id, "share", entry.group.state(), kType});
+void ShareGroups::list(std::string_view prefix, std::vector<GroupListing>& listings) const {
+  for_each_with_prefix(groups_, prefix, [&](const std::string& id, const Entry& entry) {
+    listings.push_back({id, "share", entry.group.state(), kType});
+  });
 }
 
 void ShareGroups::add_tombstones(std::string_view group_id, Effects& effects) const {

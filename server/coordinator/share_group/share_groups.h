@@ -49,13 +49,14 @@ class ShareGroups final : public GroupKind {
 
   // --- GroupKind.  A share group has no committed offsets, and never expires.
   bool has(std::string_view group_id) const override { return groups_.contains(group_id); }
-  void list(std::vector<GroupListing>& listings) const override;
+  void list(std::string_view prefix, std::vector<GroupListing>& listings) const override;
   bool reads(std::int16_t record_type) const override;
   bool replay(const ReplayedRecord& record, bool is_live) override;
   void loaded(Moment now, Effects& effects) override;
   void unloaded(Effects& effects) override;
   std::optional<Instant> next_deadline() const override { return sessions_.next(); }
   void tick(Moment now, Effects& effects) override;
+  std::size_t unlogged_bytes(std::string_view group_id) const override { return sessions_.bytes_of(group_id); }
   wire::ErrorCode validate_commit(const CommitCommand&) const override { return wire::ErrorCode::GROUP_ID_NOT_FOUND; }
   wire::ErrorCode validate_fetch(const OffsetFetchCommand&) const override { return wire::ErrorCode::NONE; }
   wire::ErrorCode validate_offset_delete(std::string_view) const override {

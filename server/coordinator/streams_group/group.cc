@@ -4,6 +4,11 @@
 #include <utility>
 
 namespace muir::server::streams {
+namespace {
+
+std::size_t hash_of_process(std::string_view process_id) { return std::hash<std::string_view>()(process_id); }
+
+}  // namespace
 
 const Member* Members::find(std::string_view member_id) const {
   const auto found = members_.find(member_id);
@@ -14,7 +19,7 @@ const std::string* Members::id_of_instance(std::string_view instance_id) const {
 
 std::size_t Members::holders_in_process(const TaskInRole& task, std::string_view process_id) const {
   const auto found = holders_.find(task);
-  return found == holders_.end() ? 0 : found->second.count(process_id);
+  return found == holders_.end() ? 0 : found->second.count(hash_of_process(process_id));
 }
 
 void Members::set_metadata(const std::string& member_id, MemberMetadata metadata) {
@@ -40,20 +45,29 @@ void Members::erase(const std::string& member_id) {
 
 void Members::index(const std::string& member_id, const Member& member) {
   if (member.metadata.instance_id) instances_.add(*member.metadata.instance_id, member_id);
+  const std::size_t process = hash_of_process(member.metadata.process_id);
   for (const Tasks* tasks : {&member.current.assigned, &member.current.revoking}) {
-    for (const auto& [task, epoch] : *tasks) holders_[task].insert(member.metadata.process_id);
+    for (const auto& [task, epoch] : *tasks) holders_[task].insert(process);
   }
 }
 
 void Members::unindex(const std::string& member_id, const Member& member) {
   if (member.metadata.instance_id) instances_.remove(*member.metadata.instance_id, member_id);
+  const std::size_t process = hash_of_process(member.metadata.process_id);
   for (const Tasks* tasks : {&member.current.assigned, &member.current.revoking}) {
     for (const auto& [task, epoch] : *tasks) {
       const auto holders = holders_.find(task);
-      holders->second.erase(holders->second.find(member.metadata.process_id));
+      holders->second.erase(holders->second.find(process));
       if (holders->second.empty()) holders_.erase(holders);
     }
   }
+}
+
+std::size_t TransientState::memory_bytes() const {
+  std::size_t bytes = creation_errors.size() + (shutdown_requester ? shutdown_requester->size() : 0);
+  for (const auto& [id, one] : reported)
+    bytes += Reported::kBytesPerOffset * (one.offsets.size() + one.end_offsets.size());
+  return bytes;
 }
 
 const Tasks& Group::target_of(std::string_view member_id) const {

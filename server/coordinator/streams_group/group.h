@@ -107,12 +107,14 @@ class Members {
 
   ById<Member> members_;
   StaticMembers instances_;
-  std::map<TaskInRole, std::multiset<std::string, std::less<>>> holders_;  // Their process ids.
+  std::map<TaskInRole, std::multiset<std::size_t>> holders_;  // The hashes of their process ids, which can be long.
 };
 
 // The part of a group that is in no record.  It begins anew when the coordinator moves.
 struct TransientState {
   struct Reported {
+    static constexpr std::size_t kBytesPerOffset = 128;
+
     TaskOffsets offsets, end_offsets;
   };
   struct Topics {
@@ -127,6 +129,9 @@ struct TransientState {
   std::int32_t endpoint_epoch = 0;  // Incremented when the partitions behind an endpoint change.
   std::string creation_errors;      // Of the last attempt to create internal topics.
   Instant next_creation{};          // No new attempt is made before.
+
+  // Returns an estimate.  `topics` counts with the record of the topology.
+  std::size_t memory_bytes() const;
 };
 
 // One streams group.  Only replayed records change it, except for `transient`.

@@ -267,6 +267,13 @@ class Heartbeat {
     if (auto refusal = read_offsets(request_.task_offsets, read.offsets)) return refusal;
     if (auto refusal = read_offsets(request_.task_end_offsets, read.end_offsets)) return refusal;
     TransientState::Reported& reported = group_.transient.reported[std::string(request_.member_id)];
+    const auto added = [](const TaskOffsets& next, const TaskOffsets& old) {
+      return next.size() - std::min(next.size(), old.size());
+    };
+    const std::size_t more = added(read.offsets, reported.offsets) + added(read.end_offsets, reported.end_offsets);
+    // The group also works without these offsets, so a tenant at its limit gets no error.
+    const auto& has_room = context_.effects.has_room;
+    if (more > 0 && has_room && !has_room(more * TransientState::Reported::kBytesPerOffset)) return std::nullopt;
     if (request_.task_offsets) reported.offsets = std::move(read.offsets);
     if (request_.task_end_offsets) reported.end_offsets = std::move(read.end_offsets);
     return std::nullopt;

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "server/config/config_text.h"
+#include "server/coordinator/machine/with_prefix.h"
 
 namespace muir::server::streams {
 namespace {
@@ -97,6 +98,8 @@ MaybeRefusal StreamsGroups::run_heartbeat(const HeartbeatCommand& command, Momen
     if (epoch != kJoinEpoch || !is_free) return not_found(id);
     if (classic != nullptr) effects.records.push_back(group_metadata_tombstone(id));  // Its offsets stay.
   }
+  if (epoch == kJoinEpoch && !effects.reserve(timers_.growth_by_session(id, command.request.member_id)))
+    return ApiError(ErrorCode::POLICY_VIOLATION);
   Group new_group;
   Group& group = is_new ? new_group : found->second;
   if (auto refusal = decide_heartbeat({id, group, cluster_, timers_, now, effects}, command, reply)) return refusal;
@@ -170,8 +173,10 @@ std::shared_ptr<DescribeReply> StreamsGroups::describe(std::string_view group_id
   return reply;
 }
 
-void StreamsGroups::list(std::vector<GroupListing>& listings) const {
-  for (const auto& [id, group] : groups_) listings.push_back({id, "streams", group.state(), kType});
+void StreamsGroups::list(std::string_view prefix, std::vector<GroupListing>& listings) const {
+  for_each_with_prefix(groups_, prefix, [&](const std::string& id, const Group& group) {
+    listings.push_back({id, "streams", group.state(), kType});
+  });
 }
 
 bool StreamsGroups::replay(const ReplayedRecord& replayed, bool /*is_live*/) {
@@ -235,6 +240,7 @@ void StreamsGroups::tick(Moment now, Effects& effects) {
   constexpr Milliseconds kRetryAfter{500};
   const auto due = timers_.take_due(now.instant);
   if (!due) return;
+  effects.expired_group = due->group;
   const auto found = groups_.find(due->group);
   if (found == groups_.end()) return descriptions_.erase(due->group);  // Its first records may have been refused.
   const GroupContext context{due->group, found->second, cluster_, timers_, now, effects};
@@ -246,6 +252,11 @@ void StreamsGroups::tick(Moment now, Effects& effects) {
     remove_member(context, due->member);
     timers_.set(*due, now.instant + kRetryAfter);  // In case the records cannot be written.
   }
+}
+
+std::size_t StreamsGroups::unlogged_bytes(std::string_view group_id) const {
+  const std::size_t bytes = timers_.bytes_of(group_id) + descriptions_.bytes_of(group_id);
+  return has(group_id) ? bytes + at(group_id).transient.memory_bytes() : bytes;
 }
 
 ErrorCode StreamsGroups::validate_commit(const CommitCommand& command) const {

@@ -62,6 +62,26 @@ MaybeRefusal copy_description(const TopologyDescriptions::Pushed& pushed, Topolo
   return std::nullopt;
 }
 
+std::size_t bytes_of_node(const Node& node) {
+  constexpr std::size_t kTextBytes = 64;
+  std::size_t bytes = sizeof(Node) + 2 * kTextBytes + node.name.size() + node.sink_topic.value_or("").size();
+  for (const auto* names : {&node.successors, &node.source_topics, &node.stores}) {
+    for (const std::string_view name : *names) bytes += kTextBytes + name.size();
+  }
+  return bytes;
+}
+
+std::size_t bytes_of_description(const TopologyDescription& description) {
+  std::size_t bytes = sizeof(description);
+  for (const auto& one : description.value.subtopologies) {
+    bytes += 2 * sizeof(one) + one.subtopology_id.size();
+    for (const Node& node : one.nodes) bytes += bytes_of_node(node);
+  }
+  for (const auto& one : description.value.global_stores)
+    bytes += bytes_of_node(one.source) + bytes_of_node(one.processor);
+  return bytes;
+}
+
 }  // namespace
 
 bool keeps_topology_descriptions(const BrokerConfig& config) {
@@ -72,6 +92,11 @@ bool keeps_topology_descriptions(const BrokerConfig& config) {
 std::shared_ptr<const TopologyDescription> TopologyDescriptions::find(std::string_view group_id) const {
   const auto found = entries_.find(group_id);
   return found == entries_.end() ? nullptr : found->second.description;
+}
+
+std::size_t TopologyDescriptions::bytes_of(std::string_view group_id) const {
+  const auto description = find(group_id);
+  return description == nullptr ? 0 : description->memory_bytes;
 }
 
 bool TopologyDescriptions::should_request(std::string_view group_id, Instant now) {
@@ -86,6 +111,9 @@ bool TopologyDescriptions::should_request(std::string_view group_id, Instant now
 MaybeRefusal TopologyDescriptions::store(std::string_view group_id, const Pushed& pushed, Effects& effects) {
   auto description = std::make_shared<TopologyDescription>();
   if (auto refusal = copy_description(pushed, *description)) return refusal;
+  const std::size_t bytes = bytes_of_description(*description);
+  if (!effects.reserve(bytes - std::min(bytes, bytes_of(group_id)))) return ApiError(wire::ErrorCode::POLICY_VIOLATION);
+  description->memory_bytes = bytes;
   effects.if_accepted.emplace_back(
       [this, id = std::string(group_id), description](Effects&) { entries_[id].description = description; });
   return std::nullopt;

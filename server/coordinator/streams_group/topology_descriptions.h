@@ -24,6 +24,7 @@ bool keeps_topology_descriptions(const BrokerConfig& config);
 struct TopologyDescription {
   wire::StreamsGroupDescribeResponse::TopologyDescription value;
   KeptTexts keep;
+  std::size_t memory_bytes = 0;  // An estimate.
 };
 
 // The descriptions of the groups of one coordinator.  They are in memory only.  Owner: StreamsGroups.
@@ -33,6 +34,8 @@ class TopologyDescriptions {
 
   // Returns null if no member has sent one.
   std::shared_ptr<const TopologyDescription> find(std::string_view group_id) const;
+
+  std::size_t bytes_of(std::string_view group_id) const;
 
   // Returns whether to ask a member for the description now.  The waits between two requests double.
   bool should_request(std::string_view group_id, Instant now);

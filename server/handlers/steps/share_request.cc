@@ -46,6 +46,7 @@ ShareSessionRequest share_session_of(RequestContext& ctx, std::string_view group
                                      std::int32_t epoch) {
   ShareSessionRequest session{group_id, member_id, epoch, ctx.session().connection_id};
   if (const Tenant* const tenant = ctx.session().tenant) session.tenant = tenant->name();
+  session.payer = ctx.session().tenant;
   return session;
 }
 

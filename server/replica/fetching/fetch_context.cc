@@ -28,6 +28,7 @@ Result<FetchContext> FetchContext::begin(FetchSessionCache& cache, FetchSessionR
   context.uses_topic_ids_ = request.uses_topic_ids;
   context.from_follower_ = request.from_follower;
   context.tenant_ = request.tenant;
+  context.payer_ = request.payer;
   request.partitions = without_duplicates(std::move(request.partitions));
 
   const auto session = cache.find(request.session_id, request.tenant);
@@ -59,7 +60,19 @@ Result<FetchContext> FetchContext::begin(FetchSessionCache& cache, FetchSessionR
     if (topic.name.empty() && session->uses_topic_ids()) topic = topic_name_of(cached.wanted.target.topic_id);
     context.partitions_.push_back(cached.wanted);
   }
-  return context;
+  if (context.try_charge(session->charge(), cache, now)) return context;
+  cache.remove(session->id());  // The client continues with full requests.
+  return ReplicaErrc::fetch_session_id_not_found;
+}
+
+// Returns false if the tenant has no room for a session with these partitions.
+bool FetchContext::try_charge(StateCharge& charge, FetchSessionCache& cache, Instant now) const {
+  if (payer_ == nullptr) return true;
+  std::size_t bytes = 2 * sizeof(FetchSession);
+  for (const FetchPartition& partition : partitions_) bytes += session_bytes_of(partition.target);
+  if (charge.try_set(payer_, bytes, StateUse::cache)) return true;
+  cache.remove_unused_of(tenant_, now);
+  return charge.try_set(payer_, bytes, StateUse::cache);
 }
 
 std::vector<const FetchedPartition*> FetchContext::told(const std::vector<FetchedPartition>& answers) const {
@@ -89,8 +102,11 @@ FetchContext::End FetchContext::end(FetchSessionCache& cache, std::vector<Fetche
     return {{}, session_->id()};
   }
 
+  StateCharge charge;
+  if (!try_charge(charge, cache, now)) return {};
   const auto session = cache.create(from_follower_, uses_topic_ids_, answers.size(), now, tenant_);
   if (!session) return {};
+  session->charge() = std::move(charge);
   std::unordered_map<FetchTarget, const FetchPartition*> wanted;
   for (const FetchPartition& partition : partitions_) wanted.emplace(partition.target, &partition);
   for (const FetchedPartition& answer : answers)

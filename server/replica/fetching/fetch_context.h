@@ -20,7 +20,8 @@ struct FetchSessionRequest {
   bool from_follower = false;
   std::vector<FetchPartition> partitions;
   std::vector<FetchTarget> forgotten;
-  std::string_view tenant{};  // The name of the client's tenant, or empty.  It outlives the request.
+  std::string_view tenant{};      // The name of the client's tenant, or empty.  It outlives the request.
+  const Tenant* payer = nullptr;  // The same tenant.  The session counts for its state.
 };
 
 // Resolves the id of a topic that was unknown when a session took it up; empty while it still is.
@@ -54,10 +55,13 @@ class FetchContext {
  private:
   enum class Kind { sessionless, full, incremental };
 
+  bool try_charge(StateCharge& charge, FetchSessionCache& cache, Instant now) const;
+
   Kind kind_ = Kind::sessionless;
   bool uses_topic_ids_ = false;
   bool from_follower_ = false;
   std::string_view tenant_;
+  const Tenant* payer_ = nullptr;
   std::int32_t epoch_after_ = 0;  // What the session's epoch must still be at the end.
   std::shared_ptr<FetchSession> session_;
   std::vector<FetchPartition> partitions_;

@@ -9,6 +9,11 @@ std::int32_t next_fetch_epoch(std::int32_t epoch) {
   return epoch == std::numeric_limits<std::int32_t>::max() ? 1 : epoch + 1;
 }
 
+std::size_t session_bytes_of(const FetchTarget& target) {
+  constexpr std::size_t kNodeBytes = 256;
+  return kNodeBytes + 2 * target.topic.name.size();
+}
+
 void FetchSession::update(std::span<const FetchPartition> wanted, std::span<const FetchTarget> forgotten) {
   for (const FetchPartition& partition : wanted) {
     const auto found = by_target_.find(partition.target);
@@ -27,6 +32,8 @@ void FetchSession::update(std::span<const FetchPartition> wanted, std::span<cons
     partitions_.erase(found->second);
     by_target_.erase(found);
   }
+  // The buckets of partitions that were removed count for no tenant.
+  if (!forgotten.empty() && by_target_.bucket_count() / 8 > by_target_.size()) by_target_.rehash(0);
 }
 
 void FetchSession::open(const FetchPartition& wanted, const FetchAnswerMark& told) {

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "server/replica/fetching/fetch_partition.h"
+#include "server/tenancy/tenant/state_budget.h"
 #include "wire/base/clock.h"
 
 namespace muir::server {
@@ -29,6 +30,9 @@ struct FetchAnswerMark {
   Offset high_watermark = kNoOffset;
   Offset log_start_offset = kNoOffset;
 };
+
+// Returns an estimate of the memory that a session needs for a partition.
+std::size_t session_bytes_of(const FetchTarget& target);
 
 // A list of partitions that a broker remembers, so that each request and answer carries only changes (KIP-227).
 // Owner: a FetchSessionCache; used on its shard only.
@@ -62,6 +66,7 @@ class FetchSession {
   std::int32_t epoch() const { return epoch_; }  // That of the next request.
   void advance_epoch() { epoch_ = next_fetch_epoch(epoch_); }
   std::list<CachedPartition>& partitions() { return partitions_; }
+  StateCharge& charge() { return charge_; }
 
  private:
   FetchSessionId id_;
@@ -69,6 +74,7 @@ class FetchSession {
   bool uses_topic_ids_;
   Instant created_;
   std::int32_t epoch_ = 1;
+  StateCharge charge_;
   std::list<CachedPartition> partitions_;  // In the order in which they are fetched.
   std::unordered_map<FetchTarget, std::list<CachedPartition>::iterator> by_target_;
 };

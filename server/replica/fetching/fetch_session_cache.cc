@@ -88,6 +88,14 @@ void FetchSessionCache::remove(FetchSessionId id) {
   sessions_.erase(found);
 }
 
+void FetchSessionCache::remove_unused_of(std::string_view tenant, Instant now) {
+  auto next = consumers_by_use_.begin();
+  while (next != consumers_by_use_.end() && now - next->time > kFetchSessionEvictionMin) {
+    const FetchSessionId id = (next++)->id;
+    if (sessions_.at(id).holder->first == tenant) remove(id);
+  }
+}
+
 bool FetchSessionCache::has_free_slot(bool privileged) const {
   if (privileged) return followers_by_use_.size() < slots_;
   return consumers_by_use_.size() < own_slots_ || all_consumers_->load() < slots_;

@@ -53,6 +53,8 @@ class FetchSessionCache {
   // It was used now, and may have changed its size.
   void touch(FetchSession& session, Instant now);
   void remove(FetchSessionId id);
+  // Removes the sessions of the tenant's consumers that have been unused for kFetchSessionEvictionMin.
+  void remove_unused_of(std::string_view tenant, Instant now);
 
   std::size_t size() const { return sessions_.size(); }
   std::size_t partitions() const { return partitions_; }  // Of all sessions, for metrics.
