@@ -7,6 +7,7 @@
 #include "server/broker/services/broker_services.h"
 #include "server/broker/share/dead_letter_queue.h"
 #include "server/broker/share/share_services.h"
+#include "server/coordinator/host/share_coordinator.h"
 #include "server/handlers/tenant/tenant_apis.h"
 #include "server/replica/partitions/log_cleaner.h"
 #include "server/transport/silence.h"
@@ -43,6 +44,9 @@ BrokerTenants::BrokerTenants(SharedServer& shared, Services& services, std::vect
   services.tenant_apis = &apis_;
   services.groups.add(store_);
   BrokerServices& broker = services.get<BrokerServices>();
+  broker.groups.serve_tenants(cache_);
+  broker.transactions.serve_tenants(cache_);
+  broker.shares.coordinator->serve_tenants(cache_);
   broker.shares.dead_letters->serve_tenants(cache_);
   broker.replica_manager.cleaner().serve_tenants(cache_);
   upkeep_.emplace(services, std::move(configured));

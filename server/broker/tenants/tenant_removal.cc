@@ -71,9 +71,8 @@ void add_with_prefix(const TransactionMachine& machine, const std::string& prefi
 Task<bool> sweep_groups(GroupCoordinator& groups, MetadataImagePtr image, const std::string& prefix) {
   std::vector<std::string> ids;
   const auto collect = [&](const GroupMachine& machine) {
-    for (GroupListing& group : machine.list()) {
-      if (ids.size() < kRemovedAtOnceMax && group.group_id.starts_with(prefix))
-        ids.push_back(std::move(group.group_id));
+    for (GroupListing& group : machine.list(prefix)) {
+      if (ids.size() < kRemovedAtOnceMax) ids.push_back(std::move(group.group_id));
     }
   };
   const bool are_loaded = co_await groups.for_each(collect);
