@@ -2,6 +2,7 @@
 
 #include <optional>
 #include <string>
+#include <utility>
 
 #include <fmt/format.h>
 
@@ -64,11 +65,12 @@ bool ends_in_continuation(std::string_view line) {
   return backslashes % 2 == 1;
 }
 
-// One logical line: comments and empty lines skipped, continuations joined.
-std::optional<std::string> next_logical_line(Lines& lines) {
+// One logical line: comments and empty lines skipped, continuations joined.  Sets `number` to its first line.
+std::optional<std::string> next_logical_line(Lines& lines, int& number) {
   while (!lines.done()) {
     std::string_view line = skip_blanks(lines.next());
     if (line.empty() || line.front() == '#' || line.front() == '!') continue;
+    number = lines.number();
     std::string logical(line);
     while (ends_in_continuation(logical)) {
       logical.pop_back();
@@ -162,20 +164,29 @@ std::string_view value_after_key(std::string_view rest) {
 
 }  // namespace
 
-ConfigResult<ConfigMap> parse_properties(std::string_view text, TextEncoding encoding) {
+ConfigResult<std::vector<PropertyLine>> parse_property_lines(std::string_view text, TextEncoding encoding) {
   if (is_utf_16(text))
     return invalid_config(
         "the file is saved as UTF-16, in which Kafka finds no settings: save it as plain text (ASCII)");
   const std::string decoded = encoding == TextEncoding::iso_8859_1 ? from_iso_8859_1(text) : std::string(text);
-  ConfigMap config;
+  std::vector<PropertyLine> properties;
+  int number = 0;
   Lines lines(decoded);
-  while (const auto line = next_logical_line(lines)) {
+  while (const auto line = next_logical_line(lines, number)) {
     const std::size_t length = key_length(*line);
-    const auto key = unescape(std::string_view(*line).substr(0, length));
-    const auto value = unescape(value_after_key(std::string_view(*line).substr(length)));
+    auto key = unescape(std::string_view(*line).substr(0, length));
+    auto value = unescape(value_after_key(std::string_view(*line).substr(length)));
     if (!key || !value) return invalid_config(fmt::format("Malformed \\uxxxx encoding in line {}", lines.number()));
-    config[*key] = *value;
+    properties.push_back({number, std::move(*key), std::move(*value)});
   }
+  return properties;
+}
+
+ConfigResult<ConfigMap> parse_properties(std::string_view text, TextEncoding encoding) {
+  auto lines = parse_property_lines(text, encoding);
+  if (!lines) return lines.error();
+  ConfigMap config;
+  for (PropertyLine& line : *lines) config[std::move(line.key)] = std::move(line.value);
   return config;
 }
 

@@ -7,61 +7,45 @@
 
 #include <signal.h>
 
-#include "server/config/settings_file.h"
 #include "server/process/configuration_file.h"
 #include "server/process/proxy_server.h"
 #include "server/process/service_process.h"
+#include "server/proxy/proxy_file.h"
 #include "server/runtime/log.h"
 #include "server/runtime/stop_signals.h"
 
 namespace muir::server {
 namespace {
 
-ConfigResult<ProxySettings> parse(const ConfigResult<GivenSettings>& given) {
-  if (!given) return given.error();
-  auto settings = ProxySettings::read(given->keys);
-  if (!settings) return settings;
-  for (const std::string& warning : given->warnings) log_warn(warning);
-  for (const std::string& warning : settings->warnings) log_warn(warning);
-  return settings;
-}
-
 // Reloads the file of a running proxy.  Owner: the main thread.
 class Reloader {
  public:
-  Reloader(const ProxyArguments& arguments, ProxyServer& proxy)
-      : arguments_(arguments), proxy_(proxy), tried_(proxy.settings().file) {}
+  Reloader(ProxyFile& file, ProxyServer& proxy) : file_(file), proxy_(proxy) {}
 
-  void reload() { apply(read()); }
+  void reload() {
+    file_.read();
+    apply();
+  }
 
   // A file that is being written can be valid and lack its last ACLs.  So it must be the same in two checks.
   void reload_if_changed() {
-    const auto given = read();
-    const ConfigMap contents = contents_of(given);
-    const bool is_stable = std::exchange(seen_, contents) == contents;
-    if (is_stable && contents != tried_) apply(given);
+    const bool had_changed = std::exchange(has_changed_, file_.read());
+    if (had_changed && !has_changed_) apply();
   }
 
  private:
-  ConfigResult<GivenSettings> read() const { return read_settings_file(arguments_.file, arguments_.overrides); }
-
-  static ConfigMap contents_of(const ConfigResult<GivenSettings>& given) {
-    return given ? given->keys : ConfigMap{{"", given.error().message}};
-  }
-
-  void apply(const ConfigResult<GivenSettings>& given) {
-    tried_ = contents_of(given);
-    auto settings = parse(given);
+  void apply() {
+    has_changed_ = false;
+    auto settings = file_.load(&proxy_.settings());
     const ConfigResult<> applied = settings ? proxy_.reload(std::move(*settings)) : ConfigResult<>(settings.error());
-    if (applied) return log_info("Reloaded the configuration", field("file", arguments_.file));
-    log_error("Failed to reload the configuration, and kept the old one", field("file", arguments_.file),
+    if (applied) return log_info("Reloaded the configuration", field("file", file_.path()));
+    log_error("Failed to reload the configuration, and kept the old one", field("file", file_.path()),
               field("why", applied.error().message));
   }
 
-  const ProxyArguments& arguments_;
+  ProxyFile& file_;
   ProxyServer& proxy_;
-  ConfigMap seen_;   // In the last check.
-  ConfigMap tried_;  // In the last reload, so that an invalid file is reported once.
+  bool has_changed_ = false;  // In the last check.
 };
 
 // Returns one of the signals, or -1 if none has arrived within `interval`.  Zero sets no limit.
@@ -77,7 +61,8 @@ int start_and_serve_proxy(const ProxyArguments& arguments) {
   sigaddset(&signals, SIGHUP);
   sigaddset(&signals, SIGUSR2);
   prepare_to_serve(signals);
-  auto settings = parse(read_settings_file(arguments.file, arguments.overrides));
+  ProxyFile file(arguments.file, arguments.overrides);
+  auto settings = file.load(nullptr);
   if (!settings) return fail(settings.error().message);
   ProxyServer proxy(std::move(*settings));
   if (const auto started = proxy.start(); !started) {
@@ -85,7 +70,7 @@ int start_and_serve_proxy(const ProxyArguments& arguments) {
     return fail(started.error().message);
   }
   notify("READY=1");
-  Reloader reloader(arguments, proxy);
+  Reloader reloader(file, proxy);
   for (;;) {
     const int signal = next_signal(signals, proxy.settings().reload_interval);
     if (signal == SIGTERM || signal == SIGINT) break;

@@ -12,6 +12,7 @@
 #include "server/proxy/listener_config.h"
 #include "server/proxy/proxy_keys.h"
 #include "server/runtime/host_lookup.h"
+#include "server/tenancy/tenant/tenant_security.h"
 
 namespace muir::server {
 namespace {
@@ -54,16 +55,33 @@ ConfigResult<> read_routes(const ProxyKeys& keys, ProxySettings& settings) {
   return {};
 }
 
-ConfigResult<ProxySettings::OfTenant> read_tenant(std::string_view name, const ConfigMap& keys) {
-  ConfigMap own, rules;
-  for (const auto& [key, value] : keys) (is_access_rule(key) ? rules : own)[key] = value;
-  auto settings = TenantSettings::parse(name, own);
+ConfigResult<TenantSettings> read_tenant_settings(std::string_view name, const ConfigMap& keys) {
+  auto settings = TenantSettings::parse(name, keys);
+  if (!settings || settings->security == nullptr) return settings;
+  if (auto checked = settings->security->check(); !checked) return checked.error();
+  return settings;
+}
+
+// Sets `next.tenant`.  Reads only the part that differs from `before`, which is null for a new tenant.
+ConfigResult<> read_tenant(std::string_view name, const ProxySettings::OfTenant* before,
+                           const std::shared_ptr<const NodeNumbers>& nodes, ProxySettings::OfTenant& next) {
+  const bool has_same_keys = before != nullptr && before->keys == next.keys;
+  auto settings =
+      has_same_keys ? ConfigResult<TenantSettings>(before->tenant->settings()) : read_tenant_settings(name, next.keys);
   if (!settings) return settings.error();
-  if (has_acls(rules) && settings->super_users.empty())
+  if (has_acls(next.rules) && settings->super_users.empty())
     return invalid_config("its ACLs are only enforced if it has super.users; set that key");
-  auto access = read_access_rules(rules);
-  if (!access) return access.error();
-  return ProxySettings::OfTenant{std::move(*settings), std::make_shared<const MetadataImage>(std::move(*access))};
+  Tenant::Parts parts{.settings = std::move(*settings), .nodes = nodes};
+  parts.usage = before != nullptr ? before->tenant->usage() : std::make_shared<TenantUsage>();
+  if (before != nullptr && before->rules == next.rules) {
+    parts.access = before->tenant->access();
+  } else {
+    auto access = read_access_rules(next.rules);
+    if (!access) return access.error();
+    parts.access = std::make_shared<const MetadataImage>(std::move(*access));
+  }
+  next.tenant = std::make_shared<const Tenant>(std::move(parts));
+  return {};
 }
 
 ConfigResult<> check_tenant_addresses(const TenantSettings& tenant, const ProxySettings& settings) {
@@ -82,13 +100,19 @@ ConfigResult<> check_tenant_addresses(const TenantSettings& tenant, const ProxyS
   return {};
 }
 
-ConfigResult<> read_tenants(ProxySettings& settings) {
+ConfigResult<> read_tenants(ProxySettings& settings, const ProxySettings* before) {
+  const auto nodes = std::make_shared<const NodeNumbers>(settings.node_ids.numbers());
+  const bool has_same_nodes = before != nullptr && std::ranges::equal(before->node_ids.all(), settings.node_ids.all());
   for (const auto& [name, keys] : tenant_keys_in(settings.file)) {
-    auto tenant = read_tenant(name, keys);
-    const auto checked = tenant ? check_tenant_addresses(tenant->settings, settings) : ConfigResult<>(tenant.error());
+    ProxySettings::OfTenant& next = settings.tenants[name];
+    for (const auto& [key, value] : keys) (is_access_rule(key) ? next.rules : next.keys)[key] = value;
+    const auto* const old = before != nullptr && before->tenants.contains(name) ? &before->tenants.at(name) : nullptr;
+    if (has_same_nodes && old != nullptr && old->keys == next.keys && old->rules == next.rules)
+      next.tenant = old->tenant;
+    ConfigResult<> checked = next.tenant ? ConfigResult<>() : read_tenant(name, old, nodes, next);
+    if (checked) checked = check_tenant_addresses(next.tenant->settings(), settings);
     if (!checked) return invalid_config(fmt::format("Tenant {}: {}", name, checked.error().message));
-    if (auto enforceable = check_enforceable_in_proxy(tenant->settings); !enforceable) return enforceable;
-    settings.tenants.push_back(std::move(*tenant));
+    if (auto enforceable = check_enforceable_in_proxy(next.tenant->settings()); !enforceable) return enforceable;
   }
   return {};
 }
@@ -97,12 +121,13 @@ ConfigResult<> read_tenants(ProxySettings& settings) {
 std::string_view needs_principal(const RouteSettings& route, const ProxySettings& settings) {
   if (settings.config->has_standard_authorizer) return "it cannot enforce ACLs; remove authorizer.class.name";
   if (!route.addresses.has_tenants) return {};
-  const auto owner = std::ranges::find_if(settings.tenants, [&route](const ProxySettings::OfTenant& tenant) {
-    return contains(tenant.settings.listeners, route.listener.listener_name);
+  const auto owner = std::ranges::find_if(settings.tenants, [&route](const auto& entry) {
+    return contains(entry.second.tenant->settings().listeners, route.listener.listener_name);
   });
   if (owner == settings.tenants.end())
     return "it cannot choose a tenant by principal; name the listener in muir.tenant.NAME.listeners";
-  return owner->settings.super_users.empty() ? "" : "it cannot enforce the ACLs of a tenant; remove its super.users";
+  const TenantSettings& tenant = owner->second.tenant->settings();
+  return tenant.super_users.empty() ? "" : "it cannot enforce the ACLs of a tenant; remove its super.users";
 }
 
 ConfigResult<> check_passthrough(const ProxySettings& settings) {
@@ -116,11 +141,16 @@ ConfigResult<> check_passthrough(const ProxySettings& settings) {
   return {};
 }
 
-ConfigResult<> read_access(const ProxyKeys& keys, ProxySettings& settings) {
+ConfigResult<> read_access(const ProxyKeys& keys, ProxySettings& settings, const ProxySettings* before) {
   if (has_acls(keys.access) && !settings.config->has_standard_authorizer)
     return invalid_config(
         "The ACLs in muir.proxy.acl.* are only enforced with "
         "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer; set that key");
+  settings.rules = keys.access;
+  if (before != nullptr && before->rules == settings.rules) {
+    settings.access = before->access;
+    return {};
+  }
   auto access = read_access_rules(keys.access);
   if (!access) return invalid_config("muir.proxy." + access.error().message);
   settings.access = std::make_shared<const MetadataImage>(std::move(*access));
@@ -136,7 +166,7 @@ void warn_of_unused_keys(const ProxyKeys& keys, std::vector<std::string>& warnin
 
 }  // namespace
 
-ConfigResult<ProxySettings> ProxySettings::read(const ConfigMap& file) {
+ConfigResult<ProxySettings> ProxySettings::read(const ConfigMap& file, const ProxySettings* before) {
   const auto keys = ProxyKeys::sort(file);
   if (!keys) return keys.error();
   auto config = read_listener_config(*keys);
@@ -156,8 +186,8 @@ ConfigResult<ProxySettings> ProxySettings::read(const ConfigMap& file) {
   settings.queued_response_bytes_max =
       has_limit ? values.int64("queued.response.max.bytes") : held_response_bytes_max_by_default();
   auto read = read_routes(*keys, settings);
-  if (read) read = read_access(*keys, settings);
-  if (read) read = read_tenants(settings);
+  if (read) read = read_access(*keys, settings, before);
+  if (read) read = read_tenants(settings, before);
   if (read) read = check_passthrough(settings);
   if (!read) return read.error();
   return settings;

@@ -110,13 +110,33 @@ TEST(ProxySettings, RefusesTenantsThatItCannotServe) {
                  "advertised.host needs {node}");
 }
 
-TEST(ProxyTenants, KeepTheirUsageAndCannotShareAListener) {
+TEST(ProxyTenants, AReloadKeepsWhatHasNotChanged) {
+  const std::string user = "SCRAM-SHA-256=[name=u,password=x]";
+  ConfigMap file = file_with(tenant_with({{"muir.tenant.a.scram.u", user}, {"muir.proxy.scram.u", user}}));
+  const auto first = *ProxySettings::read(file);
+  const auto tenants = *make_tenants(first, nullptr);
+  const auto before = tenants->find("a");
+  const auto after = [&](const std::string& key, const std::string& value) {
+    ConfigMap changed = file;
+    changed[key] = value;
+    return (*make_tenants(*ProxySettings::read(changed, &first), tenants.get()))->find("a");
+  };
+  EXPECT_EQ(ProxySettings::read(file, &first)->access, first.access);
+  EXPECT_EQ(after("muir.tenant.b.secret", "0123456789abcdef"), before);
+  EXPECT_EQ(after("muir.proxy.node.ids", "77")->nodes().number_of(77), 1);
+  const auto limited = after("muir.tenant.a.max.topics", "5");
+  EXPECT_EQ(limited->settings().limits.topics, 5);
+  EXPECT_EQ(limited->access(), before->access());
+  EXPECT_EQ(limited->usage(), before->usage());
+  EXPECT_NE(after("muir.tenant.a.scram.secret", "another")->access(), before->access());
+}
+
+TEST(ProxyTenants, CannotShareAListener) {
   ConfigMap file = file_with(tenant_with({{"muir.tenant.a.listeners", "PLAINTEXT"}}));
-  const auto first = *make_tenants(*ProxySettings::read(file), nullptr);
-  const auto second = *make_tenants(*ProxySettings::read(file), first.get());
-  EXPECT_EQ(first->all().at("a")->usage(), second->all().at("a")->usage());
+  const auto first = *ProxySettings::read(file);
   file.insert({{"muir.tenant.b.secret", "0123456789abcdef"}, {"muir.tenant.b.listeners", "PLAINTEXT"}});
   EXPECT_FALSE(make_tenants(*ProxySettings::read(file), nullptr));
+  EXPECT_FALSE(make_tenants(*ProxySettings::read(file, &first), make_tenants(first, nullptr)->get()));
 }
 
 TEST(ProxyKeys, SomeChangesNeedARestart) {

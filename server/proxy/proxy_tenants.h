@@ -7,8 +7,8 @@
 
 namespace muir::server {
 
-// Returns the tenants of a proxy's file.  Those that are in `before`, which may be null, keep their usage.  Fails if
-// two tenants have the same listener or host name.
+// Returns the tenants of a proxy's file.  Only the differences to `before`, which may be null, are indexed and
+// checked.  Fails if two tenants have the same listener or host name.
 ConfigResult<std::shared_ptr<const TenantSet>> make_tenants(const ProxySettings& settings, const TenantSet* before);
 
 }  // namespace muir::server

@@ -166,6 +166,18 @@ ConfigResult<> check_enforceable_in_proxy(const TenantSettings& settings) {
         fmt::format("Tenant {} cannot have max.topic.mutations.per.second in a proxy: only a controller enforces it.",
                     settings.name));
   }
+  if (settings.limits.state_bytes) {
+    return invalid_config(
+        fmt::format("Tenant {} cannot have max.state.bytes in a proxy: the upstream brokers hold its groups, offsets "
+                    "and transactions.",
+                    settings.name));
+  }
+  if (settings.limits.cluster_produce.limit || settings.limits.cluster_fetch.limit) {
+    return invalid_config(
+        fmt::format("Tenant {0} cannot have max.cluster.{1}.bytes.per.second in a proxy, which does not know the "
+                    "traffic of other proxies. Use max.{1}.bytes.per.second, which applies to each proxy.",
+                    settings.name, settings.limits.cluster_produce.limit ? "produce" : "fetch"));
+  }
   return {};
 }
 
