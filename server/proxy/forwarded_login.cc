@@ -7,20 +7,14 @@
 #include "server/request/encode_response.h"
 #include "server/request/tenancy.h"
 #include "wire/codec/reader.h"
+#include "wire/schema/sasl_authenticate_request.h"
 #include "wire/schema/sasl_authenticate_response.h"
-#include "wire/schema/sasl_handshake_response.h"
+#include "wire/schema/sasl_handshake_request.h"
 
 namespace muir::server {
 namespace {
 
 using wire::ErrorCode;
-
-Result<EncodedResponse> refuse_raw_tokens(RequestContext& ctx) {
-  wire::SaslHandshakeResponse response;
-  response.error_code = ErrorCode::UNSUPPORTED_VERSION;
-  ctx.session().is_closed = true;
-  return encode_response(ctx, response);
-}
 
 // Only the broker knows how many steps a mechanism has.  So the proxy forwards other requests after the first step has
 // succeeded, and the broker refuses them until the last one has.  Returns why the tenant refuses the client, if it
@@ -40,21 +34,57 @@ Result<EncodedResponse> refuse_login(RequestContext& ctx, std::string_view why) 
   return encode_response(ctx, response);
 }
 
+// After version 0 of SaslHandshake a client sends tokens without a header.  The broker gets version 1, and each token
+// in a SaslAuthenticate request, so that the proxy forwards no frame that it cannot check.  A failure has no response.
+template <bool kIsKerberos>
+Task<Result<EncodedResponse>> forward_raw_token(RequestContext& ctx, ByteView token) {
+  ProxiedClient& client = ProxiedClient::of(ctx);
+  const auto upstream = co_await client.upstream(wire::ApiKey::SASL_AUTHENTICATE);
+  if (!upstream) co_return upstream.error();
+  wire::SaslAuthenticateRequest request;
+  request.auth_bytes = token;
+  wire::SaslAuthenticateResponse response;
+  const MessagePair messages(request, response);
+  const auto received = co_await (*upstream)->call(messages, 0);
+  if (!received) co_return client.fail(received.error());
+  if (response.error_code != ErrorCode::NONE)
+    co_return client.fail(node_error(NodeErrc::login_failed, "the broker rejected the client's credentials"));
+  EncodedResponse encoded;
+  encoded.writer.write_view(response.auth_bytes);
+  // The broker's last token is a signature in SCRAM, and empty in all other mechanisms.  Kerberos does not send it.
+  if (!response.auth_bytes.empty() && !as_text(response.auth_bytes).starts_with("v=")) co_return encoded;
+  encoded.is_silent = kIsKerberos;
+  client.forward_raw_token = nullptr;
+  const std::string_view why = note_success(ctx);
+  if (!why.empty()) co_return client.fail(node_error(NodeErrc::login_failed, std::string(why)));
+  co_return encoded;
+}
+
+void expect_raw_tokens(ProxiedClient& client, ByteView handshake) {
+  wire::Reader reader(handshake);
+  wire::SaslHandshakeRequest request;
+  const bool is_kerberos = decode(reader, 0, request) && request.mechanism == "GSSAPI";
+  client.forward_raw_token = forward_raw_token<false>;
+  if (is_kerberos) client.forward_raw_token = forward_raw_token<true>;
+}
+
 Task<Result<EncodedResponse>> forward_login(RequestContext& ctx, ProxiedClient& client, ByteView body) {
-  if (ctx.api_key == wire::ApiKey::SASL_HANDSHAKE && ctx.api_version == 0) co_return refuse_raw_tokens(ctx);
+  const bool has_raw_tokens = ctx.api_key == wire::ApiKey::SASL_HANDSHAKE && ctx.api_version == 0;
+  const std::int16_t version = has_raw_tokens ? std::int16_t{1} : ctx.api_version;  // Both have the same fields.
   const auto upstream = co_await client.upstream(ctx.api_key);
   if (!upstream) co_return upstream.error();
   const auto write_body = [body](wire::Writer& writer) {
     writer.write_view(body);
     return Result<>(ok());
   };
-  const auto received = co_await (*upstream)->exchange(ctx.api_key, ctx.api_version, ctx.client_id, write_body);
+  const auto received = co_await (*upstream)->exchange(ctx.api_key, version, ctx.client_id, write_body);
   if (!received) co_return client.fail(received.error());
   wire::Reader reader(received->body);
   const bool has_succeeded = static_cast<ErrorCode>(reader.read_int16()) == ErrorCode::NONE && reader.ok();
   if (ctx.api_key == wire::ApiKey::SASL_AUTHENTICATE && has_succeeded) {
     if (const std::string_view why = note_success(ctx); !why.empty()) co_return refuse_login(ctx, why);
   }
+  if (has_raw_tokens && has_succeeded) expect_raw_tokens(client, body);
   auto response = ctx.begin_response();
   if (response) response->writer.write_view(received->body);
   co_return response;

@@ -15,7 +15,6 @@
 #include "server/proxy/any_field.h"
 #include "server/proxy/client_hosts.h"
 #include "server/proxy/proxied_client.h"
-#include "server/request/client_names.h"
 #include "server/request/large_request.h"
 #include "server/request/response_limit.h"
 #include "server/request/throttle.h"
@@ -23,12 +22,13 @@
 #include "server/runtime/log_rate_limiter.h"
 #include "server/runtime/pool.h"
 #include "server/tenancy/quota/client_throttle.h"
+#include "server/tenancy/tenant/translation.h"
 #include "server/tenancy/tenant/unknown_tags.h"
 #include "server/transport/request_frame.h"
 #include "wire/codec/any_message.h"
-#include "wire/codec/interpreter.h"
 #include "wire/codec/reader.h"
 #include "wire/codec/valid_text.h"
+#include "wire/codec/version_codec.h"
 #include "wire/schema/produce_request.h"
 #include "wire/schema/registry.h"
 
@@ -42,11 +42,13 @@ constexpr std::size_t kSmallRecordsBytesMax = 4 << 20;
 
 bool is_fetch(ApiKey api) { return api == ApiKey::FETCH || api == ApiKey::SHARE_FETCH; }
 
-// Returns whether a Produce request has a response, by its first two fields.
+// Returns whether a Produce request has a response, by its first fields.  Versions 0 to 2 begin with acks.
 Result<bool> expects_response(ByteView body, std::int16_t version) {
   wire::Reader reader(body);
-  const std::int32_t length = reader.read_string_length(wire::ProduceRequest::table().is_flexible(version));
-  reader.read_view(static_cast<std::size_t>(std::max(length, 0)));
+  if (version >= wire::ProduceRequest::kVersions.min) {
+    const std::int32_t length = reader.read_string_length(wire::ProduceRequest::table().is_flexible(version));
+    reader.read_view(static_cast<std::size_t>(std::max(length, 0)));
+  }
   const std::int16_t acks = reader.read_int16();
   if (!reader.ok()) return reader.error();
   return acks != 0;
@@ -83,9 +85,13 @@ class ForwardedRequest {
         route_(client_.route()),
         body_(body),
         response_table_(*wire::find_response(ctx.api_key)),
-        names_(translation_for(ctx)),
+        version_(wire::schema_version(response_table_, ctx.api_version)),
+        codec_(ctx.api_version),
+        names_(ctx.session().tenant == nullptr ? Translation()
+                                               : Translation(*ctx.session().tenancy, ctx.api_key, version_)),
         calls_(ctx, client_) {
     if (RequestAccess::is_needed(ctx)) access_.emplace(ctx, calls_);
+    if (version_ != ctx.api_version) ctx.services().get<ProxyServices>().of_this_shard().old_clients.report(ctx);
   }
 
   // Returns when the broker's socket has taken the request, or it is clear that the request is not forwarded.
@@ -120,6 +126,8 @@ class ForwardedRequest {
   const RoutePtr route_;
   const ByteView body_;
   const wire::MessageTable& response_table_;
+  const std::int16_t version_;  // Of the decoded messages.  Above that of the request if Kafka 4.0 has removed it.
+  wire::VersionCodec codec_;
   Translation names_;
   bool has_response_ = true;
 
@@ -141,7 +149,7 @@ Task<Result<>> ForwardedRequest::run(bool is_large, Work work) {
   if (!is_large) co_return work();
   Result<> result = ok();
   const auto keep_result = [&result, &work] { result = work(); };
-  co_await ctx_.services().request_pool.run_paid(keep_result);
+  co_await run_for_client(ctx_, keep_result);
   co_return result;
 }
 
@@ -155,7 +163,7 @@ std::int64_t ForwardedRequest::fetch_limit() const {
 Result<> ForwardedRequest::decode_request() {
   wire::AnyMessage& request = request_.emplace(*wire::find_request(ctx_.api_key));
   wire::Reader reader(body_, ctx_.decoded_bytes_max());
-  auto decoded = wire::decode(request.table(), reader, ctx_.api_version, request.get());
+  auto decoded = codec_.decode(request.table(), reader, request.get());
   if (decoded) decoded = replace_invalid_text(request.table(), request.get(), replaced_, ctx_.decoded_bytes_max());
   decoded_bytes_ = reader.memory_taken() + replaced_.memory_taken;
   if (decoded) decoded = reserve_results(ctx_, request.table(), request.get(), reader.memory_taken());
@@ -177,8 +185,7 @@ Task<Result<>> ForwardedRequest::prepare_request() {
   };
   const auto translated = co_await run(is_large && !is_produce(), to_stored);
   if (const std::int64_t limit = fetch_limit(); limit > 0) {
-    auto* const max_bytes =
-        find_field<std::int32_t>(*request.table().body, ctx_.api_version, request.get(), "max_bytes");
+    auto* const max_bytes = find_field<std::int32_t>(*request.table().body, version_, request.get(), "max_bytes");
     if (max_bytes != nullptr) *max_bytes = std::min(*max_bytes, static_cast<std::int32_t>(limit));
   }
   co_return translated;
@@ -194,7 +201,7 @@ Result<> ForwardedRequest::encode_request(wire::Writer& writer, OutgoingRequest&
   }
   std::vector<ByteView> records;
   if (auto* const produce = request_->as<wire::ProduceRequest>()) records = take_records(*produce);
-  const auto encoded = wire::encode(request_->table(), writer, ctx_.api_version, request_->get());
+  const auto encoded = codec_.encode(request_->table(), writer, request_->get());
   if (encoded) outgoing.append(writer, has_tenant() ? sizeof(std::int32_t) : 0, records);
   return encoded;
 }
@@ -234,8 +241,7 @@ Error ForwardedRequest::malformed(Error why) {
 
 Result<> ForwardedRequest::decode_response() {
   wire::Reader reader(received_.body, ctx_.decoded_bytes_max());
-  const auto decoded =
-      wire::decode(response_table_, reader, ctx_.api_version, response_.emplace(response_table_).get());
+  const auto decoded = codec_.decode(response_table_, reader, response_.emplace(response_table_).get());
   decoded_bytes_ = reader.memory_taken();
   return decoded;
 }
@@ -243,8 +249,8 @@ Result<> ForwardedRequest::decode_response() {
 Result<> ForwardedRequest::read_response() {
   const auto decoded = decode_response();
   if (!decoded) return decoded;
-  addresses_ = rewrite_addresses(response_table_, ctx_.api_version, response_->get(), route_->settings.addresses,
-                                 *route_->cluster);
+  addresses_ =
+      rewrite_addresses(response_table_, version_, response_->get(), route_->settings.addresses, *route_->cluster);
   return decoded;
 }
 
@@ -254,7 +260,7 @@ Task<Result<>> ForwardedRequest::receive() {
   CpuAccount::enter(payer_of(ctx_.session().throttle));
   if (!received) co_return client_.fail(received.error());
   received_ = std::move(*received);
-  if (!access_ && !can_have_addresses(response_table_, ctx_.api_version)) co_return ok();
+  if (!access_ && !can_have_addresses(response_table_, version_)) co_return ok();
   const auto read = [this] { return read_response(); };
   const auto decoded = co_await run(is_large_message(received_.body.size()), read);
   if (!decoded) co_return malformed(decoded.error());
@@ -267,7 +273,7 @@ Task<Result<>> ForwardedRequest::receive() {
 
 Result<> ForwardedRequest::to_client() {
   drop_unknown_tags(response_table_, response_->get());
-  hide_client_hosts(response_table_, ctx_.api_version, response_->get());
+  hide_client_hosts(response_table_, version_, response_->get());
   names_.to_client(response_table_, response_->get());
   return ok();
 }
@@ -283,8 +289,7 @@ Result<> ForwardedRequest::set_throttle_time(std::int32_t throttle_time_ms) {
   if (!response_) {
     if (const auto decoded = decode_response(); !decoded) return decoded;
   }
-  auto* const field =
-      find_field<std::int32_t>(*response_table_.body, ctx_.api_version, response_->get(), "throttle_time_ms");
+  auto* const field = find_field<std::int32_t>(*response_table_.body, version_, response_->get(), "throttle_time_ms");
   if (field == nullptr || *field >= throttle_time_ms) return ok();
   *field = throttle_time_ms;
   is_response_changed_ = true;
@@ -301,7 +306,7 @@ Result<> ForwardedRequest::encode_response(EncodedResponse& encoded) {
     encoded = std::move(*begun);
     encoded.writer.reserve(received_.body.size());
   }
-  if (is_response_changed_) return wire::encode(response_table_, encoded.writer, ctx_.api_version, response_->get());
+  if (is_response_changed_) return codec_.encode(response_table_, encoded.writer, response_->get());
   encoded.writer.write_view(received_.body);
   return ok();
 }

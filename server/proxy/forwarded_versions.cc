@@ -77,6 +77,7 @@ Task<Result<EncodedResponse>> forward(RequestContext& ctx, ProxiedClient& client
   if (const auto decoded = decode_response(ctx, received->body, response); !decoded)
     co_return client.fail(node_error(NodeErrc::malformed_response, "ApiVersions: " + decoded.error().message()));
   const bool has_succeeded = response.error_code == ErrorCode::NONE;
+  if (has_succeeded) (*upstream)->learn_versions(response);
   limit_versions(response, apis_of(ctx.services(), session),
                  has_succeeded && !client.route()->settings.passes_credentials);
   if (session.tenancy != nullptr) hide_cluster(response);
@@ -120,9 +121,7 @@ void limit_versions(Response& response, const ApiTable& served, bool logs_in_cli
     const std::int16_t min = std::max(upstream->min_version, api.version_min);
     const std::int16_t max = std::min(upstream->max_version, api.version_max);
     if (min > max) continue;
-    // Brokers advertise Produce from version 0 without serving it: otherwise older versions of librdkafka disable
-    // features.
-    upstream->min_version = api.key == ApiKey::PRODUCE ? upstream->min_version : min;
+    upstream->min_version = min;
     upstream->max_version = max;
     common.push_back(std::move(*upstream));
   }

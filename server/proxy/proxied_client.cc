@@ -138,11 +138,15 @@ Task<Result<UpstreamResponse>> ProxiedClient::exchange(NodeId node, wire::ApiKey
   own_dials_.push_back(&dial);
   if (can_connect && node != kNoNode && route->cluster->address_of(node) != connection_->address())
     connected = co_await dial.connect(route, node);
-  NodeResult<UpstreamResponse> response = connected ? NodeError() : connected.error();
-  if (connected) response = co_await (*connected)->exchange(api, version, UpstreamConnection::kOwnClientId, encode);
+  NodeResult<wire::VersionRange> versions = connected ? NodeError() : connected.error();
+  if (connected) versions = co_await (*connected)->versions_of(api);
+  const bool is_supported = versions && versions->contains(version);
+  NodeResult<UpstreamResponse> response = versions ? NodeError() : versions.error();
+  if (is_supported) response = co_await (*connected)->exchange(api, version, UpstreamConnection::kOwnClientId, encode);
   std::erase(own_dials_, &dial);
   dial.cancel();
   if (response) co_return std::move(*response);
+  if (versions && !is_supported) co_return wire::Errc::unsupported_version;
   log_failure("Failed to look up what the authorization of a request needs", response.error());
   co_return response.error().code;
 }

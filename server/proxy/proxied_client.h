@@ -32,7 +32,8 @@ class ProxiedClient final : public ProxySession {
   Task<Result<UpstreamConnection*>> upstream(wire::ApiKey api);
 
   // Sends a request of the proxy itself, after upstream() has succeeded.  For kNoNode and the client's own broker it
-  // uses the client's connection, and for another `node` a new one.
+  // uses the client's connection, and for another `node` a new one.  Fails with
+  // wire::Errc::unsupported_version, and does not send the request, if the broker lacks the version.
   Task<Result<UpstreamResponse>> exchange(NodeId node, wire::ApiKey api, std::int16_t version,
                                           UpstreamConnection::Encode encode);
 

@@ -4,6 +4,7 @@
 #include "server/proxy/forwarded_login.h"
 #include "server/proxy/forwarded_request.h"
 #include "server/proxy/forwarded_versions.h"
+#include "wire/codec/version_codec.h"
 #include "wire/schema/registry.h"
 
 namespace muir::server {
@@ -13,7 +14,7 @@ using enum wire::ApiKey;
 
 Api api_of(const wire::MessageTable& request) {
   Api api{.key = static_cast<wire::ApiKey>(request.api_key),
-          .version_min = request.versions.min,
+          .version_min = wire::versions_with_removed(request).min,
           .version_max = request.versions.max,
           .listeners = Listeners::broker,
           .begin = begin_forwarding};

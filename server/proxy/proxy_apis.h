@@ -13,8 +13,8 @@ enum class ProxyClients : std::uint8_t {
   of_tenants,  // They get those of them that do not concern the whole cluster.
 };
 
-// Returns the APIs that a proxy serves to such clients, in every version that wire/schema describes.  ApiVersions tells
-// each client those of them that its broker has.
+// Returns the APIs that a proxy serves to such clients, also in the versions that Kafka 4.0 has removed.
+// ApiVersions tells each client those of them that its broker has.
 std::vector<Api> proxy_apis(ProxyClients clients);
 
 }  // namespace muir::server

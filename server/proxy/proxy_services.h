@@ -7,6 +7,7 @@
 
 #include "server/net/buffer.h"
 #include "server/net/request_memory.h"
+#include "server/proxy/old_client_log.h"
 #include "server/proxy/route_settings.h"
 #include "server/proxy/upstream_cluster.h"
 #include "server/request/api_table.h"
@@ -40,6 +41,7 @@ struct ProxyServices {
     BufferPool buffers;
     RequestMemory responses;  // Limits the responses that are being received.  Each listener has an account.
     Routes routes;
+    OldClientLog old_clients;
   };
 
   OfShard& of_this_shard() const { return *shards[Shard::current()->id().value]; }

@@ -10,6 +10,9 @@
 #include "server/transport/errc.h"
 #include "server/transport/request_frame.h"
 #include "wire/codec/reader.h"
+#include "wire/schema/api_versions_request.h"
+#include "wire/schema/api_versions_response.h"
+#include "wire/schema/registry.h"
 
 namespace muir::server {
 namespace {
@@ -218,6 +221,33 @@ Task<NodeResult<UpstreamResponse>> UpstreamConnection::call(MessagePair messages
   close(node_error(NodeErrc::malformed_response,
                    fmt::format("cannot decode {}: {}", messages.response_name(), decoded.error().message())));
   co_return *failure_;
+}
+
+void UpstreamConnection::learn_versions(const wire::ApiVersionsResponse& response) {
+  for (const auto& api : response.api_keys) {
+    if (wire::find_request(static_cast<wire::ApiKey>(api.api_key)) == nullptr) continue;
+    const auto key = static_cast<std::size_t>(api.api_key);
+    if (key >= versions_.size()) versions_.resize(key + 1);
+    versions_[key] = {api.min_version, api.max_version};
+  }
+}
+
+Task<NodeResult<wire::VersionRange>> UpstreamConnection::versions_of(wire::ApiKey api) {
+  const auto self = shared_from_this();
+  if (versions_.empty()) {
+    wire::ApiVersionsRequest request;
+    wire::ApiVersionsResponse response;
+    const MessagePair messages(request, response);
+    const auto received = co_await call(messages, 0);
+    if (!received) co_return received.error();
+    if (response.error_code != wire::ErrorCode::NONE)
+      co_return node_error(
+          NodeErrc::malformed_response,
+          fmt::format("{}: ApiVersions failed with {}", address_.to_string(), wire::name(response.error_code)));
+    learn_versions(response);
+  }
+  const auto key = static_cast<std::size_t>(api);
+  co_return key < versions_.size() ? versions_[key] : wire::VersionRange();
 }
 
 }  // namespace muir::server

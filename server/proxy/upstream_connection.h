@@ -12,6 +12,10 @@
 #include "server/transport/message_pair.h"
 #include "server/transport/node_error.h"
 
+namespace muir::wire {
+struct ApiVersionsResponse;
+}
+
 namespace muir::server {
 
 // A response of an upstream broker.  The views are of the frame.
@@ -65,6 +69,10 @@ class UpstreamConnection final : public std::enable_shared_from_this<UpstreamCon
   // The same for a pair of messages.  Returns the memory that the decoded response has views of.
   Task<NodeResult<UpstreamResponse>> call(MessagePair messages, std::int16_t version);
 
+  // Returns the versions of an API that the broker has, which may be none.  Sends ApiVersions unless they are known.
+  Task<NodeResult<wire::VersionRange>> versions_of(wire::ApiKey api);
+  void learn_versions(const wire::ApiVersionsResponse& response);
+
   // Makes all requests fail, in a later loop turn.  The first reason is the one that they get.
   void close(const NodeError& why);
   void close();
@@ -93,6 +101,7 @@ class UpstreamConnection final : public std::enable_shared_from_this<UpstreamCon
   std::vector<Completion<bool>*> senders_;  // They wait for their turn, oldest first.
   Instant writable_by_ = Instant::max();
   std::int32_t last_own_id_ = 0;
+  std::vector<wire::VersionRange> versions_;  // By API key.  Empty: not known yet.
   std::optional<NodeError> failure_;
 };
 

@@ -1,5 +1,6 @@
 #include "server/proxy/upstream_dial.h"
 
+#include <algorithm>
 #include <utility>
 
 #include <fmt/format.h>
@@ -12,9 +13,8 @@
 namespace muir::server {
 namespace {
 
-// The proxy does not ask for the broker's versions before these requests.  Every broker since Kafka 2.2 has them.
-constexpr std::int16_t kLoginVersion = 1;
-constexpr std::int16_t kMetadataVersion = 4;
+constexpr std::int16_t kLoginVersionMax = 1;  // SaslAuthenticate has it since Kafka 2.2.
+constexpr std::int16_t kMetadataVersion = 4;  // Every broker since Kafka 0.11 has it.
 
 // The proxy logs in again after this part of the session's lifetime.
 constexpr int kRenewalPercent = 80;
@@ -28,7 +28,13 @@ class UpstreamLogin final : public LoginChannel {
 
   Task<NodeResult<>> exchange(MessagePair messages) override {
     last_ = {};  // It may be what the next response waits for, if memory is short.
-    auto response = co_await connection_.call(messages, kLoginVersion);
+    const auto versions = co_await connection_.versions_of(messages.api_key());
+    if (!versions) co_return versions.error();
+    if (versions->empty())
+      co_return node_error(NodeErrc::login_failed,
+                           fmt::format("{} does not support {}", address().to_string(), messages.request_name()));
+    const std::int16_t version = std::min(versions->max, kLoginVersionMax);
+    auto response = co_await connection_.call(messages, version);
     if (!response) co_return response.error();
     last_ = std::move(*response);
     co_return NodeResult<>();

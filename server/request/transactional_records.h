@@ -17,4 +17,19 @@ inline bool has_transactional_records(const wire::ProduceRequest& request) {
   return false;
 }
 
+// The same for versions 0 to 2, in which a broker accepts several batches of any format for a partition.
+inline bool has_transactional_records_in_any_batch(const wire::ProduceRequest& request) {
+  for (const auto& topic : request.topic_data) {
+    for (const auto& partition : topic.partition_data) {
+      for (ByteView rest = partition.records.bytes;;) {
+        const auto frame = wire::BatchFrame::read(rest, rest.size());
+        if (!frame) break;
+        if (const auto batch = wire::BatchView::parse(rest); batch && batch->is_transactional()) return true;
+        rest = rest.subspan(frame->size_bytes);
+      }
+    }
+  }
+  return false;
+}
+
 }  // namespace muir::server

@@ -22,6 +22,7 @@ class AccessServices {
  public:
   // Sends `request` to the upstream broker `node` with the proxy's credentials, and decodes its response.  kNoNode
   // stands for the broker of the client's connection.  The views in `response` live as long as the client's request.
+  // Fails with wire::Errc::unsupported_version, and does not send the request, if the broker lacks the version.
   virtual Task<Result<>> call(NodeId node, std::int16_t version, const wire::AnyMessage& request,
                               wire::AnyMessage& response) = 0;
 

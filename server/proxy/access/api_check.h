@@ -9,6 +9,7 @@
 #include "server/proxy/access/api_rules.h"
 #include "server/proxy/access/cluster_memory.h"
 #include "server/request/request_context.h"
+#include "wire/codec/version_codec.h"
 
 namespace muir::server {
 
@@ -88,7 +89,9 @@ class ApiCheck {
   // Returns the results of the denied elements as a response, or null if there are none.
   wire::AnyMessage* denied() { return denied_ ? &*denied_ : nullptr; }
 
-  MessagePart part(wire::AnyMessage& message) const { return {message, ctx_.api_version}; }
+  MessagePart part(wire::AnyMessage& message) const {
+    return {message, wire::schema_version(message.table(), ctx_.api_version)};
+  }
   template <class Request>
   Request& request() const {
     return *request_.as<Request>();

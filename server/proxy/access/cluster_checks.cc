@@ -9,6 +9,7 @@
 #include "server/request/describe_access.h"
 #include "server/tenancy/tenant/broker_keys.h"
 #include "server/tenancy/tenant/tenant.h"
+#include "server/tenancy/tenant/translation_state.h"
 #include "wire/schema/alter_client_quotas_request.h"
 #include "wire/schema/alter_client_quotas_response.h"
 #include "wire/schema/alter_replica_log_dirs_request.h"
@@ -32,6 +33,23 @@ ConfigResourceType type_of(const MessagePart& resource) {
   return config_resource_type_of(static_cast<std::int8_t>(*resource.number("resource_type")));
 }
 
+// The broker writes dead letters itself.  It would require its own prefix at the beginning of the stored name, put
+// stored names into the headers, and create the topic without the tenant's limits.
+ApiErrorView check_dead_letters(const MessagePart& group) {
+  constexpr std::int64_t kDelete = 1;
+  const PartList configs = group.list("configs");
+  for (std::size_t i = 0; i < configs.size(); ++i) {
+    const bool is_set =
+        configs[i].number("config_operation") != kDelete && !configs[i].text("value").value_or("").empty();
+    if (is_set && configs[i].text("name") == kDeadLetterTopicKey) {
+      return {ErrorCode::POLICY_VIOLATION,
+              "errors.deadletterqueue.topic.name cannot be set: this cluster is behind a proxy, which cannot deliver "
+              "dead letters. Let the application write rejected records to a topic."};
+    }
+  }
+  return {};
+}
+
 // Checks the requests that describe or alter configurations.  The row's operation applies to each type of resource.
 class ConfigsCheck final : public ApiCheck {
  public:
@@ -45,7 +63,10 @@ class ConfigsCheck final : public ApiCheck {
       const ApiErrorView why = check_topic(rule_.topic, name);
       return why ? why : check_settings(element);
     }
-    if (type == ConfigResourceType::GROUP) return check(rule_.topic, {auth::ResourceType::GROUP, name});
+    if (type == ConfigResourceType::GROUP) {
+      const ApiErrorView why = check(rule_.topic, {auth::ResourceType::GROUP, name});
+      return why || tenant() == nullptr ? why : check_dead_letters(element);
+    }
     const bool describes_broker = rule_.api == ApiKey::DESCRIBE_CONFIGS && type == ConfigResourceType::BROKER;
     if (tenant() != nullptr && !describes_broker) return denial(ErrorCode::CLUSTER_AUTHORIZATION_FAILED);
     return check(rule_.topic, auth::kCluster);

@@ -7,6 +7,7 @@
 #include "server/proxy/access/new_topics.h"
 #include "server/proxy/access/special_checks.h"
 #include "server/proxy/access/upstream_lookup.h"
+#include "server/request/tenant_capacity.h"
 #include "server/tenancy/tenant/tenant.h"
 #include "wire/schema/create_topics_request.h"
 #include "wire/schema/create_topics_response.h"
@@ -44,7 +45,6 @@ class MetadataCheck final : public ApiCheck {
 
   static constexpr std::int16_t kFirstWithCreationFlag = 4;
   static constexpr std::int16_t kFirstByTopicId = 12;
-  static constexpr std::int16_t kCreateTopicsWithDefaults = 4;
 
   Task<ApiErrorView> check_request() override {
     auto& metadata = request<Request>();
@@ -127,7 +127,7 @@ class MetadataCheck final : public ApiCheck {
       if (!is_missing(topic)) continue;
       const StoredTopicView name(*topic.name);
       if (may_create_any() || ctx_.may_topic(Operation::CREATE, name)) {
-        allowed.push_back(&topic);
+        if (admit_automatic_topic(ctx_)) allowed.push_back(&topic);
       } else {
         topic = {.error_code = ErrorCode::TOPIC_AUTHORIZATION_FAILED,
                  .name = topic.name,
@@ -162,7 +162,7 @@ class MetadataCheck final : public ApiCheck {
         topic->error_code = ErrorCode::POLICY_VIOLATION;
     std::erase_if(create.topics, [this](const auto& topic) { return bool(new_topics_.denial_of(topic.name)); });
     if (create.topics.empty()) co_return;
-    const auto called = co_await services_.call(controller, kCreateTopicsWithDefaults, sent, received);
+    const auto called = co_await create_upstream_topics(services_, controller, sent, received);
     if (!called) co_return;
     for (const auto& topic : received.as<wire::CreateTopicsResponse>()->topics)
       new_topics_.settle(topic.name, topic.error_code);

@@ -34,13 +34,19 @@ class ProduceCheck final : public ApiCheck {
     if (const std::string_view why = tenant() == nullptr ? "" : tenant()->refusal_of_records(); !why.empty())
       co_return ApiErrorView{ErrorCode::POLICY_VIOLATION, why};
     auto& id = request<wire::ProduceRequest>().transactional_id;
-    if (!has_transactional_records(request<wire::ProduceRequest>())) {
+    if (!is_transactional()) {
       id.reset();  // An id that was not checked does not reach the broker.
     } else if (!id || !ctx_.may_access_transaction(*id)) {
       co_return ApiErrorView{ErrorCode::TRANSACTIONAL_ID_AUTHORIZATION_FAILED};
     }
     co_await check_elements();
     co_return ApiErrorView{};
+  }
+
+  bool is_transactional() const {
+    const auto& produce = request<wire::ProduceRequest>();
+    const bool has_one_batch = ctx_.api_version >= wire::ProduceRequest::kVersions.min;
+    return has_one_batch ? has_transactional_records(produce) : has_transactional_records_in_any_batch(produce);
   }
 };
 

@@ -101,11 +101,10 @@ class TxnOffsetCommitCheck final : public ApiCheck {
     const auto& commit = request<wire::TxnOffsetCommitRequest>();
     ProducerOwners& owners = services_.cluster_memory().producers();
     if (why || tenant() == nullptr || owners.contains(commit.producer_id, commit.transactional_id)) co_return why;
-    const auto producer_id = co_await look_up_producer_id(services_, commit.transactional_id);
-    if (!producer_id) co_return ApiErrorView{ErrorCode::COORDINATOR_NOT_AVAILABLE};
-    if (*producer_id < 0 || *producer_id != commit.producer_id)
-      co_return ApiErrorView{ErrorCode::INVALID_PRODUCER_ID_MAPPING};
-    owners.add(*producer_id, commit.transactional_id);
+    const auto is_own = co_await has_own_producer_id(services_, commit);
+    if (!is_own) co_return ApiErrorView{ErrorCode::COORDINATOR_NOT_AVAILABLE};
+    if (!*is_own) co_return ApiErrorView{ErrorCode::INVALID_PRODUCER_ID_MAPPING};
+    owners.add(commit.producer_id, commit.transactional_id);
     co_return ApiErrorView{};
   }
 };

@@ -5,6 +5,11 @@
 #include <string>
 
 #include "server/metadata/config_resource.h"
+#include "server/tenancy/tenant/topic_rules.h"
+#include "wire/codec/errc.h"
+#include "wire/schema/add_offsets_to_txn_request.h"
+#include "wire/schema/add_offsets_to_txn_response.h"
+#include "wire/schema/create_topics_request.h"
 #include "wire/schema/describe_configs_request.h"
 #include "wire/schema/describe_configs_response.h"
 #include "wire/schema/describe_transactions_request.h"
@@ -13,6 +18,7 @@
 #include "wire/schema/find_coordinator_response.h"
 #include "wire/schema/metadata_request.h"
 #include "wire/schema/metadata_response.h"
+#include "wire/schema/txn_offset_commit_request.h"
 
 namespace muir::server {
 namespace {
@@ -22,21 +28,30 @@ using wire::ErrorCode;
 
 // The oldest versions that have what is needed, so that old clusters know them.
 constexpr std::int16_t kMetadataWithoutCreation = 4;
+constexpr std::int16_t kMetadataWithTopicIds = 10;
 constexpr std::int16_t kMetadataByTopicId = 12;
 constexpr std::int16_t kDescribeConfigs = 1;
 constexpr std::int16_t kFindCoordinatorOfType = 1;
 constexpr std::int16_t kDescribeTransactions = 0;
+constexpr std::int16_t kAddOffsetsToTxn = 0;
+constexpr std::int16_t kCreateTopicsWithoutDefaults = 2;
+constexpr std::int16_t kCreateTopicsWithBrokerDefaults = 4;
 
 constexpr std::string_view kAutoCreateKey = "auto.create.topics.enable";
 constexpr std::string_view kNumPartitionsKey = "num.partitions";
+constexpr std::string_view kReplicationFactorKey = "default.replication.factor";
 
-// Returns nothing if the broker does not respond.
+template <class T>
+bool lacks_version(const Result<T>& called) {
+  return !called && called.error() == wire::Errc::unsupported_version;
+}
+
 template <class Response, class Request>
-Task<std::optional<Response>> call(AccessServices& services, NodeId node, std::int16_t version, Request request) {
+Task<Result<Response>> call(AccessServices& services, NodeId node, std::int16_t version, Request request) {
   AnyMessage sent(Request::table()), received(Response::table());
   *sent.as<Request>() = std::move(request);
   const auto called = co_await services.call(node, version, sent, received);
-  if (!called) co_return std::nullopt;
+  if (!called) co_return called.error();
   co_return std::move(*received.as<Response>());
 }
 
@@ -50,17 +65,41 @@ std::optional<PartitionCounts> counts_in(std::optional<AnyMessage>& metadata, st
   return counts;
 }
 
+// Before Kafka 3.0 a coordinator cannot describe transactions.  So the proxy repeats the request that a producer sends
+// before it commits offsets, in which the coordinator checks the producer id, and then the epoch.
+Task<std::optional<bool>> repeat_add_offsets(AccessServices& services, NodeId coordinator,
+                                             const wire::TxnOffsetCommitRequest& commit) {
+  wire::AddOffsetsToTxnRequest add;
+  add.transactional_id = commit.transactional_id;
+  add.producer_id = commit.producer_id;
+  add.producer_epoch = commit.producer_epoch;
+  add.group_id = commit.group_id;
+  const auto added =
+      co_await call<wire::AddOffsetsToTxnResponse>(services, coordinator, kAddOffsetsToTxn, std::move(add));
+  if (!added) co_return std::nullopt;
+  const ErrorCode error = added->error_code;
+  if (error == ErrorCode::NONE || error == ErrorCode::INVALID_PRODUCER_EPOCH) co_return true;
+  if (error == ErrorCode::INVALID_PRODUCER_ID_MAPPING || error == ErrorCode::INVALID_REQUEST) co_return false;
+  co_return std::nullopt;
+}
+
 }  // namespace
 
 Task<bool> look_up_topic_names(AccessServices& services, std::span<const Uuid> ids, TopicNames& names) {
   wire::MetadataRequest request;
   request.allow_auto_topic_creation = false;
   for (const Uuid& id : ids) request.topics->push_back({.topic_id = id, .name = std::nullopt});
-  const auto response =
-      co_await call<wire::MetadataResponse>(services, kNoNode, kMetadataByTopicId, std::move(request));
+  auto response = co_await call<wire::MetadataResponse>(services, kNoNode, kMetadataByTopicId, std::move(request));
+  // Kafka 2.8 and 3.0 delete topics by id, but describe them only by name.
+  if (lacks_version(response)) {
+    wire::MetadataRequest of_all;
+    of_all.topics.reset();
+    response = co_await call<wire::MetadataResponse>(services, kNoNode, kMetadataWithTopicIds, std::move(of_all));
+  }
   if (!response) co_return false;
   for (const auto& topic : response->topics)
-    if (topic.error_code == ErrorCode::NONE && topic.name) names.try_emplace(topic.topic_id, *topic.name);
+    if (topic.error_code == ErrorCode::NONE && topic.name && !topic.topic_id.is_zero())
+      names.try_emplace(topic.topic_id, *topic.name);
   co_return true;
 }
 
@@ -93,14 +132,17 @@ Task<CreationDefaults> look_up_creation_defaults(AccessServices& services) {
   CreationDefaults defaults;
   auto metadata = co_await look_up_metadata(services, std::span<const std::string_view>());
   if (!metadata || metadata->as<wire::MetadataResponse>()->brokers.empty()) co_return defaults;
-  const NodeId node{metadata->as<wire::MetadataResponse>()->brokers.front().node_id};
+  const auto& brokers = metadata->as<wire::MetadataResponse>()->brokers;
+  if (std::ssize(brokers) < defaults.replication_factor)
+    defaults.replication_factor = static_cast<std::int16_t>(brokers.size());
+  const NodeId node{brokers.front().node_id};
   const std::string name = std::to_string(node.value);
 
   wire::DescribeConfigsRequest request;
   auto& resource = request.resources.emplace_back();
   resource.resource_type = static_cast<std::int8_t>(ConfigResourceType::BROKER);
   resource.resource_name = name;
-  resource.configuration_keys = std::vector{kAutoCreateKey, kNumPartitionsKey};
+  resource.configuration_keys = std::vector{kAutoCreateKey, kNumPartitionsKey, kReplicationFactorKey};
   const auto response =
       co_await call<wire::DescribeConfigsResponse>(services, node, kDescribeConfigs, std::move(request));
   if (!response || response->results.empty()) co_return defaults;
@@ -108,28 +150,44 @@ Task<CreationDefaults> look_up_creation_defaults(AccessServices& services) {
     const std::string_view value = config.value.value_or("");
     if (config.name == kAutoCreateKey) defaults.auto_create_topics_enable = value != "false";
     if (config.name == kNumPartitionsKey) std::from_chars(value.begin(), value.end(), defaults.num_partitions);
+    if (config.name == kReplicationFactorKey) std::from_chars(value.begin(), value.end(), defaults.replication_factor);
   }
   co_return defaults;
 }
 
-Task<std::optional<std::int64_t>> look_up_producer_id(AccessServices& services, std::string_view transactional_id) {
+Task<Result<>> create_upstream_topics(AccessServices& services, NodeId controller, AnyMessage& request,
+                                      AnyMessage& response) {
+  auto called = co_await services.call(controller, kCreateTopicsWithBrokerDefaults, request, response);
+  if (!lacks_version(called)) co_return called;
+  // Before Kafka 2.4 a request must have both numbers.
+  const CreationDefaults defaults = co_await look_up_creation_defaults(services);
+  for (auto& topic : request.as<wire::CreateTopicsRequest>()->topics) {
+    if (topic.num_partitions == kUseDefault) topic.num_partitions = defaults.num_partitions;
+    if (topic.replication_factor == kUseDefault) topic.replication_factor = defaults.replication_factor;
+  }
+  co_return co_await services.call(controller, kCreateTopicsWithoutDefaults, request, response);
+}
+
+Task<std::optional<bool>> has_own_producer_id(AccessServices& services, const wire::TxnOffsetCommitRequest& commit) {
   constexpr std::int8_t kTransactionKey = 1;
   wire::FindCoordinatorRequest find;
-  find.key = transactional_id;
+  find.key = commit.transactional_id;
   find.key_type = kTransactionKey;
   const auto found =
       co_await call<wire::FindCoordinatorResponse>(services, kNoNode, kFindCoordinatorOfType, std::move(find));
   if (!found || found->error_code != ErrorCode::NONE) co_return std::nullopt;
 
   wire::DescribeTransactionsRequest describe;
-  describe.transactional_ids.push_back(transactional_id);
-  const auto described = co_await call<wire::DescribeTransactionsResponse>(services, NodeId{found->node_id},
-                                                                           kDescribeTransactions, std::move(describe));
+  describe.transactional_ids.push_back(commit.transactional_id);
+  const NodeId coordinator{found->node_id};
+  const auto described = co_await call<wire::DescribeTransactionsResponse>(services, coordinator, kDescribeTransactions,
+                                                                           std::move(describe));
+  if (lacks_version(described)) co_return co_await repeat_add_offsets(services, coordinator, commit);
   if (!described || described->transaction_states.empty()) co_return std::nullopt;
   const auto& state = described->transaction_states.front();
-  if (state.error_code == ErrorCode::NONE) co_return state.producer_id;
+  if (state.error_code == ErrorCode::NONE) co_return state.producer_id >= 0 && state.producer_id == commit.producer_id;
   if (state.error_code == ErrorCode::TRANSACTIONAL_ID_NOT_FOUND || state.error_code == ErrorCode::INVALID_REQUEST)
-    co_return -1;
+    co_return false;
   co_return std::nullopt;
 }
 

@@ -8,6 +8,10 @@
 #include "server/proxy/access/access_services.h"
 #include "server/proxy/access/cluster_memory.h"
 
+namespace muir::wire {
+struct TxnOffsetCommitRequest;
+}
+
 // Requests for the facts that a broker has in its own metadata, and a proxy has not.  The arguments outlive the tasks.
 // Returned names are views that live as long as the client's request.
 namespace muir::server {
@@ -30,13 +34,19 @@ Task<std::optional<PartitionCounts>> look_up_all_topics(AccessServices& services
 struct CreationDefaults {
   bool auto_create_topics_enable = true;
   std::int32_t num_partitions = 1;
+  std::int16_t replication_factor = 3;
 };
 
-// Returns the settings of one broker, or Kafka's defaults if the proxy cannot read them.
+// Returns the settings of one broker, or Kafka's defaults if the proxy cannot read them.  The replication factor is
+// then 3, or the number of brokers if that is smaller.
 Task<CreationDefaults> look_up_creation_defaults(AccessServices& services);
 
-// Returns the current producer id of a transactional id, -1 if it has none, or nothing if its coordinator is not
-// available.
-Task<std::optional<std::int64_t>> look_up_producer_id(AccessServices& services, std::string_view transactional_id);
+// Sends a CreateTopicsRequest, in which -1 stands for the broker's default, in a version that `controller` has.
+Task<Result<>> create_upstream_topics(AccessServices& services, NodeId controller, wire::AnyMessage& request,
+                                      wire::AnyMessage& response);
+
+// Returns whether the producer id of a request is the current one of its transactional id, or nothing if the
+// coordinator is not available.
+Task<std::optional<bool>> has_own_producer_id(AccessServices& services, const wire::TxnOffsetCommitRequest& commit);
 
 }  // namespace muir::server
