@@ -9,6 +9,7 @@
 #include "server/config/key_suggestion.h"
 #include "server/config/key_table.h"
 #include "server/config/streams_plugins.h"
+#include "server/config/topic_policy.h"
 
 namespace muir::server {
 namespace {
@@ -69,6 +70,7 @@ class Findings {
     if (const auto row = std::ranges::find(plugin_keys(), name, &ConfigKey::name); row != plugin_keys().end())
       key = &*row;
     if (name.starts_with("muir.tenant.")) return;
+    if (name.starts_with(TopicPolicy::kOfCluster)) return;
     if (key == nullptr || is_dynamic_only(name))
       found_.unknown.push_back(key == nullptr ? name + suggest_broker_key(name) : name);
     else if ((!is_used(*key) || names_foreign_class(*key, text)) && !asks_for_nothing(*key, text))
@@ -124,6 +126,10 @@ std::optional<std::string> name_ineffective_keys(const BrokerConfig& config) {
   add_group("Unknown", keys.unknown);
   add_group("For a listener that does not exist", keys.no_listener);
   add_group("Not a key of a single listener", keys.not_of_listener);
+  std::vector<std::string> topic_rules;
+  for (const auto& [name, text] : config.given())
+    if (!config.is_controller && name.starts_with(TopicPolicy::kOfCluster)) topic_rules.push_back(name);
+  add_group("Only a controller applies them", topic_rules);
   if (groups.empty()) return std::nullopt;
   return "Configuration keys without effect." + groups;
 }

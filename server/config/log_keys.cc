@@ -8,7 +8,9 @@ using enum Importance;
 using enum Scope;
 using enum Fate;
 
-constexpr std::string_view kNoPolicy = "policies are Java classes and are not run; remove the key";
+constexpr std::string_view kNoPolicy =
+    "policies are Java classes and are not run; remove the key, and set rules such as muir.topic.min.KEY and "
+    "muir.topic.max.KEY on the controllers";
 
 // Logs on disk, and the cleaner.  Columns: name, type, default, rule, importance, scope, fate, note, sample, internal.
 constexpr ConfigKey kLogKeys[] = {

@@ -1,5 +1,6 @@
 #include "server/config/topic_values.h"
 
+#include <charconv>
 #include <limits>
 #include <optional>
 
@@ -11,14 +12,25 @@ namespace {
 
 // log.retention.hours and its like, in milliseconds; what would not fit stays at the largest.
 std::string convert(const std::string& text, const TopicSynonym& synonym) {
-  if (synonym.factor == 1) return text;
-  const std::int64_t number = std::stoll(text);
+  std::int64_t number = 0;
+  if (synonym.factor == 1 || std::from_chars(text.data(), text.data() + text.size(), number).ec != std::errc())
+    return text;
   std::int64_t product = 0;
   if (__builtin_mul_overflow(number, synonym.factor, &product)) product = std::numeric_limits<std::int64_t>::max();
   return std::to_string(product);
 }
 
-std::optional<std::string> broker_value(std::string_view topic_key, const BrokerConfig& broker) {
+struct DescribedBrokerKeys {
+  const ConfigMap& keys;
+
+  std::optional<std::string> value(std::string_view key) const {
+    const auto found = keys.find(key);
+    return found == keys.end() ? std::nullopt : std::optional(found->second);
+  }
+};
+
+template <class Broker>
+std::optional<std::string> broker_value(std::string_view topic_key, const Broker& broker) {
   for (const TopicSynonym& synonym : synonyms_of_topic_key(topic_key)) {
     const auto text = broker.value(synonym.broker_key);
     if (!text) continue;
@@ -39,6 +51,13 @@ ConfigMap topic_layers(const ConfigMap& topic, const BrokerConfig& broker) {
     if (text) layers.emplace(key.name, *text);
   }
   return layers;
+}
+
+ConfigMap topic_values_of_broker(const ConfigMap& described) {
+  ConfigMap values;
+  for (const ConfigKey& key : topic_keys())
+    if (const auto text = broker_value(key.name, DescribedBrokerKeys{described})) values.emplace(key.name, *text);
+  return values;
 }
 
 ConfigMap keep_valid_topic_configs(const ConfigMap& topic) {

@@ -8,6 +8,9 @@ namespace muir::server {
 // broker's synonym.  Keys that neither has are absent: their default holds.
 ConfigMap topic_layers(const ConfigMap& topic, const BrokerConfig& broker);
 
+// Returns the values that topics inherit from a broker that has described these keys.
+ConfigMap topic_values_of_broker(const ConfigMap& described);
+
 // What of a topic's stored settings is known and parses.
 ConfigMap keep_valid_topic_configs(const ConfigMap& topic);
 

@@ -4,6 +4,7 @@
 #include <set>
 
 #include "server/broker/services/broker_services.h"
+#include "server/handlers/steps/visible_topics.h"
 #include "server/replica/partitions/future_replica.h"
 #include "server/replica/partitions/hosted_replicas.h"
 #include "server/replica/partitions/log_manager.h"
@@ -52,10 +53,32 @@ HostedLog described(const Partition& partition, const storage::Log& log, std::in
           is_future};
 }
 
-Task<std::vector<HostedLog>> logs_at_home(const ShardReplicas& replicas) {
+// Returns the partitions of the client's tenant by their shard, or no lists for the operator.
+std::vector<std::vector<PartitionKey>> partitions_of_tenant(RequestContext& ctx, const HostedReplicas& replicas) {
+  if (ctx.session().tenant == nullptr) return {};
+  std::vector<std::vector<PartitionKey>> by_shard(replicas.shards().size());
+  for (const TopicImage* const topic : visible_topics(ctx)) {
+    for (const auto& [index, partition] : topic->partitions) {
+      const PartitionKey key{topic->id, index};
+      by_shard[replicas.shard_index(key)].push_back(key);
+    }
+  }
+  return by_shard;
+}
+
+// Null selects all partitions.
+std::vector<std::shared_ptr<Partition>> hosted(const ShardReplicas& replicas, const std::vector<PartitionKey>* keys) {
+  if (keys == nullptr) return replicas.all();
+  std::vector<std::shared_ptr<Partition>> partitions;
+  for (const PartitionKey& key : *keys)
+    if (auto partition = replicas.get(key)) partitions.push_back(std::move(*partition));
+  return partitions;
+}
+
+Task<std::vector<HostedLog>> logs_at_home(const ShardReplicas& replicas, const std::vector<PartitionKey>* keys) {
   std::vector<HostedLog> logs;
   TurnBudget budget;
-  const auto partitions = replicas.all();
+  const auto partitions = hosted(replicas, keys);
   for (const auto& partition : partitions) {
     if (budget.is_spent(1)) co_await budget.next();
     const storage::Log& log = partition->log();
@@ -87,14 +110,15 @@ class Wanted {
 Task<LogsByDir> wanted_logs(RequestContext& ctx, const Request& request) {
   HostedReplicas& replicas = ctx.services().get<BrokerServices>().replicas;
   const Wanted wanted(request);
+  const auto own = partitions_of_tenant(ctx, replicas);
   LogsByDir by_dir;
   for (std::size_t shard = 0; shard < replicas.shards().size(); ++shard) {
-    const auto gather = [&replicas, shard] { return logs_at_home(replicas.on(shard)); };
+    const auto* const keys = own.empty() ? nullptr : &own[shard];
+    const auto gather = [&replicas, shard, keys] { return logs_at_home(replicas.on(shard), keys); };
     std::vector<HostedLog> logs = co_await call(*replicas.shards()[shard], gather);
     for (HostedLog& log : logs) {
       if (ctx.budget.is_spent(1)) co_await ctx.budget.next();
-      if (wanted.contains(log) && ctx.owns(StoredTopicView(log.topic)))
-        by_dir[log.dir][log.topic].push_back(std::move(log));
+      if (wanted.contains(log)) by_dir[log.dir][log.topic].push_back(std::move(log));
     }
   }
   co_return by_dir;

@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <set>
 
+#include "server/handlers/steps/visible_topics.h"
 #include "server/metadata/internal_topics.h"
 #include "server/metadata/listener_view.h"
 #include "server/metadata/metadata_cache.h"
@@ -52,9 +53,7 @@ std::set<StoredTopicView> requested_topics(RequestContext& ctx, const Request& r
   std::set<StoredTopicView> requested;
   for (const auto& topic : request.topics) requested.insert(StoredTopicView(topic.name));
   if (request.topics.empty()) {
-    for (const auto& [name, id] : ctx.image().topics.ids_by_name()) {
-      if (ctx.owns(name)) requested.insert(name);
-    }
+    for (const TopicImage* const topic : visible_topics(ctx)) requested.insert(topic->name);
   }
   std::erase_if(requested, [&](StoredTopicView name) { return name < from; });
   return requested;

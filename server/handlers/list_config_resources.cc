@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <string>
 
+#include "server/handlers/steps/visible_topics.h"
 #include "server/metadata/listener_view.h"
 #include "server/metadata/metadata_cache.h"
 #include "server/request/serve.h"
@@ -27,8 +28,8 @@ void add(Response& response, ConfigResourceType type, std::string_view name) {
 
 // Adds groups or client-metrics subscriptions.  Only those with settings are listed.
 void add_configured(RequestContext& ctx, ConfigResourceType type, Response& response) {
-  for (const auto& [resource, configs] : ctx.image().configs.all())
-    if (resource.type == type) add(response, type, resource.name);
+  for (const std::string_view name : names_with_configs(ctx.image(), type, visible_prefix(ctx)))
+    add(response, type, name);
 }
 
 void add_brokers(RequestContext& ctx, ConfigResourceType type, Response& response) {
@@ -43,8 +44,7 @@ void add_all(RequestContext& ctx, ConfigResourceType type, Response& response) {
     case ConfigResourceType::BROKER_LOGGER:
       return add_brokers(ctx, type, response);
     case ConfigResourceType::TOPIC:
-      for (const auto& [name, id] : ctx.image().topics.ids_by_name())
-        if (ctx.owns(name)) add(response, type, ctx.keep(name.name));
+      for (const TopicImage* const topic : visible_topics(ctx)) add(response, type, topic->name.name);
       return;
     default:
       return add_configured(ctx, type, response);

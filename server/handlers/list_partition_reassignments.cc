@@ -1,6 +1,7 @@
 #include "server/errors/api_error.h"
 #include "server/errors/to_wire.h"
 #include "server/handlers/steps/forward.h"
+#include "server/handlers/steps/visible_topics.h"
 #include "server/request/serve.h"
 #include "wire/schema/list_partition_reassignments_request.h"
 #include "wire/schema/list_partition_reassignments_response.h"
@@ -27,6 +28,18 @@ Response refuse(RequestContext& ctx, const Request& request, const ApiError& why
   return response;
 }
 
+// Without a list the controller would look at the partitions of all tenants.
+Request with_topics_of_tenant(RequestContext& ctx, Request request) {
+  if (request.topics || ctx.session().tenant == nullptr) return request;
+  request.topics.emplace();
+  for (const TopicImage* const topic : visible_topics(ctx)) {
+    auto& listed = request.topics->emplace_back();
+    listed.name = topic->name.name;
+    for (const auto& [index, partition] : topic->partitions) listed.partition_indexes.push_back(index.value);
+  }
+  return request;
+}
+
 }  // namespace
 
 // ListPartitionReassignments (API key 46): returns the partitions that are moving to other replicas (KIP-455).
@@ -35,7 +48,8 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
   if (!ctx.may_access_cluster()) {
     co_return refuse(ctx, request, {ErrorCode::CLUSTER_AUTHORIZATION_FAILED, "Request needs DESCRIBE permission."});
   }
-  auto response = co_await forward(ctx, request);
+  const Request forwarded = with_topics_of_tenant(ctx, request);
+  auto response = co_await forward(ctx, forwarded);
   if (!response) co_return refuse(ctx, request, ApiError::with_default_message(to_wire(response.error())));
   co_return std::move(*response);
 }

@@ -103,8 +103,8 @@ Task<DeadLetterResult<Offset>> DeadLetterQueue::write_once(const std::string& gr
   const auto topic = DeadLetterTopic::of(dependencies_.cluster, group_id, tenant);
   if (!topic) co_return topic.error();
   if (topic->existing == nullptr || topic->existing->partitions.size() == 0) {
-    const auto config = dependencies_.cluster.broker_config();
-    const auto created = co_await create_dead_letter_topic(*topic, *config, tenant, dependencies_.controller);
+    const auto created = co_await create_dead_letter_topic(*topic, dependencies_.cluster, tenant,
+                                                           dependencies_.controller, dependencies_.replicas.shards());
     co_return created ? DeadLetterFailure{"the new topic is not in the metadata yet", true} : created.error();
   }
   DeadLetterOrigin origin{group_id, source.id().topic.name, source.id().key.partition};
@@ -130,12 +130,10 @@ Task<DeadLetterResult<Offset>> DeadLetterQueue::write_once(const std::string& gr
 DeadLetterResult<TenantSet::TenantPtr> DeadLetterQueue::tenant_of(std::string_view group_id) const {
   if (tenants_ == nullptr) return TenantSet::TenantPtr{};
   if (tenants_->current() == nullptr) return DeadLetterFailure{"the tenants are not loaded yet", true};
-  for (const auto& [tenant_name, tenant] : tenants_->current()->all()) {
-    if (!tenant->owns(group_id)) continue;
-    if (const auto why = tenant->refusal_of_records(); !why.empty()) return DeadLetterFailure{std::string(why), true};
-    return tenant;
-  }
-  return TenantSet::TenantPtr{};
+  TenantSet::TenantPtr tenant = tenants_->current()->owner_of(group_id);
+  if (tenant && !tenant->refusal_of_records().empty())
+    return DeadLetterFailure{std::string(tenant->refusal_of_records()), true};
+  return tenant;
 }
 
 Task<DeadLetterResult<>> DeadLetterQueue::produce(const DeadLetterTopic& topic, PartitionId partition,

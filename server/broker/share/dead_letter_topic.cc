@@ -7,7 +7,7 @@
 #include "server/config/config_text.h"
 #include "server/kraft/channel/controller_channel.h"
 #include "server/tenancy/tenant/encryption_check.h"
-#include "server/tenancy/tenant/owned_topics.h"
+#include "server/tenancy/tenant/metadata_allowance.h"
 #include "server/tenancy/tenant/topic_rules.h"
 #include "wire/schema/create_topics_request.h"
 #include "wire/schema/create_topics_response.h"
@@ -19,6 +19,7 @@ using wire::ErrorCode;
 using NewTopic = wire::CreateTopicsRequest::CreatableTopic;
 
 constexpr std::string_view kEnableKey = "errors.deadletterqueue.group.enable";
+constexpr std::string_view kTimestampTypeKey = "message.timestamp.type";
 
 bool is_true(std::string_view text) { return to_lower(trim(text)) == "true"; }
 
@@ -39,19 +40,19 @@ DeadLetterResult<> check_name(std::string_view stored, const BrokerConfig& broke
       fmt::format("the name {} does not start with errors.deadletterqueue.topic.name.prefix, {}", name, prefix)};
 }
 
-DeadLetterResult<> admit(NewTopic& topic, const Tenant& tenant, const MetadataImage& image,
-                         const BrokerConfig& config) {
+DeadLetterResult<> admit(NewTopic& topic, const Tenant& tenant, const MetadataImage& image, const BrokerConfig& config,
+                         MetadataAllowance& allowance) {
   const TenantSettings& settings = tenant.settings();
   if (settings.is_encrypted) {
     if (const auto checked = check_can_encrypt(image, config, tenant.name()); !checked)
       return DeadLetterFailure{checked.error().message, true};
   }
-  if (add_topic_defaults(settings, topic)) topic.num_partitions = config.num_partitions;
-  TopicCounts existing = count_topics(image, tenant.prefix());
-  existing.topics += tenant.usage()->pending_topics;
-  existing.partitions += tenant.usage()->pending_partitions;
-  if (auto why = exceeded_topic_limit(settings.limits, existing, {1, topic.num_partitions}))
-    return DeadLetterFailure{std::move(*why)};
+  if (settings.topic_policy && settings.topic_policy->has_rule_for(kTimestampTypeKey))
+    std::erase_if(topic.configs, [](const auto& own) { return own.name == kTimestampTypeKey; });
+  auto refusal = apply_topic_rules(settings, inherited_values(config), topic);
+  if (!refusal) refusal = allowance.take(topic, config.num_partitions);
+  // The topic that another partition of the group is creating can be this one.
+  if (refusal) return DeadLetterFailure{std::move(refusal->message), tenant.usage()->pending_topics > 0};
   return {};
 }
 
@@ -78,18 +79,22 @@ DeadLetterResult<DeadLetterTopic> DeadLetterTopic::of(const GroupCluster& cluste
   return topic;
 }
 
-Task<DeadLetterResult<>> create_dead_letter_topic(const DeadLetterTopic& topic, const BrokerConfig& config,
-                                                  const Tenant* tenant, ControllerChannel& controller) {
+Task<DeadLetterResult<>> create_dead_letter_topic(const DeadLetterTopic& topic, const GroupCluster& cluster,
+                                                  const Tenant* tenant, ControllerChannel& controller,
+                                                  std::span<Shard* const> shards) {
+  const auto config = cluster.broker_config();
   wire::CreateTopicsRequest request;
-  request.timeout_ms = static_cast<std::int32_t>(config.request_timeout_ms.count());
+  request.timeout_ms = static_cast<std::int32_t>(config->request_timeout_ms.count());
   NewTopic& wanted = request.topics.emplace_back();
   wanted.name = topic.name.name;
   wanted.num_partitions = kUseDefault;
   wanted.replication_factor = kUseDefault;
   wanted.configs.push_back({.name = kEnableKey, .value = "true"});
-  wanted.configs.push_back({.name = "message.timestamp.type", .value = "CreateTime"});
+  wanted.configs.push_back({.name = kTimestampTypeKey, .value = "CreateTime"});
+  std::optional<MetadataAllowance> allowance;
   if (tenant != nullptr) {
-    if (const auto admitted = admit(wanted, *tenant, *topic.image, config); !admitted) co_return admitted;
+    allowance.emplace(*tenant, [&cluster] { return cluster.image(); });
+    if (const auto admitted = admit(wanted, *tenant, *topic.image, *config, *allowance); !admitted) co_return admitted;
   }
   ControllerRequest surroundings;
   surroundings.is_forwarded = true;
@@ -104,6 +109,10 @@ Task<DeadLetterResult<>> create_dead_letter_topic(const DeadLetterTopic& topic, 
     co_return DeadLetterFailure{
         fmt::format("failed to create {}: {} {}", topic.name.name, name(error), created.error_message.value_or("")),
         is_transient};
+  }
+  if (allowance) {
+    allowance->expect_partitions(topic.name.name, 1);
+    co_await allowance->until_counted(shards);
   }
   co_return DeadLetterResult<>{};
 }

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <span>
 #include <string>
 #include <string_view>
 
@@ -11,6 +12,7 @@
 namespace muir::server {
 
 class ControllerChannel;
+class Shard;
 
 // Why dead letters were not written.
 struct DeadLetterFailure {
@@ -35,9 +37,10 @@ struct DeadLetterTopic {
                                               const Tenant* tenant);
 };
 
-// Asks the controller for the topic, with the defaults of the cluster or of the tenant, and within the tenant's limits.
-// Succeeds if it exists already.  The arguments outlive the task.
-Task<DeadLetterResult<>> create_dead_letter_topic(const DeadLetterTopic& topic, const BrokerConfig& config,
-                                                  const Tenant* tenant, ControllerChannel& controller);
+// Asks the controller for the topic, with the defaults of the cluster or of the tenant, and within the tenant's rules
+// and limits.  Succeeds if it exists already.  The arguments outlive the task.
+Task<DeadLetterResult<>> create_dead_letter_topic(const DeadLetterTopic& topic, const GroupCluster& cluster,
+                                                  const Tenant* tenant, ControllerChannel& controller,
+                                                  std::span<Shard* const> shards);
 
 }  // namespace muir::server

@@ -1,6 +1,7 @@
 // DescribeConfigs, AlterConfigs and IncrementalAlterConfigs for tenants: their topics and groups, and a few read-only
 // keys of the brokers.
 #include <algorithm>
+#include <map>
 #include <type_traits>
 
 #include <fmt/ranges.h>
@@ -11,6 +12,7 @@
 #include "server/request/serve.h"
 #include "server/tenancy/tenant/broker_keys.h"
 #include "server/tenancy/tenant/tenant.h"
+#include "server/tenancy/tenant/topic_rules.h"
 #include "wire/schema/describe_configs_request.h"
 #include "wire/schema/describe_configs_response.h"
 
@@ -60,14 +62,57 @@ ApiErrorView refuse_broker(RequestContext& ctx, const Resource& resource) {
   return {ErrorCode::INVALID_REQUEST, ctx.keep(fmt::format("Cannot update these configs dynamically: [{}]", list))};
 }
 
-template <class Resource>
-std::optional<ApiErrorView> refusal_for_topic(RequestContext& ctx, const Resource& resource) {
-  if (!ctx.may_topic(auth::Operation::ALTER_CONFIGS, StoredTopicView(resource.resource_name)))
-    return not_authorized(ctx, ErrorCode::TOPIC_AUTHORIZATION_FAILED, "Topic authorization failed.");
-  for (const auto& config : resource.configs)
-    if (const auto refusal = refusal_of_setting(ctx, config.name, config.value)) return refusal;
-  return std::nullopt;
-}
+// Applies the tenant's rules and limits to the topics and groups of one request.  Owner: that request.
+class SettingsAdmission {
+ public:
+  explicit SettingsAdmission(RequestContext& ctx)
+      : ctx_(ctx), inherited_(inherited_by_tenant(ctx)), allowance_(allowance_of_tenant(ctx)) {}
+
+  template <class Resource>
+  std::optional<ApiErrorView> admit(Resource& resource, bool replaces_all) {
+    const ConfigResourceType type = config_resource_type_of(resource.resource_type);
+    if (type != ConfigResourceType::TOPIC && type != ConfigResourceType::GROUP) return std::nullopt;
+    auto refusal = type == ConfigResourceType::TOPIC
+                       ? apply_setting_rules(ctx_.session().tenant->settings(), inherited_, resource.configs)
+                       : check_sizes(setting_changes(resource.configs));
+    if (!refusal)
+      refusal = take({type, std::string(resource.resource_name)}, setting_changes(resource.configs), replaces_all);
+    return kept_refusal(ctx_, std::move(refusal));
+  }
+
+  // Waits until other requests count the settings that the controller has added.
+  template <class Response>
+  Task<void> until_counted(const Response& response) {
+    for (const auto& result : response.responses) {
+      if (result.error_code != ErrorCode::NONE) continue;
+      const auto grown =
+          bytes_before_.find({config_resource_type_of(result.resource_type), std::string(result.resource_name)});
+      if (grown == bytes_before_.end()) continue;
+      allowance_.expect([grown](const MetadataImage& image) {
+        return bytes_of_settings(grown->first.name, image.configs.of(grown->first)) != grown->second;
+      });
+      break;
+    }
+    return allowance_.until_counted(ctx_.services().shards);
+  }
+
+ private:
+  MaybeTopicRefusal take(const ConfigResource& resource, std::span<const SettingChange> changes, bool replaces_all) {
+    const DynamicConfigs none;
+    const DynamicConfigs& existing = ctx_.services().metadata.image()->configs.of(resource);
+    const std::int64_t before = bytes_of_settings(resource.name, existing);
+    const std::int64_t more = bytes_after(resource.name, replaces_all ? none : existing, changes) - before;
+    if (more <= 0) return std::nullopt;
+    auto refusal = allowance_.take(TopicCounts{}, more);
+    if (!refusal) bytes_before_.emplace(resource, before);
+    return refusal;
+  }
+
+  RequestContext& ctx_;
+  const InheritedValues inherited_;
+  MetadataAllowance allowance_;
+  std::map<ConfigResource, std::int64_t> bytes_before_;  // Of the resources that grow.
+};
 
 // Returns nothing for the resources that the ordinary handler may get: those that the client may alter, and those
 // whose type it refuses itself.
@@ -77,7 +122,8 @@ std::optional<ApiErrorView> refusal_for(RequestContext& ctx, const Resource& res
                                  "Only the operator of this cluster can alter this resource."};
   switch (config_resource_type_of(resource.resource_type)) {
     case ConfigResourceType::TOPIC:
-      return refusal_for_topic(ctx, resource);
+      if (ctx.may_topic(auth::Operation::ALTER_CONFIGS, StoredTopicView(resource.resource_name))) return std::nullopt;
+      return not_authorized(ctx, ErrorCode::TOPIC_AUTHORIZATION_FAILED, "Topic authorization failed.");
     case ConfigResourceType::GROUP:
       if (ctx.may_group(auth::Operation::ALTER_CONFIGS, StoredGroupView(resource.resource_name))) return std::nullopt;
       return not_authorized(ctx, ErrorCode::GROUP_AUTHORIZATION_FAILED, "Group authorization failed.");
@@ -96,11 +142,13 @@ template <class Request>
 Task<ControllerResponse<Request>> alter_configs(RequestContext& ctx, const Request& request) {
   Request allowed{.validate_only = request.validate_only};
   ControllerResponse<Request> refused;
-  for (const auto& resource : request.resources) {
+  SettingsAdmission admission(ctx);
+  for (auto resource : request.resources) {
     if (ctx.budget.is_spent(1 + resource.configs.size())) co_await ctx.budget.next();
-    const auto refusal = refusal_for<Request>(ctx, resource);
+    auto refusal = refusal_for<Request>(ctx, resource);
+    if (!refusal) refusal = admission.admit(resource, std::is_same_v<Request, wire::AlterConfigsRequest>);
     if (!refusal) {
-      allowed.resources.push_back(resource);
+      allowed.resources.push_back(std::move(resource));
       continue;
     }
     auto& result = refused.responses.emplace_back();
@@ -109,6 +157,7 @@ Task<ControllerResponse<Request>> alter_configs(RequestContext& ctx, const Reque
     refusal->set_in(result);
   }
   auto response = co_await handle(ctx, allowed);
+  if (!request.validate_only) co_await admission.until_counted(response);
   response.responses.insert(response.responses.end(), refused.responses.begin(), refused.responses.end());
   co_return response;
 }

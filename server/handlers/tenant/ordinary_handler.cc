@@ -2,6 +2,9 @@
 
 #include <utility>
 
+#include "server/handlers/steps/effective_config.h"
+#include "server/metadata/metadata_cache.h"
+#include "server/request/services.h"
 #include "server/tenancy/tenant/tenant.h"
 #include "server/tenancy/tenant/topic_rules.h"
 
@@ -11,11 +14,17 @@ ApiErrorView not_authorized(RequestContext& ctx, wire::ErrorCode error, std::opt
   return {error, ctx.session().tenant->is_active() ? message : kTenantSuspended};
 }
 
-std::optional<ApiErrorView> refusal_of_setting(RequestContext& ctx, std::string_view key,
-                                               std::optional<std::string_view> value) {
-  auto why = forbidden_topic_setting(key, value);
-  if (!why) return std::nullopt;
-  return ApiErrorView{wire::ErrorCode::POLICY_VIOLATION, ctx.keep(std::move(*why))};
+std::optional<ApiErrorView> kept_refusal(RequestContext& ctx, MaybeTopicRefusal refusal) {
+  if (!refusal) return std::nullopt;
+  return ApiErrorView{refusal->code, ctx.keep(std::move(refusal->message))};
+}
+
+InheritedValues inherited_by_tenant(RequestContext& ctx) {
+  return ctx.session().tenant->settings().topic_policy ? inherited_values(effective_config(ctx)) : InheritedValues{};
+}
+
+MetadataAllowance allowance_of_tenant(RequestContext& ctx) {
+  return {*ctx.session().tenant, [&metadata = ctx.services().metadata] { return metadata.image(); }};
 }
 
 }  // namespace muir::server

@@ -5,6 +5,7 @@
 
 #include "server/errors/api_error.h"
 #include "server/request/request_context.h"
+#include "server/tenancy/tenant/metadata_allowance.h"
 #include "wire/base/task.h"
 #include "wire/codec/error_code.h"
 
@@ -74,8 +75,12 @@ using metadata_handler::handle;
 // Returns the refusal for an element that the client is not authorized for.  It says so if the tenant is suspended.
 ApiErrorView not_authorized(RequestContext& ctx, wire::ErrorCode error, std::optional<std::string_view> message);
 
-// Returns the refusal for a setting of a topic that only the operator may make, or nothing.
-std::optional<ApiErrorView> refusal_of_setting(RequestContext& ctx, std::string_view key,
-                                               std::optional<std::string_view> value);
+// The context keeps the message.
+std::optional<ApiErrorView> kept_refusal(RequestContext& ctx, MaybeTopicRefusal refusal);
+
+// Returns what the topics of this broker inherit, as far as the rules of the client's tenant need it.
+InheritedValues inherited_by_tenant(RequestContext& ctx);
+
+MetadataAllowance allowance_of_tenant(RequestContext& ctx);
 
 }  // namespace muir::server

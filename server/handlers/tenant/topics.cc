@@ -1,4 +1,4 @@
-// Metadata, CreateTopics, CreatePartitions and DeleteTopics for tenants: their ACLs, defaults and limits.
+// Metadata, CreateTopics, CreatePartitions and DeleteTopics for tenants: their ACLs, defaults, rules and limits.
 #include <algorithm>
 #include <map>
 #include <memory>
@@ -7,8 +7,8 @@
 #include "server/handlers/steps/streams_heartbeat.h"
 #include "server/handlers/tenant/ordinary_handler.h"
 #include "server/handlers/tenant/tenant_apis.h"
-#include "server/handlers/tenant/topic_allowance.h"
 #include "server/request/serve.h"
+#include "server/request/tenant_capacity.h"
 #include "server/runtime/log.h"
 #include "server/tenancy/tenant/encryption_check.h"
 #include "server/tenancy/tenant/topic_rules.h"
@@ -21,16 +21,6 @@ namespace {
 using wire::ErrorCode;
 using NewTopic = wire::CreateTopicsRequest::CreatableTopic;
 
-std::int64_t partitions_of(const NewTopic& topic) {
-  return topic.assignments.empty() ? std::max(topic.num_partitions, 0) : std::ssize(topic.assignments);
-}
-
-std::optional<ApiErrorView> beyond_limits(RequestContext& ctx, TopicAllowance& allowance, TopicCounts more) {
-  auto why = allowance.take(more);
-  if (!why) return std::nullopt;
-  return ApiErrorView{ErrorCode::POLICY_VIOLATION, ctx.keep(std::move(*why))};
-}
-
 // Returns the refusal of all new partitions while a broker cannot encrypt them.  Only the log names that broker.
 std::optional<ApiErrorView> refusal_to_store(RequestContext& ctx) {
   const Tenant& tenant = *ctx.session().tenant;
@@ -41,48 +31,59 @@ std::optional<ApiErrorView> refusal_to_store(RequestContext& ctx) {
   return ApiErrorView{ErrorCode::POLICY_VIOLATION, "Records cannot be encrypted at the moment."};
 }
 
-std::optional<ApiErrorView> admit(RequestContext& ctx, TopicAllowance& allowance, NewTopic& topic) {
+std::optional<ApiErrorView> admit(RequestContext& ctx, const InheritedValues& inherited, MetadataAllowance& allowance,
+                                  NewTopic& topic) {
   if (!RequestPermissions(ctx).may_create_topic(topic.name))
     return not_authorized(ctx, ErrorCode::TOPIC_AUTHORIZATION_FAILED, "Authorization failed.");
-  for (const auto& config : topic.configs)
-    if (const auto refusal = refusal_of_setting(ctx, config.name, config.value)) return refusal;
-  // With limits, the number of partitions has to be known here, so it is not left to the controller.
-  if (add_topic_defaults(ctx.session().tenant->settings(), topic) && allowance.has_limits())
-    topic.num_partitions = ctx.services().config.num_partitions;
-  if (ctx.image().topics.find(StoredTopicView(topic.name)) == nullptr)
-    return beyond_limits(ctx, allowance, {1, partitions_of(topic)});
-  return ApiErrorView{ErrorCode::TOPIC_ALREADY_EXISTS, ctx.keep(fmt::format("Topic '{}' already exists.", topic.name))};
+  if (ctx.image().topics.find(StoredTopicView(topic.name)) != nullptr)
+    return kept_refusal(
+        ctx, TopicRefusal{fmt::format("Topic '{}' already exists.", topic.name), ErrorCode::TOPIC_ALREADY_EXISTS});
+  auto refusal = apply_topic_rules(ctx.session().tenant->settings(), inherited, topic);
+  if (!refusal) refusal = allowance.take(topic, ctx.services().config.num_partitions);
+  return kept_refusal(ctx, std::move(refusal));
 }
 
-Task<wire::CreateTopicsResponse> create_topics(RequestContext& ctx, const wire::CreateTopicsRequest& request) {
-  TopicAllowance allowance(*ctx.session().tenant, ctx.image());
+Task<wire::CreateTopicsResponse> create_admitted(RequestContext& ctx, const wire::CreateTopicsRequest& request,
+                                                 bool is_automatic) {
+  MetadataAllowance allowance = allowance_of_tenant(ctx);
+  const InheritedValues inherited = inherited_by_tenant(ctx);
   wire::CreateTopicsRequest allowed{.timeout_ms = request.timeout_ms, .validate_only = request.validate_only};
   std::map<std::string_view, ApiErrorView> refused;
   const auto unstorable = refusal_to_store(ctx);
   for (NewTopic topic : request.topics) {
-    if (ctx.budget.is_spent(2)) co_await ctx.budget.next();
-    auto refusal = admit(ctx, allowance, topic);
+    if (ctx.budget.is_spent(2 + topic.configs.size())) co_await ctx.budget.next();
+    auto refusal = admit(ctx, inherited, allowance, topic);
     if (!refusal) refusal = unstorable;
+    if (!refusal && is_automatic && !admit_automatic_topic(ctx))
+      refusal = {ErrorCode::THROTTLING_QUOTA_EXCEEDED,
+                 "This cluster is above its limit max.topic.mutations.per.second."};
     if (refusal) refused.emplace(topic.name, *refusal);
     if (!refusal) allowed.topics.push_back(std::move(topic));
   }
   std::erase_if(allowed.topics, [&refused](const NewTopic& topic) { return refused.contains(topic.name); });
   wire::CreateTopicsResponse response;
   if (!allowed.topics.empty()) response = co_await handle(ctx, allowed);
-  TopicAllowance::Expected created;
   for (auto& topic : response.topics) {
     if (topic.error_code != ErrorCode::NONE) continue;
-    if (!request.validate_only) created.emplace_back(topic.name, 1);
+    if (!request.validate_only) allowance.expect_partitions(topic.name, 1);
     if (RequestPermissions(ctx).may_describe_topic_configs(topic.name)) continue;
     topic = {.name = topic.name, .topic_id = topic.topic_id, .error_message = topic.error_message};
     if (ctx.api_version >= 5) topic.topic_config_error_code = ErrorCode::TOPIC_AUTHORIZATION_FAILED;
   }
-  co_await TopicAllowance::until_counted(ctx.services().metadata, std::move(created));
+  co_await allowance.until_counted(ctx.services().shards);
   for (const auto& [name, refusal] : refused) {
     response.topics.emplace_back().name = name;
     refusal.set_in(response.topics.back());
   }
   co_return response;
+}
+
+Task<wire::CreateTopicsResponse> create_topics(RequestContext& ctx, const wire::CreateTopicsRequest& request) {
+  return create_admitted(ctx, request, false);
+}
+
+Task<wire::CreateTopicsResponse> create_on_demand(RequestContext& ctx, const wire::CreateTopicsRequest& request) {
+  return create_admitted(ctx, request, true);
 }
 
 // Topics are created on demand in the same way as by CreateTopics, so that the same limits apply.
@@ -99,7 +100,7 @@ Task<wire::MetadataResponse> metadata(RequestContext& ctx, const wire::MetadataR
           {.name = *topic.name, .num_partitions = kUseDefault, .replication_factor = kUseDefault});
   }
   if (creation.topics.empty()) co_return response;
-  const wire::CreateTopicsResponse created = co_await create_topics(ctx, creation);
+  const wire::CreateTopicsResponse created = co_await create_on_demand(ctx, creation);
   std::map<std::string_view, ErrorCode> refused;
   for (const auto& topic : created.topics) {
     if (topic.error_code == ErrorCode::TOPIC_AUTHORIZATION_FAILED || topic.error_code == ErrorCode::POLICY_VIOLATION)
@@ -113,12 +114,22 @@ Task<wire::MetadataResponse> metadata(RequestContext& ctx, const wire::MetadataR
 // The same holds for the internal topics of a streams group.
 Task<wire::StreamsGroupHeartbeatResponse> streams_heartbeat(RequestContext& ctx,
                                                             const wire::StreamsGroupHeartbeatRequest& request) {
-  return streams_group_heartbeat_handler::serve_streams_heartbeat(ctx, request, create_topics);
+  return streams_group_heartbeat_handler::serve_streams_heartbeat(ctx, request, create_on_demand);
+}
+
+std::optional<ApiErrorView> admit_growth(RequestContext& ctx, MetadataAllowance& allowance,
+                                         const wire::CreatePartitionsRequest::CreatePartitionsTopic& topic,
+                                         std::int64_t more) {
+  const auto& policy = ctx.session().tenant->settings().topic_policy;
+  MaybeTopicRefusal refusal;
+  if (policy) refusal = policy->check_growth(topic.count, topic.assignments.has_value());
+  if (!refusal) refusal = allowance.take({0, more}, 0);
+  return kept_refusal(ctx, std::move(refusal));
 }
 
 Task<wire::CreatePartitionsResponse> create_partitions(RequestContext& ctx,
                                                        const wire::CreatePartitionsRequest& request) {
-  TopicAllowance allowance(*ctx.session().tenant, ctx.image());
+  MetadataAllowance allowance = allowance_of_tenant(ctx);
   wire::CreatePartitionsRequest allowed{.timeout_ms = request.timeout_ms, .validate_only = request.validate_only};
   std::map<std::string_view, ApiErrorView> refused;
   std::map<std::string_view, std::size_t> counts;
@@ -132,7 +143,7 @@ Task<wire::CreatePartitionsResponse> create_partitions(RequestContext& ctx,
     } else if (found == nullptr) {
       refusal = {ErrorCode::UNKNOWN_TOPIC_OR_PARTITION, std::nullopt};
     } else if (const std::int64_t more = topic.count - std::ssize(found->partitions); more > 0) {
-      refusal = unstorable ? unstorable : beyond_limits(ctx, allowance, {0, more});
+      refusal = unstorable ? unstorable : admit_growth(ctx, allowance, topic, more);
     }
     if (refusal) refused.emplace(topic.name, *refusal);
     if (!refusal) allowed.topics.push_back(topic);
@@ -141,11 +152,10 @@ Task<wire::CreatePartitionsResponse> create_partitions(RequestContext& ctx,
   std::erase_if(allowed.topics, [&refused](const auto& topic) { return refused.contains(topic.name); });
   wire::CreatePartitionsResponse response;
   if (!allowed.topics.empty()) response = co_await handle(ctx, allowed);
-  TopicAllowance::Expected grown;
   for (const auto& result : response.results)
     if (result.error_code == ErrorCode::NONE && !request.validate_only)
-      grown.emplace_back(result.name, counts[result.name]);
-  co_await TopicAllowance::until_counted(ctx.services().metadata, std::move(grown));
+      allowance.expect_partitions(result.name, counts[result.name]);
+  co_await allowance.until_counted(ctx.services().shards);
   for (const auto& [name, refusal] : refused) {
     response.results.emplace_back().name = name;
     refusal.set_in(response.results.back());

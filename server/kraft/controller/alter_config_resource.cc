@@ -5,6 +5,8 @@
 
 #include <fmt/format.h>
 
+#include "server/kraft/controller/cluster_topic_rules.h"
+
 namespace muir::server {
 namespace {
 
@@ -151,6 +153,29 @@ ApiError problem_with_result(const DecideContext& context, const ConfigResource&
   return target == ConfigTarget::existing_resource ? problem_with_existence(context, resource) : ApiError();
 }
 
+const TopicPolicy* policy_for_resource(const DecideContext& context, const ConfigResource& resource) {
+  return resource.type == ConfigResourceType::TOPIC ? topic_policy_for(context, resource.name) : nullptr;
+}
+
+// Values that do not change may be older than the rules.
+ApiError problem_with_topic_rules(const DecideContext& context, const ConfigChange& change) {
+  const TopicPolicy* const policy = policy_for_resource(context, change.resource);
+  if (policy == nullptr) return {};
+  const InheritedValues inherited = inherited_values(context);
+  for (const auto& [key, value] : change.values)
+    if (const auto refusal = policy->check(key, value, inherited)) return to_api_error(refusal);
+  return {};
+}
+
+ConfigOperations with_replaced_defaults(const DecideContext& context, const ConfigResource& resource,
+                                        ConfigOperations settings) {
+  const TopicPolicy* const policy = policy_for_resource(context, resource);
+  if (policy == nullptr) return settings;
+  for (const auto& [key, value] : policy->replacements(inherited_values(context)))
+    if (settings.find(key) == nullptr) settings.set(key, {ConfigOperation::SET, std::string(value)});
+  return settings;
+}
+
 ApiError problem_with_change(const DecideContext& context, const ConfigChange& change, ConfigTarget target) {
   const auto& existing = context.image().configs.of(change.resource);
   auto wanted = existing;
@@ -166,7 +191,9 @@ ApiError problem_with_change(const DecideContext& context, const ConfigChange& c
       wanted[key] = *value;
     }
   }
-  return problem_with_result(context, change.resource, existing, wanted, target);
+  auto problem = problem_with_result(context, change.resource, existing, wanted, target);
+  if (problem.failed() || target == ConfigTarget::new_resource) return problem;
+  return problem_with_topic_rules(context, change);
 }
 
 // A broker gets a record even for a value that it has: that makes it read files again that the value names
@@ -209,11 +236,12 @@ ConfigOutcome replace_config_resource(const DecideContext& context, const Config
                                       const ConfigOperations& wanted) {
   const auto& existing = context.image().configs.of(resource);
   ConfigChange change{resource, {}};
-  for (const auto& [key, what] : wanted.all()) {
+  const ConfigOperations complete = with_replaced_defaults(context, resource, wanted);
+  for (const auto& [key, what] : complete.all()) {
     if (needs_record(resource, stored(existing, key), what.value)) change.values.emplace_back(key, what.value);
   }
   for (const auto& [key, value] : existing) {
-    if (wanted.find(key) == nullptr) change.values.emplace_back(key, std::nullopt);
+    if (complete.find(key) == nullptr) change.values.emplace_back(key, std::nullopt);
   }
   auto error = problem_with_change(context, change, ConfigTarget::existing_resource);
   if (error.failed()) return {std::move(error), {}};

@@ -2,6 +2,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -11,6 +12,8 @@
 #include "wire/base/ids.h"
 
 namespace muir::server {
+
+class TopicPolicy;
 
 // What the controller takes from its node's configuration.  Fixed while it runs.
 struct ControllerSettings {
@@ -26,6 +29,7 @@ struct ControllerSettings {
   std::chrono::milliseconds broker_session_timeout{9000};
   DelegationTokenConfig delegation_tokens;
   SupportedFeatures supported_features = default_supported_features();
+  std::shared_ptr<const TopicPolicy> topic_policy{};  // Null if there are no rules.
 
   static ControllerSettings from(const BrokerConfig& config, const std::string& cluster_id);
 

@@ -9,6 +9,7 @@
 #include <fmt/format.h>
 
 #include "server/kraft/controller/assignment.h"
+#include "server/kraft/controller/cluster_topic_rules.h"
 #include "server/kraft/controller/record_batch.h"
 
 namespace muir::server {
@@ -80,6 +81,10 @@ NewPartitions partitions_for(const DecideContext& context, const GrowingTopic& t
         ErrorCode::INVALID_REPLICA_ASSIGNMENT,
         fmt::format("Attempted to add {} additional partition(s), but only {} assignment(s) were specified.",
                     additional, topic.assignments->size()));
+  }
+  if (const TopicPolicy* const policy = topic_policy_for(context, topic.name)) {
+    if (const auto refusal = policy->check_growth(topic.count, topic.assignments.has_value()))
+      return {{}, to_api_error(refusal)};
   }
   auto refused = context.charge_mutation(static_cast<std::size_t>(additional));
   if (refused.failed()) return {{}, std::move(refused)};

@@ -12,6 +12,7 @@
 
 #include "server/kraft/controller/alter_config_resource.h"
 #include "server/kraft/controller/assignment.h"
+#include "server/kraft/controller/cluster_topic_rules.h"
 #include "server/metadata/topic_rules.h"
 
 namespace muir::server {
@@ -171,7 +172,8 @@ class TopicCreation {
     }
     if (error.failed()) return failed_result(topic_.name, error, texts);
     auto layout = lay_out(context_, topic_);
-    error = layout.error.failed() ? layout.error : context_.charge_mutation(layout.partitions.size());
+    error = layout.error.failed() ? layout.error : violated_rule();
+    if (!error.failed()) error = context_.charge_mutation(layout.partitions.size());
     if (error.failed()) return failed_result(topic_.name, error, texts);
     const auto id = context_.new_uuid();
     add_records(id, layout, configs.change, records);
@@ -179,6 +181,14 @@ class TopicCreation {
   }
 
  private:
+  ApiError violated_rule() const {
+    const TopicPolicy* const policy = topic_policy_for(context_, topic_.name);
+    if (policy == nullptr) return {};
+    for (const auto& config : topic_.configs)
+      if (const auto refusal = policy->check(config.name, *config.value)) return to_api_error(refusal);
+    return to_api_error(policy->check_layout(topic_));
+  }
+
   // The topic, its settings, its partitions, in this order.
   void add_records(const Uuid& id, const Layout& layout, const ConfigChange& configs, RecordBatch& records) const {
     wire::TopicRecord record;
@@ -242,6 +252,13 @@ ApiError problem_with_request(const DecideContext& context, const NewTopic& topi
   return {};
 }
 
+void replace_disallowed_defaults(const DecideContext& context, CreateRequest& request) {
+  if (!context.settings.topic_policy) return;
+  const InheritedValues inherited = inherited_values(context);
+  for (NewTopic& topic : request.topics)
+    if (const TopicPolicy* const policy = topic_policy_for(context, topic.name)) policy->complete(inherited, topic);
+}
+
 // What every topic of the request is answered when the request as a whole is refused.
 CreateResponse refuse_all_creations(const CreateRequest& request, const ApiError& error, KeptTexts& texts) {
   CreateResponse response;
@@ -269,6 +286,7 @@ Decision<CreateResponse> decide_create_topics(const DecideContext& context, cons
       effective.topics.push_back(topic);
     }
   }
+  replace_disallowed_defaults(context, effective);
   RecordBatch records;
   auto& answered = decision.response.topics;
   if (has_too_many_partitions(effective, context.settings.num_partitions)) {

@@ -1,6 +1,7 @@
 // The settings of the controller, taken from the configuration of its node.
 #include "server/config/broker_config.h"
 #include "server/config/delegation_token_config.h"
+#include "server/config/topic_policy.h"
 #include "server/kraft/controller/controller_service.h"
 #include "server/kraft/controller/controller_settings.h"
 
@@ -22,6 +23,9 @@ ControllerSettings ControllerSettings::from(const BrokerConfig& config, const st
   settings.broker_session_timeout = config.broker_session_timeout_ms;
   settings.has_own_broker = config.is_broker;
   settings.delegation_tokens = delegation_token_config(config);
+  // BrokerConfig::load() has checked the rules.
+  if (const auto policy = TopicPolicy::parse(config.given(), TopicPolicy::kOfCluster); policy && !policy->is_empty())
+    settings.topic_policy = std::make_shared<const TopicPolicy>(*policy);
   return settings;
 }
 

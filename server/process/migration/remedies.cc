@@ -28,7 +28,8 @@ constexpr std::pair<std::string_view, std::string_view> kRemedies[] = {
      "Get the same principals from ssl.principal.mapping.rules or sasl.kerberos.principal.to.local.rules, or change "
      "the ACLs and quotas to the default names."},
     {".policy.class.name",
-     "The policy is no longer enforced. Limit with ACLs who may create topics and alter settings."},
+     "The policy is no longer enforced. Express it as the rules muir.topic.min.KEY, muir.topic.max.KEY and "
+     "muir.topic.fixed.KEY on Muir's controllers, and limit names with ACLs."},
     {"client.quota.callback.class", "The limits of the class no longer apply. Set quotas with `muir quota set`."},
     {"remote.",
      "Muir cannot read remote segments. Set remote.storage.enable=false and remote.log.delete.on.disable=true on each "

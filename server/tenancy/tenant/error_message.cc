@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include <fmt/format.h>
+#include <re2/re2.h>
 
 #include "wire/base/ids.h"
 
@@ -62,16 +63,44 @@ void replace_topic_ids(TranslationState& state, std::string& text) {
   }
 }
 
-// Messages about storage name files and directories of the broker.
-std::string without_paths(std::string_view text) {
+// The names that a client has sent are in quotes or have its prefix, so these patterns do not match them.
+void remove_names_of_operator(std::string& text) {
+  struct Replacement {
+    Replacement(const char* from, const char* to) : pattern(from, re2::RE2::Latin1), shown(to) {}
+    re2::RE2 pattern;
+    const char* shown;
+  };
+  static const Replacement kReplaced[] = {
+      // Java prints a node as `host:9092 (id: 1 rack: a)`, and an address as `host/192.0.2.1:9092`.
+      {R"([^\s(]+:\d+ \(id: (-?\d+) rack: [^)]*\))", R"(node \1)"},
+      {R"((^|[ (=])(?:\w+://)?(?:[a-zA-Z0-9.-]*/)?(?:[a-zA-Z0-9.-]+|\[[0-9a-fA-F:]+\]):\d{4,5}\b)", R"(\1a broker)"},
+      {R"(((?:dir|directory|file) )\.{0,2}/\S*)", R"(\1/data)"},
+      {R"((^|[ (=])\.{0,2}/[\w.-]+/[^\s,)]*)", R"(\1/data)"},
+      {R"((^|[ (=\[])__(?:consumer_offsets|transaction_state|share_group_state|cluster_metadata|muir_tenants)(?:-\d+)?)",
+       R"(\1an internal topic)"},
+      {R"( Registered assignors are: \[[^\]]*\.[^\]]*\]\.?)", ""},
+  };
+  for (const auto& [pattern, replacement] : kReplaced) re2::RE2::GlobalReplace(&text, pattern, replacement);
+}
+
+// The operator's `acme._x` collides with the tenant's `acme__x`, because Kafka equates dots and underscores.
+void remove_foreign_collisions(const Tenant& tenant, std::string& text) {
+  constexpr std::string_view kCollides = "collides with existing topic";
+  static const re2::RE2 kNames(R"(s?: ([\w.-]+)((?:, [\w.-]+)*))", re2::RE2::Latin1);
+  if (text.find(kCollides) == std::string::npos) return;
   std::string result;
-  for (std::size_t at = text.find(" /"); at != std::string_view::npos; at = text.find(" /")) {
-    const std::string_view before = text.substr(0, at);
-    const bool is_path = before.ends_with("dir") || before.ends_with("directory") || before.ends_with("file");
-    result.append(before).append(is_path ? " /data" : " /");
-    text.remove_prefix(is_path ? std::min(text.find(' ', at + 1), text.size()) : at + 2);
+  std::string_view rest = text;
+  for (std::size_t at = rest.find(kCollides); at != std::string_view::npos; at = rest.find(kCollides)) {
+    result.append(rest.substr(0, at));
+    rest.remove_prefix(at + kCollides.size());
+    re2::StringPiece after(rest.data(), rest.size());
+    std::string first, others;
+    const bool is_foreign =
+        re2::RE2::Consume(&after, kNames, &first, &others) && !(tenant.owns(first) && others.empty());
+    result.append(is_foreign ? "collides with a reserved name" : kCollides);
+    if (is_foreign) rest.remove_prefix(rest.size() - after.size());
   }
-  return result.append(text);
+  text = result.append(rest);
 }
 
 }  // namespace
@@ -79,7 +108,9 @@ std::string without_paths(std::string_view text) {
 std::string to_client_message(TranslationState& state, std::string_view message) {
   // Kafka prints the whole request into some messages, with the addresses of its connection and its principal.
   if (message.find("connectionId=") != std::string_view::npos) return "The request is not authorized.";
-  std::string text = without_paths(message);
+  std::string text(message);
+  remove_names_of_operator(text);
+  remove_foreign_collisions(state.tenant(), text);
   for (const auto& [stored, original] : state.patterns) text = replace_all(text, stored, original);
   replace_topic_ids(state, text);
   const std::string& prefix = state.tenant().prefix();

@@ -24,6 +24,24 @@ TEST_F(ErrorMessage, HasTheClientsNamesAndLimit) {
   EXPECT_EQ(shown("longer than the max allowed length 249"), "longer than the max allowed length 243");
 }
 
+TEST_F(ErrorMessage, HasNoTopicOfTheOperator) {
+  EXPECT_EQ(shown("Topic 'acme__a' collides with existing topic: acme._a"), "Topic 'a' collides with a reserved name");
+  EXPECT_EQ(shown("x (collides with existing topics: acme__a, acme..a), y (collides with existing topic: acme_.y)"),
+            "x (collides with a reserved name), y (collides with a reserved name)");
+  EXPECT_EQ(shown("The write to __consumer_offsets-7 failed"), "The write to an internal topic failed");
+  EXPECT_EQ(shown("No topic acme____consumer_offsets"), "No topic __consumer_offsets");
+}
+
+TEST_F(ErrorMessage, HasNoAddressesAndNoClasses) {
+  EXPECT_EQ(shown("Lost kafka-7.internal:9092 (id: 7 rack: eu-1a isFenced: false)."), "Lost node 2.");
+  for (const std::string address : {"10.0.0.1:9092", "kafka/10.0.0.1:9092", "INNER://kafka:19092", "[fd00::1]:9092"})
+    EXPECT_EQ(shown("No connection to " + address + "."), "No connection to a broker.");
+  EXPECT_EQ(shown("Unable to find partition acme__a.b:1234."), "Unable to find partition a.b:1234.");
+  EXPECT_EQ(shown("Unknown. Registered assignors are: [sticky, com.host.Own]."), "Unknown.");
+  EXPECT_EQ(shown("/srv/kafka/0.log (No space) in Log(dir=/srv/kafka)"), "/data (No space) in Log(dir=/data)");
+  EXPECT_EQ(shown("Group acme__/a/b not found"), "Group /a/b not found");
+}
+
 TEST_F(ErrorMessage, HasTheClientsPattern) {
   state_.patterns.emplace_back("acme__(?:", "x)");
   EXPECT_EQ(shown("`acme__(?:` is not valid"), "`x)` is not valid");

@@ -18,6 +18,13 @@ struct TopicCounts {
 std::vector<const TopicImage*> topics_with_prefix(const MetadataImage& cluster, std::string_view prefix);
 TopicCounts count_topics(const MetadataImage& cluster, std::string_view prefix);
 
+// Returns the bytes that the settings of the topics and groups with this prefix count for.
+std::int64_t count_metadata_bytes(const MetadataImage& cluster, const std::string& prefix);
+
+// Returns the resources of one type with this prefix that have dynamic settings.
+std::vector<std::string_view> names_with_configs(const MetadataImage& cluster, ConfigResourceType type,
+                                                 const std::string& prefix);
+
 // Returns the groups with this prefix that have dynamic settings.
 std::vector<std::string_view> groups_with_configs(const MetadataImage& cluster, const std::string& prefix);
 

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "server/config/config_text.h"
+#include "server/config/topic_values.h"
 
 namespace muir::server {
 namespace {
@@ -16,6 +17,44 @@ bool is_kept_from_tenants(std::string_view key, std::optional<std::string_view> 
 }
 
 }  // namespace
+
+ConfigResult<> check_topic_defaults(const TenantSettings& settings) {
+  if (!settings.topic_policy) return {};
+  const TopicPolicy& policy = *settings.topic_policy;
+  auto refusal = policy.check_count(TopicPolicy::kPartitions, settings.num_partitions.value_or(kUseDefault));
+  if (!refusal && settings.default_replication_factor)
+    refusal = policy.check_count(TopicPolicy::kReplicationFactor, *settings.default_replication_factor);
+  for (const auto& [key, value] : settings.topic_defaults)
+    if (!refusal) refusal = policy.check(key, value);
+  if (refusal) return invalid_config("A default of the tenant is not allowed: " + refusal->message);
+  return {};
+}
+
+InheritedValues inherited_values(const BrokerConfig& broker) {
+  return {topic_layers({}, broker), broker.num_partitions, broker.default_replication_factor};
+}
+
+MaybeTopicRefusal check_topic_settings(const TenantSettings& settings, const InheritedValues& inherited,
+                                       std::span<const SettingChange> changes) {
+  if (auto refusal = check_sizes(changes)) return refusal;
+  for (const SettingChange& change : changes) {
+    if (auto why = forbidden_topic_setting(change.key, change.value)) return TopicRefusal{std::move(*why)};
+    if (!settings.topic_policy) continue;
+    auto refusal = change.edits_list() ? settings.topic_policy->check_list_edit(change.key)
+                                       : settings.topic_policy->check(change.key, change.value, inherited);
+    if (refusal) return refusal;
+  }
+  return std::nullopt;
+}
+
+MaybeTopicRefusal apply_topic_rules(const TenantSettings& settings, const InheritedValues& inherited,
+                                    wire::CreateTopicsRequest::CreatableTopic& topic) {
+  if (auto refusal = check_topic_settings(settings, inherited, setting_changes(topic.configs))) return refusal;
+  add_topic_defaults(settings, topic);
+  if (!settings.topic_policy) return std::nullopt;
+  settings.topic_policy->complete(inherited, topic);
+  return settings.topic_policy->check_layout(topic);
+}
 
 bool add_topic_defaults(const TenantSettings& settings, wire::CreateTopicsRequest::CreatableTopic& topic) {
   for (const auto& [key, value] : settings.topic_defaults) {
@@ -32,10 +71,12 @@ bool add_topic_defaults(const TenantSettings& settings, wire::CreateTopicsReques
 
 std::optional<std::string> exceeded_topic_limit(const TenantLimits& limits, TopicCounts existing, TopicCounts more) {
   if (more.topics > 0 && limits.topics && existing.topics + more.topics > *limits.topics)
-    return fmt::format("This cluster may have {} topics, and has {}.", *limits.topics, existing.topics);
+    return fmt::format("This cluster may have {} topics, and has {}. The limit is max.topics.", *limits.topics,
+                       existing.topics);
   const std::int64_t partitions = existing.partitions + more.partitions;
   if (limits.partitions && partitions > *limits.partitions)
-    return fmt::format("This cluster may have {} partitions, and would have {}.", *limits.partitions, partitions);
+    return fmt::format("This cluster may have {} partitions, and would have {}. The limit is max.partitions.",
+                       *limits.partitions, partitions);
   return std::nullopt;
 }
 

@@ -34,8 +34,10 @@ TEST(TopicRules, ALimitCanBeReachedButNotExceeded) {
   const TenantLimits limits{.topics = 2, .partitions = 10};
   EXPECT_EQ(exceeded_topic_limit(limits, {1, 4}, {1, 6}), std::nullopt);
   EXPECT_EQ(exceeded_topic_limit(limits, {3, 4}, {0, 6}), std::nullopt);
-  EXPECT_EQ(exceeded_topic_limit(limits, {2, 4}, {1, 1}), "This cluster may have 2 topics, and has 2.");
-  EXPECT_EQ(exceeded_topic_limit(limits, {1, 4}, {1, 7}), "This cluster may have 10 partitions, and would have 11.");
+  EXPECT_EQ(exceeded_topic_limit(limits, {2, 4}, {1, 1}),
+            "This cluster may have 2 topics, and has 2. The limit is max.topics.");
+  EXPECT_EQ(exceeded_topic_limit(limits, {1, 4}, {1, 7}),
+            "This cluster may have 10 partitions, and would have 11. The limit is max.partitions.");
 }
 
 TEST(TopicRules, OnlyTheOperatorCanPreallocate) {
