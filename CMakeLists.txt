@@ -66,7 +66,7 @@ muir_library(server/client/doctor DEPENDS server/config server/client/connection
              server/client/balancer)
 muir_library(server/client/records DEPENDS wire/base wire/codec wire/schema wire/record server/client/connection)
 muir_library(server/errors DEPENDS wire/base wire/codec wire/record storage/log server/runtime server/transport)
-muir_library(server/tenancy/tenant DEPENDS wire/base wire/codec wire/schema auth/acl auth/sasl server/runtime
+muir_library(server/tenancy/tenant DEPENDS wire/base wire/codec wire/schema auth/acl auth/sasl auth/tls server/runtime
              server/config server/metadata PRIVATE_LINK OpenSSL::Crypto RE2)
 muir_library(server/tenancy/audit DEPENDS wire/base wire/schema auth/acl server/runtime server/config
              server/tenancy/tenant TEST_DEPENDS server/metadata)
@@ -93,7 +93,7 @@ muir_library(server/request DEPENDS wire/base wire/codec wire/schema wire/record
              server/tenancy/audit server/tenancy/quota)
 muir_library(server/request/login DEPENDS wire/base wire/codec wire/schema auth/acl auth/sasl server/runtime/metrics
              server/runtime server/runtime/http server/config server/metadata server/tenancy/tenant server/tenancy/audit
-             server/request)
+             server/tenancy/quota server/request)
 
 # Floor 7
 muir_library(server/coordinator/machine DEPENDS wire/base wire/codec)

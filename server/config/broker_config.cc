@@ -19,6 +19,7 @@
 #include "server/config/protection.h"
 #include "server/config/proxy_protocol_config.h"
 #include "server/config/sasl_listener.h"
+#include "server/config/topic_policy.h"
 
 namespace muir::server {
 namespace {
@@ -51,8 +52,10 @@ void adopt_released_batch_limit(ConfigMap& given, std::vector<std::string>& warn
 // Keys that begin with `muir.` are ours.  Of the others the operator may have some that another version knows.
 // The keys of a tenant have its name in them, and server/tenancy/tenant checks them.
 ConfigResult<> check_own_names(const ConfigMap& given) {
+  if (const auto rules = TopicPolicy::parse(given, TopicPolicy::kOfCluster); !rules) return rules.error();
   for (const auto& [name, value] : given)
-    if (name.starts_with("muir.") && !name.starts_with("muir.tenant.") && find_broker_key(name) == nullptr)
+    if (name.starts_with("muir.") && !name.starts_with("muir.tenant.") && !name.starts_with(TopicPolicy::kOfCluster) &&
+        find_broker_key(name) == nullptr)
       return invalid_config(
           fmt::format("Unknown configuration {}{}: Muir has no such key", name, suggest_broker_key(name)));
   return {};

@@ -186,6 +186,7 @@ ConfigMap describe_tenant(const std::string& name, const TenantTable::Entry& ent
       {"cpu.microseconds", usage.cpu_microseconds},
       {"fetched.bytes", usage.fetched_bytes},
       {"logins", usage.logins},
+      {"metadata.bytes", count_metadata_bytes(cluster, entry.tenant->prefix())},
       {"mutations", usage.mutations},
       {"partitions", counts.partitions},
       {"produced.bytes", usage.produced_bytes},

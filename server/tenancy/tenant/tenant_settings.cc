@@ -11,6 +11,7 @@
 #include "server/config/config_text.h"
 #include "server/config/topic_policy.h"
 #include "server/tenancy/tenant/tenant_security.h"
+#include "server/tenancy/tenant/topic_rules.h"
 #include "wire/base/closest_name.h"
 
 namespace muir::server {
@@ -173,6 +174,7 @@ ConfigResult<TenantSettings> TenantSettings::parse(std::string_view name, const 
   }
   if (auto read = read_part(security_keys, settings.security); !read) return read.error();
   if (auto read = read_part(policy_keys, settings.topic_policy); !read) return read.error();
+  if (auto checked = check_topic_defaults(settings); !checked) return checked.error();
   if (settings.secret.size() < kSecretBytesMin)
     return invalid_config(fmt::format("The secret of a tenant needs at least {} characters", kSecretBytesMin));
   return settings;

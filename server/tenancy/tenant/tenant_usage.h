@@ -31,7 +31,7 @@ struct TenantUsage {
   std::atomic<std::int64_t> written_bytes{0};   // Sizes of the produced batches as the leader has stored them.
   std::atomic<std::int64_t> fetched_bytes{0};   // Sizes of Fetch responses.
   std::atomic<std::int64_t> cpu_microseconds{0};
-  std::atomic<std::int64_t> logins{0};     // Successful SASL authentications.
+  std::atomic<std::int64_t> logins{0};     // Successful authentications by SASL or TLS.
   std::atomic<std::int64_t> mutations{0};  // Changes of topics, settings, ACLs, users and quotas.
 
   // Topics and partitions that this broker has asked the controller for, and that are not in its image yet.
