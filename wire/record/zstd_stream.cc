@@ -49,12 +49,20 @@ class ZstdStream final : public DecompressionStream {
 std::unique_ptr<DecompressionStream> make_zstd_stream() { return std::make_unique<ZstdStream>(); }
 
 Result<> zstd_compress(ByteView plain, int level, OwnedBytes& out) {
-  thread_local const std::unique_ptr<ZSTD_CCtx, FreeContext> context(ZSTD_createCCtx());
+  // Above this level the tables grow with the window, up to 640 MiB.  A window of 4 MiB limits them to 64 MiB.
+  constexpr int kSmallWindowLevelMax = 16, kWindowLogMax = 22;
+  constexpr std::size_t kContextKeptBytesMax = 8 << 20;
+  thread_local std::unique_ptr<ZSTD_CCtx, FreeContext> context;
+  if (!context) context.reset(ZSTD_createCCtx());
   CHECK(context);
+  ZSTD_CCtx_reset(context.get(), ZSTD_reset_session_and_parameters);
+  ZSTD_CCtx_setParameter(context.get(), ZSTD_c_compressionLevel, level);
+  if (level > kSmallWindowLevelMax) ZSTD_CCtx_setParameter(context.get(), ZSTD_c_windowLog, kWindowLogMax);
   const std::size_t before = out.size();
   out.resize(before + ZSTD_compressBound(plain.size()));
   const std::size_t size =
-      ZSTD_compressCCtx(context.get(), out.data() + before, out.size() - before, plain.data(), plain.size(), level);
+      ZSTD_compress2(context.get(), out.data() + before, out.size() - before, plain.data(), plain.size());
+  if (ZSTD_sizeof_CCtx(context.get()) > kContextKeptBytesMax) context.reset();
   out.resize(before + (ZSTD_isError(size) ? 0 : size));
   return ZSTD_isError(size) ? Result<>(RecordErrc::batch_full) : ok();
 }
