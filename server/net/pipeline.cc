@@ -6,6 +6,7 @@
 #include "server/errors/handler_errc.h"
 #include "server/request/login/sasl_authentication.h"
 #include "server/request/login/sasl_session.h"
+#include "server/request/proxy_session.h"
 #include "server/request/request_measures.h"
 #include "server/request/services.h"
 #include "server/request/tenancy.h"
@@ -132,6 +133,11 @@ Task<Result<EncodedResponse>> respond_to_raw_token(std::unique_ptr<Request> requ
   co_return response;
 }
 
+// The same in a proxy that passes credentials through.
+Task<Result<EncodedResponse>> pass_raw_token(std::unique_ptr<Request> request) {
+  co_return co_await request->context.session().proxied->forward_raw_token(request->context, request->frame.bytes);
+}
+
 }  // namespace
 
 bool may_overlap(const Frame& frame) {
@@ -156,6 +162,10 @@ Task<Result<PendingResponse>> begin_request(Services& services, Session& session
   }
   if (session.sasl != nullptr && session.sasl->expects_raw_token())
     co_return respond_to_raw_token(std::make_unique<Request>(services, session, std::move(frame)));
+  if (session.proxied != nullptr && session.proxied->forward_raw_token != nullptr) {
+    if (may_overlap(frame)) co_return refuse(session, "expected a SASL token", std::nullopt);
+    co_return pass_raw_token(std::make_unique<Request>(services, session, std::move(frame)));
+  }
   const auto target = target_of(frame.bytes);
   const auto [api, refusal] = admit(apis_of(services, session), session, frame.bytes);
   if (api == nullptr) co_return refuse(session, refusal, target);
