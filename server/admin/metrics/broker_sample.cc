@@ -141,7 +141,7 @@ class GroupSampler {
   void add(const GroupMachine& machine) {
     if (sample_.lacks_groups) return;
     const std::string_view prefix = view_ == nullptr ? std::string_view() : std::string_view(view_->tenant.prefix());
-    for (const GroupListing& listed : machine.list()) {
+    for (const GroupListing& listed : machine.list(prefix)) {
       if (listed.type != GroupType::share && shows_group(listed.group_id) && has_room(1, listed.group_id.size()))
         sample_.groups[listed.group_id].members = members_of(machine, listed.group_id);
     }
