@@ -55,19 +55,27 @@ ConfigResult<> read_routes(const ProxyKeys& keys, ProxySettings& settings) {
   return {};
 }
 
-ConfigResult<TenantSettings> read_tenant_settings(std::string_view name, const ConfigMap& keys) {
+ConfigMap security_keys_in(ConfigMap keys) {
+  std::erase_if(keys, [](const auto& entry) { return !TenantSecurity::has_key(entry.first); });
+  return keys;
+}
+
+ConfigResult<TenantSettings> read_tenant_settings(std::string_view name, const ConfigMap& keys,
+                                                  const ProxySettings::OfTenant* before) {
   auto settings = TenantSettings::parse(name, keys);
   if (!settings || settings->security == nullptr) return settings;
-  if (auto checked = settings->security->check(); !checked) return checked.error();
+  if (before != nullptr && security_keys_in(before->keys) == security_keys_in(keys)) {
+    settings->security = before->tenant->settings().security;  // It has the loaded certificates and issuer keys.
+  } else if (auto checked = settings->security->check(); !checked) {
+    return checked.error();
+  }
   return settings;
 }
 
-// Sets `next.tenant`.  Reads only the part that differs from `before`, which is null for a new tenant.
+// Sets `next.tenant`.  Takes the costly parts that have not changed from `before`, which is null for a new tenant.
 ConfigResult<> read_tenant(std::string_view name, const ProxySettings::OfTenant* before,
                            const std::shared_ptr<const NodeNumbers>& nodes, ProxySettings::OfTenant& next) {
-  const bool has_same_keys = before != nullptr && before->keys == next.keys;
-  auto settings =
-      has_same_keys ? ConfigResult<TenantSettings>(before->tenant->settings()) : read_tenant_settings(name, next.keys);
+  auto settings = read_tenant_settings(name, next.keys, before);
   if (!settings) return settings.error();
   if (has_acls(next.rules) && settings->super_users.empty())
     return invalid_config("its ACLs are only enforced if it has super.users; set that key");
