@@ -102,6 +102,8 @@ ConfigResult<ProxyKeys> ProxyKeys::sort(const ConfigMap& file) {
   ProxyKeys keys;
   for (const auto& [full_name, value] : file) {
     if (full_name.starts_with("muir.tenant.")) continue;
+    if (full_name.starts_with("muir.topic."))
+      return invalid_config(full_name + " is a rule of controllers. In a proxy, use muir.tenant.NAME.topic.*");
     if (!full_name.starts_with(kProxy) || full_name.starts_with(kProxyProtocol)) {
       keys.of_broker[full_name] = value;
       continue;

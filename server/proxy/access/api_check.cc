@@ -154,13 +154,6 @@ ApiErrorView ApiCheck::check(Operation operation, const auth::Resource& resource
   return tenant() != nullptr && !tenant()->is_active() ? ApiErrorView{error, kTenantSuspended} : denial(error);
 }
 
-ApiErrorView ApiCheck::check_settings(const MessagePart& topic) {
-  const PartList configs = topic.list("configs");
-  for (std::size_t i = 0; tenant() != nullptr && i < configs.size(); ++i)
-    if (const ApiErrorView why = check_setting(*configs[i].text("name"), configs[i].text("value"))) return why;
-  return {};
-}
-
 ApiErrorView ApiCheck::check_setting(std::string_view key, std::optional<std::string_view> value) {
   auto why = tenant() == nullptr ? std::nullopt : forbidden_topic_setting(key, value);
   return why ? ApiErrorView{ErrorCode::POLICY_VIOLATION, ctx_.keep(std::move(*why))} : ApiErrorView{};

@@ -5,6 +5,7 @@
 #include "server/metadata/config_resource.h"
 #include "server/proxy/access/api_check.h"
 #include "server/proxy/access/special_checks.h"
+#include "server/proxy/access/topic_rule_check.h"
 #include "server/proxy/access/upstream_lookup.h"
 #include "server/request/describe_access.h"
 #include "server/tenancy/tenant/broker_keys.h"
@@ -56,12 +57,17 @@ class ConfigsCheck final : public ApiCheck {
   using ApiCheck::ApiCheck;
 
  private:
+  Task<ApiErrorView> check_request() override {
+    co_await topic_rules_.apply_to_configs(request_);
+    co_return co_await ApiCheck::check_request();
+  }
+
   ApiErrorView check_element(const MessagePart& element) override {
     const ConfigResourceType type = type_of(element);
     const std::string_view name = *element.text(EntityKind::config_resource_name);
     if (type == ConfigResourceType::TOPIC) {
       const ApiErrorView why = check_topic(rule_.topic, name);
-      return why ? why : check_settings(element);
+      return why ? why : topic_rules_.denial_of(name);
     }
     if (type == ConfigResourceType::GROUP) {
       const ApiErrorView why = check(rule_.topic, {auth::ResourceType::GROUP, name});
@@ -98,6 +104,8 @@ class ConfigsCheck final : public ApiCheck {
     }
     co_return ApiErrorView{};
   }
+
+  TopicRuleCheck topic_rules_{ctx_, services_};
 };
 
 class ListConfigResourcesCheck final : public ApiCheck {

@@ -178,6 +178,8 @@ class StreamsHeartbeatCheck final : public ApiCheck {
           co_return ApiErrorView{ErrorCode::STREAMS_INVALID_TOPOLOGY, why.message};
     }
     if (internal_.empty()) co_return ApiErrorView{};
+    const ApiErrorView violated = co_await new_topics_.rules().apply_to_topology(internal_);
+    if (violated) co_return violated;
     const auto existing = co_await look_up_topics(services_, names);
     if (!existing) co_return ApiErrorView{ErrorCode::COORDINATOR_NOT_AVAILABLE};
     co_return co_await check_creation(*existing);
@@ -198,6 +200,7 @@ class StreamsHeartbeatCheck final : public ApiCheck {
         co_return ApiErrorView{ErrorCode::TOPIC_AUTHORIZATION_FAILED,
                                ctx_.keep(fmt::format("Unauthorized to CREATE on topics {}.", topic->name))};
       missing.push_back({topic->name, topic->partitions > 0 ? topic->partitions : largest});
+      new_topics_.rules().check_growth(topic->name, missing.back().partitions, false);
     }
     co_await new_topics_.reserve(missing);
     for (const WantedTopic& topic : missing) {

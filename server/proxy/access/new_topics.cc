@@ -21,16 +21,19 @@ bool NewTopics::has_policy() const {
   if (ctx_.session().tenant == nullptr) return false;
   const TenantSettings& settings = ctx_.session().tenant->settings();
   return has_limits() || settings.num_partitions || settings.default_replication_factor ||
-         !settings.topic_defaults.empty() || !settings.auto_create_topics_enable;
+         !settings.topic_defaults.empty() || !settings.auto_create_topics_enable || settings.topic_policy ||
+         settings.limits.mutations_per_second;
 }
 
 Task<void> NewTopics::add_defaults(wire::CreateTopicsRequest& request) {
   if (ctx_.session().tenant == nullptr) co_return;
   const TenantSettings& settings = ctx_.session().tenant->settings();
+  co_await rules_.apply(request);
+  if (!settings.limits.partitions) co_return;
   std::optional<std::int32_t> brokers_default;
   for (auto& topic : request.topics) {
-    if (ctx_.budget.is_spent(1 + topic.configs.size())) co_await ctx_.budget.next();
-    if (!add_topic_defaults(settings, topic) || !settings.limits.partitions) continue;
+    if (ctx_.budget.is_spent(1)) co_await ctx_.budget.next();
+    if (topic.num_partitions != kUseDefault || !topic.assignments.empty()) continue;
     if (!brokers_default) {
       const CreationDefaults defaults = co_await look_up_creation_defaults(services_);
       brokers_default = defaults.num_partitions;
@@ -45,6 +48,7 @@ Task<void> NewTopics::reserve(std::vector<WantedTopic> topics) {
   std::vector<WantedTopic> wanted;
   for (const WantedTopic& topic : topics) {
     if (ctx_.budget.is_spent(1)) co_await ctx_.budget.next();
+    if (rules_.denial_of(topic.name)) continue;
     const auto [place, is_first] = places.emplace(topic.name, wanted.size());
     if (is_first) wanted.push_back({topic.name, 1});
     wanted[place->second].partitions = std::max(wanted[place->second].partitions, topic.partitions);
@@ -71,7 +75,7 @@ Task<void> NewTopics::reserve(std::vector<WantedTopic> topics) {
 
 ApiErrorView NewTopics::denial_of(std::string_view topic) const {
   const auto found = denials_.find(topic);
-  return found == denials_.end() ? ApiErrorView{} : found->second;
+  return found == denials_.end() ? rules_.denial_of(topic) : found->second;
 }
 
 void NewTopics::settle(std::string_view topic, ErrorCode error) {

@@ -7,31 +7,30 @@
 #include "server/proxy/access/access_services.h"
 #include "server/proxy/access/cluster_memory.h"
 #include "server/proxy/access/error_response.h"
+#include "server/proxy/access/topic_rule_check.h"
 #include "server/request/request_context.h"
-
-namespace muir::wire {
-struct CreateTopicsRequest;
-}
 
 namespace muir::server {
 
-// Applies a tenant's defaults and limits to the topics that one request creates or extends.  Without a tenant it does
-// nothing.  Owner: the check of the request.
+// Applies a tenant's defaults, rules and limits to the topics that one request creates or extends.  Without a tenant it
+// does nothing.  Owner: the check of the request.
 class NewTopics {
  public:
-  NewTopics(RequestContext& ctx, AccessServices& services) : ctx_(ctx), services_(services) {}
+  NewTopics(RequestContext& ctx, AccessServices& services) : ctx_(ctx), services_(services), rules_(ctx, services) {}
+
+  TopicRuleCheck& rules() { return rules_; }
 
   bool has_limits() const;
-  // Returns whether the tenant has a limit or a default, so that the broker must not create topics by itself.
+  // Returns whether the tenant has a limit, rule or default, so that the broker must not create topics by itself.
   bool has_policy() const;
 
-  // Gives the topics the tenant's defaults.  With a limit, each topic also gets an explicit number of partitions.
+  // Applies the tenant's defaults and rules.  With a limit, each topic also gets an explicit number of partitions.
   Task<void> add_defaults(wire::CreateTopicsRequest& request);
 
   // Reserves the topics that fit into the limits.  Of several with one name, the largest counts.
   Task<void> reserve(std::vector<WantedTopic> topics);
 
-  // Returns the denial of a topic that was passed to reserve(), if any.
+  // Returns the denial of a topic by a rule or by reserve(), if any.
   ApiErrorView denial_of(std::string_view topic) const;
 
   // Returns whether the topic existed when reserve() was called.
@@ -44,6 +43,7 @@ class NewTopics {
  private:
   RequestContext& ctx_;
   AccessServices& services_;
+  TopicRuleCheck rules_;
   PartitionCounts existing_;
   std::map<std::string_view, WantedTopic> reserved_;
   std::map<std::string_view, ApiErrorView> denials_;

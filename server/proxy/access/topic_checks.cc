@@ -20,7 +20,7 @@ using wire::AnyMessage;
 using wire::EntityKind;
 using wire::ErrorCode;
 
-// Checks the permissions for a request that adds partitions, and then the tenant's limits.
+// Checks the permissions for a request that adds partitions, and then the tenant's rules and limits.
 class GrowthCheck : public ApiCheck {
  public:
   explicit GrowthCheck(const CheckedRequest& checked) : ApiCheck(checked), new_topics_(checked.ctx, checked.services) {}
@@ -28,7 +28,7 @@ class GrowthCheck : public ApiCheck {
  protected:
   // Called after check_elements(), so that topics that the client may not change take no share of the limits.
   Task<void> check_limits(std::vector<WantedTopic> wanted, bool validate_only) {
-    if (!new_topics_.has_limits()) co_return;
+    if (tenant() == nullptr) co_return;
     co_await new_topics_.reserve(std::move(wanted));
     if (validate_only) new_topics_.release_all();
     is_authorized_ = true;
@@ -64,18 +64,29 @@ class CreateTopicsCheck final : public GrowthCheck {
     auto& create = request<wire::CreateTopicsRequest>();
     co_await check_elements();
     co_await new_topics_.add_defaults(create);
+    co_await look_up_denied(create);
     co_await check_limits(wanted_topics(create), create.validate_only);
     co_return ApiErrorView{};
   }
 
+  // Applications create their topics at each start, and expect TOPIC_ALREADY_EXISTS for one that is older than a rule.
+  Task<void> look_up_denied(const wire::CreateTopicsRequest& create) {
+    std::vector<std::string_view> names;
+    for (const auto& topic : create.topics)
+      if (new_topics_.denial_of(topic.name).code == ErrorCode::POLICY_VIOLATION) names.push_back(topic.name);
+    if (names.empty()) co_return;
+    auto existing = co_await look_up_topics(services_, names);
+    if (existing) existing_denied_ = std::move(*existing);
+  }
+
   ApiErrorView check_permission(const MessagePart& topic) override {
     const ApiErrorView why = GrowthCheck::check_permission(topic);
-    return why ? ApiErrorView{why.code, why.message.value_or("Authorization failed.")} : check_settings(topic);
+    return why ? ApiErrorView{why.code, why.message.value_or("Authorization failed.")} : why;
   }
 
   ApiErrorView check_limit(std::string_view topic) override {
     const ApiErrorView why = GrowthCheck::check_limit(topic);
-    if (!why || !new_topics_.has_existed(topic)) return why;
+    if (!why || !(new_topics_.has_existed(topic) || existing_denied_.contains(topic))) return why;
     return {ErrorCode::TOPIC_ALREADY_EXISTS, ctx_.keep(fmt::format("Topic '{}' already exists.", topic))};
   }
 
@@ -91,6 +102,8 @@ class CreateTopicsCheck final : public GrowthCheck {
     }
     co_return co_await GrowthCheck::check_response(response);
   }
+
+  PartitionCounts existing_denied_;
 };
 
 class CreatePartitionsCheck final : public GrowthCheck {
@@ -103,7 +116,11 @@ class CreatePartitionsCheck final : public GrowthCheck {
     co_await check_elements();
     std::vector<WantedTopic> wanted;
     wanted.reserve(create.topics.size());
-    for (const auto& topic : create.topics) wanted.push_back({topic.name, topic.count});
+    for (const auto& topic : create.topics) {
+      if (ctx_.budget.is_spent(1)) co_await ctx_.budget.next();
+      wanted.push_back({topic.name, topic.count});
+      new_topics_.rules().check_growth(topic.name, topic.count, topic.assignments.has_value());
+    }
     co_await check_limits(std::move(wanted), create.validate_only);
     co_return ApiErrorView{};
   }

@@ -4,6 +4,8 @@
 #include <charconv>
 #include <string>
 
+#include "server/config/key_table.h"
+#include "server/config/topic_values.h"
 #include "server/metadata/config_resource.h"
 #include "server/tenancy/tenant/topic_rules.h"
 #include "wire/codec/errc.h"
@@ -143,15 +145,19 @@ Task<CreationDefaults> look_up_creation_defaults(AccessServices& services) {
   resource.resource_type = static_cast<std::int8_t>(ConfigResourceType::BROKER);
   resource.resource_name = name;
   resource.configuration_keys = std::vector{kAutoCreateKey, kNumPartitionsKey, kReplicationFactorKey};
+  for (const TopicSynonym& synonym : topic_synonyms()) resource.configuration_keys->push_back(synonym.broker_key);
   const auto response =
       co_await call<wire::DescribeConfigsResponse>(services, node, kDescribeConfigs, std::move(request));
   if (!response || response->results.empty()) co_return defaults;
+  ConfigMap described;
   for (const auto& config : response->results.front().configs) {
+    if (config.value) described.emplace(config.name, *config.value);
     const std::string_view value = config.value.value_or("");
     if (config.name == kAutoCreateKey) defaults.auto_create_topics_enable = value != "false";
     if (config.name == kNumPartitionsKey) std::from_chars(value.begin(), value.end(), defaults.num_partitions);
     if (config.name == kReplicationFactorKey) std::from_chars(value.begin(), value.end(), defaults.replication_factor);
   }
+  if (!described.empty()) defaults.topic_settings = topic_values_of_broker(described);
   co_return defaults;
 }
 

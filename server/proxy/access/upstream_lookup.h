@@ -5,6 +5,7 @@
 #include <span>
 #include <string_view>
 
+#include "server/config/config_error.h"
 #include "server/proxy/access/access_services.h"
 #include "server/proxy/access/cluster_memory.h"
 
@@ -33,6 +34,7 @@ Task<std::optional<PartitionCounts>> look_up_all_topics(AccessServices& services
 // The settings of the upstream brokers for new topics.
 struct CreationDefaults {
   bool auto_create_topics_enable = true;
+  std::optional<ConfigMap> topic_settings;  // By topic key.  Nothing if the proxy cannot read them.
   std::int32_t num_partitions = 1;
   std::int16_t replication_factor = 3;
 };

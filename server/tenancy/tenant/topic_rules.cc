@@ -56,17 +56,16 @@ MaybeTopicRefusal apply_topic_rules(const TenantSettings& settings, const Inheri
   return settings.topic_policy->check_layout(topic);
 }
 
-bool add_topic_defaults(const TenantSettings& settings, wire::CreateTopicsRequest::CreatableTopic& topic) {
+void add_topic_defaults(const TenantSettings& settings, wire::CreateTopicsRequest::CreatableTopic& topic) {
   for (const auto& [key, value] : settings.topic_defaults) {
     if (std::ranges::count(topic.configs, key, &wire::CreateTopicsRequest::CreatableTopicConfig::name) == 0)
       topic.configs.push_back({.name = key, .value = value});
   }
-  if (!topic.assignments.empty()) return false;
+  if (!topic.assignments.empty()) return;
   if (topic.replication_factor == kUseDefault)
     topic.replication_factor = static_cast<std::int16_t>(settings.default_replication_factor.value_or(kUseDefault));
   if (topic.num_partitions == kUseDefault)
     topic.num_partitions = static_cast<std::int32_t>(settings.num_partitions.value_or(kUseDefault));
-  return topic.num_partitions == kUseDefault;
 }
 
 std::optional<std::string> exceeded_topic_limit(const TenantLimits& limits, TopicCounts existing, TopicCounts more) {

@@ -41,8 +41,8 @@ MaybeTopicRefusal apply_topic_rules(const TenantSettings& settings, const Inheri
                                     wire::CreateTopicsRequest::CreatableTopic& topic);
 
 // Gives a new topic the tenant's defaults for everything that the client has not set.  The topic then refers to
-// `settings`.  Returns whether its number of partitions is still left to the broker.
-bool add_topic_defaults(const TenantSettings& settings, wire::CreateTopicsRequest::CreatableTopic& topic);
+// `settings`.
+void add_topic_defaults(const TenantSettings& settings, wire::CreateTopicsRequest::CreatableTopic& topic);
 
 // Returns the message for a tenant that may not have `more` in addition to `existing`, or nothing if it may.
 std::optional<std::string> exceeded_topic_limit(const TenantLimits& limits, TopicCounts existing, TopicCounts more);

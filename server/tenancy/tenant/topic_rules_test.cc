@@ -14,7 +14,7 @@ TEST(TopicRules, DefaultsFillOnlyWhatTheClientHasNotSet) {
   settings.topic_defaults = {{"cleanup.policy", "compact"}, {"retention.ms", "1000"}};
   NewTopic topic{.name = "orders", .num_partitions = kUseDefault, .replication_factor = 2};
   topic.configs.push_back({.name = "retention.ms", .value = "5"});
-  EXPECT_FALSE(add_topic_defaults(settings, topic));
+  add_topic_defaults(settings, topic);
   EXPECT_EQ(topic.num_partitions, 6);
   EXPECT_EQ(topic.replication_factor, 2);
   ASSERT_EQ(topic.configs.size(), 2);
@@ -24,9 +24,12 @@ TEST(TopicRules, DefaultsFillOnlyWhatTheClientHasNotSet) {
 
 TEST(TopicRules, TheBrokerChoosesThePartitionsWithoutADefaultOrAnAssignment) {
   NewTopic topic{.name = "orders", .num_partitions = kUseDefault, .replication_factor = kUseDefault};
-  EXPECT_TRUE(add_topic_defaults({}, topic));
+  add_topic_defaults({}, topic);
+  EXPECT_EQ(topic.num_partitions, kUseDefault);
+  TenantSettings settings;
+  settings.num_partitions = 6;
   topic.assignments.emplace_back();
-  EXPECT_FALSE(add_topic_defaults({}, topic));
+  add_topic_defaults(settings, topic);
   EXPECT_EQ(topic.num_partitions, kUseDefault);
 }
 
