@@ -100,10 +100,11 @@ Task<void> NodeQuorumNetwork::exchange(NodeAddress address, storage::Answered an
   quorum_.responded(answered, std::move(response), std::move(records));
 }
 
-// A leader that has lost its disk is named in the same way, but only until the next election.
+// A leader that has lost its disk is named in the same way, until the next election.  That can take any time without a
+// majority, so a node without metadata never counts as replaced.
 void NodeQuorumNetwork::check_for_successor(const storage::LeaderHint& leader) {
   constexpr int kTimeoutsToWait = 15;
-  if (!leader.leader_id) return;
+  if (!leader.leader_id || quorum_.log_end_offset() == Offset{0}) return;
   const bool may_be_this_node = leader.epoch < quorum_.epoch() || leader.epoch == led_epoch_;
   if (leader.leader_id != quorum_.local_id() || may_be_this_node) return successor_named_since_.reset();
   const Instant now = shard_.clock().now();
