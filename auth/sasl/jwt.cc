@@ -81,16 +81,20 @@ bool is_signed(const Jws& jws, const json::object& header, const JsonWebKeys& ke
   return false;
 }
 
-bool is_for_us(const json::object& claims, const JwtRules& rules) {
-  const json::value* audience = claims.if_contains("aud");
-  if (rules.audiences.empty()) return rules.any_audience || audience == nullptr;
-  if (audience == nullptr) return false;
-  const auto is_ours = [&](const json::value& value) {
-    const json::string* text = value.if_string();
-    return text != nullptr && std::ranges::find(rules.audiences, std::string_view(*text)) != rules.audiences.end();
+// Returns whether the claim is this text, or an array that has it.
+bool has_claim(const json::object& claims, std::string_view name, std::string_view wanted) {
+  const json::value* claim = claims.if_contains(name);
+  if (claim == nullptr) return false;
+  const auto is_wanted = [&](const json::value& value) {
+    return value.is_string() && std::string_view(value.get_string()) == wanted;
   };
-  const json::array* several = audience->if_array();
-  return several == nullptr ? is_ours(*audience) : std::ranges::any_of(*several, is_ours);
+  const json::array* several = claim->if_array();
+  return several == nullptr ? is_wanted(*claim) : std::ranges::any_of(*several, is_wanted);
+}
+
+bool is_for_us(const json::object& claims, const JwtRules& rules) {
+  if (rules.audiences.empty()) return rules.any_audience || !claims.contains("aud");
+  return std::ranges::any_of(rules.audiences, [&](const std::string& ours) { return has_claim(claims, "aud", ours); });
 }
 
 // Returns whether the scope is a text, or an array of distinct texts, none of them blank.  Another type counts as none.
@@ -117,6 +121,8 @@ OrReason<JwtClaims> check_claims(const json::object& claims, const JwtRules& rul
     return std::string("the token is not valid yet");
   if (rules.issuer && text_of(claims, "iss") != *rules.issuer) return std::string("the token is from another issuer");
   if (!is_for_us(claims, rules)) return std::string("the token is for another audience");
+  if (rules.expected_claim && !has_claim(claims, rules.expected_claim->first, rules.expected_claim->second))
+    return std::string("the token lacks the expected claim");
   if (!has_valid_scope(claims, rules)) return std::string("the token's scope cannot be read");
   const std::string_view subject = trim(text_of(claims, rules.subject_claim));
   if (subject.empty()) return std::string("the token has no subject");

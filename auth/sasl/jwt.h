@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "auth/sasl/json_web_keys.h"
@@ -20,6 +21,8 @@ struct JwtRules {
   std::string subject_claim = "sub";
   std::string scope_claim = "scope";
   std::chrono::seconds clock_skew{30};
+  // The name of a claim, and a text that the claim must be or list.
+  std::optional<std::pair<std::string, std::string>> expected_claim{};
 };
 
 struct JwtClaims {

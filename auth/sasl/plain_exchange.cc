@@ -37,10 +37,16 @@ bool is_password(const PlainUsers& users, std::string_view user, std::string_vie
 
 }  // namespace
 
-std::optional<UserPassword> PlainExchange::unknown_login(ByteView message) const {
+std::optional<UserPassword> PlainExchange::login_in(ByteView message) {
   const auto parts = split(as_text(message));
-  if (parts.size() != kParts || users_.contains(parts[1])) return std::nullopt;
+  if (parts.size() != kParts) return std::nullopt;
   return UserPassword{std::string(parts[1]), std::string(parts[2])};
+}
+
+std::optional<UserPassword> PlainExchange::unknown_login(ByteView message) const {
+  auto login = login_in(message);
+  if (login && users_.contains(login->user)) return std::nullopt;
+  return login;
 }
 
 SaslStep PlainExchange::evaluate(ByteView message, bool is_verified) {

@@ -22,10 +22,13 @@ class PlainExchange final : public SaslExchange {
 
   SaslStep evaluate(ByteView message) override { return evaluate(message, false); }
 
+  // Returns the user and password of a well-formed message.
+  static std::optional<UserPassword> login_in(ByteView message);
+
   // Returns the user and password of a well-formed message whose user is not among `users`, for a verifier.
   std::optional<UserPassword> unknown_login(ByteView message) const;
 
-  // With `is_verified`, a verifier has accepted the unknown_login() of this message.
+  // With `is_verified`, the caller has verified the password in this message.
   SaslStep evaluate(ByteView message, bool is_verified);
 
  private:

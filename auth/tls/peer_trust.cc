@@ -39,8 +39,16 @@ int check_host(X509_VERIFY_PARAM* expected, X509* certificate) {
   return X509_V_OK;
 }
 
+int index_of_trust() {
+  static const int index = ::SSL_get_ex_new_index(0, nullptr, nullptr, nullptr, nullptr);
+  return index;
+}
+
 // OpenSSL's callback for the certificates of a peer.
 int verify_peer(X509_STORE_CTX* context, void* trust) {
+  const void* const connection = ::X509_STORE_CTX_get_ex_data(context, ::SSL_get_ex_data_X509_STORE_CTX_idx());
+  if (void* const own = ::SSL_get_ex_data(static_cast<const SSL*>(connection), index_of_trust())) trust = own;
+  if (trust == nullptr) return ::X509_verify_cert(context) == 1 ? 1 : 0;
   const STACK_OF(X509)* const sent = ::X509_STORE_CTX_get0_untrusted(context);
   std::vector<X509*> chain;
   chain.reserve(static_cast<std::size_t>(std::max(sk_X509_num(sent), 0)));
@@ -158,6 +166,17 @@ int PeerTrust::verify(std::span<X509* const> chain) const {
 
 void PeerTrust::install(SSL_CTX* context) const {
   ::SSL_CTX_set_cert_verify_callback(context, verify_peer, const_cast<PeerTrust*>(this));
+}
+
+void PeerTrust::install_system_authorities(SSL_CTX* context) {
+  ::SSL_CTX_set_default_verify_paths(context);
+  ::SSL_CTX_set_cert_verify_callback(context, verify_peer, nullptr);
+}
+
+bool PeerTrust::install(SSL* connection) const {
+  const auto add_name = [&](const CertificatePtr& one) { return ::SSL_add_client_CA(connection, one.get()) == 1; };
+  return std::ranges::all_of(trusted_, add_name) &&
+         ::SSL_set_ex_data(connection, index_of_trust(), const_cast<PeerTrust*>(this)) == 1;
 }
 
 }  // namespace muir::auth

@@ -20,6 +20,13 @@ class PeerTrust {
   // a connection expects is compared too.
   void install(SSL_CTX* context) const;
 
+  // Makes the connections of `context` trust the authorities of the machine.
+  static void install_system_authorities(SSL_CTX* context);
+
+  // Replaces what one of these two has installed, for one connection of a server, which also names these certificates
+  // to its client.  Returns false if memory is short.
+  bool install(SSL* connection) const;
+
   // `chain` is what the peer has sent, its own certificate first.  Returns X509_V_OK, or OpenSSL's code of the error.
   int verify(std::span<X509* const> chain) const;
 

@@ -13,6 +13,7 @@ namespace {
 
 constexpr std::string_view kBegin = "-BEGIN ";
 constexpr std::string_view kEnd = "-END ";
+constexpr std::size_t kLabelBytesMax = 32;  // A longer label has lost its dashes, and may contain the key.
 
 struct Block {
   std::string_view label;
@@ -86,7 +87,7 @@ TlsResult<KeyPtr> read_key(std::string_view text, const Password& password) {
     if (!key) return TlsError{"the private key cannot be decrypted: check the key password"};
   } else if (block->label == "PRIVATE KEY") {
     key = parse_private_key(der);
-  } else {
+  } else if (block->label.size() <= kLabelBytesMax) {
     return TlsError{fmt::format("a private key of the type '{}' is not supported: convert it to PKCS#8", block->label)};
   }
   ::OPENSSL_cleanse(der.data(), der.size());

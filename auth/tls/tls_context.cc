@@ -7,6 +7,7 @@
 #include <openssl/sha.h>
 
 #include "auth/tls/cipher_suites.h"
+#include "auth/tls/client_hello.h"
 #include "auth/tls/distinguished_name.h"
 #include "auth/tls/protocol_choice.h"
 #include "auth/tls/send_key.h"
@@ -18,18 +19,6 @@ namespace {
 constexpr std::size_t kHandshakeMessageBytesMax = 32 * 1024;  // As Java's; bounds the certificates of a client.
 constexpr int kVerifiedChainMax = 10;                         // As Java's.
 constexpr int kStrictLevel = 2;  // OpenSSL's: 112 bits of security, and no SHA-1 in signatures.
-
-int verify_mode(TlsSettings::ClientAuth auth) {
-  switch (auth) {
-    case TlsSettings::ClientAuth::none:
-      return SSL_VERIFY_NONE;
-    case TlsSettings::ClientAuth::requested:
-      return SSL_VERIFY_PEER;
-    case TlsSettings::ClientAuth::required:
-      return SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT;
-  }
-  return SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT;
-}
 
 Strength strength_of(const TlsSettings& settings) {
   return settings.allow_legacy_algorithms ? Strength::java : Strength::strict;
@@ -46,25 +35,19 @@ KeyPtr make_dh_group() {
   return KeyPtr(group);
 }
 
-// Runs before OpenSSL looks at the client's ticket.  A ticket of another server name then belongs to another session
-// context, and the client gets a full handshake.  Without this, TLS 1.2 would resume with the name of the ticket, and
-// TLS 1.3 with the certificate that the client has shown for another name.
-int bind_session_to_server_name(SSL* connection, int* alert, void* /*unused*/) {
-  const unsigned char* name = nullptr;
-  std::size_t size = 0;
-  if (::SSL_client_hello_get0_ext(connection, TLSEXT_TYPE_server_name, &name, &size) != 1)
-    return SSL_CLIENT_HELLO_SUCCESS;
-  unsigned char id[SHA256_DIGEST_LENGTH];
-  if (::SHA256(name, size, id) != nullptr && ::SSL_set_session_id_context(connection, id, sizeof id) == 1)
-    return SSL_CLIENT_HELLO_SUCCESS;
-  *alert = SSL_AD_INTERNAL_ERROR;
-  return SSL_CLIENT_HELLO_ERROR;
-}
-
-// A resumed session of TLS 1.2 has its server name only if the first handshake has accepted it.
-int accept_server_name(SSL* /*connection*/, int* /*alert*/, void* /*unused*/) { return SSL_TLSEXT_ERR_OK; }
-
 }  // namespace
+
+int verify_mode(TlsSettings::ClientAuth auth) {
+  switch (auth) {
+    case TlsSettings::ClientAuth::none:
+      return SSL_VERIFY_NONE;
+    case TlsSettings::ClientAuth::requested:
+      return SSL_VERIFY_PEER;
+    case TlsSettings::ClientAuth::required:
+      return SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT;
+  }
+  return SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT;
+}
 
 TlsContext::TlsContext(TlsSettings settings, PrincipalMapper mapper, const Clock& clock)
     : settings_(std::move(settings)),
@@ -157,7 +140,7 @@ TlsResult<> TlsContext::set_trust() {
   ::SSL_CTX_set_verify(context, verify_mode(settings_.client_auth), nullptr);
   ::SSL_CTX_set_verify_depth(context, kVerifiedChainMax);
   if (!*store) {
-    ::SSL_CTX_set_default_verify_paths(context);
+    PeerTrust::install_system_authorities(context);
     return {};
   }
   if (settings_.client_auth != TlsSettings::ClientAuth::none)
@@ -174,18 +157,17 @@ void TlsContext::set_sessions(std::string_view listener) {
   unsigned char id[SHA256_DIGEST_LENGTH];
   ::SHA256(reinterpret_cast<const unsigned char*>(listener.data()), listener.size(), id);
   ::SSL_CTX_set_session_id_context(context_.get(), id, sizeof id);
-  ::SSL_CTX_set_client_hello_cb(context_.get(), bind_session_to_server_name, nullptr);
-  ::SSL_CTX_set_tlsext_servername_callback(context_.get(), accept_server_name);
+  handle_client_hellos(context_.get());
   ::SSL_CTX_set_session_cache_mode(context_.get(), SSL_SESS_CACHE_OFF);
   ::SSL_CTX_set_timeout(context_.get(), std::chrono::seconds(TicketKeys::kPeriod).count());
   ::SSL_CTX_set_num_tickets(context_.get(), 1);
   ticket_keys_.install(context_.get());
 }
 
-std::optional<Principal> TlsContext::principal_of(const SSL* connection) const {
+std::optional<Principal> TlsContext::principal_of(const SSL* connection, const PrincipalMapper* rules) const {
   const X509* const certificate = ::SSL_get0_peer_certificate(connection);
   if (certificate == nullptr) return Principal{};
-  auto user = mapper_.user_of(distinguished_name(::X509_get_subject_name(certificate)));
+  auto user = (rules != nullptr ? *rules : mapper_).user_of(distinguished_name(::X509_get_subject_name(certificate)));
   if (!user) return std::nullopt;
   return Principal{"User", std::move(*user)};
 }

@@ -19,6 +19,9 @@
 
 namespace muir::auth {
 
+// Returns OpenSSL's flags for ssl.client.auth.
+int verify_mode(TlsSettings::ClientAuth auth);
+
 // What all connections of one TLS listener share: its certificate, whom it trusts, its protocols and ciphers, its
 // ticket keys.  Immutable: changed settings make a new one, and connections keep the one that they began with. Used
 // from every shard at once; owned together by the listener and its connections.
@@ -36,8 +39,8 @@ class TlsContext {
   }
 
   // Whom a connection whose handshake is done speaks for, as Kafka's DefaultKafkaPrincipalBuilder: ANONYMOUS without a
-  // certificate; nothing when ssl.principal.mapping.rules do not know the certificate's name.
-  std::optional<Principal> principal_of(const SSL* connection) const;
+  // certificate; nothing when ssl.principal.mapping.rules do not know the certificate's name.  `rules` replace them.
+  std::optional<Principal> principal_of(const SSL* connection, const PrincipalMapper* rules = nullptr) const;
 
   const TlsSettings& settings() const { return settings_; }
 

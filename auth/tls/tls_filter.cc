@@ -82,7 +82,16 @@ Result<> TlsFilter::begin(ByteView in) {
   if (in.front() != kHandshakeRecord) return failure_ = TlsErrc::not_tls;
   const auto used = use(context_->new_connection());
   if (used && context_->settings().exports_send_keys) send_secret_ = std::make_unique<SendSecret>(ssl_.get());
+  if (used && pause_) pause_->install(ssl_.get());
   return used;
+}
+
+void TlsFilter::use_credentials(std::shared_ptr<const TlsCredentials> credentials, bool is_login) {
+  credentials_ = std::move(credentials);
+  pause_->session_scope = credentials_->session_scope();
+  if (credentials_->install(ssl_.get(), is_login)) return;
+  reason_ = "the certificate for this server name cannot be used: " + openssl_reason();
+  failure_ = TlsErrc::handshake_failed;
 }
 
 // What a result that is no success means; no error: more bytes are needed.
@@ -90,6 +99,7 @@ Error TlsFilter::failed(int result, TlsErrc otherwise) {
   switch (::SSL_get_error(ssl_.get(), result)) {
     case SSL_ERROR_WANT_READ:
     case SSL_ERROR_WANT_WRITE:
+    case SSL_ERROR_WANT_CLIENT_HELLO_CB:
       return {};
     case SSL_ERROR_ZERO_RETURN:
       return failure_ = TlsErrc::closed;
@@ -109,6 +119,7 @@ Result<TlsFilter::Progress> TlsFilter::handshake(ByteView& in, OwnedBytes& out) 
     if (!begun) return begun.error();
   }
   const Call call(*this, in, out);
+  if (is_paused()) pause_->has_ended = true;
   const std::size_t sent_before = out.size();
   const int result = ::SSL_do_handshake(ssl_.get());
   is_open_ = result == 1;
@@ -126,7 +137,7 @@ std::optional<SendKey> TlsFilter::take_send_key() {
 
 Result<Principal> TlsFilter::principal() const {
   if (!context_) return Principal{};
-  auto principal = context_->principal_of(ssl_.get());
+  auto principal = context_->principal_of(ssl_.get(), credentials_ ? credentials_->mapper() : nullptr);
   if (!principal) return TlsErrc::unknown_principal;
   return std::move(*principal);
 }
@@ -135,6 +146,7 @@ Result<Principal> TlsFilter::principal() const {
 std::string TlsFilter::server_name() const {
   const char* const given = context_ && ssl_ ? ::SSL_get_servername(ssl_.get(), TLSEXT_NAMETYPE_host_name) : nullptr;
   std::string name = given == nullptr ? "" : given;
+  if (pause_) name = pause_->server_name.value_or("");  // A second ClientHello cannot change it.
   for (char& c : name) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
   if (name.ends_with('.')) name.pop_back();
   const bool has_empty_label = ("." + name + ".").find("..") != std::string::npos;

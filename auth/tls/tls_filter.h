@@ -9,6 +9,7 @@
 #include "auth/tls/send_key.h"
 #include "auth/tls/tls_client.h"
 #include "auth/tls/tls_context.h"
+#include "auth/tls/tls_credentials.h"
 #include "wire/base/bytes.h"
 #include "wire/base/result.h"
 
@@ -42,6 +43,15 @@ class TlsFilter {
 
   // Continues the handshake.  A client begins it with an empty `in`.
   Result<Progress> handshake(ByteView& in, OwnedBytes& out);
+
+  // Makes a server's handshake pause when it knows server_name().  Call it before the first byte.
+  void pause_at_client_hello() { pause_ = std::make_unique<ClientHelloPause>(); }
+  // The next call of handshake() ends a pause, and needs no new bytes for that.
+  bool is_paused() const { return pause_ && pause_->server_name && !pause_->has_ended; }
+  // Calls TlsCredentials::install() during the pause.  handshake() reports a failure.
+  void use_credentials(std::shared_ptr<const TlsCredentials> credentials, bool is_login);
+
+  bool has_peer_certificate() const { return is_open_ && ::SSL_get0_peer_certificate(ssl_.get()) != nullptr; }
 
   // Whom the client's certificate speaks for, once the handshake is done.  ANONYMOUS on the client's side.
   Result<Principal> principal() const;
@@ -87,8 +97,10 @@ class TlsFilter {
   Result<> use(SslPtr connection);
   Error failed(int result, TlsErrc otherwise);
 
-  const std::shared_ptr<const TlsContext> context_;  // Null on the client's side.
-  const std::shared_ptr<const TlsClient> client_;    // Null on the server's side.
+  const std::shared_ptr<const TlsContext> context_;    // Null on the client's side.
+  const std::shared_ptr<const TlsClient> client_;      // Null on the server's side.
+  std::shared_ptr<const TlsCredentials> credentials_;  // Null if those of the context apply.
+  std::unique_ptr<ClientHelloPause> pause_;
   SslPtr ssl_;
   std::unique_ptr<SendSecret> send_secret_;  // Null unless take_send_key() can return a key.
   bool is_open_ = false;

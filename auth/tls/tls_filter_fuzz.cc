@@ -56,12 +56,15 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   if (size == 0) return 0;
   const std::size_t piece_bytes = (data[0] & 0x7F) == 0 ? size : data[0] & 0x7F;
   TlsFilter filter(context(data[0] >= 0x80));
+  if (size % 2 == 0) filter.pause_at_client_hello();
   muir::ByteView left(reinterpret_cast<const std::byte*>(data + 1), size - 1);
   muir::OwnedBytes out;
   while (!left.empty() && !filter.is_open()) {
     muir::ByteView piece = left.first(std::min(piece_bytes, left.size()));
     left = left.subspan(piece.size());
-    const auto progress = filter.handshake(piece, out);
+    auto progress = filter.handshake(piece, out);
+    if (filter.server_name().size() > TLSEXT_MAXLEN_host_name) std::abort();
+    if (filter.is_paused()) progress = filter.handshake(piece, out);
     if (!progress && filter.handshake(piece, out)) std::abort();  // A failure is for good.
     if (!progress) break;
     if (!piece.empty() && !filter.is_open()) std::abort();

@@ -67,8 +67,14 @@ auth::PlainUsers plain_users(const auth::JaasEntry& jaas) {
   return users;
 }
 
+bool is_listener_of_tenants(const ConfigMap& effective, const std::string& listener) {
+  const auto names = effective.find("muir.tenants.listeners");
+  return names != effective.end() && std::ranges::count(split_list(to_upper(names->second)), listener) > 0;
+}
+
+// Tenants have their own users and issuers, so a listener that `has_tenants` needs none.
 ConfigResult<> read_mechanism(const ListenerKeys& keys, const ListenerKeys& file_keys, const std::string& name,
-                              SaslListenerConfig& to, std::vector<std::string>& warnings) {
+                              bool has_tenants, SaslListenerConfig& to, std::vector<std::string>& warnings) {
   const auto known = std::ranges::find(kKnownMechanisms, name, &KnownMechanism::name);
   if (known == kKnownMechanisms.end())
     return unprotected_listener(
@@ -82,7 +88,7 @@ ConfigResult<> read_mechanism(const ListenerKeys& keys, const ListenerKeys& file
     auto verifier = read_plain_verifier(file_keys, warnings);
     if (!verifier) return verifier.error();
     to.plain_verifier = std::move(*verifier);
-    const bool has_no_users = !*jaas && !to.plain_verifier;
+    const bool has_no_users = !*jaas && !to.plain_verifier && !has_tenants;
     if (has_no_users && has_only_other_mechanisms(keys))
       warnings.push_back(fmt::format(
           "Listener {} accepts no PLAIN login: its section of the JAAS file has no PlainLoginModule", keys.listener()));
@@ -97,7 +103,8 @@ ConfigResult<> read_mechanism(const ListenerKeys& keys, const ListenerKeys& file
     if (!kerberos) return kerberos.error();
     to.kerberos = std::move(*kerberos);
   }
-  if (known->module == Module::oauth_bearer) {
+  const bool has_issuer = file_keys.find(name, "sasl.oauthbearer.jwks.endpoint.url") != nullptr;
+  if (known->module == Module::oauth_bearer && (has_issuer || !has_tenants)) {
     auto oauth = read_oauth(file_keys, name, warnings);
     if (!oauth) return oauth.error();
     to.oauth = std::move(*oauth);
@@ -122,8 +129,9 @@ ConfigResult<SaslListenerConfig> read_listener(const KeyValues& values, const Co
   listener.failure_delay = values.milliseconds("connection.failed.authentication.delay.ms");
   const auto names = enabled_mechanisms(values, keys);
   if (!names) return names.error();
+  const bool has_tenants = is_listener_of_tenants(effective, endpoint.listener_name);
   for (const std::string& name : *names) {
-    const auto read = read_mechanism(keys, file_keys, name, listener, warnings);
+    const auto read = read_mechanism(keys, file_keys, name, has_tenants, listener, warnings);
     if (!read) return read.error();
   }
   return listener;

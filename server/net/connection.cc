@@ -4,6 +4,7 @@
 
 #include "server/net/handover.h"
 #include "server/net/pipeline.h"
+#include "server/net/tenant_admission.h"
 #include "server/replica/fetching/fetch_cancellation.h"
 #include "server/request/proxy_session.h"
 #include "server/request/tenant_field.h"
@@ -54,9 +55,11 @@ PendingResponse last_response() { co_return NetErrc::closed_by_us; }
 }  // namespace
 
 Connection::Connection(const BeginRequest& begin_request, Session session, std::unique_ptr<Transport> transport,
-                       Memory memory, Limits limits, const ChooseTenant* choose_tenant)
+                       Memory memory, Limits limits, const ChooseTenant* choose_tenant,
+                       const TenantAdmission* admission)
     : begin_request_(begin_request),
       choose_tenant_(choose_tenant),
+      admission_(admission),
       session_(std::move(session)),
       transport_(std::move(transport)),
       limits_(limits),
@@ -152,7 +155,9 @@ void Connection::client_is_known() {
 // Runs the handshake of the transport and authenticates the client by it.  On SASL listeners, SASL authenticates the
 // client later.
 Task<Result<>> Connection::shake_hands() {
-  auto proved = co_await transport_->handshake();
+  const bool is_for_tenant = admission_ != nullptr && session_.tenancy && speaks_tls(session_.security_protocol);
+  auto handshake = is_for_tenant ? admission_->handshake(session_, *transport_) : transport_->handshake();
+  auto proved = co_await handshake;
   if (!proved) {
     const bool has_left = proved.error() == NetErrc::closed_by_peer || proved.error() == NetErrc::closed_by_us;
     if (!has_left) note_refusal(session_, proved.error().message(), transport_->failure());
@@ -164,6 +169,7 @@ Task<Result<>> Connection::shake_hands() {
   count_event(session_.listener_name, ChannelEvent::logins);
   session_.become(std::move(*proved));
   session_.is_authenticated = true;
+  if (is_for_tenant) co_return co_await admission_->finish_login(session_);
   co_return ok();
 }
 

@@ -16,6 +16,7 @@
 
 namespace muir::server {
 
+class TenantAdmission;
 struct PassedConnection;
 
 // Begins a request: begin_request() of pipeline.h, with the services of the process.
@@ -49,9 +50,9 @@ class Connection final : public boost::intrusive::list_base_hook<>, private Time
     UnsentResponses& answers;
   };
 
-  // `begin_request` and `choose_tenant`, which may be null, outlive the connection.
+  // `begin_request` and the last two, which may be null, outlive the connection.
   Connection(const BeginRequest& begin_request, Session session, std::unique_ptr<Transport> transport, Memory memory,
-             Limits limits, const ChooseTenant* choose_tenant = nullptr);
+             Limits limits, const ChooseTenant* choose_tenant = nullptr, const TenantAdmission* admission = nullptr);
 
   // Serves the connection.  Returns when it is closed and none of its requests is in progress.  The error is the
   // reason.
@@ -100,6 +101,7 @@ class Connection final : public boost::intrusive::list_base_hook<>, private Time
 
   const BeginRequest& begin_request_;
   const ChooseTenant* const choose_tenant_;
+  const TenantAdmission* const admission_;
   Session session_;
   std::unique_ptr<Transport> transport_;
   const Limits limits_;

@@ -47,6 +47,11 @@ bool ConnectionQuota::has_room(std::string_view listener) const {
   return is_protected(listener) || size_ < limits_.connections_max;
 }
 
+std::int32_t ConnectionQuota::room_in(std::string_view listener) const {
+  const auto count = listeners_.find(listener);
+  return limits_of(listener).connections_max - (count == listeners_.end() ? 0 : count->second.size);
+}
+
 std::chrono::milliseconds ConnectionQuota::throttle_time(std::string_view ip, Instant now) {
   return std::chrono::milliseconds(rates_by_ip_.throttle_ms(ip, to_ms(now)));
 }

@@ -57,6 +57,10 @@ class ConnectionQuota {
   // Returns whether `listener` may have one more connection now.
   bool has_room(std::string_view listener) const;
 
+  // Return how many more connections max.connections allows: that of the broker, and that of a listener.
+  std::int32_t room() const { return limits_.connections_max - size_; }
+  std::int32_t room_in(std::string_view listener) const;
+
   // Returns how long to hold a connection from `ip` without serving it before it is closed, because the address exceeds
   // its rate (KIP-612).  Zero means that the connection may be opened().
   std::chrono::milliseconds throttle_time(std::string_view ip, Instant now);

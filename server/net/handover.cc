@@ -5,7 +5,6 @@
 
 #include "server/request/services.h"
 #include "server/request/tenancy.h"
-#include "server/tenancy/tenant/tenant_cache.h"
 #include "server/tenancy/tenant/tenant_session.h"
 
 namespace muir::server {
@@ -14,9 +13,8 @@ namespace {
 // Chooses the tenant of an authenticated client again, by the rules for each request.  A new tenant with the name of a
 // deleted one has another cluster id.
 bool restore_tenant(Services& services, const PassedConnection& passed, Session& session) {
-  if (services.tenants == nullptr || !services.tenants->has_listener(session.listener_name))
-    return passed.tenant_cluster_id.empty();
-  session.tenancy = std::make_shared<TenantSession>();
+  if (session.tenancy == nullptr) return passed.tenant_cluster_id.empty();
+  if (passed.sasl.mechanism == "OAUTHBEARER") session.tenancy->issuer_id.emplace();
   session.tenancy->is_by_address = passed.is_tenant_by_address;
   session.tenancy->is_own_user = passed.is_tenant_user;
   return attend_tenant(services, session).empty() && session.tenant != nullptr &&
@@ -27,6 +25,9 @@ bool restore_tenant(Services& services, const PassedConnection& passed, Session&
 
 std::optional<PassedConnection> PassedConnection::of(const Session& session) {
   if (speaks_tls(session.security_protocol) || session.is_closed) return std::nullopt;
+  if (session.tenancy != nullptr && session.tenancy->delegated_from) return std::nullopt;
+  // The next process could not tell whether the tenant still has the issuer that has verified the token.
+  if (session.tenancy != nullptr && !session.tenancy->issuer_id.value_or("").empty()) return std::nullopt;
   PassedConnection passed;
   if (session.sasl != nullptr) {
     auto sasl = session.sasl->save();

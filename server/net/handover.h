@@ -20,7 +20,7 @@ struct Services;
 // A connection without TLS that has no request in progress and no unsent response.
 struct PassedConnection {
   // Returns the state of `session`, without the socket and the unread bytes.  Returns nothing if it cannot be passed:
-  // it uses TLS, or its login is incomplete or has failed.
+  // it uses TLS or the issuer of a tenant, or its login is incomplete or has failed.
   static std::optional<PassedConnection> of(const Session& session);
 
   // Gives the state to a new session on the same listener.  Returns false if the connection must be closed: its SASL

@@ -20,8 +20,8 @@
 #include "server/request/tenant_field.h"
 #include "server/runtime/log.h"
 #include "server/runtime/metrics/shard_metrics.h"
-#include "server/tenancy/audit/audit_log.h"
 #include "server/tenancy/tenant/tenant_cache.h"
+#include "server/tenancy/tenant/tenant_session.h"
 #include "server/transport/errc.h"
 #include "server/transport/tls_transport.h"
 #include "storage/disk/descriptor_reserve.h"
@@ -60,12 +60,9 @@ std::int64_t share_of(std::int64_t bytes, std::size_t shards) {
   return bytes <= 0 ? 0 : std::max<std::int64_t>(1, bytes / static_cast<std::int64_t>(shards));
 }
 
-// Chooses the tenant of a client without SASL.  With TLS, the handshake was its login.
+// Chooses the tenant of a client without SASL.
 void choose_tenant(Services& services, Session& session) {
-  if (services.tenants == nullptr) return;
-  attend_tenant(services, session);
-  if (session.tenant != nullptr && speaks_tls(session.security_protocol))
-    services.audit.attempted_login(*session.tenant, {session.principal.name, session.client_host, "SSL"});
+  if (services.tenants != nullptr) attend_tenant(services, session);
 }
 
 Task<bool> has_loaded(const TenantCache& tenants) { co_return tenants.current() != nullptr; }
@@ -139,6 +136,7 @@ NetServer::NetServer(Services& services, std::vector<Shard*> shards, Options opt
       begin_request_(
           [&services](Session& session, Frame frame) { return begin_request(services, session, std::move(frame)); }),
       choose_tenant_([&services](Session& session) { choose_tenant(services, session); }),
+      admission_(services),
       shards_(std::move(shards)),
       options_(options),
       acceptor_(options.listener_shard != nullptr ? *options.listener_shard : *shards_.front()),
@@ -303,6 +301,7 @@ Task<void> NetServer::until_one_closes() {
 }
 
 void NetServer::one_has_closed() {
+  admission_.publish_room(quota_);
   for (Completion<bool>* room : std::exchange(waiting_for_room_, {})) room->complete(true);
 }
 
@@ -433,6 +432,7 @@ Task<void> NetServer::deal(ListeningSocket::Accepted accepted, const Listener& l
   if (passed != nullptr) connection->passed = std::move(*passed);
 
   const bool has_tenants = services_.tenants != nullptr && services_.tenants->has_listener(listener.name());
+  if (has_tenants) admission_.prepare(session, quota_);
   if (listener.is_controller_listener && !has_tenants) co_return begin_serving(*homes_.back(), *connection);
   ShardChoice::Work serve_there = [this, connection](std::size_t shard) { begin_serving(*homes_[shard], *connection); };
   const bool is_served = co_await choice_.run(std::move(serve_there));
@@ -452,7 +452,7 @@ void NetServer::begin_serving(ShardConnections& home, NewConnection& accepted) {
   auto transport = tls ? tls_transport(home.shard, fd, std::move(tls), home.tls) : plain_transport(home.shard, fd);
   const Connection::Memory memory{home.pool, home.requests, home.held_answers};
   auto connection = std::make_unique<Connection>(begin_request_, std::move(session), std::move(transport), memory,
-                                                 options_.connection, &choose_tenant_);
+                                                 options_.connection, &choose_tenant_, &admission_);
   if (is_refused) connection->close(NetErrc::unauthenticated);
   if (passed && !is_refused) connection->resume(passed->unread);
   TaskGroup& tasks = home.tasks(connection->session().is_controller_listener);
@@ -471,8 +471,9 @@ Task<void> NetServer::serve(ShardConnections& home, std::unique_ptr<Connection> 
 
 Task<void> NetServer::ended(std::unique_ptr<Connection> connection, Error why) {
   const Session& session = connection->session();
-  const Ended ended{session.listener_name, session.client_host, session.is_controller_listener,
-                    why == NetErrc::too_many_connections};
+  const TenantSession::Origin* const origin = session.tenancy ? session.tenancy->delegated_from.get() : nullptr;
+  const Ended ended{origin ? origin->listener_name : session.listener_name, origin ? origin->host : session.client_host,
+                    session.is_controller_listener, why == NetErrc::too_many_connections};
   if (session.heartbeats_of != kNoNode && options_.heartbeats_ended && !is_stopping_[kController])
     options_.heartbeats_ended(session.heartbeats_of, session.heartbeat_epoch);
   if (options_.connection_ended && !session.is_controller_listener)

@@ -18,6 +18,7 @@
 #include "server/net/listening_socket.h"
 #include "server/net/proxy_header_reader.h"
 #include "server/net/shard_choice.h"
+#include "server/net/tenant_admission.h"
 #include "server/runtime/log_rate_limiter.h"
 #include "server/runtime/shard.h"
 
@@ -160,6 +161,7 @@ class NetServer {
   Services& services_;
   const BeginRequest begin_request_;
   const ChooseTenant choose_tenant_;
+  TenantAdmission admission_;
   std::vector<Shard*> shards_;
   const Options options_;
   Shard& acceptor_;  // Uses all that follows, but for the connections of other shards.

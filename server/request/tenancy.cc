@@ -1,12 +1,12 @@
 #include "server/request/tenancy.h"
 
 #include "server/tenancy/tenant/tenant_cache.h"
+#include "server/tenancy/tenant/tenant_security.h"
 #include "server/tenancy/tenant/tenant_session.h"
 
 namespace muir::server {
 namespace {
 
-constexpr std::string_view kNotLoaded = "the tenants are not loaded yet";
 constexpr std::string_view kDeleted = "This cluster has been deleted.";
 constexpr std::string_view kTooManyConnections = "This cluster has reached its limit of connections.";
 
@@ -17,16 +17,37 @@ void use(Session& session, std::shared_ptr<const Tenant> tenant) {
   session.recently_allowed.forget();
 }
 
+const TenantSecurity* security_of(const Tenant* tenant) {
+  return tenant == nullptr ? nullptr : tenant->settings().security.get();
+}
+
+// The cluster id differs between tenants, also between a deleted one and a new one of the same name.
+std::string verifier_id(const Tenant& tenant, const std::string& digest) {
+  return digest.empty() ? digest : tenant.cluster_id() + digest;
+}
+
+// `owner` has the address of the connection now, and may be null.
+bool has_same_verifiers(const Session& session, const Tenant* owner) {
+  const TenantSession& tenancy = *session.tenancy;
+  if (tenancy.delegated_from) return true;  // The console has verified a password.
+  if (speaks_tls(session.security_protocol) && tenancy.authorities_id != authorities_id_of(owner)) return false;
+  return !tenancy.issuer_id || *tenancy.issuer_id == issuer_id_of(owner);
+}
+
 // Chooses the tenant for an authenticated client.  A connection never moves from one tenant to another.
 std::string_view choose(const TenantSet& tenants, Session& session, const auth::Principal& principal) {
   TenantSession& tenancy = *session.tenancy;
-  const TenantSet::Choice by_address = tenants.by_address(session.listener_name, session.server_name);
+  const TenantSet::Choice by_address = tenancy.delegated_from
+                                           ? TenantSet::Choice{tenants.find(tenancy.tenant->name()), true}
+                                           : tenants.by_address(session.listener_name, session.server_name);
+  if (!has_same_verifiers(session, by_address.tenant.get())) return kSecurityChanged;
   const std::shared_ptr<const Tenant> tenant = by_address.tenant ? by_address.tenant : tenants.by_principal(principal);
   const bool is_own_user = tenancy.is_own_user && by_address.tenant;
   if (!tenant || !(by_address.is_by_listener || is_own_user || tenant->admits(principal))) return kNotOfThisTenant;
   if (tenancy.tenant && tenancy.tenant->cluster_id() != tenant->cluster_id()) return kNotOfThisTenant;
+  if (!is_in_networks(*tenant, session)) return kNotInNetworks;
   if (tenant->settings().state == TenantState::deleting) return kDeleted;
-  if (!tenancy.count_connection(*tenant)) return kTooManyConnections;
+  if (!tenancy.count_connection(*tenant, by_address.is_by_listener)) return kTooManyConnections;
   use(session, tenant);
   return {};
 }
@@ -39,6 +60,8 @@ std::string_view choose_by_address(const TenantSet& tenants, Session& session) {
   const bool is_same = tenant ? session.tenant != nullptr && session.tenant->cluster_id() == tenant->cluster_id()
                               : session.tenant == nullptr;
   if (has_begun && !is_same) return kNotOfThisTenant;
+  if (!has_same_verifiers(session, tenant.get())) return kSecurityChanged;
+  if (tenant && !is_in_networks(*tenant, session)) return kNotInNetworks;
   session.tenancy->is_by_address = tenant != nullptr;
   use(session, std::move(tenant));
   return {};
@@ -53,7 +76,7 @@ std::string_view attend_tenant(Services& services, Session& session) {
   }
   TenantSession& tenancy = *session.tenancy;
   const TenantSet* const tenants = services.tenants->current();
-  if (tenants == nullptr) return kNotLoaded;
+  if (tenants == nullptr) return kTenantsNotLoaded;
   if (tenancy.version == tenants->version()) return {};
   const std::string_view refusal =
       session.is_authenticated ? choose(*tenants, session, session.principal) : choose_by_address(*tenants, session);
@@ -65,9 +88,9 @@ std::string_view attend_tenant(Services& services, Session& session) {
 }
 
 std::string_view admit_to_tenant(Services& services, Session& session, const auth::Principal& principal,
-                                 bool is_by_scram) {
+                                 bool is_own_user) {
   if (session.tenancy == nullptr) return {};
-  session.tenancy->is_own_user = is_by_scram && session.tenancy->is_by_address;
+  session.tenancy->is_own_user = is_own_user && session.tenancy->is_by_address;
   const TenantSet* const tenants = services.tenants->current();
   // The tenants may have changed while the password was checked.
   std::string_view refusal = session.is_authenticated ? std::string_view() : choose_by_address(*tenants, session);
@@ -77,6 +100,21 @@ std::string_view admit_to_tenant(Services& services, Session& session, const aut
 
 bool has_tenant_by_address(const Session& session) {
   return session.tenancy != nullptr && session.tenancy->is_by_address;
+}
+
+bool is_in_networks(const Tenant& tenant, const Session& session) {
+  const TenantSecurity* const security = security_of(&tenant);
+  return security == nullptr || security->allows_address(session.client_host);
+}
+
+std::string authorities_id_of(const Tenant* tenant) {
+  const TenantSecurity* const security = security_of(tenant);
+  return security == nullptr ? std::string() : verifier_id(*tenant, security->authorities_digest());
+}
+
+std::string issuer_id_of(const Tenant* tenant) {
+  const TenantSecurity* const security = security_of(tenant);
+  return security == nullptr ? std::string() : verifier_id(*tenant, security->issuer_digest());
 }
 
 }  // namespace muir::server

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <string>
 #include <string_view>
 
 #include "server/request/services.h"
@@ -11,18 +12,29 @@ namespace muir::server {
 // returns why the connection is refused, or an empty text.
 
 inline constexpr std::string_view kNotOfThisTenant = "the principal does not belong to the tenant of this address";
+inline constexpr std::string_view kNotInNetworks = "the client's address is not in the networks of the tenant";
+inline constexpr std::string_view kTenantsNotLoaded = "the tenants are not loaded yet";
+inline constexpr std::string_view kSecurityChanged = "The security settings have changed. Connect again.";
 
 // Called before each request.  Chooses the tenant as far as it is known yet, and follows changes of its settings.
 // services.tenants is not null.
 std::string_view attend_tenant(Services& services, Session& session);
 
-// Called when a client has proved by SASL that it is `principal`.  Except for kNotOfThisTenant, the text is for the
-// client.
+// Called when a client has proved by SASL that it is `principal`.  Except for kNotOfThisTenant and kNotInNetworks,
+// the text is for the client.  `is_own_user`: the proof was against the users or the issuer of the address.
 std::string_view admit_to_tenant(Services& services, Session& session, const auth::Principal& principal,
-                                 bool is_by_scram);
+                                 bool is_own_user);
 
 // Returns whether the listener or the SNI name has chosen the tenant of the connection.
 bool has_tenant_by_address(const Session& session);
+
+// Returns whether the tenant's setting `networks` allows the client.
+bool is_in_networks(const Tenant& tenant, const Session& session);
+
+// Return a text that identifies a tenant together with its client CAs, or with its issuer.  It is empty if `tenant` is
+// null or has none.  A connection is served only while its address has the ids that it was verified with.
+std::string authorities_id_of(const Tenant* tenant);
+std::string issuer_id_of(const Tenant* tenant);
 
 // Returns the APIs that the connection may use.
 inline const ApiTable& apis_of(const Services& services, const Session& session) {

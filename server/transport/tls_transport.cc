@@ -3,11 +3,13 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
+#include <optional>
 #include <utility>
 
 #include <unistd.h>
 
 #include "auth/tls/tls_filter.h"
+#include "server/runtime/cpu_account.h"
 #include "server/transport/errc.h"
 #include "server/transport/kernel_tls.h"
 
@@ -27,11 +29,21 @@ class TlsTransport final : public Transport {
       : socket_(std::move(socket)), filter_(std::forward<Party>(party)...), bench_(bench) {}
 
   Task<Result<auth::Principal>> handshake() override {
-    auto done = co_await shake_hands();
-    if (!done && is_refusal(done.error())) co_await turn_away();
+    const auto done = co_await shake_hands_or_reject();
     if (!done) co_return done.error();
     co_return filter_.principal();
   }
+
+  Task<Result<>> read_client_hello() override {
+    filter_.pause_at_client_hello();
+    handshake_time_.emplace(0);
+    return shake_hands_or_reject();
+  }
+  void use_credentials(const std::shared_ptr<const auth::TlsCredentials>& credentials, bool is_login) override {
+    filter_.use_credentials(credentials, is_login);
+  }
+  std::chrono::nanoseconds handshake_time() const override { return handshake_time_.value_or(std::chrono::seconds(0)); }
+  bool has_peer_certificate() const override { return filter_.has_peer_certificate(); }
 
   Result<std::size_t> try_read(MutableByteView into) override;
   std::size_t available() const override { return filter_.pending() + unread_.size() + socket_->available(); }
@@ -54,7 +66,9 @@ class TlsTransport final : public Transport {
   std::string server_name() const override { return filter_.server_name(); }
 
  private:
+  Task<Result<>> shake_hands_or_reject();
   Task<Result<>> shake_hands();
+  Result<auth::TlsFilter::Progress> continue_handshake(ByteView in);
   Task<Result<>> await_more();
   Task<void> turn_away();
   static bool is_refusal(const Error& error) {
@@ -73,6 +87,7 @@ class TlsTransport final : public Transport {
   OwnedBytes unsent_;  // Encrypted and not yet sent, from unsent_from_ on.
   std::size_t unsent_from_ = 0;
   std::size_t owed_ = 0;  // The number of plain bytes in unsent_ that are not yet reported to the caller as sent.
+  std::optional<std::chrono::nanoseconds> handshake_time_;  // Absent if it is not measured.
   bool is_closed_ = false;
   bool kernel_encrypts_ = false;
 };
@@ -111,11 +126,27 @@ Task<Result<>> TlsTransport::await_more() {
   co_return co_await socket_->wait_readable();
 }
 
+Result<auth::TlsFilter::Progress> TlsTransport::continue_handshake(ByteView in) {
+  if (handshake_time_) *handshake_time_ -= CpuAccount::thread_time();
+  const auto progress = filter_.handshake(in, unsent_);
+  if (handshake_time_) *handshake_time_ += CpuAccount::thread_time();
+  keep(in);
+  return progress;
+}
+
+Task<Result<>> TlsTransport::shake_hands_or_reject() {
+  const auto done = co_await shake_hands();
+  if (!done && is_refusal(done.error())) co_await turn_away();
+  co_return done;
+}
+
+// Returns when the handshake is done or paused.
 Task<Result<>> TlsTransport::shake_hands() {
   const auto connected = co_await socket_->handshake();
   if (!connected) co_return connected.error();
-  ByteView nothing;
-  const auto begun = filter_.handshake(nothing, unsent_);  // A client sends the first message.
+  if (filter_.is_paused()) co_await YieldToLoop(YieldToLoop::Line::unauthenticated);
+  if (is_closed_) co_return NetErrc::closed_by_us;
+  const auto begun = continue_handshake(unread_);  // A client sends the first message, and a paused server responds.
   if (!begun) co_return begun.error();
   for (;;) {
     const auto more = co_await await_more();
@@ -125,10 +156,9 @@ Task<Result<>> TlsTransport::shake_hands() {
     const auto received = receive(kHandshakeReadBytes);
     if (!received && received.error() == NetErrc::would_block) continue;
     if (!received) co_return received.error();
-    ByteView in = *received;
-    const auto done = filter_.handshake(in, unsent_);
-    keep(in);
+    const auto done = continue_handshake(*received);
     if (!done) co_return done.error();
+    if (filter_.is_paused()) co_return ok();
     if (*done == auth::TlsFilter::Progress::needs_more) continue;
     const auto sent = flush();
     if (!sent && sent.error() != NetErrc::would_block) co_return sent.error();

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <memory>
 #include <span>
@@ -13,6 +14,10 @@
 #include "wire/base/result.h"
 #include "wire/base/task.h"
 
+namespace muir::auth {
+class TlsCredentials;
+}
+
 namespace muir::server {
 
 // Reads and writes the plain bytes of one connection, over TCP or TLS (tls_transport.h).
@@ -25,6 +30,17 @@ class Transport {
   // Waits until the connection is established, runs the handshake, if there is one, and returns the principal that the
   // peer has proved by it.  Call it once, before all other functions.
   virtual Task<Result<auth::Principal>> handshake() { co_return auth::Principal{}; }
+
+  // A TLS server may call these two before handshake().  The first returns when server_name() is known.  The second may
+  // follow, and replaces the certificates of the listener (auth::TlsCredentials::install).
+  virtual Task<Result<>> read_client_hello() { co_return ok(); }
+  virtual void use_credentials(const std::shared_ptr<const auth::TlsCredentials>& /*credentials*/, bool /*is_login*/) {}
+
+  // Returns the CPU time of a handshake that has begun with read_client_hello().
+  virtual std::chrono::nanoseconds handshake_time() const { return {}; }
+
+  // Returns whether the handshake has verified a certificate of the peer.
+  virtual bool has_peer_certificate() const { return false; }
 
   // Returns details about why the handshake or the connection failed, for the log; may be empty.
   virtual std::string failure() const { return {}; }

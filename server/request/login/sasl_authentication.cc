@@ -1,5 +1,6 @@
 #include "server/request/login/sasl_authentication.h"
 
+#include <functional>
 #include <utility>
 
 #include <fmt/format.h>
@@ -12,14 +13,17 @@
 #include "server/request/login/plain_verification.h"
 #include "server/request/login/sasl_session.h"
 #include "server/request/login/scram_lookup.h"
+#include "server/request/login/tenant_logins.h"
 #include "server/request/services.h"
 #include "server/request/tenancy.h"
 #include "server/request/tenant_field.h"
+#include "server/runtime/cpu_account.h"
 #include "server/runtime/log.h"
 #include "server/runtime/metrics/shard_metrics.h"
 #include "server/runtime/pool.h"
 #include "server/tenancy/audit/audit_log.h"
 #include "server/tenancy/tenant/tenant_cache.h"
+#include "server/tenancy/tenant/tenant_session.h"
 #include "wire/base/check.h"
 
 namespace muir::server {
@@ -31,10 +35,11 @@ constexpr std::string_view kVerifierUnavailable =
 auth::OAuthBearerExchange::Verify verify_token(Services& services, Session& session) {
   using Claims = BasicResult<auth::JwtClaims, std::string>;
   return [&services, &session](std::string_view token) -> Claims {
-    const auto& oauth = *session.sasl->config().oauth;
-    const auto keys = oauth.keys->keys();
+    const auto* const oauth = issuer_of(session);
+    if (oauth == nullptr) return std::string("this address has no token issuer");
+    const auto keys = oauth->keys->keys();
     if (keys == nullptr) return std::string("the keys of the token issuer are not available");
-    return auth::verify_jwt(token, *keys, oauth.rules, services.clock.wall_ms());
+    return auth::verify_jwt(token, *keys, oauth->rules, services.clock.wall_ms());
   };
 }
 
@@ -77,7 +82,7 @@ Task<SaslOutcome> refuse(Services& services, Session& session, std::string user,
   co_await fail_authentication(session, std::move(reason));
   SaslOutcome outcome;
   outcome.has_failed = true;
-  outcome.is_retriable = message == kVerifierUnavailable;
+  outcome.is_retriable = message == kVerifierUnavailable || message == kTooManyLogins || message == kSecurityChanged;
   outcome.message = std::move(message);
   co_return outcome;
 }
@@ -95,12 +100,55 @@ Task<auth::SaslStep> evaluate_with_verifier(Session& session, auth::PlainExchang
   co_return step;
 }
 
-Task<auth::SaslStep> evaluate(Services& services, Session& session, ByteView token) {
+// The request of a re-authentication is charged to the tenant already.
+auth::SaslStep evaluate_on_shard(Session& session, ByteView token) {
+  if (session.tenancy == nullptr || session.is_authenticated) return session.sasl->exchange().evaluate(token);
+  const auto began = CpuAccount::thread_time();
+  auth::SaslStep step = session.sasl->exchange().evaluate(token);
+  session.tenancy->login_time += CpuAccount::thread_time() - began;
+  return step;
+}
+
+// The users of the tenant come before those of the operator.
+Task<auth::SaslStep> evaluate_plain(Services& services, Session& session, auth::PlainExchange& exchange, ByteView token,
+                                    bool& is_own_user) {
+  if (has_tenant_by_address(session)) {
+    const auto login = auth::PlainExchange::login_in(token);
+    if (login) is_own_user = co_await is_password_of_tenant_user(services, session, *login);
+    if (is_own_user) co_return exchange.evaluate(token, true);
+  }
+  if (session.sasl->config().plain_verifier) co_return co_await evaluate_with_verifier(session, exchange, token);
+  co_return evaluate_on_shard(session, token);
+}
+
+// A tenant chooses the keys of its issuer, and so the time that a signature takes.  Its tokens are verified on the
+// pool.
+Task<auth::SaslStep> evaluate_bearer(Services& services, Session& session, ByteView token, bool& is_own_user) {
+  is_own_user = uses_tenant_issuer(session);
+  if (session.tenancy != nullptr) session.tenancy->issuer_id = issuer_id_of(is_own_user ? session.tenant : nullptr);
+  const auto message = auth::parse_oauth_bearer_message(as_text(token));
+  if (message) co_await refresh_issuer_keys(services, session, message->token);
+  if (!is_own_user || !message) co_return evaluate_on_shard(session, token);
+  auth::SaslStep step;
+  const std::function<void()> verify = [&] { step = session.sasl->exchange().evaluate(token); };
+  co_await run_login_step(services, session, *session.tenant, verify);
+  co_return step;
+}
+
+// Sets `is_own_user` as admit_to_tenant() needs it.
+Task<auth::SaslStep> evaluate(Services& services, Session& session, ByteView token, bool& is_own_user) {
+  if (has_tenant_by_address(session)) {
+    const bool has_turn = co_await wait_for_login_attempt(services, session, *session.tenant);
+    if (!has_turn) co_return auth::SaslStep::told_failure(std::string(kTooManyLogins));
+  }
   auth::SaslExchange& exchange = session.sasl->exchange();
   auto* const plain = dynamic_cast<auth::PlainExchange*>(&exchange);
-  if (plain != nullptr && session.sasl->config().plain_verifier)
-    co_return co_await evaluate_with_verifier(session, *plain, token);
-  if (!exchange.may_wait()) co_return exchange.evaluate(token);
+  if (plain != nullptr) co_return co_await evaluate_plain(services, session, *plain, token, is_own_user);
+  if (session.sasl->mechanism() == "OAUTHBEARER")
+    co_return co_await evaluate_bearer(services, session, token, is_own_user);
+  is_own_user = auth::parse_scram_mechanism(session.sasl->mechanism()).has_value();
+  co_await find_token(services, session, token);
+  if (!exchange.may_wait()) co_return evaluate_on_shard(session, token);
   const auto step = [&exchange, token] { return exchange.evaluate(token); };
   co_return co_await services.login_pool.run(step);
 }
@@ -130,12 +178,8 @@ Task<void> fail_authentication(Session& session, std::string reason) {
 }
 
 Task<SaslOutcome> authenticate(Services& services, Session& session, ByteView token) {
-  if (const auto& oauth = session.sasl->config().oauth; oauth && session.sasl->mechanism() == "OAUTHBEARER") {
-    const auto message = auth::parse_oauth_bearer_message(as_text(token));
-    if (message) co_await refresh_issuer_keys(services, *oauth, message->token);
-  }
-  co_await find_token(services, session, token);
-  auth::SaslStep step = co_await evaluate(services, session, token);
+  bool is_own_user = false;
+  auth::SaslStep step = co_await evaluate(services, session, token, is_own_user);
   const std::string user = session.sasl->exchange().claimed_user();
   if (step.verdict == auth::SaslStep::Verdict::failure)
     co_return co_await refuse(services, session, user, std::move(step.message), std::move(step.reason));
@@ -155,10 +199,15 @@ Task<SaslOutcome> authenticate(Services& services, Session& session, ByteView to
     std::string reason = message;
     co_return co_await refuse(services, session, user, std::move(message), std::move(reason));
   }
-  const bool is_by_scram = auth::parse_scram_mechanism(session.sasl->mechanism()).has_value();
-  if (const std::string_view why = admit_to_tenant(services, session, principal, is_by_scram); !why.empty()) {
-    // A principal of another tenant gets the response to a wrong password.
-    std::string message = why == kNotOfThisTenant ? wrong_password(what, session.sasl->mechanism()) : std::string(why);
+  std::string_view why = admit_to_tenant(services, session, principal, is_own_user);
+  if (why.empty() && session.tenancy != nullptr) {
+    const bool has_turn = co_await finish_tenant_login(services, session);
+    if (!has_turn) why = kTooManyLogins;
+  }
+  if (!why.empty()) {
+    // A client of another tenant or network must not learn that its password is right.
+    const bool is_foreign = why == kNotOfThisTenant || why == kNotInNetworks;
+    std::string message = is_foreign ? wrong_password(what, session.sasl->mechanism()) : std::string(why);
     co_return co_await refuse(services, session, user, std::move(message), std::string(why));
   }
   count_login(session, has_raw_tokens, services.clock.now());

@@ -1,11 +1,15 @@
 #include "server/request/login/scram_lookup.h"
 
+#include <algorithm>
+#include <functional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "auth/sasl/made_up_credential.h"
 #include "server/metadata/metadata_cache.h"
 #include "server/request/login/sasl_session.h"
+#include "server/request/login/tenant_logins.h"
 #include "server/request/login/token_requests.h"
 #include "server/request/services.h"
 #include "server/request/tenancy.h"
@@ -38,6 +42,34 @@ OwnedBytes made_up_secret(const Services& services, const Session& session, cons
 // A client that has chosen a tenant by its address logs in as a user of that tenant.
 MetadataImagePtr image_with_users(const Services& services, const Session& session) {
   return has_tenant_by_address(session) ? session.tenant->access() : services.metadata.image();
+}
+
+struct PasswordCandidate {
+  bool matches(std::string_view password) const {
+    const auth::ScramCredential& stored = found.credential;
+    const auto derived = auth::scram_credential(mechanism, password, stored.salt, stored.iterations);
+    return auth::equal_in_constant_time(derived.stored_key, stored.stored_key) && found.is_of_user;
+  }
+
+  ScramMechanism mechanism;
+  auth::ScramFound found;
+};
+
+// Returns the user's credential, or a made-up one, for each mechanism that any user of the tenant has.
+std::vector<PasswordCandidate> password_candidates(Services& services, const Session& session, std::string_view user) {
+  std::vector<PasswordCandidate> candidates;
+  const auto& all = session.tenant->access()->scram.all();
+  for (const ScramMechanism mechanism : auth::kScramMechanisms) {
+    const auto number = static_cast<std::int8_t>(mechanism);
+    const auto first = all.lower_bound(ScramKey{number, ""});
+    if (first == all.end() || first->first.mechanism != number) continue;
+    const auth::ScramLookup lookup = scram_lookup(services, session, mechanism);
+    auth::ScramFound found = lookup.user(user);
+    auth::ScramCredential made_up = lookup.made_up(user);
+    if (!found.is_of_user) found.credential = std::move(made_up);
+    candidates.push_back({mechanism, std::move(found)});
+  }
+  return candidates;
 }
 
 }  // namespace
@@ -77,6 +109,17 @@ Task<void> find_token(Services& services, Session& session, ByteView message) {
   auth::ScramCredential credential = co_await services.token_credentials.find(*mechanism, first->user);
   std::string owner(split_principal((*token)->owner).second);
   session.sasl->set_token(first->user, {std::move(credential), std::move(owner), (*token)->expiration_timestamp});
+}
+
+Task<bool> is_password_of_tenant_user(Services& services, Session& session, const auth::UserPassword& login) {
+  const std::vector<PasswordCandidate> candidates = password_candidates(services, session, login.user);
+  if (candidates.empty() || login.password.empty()) co_return false;
+  bool is_right = false;
+  const std::function<void()> derive = [&] {
+    is_right = std::ranges::any_of(candidates, [&](const auto& one) { return one.matches(login.password); });
+  };
+  co_await run_login_step(services, session, *session.tenant, derive);
+  co_return is_right;
 }
 
 }  // namespace muir::server

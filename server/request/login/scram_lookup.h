@@ -1,5 +1,6 @@
 #pragma once
 
+#include "auth/sasl/password_verifier.h"
 #include "auth/sasl/scram_exchange.h"
 #include "server/request/session.h"
 #include "wire/base/bytes.h"
@@ -17,5 +18,9 @@ auth::ScramLookup scram_lookup(Services& services, const Session& session, auth:
 // If `message` is a first message that names a delegation token, computes the token's credential and stores it in the
 // session.  The computation takes time, and the exchange itself cannot wait for it.
 Task<void> find_token(Services& services, Session& session, ByteView message);
+
+// Returns whether a password of PLAIN fits a SCRAM credential of the tenant that the address has chosen.  It derives
+// the keys on the pool.  A failure takes the same work whether or not the user exists.  `login` outlives the task.
+Task<bool> is_password_of_tenant_user(Services& services, Session& session, const auth::UserPassword& login);
 
 }  // namespace muir::server

@@ -45,8 +45,9 @@ OrReason<void> follow(const HttpCallResponse& redirect, urls::url& url) {
   return {};
 }
 
-OrReason<OwnedBytes> fetch_http(urls::url url, std::size_t bytes_max, std::chrono::steady_clock::time_point deadline) {
-  for (int redirects = 0; redirects <= kRedirectsMax; ++redirects) {
+OrReason<OwnedBytes> fetch_http(urls::url url, std::size_t bytes_max, std::chrono::steady_clock::time_point deadline,
+                                int redirects_max) {
+  for (int redirects = 0; redirects <= redirects_max; ++redirects) {
     const auto response = http_exchange(url, {.deadline = deadline, .response_bytes_max = bytes_max});
     if (!response) return response.error();
     if (response->status == 200) {
@@ -57,12 +58,13 @@ OrReason<OwnedBytes> fetch_http(urls::url url, std::size_t bytes_max, std::chron
       return fmt::format("the server responded with status {} {}", response->status, response->reason);
     if (const auto followed = follow(*response, url); !followed) return followed.error();
   }
-  return fmt::format("the server redirects more than {} times", kRedirectsMax);
+  return fmt::format("the server redirects more than {} times", redirects_max);
 }
 
 }  // namespace
 
-OrReason<OwnedBytes> fetch_url(const std::string& url, std::size_t bytes_max, std::chrono::milliseconds time_limit) {
+OrReason<OwnedBytes> fetch_url(const std::string& url, std::size_t bytes_max, std::chrono::milliseconds time_limit,
+                               int redirects_max) {
   const auto deadline = std::chrono::steady_clock::now() + time_limit;
   const auto parsed = urls::parse_uri(url);
   if (!parsed) return std::string("the URL is not valid");
@@ -71,7 +73,7 @@ OrReason<OwnedBytes> fetch_url(const std::string& url, std::size_t bytes_max, st
       return read_file(std::string(parsed->encoded_path()), bytes_max, time_limit);
     case urls::scheme::http:
     case urls::scheme::https:
-      return fetch_http(urls::url(*parsed), bytes_max, deadline);
+      return fetch_http(urls::url(*parsed), bytes_max, deadline, redirects_max);
     default:
       return std::string("the URL's scheme is none of file, http and https");
   }

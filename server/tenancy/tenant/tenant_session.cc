@@ -10,10 +10,16 @@ TenantSession::~TenantSession() {
   counted_in_->note_change();
 }
 
-bool TenantSession::count_connection(const Tenant& of) {
+std::int64_t TenantSession::default_connections_max(bool owns_listener) const {
+  if (listener == nullptr) return INT64_MAX;
+  const std::int32_t in_listener = owns_listener ? INT32_MAX : listener->free_in_listener.load();
+  return std::max(std::min(listener->free_in_process.load(), in_listener), 1) * kConnectionsPerFreeOne;
+}
+
+bool TenantSession::count_connection(const Tenant& of, bool owns_listener) {
   if (counted_in_) return true;
   const std::optional<std::int64_t>& limit = of.settings().limits.connections;
-  if (++of.usage()->connections > limit.value_or(INT64_MAX)) {
+  if (++of.usage()->connections > limit.value_or(default_connections_max(owns_listener))) {
     --of.usage()->connections;
     return false;
   }

@@ -1,5 +1,7 @@
 #pragma once
 
+#include <atomic>
+#include <chrono>
 #include <cstdint>
 #include <forward_list>
 #include <memory>
@@ -13,12 +15,24 @@
 
 namespace muir::server {
 
+struct TenantLoginRates;
+
+// What the connections of a listener that has tenants share.  Used from every shard.
+struct TenantListener {
+  std::shared_ptr<TenantLoginRates> logins;  // The same for all listeners.
+  // How many more connections can be opened; may be negative.
+  std::atomic<std::int32_t> free_in_process{0};
+  std::atomic<std::int32_t> free_in_listener{0};
+};
+
 // The state of one connection on a listener that has tenants.  Owner: its Session.  One request at a time uses it.
 class TenantSession {
  public:
   static constexpr std::size_t kFetchSessionsMax = 16;
   static constexpr std::size_t kKeptNamesMax = 16;
   static constexpr std::size_t kKeptNameBytesMax = 249;
+  // A tenant without max.connections gets four fifths of the connections that the others have left.
+  static constexpr std::int64_t kConnectionsPerFreeOne = 4;
 
   TenantSession() = default;
   TenantSession(const TenantSession&) = delete;
@@ -26,7 +40,7 @@ class TenantSession {
   ~TenantSession();
 
   // Counts this connection for the tenant, once.  Returns false if the tenant has all that it may have.
-  bool count_connection(const Tenant& of);
+  bool count_connection(const Tenant& of, bool owns_listener);
 
   // The tenant must be known.
   TopicIdCipher& topic_ids() { return topic_ids_ ? *topic_ids_ : create_topic_ids(); }
@@ -42,9 +56,25 @@ class TenantSession {
   std::shared_ptr<const Tenant> tenant;  // Null until the address or the principal has chosen one.
   std::uint64_t version = 0;             // The version of the TenantSet in which it was last looked up.
   bool is_by_address = false;            // The listener or the SNI name has chosen it before the login.
-  bool is_own_user = false;              // The client has logged in with one of the tenant's SCRAM credentials.
+  bool is_own_user = false;              // A SCRAM credential, a CA or the issuer of the tenant has proved the user.
+
+  // What has verified the client, as authorities_id_of() and issuer_id_of() return it.  Empty: the listener's settings.
+  std::string authorities_id;
+  std::optional<std::string> issuer_id;  // Absent unless the mechanism is OAUTHBEARER.
+
+  std::shared_ptr<const TenantListener> listener;  // Null if the session is not one of a NetServer.
+  bool is_attempt_counted = false;                 // The login in progress has passed the rate limit of its IP address.
+  std::chrono::nanoseconds login_time{0};          // The CPU time of the login in progress.
+
+  // The real listener and peer of a connection that the console of a broker has delegated to a user of `tenant`.
+  struct Origin {
+    std::string listener_name;
+    std::string host;
+  };
+  std::unique_ptr<const Origin> delegated_from;  // Null for other connections.
 
  private:
+  std::int64_t default_connections_max(bool owns_listener) const;
   TopicIdCipher& create_topic_ids();
 
   std::shared_ptr<TenantUsage> counted_in_;

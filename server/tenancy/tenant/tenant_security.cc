@@ -1,0 +1,178 @@
+#include "server/tenancy/tenant/tenant_security.h"
+
+#include <algorithm>
+#include <atomic>
+#include <initializer_list>
+#include <mutex>
+#include <optional>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "auth/sasl/digest.h"
+#include "auth/tls/tls_credentials.h"
+#include "server/config/config_text.h"
+
+namespace muir::server {
+namespace {
+
+constexpr std::string_view kNetworksKey = "networks";
+constexpr std::string_view kPrivateKeyKey = "ssl.keystore.key";
+constexpr std::string_view kChainKey = "ssl.keystore.certificate.chain";
+constexpr std::string_view kAuthoritiesKey = "ssl.truststore.certificates";
+constexpr std::string_view kClientAuthKey = "ssl.client.auth";
+constexpr std::string_view kMappingRulesKey = "ssl.principal.mapping.rules";
+constexpr std::string_view kJwksUrlKey = "sasl.oauthbearer.jwks.endpoint.url";
+constexpr std::string_view kIssuerKey = "sasl.oauthbearer.expected.issuer";
+constexpr std::string_view kAudienceKey = "sasl.oauthbearer.expected.audience";
+constexpr std::string_view kExpectedClaimKey = "sasl.oauthbearer.expected.claim";
+constexpr std::string_view kSubjectClaimKey = "sasl.oauthbearer.sub.claim.name";
+
+constexpr std::string_view kTenantSecurityKeys[] = {kNetworksKey,   kPrivateKeyKey,    kChainKey,       kAuthoritiesKey,
+                                                    kClientAuthKey, kMappingRulesKey,  kJwksUrlKey,     kIssuerKey,
+                                                    kAudienceKey,   kExpectedClaimKey, kSubjectClaimKey};
+
+// The first key of a pair needs the second.  Many customers of an identity provider share its signing keys, so the
+// issuer and the audience are required.
+constexpr std::pair<std::string_view, std::string_view> kNeededSecurityKeys[] = {
+    {kPrivateKeyKey, kChainKey},         {kChainKey, kPrivateKeyKey}, {kClientAuthKey, kAuthoritiesKey},
+    {kMappingRulesKey, kAuthoritiesKey}, {kJwksUrlKey, kIssuerKey},   {kJwksUrlKey, kAudienceKey},
+    {kIssuerKey, kJwksUrlKey},           {kAudienceKey, kJwksUrlKey}, {kExpectedClaimKey, kJwksUrlKey},
+    {kSubjectClaimKey, kJwksUrlKey}};
+
+// Kafka's defaults.
+constexpr auth::KeyRing::Intervals kIssuerIntervals{std::chrono::hours(1), std::chrono::seconds(10)};
+
+ConfigError invalid_security(std::string_view key, std::string_view why) {
+  return invalid_config(fmt::format("Invalid value for {}: {}", key, why));
+}
+
+ConfigResult<> check_security_setting(std::string_view key, std::string_view value) {
+  if (std::ranges::count(kTenantSecurityKeys, key) == 0)
+    return invalid_config(fmt::format("Unknown setting {} of a tenant. Its security settings are {}", key,
+                                      fmt::join(kTenantSecurityKeys, ", ")));
+  if (value.empty()) return invalid_security(key, "it is empty; unset the key instead");
+  if (value.size() > TenantSecurity::kValueBytesMax)
+    return invalid_security(key, fmt::format("it has more than {} bytes", TenantSecurity::kValueBytesMax));
+  if (key != kPrivateKeyKey && value.find("PRIVATE KEY") != std::string_view::npos)
+    return invalid_security(key, "it contains a private key, which belongs only in ssl.keystore.key");
+  return {};
+}
+
+std::optional<auth::TlsSettings::ClientAuth> parse_client_auth(std::string_view text) {
+  if (text == "required") return auth::TlsSettings::ClientAuth::required;
+  if (text == "requested") return auth::TlsSettings::ClientAuth::requested;
+  return std::nullopt;
+}
+
+std::string digest_of_values(std::initializer_list<std::string_view> values) {
+  std::string text;
+  for (const std::string_view value : values) text += fmt::format("{}:{}", value.size(), value);
+  return std::string(as_text(auth::hash(auth::Digest::sha_256, as_bytes(text))));
+}
+
+}  // namespace
+
+struct TenantSecurity::LazyCredentials {
+  std::mutex loading;
+  std::atomic<bool> is_loaded{false};
+  Credentials loaded;
+};
+
+bool TenantSecurity::has_key(std::string_view key) {
+  return key == kNetworksKey || key.starts_with("ssl.") || key.starts_with("sasl.");
+}
+
+bool TenantSecurity::is_secret(std::string_view key) { return key == kPrivateKeyKey; }
+
+ConfigResult<TenantSecurity> TenantSecurity::parse(const ConfigMap& keys) {
+  for (const auto& [key, text] : keys)
+    if (auto checked = check_security_setting(key, text); !checked) return checked.error();
+  for (const auto& [key, needed] : kNeededSecurityKeys)
+    if (keys.contains(key) && !keys.contains(needed))
+      return invalid_config(fmt::format("The setting {} of a tenant needs {}", key, needed));
+  TenantSecurity security;
+  security.keys_ = keys;
+  if (auto read = security.read_networks(); !read) return read.error();
+  if (auto read = security.read_tls(); !read) return read.error();
+  if (auto read = security.read_issuer(); !read) return read.error();
+  return security;
+}
+
+std::string_view TenantSecurity::value(std::string_view key) const {
+  const auto found = keys_.find(key);
+  return found == keys_.end() ? std::string_view() : std::string_view(found->second);
+}
+
+ConfigResult<> TenantSecurity::read_networks() {
+  for (const std::string& text : split_list(value(kNetworksKey))) {
+    const auto network = IpNetwork::parse(text);
+    if (!network) return invalid_value(kNetworksKey, text, "Expected an IP address, or a network such as 192.0.2.0/24");
+    networks_.push_back(*network);
+  }
+  return {};
+}
+
+ConfigResult<> TenantSecurity::read_tls() {
+  if (keys_.contains(kClientAuthKey) && !parse_client_auth(value(kClientAuthKey)))
+    return invalid_security(kClientAuthKey, "it must be required or requested");
+  const bool has_authorities = keys_.contains(kAuthoritiesKey);
+  if (has_authorities)
+    authorities_digest_ = digest_of_values({value(kAuthoritiesKey), value(kClientAuthKey), value(kMappingRulesKey)});
+  if (has_authorities || keys_.contains(kPrivateKeyKey)) credentials_ = std::make_shared<LazyCredentials>();
+  return {};
+}
+
+ConfigResult<> TenantSecurity::read_issuer() {
+  const std::string_view url = value(kJwksUrlKey), claim = value(kExpectedClaimKey);
+  if (url.empty()) return {};
+  // The setting arrives in a request, and a request must not make a broker read its files (CVE-2025-27817).
+  if (!url.starts_with("https://") && !url.starts_with("http://"))
+    return invalid_security(kJwksUrlKey, "it must begin with https:// or http://");
+  auth::JwtRules rules;
+  rules.issuer = value(kIssuerKey);
+  rules.audiences = split_list(value(kAudienceKey));
+  if (std::ranges::count(rules.audiences, std::string()) > 0)
+    return invalid_security(kAudienceKey, "an audience is empty");
+  if (keys_.contains(kSubjectClaimKey)) rules.subject_claim = value(kSubjectClaimKey);
+  if (!claim.empty()) {
+    const std::size_t equals = claim.find('=');
+    if (equals == 0 || equals >= claim.size() - 1) return invalid_security(kExpectedClaimKey, "it must be NAME=VALUE");
+    rules.expected_claim.emplace(trim(claim.substr(0, equals)), trim(claim.substr(equals + 1)));
+  }
+  issuer_digest_ = digest_of_values({url, value(kIssuerKey), value(kAudienceKey), claim, rules.subject_claim});
+  issuer_ = std::make_shared<const SaslListenerConfig::OAuth>(
+      SaslListenerConfig::OAuth{std::string(url), std::move(rules), std::make_shared<auth::KeyRing>(kIssuerIntervals)});
+  return {};
+}
+
+// The result is not kept, because most tenants are idle.
+ConfigResult<> TenantSecurity::check() const {
+  if (!has_credentials()) return {};
+  if (const Credentials loaded = load_credentials(); !loaded) return loaded.error();
+  return {};
+}
+
+bool TenantSecurity::allows_address(std::string_view address) const {
+  if (networks_.empty()) return true;
+  const auto parsed = parse_ip_address(address.substr(0, address.find('%')));  // Without the zone of IPv6.
+  return parsed && std::ranges::any_of(networks_, [&](const IpNetwork& network) { return network.contains(*parsed); });
+}
+
+TenantSecurity::Credentials TenantSecurity::load_credentials() const {
+  auto created = auth::TlsCredentials::create({value(kPrivateKeyKey), value(kChainKey), value(kAuthoritiesKey),
+                                               value(kMappingRulesKey), parse_client_auth(value(kClientAuthKey))});
+  if (!created) return invalid_config(created.error().message);
+  return std::move(*created);
+}
+
+bool TenantSecurity::has_loaded_credentials() const { return credentials_->is_loaded; }
+
+const TenantSecurity::Credentials& TenantSecurity::credentials() const {
+  const std::lock_guard lock(credentials_->loading);
+  if (!credentials_->is_loaded) credentials_->loaded = load_credentials();
+  credentials_->is_loaded = true;
+  return credentials_->loaded;
+}
+
+}  // namespace muir::server
