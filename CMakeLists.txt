@@ -141,7 +141,7 @@ muir_library(server/proxy DEPENDS wire/base wire/codec wire/schema server/runtim
              server/request/login server/net server/proxy/access)
 
 # Floor 9
-muir_library(server/admin/http DEPENDS wire/base wire/codec auth/tls server/runtime server/config PRIVATE_LINK
+muir_library(server/admin/http DEPENDS wire/base wire/codec auth/sasl auth/tls server/runtime server/config PRIVATE_LINK
              Boost::url)
 muir_embedded_files(console_files server/admin/console/web)
 muir_library(server/admin/console DEPENDS wire/base wire/codec wire/schema auth/acl server/runtime server/config
@@ -171,8 +171,8 @@ muir_library(server/handlers/tenant DEPENDS wire/base wire/codec wire/schema ser
 # Floor 10
 muir_library(server/process DEPENDS wire/base wire/codec wire/schema storage/disk storage/log auth/acl auth/sasl
              server/runtime server/runtime/http server/config server/config/container server/metadata server/transport
-             server/client/connection server/client/balancer server/tenancy/tenant server/tenancy/audit
-             server/tenancy/quota server/kraft/quorum server/kraft/controller server/kraft/channel
+             server/client/connection server/client/admin server/client/balancer server/tenancy/tenant
+             server/tenancy/audit server/tenancy/quota server/kraft/quorum server/kraft/controller server/kraft/channel
              server/replica/encryption server/replica/partitions server/replica/fetching server/request
              server/coordinator/host server/net server/broker/cluster server/broker/share server/broker/services
              server/broker/telemetry server/broker/tenants server/proxy/access server/proxy server/admin/http

@@ -1,5 +1,6 @@
 # cmake -DDIRECTORY=... -DOUTPUT=... -P embed_files.cmake: writes web_files() of server/admin/console/web_files.h.
-file(GLOB names RELATIVE ${DIRECTORY} ${DIRECTORY}/*.html ${DIRECTORY}/*.css ${DIRECTORY}/*.js ${DIRECTORY}/*.svg)
+file(GLOB names RELATIVE ${DIRECTORY} ${DIRECTORY}/*.html ${DIRECTORY}/*.css ${DIRECTORY}/*.js ${DIRECTORY}/*.svg
+     ${DIRECTORY}/*.json)
 set(rows "")
 foreach(name ${names})
   file(READ ${DIRECTORY}/${name} digits HEX)

@@ -26,6 +26,9 @@ constexpr ConfigKey kMuirKeys[] = {
     {"muir.admin.principals", STRING, kNull, any_value(), LOW, read_only, honoured,
      "The principals of the client certificates that may use `muir.admin.listener`, separated by semicolons as in "
      "`super.users`."},
+    {"muir.admin.tenants.enable", BOOLEAN, "false", any_value(), MEDIUM, read_only, honoured,
+     "Whether the SCRAM users of tenants may log in to `muir.admin.listener` as `USER@TENANT`. They see only their "
+     "virtual cluster. It needs `muir.admin.users.file` or `muir.admin.principals`."},
     {"muir.admin.users.file", STRING, kNull, any_value(), MEDIUM, read_only, honoured,
      "A file with a line `NAME=PASSWORD` for each user who may use `muir.admin.listener` by HTTP basic "
      "authentication."},

@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "server/broker/tenants/recommended_settings.h"
 #include "server/broker/tenants/tenant_deletion.h"
 #include "server/config/config_text.h"
 #include "server/config/topic_config.h"
@@ -65,8 +66,14 @@ ConfigResult<> check_changed_security(const TenantChange& change, const TenantSe
 }
 
 ConfigResult<ConfigMap> changed_settings(const TenantChange& change, ConfigMap settings) {
+  const auto is_left_out = [&change](const auto& setting) {
+    const std::string& key = setting.first;
+    return !change.settings.contains(key) && key != "secret" && key != "state" && key != "encryption";
+  };
+  if (change.replaces_settings) std::erase_if(settings, is_left_out);
   for (const auto& [key, value] : change.settings) {
     if (key == "secret") return invalid_config("The secret of a broker's tenant is generated, and cannot be changed");
+    if (value == kHiddenSetting && TenantSecurity::is_secret(key) && settings.contains(key)) continue;
     if (value) {
       settings.insert_or_assign(key, std::string(trim(*value)));
     } else if (settings.erase(key) == 0) {
@@ -110,6 +117,7 @@ ConfigResult<TenantRecords> decide_tenant_change(const TenantChange& change, con
   auto after = changed_settings(change, before);
   if (!after) return after.error();
   after->try_emplace("secret", new_secret);
+  if (change.adds_recommended) add_recommended_settings(change.name, *after);
   const auto settings = TenantSettings::parse(change.name, *after);
   if (!settings) return settings.error();
   const bool is_deleted = settings->state == TenantState::deleting;

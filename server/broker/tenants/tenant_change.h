@@ -15,13 +15,15 @@ struct TenantChange {
   enum class Kind : std::uint8_t {
     create,    // Fails if the tenant exists.
     alter,     // Fails if it does not exist.
-    configure  // Creates or alters it, from a broker's file.
+    configure  // Creates or alters it.
   };
 
   Kind kind = Kind::alter;
   std::string name;
   std::map<std::string, std::optional<std::string>, std::less<>> settings;  // Without a value: back to the default.
   std::vector<OwnedBytes> credentials;                                      // UserScramCredentialRecord frames.
+  bool replaces_settings = false;  // Removes the other settings, except for the secret, `state` and `encryption`.
+  bool adds_recommended = false;
 };
 
 // Checks a change and returns its records, which are none if it changes nothing.  `new_secret` is for a new tenant.
