@@ -177,8 +177,9 @@ class WithTransit(KeyTest):
         overrides = [word for key, value in self.broker.settings.items() for word in ("--override", f"{key}={value}")]
         return muir("tenant", "shred", self.tenant, "--yes", "--config", str(self.broker.file), *overrides)
 
-    def assert_no_secret_on_disk(self) -> None:
-        ciphertext = (self.broker.data / f"muir-keys.{self.tenant}").read_text().split()[-2]
+    def assert_no_secret_on_disk(self, version: int) -> None:
+        words = (self.broker.data / f"muir-keys.{self.tenant}").read_text().split()
+        ciphertext = next(word for word in words if word.startswith(f"vault:v{version}:"))
         plaintext = self.server.call(f"transit/decrypt/muir-{self.tenant}", ciphertext=ciphertext)["data"]["plaintext"]
         key = base64.b64decode(plaintext)
         forms = (key, key.hex().encode(), plaintext.encode(), self.server.token_file.read_bytes().strip())
@@ -211,7 +212,7 @@ class WithTransit(KeyTest):
         self.server.call(f"{self.key}/config", min_decryption_version=3, deletion_allowed=True)
         self.wait_for("key.rotation.1=version 3")
         self.broker.kill()
-        self.assert_no_secret_on_disk()
+        self.assert_no_secret_on_disk(3)
         self.broker.start()
         self.write_and_read(self.topic)
 
@@ -252,6 +253,7 @@ class WithTransit(KeyTest):
             self.broker.start()
             self.assertEqual(create_topic_on(self.address, "other_aes_orders", [1]), 0)
             self.write_and_read("other_aes_orders")
+            self.wait_for_log("Failed to get encryption key tenant=other")
             self.wait_for("the encryption key is missing")
         self.write_and_read(self.topic)
 

@@ -114,13 +114,16 @@ LoadedKey KeyLoader::load(const storage::TenantKeyPtr& held, const std::stop_tok
   const bool uses_transit = sources_.transit && !keys_wrapped_by(loaded, WrappedTenantKey::kByTransit).empty();
   if (!local && !uses_transit) return {.source_failure = local.error().message};
   const KeyList local_keys = local ? *local : KeyList();
+  std::string failure;
   if (sources_.transit) {
     const auto wrapped = TransitRound(*this, loaded, local_keys, stop).run(held);
     if (wrapped) return *wrapped;
-    if (wrapped.error().kind != TransitError::Kind::no_key && (uses_transit || local_keys.empty()))
-      return {.source_failure = wrapped.error().message};
+    if (wrapped.error().kind != TransitError::Kind::no_key) failure = wrapped.error().message;
   }
-  return local_keys.empty() ? LoadedKey() : use_local_keys(local_keys, loaded);
+  if (local_keys.empty() || (uses_transit && !failure.empty())) return {.source_failure = failure};
+  LoadedKey result = use_local_keys(local_keys, loaded);
+  if (result.rotation_failure.empty()) result.source_failure = failure;
+  return result;
 }
 
 // The new key is used even if the earlier ones cannot be stored, because the source has all of them.

@@ -23,7 +23,7 @@ struct KeySources {
 struct LoadedKey {
   storage::TenantKeyPtr key{};     // It includes the earlier keys.
   std::string name{};              // As KeyStatus::sufficient_key.
-  std::string source_failure{};    // Why a source has not responded properly.
+  std::string source_failure{};    // Why a source has failed.  With a key, the tenant does not use that source yet.
   std::string rotation_failure{};  // Why an earlier key is still needed.
 };
 

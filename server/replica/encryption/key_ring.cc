@@ -117,7 +117,8 @@ void KeyRing::read(Lock& lock, Entry& entry, OnFailure on_failure, const std::st
     return;
   }
   entry.has_read = true;
-  if (slot && (loaded.source_failure.empty() || on_failure == OnFailure::drop_key)) install(entry, *slot, loaded.key);
+  if (slot && (loaded.key || loaded.source_failure.empty() || on_failure == OnFailure::drop_key))
+    install(entry, *slot, loaded.key);
   const KeyStatus status = report(entry, slot.get(), loaded);
   const bool is_urgent = status.is_unavailable() || status.is_rotation_unfinished;
   schedule(entry, is_urgent ? retry_time() : SteadyClock::now() + sources_.settings.refresh_interval);
@@ -140,7 +141,7 @@ KeyStatus KeyRing::report(Entry& entry, const storage::KeySlot* slot, const Load
   if (error)
     status.problem =
         error == storage::EncryptionErrc::wrong_key ? KeyStatus::Problem::wrong : KeyStatus::Problem::missing;
-  else if (slot != nullptr && !loaded.source_failure.empty())
+  else if (slot != nullptr && !loaded.key && !loaded.source_failure.empty())
     status.problem = KeyStatus::Problem::source_fails;
   statuses_->set(entry.tenant, status);
 

@@ -153,7 +153,7 @@ TEST_F(Keys, NoKeyIsLostByAPowerCutAtAnyPointOfARotation) {
     ASSERT_LT(point, 1000);
     storage::FaultyDisk disk(point);
     const KeySources sources{files(), disk, {"/data"}};
-    ASSERT_TRUE(disk.create_directory("/data").get() && disk.sync_directory("/").get());
+    ASSERT_TRUE(disk.create_directory("/data").get());
     disk.put("/data/meta.properties", {});
     const auto start_with = [&](const std::string& text) {
       write("acme.key", text);
