@@ -219,8 +219,13 @@ void MetricsCollector::write_tenants(Exposition& out, const MetadataImage* clust
 
 TenantScrape MetricsCollector::write_for_tenant(Exposition& out, const Tenant& tenant, const auth::Subject& user) {
   const TenantScrape outcome = tenant_scrapes_.begin(tenant.name(), sources_.services.clock.now());
-  if (outcome == TenantScrape::written)
+  if (outcome != TenantScrape::written) return outcome;
+  try {
     tenant_scrapes_.end(tenant.name(), scrape_for_tenant(sources_, {tenant, user}, out));
+  } catch (...) {
+    tenant_scrapes_.end(tenant.name(), {});  // The HTTP server continues after an exception.
+    throw;
+  }
   return outcome;
 }
 

@@ -23,10 +23,10 @@ enum class TenantScrape : std::uint8_t {
 // Owner: the MetricsCollector.  Used from the threads of HTTP requests.
 class ScrapeGate {
  public:
-  static constexpr int kRunningMax = 2;                // For each tenant, like the following limits.
-  static constexpr std::chrono::seconds kInterval{1};  // The average time between scrapes,
-  static constexpr int kPausePerCpuTime = 20;          // plus this multiple of their CPU time.
-  static constexpr std::chrono::seconds kBurst{10};
+  static constexpr int kRunningMax = 2;                       // For each tenant, like the following limits.
+  static constexpr std::chrono::milliseconds kInterval{200};  // The average time between scrapes,
+  static constexpr int kPausePerCpuTime = 20;                 // plus this multiple of their CPU time.
+  static constexpr std::chrono::seconds kBurst{4};
 
   // The gate is closed at first.  Closing waits for the scrapes in progress.
   void set_open(bool is_open);

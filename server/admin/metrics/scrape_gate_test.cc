@@ -19,10 +19,10 @@ TEST(ScrapeGate, AdmitsTwoScrapesOfATenantAtATimeWhileItIsOpen) {
   EXPECT_EQ(gate.begin("a", kNow + std::chrono::hours(1)), too_frequent);
 }
 
-TEST(ScrapeGate, AdmitsABurstAndThenOneScrapeASecond) {
+TEST(ScrapeGate, AdmitsABurstAndThenOneScrapeInEachInterval) {
   ScrapeGate gate;
   gate.set_open(true);
-  for (int i = 0; i < 10; ++i) {
+  for (int i = 0; i < 20; ++i) {
     ASSERT_EQ(gate.begin("a", kNow), written);
     gate.end("a", {});
   }
@@ -36,8 +36,8 @@ TEST(ScrapeGate, PausesLongerAfterAnExpensiveScrape) {
   gate.set_open(true);
   ASSERT_EQ(gate.begin("a", kNow), written);
   gate.end("a", std::chrono::seconds(2));
-  EXPECT_EQ(gate.begin("a", kNow + std::chrono::seconds(31)), too_frequent);
-  EXPECT_EQ(gate.begin("a", kNow + std::chrono::seconds(32)), written);
+  EXPECT_EQ(gate.begin("a", kNow + std::chrono::seconds(36)), too_frequent);
+  EXPECT_EQ(gate.begin("a", kNow + std::chrono::seconds(37)), written);
 }
 
 }  // namespace
