@@ -12,6 +12,7 @@ import unittest
 
 from harness.broker_process import Broker
 from harness.cluster.cluster import Cluster
+from harness.exposition import get, scrape
 from harness.free_ports import free_ports
 from harness.polling import eventually
 from harness.proxy_process import Proxy
@@ -19,7 +20,6 @@ from harness.raw_connection import RawConnection
 from harness.security.certificates import Authority, Identity
 from harness.security.raw_login import log_in
 from operations.monitoring import workload
-from operations.monitoring.exposition import get, scrape
 
 CONNECTIONS_MAX = 64
 LISTENERS = "kafka_server_socket_server_metrics_"

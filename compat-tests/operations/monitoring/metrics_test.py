@@ -11,14 +11,15 @@ import tempfile
 import unittest
 
 from harness.broker_process import Broker
+from harness.exposition import Metrics, get, scrape
 from harness.free_ports import free_ports
 from harness.kafka_messages import create_topic, produce
 from harness.paths import ROOT
 from harness.polling import eventually
 from harness.raw_connection import RawConnection
 from harness.schema_client import Client
+from harness.tenants.hosting import Host
 from operations.monitoring import workload
-from operations.monitoring.exposition import Metrics, get, scrape
 from operations.monitoring.workload import CONSUMED, GROUP, RECORDS, TOPIC
 
 HERE = pathlib.Path(__file__).resolve().parent
@@ -29,6 +30,7 @@ REQUESTS = "kafka_network_requestmetrics_"
 LEFT_OUT = {"kafka_server_kafkaserver_yammer_metrics_count", "kafka_server_controllerserver_yammer_metrics_count"}
 # The JMX exporter adds this label because Kafka registers one bean under two names.
 EXPORTERS_LABEL = "_objectname"
+SECTION = r"kafka_server_socket_server_metrics_|kafka_(topic|consumergroup)_|kafka_[a-z]+_[a-z]+_|muir_tenant_|[a-z]+_"
 
 INTRODUCTION = """\
 # Metrics
@@ -36,7 +38,8 @@ INTRODUCTION = """\
 All that `/metrics` of a node with both roles exports. [Monitoring](../operate/monitoring.md) says how to read them. The test
 `compat/monitoring/metrics` writes this page from the program's own descriptions if `MUIR_WRITE_DOCS=1` is set.
 
-A *summary* has recent quantiles under its name, and the number of all values as `NAME_count_total`.
+A *summary* has recent quantiles under its name, and the number of all values as `NAME_count_total`. The names that
+begin with `muir_tenant_` need `muir.tenants.listeners`.
 """
 
 
@@ -51,7 +54,7 @@ def page_of(metrics: Metrics) -> str:
     for name in sorted(helps):
         if name.removesuffix("_count_total") in helps.keys() - {name}:
             continue
-        found = re.match(r"kafka_server_socket_server_metrics_|kafka_(topic|consumergroup)_|kafka_[a-z]+_[a-z]+_|[a-z]+_", name)
+        found = re.match(SECTION, name)
         assert found
         if found[0] != last_prefix:
             last_prefix = found[0]
@@ -60,9 +63,22 @@ def page_of(metrics: Metrics) -> str:
         labels = {label for names in series[1] for label in names.split(",")} - {"-", "quantile"}
         if name.startswith(TOPICS) and re.search("total.*requests|failed", name):
             labels.add("topic")  # Such a series appears with the first event of its topic.
+        if name.startswith("muir_encryption_"):
+            labels.add("tenant")
         kind = "summary" if f"{name}_count_total" in helps else metrics.types[name]
         page += f"| `{name.removeprefix(last_prefix)}` | {kind} | {', '.join(sorted(labels))} | {helps[name]} |\n"
     return page
+
+
+def metrics_of_a_tenant() -> str:
+    (port,) = free_ports(1)
+    with tempfile.TemporaryDirectory() as folder:
+        broker = Broker(folder, "muir", {"muir.admin.listener": str(port)})
+        broker.format()
+        host = Host(broker)
+        with broker:
+            host.create("acme")
+            return get(f"http://127.0.0.1:{port}/metrics?prefix=muir_tenant_")[1]
 
 
 class MetricsTest(unittest.TestCase):
@@ -159,9 +175,10 @@ class MetricsTest(unittest.TestCase):
         self.assertEqual({one.name for one in Metrics(text).samples}, {"kafka_consumergroup_lag_sum", "kafka_brokers"})
 
     def test_the_reference_is_current(self) -> None:
+        page = page_of(Metrics(self.metrics.text + metrics_of_a_tenant()))
         if os.environ.get("MUIR_WRITE_DOCS"):
-            PAGE.write_text(page_of(self.metrics))
-        self.assertEqual(PAGE.read_text(), page_of(self.metrics), "run this test with MUIR_WRITE_DOCS=1")
+            PAGE.write_text(page)
+        self.assertEqual(PAGE.read_text(), page, "run this test with MUIR_WRITE_DOCS=1")
 
 
 if __name__ == "__main__":

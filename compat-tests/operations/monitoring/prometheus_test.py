@@ -18,6 +18,7 @@ from typing import Any
 
 from harness.broker_process import die_with_parent
 from harness.cluster.cluster import Cluster
+from harness.exposition import get, scrape
 from harness.free_ports import free_ports
 from harness.kafka_messages import produce
 from harness.paths import ROOT
@@ -25,7 +26,6 @@ from harness.polling import eventually
 from harness.raw_connection import RawConnection
 from harness.schema_client import Client
 from operations.monitoring import workload
-from operations.monitoring.exposition import get, scrape
 
 FILES = ROOT / "docs" / "operate" / "monitoring"
 SKIPPED = 77
@@ -145,6 +145,18 @@ def inject_faults(cluster: Cluster, prometheus: Prometheus, small_disk: pathlib.
     prometheus.expect("OfflineLogDirectoryCount", "OfflineReplicas")
 
 
+def remove_key(cluster: Cluster, prometheus: Prometheus, key: pathlib.Path) -> None:
+    """The name of a topic decides that it is encrypted, and with the key of which tenant."""
+    key.write_text("5a" * 32)
+    with contextlib.closing(Client(cluster.node(1).address)) as client:
+        create(client, "acme_aes_orders", [1], {})
+        eventually("it takes records", lambda: produce(client.connection, "acme_aes_orders", 0, workload.batch(b"x")).error == 0)
+    key.write_text("not a key")
+    prometheus.expect("EncryptionKeySourceFailing")
+    key.unlink()
+    prometheus.expect("EncryptionKeyUnavailable")
+
+
 def run(folder: pathlib.Path, small_disk: pathlib.Path) -> None:
     cluster, ports, spare = Cluster(folder), free_ports(3), folder / "spare"
     for node, port in zip(cluster.nodes, ports, strict=True):
@@ -153,10 +165,13 @@ def run(folder: pathlib.Path, small_disk: pathlib.Path) -> None:
         node.file.write_text(node.file.read_text() + f"log.dirs={node.data},{directory}\n")
         node.format_for(cluster.cluster_id, ["--ignore-formatted", "--no-initial-controllers"])
     cluster.node(1).settings["cordoned.log.dirs"] = str(small_disk / "logs")
+    (folder / "keys").mkdir()
+    cluster.node(1).settings |= {"muir.encryption.key.dir": str(folder / "keys"), "muir.encryption.key.refresh.ms": "200"}
     with cluster, contextlib.closing(Prometheus(folder, ports, small_disk)) as prometheus:
         prepare(cluster)
         check_dashboard(prometheus)
         prometheus.expect_silence()
+        remove_key(cluster, prometheus, folder / "keys" / "acme.key")
         inject_faults(cluster, prometheus, small_disk, spare)
         assert prometheus.fired == set(re.findall(r"alert: (\w+)", (FILES / "alerts.yml").read_text())), prometheus.fired
         eventually("the node says so", lambda: get(f"http://127.0.0.1:{ports[2]}/healthz") == (503, "a log directory is offline\n"))

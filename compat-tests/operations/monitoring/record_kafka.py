@@ -12,10 +12,10 @@ import sys
 import tempfile
 
 from harness.broker_process import Broker
+from harness.exposition import scrape
 from harness.free_ports import free_ports
 from harness.test_cache import made_once, step
 from operations.monitoring import workload
-from operations.monitoring.exposition import scrape
 
 HERE = pathlib.Path(__file__).resolve().parent
 EXPORTER = "io.prometheus.jmx:jmx_prometheus_javaagent:1.0.1"

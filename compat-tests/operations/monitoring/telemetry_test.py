@@ -2,7 +2,6 @@
 """Metrics that clients push (KIP-714).  With BROKER_KIND=kafka the checks of the protocol run against Apache Kafka."""
 
 import gzip
-import struct
 import subprocess
 import tempfile
 import unittest
@@ -10,27 +9,16 @@ import uuid
 from typing import Any
 
 from harness.broker_process import Broker, default_kind
+from harness.exposition import scrape
 from harness.free_ports import free_ports
 from harness.paths import HARNESS
 from harness.polling import eventually
-from harness.request_fields import uvarint
+from harness.pushed_metrics import metrics_data
 from harness.schema_client import Client
 from operations.monitoring import workload
-from operations.monitoring.exposition import scrape
 
 CLIENT_METRICS, GZIP, BYTES_MAX, HOUR_MS = 16, 1, 200_000, 3_600_000
 ONLY_MUIR = unittest.skipUnless(default_kind() == "muir", "Kafka leaves the export to a plug-in")
-
-
-def nested(number: int, content: bytes) -> bytes:
-    return uvarint(number << 3 | 2) + uvarint(len(content)) + content
-
-
-def metrics_data(name: str, value: float, attributes: dict[str, bytes] | None = None, is_delta: bool = False) -> bytes:
-    point = b"\x21" + struct.pack("<d", value)
-    point += b"".join(nested(7, nested(1, key.encode()) + nested(2, nested(1, text))) for key, text in (attributes or {}).items())
-    data = nested(7, nested(1, point) + b"\x10\x01") if is_delta else nested(5, nested(1, point))
-    return nested(1, nested(2, nested(2, nested(1, name.encode()) + data)))
 
 
 class TelemetryTest(unittest.TestCase):

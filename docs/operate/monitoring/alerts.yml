@@ -71,6 +71,22 @@ groups:
         annotations:
           summary: Less than a tenth of {{ $labels.dir }} on {{ $labels.instance }} is free.
           description: A full disk refuses records. Shorten the retention, move partitions, or add space.
+      - alert: EncryptionKeyUnavailable
+        expr: muir_encryption_key_unavailable > 0
+        for: 30s
+        labels:
+          severity: critical
+        annotations:
+          summary: The key of the tenant {{ $labels.tenant }} is missing or wrong on {{ $labels.instance }}.
+          description: Its records on this broker can be neither read nor written. Restore the key.
+      - alert: EncryptionKeySourceFailing
+        expr: muir_encryption_key_source_failing > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: The broker {{ $labels.instance }} cannot read the key of the tenant {{ $labels.tenant }} again.
+          description: It uses the key in its memory. Repair the key source before you restart the broker.
       - alert: ConsumerGroupStalled
         expr: kafka_consumergroup_lag_sum > 10000 and changes(kafka_consumergroup_current_offset_sum[10m]) == 0
         for: 10m

@@ -1,0 +1,49 @@
+#!/usr/bin/env python3
+"""Runs docs/start/hosting.md as it stands, except for its ports and the block that builds Muir and installs packages."""
+
+import re
+import unittest
+
+from harness.paths import ROOT
+from harness.polling import eventually
+from tenants.lifecycle.manual_page import ManualPage, code_blocks
+
+
+class HostingPage(ManualPage):
+    def check_transcript(self, block: str) -> None:
+        """Each command has to print the lines that follow it.  Three dots stand for any text."""
+        for step in re.split(r"(?m)^\$ ", block)[1:]:
+            command, shown = step.split("\n", 1)
+            done = self.shell(command)
+            self.assertRegex(done.stdout + done.stderr, r"\A" + ".*".join(map(re.escape, shown.split("..."))) + r"\Z")
+
+    def bill(self, name: str) -> list[int]:
+        """Returns the bytes of traffic and the stored bytes."""
+        return [int(number) for number in re.findall(r"(\d+) bytes", self.must(f"sh bill.sh {name}"))]
+
+    def check_bills(self, name: str) -> None:
+        def has_usage() -> bool:
+            (self.folder / f"{name}.billed").unlink()
+            return all(self.bill(name))
+
+        eventually("a first bill has traffic and storage", has_usage, pause=0.5)
+        eventually("no traffic is billed twice", lambda: self.bill(name)[0] == 0)
+
+    def test_two_customers_get_certificates_limits_and_bills(self) -> None:
+        install, *blocks = code_blocks((ROOT / "docs" / "start" / "hosting.md").read_text(encoding="utf-8"))
+        self.assertTrue(install.startswith("./dev build\n"))
+        for block in blocks:
+            if block.startswith("muir broker "):
+                self.start_broker(block)
+            elif block.startswith("$ "):
+                self.check_transcript(block)
+            else:
+                self.must(block)
+        self.check_bills("acme")
+        self.check_bills("zenith")
+        consume = re.findall(r"muir consume .*", "".join(blocks))[0]
+        self.assertIn("certificate", self.shell(consume.replace("acme.properties", "zenith.properties")).stderr)
+
+
+if __name__ == "__main__":
+    unittest.main()
