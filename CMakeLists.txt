@@ -129,9 +129,9 @@ muir_library(server/broker/services DEPENDS server/runtime server/replica/partit
              server/coordinator/host server/broker/cluster server/broker/share)
 muir_library(server/broker/telemetry DEPENDS wire/base wire/codec wire/record server/runtime/metrics server/runtime
              server/config server/tenancy/tenant PRIVATE_LINK RE2)
-muir_library(server/broker/tenants DEPENDS wire/base wire/codec wire/schema wire/record storage/disk storage/log
-             auth/sasl server/runtime server/config server/metadata server/transport server/tenancy/tenant
-             server/tenancy/audit server/kraft/controller server/kraft/channel server/replica/partitions server/request
+muir_library(server/broker/tenants DEPENDS wire/base wire/codec wire/schema wire/record storage/log auth/sasl
+             server/runtime server/config server/metadata server/transport server/tenancy/tenant server/tenancy/audit
+             server/kraft/controller server/kraft/channel server/replica/partitions server/request
              server/coordinator/transaction server/coordinator/host server/broker/share server/broker/services)
 muir_library(server/proxy/access DEPENDS wire/base wire/codec wire/schema auth/acl auth/sasl server/runtime
              server/config server/metadata server/errors server/tenancy/tenant server/kraft/quorum server/request
@@ -147,8 +147,8 @@ muir_embedded_files(console_files server/admin/console/web)
 muir_library(server/admin/console DEPENDS wire/base wire/codec wire/schema auth/acl server/runtime server/config
              server/transport server/client/connection server/client/admin server/client/records server/admin/http
              SOURCES ${console_files})
-muir_library(server/admin/metrics DEPENDS wire/base wire/codec wire/schema auth/acl server/runtime/metrics
-             server/runtime server/config server/metadata server/transport server/tenancy/tenant server/tenancy/quota
+muir_library(server/admin/metrics DEPENDS wire/base wire/codec wire/schema server/runtime/metrics server/runtime
+             server/config server/metadata server/transport server/tenancy/tenant server/tenancy/quota
              server/kraft/quorum server/kraft/controller server/kraft/channel server/replica/partitions
              server/replica/fetching server/request server/coordinator/consumer_group server/coordinator/streams_group
              server/coordinator/host server/net server/broker/share server/broker/services server/broker/tenants)
@@ -161,9 +161,9 @@ muir_handlers(server/handlers DEPENDS wire/base wire/codec wire/schema wire/reco
               server/runtime/metrics server/runtime server/config server/metadata server/errors server/tenancy/tenant
               server/tenancy/quota server/kraft/quorum server/kraft/controller server/kraft/channel
               server/replica/partitions server/replica/fetching server/request server/request/login
-              server/coordinator/consumer_group server/coordinator/streams_group server/coordinator/host server/net
-              server/broker/cluster server/broker/share server/broker/services server/handlers/steps TEST_DEPENDS
-              auth/acl server/transport server/tenancy/audit server/tenancy/quota)
+              server/coordinator/machine server/coordinator/consumer_group server/coordinator/streams_group
+              server/coordinator/host server/net server/broker/cluster server/broker/share server/broker/services
+              server/handlers/steps TEST_DEPENDS auth/acl server/transport server/tenancy/audit server/tenancy/quota)
 muir_library(server/handlers/telemetry DEPENDS wire/schema server/metadata server/request server/broker/telemetry)
 muir_library(server/handlers/tenant DEPENDS wire/base wire/codec wire/schema server/runtime server/metadata
              server/errors server/tenancy/tenant server/request server/handlers/steps LINK server_handlers)

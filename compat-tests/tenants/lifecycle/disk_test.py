@@ -11,7 +11,7 @@ from harness.polling import eventually
 from harness.record_batch import record_batch
 from harness.schema_client import Client
 from harness.tenants.belongings import NOW_MS, topic
-from one_broker_test import WithBroker
+from harness.tenants.with_broker import WithBroker
 
 NO_REPORTS = {"muir.tenants.usage.interval.ms": "3600000"}
 BLOCK_BYTES = 4096

@@ -1,46 +1,17 @@
 #!/usr/bin/env python3
 """Tenants of one broker are created, limited, suspended and deleted, by `muir tenant` and by the broker's file."""
 
-import pathlib
 import stat
-import tempfile
 import unittest
-from typing import Any
 
-from harness.broker_process import Broker
 from harness.polling import eventually
-from harness.schema_client import Client, errors_in
+from harness.schema_client import errors_in
 from harness.tenants import belongings
 from harness.tenants.belongings import ANY_ACL, acl, produce, scram_user, topic
-from harness.tenants.hosting import Host, stored_names
+from harness.tenants.hosting import stored_names
+from harness.tenants.with_broker import WithBroker
 
 AUTHORIZER = "org.apache.kafka.metadata.authorizer.StandardAuthorizer"
-
-
-class WithBroker(unittest.TestCase):
-    def start(self, **settings: str) -> Host:
-        broker = Broker(pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="tenants-"))), kind="muir")
-        broker.format()
-        self.host = Host(broker, **settings)
-        self.addCleanup(broker.kill)
-        broker.start()
-        return self.host
-
-    def client(self, listener: str | None = None) -> Client:
-        client = self.host.client(listener)
-        self.addCleanup(client.close)
-        return client
-
-    def assert_refused(self, text: str, *arguments: str) -> None:
-        done = self.host.try_tenant(*arguments)
-        self.assertEqual(done.returncode, 1, done.stdout)
-        self.assertIn(text, done.stderr)
-
-    def created(self, client: Client, *topics: dict[str, Any]) -> dict[str, str]:
-        return {one.name: one.error_code for one in client.call("CreateTopics", topics=list(topics)).topics}
-
-    def produced(self, client: Client, name: str, value: bytes = b"value") -> Any:
-        return client.call("Produce", 12, **produce(name, value=value)).responses[0].partition_responses[0]
 
 
 class Commands(WithBroker):
