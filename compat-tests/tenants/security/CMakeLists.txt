@@ -1,1 +1,1 @@
-
+muir_compat_test(tenant-security 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/security_test.py)
