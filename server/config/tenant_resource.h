@@ -1,5 +1,6 @@
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <string_view>
 
@@ -9,9 +10,24 @@ namespace muir::server {
 
 inline constexpr std::int8_t kTenantResourceType = 84;
 
-// Two keys of a request are no settings.  With this one the tenant is created, and without it it has to exist.
+// These names describe the problem of each tenant that has one, and the tenants without any rule or limit.
+inline constexpr std::string_view kTenantsWithProblems = "@problems";
+inline constexpr std::string_view kUnlimitedTenants = "@unlimited";
+
+// Keys that begin with @ are no settings.  A broker that does not know one of them rejects the whole request.
+// The first one creates the tenant.  The second creates it or replaces its settings.  Otherwise it has to exist.
 inline constexpr std::string_view kCreateTenantKey = "@create";
+inline constexpr std::string_view kReplaceTenantKey = "@replace";
+inline constexpr std::string_view kRecommendedSettingsKey = "@recommended";
 // The value of a key with this beginning is the frame of a UserScramCredentialRecord in base64.
 inline constexpr std::string_view kTenantCredentialKey = "@credential.";
+
+// With this as its only key, the resource carries a request about the tenant's users or ACLs in a tagged field: the API
+// key, the version and the body.  The same field of the result has the body of the response.
+inline constexpr std::string_view kTenantRequestKey = "@request";
+inline constexpr std::uint32_t kTenantRequestTag = 10'084;
+
+// With these keys, in this order, a broker delegates the rest of its connection to a user of the tenant.
+inline constexpr std::array<std::string_view, 4> kDelegationKeys = {"@user", "@host", "@listener", "@cluster.id"};
 
 }  // namespace muir::server

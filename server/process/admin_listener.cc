@@ -1,6 +1,7 @@
 #include "server/process/admin_listener.h"
 
 #include <algorithm>
+#include <functional>
 #include <utility>
 
 #include <fmt/format.h>
@@ -16,6 +17,7 @@
 #include "server/net/listener_tls.h"
 #include "server/net/listening_socket.h"
 #include "server/process/console_settings.h"
+#include "server/process/self_service.h"
 #include "server/process/version.h"
 #include "server/runtime/log.h"
 
@@ -25,6 +27,7 @@ namespace {
 using Path = std::vector<std::string>;
 
 constexpr const char* kListenerName = "MUIR_ADMIN";  // For listener.name.muir_admin.ssl.*.
+constexpr const char* kMetricsContentType = "text/plain; version=0.0.4; charset=utf-8";
 
 // Only muir.admin.principals decides about client certificates: ssl.client.auth is meant for Kafka's clients.
 std::optional<auth::TlsSettings> tls_of(const BrokerConfig& config, const AdminSettings& settings) {
@@ -60,6 +63,15 @@ std::string describe(ProcessState state) {
   return state == ProcessState::recovery ? "loading the logs" : "shutting down";
 }
 
+HttpResponse only_get_is_allowed() {
+  return {.status = 405, .body = "Use GET.\n", .headers = {{"Allow", "GET, HEAD"}}};
+}
+
+std::vector<std::string> prefixes_in(const HttpRequest& request) {
+  const auto prefixes = request.query.find("prefix");
+  return prefixes == request.query.end() ? std::vector<std::string>() : split_list(prefixes->second);
+}
+
 }  // namespace
 
 AdminListener::AdminListener(const MetricSources& sources, const AdminSettings& settings)
@@ -81,7 +93,7 @@ ConfigResult<std::unique_ptr<AdminListener>> AdminListener::open(const MetricSou
   if (auto opened = admin->credentials_.open(); !opened) return opened.error();
   auto console = read_console_settings(sources.services.config, settings, sources.services.cluster_id, listeners);
   if (!console) return console.error();
-  admin->console_ = console_handler(std::move(*console));
+  admin->console_ = console_handler(*console);
   const auto fd = listen_on(settings.host, settings.port);
   if (!fd) return fd.error();
   const auto port = ListeningSocket::port_of(*fd);
@@ -91,6 +103,8 @@ ConfigResult<std::unique_ptr<AdminListener>> AdminListener::open(const MetricSou
   AdminListener* const self = admin.get();
   HttpServer::Handlers handlers{[self](const HttpRequest& request) { return self->respond_to_health_check(request); },
                                 [self](const HttpRequest& request) { return self->respond(request); }};
+  if (settings.admits_tenants && sources.services.tenants != nullptr)
+    handlers.log_in_tenant = admin->open_self_service(sources, console->is_writable);
   admin->http_ = std::make_unique<HttpServer>(*fd, settings, admin->credentials_, std::move(handlers));
   return admin;
 }
@@ -168,9 +182,8 @@ std::optional<HttpResponse> AdminListener::respond_to_health_check(const HttpReq
 }
 
 HttpResponse AdminListener::scrape(const HttpRequest& request) {
-  if (request.method != "GET") return {.status = 405, .body = "Use GET.\n", .headers = {{"Allow", "GET, HEAD"}}};
-  const auto prefixes = request.query.find("prefix");
-  Exposition out(prefixes == request.query.end() ? std::vector<std::string>() : split_list(prefixes->second));
+  if (request.method != "GET") return only_get_is_allowed();
+  Exposition out(prefixes_in(request));
   out.gauge("muir_build_info", "The version of Muir, and that of Kafka which it follows.")
       .add({{"version", kVersion}, {"kafka_version", kKafkaVersion}}, 1);
   if (services_.has<BrokerServices>()) {
@@ -180,7 +193,26 @@ HttpResponse AdminListener::scrape(const HttpRequest& request) {
   }
   collector_.write(out);
   if (services_.has<ClientTelemetry>()) services_.get<ClientTelemetry>().write(out, services_.clock.now());
-  return {.content_type = "text/plain; version=0.0.4; charset=utf-8", .body = out.text()};
+  return {.content_type = kMetricsContentType, .body = out.text()};
+}
+
+HttpResponse AdminListener::scrape_tenant(const HttpRequest& request, const Tenant& tenant, const auth::Subject& user) {
+  if (request.method != "GET") return only_get_is_allowed();
+  Exposition out(prefixes_in(request));
+  const TenantScrape outcome = collector_.write_for_tenant(out, tenant, user);
+  if (outcome == TenantScrape::too_frequent)
+    return too_many_requests("The metrics of this cluster are read too often.");
+  if (outcome == TenantScrape::unavailable) return verdict_on({describe(state_)});
+  return {.content_type = kMetricsContentType, .body = out.text()};
+}
+
+TenantLogin AdminListener::open_self_service(const MetricSources& sources, bool is_writable) {
+  self_service_ = std::make_unique<SelfService>(sources, collector_, is_writable,
+                                                std::bind_front(&AdminListener::scrape_tenant, this));
+  return [this](const BasicCredentials& given, const std::string& peer) -> BasicResult<HttpHandler, HttpResponse> {
+    if (const ProcessState state = state_; state != ProcessState::running) return verdict_on({describe(state)});
+    return self_service_->log_in(given, peer);
+  };
 }
 
 HttpResponse AdminListener::respond(const HttpRequest& request) {

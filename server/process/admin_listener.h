@@ -10,6 +10,7 @@
 namespace muir::server {
 
 class CatchUp;
+class SelfService;
 
 // The states of Kafka's brokers, with its numbers.  A controller and a proxy are never in recovery.
 enum class ProcessState : std::uint8_t { starting = 1, recovery = 2, running = 3, handing_over = 6, shutting_down = 7 };
@@ -52,6 +53,8 @@ class AdminListener {
   std::vector<std::string> problems() const;
   HttpResponse respond(const HttpRequest& request);
   HttpResponse scrape(const HttpRequest& request);
+  HttpResponse scrape_tenant(const HttpRequest& request, const Tenant& tenant, const auth::Subject& user);
+  TenantLogin open_self_service(const MetricSources& sources, bool is_writable);
 
   Services& services_;
   const AdminSettings settings_;
@@ -59,6 +62,7 @@ class AdminListener {
   MetricsCollector collector_;
   const std::unique_ptr<CatchUp> catch_up_;
   HttpHandler console_;
+  std::unique_ptr<SelfService> self_service_;  // Null unless tenants are admitted.
   std::atomic<ProcessState> state_{ProcessState::starting};
   std::unique_ptr<HttpServer> http_;
 };

@@ -1,11 +1,9 @@
-#include <charconv>
-
 #include "server/admin/console/api_call.h"
 #include "server/client/admin/acl_explanation.h"
 #include "server/client/admin/acls.h"
 #include "server/client/admin/quotas.h"
-#include "server/client/admin/tenant_client.h"
 #include "server/client/admin/users.h"
+#include "server/client/connection/broker_client.h"
 #include "wire/schema/metadata_request.h"
 #include "wire/schema/metadata_response.h"
 
@@ -13,8 +11,6 @@ namespace muir::server::console {
 namespace {
 
 using operations::JsonResult;
-
-constexpr std::size_t kDescribedTenantsMax = 200;  // In a list.  Each of them costs a request.
 
 JsonResult set_user(ApiCall& call) {
   const std::string password = call.arguments.required_text("password");
@@ -31,12 +27,29 @@ JsonResult add_acl(operations::ClusterConnection& cluster, const operations::Acl
   return operations::add_acls(cluster, {acl});
 }
 
+operations::AclFields read_acl_fields(ApiArguments& arguments) {
+  const auto text = [&](std::string_view name) { return arguments.text(name).value_or(""); };
+  return {text("resource_type"), text("resource_name"), text("pattern_type"), text("principal"),
+          text("host"),          text("operation"),     text("permission")};
+}
+
+JsonResult put_acls(ApiCall& call) {
+  const json::value* const list = call.arguments.find("acls");
+  if (list == nullptr || !list->is_array()) return operations::invalid_argument("acls must be a list");
+  if (auto valid = call.arguments.finish(); !valid) return valid.error();
+  std::vector<operations::AclFields> acls;
+  for (const json::value& element : list->get_array()) {
+    if (!element.is_object()) return operations::invalid_argument("acls must contain objects");
+    ApiArguments fields(element.get_object());
+    acls.push_back(read_acl_fields(fields));
+    if (auto valid = fields.finish(); !valid) return valid.error();
+  }
+  return operations::replace_acls(call.cluster, acls);
+}
+
 template <auto Operation>
 JsonResult with_acl_fields(ApiCall& call) {
-  const auto text = [&](std::string_view name) { return call.arguments.text(name).value_or(""); };
-  const operations::AclFields fields{text("resource_type"), text("resource_name"), text("pattern_type"),
-                                     text("principal"),     text("host"),          text("operation"),
-                                     text("permission")};
+  const operations::AclFields fields = read_acl_fields(call.arguments);
   if (auto valid = call.arguments.finish(); !valid) return valid.error();
   return Operation(call.cluster, fields);
 }
@@ -96,64 +109,6 @@ JsonResult alter_quotas(ApiCall& call) {
   return operations::alter_quotas(call.cluster, entity, changes);
 }
 
-operations::OperationResult<TenantClient> connect_to_tenants(ApiCall& call) {
-  if (auto valid = call.arguments.finish(); !valid) return valid.error();
-  auto broker = BrokerClient::connect_to_any(call.settings.bootstrap_servers, call.dialer);
-  if (!broker) return operation_error(broker.error());
-  return TenantClient(std::move(*broker));
-}
-
-JsonResult read_tenant(TenantClient& client, const std::string& name) {
-  constexpr std::string_view kUsage = "usage.";
-  const auto keys = name.empty() ? std::optional<ConfigMap>() : client.describe(name);
-  if (!keys) return operation_error(keys.error());
-  if (!*keys)
-    return operations::OperationError{.code = wire::ErrorCode::RESOURCE_NOT_FOUND,
-                                      .message = "The tenant " + name + " does not exist"};
-  json::object tenant{{"name", name}, {"state", nullptr}};
-  json::object settings, usage;
-  for (const auto& [key, value] : **keys) {
-    std::int64_t figure = 0;
-    if (key.starts_with(kUsage) && std::from_chars(value.data(), value.data() + value.size(), figure).ec == std::errc())
-      usage[key.substr(kUsage.size())] = figure;
-    else
-      (key == "state" ? tenant : settings)[key] = value;
-  }
-  tenant["settings"] = std::move(settings);
-  tenant["usage"] = std::move(usage);
-  return tenant;
-}
-
-JsonResult list_tenants(ApiCall& call) {
-  auto client = connect_to_tenants(call);
-  if (!client) return client.error();
-  const auto states = client->list();
-  if (!states) return operation_error(states.error());
-  json::array tenants;
-  for (const auto& [name, state] : *states) {
-    json::value tenant = json::object{{"name", name}, {"state", state}, {"settings", nullptr}, {"usage", nullptr}};
-    if (tenants.size() < kDescribedTenantsMax)
-      if (auto described = read_tenant(*client, name)) tenant = std::move(*described);
-    tenants.push_back(std::move(tenant));
-  }
-  return json::object{{"tenants", std::move(tenants)}};
-}
-
-JsonResult describe_tenant(ApiCall& call) {
-  auto client = connect_to_tenants(call);
-  if (!client) return client.error();
-  return read_tenant(*client, call.name);
-}
-
-JsonResult set_tenant_state(ApiCall& call) {
-  const std::string state = call.arguments.required_text("state");
-  if (state != "active" && state != "suspended") call.arguments.reject("state", "must be active or suspended");
-  auto client = connect_to_tenants(call);
-  if (!client) return client.error();
-  if (auto altered = client->alter(call.name, {{"state", state}}); !altered) return operation_error(altered.error());
-  return json::object{{"name", call.name}, {"state", state}};
-}
-
 constexpr ApiRoute kAccessRoutes[] = {
     {"GET", "users", without_arguments<operations::list_users>},
     {"PUT", "users/*", set_user},
@@ -164,9 +119,13 @@ constexpr ApiRoute kAccessRoutes[] = {
     {"GET", "acls/explain", explain},
     {"GET", "quotas", without_arguments<list_quotas>},
     {"PATCH", "quotas", alter_quotas},
-    {"GET", "tenants", list_tenants},
-    {"GET", "tenants/*", describe_tenant},
-    {"PATCH", "tenants/*", set_tenant_state},
+    {"GET", "tenants/*/users", without_arguments<operations::list_users>},
+    {"PUT", "tenants/*/users/*", set_user},
+    {"DELETE", "tenants/*/users/*", without_arguments<delete_user>},
+    {"GET", "tenants/*/acls", with_acl_fields<operations::list_acls>},
+    {"POST", "tenants/*/acls", with_acl_fields<add_acl>},
+    {"PUT", "tenants/*/acls", put_acls},
+    {"DELETE", "tenants/*/acls", with_acl_fields<operations::remove_acls>},
 };
 
 }  // namespace

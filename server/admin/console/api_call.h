@@ -19,9 +19,10 @@ inline constexpr std::chrono::seconds kRetryMax{15};
 struct ApiCall {
   const ConsoleSettings& settings;
   const Dialer& dialer;
-  operations::ClusterConnection& cluster;
-  const std::string& name;  // The segment of the path that the route has as "*".
+  operations::ClusterConnection& cluster;  // Below tenants/NAME, it reaches the users and ACLs of that tenant.
+  const std::string& name;                 // The last segment of the path that the route has as "*".
   ApiArguments& arguments;
+  int status = 200;  // Of a success.
 };
 
 struct ApiRoute {
@@ -32,12 +33,10 @@ struct ApiRoute {
 
 std::span<const ApiRoute> cluster_routes();  // Brokers, topics, configurations and groups.
 std::span<const ApiRoute> message_routes();
-std::span<const ApiRoute> access_routes();  // Users, ACLs, quotas and tenants.
+std::span<const ApiRoute> access_routes();  // Users, ACLs and quotas.
+std::span<const ApiRoute> tenant_routes();
 
-inline operations::OperationError operation_error(const ClientError& error) {
-  if (error.code == wire::ErrorCode::NONE) return operations::unreachable(error.message);
-  return {.code = error.code, .message = error.message};
-}
+using operations::operation_error;
 
 // Handles a request without arguments by an operation on the cluster, or on the name in the path.
 template <auto Operation>

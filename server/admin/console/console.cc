@@ -31,6 +31,9 @@ constexpr std::string_view kNoCluster =
     "The console has nothing to connect to, because this node has no plaintext listener for clients. Set "
     "muir.admin.console.client.config to a file with bootstrap.servers and the security settings of a Kafka client.";
 
+constexpr std::string_view kNoTenantCluster =
+    "This node cannot serve the console of your cluster: it is a proxy, or has no listener for the cluster.";
+
 HttpResponse json_response(int status, const json::value& body) {
   return {status, "application/json", wire::replace_invalid_utf8(json::serialize(body)) + "\n"};
 }
@@ -57,6 +60,7 @@ int status_of(wire::ErrorCode code) {
     case RESOURCE_NOT_FOUND:
       return kNotFound;
     case TOPIC_ALREADY_EXISTS:
+    case DUPLICATE_RESOURCE:
     case NON_EMPTY_GROUP:
     case SECURITY_DISABLED:
     case UNSUPPORTED_VERSION:
@@ -85,7 +89,7 @@ HttpResponse error_response(const OperationError& error) {
 
 bool is_read(const HttpRequest& request) { return request.method == "GET" || request.method == "HEAD"; }
 
-// Returns the segment that "*" matches, an empty string if `pattern` has none, or nothing if the path is another.
+// Returns the last segment that "*" matches, an empty string if `pattern` has none, or nothing if the path is another.
 std::optional<std::string> match(std::string_view pattern, Segments path) {
   std::string name;
   for (const std::string& segment : path) {
@@ -116,18 +120,26 @@ operations::OperationResult<json::object> arguments_of(const HttpRequest& reques
   return std::move(body.get_object());
 }
 
+std::optional<std::string> tenant_in_path(const HttpRequest& request, const ApiRoute& route) {
+  constexpr std::size_t kSegment = 3;  // After api/v1/tenants.
+  return route.path.starts_with("tenants/*/") ? std::optional(request.path[kSegment]) : std::nullopt;
+}
+
 HttpResponse call_route(const ConsoleSettings& settings, const HttpRequest& request, const ApiRoute& route,
                         std::string& name) {
-  if (settings.bootstrap_servers.empty()) return error_response(kUnavailable, kNoCluster);
+  if (settings.bootstrap_servers.empty())
+    return error_response(kUnavailable, settings.tenant.empty() ? kNoCluster : kNoTenantCluster);
   auto values = arguments_of(request, name);
   if (!values) return error_response(values.error());
   ApiArguments arguments(std::move(*values));
-  if (settings.security && settings.security->stores()) settings.security->stores()->follow_files("console");
-  const Dialer dialer = settings.security ? Dialer(settings.security) : Dialer();
-  operations::ClusterConnection cluster(settings.bootstrap_servers, dialer, {.timeout = kRetryMax});
+  if (settings.security && settings.security->stores() && !settings.detour)
+    settings.security->stores()->follow_files("console");
+  const Dialer dialer = settings.security ? Dialer(settings.security, settings.detour) : Dialer();
+  operations::ClusterConnection cluster(settings.bootstrap_servers, dialer,
+                                        {.timeout = kRetryMax, .tenant = tenant_in_path(request, route)});
   ApiCall call{settings, dialer, cluster, name, arguments};
   const auto result = route.handle(call);
-  return result ? json_response(kOk, *result) : error_response(result.error());
+  return result ? json_response(call.status, *result) : error_response(result.error());
 }
 
 // The brokers see only the console's principal, so this log line is the only record of who made a change.
@@ -136,22 +148,43 @@ HttpResponse call_write_route(const ConsoleSettings& settings, const HttpRequest
   if (!settings.is_writable) return error_response(kForbidden, kReadOnly);
   HttpResponse response = call_route(settings, request, route, name);
   log_info("Handled a change from the console", field("user", request.user), field("method", route.method),
-           field("route", route.path), field("name", name), field("status", response.status));
+           field("route", route.path), field("name", name), field("status", response.status),
+           field("tenant", tenant_in_path(request, route).value_or(settings.tenant)));
   return response;
 }
 
 HttpResponse describe_console(const ConsoleSettings& settings, const HttpRequest& request) {
   if (!is_read(request)) return method_not_allowed("GET");
-  return json_response(kOk, json::object{{"node_id", settings.node_id},
-                                         {"writable", settings.is_writable},
-                                         {"user", request.user.empty() ? json::value() : json::string(request.user)}});
+  json::object console{{"node_id", settings.node_id},
+                       {"writable", settings.is_writable},
+                       {"user", request.user.empty() ? json::value() : json::string(request.user)}};
+  if (!settings.tenant.empty()) console["tenant"] = settings.tenant;
+  return json_response(kOk, console);
+}
+
+std::string content_type_of(std::string_view file) {
+  if (file.ends_with(".html")) return "text/html; charset=utf-8";
+  if (file.ends_with(".css")) return "text/css; charset=utf-8";
+  if (file.ends_with(".json")) return "application/json";
+  return file.ends_with(".svg") ? "image/svg+xml" : "text/javascript; charset=utf-8";
+}
+
+HttpResponse respond_with_file(const HttpRequest& request, std::string_view name) {
+  const auto files = web_files();
+  const auto file = std::ranges::find(files, name, &WebFile::name);
+  if (file == files.end()) return {.status = kNotFound, .body = "Not found\n"};
+  if (!is_read(request)) return method_not_allowed("GET");
+  return {kOk, content_type_of(name), std::string(file->content)};
 }
 
 HttpResponse handle_api(const ConsoleSettings& settings, const HttpRequest& request, Segments path) {
   if (match("console", path)) return describe_console(settings, request);
+  if (match("openapi.json", path)) return respond_with_file(request, path.front());
+  if (!settings.tenant.empty() && !path.empty() && path.front() == "tenants")
+    return error_response(kForbidden, "Only the operator manages tenants.");
   const std::string_view method = is_read(request) ? "GET" : std::string_view(request.method);
   std::vector<std::string> allowed;
-  for (const auto& routes : {cluster_routes(), message_routes(), access_routes()}) {
+  for (const auto& routes : {cluster_routes(), message_routes(), access_routes(), tenant_routes()}) {
     for (const ApiRoute& route : routes) {
       auto name = match(route.path, path);
       if (!name) continue;
@@ -164,21 +197,10 @@ HttpResponse handle_api(const ConsoleSettings& settings, const HttpRequest& requ
                          : method_not_allowed(join(allowed, ", "));
 }
 
-std::string content_type_of(std::string_view file) {
-  if (file.ends_with(".html")) return "text/html; charset=utf-8";
-  if (file.ends_with(".css")) return "text/css; charset=utf-8";
-  return file.ends_with(".svg") ? "image/svg+xml" : "text/javascript; charset=utf-8";
-}
-
 HttpResponse handle(const ConsoleSettings& settings, const HttpRequest& request) {
   const Segments path = request.path;
   if (path.size() >= 2 && match("api/v1", path.first(2))) return handle_api(settings, request, path.subspan(2));
-  const std::string name = path.empty() ? "index.html" : match("console/*", path).value_or("");
-  const auto files = web_files();
-  const auto file = std::ranges::find(files, name, &WebFile::name);
-  if (file == files.end()) return {.status = kNotFound, .body = "Not found\n"};
-  if (!is_read(request)) return method_not_allowed("GET");
-  return {kOk, content_type_of(name), std::string(file->content)};
+  return respond_with_file(request, path.empty() ? "index.html" : match("console/*", path).value_or(""));
 }
 
 }  // namespace

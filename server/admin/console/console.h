@@ -11,6 +11,7 @@
 namespace muir::server {
 
 class NodeSecurity;
+struct Detour;
 
 struct ConsoleSettings {
   std::int32_t node_id = -1;
@@ -21,6 +22,10 @@ struct ConsoleSettings {
   // The node's own authorizer explains ACLs if the console is connected to the cluster with this id.
   std::string cluster_id;
   auth::Authorizer authorizer;
+
+  // Only for a request of a tenant's user:
+  std::string tenant = {};
+  std::shared_ptr<const Detour> detour = {};
 
   // Takes `bootstrap_servers` and `security` from a file with Kafka's client settings.  Blocks.
   ConfigResult<> read_client_file(const std::string& file);

@@ -19,6 +19,10 @@ std::string value_of(const ConfigMap& settings, std::string_view key) {
   return found == settings.end() ? "" : std::string(trim(found->second));
 }
 
+bool is_enabled_in(const ConfigMap& settings, std::string_view key) {
+  return ::strcasecmp(value_of(settings, key).c_str(), "true") == 0;
+}
+
 bool remove_prefix(std::string_view& text, std::string_view prefix) {
   if (!text.starts_with(prefix)) return false;
   text.remove_prefix(prefix.size());
@@ -70,9 +74,13 @@ ConfigResult<std::optional<AdminSettings>> AdminSettings::from(const ConfigMap& 
   if (!admin.principals.empty() && !admin.has_tls)
     return invalid_config(
         "muir.admin.principals names client certificates, so muir.admin.listener must begin with https://");
+  admin.admits_tenants = is_enabled_in(settings, "muir.admin.tenants.enable");
+  if (admin.admits_tenants && !admin.authenticates())
+    return invalid_config(
+        "muir.admin.tenants.enable needs muir.admin.users.file or muir.admin.principals, because a request without a "
+        "password would be the operator's");
   if (admin.is_on_loopback() || (admin.has_tls && admin.authenticates())) return std::optional(admin);
-  admin.serves_only_metrics =
-      ::strcasecmp(value_of(settings, "muir.admin.allow.insecure.metrics").c_str(), "true") == 0;
+  admin.serves_only_metrics = is_enabled_in(settings, "muir.admin.allow.insecure.metrics");
   if (!admin.serves_only_metrics) {
     return invalid_config(
         "muir.admin.listener is not on loopback, so it needs https:// and muir.admin.users.file or "

@@ -17,6 +17,7 @@ struct AdminSettings {
   std::string users_file;            // Empty: no user has a password.
   std::set<std::string> principals;  // Client certificates with these principals are admitted.
   bool serves_only_metrics = false;  // And the health checks, because the listener is not protected.
+  bool admits_tenants = false;
 
   bool authenticates() const { return !users_file.empty() || !principals.empty(); }
   bool is_on_loopback() const;

@@ -32,5 +32,12 @@ TEST(AdminSettings, NeverTakesPasswordsInTheClearFromTheNetwork) {
                                     {"muir.admin.allow.insecure.metrics", "true"}}));
 }
 
+TEST(AdminSettings, AdmitsTenantsOnlyIfTheOperatorHasToAuthenticate) {
+  ConfigMap keys{{"muir.admin.listener", "9404"}, {"muir.admin.tenants.enable", "true"}};
+  EXPECT_FALSE(AdminSettings::from(keys));
+  keys["muir.admin.users.file"] = "users";
+  EXPECT_TRUE(AdminSettings::from(keys));
+}
+
 }  // namespace
 }  // namespace muir::server

@@ -42,6 +42,20 @@ bool is_same_origin(std::string_view origin, std::string_view host) {
 
 HttpResponse refusal(int status, std::string_view why) { return {.status = status, .body = fmt::format("{}\n", why)}; }
 
+}  // namespace
+
+HttpResponse password_required(std::string_view why) {
+  HttpResponse response = refusal(401, why);
+  response.headers.emplace_back("WWW-Authenticate", R"(Basic realm="Muir", charset="UTF-8")");
+  return response;
+}
+
+HttpResponse too_many_requests(std::string_view why) {
+  HttpResponse response = refusal(429, why);
+  response.headers.emplace_back("Retry-After", "1");
+  return response;
+}
+
 std::optional<HttpResponse> check_write(const ReceivedRequest& received) {
   if (received.request.method == "GET" || received.request.method == "HEAD") return std::nullopt;
   if (!received.origin.empty() && !is_same_origin(received.origin, received.host))
@@ -52,8 +66,6 @@ std::optional<HttpResponse> check_write(const ReceivedRequest& received) {
     return refusal(415, "The Content-Type must be application/json.");
   return std::nullopt;
 }
-
-}  // namespace
 
 ConfigResult<AdminUsers> AdminUsers::parse(std::string_view text) {
   constexpr std::string_view kByteOrderMark = "\xEF\xBB\xBF";
@@ -76,15 +88,21 @@ ConfigResult<AdminUsers> AdminUsers::parse(std::string_view text) {
   return users;
 }
 
-std::optional<std::string> AdminUsers::authenticate(std::string_view authorization) const {
+std::optional<BasicCredentials> BasicCredentials::parse(std::string_view authorization) {
   constexpr std::string_view kScheme = "Basic ";
   if (!starts_with_ignoring_case(authorization, kScheme)) return std::nullopt;
   const auto decoded = wire::from_base64(trim(authorization.substr(kScheme.size())));
   const std::string_view credentials = decoded ? as_text(*decoded) : "";
   const std::size_t colon = credentials.find(':');
   if (colon == std::string_view::npos) return std::nullopt;
-  const std::string digest = digest_of(credentials.substr(colon + 1));
-  const auto user = digests_.find(credentials.substr(0, colon));
+  return BasicCredentials{std::string(credentials.substr(0, colon)), std::string(credentials.substr(colon + 1))};
+}
+
+std::optional<std::string> AdminUsers::authenticate(std::string_view authorization) const {
+  const auto given = BasicCredentials::parse(authorization);
+  if (!given) return std::nullopt;
+  const std::string digest = digest_of(given->password);
+  const auto user = digests_.find(given->name);
   if (user == digests_.end() || ::CRYPTO_memcmp(user->second.data(), digest.data(), digest.size()) != 0)
     return std::nullopt;
   return user->first;
@@ -96,9 +114,7 @@ std::optional<HttpResponse> admit(ReceivedRequest& received, const AdminSettings
   } else if (auto user = users.authenticate(received.authorization)) {
     received.request.user = std::move(*user);
   } else if (!settings.users_file.empty()) {
-    HttpResponse response = refusal(401, "A user name and a password of muir.admin.users.file are required.");
-    response.headers.emplace_back("WWW-Authenticate", R"(Basic realm="Muir", charset="UTF-8")");
-    return response;
+    return password_required("A user name and a password of muir.admin.users.file are required.");
   } else if (settings.authenticates()) {
     return refusal(403, "A client certificate of muir.admin.principals is required.");
   } else if (!settings.serves_only_metrics && !is_local_name(received.host)) {

@@ -10,6 +10,14 @@
 
 namespace muir::server {
 
+// The content of an Authorization header with the scheme Basic.
+struct BasicCredentials {
+  static std::optional<BasicCredentials> parse(std::string_view authorization);
+
+  std::string name;
+  std::string password;
+};
+
 // The users of muir.admin.users.file.  Holds only digests of the passwords.
 class AdminUsers {
  public:
@@ -26,5 +34,11 @@ class AdminUsers {
 // Decides whether a request other than a health check is served.  Returns the refusal, or sets the request's user.
 // Besides authenticating, it keeps other sites from using the operator's browser to read or write.
 std::optional<HttpResponse> admit(ReceivedRequest& received, const AdminSettings& settings, const AdminUsers& users);
+
+// Returns the refusal of a change that another site may have caused.  admit() includes this check.
+std::optional<HttpResponse> check_write(const ReceivedRequest& received);
+
+HttpResponse password_required(std::string_view why);
+HttpResponse too_many_requests(std::string_view why);
 
 }  // namespace muir::server

@@ -1,6 +1,7 @@
 #pragma once
 #include <functional>
 #include <map>
+#include <memory>
 #include <string>
 #include <utility>
 #include <vector>
@@ -14,6 +15,7 @@ struct HttpRequest {
   std::map<std::string, std::string, std::less<>> query;  // Percent-decoded; commas join repeated keys.
   std::string body;
   std::string user;  // Empty if the listener does not authenticate.
+  std::string peer;  // The IP address of the connection.
 };
 
 struct HttpResponse {
@@ -21,6 +23,7 @@ struct HttpResponse {
   std::string content_type = "text/plain; charset=utf-8";
   std::string body;
   std::vector<std::pair<std::string, std::string>> headers;  // Never text from a client.
+  std::shared_ptr<const void> held = {};                     // Released when the response is sent, on the same thread.
 };
 
 // Responds to a request.  It may block, and several threads call it at the same time.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <exception>
+#include <map>
 #include <system_error>
 #include <utility>
 
@@ -14,6 +15,7 @@
 
 #include "server/admin/http/http_stream.h"
 #include "server/runtime/log.h"
+#include "server/runtime/printed_address.h"
 
 namespace muir::server {
 namespace {
@@ -25,10 +27,16 @@ constexpr std::chrono::milliseconds kAcceptRetry{100};
 constexpr std::chrono::milliseconds kWrongPasswordDelay{100};
 constexpr std::chrono::seconds kFinishTimeMax{2};
 constexpr int kCleanUpIntervalMs = 1000;
+constexpr Time::time_point kInHandler = Time::time_point::max(), kReplaced = Time::time_point::min();
 
 HttpResponse refusal_of(State state) {
   if (state == State::too_large) return {.status = 413, .body = "The request is too large.\n"};
   return {.status = 400, .body = "The request is not valid HTTP.\n"};
+}
+
+HttpResponse response_to(const std::exception& failure) {
+  log_error("Failed to respond on the admin listener", field("error", failure.what()));
+  return {.status = 500, .body = "The request failed; see the log.\n"};
 }
 
 }  // namespace
@@ -38,6 +46,7 @@ HttpServer::HttpServer(int listening_fd, AdminSettings settings, AdminCredential
       settings_(std::move(settings)),
       credentials_(credentials),
       handlers_(std::move(handlers)),
+      tenants_(handlers_.log_in_tenant ? std::make_unique<TenantAdmission>(handlers_.log_in_tenant) : nullptr),
       accepting_([this] { accept_loop(); }) {}
 
 HttpServer::~HttpServer() {
@@ -59,9 +68,11 @@ void HttpServer::accept_loop() {
       if (checked->has_ended) remove(checked);
     }
     if (!has_news || is_stopping_) continue;
-    const int fd = ::accept4(listening_fd_, nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC);
+    sockaddr_storage peer{};
+    socklen_t size = sizeof peer;
+    const int fd = ::accept4(listening_fd_, reinterpret_cast<sockaddr*>(&peer), &size, SOCK_NONBLOCK | SOCK_CLOEXEC);
     if (fd >= 0) {
-      begin(fd);
+      begin(fd, printed_address(peer));
     } else {
       std::this_thread::sleep_for(kAcceptRetry);  // The process may have no descriptors left.
     }
@@ -75,18 +86,30 @@ void HttpServer::remove(std::list<Connection>::iterator connection) {
   connections_.erase(connection);
 }
 
-// Fewer handlers run than there are connections, so one of them waits for its peer.
+// Fewer handlers run than there are connections, so some wait for their peers.  The address with most of them loses the
+// one that has waited longest.  This thread must never wait for a handler.
 void HttpServer::make_room() {
-  if (connections_.size() < kConnectionsMax) return;
-  remove(std::ranges::min_element(connections_, {}, [](const Connection& one) { return one.waits_since.load(); }));
+  while (connections_.size() >= (tenants_ ? kConnectionsWithTenantsMax : kConnectionsMax) && !is_stopping_) {
+    std::map<std::string_view, int> waiting;
+    for (const Connection& one : connections_) waiting[one.peer] += one.waits_since.load() != kInHandler ? 1 : 0;
+    const auto chosen = std::ranges::min_element(connections_, {}, [&waiting](const Connection& one) {
+      return std::pair(-waiting[one.peer], one.waits_since.load());
+    });
+    Time::time_point since = chosen->waits_since;
+    if (since != kInHandler && chosen->waits_since.compare_exchange_strong(since, kReplaced))
+      remove(chosen);
+    else
+      std::this_thread::sleep_for(std::chrono::milliseconds(1));
+  }
 }
 
-void HttpServer::begin(int fd) {
+void HttpServer::begin(int fd, std::string peer) {
   make_room();
   const int on = 1;
   ::setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
   Connection& connection = connections_.emplace_back();
   connection.fd = fd;
+  connection.peer = std::move(peer);
   connection.waits_since = Time::now();
   try {
     connection.thread = std::thread([this, &connection] {
@@ -122,28 +145,40 @@ bool HttpServer::serve_request(Connection& connection, HttpStream& stream, std::
   }
   ReceivedRequest received = state == State::complete ? parser.take() : ReceivedRequest{};
   received.principal = principal;
+  received.request.peer = connection.peer;
   const bool wants_body = received.request.method != "HEAD";
   if (!wants_body) received.request.method = "GET";
-  connection.waits_since = Time::time_point::max();
-  const HttpResponse response = state == State::complete ? respond(received) : refusal_of(state);
+  if (connection.waits_since.exchange(kInHandler) == kReplaced) return false;
+  HttpResponse response = state == State::complete ? respond(received) : refusal_of(state);
   connection.waits_since = Time::now();
   const auto sent_by = Time::now() + kResponseTimeMax;
   if (!stream.write(header_of(response, received.keeps_alive), sent_by)) return false;
   if (wants_body && !stream.write(response.body, sent_by)) return false;
+  response = {};
   if (!received.keeps_alive) stream.finish(Time::now() + kFinishTimeMax);
   return received.keeps_alive;
 }
 
 HttpResponse HttpServer::respond(ReceivedRequest& received) {
   if (auto health = handlers_.health(received.request)) return std::move(*health);
+  try {
+    if (tenants_)
+      if (auto response = tenants_->respond(received, settings_, credentials_.get()->users))
+        return std::move(*response);
+  } catch (const std::exception& failure) {
+    return response_to(failure);
+  }
+  return respond_to_operator(received);
+}
+
+HttpResponse HttpServer::respond_to_operator(ReceivedRequest& received) {
   HttpResponse response{.status = 503, .body = "Too many requests are in progress.\n"};
   if (++running_handlers_ <= kHandlersMax) {
     try {
       auto refusal = admit(received, settings_, credentials_.get()->users);
       response = refusal ? std::move(*refusal) : handlers_.others(received.request);
     } catch (const std::exception& failure) {
-      log_error("Failed to respond on the admin listener", field("error", failure.what()));
-      response = {.status = 500, .body = "The request failed; see the log.\n"};
+      response = response_to(failure);
     }
     if (response.status == 401 && !received.authorization.empty()) {
       const std::lock_guard one_at_a_time(wrong_passwords_);

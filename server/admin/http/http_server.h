@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <functional>
 #include <list>
+#include <memory>
 #include <mutex>
 #include <optional>
 #include <string>
@@ -13,6 +14,7 @@
 #include "server/admin/http/admin_credentials.h"
 #include "server/admin/http/admin_settings.h"
 #include "server/admin/http/http_message.h"
+#include "server/admin/http/tenant_admission.h"
 
 namespace muir::server {
 
@@ -22,8 +24,9 @@ class HttpStream;
 // Owner: the thread that starts and stops the process.
 class HttpServer {
  public:
-  // A further connection replaces the one that has waited longest for its peer, so that probes always get through.
+  // A further connection replaces one that waits for its peer, so that probes always get through.
   static constexpr std::size_t kConnectionsMax = 64;
+  static constexpr std::size_t kConnectionsWithTenantsMax = kConnectionsMax + TenantAdmission::kHandlersMax;
   // Further requests get the status 503.  Health checks do not count.
   static constexpr int kHandlersMax = 24;
   static constexpr std::chrono::seconds kRequestTimeMax{75};  // From the last response to the end of the next request.
@@ -33,6 +36,7 @@ class HttpServer {
     // Gets each request first, without authentication.  Never blocks.  Returns nothing for other paths.
     std::function<std::optional<HttpResponse>(const HttpRequest&)> health;
     HttpHandler others;
+    TenantLogin log_in_tenant = {};  // Empty: only the operator is admitted.
   };
 
   // Takes the ownership of a non-blocking listening socket, and begins to serve.  `credentials` outlives this.
@@ -46,24 +50,28 @@ class HttpServer {
  private:
   struct Connection {
     int fd = -1;  // Closed after its thread has ended.
+    std::string peer;
     std::thread thread;
-    std::atomic<std::chrono::steady_clock::time_point> waits_since;  // The maximum while a handler runs.
+    // The maximum while a handler runs.  The minimum if the connection is being replaced, so that no handler begins.
+    std::atomic<std::chrono::steady_clock::time_point> waits_since;
     std::atomic<bool> has_ended{false};
   };
 
   void accept_loop();
-  void begin(int fd);
+  void begin(int fd, std::string peer);
   void make_room();
   void remove(std::list<Connection>::iterator connection);
   void serve(Connection& connection);
   bool serve_request(Connection& connection, HttpStream& stream, std::string& bytes, const std::string& principal);
   HttpResponse respond(ReceivedRequest& received);
+  HttpResponse respond_to_operator(ReceivedRequest& received);
 
   const int listening_fd_;
   const AdminSettings settings_;
   AdminCredentials& credentials_;
   const Handlers handlers_;
-  std::list<Connection> connections_;  // Owner: the accepting thread.
+  const std::unique_ptr<TenantAdmission> tenants_;  // May be null.
+  std::list<Connection> connections_;               // Owner: the accepting thread.
   std::atomic<int> running_handlers_{0};
   std::mutex wrong_passwords_;  // Held during the delay after one.
   std::atomic<bool> is_stopping_{false};

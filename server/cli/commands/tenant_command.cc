@@ -2,34 +2,42 @@
 
 #include <algorithm>
 #include <chrono>
-#include <iostream>
 #include <thread>
 
+#include <boost/json/serialize.hpp>
 #include <fmt/format.h>
 
+#include "server/cli/commands/terminal.h"
 #include "server/client/admin/tenant_client.h"
+#include "server/client/admin/tenants.h"
+#include "server/config/config_text.h"
 #include "server/config/tenant_resource.h"
 #include "server/kraft/quorum/scram_argument.h"
 #include "server/tenancy/tenant/tenant_settings.h"
+#include "wire/base/read_file.h"
 #include "wire/codec/base64.h"
+#include "wire/codec/utf8.h"
 
 namespace muir::server {
 namespace {
 
+namespace json = boost::json;
 using Changes = TenantClient::Changes;
 
 constexpr std::chrono::milliseconds kPollInterval{200};
 constexpr std::size_t kSaltBytes = 24;
 
+ClientError wrong_tenant_option(std::string message) {
+  return client_error(std::move(message), wire::ErrorCode::INVALID_REQUEST);
+}
+
 // Only the salted and hashed password leaves this process.
-ClientResult<> add_user(const std::string& argument, Changes& changes) {
-  const std::size_t colon = argument.find(':');
-  const std::string name = argument.substr(0, colon);
-  std::string password = colon == std::string::npos ? "" : argument.substr(colon + 1);
-  if (colon == std::string::npos) std::getline(std::cin, password);
-  if (password.ends_with('\r')) password.pop_back();
-  if (name.empty() || password.empty())
-    return client_error("--user needs NAME:PASSWORD, or NAME and the password as a line of the standard input");
+ClientResult<> add_user(const std::string& name, std::string_view password, Changes& changes) {
+  if (password.ends_with('\r')) password.remove_suffix(1);
+  if (name.empty() || password.empty()) {
+    return wrong_tenant_option(
+        "--user needs NAME:PASSWORD, or NAME and the password as a line of the standard input or of --password-file");
+  }
   for (const auth::ScramMechanism mechanism : auth::kScramMechanisms) {
     const InitialScramUser user{
         mechanism, name,
@@ -39,9 +47,25 @@ ClientResult<> add_user(const std::string& argument, Changes& changes) {
   return {};
 }
 
+// A certificate has line breaks, and is also accepted with spaces in their place.
 void print_keys(const ConfigMap& keys, std::string_view beginning = "") {
-  for (const auto& [key, value] : keys)
-    if (key.starts_with(beginning)) fmt::print("{}={}\n", key, value);
+  for (const auto& [key, value] : keys) {
+    std::string line = fmt::format("{}={}", key, value);
+    std::ranges::replace_if(line, [](char c) { return c == '\n' || c == '\r'; }, ' ');
+    if (key.starts_with(beginning)) fmt::print("{}\n", line);
+  }
+}
+
+void print_tenant_json(const json::object& result) { fmt::print("{}\n", escape_controls(json::serialize(result))); }
+
+ClientResult<std::string> setting_in_file(const std::string& path) {
+  constexpr std::string_view kUtf8Mark = "\xEF\xBB\xBF";
+  const FileText text = read_named_file(path);
+  if (!text) return wrong_tenant_option(text.error().message);
+  if (is_utf_16(*text) || !wire::is_valid_utf8(*text))
+    return wrong_tenant_option(path + " is not text in UTF-8. Certificates and keys must be in the PEM format");
+  if (trim(*text).empty()) return wrong_tenant_option(path + " is empty");
+  return text->substr(text->starts_with(kUtf8Mark) ? kUtf8Mark.size() : 0);
 }
 
 }  // namespace
@@ -51,9 +75,13 @@ struct TenantCommand::Options {
   std::string command_config;
   std::string name;
   std::vector<std::string> set;
+  std::vector<std::string> set_from_files;
   std::vector<std::string> unset;
   std::vector<std::string> users;
+  std::vector<std::string> password_files;
+  bool adds_recommended = false;
   bool is_confirmed = false;
+  bool prints_json = false;
 
   ClientResult<> create() const { return change({{std::string(kCreateTenantKey), ""}}, "Created"); }
   ClientResult<> alter() const;
@@ -64,8 +92,10 @@ struct TenantCommand::Options {
   ClientResult<> describe() const;
 
  private:
+  ClientResult<> add_settings(Changes& changes) const;
+  ClientResult<> add_users(Changes& changes) const;
+  void print_deletion(const ConfigMap& last, bool is_complete) const;
   ClientResult<> change(Changes changes, std::string_view done) const;
-  ClientResult<ConfigMap> describe_existing(TenantClient& client) const;
 };
 
 TenantCommand::TenantCommand(const Command& program)
@@ -76,9 +106,18 @@ TenantCommand::TenantCommand(const Command& program)
   const Command alter = add_verb("alter", "Change the settings or users of a tenant", &Options::alter);
   for (const Command& verb : {create, alter}) {
     verb.add("--set", options.set, "KEY=VALUE, a setting of the tenant; may be repeated").take_one_value();
-    verb.add("--user", options.users,
-             "NAME:PASSWORD, a SCRAM user of the tenant; with NAME only, the password is read from the standard input")
+    verb.add("--set-file", options.set_from_files, "KEY=PATH, a setting whose value is in a file; may be repeated")
         .take_one_value();
+    verb.add_flag("--recommended", options.adds_recommended,
+                  "Add the recommended rules and limits that the tenant does not have");
+    verb.add("--user", options.users,
+             "NAME of a SCRAM user, whose password is read from the terminal, the standard input or a file; or "
+             "NAME:PASSWORD")
+        .take_one_value();
+    verb.add("--password-file", options.password_files,
+             "File whose first line is the password; one for each --user NAME")
+        .take_one_value()
+        .not_empty();
   }
   alter.add("--unset", options.unset, "KEY, a setting that gets its default again; may be repeated").take_one_value();
   create.set_example("muir tenant create acme --set server.names=acme.example.com --set max.topics=100 --user admin");
@@ -99,70 +138,123 @@ Command TenantCommand::add_verb(const std::string& name, const std::string& desc
   verb.add("-b,--bootstrap-server", options_->bootstrap_server, "Listeners of the operator: HOST:PORT,...")
       .show_default();
   verb.add("--command-config", options_->command_config, "File with Kafka's client settings, for TLS and SASL");
+  verb.add_choice("-o,--output", options_->prints_json, {{"table", false}, {"json", true}}, "{table,json}",
+                  "Format of the result; default: table");
   verb.set_action([this, action] { return run(action); });
   return verb;
 }
 
 int TenantCommand::run(Action action) const {
   const auto named = action == &Options::list ? ConfigResult<>() : check_tenant_name(options_->name);
-  const auto done = named ? (*options_.*action)() : client_error(named.error().message);
+  const auto done = named ? (*options_.*action)() : wrong_tenant_option(named.error().message);
   if (done) return 0;
+  if (options_->prints_json) {
+    const operations::OperationError error = operations::operation_error(done.error());
+    json::object result;
+    result["error"] = json::object{{"name", error.name()}, {"message", error.message}};
+    print_tenant_json(result);
+  }
   fmt::print(stderr, "muir tenant: {}\n", done.error().message);
   return 1;
 }
 
-ClientResult<> TenantCommand::Options::change(Changes changes, std::string_view done) const {
-  for (const std::string& setting : set) {
-    const std::size_t equals = setting.find('=');
-    if (equals == std::string::npos) return client_error(fmt::format("--set needs KEY=VALUE, not {}", setting));
-    changes.emplace_back(setting.substr(0, equals), setting.substr(equals + 1));
-    if (changes.back().first == "state") return client_error("Use suspend, resume or delete to change the state");
+ClientResult<> TenantCommand::Options::add_settings(Changes& changes) const {
+  for (const bool is_file : {false, true}) {
+    for (const std::string& setting : is_file ? set_from_files : set) {
+      const std::size_t equals = setting.find('=');
+      if (equals == std::string::npos || setting.starts_with('@')) {
+        return wrong_tenant_option(
+            fmt::format("{}, not {}", is_file ? "--set-file needs KEY=PATH" : "--set needs KEY=VALUE", setting));
+      }
+      const std::string key = setting.substr(0, equals), text = setting.substr(equals + 1);
+      if (key == "state") return wrong_tenant_option("Use suspend, resume or delete to change the state");
+      const auto value = is_file ? setting_in_file(text) : ClientResult<std::string>(text);
+      if (!value) return value.error();
+      changes.emplace_back(key, *value);
+    }
   }
-  for (const std::string& key : unset) changes.emplace_back(key, std::nullopt);
-  for (const std::string& user : users)
-    if (auto added = add_user(user, changes); !added) return added;
+  for (const std::string& key : unset) {
+    if (key.starts_with('@')) return wrong_tenant_option("--unset needs the key of a setting, not " + key);
+    changes.emplace_back(key, std::nullopt);
+  }
+  if (adds_recommended) changes.emplace_back(kRecommendedSettingsKey, "");
+  return {};
+}
+
+ClientResult<> TenantCommand::Options::add_users(Changes& changes) const {
+  const auto lacks_password = [](const std::string& user) { return user.find(':') == std::string::npos; };
+  if (!password_files.empty() && std::ssize(password_files) != std::ranges::count_if(users, lacks_password))
+    return wrong_tenant_option("Give one --password-file for each --user NAME, in the same order");
+  std::size_t files_read = 0;
+  for (const std::string& user : users) {
+    const std::size_t colon = user.find(':');
+    auto password = lacks_password(user) ? read_password(password_files.empty() ? "" : password_files[files_read++])
+                                         : operations::OperationResult<std::string>(user.substr(colon + 1));
+    if (!password) return wrong_tenant_option(password.error().message);
+    auto added = add_user(user.substr(0, colon), *password, changes);
+    auth::wipe(*password);
+    if (!added) return added;
+  }
+  return {};
+}
+
+ClientResult<> TenantCommand::Options::change(Changes changes, std::string_view done) const {
+  if (auto added = add_settings(changes); !added) return added;
+  if (auto added = add_users(changes); !added) return added;
   auto client = TenantClient::connect(bootstrap_server, command_config);
   if (!client) return client.error();
   if (auto altered = client->alter(name, changes); !altered) return altered;
-  fmt::print("{} the tenant {}.\n", done, name);
+  if (prints_json)
+    print_tenant_json(operations::changed_tenant_json(*client, name));
+  else
+    fmt::print("{} the tenant {}.\n", done, name);
   return {};
 }
 
 ClientResult<> TenantCommand::Options::alter() const {
-  if (set.empty() && unset.empty() && users.empty()) return client_error("alter needs --set, --unset or --user");
+  if (set.empty() && set_from_files.empty() && unset.empty() && users.empty() && !adds_recommended)
+    return wrong_tenant_option("alter needs --set, --unset or --user, or else --set-file or --recommended");
   return change({}, "Changed");
-}
-
-ClientResult<ConfigMap> TenantCommand::Options::describe_existing(TenantClient& client) const {
-  auto keys = client.describe(name);
-  if (!keys) return keys.error();
-  if (!*keys) return client_error(fmt::format("The tenant {} does not exist", name));
-  return std::move(**keys);
 }
 
 // The brokers finish the deletion also if this command is interrupted.
 ClientResult<> TenantCommand::Options::remove() const {
   auto client = TenantClient::connect(bootstrap_server, command_config);
   if (!client) return client.error();
-  auto last = describe_existing(*client);
+  auto last = client->describe_existing(name);
   if (!last) return last.error();
   if (!is_confirmed) {
-    return client_error(fmt::format("This would remove {} topics with {} bytes for good. Add --yes to do it",
-                                    (*last)["usage.topics"], (*last)["usage.stored.bytes"]));
+    return wrong_tenant_option(fmt::format("This would remove {} topics with {} bytes for good. Add --yes to do it",
+                                           (*last)["usage.topics"], (*last)["usage.stored.bytes"]));
   }
   if (auto altered = client->alter(name, {{"state", "deleted"}}); !altered) return altered;
+  bool is_complete = false;
   for (std::string waiting_for;; std::this_thread::sleep_for(kPollInterval)) {
     auto keys = client->describe(name);
     if (!keys) return keys.error();
-    if (!*keys || (**keys)["state"] != "deleted") break;
+    is_complete = !*keys || (**keys)["state"] != "deleted";
+    if (is_complete) break;
     *last = std::move(**keys);
+    if (last->contains("stopped.brokers")) break;
     const std::string& now = (*last)["waiting.for"];
     if (!now.empty() && std::exchange(waiting_for, now) != now) fmt::print(stderr, "Waiting for {}\n", now);
   }
-  fmt::print("Deleted the tenant {}. Its last reported totals:\n", name);
-  for (const char* const total : {"usage.cpu", "usage.fetched", "usage.produced", "usage.requests"})
-    print_keys(*last, total);
+  print_deletion(*last, is_complete);
   return {};
+}
+
+void TenantCommand::Options::print_deletion(const ConfigMap& last, bool is_complete) const {
+  if (is_complete && !prints_json) fmt::print("Deleted the tenant {}. ", name);
+  if (!is_complete) {
+    fmt::print(prints_json ? stderr : stdout,
+               "The deletion of the tenant {} is NOT complete: these stopped brokers may still have its files: {}.\n"
+               "It finishes when they return or are unregistered. Until then the tenant has the state deleted.\n",
+               name, last.at("stopped.brokers"));
+  }
+  if (prints_json) return print_tenant_json(operations::deletion_json(name, last, is_complete));
+  fmt::print("Its last reported totals:\n");
+  for (const char* const total : {"usage.cpu", "usage.fetched", "usage.produced", "usage.requests", "usage.written"})
+    print_keys(last, total);
 }
 
 ClientResult<> TenantCommand::Options::list() const {
@@ -170,16 +262,25 @@ ClientResult<> TenantCommand::Options::list() const {
   if (!client) return client.error();
   const auto states = client->list();
   if (!states) return states.error();
-  for (const auto& [tenant, state] : *states) fmt::print("{}\t{}\n", tenant, state);
+  json::object result;
+  json::array& tenants = result["tenants"].emplace_array();
+  for (const auto& [tenant, state] : *states) {
+    if (!prints_json) fmt::print("{}\t{}\n", tenant, state);
+    tenants.push_back(json::object{{"name", tenant}, {"state", state}});
+  }
+  if (prints_json) print_tenant_json(result);
   return {};
 }
 
 ClientResult<> TenantCommand::Options::describe() const {
   auto client = TenantClient::connect(bootstrap_server, command_config);
   if (!client) return client.error();
-  const auto keys = describe_existing(*client);
+  const auto keys = client->describe_existing(name);
   if (!keys) return keys.error();
-  print_keys(*keys);
+  if (prints_json)
+    print_tenant_json(operations::tenant_json(name, *keys));
+  else
+    print_keys(*keys);
   return {};
 }
 

@@ -132,6 +132,8 @@ void show_health(const json::value& result, Report& report) {
        {std::pair("OFFLINE", "offline_partitions"), std::pair("UNDER-REPLICATED", "under_replicated_partitions")}) {
     if (!result.at(key).as_array().empty()) report.add_table(result.at(key), with_replicas({{title, "topic"}}));
   }
+  if (const json::value& tenants = result.at("tenant_problems"); !tenants.as_array().empty())
+    report.add_table(tenants, {{"TENANT", "tenant"}, {"PROBLEM", "problem"}});
 }
 
 void show_log_dirs(const json::value& result, Report& report) {
@@ -190,9 +192,9 @@ void add_topic_verbs(Verbs& verbs, const Command& topic) {
 void add_cluster_verbs(Verbs& verbs, const Command& cluster) {
   verbs.add(cluster, {"describe", "Show the brokers, the metadata quorum and the features", "muir cluster describe",
                       operations::describe_cluster, show_cluster});
-  verbs.add(cluster, {"health",
-                      "Show missing brokers, and offline and under-replicated partitions; exit with 4 if there are any",
-                      "muir cluster health", operations::check_cluster_health, show_health});
+  verbs.add(cluster,
+            {"health", "Show missing brokers, and partitions and tenants with problems; exit with 4 if there are any",
+             "muir cluster health", operations::check_cluster_health, show_health});
   verbs.add(cluster, {"log-dirs", "Show the log directories with their sizes; JSON also lists each replica",
                       "muir cluster log-dirs --output json", operations::describe_log_dirs, show_log_dirs});
 }

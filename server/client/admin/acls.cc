@@ -1,5 +1,8 @@
 #include "server/client/admin/acls.h"
 
+#include <set>
+#include <tuple>
+
 #include <fmt/format.h>
 
 #include "auth/acl/acl_fields.h"
@@ -100,29 +103,29 @@ json::object result_of(const std::vector<auth::Acl>& acls) {
   return result;
 }
 
-}  // namespace
-
-JsonResult list_acls(ClusterConnection& cluster, const AclFields& filter) {
-  const auto parsed = parse(filter, any_acl(), auth::PatternType::MATCH);
-  if (!parsed) return parsed.error();
+OperationResult<std::vector<auth::Acl>> read_acls(ClusterConnection& cluster, const auth::Acl& filter) {
   const auto response =
-      cluster.call<wire::DescribeAclsResponse>(kAnyBroker, filter_of<wire::DescribeAclsRequest>(*parsed));
+      cluster.call<wire::DescribeAclsResponse>(kAnyBroker, filter_of<wire::DescribeAclsRequest>(filter));
   if (!response) return response.error();
   if (response->error_code != ErrorCode::NONE)
     return refused(response->error_code, kAclSubject, response->error_message);
   std::vector<auth::Acl> acls;
   for (const auto& resource : response->resources)
     for (const auto& entry : resource.acls) acls.push_back(auth::acl_of(resource, entry));
-  return result_of(acls);
+  return acls;
 }
 
-JsonResult add_acls(ClusterConnection& cluster, const std::vector<AclFields>& acls) {
+OperationResult<std::vector<auth::Acl>> parse_acls(const std::vector<AclFields>& acls) {
   std::vector<auth::Acl> added;
   for (const AclFields& fields : acls) {
     auto acl = parse_acl(fields);
     if (!acl) return acl.error();
     added.push_back(std::move(*acl));
   }
+  return added;
+}
+
+JsonResult create_acls(ClusterConnection& cluster, const std::vector<auth::Acl>& added) {
   wire::CreateAclsRequest request;
   for (const auth::Acl& acl : added) {
     request.creations.push_back({static_cast<std::int8_t>(acl.resource_type), acl.resource_name,
@@ -137,12 +140,12 @@ JsonResult add_acls(ClusterConnection& cluster, const std::vector<AclFields>& ac
   return result_of(added);
 }
 
-JsonResult remove_acls(ClusterConnection& cluster, const AclFields& filter) {
-  const auto parsed = parse(filter, any_acl(), auth::PatternType::MATCH);
-  if (!parsed) return parsed.error();
-  if (*parsed == any_acl()) return invalid_argument("Name at least one field of the ACLs to remove.");
+JsonResult delete_acls(ClusterConnection& cluster, const std::vector<auth::Acl>& filters, bool are_exact) {
   wire::DeleteAclsRequest request;
-  request.filters.push_back(filter_of<wire::DeleteAclsRequest::DeleteAclsFilter>(*parsed));
+  for (const auth::Acl& filter : filters) {
+    auto& sent = request.filters.emplace_back(filter_of<wire::DeleteAclsRequest::DeleteAclsFilter>(filter));
+    if (are_exact) sent.host_filter = filter.host;  // A stored ACL can have an empty host.
+  }
   const auto response = cluster.call<wire::DeleteAclsResponse>(kAnyBroker, request);
   if (!response) return response.error();
   std::vector<auth::Acl> removed;
@@ -154,6 +157,52 @@ JsonResult remove_acls(ClusterConnection& cluster, const AclFields& filter) {
     }
   }
   return result_of(removed);
+}
+
+std::vector<auth::Acl> acls_without(std::vector<auth::Acl> acls, const std::vector<auth::Acl>& others) {
+  const auto key_of = [](const auth::Acl& acl) {
+    return std::tie(acl.resource_type, acl.resource_name, acl.pattern_type, acl.principal, acl.host, acl.operation,
+                    acl.permission);
+  };
+  std::set<decltype(key_of(others.front()))> keys;
+  for (const auth::Acl& acl : others) keys.insert(key_of(acl));
+  std::erase_if(acls, [&](const auth::Acl& acl) { return keys.contains(key_of(acl)); });
+  return acls;
+}
+
+}  // namespace
+
+JsonResult list_acls(ClusterConnection& cluster, const AclFields& filter) {
+  const auto parsed = parse(filter, any_acl(), auth::PatternType::MATCH);
+  if (!parsed) return parsed.error();
+  const auto acls = read_acls(cluster, *parsed);
+  if (!acls) return acls.error();
+  return result_of(*acls);
+}
+
+JsonResult add_acls(ClusterConnection& cluster, const std::vector<AclFields>& acls) {
+  const auto parsed = parse_acls(acls);
+  if (!parsed) return parsed.error();
+  return create_acls(cluster, *parsed);
+}
+
+JsonResult remove_acls(ClusterConnection& cluster, const AclFields& filter) {
+  const auto parsed = parse(filter, any_acl(), auth::PatternType::MATCH);
+  if (!parsed) return parsed.error();
+  if (*parsed == any_acl()) return invalid_argument("Name at least one field of the ACLs to remove.");
+  return delete_acls(cluster, {*parsed}, false);
+}
+
+JsonResult replace_acls(ClusterConnection& cluster, const std::vector<AclFields>& acls) {
+  const auto wanted = parse_acls(acls);
+  if (!wanted) return wanted.error();
+  const auto present = read_acls(cluster, any_acl());
+  if (!present) return present.error();
+  if (const auto missing = acls_without(*wanted, *present); !missing.empty())
+    if (auto added = create_acls(cluster, missing); !added) return added;
+  if (const auto unwanted = acls_without(*present, *wanted); !unwanted.empty())
+    if (auto removed = delete_acls(cluster, unwanted, true); !removed) return removed;
+  return list_acls(cluster, {});
 }
 
 }  // namespace muir::server::operations

@@ -31,4 +31,7 @@ JsonResult add_acls(ClusterConnection& cluster, const std::vector<AclFields>& ac
 // Refuses a filter without any field, which would remove all ACLs.
 JsonResult remove_acls(ClusterConnection& cluster, const AclFields& filter);
 
+// Adds `acls`, and then removes all others.  It removes none if the cluster refuses one.
+JsonResult replace_acls(ClusterConnection& cluster, const std::vector<AclFields>& acls);
+
 }  // namespace muir::server::operations

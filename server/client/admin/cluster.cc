@@ -8,7 +8,9 @@
 #include "server/client/admin/json_values.h"
 #include "server/client/admin/liveness.h"
 #include "server/client/admin/metadata_quorum.h"
+#include "server/client/admin/tenants.h"
 #include "server/client/connection/cluster_layout.h"
+#include "server/config/tenant_resource.h"
 #include "wire/schema/api_versions_request.h"
 #include "wire/schema/api_versions_response.h"
 #include "wire/schema/describe_cluster_request.h"
@@ -171,10 +173,15 @@ JsonResult check_cluster_health(ClusterConnection& cluster) {
         if (!layout->brokers.contains(replica)) missing.insert(replica);
     }
   }
+  const auto problems = find_tenants(cluster, *layout, kTenantsWithProblems);
+  json::array tenants;
+  for (const auto& [name, problem] : problems ? *problems : ConfigMap())
+    tenants.push_back(json::object{{"tenant", json_text(name)}, {"problem", json_text(problem)}});
   const auto& [has_controller, controllers, silent_brokers, errors] = liveness;
   const bool is_healthy = offline.empty() && under_replicated.empty() && missing.empty() &&
-                          has_controller.value_or(true) && controllers.empty();
+                          has_controller.value_or(true) && controllers.empty() && tenants.empty();
   json::array warnings;
+  if (!problems) add_warnings(warnings, {problems.error()});
   add_warnings(warnings, errors);
   return json::object{{"is_healthy", is_healthy},
                       {"broker_count", std::ssize(layout->brokers)},
@@ -185,6 +192,7 @@ JsonResult check_cluster_health(ClusterConnection& cluster) {
                       {"missing_controllers", json::array(controllers.begin(), controllers.end())},
                       {"offline_partitions", std::move(offline)},
                       {"under_replicated_partitions", std::move(under_replicated)},
+                      {"tenant_problems", std::move(tenants)},
                       {"warnings", std::move(warnings)}};
 }
 

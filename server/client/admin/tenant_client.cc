@@ -1,8 +1,9 @@
 #include "server/client/admin/tenant_client.h"
 
-#include <fmt/format.h>
-
+#include "server/client/connection/tenant_requests.h"
 #include "server/config/tenant_resource.h"
+#include "wire/schema/api_versions_request.h"
+#include "wire/schema/api_versions_response.h"
 #include "wire/schema/describe_configs_request.h"
 #include "wire/schema/describe_configs_response.h"
 #include "wire/schema/incremental_alter_configs_request.h"
@@ -13,16 +14,20 @@ namespace {
 
 using wire::ErrorCode;
 
-ClientError without_tenants(const BrokerClient& broker) {
-  return client_error(fmt::format("{} is not an operator's listener of a Muir broker that has muir.tenants.listeners",
-                                  broker.address()),
-                      ErrorCode::UNSUPPORTED_VERSION);
-}
-
-template <class Result>
-ClientError error_of(const Result& result) {
-  const std::string_view message = result.error_message.value_or("");
-  return client_error(std::string(message.empty() ? name(result.error_code) : message), result.error_code);
+ClientResult<> send_tenant_changes(BrokerClient& broker, std::string_view name, const TenantClient::Changes& changes) {
+  constexpr std::int8_t kSet = 0, kDelete = 1;
+  wire::IncrementalAlterConfigsRequest request;
+  auto& resource = request.resources.emplace_back();
+  resource.resource_type = kTenantResourceType;
+  resource.resource_name = name;
+  for (const auto& [key, value] : changes)
+    resource.configs.push_back({.name = key, .config_operation = value ? kSet : kDelete, .value = value});
+  const auto response = broker.call<wire::IncrementalAlterConfigsResponse>(request);
+  if (!response) return response.error();
+  if (response->responses.size() != 1) return without_tenants(broker);
+  const auto& result = response->responses.front();
+  if (result.error_code != ErrorCode::NONE) return tenant_error(broker, result.error_code, result.error_message);
+  return {};
 }
 
 }  // namespace
@@ -45,10 +50,18 @@ ClientResult<std::optional<ConfigMap>> TenantClient::describe(std::string_view n
     return without_tenants(broker_);
   const auto& result = response->results.front();
   if (result.error_code == ErrorCode::RESOURCE_NOT_FOUND) return std::optional<ConfigMap>();
-  if (result.error_code != ErrorCode::NONE) return error_of(result);
+  if (result.error_code != ErrorCode::NONE) return tenant_error(broker_, result.error_code, result.error_message);
   ConfigMap keys;
   for (const auto& config : result.configs) keys.emplace(config.name, config.value.value_or(""));
   return std::optional(std::move(keys));
+}
+
+ClientResult<ConfigMap> TenantClient::describe_existing(const std::string& name) {
+  const bool selects_several = name.empty() || name.starts_with('@');
+  auto keys = selects_several ? std::optional<ConfigMap>() : describe(name);
+  if (!keys) return keys.error();
+  if (!*keys) return client_error("The tenant " + name + " does not exist", ErrorCode::RESOURCE_NOT_FOUND);
+  return std::move(**keys);
 }
 
 ClientResult<ConfigMap> TenantClient::list() {
@@ -58,19 +71,22 @@ ClientResult<ConfigMap> TenantClient::list() {
 }
 
 ClientResult<> TenantClient::alter(std::string_view name, const Changes& changes) {
-  constexpr std::int8_t kSet = 0, kDelete = 1;
-  wire::IncrementalAlterConfigsRequest request;
-  auto& resource = request.resources.emplace_back();
-  resource.resource_type = kTenantResourceType;
-  resource.resource_name = name;
-  for (const auto& [key, value] : changes)
-    resource.configs.push_back({.name = key, .config_operation = value ? kSet : kDelete, .value = value});
-  const auto response = broker_.call<wire::IncrementalAlterConfigsResponse>(request);
-  if (!response) return response.error();
-  if (response->responses.size() != 1) return without_tenants(broker_);
-  const auto& result = response->responses.front();
-  if (result.error_message.value_or("").starts_with("Unknown resource type")) return without_tenants(broker_);
-  if (result.error_code != ErrorCode::NONE) return error_of(result);
+  constexpr std::size_t kValueBytesMax = 32'767;  // The longest string of Kafka's protocol.
+  for (const auto& [key, value] : changes) {
+    if (value && value->size() > kValueBytesMax)
+      return client_error("The value of " + key + " has more than 32767 bytes", ErrorCode::INVALID_CONFIG);
+  }
+  return send_tenant_changes(broker_, name, changes);
+}
+
+ClientResult<> delegate_to_tenant(BrokerClient& broker, std::string_view tenant, const DelegationValues& values) {
+  TenantClient::Changes keys;
+  keys.reserve(values.size());
+  for (std::size_t i = 0; i < values.size(); ++i) keys.emplace_back(kDelegationKeys[i], values[i]);
+  if (auto sent = send_tenant_changes(broker, tenant, keys); !sent) return sent;
+  // The broker admits the user with the next request, and accepts large requests only after it.
+  const auto versions = broker.call<wire::ApiVersionsResponse>(wire::ApiVersionsRequest(), 0);
+  if (!versions) return versions.error();
   return {};
 }
 

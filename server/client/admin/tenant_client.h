@@ -1,5 +1,6 @@
 #pragma once
 
+#include <array>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -8,6 +9,7 @@
 
 #include "server/client/connection/broker_client.h"
 #include "server/config/config_error.h"
+#include "server/config/tenant_resource.h"
 
 namespace muir::server {
 
@@ -24,6 +26,9 @@ class TenantClient {
   // Returns the settings and figures of a tenant, or nothing if it does not exist.
   ClientResult<std::optional<ConfigMap>> describe(std::string_view name);
 
+  // Fails with RESOURCE_NOT_FOUND instead.
+  ClientResult<ConfigMap> describe_existing(const std::string& name);
+
   // Returns the state of each tenant.
   ClientResult<ConfigMap> list();
 
@@ -32,5 +37,9 @@ class TenantClient {
  private:
   BrokerClient broker_;
 };
+
+// Turns a broker's own connection into one of a tenant's user.  After a failure the connection must not be used.
+using DelegationValues = std::array<std::string, kDelegationKeys.size()>;
+ClientResult<> delegate_to_tenant(BrokerClient& broker, std::string_view tenant, const DelegationValues& values);
 
 }  // namespace muir::server

@@ -1,8 +1,10 @@
 #include "server/client/connection/broker_client.h"
 
+#include <algorithm>
 #include <utility>
 #include <vector>
 
+#include "server/client/connection/detour.h"
 #include "server/config/config_text.h"
 
 namespace muir::server {
@@ -17,13 +19,36 @@ ClientError describe(const NodeError& error, const Dialer& dialer) {
       " (if this listener uses TLS, set security.protocol=SSL or SASL_SSL in a file for --command-config)");
 }
 
+std::chrono::milliseconds time_left(const Detour& detour) {
+  return std::chrono::ceil<std::chrono::milliseconds>(detour.deadline - std::chrono::steady_clock::now());
+}
+
 }  // namespace
 
 std::string format_address(std::string_view host, std::int32_t port) {
   return NodeAddress{std::string(host), static_cast<std::uint16_t>(port)}.to_string();
 }
 
+ClientResult<BrokerClient> BrokerClient::connect_by_detour(const std::string& address, const Dialer& dialer) {
+  const Detour& detour = *dialer.detour();
+  const auto failed = [&](std::string_view why) {
+    detour.on_failure(why);
+    return client_error("cannot connect to " + address);
+  };
+  if (time_left(detour).count() <= 0) return client_error("the request has taken too long");
+  const auto real = detour.addresses.find(address);
+  if (real == detour.addresses.end()) return failed("no broker has the address " + address);
+  auto connection = dialer.connect(real->second);
+  if (!connection) return failed(connection.error().message);
+  BrokerClient client(address, dialer, std::move(*connection));
+  const auto introduced = detour.introduce(client);
+  if (introduced) return client;
+  const ClientError& error = introduced.error();
+  return error.code == wire::ErrorCode::POLICY_VIOLATION ? error : failed(error.message);
+}
+
 ClientResult<BrokerClient> BrokerClient::connect(const std::string& address, const Dialer& dialer) {
+  if (dialer.detour() != nullptr) return connect_by_detour(address, dialer);
   auto connection = dialer.connect(address);
   if (!connection) return describe(connection.error(), dialer);
   return BrokerClient(address, dialer, std::move(*connection));
@@ -44,9 +69,16 @@ ClientResult<BrokerClient> BrokerClient::connect_to_any(const std::string& boots
 
 ClientResult<ResponseFrame> BrokerClient::exchange(MessagePair messages, std::chrono::milliseconds timeout,
                                                    std::int16_t version_max) {
+  const Detour* const detour = dialer_.detour();
+  if (detour != nullptr) {
+    timeout = std::min(timeout, time_left(*detour));
+    if (timeout.count() <= 0) connection_->close();
+  }
   auto frame = dialer_.wait_for(connection_->exchange(messages, timeout, version_max));
-  if (!frame) return client_error(std::string(messages.request_name()) + ": " + frame.error().message);
-  return std::move(*frame);
+  if (frame) return std::move(*frame);
+  std::string why = frame.error().message;
+  if (detour != nullptr) why = is_open() ? "an argument is too long for the protocol" : "no response from " + address_;
+  return client_error(std::string(messages.request_name()) + ": " + why);
 }
 
 }  // namespace muir::server

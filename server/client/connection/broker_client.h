@@ -54,6 +54,8 @@ class BrokerClient {
   BrokerClient(std::string address, Dialer dialer, std::shared_ptr<NodeConnection> connection)
       : address_(std::move(address)), dialer_(std::move(dialer)), connection_(std::move(connection)) {}
 
+  static ClientResult<BrokerClient> connect_by_detour(const std::string& address, const Dialer& dialer);
+
   std::string address_;
   Dialer dialer_;  // Destroyed after the connection, which uses its event loop.
   std::shared_ptr<NodeConnection> connection_;

@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "server/client/connection/broker_client.h"
+#include "server/client/connection/tenant_requests.h"
 
 namespace muir::server::operations {
 namespace {
@@ -75,8 +76,11 @@ OperationResult<std::shared_ptr<const void>> ClusterConnection::exchange(std::st
     return refused(ErrorCode::UNSUPPORTED_VERSION, "",
                    fmt::format("{} does not serve {}.", (*client)->address(), messages.request_name()));
   }
-  auto frame = (*client)->exchange(messages, timeout_for(messages.api_key(), timeout()), version_max);
+  const std::optional<std::string>& tenant = state_->settings.tenant;
+  auto frame = tenant ? exchange_about_tenant(**client, *tenant, messages, timeout())
+                      : (*client)->exchange(messages, timeout_for(messages.api_key(), timeout()), version_max);
   if (frame) return std::make_shared<const ResponseFrame>(std::move(*frame));
+  if (frame.error().code != ErrorCode::NONE) return refused(frame.error().code, "", frame.error().message);
   // The connection stays open only if the request could not be encoded, as with a name that is too long.
   return (*client)->is_open() ? invalid_argument(frame.error().message) : unreachable(frame.error().message);
 }

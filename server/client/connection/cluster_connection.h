@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -39,6 +40,8 @@ class ClusterConnection {
     std::chrono::milliseconds timeout{30'000};
     // Called with a description of what an operation is waiting for, possibly many times a second.  May be empty.
     std::function<void(std::string_view)> on_progress;
+    // If it is set, call() is about the users and ACLs of this tenant, and fails for other requests.
+    std::optional<std::string> tenant = {};
   };
 
   // `bootstrap_servers`: host:port,...

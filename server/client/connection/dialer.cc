@@ -38,8 +38,8 @@ void Dialer::Loop::run() {
 
 Dialer::Dialer() : Dialer(std::make_shared<const NodeSecurity>()) {}
 
-Dialer::Dialer(std::shared_ptr<const NodeSecurity> security)
-    : security_(std::move(security)), loop_(std::make_shared<Loop>(security_)) {}
+Dialer::Dialer(std::shared_ptr<const NodeSecurity> security, std::shared_ptr<const Detour> detour)
+    : security_(std::move(security)), detour_(std::move(detour)), loop_(std::make_shared<Loop>(security_)) {}
 
 ClientResult<Dialer> Dialer::create(const ClientConfig& config) {
   auto security = NodeSecurity::load(config);

@@ -13,13 +13,15 @@
 
 namespace muir::server {
 
+struct Detour;
+
 // Opens connections to brokers for a program that does one thing at a time.  The event loop of the connections runs
 // while the program waits for a response.  Copies share the loop, the settings and the certificates.
 // Used on one thread.
 class Dialer {
  public:
   Dialer();  // In plaintext, without a login.
-  explicit Dialer(std::shared_ptr<const NodeSecurity> security);
+  explicit Dialer(std::shared_ptr<const NodeSecurity> security, std::shared_ptr<const Detour> detour = nullptr);
 
   // Reads the key store and the trust store that the settings name.
   static ClientResult<Dialer> create(const ClientConfig& config);
@@ -28,6 +30,7 @@ class Dialer {
   static ClientResult<Dialer> from_file(const std::string& command_config);
 
   const NodeSecurity& security() const { return *security_; }
+  const Detour* detour() const { return detour_.get(); }  // May be null.
   bool has_tls() const { return security_->tls() != nullptr; }
 
   // Connects to `address`, host:port or [host]:port, and logs in.
@@ -57,6 +60,7 @@ class Dialer {
   };
 
   std::shared_ptr<const NodeSecurity> security_;
+  std::shared_ptr<const Detour> detour_;
   std::shared_ptr<Loop> loop_;
 };
 

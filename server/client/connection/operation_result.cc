@@ -28,4 +28,8 @@ OperationError invalid_argument(std::string_view message) {
           wire::replace_invalid_utf8(message)};
 }
 
+OperationError operation_error(const ClientError& error) {
+  return error.code == wire::ErrorCode::NONE ? unreachable(error.message) : refused(error.code, "", error.message);
+}
+
 }  // namespace muir::server::operations

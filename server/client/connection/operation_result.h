@@ -7,6 +7,7 @@
 
 #include <boost/json/value.hpp>
 
+#include "server/client/connection/client_error.h"
 #include "wire/base/result.h"
 #include "wire/codec/error_code.h"
 
@@ -39,5 +40,7 @@ using JsonResult = OperationResult<boost::json::value>;
 OperationError refused(wire::ErrorCode code, std::string_view subject, std::optional<std::string_view> message = {});
 OperationError unreachable(std::string_view message);
 OperationError invalid_argument(std::string_view message);
+// An error without a code counts as unreachable.
+OperationError operation_error(const ClientError& error);
 
 }  // namespace muir::server::operations

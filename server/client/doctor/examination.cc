@@ -9,9 +9,11 @@
 #include "server/client/admin/configs.h"
 #include "server/client/admin/json_values.h"
 #include "server/client/admin/liveness.h"
+#include "server/client/admin/tenants.h"
 #include "server/client/balancer/cluster_state.h"
 #include "server/client/doctor/rules.h"
 #include "server/config/settings_file.h"
+#include "server/config/tenant_resource.h"
 
 namespace muir::server::doctor {
 namespace {
@@ -25,7 +27,7 @@ using operations::OperationResult;
 
 constexpr std::int32_t kDiskPercentMax = 85;  // The rule full-disk names this number.
 constexpr const char* kSeverityNames[] = {"error", "warning", "advice"};
-constexpr const char* kKindNames[] = {"cluster", "broker", "topic", "client"};
+constexpr const char* kKindNames[] = {"cluster", "broker", "topic", "client", "tenant"};
 
 // Collects the facts.  What may not be read is left out, with a warning.
 class Examination {
@@ -51,6 +53,7 @@ class Examination {
       state_.missing_brokers.insert(id);
     }
     add_facts(cluster);
+    add_tenants(cluster);
     for (const auto& [id, address] : state_.layout.brokers) add_broker(cluster, id);
     for (const auto& [name, topic] : state_.layout.topics)
       if (auto added = add_topic(cluster, name, topic); !added) return added;
@@ -107,6 +110,19 @@ class Examination {
     if (const auto* quorum = described->at("quorum").if_object())
       facts_.voter_count = std::ssize(quorum->at("voters").as_array());
     subjects_.push_back({Subject::Kind::cluster, std::string(described->at("cluster_id").as_string())});
+  }
+
+  void add_tenants(ClusterConnection& cluster) {
+    for (const std::string_view selection : {kTenantsWithProblems, kUnlimitedTenants}) {
+      const auto found = operations::find_tenants(cluster, state_.layout, selection);
+      if (!found) return errors_.push_back(found.error());
+      for (const auto& [name, problem] : *found) {
+        subjects_.push_back({.kind = Subject::Kind::tenant,
+                             .name = name,
+                             .problem = problem,
+                             .is_unlimited = selection == kUnlimitedTenants});
+      }
+    }
   }
 
   // Returns no settings if they cannot be read.  The error is then the last of `errors_`.

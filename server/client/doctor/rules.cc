@@ -312,6 +312,17 @@ constexpr Rule kClientRules[] = {
      "The brokers have no replica selector, so the consumer reads from leaders in any rack.",
      "Set replica.selector.class=org.apache.kafka.common.replica.RackAwareReplicaSelector on the brokers."},
 };
+
+const Rule kTenantRules[] = {
+    {"tenant-problem", error,
+     [](Of s, In) { return when(!s.problem.empty(), s.problem); },
+     "The brokers cannot serve the clients of the tenant.",
+     "Restore its encryption key, or correct the setting with muir tenant alter."},
+    {"unlimited-tenant", advice,
+     [](Of s, In) { return when(s.is_unlimited, "no limit, and no rule for topics"); },
+     "The tenant can fill the disks, and use the network and the connections of all others.",
+     "Run muir tenant alter NAME --recommended, or set limits of your own."},
+};
 // clang-format on
 
 }  // namespace
@@ -332,6 +343,7 @@ std::span<const Rule> rules_for(Subject::Kind kind) {
   if (kind == Subject::Kind::cluster) return kClusterRules;
   if (kind == Subject::Kind::broker) return kBrokerRules;
   if (kind == Subject::Kind::topic) return kTopicRules;
+  if (kind == Subject::Kind::tenant) return kTenantRules;
   return kClientRules;
 }
 

@@ -36,9 +36,9 @@ struct ClusterFacts {
   Settings broker;                    // Those of one broker, for the limits that clients have to keep.
 };
 
-// What a rule looks at.  The members after `settings` are those of a broker and of a topic.
+// What a rule looks at.  The members after `settings` are those of a broker, a topic and a tenant.
 struct Subject {
-  enum class Kind : std::uint8_t { cluster, broker, topic, client };
+  enum class Kind : std::uint8_t { cluster, broker, topic, client, tenant };
 
   Kind kind = Kind::cluster;
   std::string name;
@@ -48,6 +48,8 @@ struct Subject {
   std::int64_t offline_partitions = 0;
   std::int64_t under_replicated_partitions = 0;
   std::int64_t single_rack_partitions = 0;  // They have several replicas, all in one rack.
+  std::string problem = {};
+  bool is_unlimited = false;
 };
 
 enum class Severity : std::uint8_t {

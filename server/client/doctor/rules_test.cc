@@ -147,6 +147,11 @@ TEST(DoctorRules, FindEachFaultOfAClient) {
        {"unused-rack", {set("client.rack", "east")}}});
 }
 
+TEST(DoctorRules, FindEachFaultOfATenant) {
+  expect_rules(Kind::tenant, {{"tenant-problem", {set(&Subject::problem, "the key is missing")}},
+                              {"unlimited-tenant", {set(&Subject::is_unlimited, true)}}});
+}
+
 TEST(DoctorRules, AcceptWhatIsRightInItsContext) {
   const Change alone = set(&ClusterFacts::broker_count, 1);
   EXPECT_EQ(found_after(Kind::topic, {alone, set(&Subject::replication_factor, 1)}), Ids());

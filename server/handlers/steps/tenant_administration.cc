@@ -1,9 +1,13 @@
 #include "server/handlers/steps/tenant_administration.h"
 
+#include <algorithm>
 #include <memory>
 #include <utility>
 
+#include "server/broker/tenants/recommended_settings.h"
 #include "server/broker/tenants/tenant_store.h"
+#include "server/handlers/steps/tenant_access.h"
+#include "server/handlers/steps/tenant_delegation.h"
 #include "server/kraft/channel/node_services.h"
 #include "wire/codec/base64.h"
 #include "wire/schema/describe_configs_request.h"
@@ -15,19 +19,39 @@ namespace {
 using wire::ErrorCode;
 
 constexpr std::int8_t kSet = 0, kDelete = 1;  // Kafka's AlterConfigOp.OpType.
+constexpr std::size_t kTenantMessageBytesMax = 2000;
 
 struct Description {
   ApiError error;
   ConfigMap keys;
 };
 
+using TenantResource = wire::IncrementalAlterConfigsRequest::AlterConfigsResource;
+
+ConfigMap find_tenants(std::string_view wanted, const TenantTable& table, const MetadataImage& cluster) {
+  ConfigMap found;
+  for (const auto& [name, entry] : table.entries()) {
+    if (!entry.exists()) continue;
+    if (wanted == kUnlimitedTenants) {
+      if (!entry.is_deleted() && !has_rule_or_limit(entry.settings)) found[name] = "";
+    } else if (const std::string problem = problem_of(name, entry, cluster); !problem.empty()) {
+      found[name] = problem.substr(0, kTenantMessageBytesMax);
+    }
+  }
+  return found;
+}
+
 Task<Description> describe_at_home(Services& services, std::string name) {
   TenantStore& store = services.get<TenantStore>();
+  // A health check must not wait for a write.
+  const bool is_check = name == kTenantsWithProblems || name == kUnlimitedTenants;
   // Without a leader of their topic, the last known tenants are better than none.
-  if (store.is_loaded()) static_cast<void>(co_await store.catch_up());
+  if (store.is_loaded() && !is_check) static_cast<void>(co_await store.catch_up());
   if (!store.is_loaded()) co_return Description{{ErrorCode::REQUEST_TIMED_OUT, "The tenants are not loaded yet"}, {}};
   Description description;
-  if (name.empty()) {
+  if (is_check) {
+    description.keys = find_tenants(name, store.table(), *services.get<NodeServices>().publisher.published());
+  } else if (name.empty()) {
     for (const auto& [one, entry] : store.table().entries())
       if (entry.exists())
         description.keys[one] = entry.settings.contains("state") ? entry.settings.at("state") : "active";
@@ -49,6 +73,11 @@ ConfigResult<TenantChange> change_of(const wire::IncrementalAlterConfigsRequest&
       return invalid_request("The settings of a tenant can only be set to a value, or deleted");
     if (config.name == kCreateTenantKey) {
       change.kind = TenantChange::Kind::create;
+    } else if (config.name == kReplaceTenantKey) {
+      change.kind = TenantChange::Kind::configure;
+      change.replaces_settings = true;
+    } else if (config.name == kRecommendedSettingsKey) {
+      change.adds_recommended = true;
     } else if (config.name.starts_with(kTenantCredentialKey)) {
       change.credentials.push_back(wire::from_base64(config.value.value_or("")).value_or(OwnedBytes()));
     } else {
@@ -65,6 +94,40 @@ Task<ConfigResult<>> alter(RequestContext& ctx, const wire::IncrementalAlterConf
   TenantStore& store = ctx.services().get<TenantStore>();
   const auto make = [&store, &change] { return store.change(std::move(*change)); };
   co_return co_await call(*ctx.services().shards.front(), make);
+}
+
+std::optional<TenantDelegation> delegation_in(const TenantResource& resource) {
+  const auto key_of = [](const auto& config) { return config.name; };
+  if (!std::ranges::equal(resource.configs, kDelegationKeys, {}, key_of)) return std::nullopt;
+  const auto value = [&resource](std::size_t index) { return resource.configs[index].value.value_or(""); };
+  return TenantDelegation{resource.resource_name, value(0), value(1), value(2), value(3)};
+}
+
+std::optional<ByteView> carried_request_in(const TenantResource& resource) {
+  if (resource.configs.size() != 1 || resource.configs.front().name != kTenantRequestKey) return std::nullopt;
+  for (const auto& [tag, content] : resource.unknown_tagged_fields.tags())
+    if (tag == kTenantRequestTag) return content;
+  return std::nullopt;
+}
+
+Task<ApiError> act_on_tenant(RequestContext& ctx, const wire::IncrementalAlterConfigsRequest& request,
+                             wire::UnknownTags& result_fields) {
+  const TenantResource& resource = request.resources.front();
+  if (const auto delegation = delegation_in(resource); delegation && !request.validate_only)
+    co_return delegate_connection(ctx, *delegation);
+  if (const auto carried = carried_request_in(resource); carried && !request.validate_only) {
+    const std::string tenant(resource.resource_name);
+    const auto body = co_await serve_tenant_access(ctx, tenant, *carried);
+    if (!body) co_return body.error();
+    result_fields.add(kTenantRequestTag, as_bytes(ctx.keep(std::string(as_text(*body)))));
+    co_return ApiError();
+  }
+  if (!ctx.may_cluster(auth::Operation::ALTER))
+    co_return ApiError(ErrorCode::CLUSTER_AUTHORIZATION_FAILED, "Request needs ALTER permission.");
+  const auto altered = co_await alter(ctx, request);
+  if (altered) co_return ApiError();
+  const bool is_of_value = altered.error().kind == ConfigError::Kind::invalid_config;
+  co_return ApiError(is_of_value ? ErrorCode::INVALID_CONFIG : ErrorCode::INVALID_REQUEST, altered.error().message);
 }
 
 }  // namespace
@@ -94,17 +157,9 @@ Task<wire::IncrementalAlterConfigsResponse> alter_tenant(RequestContext& ctx,
   auto& result = response.responses.emplace_back();
   result.resource_type = kTenantResourceType;
   result.resource_name = request.resources.front().resource_name;
-  if (!ctx.may_cluster(auth::Operation::ALTER)) {
-    result.error_code = ErrorCode::CLUSTER_AUTHORIZATION_FAILED;
-    result.error_message = "Request needs ALTER permission.";
-    co_return response;
-  }
-  const auto altered = co_await alter(ctx, request);
-  if (altered) co_return response;
-  const bool is_of_value = altered.error().kind == ConfigError::Kind::invalid_config;
-  result.error_code = is_of_value ? ErrorCode::INVALID_CONFIG : ErrorCode::INVALID_REQUEST;
-  constexpr std::size_t kMessageBytesMax = 2000;
-  result.error_message = ctx.keep(altered.error().message.substr(0, kMessageBytesMax));
+  const ApiError error = co_await act_on_tenant(ctx, request, result.unknown_tagged_fields);
+  result.error_code = error.code;
+  if (error.message) result.error_message = ctx.keep(error.message->substr(0, kTenantMessageBytesMax));
   co_return response;
 }
 

@@ -19,6 +19,7 @@ function healthTiles(health) {
     health.missing_brokers.length > 0 && ["Missing brokers", format.list(health.missing_brokers), "bad"],
     lacksController && ["Active controller", "none", "bad"],
     health.missing_controllers.length > 0 && ["Missing controllers", format.list(health.missing_controllers), "warning"],
+    health.tenant_problems.length > 0 && ["Tenants with problems", format.list(health.tenant_problems.map((one) => one.tenant)), "bad"],
     ["Topics", format.integer(health.topic_count)],
     ["Partitions", format.integer(health.partition_count)],
     ["Under-replicated", format.integer(underReplicated), underReplicated > 0 && "warning"],

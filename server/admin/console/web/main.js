@@ -54,7 +54,9 @@ class View {
 
 async function loadSession(view) {
   Object.assign(session, await get(view, ["console"]));
+  links.find((link) => link.hash === route("tenants")).hidden = Boolean(session.tenant);
   document.getElementById("mode").textContent = [
+    session.tenant && `Cluster ${session.tenant}`,
     `Node ${session.node_id}`,
     session.user && `Signed in as ${session.user}`,
     session.writable ? "Changes are allowed" : "Read-only",

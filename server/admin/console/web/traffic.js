@@ -1,5 +1,5 @@
 // Live charts of this node's throughput and latency, from the differences between two readings of /metrics.
-import { fetchText } from "./api.js";
+import { fetchText, session } from "./api.js";
 import { lineChart } from "./chart.js";
 import { el } from "./dom.js";
 import * as format from "./format.js";
@@ -17,8 +17,11 @@ function parseSamples(text) {
   }));
 }
 
+// The metrics of a tenant have no series for all topics together.
 function counter(samples, name, topic) {
-  return samples.find((sample) => sample.name === `${COUNTERS}${name}_total` && sample.labels.topic === topic)?.value ?? 0;
+  const addsAll = session.tenant && topic === undefined;
+  return samples.filter((sample) => sample.name === `${COUNTERS}${name}_total` && (addsAll || sample.labels.topic === topic))
+    .reduce((sum, sample) => sum + sample.value, 0);
 }
 
 // Returns the cumulative count for each upper bound.
@@ -47,7 +50,7 @@ export function quantile(fraction, before, after) {
 export function trafficCharts(view, topic) {
   const throughput = lineChart("Throughput", ["in", "out"], (value) => `${format.bytes(value)}/s`, 1024);
   const messages = lineChart("Messages", ["in"], (value) => `${format.count(value)}/s`);
-  const requests = topic === undefined ? ["Produce", "Fetch"] : [];
+  const requests = topic === undefined && !session.tenant ? ["Produce", "Fetch"] : [];
   const latencies = requests.map((request) => lineChart(`${request} latency`, ["p50", "p99"], format.duration));
   let before = null;
   view.repeat(INTERVAL_MS, async () => {

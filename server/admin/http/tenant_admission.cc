@@ -1,0 +1,47 @@
+#include "server/admin/http/tenant_admission.h"
+
+#include <memory>
+
+#include "server/runtime/log.h"
+
+namespace muir::server {
+
+HttpResponse login_required() {
+  return password_required("A user name and a password are required. Users of a tenant log in as USER@TENANT.");
+}
+
+std::optional<HttpResponse> TenantAdmission::respond(ReceivedRequest& received, const AdminSettings& settings,
+                                                     const AdminUsers& users) {
+  const auto given = BasicCredentials::parse(received.authorization);
+  // A password takes precedence over a certificate, so that the operator's browser can show a tenant's view.
+  if (!given) return settings.principals.contains(received.principal) ? std::nullopt : std::optional(login_required());
+  HttpRequest& request = received.request;
+  const auto attempt = guesses_.begin(given->name, request.peer, system_clock().now());
+  if (!attempt) return too_many_requests("There are too many attempts to log in with this name.");
+  if (users.authenticate(received.authorization)) {
+    guesses_.succeeded(*attempt);
+    return std::nullopt;
+  }
+  const auto release = [](std::atomic<int>* count) { --*count; };
+  const std::unique_ptr<std::atomic<int>, decltype(release)> counted(&handlers_, release);
+  if (++handlers_ > kHandlersMax) return too_many_requests("Too many requests are in progress.");
+  const auto handler = log_in_(*given, request.peer);
+  if (!handler) {
+    if (handler.error().status == 401) log_failure(request.peer);
+    return handler.error();
+  }
+  guesses_.succeeded(*attempt);
+  if (auto refusal = check_write(received)) return refusal;
+  request.user = given->name;
+  return (*handler)(request);
+}
+
+void TenantAdmission::log_failure(const std::string& peer) {
+  const std::lock_guard lock(log_mutex_);
+  if (std::uint64_t left_out = 0; log_limiter_.admits(system_clock().now(), &left_out)) {
+    log_info("Failed authentication", field("listener", "muir.admin.listener"), field("client", peer),
+             field("not_logged_before", left_out));
+  }
+}
+
+}  // namespace muir::server

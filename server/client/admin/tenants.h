@@ -1,0 +1,31 @@
+#pragma once
+
+#include <string_view>
+
+#include "server/client/admin/tenant_client.h"
+#include "server/client/connection/cluster_connection.h"
+#include "server/client/connection/cluster_layout.h"
+#include "server/config/config_error.h"
+
+namespace muir::server::operations {
+
+// Returns the description of a tenant as JSON:
+// {"name", "state", "problem", "stopped_brokers": [ID], "settings": {KEY: TEXT}, "usage": {KEY: NUMBER}}
+// "settings" also has the keys for which is_reported_by_broker() holds.
+boost::json::object tenant_json(std::string_view name, const ConfigMap& description);
+
+// Returns the same after a change.  If the description cannot be read, it has only "name" and "warnings".
+boost::json::object changed_tenant_json(TenantClient& client, const std::string& name);
+
+// {"name", "state": "deleted", "is_complete", "stopped_brokers": [ID], "usage"}, from the last description.
+boost::json::object deletion_json(std::string_view name, const ConfigMap& last, bool is_complete);
+
+// Returns whether a key of a tenant's description is computed, and so cannot be set.
+bool is_reported_by_broker(std::string_view key);
+
+// Returns the tenants that kTenantsWithProblems or kUnlimitedTenants selects, by one request.  Sends none if `layout`,
+// which has all topics, shows that the cluster has no tenants.
+OperationResult<ConfigMap> find_tenants(ClusterConnection& cluster, const ClusterLayout& layout,
+                                        std::string_view selection);
+
+}  // namespace muir::server::operations
