@@ -80,7 +80,8 @@ class Defaults(WithNode):
             self.assertEqual(self.node.exchange("GET", target)[0].status, 404, target)
 
     def test_the_files_are_those_of_the_tree(self) -> None:
-        types = {".html": "text/html", ".css": "text/css", ".js": "text/javascript", ".svg": "image/svg+xml"}
+        types = {".html": "text/html", ".css": "text/css", ".js": "text/javascript", ".svg": "image/svg+xml",
+                 ".json": "application/json"}
         for file in WEB.iterdir():
             response, body = self.node.exchange("GET", "/" if file.name == "index.html" else f"/console/{file.name}")
             self.assertEqual((response.headers.get_content_type(), body), (types[file.suffix], file.read_bytes()))
@@ -284,7 +285,9 @@ class Identity(WithNode):
         for method, path, body in (("GET", "topics/hidden", None), ("GET", "topics/hidden/messages", None), ("GET", "users", None),
                                    ("GET", "topics/described/messages", None), ("POST", "topics/described/messages", {"value": ""}),
                                    ("DELETE", "topics/described", None), ("POST", "topics", {"name": "new"}), ("GET", "acls", None),
-                                   ("GET", "groups/g", None), ("GET", "tenants", None), ("GET", "quotas", None)):
+                                   ("GET", "groups/g", None), ("GET", "tenants", None), ("GET", "quotas", None),
+                                   ("GET", "tenants/acme/users", None), ("PUT", "tenants/acme/users/u", {"password": "p"}),
+                                   ("PUT", "tenants/acme", {"settings": {}})):
             self.assert_error(403, "AUTHORIZATION_FAILED", method, path, body)
         self.assertEqual(node.get("console")["user"], "ada")
 
