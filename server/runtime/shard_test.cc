@@ -157,13 +157,16 @@ TEST_F(ShardTest, HasShortTimeSlicesIfTheKernelSupportsThem) {
 }
 
 struct Paid {
-  CpuAccount* there = nullptr;
   CpuAccount* after = nullptr;
 };
 
 Task<void> do_for(CpuAccountPtr payer, Pool& pool, Paid& paid) {
   CpuAccount::enter(payer);
-  co_await pool.run_paid([&paid] { paid.there = CpuAccount::current(); });
+  const auto work = [] {
+    for (const auto end = CpuAccount::thread_time() + milliseconds{1}; CpuAccount::thread_time() < end;) {
+    }
+  };
+  co_await pool.run_paid(work);
   paid.after = CpuAccount::current();
   CpuAccount::leave();
   co_await pool.run([&paid] {
@@ -177,7 +180,7 @@ TEST_F(ShardTest, RunPaidChargesTheAccountOfTheCaller) {
   Paid paid;
   Pool pool(1);
   run_on_a(do_for(payer, pool, paid));
-  EXPECT_EQ(paid.there, payer);
+  EXPECT_GE(payer->take_jobs(), milliseconds{1});
   EXPECT_EQ(paid.after, payer);
 }
 
