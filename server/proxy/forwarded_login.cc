@@ -47,7 +47,8 @@ Task<Result<EncodedResponse>> forward_raw_token(RequestContext& ctx, ByteView to
   const MessagePair messages(request, response);
   const auto received = co_await (*upstream)->call(messages, 0);
   if (!received) co_return client.fail(received.error());
-  if (response.error_code != ErrorCode::NONE)
+  const bool is_rejected = response.error_code != ErrorCode::NONE;
+  if (is_rejected)
     co_return client.fail(node_error(NodeErrc::login_failed, "the broker rejected the client's credentials"));
   EncodedResponse encoded;
   encoded.writer.write_view(response.auth_bytes);

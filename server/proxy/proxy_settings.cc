@@ -55,17 +55,13 @@ ConfigResult<> read_routes(const ProxyKeys& keys, ProxySettings& settings) {
   return {};
 }
 
-ConfigMap security_keys_in(ConfigMap keys) {
-  std::erase_if(keys, [](const auto& entry) { return !TenantSecurity::has_key(entry.first); });
-  return keys;
-}
-
 ConfigResult<TenantSettings> read_tenant_settings(std::string_view name, const ConfigMap& keys,
                                                   const ProxySettings::OfTenant* before) {
   auto settings = TenantSettings::parse(name, keys);
   if (!settings || settings->security == nullptr) return settings;
-  if (before != nullptr && security_keys_in(before->keys) == security_keys_in(keys)) {
-    settings->security = before->tenant->settings().security;  // It has the loaded certificates and issuer keys.
+  const auto old = before != nullptr ? before->tenant->settings().security : nullptr;
+  if (old != nullptr && old->keys() == settings->security->keys()) {
+    settings->security = old;  // It has the loaded certificates and issuer keys.
   } else if (auto checked = settings->security->check(); !checked) {
     return checked.error();
   }
@@ -135,6 +131,10 @@ std::string_view needs_principal(const RouteSettings& route, const ProxySettings
   if (owner == settings.tenants.end())
     return "it cannot choose a tenant by principal; name the listener in muir.tenant.NAME.listeners";
   const TenantSettings& tenant = owner->second.tenant->settings();
+  const bool has_other_logins = tenant.listeners.size() > 1 || !tenant.server_names.empty();
+  if (!has_other_logins &&
+      (tenant.limits.logins_per_second || (tenant.security && tenant.security->issuer() != nullptr)))
+    return "it cannot enforce the max.logins.per.second or sasl.oauthbearer.* of a tenant; remove these keys";
   return tenant.super_users.empty() ? "" : "it cannot enforce the ACLs of a tenant; remove its super.users";
 }
 

@@ -240,10 +240,11 @@ Task<NodeResult<wire::VersionRange>> UpstreamConnection::versions_of(wire::ApiKe
     const MessagePair messages(request, response);
     const auto received = co_await call(messages, 0);
     if (!received) co_return received.error();
-    if (response.error_code != wire::ErrorCode::NONE)
+    if (response.error_code != wire::ErrorCode::NONE) {
       co_return node_error(
           NodeErrc::malformed_response,
           fmt::format("{}: ApiVersions failed with {}", address_.to_string(), wire::name(response.error_code)));
+    }
     learn_versions(response);
   }
   const auto key = static_cast<std::size_t>(api);

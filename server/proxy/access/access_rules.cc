@@ -161,11 +161,6 @@ ConfigResult<> check_enforceable_in_proxy(const TenantSettings& settings) {
         "Use max.partitions and retention.bytes instead.",
         settings.name));
   }
-  if (settings.limits.mutations_per_second) {
-    return invalid_config(
-        fmt::format("Tenant {} cannot have max.topic.mutations.per.second in a proxy: only a controller enforces it.",
-                    settings.name));
-  }
   if (settings.limits.state_bytes) {
     return invalid_config(
         fmt::format("Tenant {} cannot have max.state.bytes in a proxy: the upstream brokers hold its groups, offsets "

@@ -135,12 +135,11 @@ TEST(AccessRules, ReadsQuotas) {
 }
 
 TEST(AccessRules, RefusesTenantSettingsThatNeedABroker) {
-  EXPECT_TRUE(check_enforceable_in_proxy({.limits = {.topics = 1, .partitions = 1}}));
+  EXPECT_TRUE(check_enforceable_in_proxy({.limits = {.topics = 1, .partitions = 1, .mutations_per_second = 1}}));
   EXPECT_THAT(check_enforceable_in_proxy({.is_encrypted = true}).error().message, HasSubstr("encrypted"));
   EXPECT_THAT(check_enforceable_in_proxy({.limits = {.stored_bytes = 1}}).error().message,
               HasSubstr("max.stored.bytes"));
-  EXPECT_THAT(check_enforceable_in_proxy({.limits = {.mutations_per_second = 1}}).error().message,
-              HasSubstr("max.topic.mutations.per.second"));
+  EXPECT_THAT(check_enforceable_in_proxy({.limits = {.state_bytes = 1}}).error().message, HasSubstr("max.state.bytes"));
 }
 
 }  // namespace

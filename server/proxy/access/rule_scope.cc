@@ -3,14 +3,15 @@
 #include <algorithm>
 
 #include "server/config/sasl_listener.h"
+#include "server/tenancy/tenant/tenant_security.h"
 
 namespace muir::server {
 
 RuleScope::RuleScope(const BrokerConfig& config, const TenantSettings* tenant, const MetadataImage& access)
-    : config_(config),
-      tenant_(tenant),
-      access_(access),
-      has_external_users_(tenant != nullptr && tenant->security != nullptr) {}
+    : config_(config), tenant_(tenant), access_(access) {
+  if (tenant == nullptr || tenant->security == nullptr) return;
+  has_external_users_ = !tenant->security->authorities_digest().empty() || tenant->security->issuer() != nullptr;
+}
 
 void RuleScope::add_listener(std::string_view name, bool accepts_certificates) {
   has_listeners_ = true;
