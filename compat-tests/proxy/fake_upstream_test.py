@@ -13,10 +13,11 @@ from harness.kafka_messages import FETCH, METADATA, PRODUCE, produce_request, st
 from harness.polling import SECONDS_MAX, eventually
 from harness.proxy_process import Proxy, Settings
 from harness.raw_connection import API_VERSIONS, RawConnection, api_versions_request, request_header
+from harness.schema_client import request_frame
 from proxy.proxy_requests import compact
 
 FIND_COORDINATOR, HEARTBEAT, DESCRIBE_GROUPS, SASL_HANDSHAKE, SASL_AUTHENTICATE = 10, 12, 15, 17, 36
-TXN_OFFSET_COMMIT, VOTE, DESCRIBE_TRANSACTIONS, SHARE_FETCH = 28, 52, 65, 78
+DELETE_TOPICS, TXN_OFFSET_COMMIT, VOTE, DESCRIBE_TRANSACTIONS, SHARE_FETCH = 20, 28, 52, 65, 78
 COORDINATOR_NOT_AVAILABLE, UNSUPPORTED_VERSION, REBOOTSTRAP_REQUIRED = 15, 35, 129
 HIGH_ID = 2**30 + 5
 UNKNOWN_TAG = b"\x01\x63\x06secret"
@@ -144,7 +145,7 @@ class FakeUpstream(unittest.TestCase):
         upstream = {PRODUCE: (0, 99), FETCH: (0, 11), HEARTBEAT: (50, 60), VOTE: (0, 2), SHARE_FETCH: (1, 1), 999: (0, 0)}
         _, response = self.forward(api_versions_request(), versions_body(0, upstream))
         self.assertEqual(response, versions_body(0, {
-            PRODUCE: (0, 13), FETCH: (4, 11), SASL_HANDSHAKE: (0, 1), SASL_AUTHENTICATE: (0, 2), SHARE_FETCH: (1, 1)}))
+            PRODUCE: (0, 13), FETCH: (0, 11), SASL_HANDSHAKE: (0, 1), SASL_AUTHENTICATE: (0, 2), SHARE_FETCH: (1, 1)}))
 
     def test_an_unknown_version_is_never_forwarded(self) -> None:
         self.start()
@@ -289,8 +290,10 @@ class FakeUpstream(unittest.TestCase):
         for client_leaves in (True, False):
             client = self.connect(commit)
             upstream = self.broker.accept()
+            upstream.respond(versions_body(0, {FIND_COORDINATOR: (0, 4)}))
             upstream.respond(struct.pack(">ihhi", 0, 0, -1, 2) + string("127.0.0.1") + struct.pack(">i", coordinator.port))
             lookup = coordinator.accept()
+            lookup.respond(versions_body(0, {DESCRIBE_TRANSACTIONS: (0, 0)}))
             request = lookup.receive()
             self.assertEqual(Cursor(request).take("h"), DESCRIBE_TRANSACTIONS)
             if client_leaves:
@@ -300,6 +303,36 @@ class FakeUpstream(unittest.TestCase):
                 lookup.send(request[4:8] + bytes(5) + b"\x02" + state + b"\0")
                 self.assertEqual(Cursor(upstream.receive()).take("h"), TXN_OFFSET_COMMIT)
             self.assertIsNone(lookup.receive())
+
+    def test_a_topic_id_is_looked_up_among_all_topics_before_kafka_3_1(self) -> None:
+        self.start({"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+                    "muir.proxy.acl.x": "allow User:* to delete on topic:t"})
+        topic_id = b"\7" * 16
+        request = request_header(DELETE_TOPICS, 6, 1) + b"\0\2\0" + topic_id + bytes(6)
+        self.connect(request)
+        upstream = self.broker.accept()
+        upstream.respond(versions_body(0, {METADATA: (0, 11)}))
+        topic = bytes(2) + compact("t") + topic_id + b"\0\1" + bytes(5)
+        lookup = upstream.respond(bytes(5) + b"\1\0" + bytes(4) + b"\2" + topic + bytes(5))
+        self.assertEqual(Cursor(lookup).take("hh"), (METADATA, 10))
+        self.assertEqual(upstream.receive(), request)
+
+    def test_the_last_raw_token_of_kerberos_has_no_response(self) -> None:
+        self.start({"listener.security.protocol.map": "PLAINTEXT:SASL_PLAINTEXT", "muir.proxy.credentials": "passthrough",
+                    "muir.proxy.upstream.security.protocol": "SASL_PLAINTEXT"})
+        client = self.connect(request_frame("SaslHandshake", 0, mechanism="GSSAPI"))
+        upstream = self.broker.accept()
+        self.assertEqual(Cursor(upstream.respond(bytes(6))).take("hh"), (SASL_HANDSHAKE, 1))
+        client.receive()
+        for token, challenge in ((b"ticket", b"proof"), (b"", b"layers"), (b"choice", b"")):
+            client.send(token)
+            request = upstream.respond(struct.pack(">hhi", 0, -1, len(challenge)) + challenge)
+            self.assertTrue(request.endswith(struct.pack(">i", len(token)) + token))
+            if challenge:
+                self.assertEqual(client.receive(), challenge)
+        client.send(heartbeat())
+        upstream.respond(bytes(8))
+        self.assertEqual(client.receive()[4:], bytes(8))
 
     def test_the_next_bootstrap_server_is_tried(self) -> None:
         down = FakeBroker(self)

@@ -16,13 +16,12 @@ from harness.polling import SECONDS_MAX, eventually
 from harness.proxy_process import RELOADED, Proxy, ProxyRefusal, Settings
 from harness.raw_connection import RawConnection
 from harness.record_batch import record_batch
-from harness.schema_client import request_frame
+from harness.schema_client import call_once, request_frame
 from harness.security.certificates import Authority
-from harness.security.raw_login import SASL_AUTHENTICATION_FAILED, handshake, log_in, metadata_request
+from harness.security.raw_login import SASL_AUTHENTICATION_FAILED, Scram, handshake, log_in, metadata_request
 from proxy.proxy_requests import is_closed, metadata
 
 NODE_ID = 2**30 + 7
-UNSUPPORTED_VERSION = 35
 SESSION_MS = 2000
 PLAIN = "org.apache.kafka.common.security.plain.PlainLoginModule required"
 PASSTHROUGH: Settings = {"muir.proxy.credentials": "passthrough", "muir.proxy.upstream.security.protocol": "SASL_PLAINTEXT"}
@@ -51,7 +50,8 @@ class Forwarding(unittest.TestCase):
             **cls.authority.server("broker").key_settings("PEM"), "sasl.enabled.mechanisms": "PLAIN",
             "listener.name.safe.plain.sasl.jaas.config": users, "listener.name.login.plain.sasl.jaas.config": users,
             "listener.name.safe.plain.connections.max.reauth.ms": SESSION_MS, "group.initial.rebalance.delay.ms": 0,
-            "offsets.topic.num.partitions": 1})
+            "offsets.topic.num.partitions": 1, "listener.name.login.sasl.enabled.mechanisms": "PLAIN,SCRAM-SHA-256"})
+        cls.broker.format_options = ["--add-scram", "SCRAM-SHA-256=[name=bob,password=bob-secret]"]
         cls.broker.node_id = NODE_ID
         cls.enterClassContext(cls.broker)
 
@@ -138,7 +138,45 @@ class Forwarding(unittest.TestCase):
         self.assertEqual(log_in(client, "PLAIN", "alice", "wrong")[0], SASL_AUTHENTICATION_FAILED)
         self.assertIsNone(client.receive())
         self.assertTrue(is_closed(self.connect(proxy.address), metadata_request()))
-        self.assertEqual(handshake(self.connect(proxy.address), "PLAIN", 0)[0], UNSUPPORTED_VERSION)
+
+    def test_tokens_without_a_header_are_passed_through(self) -> None:
+        settings = PASSTHROUGH | {"muir.tenants.listeners": "LOGIN", **tenant("raw", listeners="LOGIN")}
+        proxy = self.start(settings, {"LOGIN": "SASL_PLAINTEXT"}, self.broker.addresses["LOGIN"])
+        right, wrong, early = (self.connect(proxy.address) for _ in range(3))
+        finals = []
+        for client, password in ((right, "bob-secret"), (wrong, "wrong"), (early, "bob-secret")):
+            scram = Scram("SCRAM-SHA-256", "bob", password)
+            self.assertEqual(handshake(client, "SCRAM-SHA-256", 0)[0], 0)
+            finals.append(scram.final(client.call(scram.first())))
+        self.assertTrue(right.call(finals[0]).startswith(b"v="))
+        self.assertEqual(metadata(right).brokers, {2: proxy.broker_address(NODE_ID)})
+        self.assertTrue(is_closed(wrong, finals[1]))
+        self.assertTrue(is_closed(early, metadata_request()))
+        with self.assertRaisesRegex(ProxyRefusal, "cannot enforce the max.logins.per.second"):
+            proxy.reload(proxy.settings | {"muir.tenant.raw.max.logins.per.second": 5})
+
+    def test_the_changes_of_a_tenant_are_throttled(self) -> None:
+        limited = tenant("slow", listeners="PLAINTEXT", max_topic_mutations_per_second="1", max_changes_per_second="1")
+        proxy = self.start({"muir.tenants.listeners": "PLAINTEXT", **limited})
+        names = [f"missing{number}" for number in range(100)]
+        deleted = call_once(self.connect(proxy.address), "DeleteTopics", 1, topic_names=names, timeout_ms=30_000)
+        self.assertGreater(deleted.throttle_time_ms, 0)
+        resources = [{"resource_type": 2, "resource_name": name} for name in names]
+        self.assertGreater(call_once(self.connect(proxy.address), "AlterConfigs", 1, resources=resources).throttle_time_ms, 0)
+
+    def test_a_tenant_cannot_set_a_dead_letter_topic_but_can_remove_one(self) -> None:
+        proxy = self.start({"muir.tenants.listeners": "A", **tenant("a", listeners="A")}, {"A": "PLAINTEXT", "OPERATOR": "PLAINTEXT"})
+
+        def alter(listener: str, api: str, **config: object) -> str:
+            group = {"resource_type": 32, "resource_name": "workers", "configs": [{"name": "errors.deadletterqueue.topic.name", **config}]}
+            result = call_once(self.connect(proxy.address_of(listener)), api, 1, resources=[group]).responses[0]
+            return f"{result.error_code} {result.error_message}"
+
+        for api in ("AlterConfigs", "IncrementalAlterConfigs"):
+            self.assertRegex(alter("A", api, value="dlq.jobs"), "^POLICY_VIOLATION .*cannot deliver dead letters")
+            self.assertRegex(alter("A", api, value=""), "^NONE")
+            self.assertRegex(alter("OPERATOR", api, value="dlq.jobs"), "^NONE")
+        self.assertRegex(alter("A", "IncrementalAlterConfigs", value="dlq.jobs", config_operation=1), "^NONE")
 
     def test_tenants_have_their_own_topics_and_node_ids(self) -> None:
         proxy = self.start({"muir.tenants.listeners": "A,B", **tenant("a", listeners="A"), **tenant("b", listeners="B")},
