@@ -4,6 +4,7 @@
 #include "server/handlers/steps/verification.h"
 #include "server/request/serve.h"
 #include "server/request/services.h"
+#include "server/tenancy/tenant/tenant.h"
 #include "wire/schema/add_partitions_to_txn_request.h"
 #include "wire/schema/add_partitions_to_txn_response.h"
 
@@ -31,10 +32,13 @@ Task<void> for_each_partition(RequestContext& ctx, Results& results, F visit) {
 }
 
 // A broker has checked the client's permissions already, and may add partitions of __consumer_offsets.
-ErrorCode admit_topic(const RequestContext& ctx, StoredTopicView topic) {
+ErrorCode admit_topic(RequestContext& ctx, StoredTopicView topic) {
   if (ctx.api_version >= kFirstOfBrokers) return ErrorCode::NONE;
   const bool may = !is_internal_topic(topic) && ctx.may_topic(auth::Operation::WRITE, topic);
-  return may ? ErrorCode::NONE : ErrorCode::TOPIC_AUTHORIZATION_FAILED;
+  if (!may) return ErrorCode::TOPIC_AUTHORIZATION_FAILED;
+  // Each partition gets a marker, even if Produce is rejected.
+  const Tenant* const tenant = ctx.session().tenant;
+  return tenant != nullptr && tenant->is_storage_full() ? ErrorCode::POLICY_VIOLATION : ErrorCode::NONE;
 }
 
 // Gives every partition its result: `refusal` if that is set, else its own error or OPERATION_NOT_ATTEMPTED.  Returns

@@ -51,6 +51,8 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
   const bool may = ctx.may_see(auth::Operation::ALTER, auth::kCluster) || ctx.may_access_cluster();
   if (may) ctx.throttle = nullptr;  // Client quotas do not apply to coordinators.
   const ErrorCode refusal = may ? ErrorCode::UNKNOWN_TOPIC_OR_PARTITION : ErrorCode::CLUSTER_AUTHORIZATION_FAILED;
+  // No limit of a tenant may block the end of a transaction.  So it gets one marker for each, and no others.
+  const bool is_of_tenant = ctx.session().tenant != nullptr;
   std::deque<MarkerWrite> writes;
   std::vector<MarkerWrite*> admitted;
   Results results;
@@ -60,8 +62,11 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
       for (const std::int32_t index : topic.partition_indexes) {
         if (ctx.budget.is_spent(1)) co_await ctx.budget.next();
         const auto key = find_partition(image, index);
-        writes.push_back({marker_of(marker), key.value_or(PartitionKey{}), topic.name == kOffsetsTopic.name, refusal});
-        results[{marker.producer_id, topic.name, index}] = &writes.back();
+        const Place place{marker.producer_id, topic.name, index};
+        if (is_of_tenant && results.contains(place)) continue;
+        writes.push_back(
+            {marker_of(marker), key.value_or(PartitionKey{}), topic.name == kOffsetsTopic.name, refusal, is_of_tenant});
+        results[place] = &writes.back();
         if (key) admitted.push_back(&writes.back());
       }
     }

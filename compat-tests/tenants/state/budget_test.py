@@ -13,8 +13,8 @@ from harness.cluster.cluster import Cluster
 from harness.polling import eventually
 from harness.schema_client import Client, call_once, errors_in
 from harness.schema_messages import assignment, subscription
-from harness.tenants.belongings import (INSTANCE, LONG_MS, MEMBER, NEWER_GROUPS, create_newer_groups, fetch, first_heartbeat, join,
-                                        produce, remove_everything, topic)
+from harness.tenants.belongings import (INSTANCE, LONG_MS, MEMBER, NEWER_GROUPS, add_partitions, create_newer_groups, create_objects,
+                                        fetch, first_heartbeat, join, produce, remove_everything, topic)
 from harness.tenants.hosting import Host
 from tenants.state.state_host import MIB, PARTITIONS, TOPIC, StateHost
 
@@ -184,6 +184,18 @@ class OneBroker(unittest.TestCase):
         with concurrent.futures.ThreadPoolExecutor(20) as pool:
             self.assertEqual(set().union(*pool.map(overwrite, range(40))), {"COORDINATOR_NOT_AVAILABLE"})
         self.client.must("OffsetCommit", 9, **commit("loop"))
+
+    def test_markers_only_end_transactions_when_the_storage_is_full(self) -> None:
+        self.begin()
+        made = create_objects(self.client, "orders", "mark")  # Two records, the second in an open transaction.
+        self.host.alter("max.stored.bytes=1")
+        self.client.until(lambda response: errors_in(response) == REJECTED, "AddPartitionsToTxn", 3,
+                          **add_partitions("orders", made, TOPIC))
+        topics = [{"name": "orders", "partition_indexes": [0, 0]}]
+        for producer_id in (made.producer_id, made.producer_id, made.producer_id + 1):
+            self.client.must("WriteTxnMarkers", markers=[{**made.producer, "producer_id": producer_id, "topics": topics}])
+        partition = self.client.must("Fetch", 12, **fetch("orders")).responses[0].partitions[0]
+        self.assertEqual((partition.high_watermark, partition.last_stable_offset), (3, 3))
 
     def test_a_small_request_cannot_become_gigabytes_of_records(self) -> None:
         self.begin()

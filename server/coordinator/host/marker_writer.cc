@@ -41,6 +41,10 @@ Task<ErrorCode> MarkerWriter::write_at_home(const MarkerWrite& write) const {
     const ErrorCode error = co_await groups_.end_transaction(write.key, write.marker);
     co_return as_partition_error(error);
   }
+  if (write.needs_open_transaction && (*partition)->state().is_leader()) {
+    const auto* const producer = (*partition)->log().producers().find(write.marker.producer.id);
+    if (producer == nullptr || !producer->current_txn_first_offset) co_return ErrorCode::NONE;
+  }
   const Clock& clock = Shard::current()->clock();
   const auto appended = co_await append_marker(**partition, write.marker, clock.wall_ms());
   if (appended.error) co_return to_wire(appended.error);

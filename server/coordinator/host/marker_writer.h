@@ -15,6 +15,7 @@ struct MarkerWrite {
   PartitionKey key;
   bool is_offsets_topic = false;
   wire::ErrorCode error = wire::ErrorCode::NONE;
+  bool needs_open_transaction = false;  // Without one, nothing is written.
 };
 
 // Writes markers to the partitions that this broker leads.  Those of __consumer_offsets go through the group
