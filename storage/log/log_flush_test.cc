@@ -63,6 +63,18 @@ TEST_F(LogFlush, CallsThatOverlapShareTheirSyncs) {
   EXPECT_LE(held.syncs() - first, 4u) << "the epochs and two names by the first call, and one sync for the other two";
 }
 
+TEST_F(LogFlush, ACompactedLogBeginsASegmentOnlyAfterTheSyncOfTheLastOne) {
+  config.cleanup_compact = true;
+  ASSERT_TRUE(append({}));
+  log->set_config(config);
+  std::optional<Result<Offset>> rolled;
+  tasks.spawn("roll", keep(log->appender().roll(), &rolled));
+  EXPECT_EQ(log->segment_count(), 1U);
+  held.release_all();
+  EXPECT_TRUE(rolled && *rolled);
+  EXPECT_EQ(log->segment_count(), 2U);
+}
+
 // Below the recovery point nothing is looked at after a crash: a rolled segment's indexes must be there too.
 TEST_F(LogFlush, ASegmentThatIsRolledDuringItsSyncHasItsIndexesSyncedToo) {
   ASSERT_TRUE(append({.records = 10, .value_bytes = 10'000}));

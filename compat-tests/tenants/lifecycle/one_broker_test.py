@@ -127,6 +127,19 @@ class Limits(WithBroker):
         client.close()
         eventually("the connection is free", lambda: second.call("Metadata", 12, topics=[]) is not None)
 
+    def test_credentials_that_grow_count_against_the_limit(self) -> None:
+        self.start().create("acme", "listeners=ONE")
+        client, user = self.client("ONE"), scram_user("", "secret")
+
+        def store(salt: bytes) -> list[set[str]]:
+            changes = ([{**user, "name": f"user-{number}", "salt": salt}] for number in range(11))
+            return [errors_in(client.call("AlterUserScramCredentials", upsertions=one)) for one in changes]
+
+        self.assertEqual(store(b"salt"), [set()] * 11)
+        self.assertEqual(store(bytes(400_000)), [set()] * 10 + [{"POLICY_VIOLATION"}])
+        self.assertGreater(int(self.host.describe("acme")["usage.access.bytes"]), 4_000_000)
+        self.assertEqual(store(b"salt"), [set()] * 11)
+
     def test_usage_lasts_through_a_restart(self) -> None:
         host = self.start(**{"muir.tenants.usage.interval.ms": "3600000"})
         host.create("acme", "listeners=ONE")

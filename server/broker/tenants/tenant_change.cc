@@ -189,6 +189,7 @@ ConfigMap describe_tenant(const std::string& name, const TenantTable::Entry& ent
   const TopicCounts counts = count_topics(cluster, entry.tenant->prefix());
   const UsageFigures usage = entry.total_usage();
   const std::pair<std::string_view, std::int64_t> figures[] = {
+      {"access.bytes", static_cast<std::int64_t>(entry.access_bytes())},
       {"acls", std::ssize(entry.access.acls.all())},
       {"connections", usage.connections},
       {"cpu.microseconds", usage.cpu_microseconds},

@@ -62,13 +62,14 @@ ServingBrokers serving_brokers(const MetadataImage& cluster, const std::vector<s
 bool has_room_for(const TenantTable::Entry& entry, const TenantRecords& records) {
   std::size_t count = 0, bytes = 0;
   for (const TenantRecord& record : records) {
-    if (!record.value || entry.access_records.contains(TenantKey::parse(record.key)->id)) continue;
-    ++count;
-    bytes += record.value->size();
+    if (!record.value) continue;
+    const auto old = entry.access_records.find(TenantKey::parse(record.key)->id);
+    const bool is_new = old == entry.access_records.end();
+    count += is_new ? 1 : 0;
+    bytes += record.value->size() - (is_new ? 0 : std::min(old->second.size(), record.value->size()));
   }
-  if (count == 0) return true;
-  for (const auto& [id, value] : entry.access_records) bytes += value.size();
-  return count + entry.access_records.size() <= TenantStore::kAccessRecordsMax && bytes <= TenantStore::kAccessBytesMax;
+  if (count > 0 && count + entry.access_records.size() > TenantStore::kAccessRecordsMax) return false;
+  return bytes == 0 || bytes + entry.access_bytes() <= TenantStore::kAccessBytesMax;
 }
 
 }  // namespace

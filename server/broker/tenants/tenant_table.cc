@@ -105,6 +105,12 @@ bool Entry::is_deleted() const {
   return state != settings.end() && state->second == "deleted";
 }
 
+std::size_t Entry::access_bytes() const {
+  std::size_t bytes = 0;
+  for (const auto& [id, value] : access_records) bytes += value.size();
+  return bytes;
+}
+
 UsageFigures Entry::usage_of(std::int32_t node_id) const {
   const auto found = usage.find(node_id);
   return found == usage.end() ? UsageFigures() : found->second;

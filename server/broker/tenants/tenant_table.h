@@ -39,6 +39,7 @@ class TenantTable {
     // Records can arrive just after the last ones of a deleted tenant.  They do not bring it back.
     bool exists() const { return settings.contains("secret"); }
     bool is_deleted() const;
+    std::size_t access_bytes() const;
     UsageFigures usage_of(std::int32_t node_id) const;
     // The values of the moment are those of the running brokers.
     UsageFigures total_usage() const;
