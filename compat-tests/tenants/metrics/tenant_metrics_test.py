@@ -33,7 +33,7 @@ def request(port: int, user: str, prefix: str = "") -> tuple[int, str]:
 
 
 def scrape(port: int, user: str = "host", prefix: str = "") -> Metrics:
-    status, text = last_result(lambda: request(port, user, prefix), lambda response: response[0] == 200, pause=0.2)
+    status, text = last_result(lambda: request(port, user, prefix), lambda one: one[0] not in (TOO_MANY_REQUESTS, 503), pause=0.2)
     assert status == 200, (status, text)
     return Metrics(text)
 
