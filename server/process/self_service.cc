@@ -49,7 +49,8 @@ SelfService::SelfService(MetricSources sources, const MetricsCollector& collecto
 
 Task<void> SelfService::find_tenant(std::string_view name, User& user) const {
   const TenantCache& tenants = *sources_.services.tenants;
-  if (tenants.current() != nullptr) user.tenant = tenants.current()->find(name);
+  user.are_tenants_loaded = tenants.current() != nullptr;
+  if (user.are_tenants_loaded) user.tenant = tenants.current()->find(name);
   if (user.tenant) user.listener = listener_shown_to(*user.tenant, tenants, sources_.services.config);
   co_return;
 }
@@ -61,6 +62,7 @@ BasicResult<HttpHandler, HttpResponse> SelfService::log_in(const BasicCredential
   User user{.name = given.name.substr(0, at)};
   const std::string_view tenant_name = std::string_view(given.name).substr(at + 1);
   sources_.run_on(*sources_.services.shards.front(), [&] { return find_tenant(tenant_name, user); });
+  if (!user.are_tenants_loaded) return HttpResponse{.status = 503, .body = "starting\n"};
   const Tenant* const tenant = user.tenant && may_log_in_from(*user.tenant, peer) ? user.tenant.get() : nullptr;
   const auto verdict = passwords_.check(tenant, user.name, given.password, peer);
   if (verdict == too_frequent) return too_many_requests("There are too many attempts to log in from this address.");

@@ -5,7 +5,7 @@
 #include <string>
 
 #include "server/admin/console/console.h"
-#include "server/admin/http/tenant_admission.h"
+#include "server/admin/http/shared_admission.h"
 #include "server/admin/metrics/metrics_collector.h"
 #include "server/process/tenant_passwords.h"
 
@@ -31,6 +31,7 @@ class SelfService {
     std::string name;
     std::shared_ptr<const Tenant> tenant;
     std::string listener;  // The one whose addresses the user sees.  Empty if this node has none for the tenant.
+    bool are_tenants_loaded = false;
   };
 
   Task<void> find_tenant(std::string_view name, User& user) const;

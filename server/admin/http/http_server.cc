@@ -46,7 +46,7 @@ HttpServer::HttpServer(int listening_fd, AdminSettings settings, AdminCredential
       settings_(std::move(settings)),
       credentials_(credentials),
       handlers_(std::move(handlers)),
-      tenants_(handlers_.log_in_tenant ? std::make_unique<TenantAdmission>(handlers_.log_in_tenant) : nullptr),
+      tenants_(handlers_.log_in_tenant ? std::make_unique<SharedAdmission>(handlers_.log_in_tenant) : nullptr),
       accepting_([this] { accept_loop(); }) {}
 
 HttpServer::~HttpServer() {

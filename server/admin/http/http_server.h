@@ -14,7 +14,7 @@
 #include "server/admin/http/admin_credentials.h"
 #include "server/admin/http/admin_settings.h"
 #include "server/admin/http/http_message.h"
-#include "server/admin/http/tenant_admission.h"
+#include "server/admin/http/shared_admission.h"
 
 namespace muir::server {
 
@@ -26,7 +26,7 @@ class HttpServer {
  public:
   // A further connection replaces one that waits for its peer, so that probes always get through.
   static constexpr std::size_t kConnectionsMax = 64;
-  static constexpr std::size_t kConnectionsWithTenantsMax = kConnectionsMax + TenantAdmission::kHandlersMax;
+  static constexpr std::size_t kConnectionsWithTenantsMax = kConnectionsMax + SharedAdmission::kHandlersMax;
   // Further requests get the status 503.  Health checks do not count.
   static constexpr int kHandlersMax = 24;
   static constexpr std::chrono::seconds kRequestTimeMax{75};  // From the last response to the end of the next request.
@@ -70,7 +70,7 @@ class HttpServer {
   const AdminSettings settings_;
   AdminCredentials& credentials_;
   const Handlers handlers_;
-  const std::unique_ptr<TenantAdmission> tenants_;  // May be null.
+  const std::unique_ptr<SharedAdmission> tenants_;  // May be null.
   std::list<Connection> connections_;               // Owner: the accepting thread.
   std::atomic<int> running_handlers_{0};
   std::mutex wrong_passwords_;  // Held during the delay after one.

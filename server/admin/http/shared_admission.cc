@@ -1,4 +1,4 @@
-#include "server/admin/http/tenant_admission.h"
+#include "server/admin/http/shared_admission.h"
 
 #include <memory>
 
@@ -10,7 +10,7 @@ HttpResponse login_required() {
   return password_required("A user name and a password are required. Users of a tenant log in as USER@TENANT.");
 }
 
-std::optional<HttpResponse> TenantAdmission::respond(ReceivedRequest& received, const AdminSettings& settings,
+std::optional<HttpResponse> SharedAdmission::respond(ReceivedRequest& received, const AdminSettings& settings,
                                                      const AdminUsers& users) {
   const auto given = BasicCredentials::parse(received.authorization);
   // A password takes precedence over a certificate, so that the operator's browser can show a tenant's view.
@@ -36,7 +36,7 @@ std::optional<HttpResponse> TenantAdmission::respond(ReceivedRequest& received, 
   return (*handler)(request);
 }
 
-void TenantAdmission::log_failure(const std::string& peer) {
+void SharedAdmission::log_failure(const std::string& peer) {
   const std::lock_guard lock(log_mutex_);
   if (std::uint64_t left_out = 0; log_limiter_.admits(system_clock().now(), &left_out)) {
     log_info("Failed authentication", field("listener", "muir.admin.listener"), field("client", peer),

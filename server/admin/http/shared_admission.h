@@ -20,11 +20,11 @@ HttpResponse login_required();
 
 // Separates the operator's requests from all others, on a listener that tenants can reach.  Neither a tenant nor a
 // wrong password takes one of the operator's handlers.  Used from the threads of HTTP requests.
-class TenantAdmission {
+class SharedAdmission {
  public:
   static constexpr int kHandlersMax = 96;  // Running or waiting, for all tenants.
 
-  explicit TenantAdmission(TenantLogin log_in) : log_in_(std::move(log_in)) {}
+  explicit SharedAdmission(TenantLogin log_in) : log_in_(std::move(log_in)) {}
 
   // Returns nothing for a request of the operator.
   std::optional<HttpResponse> respond(ReceivedRequest& received, const AdminSettings& settings,
