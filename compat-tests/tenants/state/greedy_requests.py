@@ -53,6 +53,8 @@ class GreedyRequests:
     def find_sizes(self, client: Client, topic_id: bytes) -> None:
         """Enlarges one field after the other, as far as that causes no further error."""
         self.usual_errors = self.send(client, topic_id)
+        if self.name == "ShareFetch":  # A group without state keeps its session, and may get this for its partitions.
+            self.usual_errors.add("UNKNOWN_SERVER_ERROR")
         for key, sizes in list(self.choices.items()):
             for size in (*sizes, SMALL):
                 self.sizes[key] = size

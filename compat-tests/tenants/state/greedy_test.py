@@ -19,8 +19,9 @@ from tenants.state.state_host import MIB, TOPIC, StateHost, prepare_topic
 
 MEMORY_BYTES = 512 * MIB
 STATE_BYTES, STORED_BYTES, PARTITIONS_MAX = 2 * MIB, MIB // 4, 16
+WITH_ACLS = "super.users=User:ANONYMOUS"
 LIMITS = (f"max.state.bytes={STATE_BYTES}", f"max.stored.bytes={STORED_BYTES}", f"max.partitions={PARTITIONS_MAX}",
-          "max.produce.bytes.per.second=1000000", "topic.segment.ms=1")
+          "max.produce.bytes.per.second=1000000", "topic.segment.ms=1", WITH_ACLS)
 # The defaults of a broker with MEMORY_BYTES.
 SETTINGS = {"queued.max.request.bytes": str(MEMORY_BYTES // 4), "muir.decoded.request.max.bytes": str(MEMORY_BYTES // 16),
             "muir.held.response.max.bytes": str(MEMORY_BYTES // 8)}
@@ -31,7 +32,7 @@ KEEPING = {"Produce", "Fetch", "Metadata", "OffsetCommit", "JoinGroup", "SyncGro
            "IncrementalAlterConfigs", "AlterClientQuotas", "AlterUserScramCredentials", "ConsumerGroupHeartbeat",
            "ShareGroupHeartbeat", "ShareFetch", "AlterShareGroupOffsets", "StreamsGroupHeartbeat",
            "StreamsGroupTopologyDescriptionUpdate"}
-REQUESTS_MAX = 12_000  # Above the limit for ACLs, users and quotas.
+REQUESTS_MAX = 3000
 QUIET_ROUNDS = 100
 
 
@@ -114,7 +115,7 @@ def exhaust(host: StateHost, client: Client, requests: GreedyRequests, repeats: 
 
 
 def run_greedy(host: StateHost, apis: list[str], is_full: bool) -> Iterator[str]:
-    client = host.next_tenant(f"max.state.bytes={32 * MIB}")
+    client = host.next_tenant(f"max.state.bytes={32 * MIB}", WITH_ACLS)
     generators = [GreedyRequests(name, client) for name in apis or client.advertised]
     for requests in generators:
         requests.find_sizes(client, host.topic_id)
@@ -143,6 +144,8 @@ def main() -> int:
             neighbour, stop = host.client("TWO"), threading.Event()
             prepare_topic(neighbour)
             neighbour.must("ListGroups")
+            # Without this topic, share state would be written later, while another API is measured.
+            host.client().must("FindCoordinator", key_type=2, coordinator_keys=[f"any:{'A' * 22}:0"])
             quiet = run_neighbour(neighbour, stop, QUIET_ROUNDS)
             disturbed = pool.submit(run_neighbour, neighbour, stop)
             try:
