@@ -9,6 +9,7 @@
 #include "server/replica/partitions/same_payer.h"
 #include "server/runtime/log.h"
 #include "server/runtime/pool.h"
+#include "server/tenancy/tenant/state_budget.h"
 #include "wire/codec/base64.h"
 #include "wire/record/batch_builder.h"
 #include "wire/record/compression.h"
@@ -59,6 +60,13 @@ ServingBrokers serving_brokers(const MetadataImage& cluster, const std::vector<s
   return brokers;
 }
 
+// A broker holds each record several times.
+std::size_t access_bytes_max(const TenantTable::Entry& entry) {
+  constexpr std::size_t kAccessBytesMin = 256 << 10;
+  const std::int64_t state_bytes = entry.tenant ? state_bytes_max(entry.tenant->settings().limits) : 0;
+  return std::clamp(static_cast<std::size_t>(state_bytes / 4), kAccessBytesMin, TenantStore::kAccessBytesMax);
+}
+
 bool has_room_for(const TenantTable::Entry& entry, const TenantRecords& records) {
   std::size_t count = 0, bytes = 0;
   for (const TenantRecord& record : records) {
@@ -69,7 +77,7 @@ bool has_room_for(const TenantTable::Entry& entry, const TenantRecords& records)
     bytes += record.value->size() - (is_new ? 0 : std::min(old->second.size(), record.value->size()));
   }
   if (count > 0 && count + entry.access_records.size() > TenantStore::kAccessRecordsMax) return false;
-  return bytes == 0 || bytes + entry.access_bytes() <= TenantStore::kAccessBytesMax;
+  return bytes == 0 || bytes + entry.access_bytes() <= access_bytes_max(entry);
 }
 
 }  // namespace
