@@ -49,6 +49,7 @@ class GreedyRequests:
         self.usual_errors: set[str] = set()  # Of a request with small fields, for example because its group is unknown.
         self.topic_id = b""
         self.sent = 0
+        self.entries = 1  # ACLs, users or quotas in one request.
 
     def find_sizes(self, client: Client, topic_id: bytes) -> None:
         """Enlarges one field after the other, as far as that causes no further error."""
@@ -106,7 +107,8 @@ class GreedyRequests:
                 return FIXED[name]
         if not field.array:
             return self._value(key, field, index)
-        return [self._value(key, field, one) for one in range(PARTITIONS if field.name.startswith("partition") else 1)]
+        count = self.entries if field.name in ("creations", "upsertions", "entries") else 1
+        return [self._value(key, field, one) for one in range(PARTITIONS if field.name.startswith("partition") else count)]
 
     def _value(self, key: str, field: Field, index: int) -> Any:
         if field.struct:
