@@ -39,17 +39,20 @@ Task<bool> may_describe(RequestContext& ctx, const std::vector<std::string_view>
 // Finds the matching topics that the client may describe, and stores them in the group.  If that fails, a later
 // heartbeat tries again.
 Task<void> resolve(RequestContext& ctx, std::string_view group_id, consumer::RegexLookup lookup) {
-  const consumer::TopicRegex regex(lookup.regex);
   consumer::TopicNames topics;
   const Tenant* const tenant = ctx.session().tenant;
   const std::string prefix = tenant != nullptr ? tenant->prefix() : "";
-  const std::vector<const TopicImage*> candidates = topics_with_prefix(*lookup.image, prefix);
-  for (const TopicImage* const candidate : candidates) {
-    if (ctx.budget.is_spent(regex.cost())) co_await ctx.budget.next();
+  std::vector<const TopicImage*> matching;
+  const auto match = [&] {
+    const consumer::TopicRegex regex(lookup.regex);
+    matching = topics_with_prefix(*lookup.image, prefix);
+    std::erase_if(matching, [&regex](const TopicImage* topic) { return !regex.matches(topic->name.name); });
+  };
+  co_await run_for_client(ctx, match);
+  for (const TopicImage* const candidate : matching) {
+    if (ctx.budget.is_spent(1)) co_await ctx.budget.next();
     const StoredTopicView topic = candidate->name.view();
-    if (ctx.owns(topic) && regex.matches(topic.name) && ctx.may_see_topic(auth::Operation::DESCRIBE, topic)) {
-      topics.emplace_back(topic.name);
-    }
+    if (ctx.owns(topic) && ctx.may_see_topic(auth::Operation::DESCRIBE, topic)) topics.emplace_back(topic.name);
   }
   auto decide = [&](GroupMachine& machine, Moment now, Effects& effects) {
     consumer::store_matches(machine.kind<ConsumerGroups>(), group_id, lookup, std::move(topics), now, effects);
@@ -85,9 +88,15 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
   }
   auto refusal = consumer::check_request(request, ctx.api_version, ctx.services().config);
   if (refusal) co_return refuse(ctx, std::move(*refusal));
+  // The client chooses how long this takes, up to a second, so it runs on the thread pool.
+  std::unique_ptr<const consumer::TopicRegex> regex;
+  const std::string_view pattern = request.subscribed_topic_regex.value_or("");
+  const auto compile = [&] { regex = std::make_unique<const consumer::TopicRegex>(pattern); };
+  if (!pattern.empty()) co_await run_for_client(ctx, compile);
   const std::string host = "/" + ctx.session().client_host;
   auto decide = [&](GroupMachine& machine, Moment now, Effects& effects) {
-    return consumer::heartbeat(machine.kind<ConsumerGroups>(), request, {ctx.client_id, host}, now, effects);
+    return consumer::heartbeat(machine.kind<ConsumerGroups>(), request, {ctx.client_id, host}, now, effects,
+                               regex.get());
   };
   auto beat = co_await ctx.services().get<BrokerServices>().groups.execute(image, group.id, decide);
   if (beat.value.lookup) co_await resolve(ctx, group.id, *beat.value.lookup);

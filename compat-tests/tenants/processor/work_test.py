@@ -33,7 +33,7 @@ NOW_MS = int(time.time() * 1000)
 WITH_ACLS = {"super.users": "User:ANONYMOUS"}
 TENANTS: dict[str, dict[str, Any]] = {
     "archive": {}, "neighbour": {}, "searching": {}, "compacted": {}, "looping": WITH_ACLS, "changing": WITH_ACLS,
-    "computing": {"max.cpu.percent": 1},
+    "matching": {}, "computing": {"max.cpu.percent": 1},
     "automatic": {"max.topic.mutations.per.second": 1},
     "growing": {"max.produce.bytes.per.second": 10_000},
     "spread": {"max.cluster.produce.bytes.per.second": 1000},
@@ -149,6 +149,21 @@ class Work(unittest.TestCase):
         with self.billed_on_pools("searching"):
             for _ in range(3):
                 self.assertEqual(kafka.offset_at(connection, TOPIC, 0, NOW_MS), (0, 0))
+
+    def test_a_pattern_is_compiled_on_a_pool_or_rejected(self) -> None:
+        self.prepare("matching")
+        connection = self.connect("matching")
+
+        def join(pattern: str) -> Any:
+            call_once(connection, "FindCoordinator", 0, key="readers")
+            return call_once(connection, "ConsumerGroupHeartbeat", 1, group_id="readers", member_id="one", rebalance_timeout_ms=1000,
+                             subscribed_topic_regex=pattern, topic_partitions=[])
+        eventually("the topic is assigned", lambda: (got := join("ord.*").assignment) and got.topic_partitions, PATIENCE_SECONDS, 0.2)
+        with self.billed_on_pools("matching"):
+            self.assertEqual(join("a?" * 8000).error_code, "NONE")
+        rejected = join("a{0,999}b{0,999}" * 2000)
+        self.assertEqual(rejected.error_code, "INVALID_REGULAR_EXPRESSION")
+        self.assertIn("too many repetitions", rejected.error_message)
 
     def test_compaction_is_billed(self) -> None:
         operator = self.prepare("compacted", {"cleanup.policy": "compact", "segment.ms": "1000"},

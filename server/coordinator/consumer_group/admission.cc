@@ -107,9 +107,9 @@ std::optional<ApiError> check_take_over(const ConsumerGroup& group, MemberIdenti
                               member.member_id, *member.group_instance_id, owner->first)};
 }
 
-std::optional<ApiError> check_regex(const ConsumerGroup& group, std::string_view regex) {
+std::optional<ApiError> check_regex(const ConsumerGroup& group, std::string_view regex, const TopicRegex* compiled) {
   if (regex.empty() || group.subscribers_of_regex(regex) > 0) return std::nullopt;
-  const auto error = TopicRegex(regex).error();
+  const auto error = compiled != nullptr ? compiled->error() : TopicRegex(regex).error();
   if (!error) return std::nullopt;
   return ApiError{ErrorCode::INVALID_REGULAR_EXPRESSION,
                   fmt::format("SubscribedTopicRegex `{}` is not a valid regular expression: {}.", regex, *error)};
@@ -154,7 +154,8 @@ std::optional<ApiError> check_member(const ConsumerGroup& group, MemberIdentity 
 }
 
 std::optional<ApiError> check_heartbeat(const ConsumerSettings& settings, const ConsumerGroup& group,
-                                        const HeartbeatRequest& request, std::string_view member_id) {
+                                        const HeartbeatRequest& request, std::string_view member_id,
+                                        const TopicRegex* compiled) {
   const MemberIdentity member{member_id, request.instance_id};
   if (auto refusal = check_size(settings, group, member)) return refusal;
   if (request.member_epoch == kJoinEpoch) {
@@ -163,7 +164,7 @@ std::optional<ApiError> check_heartbeat(const ConsumerSettings& settings, const 
     if (auto refusal = check_member(group, member)) return refusal;
     if (auto refusal = check_epoch(group.find(member_id)->second.current, request)) return refusal;
   }
-  return check_regex(group, request.subscribed_topic_regex.value_or(""));
+  return check_regex(group, request.subscribed_topic_regex.value_or(""), compiled);
 }
 
 }  // namespace muir::server::consumer

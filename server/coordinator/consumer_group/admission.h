@@ -14,6 +14,8 @@
 // The checks of a request, in Kafka's order and with its messages.  Each returns nullopt if the request passes.
 namespace muir::server::consumer {
 
+class TopicRegex;
+
 using HeartbeatRequest = wire::ConsumerGroupHeartbeatRequest;
 
 // Limits of one heartbeat.  More would not fit into the records of a member.
@@ -30,8 +32,9 @@ std::optional<ApiError> check_size(const ConsumerSettings& settings, const Consu
 // Checks that the member exists.  A static member has to be the present member of its instance.
 std::optional<ApiError> check_member(const ConsumerGroup& group, MemberIdentity member);
 
-// Checks a heartbeat that does not leave the group.
+// Checks a heartbeat that does not leave the group.  `compiled` is its regular expression; null: compiled here.
 std::optional<ApiError> check_heartbeat(const ConsumerSettings& settings, const ConsumerGroup& group,
-                                        const HeartbeatRequest& request, std::string_view member_id);
+                                        const HeartbeatRequest& request, std::string_view member_id,
+                                        const TopicRegex* compiled);
 
 }  // namespace muir::server::consumer

@@ -41,8 +41,14 @@ bool has_member_with_target(const ConsumerGroup& group, std::string_view regex) 
 // One heartbeat.  In its request, a field that is null has not changed.
 class Heartbeat {
  public:
-  Heartbeat(ConsumerGroups& groups, const HeartbeatRequest& request, GroupClient client, Moment now, Effects& effects)
-      : groups_(groups), context_(groups.begin(now)), request_(request), client_(client), effects_(effects) {
+  Heartbeat(ConsumerGroups& groups, const HeartbeatRequest& request, GroupClient client, Moment now, Effects& effects,
+            const TopicRegex* regex)
+      : groups_(groups),
+        context_(groups.begin(now)),
+        request_(request),
+        client_(client),
+        effects_(effects),
+        regex_(regex) {
     // In version 0 the coordinator chooses the id.
     member_id_ = request.member_id.empty() && is_joining() ? groups.new_member_id() : std::string(request.member_id);
   }
@@ -67,7 +73,7 @@ class Heartbeat {
   }
 
   std::optional<ApiError> check(const ConsumerGroup& group) const {
-    return check_heartbeat(context_.settings, group, request_, member_id_);
+    return check_heartbeat(context_.settings, group, request_, member_id_, regex_);
   }
 
   HeartbeatResult run_without_group() {
@@ -182,14 +188,15 @@ class Heartbeat {
   const HeartbeatRequest& request_;
   const GroupClient client_;
   Effects& effects_;
+  const TopicRegex* const regex_;  // May be null.
   std::string member_id_;
 };
 
 }  // namespace
 
 HeartbeatResult heartbeat(ConsumerGroups& groups, const HeartbeatRequest& request, GroupClient client, Moment now,
-                          Effects& effects) {
-  return Heartbeat(groups, request, client, now, effects).run();
+                          Effects& effects, const TopicRegex* regex) {
+  return Heartbeat(groups, request, client, now, effects, regex).run();
 }
 
 void store_matches(ConsumerGroups& groups, std::string_view group_id, const RegexLookup& lookup, TopicNames topics,

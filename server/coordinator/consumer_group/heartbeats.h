@@ -27,8 +27,9 @@ struct HeartbeatResult {
 };
 
 // Carries out a request that has passed check_request().  Joining creates the group, or upgrades a classic one.
+// `regex` is the request's regular expression, if the caller has compiled it.
 HeartbeatResult heartbeat(ConsumerGroups& groups, const HeartbeatRequest& request, GroupClient client, Moment now,
-                          Effects& effects);
+                          Effects& effects, const TopicRegex* regex = nullptr);
 
 // Stores the result of a lookup, and begins a group epoch if the topics have changed.
 void store_matches(ConsumerGroups& groups, std::string_view group_id, const RegexLookup& lookup, TopicNames topics,

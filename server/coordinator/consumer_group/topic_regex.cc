@@ -1,6 +1,5 @@
 #include "server/coordinator/consumer_group/topic_regex.h"
 
-#include <algorithm>
 #include <string>
 
 #include <re2/re2.h>
@@ -57,11 +56,6 @@ std::optional<std::string_view> TopicRegex::error() const {
 
 bool TopicRegex::matches(std::string_view topic) const {
   return RE2::FullMatch(re2::StringPiece(topic.data(), topic.size()), *compiled_);
-}
-
-std::size_t TopicRegex::cost() const {
-  constexpr int kInstructionsPerMicrosecond = 32;
-  return static_cast<std::size_t>(std::max(1, compiled_->ProgramSize() / kInstructionsPerMicrosecond));
 }
 
 }  // namespace muir::server::consumer

@@ -23,9 +23,6 @@ class TopicRegex {
   // Returns whether the whole name matches.
   bool matches(std::string_view topic) const;
 
-  // Returns an estimate of the microseconds that matches() takes.
-  std::size_t cost() const;
-
  private:
   std::unique_ptr<const re2::RE2> compiled_;
 };

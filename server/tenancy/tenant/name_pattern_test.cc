@@ -52,6 +52,22 @@ TEST(NamePattern, APatternThatClosesTheParenthesisIsInvalid) {
     EXPECT_FALSE(RE2(to_stored_pattern(kPrefix, pattern), RE2::Quiet).ok()) << pattern;
 }
 
+TEST(NamePattern, RejectsOnlyPatternsThatExpandFar) {
+  const auto times = [](const char* part, int count) {
+    std::string all;
+    while (count-- > 0) all += part;
+    return all;
+  };
+  const std::string group = "(" + times("a", 200) + ")";
+  for (const std::string& pattern :
+       {times("a{0,999}", 21), times("\\pL", 101), group + "{999}", group + "*(?i){999}"}) {
+    const std::string stored = to_stored_pattern(kPrefix, pattern);
+    EXPECT_NE(stored.find("too many repetitions"), std::string::npos) << pattern;
+    EXPECT_FALSE(RE2(stored, RE2::Quiet).ok());
+  }
+  EXPECT_TRUE(matches("(" + times("orders|", 4000) + "x)-\\pL([a-z]|-){1,249}", "a__x-eu"));
+}
+
 TEST(NamePattern, AForeignPatternIsNotShown) {
   for (const char* stored : {".*", "b__(?:.*)", "a__(?:", ""}) EXPECT_EQ(to_client_pattern(kPrefix, stored), "");
 }
