@@ -1,10 +1,14 @@
 """The limits on what a tenant puts into the cluster's metadata: docs/features/topic-rules.md."""
 
 import concurrent.futures
+import pathlib
+import tempfile
 import unittest
 
+from harness.cluster.cluster import Cluster
 from harness.polling import eventually
 from harness.tenants.belongings import GROUP, TOPIC, topic
+from harness.tenants.hosting import Host
 from tenants.rules.rules_case import APPEND, DELETE, SET, SUBTRACT, RulesCase, resource
 
 LIMIT = 50_000
@@ -16,7 +20,7 @@ class MetadataLimits(RulesCase):
     def setUpClass(cls) -> None:
         cls.start_broker({})
         cls.host.create("acme", "listeners=ONE", f"max.state.bytes={LIMIT}")
-        cls.host.create("zenith", "listeners=TWO", "max.stored.bytes=1")
+        cls.host.create("zenith", "listeners=TWO", "max.stored.bytes=1", "max.changes.per.second=1000000")
         cls.client = cls.connect(cls.host.addresses["ONE"])
 
     def listed(self, kind: int) -> list[str]:
@@ -82,6 +86,20 @@ class MetadataLimits(RulesCase):
         self.client.until(lambda response: [(one.name, len(one.partitions)) for one in response.results[0].topics] == [("own", 3)],
                           "DescribeLogDirs", topics=None)
         self.assertEqual(self.client.must("ListPartitionReassignments").topics, [])
+
+
+class SeparateController(RulesCase):
+    def test_limits_and_rules_hold_before_the_broker_has_the_metadata(self) -> None:
+        settings = {"offsets.topic.replication.factor": "1", "min.insync.replicas": "1", "muir.topic.max.partitions": "2"}
+        folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        cluster = Cluster(folder, settings, ("muir", "muir"), roles=("controller", "broker"))
+        host = Host(cluster.nodes[0], **{"muir.tenant.acme.listeners": "ONE", "muir.tenant.acme.max.state.bytes": str(LIMIT)})
+        self.enterContext(cluster)
+        self.client = self.connect(host.addresses["ONE"])
+        errors = [self.alter(str(n) * 10_000, {TIMEOUT: "50000"}, SET, GROUP).error_code for n in range(5)]
+        self.assertEqual(errors, ["NONE"] * 4 + ["POLICY_VIOLATION"])
+        self.assert_violates("muir.topic.max.partitions", self.create("orders", num_partitions=3, replication_factor=1))
+        self.assertIn("Only a controller applies them: muir.topic.max.partitions", host.broker.log.read_text())
 
 
 if __name__ == "__main__":

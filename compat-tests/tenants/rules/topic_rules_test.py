@@ -28,7 +28,8 @@ VIOLATIONS = (
 )
 # The defaults of the cluster violate the rules for replicas, partitions and retention.
 CLUSTER = {"default.replication.factor": "3", "errors.deadletterqueue.auto.create.topics.enable": "true",
-           "share.coordinator.state.topic.num.partitions": "1", "group.share.assignment.interval.ms": "0"}
+           **{f"share.coordinator.state.topic.{key}": "1" for key in ("num.partitions", "replication.factor", "min.isr")},
+           "group.share.assignment.interval.ms": "0"}
 
 
 class EveryPath(RulesCase):
