@@ -87,6 +87,17 @@ class InProxy(unittest.TestCase):
                 self.assertEqual(prove(party.name, party, own).cluster_id(), ids["acme"] if party is self.acme else None)
                 self.assertEqual(prove(party.name, party, staff).cluster_id() is not None, party is self.operator)
 
+    def test_librdkafka_logs_in_by_certificate_and_by_plain(self) -> None:
+        for listener, settings in (
+                ("OWN", ["security.protocol=SSL", f"ssl.ca.location={self.acme.authority.certificate}",
+                         f"ssl.certificate.location={self.acme.alice.certificate}", f"ssl.key.location={self.acme.alice.key}",
+                         "ssl.endpoint.identification.algorithm=none"]),
+                ("CLEAR", ["security.protocol=SASL_PLAINTEXT", "sasl.mechanism=PLAIN", "sasl.username=alice",
+                           "sasl.password=acme-secret"])):
+            command = ["kcat", "-L", "-m", "30", "-b", self.server.address(listener), *(f"-X{one}" for one in settings)]
+            done = subprocess.run(command, capture_output=True, text=True, timeout=SECONDS_MAX, check=False)
+            self.assertIn("1 brokers", done.stdout, done.stderr)
+
     def test_a_handshake_names_no_foreign_authority(self) -> None:
         for name, owner in (("acme", "acme"), ("listed", "operator")):
             command = ["openssl", "s_client", "-connect", self.server.address("MUTUAL"), "-servername", f"{name}.test"]
@@ -260,8 +271,7 @@ class InBroker(InProxy):
         self.assertEqual([self.server.usage("billed", figure) for figure in ("logins", "cpu.microseconds")], [0, 0])
         self.by_certificate("billed", self.acme)
         eventually("the login", lambda: self.server.usage("billed", "logins") == 1)
-        for tenant in ("billed", "reported"):
-            eventually("CPU time", lambda name=tenant: self.server.usage(name, "cpu.microseconds") > 0)
+        eventually("CPU time", lambda: all(self.server.usage(name, "cpu.microseconds") for name in ("billed", "reported")))
 
     def test_logins_are_limited_and_failures_lock_nobody_else_out(self) -> None:
         self.server.create("limited", {"max.logins.per.second": "1"})
