@@ -10,10 +10,9 @@
 namespace muir::server {
 namespace {
 
-// This request has two arrays.  The count is an estimate if it is too large to be decoded on a shard.
+// This request has two arrays.  One that is too large to be decoded on a shard counts only by its size.
 std::int64_t credentials_in(std::int16_t version, ByteView body) {
-  constexpr std::int64_t kCredentialBytes = 64;
-  if (body.size() > kSmallBodyBytesMax) return std::ssize(body) / kCredentialBytes;
+  if (body.size() > kSmallBodyBytesMax) return 0;
   wire::Reader reader(body);
   wire::AlterUserScramCredentialsRequest request;
   if (!wire::decode(reader, version, request)) return 0;

@@ -20,9 +20,6 @@ constexpr std::string_view kOptionalTextBegin = "(?:\\A|)";
 constexpr std::size_t kParseCostMax = 20'000;
 constexpr std::size_t kExpandedSizeMax = 100'000;
 
-// The client finds this text in the error message, in the place of its pattern.
-constexpr std::string_view kTooCostly = "this pattern has too many repetitions or Unicode characters";
-
 // Checks only the syntax.  Compiling can take seconds, so it gets too little memory to finish a large pattern.
 bool is_valid(std::string_view pattern) {
   constexpr std::int64_t kProgramBytesMax = 4 << 10;
@@ -136,10 +133,10 @@ std::string with_optional_anchors(std::string_view pattern) {
 
 std::string to_stored_pattern(std::string_view prefix, std::string_view pattern) {
   std::string unclosed = fmt::format("{}(?:", prefix);
-  if (parse_cost(pattern) > kParseCostMax) return unclosed.append(kTooCostly);
+  if (parse_cost(pattern) > kParseCostMax) return unclosed.append(kPatternTooCostly);
   // The pattern is checked alone, because one like `.*)|(.*` would be valid between the parentheses, and escape them.
   if (!is_valid(pattern)) return unclosed;
-  if (expanded_size(pattern) > kExpandedSizeMax) return unclosed.append(kTooCostly);
+  if (expanded_size(pattern) > kExpandedSizeMax) return unclosed.append(kPatternTooCostly);
   // The result is checked too, so that the isolation does not depend on first_element() agreeing with RE2.
   const std::string inner = with_optional_anchors(pattern);
   if (inner != pattern && !is_valid(inner)) return unclosed;

@@ -5,6 +5,9 @@
 
 namespace muir::server {
 
+// The end of the invalid pattern that to_stored_pattern() returns for one that would be too much work.
+inline constexpr std::string_view kPatternTooCostly = "too many repetitions or Unicode characters";
+
 // Returns a regular expression that matches a stored name if the name has `prefix` and `pattern` matches all of the
 // rest.  If `pattern` is not valid in RE2's syntax, the result is not valid either.
 // Three unusual forms may match other names than they do alone, but never one without the prefix: `^` after other
