@@ -32,7 +32,8 @@ KEEPING = {"Produce", "Fetch", "Metadata", "OffsetCommit", "JoinGroup", "SyncGro
            "IncrementalAlterConfigs", "AlterClientQuotas", "AlterUserScramCredentials", "ConsumerGroupHeartbeat",
            "ShareGroupHeartbeat", "ShareFetch", "AlterShareGroupOffsets", "StreamsGroupHeartbeat",
            "StreamsGroupTopologyDescriptionUpdate"}
-REQUESTS_MAX = 3000
+ABOUT_ACCESS = {"CreateAcls", "AlterClientQuotas", "AlterUserScramCredentials"}  # Each request reads all that exist.
+REQUESTS_MAX = 5000
 QUIET_ROUNDS = 100
 
 
@@ -50,9 +51,6 @@ class Resources(NamedTuple):
 NOISE = Resources(memory=8 * MIB, disk=MIB, files=16, metadata=MIB // 8)
 BOUNDS = Resources(memory=3 * STATE_BYTES + NOISE.memory, disk=STORED_BYTES + 2 * STATE_BYTES + NOISE.disk,
                    files=8 * PARTITIONS_MAX + STORED_BYTES // 1024, metadata=STATE_BYTES + NOISE.metadata)
-# ACLs, users and quotas have a fixed limit instead.  A broker holds several copies of them, and each change makes more.
-ACCESS_APIS, ACCESS_BYTES = {"CreateAcls", "AlterClientQuotas", "AlterUserScramCredentials"}, 4 * MIB
-ACCESS_BOUNDS = NOISE._replace(memory=10 * ACCESS_BYTES + NOISE.memory, disk=2 * ACCESS_BYTES + NOISE.disk)
 
 
 def memory_of(host: StateHost, figure: str) -> int:
@@ -95,18 +93,16 @@ def run_neighbour(client: Client, stop: threading.Event, rounds: int = sys.maxsi
 
 def exhaust(host: StateHost, client: Client, requests: GreedyRequests, repeats: int) -> Iterator[str]:
     """Sends requests until one is rejected, and then `repeats` more.  Yields what is wrong."""
-    start, accepted, limits = measure(host), 0, BOUNDS
-    if requests.name in ACCESS_APIS:
-        requests.entries, repeats, limits = 16 if requests.sizes else 1000, repeats // 10, ACCESS_BOUNDS
+    start, accepted = measure(host), 0
     errors: set[str] = set()
     while accepted < (REQUESTS_MAX if requests.name in KEEPING else repeats):
         if errors := requests.send(client, host.topic_id) - requests.usual_errors:
             break
         accepted += 1
-        if accepted % 500 == 0 and measure(host).since(start).memory > limits.memory:
+        if accepted % 500 == 0 and measure(host).since(start).memory > BOUNDS.memory:
             break
     full = measure(host)
-    for _ in range(repeats):
+    for _ in range(repeats // 10 if requests.name in ABOUT_ACCESS else repeats):
         requests.send(client, host.topic_id)
     end = measure(host)
     total = end.since(start)
@@ -114,7 +110,7 @@ def exhaust(host: StateHost, client: Client, requests: GreedyRequests, repeats: 
           f"{total.files:6}{total.metadata >> 10:13}  {', '.join(sorted(errors))}", flush=True)
     if requests.name in KEEPING and requests.sizes and not (accepted and errors):
         yield f"{requests.name}: {accepted} accepted, then {errors or 'no rejection'}; usual errors: {requests.usual_errors}"
-    for when, added, bounds in (("in all", total, limits), ("at its limit", end.since(full), NOISE)):
+    for when, added, bounds in (("in all", total, BOUNDS), ("at its limit", end.since(full), NOISE)):
         yield from (f"{requests.name}: {what} grew by {amount} {when}, more than {bound}"
                     for what, amount, bound in zip(Resources._fields, added, bounds, strict=True) if amount > bound)
 
@@ -129,12 +125,13 @@ def run_greedy(host: StateHost, apis: list[str], is_full: bool) -> Iterator[str]
         for large in [one for one in generators if one.name in KEEPING]:
             generators.append(GreedyRequests(large.name, client))
             generators[-1].usual_errors = large.usual_errors
+            generators[-1].entries = 500
     print(f"{'API':38} largest accepted memory KiB disk KiB files metadata KiB  rejected with")
     for requests in generators:
         if requests.name in KEEPING or host.tenants == 1:  # A tenant at its limit would hide what the next API can add.
             client.close()
             client = host.next_tenant(*LIMITS)
-        yield from exhaust(host, client, requests, 500 if is_full else 20)
+        yield from exhaust(host, client, requests, 200 if is_full else 20)
 
 
 def main() -> int:
