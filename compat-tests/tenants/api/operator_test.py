@@ -9,13 +9,13 @@ import subprocess
 import unittest
 from typing import Any
 
-from described_client import CONSOLE, DOCUMENT, OPERATIONS, OPERATOR, DescribedClient, rule
 from harness.broker_process import muir_program
 from harness.console_node import SECONDS_MAX, WRITABLE, ConsoleNode
 from harness.paths import ROOT
 from harness.polling import eventually
 from harness.security.certificate_maker import CertificateMaker
 from harness.tenants.belongings import produce, topic
+from harness.tenants.described_client import CONSOLE, DOCUMENT, OPERATIONS, OPERATOR, DescribedClient, rule
 from harness.tenants.hosting import Host
 
 
@@ -102,6 +102,7 @@ class Operator(unittest.TestCase):
     def test_wrong_requests_change_nothing(self) -> None:
         before = self.put("kept", {"max.topics": 5})
         self.put("full", {"super.users": "User:a"})
+        self.api.must("PUT", "tenants/full/users/a", {"password": "p"})
         for status, text, method, path, body in (
                 (400, "settings must be an object", "PUT", "/kept", {}), (400, "Invalid tenant name", "PUT", "/A_b", {"settings": {}}),
                 (400, "did you mean max.topics", "PUT", "/kept", {"settings": {"max.topic": 1}}),
@@ -114,7 +115,7 @@ class Operator(unittest.TestCase):
                 (404, "does not exist", "PUT", "/absent/users/u", {"password": "p"}), (404, "does not exist", "GET", "/-/acls?name=", None),
                 (404, "no such credential", "DELETE", "/kept/users/u", None), (409, "super.users", "POST", "/kept/acls", rule("a", "b")),
                 (400, "acls must be a list", "PUT", "/full/acls", {}), (400, "not an argument", "PUT", "/full/acls", {"acls": [{"x": ""}]}),
-                (400, "4194304|10000", "PUT", "/full/acls", {"acls": [rule(str(number), "b") for number in range(10_001)]})):
+                (400, "may have 10000", "PUT", "/full/acls", {"acls": [rule(str(number), "b") for number in range(10_000)]})):
             found, result = self.api.call(method, "tenants" + path, body)
             self.assertEqual(found, status, (path, result))
             self.assertRegex(result["error"], text)

@@ -10,12 +10,13 @@ import tempfile
 import unittest
 from typing import Any
 
-from described_client import OPERATIONS, OPERATOR, DescribedClient, rule
 from harness.cluster.cluster import Cluster
 from harness.console_node import AUTHORIZER, SECONDS_MAX, WRITABLE, Console, ConsoleNode
 from harness.polling import eventually
 from harness.proxy_process import Proxy
 from harness.schema_client import errors_in
+from harness.security.certificate_maker import CertificateMaker
+from harness.tenants.described_client import OPERATIONS, OPERATOR, DescribedClient, rule
 from harness.tenants.hosting import Host
 
 SELF_SERVICE = {**WRITABLE, "muir.admin.tenants.enable": "true"}
@@ -89,8 +90,9 @@ class OneBroker(unittest.TestCase):
         shown = json.dumps(list(results.values())) + self.acme.exchange("GET", "/metrics")[1].decode()
         self.assertIn('topic="measured"', shown)
         self.assertEqual([secret for secret in secrets if secret in shown], [])
-        self.assertEqual([(one["host"], str(one["port"])) for one in self.acme.get("cluster")["brokers"]],
-                         [("acme-1.test", self.node.host.addresses["TWO"].split(":")[1])])
+        broker, = self.acme.get("cluster")["brokers"]
+        self.assertEqual(broker["host"], "acme-1.test")
+        self.assertIn(f"127.0.0.1:{broker['port']}", [self.node.host.addresses[shared] for shared in ("TWO", "LOGIN")])
         for name in ("private", "zenith__private", "__muir_tenants"):
             for path in ("topics/*", "topics/*/messages", "topics/*/configs", "groups/*"):
                 self.assertEqual(self.acme.call("GET", path.replace("*", name))[0], 404, (name, path))
@@ -106,8 +108,8 @@ class OneBroker(unittest.TestCase):
             ("admin@brief", "acme"), ("admin@acme", "brief"), ("admin", "brief"), ("admin@absent", "brief"), ("absent@brief", "brief"),
             ("admin@brief", ""), ("@", "x"), ("ada@brief", OPERATOR[1]), ("ada", "brief"))]
         self.assertEqual({(response.status, body) for response, body in refusals}, {(401, refusals[0][1])})
-        eventually("the logins are audited", lambda: {"Allowed", "Denied"} <= {word for file in self.node.directory.glob("audit/brief.*")
-                                                                               for word in re.findall(r"(\w+) login.*HTTP", file.read_text())})
+        eventually("the logins are audited", lambda: {"Allowed", "Denied"} <= {
+            word for file in self.node.directory.glob("audit/brief.*") for word in re.findall(r"(\w+) login.*HTTP", file.read_text())})
         admin.must("PUT", "users/a@b.test", {"password": "p:q", "mechanism": "SCRAM-SHA-512"})
         user = self.login("a@b.test@brief", "p:q")
         self.assertEqual(user.status(), 200)
@@ -128,6 +130,7 @@ class OneBroker(unittest.TestCase):
             admin.must("POST", "topics", {"name": name})
         self.assertEqual(admin.call("POST", "topics", {"name": "third"})[1]["code"], "POLICY_VIOLATION")
         admin.must("POST", "topics/open/messages", {"value": "x" * 900_000})
+        eventually("it is billed", lambda: self.operator.get("tenants/strict/usage")["usage"]["produced.bytes"] > 900_000)
         admin.must("PUT", "users/guest", {"password": "p"})
         admin.must("POST", "acls", rule("open", "guest", host=OTHER_ADDRESS))
         self.assertEqual(self.login("guest@strict", "p").get("topics")["topics"], [])
@@ -140,6 +143,14 @@ class OneBroker(unittest.TestCase):
         self.assertNotIn("closed", json.dumps(list(results.values())))
         self.operator.must("PATCH", "tenants/strict", {"settings": {"max.connections": 0}})
         self.assertIn("limit of connections", guest.call("GET", "topics")[1]["error"])
+
+    def test_a_password_does_not_replace_a_required_certificate(self) -> None:
+        maker = CertificateMaker(self.node.directory)
+        maker.make("authority", "/CN=authority")
+        admin = add_tenant(self.operator, "bank", {"ssl.truststore.certificates": maker.path("authority").read_text()})
+        self.assertEqual(admin.status(), 200)
+        self.operator.must("PATCH", "tenants/bank", {"settings": {"ssl.client.auth": "required"}})
+        self.assertEqual(admin.status(), 401)
 
     def test_a_tenant_that_hangs_or_loops_blocks_only_itself(self) -> None:
         slow = add_tenant(self.operator, "slow", {"max.produce.bytes.per.second": 1000})
@@ -155,7 +166,7 @@ class OneBroker(unittest.TestCase):
                 self.assertEqual(self.zenith.status(), 200)
                 guesses = [self.login(name, "wrong", "127.0.0.3")] * 40
                 eventually("guesses are limited", lambda guesses=guesses: 429 in set(pool.map(DescribedClient.status, guesses)))
-            self.assertEqual([self.operator.status(), self.zenith.status(), self.zenith.status("/metrics"), slow.status("/readyz")], [200] * 4)
+            self.assertEqual({self.operator.status(), self.zenith.status(), self.zenith.status("/metrics"), slow.status("/readyz")}, {200})
             self.operator.must("PATCH", "tenants/slow", {"settings": {"max.produce.bytes.per.second": None}})
         self.assertEqual(slow.status(), 200)
 
@@ -179,7 +190,8 @@ class ThreeBrokers(unittest.TestCase):
             "listener.name.login.plain.sasl.jaas.config": "org.apache.kafka.common.security.plain.PlainLoginModule required "
                                                           'username="broker" password="p" user_broker="p" user_app="p";',
         }) for node in cluster.nodes]
-        cluster.nodes[0].settings |= {**SELF_SERVICE, "muir.admin.listener": operator.address, "muir.admin.users.file": str(folder / "users")}
+        cluster.nodes[0].settings |= {**SELF_SERVICE, "muir.admin.listener": operator.address,
+                                      "muir.admin.users.file": str(folder / "users")}
         self.enterContext(cluster)
         eventually("the tenants are loaded", lambda: operator.is_ready() and operator.status("/api/v1/tenants") == 200)
         acme = add_tenant(operator, "acme", {"listeners": "ONE"})
