@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 #include <re2/re2.h>
 
+#include "server/tenancy/tenant/name_pattern.h"
 #include "wire/base/ids.h"
 
 namespace muir::server {
@@ -111,7 +112,10 @@ std::string to_client_message(TranslationState& state, std::string_view message)
   std::string text(message);
   remove_names_of_operator(text);
   remove_foreign_collisions(state.tenant(), text);
-  for (const auto& [stored, original] : state.patterns) text = replace_all(text, stored, original);
+  for (const auto& [stored, original] : state.patterns) {
+    if (stored.ends_with(kPatternTooCostly)) text = replace_all(text, "missing closing )", kPatternTooCostly);
+    text = replace_all(text, stored, original);
+  }
   replace_topic_ids(state, text);
   const std::string& prefix = state.tenant().prefix();
   text = replace_all(text, fmt::format("allowed length {}", kTopicNameBytesMax),
