@@ -2,6 +2,7 @@
 """The metrics of tenants on two brokers and a proxy: what the operator gets, what a tenant gets, and what clients push."""
 
 import base64
+import os
 import pathlib
 import signal
 import tempfile
@@ -178,6 +179,7 @@ class TenantMetrics(unittest.TestCase):
         assert process
         process.send_signal(signal.SIGSTOP)
         self.addCleanup(process.send_signal, signal.SIGCONT)
+        os.waitpid(process.pid, os.WUNTRACED)
         lags = [one for one in scrape(self.ports[0], "admin@acme").samples if one.name == "kafka_consumergroup_lag"]
         self.assertEqual({one.labels["topic"] for one in lags}, {"orders"})
 
