@@ -98,6 +98,7 @@ class OneBroker(unittest.TestCase):
                 self.assertEqual(self.acme.call("GET", path.replace("*", name))[0], 404, (name, path))
             shown = json.dumps(list(call_every_route(self.acme, name).values())).replace(name, "")
             self.assertEqual([secret for secret in secrets if secret in shown], [], name)
+            self.acme.must("PATCH", "quotas", {"entity": {"user": name}, "values": {"producer_byte_rate": None}})
         self.assertEqual([belongings(other, "private") for other in (self.operator, self.zenith)], before)
 
     def test_only_a_current_password_of_the_tenant_logs_in(self) -> None:
