@@ -8,7 +8,8 @@ set(TESTS_deep
     adoption attacks bench-.* compaction "directory-swap.*" "ecosystem.*" offsets-compaction old-formats
     quotas refusals suites/.* transactions-on-disk "migrate-check/.*" "migration/(levels|other-levels|quorums|roll-over)"
     "cluster/(dedicated|disk_faults|mixed|recovery|roles|tools)" "(exactly-once/)?mutants/.*"
-    "exactly-once/(one-node|three-nodes|version-1)" "groups/(churn|tools)" "isolation/generated/.*")
+    "exactly-once/(one-node|three-nodes|version-1)" "groups/(churn|tools)" "isolation/generated/.*"
+    proxy/old-cluster tenants/state/greedy)
 
 # These judge how long clients wait while nodes fail, so no other test runs beside them.
 set(TESTS_schedule cluster "cluster/(dedicated|mixed)" "exactly-once/(one-node|three-nodes|version-1)" migration/roll-over)
@@ -21,7 +22,8 @@ set(TESTS_one_processor
     acl adoption cli "cluster/(disk_faults|growth|recovery)" compaction delegation-tokens differential "directory-swap.*"
     "ecosystem.*" "groups/(churn|tools)" "java-.*" key-stores large-requests logins "migrate-check/.*"
     "migration/(levels|quorums)" "mutants/.*" offsets-compaction old-clients old-formats proxy-acl-matrix readme
-    released-directories scram-users "simulation.*" streams-groups "suites/.*" tls "transactions.*" upgrade)
+    released-directories scram-users "simulation.*" streams-groups "suites/.*" tls "transactions.*" upgrade
+    proxy/old-cluster tenants/state/greedy)
 
 # These run a cluster under load and several JVMs at once.
 set(TESTS_two_processors "cluster/(roles|tools)")

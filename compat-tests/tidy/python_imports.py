@@ -15,12 +15,12 @@ FOLDERS = {HARNESS, "bench", "clients", "faults", "install", "operations", "prot
 PLAIN_FOLDERS = {"bench", "tidy", "clients/ecosystem/python", "faults/simulation/mutants"}
 # The client repeats a request with a growing pause, and tells its observer which exchange is the last.
 MAY_POLL = {f"{HARNESS}/polling.py", f"{HARNESS}/schema_client.py"}
-# These send malformed requests, or need exact bytes or speed.  All others encode requests from the schemas.
+# These send malformed requests or removed versions, or need exact bytes or speed.  All others encode from the schemas.
 MAY_PACK_REQUESTS = {
     "clients/invalid_text_test.py", "faults/cluster/response_limit_test.py", "harness/kafka_messages.py", "harness/many_partitions.py",
     "harness/request_fields.py", "harness/schema_client.py", "protocol/input/bad_input_test.py", "protocol/input/negotiation_test.py",
     "protocol/quota/quota_test.py", "proxy/fake_upstream_test.py", "security/attacks/attackers.py", "security/cves_test.py",
-    "security/sasl_states_test.py", "storage/disk/offsets_compaction_test.py"}
+    "proxy/removed_requests.py", "security/sasl_states_test.py", "storage/disk/offsets_compaction_test.py"}
 PACKING = ([HARNESS, "raw_connection", "request_header"], [HARNESS, "request_fields", "ask"])
 LATE_IMPORT = re.compile(r"^(?:import|from) .*# noqa:.*E402", re.MULTILINE)
 
