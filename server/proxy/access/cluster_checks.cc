@@ -2,6 +2,7 @@
 #include <numeric>
 #include <set>
 
+#include "server/config/tenant_resource.h"
 #include "server/metadata/config_resource.h"
 #include "server/proxy/access/api_check.h"
 #include "server/proxy/access/special_checks.h"
@@ -51,6 +52,13 @@ ApiErrorView check_dead_letters(const MessagePart& group) {
   return {};
 }
 
+// Returns the permission that a broker requires for this request about one of its tenants.
+auth::Operation operation_on_tenant(const MessagePart& resource) {
+  const PartList configs = resource.list("configs");
+  const bool delegates = configs.size() > 0 && configs[0].text("name") == kDelegationKeys.front();
+  return delegates ? auth::Operation::CLUSTER_ACTION : auth::Operation::ALTER;
+}
+
 // Checks the requests that describe or alter configurations.  The row's operation applies to each type of resource.
 class ConfigsCheck final : public ApiCheck {
  public:
@@ -75,7 +83,9 @@ class ConfigsCheck final : public ApiCheck {
     }
     const bool describes_broker = rule_.api == ApiKey::DESCRIBE_CONFIGS && type == ConfigResourceType::BROKER;
     if (tenant() != nullptr && !describes_broker) return denial(ErrorCode::CLUSTER_AUTHORIZATION_FAILED);
-    return check(rule_.topic, auth::kCluster);
+    const bool alters_tenant =
+        rule_.api != ApiKey::DESCRIBE_CONFIGS && element.number("resource_type") == kTenantResourceType;
+    return check(alters_tenant ? operation_on_tenant(element) : rule_.topic, auth::kCluster);
   }
 
   void correct(AnyMessage& response) override {
