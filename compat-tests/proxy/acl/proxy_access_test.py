@@ -104,6 +104,17 @@ class Acls(ProxyTest):
         with self.assertRaisesRegex(ProxyRefusal, "acl.0: `wrte` is not an operation"):
             self.proxy.reload(user_rules("wrte on topic:reload"))
 
+    def test_tenants_of_the_upstream_broker_need_the_permissions_of_a_broker(self) -> None:
+        def change(key: str) -> str:
+            return ("user: IncrementalAlterConfigs v1 {resources: [{resourceType: 84, resourceName: acme, "
+                    f'configs: [{{name: "{key}", configOperation: 0, value: x}}]}}]}}')
+
+        self.start(user_rules("alter_configs on cluster"))
+        self.play(f"{change('state')} => CLUSTER_AUTHORIZATION_FAILED")
+        self.proxy.reload(user_rules("alter on cluster"))
+        self.play(f"{change('@user')} => CLUSTER_AUTHORIZATION_FAILED")
+        self.play(f"{change('state')} => INVALID_REQUEST")  # From the broker, which has no tenants.
+
     def test_a_fetch_session_returns_no_denied_topic(self) -> None:
         self.start(user_rules("read on topic:fs-open"))
         both = f"topics: [{{topic: fs-open, {PARTITION}}}, {{topic: fs-closed, {PARTITION}}}]"
