@@ -19,9 +19,10 @@ from tenants.state.state_host import MIB, TOPIC, StateHost, prepare_topic
 
 MEMORY_BYTES = 512 * MIB
 STATE_BYTES, STORED_BYTES, PARTITIONS_MAX = 2 * MIB, MIB // 4, 16
-WITH_ACLS = "super.users=User:ANONYMOUS"
+# A tenant without super users has no ACLs.  At the default rate of changes, large requests wait for seconds each.
+COMMON = ("super.users=User:ANONYMOUS", "max.changes.per.second=1000000")
 LIMITS = (f"max.state.bytes={STATE_BYTES}", f"max.stored.bytes={STORED_BYTES}", f"max.partitions={PARTITIONS_MAX}",
-          "max.produce.bytes.per.second=1000000", "topic.segment.ms=1", WITH_ACLS)
+          "max.produce.bytes.per.second=1000000", "topic.segment.ms=1", *COMMON)
 # The defaults of a broker with MEMORY_BYTES.
 SETTINGS = {"queued.max.request.bytes": str(MEMORY_BYTES // 4), "muir.decoded.request.max.bytes": str(MEMORY_BYTES // 16),
             "muir.held.response.max.bytes": str(MEMORY_BYTES // 8)}
@@ -51,6 +52,8 @@ class Resources(NamedTuple):
 NOISE = Resources(memory=8 * MIB, disk=MIB, files=16, metadata=MIB // 8)
 BOUNDS = Resources(memory=3 * STATE_BYTES + NOISE.memory, disk=STORED_BYTES + 2 * STATE_BYTES + NOISE.disk,
                    files=8 * PARTITIONS_MAX + STORED_BYTES // 1024, metadata=STATE_BYTES + NOISE.metadata)
+# Small ACLs, users and quotas are bounded by their fixed number, 10,000, and not by max.state.bytes.
+SMALL_ACCESS_BOUNDS = BOUNDS._replace(memory=10_000 * 4096)
 
 
 def memory_of(host: StateHost, figure: str) -> int:
@@ -94,12 +97,13 @@ def run_neighbour(client: Client, stop: threading.Event, rounds: int = sys.maxsi
 def exhaust(host: StateHost, client: Client, requests: GreedyRequests, repeats: int) -> Iterator[str]:
     """Sends requests until one is rejected, and then `repeats` more.  Yields what is wrong."""
     start, accepted = measure(host), 0
+    limits = SMALL_ACCESS_BOUNDS if requests.name in ABOUT_ACCESS and not requests.sizes else BOUNDS
     errors: set[str] = set()
     while accepted < (REQUESTS_MAX if requests.name in KEEPING else repeats):
         if errors := requests.send(client, host.topic_id) - requests.usual_errors:
             break
         accepted += 1
-        if accepted % 500 == 0 and measure(host).since(start).memory > BOUNDS.memory:
+        if accepted % 500 == 0 and measure(host).since(start).memory > limits.memory:
             break
     full = measure(host)
     for _ in range(repeats // 10 if requests.name in ABOUT_ACCESS else repeats):
@@ -110,13 +114,13 @@ def exhaust(host: StateHost, client: Client, requests: GreedyRequests, repeats: 
           f"{total.files:6}{total.metadata >> 10:13}  {', '.join(sorted(errors))}", flush=True)
     if requests.name in KEEPING and requests.sizes and not (accepted and errors):
         yield f"{requests.name}: {accepted} accepted, then {errors or 'no rejection'}; usual errors: {requests.usual_errors}"
-    for when, added, bounds in (("in all", total, BOUNDS), ("at its limit", end.since(full), NOISE)):
+    for when, added, bounds in (("in all", total, limits), ("at its limit", end.since(full), NOISE)):
         yield from (f"{requests.name}: {what} grew by {amount} {when}, more than {bound}"
                     for what, amount, bound in zip(Resources._fields, added, bounds, strict=True) if amount > bound)
 
 
 def run_greedy(host: StateHost, apis: list[str], is_full: bool) -> Iterator[str]:
-    client = host.next_tenant(f"max.state.bytes={32 * MIB}", WITH_ACLS)
+    client = host.next_tenant(f"max.state.bytes={32 * MIB}", *COMMON)
     generators = [GreedyRequests(name, client) for name in apis or client.advertised]
     for requests in generators:
         requests.find_sizes(client, host.topic_id)
