@@ -26,6 +26,9 @@ LIMITS = (f"max.state.bytes={STATE_BYTES}", f"max.stored.bytes={STORED_BYTES}", 
 # The defaults of a broker with MEMORY_BYTES.
 SETTINGS = {"queued.max.request.bytes": str(MEMORY_BYTES // 4), "muir.decoded.request.max.bytes": str(MEMORY_BYTES // 16),
             "muir.held.response.max.bytes": str(MEMORY_BYTES // 8)}
+# The members of earlier tenants must not expire, and write tombstones, while another API is measured.
+SETTINGS |= {f"group.{kind}.{key}": "3600000" for kind in ("consumer", "share", "streams")
+             for key in ("session.timeout.ms", "max.session.timeout.ms")}
 
 # These APIs add to what a broker keeps.  With large fields each must succeed at first, and then be rejected.
 KEEPING = {"Produce", "Fetch", "Metadata", "OffsetCommit", "JoinGroup", "SyncGroup", "CreateTopics", "CreatePartitions",
