@@ -19,11 +19,11 @@ import tempfile
 
 from harness import kafka_messages as kafka
 from harness.broker_process import Broker, die_with_parent, is_alive
+from harness.confinement import Group
 from harness.polling import eventually
 from harness.raw_connection import RawConnection
 from harness.security.certificates import Authority
 from security.attacks.attackers import ATTACKS
-from security.attacks.confinement import Group
 from security.attacks.good_client import GoodClient, percentile
 
 HERE = pathlib.Path(__file__).resolve().parent

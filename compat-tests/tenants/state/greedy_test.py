@@ -12,6 +12,7 @@ import time
 from collections.abc import Iterator
 from typing import NamedTuple
 
+from harness.confinement import Group
 from harness.schema_client import Client, call_once, errors_in
 from harness.tenants.belongings import fetch, offsets, produce
 from tenants.state.greedy_requests import GreedyRequests
@@ -141,6 +142,22 @@ def run_greedy(host: StateHost, apis: list[str], is_full: bool) -> Iterator[str]
         yield from exhaust(host, client, requests, 200 if is_full else 20)
 
 
+@contextlib.contextmanager
+def run_confined(host: StateHost) -> Iterator[None]:
+    """Runs the broker in a control group with MEMORY_BYTES.  Without one, only its peak memory is checked."""
+    with contextlib.ExitStack() as stack:
+        try:
+            group = Group("memory", "muir-greedy", MEMORY_BYTES)
+            stack.callback(group.remove)
+            starting = group.births()
+        except OSError as error:
+            print(f"the broker runs without a control group: {error}")
+            starting = contextlib.nullcontext()
+        with starting:
+            stack.enter_context(host.broker)
+        yield
+
+
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--full", action="store_true", help="repeat more often, and also with small fields")
@@ -148,7 +165,7 @@ def main() -> int:
     given = parser.parse_args()
     with tempfile.TemporaryDirectory(prefix="greedy-") as directory:
         host = StateHost(pathlib.Path(directory), SETTINGS)
-        with host.broker, concurrent.futures.ThreadPoolExecutor(1) as pool:
+        with run_confined(host), concurrent.futures.ThreadPoolExecutor(1) as pool:
             host.create("neighbour", "listeners=TWO")
             neighbour, stop = host.client("TWO"), threading.Event()
             prepare_topic(neighbour)
