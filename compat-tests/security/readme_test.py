@@ -30,7 +30,7 @@ for done in admin.alter_user_scram_credentials([wanted]).values():
 README, INSTALL, CONTAINERS = "README.md", "docs/start/install.md", "docs/start/containers.md"
 MIGRATION, MIGRATE_CHECK = "docs/start/migration.md", "docs/start/migrate-check.md"
 AUTHENTICATION, ACLS, QUOTAS = "docs/secure/authentication.md", "docs/secure/acls.md", "docs/secure/quotas.md"
-SECURITY = "docs/secure/security.md"
+SECURITY, HOSTING = "docs/secure/security.md", "docs/start/hosting.md"
 
 # The sections whose blocks each test follows.
 FOLLOWED: dict[str, tuple[str, ...]] = {
@@ -74,6 +74,10 @@ ELSEWHERE = [
     (MIGRATION, "undo 1", "kubernetes_test.py", AS_IT_STANDS),
     (MIGRATE_CHECK, "sudo -u kafka", "migration_guide_test.py", "runs the check by runuser"),
     (AUTHENTICATION, "ldap_servers:", "plain_verifier_test.py", "runs saslauthd with such settings"),
+    (HOSTING, "./dev build", None, "the tests have been built, and their packages installed, in the same way"),
+    *((HOSTING, start, "hosting_page_test.py", AS_IT_STANDS) for start in (
+        "for name in host", "cat > broker.properties", "muir broker", "for name in acme zenith; do\n  muir", "muir tenant alter",
+        "for name in acme zenith; do\n  cat", "$ muir consume", "$ curl", "cat > bill.sh", "$ sh bill.sh")),
 ]
 
 

@@ -31,14 +31,14 @@ SETTINGS = {"queued.max.request.bytes": str(MEMORY_BYTES // 4), "muir.decoded.re
 SETTINGS |= {f"group.{kind}.{key}": "3600000" for kind in ("consumer", "share", "streams")
              for key in ("session.timeout.ms", "max.session.timeout.ms")}
 
-# These APIs add to what a broker keeps.  With large fields each must succeed at first, and then be rejected.
+# These APIs add to what a broker keeps.  Each must succeed at first, and then be rejected.
 KEEPING = {"Produce", "Fetch", "Metadata", "OffsetCommit", "JoinGroup", "SyncGroup", "CreateTopics", "CreatePartitions",
            "InitProducerId", "AddPartitionsToTxn", "AddOffsetsToTxn", "TxnOffsetCommit", "EndTxn", "CreateAcls", "AlterConfigs",
            "IncrementalAlterConfigs", "AlterClientQuotas", "AlterUserScramCredentials", "ConsumerGroupHeartbeat",
            "ShareGroupHeartbeat", "ShareFetch", "AlterShareGroupOffsets", "StreamsGroupHeartbeat",
            "StreamsGroupTopologyDescriptionUpdate"}
 ABOUT_ACCESS = {"CreateAcls", "AlterClientQuotas", "AlterUserScramCredentials"}  # Each request reads all that exist.
-REQUESTS_MAX = 5000
+REQUESTS_MAX = 10_000
 QUIET_ROUNDS = 100
 
 
@@ -116,7 +116,7 @@ def exhaust(host: StateHost, client: Client, requests: GreedyRequests, repeats: 
     total = end.since(start)
     print(f"{requests.name:38}{max(requests.sizes.values(), default=0):8}{accepted:9}{total.memory >> 10:11}{total.disk >> 10:9}"
           f"{total.files:6}{total.metadata >> 10:13}  {', '.join(sorted(errors))}", flush=True)
-    if requests.name in KEEPING and requests.sizes and not (accepted and errors):
+    if requests.name in KEEPING and not (accepted and errors):
         yield f"{requests.name}: {accepted} accepted, then {errors or 'no rejection'}; usual errors: {requests.usual_errors}"
     for when, added, bounds in (("in all", total, limits), ("at its limit", end.since(full), NOISE)):
         yield from (f"{requests.name}: {what} grew by {amount} {when}, more than {bound}"
