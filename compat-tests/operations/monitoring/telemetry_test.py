@@ -113,8 +113,10 @@ class TelemetryTest(unittest.TestCase):
     def test_the_java_producer_pushes_its_metrics(self) -> None:
         self.connect("java", metrics="org.apache.kafka.producer.", interval_ms="200")
         workload.kcat(self.broker.address, "-P", "-t", "measured", text="a\n")
+        # The tool's requests time out after 1.5 s by default, and it pushes nothing for minutes after a time-out.
         with subprocess.Popen([HARNESS / "run-java", "org.apache.kafka.tools.ConsoleProducer", "--bootstrap-server",
-                               self.broker.address, "--topic", "measured", "--command-property", "client.id=java"],
+                               self.broker.address, "--topic", "measured", "--command-property", "client.id=java",
+                               "--command-property", "request.timeout.ms=60000"],
                               stdin=subprocess.PIPE, stdout=subprocess.DEVNULL) as producer:
             assert producer.stdin
             producer.stdin.write(b"a\nb\nc\n")
