@@ -10,6 +10,7 @@ import tempfile
 import threading
 import time
 import unittest
+import urllib.error
 import urllib.request
 
 from harness.broker_process import Broker
@@ -39,8 +40,18 @@ def keep_last_key(file: pathlib.Path) -> None:
 
 def admin_page(broker: Broker, path: str) -> str:
     """Fails unless the status is 200."""
-    with urllib.request.urlopen(f"http://127.0.0.1:{broker.settings['muir.admin.listener']}{path}", timeout=60) as response:
-        return str(response.read().decode())
+    try:
+        with urllib.request.urlopen(f"http://127.0.0.1:{broker.settings['muir.admin.listener']}{path}", timeout=60) as response:
+            return str(response.read().decode())
+    except urllib.error.HTTPError as error:
+        raise AssertionError(f"{path} has status {error.code}: {error.read().decode()}\n{broker.log_tail()}") from None
+
+
+def is_ready(broker: Broker) -> bool:
+    try:
+        return admin_page(broker, "/readyz") == "ok\n"
+    except AssertionError:
+        return False
 
 
 class KeyTest(unittest.TestCase):
@@ -130,6 +141,7 @@ class OnCluster(KeyTest):
         intact = stored.read_text()
         stored.write_text(intact.swapcase())
         third.start()
+        eventually("the replicas without encryption have caught up", lambda: is_ready(third))
         self.wait_for("the encryption key is not the one")
         self.wait_for_metric(third, "unavailable")
         for command in (("cluster", "health"), ("doctor",)):
