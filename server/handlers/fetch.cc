@@ -140,6 +140,19 @@ class Admission {
   bool from_follower_;
 };
 
+// Uses the same image as the Admission.  `follower` is kNoNode for a consumer.
+FetchAccess access_of(RequestContext& ctx, NodeId follower) {
+  const MetadataImage& image = *ctx.services().metadata.image();
+  const Tenant* const tenant = ctx.session().tenant;
+  const BrokerRegistration* const broker = follower == kNoNode ? nullptr : image.cluster.broker(follower);
+  return {.connection_id = ctx.session().connection_id,
+          .tenant = tenant,
+          .is_tenant_active = tenant != nullptr && tenant->is_active(),
+          .acl_version = (tenant == nullptr ? image : *tenant->access()).acls.index().version(),
+          .registered_epoch = broker == nullptr ? -1 : broker->epoch,
+          .is_fenced = broker != nullptr && broker->is_fenced};
+}
+
 ErrorCode error_code(const RequestContext& ctx, const Error& error) {
   const ErrorCode code = to_wire(error);
   // Clients of these versions do not know KAFKA_STORAGE_ERROR and would not retry.
@@ -255,6 +268,7 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
       std::min<std::int64_t>({request.max_bytes, ctx.services().config.fetch_max_bytes, fetch_bytes_max(ctx)});
   query.min_bytes = std::min<std::int64_t>(request.min_bytes, query.max_bytes);
 
+  query.access = [&ctx, follower = query.reader.follower] { return access_of(ctx, follower); };
   query.payer = CpuAccount::current();
   if (ctx.throttle != nullptr && has_quota_for_fetch(ctx)) {
     query.gate = [&ctx, home = Shard::current()](const auto& partitions) {

@@ -104,6 +104,11 @@ FollowerOutcome PartitionState::follower_fetched(const FollowerFetch& fetch, Ins
   return outcome;
 }
 
+void PartitionState::follower_stayed_caught_up(NodeId follower, Offset offset, Instant time) {
+  if (const auto found = followers_.find(follower); found != followers_.end())
+    found->second.stayed_caught_up(offset, time);
+}
+
 ReplicationEffects PartitionState::leader_said(Offset leader_high_watermark) {
   ReplicationEffects effects;
   const Offset clamped = std::clamp(leader_high_watermark, log_start_, log_end_);

@@ -77,6 +77,9 @@ class PartitionState {
   // The leader's log accepted records, or a follower's log copied some; `end` is its new end.
   ReplicationEffects appended(Offset end, Instant now);
   FollowerOutcome follower_fetched(const FollowerFetch& fetch, Instant now);
+  // Accounts for the fetches of an idle follower until `time`, which follower_fetched() has not seen.  All were at
+  // `offset`, the end of the log.  They do not count for has_isr_fetched_since().
+  void follower_stayed_caught_up(NodeId follower, Offset offset, Instant time);
   // As a follower: the leader said how far records are committed.
   ReplicationEffects leader_said(Offset leader_high_watermark);
   void truncated(Offset end);

@@ -17,6 +17,11 @@ void RemoteReplica::fetched(const FollowerFetch& fetch, Instant now) {
   broker_epoch_ = fetch.broker_epoch;
 }
 
+// A leader epoch that has begun since then may have reset the offset or the time.
+void RemoteReplica::stayed_caught_up(Offset offset, Instant time) {
+  if (end_offset_ == offset && last_caught_up_) last_caught_up_ = std::max(*last_caught_up_, time);
+}
+
 void RemoteReplica::begin_epoch(Instant now, Offset leader_end_offset, bool new_leader, bool in_sync) {
   const auto since = in_sync ? std::optional(now) : std::nullopt;
   if (new_leader) {

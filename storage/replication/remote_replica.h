@@ -24,6 +24,9 @@ class RemoteReplica {
  public:
   void fetched(const FollowerFetch& fetch, Instant now);
 
+  // The follower was caught up at `offset`, and its fetch session has asked for the same offset until `time`.
+  void stayed_caught_up(Offset offset, Instant time);
+
   // At the start of a leader epoch.  `new_leader`: this broker did not lead before and knows nothing of the follower.
   // A follower outside the ISR counts as never caught up, so that it does not hold back the high watermark.
   void begin_epoch(Instant now, Offset leader_end_offset, bool new_leader, bool in_sync);

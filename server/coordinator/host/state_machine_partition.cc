@@ -338,6 +338,7 @@ Task<ErrorCode> StateMachinePartition::await_commit() {
 // A successor comes from the ISR, and no longer fetches from this broker.  Few commands wait here, so they poll.
 Task<ErrorCode> StateMachinePartition::confirm_leadership() {
   const Instant began = shard_.clock().now();
+  partition_->wake_idle_readers();
   while (is_active() && partition_->state().is_leader()) {
     if (partition_->state().has_isr_fetched_since(began)) co_return ErrorCode::NONE;
     const Instant now = shard_.clock().now();

@@ -22,10 +22,8 @@ struct FetchSessionRequest {
   std::vector<FetchTarget> forgotten;
   std::string_view tenant{};      // The name of the client's tenant, or empty.  It outlives the request.
   const Tenant* payer = nullptr;  // The same tenant.  The session counts for its state.
+  FetchView view{};
 };
-
-// Resolves the id of a topic that was unknown when a session took it up; empty while it still is.
-using TopicNameOf = std::function<StoredTopic(const Uuid& topic_id)>;
 
 // One Fetch request between its session's old state and its new one.  Used on the shard of the session.
 class FetchContext {
@@ -35,8 +33,20 @@ class FetchContext {
   static Result<FetchContext> begin(FetchSessionCache& cache, FetchSessionRequest request,
                                     const TopicNameOf& topic_name_of, Instant now);
 
-  // What is to be fetched, in order: all of the session, not only what the request named.
+  // The partitions to read first, in order: those of the request, and the other active ones of its session.
   const std::vector<FetchPartition>& partitions() const { return partitions_; }
+  bool has_idle_partitions() const { return has_idle_partitions_; }
+  // Returns whether later requests will use the watches of this one.
+  bool has_session() const { return kind_ != Kind::sessionless; }
+  // Returns whether a later request of the session has begun.
+  bool is_overtaken() const { return kind_ == Kind::incremental && session_->epoch() != epoch_after_; }
+
+  // Returns the watches that the last request of the session has left, or else new ones.
+  FetchWatches& watches(WatchHomes& homes);
+  // The partitions that the request has removed from its session.  Their watches have to be removed too.
+  const std::vector<FetchSlotId>& forgotten() const { return forgotten_; }
+  // Returns a partition that has moved and makes it active, or null if the session has forgotten it.
+  const FetchPartition* wake(FetchSlotId slot);
 
   // Which of `answers` the client would be told by end(), which changes nothing yet.
   std::vector<const FetchedPartition*> told(const std::vector<FetchedPartition>& answers) const;
@@ -50,12 +60,14 @@ class FetchContext {
   End end(FetchSessionCache& cache, std::vector<FetchedPartition>& answers, Instant now);
 
   // Instead of end(), when the answer will be empty: no session is opened, and an open one does not take note.
-  End end_untold() const;
+  End end_untold();
 
  private:
   enum class Kind { sessionless, full, incremental };
 
-  bool try_charge(StateCharge& charge, FetchSessionCache& cache, Instant now) const;
+  void take_partitions(std::vector<FetchPartition> partitions);
+  void resume(std::shared_ptr<FetchSession> session, const TopicNameOf& topic_name_of);
+  bool try_charge(StateCharge& charge, std::size_t partition_bytes, FetchSessionCache& cache, Instant now) const;
 
   Kind kind_ = Kind::sessionless;
   bool uses_topic_ids_ = false;
@@ -65,6 +77,10 @@ class FetchContext {
   std::int32_t epoch_after_ = 0;  // What the session's epoch must still be at the end.
   std::shared_ptr<FetchSession> session_;
   std::vector<FetchPartition> partitions_;
+  std::vector<FetchSlotId> forgotten_;
+  bool has_idle_partitions_ = false;
+  FetchView view_;
+  std::unique_ptr<FetchWatches> watches_;
 };
 
 }  // namespace muir::server

@@ -22,6 +22,9 @@ struct FetchTarget {
   }
 };
 
+// Identifies a partition within a fetch session, or within a request that has none.  It is never used again there.
+using FetchSlotId = std::uint64_t;
+
 // What is wanted of one partition.
 struct FetchPartition {
   FetchTarget target;
@@ -30,6 +33,8 @@ struct FetchPartition {
   Offset log_start_offset = kNoOffset;        // The follower's own; -1 from consumers.
   std::optional<Epoch> current_leader_epoch;  // Nothing: unchecked.
   std::optional<Epoch> last_fetched_epoch;    // Given: the leader looks for divergence (KIP-595).
+  FetchSlotId slot = 0;                       // Set by the FetchContext, like `turn`.
+  std::uint64_t turn = 0;                     // Partitions are read in ascending order of it.
 };
 
 }  // namespace muir::server

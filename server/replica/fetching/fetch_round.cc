@@ -1,8 +1,9 @@
 #include "server/replica/fetching/fetch_round.h"
 
 #include <algorithm>
-#include <deque>
 #include <memory>
+
+#include <boost/container/small_vector.hpp>
 
 namespace muir::server {
 namespace {
@@ -18,14 +19,39 @@ std::vector<Items> by_home(const HostedReplicas& replicas, std::vector<FetchItem
   return homes;
 }
 
+// What the shards of one round have in common.
+struct Round {
+  const FetchPlan& plan;
+  std::span<const FetchSlotId> forgotten;
+  bool is_first;
+};
+
+// The fetch of a follower can move the high watermark.  Reading again at once saves the fetch's own shard a round.
+Task<Result<PartitionRead>> read_partition(Partition& partition, PartitionFetch fetch, const FetchPlan& plan) {
+  auto read = co_await partition.reader().read(fetch, plan.reader);
+  const bool is_outdated = read && read->records.size_bytes == 0 && read->moves != partition.moves();
+  if (!is_outdated || !plan.may_wait) co_return read;
+  fetch.counts_as_fetch = false;
+  co_return co_await partition.reader().read(fetch, plan.reader);
+}
+
+// With records, a partition is read by the next request anyway, and this one waits only if it needs more bytes.
+bool needs_watch(const FetchPlan& plan, const PartitionRead& read) {
+  if (read.records.size_bytes > 0) return plan.may_wait && plan.min_bytes > 1;
+  return plan.may_wait || plan.has_session;
+}
+
 // One shard's part of a round.  On that shard; the fetch's own shard leaves `items` alone until it has ended.
-Task<void> read_at_home(const FetchPlan& plan, ShardReplicas& home, const Items& items, bool first_round) {
+Task<void> read_at_home(const Round& round, ShardReplicas& home, HomeWatches& watches, const Items& items) {
+  const FetchPlan& plan = round.plan;
+  watches.forget(round.forgotten);
   std::uint64_t bytes_left = plan.bytes_max;
   bool at_least_one_batch = true;
   constexpr std::size_t kReadMicroseconds = 4;
   TurnBudget budget;
   for (FetchItem* item : items) {
     if (budget.is_spent(kReadMicroseconds)) co_await budget.next();
+    watches.forget({&item->wanted.slot, 1});
     item->is_stale = false;
     item->answer = FetchedPartition{item->wanted.target, {}, {}};
     const auto partition = home.get(item->key);
@@ -40,12 +66,13 @@ Task<void> read_at_home(const FetchPlan& plan, ShardReplicas& home, const Items&
                                item->wanted.current_leader_epoch,
                                item->wanted.last_fetched_epoch,
                                item->wanted.log_start_offset,
-                               first_round};
-    auto read = co_await (*partition)->reader().read(fetch, plan.reader);
+                               round.is_first};
+    auto read = co_await read_partition(**partition, fetch, plan);
     if (!read) {
       item->answer.error = read.error();
       continue;
     }
+    if (needs_watch(plan, *read)) watches.watch(item->wanted, **partition, *read, plan.reader.follower);
     item->answer.read = std::move(*read);
     const std::uint64_t bytes = item->answer.read.records.size_bytes;
     if (bytes > 0) at_least_one_batch = false;
@@ -53,9 +80,13 @@ Task<void> read_at_home(const FetchPlan& plan, ShardReplicas& home, const Items&
   }
 }
 
-Task<void> read_there(const FetchPlan& plan, std::size_t home, const Items& items, bool first_round) {
-  co_await call(*plan.replicas->shards()[home],
-                [&] { return read_at_home(plan, plan.replicas->on(home), items, first_round); });
+Task<void> read_there(const Round& round, std::size_t home, const Items& items) {
+  HostedReplicas& replicas = *round.plan.replicas;
+  HomeWatches& watches = round.plan.watches->on(home);
+  co_await call(*replicas.shards()[home], [&] {
+    watches.free_abandoned();
+    return read_at_home(round, replicas.on(home), watches, items);
+  });
 }
 
 // Each shard kept to the limits alone; together they may have gone beyond.  What is left out comes with a later fetch.
@@ -118,82 +149,27 @@ Task<std::uint64_t> available_at_home(const FetchPlan& plan, std::size_t home, c
   co_return bytes;
 }
 
-struct ItemWatch final : PartitionWatch {
-  void partition_moved() override {
-    item->is_stale = true;
-    wait->moved();
-  }
-  FetchItem* item = nullptr;
-  FetchWait* wait = nullptr;
-};
-
-// Watches `items`, all at home on this shard, for as long as the result lives.
-std::deque<ItemWatch> watch_all(ShardReplicas& home, const Items& items, FetchWait& wait) {
-  std::deque<ItemWatch> watches;
-  for (FetchItem* item : items) {
-    const auto partition = home.get(item->key);
-    ItemWatch& watch = watches.emplace_back();
-    watch.item = item;
-    watch.wait = &wait;
-    if (!partition || (*partition)->moves() != item->answer.read.moves)
-      watch.partition_moved();
-    else
-      (*partition)->watch(watch);
-  }
-  return watches;
-}
-
-// Another shard's part of the waiting: everything here but its place happens on that shard.
-struct RemoteWatch {
-  Shard* shard = nullptr;
-  ShardReplicas* home = nullptr;
-  Items items;
-  FetchWait* wait = nullptr;  // While watch_at_home() runs.
-  bool is_over = false;       // It may not begin to wait any more.
-};
-
-Task<void> watch_at_home(RemoteWatch& remote, Instant deadline) {
-  FetchWait wait(*remote.shard);
-  remote.wait = &wait;
-  const auto watches = watch_all(*remote.home, remote.items, wait);
-  if (!remote.is_over) co_await wait.wait_until(deadline);
-  remote.wait = nullptr;
-}
-
-Task<void> end_at_home(RemoteWatch& remote) {
-  remote.is_over = true;
-  if (remote.wait != nullptr) remote.wait->cancel();
-  co_return;
-}
-
-Task<void> watch_there(RemoteWatch& remote, FetchWait& wait, Instant deadline) {
-  co_await call(*remote.shard, [&] { return watch_at_home(remote, deadline); });
-  wait.moved();  // Or its time is over, as this one's.
-}
-
-Task<void> end_there(RemoteWatch& remote) {
-  co_await call(*remote.shard, [&] { return end_at_home(remote); });
-}
-
 }  // namespace
 
-Task<void> read_stale(const FetchPlan& plan, std::vector<FetchItem>& items, bool first_round) {
+Task<void> read_stale(const FetchPlan& plan, std::vector<FetchItem>& items, bool first_round,
+                      std::span<const FetchSlotId> forgotten) {
   const auto homes = by_home(*plan.replicas, items, [](const FetchItem& item) { return item.is_stale; });
-  const auto is_used = [](const Items& home) { return !home.empty(); };
-  if (std::ranges::count_if(homes, is_used) == 1) {  // By far the most frequent: nothing to wait for together.
-    const auto home = static_cast<std::size_t>(std::ranges::find_if(homes, is_used) - homes.begin());
-    co_await read_there(plan, home, homes[home], first_round);
-    co_return keep_within(plan.bytes_max, items);
-  }
-  TaskGroup reads;
+  boost::container::small_vector<std::size_t, 1> used;
   for (std::size_t home = 0; home < homes.size(); ++home)
-    if (is_used(homes[home])) reads.spawn("read for a fetch", read_there(plan, home, homes[home], first_round));
-  co_await reads.close();
+    if (!homes[home].empty() || (!forgotten.empty() && plan.watches->has_any_on(home))) used.push_back(home);
+  const Round round{plan, forgotten, first_round};
+  if (used.size() == 1) {  // By far the most frequent: nothing to wait for together.
+    co_await read_there(round, used.front(), homes[used.front()]);
+  } else {
+    TaskGroup reads;
+    for (const std::size_t home : used) reads.spawn("fetch read", read_there(round, home, homes[home]));
+    co_await reads.close();
+  }
   keep_within(plan.bytes_max, items);
 }
 
 Task<bool> has_backlog(const FetchPlan& plan, std::vector<FetchItem>& items, std::uint64_t min_bytes) {
-  const auto homes = by_home(*plan.replicas, items, [](const FetchItem&) { return true; });
+  const auto homes = by_home(*plan.replicas, items, [](const FetchItem& item) { return !item.is_refused; });
   std::uint64_t bytes = 0;
   for (std::size_t home = 0; home < homes.size() && bytes < min_bytes; ++home) {
     if (homes[home].empty()) continue;
@@ -201,32 +177,6 @@ Task<bool> has_backlog(const FetchPlan& plan, std::vector<FetchItem>& items, std
     bytes += co_await call(*plan.replicas->shards()[home], there);
   }
   co_return bytes >= min_bytes;
-}
-
-Task<bool> await_moves(const FetchPlan& plan, std::vector<FetchItem>& items, FetchWait& wait, Instant deadline) {
-  const auto homes = by_home(*plan.replicas, items, [](const FetchItem&) { return true; });
-  std::deque<RemoteWatch> remotes;
-  std::deque<ItemWatch> watches;
-  TaskGroup tasks;
-  for (std::size_t home = 0; home < homes.size(); ++home) {
-    if (homes[home].empty()) continue;
-    Shard* const shard = plan.replicas->shards()[home];
-    if (shard == Shard::current()) {
-      watches = watch_all(plan.replicas->on(home), homes[home], wait);
-    } else {
-      RemoteWatch& remote = remotes.emplace_back();
-      remote.shard = shard;
-      remote.home = &plan.replicas->on(home);
-      remote.items = homes[home];
-      tasks.spawn("watch for a fetch", watch_there(remote, wait, deadline));
-    }
-  }
-  const bool moved = co_await wait.wait_until(deadline);
-  watches.clear();
-  for (RemoteWatch& remote : remotes) tasks.spawn("end a watch", end_there(remote));
-  co_await tasks.close();
-  wait.reset();  // The ends of our own watches were no moves; those that we missed, Partition::moves() tells.
-  co_return moved;
 }
 
 }  // namespace muir::server

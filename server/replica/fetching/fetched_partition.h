@@ -18,7 +18,11 @@ struct FetchedPartition {
 
   FetchAnswerMark mark() const {
     return {error || read.records.size_bytes > 0 || read.diverging_epoch || read.preferred_read_replica != kNoNode,
-            read.records.size_bytes > 0, error.failed(), read.high_watermark, read.log_start_offset};
+            read.records.size_bytes > 0,
+            error.failed(),
+            read.high_watermark,
+            read.log_start_offset,
+            read.is_idle};
   }
 };
 

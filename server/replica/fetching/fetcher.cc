@@ -1,6 +1,7 @@
 #include "server/replica/fetching/fetcher.h"
 
 #include <algorithm>
+#include <iterator>
 
 #include "server/replica/fetching/fetch_round.h"
 #include "server/runtime/metrics/shard_metrics.h"
@@ -9,41 +10,115 @@ namespace muir::server {
 namespace {
 
 // Whether the fetch responds now: there is enough, or waiting would not improve the response.
-Task<bool> is_satisfied(const FetchPlan& plan, std::vector<FetchItem>& items, std::int64_t min_bytes) {
+Task<bool> is_satisfied(const FetchPlan& plan, std::vector<FetchItem>& items, bool has_idle_partitions) {
   std::int64_t bytes = 0;
+  bool has_readable = has_idle_partitions;
   for (const FetchItem& item : items) {
+    if (item.is_refused) continue;
     const PartitionRead& read = item.answer.read;
     if (item.answer.error || read.diverging_epoch || read.preferred_read_replica != kNoNode) co_return true;
     bytes += static_cast<std::int64_t>(read.records.size_bytes);
+    has_readable = true;
   }
-  if (items.empty() || bytes >= min_bytes) co_return true;
+  if (!has_readable || bytes >= plan.min_bytes) co_return true;
   if (bytes == 0) co_return false;  // The first batch is returned whatever its size: there is none.
-  co_return co_await has_backlog(plan, items, static_cast<std::uint64_t>(min_bytes));
+  co_return co_await has_backlog(plan, items, static_cast<std::uint64_t>(plan.min_bytes));
 }
 
-// A partition that was refused before it was read.
-FetchedPartition refused(FetchTarget target, const Error& error) {
-  FetchedPartition partition{std::move(target), error, {}};
-  partition.read.aborted_transactions.emplace();  // Empty, where a failed read has none at all.
-  return partition;
+FetchItem admit(const FetchPartition& wanted, const FetchAdmission& admission) {
+  const auto topic_id = admission(wanted.target);
+  if (topic_id) return {wanted, {*topic_id, wanted.target.partition}, {}};
+  FetchItem item{wanted, {}, {wanted.target, topic_id.error(), {}}, false};
+  item.is_refused = topic_id.error() != ReplicaErrc::inconsistent_topic_id;
+  if (item.is_refused) item.answer.read.aborted_transactions.emplace();  // Empty, where a failed read has none at all.
+  return item;
+}
+
+std::uint64_t turn_of(const FetchItem& item) { return item.wanted.turn; }
+
+// Marks the items that have moved as stale, and adds those that were idle.  `items` stays ordered by turn.
+void take_moved(FetchWatches& watches, FetchContext& context, const FetchAdmission& admission,
+                std::vector<FetchItem>& items) {
+  std::vector<FetchItem> woken;
+  for (const FetchSlotId slot : watches.take_moved()) {
+    const FetchPartition* const wanted = context.wake(slot);
+    if (wanted == nullptr) continue;
+    const auto item = std::ranges::lower_bound(items, wanted->turn, {}, turn_of);
+    if (item == items.end() || item->wanted.slot != slot) {
+      // An error that occurs during the wait ends it.
+      woken.emplace_back(admit(*wanted, admission)).is_refused = false;
+    } else if (!item->answer.error) {
+      item->is_stale = true;
+    }
+  }
+  std::ranges::sort(woken, {}, turn_of);
+  const auto first_woken =
+      items.insert(items.end(), std::make_move_iterator(woken.begin()), std::make_move_iterator(woken.end()));
+  std::ranges::inplace_merge(items, first_woken, {}, turn_of);
+}
+
+// Reads the partitions that move until the fetch is satisfied or has to end.  Returns how long it has waited.
+Task<Instant::duration> wait_for_bytes(const FetchQuery& query, const FetchPlan& plan, FetchContext& context,
+                                       const FetchAdmission& admission, std::vector<FetchItem>& items, FetchWait& wait,
+                                       Instant deadline) {
+  const Clock& clock = Shard::current()->clock();
+  Instant::duration waited{};
+  for (bool in_time = plan.may_wait; in_time && !wait.is_cancelled();) {
+    const bool is_enough = co_await is_satisfied(plan, items, context.has_idle_partitions());
+    if (is_enough) break;
+    const RaisedLevel waiting(Level::waiting_fetches);
+    const Instant began = clock.now();
+    const bool has_moved = co_await plan.watches->wait_for_move(wait, deadline);
+    const Instant ended = clock.now();
+    waited += ended - began;
+    in_time = has_moved && ended < deadline;
+    if (!in_time)
+      count_event(query.reader.follower == kNoNode ? Event::expired_consumer_fetches : Event::expired_follower_fetches);
+    CpuAccount::enter(query.payer);
+    if (context.is_overtaken()) break;
+    take_moved(*plan.watches, context, admission, items);
+    co_await read_stale(plan, items, false);
+  }
+  co_return waited;
+}
+
+std::vector<FetchedPartition> answers_of(std::vector<FetchItem>& items) {
+  std::vector<FetchedPartition> answers;
+  answers.reserve(items.size());
+  for (const bool is_refused : {false, true})
+    for (FetchItem& item : items)
+      if (item.is_refused == is_refused) answers.push_back(std::move(item.answer));
+  return answers;
 }
 
 }  // namespace
 
-Fetcher::Fetcher(HostedReplicas& replicas, std::size_t session_slots, std::uint64_t seed) : replicas_(replicas) {
+Fetcher::Fetcher(HostedReplicas& replicas, std::size_t session_slots, std::uint64_t seed)
+    : replicas_(replicas), homes_(replicas.shards()) {
   const auto shards = static_cast<std::uint32_t>(replicas.shards().size());
   const auto all_consumers = std::make_shared<std::atomic<std::size_t>>(0);
   for (std::uint32_t shard = 0; shard < shards; ++shard)
     sessions_.push_back(std::make_unique<FetchSessionCache>(session_slots, shard, shards, seed + shard, all_consumers));
 }
 
+std::size_t Fetcher::shard_for(const FetchSessionRequest& request) const {
+  const auto& shards = replicas_.shards();
+  if (request.session_id != kNoFetchSession)
+    return FetchSessionCache::shard_of(request.session_id, static_cast<std::uint32_t>(shards.size()));
+  if (request.uses_topic_ids && !request.partitions.empty()) {
+    const auto home_of = [this](const FetchPartition& wanted) {
+      return replicas_.shard_index({wanted.target.topic_id, wanted.target.partition});
+    };
+    const std::size_t home = home_of(request.partitions.front());
+    if (std::ranges::all_of(request.partitions, [&](const auto& one) { return home_of(one) == home; })) return home;
+  }
+  return static_cast<std::size_t>(std::ranges::find(shards, Shard::current()) - shards.begin());
+}
+
 Task<FetchOutcome> Fetcher::fetch(FetchQuery query, FetchAdmission admission, TopicNameOf topic_name_of,
                                   std::shared_ptr<FetchCancellation> cancellation) {
   const auto& shards = replicas_.shards();
-  const std::size_t index =
-      query.session.session_id != kNoFetchSession
-          ? FetchSessionCache::shard_of(query.session.session_id, static_cast<std::uint32_t>(shards.size()))
-          : static_cast<std::size_t>(std::ranges::find(shards, Shard::current()) - shards.begin());
+  const std::size_t index = shard_for(query.session);
   CHECK(index < shards.size());
 
   const auto wait = std::make_shared<FetchWait>(*shards[index]);
@@ -57,49 +132,38 @@ Task<FetchOutcome> Fetcher::fetch(FetchQuery query, FetchAdmission admission, To
 Task<FetchOutcome> Fetcher::run(FetchQuery& query, FetchAdmission& admission, TopicNameOf& topic_name_of,
                                 std::size_t shard, std::shared_ptr<FetchWait> wait) {
   const Clock& clock = Shard::current()->clock();
-  const Instant deadline = clock.now() + query.max_wait;
+  const Instant began = clock.now();
+  query.session.view = FetchView(query.reader, query.access ? query.access() : FetchAccess{});
   FetchSessionCache& sessions = *sessions_[shard];
-  auto context = FetchContext::begin(sessions, std::move(query.session), topic_name_of, clock.now());
+  auto context = FetchContext::begin(sessions, std::move(query.session), topic_name_of, began);
   if (!context) {
     wait->close();
     co_return FetchOutcome{context.error(), kNoFetchSession, {}};
   }
 
   std::vector<FetchItem> items;
-  std::vector<FetchedPartition> refusals;
+  items.reserve(context->partitions().size());
   TurnBudget budget;
   for (const FetchPartition& wanted : context->partitions()) {
     if (budget.is_spent(1)) co_await budget.next();
-    const auto topic_id = admission(wanted.target);
-    if (topic_id)
-      items.push_back({wanted, {*topic_id, wanted.target.partition}, {}, true});
-    else if (topic_id.error() == ReplicaErrc::inconsistent_topic_id)
-      items.push_back({wanted, {}, {wanted.target, topic_id.error(), {}}, false});
-    else
-      refusals.push_back(refused(wanted.target, topic_id.error()));
+    items.push_back(admit(wanted, admission));
   }
 
-  const FetchPlan plan{&replicas_, query.reader,
-                       static_cast<std::uint64_t>(std::max<std::int64_t>(0, query.max_bytes))};
-  co_await read_stale(plan, items, true);
-  bool in_time = query.max_wait > std::chrono::milliseconds{0};
+  const FetchPlan plan{.replicas = &replicas_,
+                       .watches = &context->watches(homes_),
+                       .reader = query.reader,
+                       .bytes_max = static_cast<std::uint64_t>(std::max<std::int64_t>(0, query.max_bytes)),
+                       .min_bytes = query.min_bytes,
+                       .may_wait = query.max_wait > std::chrono::milliseconds{0},
+                       .has_session = context->has_session()};
+  co_await read_stale(plan, items, true, context->forgotten());
+  plan.watches->note_request(began);
   FetchOutcome outcome;
-  while (in_time && !wait->is_cancelled()) {
-    if (co_await is_satisfied(plan, items, query.min_bytes)) break;
-    const RaisedLevel waiting(Level::waiting_fetches);
-    const Instant began = clock.now();
-    in_time = co_await await_moves(plan, items, *wait, deadline);
-    outcome.waited += clock.now() - began;
-    if (!in_time)
-      count_event(query.reader.follower == kNoNode ? Event::expired_consumer_fetches : Event::expired_follower_fetches);
-    CpuAccount::enter(query.payer);
-    co_await read_stale(plan, items, false);
-  }
+  outcome.waited = co_await wait_for_bytes(query, plan, *context, admission, items, *wait, began + query.max_wait);
   wait->close();
   if (wait->is_cancelled()) co_return FetchOutcome{ReplicaErrc::fetch_cancelled, kNoFetchSession, {}};
 
-  for (FetchItem& item : items) outcome.partitions.push_back(std::move(item.answer));
-  for (FetchedPartition& refusal : refusals) outcome.partitions.push_back(std::move(refusal));
+  outcome.partitions = answers_of(items);
   bool is_told = true;
   if (query.gate) is_told = co_await query.gate(context->told(outcome.partitions));
   if (!is_told) outcome.partitions.clear();

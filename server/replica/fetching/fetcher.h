@@ -29,6 +29,8 @@ struct FetchQuery {
   std::int64_t max_bytes = 0;  // Already bounded by fetch.max.bytes and the client's quota.
   FetchGate gate;              // None: the client may have what there is.
   CpuAccountPtr payer;         // Of what is done after a wait.
+  // Returns what the admission depends on.  Called once, on the session's shard.  None: on nothing.
+  std::function<FetchAccess()> access;
 };
 
 // Which topic a target is, and whether this client may read it: the topic's id, or the error that the partition is
@@ -46,9 +48,9 @@ struct FetchOutcome {
 
 // Fetch for consumers and followers: sessions, limits over partitions that live on several shards, and waiting.
 //
-// A request runs on the shard of its session, and on its connection's shard if it has none.  It reads each partition at
-// its home, all shards at once; if that does not satisfy it, it watches the partitions, reads again those that moved,
-// and so on until it has min.bytes, an error, or no more time (docs/internals/adr/045).
+// A request runs on the shard of its session.  Without one it runs on the shard of its partitions if they have one in
+// common, and else on that of its connection.  It reads each active partition at its home, all shards at once.  If that
+// does not satisfy it, it reads those that move until it has min.bytes, an error, or no more time (ADR 045).
 // Shared by all shards; each touches only its own sessions.
 class Fetcher {
  public:
@@ -62,10 +64,12 @@ class Fetcher {
   const FetchSessionCache& sessions(std::size_t shard_index) const { return *sessions_[shard_index]; }
 
  private:
+  std::size_t shard_for(const FetchSessionRequest& request) const;
   Task<FetchOutcome> run(FetchQuery& query, FetchAdmission& admission, TopicNameOf& topic_name_of, std::size_t shard,
                          std::shared_ptr<FetchWait> wait);
 
   HostedReplicas& replicas_;
+  WatchHomes homes_;
   std::vector<std::unique_ptr<FetchSessionCache>> sessions_;
 };
 

@@ -9,12 +9,19 @@ PartitionKey key_of(int partition) { return {Uuid::from_halves(7, 7), PartitionI
 
 struct FollowerSessionTest : ::testing::Test {
   FollowerSession session;
-  FollowerSession::Partitions wanted{{key_of(0), {}}, {key_of(1), {}}, {key_of(2), {}}};
+  std::vector<int> forgotten;  // By the last request.
+
+  void SetUp() override {
+    for (const int partition : {0, 1, 2}) session.want(key_of(partition), {});
+  }
 
   // Returns the partitions of the next request in their order.
   std::vector<int> request() {
     wire::FetchRequest request;
-    session.write(wanted, 1024, request);
+    session.write(1024, request);
+    forgotten.clear();
+    for (const auto& topic : request.forgotten_topics_data)
+      forgotten.insert(forgotten.end(), topic.partitions.begin(), topic.partitions.end());
     std::vector<int> order;
     for (const auto& topic : request.topics)
       for (const auto& partition : topic.partitions) order.push_back(partition.partition);
@@ -44,10 +51,27 @@ TEST_F(FollowerSessionTest, APartitionWhoseBatchDidNotFitComesFirst) {
 TEST_F(FollowerSessionTest, InASessionOnlyChangesAreSent) {
   EXPECT_EQ(request(), (std::vector{0, 1, 2}));
   respond(5, {1});
-  wanted[key_of(1)].position.fetch_offset = Offset{9};
+  session.want(key_of(0), {});
+  session.want(key_of(1), {{.fetch_offset = Offset{9}}});
   EXPECT_EQ(request(), std::vector{1});
   session.reset();
   EXPECT_EQ(request(), (std::vector{0, 2, 1}));
+}
+
+TEST_F(FollowerSessionTest, OnlyAPartitionThatTheLeaderKnowsIsForgotten) {
+  request();
+  respond(5, {});
+  session.want(key_of(3), {});
+  for (const int partition : {1, 2, 3}) session.drop(key_of(partition));
+  session.want(key_of(2), {});
+
+  EXPECT_TRUE(request().empty());
+  EXPECT_EQ(forgotten, std::vector{1});
+  EXPECT_EQ(session.sent(key_of(1)), nullptr);
+  respond(5, {});
+  session.want(key_of(1), {});
+  EXPECT_EQ(request(), std::vector{1});
+  EXPECT_TRUE(forgotten.empty());
 }
 
 }  // namespace

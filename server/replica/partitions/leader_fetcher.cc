@@ -1,6 +1,7 @@
 #include "server/replica/partitions/leader_fetcher.h"
 
 #include <algorithm>
+#include <vector>
 
 #include "server/runtime/log.h"
 #include "server/runtime/log_rate_limiter.h"
@@ -19,6 +20,13 @@ constexpr std::chrono::hours kUntilWoken{1};
 
 // A new leader refuses until it has read the same metadata, which usually takes milliseconds.
 constexpr std::chrono::milliseconds kFirstDelay{5};
+
+// With flush.messages each append waits for a sync.  Appends that wait at the same time share it.
+constexpr std::size_t kAppendsAtOnce = 512;
+
+bool has_diverged(const wire::FetchResponse::PartitionData& data) {
+  return data.diverging_epoch.epoch >= 0 || data.diverging_epoch.end_offset >= 0;
+}
 
 // A silent connection must be replaced long before the leader removes this follower from the ISR.
 std::chrono::milliseconds patience_of(const BrokerConfig& config) {
@@ -69,7 +77,11 @@ void LeaderFetcher::add(std::shared_ptr<Partition> partition) {
   const bool delays_producers = contains(partition->state().registration().isr, settings_.self);
   const FollowPosition* const sent = session_.sent(key);
   const bool is_requested = sent != nullptr && sent->leader_epoch == partition->state().leader_epoch();
-  partitions_[key] = std::move(partition);
+  Followed& followed = partitions_[key];
+  followed.unlink();
+  followed.partition = std::move(partition);
+  followed.moved = &moved_;
+  moved_.insert(key);
   has_new_partition_ |= !is_requested;
   if (delays_producers && !is_requested && may_interrupt_) link_.interrupt();
   if (sleeping_ != nullptr) sleeping_->wake();
@@ -81,28 +93,44 @@ void LeaderFetcher::close() {
   if (sleeping_ != nullptr) sleeping_->wake();
 }
 
-// Returns what to fetch now.  Drops partitions that do not follow this leader any more.
-FollowerSession::Partitions LeaderFetcher::positions(Instant now) {
-  FollowerSession::Partitions wanted;
-  for (auto one = partitions_.begin(); one != partitions_.end();) {
-    const auto& [key, partition] = *one;
-    const auto position = partition->follower().follow_position();
-    if (!position || position->leader != leader_) {
-      delayed_.erase(key);
-      lags_.erase(key);
-      failed_.erase(key);
-      one = partitions_.erase(one);
-      continue;
-    }
-    const Recopy recopy = partition->recopier().check_recopy();
-    if (recopy == Recopy::may_truncate) damaged_.push_back(key);
-    if (recopy != Recopy::none || partition->follower().must_wait_to_follow()) delay(key, settings_.backoff);
-    const auto delayed = delayed_.find(key);
-    if (delayed == delayed_.end() || delayed->second.until <= now)
-      wanted[key] = {*position, partition->id().topic.view()};
-    ++one;
+Task<void> LeaderFetcher::update_session(Instant now) {
+  for (const auto& [key, delay] : delayed_) moved_.insert(key);
+  const std::set<PartitionKey> keys = std::exchange(moved_, {});
+  TurnBudget budget;
+  for (const PartitionKey& key : keys) {
+    if (budget.is_spent(1)) co_await budget.next();
+    update_session_for(key, now);
   }
-  return wanted;
+  // These have moved during a pause.  The request must not have a position that a partition has left.
+  if (budget.pauses() > 0)
+    for (const PartitionKey& key : std::exchange(moved_, {})) update_session_for(key, now);
+}
+
+// Decides whether to fetch a partition now.  Removes it if it no longer follows this leader.
+void LeaderFetcher::update_session_for(const PartitionKey& key, Instant now) {
+  const auto followed = partitions_.find(key);
+  if (followed == partitions_.end()) return;
+  Partition& partition = *followed->second.partition;
+  const auto position = partition.follower().follow_position();
+  if (!position || position->leader != leader_) {
+    session_.drop(key);
+    delayed_.erase(key);
+    lags_.erase(key);
+    failed_.erase(key);
+    damaged_.erase(key);
+    partitions_.erase(followed);
+    return;
+  }
+  if (!followed->second.is_linked()) partition.watch_next_move(followed->second);
+  if (partition.follower().is_throttled()) moved_.insert(key);  // Other partitions use the same quota.
+  const Recopy recopy = partition.recopier().check_recopy();
+  if (recopy == Recopy::may_truncate) damaged_.insert(key);
+  if (recopy != Recopy::none || partition.follower().must_wait_to_follow()) delay(key, settings_.backoff);
+  const auto delayed = delayed_.find(key);
+  if (delayed == delayed_.end() || delayed->second.until <= now)
+    session_.want(key, {*position, partition.id().topic.view()});
+  else
+    session_.drop(key);
 }
 
 Instant LeaderFetcher::end_of_next_delay(Instant now, std::chrono::milliseconds wait_max) const {
@@ -127,17 +155,17 @@ Task<void> LeaderFetcher::run() {
 
 // Runs between two requests, so that no response belongs to the log as it was before.
 Task<void> LeaderFetcher::discard_damaged_records() {
-  const std::vector<PartitionKey> keys = std::exchange(damaged_, {});
+  const std::set<PartitionKey> keys = std::exchange(damaged_, {});
   for (const PartitionKey& key : keys) {
-    const auto partition = partitions_.at(key);
+    const auto partition = partitions_.at(key).partition;
+    moved_.insert(key);
     const auto truncated = co_await partition->recopier().truncate_for_recopy();
     if (truncated) delayed_.erase(key);
   }
 }
 
 // The request after an interrupted one does not wait and is not interrupted, so that replication always advances.
-Task<NodeResult<Received<wire::FetchResponse>>> LeaderFetcher::request(const FollowerSession::Partitions& wanted,
-                                                                       Instant now) {
+Task<NodeResult<Received<wire::FetchResponse>>> LeaderFetcher::request(Instant now) {
   const bool may_wait = !link_.was_replaced();
   const auto wait = std::chrono::ceil<std::chrono::milliseconds>(end_of_next_delay(now, settings_.wait_max) - now);
   wire::FetchRequest request;
@@ -146,7 +174,7 @@ Task<NodeResult<Received<wire::FetchResponse>>> LeaderFetcher::request(const Fol
   request.max_wait_ms = may_wait ? static_cast<std::int32_t>(wait.count()) : 0;
   request.min_bytes = settings_.bytes_min;
   request.max_bytes = settings_.response_bytes_max;
-  session_.write(wanted, settings_.partition_bytes_max, request);
+  session_.write(settings_.partition_bytes_max, request);
   may_interrupt_ = may_wait;
   has_new_partition_ = false;
   auto received = co_await link_.call<Response>(request, std::chrono::milliseconds{request.max_wait_ms});
@@ -168,13 +196,14 @@ void LeaderFetcher::update_metrics(bool has_fetched) {
 Task<void> LeaderFetcher::fetch() {
   const Clock& clock = Shard::current()->clock();
   const Instant now = clock.now();
-  const auto wanted = positions(now);
+  co_await update_session(now);
+  if (is_closed_) co_return;
   update_metrics(false);
   if (!damaged_.empty()) co_return co_await discard_damaged_records();
-  if (wanted.empty()) co_return co_await wait_until(end_of_next_delay(now, kUntilWoken));
+  if (session_.size() == 0) co_return co_await wait_until(end_of_next_delay(now, kUntilWoken));
   if (!cluster_.address_of(leader_, settings_.listener)) co_return co_await wait_until(now + settings_.backoff);
 
-  const auto received = co_await request(wanted, now);
+  const auto received = co_await request(now);
   if (is_closed_) co_return;
   if (received && received->message.error_code == ErrorCode::NONE) {
     session_.accepted(received->message.session_id);
@@ -186,21 +215,42 @@ Task<void> LeaderFetcher::fetch() {
   session_.reset();
   if (has_no_session || link_.was_replaced()) co_return;
   log_info("Failed to fetch from the leader of partitions: trying again", field("leader", leader_.value),
-           field("partitions", wanted.size()),
+           field("partitions", session_.size()),
            field("error", received ? std::string(wire::name(received->message.error_code)) : received.error().message));
   if (!has_new_partition_) co_await wait_until(clock.now() + settings_.backoff);
 }
 
+// Errors and truncations are handled one after another, because they use the connection or write checkpoints.
 Task<void> LeaderFetcher::take(const Response& response) {
+  std::vector<Fetched> appends;
+  std::vector<Fetched> others;
+  TurnBudget budget;
   for (const auto& topic : response.responses) {
     for (const auto& data : topic.partitions) {
+      if (budget.is_spent(1)) co_await budget.next();
       const PartitionKey key{topic.topic_id, PartitionId{data.partition_index}};
-      const auto partition = partitions_.find(key);
+      const auto followed = partitions_.find(key);
       const FollowPosition* const sent = session_.sent(key);
-      if (partition == partitions_.end() || sent == nullptr || is_closed_) continue;
+      if (followed == partitions_.end() || sent == nullptr) continue;
       if (!data.records.bytes.empty()) session_.got_records(key);
-      co_await take(partition->second, data, sent->leader_epoch);
+      const bool is_append = data.error_code == ErrorCode::NONE && !has_diverged(data);
+      (is_append ? appends : others).push_back({followed->second.partition, &data, sent->leader_epoch});
     }
+  }
+  std::span<const Fetched> left = appends;
+  TaskGroup appending;
+  while (!left.empty() && !is_closed_ && appending.size() < kAppendsAtOnce) appending.spawn("append", take_each(left));
+  co_await appending.close();
+  left = others;
+  co_await take_each(left);
+}
+
+// Several of these tasks may share `left`.
+Task<void> LeaderFetcher::take_each(std::span<const Fetched>& left) {
+  while (!left.empty() && !is_closed_) {
+    const Fetched& next = left.front();
+    left = left.subspan(1);
+    co_await take(next);
   }
 }
 
@@ -211,8 +261,10 @@ void LeaderFetcher::delay(const PartitionKey& key, std::chrono::milliseconds len
   delay.until = Shard::current()->clock().now() + delay.length;
 }
 
-Task<void> LeaderFetcher::take(std::shared_ptr<Partition> partition, const Response::PartitionData& data,
-                               Epoch leader_epoch) {
+Task<void> LeaderFetcher::take(const Fetched& fetched) {
+  Partition* const partition = fetched.partition.get();
+  const Response::PartitionData& data = *fetched.data;
+  const Epoch leader_epoch = fetched.leader_epoch;
   const auto& diverging = data.diverging_epoch;
   Result<void> taken = ok();
   if (data.error_code == ErrorCode::OFFSET_OUT_OF_RANGE) {
@@ -221,7 +273,7 @@ Task<void> LeaderFetcher::take(std::shared_ptr<Partition> partition, const Respo
     log_debug("The leader refused to send records", field("partition", partition->id().to_string()),
               field("error", wire::name(data.error_code)));
     co_return delay(partition->id().key, kFirstDelay);
-  } else if (diverging.epoch >= 0 || diverging.end_offset >= 0) {
+  } else if (has_diverged(data)) {
     const Offset before = partition->log().log_end_offset();
     taken = co_await remove_diverged_records(*partition, {Epoch{diverging.epoch}, Offset{diverging.end_offset}},
                                              Offset{data.log_start_offset}, leader_epoch);
@@ -232,6 +284,7 @@ Task<void> LeaderFetcher::take(std::shared_ptr<Partition> partition, const Respo
                                                           Offset{data.log_start_offset});
   }
   const PartitionKey& key = partition->id().key;
+  moved_.insert(key);
   lags_.erase(key);
   if (const auto lag = data.high_watermark - partition->state().log_end_offset().value; lag > 0) lags_[key] = lag;
   if (taken) {

@@ -4,8 +4,8 @@
 #include <map>
 #include <memory>
 #include <set>
+#include <span>
 #include <string>
-#include <vector>
 
 #include "server/config/broker_config.h"
 #include "server/replica/partitions/follower_session.h"
@@ -16,8 +16,8 @@
 
 namespace muir::server {
 
-// Copies the partitions of one shard that follow the same leader, with one request at a time for all of them.
-// Owner: the FollowerFetchers of the shard.
+// Copies the partitions of one shard that follow the same leader, with one request at a time for all of them.  A
+// request costs only the partitions that have moved or are delayed. Owner: the FollowerFetchers of the shard.
 class LeaderFetcher {
  public:
   struct Settings {
@@ -56,15 +56,32 @@ class LeaderFetcher {
     std::chrono::milliseconds length{0};
   };
 
-  FollowerSession::Partitions positions(Instant now);
+  // A partition that this fetcher copies.  It adds itself to `moved` when its position may have changed.
+  struct Followed final : PartitionWatch {
+    void partition_moved() override { moved->insert(partition->id().key); }
+
+    std::shared_ptr<Partition> partition;
+    std::set<PartitionKey>* moved = nullptr;
+  };
+
+  // The part of a response for one partition.
+  struct Fetched {
+    std::shared_ptr<Partition> partition;
+    const Response::PartitionData* data = nullptr;
+    Epoch leader_epoch;  // In which it was requested.
+  };
+
+  Task<void> update_session(Instant now);
+  void update_session_for(const PartitionKey& key, Instant now);
   Instant end_of_next_delay(Instant now, std::chrono::milliseconds wait_max) const;
   Task<void> wait_until(Instant time);
-  Task<NodeResult<Received<Response>>> request(const FollowerSession::Partitions& wanted, Instant now);
+  Task<NodeResult<Received<Response>>> request(Instant now);
   Task<void> discard_damaged_records();
   Task<void> fetch();
   void update_metrics(bool has_fetched);
   Task<void> take(const Response& response);
-  Task<void> take(std::shared_ptr<Partition> partition, const Response::PartitionData& data, Epoch leader_epoch);
+  Task<void> take_each(std::span<const Fetched>& left);
+  Task<void> take(const Fetched& fetched);
   Task<Result<void>> find_range(Partition& partition, Epoch leader_epoch);
   Task<Result<Offset>> leader_offset(const Partition& partition, Epoch leader_epoch, std::int64_t which);
   void delay(const PartitionKey& key, std::chrono::milliseconds length_min);
@@ -74,11 +91,12 @@ class LeaderFetcher {
   const Settings& settings_;
   LeaderLink link_;
   FollowerSession session_;
-  std::map<PartitionKey, std::shared_ptr<Partition>> partitions_;
+  std::set<PartitionKey> moved_;  // The session may not have their present position.
+  std::map<PartitionKey, Followed> partitions_;
   std::map<PartitionKey, Delay> delayed_;
   std::map<PartitionKey, std::int64_t> lags_;  // In records, of the partitions that are behind.
   std::set<PartitionKey> failed_;              // Their last records could not be appended.
-  std::vector<PartitionKey> damaged_;          // They have left the ISR to copy records again.
+  std::set<PartitionKey> damaged_;             // They have left the ISR to copy records again.
   bool may_interrupt_ = false;                 // The request in progress may wait for records at the leader.
   bool has_new_partition_ = false;             // Since the last request began.
   Sleep* sleeping_ = nullptr;

@@ -56,8 +56,13 @@ class Partition final : public std::enable_shared_from_this<Partition>, private 
   void set_config(const storage::LogConfig& config, std::int32_t min_insync_replicas);
   void set_throttled(ThrottledRoles throttled) { core_.throttled = throttled; }
 
-  // Notifies `watch` whenever a read could have a different result.
+  // Notifies `watch` at the end of each loop turn after which a read could have a different result.
   void watch(PartitionWatch& watch) { core_.watches.add(watch); }
+  // Notifies `watch` once, during the next such change, and so before any client learns of it.  The watch may only
+  // take note: the change is not complete.
+  void watch_next_move(PartitionWatch& watch) { core_.next_move_watches.add(watch); }
+  // Makes the next fetch of each session read this partition, also if it is idle.
+  void wake_idle_readers() { core_.moved(); }
   // Counts these changes: equal numbers mean that nothing has happened.
   std::uint64_t moves() const { return core_.moves; }
   // Returns the number of requests that wait for an offset.

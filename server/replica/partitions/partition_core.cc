@@ -20,6 +20,7 @@ PartitionCore::PartitionCore(Partition& owner, TurnEnd& owner_turn_end, TopicIdP
 void PartitionCore::moved() {
   ++moves;
   host.shard.at_turn_end(turn_end);
+  next_move_watches.tell_once();
 }
 
 void PartitionCore::carry_out(const storage::ReplicationEffects& effects) {

@@ -57,7 +57,7 @@ struct PartitionCore {
   // Returns whether this replica has been the leader without interruption since `leader_epoch`.
   bool has_led_since(Epoch leader_epoch) const { return state.is_leader() && became_leader_in <= leader_epoch; }
 
-  // Records a change.  Waiting requests and watches are notified at the end of the loop turn.
+  // Records a change.  `next_move_watches` are notified at once, waiting requests and `watches` at the end of the turn.
   void moved();
   // Passes a new high watermark to the log and an ISR proposal to the controller, then calls moved().
   void carry_out(const storage::ReplicationEffects& effects);
@@ -79,6 +79,7 @@ struct PartitionCore {
   OffsetWaits flush_waits;
   OffsetWaits low_watermark_waits;
   PartitionWatches watches;
+  PartitionWatches next_move_watches;
   std::uint64_t moves = 0;
 };
 

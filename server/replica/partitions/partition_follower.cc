@@ -36,11 +36,13 @@ std::optional<FollowPosition> PartitionFollower::follow_position() const {
                         core_.log->leader_epochs().latest_epoch().value_or(kNoEpoch), core_.log->log_start_offset()};
 }
 
-bool PartitionFollower::must_wait_to_follow() const {
+bool PartitionFollower::is_throttled() const {
   if (!core_.throttled.as_follower || core_.host.quotas == nullptr) return false;
-  const auto& isr = core_.state.registration().isr;
-  const bool is_in_sync = std::ranges::find(isr, core_.host.replication.self) != isr.end();
-  return !is_in_sync && core_.host.quotas->follower.is_exceeded(core_.host.shard.clock().now());
+  return std::ranges::count(core_.state.registration().isr, core_.host.replication.self) == 0;
+}
+
+bool PartitionFollower::must_wait_to_follow() const {
+  return is_throttled() && core_.host.quotas->follower.is_exceeded(core_.host.shard.clock().now());
 }
 
 Task<Result<void>> PartitionFollower::append_fetched(ByteView records, Epoch leader_epoch, Offset leader_high_watermark,

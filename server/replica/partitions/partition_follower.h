@@ -30,7 +30,9 @@ class PartitionFollower {
 
   // Returns where the next fetch begins, or nothing if this replica follows nobody.
   std::optional<FollowPosition> follow_position() const;
-  // Whether the records of the leader have to wait, because this replica is throttled and not in sync.
+  // Whether the quota of followers applies: this replica is throttled and not in sync.
+  bool is_throttled() const;
+  // Whether the records of the leader have to wait for that quota.
   bool must_wait_to_follow() const;
 
   // Appends what the leader has sent, and takes over its high watermark and log start.

@@ -64,6 +64,8 @@ struct PartitionRead {
   std::optional<storage::EpochEnd> diverging_epoch;  // The reader's log went another way: no records (KIP-595).
   NodeId preferred_read_replica = kNoNode;           // Fetch there instead (KIP-392).
   std::uint64_t moves = 0;                           // Partition::moves() when it was read.
+  // There is nothing to read, and until the partition moves the same fetch would neither get nor change anything.
+  bool is_idle = false;
 };
 
 }  // namespace muir::server

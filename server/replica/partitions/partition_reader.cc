@@ -133,8 +133,17 @@ Task<Result<PartitionRead>> PartitionReader::read(PartitionFetch fetch, FetchRea
       if (!recorded) co_return recorded.error();
     }
     if (reader.follower != kNoNode && core_.throttled.as_leader) throttle(reader, answer);
+    answer.is_idle = answer.records.size_bytes == 0 && is_idle(fetch, reader);
   }
   co_return answer;
+}
+
+// Two results change without a move: whether a follower may join the ISR, and which follower a consumer should use.
+bool PartitionReader::is_idle(const PartitionFetch& fetch, const FetchReader& reader) const {
+  if (fetch.fetch_offset < upper_bound(reader.isolation)) return false;
+  if (reader.follower != kNoNode) return fetch.counts_as_fetch && core_.state.isr().contains(reader.follower);
+  if (!reader.near || std::ranges::count(*reader.near, core_.host.replication.self) > 0) return true;
+  return std::ranges::none_of(*reader.near, [this](NodeId broker) { return core_.state.has_follower(broker); });
 }
 
 // A follower that is in sync gets everything, so that it stays so.

@@ -20,6 +20,11 @@ class PartitionReader {
   // unknown_leader_epoch, not_leader_or_follower, offset_out_of_range, or an error of the disk.
   Task<Result<PartitionRead>> read(PartitionFetch fetch, FetchReader reader);
 
+  // As PartitionState::follower_stayed_caught_up().
+  void follower_stayed_caught_up(NodeId follower, Offset offset, Instant time) {
+    core_.state.follower_stayed_caught_up(follower, offset, time);
+  }
+
   // `timestamp`: a time, or one of the special values -1 to -6.  `isolation`: of a client; nothing for a replica or a
   // debugging consumer, who see all of the log.  Nothing when there is no such offset, which is no error.
   // Fails as read() does, and with offset_not_available.
@@ -34,6 +39,7 @@ class PartitionReader {
 
  private:
   Result<void> check_follower(const PartitionFetch& fetch, const FetchReader& reader) const;
+  bool is_idle(const PartitionFetch& fetch, const FetchReader& reader) const;
   void throttle(const FetchReader& reader, PartitionRead& answer);
   Result<void> record_follower(const PartitionFetch& fetch, const FetchReader& reader, Offset leader_end_offset);
   Result<std::optional<storage::EpochEnd>> find_divergence(const PartitionFetch& fetch) const;

@@ -28,6 +28,7 @@ void PartitionRecopier::copy_again_from(Offset offset) {
   if (core_.stopped || !core_.host.leave_isr) return;
   if (are_others_enough()) {
     recopy_ = PlannedRecopy{offset, core_.state.partition_epoch(), core_.host.shard.clock().now() + kLeaveTimeout};
+    core_.moved();  // The fetcher looks only at partitions that have moved.
     core_.host.leave_isr(core_.id);
   } else if (core_.state.is_leader()) {
     failures_.hand_over_to_others();

@@ -4,8 +4,8 @@
 
 namespace muir::server {
 
-// Told when a partition has moved: its end, its watermarks, its leader, its life.  At most once a loop turn, and never
-// while the partition is in the middle of something.
+// Is notified when a partition has moved: its end, its watermarks, its leader or its existence has changed.
+// Partition::watch() and Partition::watch_next_move() say when.
 // Owner: whoever waits; on the partition's shard.  Destroying it ends the watch.
 class PartitionWatch
     : public boost::intrusive::list_base_hook<boost::intrusive::link_mode<boost::intrusive::auto_unlink>> {
@@ -29,6 +29,15 @@ class PartitionWatches {
       PartitionWatch& watch = now.front();
       now.pop_front();
       watches_.push_back(watch);
+      watch.partition_moved();
+    }
+  }
+
+  // Removes each watch, and then notifies it.
+  void tell_once() {
+    while (!watches_.empty()) {
+      PartitionWatch& watch = watches_.front();
+      watches_.pop_front();
       watch.partition_moved();
     }
   }

@@ -1,0 +1,152 @@
+#include "server/replica/fetching/fetch_watches.h"
+
+#include <algorithm>
+#include <mutex>
+#include <utility>
+
+#include "server/replica/partitions/partition.h"
+
+namespace muir::server {
+
+// What the shards of the partitions share with the shard of the fetch.  Its lock belongs to this one fetch or session.
+class MovedSlots final : public Message, public std::enable_shared_from_this<MovedSlots> {
+ public:
+  // Called on the shard of the partition.
+  void add(FetchSlotId slot) {
+    std::unique_lock lock(mutex_);
+    slots_.push_back(slot);
+    if (!std::exchange(is_awaited_, false) || in_flight_) return;
+    if (Shard::current() == &shard_) return wait_->moved();
+    in_flight_ = shared_from_this();
+    lock.unlock();
+    shard_.send(*this);
+  }
+
+  std::vector<FetchSlotId> take() {
+    const std::scoped_lock lock(mutex_);
+    return std::exchange(slots_, {});
+  }
+
+  // Makes the next add() wake `wait`.  Returns false instead if there are slots already.
+  bool begin_wait(FetchWait& wait) {
+    const std::scoped_lock lock(mutex_);
+    is_awaited_ = slots_.empty();
+    wait_ = is_awaited_ ? &wait : nullptr;
+    return is_awaited_;
+  }
+
+  void end_wait() {
+    const std::scoped_lock lock(mutex_);
+    is_awaited_ = false;
+    wait_ = nullptr;
+  }
+
+  // The message may arrive during a later wait, or after the last.
+  void run() override {
+    std::shared_ptr<MovedSlots> self;
+    const std::scoped_lock lock(mutex_);
+    self = std::move(in_flight_);
+    if (wait_ != nullptr) wait_->moved();
+  }
+
+  std::atomic<Instant> last_request{Instant{}};
+
+ private:
+  Shard& shard_ = *Shard::current();
+  std::mutex mutex_;  // For all that follows.
+  std::vector<FetchSlotId> slots_;
+  FetchWait* wait_ = nullptr;
+  bool is_awaited_ = false;
+  std::shared_ptr<MovedSlots> in_flight_;  // This object, while it is in the mailbox of its shard.
+};
+
+WatchHomes::~WatchHomes() {
+  for (std::size_t home = 0; home < size(); ++home) free_abandoned(home);
+}
+
+void WatchHomes::abandon(std::size_t home, std::unique_ptr<HomeWatches> watches) {
+  if (shards_[home] == Shard::current()) return;
+  HomeWatches* const added = watches.release();
+  std::atomic<HomeWatches*>& top = abandoned_[home].top;
+  added->next_abandoned_ = top.load(std::memory_order_relaxed);
+  while (!top.compare_exchange_weak(added->next_abandoned_, added, std::memory_order_release)) {
+  }
+}
+
+void WatchHomes::free_abandoned(std::size_t home) {
+  std::atomic<HomeWatches*>& top = abandoned_[home].top;
+  if (top.load(std::memory_order_relaxed) == nullptr) return;
+  std::unique_ptr<HomeWatches> next(top.exchange(nullptr, std::memory_order_acquire));
+  while (next) next.reset(next->next_abandoned_);
+}
+
+void HomeWatches::Watch::report_progress() const {
+  if (idle_follower == kNoNode) return;
+  const Instant time = owner->moved_->last_request.load(std::memory_order_relaxed);
+  partition->reader().follower_stayed_caught_up(idle_follower, fetch_offset, time);
+}
+
+void HomeWatches::Watch::partition_moved() {
+  report_progress();
+  owner->moved_->add(slot);
+  owner->watches_.erase(FetchSlotId{slot});  // Destroys this object.
+}
+
+HomeWatches::~HomeWatches() {
+  for (const auto& [slot, watch] : watches_)
+    if (watch.is_linked()) watch.report_progress();
+}
+
+void HomeWatches::watch(const FetchPartition& wanted, Partition& partition, const PartitionRead& read,
+                        NodeId follower) {
+  if (partition.moves() != read.moves) return moved_->add(wanted.slot);
+  Watch& watch = watches_[wanted.slot];
+  watch.unlink();
+  watch.owner = this;
+  watch.partition = &partition;
+  watch.slot = wanted.slot;
+  watch.fetch_offset = wanted.fetch_offset;
+  watch.idle_follower = read.is_idle ? follower : kNoNode;
+  partition.watch_next_move(watch);
+}
+
+void HomeWatches::forget(std::span<const FetchSlotId> slots) {
+  for (const FetchSlotId slot : slots) {
+    const auto watch = watches_.extract(slot);
+    if (!watch.empty() && watch.mapped().is_linked()) watch.mapped().report_progress();
+  }
+  // The buckets of partitions that were forgotten count for no tenant.
+  if (slots.size() > 1 && watches_.bucket_count() / 8 > watches_.size()) watches_.rehash(0);
+}
+
+FetchWatches::FetchWatches(WatchHomes& homes)
+    : homes_(homes), moved_(std::make_shared<MovedSlots>()), by_home_(homes.size()) {}
+
+FetchWatches::~FetchWatches() {
+  for (std::size_t home = 0; home < by_home_.size(); ++home)
+    if (by_home_[home]) homes_.abandon(home, std::move(by_home_[home]));
+}
+
+HomeWatches& FetchWatches::on(std::size_t home) {
+  if (!by_home_[home]) by_home_[home] = std::make_unique<HomeWatches>(homes_, home, moved_);
+  return *by_home_[home];
+}
+
+void FetchWatches::note_request(Instant time) { moved_->last_request.store(time, std::memory_order_relaxed); }
+
+std::vector<FetchSlotId> FetchWatches::take_moved() {
+  std::vector<FetchSlotId> slots = moved_->take();
+  std::ranges::sort(slots);
+  slots.erase(std::unique(slots.begin(), slots.end()), slots.end());
+  return slots;
+}
+
+Task<bool> FetchWatches::wait_for_move(FetchWait& wait, Instant deadline) {
+  if (!moved_->begin_wait(wait)) co_return !wait.has_expired();
+  const bool in_time = co_await wait.wait_until(deadline);
+  moved_->end_wait();
+  wait.reset();
+  co_return in_time;
+}
+
+}  // namespace muir::server
