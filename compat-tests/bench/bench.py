@@ -9,8 +9,6 @@ import contextlib
 import datetime
 import json
 import os
-import pathlib
-import subprocess
 import sys
 import tempfile
 
@@ -59,13 +57,8 @@ def warm(subject, seconds):
 
 
 def machine(directory=None):
-    def read(path):
-        return pathlib.Path(path).read_text(encoding="utf-8", errors="replace")
-
-    model = next((line.split(":")[1].strip() for line in read("/proc/cpuinfo").splitlines() if "model name" in line), "")
-    commit = subprocess.run(["git", "rev-parse", "HEAD"], cwd=ROOT, capture_output=True, text=True, check=False)
-    return {**steady_machine.describe(directory or os.environ.get("BENCH_DIRECTORY") or tempfile.gettempdir()), "processor": model, "processors": os.cpu_count(), "load": read("/proc/loadavg"),
-            "commit": commit.stdout.strip(), "kafka_heap": KAFKA_HEAP, "settings": SETTINGS, "tuned": TUNED}
+    return {**steady_machine.facts(directory or os.environ.get("BENCH_DIRECTORY") or tempfile.gettempdir()),
+            "kafka_heap": KAFKA_HEAP, "settings": SETTINGS, "tuned": TUNED}
 
 
 def print_settings(subjects):

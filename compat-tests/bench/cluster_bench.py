@@ -9,7 +9,6 @@ import argparse
 import contextlib
 import itertools
 import json
-import os
 import pathlib
 import subprocess
 import sys
@@ -25,6 +24,7 @@ from harness.kafka_messages import create_topic
 from harness.paths import ROOT
 from harness.polling import eventually
 from harness.raw_connection import RawConnection
+from meter import cpu_seconds, pids_of
 from subjects import TUNED, fetch_kafka, kafka_sizing, wait_until_deleted
 
 KINDS = ("muir", "kafka")
@@ -37,23 +37,15 @@ WARM_UP_RUNS = {"muir": 1, "kafka": 4}  # So that a JIT has seen the load.
 QUICK_DELETION = {"log.segment.delete.delay.ms": "100", "log.initial.task.delay.ms": "100"}
 
 
-def cpu_seconds(cluster: Cluster) -> float:
-    ticks = 0
-    for node in cluster.nodes:
-        fields = pathlib.Path(f"/proc/{node.process.pid}/stat").read_text(encoding="ascii").rsplit(")", 1)[1].split()
-        ticks += int(fields[11]) + int(fields[12])
-    return ticks / float(os.sysconf("SC_CLK_TCK"))
-
-
 def produce(cluster: Cluster, topic: str) -> float:
     """Returns the processor time of all nodes for a GB."""
-    before = cpu_seconds(cluster)
+    before = sum(map(cpu_seconds, pids_of(cluster)))
     subprocess.run([muir_program(), "bench", "--json", "-b", cluster.bootstrap, "-t", topic, "--create-topic", "12",
                     "--replication-factor", "3",
                     "--mode", "produce", "-a", "all", "-c", "12", "--in-flight", "4", "-s", str(RECORD_BYTES),
                     "--records-per-request", "64", "-n", str(RECORDS), "-d", "120", "-w", "0", "--delete-topic"],
                    check=True, stdout=subprocess.DEVNULL)
-    seconds = cpu_seconds(cluster) - before
+    seconds = sum(map(cpu_seconds, pids_of(cluster))) - before
     wait_until_deleted([node.data for node in cluster.nodes], topic)
     return seconds / (RECORDS * RECORD_BYTES / 1e9)
 

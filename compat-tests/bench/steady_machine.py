@@ -7,12 +7,14 @@ import mmap
 import os
 import pathlib
 import platform
+import shutil
 import subprocess
 import sys
 import tempfile
 from collections.abc import Iterator
 
 from harness import private_machine
+from harness.paths import ROOT
 
 CONGESTION_CONTROL = pathlib.Path("/proc/sys/net/ipv4/tcp_congestion_control")
 STRIDE_BYTES = 2 << 20
@@ -43,6 +45,15 @@ def describe(directory: str) -> dict[str, str]:
             "network": "own namespace" if os.environ.get(private_machine.MARK) else "the machine's",
             "congestion control": CONGESTION_CONTROL.read_text(encoding="ascii").strip(),
             "file system": file_system[-1] if file_system else "unknown"}
+
+
+def facts(directory: str) -> dict[str, object]:
+    """Returns what is stored with the results."""
+    lines = pathlib.Path("/proc/cpuinfo").read_text(encoding="utf-8", errors="replace").splitlines()
+    model = next((line.split(":")[1].strip() for line in lines if "model name" in line), platform.machine())
+    commit = subprocess.run(["git", "rev-parse", "HEAD"], cwd=ROOT, capture_output=True, text=True, check=False)
+    return {**describe(directory), "processor": model, "processors": os.cpu_count(), "load": os.getloadavg(),
+            "memory_gib": round(os.sysconf("SC_PHYS_PAGES") * mmap.PAGESIZE / 2**30), "commit": commit.stdout.strip()}
 
 
 def available_bytes() -> int:
@@ -85,11 +96,21 @@ def backed_memory(size_bytes: int) -> Iterator[None]:
         yield
 
 
+def write_back(directory: pathlib.Path) -> None:
+    """Syncs the file system, so that the kernel does not write older data during the next measurement."""
+    subprocess.run(["sync", "--file-system", directory], check=True)
+
+
 @contextlib.contextmanager
-def prepared(backed_bytes: int = BACKED_BYTES) -> Iterator[str]:
+def prepared(backed_bytes: int = BACKED_BYTES, is_kept: bool = False) -> Iterator[str]:
     """Prepares the machine, prints what it is like, and yields a temporary directory in BENCH_DIRECTORY."""
     enter_network()
-    with tempfile.TemporaryDirectory(prefix="bench-", dir=os.environ.get("BENCH_DIRECTORY")) as directory:
+    directory = tempfile.mkdtemp(prefix="bench-", dir=os.environ.get("BENCH_DIRECTORY"))
+    try:
         print("; ".join(f"{name}: {value}" for name, value in describe(directory).items()), flush=True)
         with backed_memory(backed_bytes):
             yield directory
+    finally:
+        print(f"{'keeping' if is_kept else 'removing'} {directory}", flush=True)
+        if not is_kept:
+            shutil.rmtree(directory)

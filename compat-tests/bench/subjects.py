@@ -104,10 +104,13 @@ class BrokerSubject(Subject):
 
 
 @contextlib.contextmanager
-def kafka_sizing():
-    """The heap and the JIT that a production broker has; the tests' own runs leave the second compiler out."""
-    os.environ["MUIR_JAVA_SIZING"] = (f"-Xms{KAFKA_HEAP} -Xmx{KAFKA_HEAP} -XX:+UseG1GC -XX:MaxGCPauseMillis=20 "
-                                      "-XX:InitiatingHeapOccupancyPercent=35")
+def kafka_sizing(heap=KAFKA_HEAP):
+    """The heap and the JIT that a production broker has; the tests' own runs leave the second compiler out.
+
+    The compiler threads never end, so that their time can be counted.
+    """
+    os.environ["MUIR_JAVA_SIZING"] = (f"-Xms{heap} -Xmx{heap} -XX:+UseG1GC -XX:MaxGCPauseMillis=20 "
+                                      "-XX:InitiatingHeapOccupancyPercent=35 -XX:-UseDynamicNumberOfCompilerThreads")
     try:
         yield
     finally:

@@ -24,11 +24,11 @@ def in_groups(things, size):
     return [things[i:i + size] for i in range(0, len(things), size)]
 
 
-def create(connection, topics):
+def create(connection, topics, replicas=1):
     """{topic: error} of those that were not created."""
     body = struct.pack(">i", len(topics))
     for name, partitions in topics:
-        body += kafka.string(name) + struct.pack(">ihii", partitions, 1, 0, 0)
+        body += kafka.string(name) + struct.pack(">ihii", partitions, replicas, 0, 0)
     body += struct.pack(">i?", TIMEOUT_MS, False)
     cursor = Cursor(connection.call(request_header(kafka.CREATE_TOPICS, 2, 10) + body))
     cursor.take("ii")
