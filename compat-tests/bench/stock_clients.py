@@ -1,0 +1,79 @@
+"""Drives the Java client (muir.compat.StockLoad) and librdkafka (librdkafka_load.cc).
+
+Both programs read one command a line, and respond with a line of JSON.  They keep their clients for each cluster from one
+command to the next, so a slice opens no connections.  Records have 1 KiB and no key.
+
+  write BOOTSTRAP TOPIC PARTITIONS RECORDS RATE
+      Sends the records by a timetable, while a consumer reads them.  `acknowledged` and `received` have the microseconds
+      of each record since it was due.  A record that is lost or arrives twice ends the program.
+  read BOOTSTRAP TOPIC PARTITIONS RECORDS
+      Reads the topic from its beginning.  `bytes` is the size of all values.
+  close
+      Closes all clients.  The next command may name another topic.
+"""
+
+import contextlib
+import json
+import os
+import pathlib
+import select
+import subprocess
+from collections.abc import Iterator, Sequence
+from typing import Any
+
+from harness.broker_process import die_with_parent
+from harness.paths import HARNESS
+from subjects import BenchFailed
+
+RECORD_BYTES = 1024
+RESPONSE_SECONDS_MAX = 150
+# A large young generation, so that few slices have a collection of the client.
+JAVA_SIZING = "-Xms640m -Xmx640m -Xmn512m -XX:+UseSerialGC"
+
+
+class StockClient:
+    """One program for all clusters, so that they meet the same state of its JIT.  It starts again after a failure."""
+
+    def __init__(self, name: str, command: Sequence[str | pathlib.Path]) -> None:
+        self.name, self.command = name, command
+        self.process: subprocess.Popen[str] | None = None
+
+    @property
+    def pid(self) -> int:
+        if self.process is None:
+            self.process = subprocess.Popen(self.command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True,
+                                            env={**os.environ, "MUIR_JAVA_SIZING": JAVA_SIZING}, preexec_fn=die_with_parent)
+        return self.process.pid
+
+    def kill(self) -> None:
+        if self.process is not None:
+            self.process.kill()
+            with contextlib.suppress(BrokenPipeError):
+                self.process.communicate()
+        self.process = None
+
+    def call(self, *words: object) -> Any:
+        pid, command = self.pid, " ".join(map(str, words))
+        print(command, file=self.process.stdin, flush=True)
+        is_ready = select.select([self.process.stdout], [], [], RESPONSE_SECONDS_MAX)[0]
+        if not is_ready or not (line := self.process.stdout.readline()):
+            raise BenchFailed(f"{self.name} (process {pid}) did not respond to: {command}")
+        return json.loads(line)
+
+    @contextlib.contextmanager
+    def session(self) -> Iterator[None]:
+        """All commands in the block name the same topic."""
+        try:
+            yield
+            self.call("close")
+        except BaseException:
+            self.kill()
+            raise
+
+
+def java_client() -> StockClient:
+    return StockClient("Java", [HARNESS / "run-java", "muir.compat.StockLoad"])
+
+
+def librdkafka(program: pathlib.Path) -> StockClient:
+    return StockClient("librdkafka", [program])
