@@ -24,7 +24,8 @@ add_test(NAME compat/external-project COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURR
 set_tests_properties(compat/external-project PROPERTIES TIMEOUT 300 LABELS "compat;deep")
 
 add_test(NAME compat/bench-ratios COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/bench/ratios_test.py)
-set_tests_properties(compat/bench-ratios PROPERTIES TIMEOUT 60 LABELS compat)
+add_test(NAME compat/bench-findings COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/bench/findings_test.py)
+set_tests_properties(compat/bench-ratios compat/bench-findings PROPERTIES TIMEOUT 60 LABELS compat)
 
 get_directory_property(tests_without_broker TESTS)
 set_tests_properties(${tests_without_broker} PROPERTIES ENVIRONMENT "${TEST_ENVIRONMENT}")
@@ -190,6 +191,10 @@ muir_compat_test(bench-groups 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_D
                  $<TARGET_FILE:group_load>)
 muir_compat_test(bench-tenants 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/bench/many_tenants.py --few 10 --many 200
                  --pairs 1 --idle-seconds 0.1 --no-verdict)
+add_executable(librdkafka_load bench/librdkafka_load.cc)
+target_link_libraries(librdkafka_load PRIVATE PkgConfig::RDKAFKA Threads::Threads)
+muir_compat_test(bench-short-forms 600 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/bench/short_forms_test.py
+                 $<TARGET_FILE:librdkafka_load>)
 muir_compat_test(negotiation 60 ${BROKER} run -- ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/protocol/input/negotiation_test.py)
 
 # Suites that nobody here wrote, as far as they take no minutes; `./dev suites` runs all.

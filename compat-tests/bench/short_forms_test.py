@@ -1,0 +1,79 @@
+#!/usr/bin/env python3
+"""short_forms_test.py LIBRDKAFKA_LOAD: `./dev bench report`, `scale`, `shards` and `syncs` run with tiny sizes, and report every figure."""
+
+import json
+import os
+import pathlib
+import re
+import shutil
+import subprocess
+import sys
+import tempfile
+import unittest
+import xml.etree.ElementTree
+
+from findings import METHODS_PAGE
+from harness.paths import ROOT
+from report_page import CHARTS, PAGE, README
+
+LIBRDKAFKA_LOAD = sys.argv.pop(1)
+MEMORY = pathlib.Path("/dev/shm")
+SHORT_FORMS = {
+    "scale": "--partitions 100 200 300 --pairs 1 --seconds 0.05 --idle-seconds 0.15 --publish scale.md",
+    "shards": "--pairs 1 --seconds 0.1 --rate 1000 --publish shards.md",
+    "replicated_syncs": "--partitions 3 --rounds 3 --delay-ms 5 --publish replicated_syncs.md",
+    "report": "--without-kafka --tree . --pairs 1 --seconds 0.1 --warm-up 0 --rates 1000 --partitions 100 --hot-records 1000",
+}
+
+
+class ShortForms(unittest.TestCase):
+    """The commands mostly wait, so they run at the same time."""
+
+    @classmethod
+    def setUpClass(cls) -> None:
+        cls.folder = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory(prefix="short-forms-")))
+        (cls.folder / PAGE).parent.mkdir(parents=True)
+        for page in PAGE, README:
+            shutil.copy(ROOT / page, cls.folder / page)
+        if MEMORY.is_dir() and shutil.disk_usage(MEMORY).free > 1 << 30:  # Some disks need seconds to remove the partitions.
+            os.environ.setdefault("BENCH_DIRECTORY", str(MEMORY))
+        cls.runs = {}
+        for name, options in SHORT_FORMS.items():
+            shutil.copy(METHODS_PAGE, cls.folder / f"{name}.md")
+            command = [sys.executable, pathlib.Path(__file__).resolve().with_name(f"{name}.py"), "--touch", "0", "--raw", f"{name}.json",
+                       *options.split(), *(["--librdkafka", LIBRDKAFKA_LOAD] if name == "report" else [])]
+            with open(cls.folder / f"{name}.log", "wb") as log:
+                cls.runs[name] = cls.enterClassContext(subprocess.Popen(command, cwd=cls.folder, stdout=log, stderr=log))
+
+    def figures_with_targets(self, name: str) -> list[str]:
+        self.assertEqual(self.runs[name].wait(), 0, (self.folder / f"{name}.log").read_text(encoding="utf-8"))
+        figures = json.loads((self.folder / f"{name}.json").read_text(encoding="utf-8"))["figures"]
+        return [figure["what"] for figure in figures if figure["verdict"]]
+
+    def expect_published(self, name: str, targets: int) -> None:
+        figures = self.figures_with_targets(name)
+        self.assertEqual(len(figures), targets, figures)
+        for what in figures:
+            self.assertIn(f"| {what} |", (self.folder / f"{name}.md").read_text(encoding="utf-8"))
+
+    def test_scale_judges_twelve_figures(self) -> None:
+        self.expect_published("scale", 12)
+
+    def test_shards_judges_the_cost_of_a_produce(self) -> None:
+        self.expect_published("shards", 1)
+
+    def test_syncs_judges_one_leader_and_three(self) -> None:
+        self.expect_published("replicated_syncs", 2)
+
+    def test_the_report_writes_a_table_and_two_charts(self) -> None:
+        self.assertEqual(len(self.figures_with_targets("report")), 8)
+        for page in PAGE, README:
+            self.assertIn("beside 100 idle partitions", (self.folder / page).read_text(encoding="utf-8"))
+        charts = re.findall(rf"\(({CHARTS}/.*\.svg)\)", (self.folder / PAGE).read_text(encoding="utf-8"))
+        self.assertEqual(len(charts), 2)
+        for chart in charts:
+            self.assertIn("Apache Kafka, p99", xml.etree.ElementTree.parse((self.folder / PAGE).parent / chart).getroot().itertext())
+
+
+if __name__ == "__main__":
+    unittest.main()
