@@ -1,4 +1,4 @@
-// The load of `./dev bench groups` (docs/reference/performance.md): the members of one group on one thread, against one
+// The load of `./dev bench groups` (docs/internals/benchmarks.md): the members of one group on one thread, against one
 // broker. Creates the topic if necessary, runs one scenario, and prints its figures as one JSON object.
 #include <chrono>
 #include <ctime>

@@ -1,4 +1,4 @@
-// The load of `./dev bench transactions` (docs/reference/performance.md): transactional producers on one thread,
+// The load of `./dev bench transactions` (docs/internals/benchmarks.md): transactional producers on one thread,
 // against one broker. Creates the topic, measures, verifies the log, deletes the topic, and prints the figures as one
 // JSON object.
 #include <algorithm>
