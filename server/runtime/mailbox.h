@@ -31,7 +31,7 @@ class Mailbox {
     Message* head = head_.load(std::memory_order_relaxed);
     do {
       message.next_ = head;
-    } while (!head_.compare_exchange_weak(head, &message, std::memory_order_release, std::memory_order_relaxed));
+    } while (!head_.compare_exchange_weak(head, &message, std::memory_order_seq_cst, std::memory_order_relaxed));
   }
 
   // Runs all messages sent so far, oldest first, and returns how many.  Called only by the receiving shard.
@@ -55,7 +55,8 @@ class Mailbox {
     return count;
   }
 
-  bool is_empty() const { return head_.load(std::memory_order_acquire) == nullptr; }
+  // This and push() are sequentially consistent, so that a loop does not fall asleep beside a message (shard.cc).
+  bool is_empty() const { return head_.load() == nullptr; }
 
  private:
   alignas(64) std::atomic<Message*> head_{nullptr};

@@ -22,7 +22,7 @@ void name_thread(const std::string& name) { ::pthread_setname_np(::pthread_self(
 thread_local Shard* Shard::current_ = nullptr;
 
 Shard::Shard(ShardId id, std::string name, const Clock& clock)
-    : id_(id), name_(std::move(name)), clock_(clock), timers_(clock.now()) {}
+    : id_(id), name_(std::move(name)), clock_(clock), timers_(clock.now()), load_(clock.now()) {}
 
 Shard::~Shard() { CHECK(!thread_.joinable()); }
 
@@ -40,22 +40,35 @@ void Shard::join() {
   if (thread_.joinable()) thread_.join();
 }
 
+// The sender pushes and then reads is_asleep_.  The loop sets is_asleep_ and then reads the inbox.  So at least one of
+// them sees the other.
 void Shard::send(Message& message) {
   inbox_.push(message);
-  // One wake-up per batch: the sender that finds the flag unset wakes the loop, which resets it before it drains the
-  // inbox.
-  if (Shard::current() != this && !wake_sent_.exchange(true)) sockets_.wake_up();
+  Shard* const sender = current();
+  if (sender == this) return;
+  count_event(Event::messages_sent);
+  if (!is_asleep_.load()) return;
+  // A client whose CPU time is counted pays for the wake-up, so it happens now.
+  if (sender == nullptr || CpuAccount::current() != nullptr) return wake_if_asleep();
+  if (std::ranges::find(sender->to_wake_, this) == sender->to_wake_.end()) sender->to_wake_.push_back(this);
+}
+
+void Shard::wake_if_asleep() {
+  if (inbox_.is_empty() || !is_asleep_.exchange(false)) return;
+  count_event(Event::wakeups_sent);
+  sockets_.wake_up();
+}
+
+void Shard::wake_receivers() {
+  for (Shard* const receiver : to_wake_) receiver->wake_if_asleep();
+  to_wake_.clear();
 }
 
 void Shard::at_turn_end(TurnEnd& hook) {
-  if (std::exchange(hook.is_queued_, true)) return;
-  turn_ends_.push_back(&hook);
+  if (!hook.queued_.is_linked()) turn_ends_.push_back(hook);
 }
 
-void Shard::forget(TurnEnd& hook) {
-  if (!std::exchange(hook.is_queued_, false)) return;
-  std::erase(turn_ends_, &hook);
-}
+void Shard::forget(TurnEnd& hook) { hook.queued_.unlink(); }
 
 bool Shard::do_one_piece() {
   for (std::size_t i = 1; i <= pieces_.size(); ++i) {
@@ -71,41 +84,64 @@ bool Shard::do_one_piece() {
   return false;
 }
 
-// Does the work at the end of a loop turn.  Returns true if there was any.
-bool Shard::end_turn() {
-  wake_sent_.store(false);
-  std::size_t done = inbox_.drain();
-  timers_.advance(clock_.now());
-  const auto run_hooks = [&] {
-    for (int round = 0; round < kTurnEndRounds; ++round) {
-      for (std::size_t left = turn_ends_.size(); left > 0 && !turn_ends_.empty(); --left, ++done) {
-        TurnEnd* hook = turn_ends_.front();
-        turn_ends_.pop_front();
-        hook->is_queued_ = false;
-        hook->turn_ended();
-        CpuAccount::leave();
-      }
+// Returns how many hooks have run.
+std::size_t Shard::run_hooks() {
+  std::size_t done = 0;
+  for (int round = 0; round < kTurnEndRounds && !turn_ends_.empty(); ++round) {
+    TurnEnds hooks;
+    hooks.swap(turn_ends_);
+    for (; !hooks.empty(); ++done) {
+      TurnEnd& hook = hooks.front();
+      hooks.pop_front();
+      hook.turn_ended();
+      CpuAccount::leave();
     }
-  };
-  run_hooks();  // Responses to small requests do not wait for the piece.
-  if (do_one_piece()) {
-    ++done;
-    run_hooks();
+    wake_receivers();
   }
-  return done > 0 || !turn_ends_.empty() || !inbox_.is_empty();
+  return done;
 }
 
-std::optional<Instant::duration> Shard::until_next_timer() const {
-  const auto deadline = timers_.next();
-  if (!deadline) return std::nullopt;
-  return *deadline - clock_.now();
+bool Shard::has_work() const {
+  return !turn_ends_.empty() || !inbox_.is_empty() ||
+         std::ranges::any_of(pieces_, [](const Pieces& line) { return !line.empty(); });
+}
+
+// Sleeps until a socket is ready, a message arrives, a timer is due, or `sleep_max` has passed.
+void Shard::wait_for_events(std::optional<Instant::duration> sleep_max) {
+  constexpr auto kNoSleep = Instant::duration::zero();
+  if (sleep_max == kNoSleep || has_work()) return sockets_.wait(kNoSleep);
+  const Instant now = clock_.now();
+  if (const auto deadline = timers_.next())
+    sleep_max = std::min(*deadline - now, sleep_max.value_or(Instant::duration::max()));
+  is_asleep_.store(true);
+  sockets_.wait(inbox_.is_empty() ? sleep_max : kNoSleep);
+  is_asleep_.store(false);
+  const Instant woken_at = clock_.now();
+  load_.slept(woken_at - now);
+  load_.update(woken_at);
+}
+
+// Returns whether the turn had work, or has left some.
+bool Shard::take_turn(std::optional<Instant::duration> sleep_max) {
+  wait_for_events(sleep_max);
+  std::size_t done = sockets_.resume_ready();
+  done += inbox_.drain();
+  const Instant now = clock_.now();
+  load_.update(now);
+  timers_.advance(now);
+  wake_receivers();
+  done += run_hooks();  // Responses to small requests do not wait for the piece.
+  if (do_one_piece()) {
+    wake_receivers();
+    done += 1 + run_hooks();
+  }
+  return done > 0 || !inbox_.is_empty();
 }
 
 bool Shard::run_turn(Instant::duration sleep_max) {
   CHECK(!thread_.joinable());
   Shard* const outer = std::exchange(current_, this);
-  const bool had_news = sockets_.take_turn(std::min(sleep_max, until_next_timer().value_or(sleep_max))) > 0;
-  const bool is_busy = end_turn() || had_news;
+  const bool is_busy = take_turn(sleep_max);
   current_ = outer;
   return is_busy;
 }
@@ -115,10 +151,7 @@ void Shard::loop() {
   name_thread(name_);
   ask_for_short_slices();
   while (!stopping_ || tasks_.size() > 0) {
-    const bool has_work = !turn_ends_.empty() || !inbox_.is_empty() ||
-                          std::ranges::any_of(pieces_, [](const Pieces& line) { return !line.empty(); });
-    sockets_.take_turn(has_work ? Instant::duration::zero() : until_next_timer());
-    end_turn();
+    take_turn(std::nullopt);
     count_event(Event::loop_turns);
   }
   current_ = nullptr;

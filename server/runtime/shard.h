@@ -9,8 +9,12 @@
 #include <string>
 #include <thread>
 #include <utility>
+#include <vector>
+
+#include <boost/intrusive/list.hpp>
 
 #include "server/runtime/cpu_account.h"
+#include "server/runtime/loop_load.h"
 #include "server/runtime/mailbox.h"
 #include "server/runtime/socket_poll.h"
 #include "server/runtime/timer_wheel.h"
@@ -37,7 +41,8 @@ class TurnEnd {
 
  private:
   friend class Shard;
-  bool is_queued_ = false;
+  using Link = boost::intrusive::list_member_hook<boost::intrusive::link_mode<boost::intrusive::auto_unlink>>;
+  Link queued_;
 };
 
 // One thread with one event loop, and all objects that belong to it.  A partition, a connection or a coordinator
@@ -69,7 +74,12 @@ class Shard {
   void join();
 
   // Sends a message to this shard, from any thread.  `message` must stay at its address until it has run.
+  // Only a loop that sleeps is woken.  Another shard does that after the current step of its turn, once for all the
+  // messages of that step.
   void send(Message& message);
+
+  // Returns the recent share of time in which the loop did not sleep, from 0 to 100.  May be called from any thread.
+  int load_percent() const { return load_.percent(clock_.now(), is_asleep_.load()); }
 
   // Call the functions below only on this shard's own thread, or before start().
   ShardId id() const { return id_; }
@@ -83,18 +93,25 @@ class Shard {
   // Calls `hook` at the end of this loop turn.  Several calls in one turn have the effect of one.
   void at_turn_end(TurnEnd& hook);
 
-  // Removes a hook.  Call it before the hook is destroyed.
+  // Removes a hook, in constant time.  Call it before the hook is destroyed.
   void forget(TurnEnd& hook);
 
  private:
   friend class YieldToLoop;
   using Pieces = boost::intrusive::list<YieldToLoop, boost::intrusive::constant_time_size<false>>;
+  using TurnEnds =
+      boost::intrusive::list<TurnEnd, boost::intrusive::member_hook<TurnEnd, TurnEnd::Link, &TurnEnd::queued_>,
+                             boost::intrusive::constant_time_size<false>>;
 
   void loop();
-  bool end_turn();
+  bool take_turn(std::optional<Instant::duration> sleep_max);
+  void wait_for_events(std::optional<Instant::duration> sleep_max);
+  bool has_work() const;
+  std::size_t run_hooks();
+  void wake_if_asleep();
+  void wake_receivers();
   void wait_in(YieldToLoop::Line line, YieldToLoop& piece) { pieces_[static_cast<std::size_t>(line)].push_back(piece); }
   bool do_one_piece();
-  std::optional<Instant::duration> until_next_timer() const;
 
   const ShardId id_;
   const std::string name_;
@@ -103,9 +120,11 @@ class Shard {
   TimerWheel timers_;
   TaskGroup tasks_;
   Mailbox inbox_;
-  std::atomic<bool> wake_sent_{false};
-  std::atomic<bool> stopping_{false};
-  std::deque<TurnEnd*> turn_ends_;
+  alignas(64) std::atomic<bool> is_asleep_{false};  // The sender that resets it wakes the loop.
+  alignas(64) std::atomic<bool> stopping_{false};
+  LoopLoad load_;
+  std::vector<Shard*> to_wake_;  // The shards that slept when this one sent them a message.
+  TurnEnds turn_ends_;
   std::array<Pieces, YieldToLoop::kLines> pieces_;
   std::size_t last_line_ = 0;  // The queue in pieces_ that ran last.
   std::thread thread_;
@@ -153,7 +172,7 @@ class RemoteCall final : public Message {
     if (has_run_) {
       awaiter_.resume();
     } else {
-      home_.tasks().spawn("call from another shard", execute(*this));
+      home_.tasks().spawn("remote call", execute(*this));
     }
   }
 

@@ -2,7 +2,9 @@
 
 #include <array>
 #include <cstdio>
+#include <functional>
 #include <future>
+#include <vector>
 
 #include <gtest/gtest.h>
 #include <sched.h>
@@ -11,6 +13,7 @@
 #include <sys/utsname.h>
 #include <unistd.h>
 
+#include "server/runtime/metrics/shard_metrics.h"
 #include "server/runtime/pool.h"
 
 namespace muir::server {
@@ -97,6 +100,62 @@ TEST_F(ShardTest, RunsATurnEndHookOncePerTurn) {
   Counter counter;
   run_on_a(ask_for_turn_end(counter));
   EXPECT_EQ(counter.times, 1);
+}
+
+struct Hook final : TurnEnd {
+  std::function<void()> work;
+  void turn_ended() override { work(); }
+};
+
+TEST_F(ShardTest, AHookMayRemoveOneOfTheSameTurn) {
+  std::vector<Counter> counters(30'000);
+  Hook first;
+  first.work = [&] {
+    for (std::size_t i = 1; i < counters.size(); i += 2) a.forget(counters[i]);
+  };
+  a.at_turn_end(first);
+  for (Counter& counter : counters) a.at_turn_end(counter);
+  a.run_turn();
+  for (std::size_t i = 0; i < counters.size(); ++i) ASSERT_EQ(counters[i].times, i % 2 == 0 ? 1 : 0) << i;
+}
+
+struct Signal final : Message {
+  std::promise<void> has_run;
+  void run() override { std::promise<void>(std::move(has_run)).set_value(); }  // The test may destroy this at once.
+};
+
+// Sends the messages in one step of a turn of `sender`.  Returns what that shard has counted.
+ShardMetrics send_in_one_step(Shard& sender, Shard& receiver, std::span<Signal> messages) {
+  ShardMetrics metrics;
+  ShardMetrics::current = &metrics;
+  Hook hook;
+  hook.work = [&] {
+    for (Signal& message : messages) receiver.send(message);
+  };
+  sender.at_turn_end(hook);
+  sender.run_turn();
+  ShardMetrics::current = nullptr;
+  return metrics;
+}
+
+TEST_F(ShardTest, DoesNotWakeALoopThatIsAwake) {
+  std::array<Signal, 3> messages;
+  const ShardMetrics metrics = send_in_one_step(a, b, messages);
+  EXPECT_EQ(metrics.events[Event::messages_sent], 3u);
+  EXPECT_EQ(metrics.events[Event::wakeups_sent], 0u);
+  EXPECT_TRUE(b.run_turn(Instant::duration::max())) << "the loop does not sleep while it has messages";
+}
+
+TEST_F(ShardTest, WakesALoopAtMostOnceForTheMessagesOfOneStep) {
+  b.start();
+  for (int round = 0; round < 200; ++round) {
+    std::vector<Signal> messages(100);
+    const std::future<void> last = messages.back().has_run.get_future();
+    EXPECT_LE(send_in_one_step(a, b, messages).events[Event::wakeups_sent], 1u);
+    last.wait();
+  }
+  b.stop();
+  b.join();
 }
 
 Task<void> compute(Pool& pool, int& sum, std::string& where) {

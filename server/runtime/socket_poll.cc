@@ -50,7 +50,7 @@ void SocketPoll::wake_up() {
   static_cast<void>(!::write(wake_fd_, &one, sizeof one));
 }
 
-std::size_t SocketPoll::take_turn(std::optional<Instant::duration> sleep) {
+void SocketPoll::wait(std::optional<Instant::duration> sleep) {
   std::array<epoll_event, kEventsPerTurn> events;
   const int timeout = news_.empty() ? to_timeout(sleep) : 0;
   const int count = wait_for_events(epoll_fd_, events, timeout);
@@ -58,7 +58,10 @@ std::size_t SocketPoll::take_turn(std::optional<Instant::duration> sleep) {
     const epoll_event& event = events[static_cast<std::size_t>(i)];
     if (auto* socket = static_cast<WatchedSocket*>(event.data.ptr)) socket->happened(event.events);
   }
-  // Process all events before any wake-up, because a resumed coroutine may destroy a socket that has an event.
+}
+
+// wait() has processed all events, because a resumed coroutine may destroy a socket that has one.
+std::size_t SocketPoll::resume_ready() {
   std::size_t woken = 0;
   Sockets news;
   news.swap(news_);

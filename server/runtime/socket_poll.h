@@ -64,6 +64,11 @@ class WatchedSocket
   // Closes the socket.  Every wait ends in a later loop turn.
   void close();
 
+  // Move an open socket to another shard: leave_poll() on the old one, then join_poll() on the new one.  No coroutine
+  // may be waiting.  join_poll() closes the socket if the system cannot watch it.
+  void leave_poll();
+  void join_poll(SocketPoll& poll);
+
  private:
   friend class SocketPoll;
   friend class SocketWait;
@@ -72,7 +77,7 @@ class WatchedSocket
   void happened(std::uint32_t events);
   void wake();
 
-  SocketPoll& poll_;
+  SocketPoll* poll_;
   int fd_;
   bool is_readable_ = false;
   bool is_writable_ = true;
@@ -90,11 +95,19 @@ class SocketPoll {
   SocketPoll& operator=(const SocketPoll&) = delete;
   ~SocketPoll();  // No socket may be left.
 
-  // Resumes the coroutines whose sockets have become ready.  Sleeps until there is one, until `sleep` has passed, or
-  // until another thread calls wake_up(); without `sleep` there is no time limit.  Returns how many sockets were ready.
-  std::size_t take_turn(std::optional<Instant::duration> sleep);
+  // Sleeps until a socket that a coroutine waits for is ready, until `sleep` has passed, or until another thread calls
+  // wake_up(); without `sleep` there is no time limit.
+  void wait(std::optional<Instant::duration> sleep);
 
-  // Makes the current or next take_turn() return soon.  May be called from any thread.
+  // Resumes the coroutines whose sockets have become ready.  Returns how many sockets were ready.
+  std::size_t resume_ready();
+
+  std::size_t take_turn(std::optional<Instant::duration> sleep) {
+    wait(sleep);
+    return resume_ready();
+  }
+
+  // Makes the current or next wait() return soon.  May be called from any thread.
   void wake_up();
 
  private:

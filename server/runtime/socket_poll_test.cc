@@ -59,6 +59,19 @@ struct SocketPollTest : ::testing::Test {
   void wait_readable(std::string name = "reader") { tasks.spawn(name, wait(*ours, SocketWait::readable, log, name)); }
 };
 
+TEST_F(SocketPollTest, ASocketThatMovesReportsWhatHasArrivedMeanwhile) {
+  SocketPoll other;
+  ours->leave_poll();
+  say("hello");
+  ours->join_poll(other);
+  wait_readable();
+  turn();
+  EXPECT_EQ(log, "");
+  other.take_turn(kAtOnce);
+  EXPECT_EQ(log, "reader ready;");
+  ours.reset();
+}
+
 TEST_F(SocketPollTest, WakesAReaderWhenBytesArrive) {
   wait_readable();
   turn();

@@ -24,11 +24,11 @@ void SocketWait::await_suspend(std::coroutine_handle<> awaiter) {
   awaiter_ = awaiter;
   const bool reads = what_ == readable;
   (reads ? socket_.readers_ : socket_.writers_).push_back(*this);
-  if (!socket_.is_open() || (reads ? socket_.is_readable() : socket_.is_writable())) socket_.poll_.has_news(socket_);
+  if (!socket_.is_open() || (reads ? socket_.is_readable() : socket_.is_writable())) socket_.poll_->has_news(socket_);
 }
 
-WatchedSocket::WatchedSocket(SocketPoll& poll, int fd) : poll_(poll), fd_(fd) {
-  if (!poll_.watch(*this)) is_readable_ = has_ended_ = true;
+WatchedSocket::WatchedSocket(SocketPoll& poll, int fd) : poll_(&poll), fd_(fd) {
+  if (!poll_->watch(*this)) is_readable_ = has_ended_ = true;
 }
 
 WatchedSocket::~WatchedSocket() {
@@ -39,13 +39,25 @@ WatchedSocket::~WatchedSocket() {
 void WatchedSocket::close() {
   if (!is_open()) return;
   if (SocketRelease* const release = SocketRelease::current_; release != nullptr && release->fd_ == fd_) {
-    ::epoll_ctl(poll_.epoll_fd_, EPOLL_CTL_DEL, fd_, nullptr);
+    ::epoll_ctl(poll_->epoll_fd_, EPOLL_CTL_DEL, fd_, nullptr);
     release->socket_ = OwnedFd(std::exchange(fd_, -1));
   } else {
     ::shutdown(fd_, SHUT_RDWR);
     ::close(std::exchange(fd_, -1));  // This also removes it from epoll.
   }
-  if (!readers_.empty() || !writers_.empty()) poll_.has_news(*this);
+  if (!readers_.empty() || !writers_.empty()) poll_->has_news(*this);
+}
+
+void WatchedSocket::leave_poll() {
+  CHECK(readers_.empty() && writers_.empty());
+  ::epoll_ctl(poll_->epoll_fd_, EPOLL_CTL_DEL, fd_, nullptr);
+  unlink();
+}
+
+// epoll reports the present state of a socket that is added, so no event is lost.
+void WatchedSocket::join_poll(SocketPoll& poll) {
+  poll_ = &poll;
+  if (!poll_->watch(*this)) close();
 }
 
 void WatchedSocket::happened(std::uint32_t events) {
@@ -53,7 +65,7 @@ void WatchedSocket::happened(std::uint32_t events) {
   if (events & (EPOLLIN | kEndEvents)) is_readable_ = true;
   if (events & (EPOLLOUT | EPOLLHUP | EPOLLERR)) is_writable_ = true;
   const bool ends_wait = (is_readable_ && !readers_.empty()) || (is_writable_ && !writers_.empty());
-  if (ends_wait) poll_.has_news(*this);
+  if (ends_wait) poll_->has_news(*this);
 }
 
 // A resumed coroutine may destroy the socket or another wait.  Both remove themselves from their lists.

@@ -32,6 +32,8 @@ struct ByEnum : std::array<Value, static_cast<std::size_t>(Key::kSize)> {
 // them.
 enum class Event : std::uint8_t {
   loop_turns,
+  messages_sent,
+  wakeups_sent,
   replication_bytes_in,
   replication_bytes_out,
   reassignment_bytes_in,
@@ -114,6 +116,8 @@ using TopicMetrics = ByEnum<TopicEvent, std::uint64_t>;
 enum class ChannelEvent : std::uint8_t {
   opened,
   closed,
+  moved_in,  // From another shard.
+  moved_out,
   logins,
   logins_without_renewal,  // The client cannot authenticate again (KIP-368).
   failed_logins,
