@@ -1,5 +1,6 @@
 #include "server/metadata/metadata_publisher.h"
 
+#include "server/runtime/broadcast.h"
 #include "server/runtime/log.h"
 #include "server/runtime/metrics/shard_metrics.h"
 
@@ -114,10 +115,8 @@ Task<void> MetadataPublisher::show(MetadataCache& cache, MetadataImagePtr image)
 }
 
 Task<void> MetadataPublisher::show_to_all(MetadataImagePtr image) {
-  for (Shard* shard : shards_) {
-    const auto show_there = [this, &image] { return show(cache_, image); };
-    co_await call(*shard, show_there);
-  }
+  const auto show_there = [this, &image] { return show(cache_, image); };
+  co_await broadcast(shards_, show_there);
 }
 
 Task<void> MetadataPublisher::until_published(Offset end, std::chrono::milliseconds patience) {
