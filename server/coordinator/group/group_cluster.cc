@@ -36,16 +36,22 @@ std::shared_ptr<const BrokerConfig> GroupCluster::broker_config() const {
 std::shared_ptr<const GroupConfig> GroupCluster::config_of(std::string_view group_id) const {
   const MetadataImagePtr current = image();
   const DynamicConfigs& own = current->configs.of({ConfigResourceType::GROUP, std::string(group_id)});
+  if (own.empty()) {
+    if (const auto& defaults = defaults_.get()) return defaults;
+  }
   const std::lock_guard lock(mutex_);
   if (const auto found = resolved_.find(own); found != resolved_.end()) return found->second;
   if (resolved_.size() == kResolvedMax) resolved_.clear();
-  return resolved_[own] = std::make_shared<const GroupConfig>(resolve_group_configs(own, *broker_));
+  const auto config = std::make_shared<const GroupConfig>(resolve_group_configs(own, *broker_));
+  if (own.empty()) defaults_.set(config);
+  return resolved_[own] = config;
 }
 
 void GroupCluster::reconfigure(std::shared_ptr<const BrokerConfig> broker) {
   const std::lock_guard lock(mutex_);
   broker_ = std::move(broker);
   resolved_.clear();
+  defaults_.set(nullptr);
 }
 
 }  // namespace muir::server

@@ -11,6 +11,7 @@
 
 #include "server/config/broker_config.h"
 #include "server/metadata/metadata_image.h"
+#include "wire/base/published_value.h"
 
 namespace muir::server {
 
@@ -51,6 +52,8 @@ class GroupCluster {
   mutable std::mutex mutex_;
   std::shared_ptr<const BrokerConfig> broker_;
   mutable std::map<DynamicConfigs, std::shared_ptr<const GroupConfig>> resolved_;  // By a group's own settings.
+  // For groups without settings of their own.  Null until the first of them asks.
+  mutable PublishedValue<std::shared_ptr<const GroupConfig>> defaults_;
 };
 
 }  // namespace muir::server

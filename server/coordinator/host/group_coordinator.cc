@@ -76,6 +76,7 @@ Task<void> GroupCoordinator::apply(MetadataImagePtr image, const MetadataChanges
   {
     const std::lock_guard lock(image_mutex_);
     image_.swap(previous);
+    image_offset_ = image->last_offset.value;
   }
   if (!changes.deleted_topics.empty()) {
     const auto note = [&changes](StateMachinePartition& partition) { return note_deleted_topics(partition, changes); };
@@ -92,10 +93,13 @@ std::unique_ptr<GroupMachine> GroupCoordinator::make_machine() const {
 
 // Uses the newer of two images: a partition is loaded before its shard has the image that assigns it.
 Uuid GroupCoordinator::topic_id_of(std::string_view name) const {
-  const MetadataImagePtr of_shard = cluster_.image();
-  const std::lock_guard lock(image_mutex_);
-  const MetadataImage& newest = of_shard->last_offset > image_->last_offset ? *of_shard : *image_;
-  const TopicImage* const topic = newest.topics.find(StoredTopicView(name));
+  MetadataImagePtr newest = cluster_.image();
+  const std::int64_t offset = newest->last_offset.value;
+  if (offset < image_offset_ || offset < 0) {
+    const std::lock_guard lock(image_mutex_);
+    newest = image_;
+  }
+  const TopicImage* const topic = newest->topics.find(StoredTopicView(name));
   return topic != nullptr ? topic->id : kZeroUuid;
 }
 

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <atomic>
 #include <memory>
 #include <mutex>
 
@@ -46,6 +47,7 @@ class GroupCoordinator final : public CoordinatorHost<GroupMachine> {
   const GroupCluster& cluster_;
   mutable std::mutex image_mutex_;
   MetadataImagePtr image_ = std::make_shared<const MetadataImage>();  // Of the last call of apply().
+  std::atomic<std::int64_t> image_offset_{kNoOffset.value};           // Its last_offset.
 };
 
 }  // namespace muir::server
