@@ -42,6 +42,7 @@ Task<ProducerGrant> grant(RequestContext& ctx, const Request& request) {
     co_return co_await ctx.services().get<BrokerServices>().transactions.init_producer_id(command);
   }
   ProducerIds& ids = ctx.services().get<BrokerServices>().producer_ids;
+  if (const auto ready = ids.try_next()) co_return ProducerGrant{ErrorCode::NONE, {*ready, 0}};
   const auto id = co_await call(*ctx.services().shards.front(), [&ids] { return ids.next(); });
   if (!id) co_return ProducerGrant{to_wire(id.error())};
   co_return ProducerGrant{ErrorCode::NONE, {*id, 0}};

@@ -7,11 +7,19 @@
 namespace muir::server {
 
 Task<Result<ProducerId>> ProducerIds::next() {
-  while (next_ == end_) {
+  for (;;) {
+    if (const auto id = try_next()) co_return *id;
     const auto refilled = co_await refill();
     if (!refilled) co_return refilled.error();
   }
-  co_return ProducerId{next_++};
+}
+
+// Blocks only ascend, and next_ is set before end_.  So an id is never compared with the end of a later block and then
+// taken, unless that block begins with it.
+std::optional<ProducerId> ProducerIds::try_next() {
+  for (std::int64_t id = next_.load(); id < end_.load();)
+    if (next_.compare_exchange_weak(id, id + 1)) return ProducerId{id};
+  return std::nullopt;
 }
 
 // Requests one block at a time.  Callers that come meanwhile wait for the same response.
@@ -37,7 +45,7 @@ Task<Result<void>> ProducerIds::ask_controller() {
   const bool was_refused = !reply || response.error_code != wire::ErrorCode::NONE;
   if (was_refused) co_return HandlerErrc::no_producer_ids;
   next_ = response.producer_id_start;
-  end_ = next_ + response.producer_id_len;
+  end_ = response.producer_id_start + response.producer_id_len;
   co_return ok();
 }
 

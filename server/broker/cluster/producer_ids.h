@@ -1,7 +1,9 @@
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -15,7 +17,7 @@ class ControllerChannel;
 
 // Assigns producer ids (KIP-98) from the blocks that the controller allocates to this broker (KIP-730).  There is one
 // metadata record per thousand ids, so that no broker ever assigns an id twice, even if brokers are killed.
-// Owner: the first shard.
+// Owner: the first shard.  Any shard may call try_next().
 class ProducerIds {
  public:
   // `broker_epoch` returns the epoch of this process's registration.  `controller` outlives this object.
@@ -25,6 +27,9 @@ class ProducerIds {
   // Returns a new id.  Waits for a new block when the last one is used up.  Fails with no_producer_ids.
   Task<Result<ProducerId>> next();
 
+  // Returns a new id, or nothing if the block is used up.
+  std::optional<ProducerId> try_next();
+
  private:
   Task<Result<void>> refill();
   Task<Result<void>> ask_controller();
@@ -32,8 +37,8 @@ class ProducerIds {
   const NodeId node_id_;
   const std::function<std::int64_t()> broker_epoch_;
   ControllerChannel& controller_;
-  std::int64_t next_ = 0;
-  std::int64_t end_ = 0;  // Exclusive.
+  std::atomic<std::int64_t> next_{0};
+  std::atomic<std::int64_t> end_{0};  // Exclusive.
   bool is_refilling_ = false;
   std::vector<Completion<Result<void>>*> waiting_;
 };
