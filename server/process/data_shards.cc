@@ -9,12 +9,28 @@
 namespace muir::server {
 namespace {
 
+constexpr std::size_t kBlockingThreadsMin = 4;
+constexpr std::size_t kBlockingThreadsMax = 32;
+constexpr std::size_t kBlockingThreadsPerDir = 2;
+constexpr std::size_t kLoginThreadsMin = 2;
+constexpr std::size_t kLoginThreadsMax = 8;
+constexpr std::size_t kProcessorsPerLoginThread = 8;
+
 std::size_t shard_count(const BrokerConfig& config) {
   if (config.muir_shards) return static_cast<std::size_t>(*config.muir_shards);
   return std::max(1U, usable_processors() - 1);
 }
 
 }  // namespace
+
+std::size_t blocking_pool_threads(const BrokerConfig& config) {
+  const auto wanted = std::max<std::size_t>(usable_processors() / 2, kBlockingThreadsPerDir * config.log_dirs.size());
+  return std::clamp(wanted, kBlockingThreadsMin, kBlockingThreadsMax);
+}
+
+std::size_t login_pool_threads() {
+  return std::clamp<std::size_t>(usable_processors() / kProcessorsPerLoginThread, kLoginThreadsMin, kLoginThreadsMax);
+}
 
 std::vector<std::unique_ptr<Shard>> make_shards(const BrokerConfig& config) {
   std::vector<std::unique_ptr<Shard>> shards;

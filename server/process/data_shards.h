@@ -9,8 +9,11 @@
 
 namespace muir::server {
 
-inline constexpr std::size_t kPoolThreads = 4;
-inline constexpr std::size_t kLoginThreads = 2;
+// Returns the number of threads of the pool for work that would block a shard, such as loading and cleaning logs.
+std::size_t blocking_pool_threads(const BrokerConfig& config);
+
+// Returns the number of threads for logins that wait for files or for a password verifier.
+std::size_t login_pool_threads();
 
 // Returns the data shards of a broker or proxy, as many as muir.shards says.  They are not started.
 std::vector<std::unique_ptr<Shard>> make_shards(const BrokerConfig& config);

@@ -53,9 +53,9 @@ SharedServer::SharedServer(BrokerConfig configuration, StorageDirectories storag
       listener_shard(ShardId{static_cast<std::uint32_t>(shards.size())}, std::string(kListenerShardName), clock),
       serving_shards(followed_by(shards, listener_shard)),
       controller_shard(ShardId{static_cast<std::uint32_t>(serving_shards.size())}, "controller", clock),
-      pool(kPoolThreads),
+      pool(blocking_pool_threads(*config)),
       request_pool(shards.size(), Pool::Standing::behind_shards),
-      login_pool(kLoginThreads),
+      login_pool(login_pool_threads()),
       metadata(serving_shards.size()),
       publisher(controller_shard, serving_shards, metadata) {}
 

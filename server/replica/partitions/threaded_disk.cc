@@ -23,10 +23,18 @@ namespace {
 using storage::FilePtr;
 using storage::Io;
 
-constexpr std::size_t kPoolThreads = 2;                // They wait for disks, which have few heads.
+constexpr std::size_t kReadThreadsPerDirMin = 2;
+constexpr std::size_t kReadThreadsPerDirMax = 8;
+constexpr std::size_t kReadThreadsMax = 64;
 constexpr std::uint64_t kProbeStrideBytes = 64 << 10;  // What sendfile moves at once.
 constexpr std::size_t kScratchBytes = 64 << 10;
 constexpr std::size_t kWrittenAtOnceMax = 512 << 10;  // By a shard: some 100 microseconds.
+
+// These threads wait for disks.  A larger machine has more readers, and devices that serve several at once.
+std::size_t read_threads(std::size_t log_dirs) {
+  const auto per_dir = std::clamp<std::size_t>(usable_processors() / 2, kReadThreadsPerDirMin, kReadThreadsPerDirMax);
+  return std::min(per_dir * std::max<std::size_t>(log_dirs, 1), kReadThreadsMax);
+}
 
 std::size_t aside_threads() { return std::max(1U, usable_processors() / 2); }
 
@@ -278,7 +286,7 @@ Task<Result<void>> aside_on_pool(Pool* pool, std::function<void()> work) {
 }  // namespace
 
 ThreadedDisk::ThreadedDisk(storage::Disk& disk, const std::vector<std::string>& log_dirs)
-    : disk_(disk), pool_(kPoolThreads), aside_(aside_threads(), Pool::Standing::behind_shards) {
+    : disk_(disk), pool_(read_threads(log_dirs.size())), aside_(aside_threads(), Pool::Standing::behind_shards) {
   for (const std::string& dir : log_dirs) log_dirs_.push_back({dir + "/", std::make_unique<storage::SyncThreads>(dir)});
 }
 
