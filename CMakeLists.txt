@@ -113,9 +113,8 @@ muir_library(server/coordinator/host DEPENDS wire/base wire/codec wire/schema wi
              server/coordinator/consumer_group server/coordinator/share_state server/coordinator/share_group
              server/coordinator/streams_group server/coordinator/transaction)
 muir_library(server/net DEPENDS wire/base wire/codec wire/schema storage/disk auth/tls server/runtime/metrics
-             server/runtime server/config server/transport server/errors server/tenancy/tenant server/tenancy/audit
-             server/tenancy/quota server/replica/fetching server/request server/request/login TEST_DEPENDS
-             server/metadata)
+             server/runtime server/config server/metadata server/transport server/errors server/tenancy/tenant
+             server/tenancy/audit server/tenancy/quota server/replica/fetching server/request server/request/login)
 
 # Floor 8
 muir_library(server/broker/cluster DEPENDS wire/base wire/codec wire/schema server/runtime/metrics server/runtime

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "server/net/connection_moves.h"
 #include "server/net/handover.h"
 #include "server/net/pipeline.h"
 #include "server/net/tenant_admission.h"
@@ -20,6 +21,9 @@ namespace {
 
 // A draining connection sleeps until it is closed, in steps of this length.
 constexpr std::chrono::seconds kDrainingSleep{1};
+
+// A connection moves only this soon after a request.  The shard that has served that request is known to respond.
+constexpr std::chrono::seconds kMoveAfterRequestMax{1};
 
 // Logs one line for each failed attempt.  A rate limiter drops lines if there are too many.
 void note_refusal(const Session& session, std::string_view why, std::string_view reason) {
@@ -56,10 +60,11 @@ PendingResponse last_response() { co_return NetErrc::closed_by_us; }
 
 Connection::Connection(const BeginRequest& begin_request, Session session, std::unique_ptr<Transport> transport,
                        Memory memory, Limits limits, const ChooseTenant* choose_tenant,
-                       const TenantAdmission* admission)
+                       const TenantAdmission* admission, ConnectionMoves* moves)
     : begin_request_(begin_request),
       choose_tenant_(choose_tenant),
       admission_(admission),
+      moves_(moves),
       session_(std::move(session)),
       transport_(std::move(transport)),
       limits_(limits),
@@ -186,21 +191,26 @@ Task<Error> Connection::run() {
     if (choose_tenant_ != nullptr) (*choose_tenant_)(session_);
     client_is_known();
   }
-  while (served) {
+  while (served && !is_moving_) {
     is_reading_ = true;
     if (frames_.pending() == 0) served = co_await transport_->wait_readable();  // resume() may have left bytes.
-    if (!served) break;
-    CpuAccount::enter(payer_of(session_.throttle));
-    frames_.heard();
-    if (is_muted()) served = co_await until_unmuted();
     if (served) served = co_await serve_requests();
   }
+  if (is_moving_) co_return Error();
   co_await end(served.error());
   co_return why_closed_;
 }
 
-// Serves requests until no received byte is left.
+// Serves requests until no received byte is left, or leaves them to another shard.
 Task<Result<>> Connection::serve_requests() {
+  if (wants_to_move()) is_moving_ = co_await begin_move();
+  if (is_moving_) co_return ok();
+  CpuAccount::enter(payer_of(session_.throttle));
+  frames_.heard();
+  if (is_muted()) {
+    const auto unmuted = co_await until_unmuted();
+    if (!unmuted) co_return unmuted.error();
+  }
   do {
     is_reading_ = true;
     auto frame = co_await frames_.next();
@@ -219,6 +229,41 @@ Task<Result<>> Connection::serve_requests() {
     if (!was_known && is_known(session_)) client_is_known();
   } while (!frames_.rest());
   co_return ok();
+}
+
+// Called when the next request has arrived, and before it is read.
+bool Connection::wants_to_move() {
+  if (moves_ == nullptr || frames_.pending() > 0) return false;
+  const auto destination = moves_->choose(session_.affinity);
+  if (!destination || !may_move()) return false;
+  destination_ = static_cast<std::uint16_t>(*destination);
+  return Shard::current()->clock().now() - last_active_ < kMoveAfterRequestMax;
+}
+
+// The quotas of a connection belong to its shard, so a throttled one stays.
+bool Connection::may_move() const {
+  if (session_.is_closed || is_draining_ || is_muted() || is_logging_in() || watching_.size() > 0) return false;
+  return !session_.throttle || session_.throttle->throttled_by_tenant_until <= Shard::current()->clock().now();
+}
+
+// Waits until all responses are sent.  Returns whether the connection still moves.
+Task<bool> Connection::begin_move() {
+  is_reading_ = false;
+  const auto drained = co_await answers_.drained();
+  if (!drained) {
+    close(drained.error());
+    co_return false;
+  }
+  co_await answers_.close();
+  co_return may_move() && moves_->begin();
+}
+
+Connection::Moving Connection::depart() {
+  cancel();
+  session_.throttle = nullptr;  // The next request finds the quotas on the new shard.
+  session_.waiting_fetch = nullptr;
+  transport_->leave_shard();
+  return {destination_, std::move(session_), std::move(transport_)};
 }
 
 bool Connection::is_muted() const {

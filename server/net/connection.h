@@ -16,6 +16,7 @@
 
 namespace muir::server {
 
+class ConnectionMoves;
 class TenantAdmission;
 struct PassedConnection;
 
@@ -50,13 +51,24 @@ class Connection final : public boost::intrusive::list_base_hook<>, private Time
     UnsentResponses& answers;
   };
 
-  // `begin_request` and the last two, which may be null, outlive the connection.
+  // What a connection takes with it to another shard.
+  struct Moving {
+    std::size_t destination = 0;  // The index of the shard.
+    Session session;
+    std::unique_ptr<Transport> transport;  // It has left its shard.
+  };
+
+  // `begin_request` and the last three, which may be null, outlive the connection.
   Connection(const BeginRequest& begin_request, Session session, std::unique_ptr<Transport> transport, Memory memory,
-             Limits limits, const ChooseTenant* choose_tenant = nullptr, const TenantAdmission* admission = nullptr);
+             Limits limits, const ChooseTenant* choose_tenant = nullptr, const TenantAdmission* admission = nullptr,
+             ConnectionMoves* moves = nullptr);
 
   // Serves the connection.  Returns when it is closed and none of its requests is in progress.  The error is the
-  // reason.
+  // reason.  Returns no error if the connection moves to another shard; ConnectionMoves::begin() was called then.
   Task<Error> run();
+
+  // Call it when run() has returned no error.  Only the destructor may follow.
+  Moving depart();
 
   // Makes run() end soon.  No further request is read.
   void close(Error why);
@@ -89,6 +101,9 @@ class Connection final : public boost::intrusive::list_base_hook<>, private Time
   Task<Result<>> serve(Frame frame);
   bool is_muted() const;
   Task<Result<>> until_unmuted();
+  bool wants_to_move();
+  bool may_move() const;
+  Task<bool> begin_move();
   Task<void> end(Error why);
   Error read_failed(Error error) const;
   Task<Result<>> wait_for_answer();
@@ -102,6 +117,7 @@ class Connection final : public boost::intrusive::list_base_hook<>, private Time
   const BeginRequest& begin_request_;
   const ChooseTenant* const choose_tenant_;
   const TenantAdmission* const admission_;
+  ConnectionMoves* const moves_;
   Session session_;
   std::unique_ptr<Transport> transport_;
   const Limits limits_;
@@ -117,6 +133,8 @@ class Connection final : public boost::intrusive::list_base_hook<>, private Time
   Sleep* muted_ = nullptr;   // Set while the client is throttled by a quota.
   bool is_reading_ = false;  // The connection waits for the next frame.
   bool is_draining_ = false;
+  bool is_moving_ = false;
+  std::uint16_t destination_ = 0;  // Set by wants_to_move().
   Error why_closed_;
 };
 

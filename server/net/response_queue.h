@@ -50,7 +50,7 @@ class ResponseQueue final : private TurnEnd, private UnsentResponses::Holder {
   Task<Result<>> has_room();
   bool takes_more() const { return unwritten_ < kWaitingMax && !ending_; }
 
-  // Returns when the last request has ended and its response was sent or dropped.  Nothing may be pushed afterwards.
+  // Returns when the last request has ended and its response was sent or dropped.  Nothing may be pushed meanwhile.
   Task<void> close();
 
  private:

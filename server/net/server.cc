@@ -11,12 +11,10 @@
 
 #include "server/net/current_tls.h"
 #include "server/net/drain.h"
-#include "server/net/pipeline.h"
 #include "server/net/shard_connections.h"
 #include "server/net/socket_options.h"
 #include "server/request/login/sasl_session.h"
 #include "server/request/services.h"
-#include "server/request/tenancy.h"
 #include "server/request/tenant_field.h"
 #include "server/runtime/log.h"
 #include "server/runtime/metrics/shard_metrics.h"
@@ -58,11 +56,6 @@ constexpr std::size_t index_of(bool is_controller_listener) { return is_controll
 // Returns one shard's share of a memory limit.  Connections are distributed evenly, so the shards need no common count.
 std::int64_t share_of(std::int64_t bytes, std::size_t shards) {
   return bytes <= 0 ? 0 : std::max<std::int64_t>(1, bytes / static_cast<std::int64_t>(shards));
-}
-
-// Chooses the tenant of a client without SASL.
-void choose_tenant(Services& services, Session& session) {
-  if (services.tenants != nullptr) attend_tenant(services, session);
 }
 
 Task<bool> has_loaded(const TenantCache& tenants) { co_return tenants.current() != nullptr; }
@@ -133,9 +126,6 @@ struct NetServer::NewConnection {
 
 NetServer::NetServer(Services& services, std::vector<Shard*> shards, Options options)
     : services_(services),
-      begin_request_(
-          [&services](Session& session, Frame frame) { return begin_request(services, session, std::move(frame)); }),
-      choose_tenant_([&services](Session& session) { choose_tenant(services, session); }),
       admission_(services),
       shards_(std::move(shards)),
       options_(options),
@@ -143,7 +133,9 @@ NetServer::NetServer(Services& services, std::vector<Shard*> shards, Options opt
       choice_(shards_, options.shard_wait_max),
       quota_(options.count, options.quota_windows, options.inter_broker_listener),
       controller_quota_(options.count, options.quota_windows),
-      tls_(services.get<CurrentTls>()) {
+      tls_(services.get<CurrentTls>()),
+      runner_(services, shards_, homes_, options.connection, admission_,
+              [this](std::unique_ptr<Connection> connection, Error why) { return ended(std::move(connection), why); }) {
   const auto share = [&](std::int64_t bytes) { return share_of(bytes, shards_.size()); };
   std::vector<Shard*> serving = shards_;
   if (options.listener_shard != nullptr) serving.push_back(options.listener_shard);
@@ -448,25 +440,8 @@ Task<void> NetServer::deal(ListeningSocket::Accepted accepted, const Listener& l
 
 void NetServer::begin_serving(ShardConnections& home, NewConnection& accepted) {
   auto& [fd, session, tls, passed] = accepted;
-  const bool is_refused = passed && !passed->restore(services_, session);
   auto transport = tls ? tls_transport(home.shard, fd, std::move(tls), home.tls) : plain_transport(home.shard, fd);
-  const Connection::Memory memory{home.pool, home.requests, home.held_answers};
-  auto connection = std::make_unique<Connection>(begin_request_, std::move(session), std::move(transport), memory,
-                                                 options_.connection, &choose_tenant_, &admission_);
-  if (is_refused) connection->close(NetErrc::unauthenticated);
-  if (passed && !is_refused) connection->resume(passed->unread);
-  TaskGroup& tasks = home.tasks(connection->session().is_controller_listener);
-  tasks.spawn("connection", serve(home, std::move(connection)));
-}
-
-Task<void> NetServer::serve(ShardConnections& home, std::unique_ptr<Connection> connection) {
-  home.open.push_back(*connection);
-  count_event(connection->session().listener_name, ChannelEvent::opened);
-  const Error why = co_await connection->run();
-  home.open.erase(home.open.iterator_to(*connection));
-  // A separate coroutine, so that the frame of every open connection does not contain the state that only its end
-  // needs.
-  co_await ended(std::move(connection), why);
+  runner_.start(home, std::move(session), std::move(transport), passed ? &*passed : nullptr);
 }
 
 Task<void> NetServer::ended(std::unique_ptr<Connection> connection, Error why) {
@@ -550,6 +525,7 @@ Task<void> NetServer::stop_accepting(std::size_t kind) {
   one_has_closed();
   co_await accepting_[kind].close();
   if (is_stopping_[kBroker]) co_await choice_.close();
+  if (kind == kBroker) co_await runner_.stop_moves();
   held_.clear();
   for (const auto& listener : listeners_)
     if (handover_ != nullptr && listener->kind() == kind)

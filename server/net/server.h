@@ -13,6 +13,7 @@
 #include "server/config/proxy_protocol_config.h"
 #include "server/net/connection.h"
 #include "server/net/connection_quota.h"
+#include "server/net/connection_runner.h"
 #include "server/net/current_tls.h"
 #include "server/net/handover.h"
 #include "server/net/listening_socket.h"
@@ -30,7 +31,7 @@ struct SaslListenerConfig;
 struct Services;
 
 // The listeners of a process and all their connections.  The listening sockets and the connection counts belong to the
-// listener shard, or to the first shard if there is none.  Each connection belongs to the shard that it is assigned to.
+// listener shard, or to the first shard if there is none.  Each connection belongs to one shard at a time.
 // The object itself belongs to the thread that starts the process.
 class NetServer {
  public:
@@ -147,7 +148,6 @@ class NetServer {
   Task<void> deal(ListeningSocket::Accepted accepted, const Listener& listener, PassedConnection* passed = nullptr);
   bool may_open(const ListeningSocket::Accepted& accepted, const Listener& listener);
   void begin_serving(ShardConnections& home, NewConnection& accepted);
-  Task<void> serve(ShardConnections& home, std::unique_ptr<Connection> connection);
   Task<void> ended(std::unique_ptr<Connection> connection, Error why);
   Task<void> forget(const Ended& ended);
   void close_excess();
@@ -159,8 +159,6 @@ class NetServer {
   PassedListener& handover_of(const std::string& listener_name);
 
   Services& services_;
-  const BeginRequest begin_request_;
-  const ChooseTenant choose_tenant_;
   TenantAdmission admission_;
   std::vector<Shard*> shards_;
   const Options options_;
@@ -171,8 +169,9 @@ class NetServer {
   const CurrentTls& tls_;
   std::vector<std::unique_ptr<Listener>> listeners_;
   std::vector<std::unique_ptr<ShardConnections>> homes_;  // By the id of their shard.
-  std::array<TaskGroup, 2> accepting_;                    // By Kind.
-  std::list<HeldSocket> held_;                            // Connections from addresses that open too many.
+  ConnectionRunner runner_;
+  std::array<TaskGroup, 2> accepting_;  // By Kind.
+  std::list<HeldSocket> held_;          // Connections from addresses that open too many.
   std::vector<Completion<bool>*> waiting_for_room_;
   bool is_closing_excess_ = false;
   int excess_closing_ = 0;  // Connections that close_least_active() has closed and forget() has not seen yet.

@@ -8,6 +8,7 @@
 #include "auth/acl/principal.h"
 #include "auth/acl/recently_allowed.h"
 #include "server/config/endpoint.h"
+#include "server/request/shard_affinity.h"
 #include "wire/base/clock.h"
 #include "wire/base/ids.h"
 
@@ -20,7 +21,8 @@ class SaslSession;
 class Tenant;
 class TenantSession;
 
-// The state of one connection that its requests use.  Owner: the connection, on its shard.
+// The state of one connection that its requests use.  Owner: the connection, on its shard.  The connection may move
+// to another shard between two requests.
 struct Session {
   std::uint64_t connection_id = 0;
   std::string listener_name;
@@ -53,6 +55,7 @@ struct Session {
   Instant muted_until{};                     // No request is read before this time, after a quota was exceeded.
   // Set when the connection ends while a request still waits, and by a request whose response is the last one.
   bool is_closed = false;
+  ShardAffinity affinity;
 };
 
 }  // namespace muir::server

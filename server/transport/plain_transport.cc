@@ -85,6 +85,8 @@ class PlainTransport : public Transport {
   void end_sending() override { ::shutdown(socket_.fd(), SHUT_WR); }
 
   void close() override { socket_.close(); }
+  void leave_shard() override { socket_.leave_poll(); }
+  void join_shard(Shard& shard, TlsWorkbench& /*bench*/) override { socket_.join_poll(shard.sockets()); }
   int fd() const override { return socket_.fd(); }
 
  protected:

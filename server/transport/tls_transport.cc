@@ -26,7 +26,7 @@ class TlsTransport final : public Transport {
   // `party` is what the connections of this side share, and on the client's side the server's host.
   template <class... Party>
   TlsTransport(std::unique_ptr<Transport> socket, TlsWorkbench& bench, Party&&... party)
-      : socket_(std::move(socket)), filter_(std::forward<Party>(party)...), bench_(bench) {}
+      : socket_(std::move(socket)), filter_(std::forward<Party>(party)...), bench_(&bench) {}
 
   Task<Result<auth::Principal>> handshake() override {
     const auto done = co_await shake_hands_or_reject();
@@ -61,6 +61,11 @@ class TlsTransport final : public Transport {
 
   bool is_closed_by_peer() override;
   void close() override;
+  void leave_shard() override { socket_->leave_shard(); }
+  void join_shard(Shard& shard, TlsWorkbench& bench) override {
+    bench_ = &bench;
+    socket_->join_shard(shard, bench);
+  }
   int fd() const override { return socket_->fd(); }
   std::string failure() const override { return filter_.reason(); }
   std::string server_name() const override { return filter_.server_name(); }
@@ -82,7 +87,7 @@ class TlsTransport final : public Transport {
 
   const std::unique_ptr<Transport> socket_;
   auth::TlsFilter filter_;
-  TlsWorkbench& bench_;
+  TlsWorkbench* bench_;
   OwnedBytes unread_;  // Received and not yet processed by the filter.
   OwnedBytes unsent_;  // Encrypted and not yet sent, from unsent_from_ on.
   std::size_t unsent_from_ = 0;
@@ -95,11 +100,11 @@ class TlsTransport final : public Transport {
 // Reads from the socket into the memory that the shard's connections share.  The caller must keep() what it does not
 // process.
 Result<ByteView> TlsTransport::receive(std::size_t bytes_max) {
-  if (bench_.received.empty()) bench_.received.resize(TlsWorkbench::kBytes);
+  if (bench_->received.empty()) bench_->received.resize(TlsWorkbench::kBytes);
   const auto count =
-      socket_->try_read(MutableByteView(bench_.received).first(std::min(bytes_max, TlsWorkbench::kBytes)));
+      socket_->try_read(MutableByteView(bench_->received).first(std::min(bytes_max, TlsWorkbench::kBytes)));
   if (!count) return count.error();
-  return ByteView(bench_.received).first(*count);
+  return ByteView(bench_->received).first(*count);
 }
 
 // Sends the encrypted bytes.  Returns the memory to the workbench when all are sent.
@@ -113,7 +118,7 @@ Result<> TlsTransport::flush() {
   }
   unsent_.clear();
   unsent_from_ = 0;
-  if (unsent_.capacity() > bench_.sealed.capacity()) std::swap(unsent_, bench_.sealed);
+  if (unsent_.capacity() > bench_->sealed.capacity()) std::swap(unsent_, bench_->sealed);
   unsent_ = {};
   return ok();
 }
@@ -228,7 +233,7 @@ Result<std::size_t> TlsTransport::seal(ByteView plain) {
   if (owed_ == 0) {
     const auto before = flush();
     if (!before) return before.error();
-    unsent_ = std::exchange(bench_.sealed, {});
+    unsent_ = std::exchange(bench_->sealed, {});
     const auto sealed = filter_.encrypt(plain, unsent_);
     if (!sealed) return sealed.error();
     owed_ = plain.size();
@@ -245,24 +250,24 @@ Result<std::size_t> TlsTransport::try_write(std::span<const iovec> pieces) {
     const ByteView only(static_cast<const std::byte*>(pieces[0].iov_base), pieces[0].iov_len);
     return seal(only.first(std::min(only.size(), TlsWorkbench::kBytes)));
   }
-  bench_.plain.resize(TlsWorkbench::kBytes);
+  bench_->plain.resize(TlsWorkbench::kBytes);
   std::size_t bytes = 0;
   for (const iovec& piece : pieces) {
     const std::size_t part = std::min(piece.iov_len, TlsWorkbench::kBytes - bytes);
-    if (part > 0) std::memcpy(bench_.plain.data() + bytes, piece.iov_base, part);
+    if (part > 0) std::memcpy(bench_->plain.data() + bytes, piece.iov_base, part);
     bytes += part;
     if (bytes == TlsWorkbench::kBytes) break;
   }
-  return seal(ByteView(bench_.plain).first(bytes));
+  return seal(ByteView(bench_->plain).first(bytes));
 }
 
 Result<std::size_t> TlsTransport::try_send_file(int fd, std::int64_t position, std::size_t size) {
   if (kernel_encrypts_) return socket_->try_send_file(fd, position, size);
   if (owed_ > 0) return seal({});
-  bench_.plain.resize(TlsWorkbench::kBytes);
+  bench_->plain.resize(TlsWorkbench::kBytes);
   for (;;) {
-    const ssize_t count = ::pread(fd, bench_.plain.data(), std::min(size, TlsWorkbench::kBytes), position);
-    if (count > 0) return seal(ByteView(bench_.plain).first(static_cast<std::size_t>(count)));
+    const ssize_t count = ::pread(fd, bench_->plain.data(), std::min(size, TlsWorkbench::kBytes), position);
+    if (count > 0) return seal(ByteView(bench_->plain).first(static_cast<std::size_t>(count)));
     if (count == 0) return NetErrc::file_ended;
     if (errno != EINTR) return last_system_error();
   }

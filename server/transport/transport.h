@@ -20,6 +20,8 @@ class TlsCredentials;
 
 namespace muir::server {
 
+struct TlsWorkbench;
+
 // Reads and writes the plain bytes of one connection, over TCP or TLS (tls_transport.h).
 // The try_* functions never wait: they transfer what is possible now.  Owner: a Connection or a NodeConnection, on its
 // shard.
@@ -77,6 +79,11 @@ class Transport {
 
   // Closes the connection and ends every wait.  Later calls fail.
   virtual void close() = 0;
+
+  // Move an open connection to another shard: leave_shard() on the old one, then join_shard() on the new one, which
+  // owns `bench`.  No wait may be in progress, and no other function is called in between.
+  virtual void leave_shard() {}
+  virtual void join_shard(Shard& /*shard*/, TlsWorkbench& /*bench*/) {}
 
   // Returns the socket, or -1 if there is none, so that an event loop of its own can watch it.
   virtual int fd() const { return -1; }

@@ -27,8 +27,10 @@ class ChannelWriter {
     using enum ChannelEvent;
     meter("connection_creation", "Connections opened", opened);
     meter("connection_close", "Connections closed", closed);
-    write("connection_count", "gauge", "Open connections.",
-          [](const Channel& one) { return one.metrics.events[opened] - one.metrics.events[closed]; });
+    write("connection_count", "gauge", "Open connections.", [](const Channel& one) {
+      const auto& events = one.metrics.events;
+      return events[opened] + events[moved_in] - events[closed] - events[moved_out];
+    });
     meter("successful_authentication", "Logins", logins);
     meter("failed_authentication", "Failed logins", failed_logins);
     meter("successful_reauthentication", "Renewed logins", renewed_logins);
@@ -213,12 +215,30 @@ void write_shards(const Scrape& scrape) {
     write_handler_pool(scrape, "controller", sample.controller_shard->idle_ratio, sample.controller_shard->cpu_time);
 }
 
+void write_crossings(const Scrape& scrape) {
+  auto& messages = scrape.out.counter("muir_shard_messages_total", "Messages that a shard has sent to other shards.");
+  auto& wakeups = scrape.out.counter("muir_shard_wakeups_total", "Times that a shard has woken another one.");
+  auto& moves = scrape.out.counter("muir_shard_connection_moves_total", "Connections that have moved to a shard.");
+  const auto add = [&](const std::string& name, const ShardMetrics& metrics) {
+    messages.add({{"shard", name}}, metrics.events[Event::messages_sent]);
+    wakeups.add({{"shard", name}}, metrics.events[Event::wakeups_sent]);
+    std::uint64_t moved_in = 0;
+    for (const auto& [listener, channel] : metrics.listeners) moved_in += channel.events[ChannelEvent::moved_in];
+    moves.add({{"shard", name}}, moved_in);
+  };
+  const Sample& sample = scrape.sample;
+  for (std::size_t i = 0; i < sample.shards.size(); ++i) add(fmt::to_string(i), sample.shards[i].metrics);
+  if (sample.listener_shard) add("listeners", sample.listener_shard->metrics);
+  if (sample.controller_shard) add("controller", sample.controller_shard->metrics);
+}
+
 }  // namespace
 
 void write_network_metrics(const Scrape& scrape) {
   write_listeners(scrape);
   write_queues(scrape);
   write_shards(scrape);
+  write_crossings(scrape);
   if (const auto& shard = scrape.sample.controller_shard)
     ChannelWriter(scrape, "kafka_server_raftchannelmetrics_", {{{}, shard->metrics.outgoing, *shard}}).write_all(true);
 }
