@@ -26,6 +26,7 @@
 #include "server/tenancy/tenant/tenant.h"
 #include "storage/log/record_analysis.h"
 #include "wire/base/pooled.h"
+#include "wire/base/task_group.h"
 #include "wire/codec/reader.h"
 #include "wire/codec/valid_text.h"
 #include "wire/record/batch.h"
@@ -49,6 +50,11 @@ constexpr std::int16_t kFirstVersionWithTopicIds = 13;
 constexpr std::size_t kPieceBytes = 256 << 10;     // Written in some 100 microseconds.
 constexpr std::size_t kWriteCallBytes = 16 << 10;  // One write call costs as much as so many bytes.
 
+// A tenant's new producers are counted when their records are queued.  Its requests run ahead of that count only with
+// few partitions each, and while its budget has room for all that a connection can have in progress.
+constexpr std::size_t kUncountedWritesMax = 32;
+constexpr std::size_t kUncountedWritesOfConnectionMax = 1024;
+
 // One partition of the request: its records, and then the result of appending them.
 struct Write {
   PartitionKey key;
@@ -59,6 +65,7 @@ struct Write {
   TenantUsage* usage = nullptr;  // Null without a tenant.
   bool is_queued = false;        // Submitted to its partition, and not awaited yet.
   bool ends_piece = false;       // Its shard yields to the event loop after it has queued this one.
+  bool is_delegated = false;     // Another shard uses the members above until Produce::delegated has ended.
 };
 
 struct TopicWrites {
@@ -74,6 +81,7 @@ struct Produce : Pooled {
   Translation names;             // Referenced by `request` and the response.
   boost::container::small_vector<TopicWrites, 1> topics;
   Instant deadline{};
+  TaskGroup delegated;  // One call for each other shard that appends and acknowledges by itself.
 };
 
 // Refuses records that a client of this version never sends.  Kafka fails on null records; Muir returns INVALID_RECORD.
@@ -159,11 +167,12 @@ Task<void> admit_all(RequestContext& ctx, Produce& produce) {
   }
 }
 
+// Leaves out delegated writes.
 std::vector<Write*> without_error(Produce& produce) {
   std::vector<Write*> writes;
   for (TopicWrites& topic : produce.topics) {
     for (Write& write : topic.writes) {
-      if (write.error == ErrorCode::NONE) writes.push_back(&write);
+      if (!write.is_delegated && write.error == ErrorCode::NONE) writes.push_back(&write);
     }
   }
   return writes;
@@ -278,16 +287,67 @@ Task<void> await_acknowledgement(Result<std::shared_ptr<Partition>> partition, W
   if (!reached) write.error = to_wire(reached.error());
 }
 
+// Queues all records without a pause, so that the next request of the connection cannot overtake them.
+Task<void> append_and_acknowledge(ShardReplicas& home, const std::vector<Write*>& writes, Instant deadline) {
+  for (Write* write : writes) submit_one(home.get(write->key), *write).run_inline();
+  for (Write* write : writes) co_await await_acknowledgement(home.get(write->key), *write, deadline);
+}
+
+Task<void> delegate(HostedReplicas& replicas, std::size_t shard, std::vector<Write*> writes, Instant deadline) {
+  const auto at_home = [&] { return append_and_acknowledge(replicas.on(shard), writes, deadline); };
+  co_await call(*replicas.shards()[shard], at_home);
+}
+
+// Sends each other shard its writes, and removes them from `writes`.  Nothing waits for the calls before finish().
+// Messages to a shard keep their order, and so do the records of a connection.
+void delegate_to_other_shards(HostedReplicas& replicas, Produce& produce, std::vector<Write*>& writes) {
+  const auto shard_of = [&](const Write* write) { return replicas.shard_index(write->key); };
+  const auto is_elsewhere = [&](const Write* write) { return &replicas.home_of(write->key) != Shard::current(); };
+  if (std::ranges::none_of(writes, is_elsewhere)) return;
+  if (writes.size() > 1) std::ranges::stable_sort(writes, {}, shard_of);
+  for (auto first = writes.begin(); first != writes.end();) {
+    const std::size_t shard = shard_of(*first);
+    const auto last = std::find_if(first, writes.end(), [&](const Write* write) { return shard_of(write) != shard; });
+    if (is_elsewhere(*first)) {
+      for (auto write = first; write != last; ++write) (*write)->is_delegated = true;
+      produce.delegated.spawn("produce", delegate(replicas, shard, {first, last}, produce.deadline));
+    }
+    first = last;
+  }
+  std::erase_if(writes, [](const Write* write) { return write->is_delegated; });
+}
+
+void note_shards(ShardAffinity& affinity, const HostedReplicas& replicas, const std::vector<Write*>& writes) {
+  if (writes.empty()) return;
+  const std::size_t first = replicas.shard_index(writes.front()->key);
+  const auto is_on_first = [&](const Write* write) { return replicas.shard_index(write->key) == first; };
+  if (std::ranges::all_of(writes, is_on_first)) return affinity.note(first);
+  affinity.note_several();
+}
+
+bool may_delegate(RequestContext& ctx, const std::vector<Write*>& writes) {
+  if (std::ranges::any_of(writes, &Write::ends_piece)) return false;
+  const Tenant* const tenant = ctx.session().tenant;
+  return tenant == nullptr ||
+         (writes.size() <= kUncountedWritesMax && has_room_for_producers(*tenant, kUncountedWritesOfConnectionMax));
+}
+
 // Queues the records in their partitions.  Usually the next request of the connection begins before they are written,
 // so that one write serves both.  It does not if the result decides about the next request: it may open a transaction,
-// exceed a quota, or close the connection (acks=0).  With acks=1 another shard also waits, which saves a message.
-Task<void> append_all(RequestContext& ctx, std::vector<Write*> writes, std::int16_t acks, bool is_in_transaction) {
+// exceed a quota, or close the connection (acks=0).
+Task<void> append_all(RequestContext& ctx, Produce& produce, std::vector<Write*> writes, bool is_in_transaction) {
+  const std::int16_t acks = produce.request.acks;
   for (Write* write : writes) write->queued.all_in_sync = acks == kAllInSync;
   HostedReplicas& replicas = ctx.services().get<BrokerServices>().replicas;
   split_into_pieces(replicas, writes);
-  const auto is_elsewhere = [&](const Write* write) { return &replicas.home_of(write->key) != Shard::current(); };
-  const bool waits = is_in_transaction || ctx.throttle != nullptr || acks == kNoResponse ||
-                     (acks == kLeaderOnly && std::ranges::any_of(writes, is_elsewhere));
+  bool waits = is_in_transaction || ctx.throttle != nullptr || acks == kNoResponse;
+  if (replicas.shards().size() > 1) {
+    note_shards(ctx.session().affinity, replicas, writes);
+    if (!waits && may_delegate(ctx, writes)) delegate_to_other_shards(replicas, produce, writes);
+    // With acks=1, waiting for the append saves a second call.
+    const auto is_elsewhere = [&](const Write* write) { return &replicas.home_of(write->key) != Shard::current(); };
+    waits = waits || (acks == kLeaderOnly && std::ranges::any_of(writes, is_elsewhere));
+  }
   const auto submit = [](auto partition, Write& write) { return submit_one(std::move(partition), write); };
   if (!waits) return fan_out(replicas, std::move(writes), submit);
   return fan_out(replicas, std::move(writes), submit, [](const auto&, Write& write) { return await_append(write); });
@@ -360,6 +420,7 @@ Task<Result<EncodedResponse>> finish(RequestContext& ctx, std::unique_ptr<Produc
                      [deadline](auto partition, Write& write) {
                        return await_acknowledgement(std::move(partition), write, deadline);
                      });
+    if (produce->delegated.size() > 0) co_await produce->delegated.close();
     if (is_measured) ctx.measures->waited = ctx.services().clock.now() - began;
   }
   if (ctx.session().tenant != nullptr) count_appends(ctx, *produce);
@@ -412,7 +473,7 @@ Task<Result<PendingResponse>> begin_produce(RequestContext& ctx, ByteView body) 
   std::vector<Write*> writes = without_error(*produce);
   for (Write* write : writes) write->error = admit_append(ctx, request, write->topic->name);
   std::erase_if(writes, [](const Write* write) { return write->error != ErrorCode::NONE; });
-  co_await append_all(ctx, std::move(writes), request.acks, is_in_transaction);
+  co_await append_all(ctx, *produce, std::move(writes), is_in_transaction);
   co_return finish(ctx, std::move(produce));
 }
 
