@@ -287,6 +287,10 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
                                                                                    topic_name_of, cancellation);
   ctx.session().waiting_fetch = nullptr;
   if (outcome.error == ReplicaErrc::fetch_cancelled) co_return Response{};  // The connection has closed.
+  if (outcome.session_id != kNoFetchSession) {
+    const auto shards = static_cast<std::uint32_t>(ctx.services().shards.size());
+    ctx.session().affinity.note(FetchSessionCache::shard_of(outcome.session_id, shards));
+  }
   if (ctx.measures != nullptr) ctx.measures->waited = outcome.waited;
 
   Response response;
