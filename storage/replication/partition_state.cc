@@ -161,6 +161,14 @@ ReplicationEffects PartitionState::check_isr(Instant now) {
   return effects;
 }
 
+bool PartitionState::has_lagging_follower() const {
+  const auto lags = [this](NodeId broker) {
+    const auto follower = followers_.find(broker);
+    return broker != settings_.self && (follower == followers_.end() || follower->second.end_offset() != log_end_);
+  };
+  return is_leader() && std::ranges::any_of(isr_.committed(), lags);
+}
+
 ReplicationEffects PartitionState::isr_decided(std::uint64_t proposal_id, const IsrDecision& decision, Instant now) {
   ReplicationEffects effects;
   if (!isr_.awaits(proposal_id)) return effects;

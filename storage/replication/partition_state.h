@@ -88,6 +88,9 @@ class PartitionState {
 
   // Proposes to drop followers that have not been caught up for replica.lag.time.max.ms.  Called every half of it.
   ReplicationEffects check_isr(Instant now);
+  // Returns whether a follower in the ISR is not known to have the whole log.  Otherwise check_isr() proposes nothing,
+  // however much time passes.
+  bool has_lagging_follower() const;
   // Answers to a proposal; one that is no longer in flight is ignored.
   ReplicationEffects isr_decided(std::uint64_t proposal_id, const IsrDecision& decision, Instant now);
   ReplicationEffects isr_refused(std::uint64_t proposal_id, IsrRefusal refusal);

@@ -69,7 +69,7 @@ class Partition final : public std::enable_shared_from_this<Partition>, private 
   std::size_t waiters() const {
     return core_.commit_waits.size() + core_.flush_waits.size() + core_.low_watermark_waits.size();
   }
-  // The cleaner or a move has changed what checkpoints say of the log, or of the future replica, or left it chores.
+  // Tells the background work at once, and no watch, that the log or the future replica has changed (DuePartitions).
   void log_moved();
 
   // Fails waiting and later requests with `why`.  The log stays open until close() or delete_log().

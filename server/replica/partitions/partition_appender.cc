@@ -120,6 +120,7 @@ Result<storage::TransactionChecks> PartitionAppender::begin_verification(const s
   if (const auto checked = core_.check(std::nullopt, true); !checked) return checked.error();
   const auto guard = core_.log->appender().begin_verification(batch);
   if (!guard) return guard.error();
+  core_.partition.log_moved();  // The guard has to expire, also if nothing is appended.
   return storage::TransactionChecks{.guard = *guard, .verified_in = core_.state.leader_epoch()};
 }
 

@@ -95,6 +95,7 @@ Task<Result<void>> PartitionFollower::truncate_to(Offset offset, Epoch leader_ep
   if (!truncated) co_return failures_.failed(truncated.error());
   core_.state.truncated(core_.log->log_end_offset());
   core_.moved();
+  core_.partition.log_moved();  // The checkpoint is written before this turn ends.
   if (*truncated > 0 && core_.host.truncated) co_await core_.host.truncated();
   co_return ok();
 }
@@ -107,6 +108,7 @@ Task<Result<void>> PartitionFollower::restart_at(Offset offset, Epoch leader_epo
   if (!emptied) co_return failures_.failed(emptied.error());
   core_.state.log_opened(core_.log->log_start_offset(), core_.log->log_end_offset(), offset);
   core_.moved();
+  core_.partition.log_moved();
   if (core_.host.truncated) co_await core_.host.truncated();
   co_return ok();
 }

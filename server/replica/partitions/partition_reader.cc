@@ -174,6 +174,7 @@ Result<void> PartitionReader::record_follower(const PartitionFetch& fetch, const
   if (outcome.verdict != storage::FollowerVerdict::recorded) return ReplicaErrc::not_leader_or_follower;
   const auto& effects = outcome.effects;
   if (effects.high_watermark || effects.proposal || effects.low_watermark_moved) core_.carry_out(effects);
+  if (core_.state.has_lagging_follower()) core_.partition.log_moved();  // It may have lost records: check the ISR.
   return ok();
 }
 
