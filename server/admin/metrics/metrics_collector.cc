@@ -12,6 +12,7 @@
 #include "server/kraft/channel/node_services.h"
 #include "server/kraft/controller/controller.h"
 #include "server/kraft/quorum/metadata_quorum.h"
+#include "server/metadata/changed_partitions.h"
 #include "server/metadata/metadata_publisher.h"
 #include "server/net/server.h"
 #include "server/replica/fetching/fetcher.h"
@@ -28,9 +29,12 @@ Task<void> attach_here(ShardMetrics& metrics) {
   co_return;
 }
 
-Task<void> forget_deleted_topics(const MetadataImage& image) {
+// A request may count a topic after its deletion.  Such entries are searched when there are more entries than topics.
+Task<void> forget_deleted_topics(const MetadataImage& image, const MetadataChanges& changes) {
   const auto is_deleted = [&image](const auto& entry) { return image.topics.find(entry.first) == nullptr; };
-  std::erase_if(shard_metrics()->topics, is_deleted);
+  auto& topics = shard_metrics()->topics;
+  for (const auto& [id, name] : changes.deleted_topics) topics.erase(id);
+  if (changes.is_snapshot || topics.size() > image.topics.size()) std::erase_if(topics, is_deleted);
   std::erase_if(shard_metrics()->uncleanable, is_deleted);
   co_return;
 }
@@ -96,8 +100,7 @@ void MetricsCollector::count_elections(const MetadataImage& before, const Metada
   for (const Uuid& topic_id : changes.changed_topics) {
     const TopicImage* const topic = after.topics.find(topic_id);
     if (topic == nullptr) continue;
-    for (const auto& [index, partition] : topic->partitions) {
-      const PartitionRegistration* const old = before.topics.find(topic_id, index);
+    for (const auto& [index, old, partition] : changed_partitions(before.topics.find(topic_id), *topic)) {
       if (old == nullptr || !partition->has_leader() || std::ranges::count(old->isr, partition->leader) > 0) continue;
       // The end of a reassignment can put a new replica into the ISR and elect it in one record.
       if (std::ranges::count(old->adding_replicas, partition->leader) > 0) continue;
@@ -113,7 +116,7 @@ Task<void> MetricsCollector::apply(MetadataImagePtr image, const MetadataChanges
     image_ = image;
   }
   if (changes.deleted_topics.empty() && !changes.is_snapshot) co_return;
-  const auto forget = [&image] { return forget_deleted_topics(*image); };
+  const auto forget = [&image, &changes] { return forget_deleted_topics(*image, changes); };
   for (Shard* const shard : sources_.services.shards) co_await call(*shard, forget);
 }
 
