@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <memory>
 #include <vector>
 
@@ -11,10 +12,13 @@
 namespace muir::server {
 
 // Sends the ISR changes that the leaders of one shard propose to the controller (KIP-497).  One request is in progress;
-// the next one has everything that was proposed meanwhile.
+// the next one has what was proposed meanwhile, up to kProposalsPerRequestMax.
 // Owner: the BrokerServer; used on the shard.
 class IsrChanges {
  public:
+  // The controller handles no heartbeat while it decides about a request.
+  static constexpr std::size_t kProposalsPerRequestMax = 4096;
+
   // Everything passed outlives this object.
   IsrChanges(Shard& shard, NodeId self, ControllerChannel& controller, const BrokerLifecycle& lifecycle)
       : shard_(shard), self_(self), controller_(controller), lifecycle_(lifecycle) {}
@@ -36,7 +40,7 @@ class IsrChanges {
   const NodeId self_;
   ControllerChannel& controller_;
   const BrokerLifecycle& lifecycle_;
-  Changes waiting_;
+  std::deque<Change> waiting_;
   bool is_sending_ = false;
 };
 

@@ -1,14 +1,10 @@
 #include "server/replica/partitions/isr_messages.h"
 
-#include <algorithm>
-
 namespace muir::server {
 namespace {
 
 using storage::IsrRefusal;
 using wire::ErrorCode;
-using Request = wire::AlterPartitionRequest;
-using Response = wire::AlterPartitionResponse;
 
 IsrRefusal refusal_of(ErrorCode error) {
   switch (error) {
@@ -27,22 +23,12 @@ IsrRefusal refusal_of(ErrorCode error) {
   }
 }
 
-const Response::PartitionData* find(const Response& response, const PartitionKey& key) {
-  for (const auto& topic : response.topics)
-    for (const auto& partition : topic.partitions)
-      if (topic.topic_id == key.topic_id && partition.partition_index == key.partition.value) return &partition;
-  return nullptr;
-}
-
 }  // namespace
 
-void add_proposal(const PartitionKey& key, const storage::IsrProposal& proposal, Request& request) {
-  auto topic = std::ranges::find(request.topics, key.topic_id, &Request::TopicData::topic_id);
-  if (topic == request.topics.end()) {
-    topic = request.topics.emplace(request.topics.end());
-    topic->topic_id = key.topic_id;
-  }
-  auto& partition = topic->partitions.emplace_back();
+void IsrRequestBuilder::add(const PartitionKey& key, const storage::IsrProposal& proposal) {
+  const auto [topic, is_new] = topic_indexes_.try_emplace(key.topic_id, request_.topics.size());
+  if (is_new) request_.topics.emplace_back().topic_id = key.topic_id;
+  auto& partition = request_.topics[topic->second].partitions.emplace_back();
   partition.partition_index = key.partition.value;
   partition.leader_epoch = proposal.leader_epoch.value;
   partition.partition_epoch = proposal.partition_epoch;
@@ -53,9 +39,17 @@ void add_proposal(const PartitionKey& key, const storage::IsrProposal& proposal,
   }
 }
 
-void take_decision(Partition& partition, std::uint64_t proposal_id, const Response* response) {
-  const auto* const decided = response == nullptr ? nullptr : find(*response, partition.id().key);
-  if (decided == nullptr) return partition.roles().isr_refused(proposal_id, IsrRefusal::try_again);
+IsrDecisions::IsrDecisions(const wire::AlterPartitionResponse* response) {
+  if (response == nullptr) return;
+  for (const auto& topic : response->topics)
+    for (const auto& partition : topic.partitions)
+      by_partition_.emplace(PartitionKey{topic.topic_id, PartitionId{partition.partition_index}}, &partition);
+}
+
+void IsrDecisions::tell(Partition& partition, std::uint64_t proposal_id) const {
+  const auto found = by_partition_.find(partition.id().key);
+  if (found == by_partition_.end()) return partition.roles().isr_refused(proposal_id, IsrRefusal::try_again);
+  const auto* const decided = found->second;
   if (decided->error_code != ErrorCode::NONE)
     return partition.roles().isr_refused(proposal_id, refusal_of(decided->error_code));
   storage::IsrDecision decision{Epoch{decided->leader_epoch}, decided->partition_epoch, {}};
