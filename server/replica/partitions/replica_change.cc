@@ -28,7 +28,21 @@ Task<DeletedLog> delete_replica(std::shared_ptr<Partition> partition, ReplicaErr
   co_return deleted;
 }
 
-Task<void> host_replica(ShardReplicas& replicas, const PartitionHost& host, ReplicaChange& change, NodeId self) {
+using NewFollowers = std::vector<std::shared_ptr<Partition>>;
+
+// A fetcher interrupts its request for a new partition, and then sends all of its partitions again.  So it gets the new
+// ones together, and not one after each change of a role.
+Task<void> begin_following(const PartitionHost& host, NewFollowers& followers) {
+  TurnBudget budget;
+  for (const auto& partition : followers) {
+    if (budget.is_spent(1)) co_await budget.next();
+    host.follow(partition);
+  }
+  followers.clear();
+}
+
+Task<void> host_replica(ShardReplicas& replicas, const PartitionHost& host, ReplicaChange& change, NodeId self,
+                        NewFollowers& followers) {
   std::shared_ptr<Partition> partition;
   if (change.log) {
     partition = std::make_shared<Partition>(change.id, host, std::move(change.log->log), change.min_insync_replicas,
@@ -50,7 +64,7 @@ Task<void> host_replica(ShardReplicas& replicas, const PartitionHost& host, Repl
   } else {
     became = co_await partition->roles().become_follower(change.registration);
   }
-  if (became && !leads && host.follow) host.follow(partition);
+  if (became && !leads && host.follow) followers.push_back(partition);
   if (!became)
     log_error("Failed to change role of replica", field("partition", change.id.to_string()),
               field("error", became.error().message()));
@@ -73,17 +87,19 @@ Task<std::vector<DeletedLog>> apply_at_home(ShardReplicas& replicas, const Parti
   constexpr std::size_t kChangeMicroseconds = 32;
   TurnBudget budget;
   std::vector<DeletedLog> deleted;
+  NewFollowers followers;
   for (ReplicaChange& change : changes) {
     if (budget.is_spent(kChangeMicroseconds)) co_await budget.next();
     StorageWait waiting(host.shard.clock().now());
     if (change.kind == ReplicaChange::Kind::host) {
-      co_await host_replica(replicas, host, change, self);
+      co_await host_replica(replicas, host, change, self, followers);
       continue;
     }
     const bool gone = change.kind == ReplicaChange::Kind::remove;
     const auto partition = replicas.forget(change.id.key);
     if (!gone) replicas.mark_remote(change.id.key);
     if (partition == nullptr) continue;
+    co_await begin_following(host, followers);  // Producers must not wait for the syncs of deletions.
     const auto why = gone ? ReplicaErrc::unknown_topic_or_partition : ReplicaErrc::not_leader_or_follower;
     auto log = co_await delete_replica(partition, why);
     deleted.push_back(std::move(log));
@@ -92,6 +108,7 @@ Task<std::vector<DeletedLog>> apply_at_home(ShardReplicas& replicas, const Parti
     auto future_log = co_await delete_future(future);
     deleted.push_back(std::move(future_log));
   }
+  co_await begin_following(host, followers);
   co_return deleted;
 }
 
