@@ -20,11 +20,16 @@ Result<OffsetCheckpoint> parse_offset_checkpoint(std::string_view text) {
 }
 
 std::string format_offset_checkpoint(const OffsetCheckpoint& checkpoint) {
-  std::vector<std::string> lines;
-  lines.reserve(checkpoint.size());
-  for (const auto& [name, offset] : checkpoint)
-    lines.push_back(name.topic + " " + std::to_string(name.partition.value) + " " + std::to_string(offset.value));
-  return format_checkpoint(lines);
+  std::string text = offset_checkpoint_header(checkpoint.size());
+  for (const auto& [name, offset] : checkpoint) add_offset_checkpoint_line(text, name, offset);
+  return text;
+}
+
+std::string offset_checkpoint_header(std::size_t count) { return "0\n" + std::to_string(count) + "\n"; }
+
+void add_offset_checkpoint_line(std::string& text, const PartitionName& name, Offset offset) {
+  text.append(name.topic).append(" ").append(std::to_string(name.partition.value));
+  text.append(" ").append(std::to_string(offset.value)).append("\n");
 }
 
 Task<Result<OffsetCheckpoint>> read_offset_checkpoint(Disk& disk, std::string log_dir, std::string_view name) {

@@ -29,6 +29,9 @@ using OffsetCheckpoint = std::map<PartitionName, Offset>;
 // Format: docs/internals/formats/log-directory.md.  Fails with malformed_file, unsupported_file_version.
 Result<OffsetCheckpoint> parse_offset_checkpoint(std::string_view text);
 std::string format_offset_checkpoint(const OffsetCheckpoint& checkpoint);
+// The parts of that text: the first two lines for `count` entries, and the line of one entry.
+std::string offset_checkpoint_header(std::size_t count);
+void add_offset_checkpoint_line(std::string& text, const PartitionName& name, Offset offset);
 
 // A missing file has no entries.
 Task<Result<OffsetCheckpoint>> read_offset_checkpoint(Disk& disk, std::string log_dir, std::string_view name);

@@ -5,7 +5,7 @@
 namespace muir::server {
 
 Result<std::shared_ptr<Partition>> ShardReplicas::get(const PartitionKey& key) const {
-  if (const auto found = hosted_.find(key); found != hosted_.end()) return found->second;
+  if (const auto found = hosted_.find(key); found != hosted_.end()) return found->second.partition;
   const auto absent = absent_.find(key);
   if (absent == absent_.end()) return ReplicaErrc::unknown_topic_or_partition;
   if (absent->second == Absence::offline) return ReplicaErrc::kafka_storage_error;
@@ -15,45 +15,74 @@ Result<std::shared_ptr<Partition>> ShardReplicas::get(const PartitionKey& key) c
 void ShardReplicas::host(std::shared_ptr<Partition> partition) {
   const PartitionKey key = partition->id().key;
   absent_.erase(key);
-  partition_moved(*partition);
-  hosted_[key] = std::move(partition);
+  Hosted& hosted = hosted_[key];
+  hosted.partition = std::move(partition);
+  partition_moved(*hosted.partition);
 }
 
 void ShardReplicas::mark_offline(const PartitionKey& key) {
-  ++moves_;
-  hosted_.erase(key);
+  remove(key);
   absent_[key] = Absence::offline;
 }
 
 void ShardReplicas::mark_remote(const PartitionKey& key) {
-  ++moves_;
-  hosted_.erase(key);
+  remove(key);
   absent_[key] = Absence::remote;
 }
 
 std::shared_ptr<Partition> ShardReplicas::forget(const PartitionKey& key) {
-  ++moves_;
   absent_.erase(key);
+  return remove(key);
+}
+
+std::shared_ptr<Partition> ShardReplicas::remove(const PartitionKey& key) {
+  ++moves_;
   auto node = hosted_.extract(key);
-  return node.empty() ? nullptr : std::move(node.mapped());
+  if (node.empty()) return nullptr;
+  if (removals_.size() == kRemovalsKeptMax) {
+    last_dropped_removal_ = removals_.front().move;
+    removals_.pop_front();
+  }
+  removals_.push_back({key, moves_});
+  return std::move(node.mapped().partition);
 }
 
 std::vector<std::shared_ptr<Partition>> ShardReplicas::all() const {
   std::vector<std::shared_ptr<Partition>> partitions;
   partitions.reserve(hosted_.size());
-  for (const auto& [key, partition] : hosted_) partitions.push_back(partition);
+  for (const auto& [key, hosted] : hosted_) partitions.push_back(hosted.partition);
   return partitions;
 }
 
 void ShardReplicas::partition_moved(const Partition& partition) {
   ++moves_;
+  const auto found = hosted_.find(partition.id().key);
+  if (found == hosted_.end()) return;
+  Hosted& hosted = found->second;
+  hosted.last_move = moves_;
+  hosted.unlink();
+  by_last_move_.push_back(hosted);
   if (partition.log().flusher().has_timed_chores()) with_timed_chores_.insert(partition.id().key);
+}
+
+std::vector<std::shared_ptr<Partition>> ShardReplicas::moved_since(std::uint64_t seen) const {
+  std::vector<std::shared_ptr<Partition>> partitions;
+  for (auto one = by_last_move_.rbegin(); one != by_last_move_.rend() && one->last_move > seen; ++one)
+    partitions.push_back(one->partition);
+  return partitions;
+}
+
+std::optional<std::vector<PartitionKey>> ShardReplicas::removed_since(std::uint64_t seen) const {
+  if (seen < last_dropped_removal_) return std::nullopt;
+  std::vector<PartitionKey> keys;
+  for (auto one = removals_.rbegin(); one != removals_.rend() && one->move > seen; ++one) keys.push_back(one->key);
+  return keys;
 }
 
 std::vector<std::shared_ptr<Partition>> ShardReplicas::take_those_with_timed_chores() {
   std::vector<std::shared_ptr<Partition>> partitions;
   for (const PartitionKey& key : std::exchange(with_timed_chores_, {}))
-    if (const auto found = hosted_.find(key); found != hosted_.end()) partitions.push_back(found->second);
+    if (const auto found = hosted_.find(key); found != hosted_.end()) partitions.push_back(found->second.partition);
   return partitions;
 }
 

@@ -1,11 +1,15 @@
 #pragma once
 
+#include <deque>
 #include <memory>
+#include <optional>
 #include <type_traits>
 #include <unordered_map>
 #include <unordered_set>
 #include <utility>
 #include <vector>
+
+#include <boost/intrusive/list.hpp>
 
 #include "server/errors/replica_errc.h"
 #include "server/replica/partitions/partition.h"
@@ -17,6 +21,8 @@ namespace muir::server {
 // The partitions of one shard.  Owner: that shard; used there only.
 class ShardReplicas {
  public:
+  static constexpr std::size_t kRemovalsKeptMax = 4096;
+
   // Fails with kafka_storage_error if its directory has failed, not_leader_or_follower if it is somebody else's (or
   // will be here in a moment), unknown_topic_or_partition if the metadata that this shard has seen does not know it.
   Result<std::shared_ptr<Partition>> get(const PartitionKey& key) const;
@@ -35,6 +41,10 @@ class ShardReplicas {
   // Something of a partition is not any more what it was (PartitionHost::moved).
   void partition_moved(const Partition& partition);
   std::uint64_t moves() const { return moves_; }  // Equal numbers: no checkpoint would have changed.
+  // Returns the hosted partitions that have moved or were added since moves() was `seen`.  Does not visit the others.
+  std::vector<std::shared_ptr<Partition>> moved_since(std::uint64_t seen) const;
+  // Returns the partitions that were removed since then, or nothing if these are more than kRemovalsKeptMax.
+  std::optional<std::vector<PartitionKey>> removed_since(std::uint64_t seen) const;
   // Those whose logs have chores that time brings, and maybe some that had; each is told of once.
   std::vector<std::shared_ptr<Partition>> take_those_with_timed_chores();
   std::size_t size() const { return hosted_.size(); }
@@ -42,7 +52,21 @@ class ShardReplicas {
  private:
   enum class Absence { remote, offline };
 
-  std::unordered_map<PartitionKey, std::shared_ptr<Partition>> hosted_;
+  struct Hosted : boost::intrusive::list_base_hook<boost::intrusive::link_mode<boost::intrusive::auto_unlink>> {
+    std::shared_ptr<Partition> partition;
+    std::uint64_t last_move = 0;
+  };
+  struct Removal {
+    PartitionKey key;
+    std::uint64_t move = 0;
+  };
+
+  std::shared_ptr<Partition> remove(const PartitionKey& key);
+
+  std::unordered_map<PartitionKey, Hosted> hosted_;
+  boost::intrusive::list<Hosted, boost::intrusive::constant_time_size<false>> by_last_move_;  // The newest is last.
+  std::deque<Removal> removals_;                                                              // The newest is last.
+  std::uint64_t last_dropped_removal_ = 0;
   std::unordered_map<PartitionKey, Absence> absent_;
   std::unordered_set<PartitionKey> with_timed_chores_;
   std::uint64_t moves_ = 0;

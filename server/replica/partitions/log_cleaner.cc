@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <limits>
 
+#include "server/replica/partitions/due_work.h"
 #include "server/runtime/log.h"
 #include "server/runtime/metrics/shard_metrics.h"
+#include "server/runtime/yield_to_loop.h"
 #include "storage/log/log_encryption.h"
 #include "storage/log/segment_batches.h"
 
@@ -43,11 +45,11 @@ Task<Result<void>> replace_at_home(Partition& partition, storage::SegmentSwap sw
   co_return ok();
 }
 
-Task<void> retain_compacted_at_home(ShardReplicas& replicas, const std::unordered_set<PartitionKey>& except) {
-  for (const auto& partition : replicas.all()) {
-    if (!partition->log().config().cleanup_compact || except.contains(partition->id().key)) continue;
-    co_await partition->upkeep().apply_retention();
-  }
+// Returns whether a log that is not worth cleaning now may become so although it does not change.
+bool ripens_with_time(const storage::CleanableLog& log, Offset first_dirty) {
+  const bool has_lag = log.config.min_compaction_lag_ms > 0 ||
+                       log.config.max_compaction_lag_ms < std::numeric_limits<std::int64_t>::max();
+  return has_lag && first_dirty < log.active_base_offset();
 }
 
 // Of the first batch of each dirty closed segment (KIP-354).  Blocks.
@@ -85,7 +87,12 @@ LogCleaner::LogCleaner(Shard& shard, HostedReplicas& replicas, LogManager& logs,
       logs_(logs),
       pool_(pool),
       config_(std::move(config)),
-      throttle_(config_->log_cleaner_io_max_bytes_per_second) {}
+      throttle_(config_->log_cleaner_io_max_bytes_per_second) {
+  for (std::size_t shard = 0; shard < replicas_.shards().size(); ++shard) {
+    due_for_cleaning_.emplace_back(replicas_.on(shard));
+    due_for_retention_.emplace_back(replicas_.on(shard));
+  }
+}
 
 void LogCleaner::start() {
   const auto wanted = static_cast<std::size_t>(std::max(config_->log_cleaner_threads, 1));
@@ -134,39 +141,48 @@ Task<void> LogCleaner::run(std::size_t thread) {
 Task<void> LogCleaner::delete_old_segments() {
   for (std::size_t shard = 0; shard < replicas_.shards().size(); ++shard) {
     const std::unordered_set<PartitionKey> except = in_progress_;
-    co_await call(*replicas_.shards()[shard], [&] { return retain_compacted_at_home(replicas_.on(shard), except); });
+    const auto there = [&] { return apply_due_retention_of_compacted(due_for_retention_[shard], except); };
+    co_await call(*replicas_.shards()[shard], there);
   }
 }
 
-Task<LogCleaner::Hosted> LogCleaner::hosted_at_home(ShardReplicas& replicas) {
-  Hosted hosted;
-  for (const auto& partition : replicas.all()) {
+Task<std::vector<LogCleaner::Candidate>> LogCleaner::candidates_at_home(DuePartitions& due) {
+  std::vector<Candidate> candidates;
+  TurnBudget budget;
+  for (const auto& partition : due.take(Shard::current()->clock().wall_ms())) {
+    if (budget.is_spent(1)) co_await budget.next();
     storage::Log& log = partition->log();
-    const std::string dir = LogManager::dir_of(log.directory());
-    const storage::PartitionName name{partition->id().topic.name, partition->id().key.partition};
-    hosted.names[dir].insert(name);
     if (!log.config().cleanup_compact || log.is_offline()) continue;
+    const TopicIdPartition& id = partition->id();
     // It would be chosen in every round and fail, and no other log would be cleaned.
-    if (log.encryption() != nullptr && !log.encryption()->has_key()) continue;
-    hosted.compacted.push_back(
-        {partition->id().key, dir, name, log.compactor().cleanable(), log.truncator().take_lowest_truncation()});
+    if (log.encryption() != nullptr && !log.encryption()->has_key()) {
+      due.remind(id.key);
+      continue;
+    }
+    const storage::PartitionName name{id.topic.name, id.key.partition};
+    candidates.push_back({id.key, LogManager::dir_of(log.directory()), name, log.compactor().cleanable(),
+                          log.truncator().take_lowest_truncation()});
   }
-  co_return hosted;
+  co_return candidates;
 }
 
-Task<LogCleaner::Hosted> LogCleaner::collect() {
-  Hosted all;
+// Returns the compacted logs that have changed since the last call, or were passed to examine_again().
+Task<std::vector<LogCleaner::Candidate>> LogCleaner::collect() {
+  std::vector<Candidate> all;
   for (std::size_t shard = 0; shard < replicas_.shards().size(); ++shard) {
-    auto some = co_await call(*replicas_.shards()[shard], [&] { return hosted_at_home(replicas_.on(shard)); });
-    std::ranges::move(some.compacted, std::back_inserter(all.compacted));
-    for (auto& [dir, names] : some.names) all.names[dir].merge(names);
+    auto some = co_await call(*replicas_.shards()[shard], [&] { return candidates_at_home(due_for_cleaning_[shard]); });
+    std::ranges::move(some, std::back_inserter(all));
   }
+  visits_ += all.size();
   co_return all;
+}
+
+void LogCleaner::examine_again(const Candidate& candidate) {
+  due_for_cleaning_[replicas_.shard_index(candidate.key)].remind(candidate.key);
 }
 
 Task<void> LogCleaner::judge(Candidate& candidate) {
   const std::int64_t now_ms = shard_.clock().wall_ms();
-  if (candidate.truncated_to) checkpoints_.truncate(candidate.dir, candidate.name, *candidate.truncated_to);
   const auto checkpoint = checkpoints_.find(candidate.dir, candidate.name, candidate.key.topic_id);
   candidate.offsets = storage::cleanable_offsets(candidate.log, checkpoint, now_ms);
   if (candidate.offsets.checkpoint_is_wrong)
@@ -183,18 +199,26 @@ Task<void> LogCleaner::judge(Candidate& candidate) {
 Task<std::optional<LogCleaner::Candidate>> LogCleaner::choose() {
   const auto turn = co_await choosing_.turn();
   co_await load_checkpoints();
-  auto hosted = co_await collect();
-  hosted_ = std::move(hosted.names);
+  auto candidates = co_await collect();
   std::optional<Candidate> filthiest;
   Instant first_place = Instant::max();
   std::int64_t delay_ms_max = 0;
-  for (Candidate& candidate : hosted.compacted) {
-    if (in_progress_.contains(candidate.key)) continue;
+  TurnBudget budget;
+  for (Candidate& candidate : candidates) {
+    if (budget.is_spent(1)) co_await budget.next();
+    hosted_[candidate.dir].insert(candidate.name);
+    if (candidate.truncated_to) checkpoints_.truncate(candidate.dir, candidate.name, *candidate.truncated_to);
     const auto failed = uncleanable_.find(candidate.key);
-    if (failed != uncleanable_.end() && shard_.clock().now() < failed->second.retry_at) continue;
+    const bool is_paused = failed != uncleanable_.end() && shard_.clock().now() < failed->second.retry_at;
+    if (is_paused || in_progress_.contains(candidate.key)) {
+      examine_again(candidate);
+      continue;
+    }
     co_await judge(candidate);
     delay_ms_max = std::max(delay_ms_max, candidate.delay_ms);
-    if (!storage::is_worth_cleaning(candidate.dirt, candidate.log.config, candidate.delay_ms)) continue;
+    const bool is_worth = storage::is_worth_cleaning(candidate.dirt, candidate.log.config, candidate.delay_ms);
+    if (is_worth || ripens_with_time(candidate.log, candidate.offsets.first_dirty)) examine_again(candidate);
+    if (!is_worth) continue;
     const auto place = turns_.place_of(candidate.name.topic, shard_.clock().now());
     if (!place || *place > first_place) continue;
     if (!filthiest || *place < first_place || filthiest->dirt.ratio() < candidate.dirt.ratio())
@@ -334,6 +358,7 @@ Task<void> LogCleaner::load_checkpoints() {
 Task<void> LogCleaner::drop_checkpoint(std::string dir, storage::PartitionName name) {
   const auto turn = co_await choosing_.turn();
   co_await load_checkpoints();
+  hosted_[dir].erase(name);
   if (checkpoints_.erase(dir, name)) co_await write_checkpoints();
 }
 
@@ -346,8 +371,12 @@ Task<void> LogCleaner::drop_deleted(std::vector<std::string> log_directories) {
   const auto turn = co_await choosing_.turn();
   co_await load_checkpoints();
   bool has_changed = false;
-  for (const std::string& directory : log_directories)
-    has_changed |= checkpoints_.erase(LogManager::dir_of(directory), LogManager::partition_of(directory));
+  for (const std::string& directory : log_directories) {
+    const std::string dir = LogManager::dir_of(directory);
+    const storage::PartitionName name = LogManager::partition_of(directory);
+    hosted_[dir].erase(name);
+    has_changed |= checkpoints_.erase(dir, name);
+  }
   if (has_changed) co_await write_checkpoints();
 }
 

@@ -11,6 +11,7 @@
 
 #include "server/config/broker_config.h"
 #include "server/replica/partitions/cleaner_checkpoints.h"
+#include "server/replica/partitions/due_partitions.h"
 #include "server/replica/partitions/hosted_replicas.h"
 #include "server/runtime/pool.h"
 #include "server/tenancy/quota/cleaner_turns.h"
@@ -50,6 +51,9 @@ class LogCleaner {
   // Does the same in the background for the logs that were in these directories.
   void logs_deleted(std::vector<std::string> log_directories);
 
+  // Returns how often a compacted log was examined for cleaning.
+  std::uint64_t visits() const { return visits_; }
+
  private:
   // A log that could not be cleaned.  Damage may be repaired, so it is tried again after a pause that doubles.
   struct Uncleanable {
@@ -69,13 +73,10 @@ class LogCleaner {
     storage::Dirtiness dirt;
     std::int64_t delay_ms = 0;
   };
-  struct Hosted {
-    std::vector<Candidate> compacted;
-    std::map<std::string, std::set<storage::PartitionName>> names;  // Of all, by directory.
-  };
 
-  static Task<Hosted> hosted_at_home(ShardReplicas& replicas);
-  Task<Hosted> collect();
+  static Task<std::vector<Candidate>> candidates_at_home(DuePartitions& due);
+  Task<std::vector<Candidate>> collect();
+  void examine_again(const Candidate& candidate);
   Task<std::optional<Candidate>> choose();
   Task<void> judge(Candidate& candidate);
   Task<void> load_checkpoints();
@@ -102,7 +103,10 @@ class LogCleaner {
   CleanerCheckpoints checkpoints_;
   storage::AppendQueue choosing_;  // One at a time, so that two do not take the same log.
   storage::AppendQueue writing_;   // Of checkpoints: an older one must not replace a newer.
-  std::map<std::string, std::set<storage::PartitionName>> hosted_;  // As seen last.
+  std::map<std::string, std::set<storage::PartitionName>> hosted_;  // The compacted logs that were seen, by directory.
+  std::vector<DuePartitions> due_for_cleaning_;   // By shard; used by the holder of the turn of choosing_.
+  std::vector<DuePartitions> due_for_retention_;  // By shard, touched there.
+  std::uint64_t visits_ = 0;
   std::unordered_set<PartitionKey> in_progress_;
   std::unordered_map<PartitionKey, Uncleanable> uncleanable_;
   std::size_t threads_ = 0;

@@ -189,6 +189,29 @@ TEST_F(LogCleanerTest, LeavesALogAloneThatIsCleanEnough) {
   EXPECT_FALSE(clean());
 }
 
+TEST_F(LogCleanerTest, ExaminesOnlyTheLogsThatHaveChanged) {
+  for (int index = 1; index <= 100; ++index) put(open_compacted(index), 1);
+  const auto busy = open_compacted(0);
+  ASSERT_FALSE(clean());
+  const std::uint64_t visits = cleaner->visits();
+  EXPECT_FALSE(clean());
+  EXPECT_EQ(cleaner->visits(), visits);
+
+  put(busy, 12);
+
+  EXPECT_TRUE(clean());
+  EXPECT_EQ(cleaner->visits(), visits + 1);
+}
+
+TEST_F(LogCleanerTest, CleansAnIdleLogWhenItsRecordsAreOldEnough) {
+  compacted.min_compaction_lag_ms = 10'000;
+  put(open_compacted(0), 12);
+  EXPECT_FALSE(clean());
+  EXPECT_FALSE(clean());
+  pass(std::chrono::milliseconds{10'001});
+  EXPECT_TRUE(clean());
+}
+
 // max.compaction.lag.ms (KIP-354) does not ask for the ratio.
 TEST_F(LogCleanerTest, CleansALogThatIsOverdue) {
   compacted.max_compaction_lag_ms = 10'000;

@@ -2,6 +2,7 @@
 
 #include "server/errors/replica_errc.h"
 #include "server/runtime/log.h"
+#include "storage/log/checkpoint_file.h"
 #include "storage/log/clean_shutdown_file.h"
 
 namespace muir::server {
@@ -51,6 +52,10 @@ Result<std::vector<storage::FoundPartition>> LogDir::list() {
 
 Task<Result<void>> LogDir::write_checkpoint(std::string_view name, storage::OffsetCheckpoint offsets) {
   return storage::write_offset_checkpoint(disk_, path_, name, std::move(offsets));
+}
+
+Task<Result<void>> LogDir::write_checkpoint_text(std::string_view name, std::string text) {
+  return storage::write_text(disk_, path_ + "/" + std::string(name), std::move(text));
 }
 
 Task<Result<void>> LogDir::mark_clean(std::int64_t broker_epoch) {

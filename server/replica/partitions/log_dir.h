@@ -45,6 +45,7 @@ class LogDir {
   Result<std::vector<storage::FoundPartition>> list();
 
   Task<Result<void>> write_checkpoint(std::string_view name, storage::OffsetCheckpoint offsets);
+  Task<Result<void>> write_checkpoint_text(std::string_view name, std::string text);
 
   // Everything below was synced and closed: the next start need not recover.
   Task<Result<void>> mark_clean(std::int64_t broker_epoch);

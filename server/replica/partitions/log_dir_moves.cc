@@ -213,6 +213,7 @@ Task<Result<void>> LogDirMoves::assign(PartitionPtr partition, FuturePtr future)
 
 Task<Result<void>> LogDirMoves::swap(PartitionPtr partition, FuturePtr future) {
   // If we crash right after the swap, the next start must know where the log starts.
+  partition->log_moved();
   co_await call(shard_, [this] { return host_.write_log_offsets(); });
   const TopicIdPartition id = partition->id();
   const std::string directory = partition->log().directory();
@@ -224,6 +225,7 @@ Task<Result<void>> LogDirMoves::swap(PartitionPtr partition, FuturePtr future) {
   };
   const auto old = co_await partition->mover().promote_future(future, kSliceBytes, promote);
   if (!old) co_return old.error();
+  partition->log_moved();
   log_info("Moved replica to another log directory", field("partition", id.to_string()),
            field("from", (*old)->directory()), field("to", partition->log().directory()));
 

@@ -149,7 +149,10 @@ class LogManager {
   // Writes one file from the last known offsets of all logs.  Returns whether that succeeded in every directory that
   // is online.  The caller holds the turn of checkpoint_order() since before it read what it passed to note_offsets().
   Task<bool> write_offsets(OffsetFile file);
-  void note_offsets(const std::string& dir, const storage::PartitionName& name, const LogOffsets& offsets);
+  // Returns whether a directory that is online has offsets that this file lacks.
+  bool has_unwritten_offsets(OffsetFile file) const;
+  // Returns false if they have to be passed again later, because the files still have an earlier log of this name.
+  bool note_offsets(const std::string& dir, const storage::PartitionName& name, const LogOffsets& offsets);
   storage::AppendQueue& checkpoint_order() { return checkpoint_order_; }
   // Returns whether `dir` has a log of this name that was loaded, or passed to note_offsets().
   bool knows_log(const std::string& dir, const storage::PartitionName& name) const;
@@ -177,7 +180,7 @@ class LogManager {
   Result<std::unique_ptr<storage::Log>> open_log(storage::LogOpenParams params, const std::string& topic);  // Blocks.
   void find_incomplete_logs();
   void note_loaded_logs();  // Blocks.
-  Task<Result<void>> write_file(Managed& managed, std::string_view name, storage::OffsetCheckpoint content);
+  void checkpoint_failed(const Managed& managed, std::string_view name, const Error& error);
   Task<Result<void>> write_known(Managed& managed, OffsetFile file);
   Task<Result<void>> forget_former_log(Managed& managed, const TopicIdPartition& id);
   bool has_untaken_log(const Managed& managed) const;

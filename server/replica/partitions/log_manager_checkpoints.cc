@@ -4,6 +4,7 @@
 
 #include "server/replica/partitions/log_manager.h"
 #include "server/runtime/log.h"
+#include "server/runtime/yield_to_loop.h"
 #include "storage/disk/descriptor_reserve.h"
 #include "storage/log/file_names.h"
 
@@ -35,8 +36,14 @@ void LogManager::note_loaded_logs() {
   }
 }
 
-void LogManager::note_offsets(const std::string& dir, const storage::PartitionName& name, const LogOffsets& offsets) {
-  if (Managed* const managed = find(dir)) managed->known.set(name, offsets);
+bool LogManager::note_offsets(const std::string& dir, const storage::PartitionName& name, const LogOffsets& offsets) {
+  Managed* const managed = find(dir);
+  return managed == nullptr || managed->known.set(name, offsets);
+}
+
+bool LogManager::has_unwritten_offsets(OffsetFile file) const {
+  return std::ranges::any_of(
+      dirs_, [file](const Managed& managed) { return managed.open && managed.known.has_changed(file); });
 }
 
 bool LogManager::knows_log(const std::string& dir, const storage::PartitionName& name) const {
@@ -44,29 +51,35 @@ bool LogManager::knows_log(const std::string& dir, const storage::PartitionName&
       dirs_, [&](const Managed& managed) { return managed.dir.path == dir && managed.known.contains(name); });
 }
 
-Task<Result<void>> LogManager::write_file(Managed& managed, std::string_view name, storage::OffsetCheckpoint content) {
-  if (!managed.open) co_return ReplicaErrc::kafka_storage_error;
-  const auto written = co_await managed.open->write_checkpoint(name, std::move(content));
-  if (written) co_return written;
-  const Error error = written.error();
+void LogManager::checkpoint_failed(const Managed& managed, std::string_view name, const Error& error) {
   log_error("Failed to write checkpoint", field("dir", managed.dir.path), field("file", name),
             field("error", error.message()));
   const bool is_temporary = storage::is_disk_full(error) || storage::is_out_of_descriptors(error);
   if (!is_temporary && on_checkpoint_failure) on_checkpoint_failure(managed.dir.path);
-  co_return error;
 }
 
 Task<Result<void>> LogManager::write_known(Managed& managed, OffsetFile file) {
-  const std::uint64_t removals = managed.known.removals();
-  storage::OffsetCheckpoint content = managed.known.content_of(file);
-  const auto written = co_await write_file(managed, name_of(file), std::move(content));
-  if (written) managed.known.note_written(file, removals);
+  constexpr std::size_t kBlockMicroseconds = 16;
+  TurnBudget budget;
+  while (managed.known.format_block(file))
+    if (budget.is_spent(kBlockMicroseconds)) co_await budget.next();
+  if (!managed.open) co_return ReplicaErrc::kafka_storage_error;
+  KnownOffsets::Text content = managed.known.text_of(file);
+  const auto written = co_await managed.open->write_checkpoint_text(name_of(file), std::move(content.text));
+  if (written) {
+    managed.known.note_written(file, content);
+  } else {
+    checkpoint_failed(managed, name_of(file), written.error());
+  }
   co_return written;
 }
 
 Task<void> LogManager::write_checkpoint(std::string_view name, OffsetsByDir offsets) {
-  for (Managed& managed : dirs_)
-    static_cast<void>(co_await write_file(managed, name, std::move(offsets[managed.dir.path])));
+  for (Managed& managed : dirs_) {
+    if (!managed.open) continue;
+    const auto written = co_await managed.open->write_checkpoint(name, std::move(offsets[managed.dir.path]));
+    if (!written) checkpoint_failed(managed, name, written.error());
+  }
 }
 
 Task<bool> LogManager::write_offsets(OffsetFile file) {

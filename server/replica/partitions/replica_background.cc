@@ -3,11 +3,13 @@
 
 #include <algorithm>
 
+#include "server/replica/partitions/due_work.h"
 #include "server/replica/partitions/follower_fetchers.h"
 #include "server/replica/partitions/future_replica.h"
 #include "server/replica/partitions/log_cleaner.h"
 #include "server/replica/partitions/replica_manager.h"
 #include "server/runtime/log.h"
+#include "storage/disk/open_files.h"
 
 namespace muir::server {
 namespace {
@@ -20,35 +22,11 @@ constexpr milliseconds kChoresInterval{1000};
 
 constexpr milliseconds kCreationRetry{5000};
 
-constexpr std::size_t kLogsClosedAtOnce = 64;
-
-// In place of a number of moves: the checkpoint is written again even if no partition moves.
-constexpr std::uint64_t kNotWritten = UINT64_MAX;
-
-struct PartitionOffsets {
-  std::string dir;
-  storage::PartitionName partition;
-  LogOffsets offsets;
-};
-
-Task<std::uint64_t> moves_at_home(ShardReplicas& replicas) { co_return replicas.moves(); }
-
-PartitionOffsets offsets_of(const TopicIdPartition& id, const storage::Log& log) {
-  return {LogManager::dir_of(log.directory()),
-          {id.topic.name, id.key.partition},
-          {log.recovery_point(), log.log_start_offset(), log.high_watermark()}};
-}
-
-// A future replica lies in another directory, under the same name in its checkpoints.
-Task<std::vector<PartitionOffsets>> offsets_at_home(ShardReplicas& replicas) {
-  std::vector<PartitionOffsets> all;
-  TurnBudget budget;
-  for (const auto& partition : replicas.all()) {
-    if (budget.is_spent(1)) co_await budget.next();
-    all.push_back(offsets_of(partition->id(), partition->log()));
-    if (partition->mover().future()) all.push_back(offsets_of(partition->id(), partition->mover().future()->log()));
-  }
-  co_return all;
+// Returns how many logs a shard closes at once.  They share their syncs, and each needs a few descriptors.
+std::size_t logs_closed_at_once() {
+  constexpr std::size_t kLogsMin = 8, kLogsMax = 1024, kDescriptorsPerLog = 8;
+  const storage::OpenFiles* const files = storage::OpenFiles::of_this_thread();
+  return files == nullptr ? kLogsMin : std::clamp(files->limit() / kDescriptorsPerLog, kLogsMin, kLogsMax);
 }
 
 Task<void> close_future(std::shared_ptr<Partition> partition, std::vector<std::string>& dirty) {
@@ -61,36 +39,11 @@ Task<void> close_future(std::shared_ptr<Partition> partition, std::vector<std::s
   dirty.push_back(LogManager::dir_of(future->log().directory()));
 }
 
-// Compacted logs are the cleaner's, who knows which of them are being cleaned.
-Task<void> retain_at_home(ShardReplicas& replicas) {
-  TurnBudget budget;
-  for (const auto& partition : replicas.all()) {
-    if (budget.is_spent(1)) co_await budget.next();
-    if (!partition->log().config().cleanup_compact) co_await partition->upkeep().apply_retention();
-  }
-}
-
 Task<void> do_chores_at_home(ShardReplicas& replicas) {
   TurnBudget budget;
   for (const auto& partition : replicas.take_those_with_timed_chores()) {
     if (budget.is_spent(1)) co_await budget.next();
     co_await partition->upkeep().do_chores();
-  }
-}
-
-Task<void> forget_producers_at_home(ShardReplicas& replicas) {
-  TurnBudget budget;
-  for (const auto& partition : replicas.all()) {
-    if (budget.is_spent(1)) co_await budget.next();
-    partition->log().appender().forget_expired_producers();
-  }
-}
-
-Task<void> check_isrs_at_home(ShardReplicas& replicas) {
-  TurnBudget budget;
-  for (const auto& partition : replicas.all()) {
-    if (budget.is_spent(1)) co_await budget.next();
-    partition->roles().check_isr();
   }
 }
 
@@ -114,7 +67,7 @@ Task<std::vector<std::string>> close_at_home(ShardReplicas& replicas, Periodic& 
   auto partitions = replicas.all();
   for (const auto& partition : partitions) partition->stop(ReplicaErrc::not_leader_or_follower);
   TaskGroup closing;
-  for (std::size_t i = std::min(partitions.size(), kLogsClosedAtOnce); i > 0; --i)
+  for (std::size_t i = std::min(partitions.size(), logs_closed_at_once()); i > 0; --i)
     closing.spawn("close logs", close_those(partitions, dirty));
   co_await closing.close();
   co_return dirty;
@@ -159,6 +112,11 @@ Task<void> spawn_periodic(Shard& shard, Periodic& periodic, const char* name, mi
   co_return;
 }
 
+// Returns the work of a periodic task that calls `round` with its own DuePartitions.
+auto on_due_partitions(ShardReplicas& replicas, Task<void> (*round)(DuePartitions&)) {
+  return [due = DuePartitions(replicas), round]() mutable { return round(due); };
+}
+
 }  // namespace
 
 void ReplicaManager::start() {
@@ -171,12 +129,12 @@ void ReplicaManager::start() {
   auto& tasks = shard_.tasks();
   tasks.spawn("high watermark checkpoint", periodic.run(config_->replica_high_watermark_checkpoint_interval_ms,
                                                         config_->replica_high_watermark_checkpoint_interval_ms,
-                                                        [this] { return write_high_watermarks_if_moved(); }));
+                                                        [this] { return checkpoints_.write_high_watermarks(); }));
   tasks.spawn("recovery point and log start checkpoint",
               periodic.run(delay,
                            std::min(config_->log_flush_offset_checkpoint_interval_ms,
                                     config_->log_flush_start_offset_checkpoint_interval_ms),
-                           [this] { return write_log_offsets_if_moved(); }));
+                           [this] { return checkpoints_.write_log_offsets(); }));
   tasks.spawn("logs that could not be created",
               periodic.run(kCreationRetry, kCreationRetry, [this] { return create_missing_logs(); }));
   tasks.spawn("removal of deleted partitions",
@@ -194,7 +152,7 @@ Task<void> ReplicaManager::start_on(std::size_t index) {
   const auto isr_every = config_->replica_lag_time_max_ms / 2;
   co_await call(shard, [&] {
     return spawn_periodic(shard, periodic, "retention", delay, retention_every,
-                          [&replicas] { return retain_at_home(replicas); });
+                          on_due_partitions(replicas, apply_due_retention));
   });
   co_await call(shard, [&] {
     return spawn_periodic(shard, periodic, "chores of logs", chores_every, chores_every,
@@ -202,56 +160,12 @@ Task<void> ReplicaManager::start_on(std::size_t index) {
   });
   co_await call(shard, [&] {
     return spawn_periodic(shard, periodic, "expiry of producers", expiry_every, expiry_every,
-                          [&replicas] { return forget_producers_at_home(replicas); });
+                          on_due_partitions(replicas, expire_due_producers));
   });
   co_await call(shard, [&] {
     return spawn_periodic(shard, periodic, "shrinking of ISRs", isr_every, isr_every,
-                          [&replicas] { return check_isrs_at_home(replicas); });
+                          on_due_partitions(replicas, check_due_isrs));
   });
-}
-
-Task<void> ReplicaManager::collect_offsets() {
-  for (std::size_t shard = 0; shard < replicas_.shards().size(); ++shard) {
-    const auto all = co_await call(*replicas_.shards()[shard], [&] { return offsets_at_home(replicas_.on(shard)); });
-    TurnBudget budget;
-    for (const PartitionOffsets& log : all) {
-      if (budget.is_spent(1)) co_await budget.next();
-      logs_.note_offsets(log.dir, log.partition, log.offsets);
-    }
-  }
-}
-
-// A checkpoint names every partition: with thousands that are idle it is not written for nothing.
-Task<bool> ReplicaManager::moved_since(std::uint64_t* seen) {
-  std::uint64_t moves = 0;
-  for (std::size_t shard = 0; shard < replicas_.shards().size(); ++shard)
-    moves += co_await call(*replicas_.shards()[shard], [&] { return moves_at_home(replicas_.on(shard)); });
-  co_return std::exchange(*seen, moves) != moves;
-}
-
-Task<void> ReplicaManager::write_high_watermarks_if_moved() {
-  const bool moved = co_await moved_since(&high_watermarks_written_at_);
-  if (moved) co_await write_high_watermarks();
-}
-
-Task<void> ReplicaManager::write_log_offsets_if_moved() {
-  const bool moved = co_await moved_since(&log_offsets_written_at_);
-  if (moved) co_await write_log_offsets();
-}
-
-Task<void> ReplicaManager::write_high_watermarks() {
-  const auto turn = co_await logs_.checkpoint_order().turn();
-  co_await collect_offsets();
-  const bool is_written = co_await logs_.write_offsets(OffsetFile::high_watermarks);
-  if (!is_written) high_watermarks_written_at_ = kNotWritten;
-}
-
-Task<void> ReplicaManager::write_log_offsets() {
-  const auto turn = co_await logs_.checkpoint_order().turn();
-  co_await collect_offsets();
-  const bool has_recovery_points = co_await logs_.write_offsets(OffsetFile::recovery_points);
-  const bool has_log_starts = co_await logs_.write_offsets(OffsetFile::log_start_offsets);
-  if (!has_recovery_points || !has_log_starts) log_offsets_written_at_ = kNotWritten;
 }
 
 Task<void> ReplicaManager::stop_leading() {
@@ -266,14 +180,18 @@ Task<void> ReplicaManager::stop() {
   withdrawals_.stop();
   topics_without_log_.clear();
   co_await cleaner_->stop();
-  for (std::size_t shard = 0; shard < replicas_.shards().size(); ++shard) {
-    co_await call(*replicas_.shards()[shard], [&] { return fetchers_[shard]->close(); });
-    const auto more = co_await call(*replicas_.shards()[shard],
-                                    [&] { return close_at_home(replicas_.on(shard), *periodic_[shard]); });
-    dirty_.insert(dirty_.end(), more.begin(), more.end());
-  }
-  co_await write_high_watermarks();
-  co_await write_log_offsets();
+  TaskGroup closing;
+  for (std::size_t shard = 0; shard < replicas_.shards().size(); ++shard)
+    closing.spawn("close the logs of a shard", close_on(shard));
+  co_await closing.close();
+  co_await checkpoints_.write_all();
+}
+
+Task<void> ReplicaManager::close_on(std::size_t shard) {
+  co_await call(*replicas_.shards()[shard], [&] { return fetchers_[shard]->close(); });
+  const auto dirty =
+      co_await call(*replicas_.shards()[shard], [&] { return close_at_home(replicas_.on(shard), *periodic_[shard]); });
+  dirty_.insert(dirty_.end(), dirty.begin(), dirty.end());
 }
 
 Task<void> ReplicaManager::mark_clean(std::int64_t broker_epoch) { return logs_.mark_clean(broker_epoch, dirty_); }

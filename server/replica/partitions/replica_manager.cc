@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "server/metadata/changed_partitions.h"
 #include "server/replica/partitions/follower_fetchers.h"
 #include "server/replica/partitions/log_cleaner.h"
 #include "server/replica/partitions/log_config_of.h"
@@ -61,6 +62,7 @@ ReplicaManager::ReplicaManager(Shard& shard, HostedReplicas& replicas, LogManage
       moves_(shard_, replicas_, logs_, pool_, moves_host()),
       withdrawals_(shard_, replicas_, logs_, events_.assign_to_dir),
       image_(std::make_shared<const MetadataImage>()),
+      checkpoints_(replicas_, logs_),
       cleaner_(std::make_unique<LogCleaner>(shard, replicas, logs, pool, config_)),
       fetcher_settings_(LeaderFetcher::Settings::from(*config_)) {
   for (Shard* const home : replicas_.shards())
@@ -82,7 +84,7 @@ void ReplicaManager::set_rates() {
 LogDirMovesHost ReplicaManager::moves_host() {
   LogDirMovesHost host;
   host.assign = [this](PartitionKey key, Uuid directory) { return events_.assign_to_dir(key, directory); };
-  host.write_log_offsets = [this] { return write_log_offsets(); };
+  host.write_log_offsets = [this] { return checkpoints_.write_log_offsets(); };
   host.drop_cleaner_checkpoint = [this](std::string dir, storage::PartitionName name) {
     return cleaner_->drop_checkpoint(std::move(dir), std::move(name));
   };
@@ -182,15 +184,13 @@ void ReplicaManager::plan_removals(const MetadataImage& before, const MetadataIm
 void ReplicaManager::plan_topic(const MetadataImage& before, const MetadataImage& after, const TopicImage& topic,
                                 Changes& plan) {
   const TopicConfig config = topic_config(after, topic.name);
-  for (const auto& [partition, now] : topic.partitions) {
+  const storage::LogConfig log_config = log_config_of(config, *config_);
+  for (const auto& [partition, then, now] : changed_partitions(before.topics.find(topic.id), topic)) {
     const PartitionKey key{topic.id, partition};
-    const PartitionRegistration* const then = before.topics.find(topic.id, partition);
-    if (then != nullptr && *then == *now) continue;
-
     ReplicaChange change{ReplicaChange::Kind::host, {key, topic.name}, replication_of(*now)};
     if (contains(now->replicas, config_->node_id)) {
       change.registration.offline_replicas = replicas_on_offline_dirs(after.cluster, *now);
-      change.config = log_config_of(config, *config_);
+      change.config = log_config;
       change.min_insync_replicas = config.min_insync_replicas;
       change.throttled = throttled_roles(config, partition, config_->node_id);
       // What was there when we started is not new, although we hear of it for the first time.
@@ -320,7 +320,7 @@ PartitionHost ReplicaManager::host_on(std::size_t shard) {
           events_.propose_isr ? events_.propose_isr : [](const auto&, const auto&) {},
           [this](const auto& partition, const Error& error) { log_failed_at_home(partition, error); },
           [&replicas = replicas_.on(shard)](const Partition& partition) { replicas.partition_moved(partition); },
-          [this] { return call(shard_, [this] { return write_log_offsets(); }); },
+          [this] { return call(shard_, [this] { return checkpoints_.write_log_offsets(); }); },
           [&fetchers = *fetchers_[shard]](const auto& partition) { fetchers.follow(partition); },
           &quotas_,
           [&fetchers = *fetchers_[shard]](auto partition) { return fetchers.repair(std::move(partition)); },
@@ -357,6 +357,7 @@ Task<void> configure_at_home(ShardReplicas& replicas, const std::vector<NewConfi
     if (!partition) continue;
     (*partition)->set_config(config.config, config.min_insync_replicas);
     (*partition)->set_throttled(config.throttled);
+    (*partition)->log_moved();  // Retention, cleaning or a flush may be due now.
   }
 }
 

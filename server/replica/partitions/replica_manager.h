@@ -18,6 +18,7 @@
 #include "server/replica/partitions/leader_fetcher.h"
 #include "server/replica/partitions/log_dir_moves.h"
 #include "server/replica/partitions/log_manager.h"
+#include "server/replica/partitions/offset_checkpoints.h"
 #include "server/replica/partitions/periodic.h"
 #include "server/replica/partitions/replica_change.h"
 #include "server/runtime/pool.h"
@@ -121,13 +122,8 @@ class ReplicaManager final : public MetadataSubscriber {
   Task<void> carry_out_on(std::size_t shard, std::vector<ReplicaChange>& changes);
   Task<void> reconfigure(const MetadataImage& image, const MetadataChanges* changes);
 
-  Task<void> collect_offsets();
-  Task<bool> moved_since(std::uint64_t* seen);
-  Task<void> write_high_watermarks_if_moved();
-  Task<void> write_log_offsets_if_moved();
-  Task<void> write_high_watermarks();
-  Task<void> write_log_offsets();
   Task<void> start_on(std::size_t shard);
+  Task<void> close_on(std::size_t shard);
 
   Shard& shard_;
   HostedReplicas& replicas_;
@@ -143,9 +139,8 @@ class ReplicaManager final : public MetadataSubscriber {
   MetadataImagePtr image_;          // As applied last; never null.
   std::vector<std::string> dirty_;  // The directories with a log that could not be closed.
   std::unordered_set<PartitionKey> hosted_;
-  std::unordered_set<Uuid> topics_without_log_;   // The log of one of their partitions could not be created.
-  std::uint64_t high_watermarks_written_at_ = 0;  // After so many moves of all partitions.
-  std::uint64_t log_offsets_written_at_ = 0;
+  std::unordered_set<Uuid> topics_without_log_;  // The log of one of their partitions could not be created.
+  OffsetCheckpoints checkpoints_;
   std::unique_ptr<LogCleaner> cleaner_;
   const LeaderFetcher::Settings fetcher_settings_;
   std::vector<std::unique_ptr<FollowerFetchers>> fetchers_;  // By shard, touched there.
