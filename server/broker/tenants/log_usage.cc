@@ -5,19 +5,21 @@
 namespace muir::server {
 namespace {
 
-Task<void> add_sizes(const ShardReplicas& replicas, const TenantSet& tenants, LogUsage::SizesByTenant& sizes) {
-  constexpr std::size_t kSegmentsPerMicrosecond = 16;
+// A log with deleted files has chores, so it moves every second and is measured each time.
+Task<void> add_sizes(ShardLogSizes& logs, const TenantSet& tenants, LogUsage::SizesByTenant& sizes) {
+  const ShardLogSizes::Visit remove_deleted_files = [&tenants](Partition& partition) {
+    const auto owner = tenants.owner_of(partition.id().topic.name);
+    if (owner && owner->settings().limits.stored_bytes) partition.log().flusher().remove_deleted_files_soon();
+  };
+  co_await logs.update(remove_deleted_files);
   TurnBudget budget;
-  const auto partitions = replicas.all();
-  for (const auto& partition : partitions) {
-    if (budget.is_spent(1 + partition->log().segment_count() / kSegmentsPerMicrosecond)) co_await budget.next();
-    const auto owner = tenants.owner_of(partition->id().topic.name);
+  for (const auto& [prefix, sum] : logs.sums()) {
+    if (budget.is_spent(1)) co_await budget.next();
+    const auto owner = tenants.owner_of(prefix);
     if (!owner) continue;
-    storage::Log& log = partition->log();
     LogUsage::Sizes& own = sizes[owner->usage()];
-    own.disk_bytes += static_cast<std::int64_t>(log.disk_bytes());
-    own.producer_bytes += static_cast<std::int64_t>(log.appender().producer_count()) * TenantUsage::kProducerBytes;
-    if (owner->settings().limits.stored_bytes) log.flusher().remove_deleted_files_soon();
+    own.disk_bytes += sum.sizes.disk_bytes;
+    own.producer_bytes += sum.sizes.producers * TenantUsage::kProducerBytes;
   }
 }
 
@@ -34,8 +36,9 @@ Task<void> LogUsage::measure(BrokerServices& broker, std::shared_ptr<const Tenan
   for (auto& [usage, sizes] : measured_) sizes = {};
   for (const auto& usage : active) measured_.try_emplace(usage);
   HostedReplicas& replicas = broker.replicas;
+  while (by_shard_.size() < replicas.shards().size()) by_shard_.emplace_back(replicas.on(by_shard_.size()));
   for (std::size_t shard = 0; shard < replicas.shards().size() && !tenants->all().empty(); ++shard) {
-    const auto add = [&] { return add_sizes(replicas.on(shard), *tenants, measured_); };
+    const auto add = [&] { return add_sizes(by_shard_[shard], *tenants, measured_); };
     co_await call(*replicas.shards()[shard], add);
   }
   for (const auto& [usage, sizes] : measured_) store_sizes(sizes, *usage);

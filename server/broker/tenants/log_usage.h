@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "server/broker/services/broker_services.h"
+#include "server/broker/tenants/shard_log_sizes.h"
 #include "server/tenancy/tenant/tenant_set.h"
 
 namespace muir::server {
@@ -27,6 +28,7 @@ class LogUsage {
                      std::vector<std::shared_ptr<TenantUsage>> active);
 
  private:
+  std::vector<ShardLogSizes> by_shard_;
   SizesByTenant measured_;
 };
 
