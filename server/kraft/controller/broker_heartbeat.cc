@@ -48,10 +48,12 @@ Decision<wire::BrokerHeartbeatResponse> decide_broker_heartbeat(const DecideCont
   }
   const BrokerHeartbeats::Wish wish{request.want_fence, request.want_shut_down, request.current_metadata_offset,
                                     register_offset->value};
-  // Who leads what is only of interest to a broker that wants to go.
-  const bool leads = request.want_shut_down && has_leaderships(context.image(), id);
   const auto current = heartbeats.state_of(id);
-  const auto next = heartbeats.next_state(id, wish, leads);
+  // A broker that waits for its shutdown asks every few milliseconds.  Its partitions are searched only when nothing
+  // else keeps it.
+  auto next = heartbeats.next_state(id, wish, false);
+  const auto next_if_leader = heartbeats.next_state(id, wish, true);
+  if (next != next_if_leader && has_leaderships(context.image(), id)) next = next_if_leader;
   auto records = RecordBatch::unlimited();
   if (current != next) write_transition(context, id, request.broker_epoch, next, records);
   heartbeats.touch(id, is_fenced_in(next), request.current_metadata_offset);

@@ -47,7 +47,16 @@ void update_indexes(ControllerState& state, const RecordHead& head, Offset offse
   } else if (head.type == Type::REMOVE_TOPIC_RECORD) {
     const auto record = decode_record<wire::RemoveTopicRecord>(head);
     if (record) state.replaced_replicas.remove_topic(record->topic_id);
+    if (record) state.irregular_partitions.remove_topic(record->topic_id);
+  } else if (head.type == Type::PARTITION_RECORD) {
+    const auto record = decode_record<wire::PartitionRecord>(head);
+    if (record)
+      state.irregular_partitions.update(state.image.topics, {record->topic_id, PartitionId{record->partition_id}});
   }
+}
+
+bool changes_leader_or_replicas(const wire::PartitionChangeRecord& change) {
+  return change.leader != kNoLeaderChange || change.replicas || change.adding_replicas || change.removing_replicas;
 }
 
 }  // namespace
@@ -84,13 +93,17 @@ Result<> ControllerState::apply_image(ByteView frame, Offset offset, MetadataCha
   if (!head) return head.error();
   std::optional<std::string> removed;
   if (head->type == Type::REMOVE_TOPIC_RECORD) removed = name_of_removed(image, *head);
+  std::optional<PartitionKey> reindexed;
   if (head->type == Type::PARTITION_CHANGE_RECORD) {
     const auto change = decode_record<wire::PartitionChangeRecord>(*head);
     if (change) replaced_replicas.note(image, *change);
+    if (change && changes_leader_or_replicas(*change))
+      reindexed = PartitionKey{change->topic_id, PartitionId{change->partition_id}};
   }
   const auto applied = image.apply(frame, changes);
   if (!applied) return applied;
   if (removed) remove_colliding_name(*this, *removed);
+  if (reindexed) irregular_partitions.update(image.topics, *reindexed);
   update_indexes(*this, *head, offset);
   return ok();
 }

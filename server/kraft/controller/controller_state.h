@@ -4,6 +4,7 @@
 #include <set>
 #include <string>
 
+#include "server/kraft/controller/irregular_partitions.h"
 #include "server/kraft/controller/replaced_replicas.h"
 #include "server/metadata/metadata_image.h"
 #include "wire/base/bytes.h"
@@ -20,6 +21,7 @@ struct ControllerState {
   BucketMap<std::string, Cow<std::set<std::string>>> colliding_names;
   BucketMap<NodeId, Offset> register_broker_offsets;  // Of each broker's last RegisterBroker record.
   ReplacedReplicas replaced_replicas;
+  IrregularPartitions irregular_partitions;
   // The state before the metadata transaction that is open (KIP-868); null if none is.
   std::shared_ptr<const ControllerState> before_transaction;
 

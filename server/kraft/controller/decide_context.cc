@@ -50,17 +50,23 @@ std::string DecideContext::topic_config(StoredTopicView topic, std::string_view 
   return schema.effective_topic_config(key, own, node_configs(), cluster_configs());
 }
 
+const DecideContext::ElectionSettings& DecideContext::election_settings(StoredTopicView topic) const {
+  if (last_election_settings && last_election_settings->topic == topic.name) return *last_election_settings;
+  ElectionSettings found{std::string(topic.name)};
+  const auto text = topic_config(topic, "min.insync.replicas");
+  std::from_chars(text.data(), text.data() + text.size(), found.min_insync_replicas);
+  found.is_unclean_election_enabled = topic_config(topic, "unclean.leader.election.enable") == "true";
+  return last_election_settings.emplace(std::move(found));
+}
+
 std::int32_t DecideContext::min_isr(const TopicImage& topic) const {
-  const auto text = topic_config(topic.name.view(), "min.insync.replicas");
-  std::int32_t wanted = 1;
-  std::from_chars(text.data(), text.data() + text.size(), wanted);
   const auto* first = topic.partition(PartitionId{0});
   const auto replicas = first == nullptr ? 1 : static_cast<std::int32_t>(first->replicas.size());
-  return std::min(wanted, replicas);
+  return std::min(election_settings(topic.name.view()).min_insync_replicas, replicas);
 }
 
 bool DecideContext::is_unclean_election_enabled(StoredTopicView topic) const {
-  return topic_config(topic, "unclean.leader.election.enable") == "true";
+  return election_settings(topic).is_unclean_election_enabled;
 }
 
 PartitionChange::Cluster DecideContext::cluster_for(const TopicImage& topic, const PartitionRegistration& partition,

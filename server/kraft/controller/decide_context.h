@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <random>
 #include <set>
 #include <string>
@@ -51,6 +52,15 @@ struct DecideContext {
   std::mt19937_64& random;
   const std::function<Uuid()>& new_uuid;
   const ControllerRequest& request;
+
+  // The settings that each change of a partition needs.  Those of the last topic are kept for its other partitions.
+  struct ElectionSettings {
+    std::string topic;
+    std::int32_t min_insync_replicas = 1;
+    bool is_unclean_election_enabled = false;
+  };
+  mutable std::optional<ElectionSettings> last_election_settings{};
+  const ElectionSettings& election_settings(StoredTopicView topic) const;
 
   const MetadataImage& image() const { return state.image; }
   RecordOptions record_options() const { return image().features.record_options(); }

@@ -29,15 +29,24 @@ bool is_needed(const PartitionRegistration& partition, ElectionType election) {
   return election == ElectionType::preferred ? !partition.has_preferred_leader() : !partition.has_leader();
 }
 
+// Returns whether a preferred election would change nothing, because the partition has a working leader and its
+// preferred replica is out of sync.  Each step of the balancing passes all of these while a broker is down.
+bool awaits_preferred_replica(const DecideContext& context, const PartitionRegistration& partition) {
+  if (partition.is_reassigning() || !partition.elr.empty() || !contains(partition.isr, partition.leader)) return false;
+  const BrokerRegistration* const leader = context.image().cluster.broker(partition.leader);
+  return leader != nullptr && leader->is_active() && leader->has_online_dir(partition.directory_of(partition.leader)) &&
+         contains(partition.replicas, partition.leader) && !contains(partition.isr, partition.replicas.front());
+}
+
 LogEnds log_ends_wanted_everywhere(const DecideContext& context, UncleanElection::Cause cause) {
   LogEnds wanted;
-  for (const auto& [id, topic] : context.image().topics.by_id()) {
-    for (const auto& [index, partition] : topic->partitions) {
-      if (partition->has_leader()) continue;
-      if (cause == UncleanElection::Cause::setting && !context.is_unclean_election_enabled(topic->name)) break;
-      UncleanElection(context, *topic, index, cause).add_wanted(wanted);
-    }
-  }
+  const auto add = [&](const TopicImage& topic, PartitionId index, const PartitionRegistration& partition) {
+    if (partition.has_leader()) return true;
+    if (cause == UncleanElection::Cause::request || context.is_unclean_election_enabled(topic.name))
+      UncleanElection(context, topic, index, cause).add_wanted(wanted);
+    return true;
+  };
+  context.state.irregular_partitions.visit_while(context.image().topics, add);
   return wanted;
 }
 
@@ -151,27 +160,25 @@ LogEnds log_ends_wanted(const DecideContext& context) {
 }
 
 void balance_leaders(const DecideContext& context, RecordBatch& records) {
-  for (const auto& [id, topic] : context.image().topics.by_id()) {
-    for (const auto& [index, partition] : topic->partitions) {
-      if (records.size() >= kElectionsPerStepMax) return;
-      if (partition->has_preferred_leader()) continue;
-      const auto record = election_of(context, *topic, index, *partition, ElectionType::preferred);
-      if (record) records.add(*record, partition_change_record_version(context.metadata_version()));
-    }
-  }
+  const auto balance = [&](const TopicImage& topic, PartitionId index, const PartitionRegistration& partition) {
+    if (partition.has_preferred_leader() || awaits_preferred_replica(context, partition)) return true;
+    const auto record = election_of(context, topic, index, partition, ElectionType::preferred);
+    if (record) records.add(*record, partition_change_record_version(context.metadata_version()));
+    return records.size() < kElectionsPerStepMax;
+  };
+  context.state.irregular_partitions.visit_while(context.image().topics, balance);
 }
 
 void elect_unclean_leaders(const DecideContext& context, RecordBatch& records) {
-  for (const auto& [id, topic] : context.image().topics.by_id()) {
-    for (const auto& [index, partition] : topic->partitions) {
-      if (records.size() >= kElectionsPerStepMax) return;
-      if (partition->has_leader() || !context.is_unclean_election_enabled(topic->name)) continue;
-      PartitionChange change(*partition, id, index, context.cluster_for(*topic, *partition));
-      allow_unclean_by_setting(context, *topic, index, change);
-      const auto record = change.build();
-      if (record) records.add(*record, partition_change_record_version(context.metadata_version()));
-    }
-  }
+  const auto elect_one = [&](const TopicImage& topic, PartitionId index, const PartitionRegistration& partition) {
+    if (partition.has_leader() || !context.is_unclean_election_enabled(topic.name)) return true;
+    PartitionChange change(partition, topic.id, index, context.cluster_for(topic, partition));
+    allow_unclean_by_setting(context, topic, index, change);
+    const auto record = change.build();
+    if (record) records.add(*record, partition_change_record_version(context.metadata_version()));
+    return records.size() < kElectionsPerStepMax;
+  };
+  context.state.irregular_partitions.visit_while(context.image().topics, elect_one);
 }
 
 }  // namespace muir::server

@@ -102,12 +102,14 @@ void ElectionLog::note_leader(const TopicImage& topic, PartitionId index, const 
                          after.leader_recovery_state == LeaderRecoveryState::RECOVERED) ||
                         (!has_copies && contains(before.last_known_elr, after.leader));
   const bool has_line = (is_clean ? elections_ : unclean_elections_).admits(now);
-  const LogLevel level = is_clean ? LogLevel::kInfo : LogLevel::kWarn;
-  log_at(has_line ? level : LogLevel::kDebug,
-         is_clean ? "Elected a leader" : "Elected an unclean leader, which may lack committed records",
-         {partition_field(topic, index), field("leader", after.leader.value),
-          field("leader_epoch", after.leader_epoch.value), field("former_leader", before.leader.value),
-          field("former_isr", text_of(before.isr)), field("reason", reason)});
+  const LogLevel usual = is_clean ? LogLevel::kInfo : LogLevel::kWarn;
+  const LogLevel level = has_line ? usual : LogLevel::kDebug;
+  const LogEvent event(is_clean ? "Elected a leader" : "Elected an unclean leader, which may lack committed records");
+  if (!log_enabled(level, event)) return;  // To format the fields costs more than the election.
+  log_line(level, event,
+           {partition_field(topic, index), field("leader", after.leader.value),
+            field("leader_epoch", after.leader_epoch.value), field("former_leader", before.leader.value),
+            field("former_isr", text_of(before.isr)), field("reason", reason)});
 }
 
 void ElectionLog::note_replaced(const TopicImage& topic, PartitionId index, NodeId broker, Instant now) {

@@ -20,38 +20,41 @@ wire::BrokerRegistrationChangeRecord change_of(NodeId broker, std::int64_t epoch
 }
 
 auto with_isr_member(NodeId broker) {
-  return [broker](const Uuid&, PartitionId, const PartitionRegistration& partition) {
-    return contains(partition.isr, broker);
-  };
+  return [broker](const PartitionRegistration& partition) { return contains(partition.isr, broker); };
 }
 
 auto with_elr_member(NodeId broker) {
-  return [broker](const Uuid&, PartitionId, const PartitionRegistration& partition) {
-    return contains(partition.elr, broker);
-  };
+  return [broker](const PartitionRegistration& partition) { return contains(partition.elr, broker); };
 }
 
-}  // namespace
-
-void update_leaders(const DecideContext& context, const LeaderUpdate& update,
-                    const std::function<bool(const Uuid&, PartitionId, const PartitionRegistration&)>& concerns,
-                    RecordBatch& records) {
+void add_leader_update(const DecideContext& context, const LeaderUpdate& update, const TopicImage& topic,
+                       PartitionId index, const PartitionRegistration& partition, RecordBatch& records) {
   const auto may_lead = [&](NodeId id) {
     if (id == update.remove || id == update.unclean) return false;
     return id == update.add || context.image().cluster.is_active(id);
   };
-  const auto version = partition_change_record_version(context.metadata_version());
+  PartitionChange change(partition, topic.id, index, context.cluster_for(topic, partition, may_lead));
+  allow_unclean_by_setting(context, topic, index, change);
+  change.unclean_shutdown(update.unclean);
+  change.target_isr(without(partition.isr, {update.remove, update.unclean}));
+  const auto record = change.build();
+  if (record) records.add(*record, partition_change_record_version(context.metadata_version()));
+}
+
+// Chooses ISR and leader anew for each partition that `concerns` picks.
+template <class Concerns>
+void update_leaders(const DecideContext& context, const LeaderUpdate& update, Concerns concerns, RecordBatch& records) {
   for (const auto& [topic_id, topic] : context.image().topics.by_id()) {
-    for (const auto& [index, partition] : topic->partitions) {
-      if (!concerns(topic_id, index, *partition)) continue;
-      PartitionChange change(*partition, topic_id, index, context.cluster_for(*topic, *partition, may_lead));
-      allow_unclean_by_setting(context, *topic, index, change);
-      change.unclean_shutdown(update.unclean);
-      change.target_isr(without(partition->isr, {update.remove, update.unclean}));
-      const auto record = change.build();
-      if (record) records.add(*record, version);
-    }
+    for (const auto& [index, partition] : topic->partitions)
+      if (concerns(*partition)) add_leader_update(context, update, *topic, index, *partition, records);
   }
+}
+
+}  // namespace
+
+void update_leader(const DecideContext& context, const LeaderUpdate& update, const TopicImage& topic, PartitionId index,
+                   RecordBatch& records) {
+  add_leader_update(context, update, topic, index, *topic.partition(index), records);
 }
 
 void fence_broker(const DecideContext& context, NodeId broker, RecordBatch& records) {
@@ -67,10 +70,11 @@ void unfence_broker(const DecideContext& context, NodeId broker, std::int64_t ep
   auto change = change_of(broker, epoch);
   change.fenced = kUnfence;
   records.add(change, 0);
-  const auto is_leaderless = [](const Uuid&, PartitionId, const PartitionRegistration& partition) {
-    return !partition.has_leader();
+  const auto offer = [&](const TopicImage& topic, PartitionId index, const PartitionRegistration& partition) {
+    if (!partition.has_leader()) add_leader_update(context, {.add = broker}, topic, index, partition, records);
+    return true;
   };
-  update_leaders(context, {.add = broker}, is_leaderless, records);
+  context.state.irregular_partitions.visit_while(context.image().topics, offer);
 }
 
 void begin_controlled_shutdown(const DecideContext& context, NodeId broker, std::int64_t epoch, RecordBatch& records) {
@@ -129,7 +133,7 @@ void take_directories_offline(const DecideContext& context, NodeId broker, std::
   std::erase_if(online, is_offline);
   if (online.size() == registration->log_dirs.size()) return;
   const std::set<Uuid> failed(offline.begin(), offline.end());
-  const auto lies_there = [&](const Uuid&, PartitionId, const PartitionRegistration& partition) {
+  const auto lies_there = [&](const PartitionRegistration& partition) {
     return contains(partition.replicas, broker) && failed.contains(partition.directory_of(broker)) &&
            !is_reserved_directory(partition.directory_of(broker));
   };

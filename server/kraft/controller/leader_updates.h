@@ -1,6 +1,5 @@
 #pragma once
 
-#include <functional>
 #include <optional>
 
 #include "server/kraft/controller/decide_context.h"
@@ -45,12 +44,11 @@ struct LeaderUpdate {
   NodeId unclean = kNoNode;  // Out of ISR and ELR, and never elected.
 };
 
-// Chooses ISR and leader anew for each partition that `concerns` picks.
-void update_leaders(const DecideContext& context, const LeaderUpdate& update,
-                    const std::function<bool(const Uuid& topic, PartitionId, const PartitionRegistration&)>& concerns,
-                    RecordBatch& records);
+// Chooses ISR and leader of one partition anew.
+void update_leader(const DecideContext& context, const LeaderUpdate& update, const TopicImage& topic, PartitionId index,
+                   RecordBatch& records);
 
-// Whether the broker leads any partition.
+// Whether the broker leads any partition.  Visits all of them if it does not.
 bool has_leaderships(const MetadataImage& image, NodeId broker);
 
 }  // namespace muir::server

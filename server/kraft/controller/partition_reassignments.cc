@@ -1,6 +1,7 @@
 #include "server/kraft/controller/partition_reassignments.h"
 
 #include <algorithm>
+#include <map>
 #include <optional>
 #include <set>
 #include <string_view>
@@ -134,11 +135,13 @@ void list_topic(const TopicImage& topic, const std::vector<PartitionId>& indexes
 }
 
 void list_all(const DecideContext& context, Decision<ListResponse>& decision) {
-  for (const auto& [id, topic] : context.image().topics.by_id()) {
-    std::vector<PartitionId> indexes;
-    for (const auto& [index, partition] : topic->partitions) indexes.push_back(index);
-    list_topic(*topic, indexes, decision);
-  }
+  std::map<Uuid, std::vector<PartitionId>> by_topic;
+  const auto add = [&by_topic](const TopicImage& topic, PartitionId index, const PartitionRegistration& partition) {
+    if (partition.is_reassigning()) by_topic[topic.id].push_back(index);
+    return true;
+  };
+  context.state.irregular_partitions.visit_while(context.image().topics, add);
+  for (const auto& [id, indexes] : by_topic) list_topic(*context.image().topics.find(id), indexes, decision);
 }
 
 }  // namespace

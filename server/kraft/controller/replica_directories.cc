@@ -34,10 +34,8 @@ class DirectoryAssignment {
   }
 
   std::vector<OwnedBytes> take() {
-    const auto concerns = [this](const Uuid& topic, PartitionId index, const PartitionRegistration&) {
-      return failed_.contains({topic, index});
-    };
-    if (!failed_.empty()) update_leaders(context_, {.remove = broker_}, concerns, records_);
+    for (const auto& [topic_id, index] : failed_)
+      update_leader(context_, {.remove = broker_}, *context_.image().topics.find(topic_id), index, records_);
     return records_.take();
   }
 
