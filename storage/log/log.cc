@@ -3,12 +3,30 @@
 #include <algorithm>
 #include <utility>
 
+#include "storage/log/checkpoint_file.h"
 #include "storage/log/disk_blocks.h"
 #include "storage/log/errc.h"
 #include "storage/log/file_names.h"
 #include "storage/log/log_loader.h"
 
 namespace muir::storage {
+namespace {
+
+// Returns whether the last epoch has no records, and the file has all epochs that do.  Opening a log drops the others,
+// so the file need not be written: a broker that stops may have become the leader of thousands of idle logs.
+Task<bool> file_lacks_only_empty_epochs(LogState& log) {
+  LeaderEpochs needed = log.epochs.epochs();
+  if (!needed.truncate_from_end(log.log_end_offset)) co_return false;
+  const std::string path = log.path(std::string(kLeaderEpochFile));
+  const auto text = co_await read_text(log.disk, path);
+  if (!text) co_return false;
+  auto stored = LeaderEpochs::parse(*text);
+  if (!stored) co_return false;
+  stored->truncate_from_end(log.log_end_offset);
+  co_return stored->entries() == needed.entries();
+}
+
+}  // namespace
 
 Log::Log(Disk& disk, const LogOpenParams& params, const Clock& clock)
     : state_(disk, clock, params.directory, params.config) {}
@@ -60,8 +78,11 @@ Task<Result<void>> Log::close() {
   const auto active = co_await state_.segments.active()->close();
   if (!active) co_return state_.failed(active.error());
   state_.closed = true;  // Up to here a full disk leaves the log open, so that the caller can try again.
-  const auto epochs = co_await state_.write_epochs();
-  if (!epochs) co_return epochs;
+  const bool are_epochs_stored = co_await file_lacks_only_empty_epochs(state_);
+  if (!are_epochs_stored) {
+    const auto epochs = co_await state_.write_epochs();
+    if (!epochs) co_return epochs;
+  }
   if (state_.names.has_unsynced()) {
     const auto named = co_await state_.sync_names();
     if (!named) co_return state_.failed(named.error());

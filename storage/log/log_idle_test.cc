@@ -99,6 +99,34 @@ TEST(IdleLog, IsClosedWithoutASync) {
   EXPECT_LE(bench.disk.operations() - before, 1u) << "it asks whether there is a transaction index";
 }
 
+TEST(IdleLog, IsClosedWithoutAWriteAfterANewEpoch) {
+  LogBench bench;
+  bench.open();
+  ASSERT_TRUE(bench.append({}));
+  bench.close();
+  bench.open(true);
+  ASSERT_TRUE(bench.log->appender().assign_epoch_start_offset(Epoch{3}, Offset{1}).run_inline());
+
+  bench.close();
+
+  EXPECT_EQ(as_text(bench.disk.content("/data/t-0/leader-epoch-checkpoint")), "0\n1\n0 0\n");
+  bench.open(true);
+  EXPECT_EQ(bench.log->leader_epochs().latest_epoch(), Epoch{0});
+}
+
+TEST(IdleLog, WritesItsEpochsAtTheCloseIfTheFileLacksOneWithRecords) {
+  LogBench bench;
+  bench.open();
+  ASSERT_TRUE(bench.append({}));
+  ASSERT_TRUE(bench.log->flusher().flush().run_inline());
+  ASSERT_TRUE(bench.disk.remove("/data/t-0/leader-epoch-checkpoint").get());
+  ASSERT_TRUE(bench.log->appender().assign_epoch_start_offset(Epoch{3}, Offset{1}).run_inline());
+
+  bench.close();
+
+  EXPECT_EQ(as_text(bench.disk.content("/data/t-0/leader-epoch-checkpoint")), "0\n2\n0 0\n3 1\n");
+}
+
 TEST(NewLog, BeginsWithTheEpochOfItsLeader) {
   LogBench bench;
   LogOpenParams params;
