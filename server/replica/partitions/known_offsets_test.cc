@@ -53,10 +53,9 @@ TEST(KnownOffsets, OneChangedOffsetFormatsOneBlockOfOneFile) {
   EXPECT_EQ(entries.at(busy), Offset{7});
 }
 
-TEST(KnownOffsets, TheTextHasExactlyTheLogsThatAreLeftAfterRandomChanges) {
-  constexpr std::uint32_t kSeed = 36;
-  SCOPED_TRACE(kSeed);
-  std::mt19937 random(kSeed);
+void check_text_after_random_changes(unsigned seed) {
+  SCOPED_TRACE(seed);
+  std::mt19937 random(seed);
   KnownOffsets known;
   storage::OffsetCheckpoint starts;
   for (int round = 0; round < 30; ++round) {
@@ -73,6 +72,10 @@ TEST(KnownOffsets, TheTextHasExactlyTheLogsThatAreLeftAfterRandomChanges) {
     ASSERT_EQ(entries_in(known, OffsetFile::log_start_offsets), starts);
     for (const OffsetFile file : kOffsetFiles) known.note_written(file, known.text_of(file));
   }
+}
+
+TEST(KnownOffsets, TheTextHasExactlyTheLogsThatAreLeftAfterRandomChanges) {
+  for (unsigned seed = 0; seed < 3; ++seed) check_text_after_random_changes(seed);
 }
 
 }  // namespace
