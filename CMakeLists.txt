@@ -155,7 +155,7 @@ muir_library(server/handlers/steps DEPENDS wire/base wire/codec wire/schema wire
              server/runtime/metrics server/runtime server/config server/metadata server/errors server/tenancy/tenant
              server/kraft/quorum server/kraft/controller server/kraft/channel server/replica/partitions server/request
              server/coordinator/transaction server/coordinator/host server/net server/broker/share
-             server/broker/services server/broker/tenants)
+             server/broker/services server/broker/tenants server/tenancy/audit)
 muir_handlers(server/handlers DEPENDS wire/base wire/codec wire/schema wire/record storage/disk storage/log
               server/runtime/metrics server/runtime server/config server/metadata server/errors server/tenancy/tenant
               server/tenancy/quota server/kraft/quorum server/kraft/controller server/kraft/channel

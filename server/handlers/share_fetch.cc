@@ -51,7 +51,7 @@ ShareSessions::Outcome update_session(RequestContext& ctx, const Request& reques
       forgotten.push_back({topic.topic_id, PartitionId{partition}});
     }
   }
-  return share_partitions(ctx).sessions().begin_fetch(session, added, forgotten);
+  return share_partitions(ctx).sessions().begin_fetch(session, added, forgotten, share_access_of(ctx));
 }
 
 // Delays the refusal of a session, so that the client does not repeat its request at once.
@@ -80,21 +80,12 @@ ErrorCode admit(RequestContext& ctx, const SessionPartition& partition) {
   return partition.was_known ? ErrorCode::UNKNOWN_TOPIC_OR_PARTITION : ErrorCode::UNKNOWN_TOPIC_ID;
 }
 
-// Returns an item for each of `partitions`.
-Task<std::vector<ShareFetchItem>> fetch_records(RequestContext& ctx, const ShareFetchQuery& query,
-                                                const std::vector<SessionPartition>& partitions) {
-  std::vector<ShareFetchItem> items;
-  items.reserve(partitions.size());
-  for (const SessionPartition& partition : partitions) {
-    if (ctx.budget.is_spent(1)) co_await ctx.budget.next();
-    items.push_back({partition.key, admit(ctx, partition)});
-  }
-  if (ctx.session().is_closed) co_return items;
+Task<void> fetch_records(RequestContext& ctx, const ShareFetchQuery& query, SessionFetch& fetch) {
+  if (ctx.session().is_closed) co_return;
   const auto cancellation = std::make_shared<FetchCancellation>();
   ctx.session().waiting_fetch = cancellation;
-  co_await share_partitions(ctx).fetch(query, items, *cancellation);
+  co_await share_partitions(ctx).fetch(query, fetch, *cancellation);
   ctx.session().waiting_fetch = nullptr;
-  co_return items;
 }
 
 void add_records(RequestContext& ctx, const ShareFetchItem& item, Response::PartitionData& partition) {
@@ -106,23 +97,18 @@ void add_records(RequestContext& ctx, const ShareFetchItem& item, Response::Part
 }
 
 // A response omits the partitions that have nothing new.
-void add_fetched(RequestContext& ctx, const ShareSessionRequest& session,
-                 const std::vector<SessionPartition>& partitions, const std::vector<ShareFetchItem>& items,
-                 Responses& responses) {
-  std::vector<PartitionKey> failed;
-  for (std::size_t i = 0; i < items.size(); ++i) {
-    const ShareFetchItem& item = items[i];
-    if (item.error != ErrorCode::NONE) failed.push_back(item.key);
+Task<void> add_fetched(RequestContext& ctx, const SessionFetch& fetch, Responses& responses) {
+  for (const auto& entry : fetch.items()) {
+    if (ctx.budget.is_spent(1)) co_await ctx.budget.next();
+    const ShareFetchItem& item = entry.second;
     if (ctx.measures != nullptr && ctx.find_topic(item.key.topic_id) != nullptr) {
       count_event(item.key.topic_id, TopicEvent::share_fetches);
       if (item.error != ErrorCode::NONE) count_event(item.key.topic_id, TopicEvent::failed_share_fetches);
     }
-    const bool is_first_success = partitions[i].must_respond && item.next_offset != kNoOffset;
+    const bool is_first_success = item.must_respond && item.next_offset != kNoOffset;
     if (item.error != ErrorCode::NONE || !item.acquired.empty() || is_first_success)
       add_records(ctx, item, responses.with_error(item.key, item.error));
   }
-  if (!failed.empty() || std::ranges::any_of(partitions, &SessionPartition::must_respond))
-    share_partitions(ctx).sessions().end_fetch(session, failed);
 }
 
 void add_acknowledged(RequestContext& ctx, std::vector<AcknowledgeItem>& items, Responses& responses) {
@@ -168,8 +154,11 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
   if (session.epoch == kFinalShareEpoch) {
     co_await shares.clean_up(shares.sessions().close(session));
   } else if (!request.is_renew_ack) {
-    const auto items = co_await fetch_records(ctx, query, updated.partitions);
-    add_fetched(ctx, session, updated.partitions, items, responses);
+    SessionFetch fetch(std::move(updated.partitions), std::move(updated.turn),
+                       [&ctx](const SessionPartition& partition) { return admit(ctx, partition); });
+    co_await fetch_records(ctx, query, fetch);
+    fetch.end();
+    co_await add_fetched(ctx, fetch, responses);
   }
   add_acknowledged(ctx, acknowledged, responses);
   response.acquisition_lock_timeout_ms = static_cast<std::int32_t>(query.settings.rules.lock_duration.count());

@@ -123,5 +123,43 @@ class OneNode(DeliveryCase):
         self.fail("the member was never throttled")
 
 
+class IdlePartitions(DeliveryCase):
+    def test_a_session_reports_changed_acls_and_a_deleted_topic(self) -> None:
+        settings = {**SETTINGS, "muir.shards": "2", "allow.everyone.if.no.acl.found": "true",
+                    "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer"}
+        broker = Broker(self.folder / "broker", "muir", settings)
+        broker.format()
+        self.enterContext(broker)
+        admin = Client(broker.address)
+        self.addCleanup(admin.close)
+        admin.must("CreateTopics", timeout_ms=30000, topics=[{"name": "orders", "num_partitions": 3, "replication_factor": 1}])
+        configure_group([broker.address], "g", GROUP_SETTINGS)
+        member = self.member(broker.address, "g", join(broker.address, "g", "orders"), "one")
+
+        def poll(added: int = 0) -> list[str]:
+            """Returns the error of each partition in the response."""
+            topics = [{"topic_id": member.topic_id, "partitions": [{"partition_index": i} for i in range(added)]}]
+            response = member.client.until(lambda _: True, "ShareFetch", share_session_epoch=member.epoch, topics=topics,
+                                           max_wait_ms=20, min_bytes=1, max_records=9, batch_size=9, **member.identity)
+            member.epoch += 1
+            return [one.error_code for topic in response.responses for one in topic.partitions]
+
+        poll(added=3)
+        write(broker.address, "orders", marked(range(1)))
+        eventually("the record is delivered", lambda: poll() == ["NONE"])
+        self.assertEqual(poll(), [])
+
+        acl = {"resource_type": 2, "principal": "User:ANONYMOUS", "host": "*", "operation": 3, "permission_type": 2}
+        admin.must("CreateAcls", creations=[{**acl, "resource_name": "orders", "resource_pattern_type": 3}])
+        eventually("reading is denied", lambda: poll() == ["TOPIC_AUTHORIZATION_FAILED"] * 3)
+        admin.must("DeleteAcls", filters=[{"resource_type_filter": 2, "resource_name_filter": "orders", "pattern_type_filter": 1,
+                                           "principal_filter": None, "host_filter": None, "operation": 1, "permission_type": 1}])
+        eventually("reading is allowed", lambda: poll() == ["NONE"] * 3)
+        self.assertEqual(poll(), [])
+
+        admin.must("DeleteTopics", timeout_ms=30000, topics=[{"name": "orders"}])
+        eventually("the topic is unknown", lambda: poll() == ["UNKNOWN_TOPIC_OR_PARTITION"] * 3)
+
+
 if __name__ == "__main__":
     unittest.main()

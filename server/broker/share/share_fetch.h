@@ -7,6 +7,7 @@
 
 #include "server/broker/share/acknowledgement.h"
 #include "server/broker/share/acquisition.h"
+#include "server/broker/share/session_partitions.h"
 #include "server/broker/share/share_group_settings.h"
 #include "server/replica/fetching/fetch_wait.h"
 #include "server/replica/partitions/topic_id_partition.h"
@@ -31,15 +32,18 @@ struct ShareFetchQuery {
 struct ShareFetchItem {
   PartitionKey key;
   wire::ErrorCode error = wire::ErrorCode::NONE;
+  bool must_respond = false;        // As in SessionPartition.
   bool has_failed_to_load = false;  // `error` is that of loading the state.
   Offset next_offset = kNoOffset;   // Where it was read; none while its state is loaded or all locks are taken.
   storage::FileSlice records;
   std::vector<AcquiredRange> acquired;
 };
 
-// One attempt of a share fetch to acquire records.  It visits the partitions one after the other, on their shards.
+// One attempt of a share fetch to acquire records.  It visits the due partitions in turn, on their shards.
 struct ShareFetchRound {
   const ShareFetchQuery& query;
+  const std::shared_ptr<SessionPartitions>& session;
+  const SessionPartitions::Turn& turn;
   Shard& shard;                     // Of the request.
   std::shared_ptr<FetchWait> wait;  // Belongs to `shard`.  Is woken when a partition has more to offer.
   bool only_locates = false;        // Sets next_offset, and acquires nothing.

@@ -154,10 +154,10 @@ Task<void> SharePartition::fetch(Partition& partition, ShareFetchRound& round, S
     item.has_failed_to_load = true;
     co_return close();
   }
-  waiting_.add(round.shard, round.wait);
-  if (!records_) co_return;
   rules_ = query.settings.rules;
   if (is_out_of_room(query.payer)) rules_.record_locks_max = 1;  // Records in flight are state too.
+  if (!try_set_idle(partition, round)) waiting_.add(round.shard, round.wait);
+  if (!records_) co_return;
   auto wanted = records_->next_read(round.records_left, rules_);
   if (const Offset log_start = partition.log().log_start_offset(); wanted && wanted->first < log_start) {
     if (!records_->skip_to(log_start)) co_return;
@@ -176,7 +176,32 @@ Task<void> SharePartition::fetch(Partition& partition, ShareFetchRound& round, S
     item.error = to_wire(read.error());
   } else if (!read->batches.empty()) {
     take(*read, round, item);
+    try_set_idle(partition, round);
   }
+}
+
+// A partition whose locks are all taken is not idle: another limit may free some without a change of its records.
+bool SharePartition::is_idle(const Partition& partition) const {
+  const auto next = records_ ? records_->next_read(1, rules_) : std::nullopt;
+  return next && next->first >= partition.state().high_watermark();
+}
+
+bool SharePartition::try_set_idle(Partition& partition, const ShareFetchRound& round) {
+  if (is_closed_ || !is_idle(partition) || !round.session->set_idle(partition_key(), round.turn)) return false;
+  if (std::ranges::find(idle_in_, round.session) == idle_in_.end()) idle_in_.push_back(round.session);
+  kept_partition_ = partition.shared_from_this();
+  return true;
+}
+
+void SharePartition::wake_idle_sessions() {
+  for (const auto& session : std::exchange(idle_in_, {})) session->wake(partition_key(), owner_.tasks());
+  kept_partition_ = nullptr;
+}
+
+void SharePartition::forget(const std::shared_ptr<SessionPartitions>& session) {
+  if (std::erase(idle_in_, session) == 0) return;
+  if (idle_in_.size() < idle_in_.capacity() / 2) idle_in_.shrink_to_fit();
+  session->wake(partition_key(), owner_.tasks());  // A request on another connection may have added it again.
 }
 
 void SharePartition::take(const BatchesRead& read, ShareFetchRound& round, ShareFetchItem& item) {
@@ -233,12 +258,12 @@ void SharePartition::partition_moved() {
   wake_if_readable();
 }
 
-// Starts everything that a change of the records may require.
 std::size_t SharePartition::memory_bytes() const {
   const std::size_t runs = records_ ? records_->runs().size() : 0;
   return 2 * (sizeof(SharePartition) + key_.group_id.size() + runs * sizeof(RecordRun));
 }
 
+// Starts everything that a change of the records may require.
 void SharePartition::changed() {
   if (is_closed_) return;
   charge_.set(memory_bytes());
@@ -255,6 +280,7 @@ void SharePartition::changed() {
 }
 
 void SharePartition::wake_if_readable() {
+  if (kept_partition_ != nullptr && !is_idle(*kept_partition_)) wake_idle_sessions();
   if (!records_ || waiting_.empty()) return;
   const auto partition = partition_.lock();
   const auto next = records_->next_read(1, rules_);
@@ -320,6 +346,7 @@ void SharePartition::close() {
   const auto self = shared_from_this();
   cancel();
   unlink();
+  wake_idle_sessions();
   waiting_.wake_all(owner_.tasks());
   owner_.remove(key_);
 }

@@ -62,7 +62,8 @@ class SharePartition final : public std::enable_shared_from_this<SharePartition>
 
   bool reads(const std::shared_ptr<Partition>& partition) const { return partition_.lock() == partition; }
 
-  // Acquires records within what is left of the round's limits.  Does not wait for the state or for records.
+  // Acquires records within what is left of the round's limits.  Does not wait for the state or for records.  If no
+  // record is left to deliver, the partition becomes idle in the round's session.
   Task<void> fetch(Partition& partition, ShareFetchRound& round, ShareFetchItem& item);
 
   // Returns when the changes are durable.  After COORDINATOR_NOT_AVAILABLE they are written later.
@@ -72,12 +73,16 @@ class SharePartition final : public std::enable_shared_from_this<SharePartition>
   // Releases the records of a member whose session has ended.
   void release(std::string_view member_id);
 
+  // Drops the reference to a session that this partition has left.
+  void forget(const std::shared_ptr<SessionPartitions>& session);
+
   // Closes this object when nothing is left to write, unless its group has a session again by then.
   void retire();
 
   void close();
 
  private:
+  PartitionKey partition_key() const { return {key_.topic_id, PartitionId{key_.partition}}; }
   void partition_moved() override;
   void fired() override;
 
@@ -85,6 +90,9 @@ class SharePartition final : public std::enable_shared_from_this<SharePartition>
   Task<wire::ErrorCode> restore(Partition& partition);
   Task<wire::ErrorCode> store_start(Offset start);
   void take(const BatchesRead& read, ShareFetchRound& round, ShareFetchItem& item);
+  bool is_idle(const Partition& partition) const;
+  bool try_set_idle(Partition& partition, const ShareFetchRound& round);
+  void wake_idle_sessions();
   std::size_t memory_bytes() const;
   void changed();
   void wake_if_readable();
@@ -103,7 +111,11 @@ class SharePartition final : public std::enable_shared_from_this<SharePartition>
   wire::ErrorCode load_error_ = wire::ErrorCode::NONE;  // For the next fetch.
   StateCharge charge_;
   BatchReader reader_;
-  WaitingFetches waiting_;
+  WaitingFetches waiting_;                                   // The fetches for which it is due, but cannot deliver yet.
+  std::vector<std::shared_ptr<SessionPartitions>> idle_in_;  // Each session once.  The sessions pay for the memory.
+  // Not null while idle_in_ has sessions.  A partition that is stopped and destroyed in one loop turn would not notify
+  // its watches.
+  std::shared_ptr<Partition> kept_partition_;
   std::vector<Completion<AcknowledgeResult>*> awaiting_write_;  // At most one for each connection.
   bool is_writing_ = false;
   bool is_writing_dead_letters_ = false;

@@ -1,6 +1,5 @@
 #include "server/broker/share/share_partitions.h"
 
-#include <algorithm>
 #include <map>
 #include <unordered_map>
 #include <utility>
@@ -16,13 +15,9 @@ namespace {
 
 using wire::ErrorCode;
 
-// Returns whether a fetch without records responds before its deadline.  A failure to load does not end the wait,
-// because the member would repeat its request at once.
-bool is_useless_to_wait(const ShareFetchQuery& query, const std::vector<ShareFetchItem>& items) {
-  const auto is_refused = [](const auto& item) { return item.error != ErrorCode::NONE && !item.has_failed_to_load; };
-  const auto is_read = [](const auto& item) { return item.next_offset != kNoOffset; };
-  return std::ranges::all_of(items, is_refused) || (query.min_bytes <= 0 && std::ranges::any_of(items, is_read));
-}
+Task<void> do_nothing() { co_return; }
+
+Task<void> await_next_turn_of(Shard& shard) { co_await call(shard, do_nothing); }
 
 }  // namespace
 
@@ -62,9 +57,12 @@ class SharePartitions::OnShard final : public SharePartition::Owner {
   Task<void> clean_up(const SessionCleanup& cleanup) {
     TurnBudget budget;
     for (const SessionCleanup::Member& member : cleanup.members) {
-      for (const SessionPartition& partition : member.partitions) {
+      for (const PartitionKey& key : member.partitions) {
         if (budget.is_spent(1)) co_await budget.next();
-        if (const auto share = find(member.group_id, partition.key)) share->release(member.member_id);
+        const auto share = find(member.group_id, key);
+        if (share == nullptr) continue;
+        share->forget(member.session);
+        if (!member.keeps_records) share->release(member.member_id);
       }
     }
     for (const std::string& group_id : cleanup.unused_groups) {
@@ -124,7 +122,7 @@ class SharePartitions::OnShard final : public SharePartition::Owner {
 };
 
 SharePartitions::SharePartitions(HostedReplicas& replicas, SharePartitionHost& host, std::size_t session_slots)
-    : replicas_(replicas), host_(host), sessions_(session_slots) {
+    : replicas_(replicas), host_(host), sessions_(replicas, session_slots) {
   for (std::size_t shard = 0; shard < replicas.shards().size(); ++shard)
     on_shards_.push_back(std::make_unique<OnShard>(replicas.on(shard), host, sessions_));
 }
@@ -139,24 +137,21 @@ Task<void> SharePartitions::on_every_shard(F function) {
     co_await call(*replicas_.shards()[shard], [&] { return function(*on_shards_[shard]); });
 }
 
-Task<void> SharePartitions::fetch(const ShareFetchQuery& query, std::vector<ShareFetchItem>& items,
-                                  FetchCancellation& cancellation) {
-  if (query.acquire.records_max <= 0 || query.max_bytes <= 0 || cancellation.is_cancelled()) co_return;
+Task<void> SharePartitions::fetch(const ShareFetchQuery& query, SessionFetch& fetch, FetchCancellation& cancellation) {
   Shard& shard = *Shard::current();
   const CpuAccountPtr payer{CpuAccount::current()};
   const auto wait = std::make_shared<FetchWait>(shard);
-  cancellation.attach(shard, wait);
-  while (!wait->is_cancelled()) {
-    wait->reset();
+  std::vector<ShareFetchItem*> items = co_await fetch.collect(wait, false);
+  const bool may_acquire = query.acquire.records_max > 0 && query.max_bytes > 0 && !cancellation.is_cancelled();
+  if (may_acquire) cancellation.attach(shard, wait);
+  for (bool is_first = true; may_acquire && !wait->is_cancelled(); is_first = false) {
     const bool is_last = shard.clock().now() >= query.deadline || wait->has_expired();
-    ShareFetchRound round{query, shard, wait, !is_last && query.min_bytes > 1};
-    if (round.only_locates) {
-      co_await run(round, items);
-      const bool has_enough = co_await has_min_bytes(query, items);
-      round.only_locates = !has_enough;
+    ShareFetchRound round{query, fetch.session(), fetch.turn(), shard, wait, !is_last && query.min_bytes > 1};
+    co_await acquire(round, items);
+    if (round.has_records || is_last || fetch.is_useless_to_wait(query)) {
+      if (is_first) co_await acquire_just_appended(round, fetch, items);
+      break;
     }
-    if (!round.only_locates) co_await run(round, items);
-    if (round.has_records || is_last || is_useless_to_wait(query, items)) break;
     if (round.should_repeat) {
       co_await YieldToLoop();
     } else {
@@ -164,33 +159,58 @@ Task<void> SharePartitions::fetch(const ShareFetchQuery& query, std::vector<Shar
       co_await wait->wait_until(query.deadline);
     }
     CpuAccount::enter(payer);
+    wait->reset();
+    items = co_await fetch.collect(wait, false);
   }
   wait->close();
 }
 
-// The shards take turns, because they share the limit of records.  The shard of the first item begins.
-Task<void> SharePartitions::run(ShareFetchRound& round, std::vector<ShareFetchItem>& items) {
-  std::vector<std::vector<ShareFetchItem*>> by_shard(on_shards_.size());
-  std::vector<std::size_t> order;
-  for (ShareFetchItem& item : items) {
-    if (item.error != ErrorCode::NONE) continue;
-    const std::size_t shard = replicas_.shard_index(item.key);
-    if (by_shard[shard].empty()) order.push_back(shard);
-    by_shard[shard].push_back(&item);
+Task<void> SharePartitions::acquire(ShareFetchRound& round, const std::vector<ShareFetchItem*>& items) {
+  if (round.only_locates) {
+    co_await run(round, items);
+    const bool has_enough = co_await has_min_bytes(round.query, items);
+    round.only_locates = !has_enough;
   }
-  for (const std::size_t shard : order)
-    co_await call(*replicas_.shards()[shard], [&] { return on_shards_[shard]->fetch(round, by_shard[shard]); });
+  if (!round.only_locates) co_await run(round, items);
 }
 
-Task<bool> SharePartitions::has_min_bytes(const ShareFetchQuery& query, const std::vector<ShareFetchItem>& items) {
+// A partition notifies its watches at the end of the loop turn of an append.  Another shard may have responded to the
+// producer by then, and have received this fetch.  So a fetch that has not waited, and has room for more records, lets
+// the other shards end their turns before it responds.
+Task<void> SharePartitions::acquire_just_appended(ShareFetchRound& round, SessionFetch& fetch,
+                                                  const std::vector<ShareFetchItem*>& visited) {
+  if (round.records_left <= 0 || round.bytes_left <= 0 || fetch.items().size() >= round.turn.size) co_return;
+  std::vector<bool> is_visited(on_shards_.size());
+  for (const ShareFetchItem* const item : visited) is_visited[replicas_.shard_index(item->key)] = true;
+  TaskGroup turns;
+  for (const std::size_t shard : round.turn.shards)
+    if (!is_visited[shard]) turns.spawn("await a loop turn", await_next_turn_of(*replicas_.shards()[shard]));
+  co_await turns.close();
+  const std::vector<ShareFetchItem*> items = co_await fetch.collect(round.wait, true);
+  co_await run(round, items);
+}
+
+// The shards take turns, because they share the limit of records.
+Task<void> SharePartitions::run(ShareFetchRound& round, const std::vector<ShareFetchItem*>& items) {
+  if (items.empty()) co_return;
+  std::vector<std::vector<ShareFetchItem*>> by_shard(on_shards_.size());
+  for (ShareFetchItem* const item : items)
+    if (item->error == ErrorCode::NONE) by_shard[replicas_.shard_index(item->key)].push_back(item);
+  for (const std::size_t shard : round.turn.shards) {
+    if (by_shard[shard].empty()) continue;
+    co_await call(*replicas_.shards()[shard], [&] { return on_shards_[shard]->fetch(round, by_shard[shard]); });
+  }
+}
+
+Task<bool> SharePartitions::has_min_bytes(const ShareFetchQuery& query, const std::vector<ShareFetchItem*>& items) {
   FetchPlan plan{&replicas_, {}, static_cast<std::uint64_t>(query.max_bytes)};
   if (query.settings.reads_committed) plan.reader.isolation = FetchIsolation::txn_committed;
   std::vector<FetchItem> located;
-  for (const ShareFetchItem& item : items) {
-    if (item.error != ErrorCode::NONE || item.next_offset == kNoOffset) continue;
+  for (const ShareFetchItem* const item : items) {
+    if (item->error != ErrorCode::NONE || item->next_offset == kNoOffset) continue;
     FetchItem& one = located.emplace_back();
-    one.key = item.key;
-    one.wanted.fetch_offset = item.next_offset;
+    one.key = item->key;
+    one.wanted.fetch_offset = item->next_offset;
     one.wanted.partition_max_bytes = static_cast<std::int32_t>(query.max_bytes);
   }
   co_return co_await has_backlog(plan, located, static_cast<std::uint64_t>(query.min_bytes));

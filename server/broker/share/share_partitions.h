@@ -4,6 +4,7 @@
 #include <string_view>
 #include <vector>
 
+#include "server/broker/share/session_fetch.h"
 #include "server/broker/share/share_fetch.h"
 #include "server/broker/share/share_sessions.h"
 #include "server/metadata/metadata_subscriber.h"
@@ -28,9 +29,9 @@ class SharePartitions final : public MetadataSubscriber {
   ShareSessions& sessions() { return sessions_; }
   ShareGroupSettings settings_of(std::string_view group_id) const;
 
-  // Acquires records from the items without an error, in their order.  Waits until there are min_bytes, until every
-  // item has an error, or until the deadline.
-  Task<void> fetch(const ShareFetchQuery& query, std::vector<ShareFetchItem>& items, FetchCancellation& cancellation);
+  // Acquires records from the partitions of a session, in the order of its turn.  Waits until there are min_bytes,
+  // until every partition has an error, or until the deadline.  The results are the items of `fetch`.
+  Task<void> fetch(const ShareFetchQuery& query, SessionFetch& fetch, FetchCancellation& cancellation);
 
   // Applies the acknowledgements of the items without an error, and returns when they are durable.
   Task<void> acknowledge(const ShareSessionRequest& member, const DeliveryRules& rules,
@@ -57,8 +58,11 @@ class SharePartitions final : public MetadataSubscriber {
 
   template <class F>
   Task<void> on_every_shard(F function);
-  Task<void> run(ShareFetchRound& round, std::vector<ShareFetchItem>& items);
-  Task<bool> has_min_bytes(const ShareFetchQuery& query, const std::vector<ShareFetchItem>& items);
+  Task<void> acquire(ShareFetchRound& round, const std::vector<ShareFetchItem*>& items);
+  Task<void> acquire_just_appended(ShareFetchRound& round, SessionFetch& fetch,
+                                   const std::vector<ShareFetchItem*>& visited);
+  Task<void> run(ShareFetchRound& round, const std::vector<ShareFetchItem*>& items);
+  Task<bool> has_min_bytes(const ShareFetchQuery& query, const std::vector<ShareFetchItem*>& items);
   Task<void> acknowledge_one(const ShareSessionRequest& member, const DeliveryRules& rules, AcknowledgeItem& item);
 
   HostedReplicas& replicas_;

@@ -1,6 +1,8 @@
 #include "server/broker/share/share_partitions.h"
 
 #include <deque>
+#include <numeric>
+#include <set>
 
 #include <gtest/gtest.h>
 
@@ -70,18 +72,40 @@ struct SharePartitionsTest : ::testing::Test, testing::TestBroker {
 
   PartitionKey key(int partition) const { return {topic_id, PartitionId{partition}}; }
 
-  Task<Items> fetch_task(std::vector<int> partitions, ShareFetchQuery query) {
-    Items items;
-    for (const int partition : partitions) items.push_back({key(partition)});
+  std::vector<SessionPartition> as_new(const std::vector<int>& partitions) const {
+    std::vector<SessionPartition> added;
+    added.reserve(partitions.size());
+    for (const int partition : partitions) added.push_back({key(partition), true, true});
+    return added;
+  }
+
+  std::shared_ptr<SessionPartitions> session_of(const std::vector<int>& partitions) {
+    auto session = std::make_shared<SessionPartitions>(replicas);
+    EXPECT_TRUE(session->update(as_new(partitions), {}, ShareSessions::kPartitionsMax));
+    return session;
+  }
+
+  Task<Items> fetch_task(std::shared_ptr<SessionPartitions> session, ShareFetchQuery query) {
+    SessionFetch fetch(session, session->begin_turn(access), [this](const SessionPartition& partition) {
+      ++checks;
+      return denied.contains(partition.key.partition.value) ? ErrorCode::TOPIC_AUTHORIZATION_FAILED : ErrorCode::NONE;
+    });
     FetchCancellation& cancellation = cancellations.emplace_back();
-    co_await shares.fetch(query, items, cancellation);
+    co_await shares.fetch(query, fetch, cancellation);
+    fetch.end();
+    Items items;
+    for (const auto& entry : fetch.items()) items.push_back(entry.second);
     co_return items;
   }
 
-  Pending<Items> begin_fetch(std::vector<int> partitions, std::string_view member = "m", std::int64_t records = 500,
-                             std::int64_t min_bytes = 1) {
-    const ShareFetchQuery query{"g", {member, records, records}, host.settings, min_bytes, 50 << 20, after(60'000)};
-    return start(a, fetch_task(std::move(partitions), query));
+  ShareFetchQuery query_of(std::string_view member = "m", std::int64_t records = 500, std::int64_t min_bytes = 1) {
+    return {"g", {member, records, records}, host.settings, min_bytes, 50 << 20, after(60'000)};
+  }
+
+  // Fetches in a new session.
+  Pending<Items> begin_fetch(const std::vector<int>& partitions, std::string_view member = "m",
+                             std::int64_t records = 500, std::int64_t min_bytes = 1) {
+    return start(a, fetch_task(session_of(partitions), query_of(member, records, min_bytes)));
   }
 
   static std::string acquired(const Pending<Items>& items, std::size_t index = 0) {
@@ -111,6 +135,9 @@ struct SharePartitionsTest : ::testing::Test, testing::TestBroker {
   SharePartitions shares{replicas, host, 10};
   ShareSessionRequest member{"g", "m", kInitialShareEpoch, 7};
   std::deque<FetchCancellation> cancellations;
+  ShareAccess access;
+  std::set<int> denied;
+  std::size_t checks = 0;  // Of permissions.
 };
 
 TEST_F(SharePartitionsTest, SharesTheLimitOfRecordsAmongShardsAndSendsOnlyTheAcquiredBatches) {
@@ -292,7 +319,7 @@ TEST_F(SharePartitionsTest, EndsAWaitingFetchAndForgetsTheLocksWhenTheLeaderChan
 TEST_F(SharePartitionsTest, ReleasesTheRecordsOfAClosedConnectionAndThenUnloadsItsGroup) {
   append(open_leader(1));
   const SessionPartition added[] = {{key(1)}};
-  shares.sessions().begin_fetch(member, added, {});
+  shares.sessions().begin_fetch(member, added, {}, {});
   begin_fetch({1});
   run(a, finished(shares.connection_closed(member.connection_id)));
   settle();
@@ -312,6 +339,193 @@ TEST_F(SharePartitionsTest, WritesEachDeadLetterOnceAndResumesThoseOfTheFormerLe
   EXPECT_EQ(host.writes.back().batches.back().last_offset, 3);
 }
 
+// A write to a FaultyDisk takes longer the more files it has.  These disks outlive the partitions.
+struct DiskForEachPartition {
+  std::deque<storage::FaultyDisk> disks;
+};
+
+// One session, whose partitions are loaded and have no records.
+struct IdleSessionTest : DiskForEachPartition, SharePartitionsTest {
+  void open_session(int size) {
+    std::vector<int> indexes(static_cast<std::size_t>(size));
+    std::iota(indexes.begin(), indexes.end(), 0);
+    for (const int index : indexes) {
+      log_disk = &disks.emplace_back(0, clock);
+      EXPECT_TRUE(log_disk->create_directory("/data").get());
+      partitions.push_back(open_leader(index));
+    }
+    session = shares.sessions().begin_fetch(member, as_new(indexes), {}, access).partitions;
+    EXPECT_EQ(fetch_now()->value().size(), indexes.size());
+    checks = 0;
+  }
+
+  Pending<Items> fetch(std::int64_t records = 500, std::int64_t min_bytes = 1) {
+    return start(a, fetch_task(session, query_of("m", records, min_bytes)));
+  }
+
+  Pending<Items> fetch_now() {
+    ShareFetchQuery query = query_of();
+    query.deadline = clock.now();
+    return start(a, fetch_task(session, query));
+  }
+
+  // Lists every partition that a fetch has visited.
+  static std::string visited(const Pending<Items>& items) {
+    if (!*items) return "waits";
+    std::string text;
+    for (std::size_t i = 0; i < (*items)->size(); ++i) {
+      const ShareFetchItem& item = (**items)[i];
+      const std::string result = item.error == ErrorCode::NONE ? acquired(items, i) : std::string(name(item.error));
+      text += fmt::format("[{} {}]", item.key.partition.value, result);
+    }
+    return text;
+  }
+
+  std::vector<std::shared_ptr<Partition>> partitions;
+  std::shared_ptr<SessionPartitions> session;
+};
+
+TEST_F(IdleSessionTest, VisitsOnlyWhatHasChangedAmongThousandsOfPartitions) {
+  open_session(3000);
+  EXPECT_EQ(visited(fetch_now()), "");
+  append(partitions[2000], 2);
+  EXPECT_EQ(visited(fetch()), "[2000 0-1:1]");
+  const auto waiting = fetch();
+  EXPECT_EQ(visited(waiting), "waits");
+  append(partitions[7]);
+  EXPECT_EQ(visited(waiting), "[7 0-0:1]");
+  EXPECT_EQ(acknowledge(7, 0, 0, AcknowledgeType::accept), ErrorCode::NONE);
+  EXPECT_EQ(visited(fetch_now()), "");
+  pass(milliseconds(30'001));
+  EXPECT_EQ(visited(fetch()), "[2000 0-1:2]");
+  EXPECT_EQ(checks, 3U);
+  EXPECT_EQ(host.reads, 3000);
+}
+
+TEST_F(IdleSessionTest, GetsTheRecordsThatAnotherMemberReleases) {
+  open_session(4);
+  for (const int index : {0, 1}) {
+    append(partitions[static_cast<std::size_t>(index)]);
+    EXPECT_EQ(acquired(begin_fetch({index}, "other")), "0-0:1");
+    const auto waiting = fetch();
+    EXPECT_EQ(visited(waiting), "waits");
+    member.member_id = "other";
+    EXPECT_EQ(acknowledge(index, 0, 0, AcknowledgeType::release), ErrorCode::NONE);
+    EXPECT_EQ(visited(waiting), fmt::format("[{} 0-0:2]", index));
+  }
+}
+
+TEST_F(IdleSessionTest, KeepsVisitingAPartitionWhoseRecordsItCouldNotTake) {
+  host.settings.rules.record_locks_max = 2;
+  open_session(4);
+  for (int i = 0; i < 3; ++i) append(partitions[3]);
+  EXPECT_EQ(visited(fetch(1)), "[3 0-0:1]");
+  EXPECT_EQ(visited(fetch(1)), "[3 1-1:1]");
+  EXPECT_EQ(visited(fetch_now()), "[3 ]");
+  host.settings.rules.record_locks_max = 10;
+  EXPECT_EQ(visited(fetch()), "[3 2-2:1]");
+}
+
+TEST_F(IdleSessionTest, ServesPartitionsWithRecordsInTurn) {
+  open_session(4);
+  for (int i = 0; i < 4; ++i) append(partitions[0]), append(partitions[1]), append(partitions[2]);
+  std::set<int> served;
+  for (int i = 0; i < 4; ++i) {
+    const auto items = fetch(1);
+    for (const ShareFetchItem& item : items->value())
+      if (!item.acquired.empty()) served.insert(item.key.partition.value);
+  }
+  EXPECT_EQ(served, (std::set{0, 1, 2}));
+}
+
+TEST_F(IdleSessionTest, AddsUpMinBytesAndDoesNotWaitWithoutThem) {
+  open_session(4);
+  EXPECT_EQ(visited(fetch(500, 0)), "");
+  const auto waiting = fetch(500, 1500);
+  append(partitions[0], 1, true, 1000);
+  EXPECT_EQ(visited(waiting), "waits");
+  append(partitions[1], 1, true, 1000);
+  EXPECT_EQ(visited(waiting), "[0 0-0:1][1 0-0:1]");
+}
+
+TEST_F(IdleSessionTest, FindsRecordsWhoseWatchesHaveNotBeenNotifiedYet) {
+  open_session(2);
+  const auto remote = partitions[&home(partitions[0]) == &b ? 0 : 1];
+  struct Start final : Message {
+    Task<void> task;
+    void run() override { Shard::current()->tasks().spawn("test", std::move(task)); }
+  } appending, fetching;
+  OwnedBytes appended = storage::testing::make_batch({.records = 1});
+  const auto result = std::make_shared<std::optional<AppendResult>>();
+  appending.task =
+      testing::keep_result(remote->appender().append(appended, false, storage::AppendOrigin::client), result);
+  ShareFetchQuery query = query_of();
+  query.deadline = clock.now();
+  const auto items = std::make_shared<std::optional<Items>>();
+  fetching.task = testing::keep_result(fetch_task(session, query), items);
+  b.send(appending);
+  a.send(fetching);
+  turns();
+  EXPECT_EQ(acquired(items), "0-0:1");
+}
+
+TEST_F(IdleSessionTest, ChecksAllPartitionsOnceAfterTheAclsHaveChanged) {
+  open_session(100);
+  denied = {5};
+  ++access.acls_version;
+  EXPECT_EQ(fetch_now()->value().size(), 100U);
+  append(partitions[5]);
+  EXPECT_EQ(visited(fetch_now()), "[5 TOPIC_AUTHORIZATION_FAILED]");
+  EXPECT_EQ(checks, 101U);
+  denied = {};
+  const auto items = fetch();
+  EXPECT_EQ(visited(items), "[5 0-0:1]");
+  EXPECT_TRUE(items->value()[0].must_respond);
+}
+
+TEST_F(IdleSessionTest, ReportsAPartitionThatItDoesNotLeadUntilItDoesAgain) {
+  open_session(4);
+  follow(partitions[2], 1);
+  const auto waiting = fetch();
+  EXPECT_EQ(visited(waiting), "waits");
+  pass(milliseconds(60'001));
+  EXPECT_EQ(visited(waiting), "[2 NOT_LEADER_OR_FOLLOWER]");
+  lead(partitions[2], {NodeId{1}}, {NodeId{1}}, 2);
+  EXPECT_TRUE(fetch_now()->value().at(0).must_respond);
+  EXPECT_EQ(visited(fetch_now()), "");
+}
+
+Task<bool> remove_at_once(ShardReplicas& replicas, PartitionKey key) {
+  replicas.forget(key)->stop(ReplicaErrc::unknown_topic_or_partition);
+  co_return true;
+}
+
+TEST_F(IdleSessionTest, StopsWaitingWhenAllPartitionsAreDeleted) {
+  open_session(2);
+  const std::weak_ptr<Partition> first = partitions[0];
+  partitions.clear();
+  const auto waiting = fetch();
+  run(replicas.home_of(key(0)), remove_at_once(replicas.at_home_of(key(0)), key(0)));
+  EXPECT_TRUE(first.expired());
+  EXPECT_EQ(visited(waiting), "waits");
+  run(replicas.home_of(key(1)), remove_at_once(replicas.at_home_of(key(1)), key(1)));
+  EXPECT_EQ(visited(waiting), "[0 UNKNOWN_TOPIC_OR_PARTITION][1 UNKNOWN_TOPIC_OR_PARTITION]");
+}
+
+TEST_F(IdleSessionTest, IsNotKeptByPartitionsThatHaveLeftIt) {
+  open_session(4);
+  append(partitions[0]);
+  EXPECT_EQ(visited(fetch()), "[0 0-0:1]");
+  const long references = session.use_count();
+  member.epoch = 1;
+  run(a, finished(shares.clean_up(shares.sessions().begin_fetch(member, {}, std::vector{key(3)}, access).cleanup)));
+  EXPECT_EQ(session.use_count(), references - 1);
+  member.epoch = kInitialShareEpoch;
+  run(a, finished(shares.clean_up(shares.sessions().begin_fetch(member, {}, {}, access).cleanup)));
+  EXPECT_EQ(session.use_count(), 1);
+  EXPECT_EQ(acknowledge(0, 0, 0, AcknowledgeType::accept), ErrorCode::NONE);
+}
+
 TEST(ShareGroupSettings, FindsTheStartByADuration) {
   const auto start = [](const char* reset) {
     return ShareGroupSettings{{}, false, reset}.start_timestamp(100'000'000);
@@ -323,15 +537,15 @@ TEST(ShareGroupSettings, FindsTheStartByADuration) {
   EXPECT_EQ(start("by_duration:P99999999999999999999999999D"), 0);
 }
 
-struct ShareSessionsTest : ::testing::Test {
+struct ShareSessionsTest : ::testing::Test, testing::TestBroker {
   static SessionPartition partition(int index) { return {{Uuid::from_halves(1, 1), PartitionId{index}}, true, true}; }
 
   ErrorCode fetch(std::string_view member, std::int32_t epoch, std::string_view tenant = {}) {
-    last = sessions.begin_fetch({"g", member, epoch, 1, tenant}, added, forgotten);
+    last = sessions.begin_fetch({"g", member, epoch, 1, tenant}, added, forgotten, {});
     return last.error;
   }
 
-  ShareSessions sessions{3};
+  ShareSessions sessions{replicas, 3};
   std::vector<SessionPartition> added;
   std::vector<PartitionKey> forgotten;
   ShareSessions::Outcome last;
@@ -351,18 +565,16 @@ TEST_F(ShareSessionsTest, EachRequestHasTheNextEpoch) {
   EXPECT_EQ(sessions.connection_closed(1).unused_groups, std::vector<std::string>{"g"});
 }
 
-TEST_F(ShareSessionsTest, RemembersALimitedNumberOfPartitionsAndRotatesThem) {
+TEST_F(ShareSessionsTest, RemembersALimitedNumberOfPartitions) {
   added = {partition(0), partition(1), partition(2), partition(0)};
   fetch("m", 0);
-  sessions.end_fetch({"g", "m"}, std::vector{partition(2).key});
   added = {};
   forgotten = {partition(1).key};
   fetch("m", 1);
-  ASSERT_EQ(last.partitions.size(), 2U);
-  EXPECT_TRUE(last.partitions[0].key == partition(2).key && last.partitions[0].must_respond);
-  EXPECT_TRUE(last.partitions[1].key == partition(0).key && !last.partitions[1].must_respond);
+  EXPECT_EQ(last.turn.size, 2U);
   for (std::size_t i = 1; i < ShareSessions::kPartitionsMax; ++i) added.push_back(partition(static_cast<int>(i + 2)));
   EXPECT_EQ(fetch("m", 2), ErrorCode::INVALID_REQUEST);
+  EXPECT_EQ(sessions.usage().partitions, 2U);
 }
 
 TEST_F(ShareSessionsTest, AFullCacheAdmitsOnlyATenantWithFewerSessions) {

@@ -1,36 +1,16 @@
 #include "server/broker/share/share_sessions.h"
 
-#include <algorithm>
 #include <limits>
-#include <unordered_set>
 
 #include "server/runtime/metrics/shard_metrics.h"
 
 namespace muir::server {
-namespace {
 
 using wire::ErrorCode;
 
-// Returns false, and changes nothing, if there would be too many.
-bool update(std::vector<SessionPartition>& partitions, std::span<const SessionPartition> added,
-            std::span<const PartitionKey> forgotten) {
-  if (added.empty() && forgotten.empty()) return true;
-  std::unordered_set<PartitionKey> seen(forgotten.begin(), forgotten.end());
-  std::vector<SessionPartition> updated;
-  for (const SessionPartition& partition : partitions)
-    if (seen.insert(partition.key).second) updated.push_back(partition);
-  for (const SessionPartition& partition : added)
-    if (seen.insert(partition.key).second) updated.push_back(partition);
-  if (updated.size() > ShareSessions::kPartitionsMax) return false;
-  partitions = std::move(updated);
-  return true;
-}
-
-}  // namespace
-
 ShareSessions::Outcome ShareSessions::begin_fetch(const ShareSessionRequest& request,
                                                   std::span<const SessionPartition> added,
-                                                  std::span<const PartitionKey> forgotten) {
+                                                  std::span<const PartitionKey> forgotten, ShareAccess access) {
   if (added.size() > kPartitionsMax || forgotten.size() > kPartitionsMax) return {ErrorCode::INVALID_REQUEST};
   const std::lock_guard lock(mutex_);
   Outcome outcome;
@@ -46,31 +26,24 @@ ShareSessions::Outcome ShareSessions::begin_fetch(const ShareSessionRequest& req
   if (outcome.error != ErrorCode::NONE || request.epoch == kFinalShareEpoch) return outcome;
   note_use(request, outcome.cleanup);
   Session& session = found->second;
-  if (!update(session.partitions, added, forgotten)) {
+  if (!session.partitions->update(added, forgotten, kPartitionsMax)) {
     outcome.error = ErrorCode::INVALID_REQUEST;
     return outcome;
   }
-  const std::size_t bytes = 2 * (sizeof(Session) + request.group_id.size() + request.member_id.size() +
-                                 session.partitions.size() * sizeof(SessionPartition));
+  if (!forgotten.empty()) {
+    outcome.cleanup.members.push_back(
+        {found->first.first, found->first.second, session.partitions, {forgotten.begin(), forgotten.end()}, true});
+  }
+  outcome.turn = session.partitions->begin_turn(std::move(access));
+  const std::size_t bytes =
+      2 * (sizeof(Session) + request.group_id.size() + request.member_id.size()) + session.partitions->memory_bytes();
   if (!session.charge.try_set(request.payer, bytes, StateUse::growth)) {
     end(found, outcome.cleanup);
     outcome.error = ErrorCode::SHARE_SESSION_LIMIT_REACHED;
     return outcome;
   }
   outcome.partitions = session.partitions;
-  const auto first =
-      static_cast<std::ptrdiff_t>(session.fetches++ % std::max<std::size_t>(session.partitions.size(), 1));
-  std::ranges::rotate(outcome.partitions, outcome.partitions.begin() + first);
   return outcome;
-}
-
-void ShareSessions::end_fetch(const ShareSessionRequest& request, std::span<const PartitionKey> failed) {
-  const std::unordered_set<PartitionKey> has_failed(failed.begin(), failed.end());
-  const std::lock_guard lock(mutex_);
-  const auto found = find(request);
-  if (found == sessions_.end()) return;
-  for (SessionPartition& partition : found->second.partitions)
-    partition.must_respond = has_failed.contains(partition.key);
 }
 
 ErrorCode ShareSessions::begin_acknowledge(const ShareSessionRequest& request) {
@@ -102,13 +75,14 @@ SessionCleanup ShareSessions::connection_closed(std::uint64_t connection_id) {
 
 void ShareSessions::clear() {
   const std::lock_guard lock(mutex_);
+  for (const auto& [member, session] : sessions_) session.partitions->clear();
   sessions_.clear();
 }
 
 ShareSessions::Usage ShareSessions::usage() const {
   const std::lock_guard lock(mutex_);
   Usage usage{.sessions = sessions_.size()};
-  for (const auto& [member, session] : sessions_) usage.partitions += session.partitions.size();
+  for (const auto& [member, session] : sessions_) usage.partitions += session.partitions->size();
   return usage;
 }
 
@@ -123,8 +97,14 @@ ShareSessions::Sessions::iterator ShareSessions::find(const ShareSessionRequest&
 
 // A member that opens its session again keeps the records that it has acquired.
 ShareSessions::Sessions::iterator ShareSessions::open(const ShareSessionRequest& request, SessionCleanup& cleanup) {
-  if (find(request) == sessions_.end() && !make_room(request.tenant, cleanup)) return sessions_.end();
-  Session session{.connection_id = request.connection_id, .tenant = std::string(request.tenant)};
+  if (const auto former = find(request); former != sessions_.end()) {
+    end(former, cleanup);
+    cleanup.members.back().keeps_records = true;
+  }
+  if (!make_room(request.tenant, cleanup)) return sessions_.end();
+  Session session{.connection_id = request.connection_id,
+                  .tenant = std::string(request.tenant),
+                  .partitions = std::make_shared<SessionPartitions>(replicas_)};
   return sessions_.insert_or_assign({std::string(request.group_id), std::string(request.member_id)}, std::move(session))
       .first;
 }
@@ -156,7 +136,8 @@ bool ShareSessions::make_room(std::string_view tenant, SessionCleanup& cleanup) 
 }
 
 ShareSessions::Sessions::iterator ShareSessions::end(Sessions::iterator session, SessionCleanup& cleanup) {
-  cleanup.members.push_back({session->first.first, session->first.second, std::move(session->second.partitions)});
+  const std::shared_ptr<SessionPartitions>& partitions = session->second.partitions;
+  cleanup.members.push_back({session->first.first, session->first.second, partitions, partitions->clear()});
   return sessions_.erase(session);
 }
 

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <mutex>
 #include <span>
 #include <string>
@@ -10,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "server/broker/share/session_partitions.h"
 #include "server/replica/partitions/topic_id_partition.h"
 #include "server/tenancy/tenant/state_budget.h"
 #include "wire/codec/error_code.h"
@@ -18,13 +20,6 @@ namespace muir::server {
 
 inline constexpr std::int32_t kInitialShareEpoch = 0;  // Opens a session.
 inline constexpr std::int32_t kFinalShareEpoch = -1;   // Closes it.
-
-// A partition that a member fetches.
-struct SessionPartition {
-  PartitionKey key;
-  bool was_known = false;     // Its topic existed when it was added.
-  bool must_respond = false;  // The next response contains it even without records: it is new, or it had an error.
-};
 
 // The session that a request names, and where the request comes from.
 struct ShareSessionRequest {
@@ -36,15 +31,18 @@ struct ShareSessionRequest {
   const Tenant* payer = nullptr;  // The same tenant.  The session counts for its state.
 };
 
-// The work for the share partitions after sessions have ended.
+// The work for the share partitions after sessions have ended or have lost partitions.
 struct SessionCleanup {
+  // Partitions that have left a session.
   struct Member {
     std::string group_id;
     std::string member_id;
-    std::vector<SessionPartition> partitions;
+    std::shared_ptr<SessionPartitions> session;
+    std::vector<PartitionKey> partitions;
+    bool keeps_records = false;  // False: the session has ended, so its records are released.
   };
 
-  std::vector<Member> members;             // Their records are released.
+  std::vector<Member> members;
   std::vector<std::string> unused_groups;  // They have no session on this broker, so their state is unloaded.
 };
 
@@ -60,20 +58,18 @@ class ShareSessions {
 
   struct Outcome {
     wire::ErrorCode error = wire::ErrorCode::NONE;
-    std::vector<SessionPartition> partitions;  // To be fetched.  Each request begins with the next one.
+    std::shared_ptr<SessionPartitions> partitions;  // Null after an error, and with the final epoch.
+    SessionPartitions::Turn turn;
     SessionCleanup cleanup;
   };
 
-  // `slots`: group.share.max.share.sessions.
-  explicit ShareSessions(std::size_t slots) : slots_(slots) {}
+  // `replicas` outlives this object.  `slots`: group.share.max.share.sessions.
+  ShareSessions(const HostedReplicas& replicas, std::size_t slots) : replicas_(replicas), slots_(slots) {}
 
   // Opens or continues a session for a ShareFetch.  Fails with SHARE_SESSION_NOT_FOUND, INVALID_SHARE_SESSION_EPOCH,
   // SHARE_SESSION_LIMIT_REACHED, and with INVALID_REQUEST above kPartitionsMax.  With the final epoch it only checks.
   Outcome begin_fetch(const ShareSessionRequest& request, std::span<const SessionPartition> added,
-                      std::span<const PartitionKey> forgotten);
-
-  // Notes that a response was sent, and which of its partitions had an error.
-  void end_fetch(const ShareSessionRequest& request, std::span<const PartitionKey> failed);
+                      std::span<const PartitionKey> forgotten, ShareAccess access);
 
   // Continues a session for a ShareAcknowledge, which cannot open one.  With the final epoch it only checks.
   wire::ErrorCode begin_acknowledge(const ShareSessionRequest& request);
@@ -95,9 +91,8 @@ class ShareSessions {
     std::int32_t epoch = kInitialShareEpoch + 1;
     std::uint64_t connection_id = 0;
     std::string tenant;
-    std::size_t fetches = 0;
     StateCharge charge;
-    std::vector<SessionPartition> partitions;
+    std::shared_ptr<SessionPartitions> partitions;
   };
   using Sessions = std::map<std::pair<std::string, std::string>, Session>;  // By group and member.
 
@@ -110,6 +105,7 @@ class ShareSessions {
   void check_unused(std::string group_id, SessionCleanup& cleanup) const;
   bool has_session_of(const std::string& group_id) const;
 
+  const HostedReplicas& replicas_;
   const std::size_t slots_;
   mutable std::mutex mutex_;
   Sessions sessions_;

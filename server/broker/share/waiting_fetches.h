@@ -8,9 +8,9 @@
 
 namespace muir::server {
 
-// The share fetches that want to know when one share partition has more to offer.  They may run on any shard.  A fetch
-// that has ended need not remove itself.
-// Owner: a SharePartition.  Bound: one entry for each fetch in progress at the last add().
+// The share fetches that want to know when one share partition, or one session, has more to offer.  They may run on any
+// shard.  A fetch that has ended need not remove itself.
+// Owner: a SharePartition or a SessionPartitions.  Bound: one entry for each fetch in progress at the last add().
 class WaitingFetches {
  public:
   // `wait` belongs to `shard`.

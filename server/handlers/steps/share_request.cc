@@ -6,7 +6,9 @@
 #include "server/broker/share/share_group_service.h"
 #include "server/broker/share/share_services.h"
 #include "server/request/services.h"
+#include "server/tenancy/audit/audit_log.h"
 #include "server/tenancy/tenant/tenant.h"
+#include "server/tenancy/tenant/tenant_session.h"
 
 namespace muir::server {
 namespace {
@@ -48,6 +50,14 @@ ShareSessionRequest share_session_of(RequestContext& ctx, std::string_view group
   if (const Tenant* const tenant = ctx.session().tenant) session.tenant = tenant->name();
   session.payer = ctx.session().tenant;
   return session;
+}
+
+ShareAccess share_access_of(RequestContext& ctx) {
+  const Session& session = ctx.session();
+  ShareAccess access{session.principal.to_string(), session.client_host, ctx.access_image().acls.index().version()};
+  if (session.tenant != nullptr) access.tenant = session.tenancy->tenant;
+  access.is_audited = ctx.services().audit.wants_allowed(session.tenant);
+  return access;
 }
 
 Task<void> acknowledge_records(RequestContext& ctx, const ShareSessionRequest& session, const DeliveryRules& rules,

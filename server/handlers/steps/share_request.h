@@ -27,6 +27,8 @@ wire::ErrorCode admit_share_partition(RequestContext& ctx, const TopicImage& top
 ShareSessionRequest share_session_of(RequestContext& ctx, std::string_view group_id, std::string_view member_id,
                                      std::int32_t epoch);
 
+ShareAccess share_access_of(RequestContext& ctx);
+
 // Sets the error of each item that is malformed or not allowed, and applies the others.  If none of those has
 // acknowledgements, only the errors remain, as in Kafka.
 Task<void> acknowledge_records(RequestContext& ctx, const ShareSessionRequest& session, const DeliveryRules& rules,
