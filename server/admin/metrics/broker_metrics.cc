@@ -239,7 +239,9 @@ void write_topic_traffic(Exposition& out, const TopicTraffic& topics, const Topi
   by_topic("failedproducerequests", "Attempts to append that failed unexpectedly.", failed_produces);
   by_topic("totalfetchrequests", "Reads of a partition.", fetches);
   by_topic("failedfetchrequests", "Reads that failed unexpectedly.", failed_fetches);
-  by_topic("totalsharefetchrequests", "Partitions in requests of share groups for records.", share_fetches);
+  by_topic("totalsharefetchrequests",
+           "Partitions that requests of share groups have searched for records. Idle ones are left out.",
+           share_fetches);
   by_topic("failedsharefetchrequests", "Partitions that failed in requests of share groups for records.",
            failed_share_fetches);
   by_topic("totalshareacknowledgementrequests", "Partitions in acknowledgements of share groups.", acknowledgements);
