@@ -12,8 +12,8 @@
 namespace muir::storage {
 
 // A file of fixed-size entries that only grows at its end: what .index and .timeindex have in common.  Of a segment
-// that is written to, the entries are in memory and reach the file with write_out(); of any other, single entries are
-// read where they stand, so that it costs no memory.  Format: docs/internals/formats/segment.md.
+// that is written to, the entries are in memory and reach the file with write_out(); of any other, entries are read
+// where they stand, so that it costs no memory.  Format: docs/internals/formats/segment.md.
 //
 // Entry: kBytes, is_unused(bytes), decode(bytes, base_offset), encode(bytes, base_offset).
 template <class Entry>
@@ -114,9 +114,22 @@ class IndexTable {
   template <class Predicate>
   Task<Result<std::size_t>> count_before(Predicate is_before) {
     std::size_t low = 0, high = count_;
+    OwnedBytes block;  // The entries from `block_first` on, once the rest of the search needs only one read.
+    std::size_t block_first = 0;
     while (low < high) {
+      if (!resident_ && block.empty() && (high - low) * Entry::kBytes <= kBlockBytesMax) {
+        block_first = low;
+        block.resize((high - low) * Entry::kBytes);
+        const auto read = co_await read_entries(low, block);
+        if (!read) co_return read.error();
+      }
       const std::size_t middle = low + (high - low) / 2;
-      const auto found = co_await entry(middle);
+      Result<Entry> found = Entry{};
+      if (block.empty()) {
+        found = co_await entry(middle);
+      } else {
+        found = Entry::decode(block.data() + (middle - block_first) * Entry::kBytes, base_offset_);
+      }
       if (!found) co_return found.error();
       if (is_before(*found)) {
         low = middle + 1;
@@ -164,13 +177,21 @@ class IndexTable {
   }
 
  private:
-  Task<Result<Entry>> read_entry(std::size_t slot) {
+  static constexpr std::size_t kBlockBytesMax = 8 << 10;  // One read of it replaces about ten of single entries.
+
+  Task<Result<void>> read_entries(std::size_t first_slot, MutableByteView into) {
     const auto file = co_await file_.get();
     if (!file) co_return file.error();
-    std::array<std::byte, Entry::kBytes> bytes;
-    const auto read = co_await (*file)->read(slot * Entry::kBytes, bytes);
+    const auto read = co_await (*file)->read(first_slot * Entry::kBytes, into);
     if (!read) co_return read.error();
-    if (*read != bytes.size()) co_return Errc::corrupt_index;
+    if (*read != into.size()) co_return Errc::corrupt_index;
+    co_return ok();
+  }
+
+  Task<Result<Entry>> read_entry(std::size_t slot) {
+    std::array<std::byte, Entry::kBytes> bytes;
+    const auto read = co_await read_entries(slot, bytes);
+    if (!read) co_return read.error();
     co_return Entry::decode(bytes.data(), base_offset_);
   }
 
