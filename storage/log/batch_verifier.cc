@@ -92,6 +92,7 @@ Task<Result<Verdict>> verify_batches(FilePtr file, BatchRange range) {
     if (!next) co_return verdict;
     verdict.bad_offset = next->header.base_offset;
     if (next->header.last_offset() < next->header.base_offset) co_return verdict;
+    if (!last && next->header.base_offset < range.first_offset_min) co_return verdict;
     const auto intact = co_await scanner.check_crc();
     if (!intact && !is_damage(intact.error())) co_return intact.error();
     if (!intact) co_return verdict;

@@ -17,6 +17,7 @@ struct BatchRange {
   Offset segment_base_offset;
   Offset segment_end_offset;             // All offsets of the segment are below this one.
   const LeaderEpochs* epochs = nullptr;  // Null: leader epochs are not checked.
+  Offset first_offset_min = kNoOffset;   // The first batch is wrong if its base offset is lower.
 };
 
 // How far the batches of a range are what was written.

@@ -103,6 +103,25 @@ TEST(LogDamage, NoFlippedBitOfASegmentIsHandedOut) {
   EXPECT_GT(flips, 1000);
 }
 
+// Each read ends where the next one begins, so the log remembers that position and does not search for it.
+TEST(LogDamage, NoFlippedBitMisleadsAReaderThatContinues) {
+  flip_everywhere(".log", [](LogBench& bench, const std::vector<OwnedBytes>& expected, const std::string& what) {
+    const std::size_t batch_bytes = expected[0].size();
+    for (const std::size_t bytes_max : {batch_bytes * 3 / 2, batch_bytes * 5 / 2, std::size_t{1}}) {
+      for (int offset = 0; offset < kBatches * kRecords; ++offset) {
+        const auto bytes = bench.read(Offset{offset}, bytes_max);
+        ASSERT_TRUE(bytes || is_damage(bytes.error())) << what << ": " << bytes.error().message();
+        if (!bytes) continue;
+        OwnedBytes right;
+        for (auto i = static_cast<std::size_t>(offset / kRecords); i < expected.size() && right.size() < bytes->size();
+             ++i)
+          right.insert(right.end(), expected[i].begin(), expected[i].end());
+        ASSERT_TRUE(!bytes->empty() && *bytes == right) << what << ": wrong batches for offset " << offset;
+      }
+    }
+  });
+}
+
 // Returns the batches of a log after write().
 std::vector<OwnedBytes> written_batches() {
   LogBench bench;
@@ -395,6 +414,28 @@ TEST(LogDamage, WhatIsFreshOrWasVerifiedCostsNoRead) {
   before = bench.disk.operations();
   ASSERT_TRUE(bench.log->reader().read(Offset{0}, 1 << 20, true, Offset{5}).get());
   EXPECT_GT(bench.disk.operations() - before, second) << "computed anew only when it has left memory";
+}
+
+TEST(LogDamage, AReaderThatContinuesInAClosedSegmentNeedsFewReads) {
+  LogBench bench;
+  bench.config.index_interval_bytes = 1;
+  bench.open();
+  for (int i = 0; i < 1000; ++i) ASSERT_TRUE(bench.append({}));
+  const std::uint64_t batch_bytes = bench.read(Offset{0}, 1)->size();
+  ASSERT_TRUE(bench.log->appender().roll().run_inline());
+  bench.close();
+  bench.open(true);
+  ASSERT_TRUE(bench.read(Offset{0}));
+  const auto operations_from = [&](std::int64_t offset) {
+    const std::uint64_t before = bench.disk.operations();
+    const auto slice = bench.log->reader().read(Offset{offset}, 10 * batch_bytes, true, Offset{1000}).get();
+    EXPECT_TRUE(slice && slice->bytes.position == static_cast<std::uint64_t>(offset) * batch_bytes);
+    return bench.disk.operations() - before;
+  };
+  const std::uint64_t first = operations_from(500);
+  const std::uint64_t next = operations_from(510);
+  EXPECT_LT(next, first);
+  EXPECT_LE(next, 5U) << "two for the index, two for one header, one for the records";
 }
 
 }  // namespace

@@ -30,6 +30,31 @@ Task<Result<std::vector<AbortedTxn>>> collect(std::vector<std::shared_ptr<Segmen
   co_return all;
 }
 
+// The place of the batch that a read begins with.
+struct FirstBatch {
+  std::uint32_t position = 0;
+  Offset base_offset;
+  std::optional<std::uint32_t> end_position;  // Absent if its header was not read.
+};
+
+// Like Segment::locate(), but reads nothing if the position is `known`.
+Task<Result<std::optional<FirstBatch>>> find_first(Segment& segment, Offset from, std::optional<std::uint32_t> known) {
+  if (known && *known < segment.size_bytes()) co_return std::optional(FirstBatch{*known, from, std::nullopt});
+  const auto found = co_await segment.locate(from);
+  if (!found) co_return found.error();
+  if (!*found) co_return std::optional<FirstBatch>{};
+  co_return std::optional(FirstBatch{(*found)->position, (*found)->header.base_offset, (*found)->end_position()});
+}
+
+// Returns the end of the batch that a read begins with.
+Task<Result<std::uint32_t>> end_of(Segment& segment, FirstBatch first) {
+  if (first.end_position) co_return *first.end_position;
+  const auto found = co_await segment.locate(first.base_offset);
+  if (!found) co_return found.error();
+  if (!*found || (*found)->position != first.position) co_return Errc::corrupt_segment;
+  co_return (*found)->end_position();
+}
+
 // Corrects the leader epoch of the batch at `position`, if nothing else of it is damaged.  Returns whether it did.
 Task<Result<bool>> restore_leader_epoch(LogState& log, Segment& segment, std::uint32_t position, Offset end_offset) {
   const std::uint64_t truncations = log.truncations;
@@ -151,12 +176,12 @@ Task<Result<LogSlice>> LogReader::hand_out(std::shared_ptr<Segment> segment, Off
     co_await segment->check_for_changes(state_.clock.wall_ms());
   if (!segment->is_fresh(begin, state_.clock.wall_ms())) {
     const LeaderEpochs* const epochs = &state_.epochs.epochs();
-    auto good_end = co_await segment->verified_end(begin, end, segment_end_offset, epochs);
+    auto good_end = co_await segment->verified_end(begin, end, segment_end_offset, epochs, slice.base_offset);
     if (!good_end && is_damage(good_end.error())) {
       const auto is_restored = co_await restore_leader_epoch(state_, *segment, begin, segment_end_offset);
       if (!is_restored) good_end = is_restored.error();
       if (is_restored && *is_restored)
-        good_end = co_await segment->verified_end(begin, end, segment_end_offset, epochs);
+        good_end = co_await segment->verified_end(begin, end, segment_end_offset, epochs, slice.base_offset);
     }
     if (!good_end) co_return read_failed(*segment, asked, good_end.error());
     slice.bytes.size_bytes = *good_end - begin;
@@ -193,7 +218,7 @@ Task<Result<LogSlice>> LogReader::read_from_disk(Offset from, std::uint64_t byte
     const auto segment = state_.segments[index];
     const Offset end_offset = state_.end_offset_of(index);
     std::uint64_t limit = segment->size_bytes();
-    const auto first = co_await segment->locate(from);
+    const auto first = co_await find_first(*segment, from, state_.positions.find(from, segment->base_offset()));
     if (!first) co_return read_failed(*segment, from, first.error());
     if (!*first) {
       // Compaction left nothing from here to the end of the segment.  Retention may have shifted the list meanwhile.
@@ -201,23 +226,30 @@ Task<Result<LogSlice>> LogReader::read_from_disk(Offset from, std::uint64_t byte
       if (index == SegmentList::kNone) co_return Errc::offset_out_of_range;
       continue;
     }
+    bool is_batch_at_upper_bound = false;
     if (upper_bound < end_offset) {
       const auto beyond = co_await segment->locate(upper_bound);
       if (!beyond) co_return read_failed(*segment, upper_bound, beyond.error());
       if (*beyond) limit = (*beyond)->position;
+      is_batch_at_upper_bound = *beyond && (*beyond)->header.base_offset >= upper_bound;
     }
     const std::uint32_t start = (*first)->position;
-    const Offset base_offset = (*first)->header.base_offset;
+    const Offset base_offset = (*first)->base_offset;
     if (limit <= start) co_return LogSlice{{nullptr, start, 0}, from, segment->base_offset()};
     std::uint64_t end = limit;
+    Offset next_offset = kNoOffset;
     if (limit - start > bytes_max) {
       const auto boundary = co_await segment->boundary_before(start, start + bytes_max);
       if (!boundary) co_return read_failed(*segment, from, boundary.error());
       end = boundary->position;
-      if (end == start && at_least_one_batch) end = (*first)->end_position();
-      if (boundary->offset != kNoOffset && state_.positions.clearings() == clearings)
-        state_.positions.remember(boundary->offset, segment->base_offset(), boundary->position);
-    } else if (upper_bound < end_offset && state_.positions.clearings() == clearings) {
+      next_offset = boundary->offset;
+      if (end == start) {  // The first batch is too large, or damaged.
+        const auto first_end = co_await end_of(*segment, **first);
+        if (!first_end) co_return read_failed(*segment, from, first_end.error());
+        if (at_least_one_batch) end = *first_end;
+        next_offset = kNoOffset;
+      }
+    } else if (is_batch_at_upper_bound && state_.positions.clearings() == clearings) {
       state_.positions.remember(upper_bound, segment->base_offset(), static_cast<std::uint32_t>(limit));
     }
     // The segment was truncated or compacted meanwhile, so these positions are out of date.
@@ -227,6 +259,10 @@ Task<Result<LogSlice>> LogReader::read_from_disk(Offset from, std::uint64_t byte
     if (!file) co_return read_failed(*segment, from, file.error());
     LogSlice slice{{*file, start, end - start}, base_offset, segment->base_offset()};
     auto checked = co_await hand_out(segment, end_offset, std::move(slice), from);
+    // The next read trusts this position, so it is kept only if the batches before it are verified.
+    const bool is_whole = checked && checked->bytes.size_bytes == end - start;
+    if (is_whole && next_offset != kNoOffset && state_.positions.clearings() == clearings)
+      state_.positions.remember(next_offset, segment->base_offset(), static_cast<std::uint32_t>(end));
     co_return checked;
   }
   co_return LogSlice{{}, from};

@@ -100,8 +100,9 @@ class Segment {
   // `end` also because not everything is verified at once.  Computes CRCs, unless it has since the bytes came into
   // memory.  `segment_end_offset`: where the next segment, or what is appended next, begins.  Fails with corrupt_batch
   // when the first is wrong.  Without `epochs` it does not check leader epochs, and does not remember the result.
+  // `first_offset_min`: the lowest base offset that the first batch can have, if the caller has not read its header.
   Task<Result<std::uint32_t>> verified_end(std::uint32_t begin, std::uint32_t end, Offset segment_end_offset,
-                                           const LeaderEpochs* epochs = nullptr);
+                                           const LeaderEpochs* epochs = nullptr, Offset first_offset_min = kNoOffset);
   // Where damage was found last.
   std::uint32_t damaged_at() const { return damaged_at_; }
   // Remembers `position`, if `error` is damage; yields it.

@@ -156,14 +156,14 @@ Task<void> Segment::check_for_changes(std::int64_t now_ms) {
 }
 
 Task<Result<std::uint32_t>> Segment::verified_end(std::uint32_t begin, std::uint32_t end, Offset segment_end_offset,
-                                                  const LeaderEpochs* epochs) {
+                                                  const LeaderEpochs* epochs, Offset first_offset_min) {
   const auto file = co_await file_.get();
   if (!file) co_return file.error();
   const auto forgotten = co_await forget_evicted(**file, begin, end, size_bytes_, verified_);
   if (!forgotten) co_return forgotten.error();
   if (verified_.covers(begin, end)) co_return end;
-  const BatchRange range{
-      begin, std::min(end, begin + kVerifiedAtOnceBytes), size_bytes_, base_offset_, segment_end_offset, epochs};
+  const std::uint32_t range_end = std::min(end, begin + kVerifiedAtOnceBytes);
+  const BatchRange range{begin, range_end, size_bytes_, base_offset_, segment_end_offset, epochs, first_offset_min};
   const auto verdict = co_await verify_batches(*file, range);
   if (!verdict) co_return verdict.error();
   if (verdict->good_end == begin) co_return damaged(begin, Errc::corrupt_batch);
