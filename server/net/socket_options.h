@@ -2,7 +2,6 @@
 
 #include <cstdint>
 #include <optional>
-#include <string_view>
 
 namespace muir::server {
 
@@ -10,8 +9,7 @@ namespace muir::server {
 void set_socket_options(int fd, std::optional<std::int32_t> send_buffer_bytes, bool has_tls);
 
 // Returns the size of the send buffer if the operator has set none; -1 leaves it to the kernel.  A large buffer saves
-// calls of sendfile.  With TLS or BBR it costs more than it saves, so those get Kafka's default
-// (docs/operate/capacity.md).
-std::int32_t default_send_buffer_bytes(std::string_view congestion_control, bool has_tls);
+// calls of sendfile.  With TLS it costs more than it saves, so TLS gets Kafka's default (docs/operate/capacity.md).
+std::int32_t default_send_buffer_bytes(bool has_tls);
 
 }  // namespace muir::server

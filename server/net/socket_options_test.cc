@@ -2,17 +2,15 @@
 
 #include <gtest/gtest.h>
 #include <netinet/in.h>
-#include <netinet/tcp.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
 namespace muir::server {
 namespace {
 
-// Returns the send buffer of a new socket with reno, before and after its options are set.
+// Returns the send buffer of a new socket, before and after its options are set.
 std::pair<int, int> send_buffers(std::optional<std::int32_t> setting) {
   const int fd = ::socket(AF_INET, SOCK_STREAM, 0);
-  EXPECT_EQ(::setsockopt(fd, IPPROTO_TCP, TCP_CONGESTION, "reno", 4), 0);
   std::pair<int, int> bytes;
   socklen_t size = sizeof(int);
   ::getsockopt(fd, SOL_SOCKET, SO_SNDBUF, &bytes.first, &size);
@@ -33,10 +31,9 @@ TEST(SocketOptions, TheKernelKeepsItsSendBufferOtherwise) {
   }
 }
 
-TEST(SocketOptions, BbrAndTlsGetTheDefaultOfKafka) {
-  EXPECT_EQ(default_send_buffer_bytes("bbr", false), 102'400);
-  EXPECT_EQ(default_send_buffer_bytes("cubic", true), 102'400);
-  EXPECT_EQ(default_send_buffer_bytes("cubic", false), -1);
+TEST(SocketOptions, TlsGetsTheDefaultOfKafka) {
+  EXPECT_EQ(default_send_buffer_bytes(true), 102'400);
+  EXPECT_EQ(default_send_buffer_bytes(false), -1);
 }
 
 }  // namespace

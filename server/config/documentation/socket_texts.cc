@@ -50,7 +50,7 @@ constexpr KeyText kSocketTexts[] = {
      "The largest request that the broker reads. A connection that announces a larger one is closed."},
     {"socket.send.buffer.bytes",
      "The size of the send buffer (SO_SNDBUF) of each client connection. With -1 the kernel adapts the buffer. It "
-     "also does if the key is not set, except with TLS, with BBR, and in a proxy."},
+     "also does if the key is not set, except with TLS and in a proxy."},
 };
 
 }  // namespace
