@@ -22,9 +22,10 @@ struct FetchItem {
 // What holds for every round of one fetch.
 struct FetchPlan {
   HostedReplicas* replicas = nullptr;
-  FetchWatches* watches = nullptr;
   FetchReader reader;
   std::uint64_t bytes_max = 0;
+  // Only read_stale() uses the rest.
+  FetchWatches* watches = nullptr;
   std::int64_t min_bytes = 0;
   bool may_wait = false;
   bool has_session = false;

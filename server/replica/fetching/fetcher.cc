@@ -150,9 +150,9 @@ Task<FetchOutcome> Fetcher::run(FetchQuery& query, FetchAdmission& admission, To
   }
 
   const FetchPlan plan{.replicas = &replicas_,
-                       .watches = &context->watches(homes_),
                        .reader = query.reader,
                        .bytes_max = static_cast<std::uint64_t>(std::max<std::int64_t>(0, query.max_bytes)),
+                       .watches = &context->watches(homes_),
                        .min_bytes = query.min_bytes,
                        .may_wait = query.max_wait > std::chrono::milliseconds{0},
                        .has_session = context->has_session()};
