@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <system_error>
 #include <utility>
 
 #include <fcntl.h>
@@ -59,13 +60,34 @@ SyncThreads::~SyncThreads() {
   if (directory_ >= 0) ::close(directory_);
 }
 
-void SyncThreads::submit(SyncRequest& request) {
-  {
-    const std::lock_guard lock(mutex_);
-    waiting_.push_back(&request);
-    if (is_syncing_all_) return;  // Whoever does it looks again afterwards.
+void SyncThreads::queue(SyncRequest& request) {
+  const std::lock_guard lock(mutex_);
+  queued_.push_back(&request);
+}
+
+void SyncThreads::start_queued() {
+  std::unique_lock lock(mutex_);
+  if (queued_.empty()) return;
+  waiting_.insert(waiting_.end(), queued_.begin(), queued_.end());
+  queued_.clear();
+  unlock_and_call_thread(lock);
+}
+
+// Each thread that takes a request calls the next one.
+void SyncThreads::unlock_and_call_thread(std::unique_lock<std::mutex>& lock) {
+  const bool is_needed = has_work();
+  if (is_needed && idle_threads_ == 0) add_thread();
+  lock.unlock();
+  if (is_needed) changed_.notify_one();
+}
+
+void SyncThreads::add_thread() {
+  if (stopping_ || may_sync_all() || threads_.size() >= pool_threads(kThreadsMax)) return;
+  try {
+    threads_.emplace_back([this] { work_until_stopped(); });
+  } catch (const std::system_error&) {
+    return;  // The system allows no more threads, so the request waits for the next free one.
   }
-  changed_.notify_one();
 }
 
 void SyncThreads::synced_alone(std::uint64_t bytes) {
@@ -86,10 +108,19 @@ SyncThreads::Counts SyncThreads::counts() {
   return counts_;
 }
 
-bool SyncThreads::is_round_wanted() {
-  if (directory_ < 0 || waiting_.size() < kRequestsOfSyncfs) return false;
+bool SyncThreads::may_sync_all() {
+  if (directory_ < 0) return false;
   const auto now = SteadyClock::now();
   return !pause_.is_paused(now) && unsynced_bytes(now) <= kUnsyncedBytesMax;
+}
+
+bool SyncThreads::is_round_wanted() { return waiting_.size() >= kRequestsOfSyncfs && may_sync_all(); }
+
+// A request that comes during a round waits for its end.  Beyond kThreads, requests gather for a round if there may be
+// one, because it costs less CPU.
+bool SyncThreads::has_work() {
+  if (waiting_.empty() || is_syncing_all_) return false;
+  return syncing_alone_ < kThreads || waiting_.size() >= kRequestsOfSyncfs || !may_sync_all();
 }
 
 std::uint64_t SyncThreads::unsynced_bytes(SteadyClock::time_point now) {
@@ -104,9 +135,10 @@ void SyncThreads::work_until_stopped() {
   ::pthread_setname_np(::pthread_self(), "sync");
   std::unique_lock lock(mutex_);
   for (;;) {
-    // Who comes during a round waits for the next.
-    changed_.wait(lock, [&] { return (!waiting_.empty() && !is_syncing_all_) || (waiting_.empty() && stopping_); });
-    if (waiting_.empty()) return;
+    ++idle_threads_;
+    changed_.wait(lock, [&] { return has_work() || (waiting_.empty() && stopping_); });
+    --idle_threads_;
+    if (waiting_.empty()) return changed_.notify_all();
     if (is_round_wanted())
       sync_round(lock);
     else
@@ -119,12 +151,14 @@ void SyncThreads::sync_one(std::unique_lock<std::mutex>& lock) {
   waiting_.pop_front();
   ++counts_.requests;
   ++counts_.alone;
-  lock.unlock();
+  ++syncing_alone_;
+  unlock_and_call_thread(lock);
   const auto began = SteadyClock::now();
   const auto outcome = request.sync();
   const auto took = SteadyClock::now() - began;
   request.synced(outcome);  // Then it may be gone.
   lock.lock();
+  --syncing_alone_;
   time_alone_ += (took - time_alone_) / 8;
 }
 
@@ -146,10 +180,6 @@ void SyncThreads::sync_round(std::unique_lock<std::mutex>& lock) {
   is_syncing_all_ = false;
   const auto took_alone = time_alone_ * static_cast<int>(round.size()) / static_cast<int>(kThreads);
   pause_.ended(began + took, took, took_alone);
-  if (stopping_)
-    changed_.notify_all();
-  else if (waiting_.size() > 1 && !is_round_wanted())
-    changed_.notify_one();
 }
 
 }  // namespace muir::storage

@@ -34,13 +34,15 @@ class SyncRequest {
 //
 // A syncfs also writes what nobody asked for.  So there is none while more than kUnsyncedBytesMax have been written
 // here lately (what is older than kWriteBackAge the kernel has written back by itself), nor during a SyncfsPause.  And
-// none where it does not tell of errors: on a kernel before 5.17, or a file system that is none of its own.  A failure
-// is never retried.
+// none where it does not tell of errors: on a kernel before 5.17, or a file system that is none of its own.  Then
+// threads are added as needed, up to kThreadsMax, so that the requests still wait for the disk together.  A failure is
+// never retried.
 //
-// Any thread may submit.  Bounded by the files of the logs: each log has one sync under way.
+// Any thread may add requests.  Bounded by the files of the logs: each log has one sync under way.
 class SyncThreads {
  public:
   static constexpr std::size_t kThreads = 8;
+  static constexpr std::size_t kThreadsMax = 64;
   static constexpr std::size_t kRequestsOfSyncfs = 16;
   static constexpr std::uint64_t kUnsyncedBytesMax = 32 << 20;
   static constexpr std::chrono::seconds kWriteBackAge{30};  // vm.dirty_expire_centisecs
@@ -51,7 +53,10 @@ class SyncThreads {
   SyncThreads& operator=(const SyncThreads&) = delete;
   ~SyncThreads();  // Syncs what has been asked for, then joins.
 
-  void submit(SyncRequest& request);
+  // Adds a request, which begins at the next start_queued() of any caller.  Those that begin together can share a
+  // round.
+  void queue(SyncRequest& request);
+  void start_queued();
 
   // So much was written to files of the directory, and so much of it has been synced by itself.
   void wrote(std::uint64_t bytes) { unsynced_bytes_.fetch_add(bytes, std::memory_order_relaxed); }
@@ -70,7 +75,11 @@ class SyncThreads {
 
  private:
   void work_until_stopped();
+  bool may_sync_all();
   bool is_round_wanted();
+  bool has_work();
+  void add_thread();
+  void unlock_and_call_thread(std::unique_lock<std::mutex>& lock);
   std::uint64_t unsynced_bytes(std::chrono::steady_clock::time_point now);
   void sync_round(std::unique_lock<std::mutex>& lock);
   void sync_one(std::unique_lock<std::mutex>& lock);
@@ -80,7 +89,10 @@ class SyncThreads {
 
   std::mutex mutex_;  // For all that follows.
   std::condition_variable changed_;
+  std::vector<SyncRequest*> queued_;
   std::deque<SyncRequest*> waiting_;
+  std::size_t idle_threads_ = 0;
+  std::size_t syncing_alone_ = 0;
   bool is_syncing_all_ = false;
   bool stopping_ = false;
   SyncfsPause pause_;

@@ -22,11 +22,16 @@ struct Request final : SyncRequest {
   std::promise<Result<void>> answer;
 };
 
+void submit(SyncThreads& threads, Request& request) {
+  threads.queue(request);
+  threads.start_queued();
+}
+
 TEST(SyncThreads, AFewRequestsAreSyncedEachByItself) {
   Request request;
   SyncThreads threads(::testing::TempDir());
 
-  threads.submit(request);
+  submit(threads, request);
 
   EXPECT_TRUE(request.answer.get_future().get());
   EXPECT_EQ(threads.counts().alone, 1u);
@@ -38,7 +43,7 @@ TEST(SyncThreads, AFailureIsToldAndNotRetried) {
   SyncThreads threads(::testing::TempDir());
   request.outcome = Error{EIO, boost::system::system_category()};
 
-  threads.submit(request);
+  submit(threads, request);
 
   const auto outcome = request.answer.get_future().get();  // A second sync() would set `began` twice, which throws.
   ASSERT_FALSE(outcome);
@@ -53,11 +58,11 @@ TEST(SyncThreads, WhatComesMeanwhileRidesOnOneRound) {
   SyncThreads threads(::testing::TempDir());  // Its end waits for them.
   for (Request& request : first) {
     request.waits_for = held;
-    threads.submit(request);
+    submit(threads, request);
     request.began.get_future().wait();  // So that no two of them make a round.
   }
 
-  for (Request& request : later) threads.submit(request);
+  for (Request& request : later) submit(threads, request);
   disk.set_value();
 
   for (Request& request : later) EXPECT_TRUE(request.answer.get_future().get());
@@ -69,6 +74,36 @@ TEST(SyncThreads, WhatComesMeanwhileRidesOnOneRound) {
   EXPECT_EQ(counts.alone, first.size());
 }
 
+TEST(SyncThreads, RequestsThatStartTogetherShareOneRound) {
+  std::deque<Request> requests(100);
+  SyncThreads threads(::testing::TempDir());
+  for (Request& request : requests) threads.queue(request);
+  threads.start_queued();
+
+  for (Request& request : requests) EXPECT_TRUE(request.answer.get_future().get());
+  if (!threads.makes_rounds()) GTEST_SKIP() << "this file system is synced file by file";
+  EXPECT_EQ(threads.counts().rounds, 1u);
+  EXPECT_EQ(threads.counts().alone, 0u);
+}
+
+TEST(SyncThreads, WithoutRoundsALimitedNumberWaitForAHangingDiskTogether) {
+  std::promise<void> disk;
+  const std::shared_future<void> held = disk.get_future().share();
+  std::deque<Request> requests(2 * SyncThreads::kThreadsMax);
+  SyncThreads threads(::testing::TempDir());
+  threads.wrote(SyncThreads::kUnsyncedBytesMax + 1);
+  for (Request& request : requests) {
+    request.waits_for = held;
+    threads.queue(request);
+  }
+  threads.start_queued();
+
+  for (std::size_t i = 0; i < SyncThreads::kThreadsMax; ++i) requests[i].began.get_future().wait();
+  EXPECT_EQ(threads.counts().alone, SyncThreads::kThreadsMax);
+  disk.set_value();
+  for (Request& request : requests) EXPECT_TRUE(request.answer.get_future().get());
+}
+
 // Lets twenty requests arrive while every thread is busy.  Returns how many rounds have served them.
 std::size_t rounds_for_twenty(SyncThreads& threads) {
   std::promise<void> disk;
@@ -78,7 +113,7 @@ std::size_t rounds_for_twenty(SyncThreads& threads) {
   for (std::size_t i = 0; i < SyncThreads::kThreads + 20; ++i) {
     Request& request = *requests.emplace_back(&all.emplace_back());
     if (i < SyncThreads::kThreads) request.waits_for = held;
-    threads.submit(request);
+    submit(threads, request);
     if (i < SyncThreads::kThreads) request.began.get_future().wait();
   }
   disk.set_value();
@@ -104,7 +139,7 @@ TEST(SyncThreads, TheEndWaitsForWhatWasAskedFor) {
   std::deque<Request> requests(20);
   {
     SyncThreads threads(::testing::TempDir());
-    for (Request& request : requests) threads.submit(request);
+    for (Request& request : requests) submit(threads, request);
   }
   for (Request& request : requests)
     EXPECT_EQ(request.answer.get_future().wait_for(std::chrono::seconds(0)), std::future_status::ready);

@@ -49,15 +49,17 @@ auto watched(DiskCalls& calls, F function) {
   return function();
 }
 
-// A sync that its shard waits for.  Stands in the frame of the coroutine that awaits it.
-class SyncCall : public storage::SyncRequest, public Message {
+// A sync that its shard waits for.  Stands in the frame of the coroutine that awaits it.  The syncs of one loop turn
+// begin together at its end.
+class SyncCall : public storage::SyncRequest, public Message, private TurnEnd {
  public:
   explicit SyncCall(storage::SyncThreads& threads) : threads_(threads) {}
 
   bool await_ready() const noexcept { return false; }
   void await_suspend(std::coroutine_handle<> awaiter) {
     awaiter_ = awaiter;
-    threads_.submit(*this);
+    caller_.at_turn_end(*this);
+    threads_.queue(*this);
   }
   Result<void> await_resume() { return *outcome_; }
 
@@ -65,7 +67,10 @@ class SyncCall : public storage::SyncRequest, public Message {
     outcome_ = outcome;
     caller_.send(*this);
   }
-  void run() override { awaiter_.resume(); }
+  void run() override {
+    caller_.forget(*this);  // Another shard may have started it.
+    awaiter_.resume();
+  }
 
  protected:
   ~SyncCall() = default;
@@ -73,6 +78,8 @@ class SyncCall : public storage::SyncRequest, public Message {
   storage::SyncThreads& threads_;
 
  private:
+  void turn_ended() override { threads_.start_queued(); }
+
   Shard& caller_ = *Shard::current();
   std::coroutine_handle<> awaiter_;
   std::optional<Result<void>> outcome_;
