@@ -218,6 +218,12 @@ Offset PartitionState::low_watermark() const {
   return lowest;
 }
 
+bool PartitionState::awaits_first_fetch_of(NodeId broker) const {
+  if (high_watermark_ == log_end_ || !isr_.contains(broker)) return false;
+  const auto follower = followers_.find(broker);
+  return follower != followers_.end() && follower->second.end_offset() == kNoOffset;
+}
+
 bool PartitionState::is_adding_replica(NodeId broker) const { return contains(registration_.adding_replicas, broker); }
 
 NodeId PartitionState::nearest_replica(const std::vector<NodeId>& near, Offset fetch_offset) const {

@@ -120,6 +120,8 @@ class PartitionState {
   // As a leader: which of the brokers near a consumer it should read from (KIP-392).  Of several it is the one with the
   // most records.  None: this one.
   NodeId nearest_replica(const std::vector<NodeId>& near, Offset fetch_offset) const;
+  // Returns whether there are uncommitted records, and this member of the ISR has never fetched from this leader.
+  bool awaits_first_fetch_of(NodeId broker) const;
   bool has_follower(NodeId broker) const { return followers_.contains(broker); }
 
  private:

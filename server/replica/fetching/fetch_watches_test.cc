@@ -253,6 +253,31 @@ TEST_F(IdlePartitions, LetAFollowerJoinTheIsrOnceItIsUnfenced) {
   EXPECT_EQ(proposals.size(), std::size_t{kCount});
 }
 
+TEST_F(IdlePartitions, DoNotKeepAFollowerWaitingWhileANewPartitionNeedsIt) {
+  open_follower_session();
+  const std::vector<NodeId> both{NodeId{1}, NodeId{2}};
+  const bool is_even_on_a = &home(partitions[0]) == &a;
+  const int index = is_even_on_a ? kCount : kCount + 1;  // On the shard of the session.
+  const auto added = open(index);
+  lead(added, both, both);
+  const auto waiting = request({}, 500);
+  pass(milliseconds{100});
+  ASSERT_FALSE(*waiting);
+
+  append(added);
+  ASSERT_TRUE(*waiting);
+  const auto still_without_it = request({}, 500);
+  ASSERT_FALSE(*still_without_it);
+  pass(milliseconds{21});
+  ASSERT_TRUE(*still_without_it);
+
+  EXPECT_EQ(with_records(request({at(index)}, 500)), std::vector{index});
+  const auto caught_up = request({at(index, 1)}, 500);
+  pass(milliseconds{499});
+  EXPECT_FALSE(*caught_up);
+  pass(milliseconds{2});
+}
+
 TEST_F(IdlePartitions, ConfirmTheirLeaderOnlyByAFetchAfterTheyWereWoken) {
   open_follower_session();
   const auto waiting = request({}, 500);

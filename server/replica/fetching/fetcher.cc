@@ -57,17 +57,42 @@ void take_moved(FetchWatches& watches, FetchContext& context, const FetchAdmissi
   std::ranges::inplace_merge(items, first_woken, {}, turn_of);
 }
 
+// A follower cannot add a partition to a request that waits.  While producers wait for that, its requests wait briefly.
+class FollowerHurry final : private PartitionWatch {
+ public:
+  FollowerHurry(ShardReplicas& here, NodeId follower, FetchWait& wait)
+      : here_(here), follower_(follower), wait_(wait) {}
+
+  // Returns how long the request may wait now.  Wakes it when that may have changed.
+  std::chrono::milliseconds limit(std::chrono::milliseconds max_wait) {
+    constexpr std::chrono::milliseconds kHurriedWait{20};
+    if (follower_ == kNoNode) return max_wait;
+    if (here_.awaits_first_fetch_of(follower_)) return std::min(max_wait, kHurriedWait);
+    if (!is_linked()) here_.watch_for_awaited(follower_, *this);
+    return max_wait;
+  }
+
+ private:
+  void partition_moved() override { wait_.moved(); }
+
+  ShardReplicas& here_;
+  const NodeId follower_;
+  FetchWait& wait_;
+};
+
 // Reads the partitions that move until the fetch is satisfied or has to end.  Returns how long it has waited.
 Task<Instant::duration> wait_for_bytes(const FetchQuery& query, const FetchPlan& plan, FetchContext& context,
                                        const FetchAdmission& admission, std::vector<FetchItem>& items, FetchWait& wait,
-                                       Instant deadline) {
+                                       Instant arrived) {
   const Clock& clock = Shard::current()->clock();
+  FollowerHurry hurry(plan.replicas->on(Shard::current()->id().value), query.reader.follower, wait);
   Instant::duration waited{};
   for (bool in_time = plan.may_wait; in_time && !wait.is_cancelled();) {
     const bool is_enough = co_await is_satisfied(plan, items, context.has_idle_partitions());
     if (is_enough) break;
     const RaisedLevel waiting(Level::waiting_fetches);
     const Instant began = clock.now();
+    const Instant deadline = arrived + hurry.limit(query.max_wait);
     const bool has_moved = co_await plan.watches->wait_for_move(wait, deadline);
     const Instant ended = clock.now();
     waited += ended - began;
@@ -159,7 +184,7 @@ Task<FetchOutcome> Fetcher::run(FetchQuery& query, FetchAdmission& admission, To
   co_await read_stale(plan, items, true, context->forgotten());
   plan.watches->note_request(began);
   FetchOutcome outcome;
-  outcome.waited = co_await wait_for_bytes(query, plan, *context, admission, items, *wait, began + query.max_wait);
+  outcome.waited = co_await wait_for_bytes(query, plan, *context, admission, items, *wait, began);
   wait->close();
   if (wait->is_cancelled()) co_return FetchOutcome{ReplicaErrc::fetch_cancelled, kNoFetchSession, {}};
 

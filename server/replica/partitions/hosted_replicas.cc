@@ -63,6 +63,22 @@ void ShardReplicas::partition_moved(const Partition& partition) {
   hosted.unlink();
   by_last_move_.push_back(hosted);
   if (partition.log().flusher().has_timed_chores()) with_timed_chores_.insert(partition.id().key);
+  note_awaited_followers(partition);
+}
+
+void ShardReplicas::note_awaited_followers(const Partition& partition) {
+  for (const NodeId follower : partition.state().isr().committed()) {
+    if (!partition.state().awaits_first_fetch_of(follower)) continue;
+    AwaitedFollower& awaited = awaited_[follower];
+    awaited.partition = partition.id().key;
+    awaited.watches.tell_once();
+  }
+}
+
+bool ShardReplicas::awaits_first_fetch_of(NodeId follower) const {
+  const auto awaited = awaited_.find(follower);
+  const auto hosted = awaited == awaited_.end() ? hosted_.end() : hosted_.find(awaited->second.partition);
+  return hosted != hosted_.end() && hosted->second.partition->state().awaits_first_fetch_of(follower);
 }
 
 std::vector<std::shared_ptr<Partition>> ShardReplicas::moved_since(std::uint64_t seen) const {

@@ -49,6 +49,12 @@ class ShardReplicas {
   std::vector<std::shared_ptr<Partition>> take_those_with_timed_chores();
   std::size_t size() const { return hosted_.size(); }
 
+  // Returns whether a leader here needs the first fetch of this follower to commit records.  Only the last such
+  // partition is remembered.
+  bool awaits_first_fetch_of(NodeId follower) const;
+  // Notifies `watch` once, when that may have become true.
+  void watch_for_awaited(NodeId follower, PartitionWatch& watch) { awaited_[follower].watches.add(watch); }
+
  private:
   enum class Absence { remote, offline };
 
@@ -61,7 +67,13 @@ class ShardReplicas {
     std::uint64_t move = 0;
   };
 
+  struct AwaitedFollower {
+    PartitionKey partition;
+    PartitionWatches watches;
+  };
+
   std::shared_ptr<Partition> remove(const PartitionKey& key);
+  void note_awaited_followers(const Partition& partition);
 
   std::unordered_map<PartitionKey, Hosted> hosted_;
   boost::intrusive::list<Hosted, boost::intrusive::constant_time_size<false>> by_last_move_;  // The newest is last.
@@ -69,6 +81,7 @@ class ShardReplicas {
   std::uint64_t last_dropped_removal_ = 0;
   std::unordered_map<PartitionKey, Absence> absent_;
   std::unordered_set<PartitionKey> with_timed_chores_;
+  std::unordered_map<NodeId, AwaitedFollower> awaited_;
   std::uint64_t moves_ = 0;
 };
 

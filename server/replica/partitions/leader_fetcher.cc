@@ -83,8 +83,15 @@ void LeaderFetcher::add(std::shared_ptr<Partition> partition) {
   followed.moved = &moved_;
   moved_.insert(key);
   has_new_partition_ |= !is_requested;
-  if (delays_producers && !is_requested && may_interrupt_) link_.interrupt();
+  if (delays_producers && !is_requested && may_interrupt_ && is_worth_a_new_session()) link_.interrupt();
   if (sleeping_ != nullptr) sleeping_->wake();
+}
+
+// An interruption ends the session.  Beside many idle partitions, a few new ones wait for the response instead.  A
+// leader of Muir sends it early if it has records for them.
+bool LeaderFetcher::is_worth_a_new_session() const {
+  constexpr std::size_t kSmallSession = 256, kResentPerNewPartition = 16;
+  return session_.size() <= kSmallSession + kResentPerNewPartition * moved_.size();
 }
 
 void LeaderFetcher::close() {

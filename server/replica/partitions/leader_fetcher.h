@@ -71,6 +71,7 @@ class LeaderFetcher {
     Epoch leader_epoch;  // In which it was requested.
   };
 
+  bool is_worth_a_new_session() const;
   Task<void> update_session(Instant now);
   void update_session_for(const PartitionKey& key, Instant now);
   Instant end_of_next_delay(Instant now, std::chrono::milliseconds wait_max) const;
