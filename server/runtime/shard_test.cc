@@ -4,6 +4,7 @@
 #include <cstdio>
 #include <functional>
 #include <future>
+#include <span>
 #include <vector>
 
 #include <gtest/gtest.h>
