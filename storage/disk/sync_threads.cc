@@ -22,6 +22,9 @@ using SteadyClock = std::chrono::steady_clock;
 
 constexpr long kXfsMagic = 0x58465342;  // Not in <linux/magic.h>.
 
+// On such a disk, to wait for a round costs a request more time than its own sync costs CPU.
+bool is_slow_disk(SteadyClock::duration sync_time) { return sync_time >= std::chrono::milliseconds{10}; }
+
 // Its errors are those of its own disk.  An overlay, say, would hide those of the file system below.
 bool file_system_tells_errors(int directory) {
   struct statfs status;
@@ -47,7 +50,7 @@ Result<void> sync_file_system_of(int directory) {
 }  // namespace
 
 SyncThreads::SyncThreads(const std::string& directory) : directory_(open_for_syncfs(directory)) {
-  threads_ = start_pool_threads(kThreads, [this](std::size_t) { work_until_stopped(); });
+  threads_ = start_pool_threads(kThreadsAtStart, [this](std::size_t) { work_until_stopped(); });
 }
 
 SyncThreads::~SyncThreads() {
@@ -82,7 +85,8 @@ void SyncThreads::unlock_and_call_thread(std::unique_lock<std::mutex>& lock) {
 }
 
 void SyncThreads::add_thread() {
-  if (stopping_ || may_sync_all() || threads_.size() >= pool_threads(kThreadsMax)) return;
+  const bool gathers = may_sync_all() && !is_slow_disk(time_alone_);
+  if (stopping_ || threads_.size() >= pool_threads(gathers ? kThreads : kThreadsMax)) return;
   try {
     threads_.emplace_back([this] { work_until_stopped(); });
   } catch (const std::system_error&) {
@@ -114,12 +118,16 @@ bool SyncThreads::may_sync_all() {
   return !pause_.is_paused(now) && unsynced_bytes(now) <= kUnsyncedBytesMax;
 }
 
-bool SyncThreads::is_round_wanted() { return waiting_.size() >= kRequestsOfSyncfs && may_sync_all(); }
+bool SyncThreads::is_round_wanted() {
+  return !is_syncing_all_ && waiting_.size() >= kRequestsOfSyncfs && may_sync_all();
+}
 
-// A request that comes during a round waits for its end.  Beyond kThreads, requests gather for a round if there may be
-// one, because it costs less CPU.
+// On a fast disk, a request that comes during a round waits for its end.  Beyond kThreads, requests gather for a round
+// if there may be one, because it costs less CPU.
 bool SyncThreads::has_work() {
-  if (waiting_.empty() || is_syncing_all_) return false;
+  if (waiting_.empty()) return false;
+  if (is_slow_disk(time_alone_)) return true;
+  if (is_syncing_all_) return false;
   return syncing_alone_ < kThreads || waiting_.size() >= kRequestsOfSyncfs || !may_sync_all();
 }
 

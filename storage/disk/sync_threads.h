@@ -41,7 +41,8 @@ class SyncRequest {
 // Any thread may add requests.  Bounded by the files of the logs: each log has one sync under way.
 class SyncThreads {
  public:
-  static constexpr std::size_t kThreads = 8;
+  static constexpr std::size_t kThreadsAtStart = 4;
+  static constexpr std::size_t kThreads = 16;  // While there may be rounds.  Fewer requests than a round needs fit.
   static constexpr std::size_t kThreadsMax = 64;
   static constexpr std::size_t kRequestsOfSyncfs = 16;
   static constexpr std::uint64_t kUnsyncedBytesMax = 32 << 20;
