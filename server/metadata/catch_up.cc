@@ -39,11 +39,12 @@ std::size_t CatchUp::replicas_to_copy(const MetadataImage& image) {
 }
 
 // The metadata names the former directory until the broker has reported the new one.  That looks like a directory that
-// is offline, but none is.
+// is offline, but none is.  The same holds for a replica that left its ISR by reporting a lost directory.
 bool CatchUp::is_on_replaced_disk(const MetadataImage& image, const PartitionRegistration& partition) const {
   const BrokerRegistration* const registration = image.cluster.broker(broker_);
+  const Uuid directory = partition.directory_of(broker_);
   return registration != nullptr && registration->log_dirs.size() == log_dirs_ &&
-         !is_reserved_directory(partition.directory_of(broker_));
+         (directory == kLostDirectory || !is_reserved_directory(directory));
 }
 
 bool CatchUp::is_awaited(const MetadataImage& image) const {

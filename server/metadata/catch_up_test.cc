@@ -96,6 +96,15 @@ TEST_F(CatchUpOfABroker, WaitsForAReplicaWhoseDiskWasReplaced) {
   EXPECT_EQ(with_one_directory.replicas_to_copy(image_), 1U);
 }
 
+TEST_F(CatchUpOfABroker, WaitsForAReplicaThatLeftItsIsrOnAFullDisk) {
+  auto withdrawn = partition(0, 1, {1, 3});
+  withdrawn.directories[1] = kLostDirectory;
+  set(withdrawn);
+  CatchUp with_one_directory(NodeId{2}, 1);
+  with_one_directory.begin(image_);
+  EXPECT_EQ(with_one_directory.replicas_to_copy(image_), 1U);
+}
+
 TEST_F(CatchUpOfABroker, ForgetsADeletedTopic) {
   set(partition(0, 1, {1, 3}));
   catch_up_.begin(image_);
