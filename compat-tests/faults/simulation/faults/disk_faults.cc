@@ -5,9 +5,8 @@
 
 #include "compat-tests/faults/simulation/clients/response_checks.h"
 #include "compat-tests/faults/simulation/faults/fault.h"
+#include "compat-tests/faults/simulation/faults/unclean_elections.h"
 #include "wire/record/batch.h"
-#include "wire/schema/elect_leaders_request.h"
-#include "wire/schema/elect_leaders_response.h"
 
 namespace muir::simulation {
 namespace {
@@ -134,17 +133,6 @@ void cut_end(Fault& fault, const SegmentFiles& segment) {
   file->contents.store(file->contents.unsynced_changes());
 }
 
-wire::ElectLeadersRequest unclean_election_of_leaderless(const server::MetadataImage& image) {
-  wire::ElectLeadersRequest request{.election_type = 1};
-  for (const auto& [id, topic] : image.topics.by_id()) {
-    std::vector<std::int32_t> leaderless;
-    for (const auto& [index, partition] : topic->partitions)
-      if (!partition->has_leader()) leaderless.push_back(index.value);
-    if (!leaderless.empty()) request.topic_partitions->push_back({topic->name.name, leaderless});
-  }
-  return request;
-}
-
 // Follows docs/operate/elections.md, when all brokers have registered again and no other fault harms them.
 void elect_after_healing(Fault& fault, const server::MetadataImage& before) {
   Cluster& cluster = fault.cluster;
@@ -155,11 +143,7 @@ void elect_after_healing(Fault& fault, const server::MetadataImage& before) {
   };
   for (;; sleep_for(1s)) {
     if (!cluster.is_healing || cluster.partial_failures > 0 || !std::ranges::all_of(cluster.nodes, is_back)) continue;
-    const server::MetadataImagePtr image = cluster.image;
-    const wire::ElectLeadersRequest request = unclean_election_of_leaderless(*image);
-    if (request.topic_partitions->empty()) return;
-    fault.begin(fmt::format("unclean election in {} topics", request.topic_partitions->size()));
-    Connection({fault.pick_broker().machine().name, kClientPort}).call<wire::ElectLeadersResponse>(request, 2, 10s);
+    if (!request_unclean_elections(fault, [](const auto&...) { return true; })) return;
   }
 }
 

@@ -6,6 +6,7 @@
 
 #include "compat-tests/faults/simulation/checks/availability.h"
 #include "compat-tests/faults/simulation/faults/fault.h"
+#include "compat-tests/faults/simulation/faults/unclean_elections.h"
 #include "compat-tests/faults/simulation/system/journal.h"
 #include "wire/schema/add_raft_voter_request.h"
 #include "wire/schema/add_raft_voter_response.h"
@@ -145,6 +146,7 @@ void replace_node(Fault& fault) {
   if (!node.is_recovered || (node.is_controller() && !begin_voter_change(fault)) || !fault.try_loss(node)) return;
   Process& former = node.process();
   const std::int64_t former_epoch = broker_epoch(fault.cluster, node);
+  const server::MetadataImagePtr before = fault.cluster.image;
   fault.begin(former.name() + " hangs");
   fault.suspend_bounds();  // The address of the name changes.
   former.pause();
@@ -163,6 +165,12 @@ void replace_node(Fault& fault) {
   fault.begin(former.name() + " wakes up");
   former.unpause();
   former.wait_for_exit();
+  // A partition that was created while all other brokers were fenced had only the hanging one in its ISR.
+  const auto was_never_served = [&](const Uuid& id, PartitionId index, const server::PartitionRegistration& partition) {
+    return before->topics.find(id, index) == nullptr && partition.leader_epoch == Epoch{1} && partition.isr.empty() &&
+           partition.elr.empty() && partition.replicas.front() == node.id();
+  };
+  while (request_unclean_elections(fault, was_never_served)) sleep_for(1s);
 }
 
 }  // namespace
