@@ -283,14 +283,11 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
   const auto cancellation = std::make_shared<FetchCancellation>();
   ctx.session().waiting_fetch = cancellation;
   const FetchAdmission admission = Admission(ctx, from_follower);
-  const auto outcome = co_await ctx.services().get<BrokerServices>().fetcher.fetch(std::move(query), admission,
-                                                                                   topic_name_of, cancellation);
+  Fetcher& fetcher = ctx.services().get<BrokerServices>().fetcher;
+  ctx.session().affinity.note(fetcher.shard_for(query.session));
+  const auto outcome = co_await fetcher.fetch(std::move(query), admission, topic_name_of, cancellation);
   ctx.session().waiting_fetch = nullptr;
   if (outcome.error == ReplicaErrc::fetch_cancelled) co_return Response{};  // The connection has closed.
-  if (outcome.session_id != kNoFetchSession) {
-    const auto shards = static_cast<std::uint32_t>(ctx.services().shards.size());
-    ctx.session().affinity.note(FetchSessionCache::shard_of(outcome.session_id, shards));
-  }
   if (ctx.measures != nullptr) ctx.measures->waited = outcome.waited;
 
   Response response;

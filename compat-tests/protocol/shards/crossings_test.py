@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """crossings_test.py LIBRARY: the messages between 64 shards, and the locks that they take, for each kind of request."""
 
+import itertools
 import os
 import pathlib
 import struct
@@ -106,6 +107,23 @@ class Crossings(unittest.TestCase):
 
     def test_fetch(self) -> None:
         self.expect(lambda one: self.assertEqual(fetch(self.connection, TOPIC, one, 0, 100)[0], 0), 2)
+
+    def test_fetch_that_waits(self) -> None:
+        ends = [offset_at(self.connection, TOPIC, one, LATEST)[1] for one in range(SHARDS)]
+
+        def wait_in_vain(one: int) -> None:
+            partitions = [{"partition": one, "fetch_offset": ends[one], "partition_max_bytes": 100}]
+            self.client.must("Fetch", 11, max_wait_ms=1, min_bytes=1, max_bytes=100, session_epoch=-1,
+                             topics=[{"topic": TOPIC, "partitions": partitions}])
+        self.expect(wait_in_vain, 2, locks_max=3)
+
+    def test_fetch_in_a_session_of_idle_partitions_on_all_shards(self) -> None:
+        partitions = [{"partition": one, "fetch_offset": offset_at(self.connection, TOPIC, one, LATEST)[1], "partition_max_bytes": 100}
+                      for one in range(SHARDS)]
+        limits = {"max_wait_ms": 1, "min_bytes": 1, "max_bytes": 100}
+        session = self.client.must("Fetch", 11, **limits, session_epoch=0, topics=[{"topic": TOPIC, "partitions": partitions}]).session_id
+        epochs = itertools.count(1)
+        self.expect(lambda _: self.client.must("Fetch", 11, **limits, session_id=session, session_epoch=next(epochs)), 0, locks_max=4)
 
     def test_list_offsets(self) -> None:
         self.expect(lambda one: self.assertEqual(offset_at(self.connection, TOPIC, one, LATEST)[0], 0), 2)

@@ -61,10 +61,12 @@ class Fetcher {
   Task<FetchOutcome> fetch(FetchQuery query, FetchAdmission admission, TopicNameOf topic_name_of,
                            std::shared_ptr<FetchCancellation> cancellation);
 
+  // Returns the index of the shard that a request would run on.  Called on the connection's shard.
+  std::size_t shard_for(const FetchSessionRequest& request) const;
+
   const FetchSessionCache& sessions(std::size_t shard_index) const { return *sessions_[shard_index]; }
 
  private:
-  std::size_t shard_for(const FetchSessionRequest& request) const;
   Task<FetchOutcome> run(FetchQuery& query, FetchAdmission& admission, TopicNameOf& topic_name_of, std::size_t shard,
                          std::shared_ptr<FetchWait> wait);
 
