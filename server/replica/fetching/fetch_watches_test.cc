@@ -265,6 +265,7 @@ TEST_F(IdlePartitions, DoNotKeepAFollowerWaitingWhileANewPartitionNeedsIt) {
   ASSERT_FALSE(*waiting);
 
   append(added);
+  pass(milliseconds{1});
   ASSERT_TRUE(*waiting);
   const auto still_without_it = request({}, 500);
   ASSERT_FALSE(*still_without_it);
