@@ -26,7 +26,7 @@ from harness.schema_client import Client, errors_in
 from harness.security.raw_login import log_in
 from harness.tenants.belongings import acl, scram_user, topic
 from harness.tenants.hosting import SETTINGS, Host
-from partitions import resident_kib
+from meter import cpu_seconds, resident_mib
 from ratios import median_interval, order, pairwise
 
 RATIO_MAX = 1.5
@@ -107,11 +107,10 @@ class Hosting:
         return client
 
     def cpu_seconds(self) -> float:
-        """Reads the CPU clocks of the processes, whose ids Linux derives from their pids."""
-        return sum(time.clock_gettime(~node.process.pid << 3 | 2) for node in self.cluster.nodes)
+        return sum(cpu_seconds(node.process.pid) for node in self.cluster.nodes)
 
     def kib_per_node(self) -> float:
-        return statistics.fmean(resident_kib(node.process.pid) for node in self.cluster.nodes)
+        return statistics.fmean(1024 * resident_mib(node.process.pid) for node in self.cluster.nodes)
 
 
 Operation = Callable[[Hosting, int], object]  # The number is the index of a node.
