@@ -31,7 +31,7 @@ struct OffsetCheckpointsTest : ::testing::Test, testing::TestBroker {
   const storage::PartitionName name{"t", PartitionId{0}};
   const std::shared_ptr<Partition> busy = open_leader(0);
   const std::unique_ptr<LogManager> logs =
-      std::move(*LogManager::start(disk, {{{"/data", Uuid::from_halves(9, 1)}}, {}, 0}, clock));
+      *LogManager::start(disk, {{{"/data", Uuid::from_halves(9, 1)}}, {}, 0}, clock);
   OffsetCheckpoints checkpoints{replicas, *logs};
 };
 
