@@ -16,6 +16,7 @@ using testing::Pending;
 struct IdlePartitions : ::testing::Test, testing::TestBroker {
   static constexpr int kCount = 40;
 
+  int count = kCount;
   Fetcher fetcher{replicas, 100, 1};
   std::vector<std::shared_ptr<Partition>> partitions;
   FetchReader reader;
@@ -52,7 +53,7 @@ struct IdlePartitions : ::testing::Test, testing::TestBroker {
 
   void open_session(const std::vector<NodeId>& brokers = {NodeId{1}}, const std::vector<NodeId>& isr = {NodeId{1}}) {
     std::vector<FetchPartition> all;
-    for (int index = 0; index < kCount; ++index) {
+    for (int index = 0; index < count; ++index) {
       lead(partitions.emplace_back(open(index)), brokers, isr);
       all.push_back(at(index));
     }
@@ -277,6 +278,19 @@ TEST_F(IdlePartitions, DoNotKeepAFollowerWaitingWhileANewPartitionNeedsIt) {
   pass(milliseconds{499});
   EXPECT_FALSE(*caught_up);
   pass(milliseconds{2});
+}
+
+TEST_F(IdlePartitions, EndTheWaitOfAFollowerWhenHundredsWake) {
+  count = 300;
+  open_follower_session();
+  const auto waiting = request({}, 500);
+  for (const auto& partition : partitions) partition->wake_idle_readers();
+  turns();
+  ASSERT_TRUE(*waiting);
+
+  request();
+  request();
+  EXPECT_EQ(admissions, 0);
 }
 
 TEST_F(IdlePartitions, ConfirmTheirLeaderOnlyByAFetchAfterTheyWereWoken) {

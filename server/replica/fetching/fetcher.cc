@@ -86,8 +86,11 @@ Task<Instant::duration> wait_for_bytes(const FetchQuery& query, const FetchPlan&
                                        Instant arrived) {
   const Clock& clock = Shard::current()->clock();
   FollowerHurry hurry(plan.replicas->on(Shard::current()->id().value), query.reader.follower, wait);
+  // Each round visits all items.  When a failover wakes thousands, a follower's next request makes them idle again.
+  constexpr std::size_t kWokenForFollowerMax = 256;
+  const std::size_t items_max = query.reader.follower == kNoNode ? SIZE_MAX : items.size() + kWokenForFollowerMax;
   Instant::duration waited{};
-  for (bool in_time = plan.may_wait; in_time && !wait.is_cancelled();) {
+  for (bool in_time = plan.may_wait; in_time && !wait.is_cancelled() && items.size() <= items_max;) {
     const bool is_enough = co_await is_satisfied(plan, items, context.has_idle_partitions());
     if (is_enough) break;
     const RaisedLevel waiting(Level::waiting_fetches);
