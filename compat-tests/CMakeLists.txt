@@ -193,8 +193,10 @@ muir_compat_test(bench-tenants 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_
                  --pairs 1 --idle-seconds 0.1 --no-verdict)
 add_executable(librdkafka_load bench/librdkafka_load.cc)
 target_link_libraries(librdkafka_load PRIVATE PkgConfig::RDKAFKA Threads::Threads)
+add_library(slow_syncs MODULE bench/slow_syncs.cc)
+set_target_properties(slow_syncs PROPERTIES PREFIX "" SUFFIX "" LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 muir_compat_test(bench-short-forms 600 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/bench/short_forms_test.py
-                 $<TARGET_FILE:librdkafka_load>)
+                 $<TARGET_FILE:librdkafka_load> $<TARGET_FILE:slow_syncs>)
 muir_compat_test(negotiation 60 ${BROKER} run -- ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/protocol/input/negotiation_test.py)
 
 # Suites that nobody here wrote, as far as they take no minutes; `./dev suites` runs all.

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """./dev bench syncs: how many syncs a durable Produce to many partitions waits for (docs/internals/benchmarks.md).
 
-Three nodes have a topic with flush.messages=1, and strace makes each of their syncs slower.
+Three nodes have a topic with flush.messages=1, and a preloaded library makes each of their syncs slower.
 """
 
 import contextlib
@@ -20,10 +20,9 @@ from harness.record_batch import record_batch
 from harness.schema_client import errors_in, request_frame
 from harness.schema_messages import APIS, Codec
 from steady_machine import write_back
-from subjects import BenchFailed
+from subjects import BUILD, BenchFailed
 
 SYNCS_MAX = 3
-SYNC_CALLS = "fsync,fdatasync,syncfs"
 RECORD = bytes(1024)
 PRODUCE_VERSION = 8
 ROUNDS_MIN = 3
@@ -31,14 +30,14 @@ ROW_SECONDS_MAX = 8
 LEADERS = {"one leader": 1, "three leaders": 3}
 
 
-def slow_down_syncs(node: Node, delay_ms: int) -> None:
-    """With the seccomp filter, no other system call stops.  With -D the node is our child, and strace ends with it."""
-    node.runner = ("strace", "-D", "-f", "--seccomp-bpf", "-qq", "-o", str(node.directory / "syncs.txt"),
-                   "-e", f"trace={SYNC_CALLS}", "-e", f"inject={SYNC_CALLS}:delay_enter={delay_ms}ms")
+def slow_down_syncs(node: Node, library: pathlib.Path, delay_ms: int) -> None:
+    count = node.directory / "syncs.txt"
+    count.touch()
+    node.environment = {**os.environ, "LD_PRELOAD": str(library), "SYNC_DELAY_MS": str(delay_ms), "SYNC_COUNT_FILE": str(count)}
 
 
 def sync_calls(cluster: Cluster) -> int:
-    return sum((node.directory / "syncs.txt").read_text(encoding="utf-8").count("(DELAYED)") for node in cluster.nodes)
+    return sum((node.directory / "syncs.txt").stat().st_size for node in cluster.nodes)
 
 
 def plain_sync_ms(folder: pathlib.Path) -> float:
@@ -103,13 +102,14 @@ def main() -> int:
     parser = parser_for(__doc__, touched_gib=0.5)
     parser.add_argument("--partitions", type=int, default=100)
     parser.add_argument("--delay-ms", type=int, default=20, help="added to each sync")
+    parser.add_argument("--library", type=pathlib.Path, default=BUILD / "slow_syncs", help="built from slow_syncs.cc")
     parser.add_argument("--rounds", type=int, default=40)
     parser.add_argument("--set", action="append", default=[], metavar="KEY=VALUE", help="a setting of all nodes")
     options = parser.parse_args()
     with benchmark("syncs", options) as (findings, folder):
         cluster = Cluster(folder, dict(setting.split("=", 1) for setting in options.set), kinds=["muir"] * 3)
         for node in cluster.nodes:
-            slow_down_syncs(node, options.delay_ms)
+            slow_down_syncs(node, options.library, options.delay_ms)
         sync_ms = findings.raw["sync_ms"] = options.delay_ms + plain_sync_ms(folder)
         tell(f"starting three nodes whose syncs take {number(sync_ms)} ms")
         with cluster:

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""short_forms_test.py LIBRDKAFKA_LOAD: `./dev bench report`, `scale`, `shards` and `syncs` run with tiny sizes, and report every figure."""
+"""short_forms_test.py LIBRDKAFKA_LOAD SLOW_SYNCS: `./dev bench report`, `scale`, `shards` and `syncs` report every figure with tiny sizes."""
 
 import json
 import os
@@ -16,7 +16,8 @@ from findings import METHODS_PAGE
 from harness.paths import ROOT
 from report_page import CHARTS, PAGE, README
 
-LIBRDKAFKA_LOAD = sys.argv.pop(1)
+LIBRDKAFKA_LOAD, SLOW_SYNCS = sys.argv.pop(1), sys.argv.pop(1)
+BUILT_FILES = {"report": ["--librdkafka", LIBRDKAFKA_LOAD], "replicated_syncs": ["--library", SLOW_SYNCS]}
 MEMORY = pathlib.Path("/dev/shm")
 SHORT_FORMS = {
     "scale": "--partitions 100 200 300 --pairs 1 --seconds 0.05 --idle-seconds 0.15 --publish scale.md",
@@ -41,7 +42,7 @@ class ShortForms(unittest.TestCase):
         for name, options in SHORT_FORMS.items():
             shutil.copy(METHODS_PAGE, cls.folder / f"{name}.md")
             command = [sys.executable, pathlib.Path(__file__).resolve().with_name(f"{name}.py"), "--touch", "0", "--raw", f"{name}.json",
-                       *options.split(), *(["--librdkafka", LIBRDKAFKA_LOAD] if name == "report" else [])]
+                       *options.split(), *BUILT_FILES.get(name, [])]
             with open(cls.folder / f"{name}.log", "wb") as log:
                 cls.runs[name] = cls.enterClassContext(subprocess.Popen(command, cwd=cls.folder, stdout=log, stderr=log))
 
