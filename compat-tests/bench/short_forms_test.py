@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""short_forms_test.py LIBRDKAFKA_LOAD SLOW_SYNCS: `./dev bench report`, `scale`, `shards` and `syncs` report every figure with tiny sizes."""
+"""short_forms_test.py LIBRDKAFKA_LOAD SLOW_SYNCS: `./dev bench report`, `scale`, `shards` and `syncs` report every figure at tiny sizes."""
 
 import json
 import os
