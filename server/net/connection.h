@@ -51,7 +51,7 @@ class Connection final : public boost::intrusive::list_base_hook<>, private Time
     UnsentResponses& answers;
   };
 
-  // What a connection takes with it to another shard.
+  // The parts of a connection that move to another shard.
   struct Moving {
     std::size_t destination = 0;  // The index of the shard.
     Session session;

@@ -51,7 +51,7 @@ class SessionPartitions {
     std::uint64_t first_position = 0;  // The partitions are served from here on, and then from the lowest position.
     std::uint64_t end_position = 0;    // Partitions from here on were added by later requests.
     std::uint64_t access_epoch = 0;
-    std::vector<std::size_t> shards;  // Those that have partitions, in the order of their first ones.
+    std::vector<std::size_t> shards;  // The shards with partitions, ordered by their first partition.
   };
 
   // `replicas` outlives this object.

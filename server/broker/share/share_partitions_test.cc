@@ -137,7 +137,7 @@ struct SharePartitionsTest : ::testing::Test, testing::TestBroker {
   std::deque<FetchCancellation> cancellations;
   ShareAccess access;
   std::set<int> denied;
-  std::size_t checks = 0;  // Of permissions.
+  std::size_t checks = 0;  // Counts permission checks.
 };
 
 TEST_F(SharePartitionsTest, SharesTheLimitOfRecordsAmongShardsAndSendsOnlyTheAcquiredBatches) {

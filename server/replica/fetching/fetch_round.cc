@@ -19,7 +19,7 @@ std::vector<Items> by_home(const HostedReplicas& replicas, std::vector<FetchItem
   return homes;
 }
 
-// What the shards of one round have in common.
+// The arguments of one round, which all its shards use.
 struct Round {
   const FetchPlan& plan;
   std::span<const FetchSlotId> forgotten;

@@ -56,7 +56,7 @@ class FetchSession {
   FetchSession(FetchSessionId id, bool privileged, bool uses_topic_ids, Instant created)
       : id_(id), privileged_(privileged), uses_topic_ids_(uses_topic_ids), created_(created) {}
 
-  // What a request adds or changes, then what it forgets.  Returns the slots of the forgotten partitions.
+  // Adds or changes the `wanted` partitions, then removes the `forgotten` ones and returns their slots.
   std::vector<FetchSlotId> update(std::span<const FetchPartition> wanted, std::span<const FetchTarget> forgotten);
   // Adds a partition of the opening request with what it was told.
   void open(const FetchPartition& wanted, const FetchAnswerMark& told);
@@ -105,7 +105,7 @@ class FetchSession {
   std::uint64_t next_turn_ = 0;
   std::size_t partition_bytes_ = 0;
   std::unique_ptr<FetchWatches> watches_;
-  FetchView view_;  // Of the request that left `watches_`.
+  FetchView view_;  // The view of the request that left `watches_`.
 };
 
 }  // namespace muir::server

@@ -15,8 +15,8 @@ struct FetchAccess {
   const Tenant* tenant = nullptr;   // Only compared.  A change of a tenant makes a new object.
   bool is_tenant_active = false;
   std::uint64_t acl_version = 0;
-  std::int64_t registered_epoch = -1;  // Of a follower, in the metadata.
-  bool is_fenced = false;              // The same.
+  std::int64_t registered_epoch = -1;  // The follower's broker epoch in the metadata.
+  bool is_fenced = false;              // Whether the metadata shows the follower as fenced.
 
   bool operator==(const FetchAccess&) const = default;
 };

@@ -8,7 +8,7 @@
 
 namespace muir::server {
 
-// What the shards of the partitions share with the shard of the fetch.  Its lock belongs to this one fetch or session.
+// Passes moved slots from the shards of the partitions to that of the fetch.  Only one fetch or session uses its lock.
 class MovedSlots final : public Message, public std::enable_shared_from_this<MovedSlots> {
  public:
   // Called on the shard of the partition.
