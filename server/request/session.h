@@ -12,6 +12,10 @@
 #include "wire/base/clock.h"
 #include "wire/base/ids.h"
 
+namespace muir::auth {
+struct AccessToken;
+}  // namespace muir::auth
+
 namespace muir::server {
 
 class ClientThrottle;
@@ -35,6 +39,7 @@ struct Session {
   std::shared_ptr<ProxySession> proxied;   // The connections to upstream brokers; null except in a proxy.
   std::string client_host;
   std::uint16_t client_port = 0;
+  std::shared_ptr<const auth::AccessToken> access_token;  // Null unless one of Strimzi's OAuth handlers accepted it.
   auth::Principal principal;
   auth::RecentlyAllowed recently_allowed;  // The recent permissions of this principal.
   void become(auth::Principal new_principal) {
