@@ -42,7 +42,7 @@ muir_library(auth/tls DEPENDS wire/base wire/codec auth/acl auth/principal LINK 
 # Floor 2
 muir_library(server/runtime/metrics DEPENDS wire/base wire/codec)
 muir_library(server/runtime DEPENDS wire/base server/runtime/metrics LINK spdlog::spdlog OpenSSL::SSL)
-muir_library(server/runtime/http DEPENDS wire/base server/runtime PRIVATE_LINK Boost::url)
+muir_library(server/runtime/http DEPENDS wire/base wire/codec server/runtime PRIVATE_LINK Boost::url)
 
 # Floor 3
 muir_library(server/config/documentation)

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -7,14 +8,18 @@
 
 namespace muir::server {
 
+class TokenSource;
+
 // How a client of a broker logs in by SASL.
 // Secret: never logged.
 struct ClientLogin {
-  std::string mechanism;  // PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 or GSSAPI.
+  std::string mechanism;  // PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, GSSAPI or OAUTHBEARER.
   std::string user;       // For GSSAPI the Kerberos principal; empty: that of the ticket cache.
   std::string password;
-  std::string keytab;        // For GSSAPI; empty: the ticket cache has a ticket.
-  std::string service_name;  // For GSSAPI: sasl.kerberos.service.name.
+  std::string keytab;                   // For GSSAPI; empty: the ticket cache has a ticket.
+  std::string service_name;             // For GSSAPI: sasl.kerberos.service.name.
+  ConfigMap token_options;              // For OAUTHBEARER: the options of the login module.
+  std::shared_ptr<TokenSource> tokens;  // For OAUTHBEARER; load_client_login() sets it.
 };
 
 // Reads the login from the keys of Kafka's clients: sasl.mechanism, sasl.jaas.config and those of Kerberos.  Without

@@ -15,6 +15,10 @@ struct HttpCall {
   std::string json_body{};             // If it is not empty, the method is POST instead of GET.
   std::string ca_file{};               // The trusted authorities in PEM.  Empty: those of the system.
   std::stop_token stop{};              // Ends the call as the deadline does.
+  std::string form_body{};             // Like json_body, from form_encoded().  At most one of the two is set.
+  std::string trusted_pem{};           // The trusted authorities as text.  It replaces ca_file.
+  bool checks_host_name = true;        // Whether the server's certificate must name the host.
+  std::chrono::milliseconds connect_timeout{};  // For the look-up and TCP, within the deadline.  Zero: none.
 };
 
 struct HttpCallResponse {

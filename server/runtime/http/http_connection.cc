@@ -93,20 +93,22 @@ asio::ssl::context verifying_context() {
 
 class AsioConnection final : public HttpConnection {
  public:
-  AsioConnection(Server server, const HttpCall& call)
-      : server_(std::move(server)), deadline_(call.deadline), ca_file_(call.ca_file), stop_(call.stop) {}
+  AsioConnection(Server server, const HttpCall& call) : server_(std::move(server)), call_(call) {}
 
   OrReason<void> open() {
-    const auto endpoints = resolve_until(server_, deadline_, stop_);
+    Deadline until = call_.deadline;
+    if (call_.connect_timeout.count() > 0)
+      until = std::min<Deadline>(until, std::chrono::steady_clock::now() + call_.connect_timeout);
+    const auto endpoints = resolve_until(server_, until, call_.stop);
     if (!endpoints) return endpoints.error();
-    if (const auto connected = connect(*endpoints); !connected) return connected.error();
+    if (const auto connected = connect(*endpoints, until); !connected) return connected.error();
     return server_.is_tls ? handshake() : OrReason<void>();
   }
 
   Result<> write(std::string_view bytes) override {
     while (!bytes.empty()) {
       const auto buffer = asio::buffer(bytes.data(), bytes.size());
-      const Done done = complete(deadline_, [&](const Handler& handler) {
+      const Done done = complete(call_.deadline, [&](const Handler& handler) {
         if (server_.is_tls) return stream_.async_write_some(buffer, handler);
         socket_.async_write_some(buffer, handler);
       });
@@ -118,7 +120,7 @@ class AsioConnection final : public HttpConnection {
 
   Result<std::size_t> read_some(std::string& received) override {
     std::array<char, kReadBytes> bytes{};
-    const Done done = complete(deadline_, [&](const Handler& handler) {
+    const Done done = complete(call_.deadline, [&](const Handler& handler) {
       if (server_.is_tls) return stream_.async_read_some(asio::buffer(bytes), handler);
       socket_.async_read_some(asio::buffer(bytes), handler);
     });
@@ -151,7 +153,7 @@ class AsioConnection final : public HttpConnection {
       context_.run_until(time);
       return result.has_value();
     };
-    if (wait_unless_stopped(until, stop_, has_completed)) return *result;
+    if (wait_unless_stopped(until, call_.stop, has_completed)) return *result;
     close();  // Ends the operation.
     context_.restart();
     context_.run();
@@ -165,32 +167,44 @@ class AsioConnection final : public HttpConnection {
 
   // Tries the addresses in order.  Each attempt gets an equal part of the remaining time, so that an address that drops
   // packets does not use up all of it.
-  OrReason<void> connect(const std::vector<tcp::endpoint>& endpoints) {
+  OrReason<void> connect(const std::vector<tcp::endpoint>& endpoints, Deadline until) {
     error_code error = asio::error::host_not_found;
     for (std::size_t i = 0; i < endpoints.size() && error; ++i) {
       close();  // Closes the socket of the previous attempt: the next address may be of another family.
       const auto now = std::chrono::steady_clock::now();
-      const auto part = (deadline_ - now) / static_cast<std::int64_t>(endpoints.size() - i);
+      const auto part = (until - now) / static_cast<std::int64_t>(endpoints.size() - i);
       error = complete(now + part, [&](const Handler& handler) { socket_.async_connect(endpoints[i], handler); }).error;
     }
     if (error) return http_failure(fmt::format("cannot connect to {}:{}", server_.host, server_.port), error);
     return {};
   }
 
-  OrReason<void> handshake() {
+  OrReason<void> load_authorities() {
     error_code error;
-    if (ca_file_.empty()) {
+    if (!call_.trusted_pem.empty()) {
+      tls_.add_certificate_authority(asio::buffer(call_.trusted_pem), error);
+      if (error) return std::string("the trusted certificates are not in PEM");
+      // As in a trust store of Java, each certificate is trusted, whether or not it is a root.
+      X509_VERIFY_PARAM_set_flags(SSL_get0_param(stream_.native_handle()), X509_V_FLAG_PARTIAL_CHAIN);
+    } else if (call_.ca_file.empty()) {
       tls_.set_default_verify_paths(error);
       if (error) return http_failure("the system's certificates cannot be read", error);
     } else {
-      tls_.load_verify_file(ca_file_, error);
-      if (error) return fmt::format("{} is not a readable file of PEM certificates", ca_file_);
+      tls_.load_verify_file(call_.ca_file, error);
+      if (error) return fmt::format("{} is not a readable file of PEM certificates", call_.ca_file);
     }
-    stream_.set_verify_callback(asio::ssl::host_name_verification(server_.host));
+    return {};
+  }
+
+  OrReason<void> handshake() {
+    if (const auto loaded = load_authorities(); !loaded) return loaded.error();
+    if (call_.checks_host_name) stream_.set_verify_callback(asio::ssl::host_name_verification(server_.host));
+    error_code error;
     asio::ip::make_address(server_.host, error);
     if (error) SSL_set_tlsext_host_name(stream_.native_handle(), server_.host.c_str());  // Names only (RFC 6066).
-    error =
-        complete(deadline_, [&](const Handler& handler) { stream_.async_handshake(TlsStream::client, handler); }).error;
+    error = complete(call_.deadline, [&](const Handler& handler) {
+              stream_.async_handshake(TlsStream::client, handler);
+            }).error;
     if (!error) return {};
     const long verdict = SSL_get_verify_result(stream_.native_handle());
     if (verdict == X509_V_OK) return http_failure("the TLS handshake failed", error);
@@ -199,9 +213,7 @@ class AsioConnection final : public HttpConnection {
   }
 
   const Server server_;
-  const Deadline deadline_;
-  const std::string ca_file_;
-  const std::stop_token stop_;
+  const HttpCall& call_;
   asio::io_context context_{1};
   asio::ssl::context tls_ = verifying_context();
   TlsStream stream_{context_, tls_};

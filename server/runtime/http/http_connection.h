@@ -17,6 +17,7 @@ namespace muir::server {
 class HttpConnection {
  public:
   // Connects to one of the server's addresses and checks its certificate.  Fails with the reason as a sentence.
+  // `call` must outlive the connection.
   static BasicResult<std::unique_ptr<HttpConnection>, std::string> open(const boost::urls::url& url,
                                                                         const HttpCall& call);
 

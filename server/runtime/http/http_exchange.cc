@@ -43,12 +43,15 @@ BasicResult<HttpCallResponse, std::string> http_exchange(const boost::urls::url&
   std::string target(url.encoded_path());
   if (target.empty()) target = "/";
   if (url.has_query()) target.append("?").append(std::string(url.encoded_query()));
-  const bool is_post = !call.json_body.empty();
+  const bool is_form = !call.form_body.empty();
+  const std::string& body = is_form ? call.form_body : call.json_body;
+  const bool is_post = !body.empty();
   auto request = fmt::format("{} {} HTTP/1.1\r\nHost: {}\r\nUser-Agent: muir\r\nAccept: */*\r\nConnection: close\r\n{}",
                              is_post ? "POST" : "GET", target, std::string(url.encoded_host_and_port()), call.headers);
   if (is_post)
-    request += fmt::format("Content-Type: application/json\r\nContent-Length: {}\r\n", call.json_body.size());
-  request.append("\r\n").append(call.json_body);
+    request += fmt::format("Content-Type: application/{}\r\nContent-Length: {}\r\n",
+                           is_form ? "x-www-form-urlencoded" : "json", body.size());
+  request.append("\r\n").append(body);
   const auto connection = HttpConnection::open(url, call);
   if (!connection) return connection.error();
   if (const auto sent = (*connection)->write(request); !sent)
