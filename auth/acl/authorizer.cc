@@ -21,6 +21,10 @@ std::string to_string(const Decision& decision, const Principal& principal, Reso
       return "DefaultAllow";
     case Rule::default_deny:
       return "DefaultDeny";
+    case Rule::remote:
+      return "AuthorizationServer";
+    case Rule::no_verdict:
+      return "NoVerdictFromAuthorizationServer";
   }
   return "";
 }

@@ -12,7 +12,7 @@ namespace muir::auth {
 
 // What was decided, and by which rule.
 struct Decision {
-  enum class Rule : std::uint8_t { no_authorizer, super_user, acl, default_allow, default_deny };
+  enum class Rule : std::uint8_t { no_authorizer, super_user, acl, default_allow, default_deny, remote, no_verdict };
 
   bool is_allowed = false;
   Rule rule = Rule::default_deny;
@@ -31,6 +31,7 @@ class Authorizer {
   struct Settings {
     std::vector<Principal> super_users;           // super.users
     bool allow_everyone_if_no_acl_found = false;  // Where no ACL, of whatever principal, is about the resource.
+    bool is_remote = false;  // OPA or Keycloak decides, and its caller knows whether the ACLs count (ADR 126).
   };
 
   // A broker without `authorizer.class.name`: everybody may do everything, as in Kafka.
@@ -38,6 +39,8 @@ class Authorizer {
   explicit Authorizer(Settings settings) : is_configured_(true), settings_(std::move(settings)) {}
 
   bool is_configured() const { return is_configured_; }
+  bool is_remote() const { return settings_.is_remote; }
+  bool is_super_user(const Principal& principal) const;
 
   Decision decide(const AclIndex& acls, const Subject& who, Operation operation, const Resource& resource) const;
 
@@ -48,8 +51,6 @@ class Authorizer {
   std::int32_t authorized_operations(const AclIndex& acls, const Subject& who, const Resource& resource) const;
 
  private:
-  bool is_super_user(const Principal& principal) const;
-
   bool is_configured_ = false;
   Settings settings_;
 };

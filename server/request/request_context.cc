@@ -34,6 +34,8 @@ bool is_for_brokers_only(Operation operation, const auth::Resource& resource) {
 
 }  // namespace
 
+Task<void> RequestContext::load_verdicts(const wire::MessageTable&, void*) { co_return; }
+
 bool RequestContext::may(auth::Operation operation, const auth::Resource& resource) const {
   const MetadataImage& image = *services_.metadata.image();
   const std::uint64_t version = acls_in(image).version();

@@ -16,6 +16,7 @@
 #include "storage/disk/disk.h"
 #include "wire/base/clock.h"
 #include "wire/base/result.h"
+#include "wire/base/task.h"
 #include "wire/codec/writer.h"
 #include "wire/schema/api_key.h"
 
@@ -31,6 +32,7 @@ struct RequestMetrics;
 struct Services;
 struct MetadataImage;
 struct TopicImage;
+class Verdicts;
 
 // When a request began and when its response was ready, for the metrics of its API.
 struct ResponseTiming {
@@ -81,9 +83,14 @@ class RequestContext {
   std::int32_t throttle_time_ms = 0;   // For the response, as far as the handler knows it.
 
   RequestMeasures* measures = nullptr;  // Null if the process has no metrics.
+  Verdicts* verdicts = nullptr;         // Null unless a remote authorizer decides about this request.
 
   TurnBudget budget;  // For handlers with many steps.  After some pauses the response is encoded on the thread pool.
   bool has_large_response = false;  // Set to encode the response on the thread pool even without pauses.
+
+  // Gets the verdicts of a remote authorizer about what the decoded `request` names, before its handler runs (ADR 126).
+  // Call it only if the authorizer of the process is remote.
+  Task<void> load_verdicts(const wire::MessageTable& table, void* request);
 
   // Returns whether the principal may do this, by the newest ACLs of this shard.  Handlers check it before anything
   // else.  The resource has its stored name.  A denial is written to the audit log.

@@ -49,6 +49,7 @@ Task<Result<EncodedResponse>> serve(RequestContext& ctx, ByteView body) {
     const auto checked = kCheck(request);
     if (!checked) co_return checked.error();
   }
+  if (ctx.services().authorizer.is_remote()) co_await ctx.load_verdicts(request.table(), &request);
   typename HandlerTypes<kHandle>::Response response = co_await kHandle(ctx, request);
   if (names.is_needed()) co_await to_client_names(ctx, names, response.table(), &response);
   if (ctx.throttle != nullptr) {

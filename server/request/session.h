@@ -20,6 +20,7 @@ namespace muir::server {
 
 class ClientThrottle;
 class FetchCancellation;
+struct FetchVerdicts;
 class ProxySession;
 class SaslSession;
 class Tenant;
@@ -41,10 +42,12 @@ struct Session {
   std::uint16_t client_port = 0;
   std::shared_ptr<const auth::AccessToken> access_token;  // Null unless one of Strimzi's OAuth handlers accepted it.
   auth::Principal principal;
-  auth::RecentlyAllowed recently_allowed;  // The recent permissions of this principal.
+  auth::RecentlyAllowed recently_allowed;         // The recent permissions of this principal.
+  std::shared_ptr<FetchVerdicts> fetch_verdicts;  // Null unless a remote authorizer decides about its fetches.
   void become(auth::Principal new_principal) {
     principal = std::move(new_principal);
     recently_allowed.forget();
+    fetch_verdicts = nullptr;
   }
   std::string client() const { return client_host + ":" + std::to_string(client_port); }
   // The broker whose heartbeats arrive on this connection, and its epoch; kNoNode: none.
