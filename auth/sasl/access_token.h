@@ -11,6 +11,9 @@ struct AccessToken {
   std::string text;                // A secret: never log it.
   std::int64_t expires_at_ms = 0;  // Since 1970.
   std::vector<std::string> groups;
+  std::string principal_name{};
+  std::int64_t issued_at_ms = 0;  // 0 if the token does not say.
+  std::vector<std::string> scopes{};
 };
 
 }  // namespace muir::auth
