@@ -19,6 +19,7 @@ struct HttpCall {
   std::string trusted_pem{};           // The trusted authorities as text.  It replaces ca_file.
   bool checks_host_name = true;        // Whether the server's certificate must name the host.
   std::chrono::milliseconds connect_timeout{};  // For the look-up and TCP, within the deadline.  Zero: none.
+  std::chrono::milliseconds read_timeout{};     // The same for the TLS handshake, and for each read.
 };
 
 struct HttpCallResponse {

@@ -96,9 +96,7 @@ class AsioConnection final : public HttpConnection {
   AsioConnection(Server server, const HttpCall& call) : server_(std::move(server)), call_(call) {}
 
   OrReason<void> open() {
-    Deadline until = call_.deadline;
-    if (call_.connect_timeout.count() > 0)
-      until = std::min<Deadline>(until, std::chrono::steady_clock::now() + call_.connect_timeout);
+    const Deadline until = deadline_after(call_.connect_timeout);
     const auto endpoints = resolve_until(server_, until, call_.stop);
     if (!endpoints) return endpoints.error();
     if (const auto connected = connect(*endpoints, until); !connected) return connected.error();
@@ -120,7 +118,7 @@ class AsioConnection final : public HttpConnection {
 
   Result<std::size_t> read_some(std::string& received) override {
     std::array<char, kReadBytes> bytes{};
-    const Done done = complete(call_.deadline, [&](const Handler& handler) {
+    const Done done = complete(deadline_after(call_.read_timeout), [&](const Handler& handler) {
       if (server_.is_tls) return stream_.async_read_some(asio::buffer(bytes), handler);
       socket_.async_read_some(asio::buffer(bytes), handler);
     });
@@ -142,6 +140,11 @@ class AsioConnection final : public HttpConnection {
     std::optional<Done>* result;
     void operator()(error_code error, std::size_t count = 0) const { *result = Done{error, count}; }
   };
+
+  Deadline deadline_after(std::chrono::milliseconds timeout) const {
+    if (timeout.count() <= 0) return call_.deadline;
+    return std::min<Deadline>(call_.deadline, std::chrono::steady_clock::now() + timeout);
+  }
 
   // Starts an operation with a completion handler and blocks until it has completed, or `until`.
   template <class Start>
@@ -202,7 +205,7 @@ class AsioConnection final : public HttpConnection {
     error_code error;
     asio::ip::make_address(server_.host, error);
     if (error) SSL_set_tlsext_host_name(stream_.native_handle(), server_.host.c_str());  // Names only (RFC 6066).
-    error = complete(call_.deadline, [&](const Handler& handler) {
+    error = complete(deadline_after(call_.read_timeout), [&](const Handler& handler) {
               stream_.async_handshake(TlsStream::client, handler);
             }).error;
     if (!error) return {};

@@ -46,8 +46,9 @@ BasicResult<HttpCallResponse, std::string> http_exchange(const boost::urls::url&
   const bool is_form = !call.form_body.empty();
   const std::string& body = is_form ? call.form_body : call.json_body;
   const bool is_post = !body.empty();
-  auto request = fmt::format("{} {} HTTP/1.1\r\nHost: {}\r\nUser-Agent: muir\r\nAccept: */*\r\nConnection: close\r\n{}",
+  auto request = fmt::format("{} {} HTTP/1.1\r\nHost: {}\r\nUser-Agent: muir\r\nConnection: close\r\n{}",
                              is_post ? "POST" : "GET", target, std::string(url.encoded_host_and_port()), call.headers);
+  if (request.find("\r\nAccept:") == std::string::npos) request += "Accept: */*\r\n";
   if (is_post)
     request += fmt::format("Content-Type: application/{}\r\nContent-Length: {}\r\n",
                            is_form ? "x-www-form-urlencoded" : "json", body.size());
