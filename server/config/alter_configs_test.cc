@@ -28,7 +28,6 @@ bool is_deviation(const std::string& set) {
   static const std::set<std::string> kDeviations = {
       "metric.reporters=x.y",       // Kafka fails to load the class; here reporters have no meaning.
       "principal.builder.class=x",  // Kafka fails to load the class; here no builder can be honoured.
-      "config.providers=file",      // Kafka stores it; it protects, and is refused here.
       "listener.name.plaintext.ssl.keystore.location=/x",
   };
   return kDeviations.contains(set);

@@ -164,9 +164,6 @@ ConfigResult<> resolve_variables(ConfigMap& given, const ConfigSources& sources)
     if (!provider) return provider.error();
     providers[name] = std::move(*provider);
   }
-  std::erase_if(given, [](const auto& entry) {
-    return entry.first == kProviders || entry.first.starts_with("config.providers.");
-  });
   Resolver resolver(providers, sources);
   for (auto& [key, text] : given) {
     auto resolved = resolver.resolve(text);

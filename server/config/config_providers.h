@@ -22,7 +22,7 @@ ConfigSources process_sources();
 // passwords can stand elsewhere (KIP-297, KIP-421, KIP-887): the providers that `config.providers` names, of Kafka's
 // classes FileConfigProvider, DirectoryConfigProvider and EnvVarConfigProvider, with their allowed.paths and
 // allowlist.pattern. A variable of no provider, or without a value, stays as it is, as in Kafka.  The keys of the
-// providers are removed: they have done their work.  Fails on a class that is none of the three, and on a file that
+// providers stay, for DescribeConfigs to show them.  Fails on a class that is none of the three, and on a file that
 // cannot be read or is not UTF-8. Never used for what a client sets (CVE-2024-31141).
 ConfigResult<> resolve_variables(ConfigMap& given, const ConfigSources& sources);
 

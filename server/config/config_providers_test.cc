@@ -89,10 +89,10 @@ TEST_F(ConfigProviders, NothingIsReplacedWithoutProviders) {
   EXPECT_EQ(given.at("key"), "${env:SECRET}");
 }
 
-TEST_F(ConfigProviders, TheirOwnKeysAreGone) {
+TEST_F(ConfigProviders, TheirOwnKeysStay) {
   ConfigMap given = with("x");
   ASSERT_TRUE(resolve_variables(given, sources));
-  EXPECT_EQ(given, (ConfigMap{{"key", "x"}}));
+  EXPECT_EQ(given, with("x"));
 }
 
 }  // namespace

@@ -23,7 +23,7 @@ void add_from(const ConfigMap& layer, std::string_view name, ConfigSource source
 
 void add_default(std::string_view name, bool sensitive, Synonyms& out) {
   const ConfigKey* key = find_broker_key(name);
-  if (key == nullptr || key->default_text.data() == nullptr || !key->has_default()) return;
+  if (key == nullptr || key->default_text.data() == nullptr || !key->has_default() || is_dynamic_only(name)) return;
   out.push_back({std::string(name), sensitive ? std::nullopt : std::optional(std::string(key->default_text)),
                  ConfigSource::DEFAULT_CONFIG});
 }

@@ -89,7 +89,26 @@ ConfigResult<> check_each(const ConfigMap& wanted, bool for_this_broker) {
                     "Cannot update these configs at default cluster level, broker id must be specified");
 }
 
+// Returns whether `value` has a variable of a provider that the file or the dynamic settings name.
+bool names_provider(const BrokerConfig& config, const std::string& value) {
+  for (const ConfigMap* const layer : {&config.given(), &config.effective()}) {
+    const auto providers = layer->find("config.providers");
+    if (providers == layer->end()) continue;
+    for (const std::string& provider : split_list(providers->second))
+      if (value.find(fmt::format("${{{}:", provider)) != std::string::npos) return true;
+  }
+  return false;
+}
+
 }  // namespace
+
+ConfigResult<> check_login_variables(const BrokerConfig& config, const std::string& name, const std::string& value) {
+  if (!name.ends_with("sasl.jaas.config") || !names_provider(config, value)) return {};
+  return invalid_request(
+      fmt::format("{} has a variable, and config providers replace variables only in the file: set the key there, or "
+                  "give the value",
+                  name));
+}
 
 ConfigResult<> validate_broker_configs(const BrokerConfig& config, const ConfigMap& wanted, bool for_this_broker) {
   const auto each = check_each(wanted, for_this_broker);
@@ -100,6 +119,11 @@ ConfigResult<> validate_broker_configs(const BrokerConfig& config, const ConfigM
   if (!whole) return as_request_error(whole.error());
   const auto protection = check_protection(wanted);
   if (!protection) return as_request_error(protection.error());
+  const ConfigMap& stored = for_this_broker ? config.this_broker() : config.cluster_defaults();
+  for (const auto& [name, value] : wanted) {
+    if (const auto at = stored.find(name); at != stored.end() && at->second == value) continue;
+    if (auto literal = check_login_variables(*whole, name, value); !literal) return literal;
+  }
   return check_reconfiguration(config, *whole);
 }
 

@@ -9,6 +9,10 @@ namespace muir::server {
 // Kafka's order and words; the kind is invalid_request.
 ConfigResult<> validate_broker_configs(const BrokerConfig& config, const ConfigMap& wanted, bool for_this_broker);
 
+// Fails if a dynamic setting is a JAAS text with a variable of a config provider.  Variables are not replaced there, so
+// the name of the variable would become a password.
+ConfigResult<> check_login_variables(const BrokerConfig& config, const std::string& name, const std::string& value);
+
 // What of a stored dynamic layer takes effect: without values that do not parse, keys that cannot change dynamically,
 // and (with `for_this_broker` false) keys that only one broker can have.  A line in `warnings` for each that is left
 // out.

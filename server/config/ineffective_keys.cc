@@ -71,6 +71,7 @@ class Findings {
       key = &*row;
     if (name.starts_with("muir.tenant.")) return;
     if (name.starts_with(TopicPolicy::kOfCluster)) return;
+    if (name.starts_with("config.providers.")) return;
     if (key == nullptr || is_dynamic_only(name))
       found_.unknown.push_back(key == nullptr ? name + suggest_broker_key(name) : name);
     else if ((!is_used(*key) || names_foreign_class(*key, text)) && !asks_for_nothing(*key, text))

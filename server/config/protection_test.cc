@@ -35,8 +35,7 @@ TEST(Protection, ListsWhatAUserWouldTrustIn) {
   for (const std::string key :
        {"authorizer.class.name", "create.topic.policy.class.name", "alter.config.policy.class.name",
         "principal.builder.class", "sasl.server.callback.handler.class", "client.quota.callback.class",
-        "remote.storage.enable", "remote.log.storage.system.enable", "ssl.engine.factory.class", "security.providers",
-        "config.providers"})
+        "remote.storage.enable", "remote.log.storage.system.enable", "ssl.engine.factory.class", "security.providers"})
     EXPECT_NE(std::ranges::find(keys, key, &ProtectedKey::key), keys.end()) << key;
 }
 

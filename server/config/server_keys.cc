@@ -11,10 +11,6 @@ using enum Fate;
 constexpr std::string_view kNoAuthorizer =
     "authorizers other than org.apache.kafka.metadata.authorizer.StandardAuthorizer are Java classes and are not "
     "loaded; use that one";
-constexpr std::string_view kNoConfigProvider =
-    "values from elsewhere are read only in the file that the broker starts with, and only by Kafka's own providers "
-    "for "
-    "files, directories and environment variables";
 constexpr std::string_view kNoQuotaCallback = "quota callbacks are Java classes and are not loaded; remove the key";
 constexpr std::string_view kMoves = "the rate is the same at every moment, without windows";
 constexpr std::string_view kReporters = "reporters are Java classes";
@@ -37,7 +33,8 @@ constexpr ConfigKey kServerKeys[] = {
     {"compression.type", STRING, "producer", one_of("uncompressed,zstd,lz4,snappy,gzip,producer"), HIGH, cluster_wide,
      honoured},
     {"compression.zstd.level", INT, "3", between(-131072, 22), MEDIUM, cluster_wide, honoured},
-    {"config.providers", LIST, "", distinct_list(), LOW, cluster_wide, protects, kNoConfigProvider, "file"},
+    {"config.providers", LIST, "", distinct_list(), LOW, cluster_wide, honoured,
+     "variables are replaced only in the file, never in dynamic settings"},
     {"controlled.shutdown.enable", BOOLEAN, "true", any_value(), MEDIUM, read_only, honoured},
     {"controller.quota.window.num", INT, "11", at_least(1), LOW, read_only, honoured},
     {"controller.quota.window.size.seconds", INT, "1", at_least(1), LOW, read_only, honoured},

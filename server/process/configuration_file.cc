@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "server/config/config_providers.h"
 #include "server/config/login_config_file.h"
 #include "server/config/sasl_listener.h"
 #include "server/process/start_refusals.h"
@@ -58,6 +59,7 @@ ConfigResult<ContainerSettings> read_settings(const ConfigurationSource& source)
   }
   auto keys = with_overrides(BrokerConfig::embedded_default(), source.overrides);
   if (!keys) return keys.error();
+  if (auto resolved = resolve_variables(*keys, process_sources()); !resolved) return resolved.error();
   return ContainerSettings{.given = {std::move(*keys), {}}, .has_default_quorum = !overrides_quorum(source.overrides)};
 }
 
