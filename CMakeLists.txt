@@ -37,6 +37,7 @@ muir_library(auth/acl DEPENDS wire/base)
 muir_library(auth/principal LINK RE2)
 muir_library(auth/sasl DEPENDS wire/base wire/codec auth/principal LINK OpenSSL::Crypto Boost::json RE2 PRIVATE_LINK
              PkgConfig::KERBEROS PkgConfig::SASL2)
+muir_library(auth/claims DEPENDS wire/base wire/codec auth/sasl LINK Boost::json RE2)
 muir_library(auth/tls DEPENDS wire/base wire/codec auth/acl auth/principal LINK OpenSSL::SSL OpenSSL::Crypto RE2)
 
 # Floor 2
@@ -46,7 +47,8 @@ muir_library(server/runtime/http DEPENDS wire/base wire/codec server/runtime PRI
 
 # Floor 3
 muir_library(server/config/documentation)
-muir_library(server/config DEPENDS wire/base wire/codec auth/sasl server/config/documentation LINK RE2)
+muir_library(server/config DEPENDS wire/base wire/codec auth/sasl auth/claims auth/tls server/config/documentation
+             LINK RE2)
 muir_library(server/config/container DEPENDS wire/base server/config)
 
 # Floor 4
@@ -91,9 +93,11 @@ muir_library(server/replica/fetching DEPENDS wire/base server/runtime/metrics se
 muir_library(server/request DEPENDS wire/base wire/codec wire/schema wire/record storage/disk auth/acl auth/sasl
              server/runtime/metrics server/runtime server/config server/metadata server/errors server/tenancy/tenant
              server/tenancy/audit server/tenancy/quota)
+muir_library(server/request/login/strimzi DEPENDS wire/base auth/sasl auth/claims auth/tls server/runtime
+             server/runtime/http server/config)
 muir_library(server/request/login DEPENDS wire/base wire/codec wire/schema auth/acl auth/sasl server/runtime/metrics
              server/runtime server/runtime/http server/config server/metadata server/tenancy/tenant server/tenancy/audit
-             server/tenancy/quota server/request)
+             server/tenancy/quota server/request server/request/login/strimzi)
 
 # Floor 7
 muir_library(server/coordinator/machine DEPENDS wire/base wire/codec)
@@ -173,6 +177,7 @@ muir_library(server/process DEPENDS wire/base wire/codec wire/schema storage/dis
              server/client/connection server/client/admin server/client/balancer server/tenancy/tenant
              server/tenancy/audit server/tenancy/quota server/kraft/quorum server/kraft/controller server/kraft/channel
              server/replica/encryption server/replica/partitions server/replica/fetching server/request
+             server/request/login/strimzi
              server/coordinator/host server/net server/broker/cluster server/broker/share server/broker/services
              server/broker/telemetry server/broker/tenants server/proxy/access server/proxy server/admin/http
              server/admin/console server/admin/metrics server/handlers server/handlers/telemetry server/handlers/tenant)
@@ -197,6 +202,7 @@ if(MUIR_UNIT_TESTS)
   # The longest tests begin first.
   set_tests_properties(storage/log server/kraft/quorum PROPERTIES COST 100 TIMEOUT 600)
 endif()
+muir_runs_rarely(auth/claims server/request/login/strimzi)
 muir_runs_rarely(server/config server/config/container server/config/documentation server/client/admin
                  server/client/balancer server/client/doctor server/broker/telemetry server/handlers/telemetry
                  server/admin/http server/admin/metrics server/admin/console server/process server/process/migration

@@ -239,6 +239,8 @@ muir_compat_test(tenant-audit 240 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_D
 muir_compat_test(proxy-protocol 240 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/security/proxy_protocol_test.py)
 muir_compat_test(oauth 240 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/security/oauth_test.py)
 muir_compat_test(oauth-keys 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/security/oauth_keys_test.py)
+muir_compat_test(plugins/oauth-verdicts 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/plugins/oauth/verdicts_test.py)
+muir_compat_test(plugins/oauth-operation 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/plugins/oauth/operation_test.py)
 
 muir_unoptimized(librdkafka_test every_version_test golden_samples golden_schemas differential trace_player trace_recorder)
 muir_lightly_optimized(large_requests_test compat_load)

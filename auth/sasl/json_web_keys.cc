@@ -149,7 +149,9 @@ OrReason<Key> okp_key(const json::object& jwk) {
 }
 
 // Why a key may verify no signature, whatever its numbers; empty: it may.
-std::string reason_of_use(const json::object& jwk) {
+std::string reason_of_use(const json::object& jwk, JsonWebKeys::Use use) {
+  if (use == JsonWebKeys::Use::ignored) return {};
+  if (use == JsonWebKeys::Use::required && !jwk.contains("use")) return "it has no `use`";
   if (jwk.contains("use") && key_member(jwk, "use") != "sig")
     return fmt::format("it is not for signatures: `use`={}", key_member(jwk, "use"));
   const json::value* operations = jwk.if_contains("key_ops");
@@ -161,8 +163,8 @@ std::string reason_of_use(const json::object& jwk) {
   return verifies ? std::string() : std::string("it is not for signatures: `key_ops` has no `verify`");
 }
 
-OrReason<Key> parse_key(const json::object& jwk) {
-  if (std::string reason = reason_of_use(jwk); !reason.empty()) return reason;
+OrReason<Key> parse_key(const json::object& jwk, JsonWebKeys::Use use) {
+  if (std::string reason = reason_of_use(jwk, use); !reason.empty()) return reason;
   const std::string_view type = key_member(jwk, "kty");
   if (type == "RSA") return rsa_key(jwk);
   if (type == "EC") return ec_key(jwk);
@@ -227,7 +229,7 @@ bool JsonWebKey::verifies(JwsAlgorithm algorithm, ByteView signed_bytes, ByteVie
                           raw(signed_bytes), signed_bytes.size()) == 1;
 }
 
-BasicResult<JsonWebKeys, std::string> JsonWebKeys::parse(std::string_view text) {
+BasicResult<JsonWebKeys, std::string> JsonWebKeys::parse(std::string_view text, Use use) {
   boost::system::error_code error;
   const json::value root = json::parse(text, error);
   if (error) return std::string("it is not JSON");
@@ -240,7 +242,7 @@ BasicResult<JsonWebKeys, std::string> JsonWebKeys::parse(std::string_view text) 
   for (const json::value& value : *keys) {
     const json::object* jwk = value.if_object();
     std::string id(jwk == nullptr ? std::string_view() : key_member(*jwk, "kid"));
-    auto key = jwk == nullptr ? OrReason<Key>(std::string("it is not a JSON object")) : parse_key(*jwk);
+    auto key = jwk == nullptr ? OrReason<Key>(std::string("it is not a JSON object")) : parse_key(*jwk, use);
     if (key)
       parsed.keys_.emplace_back(std::move(*key), std::move(id), parse_jws_algorithm(key_member(*jwk, "alg")));
     else
@@ -259,8 +261,9 @@ std::vector<const JsonWebKey*> JsonWebKeys::candidates(std::string_view id, JwsA
   return found;
 }
 
-bool JsonWebKeys::has(std::string_view id) const {
-  return std::ranges::find(keys_, id, &JsonWebKey::id) != keys_.end();
+const JsonWebKey* JsonWebKeys::find(std::string_view id) const {
+  const auto at = std::ranges::find(keys_.rbegin(), keys_.rend(), id, &JsonWebKey::id);
+  return at == keys_.rend() ? nullptr : &*at;
 }
 
 }  // namespace muir::auth

@@ -56,15 +56,21 @@ class JsonWebKeys {
     bool operator==(const IgnoredKey&) const = default;
   };
 
+  // Whether a key must say that it is for signatures (`use`).  With `optional` it must not say anything else.
+  enum class Use : std::uint8_t { optional, required, ignored };
+
   // Reads a JWK set.  A key that cannot be used is ignored, and the others are kept.  Fails with a sentence if the text
   // is no JWK set, or has more than kKeysMax keys.
-  static BasicResult<JsonWebKeys, std::string> parse(std::string_view json);
+  static BasicResult<JsonWebKeys, std::string> parse(std::string_view json, Use use = Use::optional);
 
   // Returns the keys that may have signed a token with this header: those with this id, or all for a token without one.
   // Keys that were made for the algorithm come first; there are at most kCandidatesMax.
   std::vector<const JsonWebKey*> candidates(std::string_view id, JwsAlgorithm algorithm) const;
 
-  bool has(std::string_view id) const;
+  // Returns the last key with exactly this id, or null.
+  const JsonWebKey* find(std::string_view id) const;
+
+  bool has(std::string_view id) const { return find(id) != nullptr; }
   std::size_t size() const { return keys_.size(); }
   const std::vector<IgnoredKey>& ignored() const { return ignored_; }
 

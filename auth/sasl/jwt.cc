@@ -47,14 +47,6 @@ std::optional<json::object> header_of(std::string_view part) {
   return part.size() > kJwtHeaderBytesMax ? std::nullopt : object_of(part);
 }
 
-// As Java's String.trim().
-std::string_view trim(std::string_view text) {
-  const auto is_blank = [](char c) { return static_cast<unsigned char>(c) <= ' '; };
-  while (!text.empty() && is_blank(text.front())) text.remove_prefix(1);
-  while (!text.empty() && is_blank(text.back())) text.remove_suffix(1);
-  return text;
-}
-
 std::string_view text_of(const json::object& object, std::string_view name) {
   const json::value* value = object.if_contains(name);
   const json::string* text = value == nullptr ? nullptr : value->if_string();
@@ -71,10 +63,16 @@ std::optional<std::int64_t> time_of(const json::object& claims, std::string_view
   return static_cast<std::int64_t>(seconds * 1000);
 }
 
-bool is_signed(const Jws& jws, const json::object& header, const JsonWebKeys& keys) {
-  const auto algorithm = parse_jws_algorithm(text_of(header, "alg"));
+// Returns nothing if the signature cannot be verified with any key.
+std::optional<JwsAlgorithm> algorithm_of(const Jws& jws, const json::object& header) {
   // An extension that one must understand (RFC 7515, section 4.1.11), and we know none.
-  if (!algorithm || header.contains("crit") || jws.signature.size() > kSignatureTextMax) return false;
+  if (header.contains("crit") || jws.signature.size() > kSignatureTextMax) return std::nullopt;
+  return parse_jws_algorithm(text_of(header, "alg"));
+}
+
+bool is_signed(const Jws& jws, const json::object& header, const JsonWebKeys& keys) {
+  const auto algorithm = algorithm_of(jws, header);
+  if (!algorithm) return false;
   const OwnedBytes signature = wire::from_base64url(jws.signature);
   for (const JsonWebKey* key : keys.candidates(text_of(header, "kid"), *algorithm))
     if (key->verifies(*algorithm, as_bytes(jws.signed_text), signature)) return true;
@@ -101,13 +99,13 @@ bool is_for_us(const json::object& claims, const JwtRules& rules) {
 bool has_valid_scope(const json::object& claims, const JwtRules& rules) {
   const json::value* scope = claims.if_contains(rules.scope_claim);
   if (scope == nullptr) return true;
-  if (scope->is_string()) return !trim(scope->get_string()).empty();
+  if (scope->is_string()) return !trim_claim(scope->get_string()).empty();
   const json::array* several = scope->if_array();
   if (several == nullptr) return true;
   std::unordered_set<std::string_view> seen;
   return std::ranges::all_of(*several, [&](const json::value& value) {
     const json::string* text = value.if_string();
-    return text != nullptr && !trim(*text).empty() && seen.insert(trim(*text)).second;
+    return text != nullptr && !trim_claim(*text).empty() && seen.insert(trim_claim(*text)).second;
   });
 }
 
@@ -124,7 +122,7 @@ OrReason<JwtClaims> check_claims(const json::object& claims, const JwtRules& rul
   if (rules.expected_claim && !has_claim(claims, rules.expected_claim->first, rules.expected_claim->second))
     return std::string("the token lacks the expected claim");
   if (!has_valid_scope(claims, rules)) return std::string("the token's scope cannot be read");
-  const std::string_view subject = trim(text_of(claims, rules.subject_claim));
+  const std::string_view subject = trim_claim(text_of(claims, rules.subject_claim));
   if (subject.empty()) return std::string("the token has no subject");
   return JwtClaims{*expires, std::string(subject)};
 }
@@ -141,6 +139,22 @@ OrReason<JwtClaims> verify_jwt(std::string_view token, const JsonWebKeys& keys, 
   const auto claims = object_of(jws->claims);
   if (!claims) return std::string("the token's claims cannot be read");
   return check_claims(*claims, rules, now_ms);
+}
+
+std::optional<OwnedBytes> signed_payload(std::string_view token, const JsonWebKey& key) {
+  const auto jws = split_token(token);
+  const auto header = jws ? header_of(jws->header) : std::nullopt;
+  const auto algorithm = header ? algorithm_of(*jws, *header) : std::nullopt;
+  if (!algorithm || !key.fits(*algorithm)) return std::nullopt;
+  if (!key.verifies(*algorithm, as_bytes(jws->signed_text), wire::from_base64url(jws->signature))) return std::nullopt;
+  return wire::from_base64url(jws->claims);
+}
+
+std::string_view trim_claim(std::string_view text) {
+  const auto is_blank = [](char c) { return static_cast<unsigned char>(c) <= ' '; };
+  while (!text.empty() && is_blank(text.front())) text.remove_prefix(1);
+  while (!text.empty() && is_blank(text.back())) text.remove_suffix(1);
+  return text;
 }
 
 std::string jwt_key_id(std::string_view token) {

@@ -96,11 +96,16 @@ SaslStep OAuthBearerExchange::evaluate(ByteView bytes) {
     expects_ = Expects::acknowledgement;
     return SaslStep::challenge(std::string(kInvalidToken));
   }
-  if (!parsed->authorization_id.empty() && parsed->authorization_id != claims->subject)
+  return conclude(*parsed, std::move(*claims));
+}
+
+SaslStep OAuthBearerExchange::conclude(const OAuthBearerMessage& message, JwtClaims claims) {
+  expects_ = Expects::nothing;
+  if (!message.authorization_id.empty() && message.authorization_id != claims.subject)
     return SaslStep::told_failure("Authentication failed: Client requested an authorization id (" +
-                                  parsed->authorization_id + ") that is different from the token's principal name (" +
-                                  claims->subject + ")");
-  identity_ = {std::move(claims->subject), claims->expires_at_ms, false};
+                                  message.authorization_id + ") that is different from the token's principal name (" +
+                                  claims.subject + ")");
+  identity_ = {std::move(claims.subject), claims.expires_at_ms, false};
   return SaslStep::success({});
 }
 

@@ -29,6 +29,9 @@ class OAuthBearerExchange final : public SaslExchange {
 
   SaslStep evaluate(ByteView message) override;
 
+  // Replaces evaluate() for a message whose token the caller has verified.
+  SaslStep conclude(const OAuthBearerMessage& message, JwtClaims claims);
+
  private:
   enum class Expects : std::uint8_t { token, acknowledgement, nothing };
 

@@ -31,6 +31,9 @@ class PlainExchange final : public SaslExchange {
   // With `is_verified`, the caller has verified the password in this message.
   SaslStep evaluate(ByteView message, bool is_verified);
 
+  // Gives a verified client another principal than its user name.
+  void set_principal_name(std::string_view name) { identity_.authorization_id = name; }
+
  private:
   const PlainUsers& users_;
   bool is_over_ = false;

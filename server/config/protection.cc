@@ -9,6 +9,7 @@
 #include "server/config/config_text.h"
 #include "server/config/config_value.h"
 #include "server/config/key_table.h"
+#include "server/config/sasl_strimzi.h"
 
 namespace muir::server {
 namespace {
@@ -35,6 +36,9 @@ const ConfigKey* protecting_row(std::string_view name) {
 
 // Classes of Kafka's that we do the work of.  A node needs no token of its own to serve OAUTHBEARER.
 constexpr std::pair<std::string_view, std::string_view> kOurClasses[] = {
+    {"principal.builder.class", kStrimziPrincipalBuilder},
+    {"sasl.server.callback.handler.class", kStrimziBearerHandler},
+    {"sasl.server.callback.handler.class", kStrimziPlainHandler},
     {"sasl.server.callback.handler.class",
      "org.apache.kafka.common.security.oauthbearer.OAuthBearerValidatorCallbackHandler"},
     {"sasl.server.callback.handler.class",

@@ -10,7 +10,8 @@ using enum Fate;
 
 constexpr std::string_view kNoTicket = "the broker opens its keytab and needs no ticket";
 constexpr std::string_view kNoHandler =
-    "classes other than Kafka's OAuthBearerValidatorCallbackHandler are not loaded; remove the key";
+    "classes other than Kafka's OAuthBearerValidatorCallbackHandler and Strimzi's OAuth handlers are not loaded; "
+    "remove the key";
 constexpr std::string_view kNoClass = "classes are not loaded; remove the key";
 
 // SASL.  Columns: name, type, default, rule, importance, scope, fate, note, sample, internal.

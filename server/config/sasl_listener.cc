@@ -14,6 +14,7 @@
 #include "server/config/sasl_kerberos.h"
 #include "server/config/sasl_oauth.h"
 #include "server/config/sasl_plain_verifier.h"
+#include "server/config/sasl_strimzi.h"
 
 namespace muir::server {
 namespace {
@@ -47,7 +48,8 @@ bool has_only_other_mechanisms(const ListenerKeys& keys) {
 ConfigResult<std::optional<auth::JaasEntry>> read_jaas(const ListenerKeys& keys, const KnownMechanism& mechanism) {
   const std::string key = to_lower(mechanism.name) + ".sasl.jaas.config";
   const std::string* text = keys.find(key);
-  const bool is_needed = mechanism.module == Module::plain || mechanism.module == Module::kerberos;
+  const bool is_needed = mechanism.module == Module::plain || mechanism.module == Module::kerberos ||
+                         names_strimzi_handler(keys, mechanism.name);
   if (text == nullptr && !is_needed) return std::optional<auth::JaasEntry>();
   if (text == nullptr) return LoginConfigFile::of_process().find(sections_of(keys), mechanism.module);
   auto entry = auth::parse_jaas(*text);
@@ -72,6 +74,28 @@ bool is_listener_of_tenants(const ConfigMap& effective, const std::string& liste
   return names != effective.end() && std::ranges::count(split_list(to_upper(names->second)), listener) > 0;
 }
 
+ConfigResult<> read_plain(const ListenerKeys& keys, const ListenerKeys& file_keys,
+                          const SaslListenerConfig::Mechanism& plain, bool has_tenants, SaslListenerConfig& to,
+                          std::vector<std::string>& warnings) {
+  auto verifier = read_plain_verifier(file_keys, warnings);
+  if (!verifier) return verifier.error();
+  to.plain_verifier = std::move(*verifier);
+  if (plain.strimzi && to.plain_verifier)
+    return invalid_config(
+        fmt::format("{} cannot have both muir.sasl.plain.verifier and Strimzi's OAuth handler", keys.name("plain")));
+  if (plain.strimzi) return {};
+  const bool has_no_users = !plain.jaas && !to.plain_verifier && !has_tenants;
+  if (has_no_users && has_only_other_mechanisms(keys))
+    warnings.push_back(fmt::format(
+        "Listener {} accepts no PLAIN login: its section of the JAAS file has no PlainLoginModule", keys.listener()));
+  else if (has_no_users)
+    return invalid_config(
+        fmt::format("{} must be set, or KAFKA_OPTS must name a JAAS file: the users of PLAIN are defined there",
+                    keys.name("plain.sasl.jaas.config")));
+  if (plain.jaas) to.plain_users = plain_users(*plain.jaas);
+  return {};
+}
+
 // Tenants have their own users and issuers, so a listener that `has_tenants` needs none.
 ConfigResult<> read_mechanism(const ListenerKeys& keys, const ListenerKeys& file_keys, const std::string& name,
                               bool has_tenants, SaslListenerConfig& to, std::vector<std::string>& warnings) {
@@ -84,33 +108,28 @@ ConfigResult<> read_mechanism(const ListenerKeys& keys, const ListenerKeys& file
   if (!jaas) return jaas.error();
   const auto max_reauth = keys.milliseconds(name, "connections.max.reauth.ms");
   if (!max_reauth) return max_reauth.error();
+  SaslListenerConfig::Mechanism mechanism{std::move(*jaas), *max_reauth};
+  if (names_strimzi_handler(keys, name)) {
+    auto handler = read_strimzi_handler(keys, name, mechanism.jaas, warnings);
+    if (!handler) return handler.error();
+    mechanism.strimzi = std::move(*handler);
+  }
   if (known->module == Module::plain) {
-    auto verifier = read_plain_verifier(file_keys, warnings);
-    if (!verifier) return verifier.error();
-    to.plain_verifier = std::move(*verifier);
-    const bool has_no_users = !*jaas && !to.plain_verifier && !has_tenants;
-    if (has_no_users && has_only_other_mechanisms(keys))
-      warnings.push_back(fmt::format(
-          "Listener {} accepts no PLAIN login: its section of the JAAS file has no PlainLoginModule", keys.listener()));
-    else if (has_no_users)
-      return invalid_config(
-          fmt::format("{} must be set, or KAFKA_OPTS must name a JAAS file: the users of PLAIN are defined there",
-                      keys.name("plain.sasl.jaas.config")));
-    if (*jaas) to.plain_users = plain_users(**jaas);
+    if (auto plain = read_plain(keys, file_keys, mechanism, has_tenants, to, warnings); !plain) return plain;
   }
   if (known->module == Module::kerberos) {
-    auto kerberos = read_kerberos(keys, name, *jaas);
+    auto kerberos = read_kerberos(keys, name, mechanism.jaas);
     if (!kerberos) return kerberos.error();
     to.kerberos = std::move(*kerberos);
   }
   const bool has_issuer = file_keys.find(name, "sasl.oauthbearer.jwks.endpoint.url") != nullptr;
-  if (known->module == Module::oauth_bearer && (has_issuer || !has_tenants)) {
+  if (known->module == Module::oauth_bearer && !mechanism.strimzi && (has_issuer || !has_tenants)) {
     auto oauth = read_oauth(file_keys, name, warnings);
     if (!oauth) return oauth.error();
     to.oauth = std::move(*oauth);
   }
   to.enabled.push_back(name);
-  to.mechanisms[name] = {std::move(*jaas), *max_reauth};
+  to.mechanisms[name] = std::move(mechanism);
   return {};
 }
 
@@ -154,6 +173,7 @@ ConfigResult<> read_sasl_listeners(const KeyValues& values, const ConfigMap& eff
                                    std::vector<std::string>& warnings) {
   // Where the keys of a token issuer come from says nobody but the operator's own file (CVE-2025-27817).
   const ConfigMap& file = config.given().empty() ? effective : config.given();
+  if (auto strimzi = check_strimzi_keys(effective, file); !strimzi) return strimzi;
   for (const Endpoint& endpoint : config.listeners) {
     if (!speaks_sasl(endpoint.security_protocol)) continue;
     auto listener = read_listener(values, effective, file, endpoint, warnings);

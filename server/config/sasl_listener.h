@@ -21,12 +21,14 @@
 namespace muir::server {
 
 struct PlainVerifier;
+struct StrimziHandler;
 
 // How clients log in on one listener: what its keys, those of its mechanisms, and the broker's say.
 struct SaslListenerConfig {
   struct Mechanism {
-    std::optional<auth::JaasEntry> jaas;     // Secret.
-    std::chrono::milliseconds max_reauth{};  // connections.max.reauth.ms; not positive: never.
+    std::optional<auth::JaasEntry> jaas;        // Secret.
+    std::chrono::milliseconds max_reauth{};     // connections.max.reauth.ms; not positive: never.
+    std::shared_ptr<StrimziHandler> strimzi{};  // If set, it replaces `oauth` or `plain_users`.
   };
 
   // Whose tokens OAUTHBEARER takes.

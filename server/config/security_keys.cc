@@ -9,7 +9,8 @@ using enum Scope;
 using enum Fate;
 
 constexpr std::string_view kNoPrincipalBuilder =
-    "principals are built as Kafka's default class does it, and other classes are not loaded; remove the key";
+    "principals are built as Kafka's default class or Strimzi's OAuthKafkaPrincipalBuilder does it, and other classes "
+    "are not loaded; remove the key";
 constexpr std::string_view kNoProvider = "security providers are Java classes and are not loaded; remove the key";
 
 // Who a client is: principals, providers, delegation tokens.  Columns: name, type, default, rule, importance, scope,

@@ -7,6 +7,7 @@
 #include "server/net/pipeline.h"
 #include "server/net/tenant_admission.h"
 #include "server/replica/fetching/fetch_cancellation.h"
+#include "server/request/login/sasl_session.h"
 #include "server/request/proxy_session.h"
 #include "server/request/tenant_field.h"
 #include "server/runtime/log.h"
@@ -86,6 +87,7 @@ void Connection::close(Error why) {
 bool Connection::drain() {
   is_draining_ = true;
   if (session_.waiting_fetch) session_.waiting_fetch->expire();
+  if (session_.sasl) session_.sasl->end_waits();
   return (is_reading_ || muted_ != nullptr) && answers_.is_drained();
 }
 

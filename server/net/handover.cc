@@ -28,6 +28,7 @@ std::optional<PassedConnection> PassedConnection::of(const Session& session) {
   if (session.tenancy != nullptr && session.tenancy->delegated_from) return std::nullopt;
   // The next process could not tell whether the tenant still has the issuer that has verified the token.
   if (session.tenancy != nullptr && !session.tenancy->issuer_id.value_or("").empty()) return std::nullopt;
+  if (session.access_token != nullptr) return std::nullopt;  // An authorizer may need it, and no secret is passed.
   PassedConnection passed;
   if (session.sasl != nullptr) {
     auto sasl = session.sasl->save();

@@ -12,6 +12,7 @@
 #include "server/config/key_values.h"
 #include "server/config/sasl_kerberos.h"
 #include "server/process/admission_digest.h"
+#include "server/request/login/strimzi/strimzi_start.h"
 #include "server/request/services.h"
 #include "server/runtime/host_lookup.h"
 #include "server/runtime/log.h"
@@ -70,6 +71,8 @@ NodeListeners::NodeListeners(SharedServer& shared)
 ConfigResult<> NodeListeners::open(Services& services) {
   const BrokerConfig& config = *shared_.config;
   if (auto keytabs = check_keytabs(config); !keytabs) return keytabs.error();
+  const bool is_upgrade = inherited_ != nullptr && !inherited_->listeners.empty();
+  if (auto oauth = start_strimzi_handlers(config, !is_upgrade); !oauth) return oauth;
   auto tls = ListenerTls::load(config, shared_.clock);
   if (!tls) return tls.error();
   shared_.tls.set(std::move(*tls));

@@ -5,6 +5,7 @@
 
 #include "server/config/sasl_kerberos.h"
 #include "server/net/current_tls.h"
+#include "server/request/login/strimzi/strimzi_start.h"
 
 namespace muir::server {
 namespace {
@@ -31,6 +32,7 @@ ConfigResult<> ProxyListeners::open() {
 
 ConfigResult<ConnectionLimits> ProxyListeners::prepare(const BrokerConfig& config) {
   if (auto keytabs = check_keytabs(config); !keytabs) return keytabs.error();
+  if (auto oauth = start_strimzi_handlers(config, bound_.empty()); !oauth) return oauth.error();
   const auto before = services_.get<CurrentTls>().get();
   const auto tls = ListenerTls::reload(config, *before, services_.clock);
   if (!tls) return tls.error();

@@ -9,6 +9,7 @@
 #include "server/config/key_table.h"
 #include "server/config/login_config_file.h"
 #include "server/config/protection.h"
+#include "server/config/sasl_strimzi.h"
 #include "server/kraft/quorum/stored_metadata.h"
 #include "server/kraft/quorum/unsupported_metadata.h"
 #include "server/net/listener_tls.h"
@@ -46,6 +47,7 @@ ConfigResult<MetadataImagePtr> check_cluster(MetadataLog& log, const BrokerConfi
   const NodeId node = config.node_id;
   const auto& settings = stored->image->configs.of({ConfigResourceType::BROKER, std::to_string(node.value)});
   if (auto classes = check_dynamic_classes(settings, node); !classes) return classes.error();
+  if (auto handlers = check_strimzi_keys(settings, config.given()); !handlers) return handlers.error();
   return stored->image;
 }
 

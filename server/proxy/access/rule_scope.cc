@@ -24,6 +24,7 @@ void RuleScope::add_listener(std::string_view name, bool accepts_certificates) {
   const SaslListenerConfig& sasl = *sasl_.emplace_back(found->second.get());
   has_external_users_ =
       has_external_users_ || sasl.plain_verifier || sasl.find("OAUTHBEARER") != nullptr || sasl.kerberos;
+  if (const auto* plain = sasl.find("PLAIN"); plain != nullptr && plain->strimzi) has_external_users_ = true;
 }
 
 bool RuleScope::allows_if_no_acl_found() const {

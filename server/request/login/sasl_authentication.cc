@@ -13,6 +13,7 @@
 #include "server/request/login/plain_verification.h"
 #include "server/request/login/sasl_session.h"
 #include "server/request/login/scram_lookup.h"
+#include "server/request/login/strimzi/strimzi_login.h"
 #include "server/request/login/tenant_logins.h"
 #include "server/request/services.h"
 #include "server/request/tenancy.h"
@@ -31,6 +32,12 @@ namespace {
 
 constexpr std::string_view kVerifierUnavailable =
     "Authentication failed: credentials for user could not be verified. The directory is unavailable; try again later.";
+
+// What a step has found besides the identity.
+struct LoginProof {
+  bool is_own_user = false;  // As admit_to_tenant() needs it.
+  std::shared_ptr<const auth::AccessToken> access_token;
+};
 
 auth::OAuthBearerExchange::Verify verify_token(Services& services, Session& session) {
   using Claims = BasicResult<auth::JwtClaims, std::string>;
@@ -82,7 +89,8 @@ Task<SaslOutcome> refuse(Services& services, Session& session, std::string user,
   co_await fail_authentication(session, std::move(reason));
   SaslOutcome outcome;
   outcome.has_failed = true;
-  outcome.is_retriable = message == kVerifierUnavailable || message == kTooManyLogins || message == kSecurityChanged;
+  outcome.is_retriable = message == kVerifierUnavailable || message == kIssuerUnavailable ||
+                         message == kTooManyLogins || message == kSecurityChanged;
   outcome.message = std::move(message);
   co_return outcome;
 }
@@ -109,44 +117,62 @@ auth::SaslStep evaluate_on_shard(Session& session, ByteView token) {
   return step;
 }
 
+StrimziHandler* strimzi_handler_of(const Session& session) {
+  return session.sasl->config().find(session.sasl->mechanism())->strimzi.get();
+}
+
+template <class Exchange>
+Task<auth::SaslStep> evaluate_with_handler(Session& session, ByteView token, LoginProof& proof) {
+  WaitingLogin login;
+  login.client_host = session.client_host;
+  login.is_abandoned = [&session] { return session.is_closed || !session.sasl->may_wait(); };
+  auto& exchange = dynamic_cast<Exchange&>(session.sasl->exchange());
+  StrimziStep result = co_await evaluate_by_strimzi(*strimzi_handler_of(session), login, exchange, token);
+  proof.access_token = std::move(result.token);
+  co_return std::move(result.step);
+}
+
 // The users of the tenant come before those of the operator.
 Task<auth::SaslStep> evaluate_plain(Services& services, Session& session, auth::PlainExchange& exchange, ByteView token,
-                                    bool& is_own_user) {
+                                    LoginProof& proof) {
   if (has_tenant_by_address(session)) {
     const auto login = auth::PlainExchange::login_in(token);
-    if (login) is_own_user = co_await is_password_of_tenant_user(services, session, *login);
-    if (is_own_user) co_return exchange.evaluate(token, true);
+    if (login) proof.is_own_user = co_await is_password_of_tenant_user(services, session, *login);
+    if (proof.is_own_user) co_return exchange.evaluate(token, true);
   }
+  if (strimzi_handler_of(session) != nullptr)
+    co_return co_await evaluate_with_handler<auth::PlainExchange>(session, token, proof);
   if (session.sasl->config().plain_verifier) co_return co_await evaluate_with_verifier(session, exchange, token);
   co_return evaluate_on_shard(session, token);
 }
 
 // A tenant chooses the keys of its issuer, and so the time that a signature takes.  Its tokens are verified on the
 // pool.
-Task<auth::SaslStep> evaluate_bearer(Services& services, Session& session, ByteView token, bool& is_own_user) {
-  is_own_user = uses_tenant_issuer(session);
-  if (session.tenancy != nullptr) session.tenancy->issuer_id = issuer_id_of(is_own_user ? session.tenant : nullptr);
+Task<auth::SaslStep> evaluate_bearer(Services& services, Session& session, ByteView token, LoginProof& proof) {
+  proof.is_own_user = uses_tenant_issuer(session);
+  if (session.tenancy != nullptr)
+    session.tenancy->issuer_id = issuer_id_of(proof.is_own_user ? session.tenant : nullptr);
+  if (!proof.is_own_user && strimzi_handler_of(session) != nullptr)
+    co_return co_await evaluate_with_handler<auth::OAuthBearerExchange>(session, token, proof);
   const auto message = auth::parse_oauth_bearer_message(as_text(token));
   if (message) co_await refresh_issuer_keys(services, session, message->token);
-  if (!is_own_user || !message) co_return evaluate_on_shard(session, token);
+  if (!proof.is_own_user || !message) co_return evaluate_on_shard(session, token);
   auth::SaslStep step;
   const std::function<void()> verify = [&] { step = session.sasl->exchange().evaluate(token); };
   co_await run_login_step(services, session, *session.tenant, verify);
   co_return step;
 }
 
-// Sets `is_own_user` as admit_to_tenant() needs it.
-Task<auth::SaslStep> evaluate(Services& services, Session& session, ByteView token, bool& is_own_user) {
+Task<auth::SaslStep> evaluate(Services& services, Session& session, ByteView token, LoginProof& proof) {
   if (has_tenant_by_address(session)) {
     const bool has_turn = co_await wait_for_login_attempt(services, session, *session.tenant);
     if (!has_turn) co_return auth::SaslStep::told_failure(std::string(kTooManyLogins));
   }
   auth::SaslExchange& exchange = session.sasl->exchange();
   auto* const plain = dynamic_cast<auth::PlainExchange*>(&exchange);
-  if (plain != nullptr) co_return co_await evaluate_plain(services, session, *plain, token, is_own_user);
-  if (session.sasl->mechanism() == "OAUTHBEARER")
-    co_return co_await evaluate_bearer(services, session, token, is_own_user);
-  is_own_user = auth::parse_scram_mechanism(session.sasl->mechanism()).has_value();
+  if (plain != nullptr) co_return co_await evaluate_plain(services, session, *plain, token, proof);
+  if (session.sasl->mechanism() == "OAUTHBEARER") co_return co_await evaluate_bearer(services, session, token, proof);
+  proof.is_own_user = auth::parse_scram_mechanism(session.sasl->mechanism()).has_value();
   co_await find_token(services, session, token);
   if (!exchange.may_wait()) co_return evaluate_on_shard(session, token);
   const auto step = [&exchange, token] { return exchange.evaluate(token); };
@@ -178,8 +204,8 @@ Task<void> fail_authentication(Session& session, std::string reason) {
 }
 
 Task<SaslOutcome> authenticate(Services& services, Session& session, ByteView token) {
-  bool is_own_user = false;
-  auth::SaslStep step = co_await evaluate(services, session, token, is_own_user);
+  LoginProof proof;
+  auth::SaslStep step = co_await evaluate(services, session, token, proof);
   const std::string user = session.sasl->exchange().claimed_user();
   if (step.verdict == auth::SaslStep::Verdict::failure)
     co_return co_await refuse(services, session, user, std::move(step.message), std::move(step.reason));
@@ -199,7 +225,7 @@ Task<SaslOutcome> authenticate(Services& services, Session& session, ByteView to
     std::string reason = message;
     co_return co_await refuse(services, session, user, std::move(message), std::move(reason));
   }
-  std::string_view why = admit_to_tenant(services, session, principal, is_own_user);
+  std::string_view why = admit_to_tenant(services, session, principal, proof.is_own_user);
   if (why.empty() && session.tenancy != nullptr) {
     const bool has_turn = co_await finish_tenant_login(services, session);
     if (!has_turn) why = kTooManyLogins;
@@ -212,6 +238,7 @@ Task<SaslOutcome> authenticate(Services& services, Session& session, ByteView to
   }
   count_login(session, has_raw_tokens, services.clock.now());
   session.become(principal);
+  session.access_token = std::move(proof.access_token);
   session.is_authenticated = true;
   outcome.session_lifetime_ms = *lifetime;
   if (session.tenant != nullptr)

@@ -80,6 +80,10 @@ class SaslSession {
   // Returns when the last re-authentication began; nothing before the first.
   std::optional<Instant> began_again_at() const { return began_again_at_; }
 
+  // Ends every wait for an authorization server, because the node stops.
+  void end_waits() { may_wait_ = false; }
+  bool may_wait() const { return may_wait_; }
+
   // Returns nothing during an exchange, and after the client has tried to change the mechanism.
   std::optional<Saved> save() const;
 
@@ -93,6 +97,7 @@ class SaslSession {
   Phase phase_ = Phase::versions_or_handshake;
   std::string mechanism_;
   bool has_headers_ = false;
+  bool may_wait_ = true;
   std::unique_ptr<auth::SaslExchange> exchange_;                        // While phase_ is authenticate.
   std::optional<std::pair<std::string, auth::TokenCredential>> token_;  // Secret.  Set while phase_ is authenticate.
   auth::Identity identity_;
