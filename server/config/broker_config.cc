@@ -135,7 +135,12 @@ ConfigResult<BrokerConfig> BrokerConfig::with_dynamic(ConfigMap cluster_defaults
   std::vector<std::string> warnings;
   ConfigMap cluster = keep_what_is_allowed(std::move(cluster_defaults), false, warnings);
   ConfigMap broker = keep_what_is_allowed(std::move(this_broker), true, warnings);
-  auto config = layered(std::move(cluster), std::move(broker), Clamping::on);
+  auto config = layered(cluster, broker, Clamping::on);
+  // Listeners may contradict a file that was edited later.  That must not disable other settings, such as retention.
+  if (!config && broker.erase("listeners") + broker.erase("listener.security.protocol.map") > 0) {
+    warnings.push_back("The dynamic listeners have no effect: " + config.error().message);
+    config = layered(std::move(cluster), std::move(broker), Clamping::on);
+  }
   if (config) config->warnings_ = std::move(warnings);
   return config;
 }

@@ -102,6 +102,10 @@ bool names_provider(const BrokerConfig& config, const std::string& value) {
 
 }  // namespace
 
+bool changes_on_open_listener(std::string_view key) {
+  return is_among(kOnlyByListener, key) || is_among(kListenerClusterWide, key);
+}
+
 ConfigResult<> check_login_variables(const BrokerConfig& config, const std::string& name, const std::string& value) {
   if (!name.ends_with("sasl.jaas.config") || !names_provider(config, value)) return {};
   return invalid_request(

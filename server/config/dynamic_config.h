@@ -9,6 +9,9 @@ namespace muir::server {
 // Kafka's order and words; the kind is invalid_request.
 ConfigResult<> validate_broker_configs(const BrokerConfig& config, const ConfigMap& wanted, bool for_this_broker);
 
+// Returns whether Kafka applies a key to a listener that is open: those of its stores, limits and threads.
+bool changes_on_open_listener(std::string_view key);
+
 // Fails if a dynamic setting is a JAAS text with a variable of a config provider.  Variables are not replaced there, so
 // the name of the variable would become a password.
 ConfigResult<> check_login_variables(const BrokerConfig& config, const std::string& name, const std::string& value);

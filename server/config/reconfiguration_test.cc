@@ -61,9 +61,12 @@ TEST(Reconfiguration, ALimitOfNoConnectionsIsRefused) {
             std::string::npos);
 }
 
-TEST(Reconfiguration, ListenersStayAsTheyAre) {
-  const ConfigMap other = {{"listeners", "PLAINTEXT://127.0.0.1:9999,CONTROLLER://127.0.0.1:9093"}};
-  EXPECT_NE(refusal({}, other).find("Listeners of a running broker cannot be changed"), std::string::npos);
+TEST(Reconfiguration, AListenerIsAddedButAnAdvertisedOneIsNotRemoved) {
+  const ConfigMap more = {{"listeners", "PLAINTEXT://127.0.0.1:9092,CONTROLLER://127.0.0.1:9093,MORE://127.0.0.1:9094"},
+                          {"listener.security.protocol.map", "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,MORE:SSL"}};
+  EXPECT_EQ(refusal({}, more), "");
+  EXPECT_NE(refusal(more, {}).find("Advertised listeners 'Set(ListenerName(PLAINTEXT), ListenerName(MORE))' must be"),
+            std::string::npos);
 }
 
 }  // namespace

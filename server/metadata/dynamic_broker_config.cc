@@ -22,6 +22,11 @@ void warn_of_overridden_min_isr(const BrokerConfig& file, const BrokerConfig& be
 
 }  // namespace
 
+ConfigResult<BrokerConfig> with_dynamic_settings(const BrokerConfig& file, const MetadataImage& image) {
+  return file.with_dynamic(image.configs.of({ConfigResourceType::BROKER, ""}),
+                           image.configs.of({ConfigResourceType::BROKER, std::to_string(file.node_id.value)}));
+}
+
 DynamicBrokerConfig::DynamicBrokerConfig(ConfigPtr file, Apply apply)
     : file_(std::move(file)), apply_(std::move(apply)), current_(file_) {}
 
@@ -33,18 +38,16 @@ Task<void> DynamicBrokerConfig::apply(MetadataImagePtr image, const MetadataChan
 }
 
 Task<void> DynamicBrokerConfig::change(const MetadataImage& image, bool rereads_files) {
-  auto changed =
-      file_->with_dynamic(image.configs.of({ConfigResourceType::BROKER, ""}),
-                          image.configs.of({ConfigResourceType::BROKER, std::to_string(file_->node_id.value)}));
+  auto changed = with_dynamic_settings(*file_, image);
   if (!changed) {
     log_error("Failed to apply the dynamic settings of this broker", field("why", changed.error().message));
     co_return;
   }
+  for (const std::string& warning : changed->warnings()) log_warn(warning);
   if (changed->effective() == current_->effective()) {
     if (rereads_files) co_await apply_(current_);
     co_return;
   }
-  for (const std::string& warning : changed->warnings()) log_warn(warning);
   warn_of_overridden_min_isr(*file_, *current_, *changed);
   current_ = std::make_shared<const BrokerConfig>(std::move(*changed));
   log_info("Applied changed dynamic settings of this broker", field("for_all", current_->cluster_defaults().size()),

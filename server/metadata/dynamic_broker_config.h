@@ -8,6 +8,9 @@
 
 namespace muir::server {
 
+// Returns the settings of a node's file, overridden by its dynamic ones in `image`.
+ConfigResult<BrokerConfig> with_dynamic_settings(const BrokerConfig& file, const MetadataImage& image);
+
 // The current settings of this broker (KIP-226): those of its file, overridden by the dynamic settings of all brokers
 // and then by its own.  Owner: the first shard.
 class DynamicBrokerConfig final : public MetadataSubscriber {

@@ -40,8 +40,9 @@ class ConnectionMoves {
   bool begin();
   void end() { --in_progress_; }
 
-  // Makes begin() return false from now on, and waits until every connection is on a shard.
+  // Makes begin() return false until reopen(), and waits until every connection is on a shard.
   Task<void> close();
+  void reopen() { is_closed_ = false; }
 
  private:
   struct alignas(64) Part {

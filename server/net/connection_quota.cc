@@ -19,6 +19,13 @@ ConnectionQuota::Listener& ConnectionQuota::count_of(std::string_view listener) 
   return found->second;
 }
 
+bool ConnectionQuota::forget_if_unused(std::string_view name) {
+  const auto found = listeners_.find(name);
+  if (found == listeners_.end() || !found->second.is_removed || found->second.size > 0) return false;
+  listeners_.erase(found);
+  return true;
+}
+
 ListenerLimits ConnectionQuota::limits_of(std::string_view listener) const {
   const auto found = limits_.of_listener.find(listener);
   return found == limits_.of_listener.end() ? ListenerLimits{} : found->second;

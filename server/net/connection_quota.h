@@ -42,7 +42,15 @@ class ConnectionQuota {
         rates_by_ip_(windows) {}
 
   // Adds a listener.  Call it before the listener's first connection.
-  void add_listener(const std::string& name) { listeners_.try_emplace(name, windows_); }
+  void add_listener(const std::string& name) {
+    listeners_.try_emplace(name, windows_).first->second.is_removed = false;
+  }
+
+  // Marks a listener as removed.  Its connections count until they are closed().
+  void remove_listener(std::string_view name) { count_of(name).is_removed = true; }
+
+  // Drops the counts of a listener that is removed and has no connections.  Returns whether it did.
+  bool forget_if_unused(std::string_view name);
 
   // Replaces the limits.
   void set_limits(ConnectionLimits limits) { limits_ = std::move(limits); }
@@ -80,6 +88,7 @@ class ConnectionQuota {
   struct Listener {
     explicit Listener(QuotaWindows windows) : rate(windows) {}
     std::int32_t size = 0;
+    bool is_removed = false;
     SampledRate rate;
   };
 

@@ -30,6 +30,7 @@ class ConnectionRunner {
 
   // Returns when every connection is on the shard where it stays.
   Task<void> stop_moves() { return moves_.close(); }
+  void resume_moves() { moves_.reopen(); }
 
  private:
   std::unique_ptr<Connection> create(ShardConnections& home, Session session, std::unique_ptr<Transport> transport,

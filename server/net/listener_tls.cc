@@ -110,6 +110,13 @@ ConfigResult<> ListenerTls::read(const Endpoint& listener, const BrokerConfig& c
   return {};
 }
 
+ListenerTls ListenerTls::with_context_of(const std::string& listener, const ListenerTls& other) const {
+  ListenerTls tls = *this;
+  tls.served_.erase(listener);
+  if (const auto at = other.served_.find(listener); at != other.served_.end()) tls.served_.insert(*at);
+  return tls;
+}
+
 ListenerTls::Context ListenerTls::of(std::string_view listener) const {
   const auto at = served_.find(listener);
   return at == served_.end() ? nullptr : at->second.context;

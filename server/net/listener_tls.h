@@ -40,6 +40,9 @@ class ListenerTls {
   ConfigResult<ListenerTls> with_reloaded(std::string_view listener, const BrokerConfig& config,
                                           const Clock& clock) const;
 
+  // Returns a copy in which the listener has the context that it has in `other`, or none.
+  ListenerTls with_context_of(const std::string& listener, const ListenerTls& other) const;
+
   // Returns null for a listener without TLS.
   Context of(std::string_view listener) const;
 

@@ -11,6 +11,7 @@
 
 #include "server/net/current_tls.h"
 #include "server/net/drain.h"
+#include "server/net/server_listener.h"
 #include "server/net/shard_connections.h"
 #include "server/net/socket_options.h"
 #include "server/request/login/sasl_session.h"
@@ -32,10 +33,6 @@ namespace {
 constexpr std::chrono::milliseconds kAcceptRetry{100};
 constexpr std::chrono::seconds kAcceptFailureLineInterval{10};
 
-// The maximum number of connections that are held without being served.  Kafka has no limit here; beyond it,
-// connections are closed immediately.
-constexpr std::size_t kHeldMax = 1000;
-
 // The maximum number of a listener's connections that are not counted yet, because their client is named by a header of
 // the PROXY protocol.  Further connections wait in the listen queue.
 constexpr std::size_t kBeforeHeaderMax = 256;
@@ -50,8 +47,6 @@ constexpr std::chrono::seconds kTenantsWaitMax{30};
 
 constexpr auto kBroker = static_cast<std::size_t>(NetServer::Kind::broker);
 constexpr auto kController = static_cast<std::size_t>(NetServer::Kind::controller);
-
-constexpr std::size_t index_of(bool is_controller_listener) { return is_controller_listener ? kController : kBroker; }
 
 // Returns one shard's share of a memory limit.  Connections are distributed evenly, so the shards need no common count.
 std::int64_t share_of(std::int64_t bytes, std::size_t shards) {
@@ -71,50 +66,6 @@ Task<void> run_on(Shard& shard, std::function<void()> work) {
 }
 
 }  // namespace
-
-struct NetServer::Listener {
-  Listener(OwnedFd fd, Endpoint e, bool is_controller, SaslListener how_to_log_in)
-      : bound(std::move(fd)),
-        endpoint(std::move(e)),
-        is_controller_listener(is_controller),
-        sasl(std::move(how_to_log_in)) {}
-
-  const std::string& name() const { return endpoint.listener_name; }
-  std::size_t kind() const { return index_of(is_controller_listener); }
-
-  // Adds a socket that has begun to listen to the poll of the calling shard.  Returns whether the listener has one.
-  bool watch_socket() {
-    if (listening) socket.emplace(Shard::current()->sockets(), listening.release());
-    return socket.has_value();
-  }
-
-  OwnedFd bound;      // The socket until it listens.  The poll would report it as ended.
-  OwnedFd listening;  // From then until watch_socket().
-  std::optional<ListeningSocket> socket;
-  const Endpoint endpoint;  // Has the port that is bound.
-  const bool is_controller_listener;
-  SaslListener sasl;          // Null if the listener does not use SASL.
-  Sleep* sleeping = nullptr;  // Set while accepting pauses because of a connection rate.
-  boost::intrusive::list<ProxyHeaderReader> before_header;
-  bool is_started = false;
-  bool is_passed = false;                // The socket is from the process before an upgrade in place.
-  std::vector<PassedConnection> passed;  // The connections of that process that are not served yet.
-};
-
-// A connection that is not served, and closed only after a delay: its client would otherwise reconnect immediately.
-class NetServer::HeldSocket final : public Timer {
- public:
-  HeldSocket(int fd, std::list<HeldSocket>& all) : fd_(fd), all_(all) {}
-  ~HeldSocket() override { ::close(fd_); }
-
- private:
-  void fired() override {
-    all_.remove_if([this](const HeldSocket& held) { return &held == this; });
-  }
-
-  const int fd_;
-  std::list<HeldSocket>& all_;
-};
 
 // An accepted connection on its way to a shard.
 struct NetServer::NewConnection {
@@ -187,13 +138,52 @@ void NetServer::start(Kind kind) {
 }
 
 void NetServer::start_accepting(std::size_t index) {
+  if (is_stopping_[index]) return;
   // Passed connections are counted first, so that no new one takes their place.
   for (const auto& listener : listeners_)
     if (listener->kind() == index && !listener->is_started) count_passed(*listener);
   for (const auto& listener : listeners_) {
     if (listener->kind() != index || !listener->watch_socket() || std::exchange(listener->is_started, true)) continue;
-    accepting_[index].spawn("accept " + listener->name(), accept_loop(*listener));
+    listener->tasks.spawn("accept " + listener->name(), accept_loop(*listener));
   }
+}
+
+Task<Result<std::uint16_t>> NetServer::add(PassedListener& listener, const SaslListener& sasl) {
+  const auto add_there = [this, &listener, &sasl] { return add(listener, sasl); };
+  if (Shard::current() != &acceptor_) co_return co_await call(acceptor_, add_there);
+  const Endpoint endpoint = listener.endpoint;
+  const auto port = bind(endpoint, false, sasl, std::move(listener));
+  if (port) start_accepting(kBroker);
+  co_return port;
+}
+
+Task<void> NetServer::remove(const std::string& name) {
+  const auto remove_there = [this, &name] { return remove(name); };
+  if (Shard::current() != &acceptor_) co_return co_await call(acceptor_, remove_there);
+  const auto found = std::ranges::find(listeners_, name, &Listener::name);
+  if (found == listeners_.end()) co_return;
+  const std::unique_ptr<Listener> listener = std::move(*found);
+  listeners_.erase(found);
+  listener->close();
+  one_has_closed();
+  co_await listener->tasks.close();
+  co_await runner_.stop_moves();  // A connection between two shards would be missed.
+  for (const auto& home : homes_) {
+    const auto close = [&home, &name] { return home->close_listener(name); };
+    co_await call(home->shard, close);
+  }
+  runner_.resume_moves();
+  quota_.remove_listener(name);
+  forget_if_unused(name);
+}
+
+// Drops the counts and metrics of a removed listener after its last connection.
+void NetServer::forget_if_unused(const std::string& listener_name) {
+  if (!quota_.forget_if_unused(listener_name) || is_stopping_[kBroker]) return;
+  const auto erase = [listener_name] {
+    if (ShardMetrics* const metrics = shard_metrics()) metrics->listeners.erase(listener_name);
+  };
+  for (const auto& home : homes_) upkeep_.spawn("remove metrics", run_on(home->shard, erase));
 }
 
 ConnectionQuota& NetServer::quota_of(bool is_controller_listener) {
@@ -221,7 +211,7 @@ Task<void> NetServer::adopt(Listener& listener) {
   const bool has_tenants = tenants != nullptr && tenants->has_listener(listener.name());
   const auto check = [tenants] { return has_loaded(*tenants); };
   for (std::size_t shard = 0; has_tenants && shard < shards_.size() && clock.now() < deadline;) {
-    if (is_stopping_[listener.kind()]) co_return;
+    if (listener.is_closed) co_return;
     const bool is_loaded = co_await call(*shards_[shard], check);
     if (is_loaded) ++shard;
     if (!is_loaded) co_await sleep_until(clock.now() + kPollInterval);
@@ -235,7 +225,7 @@ Task<void> NetServer::adopt(Listener& listener) {
 
 Task<void> NetServer::accept_loop(Listener& listener) {
   if (listener.is_passed) co_await adopt(listener);
-  while (!is_stopping_[listener.kind()]) {
+  while (!listener.is_closed) {
     if (!storage::DescriptorReserve::refill()) {  // Files come first.
       co_await accept_failed(listener, Error(EMFILE, boost::system::system_category()));
       continue;
@@ -248,7 +238,7 @@ Task<void> NetServer::accept_loop(Listener& listener) {
       } else {
         co_await deal(std::move(*accepted), listener);
       }
-    } else if (!is_stopping_[listener.kind()]) {
+    } else if (!listener.is_closed) {
       co_await accept_failed(listener, accepted.error());
     }
   }
@@ -280,7 +270,7 @@ Task<void> NetServer::until_allowed(Listener& listener) {
     listener.sleeping = nullptr;
   }
   if (delay.count() <= 0 && quota.has_room(listener.name())) co_return;
-  while (!is_stopping_[listener.kind()] && !quota.has_room(listener.name())) co_await until_one_closes();
+  while (!listener.is_closed && !quota.has_room(listener.name())) co_await until_one_closes();
   const std::chrono::nanoseconds blocked = shard.clock().now() - now;
   count_event(listener.name(), ChannelEvent::blocked_ns, static_cast<std::uint64_t>(blocked.count()));
 }
@@ -319,7 +309,7 @@ void NetServer::set_ip_rates(const IpConnectionRates& rates) {
   });
 }
 
-// A listener always keeps SASL, because its protocol does not change while the broker runs.
+// A listener always keeps SASL, because its protocol does not change while it is open.
 void NetServer::set_sasl_listeners(const std::map<std::string, SaslListener, std::less<>>& listeners) {
   post([this, listeners] {
     for (const auto& listener : listeners_) {
@@ -329,19 +319,10 @@ void NetServer::set_sasl_listeners(const std::map<std::string, SaslListener, std
   });
 }
 
-void NetServer::hold(int fd, std::chrono::milliseconds time) {
-  if (held_.size() >= kHeldMax) {
-    ::close(fd);
-    return;
-  }
-  Shard& shard = acceptor_;
-  shard.timers().arm(held_.emplace_back(fd, held_), shard.clock().now() + time);
-}
-
 // Returns whether the connection may be served.  If not, the socket is closed, or held because its address opens too
 // many connections.
 bool NetServer::may_open(const ListeningSocket::Accepted& accepted, const Listener& listener) {
-  if (is_stopping_[listener.kind()]) {
+  if (listener.is_closed) {
     ::close(accepted.fd);
     return false;
   }
@@ -349,7 +330,7 @@ bool NetServer::may_open(const ListeningSocket::Accepted& accepted, const Listen
   const Instant now = acceptor_.clock().now();
   const auto throttle_time = quota.throttle_time(accepted.peer.host, now);
   if (throttle_time.count() > 0) {
-    hold(accepted.fd, throttle_time);
+    held_.hold(OwnedFd(accepted.fd), throttle_time);
     return false;
   }
   if (quota.opened(listener.name(), accepted.peer.host)) return true;
@@ -366,10 +347,9 @@ bool NetServer::may_open(const ListeningSocket::Accepted& accepted, const Listen
 Task<void> NetServer::expect_header(ListeningSocket::Accepted accepted, Listener& listener) {
   if (!options_.proxy_protocol.trusts(accepted.peer.host))
     co_return refuse_proxied(accepted, listener, "the peer is not in muir.proxy.protocol.trusted.networks");
-  while (!is_stopping_[listener.kind()] && listener.before_header.size() >= kBeforeHeaderMax)
-    co_await until_one_closes();
-  if (is_stopping_[listener.kind()]) co_return refuse_proxied(accepted, listener, {});
-  accepting_[listener.kind()].spawn("PROXY header", deal_after_header(std::move(accepted), listener));
+  while (!listener.is_closed && listener.before_header.size() >= kBeforeHeaderMax) co_await until_one_closes();
+  if (listener.is_closed) co_return refuse_proxied(accepted, listener, {});
+  listener.tasks.spawn("PROXY header", deal_after_header(std::move(accepted), listener));
 }
 
 Task<void> NetServer::deal_after_header(ListeningSocket::Accepted accepted, Listener& listener) {
@@ -380,7 +360,7 @@ Task<void> NetServer::deal_after_header(ListeningSocket::Accepted accepted, List
     if (header->client) accepted.peer = std::move(*header->client);
     // Other connections may have taken the last place while the header was on its way.
     const ConnectionQuota& quota = quota_of(listener.is_controller_listener);
-    while (!is_stopping_[listener.kind()] && !quota.has_room(listener.name())) co_await until_one_closes();
+    while (!listener.is_closed && !quota.has_room(listener.name())) co_await until_one_closes();
     co_await deal(std::move(accepted), listener);
   } else {
     refuse_proxied(accepted, listener, header.error());
@@ -421,6 +401,7 @@ Task<void> NetServer::deal(ListeningSocket::Accepted accepted, const Listener& l
 
   connection->fd = accepted.fd;
   connection->tls = tls_.get()->of(listener.name());
+  CHECK(speaks_tls(session.security_protocol) == (connection->tls != nullptr));
   if (passed != nullptr) connection->passed = std::move(*passed);
 
   const bool has_tenants = services_.tenants != nullptr && services_.tenants->has_listener(listener.name());
@@ -463,6 +444,7 @@ Task<void> NetServer::ended(std::unique_ptr<Connection> connection, Error why) {
 Task<void> NetServer::forget(const Ended& ended) {
   quota_of(ended.is_controller_listener).closed(ended.listener_name, ended.ip);
   if (ended.was_excess) --excess_closing_;
+  forget_if_unused(ended.listener_name);
   one_has_closed();
   co_return;
 }
@@ -470,7 +452,7 @@ Task<void> NetServer::forget(const Ended& ended) {
 void NetServer::close_excess() {
   if (is_closing_excess_ || is_stopping_[kBroker] || quota_.excess() == 0) return;
   is_closing_excess_ = true;
-  accepting_[kBroker].spawn("close least active connections", close_least_active());
+  upkeep_.spawn("close least active connections", close_least_active());
 }
 
 // Closes connections above max.connections.  There are too many when inter-broker connections are added, or when
@@ -515,15 +497,15 @@ Task<void> NetServer::stop_accepting(std::size_t kind) {
   if (std::exchange(is_stopping_[kind], true)) co_return;
   stopping_since_ = acceptor_.clock().now();
   if (handover_ != nullptr && kind == kBroker) handover_->paused_at = stopping_since_;
+  std::vector<Listener*> closed;
   for (const auto& listener : listeners_) {
-    if (listener->kind() != kind || !listener->watch_socket()) continue;
-    if (handover_ != nullptr) handover_of(listener->name()).socket = listener->socket->release();
-    listener->socket->close();
-    for (ProxyHeaderReader& reader : listener->before_header) reader.cancel();
-    if (listener->sleeping != nullptr) listener->sleeping->wake();
+    if (listener->kind() != kind) continue;
+    listener->close(handover_ != nullptr ? &handover_of(listener->name()).socket : nullptr);
+    closed.push_back(listener.get());
   }
   one_has_closed();
-  co_await accepting_[kind].close();
+  for (Listener* const listener : closed) co_await listener->tasks.close();
+  if (kind == kBroker) co_await upkeep_.close();
   if (is_stopping_[kBroker]) co_await choice_.close();
   if (kind == kBroker) co_await runner_.stop_moves();
   held_.clear();

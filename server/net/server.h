@@ -2,7 +2,6 @@
 
 #include <array>
 #include <functional>
-#include <list>
 #include <map>
 #include <memory>
 #include <optional>
@@ -16,6 +15,7 @@
 #include "server/net/connection_runner.h"
 #include "server/net/current_tls.h"
 #include "server/net/handover.h"
+#include "server/net/held_sockets.h"
 #include "server/net/listening_socket.h"
 #include "server/net/proxy_header_reader.h"
 #include "server/net/shard_choice.h"
@@ -85,6 +85,13 @@ class NetServer {
   // shard.
   void start(Kind kind);
 
+  // These two change the listeners of a running broker.  Call them on the first shard, one at a time, before drain().
+  // Takes the bound socket and the connections of `listener`, and serves them.  Returns the port.  The listener's TLS
+  // context must be current from before this call until remove() has returned, which must also follow a failure.
+  Task<Result<std::uint16_t>> add(PassedListener& listener, const SaslListener& sasl);
+  // Closes the port and the connections of a listener.  Does not wait for requests in progress.
+  Task<void> remove(const std::string& name);
+
   // Replaces the limits of the Options.  If there are more connections than the new max.connections, those that have
   // been inactive for the longest time are closed.  Call it on the first shard.
   void set_limits(const ConnectionLimits& limits);
@@ -118,7 +125,6 @@ class NetServer {
  private:
   struct Listener;
   struct NewConnection;
-  class HeldSocket;
 
   // Limits the log lines about failures of accept(): the first is written immediately, then one per interval, with a
   // count.
@@ -150,9 +156,9 @@ class NetServer {
   void begin_serving(ShardConnections& home, NewConnection& accepted);
   Task<void> ended(std::unique_ptr<Connection> connection, Error why);
   Task<void> forget(const Ended& ended);
+  void forget_if_unused(const std::string& listener_name);
   void close_excess();
   Task<void> close_least_active();
-  void hold(int fd, std::chrono::milliseconds time);
   void count_passed(Listener& listener);
   Task<void> adopt(Listener& listener);
   Task<void> stop_accepting(std::size_t kind);
@@ -170,8 +176,8 @@ class NetServer {
   std::vector<std::unique_ptr<Listener>> listeners_;
   std::vector<std::unique_ptr<ShardConnections>> homes_;  // By the id of their shard.
   ConnectionRunner runner_;
-  std::array<TaskGroup, 2> accepting_;  // By Kind.
-  std::list<HeldSocket> held_;          // Connections from addresses that open too many.
+  TaskGroup upkeep_;  // Ends with the listeners of the broker.
+  HeldSockets held_;  // Connections from addresses that open too many.
   std::vector<Completion<bool>*> waiting_for_room_;
   bool is_closing_excess_ = false;
   int excess_closing_ = 0;  // Connections that close_least_active() has closed and forget() has not seen yet.

@@ -8,6 +8,7 @@
 #include "server/net/connection_quota.h"
 #include "server/net/drain.h"
 #include "server/runtime/shard.h"
+#include "server/tenancy/tenant/tenant_session.h"
 #include "server/transport/errc.h"
 #include "server/transport/tls_transport.h"
 
@@ -29,6 +30,15 @@ class ShardConnections {
     for (Connection& connection : open)
       if (connection.session().is_controller_listener == of_controller) connection.close(NetErrc::closed_by_us);
     co_await tasks(of_controller).close();
+  }
+
+  Task<void> close_listener(const std::string& name) {
+    for (Connection& connection : open) {
+      const Session& session = connection.session();
+      const TenantSession::Origin* const origin = session.tenancy ? session.tenancy->delegated_from.get() : nullptr;
+      if ((origin ? origin->listener_name : session.listener_name) == name) connection.close(NetErrc::closed_by_us);
+    }
+    co_return;
   }
 
   Task<void> drain(bool of_controller, DrainRound& round) {

@@ -21,11 +21,14 @@ Task<void> TlsReload::reload(ConfigPtr config) {
 }
 
 Task<void> TlsReload::look() {
-  if (!has_tls()) co_return;
   const ConfigPtr config = config_;
-  const auto change =
-      co_await pool_.run([&] { return TlsChange(*config, tls_, clock_, TlsChange::Occasion::running); });
-  if (config == config_) apply(change);  // Otherwise newer settings have been loaded in the meantime.
+  while (has_tls()) {
+    const auto before = tls_.get();
+    const auto change =
+        co_await pool_.run([&] { return TlsChange(*config, tls_, clock_, TlsChange::Occasion::running); });
+    if (config != config_) co_return;                   // Newer settings have been loaded in the meantime.
+    if (before == tls_.get()) co_return apply(change);  // Otherwise a listener may have been added or removed.
+  }
 }
 
 Task<void> TlsReload::look_at_upstreams() {

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 #include <sys/resource.h>
 
+#include "server/metadata/dynamic_broker_config.h"
 #include "server/process/login_checks.h"
 #include "server/process/share_delivery.h"
 #include "server/process/stall_watch.h"
@@ -24,7 +25,7 @@ LogManagerSettings log_settings(const SharedServer& shared, KeySlotOfTopic key_s
   LogManagerSettings settings;
   for (const auto& dir : shared.directories.dirs) settings.dirs.push_back({dir.path, dir.id, dir.is_unusable});
   settings.cordoned = shared.config->cordoned_log_dirs;
-  settings.recovery_threads_per_dir = shared.config->num_recovery_threads_per_data_dir;
+  settings.recovery_threads_per_dir = shared.stored_config->num_recovery_threads_per_data_dir;
   settings.key_slot_of = std::move(key_slot_of);
   return settings;
 }
@@ -188,6 +189,11 @@ Task<ConfigResult<>> BrokerServer::load() {
   }
   if (auto rules = check_token_rules(*shared_.config, *image); !rules) co_return rules;
   if (on_loading) on_loading();
+  // Recovery and the first cleaning must not go by the file's retention if a dynamic setting overrides it.
+  if (auto dynamic = with_dynamic_settings(*shared_.config, *image)) {
+    const auto config = std::make_shared<const BrokerConfig>(std::move(*dynamic));
+    co_await replicas_.set_broker_config(config);
+  }
   const auto loaded = co_await replicas_.load(image);
   if (!loaded) co_return invalid_config(fmt::format("Cannot load the logs: {}", loaded.error().message()));
   has_loaded_ = true;  // Only now may stop() write checkpoints.

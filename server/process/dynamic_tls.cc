@@ -2,6 +2,8 @@
 
 #include <string>
 
+#include "server/metadata/dynamic_broker_config.h"
+
 namespace muir::server {
 namespace {
 
@@ -12,8 +14,8 @@ ConfigResource resource_of(const BrokerConfig& config) {
 }  // namespace
 
 TlsReload::ConfigPtr DynamicTls::config_of(const MetadataImage& image) const {
-  auto config =
-      file_->with_dynamic(image.configs.of({ConfigResourceType::BROKER, ""}), image.configs.of(resource_of(*file_)));
+  if (image.configs.of(resource_of(*file_)).empty()) return file_;
+  auto config = with_dynamic_settings(*file_, image);
   return config ? std::make_shared<const BrokerConfig>(std::move(*config)) : nullptr;
 }
 
@@ -27,7 +29,7 @@ void DynamicTls::open(const MetadataImage& stored) {
 Task<void> DynamicTls::apply(MetadataImagePtr image, const MetadataChanges& changes) {
   // The stored records may never be committed.  Then a later epoch replaces them.
   const bool is_older = image->last_offset < stored_offset_ && image->last_epoch <= stored_epoch_;
-  if (!reload_.has_tls() || (is_older && !has_caught_up_)) co_return;
+  if (is_older && !has_caught_up_) co_return;
   const bool is_first = !std::exchange(has_caught_up_, true);
   if (!is_first && !changes.is_snapshot && !changes.configs.contains(resource_of(*file_))) co_return;
   TlsReload::ConfigPtr config = config_of(*image);

@@ -1,11 +1,15 @@
 #include "server/process/inter_node_security.h"
 
+#include <algorithm>
+
 #include <fmt/format.h>
 
 #include "auth/sasl/sasl_client.h"
 #include "server/config/config_text.h"
+#include "server/config/dynamic_config.h"
 #include "server/config/listener_values.h"
 #include "server/net/listener_tls.h"
+#include "server/runtime/log.h"
 
 namespace muir::server {
 namespace {
@@ -42,6 +46,27 @@ NodeRoute route_to_controllers(const BrokerConfig& config, bool needs_others) {
 NodeRoute route_to_brokers(const BrokerConfig& config, bool needs_others) {
   return {config.inter_broker_listener_name, config.value("sasl.mechanism.inter.broker.protocol").value_or("GSSAPI"),
           needs_others && config.is_broker};
+}
+
+std::optional<BrokerConfig> with_dynamic_login(const BrokerConfig& file, const BrokerConfig& dynamic) {
+  constexpr std::string_view kKeys[] = {"sasl.mechanism.inter.broker.protocol", "sasl.enabled.mechanisms",
+                                        "sasl.jaas.config", "sasl.kerberos.service.name",
+                                        "ssl.endpoint.identification.algorithm"};
+  ConfigMap keys = dynamic.this_broker();
+  std::erase_if(keys, [&](const auto& entry) {
+    return std::ranges::none_of(kKeys, [&](std::string_view key) { return entry.first.ends_with(key); }) ||
+           !check_login_variables(dynamic, entry.first, entry.second);
+  });
+  if (keys.empty()) return std::nullopt;
+  auto config = file.would_be({}, std::move(keys));
+  if (!config) return std::nullopt;
+  const NodeRoute route = route_to_brokers(*config, true);
+  // Its options name files and URLs, which no client may choose (CVE-2025-27817).
+  if (route.mechanism == "OAUTHBEARER") return std::nullopt;
+  const auto usable = load_inter_node_security(*config, route);
+  if (usable) return std::move(*config);
+  log_warn("Ignored the dynamic settings for connections to other brokers", field("why", usable.error().message));
+  return std::nullopt;
 }
 
 ConfigResult<> check_sasl_plugin(const BrokerConfig& config, const NodeRoute& route) {

@@ -26,4 +26,8 @@ ConfigResult<> check_sasl_plugin(const BrokerConfig& config, const NodeRoute& ro
 ConfigResult<std::shared_ptr<const NodeSecurity>> load_inter_node_security(const BrokerConfig& config,
                                                                            const NodeRoute& route);
 
+// Returns `file` with the settings of `dynamic` that say how this broker authenticates to other brokers.  Returns
+// nothing if there are none, or if they are not usable.  Blocks.
+std::optional<BrokerConfig> with_dynamic_login(const BrokerConfig& file, const BrokerConfig& dynamic);
+
 }  // namespace muir::server

@@ -234,7 +234,7 @@ Task<void> Node::join_cluster(ConfigResult<>& outcome) {
 // A client that is refused tries another broker, but one in the queue of a socket waits.  So the listeners open only
 // when the logs are loaded, and before anybody is sent to them.
 Task<void> Node::start_broker(ConfigResult<>& outcome) {
-  outcome = co_await broker_->start(listeners_.advertised(shared_.config->advertised_broker_listeners));
+  outcome = co_await broker_->start(listeners_.registered());
   if (!outcome) outcome = invalid_config(shared_.with_link_failures(outcome.error().message));
   if (outcome) outcome = listeners_.listen(Kind::broker);
   if (outcome) outcome = co_await broker_->unfence();
@@ -248,14 +248,10 @@ Task<void> Node::join_quorum() {
 
 Task<void> Node::start_controller_listeners(ConfigResult<>& outcome) {
   outcome = listeners_.listen(Kind::controller);
-  if (outcome) listeners_.start(Kind::controller);
-  co_return;
+  if (outcome) co_await listeners_.start(Kind::controller);
 }
 
-Task<void> Node::start_broker_listeners() {
-  listeners_.start(Kind::broker);
-  co_return;
-}
+Task<void> Node::start_broker_listeners() { co_await listeners_.start(Kind::broker); }
 
 Task<void> Node::reconfigure(DynamicBrokerConfig::ConfigPtr config) {
   co_await listeners_.reconfigure(config);

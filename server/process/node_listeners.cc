@@ -10,6 +10,7 @@
 #include "server/broker/share/share_services.h"
 #include "server/config/key_table.h"
 #include "server/config/key_values.h"
+#include "server/config/reconfiguration.h"
 #include "server/config/sasl_kerberos.h"
 #include "server/process/admission_digest.h"
 #include "server/request/login/strimzi/strimzi_start.h"
@@ -35,8 +36,9 @@ std::chrono::milliseconds drain_timeout(const BrokerConfig& config) {
 bool is_every_interface(const Endpoint& endpoint) { return endpoint.host.empty() || endpoint.host == "0.0.0.0"; }
 
 // Returns the canonical host name of this machine, or nothing if no listener needs it.
-std::string own_host_name(const BrokerConfig& config) {
+std::string own_host_name(const BrokerConfig& config, const BrokerConfig& dynamic) {
   const bool is_needed = std::ranges::any_of(config.advertised_broker_listeners, is_every_interface) ||
+                         std::ranges::any_of(dynamic.advertised_broker_listeners, is_every_interface) ||
                          std::ranges::any_of(config.advertised_controller_listeners, is_every_interface);
   if (!is_needed) return {};
   const std::string name = canonical_host_name();
@@ -92,8 +94,31 @@ ConfigResult<> NodeListeners::open(Services& services) {
     options.connection_ended = [shares](std::uint64_t id) { return shares->connection_closed(id); };
   }
   net_ = std::make_unique<NetServer>(services, shared_.shards, std::move(options));
-  if (inherited_ != nullptr) inherited_->keep_only(config.listeners);  // Another listener may need their ports.
+  host_name_ = own_host_name(config, *shared_.stored_config);
+  return bind();
+}
+
+// Leaves out what dynamic settings have removed.  What they have added is opened last, and cannot fail the start.
+ConfigResult<> NodeListeners::bind() {
+  const BrokerConfig& config = *shared_.config;
+  const std::vector<Endpoint>& stored = shared_.stored_config->listeners;
+  std::vector<Endpoint> endpoints;
   for (const Endpoint& endpoint : config.listeners) {
+    if (std::ranges::count(stored, endpoint) > 0 || is_fixed_listener(config, endpoint.listener_name))
+      endpoints.push_back(endpoint);
+    else
+      shared_.tls.set(shared_.tls.get()->with_context_of(endpoint.listener_name, {}));
+  }
+  if (inherited_ != nullptr) {
+    std::vector<Endpoint> kept = endpoints;
+    for (const Endpoint& added : stored) {
+      if (is_fixed_listener(config, added.listener_name)) continue;
+      if (added.port == 0 || std::ranges::count(endpoints, added.port, &Endpoint::port) == 0) kept.push_back(added);
+    }
+    inherited_->keep_only(kept);  // Another listener may need the ports of the rest.
+  }
+  dynamic_.emplace(shared_, *net_, endpoints, inherited_);
+  for (const Endpoint& endpoint : endpoints) {
     PassedListener passed;
     if (inherited_ != nullptr)
       passed = inherited_->take(endpoint, admission_digest(config, shared_.directories.cluster_id, endpoint));
@@ -103,21 +128,16 @@ ConfigResult<> NodeListeners::open(Services& services) {
     if (!port) return cannot_listen(endpoint, port.error());
     bound_.emplace_back(endpoint, *port);
   }
-  host_name_ = own_host_name(config);
   return {};
-}
-
-void NodeListeners::keep_sockets(Handover& handover) {
-  for (const auto& [endpoint, port] : bound_)
-    handover.listeners.push_back(
-        {endpoint, admission_digest(*shared_.config, shared_.directories.cluster_id, endpoint)});
-  passing_ = &handover;
 }
 
 std::vector<std::uint16_t> NodeListeners::ports() const {
   std::vector<std::uint16_t> ports;
   ports.reserve(bound_.size());
   for (const auto& [endpoint, port] : bound_) ports.push_back(port);
+  // A dynamic listener may have the port of one that was removed.
+  for (const Endpoint& endpoint : shared_.config->listeners)
+    if (endpoint.port != 0 && std::ranges::count(ports, endpoint.port) == 0) ports.push_back(endpoint.port);
   return ports;
 }
 
@@ -131,6 +151,13 @@ std::vector<Endpoint> NodeListeners::advertised(const std::vector<Endpoint>& con
     if (bound != bound_.end()) endpoint.port = bound->second;
   }
   return endpoints;
+}
+
+std::vector<Endpoint> NodeListeners::registered() const {
+  std::vector<Endpoint> endpoints = shared_.config->advertised_broker_listeners;
+  for (const Endpoint& added : shared_.stored_config->advertised_broker_listeners)
+    if (added.port != 0 && !is_fixed_listener(*shared_.config, added.listener_name)) endpoints.push_back(added);
+  return advertised(endpoints);
 }
 
 std::string NodeListeners::to_string() const {
@@ -156,9 +183,10 @@ void NodeListeners::watch_tls_files() {
     Shard::current()->tasks().spawn("watch TLS files", tls_reload_.watch(interval));
 }
 
-void NodeListeners::start(NetServer::Kind kind) {
+Task<void> NodeListeners::start(NetServer::Kind kind) {
   watch_tls_files();
-  net_->start(kind);
+  if (kind == NetServer::Kind::controller) co_return net_->start(kind);
+  co_await dynamic_->start();
 }
 
 // Runs in the background, because the metadata must not wait for a name server.
@@ -182,11 +210,21 @@ Task<void> NodeListeners::reconfigure(std::shared_ptr<const BrokerConfig> config
   next_limits_ = config;
   if (!is_following_limits_) Shard::current()->tasks().spawn("apply connection limits", follow_limits());
   net_->set_sasl_listeners(config->sasl_of_listener);
+  dynamic_->follow(std::move(config));
   co_return;
 }
 
 Task<void> NodeListeners::begin_draining() {
-  if (passing_ != nullptr) net_->keep_sockets(*passing_);
+  co_await dynamic_->stop();
+  if (passing_ != nullptr) {
+    const BrokerConfig& config = *shared_.config;
+    for (const Endpoint& endpoint : config.listeners) {
+      if (is_fixed_listener(config, endpoint.listener_name))
+        passing_->listeners.push_back({endpoint, admission_digest(config, shared_.directories.cluster_id, endpoint)});
+    }
+    dynamic_->list_in(*passing_);
+    net_->keep_sockets(*passing_);
+  }
   co_await net_->drain(NetServer::Kind::broker, std::min(kFirstDrainMax, drain_timeout(*shared_.config)));
 }
 

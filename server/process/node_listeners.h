@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -11,6 +12,7 @@
 #include "server/net/server.h"
 #include "server/net/tls_reload.h"
 #include "server/process/connection_limits.h"
+#include "server/process/dynamic_listeners.h"
 #include "server/process/dynamic_tls.h"
 #include "server/process/shared_server.h"
 
@@ -27,24 +29,27 @@ class NodeListeners {
     heartbeats_ended_ = std::move(handler);
   }
 
-  // Makes open() take its sockets from the process before an upgrade in place.  `handover` outlives open().
+  // Makes open() take its sockets from the process before an upgrade in place.  `handover` outlives the start.
   void inherit(Handover& handover) { inherited_ = &handover; }
 
   // Makes the stop leave the sockets open, and move them to `handover`, which outlives this.
-  void keep_sockets(Handover& handover);
+  void keep_sockets(Handover& handover) { passing_ = &handover; }
 
-  // Returns the bound ports.
+  // Returns the ports of the file's listeners.
   std::vector<std::uint16_t> ports() const;
 
-  // Binds every listener.  They refuse connections until listen().  `services` outlives this.  Blocks; called before
-  // the shards run.  On failure returns an error message for the operator.
+  // Binds the file's listeners.  They refuse connections until listen().  `services` outlives this.  Blocks; called
+  // before the shards run.  On failure returns an error message for the operator.
   ConfigResult<> open(Services& services);
 
   // Returns the endpoints to advertise for the `configured` ones: with the port that the system chose, and with this
   // machine's host name instead of the wildcard address.
   std::vector<Endpoint> advertised(const std::vector<Endpoint>& configured) const;
 
-  // Returns all bound listeners, for the log: `PLAINTEXT://:9092,CONTROLLER://:9093`.
+  // Returns the endpoints that the broker registers.  Without advertised.listeners they include dynamic listeners.
+  std::vector<Endpoint> registered() const;
+
+  // Returns the listeners that open() has bound, for the log: `PLAINTEXT://:9092,CONTROLLER://:9093`.
   std::string to_string() const;
 
   const NetServer& net() const { return *net_; }  // After open().
@@ -52,7 +57,7 @@ class NodeListeners {
   // These functions run on the first shard:
   // Lets new connections wait for start().  Fails if another process has taken a port since open().
   ConfigResult<> listen(NetServer::Kind kind);
-  void start(NetServer::Kind kind);
+  Task<void> start(NetServer::Kind kind);
   // Begins to check the files of key and trust stores for changes, unless start() has done that.
   void watch_tls_files();
   void set_ip_rates(const IpConnectionRates& rates) { net_->set_ip_rates(rates); }
@@ -63,6 +68,7 @@ class NodeListeners {
   Task<void> stop(NetServer::Kind kind);
 
  private:
+  ConfigResult<> bind();
   Task<void> follow_limits();
 
   SharedServer& shared_;
@@ -71,7 +77,8 @@ class NodeListeners {
   std::function<void(NodeId, std::int64_t)> heartbeats_ended_;
   ConnectionLimitsReader limits_;
   std::unique_ptr<NetServer> net_;
-  std::vector<std::pair<Endpoint, std::uint16_t>> bound_;  // With their actual ports.
+  std::optional<DynamicListeners> dynamic_;                // After open().
+  std::vector<std::pair<Endpoint, std::uint16_t>> bound_;  // By open(), with their actual ports.
   Handover* inherited_ = nullptr;
   Handover* passing_ = nullptr;  // Null unless the node stops for an upgrade in place.
   bool is_watching_files_ = false;

@@ -13,6 +13,7 @@
 #include "server/kraft/quorum/role_log.h"
 #include "server/kraft/quorum/unsupported_metadata.h"
 #include "server/kraft/quorum/voter_probe.h"
+#include "server/metadata/dynamic_broker_config.h"
 #include "server/metadata/errc.h"
 #include "server/process/authorizer_of.h"
 #include "server/process/data_shards.h"
@@ -117,6 +118,8 @@ ConfigResult<> SharedServer::open_quorum() {
   auto stored = check_cluster(quorum->log(), *config);
   if (!stored) return stored.error();
   stored_image = std::move(*stored);
+  auto dynamic = with_dynamic_settings(*config, *stored_image);
+  stored_config = dynamic ? std::make_shared<const BrokerConfig>(std::move(*dynamic)) : config;
   return check_logins(*config, *stored_image, bootstrap_records);
 }
 
@@ -138,8 +141,9 @@ void SharedServer::note_disk_space(bool has_room) {
 // A node that needs no other starts even if it could not reach one.
 ConfigResult<> SharedServer::open_network() {
   const bool needs_others = !quorum->is_only_voter();
-  const auto load = [&](const NodeRoute& route, std::shared_ptr<const NodeSecurity>& security) -> ConfigResult<> {
-    auto loaded = load_inter_node_security(*config, route);
+  const auto load = [&](const BrokerConfig& from, const NodeRoute& route,
+                        std::shared_ptr<const NodeSecurity>& security) -> ConfigResult<> {
+    auto loaded = load_inter_node_security(from, route);
     if (!loaded && route.is_needed) return loaded.error();
     security = loaded ? std::move(*loaded) : NodeSecurity::unusable(loaded.error().message);
     tls.add_client(route.listener, security->stores());
@@ -147,9 +151,11 @@ ConfigResult<> SharedServer::open_network() {
       log_warn("This node works only as long as it is alone", field("why", plugin.error().message));
     return {};
   };
-  auto of_controllers = load(route_to_controllers(*config, needs_others), controller_security);
+  auto of_controllers = load(*config, route_to_controllers(*config, needs_others), controller_security);
   if (!of_controllers) return of_controllers;
-  auto of_brokers = load(route_to_brokers(*config, needs_others), broker_security);
+  const std::optional<BrokerConfig> dynamic = with_dynamic_login(*config, *stored_config);
+  const BrokerConfig& login = dynamic ? *dynamic : *config;
+  auto of_brokers = load(login, route_to_brokers(login, needs_others), broker_security);
   if (!of_brokers) return of_brokers;
 
   // Heartbeats and votes must not wait for `pool`, which opens logs.

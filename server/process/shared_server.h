@@ -88,6 +88,7 @@ struct SharedServer {
   MetadataCache metadata;
   MetadataPublisher publisher;
   CurrentTls tls;
+  std::shared_ptr<const BrokerConfig> stored_config;  // With the dynamic settings that open() has found.
   MetadataImagePtr stored_image;  // What open() has found in the metadata log.  Null after the listeners are opened.
 
  private:

@@ -178,6 +178,21 @@ class CheckTest(unittest.TestCase):
         pathlib.Path(renewed).unlink()
         self.assertEqual(node.check().subjects("needs_change"), {"listener OUTSIDE (dynamic)"})
 
+    def test_a_dynamic_listener_is_reported_if_it_cannot_be_opened(self) -> None:
+        node = self.formatted_node()
+        self.add_listener(node, "PLAINTEXT")
+        node.launch()
+        node.wait_until_it_responds()
+        store = shutil.copy(STORES / "broker.p12", self.root)
+        settings = {f"listener.name.added.{key}": value for key, value in {**KEY_STORE, "ssl.keystore.location": store}.items()}
+        for key, more in (("listeners", "ADDED://127.0.0.1:0"), ("listener.security.protocol.map", "ADDED:SSL")):
+            settings[key] = f"{node.settings[key]},{more}"
+        done = run_muir("config", "set", "-b", self.address_of(node), "--broker", "0", *map("=".join, settings.items()))
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertEqual(node.check().subjects("needs_change"), set())
+        pathlib.Path(store).unlink()
+        self.assertEqual(node.check().subjects("needs_change"), {"listener ADDED (dynamic)"})
+
     def test_a_torn_metadata_log_is_not_repaired(self) -> None:
         node = self.used_node()
         data = pathlib.Path(node.settings["log.dirs"])

@@ -2,7 +2,7 @@
 """DescribeConfigs of a controller, a broker and a combined node, on files like those of Strimzi's operator.
 
 The operator's rule must find no difference.  With --with-kafka, Apache Kafka runs on the same files, and every field of every
-entry must be equal, also after dynamic changes.
+entry must be equal, also after dynamic changes.  So must the errors for a range of values of each dynamic key.
 """
 
 import argparse
@@ -12,7 +12,7 @@ import pathlib
 import shutil
 import sys
 import tempfile
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 
 from harness.broker_process import Broker, new_cluster_id
 from harness.free_ports import free_ports
@@ -23,13 +23,16 @@ from harness.schema_messages import Fields
 from harness.security.certificates import Authority
 from harness.security.sasl_broker import SCRAM_MODULE
 from harness.strimzi_settings import BROKER_RESOURCE, DEFAULT_CONFIG, describe_node, differences, kafka_keys, read_server_config
+from operations.settings.changes import change
 
 Settings = dict[str, str]
-Descriptions = dict[str, dict[str, Fields]]
+Descriptions = dict[str, Mapping[str, object]]
 
 PROVIDERS = "org.apache.kafka.common.config.provider"
 SECRET = "not-for-clients"
 ENVIRONMENT = {"RACK": "zone-a", "CLIENT_AUTH": "required", "SECRET": SECRET}
+# Java classes, and what is rejected for an open TLS listener: docs/reference/deviations.md.
+REJECTED_OTHERWISE = {"metric.reporters", "ssl.provider", "ssl.cipher.suites", "ssl.protocol"}
 
 
 def operator_settings(folder: pathlib.Path) -> Settings:
@@ -93,17 +96,6 @@ def running(settings: Settings, kind: str, cluster_id: str) -> Iterator[Broker]:
         shutil.rmtree(node.directory)
 
 
-def change(client: Client, resource: str, key: str, value: str | None) -> None:
-    before = describe_node(client, resource).get(key)
-    response = alter_config(client.connection, BROKER_RESOURCE, resource, {key: value})
-    assert response.error_code == "NONE", (key, response)
-
-    def is_described() -> bool:
-        entry = describe_node(client, resource).get(key)
-        return entry != before and (value is None or (entry is not None and (entry.is_sensitive or entry.value == value)))
-    eventually(f"{key} is described", is_described)
-
-
 def check_file(node: Broker, client: Client) -> dict[str, Fields]:
     eventually("the node has the cluster's defaults", lambda: "min.insync.replicas" in describe_node(client, ""))
     desired, described = read_server_config(node.file.read_text()), describe_node(client, node.node_id)
@@ -120,22 +112,37 @@ def check_file(node: Broker, client: Client) -> dict[str, Fields]:
     return described
 
 
+def validate_every_key(node: Broker, client: Client) -> dict[str, str]:
+    """Returns the error for each of some values of each dynamic key."""
+    keys = {key: row for key, row in kafka_keys().items() if row["update"] != "read-only" and key not in REJECTED_OTHERWISE}
+    keys |= {f"listener.name.scram-9094.{key}": keys[key] for key in ("num.network.threads", "max.connections")}
+    errors = {}
+    for key, row in keys.items():
+        values = ["-1", "0", "1", "6", "2000000"] if row["type"] in ("SHORT", "INT", "LONG", "DOUBLE") else ["true"]
+        values += [row["default"][1:]] if row["default"].startswith("=") else []
+        for name, value in [("", values[-1]), *((str(node.node_id), value) for value in values)]:
+            resource = {"resource_type": BROKER_RESOURCE, "resource_name": name, "configs": [{"name": key, "value": value}]}
+            response = client.until(bool, "IncrementalAlterConfigs", resources=[resource], validate_only=True)
+            errors[f"{key}={value} of broker '{name}'"] = response.responses[0].error_code
+    return errors
+
+
 def check_changes(node: Broker, client: Client) -> Descriptions:
     own, providers = str(node.node_id), "strimzienv,strimzifile,strimzidir"
-    change(client, "", "config.providers", providers)
-    change(client, "", "log.retention.ms", "5000000")
-    change(client, own, "config.providers.more.class", f"{PROVIDERS}.EnvVarConfigProvider")
-    change(client, own, "config.providers", f"{providers},more")
-    change(client, own, "listener.name.tls-9093.max.connections", "50")
-    change(client, own, "key.of.a.plugin", "1")
-    change(client, own, "leader.replication.throttled.rate", "1000")
+    change(node, {"config.providers": providers}, for_all=True)
+    change(node, {"log.retention.ms": "5000000"}, for_all=True)
+    change(node, {"config.providers.more.class": f"{PROVIDERS}.EnvVarConfigProvider"})
+    change(node, {"config.providers": f"{providers},more"})
+    change(node, {"listener.name.tls-9093.max.connections": "50"})
+    change(node, {"key.of.a.plugin": "1"})
+    change(node, {"leader.replication.throttled.rate": "1000"})
     return {"changed": describe_node(client, own), "defaults": describe_node(client, "")}
 
 
 def check_variables_stay_text(node: Broker, client: Client) -> None:
     own = str(node.node_id)
     for variable in ("${strimzienv:SECRET}", "${more:SECRET}"):
-        change(client, own, "sasl.kerberos.kinit.cmd", variable)
+        change(node, {"sasl.kerberos.kinit.cmd": variable})
         for key, value in (("log.retention.ms", variable), ("sasl.jaas.config", f'{SCRAM_MODULE} required password="{variable}";')):
             response = alter_config(client.connection, BROKER_RESOURCE, own, {key: value})
             assert response.error_code == "INVALID_REQUEST" and SECRET not in response.error_message, response
@@ -145,7 +152,8 @@ def check_variables_stay_text(node: Broker, client: Client) -> None:
 
 
 def describe_all(kind: str, controller: Settings, broker: Settings, combined: Settings) -> Descriptions:
-    found, cluster_id = {}, new_cluster_id()
+    found: Descriptions = {}
+    cluster_id = new_cluster_id()
     with running(controller, kind, cluster_id) as first, running(broker, kind, cluster_id) as second:
         found["controller"] = check_file(first, Client(first.address))
         found["broker"] = check_file(second, Client(second.address))
@@ -153,6 +161,7 @@ def describe_all(kind: str, controller: Settings, broker: Settings, combined: Se
         client = Client(node.address)
         found["combined"] = check_file(node, client)
         found["combined, as a controller"] = check_file(node, Client(combined["controller.quorum.voters"].split("@")[1]))
+        found["validated"] = validate_every_key(node, client)
         found |= check_changes(node, client)
         if kind == "muir":
             check_variables_stay_text(node, client)

@@ -7,6 +7,7 @@
 
 #include "server/client/connection/broker_client.h"
 #include "server/client/connection/tls_greeting.h"
+#include "server/config/reconfiguration.h"
 
 namespace muir::server {
 namespace {
@@ -35,8 +36,13 @@ int check_health(const ConfigurationSource& source) {
   const auto& listeners = loaded->config.listeners;
   const auto plaintext_listener = std::ranges::find_if(listeners, is_plaintext);
   ::signal(SIGPIPE, SIG_IGN);
-  const auto responded =
-      check_listener(plaintext_listener == listeners.end() ? listeners.front() : *plaintext_listener);
+  const Endpoint& chosen = plaintext_listener == listeners.end() ? listeners.front() : *plaintext_listener;
+  auto responded = check_listener(chosen);
+  // Dynamic settings may have removed it.  Only a broker has such a listener.
+  if (!responded && !is_fixed_listener(loaded->config, chosen.listener_name)) {
+    responded = check_listener(
+        *std::ranges::find(listeners, loaded->config.inter_broker_listener_name, &Endpoint::listener_name));
+  }
   return responded ? 0 : fail(responded.error().message);
 }
 

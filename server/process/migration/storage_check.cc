@@ -1,5 +1,6 @@
 #include "server/process/migration/storage_check.h"
 
+#include <algorithm>
 #include <cerrno>
 #include <set>
 
@@ -10,10 +11,13 @@
 
 #include "server/config/config_text.h"
 #include "server/config/key_table.h"
+#include "server/config/reconfiguration.h"
 #include "server/kraft/quorum/bootstrap_checkpoint.h"
 #include "server/kraft/quorum/stored_metadata.h"
 #include "server/kraft/quorum/unsupported_metadata.h"
+#include "server/metadata/dynamic_broker_config.h"
 #include "server/net/listener_tls.h"
+#include "server/process/dynamic_listeners.h"
 #include "server/process/login_checks.h"
 #include "server/process/migration/remedies.h"
 #include "server/process/migration/settings_check.h"
@@ -157,11 +161,29 @@ void check_dynamic_stores(const BrokerConfig& file, const BrokerConfig& dynamic,
   }
 }
 
+void check_dynamic_listeners(const BrokerConfig& file, const MetadataImage& image, const BrokerConfig& dynamic,
+                             Findings& findings) {
+  const auto& stored = image.configs.of({ConfigResourceType::BROKER, std::to_string(file.node_id.value)});
+  if (stored.contains("listeners") && !dynamic.this_broker().contains("listeners")) {
+    findings.add({Level::needs_change, "listeners (dynamic)", join(dynamic.warnings(), ". "),
+                  "Correct or delete the setting with `muir config`."});
+  }
+  for (const Endpoint& listener : dynamic.listeners) {
+    if (std::ranges::count(file.listeners, listener) > 0) continue;
+    const std::string subject = fmt::format("listener {} (dynamic)", listener.listener_name);
+    if (is_fixed_listener(file, listener.listener_name)) {
+      findings.add({Level::needs_change, subject, "Muir would keep the address and the protocol of the file.",
+                    "Copy the dynamic ones to the file."});
+    } else if (const auto loaded = load_added_listener(dynamic, listener, system_clock()); !loaded) {
+      findings.add({Level::needs_change, subject, "Muir would not open it: " + loaded.error().message,
+                    "Correct its settings, or move the listener to the file."});
+    }
+  }
+}
+
 void check_dynamic_settings(const BrokerConfig& file, const MetadataImage& image, Findings& findings) {
   constexpr const char* kSubject = "dynamic settings";
-  const auto config =
-      file.with_dynamic(image.configs.of({ConfigResourceType::BROKER, ""}),
-                        image.configs.of({ConfigResourceType::BROKER, std::to_string(file.node_id.value)}));
+  const auto config = with_dynamic_settings(file, image);
   if (!config) {
     findings.add({Level::needs_change, kSubject, "Muir would apply none of them: " + config.error().message,
                   "Correct or delete the setting with `muir config`."});
@@ -176,10 +198,7 @@ void check_dynamic_settings(const BrokerConfig& file, const MetadataImage& image
     findings.add({Level::needs_change, name + " (dynamic)", "Muir resolves variables only in the file.",
                   "Move the setting to the file, and delete the dynamic one."});
   }
-  if (config->listeners != file.listeners) {
-    findings.add({Level::needs_change, "listeners (dynamic)", "Muir opens only the listeners of the file.",
-                  "Copy the dynamic listeners and their settings to the file."});
-  }
+  check_dynamic_listeners(file, image, *config, findings);
   check_dynamic_stores(file, *config, findings);
 }
 
