@@ -74,6 +74,16 @@ bool may_share_port(const std::vector<const Endpoint*>& group) {
   return (is_ipv4_literal(a) && is_ipv6(b)) || (is_ipv6(a) && is_ipv4_literal(b));
 }
 
+std::string shared_port_message(const std::vector<const Endpoint*>& group, const std::vector<std::string>& entries) {
+  const auto has_address = [](const Endpoint* one) { return is_ipv4_literal(one->host) || is_ipv6(one->host); };
+  if (group.size() != 2 || !std::ranges::all_of(group, has_address))
+    return each_listener("port", entries) + ", unless one is an IPv4 address and one an IPv6";
+  return fmt::format(
+      "If you have two listeners on the same port then one needs to be IPv4 and the other IPv6, listeners: [{}], port: "
+      "{}",
+      fmt::join(entries, ", "), group.front()->port);
+}
+
 ConfigResult<> check_distinct(const std::vector<Endpoint>& endpoints, const std::vector<std::string>& entries,
                               bool distinct_ports) {
   std::set<std::string_view> names;
@@ -84,8 +94,7 @@ ConfigResult<> check_distinct(const std::vector<Endpoint>& endpoints, const std:
   }
   if (!distinct_ports) return {};
   for (const auto& [port, group] : by_port)
-    if (!may_share_port(group))
-      return bad_listeners(entries, each_listener("port", entries) + ", unless one is an IPv4 address and one an IPv6");
+    if (!may_share_port(group)) return bad_listeners(entries, shared_port_message(group, entries));
   return {};
 }
 

@@ -27,7 +27,7 @@ SETTINGS = {"muir.shards": "2", "log.initial.task.delay.ms": "0", "log.retention
             "producer.id.expiration.check.interval.ms": "20", "log.flush.offset.checkpoint.interval.ms": "20",
             "log.flush.scheduler.interval.ms": "20", "log.flush.interval.ms": str(HOUR_MS), "offsets.topic.num.partitions": "1",
             "share.coordinator.state.topic.num.partitions": "1", "share.coordinator.state.topic.replication.factor": "1",
-            "share.coordinator.state.topic.min.isr": "1"}
+            "share.coordinator.state.topic.min.isr": "1", "group.streams.initial.rebalance.delay.ms": "0"}
 
 
 class OneBroker(unittest.TestCase):
@@ -75,13 +75,24 @@ class OneBroker(unittest.TestCase):
                 self.assertEqual(batch[22] & 7, number)
                 sizes.add(len(batch))
             self.assertEqual(len(sizes), 2, codec)
+        batch = bytes(8) + batch[8:]  # A producer sends the base offset 0.
+        self.set(max_decompressed_message_bytes=1000)
+        self.assertNotEqual(produce(self.client.connection, TOPIC, 0, batch).error, 0)
+        self.set(max_decompressed_message_bytes=MEBIBYTE)
+        self.assertEqual(produce(self.client.connection, TOPIC, 0, batch).error, 0)
+
+    def test_preallocation(self) -> None:
+        self.set(log_roll_ms=HOUR_MS // 4, log_segment_bytes=MEBIBYTE, log_preallocate="true")
+        self.write(age_ms=-HOUR_MS // 2)
+        status = self.files("*.log")[-1].stat()
+        self.assertGreaterEqual(max(status.st_size, status.st_blocks * 512), MEBIBYTE)
 
     def test_segments_and_retention(self) -> None:
         self.set(log_roll_ms=HOUR_MS // 4)
         self.write(age_ms=-HOUR_MS // 2)
         self.assertEqual(len(self.files("*.log")), 2)
         self.set(log_retention_ms=1, log_segment_delete_delay_ms=0)
-        eventually("the old segment is deleted", lambda: len(self.files("*.log*")) == 1, seconds=50)
+        eventually("the old segment is deleted", lambda: len(self.files("*.log*")) == 1)
         self.set(log_retention_ms=-1, log_segment_bytes=MEBIBYTE)
         for _ in range(2):
             self.write(bytes(MEBIBYTE // 2))
@@ -130,10 +141,14 @@ class OneBroker(unittest.TestCase):
 
     def test_assignment_intervals(self) -> None:
         self.client.must("FindCoordinator", coordinator_keys=["any"])
-        self.set(group_consumer_assignment_interval_ms=0, group_share_assignment_interval_ms=0)
-        for api, more in (("ConsumerGroupHeartbeat", {"rebalance_timeout_ms": 60000, "topic_partitions": []}), ("ShareGroupHeartbeat", {})):
-            epochs = {self.client.must(api, group_id=api, member_id=f"member-{i}", subscribed_topic_names=[TOPIC], **more).member_epoch
-                      for i in range(5)}
+        self.set(group_consumer_assignment_interval_ms=0, group_share_assignment_interval_ms=0, group_streams_assignment_interval_ms=0)
+        joins: dict[str, dict[str, object]] = {
+            "ConsumerGroupHeartbeat": {"subscribed_topic_names": [TOPIC], "rebalance_timeout_ms": 60000, "topic_partitions": []},
+            "ShareGroupHeartbeat": {"subscribed_topic_names": [TOPIC]},
+            "StreamsGroupHeartbeat": {"topology": {"subtopologies": [{"subtopology_id": "0", "source_topics": [TOPIC]}]}, "process_id": "p",
+                                      "rebalance_timeout_ms": 60000, "active_tasks": [], "standby_tasks": [], "warmup_tasks": []}}
+        for api, join in joins.items():
+            epochs = {self.client.must(api, group_id=api, member_id=f"member-{i}", **join).member_epoch for i in range(5)}
             self.assertEqual(len(epochs), 5, api)  # By default, members that join within a second wait for one assignment.
 
     def test_dead_letter_topics(self) -> None:
@@ -147,7 +162,7 @@ class OneBroker(unittest.TestCase):
         eventually("the record is in the new topic", lambda: offset_at(self.client.connection, "failed.orders", 0, LATEST) == (0, 1))
 
 
-class TwoBrokers(unittest.TestCase):
+class SeveralBrokers(unittest.TestCase):
     def test_brokers_log_in_with_their_dynamic_password_after_a_restart(self) -> None:
         def login(password: str) -> dict[str, str]:
             return {"listener.name.inner.plain.sasl.jaas.config":
@@ -175,6 +190,27 @@ class TwoBrokers(unittest.TestCase):
         self.assertNotEqual(error(), 0)
         change(nodes[0], {"min.insync.replicas": "1"}, for_all=True)
         eventually("one broker is enough", lambda: error() == 0)
+
+    def test_an_unclean_leader_is_elected(self) -> None:
+        folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="effects-")))
+        cluster = Cluster(folder, {"min.insync.replicas": "1", "unclean.leader.election.interval.ms": "50"}, ["muir"] * 3,
+                          roles=["broker,controller", "broker", "broker"])
+        first, behind, leader = cluster.nodes
+        self.addCleanup(kill_all, cluster.nodes)
+        start_all(cluster.nodes)
+        client = self.enterContext(contextlib.closing(Client(first.address)))
+        client.must("CreateTopics", topics=[{"name": TOPIC, "num_partitions": -1, "replication_factor": -1,
+                                             "assignments": [{"partition_index": 0, "broker_ids": [3, 2]}]}])
+
+        def wait_for_leader(node_id: int) -> None:
+            client.until(lambda response: [one.leader_id for one in response.topics[0].partitions] == [node_id], "Metadata", 9,
+                         topics=[{"name": TOPIC}])
+        behind.stop()
+        leader.stop()
+        behind.start()
+        wait_for_leader(-1)
+        change(first, {"unclean.leader.election.enable": "true"}, for_all=True)
+        wait_for_leader(behind.node_id)
 
 
 if __name__ == "__main__":
