@@ -69,7 +69,8 @@ class AuthorizationServer:
         class Handler(http.server.BaseHTTPRequestHandler):
             def serve(self) -> None:
                 form = urllib.parse.parse_qsl(self.rfile.read(int(self.headers.get("Content-Length", 0))).decode())
-                request = Request(self.path, self.headers.get("Authorization", ""), ",".join(self.headers.get_all("Accept", [])), dict(form))
+                accept = ",".join(self.headers.get_all("Accept", []))
+                request = Request(self.path, self.headers.get("Authorization", ""), accept, dict(form))
                 owner.requests.append(request)
                 status, content = owner.routes.get(self.path.partition("?")[0], lambda _: (404, {}))(request)
                 body = content if isinstance(content, bytes) else json.dumps(content).encode()

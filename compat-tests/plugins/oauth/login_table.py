@@ -75,7 +75,8 @@ def add_routes(server: AuthorizationServer) -> None:
     server.issuer.add_edwards_key("edwards")
     server.issuer.keys["edwards"]["use"] = "sig"
     server.published = list(server.issuer.keys)
-    routes["/private-jwks"] = lambda request: routes["/jwks"](request) if request.is_from_broker() and "json" in request.accept else (401, {})
+    routes["/private-jwks"] = lambda request: (routes["/jwks"](request)
+                                               if request.is_from_broker() and "json" in request.accept else (401, {}))
     routes["/renamed"] = lambda request: (server.introspected[request.form["access_token"]]
                                           if request.is_from_broker() and "json" not in request.accept else (401, {}))
     routes["/third-token"] = lambda request: (503, {}) if server.count(request.path) % 3 else routes["/token"](request)

@@ -155,8 +155,8 @@ class Handlers(unittest.TestCase):
         eventually("the keys arrive", lambda: broker.verdict("A", self.alice) == "alice")
 
     def test_a_hanging_server_delays_only_its_own_logins(self) -> None:
-        broker = self.start({"A": self.opaque | PATIENT | {"token.endpoint.uri": self.hanging}, "B": self.opaque, "C": self.keys | PATIENT | {
-            "jwks.endpoint.uri": f"{self.hanging}?keys", "fail.fast": "false"}})
+        broker = self.start({"A": self.opaque | PATIENT | {"token.endpoint.uri": self.hanging}, "B": self.opaque,
+                             "C": self.keys | PATIENT | {"jwks.endpoint.uri": f"{self.hanging}?keys", "fail.fast": "false"}})
         self.begin_login(self.connect(broker.addresses["C"]), self.alice)
         # Each of the first two addresses exceeds its limit by one.  Together they fill the queue.
         for source, count in ("127.0.0.2", LOGINS_PER_HOST_MAX + 1), ("127.0.0.3", LOGINS_PER_HOST_MAX + 1), ("127.0.0.4", 1):
