@@ -1,0 +1,1 @@
+"""Tests of the plug-in classes that Muir has built in."""

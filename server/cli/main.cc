@@ -4,6 +4,7 @@
 #include "server/cli/bench/bench_command.h"
 #include "server/cli/command_line/command_line.h"
 #include "server/cli/command_line/help_commands.h"
+#include "server/cli/command_line/storage_arguments.h"
 #include "server/cli/commands/admin_commands.h"
 #include "server/cli/commands/check_health.h"
 #include "server/cli/commands/consume_command.h"
@@ -73,17 +74,22 @@ void add_recover(const server::Command& program, server::RecoverQuorumArguments&
 void add_format(const server::Command& program, server::FormatArguments& arguments) {
   const server::Command format = program.add_command("format", "Prepare log directories, as kafka-storage format does");
   const server::Command settings = format.add_group("Settings", 1, 2);
-  settings.add("-c,--config", arguments.source.file, "Settings in the format of Kafka's server.properties");
+  settings.add("-c,--config", arguments.source.file, "Settings in the format of Kafka's server.properties").take_last();
   settings.add("--env-config", arguments.source.env_config, kEnvConfigHelp);
-  format.add("-t,--cluster-id", arguments.cluster_id, "Id of the cluster; `muir random-uuid` creates one").required();
+  format.add("-t,--cluster-id", arguments.cluster_id, "Id of the cluster; `muir random-uuid` creates one")
+      .required()
+      .take_last();
   format.add_flag("-s,--standalone", arguments.standalone, "Create a quorum with this node as the only voter");
   format.add_flag("-N,--no-initial-controllers", arguments.no_initial_controllers,
                   "Create no quorum; this node joins one later");
   format.add_flag("-g,--ignore-formatted", arguments.ignore_formatted, "Skip directories that are already formatted");
-  format.add("-I,--initial-controllers", arguments.initial_controllers,
-             "Voters of the new quorum: ID@HOST:PORT:DIRECTORY_ID,...");
+  format
+      .add("-I,--initial-controllers", arguments.initial_controllers,
+           "Voters of the new quorum: ID@HOST:PORT:DIRECTORY_ID,...")
+      .take_last();
   format.add("-S,--add-scram", arguments.add_scram, "Create a user: SCRAM-SHA-256=[name=...,password=...]");
-  format.add("-r,--release-version", arguments.release_version, "Initial metadata.version, for example 4.3");
+  format.add("-r,--release-version", arguments.release_version, "Initial metadata.version, for example 4.3")
+      .take_last();
   format.add("-f,--feature", arguments.features, "Initial level of a feature: NAME=LEVEL");
   format.set_example("muir format --standalone -t \"$(muir random-uuid)\" -c server.properties");
   format.set_action([&arguments] { return server::run_format(arguments); });
@@ -199,5 +205,9 @@ int main(int argc, char** argv) {
   });
   server::HelpCommands help(command_line);
 
-  return command_line.run(argc, argv);
+  std::vector<std::string> words = server::rewrite_storage_arguments(command_line, {argv, argv + argc});
+  std::vector<char*> pointers;
+  pointers.reserve(words.size());
+  for (std::string& word : words) pointers.push_back(word.data());
+  return command_line.run(static_cast<int>(pointers.size()), pointers.data());
 }

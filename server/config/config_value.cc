@@ -9,6 +9,7 @@
 
 #include "server/config/config_text.h"
 #include "server/config/rule_check.h"
+#include "wire/base/java_integer.h"
 
 namespace muir::server {
 namespace {
@@ -17,18 +18,11 @@ ConfigError not_a_number(const ConfigKey& key, std::string_view text, std::strin
   return invalid_value(key.name, text, fmt::format("Not a number of type {}", type));
 }
 
-// Java's parseInt: an optional sign and ASCII digits, nothing else.
 template <class Int>
 ConfigResult<ConfigValue> parse_integer(const ConfigKey& key, std::string_view text, std::string_view type) {
-  std::string_view digits = trim(text);
-  if (digits.starts_with('+')) {
-    digits.remove_prefix(1);
-    if (digits.starts_with('-')) return not_a_number(key, text, type);
-  }
-  Int number{};
-  const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), number);
-  if (error != std::errc{} || end != digits.data() + digits.size()) return not_a_number(key, text, type);
-  return ConfigValue{number};
+  const auto number = parse_java_integer<Int>(trim(text));
+  if (!number) return not_a_number(key, text, type);
+  return ConfigValue{*number};
 }
 
 // Java's parseDouble: decimal or hexadecimal, with a type suffix that means nothing.

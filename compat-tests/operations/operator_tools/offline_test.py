@@ -151,7 +151,8 @@ def check_refusals() -> None:
                                      (DUMP, ["--files", "0.log", "--colour"], "--colour"),
                                      (DUMP, ["--files", "0.log", "--key-decoder-class", "my.Decoder"], "my.Decoder"),
                                      (DUMP, ["--files", "segment.log"], "base offset"),
-                                     (STORAGE, ["feature-dependencies"], "feature-dependencies"),
+                                     (STORAGE, ["feature-dependencies"], "--feature"),
+                                     (STORAGE, ["colour"], "colour"),
                                      (STORAGE, ["random-uuid", "--colour"], "--colour")):
         done = run(script, *arguments)
         assert done.returncode == 1 and named in done.stderr.decode(), done

@@ -113,6 +113,26 @@ int print_version_mapping(const std::optional<std::string>& release_version) {
   return 0;
 }
 
+std::string describe_feature(std::string_view name, FeatureLevel level) {
+  const std::string text = fmt::format("{}={}", name, level);
+  return name == kMetadataVersionFeature ? fmt::format("{} ({})", text, metadata_version_name(level)) : text;
+}
+
+int print_feature_dependencies(const std::vector<std::string>& features) {
+  for (const std::string& text : features) {
+    const auto feature = parse_feature_level(text);
+    if (!feature) return fail(feature.error());
+    const auto required = required_metadata_version(feature->first, feature->second);
+    if (!required) return fail(required.error());
+    const std::string described = describe_feature(feature->first, feature->second);
+    if (*required == 0)
+      fmt::print("{} has no dependencies.\n", described);
+    else
+      fmt::print("{} requires:\n    {}\n", described, describe_feature(kMetadataVersionFeature, *required));
+  }
+  return 0;
+}
+
 }  // namespace
 
 LogDumpCommand::LogDumpCommand(const Command& program) : command_(add_log_dump(program)) {
@@ -171,13 +191,17 @@ StorageCommand::StorageCommand(const Command& program)
     : command_(program.add_command("storage", "Inspect log directories and feature levels, as kafka-storage does")),
       info_(command_.add_command("info", "Show whether the log directories are formatted, and for which cluster")) {
   command_.require_command();
-  info_.add("-c,--config", config_file_, "Settings in the format of Kafka's server.properties").required();
+  info_.add("-c,--config", config_file_, "Settings in the format of Kafka's server.properties").required().take_last();
   info_.set_example("muir storage info -c server.properties");
   const Command mapping = command_.add_command("version-mapping", "Show the feature levels of a release");
-  mapping.add("-r,--release-version", release_version_, "Release, for example 4.3; default: the latest");
+  mapping.add("-r,--release-version", release_version_, "Release, for example 4.3; default: the latest").take_last();
   mapping.set_example("muir storage version-mapping -r 4.3");
   info_.set_action([this] { return print_storage_info(config_file_); });
   mapping.set_action([this] { return print_version_mapping(release_version_); });
+  const Command dependencies = command_.add_command("feature-dependencies", "Show what the level of a feature needs");
+  dependencies.add("-f,--feature", features_, "Level of a feature: NAME=LEVEL").required();
+  dependencies.set_example("muir storage feature-dependencies -f eligible.leader.replicas.version=1");
+  dependencies.set_action([this] { return print_feature_dependencies(features_); });
 }
 
 }  // namespace muir::server

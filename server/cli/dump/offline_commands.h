@@ -2,6 +2,7 @@
 
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "server/cli/command_line/command_line.h"
 #include "server/cli/dump/log_dump.h"
@@ -28,7 +29,7 @@ class LogDumpCommand {
   bool decodes_share_state_ = false;
 };
 
-// `muir storage info` and `muir storage version-mapping`, with the output of kafka-storage.
+// `muir storage info`, `version-mapping` and `feature-dependencies`, with the output of kafka-storage.
 class StorageCommand {
  public:
   explicit StorageCommand(const Command& program);
@@ -39,6 +40,7 @@ class StorageCommand {
   Command info_;
   std::string config_file_;
   std::optional<std::string> release_version_;
+  std::vector<std::string> features_;
 };
 
 }  // namespace muir::server

@@ -2,11 +2,13 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <span>
 #include <utility>
 
 #include <fmt/format.h>
+
+#include "server/config/config_text.h"
+#include "wire/base/java_integer.h"
 
 namespace muir::server {
 namespace {
@@ -121,19 +123,26 @@ OrSentence<FeatureLevel> parse_release_version(std::string_view text) {
 }
 
 OrSentence<std::pair<std::string, FeatureLevel>> parse_feature_level(std::string_view text) {
-  const auto trim = [](std::string_view part) {
-    const auto begin = part.find_first_not_of(" \t");
-    if (begin == part.npos) return std::string_view{};
-    return part.substr(begin, part.find_last_not_of(" \t") - begin + 1);
-  };
   const auto equals = text.find('=');
   if (equals == text.npos) return fmt::format("Can't parse feature=level string {}: equals sign not found.", text);
   const std::string_view digits = trim(text.substr(equals + 1));
-  FeatureLevel level = 0;
-  const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), level);
-  if (error != std::errc{} || end != digits.data() + digits.size())
-    return fmt::format("Can't parse feature=level string {}: unable to parse {} as a short.", text, digits);
-  return std::pair{std::string(trim(text.substr(0, equals))), level};
+  const auto level = parse_java_integer<FeatureLevel>(digits);
+  if (!level) return fmt::format("Can't parse feature=level string {}: unable to parse {} as a short.", text, digits);
+  return std::pair{std::string(trim(text.substr(0, equals))), *level};
+}
+
+OrSentence<FeatureLevel> required_metadata_version(std::string_view name, FeatureLevel level) {
+  if (name == kMetadataVersionFeature) {
+    if (level < kMetadataVersionMin || kMetadataVersionMax < level)
+      return fmt::format("Unknown metadata.version {}", level);
+    return FeatureLevel{0};
+  }
+  const KnownFeature* const feature = find_feature(name);
+  if (feature == nullptr) return fmt::format("Unknown feature: {}", name);
+  const auto step = std::ranges::find(feature->levels(), level, &FeatureStep::level);
+  if (step == feature->levels().end())
+    return fmt::format("Feature level {} is not supported for feature {}", level, name);
+  return step->needs_metadata_version;
 }
 
 OrSentence<FeatureLevels> effective_feature_levels(std::optional<FeatureLevel> release_version, FeatureLevels wanted,

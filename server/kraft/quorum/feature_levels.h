@@ -25,6 +25,9 @@ OrSentence<FeatureLevel> parse_release_version(std::string_view text);
 // "name=level".
 OrSentence<std::pair<std::string, FeatureLevel>> parse_feature_level(std::string_view text);
 
+// Returns the metadata.version on which a level of a feature depends, or 0.  Fails if there is no such level.
+OrSentence<FeatureLevel> required_metadata_version(std::string_view name, FeatureLevel level);
+
 using FeatureLevels = std::map<std::string, FeatureLevel>;
 
 // What a new cluster begins with: metadata.version, the features asked for, and for every other one what Kafka

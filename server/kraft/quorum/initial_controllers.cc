@@ -1,20 +1,15 @@
 #include "server/kraft/quorum/initial_controllers.h"
 
-#include <charconv>
 #include <utility>
 #include <vector>
 
 #include <fmt/format.h>
 
+#include "server/config/config_text.h"
+#include "wire/base/java_integer.h"
+
 namespace muir::server {
 namespace {
-
-std::optional<std::int32_t> integer(std::string_view text) {
-  std::int32_t value = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-  if (text.empty() || error != std::errc{} || end != text.data() + text.size()) return std::nullopt;
-  return value;
-}
 
 // Takes the host from the front of `text`; what stays begins with the colon before the port.  Yields what is wrong.
 std::optional<std::string> take_host(std::string_view& text, std::string& host) {
@@ -31,7 +26,7 @@ OrSentence<storage::Voter> parse_voter(std::string_view text, const std::string&
   const auto at = text.find('@');
   if (at == text.npos) return std::string("No @ found in dynamic voter string.");
   if (at == 0) return std::string("Invalid @ at beginning of dynamic voter string.");
-  const auto id = integer(text.substr(0, at));
+  const auto id = parse_java_integer<std::int32_t>(text.substr(0, at));
   if (!id) return std::string("Failed to parse node id in dynamic voter string.");
   if (*id < 0) return fmt::format("Invalid negative node id {} in dynamic voter string.", *id);
   text.remove_prefix(at + 1);
@@ -43,7 +38,7 @@ OrSentence<storage::Voter> parse_voter(std::string_view text, const std::string&
   text.remove_prefix(1);
   const auto colon = text.find(':');
   if (colon == text.npos) return std::string("No colon following port could be found.");
-  const auto port = integer(text.substr(0, colon));
+  const auto port = parse_java_integer<std::int32_t>(text.substr(0, colon));
   if (!port) return std::string("Failed to parse port in dynamic voter string.");
   if (*port < 0 || 65535 < *port) return fmt::format("Invalid port {} in dynamic voter string.", *port);
   const auto directory = Uuid::parse(text.substr(colon + 1));
@@ -58,10 +53,8 @@ OrSentence<storage::VoterSet> parse_initial_controllers(std::string_view text, c
   std::vector<storage::Voter> voters;
   while (!text.empty()) {
     const auto comma = text.find(',');
-    std::string_view one = text.substr(0, comma);
+    const std::string_view one = trim(text.substr(0, comma));
     text.remove_prefix(comma == text.npos ? text.size() : comma + 1);
-    while (one.starts_with(' ')) one.remove_prefix(1);
-    while (one.ends_with(' ')) one.remove_suffix(1);
     if (one.empty()) continue;
     auto voter = parse_voter(one, listener_name);
     if (!voter) return voter.error();

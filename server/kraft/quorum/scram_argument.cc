@@ -1,6 +1,5 @@
 #include "server/kraft/quorum/scram_argument.h"
 
-#include <charconv>
 #include <map>
 #include <optional>
 #include <utility>
@@ -11,6 +10,7 @@
 #include "server/config/config_text.h"
 #include "server/metadata/record_codec.h"
 #include "wire/base/check.h"
+#include "wire/base/java_integer.h"
 #include "wire/codec/base64.h"
 #include "wire/schema/user_scram_credential_record.h"
 
@@ -23,8 +23,9 @@ constexpr std::size_t kTextMax = 1024;  // Of a name or a password: far beyond w
 
 using Components = std::map<std::string, std::string, std::less<>>;
 
-// name=value parts; a value may stand in double quotes.
+// name=value parts; a value may stand in double quotes.  Commas at the end are ignored.
 OrSentence<Components> split_components(std::string_view text) {
+  while (text.ends_with(',')) text.remove_suffix(1);
   Components components;
   for (std::size_t begin = 0; begin <= text.size();) {
     const auto comma = std::min(text.find(',', begin), text.size());
@@ -49,22 +50,26 @@ std::optional<std::string> take(Components& components, std::string_view name) {
 
 OrSentence<std::int32_t> parse_iterations(const std::optional<std::string>& text, std::string_view mechanism) {
   if (!text) return kIterationsDefault;
-  std::int32_t iterations = 0;
-  const auto [end, error] = std::from_chars(text->data(), text->data() + text->size(), iterations);
-  if (error != std::errc{} || end != text->data() + text->size())
-    return fmt::format("Failed to parse iterations count: {}", *text);
-  if (iterations < auth::kScramIterationsMin)
+  const auto iterations = parse_java_integer<std::int32_t>(*text);
+  if (!iterations) return fmt::format("Failed to parse iterations count: {}", *text);
+  if (*iterations < auth::kScramIterationsMin)
     return fmt::format("The 'iterations' value must be >= {} for add-scram using {}", auth::kScramIterationsMin,
                        mechanism);
-  if (iterations > auth::kScramIterationsMax)
+  if (*iterations > auth::kScramIterationsMax)
     return fmt::format("The 'iterations' value must be <= {} for add-scram using {}", auth::kScramIterationsMax,
                        mechanism);
-  return iterations;
+  return *iterations;
+}
+
+// Java's decoder needs no padding.
+std::optional<OwnedBytes> from_java_base64(std::string text) {
+  if (!text.ends_with('=')) text.append((4 - text.size() % 4) % 4, '=');
+  return wire::from_base64(text);
 }
 
 OrSentence<OwnedBytes> parse_salt(const std::optional<std::string>& text) {
   if (!text) return auth::random_bytes(kSaltBytes);
-  auto salt = wire::from_base64(*text);
+  auto salt = from_java_base64(*text);
   if (!salt) return fmt::format("Failed to decode given salt: {}", *text);
   return std::move(*salt);
 }
@@ -96,7 +101,7 @@ OrSentence<InitialScramUser> read_user(auth::ScramMechanism mechanism, Component
     user.credential = auth::scram_credential(mechanism, std::string_view(*password), std::move(*salt), *iterations);
     return user;
   }
-  const auto salted = wire::from_base64(*salted_text);
+  const auto salted = from_java_base64(*salted_text);
   if (!salted) return std::string("Failed to decode given saltedPassword");
   user.credential = auth::scram_credential(mechanism, ByteView(*salted), std::move(*salt), *iterations);
   return user;
