@@ -47,8 +47,9 @@ muir_library(server/runtime/http DEPENDS wire/base wire/codec server/runtime PRI
 
 # Floor 3
 muir_library(server/config/documentation)
+muir_library(server/config/kubernetes DEPENDS wire/base wire/codec server/runtime/http PRIVATE_LINK RE2 Boost::json)
 muir_library(server/config DEPENDS wire/base wire/codec auth/sasl auth/claims auth/tls server/config/documentation
-             LINK RE2)
+             server/config/kubernetes LINK RE2)
 muir_library(server/config/container DEPENDS wire/base server/config)
 
 # Floor 4
@@ -146,6 +147,8 @@ muir_library(server/proxy DEPENDS wire/base wire/codec wire/schema server/runtim
 # Floor 9
 muir_library(server/admin/http DEPENDS wire/base wire/codec auth/sasl auth/tls server/runtime server/config PRIVATE_LINK
              Boost::url)
+muir_library(server/admin/strimzi DEPENDS wire/base storage/log auth/tls server/config/kubernetes server/config
+             server/admin/http)
 muir_embedded_files(console_files server/admin/console/web)
 muir_library(server/admin/console DEPENDS wire/base wire/codec wire/schema auth/acl server/runtime server/config
              server/transport server/client/connection server/client/admin server/client/records server/admin/http
@@ -180,6 +183,7 @@ muir_library(server/process DEPENDS wire/base wire/codec wire/schema storage/dis
              server/request/login/strimzi
              server/coordinator/host server/net server/broker/cluster server/broker/share server/broker/services
              server/broker/telemetry server/broker/tenants server/proxy/access server/proxy server/admin/http
+             server/admin/strimzi
              server/admin/console server/admin/metrics server/handlers server/handlers/telemetry server/handlers/tenant)
 muir_library(server/process/migration DEPENDS storage/disk storage/log storage/raft server/runtime server/config
              server/metadata server/client/connection server/client/admin server/kraft/quorum server/net
@@ -207,7 +211,7 @@ muir_runs_rarely(server/config server/config/container server/config/documentati
                  server/client/balancer server/client/doctor server/broker/telemetry server/handlers/telemetry
                  server/admin/http server/admin/metrics server/admin/console server/process server/process/migration
                  server/cli/command_line server/cli/commands server/cli/dump server/runtime/http server/handlers/tenant
-                 server/broker/cluster server/kraft/channel)
+                 server/broker/cluster server/kraft/channel server/config/kubernetes server/admin/strimzi)
 # Beast, Asio and CLI11 need much memory.
 muir_compiled_alone(server/admin/http/http_parsing.cc server/cli/command_line/command_line.cc
                     server/runtime/http/http_connection.cc server/runtime/http/http_exchange.cc)

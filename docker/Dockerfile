@@ -1,5 +1,6 @@
 # docker build -f docker/Dockerfile -t muir .
 # With --build-arg PROGRAM=given the image gets the build/muir that `./dev build` has made, on Debian 12 too.
+# With --target strimzi it is the image for Strimzi's operator (docs/start/strimzi.md).
 ARG PROGRAM=compiled
 
 FROM scratch AS given
@@ -16,7 +17,7 @@ RUN cmake --preset release \
 
 FROM ${PROGRAM} AS program
 
-FROM debian:12-slim
+FROM debian:12-slim AS base
 RUN apt-get update \
  && apt-get install --yes --no-install-recommends ca-certificates libboost-json1.81.0 libboost-url1.81.0 libfmt9 \
     libgssapi-krb5-2 liblz4-1 libre2-9 libsasl2-2 libsasl2-modules libsasl2-modules-db \
@@ -27,6 +28,17 @@ RUN apt-get update \
  && install --directory --owner=1000 --group=0 --mode=0775 /var/lib/kafka /var/lib/kafka/data /bitnami /bitnami/kafka \
     /bitnami/kafka/data /etc/kafka /etc/kafka/secrets /mnt/shared/config
 COPY --from=program /src/build/muir /usr/local/bin/muir
+
+# The operator passes its start script as the argument, so this image has no entry point.
+FROM base AS strimzi
+RUN usermod --uid 1001 kafka
+COPY docker/strimzi/ /opt/kafka/
+ENV KAFKA_HOME=/opt/kafka
+USER 1001:0
+WORKDIR /opt/kafka
+CMD ["/opt/kafka/kafka_run.sh"]
+
+FROM base
 
 USER 1000:0
 WORKDIR /var/lib/kafka

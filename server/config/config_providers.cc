@@ -12,6 +12,7 @@
 #include <re2/re2.h>
 
 #include "server/config/config_text.h"
+#include "server/config/kubernetes/api_client.h"
 #include "server/config/properties.h"
 #include "wire/codec/utf8.h"
 
@@ -20,18 +21,23 @@ namespace {
 
 constexpr std::string_view kProviders = "config.providers";
 
-enum class ProviderKind : std::uint8_t { file, directory, environment };
+enum class ProviderKind : std::uint8_t { file, directory, environment, secret, config_map };
 
 constexpr std::pair<std::string_view, ProviderKind> kClasses[] = {
     {"org.apache.kafka.common.config.provider.FileConfigProvider", ProviderKind::file},
     {"org.apache.kafka.common.config.provider.DirectoryConfigProvider", ProviderKind::directory},
     {"org.apache.kafka.common.config.provider.EnvVarConfigProvider", ProviderKind::environment},
+    {"io.strimzi.kafka.KubernetesSecretConfigProvider", ProviderKind::secret},
+    {"io.strimzi.kafka.KubernetesConfigMapConfigProvider", ProviderKind::config_map},
 };
 
 struct Provider {
   ProviderKind kind{};
   std::vector<std::string> allowed_paths;   // Empty: every path.
   std::shared_ptr<re2::RE2> allowed_names;  // Null: every name.
+  std::string separator = "\n";             // Between the values of a Kubernetes resource that match a pattern.
+
+  bool reads_kubernetes() const { return kind == ProviderKind::secret || kind == ProviderKind::config_map; }
 };
 using Providers = std::map<std::string, Provider, std::less<>>;
 
@@ -47,9 +53,11 @@ ConfigResult<Provider> read_provider(const ConfigMap& given, const std::string& 
   if (known == std::ranges::end(kClasses))
     return ConfigError{ConfigError::Kind::unprotected,
                        fmt::format("{}class={} is not supported by this version: classes are not loaded; use "
-                                   "FileConfigProvider, DirectoryConfigProvider or EnvVarConfigProvider",
+                                   "FileConfigProvider, DirectoryConfigProvider or EnvVarConfigProvider, or Strimzi's "
+                                   "providers for Kubernetes",
                                    prefix, class_name)};
   Provider provider{known->second, split_list(given_text(given, prefix + "param.allowed.paths")), nullptr};
+  if (const auto at = given.find(prefix + "param.separator"); at != given.end()) provider.separator = at->second;
   const std::string pattern = given_text(given, prefix + "param.allowlist.pattern");
   if (!pattern.empty()) {
     provider.allowed_names = std::make_shared<re2::RE2>(pattern, re2::RE2::Quiet);
@@ -76,14 +84,15 @@ ConfigError unreadable(const std::string& path, std::string_view why) {
   return invalid_config(fmt::format("Could not read properties from file {}: {}", path, why));
 }
 
-// The values of one file are read once, however many variables name it.
+// The values of one file or resource are read once, however many variables name it.
 class Resolver {
  public:
   Resolver(const Providers& providers, const ConfigSources& sources) : providers_(providers), sources_(sources) {}
 
-  ConfigResult<std::string> resolve(const std::string& text) {
+  ConfigResult<std::string> resolve(const std::string& key, const std::string& text) {
     static const re2::RE2 kVariable(R"(\$\{([^}:]*):(?:([^}]*):)?([^}:]*)\})");
     std::string resolved;
+    is_from_kubernetes_ = false;
     std::string_view rest = text;
     re2::StringPiece found[4];
     while (
@@ -95,7 +104,11 @@ class Resolver {
       resolved.append(value->value_or(std::string(found[0])));
       rest = rest.substr(begin + found[0].size());
     }
-    return resolved.append(rest);
+    resolved.append(rest);
+    // Kafka rejects such a trust store.  Here an empty one would stand for the authorities of the system.
+    if (is_from_kubernetes_ && key.ends_with("truststore.certificates") && trim(resolved).empty())
+      return invalid_value(key, text, "No key with a certificate matches");
+    return resolved;
   }
 
  private:
@@ -105,6 +118,7 @@ class Resolver {
     const auto at = providers_.find(name);
     if (at == providers_.end()) return std::optional<std::string>();
     const Provider& provider = at->second;
+    if (provider.reads_kubernetes()) return read_from_kubernetes(provider, path, key);
     if (provider.kind == ProviderKind::environment) {
       if (!path.empty())
         return invalid_config("Path is not supported for EnvVarConfigProvider, invalid value '" + path + "'");
@@ -140,9 +154,27 @@ class Resolver {
     return value == file->second.end() ? std::nullopt : std::optional(value->second);
   }
 
+  // Unlike Kafka's providers, Strimzi's replace a variable without a value by an empty text.
+  Value read_from_kubernetes(const Provider& provider, const std::string& path, const std::string& pattern) {
+    using kubernetes::ResourceKind;
+    is_from_kubernetes_ = true;
+    if (!kubernetes::is_key_pattern(pattern))
+      return invalid_config(fmt::format("{}:{} is not a key, or a pattern with *, ? and [...]", path, pattern));
+    const auto kind = provider.kind == ProviderKind::secret ? ResourceKind::secret : ResourceKind::config_map;
+    auto resource = resources_.find({kind, path});
+    if (resource == resources_.end()) {
+      auto data = sources_.resource(kind, path);
+      if (!data) return invalid_config(data.error());
+      resource = resources_.emplace(std::pair(kind, path), std::move(*data)).first;
+    }
+    return std::optional(kubernetes::join_matching(resource->second, pattern, provider.separator));
+  }
+
   const Providers& providers_;
   const ConfigSources& sources_;
   std::map<std::string, ConfigMap> files_;
+  std::map<std::pair<kubernetes::ResourceKind, std::string>, kubernetes::ResourceData> resources_;
+  bool is_from_kubernetes_ = false;  // Of the value that is being resolved.
 };
 
 }  // namespace
@@ -152,7 +184,8 @@ ConfigSources process_sources() {
           .environment = [](const std::string& name) -> std::optional<std::string> {
             const char* value = std::getenv(name.c_str());
             return value == nullptr ? std::nullopt : std::optional<std::string>(value);
-          }};
+          },
+          .resource = kubernetes::read_resource};
 }
 
 ConfigResult<> resolve_variables(ConfigMap& given, const ConfigSources& sources) {
@@ -166,7 +199,7 @@ ConfigResult<> resolve_variables(ConfigMap& given, const ConfigSources& sources)
   }
   Resolver resolver(providers, sources);
   for (auto& [key, text] : given) {
-    auto resolved = resolver.resolve(text);
+    auto resolved = resolver.resolve(key, text);
     if (!resolved) return resolved.error();
     text = std::move(*resolved);
   }

@@ -58,6 +58,14 @@ bool names_foreign_class(const ConfigKey& key, const std::string& text) {
   return key.name == "replica.selector.class" && trim(text) != kRackAwareSelector;
 }
 
+// server/admin/strimzi reads these keys.
+bool is_used_by_metrics_reporter(const BrokerConfig& config, const std::string& name) {
+  if (!name.starts_with("prometheus.metrics.reporter.listener") && name != "prometheus.metrics.reporter.allowlist")
+    return false;
+  const auto reporters = config.given().find("metric.reporters");
+  return reporters != config.given().end() && reporters->second.find("io.strimzi.kafka.metrics.") != std::string::npos;
+}
+
 bool is_used(const ConfigKey& key) { return key.fate == Fate::honoured || key.fate == Fate::protects; }
 
 class Findings {
@@ -69,7 +77,7 @@ class Findings {
     const ConfigKey* key = find_broker_key(name);
     if (const auto row = std::ranges::find(plugin_keys(), name, &ConfigKey::name); row != plugin_keys().end())
       key = &*row;
-    if (name.starts_with("muir.tenant.")) return;
+    if (name.starts_with("muir.tenant.") || is_used_by_metrics_reporter(config_, name)) return;
     if (name.starts_with(TopicPolicy::kOfCluster)) return;
     if (name.starts_with("config.providers.")) return;
     if (key == nullptr || is_dynamic_only(name))

@@ -90,6 +90,9 @@ constexpr ConfigKey kMuirKeys[] = {
     {"muir.held.response.max.bytes", LONG, kNull, at_least(1), MEDIUM, read_only, honoured,
      "How much memory responses may use that their clients do not read. Beyond it the connections that have waited "
      "longest are closed. Without a value it is an eighth of the memory that the process may have."},
+    {"muir.metrics.listener", STRING, kNull, any_value(), LOW, read_only, honoured,
+     "A port that serves only `/metrics`, without TLS and authentication, as the JMX exporter does: "
+     "`http://[HOST]:PORT`. Without a host it is on all interfaces. The metrics name all topics and groups."},
     {"muir.properties.encoding", STRING, "ISO-8859-1", one_of_ignoring_case("ISO-8859-1,UTF-8"), MEDIUM, read_only,
      honoured,
      "How letters in this file that are not ASCII are read. Kafka reads ISO-8859-1; the first release of Muir read "
@@ -148,6 +151,9 @@ constexpr ConfigKey kMuirKeys[] = {
     {"muir.ssl.kernel.enable", BOOLEAN, "true", any_value(), LOW, read_only, honoured,
      "Whether the kernel encrypts what TLS 1.3 listeners send, if it has the module `tls`. Records then go from the "
      "page cache to the socket without a copy through the broker."},
+    {"muir.strimzi.agent.config", STRING, kNull, any_value(), LOW, read_only, honoured,
+     "The settings file of Strimzi's agent. With it the node reports its state on port 8443, and on port 8080 of "
+     "loopback. The image for Strimzi sets it."},
     {"muir.tenants.audit.allowed", BOOLEAN, "false", any_value(), LOW, read_only, honoured,
      "Whether the audit files of tenants also have a line for each access that their ACLs allow."},
     {"muir.tenants.audit.dir", STRING, kNull, any_value(), MEDIUM, read_only, honoured,

@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
+#include "server/admin/strimzi/status_server.h"
 #include "server/broker/services/broker_services.h"
 #include "server/broker/telemetry/client_telemetry.h"
 #include "server/config/config_text.h"
@@ -26,6 +27,7 @@ namespace {
 
 using Path = std::vector<std::string>;
 
+constexpr const char* kAdminListenerKey = "muir.admin.listener";
 constexpr const char* kListenerName = "MUIR_ADMIN";  // For listener.name.muir_admin.ssl.*.
 constexpr const char* kMetricsContentType = "text/plain; version=0.0.4; charset=utf-8";
 
@@ -39,11 +41,22 @@ std::optional<auth::TlsSettings> tls_of(const BrokerConfig& config, const AdminS
   return tls;
 }
 
-ConfigResult<int> listen_on(const std::string& host, std::uint16_t port) {
+ConfigResult<int> listen_on(std::string_view key, const std::string& host, std::uint16_t port) {
   const auto fd = ListeningSocket::open({kListenerName, SecurityProtocol::PLAINTEXT, host, port}, {});
   if (fd) return *fd;
-  return invalid_config(
-      fmt::format("Failed to bind muir.admin.listener to {}:{}: {}", host, port, fd.error().message()));
+  return invalid_config(fmt::format("Failed to bind {} to {}:{}: {}", key, host, port, fd.error().message()));
+}
+
+ConfigResult<> check_can_listen(std::string_view key, const std::string& host, std::uint16_t port,
+                                const std::vector<std::int32_t>& held_ports) {
+  const auto fd = listen_on(key, host, std::ranges::count(held_ports, port) > 0 ? 0 : port);
+  if (!fd) return fd.error();
+  ::close(*fd);
+  return {};
+}
+
+void warn_of_disabled_reporter(const ConfigError& error) {
+  log_warn("Disabled Strimzi's metrics reporter", field("why", error.message));
 }
 
 // A follower keeps the name of a leader that has failed.  But an active controller writes a record when it is idle.
@@ -87,29 +100,69 @@ ConfigResult<std::unique_ptr<AdminListener>> AdminListener::open(const MetricSou
                                                                  const std::vector<Endpoint>& listeners) {
   const auto configured = AdminSettings::from(sources.services.config.effective());
   if (!configured) return configured.error();
-  if (!*configured) return std::unique_ptr<AdminListener>();
-  const AdminSettings& settings = **configured;
-  std::unique_ptr<AdminListener> admin(new AdminListener(sources, settings));
-  if (auto opened = admin->credentials_.open(); !opened) return opened.error();
-  auto console = read_console_settings(sources.services.config, settings, sources.services.cluster_id, listeners);
-  if (!console) return console.error();
-  admin->console_ = console_handler(*console);
-  const auto fd = listen_on(settings.host, settings.port);
-  if (!fd) return fd.error();
-  const auto port = ListeningSocket::port_of(*fd);
-  log_info("Admin listener started", field("host", settings.host), field("port", port ? *port : settings.port),
-           field("tls", settings.has_tls));
+  const auto status_ports = read_status_ports(sources.services.config.effective());
+  if (!status_ports) return status_ports.error();
+  const auto reporter = read_reporter_port(sources.services.config.effective());
+  if (!reporter) warn_of_disabled_reporter(reporter.error());
+  const bool has_reporter = reporter && *reporter;
+  if (!*configured && status_ports->empty() && !has_reporter) return std::unique_ptr<AdminListener>();
+  std::unique_ptr<AdminListener> admin(new AdminListener(sources, configured->value_or(AdminSettings())));
+  if (*configured) {
+    if (auto served = admin->serve_admin_port(sources, listeners); !served) return served.error();
+  }
+  for (const StatusPort& port : *status_ports)
+    if (auto served = admin->serve_status_port(port); !served) return served.error();
+  if (has_reporter) {
+    if (auto served = admin->serve_status_port(**reporter); !served) warn_of_disabled_reporter(served.error());
+  }
   if (sources.services.has<NodeServices>()) sources.services.get<NodeServices>().publisher.subscribe(admin->collector_);
-  AdminListener* const self = admin.get();
-  HttpServer::Handlers handlers{[self](const HttpRequest& request) { return self->respond_to_health_check(request); },
-                                [self](const HttpRequest& request) { return self->respond(request); }};
-  if (settings.admits_tenants && sources.services.tenants != nullptr)
-    handlers.log_in_tenant = admin->open_self_service(sources, console->is_writable);
-  admin->http_ = std::make_unique<HttpServer>(*fd, settings, admin->credentials_, std::move(handlers));
   return admin;
 }
 
+ConfigResult<> AdminListener::serve_admin_port(const MetricSources& sources, const std::vector<Endpoint>& listeners) {
+  if (auto opened = credentials_.open(); !opened) return opened;
+  auto console = read_console_settings(services_.config, settings_, services_.cluster_id, listeners);
+  if (!console) return console.error();
+  console_ = console_handler(*console);
+  const auto fd = listen_on(kAdminListenerKey, settings_.host, settings_.port);
+  if (!fd) return fd.error();
+  const auto port = ListeningSocket::port_of(*fd);
+  log_info("Admin listener started", field("host", settings_.host), field("port", port ? *port : settings_.port),
+           field("tls", settings_.has_tls));
+  HttpServer::Handlers handlers{[this](const HttpRequest& request) { return respond_to_health_check(request); },
+                                [this](const HttpRequest& request) { return respond(request); }};
+  if (settings_.admits_tenants && services_.tenants != nullptr)
+    handlers.log_in_tenant = open_self_service(sources, console->is_writable);
+  http_ = std::make_unique<HttpServer>(*fd, settings_, credentials_, std::move(handlers));
+  return {};
+}
+
+ConfigResult<> AdminListener::serve_status_port(const StatusPort& port) {
+  const auto fd = listen_on(port.key, port.host, port.port);
+  if (!fd) return fd.error();
+  const auto bound = ListeningSocket::port_of(*fd);
+  log_info("Status listener started", field("key", port.key), field("host", port.host),
+           field("port", bound ? *bound : port.port), field("tls", port.tls.has_value()));
+  StatusServer::Sources sources{[this] { return static_cast<int>(state_.load()); },
+                                [this](const HttpRequest& request) { return scrape(request); }};
+  status_servers_.push_back(std::make_unique<StatusServer>(port, std::move(sources), services_.clock));
+  return status_servers_.back()->start(*fd);
+}
+
+std::vector<std::uint16_t> AdminListener::ports() const {
+  std::vector<std::uint16_t> ports;
+  if (http_) ports.push_back(settings_.port);
+  for (const auto& server : status_servers_) ports.push_back(server->port());
+  return ports;
+}
+
+void AdminListener::close() {
+  http_.reset();
+  status_servers_.clear();
+}
+
 ConfigResult<> AdminListener::check_settings(const BrokerConfig& config) {
+  if (const auto ports = read_status_ports(config.effective()); !ports) return ports.error();
   const auto configured = AdminSettings::from(config.effective());
   if (!configured) return configured.error();
   if (!*configured) return {};
@@ -122,14 +175,13 @@ ConfigResult<> AdminListener::check_settings(const BrokerConfig& config) {
 
 ConfigResult<> AdminListener::check(const BrokerConfig& config, const std::vector<std::int32_t>& held_ports) {
   if (auto checked = check_settings(config); !checked) return checked;
+  const auto status_ports = read_status_ports(config.effective());
+  if (!status_ports) return status_ports.error();
+  for (const StatusPort& port : *status_ports)
+    if (auto checked = check_can_listen(port.key, port.host, port.port, held_ports); !checked) return checked;
   const auto configured = AdminSettings::from(config.effective());
   if (!*configured) return {};
-  const AdminSettings& settings = **configured;
-  const bool is_held = std::ranges::count(held_ports, settings.port) > 0;
-  const auto fd = listen_on(settings.host, is_held ? 0 : settings.port);
-  if (!fd) return fd.error();
-  ::close(*fd);
-  return {};
+  return check_can_listen(kAdminListenerKey, (*configured)->host, (*configured)->port, held_ports);
 }
 
 void AdminListener::set_state(ProcessState state) {
@@ -174,11 +226,8 @@ std::optional<HttpResponse> AdminListener::respond_to_health_check(const HttpReq
   if (request.path == Path{"livez"}) return verdict_on({});
   if (request.path == Path{"readyz"}) return verdict_on(reasons_not_to_be_ready());
   if (request.path == Path{"healthz"}) return verdict_on(problems());
-  if (request.path == Path{"v1", "ready"})
-    return is_running ? HttpResponse{.status = 204} : verdict_on({describe(state)});
-  if (request.path != Path{"v1", "broker-state"}) return std::nullopt;
-  return HttpResponse{.content_type = "application/json",
-                      .body = fmt::format(R"({{"brokerState":{}}})", static_cast<int>(state))};
+  return respond_as_agent(request, static_cast<int>(state),
+                          is_running ? HttpResponse{.status = 204} : verdict_on({describe(state)}));
 }
 
 HttpResponse AdminListener::scrape(const HttpRequest& request) {

@@ -11,15 +11,18 @@ namespace muir::server {
 
 class CatchUp;
 class SelfService;
+class StatusServer;
+struct StatusPort;
 
 // The states of Kafka's brokers, with its numbers.  A controller and a proxy are never in recovery.
 enum class ProcessState : std::uint8_t { starting = 1, recovery = 2, running = 3, handing_over = 6, shutting_down = 7 };
 
-// muir.admin.listener: serves the health checks, the metrics and the console of a node or a proxy.
+// muir.admin.listener: serves the health checks, the metrics and the console of a node or a proxy.  It also
+// owns the status ports, which show the same state and metrics, and may exist without muir.admin.listener.
 // Owner: the Node or the ProxyServer.  It outlives the threads of the shards.
 class AdminListener {
  public:
-  // Binds the port and begins to serve.  Returns null if there is no such listener.  Called before the shards run.
+  // Binds the ports and begins to serve.  Returns null if there are none.  Called before the shards run.
   // The console may connect to `listeners`, the advertised listeners of a broker.
   static ConfigResult<std::unique_ptr<AdminListener>> open(const MetricSources& sources,
                                                            const std::vector<Endpoint>& listeners = {});
@@ -33,7 +36,7 @@ class AdminListener {
   AdminListener& operator=(const AdminListener&) = delete;
   ~AdminListener();
 
-  std::uint16_t port() const { return settings_.port; }
+  std::vector<std::uint16_t> ports() const;
 
   // Called as soon as the shards run.
   void begin_to_measure() { collector_.attach(); }
@@ -42,12 +45,14 @@ class AdminListener {
   // is in progress, and later ones do not use the shards.
   void set_state(ProcessState state);
 
-  // Closes the port and waits for the requests in progress.
-  void close() { http_.reset(); }
+  // Closes the ports and waits for the requests in progress.
+  void close();
 
  private:
   AdminListener(const MetricSources& sources, const AdminSettings& settings);
 
+  ConfigResult<> serve_admin_port(const MetricSources& sources, const std::vector<Endpoint>& listeners);
+  ConfigResult<> serve_status_port(const StatusPort& port);
   std::optional<HttpResponse> respond_to_health_check(const HttpRequest& request) const;
   std::vector<std::string> reasons_not_to_be_ready() const;
   std::vector<std::string> problems() const;
@@ -64,7 +69,8 @@ class AdminListener {
   HttpHandler console_;
   std::unique_ptr<SelfService> self_service_;  // Null unless tenants are admitted.
   std::atomic<ProcessState> state_{ProcessState::starting};
-  std::unique_ptr<HttpServer> http_;
+  std::unique_ptr<HttpServer> http_;  // Null without muir.admin.listener.
+  std::vector<std::unique_ptr<StatusServer>> status_servers_;
 };
 
 }  // namespace muir::server

@@ -65,7 +65,7 @@ std::string Node::address() const {
 
 std::vector<std::uint16_t> Node::ports() const {
   std::vector<std::uint16_t> ports = listeners_.ports();
-  if (admin_) ports.push_back(admin_->port());
+  if (admin_) std::ranges::copy(admin_->ports(), std::back_inserter(ports));
   return ports;
 }
 

@@ -95,7 +95,7 @@ class Node {
   std::optional<NodeServices> node_services_;
   std::unique_ptr<Services> services_;
   std::unique_ptr<BrokerTenants> tenants_;                 // Null unless the node is a broker with tenants.
-  std::unique_ptr<AdminListener> admin_;                   // Null without muir.admin.listener.
+  std::unique_ptr<AdminListener> admin_;                   // Null without any HTTP port.
   std::unique_ptr<balancer::AutomaticBalancer> balancer_;  // Null unless muir.balancer.enable is set.
   bool has_started_ = false;
 };

@@ -8,6 +8,7 @@
 #include "storage/log/log_encryption.h"
 #include "storage/log/partition_metadata.h"
 #include "storage/log/producer_replay.h"
+#include "storage/log/remaining_recovery.h"
 #include "storage/log/shortened_segment.h"
 #include "storage/log/unprotected_fields.h"
 
@@ -326,7 +327,10 @@ Result<void> LogLoader::recover_unflushed_segments() {
   if (params_.clean_shutdown || log_.segments.empty()) return ok();
   recovered_producers_.clear(kNoOffset);
   const std::size_t floor = log_.segments.floor(params_.recovery_point);
-  for (std::size_t i = floor == SegmentList::kNone ? 0 : floor; i < log_.segments.size(); ++i) {
+  const std::size_t first = floor == SegmentList::kNone ? 0 : floor;
+  RemainingSegments remaining;
+  remaining.add(log_.segments.size() - first);
+  for (std::size_t i = first; i < log_.segments.size(); ++i) {
     const auto rules = rules_after_crash(i);
     if (!rules) return rules.error();
     const auto cut_bytes = recover(log_.segments[i], *rules);
@@ -335,6 +339,7 @@ Result<void> LogLoader::recover_unflushed_segments() {
     if (*cut_bytes > 0) return remove_segments_from(i + 1);
     const auto forgotten = forget_what_was_lost_before(i + 1);
     if (!forgotten) return forgotten;
+    remaining.finish_one();
   }
   return ok();
 }

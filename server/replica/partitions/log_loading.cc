@@ -135,6 +135,7 @@ Result<void> LogLoading::prepare(Dir& dir) {
   std::erase_if(dir.found, [](const auto& partition) { return partition.name.topic == kMetadataTopic; });
   dir.knows_recovery_points = !dir.checkpoints.recovery_points.empty() || has_recovery_checkpoint(manager_.disk_, open);
   if (!dir.knows_recovery_points && dir.found.empty()) begin_recovery_checkpoint(open);
+  remaining_.add(dir.found.size());
   log_info("Loading logs", field("dir", open.path()), field("logs", dir.found.size()),
            field("clean", dir.was_clean ? "yes" : "no"));
   return ok();
@@ -149,6 +150,7 @@ void LogLoading::work(Dir& dir) {
       found = &dir.found[dir.next++];
     }
     const auto loaded = load(dir, *found);
+    remaining_.finish_one();
     const std::lock_guard guard(mutex_);
     if (!loaded) dir.failure = loaded.error();
     if (plan_.loaded) plan_.loaded(dir.managed->dir.path, found->path, ++dir.done, dir.found.size());

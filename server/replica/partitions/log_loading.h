@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "server/replica/partitions/log_manager.h"
+#include "storage/log/remaining_recovery.h"
 
 namespace muir::server {
 
@@ -51,6 +52,7 @@ class LogLoading {
 
   LogManager& manager_;
   const LogLoadPlan& plan_;
+  storage::RemainingLogs remaining_;
   std::mutex mutex_;
   std::vector<Dir> dirs_;
   std::vector<std::pair<PartitionKey, OpenedLog>> duplicates_;  // Of logs that are loaded; guarded by the mutex.

@@ -1,0 +1,82 @@
+"""A mock of the Kubernetes API server on loopback, with TLS and a token.  It serves Secrets and ConfigMaps."""
+
+import base64
+import contextlib
+import http.server
+import json
+import pathlib
+import ssl
+import threading
+import uuid
+
+from harness.security.certificates import Authority
+
+NAMESPACE = "kafka"  # Of the pod.
+HANG = (0, b"")
+
+
+class Handler(http.server.BaseHTTPRequestHandler):
+    server: "KubernetesApi"
+
+    def do_GET(self) -> None:
+        status, body = self.server.respond(self.path, self.headers.get("Authorization", ""))
+        if (status, body) == HANG:
+            self.rfile.read()
+            return
+        self.send_response(status)
+        self.send_header("Content-Length", str(len(body)))
+        self.end_headers()
+        self.wfile.write(body)
+
+    def handle(self) -> None:
+        with contextlib.suppress(OSError):  # The client has given up.
+            super().handle()
+
+    def log_message(self, *_: object) -> None:
+        pass
+
+
+class KubernetesApi(http.server.ThreadingHTTPServer):
+    """Serves inside `with`.  A process with the variables `environment` uses it, whether it is Muir or has Strimzi's jar."""
+
+    def __init__(self, folder: pathlib.Path) -> None:
+        super().__init__(("127.0.0.1", 0), Handler)
+        self.secrets: dict[str, dict[str, str]] = {}  # By NAMESPACE/NAME; the values are not encoded.
+        self.config_maps: dict[str, dict[str, str]] = {}
+        self.next_responses: list[tuple[int, bytes]] = []  # Each replaces one response: status and body, or HANG.
+        self.requests: list[str] = []
+        self.token = uuid.uuid4().hex
+        authority = Authority(folder / "kubernetes-api")
+        identity = authority.server("server")
+        tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        tls.load_cert_chain(identity.certificate, identity.key)
+        self.socket = tls.wrap_socket(self.socket, server_side=True, do_handshake_on_connect=False)
+        (authority.folder / "token").write_text(self.token)
+        self.environment = {
+            "KUBERNETES_SERVICE_HOST": "127.0.0.1", "KUBERNETES_SERVICE_PORT": str(self.server_port), "KUBERNETES_NAMESPACE": NAMESPACE,
+            "KUBERNETES_CERTS_CA_FILE": str(authority.certificate), "KUBERNETES_AUTH_SERVICEACCOUNT_TOKEN": str(authority.folder / "token"),
+            "KUBERNETES_AUTH_TRYKUBECONFIG": "false", "KUBERNETES_REQUEST_TIMEOUT": "60000"}
+
+    def __enter__(self) -> "KubernetesApi":
+        threading.Thread(target=self.serve_forever, args=(0.02,), daemon=True).start()
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.shutdown()
+        self.server_close()
+
+    def respond(self, path: str, authorization: str) -> tuple[int, bytes]:
+        self.requests.append(path)
+        if self.next_responses:
+            return self.next_responses.pop(0)
+        if authorization != f"Bearer {self.token}":
+            return 401, b"{}"
+        match path.removeprefix("/api/v1/namespaces/").split("/"):
+            case [space, "secrets", name] if (plain := self.secrets.get(f"{space}/{name}")) is not None:
+                kind, data = "Secret", {key: base64.b64encode(value.encode()).decode() for key, value in plain.items()}
+            case [space, "configmaps", name] if (plain := self.config_maps.get(f"{space}/{name}")) is not None:
+                kind, data = "ConfigMap", plain
+            case _:
+                return 404, b"{}"
+        resource = {"apiVersion": "v1", "kind": kind, "metadata": {"name": name, "namespace": space}}
+        return 200, json.dumps({**resource, "data": data} if data else resource).encode()
