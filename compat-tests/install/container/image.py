@@ -33,11 +33,11 @@ def make_base() -> None:
         buildah("commit", "--quiet", "--rm", container, BASE)
 
 
-def build(program: str, name: str = NAME, tree: pathlib.Path = ROOT) -> None:
+def build(program: str, name: str = NAME, tree: pathlib.Path = ROOT, target: str = "") -> None:
     """`program` is `compiled`, in the image, or `given`: build/muir of `tree`.  Uses the compiler cache of this machine."""
     cache = step("ccache", "--get-config", "cache_dir").strip()
     docker = ROOT / "docker"
-    buildah("build", "--format", "docker", "--isolation", "chroot", "--pull-never", "--layers",
+    buildah("build", "--format", "docker", "--isolation", "chroot", "--pull-never", "--layers", f"--target={target}",
             "--volume", f"{cache}:/root/.cache/ccache", "--build-arg", f"PROGRAM={program}", "--file", docker / "Dockerfile",
             "--ignorefile", docker / "Dockerfile.dockerignore", "--tag", name, tree, seconds=BUILD_SECONDS_MAX)
 

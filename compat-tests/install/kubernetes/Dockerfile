@@ -17,3 +17,12 @@ COPY --chown=1000 *.jar /opt/kafka/libs/
 USER 1000
 ENV CLASSPATH=/opt/kafka/libs/* JDK_JAVA_OPTIONS="-Xmx512m -XX:TieredStopAtLevel=1 -Dlog4j2.level=INFO"
 CMD ["sh", "-c", "java kafka.docker.KafkaDockerWrapper setup --default-configs-dir /etc/kafka/docker --mounted-configs-dir /mnt/shared/config --final-configs-dir /opt/kafka/config; exec java kafka.Kafka /opt/kafka/config/server.properties"]
+
+# Stands in for Strimzi's image of Apache Kafka.  It has the same user, and the real jar of the config providers.
+FROM kafka AS kafka-strimzi
+USER 0
+COPY --from=providers *.jar /opt/kafka/providers/
+COPY --from=scripts *.sh /opt/kafka/
+RUN useradd --uid 1001 --gid 0 kafka && ln -s /bin/true /opt/kafka/kafka_liveness.sh
+USER 1001
+ENV CLASSPATH=/opt/kafka/libs/*:/opt/kafka/providers/*

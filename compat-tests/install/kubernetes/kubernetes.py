@@ -132,12 +132,14 @@ class Cluster:
         step("openssl", "genrsa", "-out", self.folder / "accounts.key", "2048")
         self.run("etcd", "--data-dir=/var/lib/etcd")
         self.run("kube-apiserver", "--etcd-servers=http://127.0.0.1:2379", "--cert-dir=.", "--token-auth-file=tokens",
+                 "--authorization-mode=RBAC",
                  f"--advertise-address={NODE_ADDRESS}", f"--service-cluster-ip-range={SERVICE_NETWORK}",
                  "--service-account-issuer=https://kubernetes.default.svc", "--service-account-key-file=accounts.key",
                  "--service-account-signing-key-file=accounts.key", "--kubelet-preferred-address-types=InternalIP")
         eventually("the API server is ready", lambda: kubectl_succeeds("get", "--raw", "/readyz"), SECONDS_MAX)
-        for name in "kube-controller-manager", "kube-scheduler":
-            self.run(name, "--kubeconfig=kubeconfig", "--leader-elect=false", "--secure-port=0")
+        options = ["--kubeconfig=kubeconfig", "--leader-elect=false", "--secure-port=0"]
+        self.run("kube-controller-manager", *options, "--root-ca-file=apiserver.crt")
+        self.run("kube-scheduler", *options)
 
     def start_runtime(self) -> None:
         (self.folder / "network").mkdir()

@@ -1,22 +1,24 @@
 #!/usr/bin/env python3
-"""Runs docker/kubernetes.yaml, and the commands of docs/start/migration.md for Kubernetes, on a real cluster.  Needs root."""
+"""Runs docker/kubernetes.yaml, and the commands of docs/start/migration.md for Kubernetes, on a real cluster.  Needs root.
 
-import contextlib
-import itertools
+It also runs the image for Strimzi.  Arguments select tests: StrimziTest, or KubernetesTest.test_NAME.
+"""
+
 import os
 import pathlib
 import re
 import subprocess
-import tempfile
-import threading
 import unittest
-from collections.abc import Iterator
 
 from harness.paths import ROOT
 from harness.polling import eventually
 from harness.timed_step import timed
+from install.kubernetes.cluster_case import ClusterCase
 from install.kubernetes.downloads import KAFKA_IMAGE, MUIR_IMAGE
 from install.kubernetes.kubernetes import SECONDS_MAX, Cluster, apply, enter, kubectl
+from install.kubernetes.strimzi_cases import StrimziTest
+
+__all__ = ["KubernetesTest", "StrimziTest"]
 
 HERE = pathlib.Path(__file__).resolve().parent
 USER_OF_IMAGES = 1000
@@ -30,13 +32,7 @@ GUIDE = (ROOT / "docs/start/migration.md").read_text(encoding="utf-8").partition
 FUNCTIONS, THERE, BACK, BACK_EARLIER = re.findall(r"```sh\n(.*?)\n```", GUIDE, re.DOTALL)
 
 
-class KubernetesTest(unittest.TestCase):
-    cluster: Cluster
-
-    def setUp(self) -> None:
-        self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(dir=self.cluster.folder)))
-        self.addCleanup(kubectl, "delete", "statefulsets,pods,persistentvolumeclaims", "--all")
-
+class KubernetesTest(ClusterCase):
     def start(self, name: str, manifests: str) -> None:
         self.cluster.add_volumes(3, USER_OF_IMAGES)
         apply(manifests)
@@ -52,35 +48,6 @@ class KubernetesTest(unittest.TestCase):
     def succeed(self, commands: str, **variables: str) -> None:
         done = self.shell(commands, **variables)
         self.assertEqual((done.returncode, done.stdout.splitlines()[-1:]), (0, ["finished"]), done.stdout)
-
-    @contextlib.contextmanager
-    def checked_load(self, *options: str) -> Iterator[None]:
-        """librdkafka produces numbers meanwhile.  Afterwards each must be stored once, and in order within its partition."""
-        kcat = ["kcat", *options, "-t", "numbers", "-q"]
-        producer = subprocess.Popen([*kcat, "-P", "-E", "-Xenable.idempotence=true", "-Xsticky.partitioning.linger.ms=0"],
-                                    stdin=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True, bufsize=1)
-        self.addCleanup(producer.kill)
-        numbers, is_over = itertools.count(), threading.Event()
-
-        def produce() -> None:
-            while not is_over.wait(0.02):
-                print(f"{next(numbers):0100}", file=producer.stdin)
-
-        writer = threading.Thread(target=produce)
-        writer.start()
-        try:
-            yield
-        finally:
-            is_over.set()
-            writer.join()
-        producer.communicate(timeout=SECONDS_MAX)
-        self.assertEqual(producer.returncode, 0)
-        lines = subprocess.check_output([*kcat, "-C", "-e", "-f", "%p %s\n"], text=True, timeout=SECONDS_MAX).splitlines()
-        records = [(int(partition), int(number)) for partition, number in map(str.split, lines)]
-        self.assertEqual(sorted(number for _, number in records), list(range(next(numbers))))
-        self.assertEqual(sorted(records, key=lambda record: record[0]), sorted(records))
-        self.assertGreater(len(records), 0)
-        print(f"{len(records)} records are stored once and in order", flush=True)
 
     def test_the_guide_replaces_kafka_and_brings_it_back(self) -> None:
         self.start("kafka", (HERE / "kafka.yaml").read_text(encoding="ascii"))
@@ -127,10 +94,10 @@ class KubernetesTest(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    KubernetesTest.cluster = Cluster(enter())
+    ClusterCase.cluster = Cluster(enter())
     try:
         with timed("start Kubernetes"):
-            KubernetesTest.cluster.start()
+            ClusterCase.cluster.start()
         unittest.main(verbosity=2)
     finally:
-        KubernetesTest.cluster.stop()
+        ClusterCase.cluster.stop()

@@ -1,0 +1,2 @@
+#!/bin/bash
+exec grep -q 'Kafka Server started' /tmp/kafka.log
