@@ -154,7 +154,7 @@ muir_library(server/admin/console DEPENDS wire/base wire/codec wire/schema auth/
              server/transport server/client/connection server/client/admin server/client/records server/admin/http
              SOURCES ${console_files})
 muir_library(server/admin/metrics DEPENDS wire/base wire/codec wire/schema server/runtime/metrics server/runtime
-             server/config server/metadata server/transport server/tenancy/tenant server/tenancy/quota
+             server/runtime/http server/config server/metadata server/transport server/tenancy/tenant server/tenancy/quota
              server/kraft/quorum server/kraft/controller server/kraft/channel server/replica/partitions
              server/replica/fetching server/request server/coordinator/consumer_group server/coordinator/streams_group
              server/coordinator/host server/net server/broker/share server/broker/services server/broker/tenants)

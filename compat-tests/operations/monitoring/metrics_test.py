@@ -65,6 +65,8 @@ def page_of(metrics: Metrics) -> str:
             labels.add("topic")  # Such a series appears with the first event of its topic.
         if name.startswith("muir_encryption_"):
             labels.add("tenant")
+        if re.match("kafka_server_(produce|fetch|request|controllermutation)_", name):
+            labels |= {"user", "client_id"}  # Only clients with a quota have series.
         kind = "summary" if f"{name}_count_total" in helps else metrics.types[name]
         page += f"| `{name.removeprefix(last_prefix)}` | {kind} | {', '.join(sorted(labels))} | {helps[name]} |\n"
     return page

@@ -10,6 +10,7 @@ import unittest
 from typing import Any
 
 from harness.cluster.cluster import Cluster
+from harness.cluster.kept_records import muir
 from harness.exposition import Metrics, get
 from harness.free_ports import free_ports
 from harness.kafka_messages import alter_config
@@ -17,10 +18,11 @@ from harness.polling import eventually, last_result
 from harness.proxy_process import Proxy
 from harness.pushed_metrics import metrics_data
 from harness.schema_client import Client
-from harness.tenants.belongings import CLIENT_METRICS, acl, fetch, offsets, produce, topic
+from harness.security.raw_login import log_in
+from harness.tenants.belongings import CLIENT_METRICS, acl, fetch, offsets, produce, quota, topic
 from harness.tenants.hosting import Host
 
-PASSWORD, TOO_MANY_REQUESTS, GROUP_RESOURCE = "secret", 429, 3
+PASSWORD, TOO_MANY_REQUESTS, GROUP_RESOURCE, CLUSTER, DESCRIBE = "secret", 429, 3, 4, 8
 RECORDS = "kafka_server_brokertopicmetrics_messagesin_total"
 STATE_BYTES = 400_000  # Of the tenant zenith.
 SETTINGS = {"offsets.topic.replication.factor": "1", "offsets.topic.num.partitions": "1", "min.insync.replicas": "1",
@@ -158,6 +160,21 @@ class TenantMetrics(unittest.TestCase):
         self.assertEqual((values_of(metrics, "topic"), values_of(metrics, "consumergroup")), ({"orders"}, {"billing"}))
         self.assertNotIn("muir_tenant_", metrics.text)
         self.assertEqual([one.name for one in scrape(self.ports[0], "nobody@acme").samples], ["muir_groups_truncated"])
+
+    def test_only_its_own_users_with_the_permission_get_the_client_quotas_of_a_tenant(self) -> None:
+        host, name = self.hosts[0], "kafka_server_produce_byte_rate"
+        host.create("metered", "principals=User:a b*", "super.users=User:admin;User:a b*")
+        host.tenant("alter", "metered", *(f"--user={user}:{PASSWORD}" for user in ("admin", "reader")))
+        muir("user", "set", "a b*", "-b", host.broker.address, given=f"{PASSWORD}\n")
+        client = host.client("LOGIN")
+        self.addCleanup(client.close)
+        self.assertEqual(log_in(client.connection, "SCRAM-SHA-256", "a b*", PASSWORD)[0], 0)
+        client.must("CreateAcls", creations=[{**acl("kafka-cluster", "User:reader"), "resource_type": CLUSTER, "operation": DESCRIBE}])
+        client.must("AlterClientQuotas", entries=[quota("user", None)])
+        eventually("it has a rate", lambda: client.call("Produce", 9, **produce("missing"))
+                   and scrape(self.ports[0], "admin@metered").value(name, user="a%20b%2A"), pause=0.2)
+        for user in ("reader@metered", "admin@acme", "host"):
+            self.assertEqual(values_of(scrape(self.ports[0], user), "user"), set(), user)
 
     def test_a_tenant_in_a_loop_is_limited_and_charged(self) -> None:
         port = self.ports[0]

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "server/admin/metrics/broker_sample.h"
+#include "server/admin/metrics/quota_metrics.h"
 #include "server/admin/metrics/tenant_metrics.h"
 #include "server/admin/metrics/tenant_scrape.h"
 #include "server/admin/metrics/writers.h"
@@ -16,6 +17,7 @@
 #include "server/metadata/metadata_publisher.h"
 #include "server/net/server.h"
 #include "server/replica/fetching/fetcher.h"
+#include "server/tenancy/quota/client_quota_manager.h"
 
 namespace muir::server {
 namespace {
@@ -206,6 +208,7 @@ void MetricsCollector::write(Exposition& out) {
   if (sample.is_controller) write_controller_metrics(scrape);
   if (sample.broker) write_broker_metrics(scrape);
   if (sample.image) write_lag_metrics(scrape);
+  if (wants_quota_metrics(out)) write_quota_metrics(out, read_quotas(sources_, sources_.services.quotas.scope(), {}));
   write_tenants(out, sample.image.get());
 }
 

@@ -72,6 +72,15 @@ void write_summaries(const Scrape& scrape, const Requests& requests) {
   write_zeros("messageconversionstimems", "Always 0: records are never converted.");
 }
 
+// For systems that cannot compute it from the histogram, such as Datadog's check.
+void write_mean_times(const Scrape& scrape, const Requests& requests) {
+  auto& means = scrape.out.gauge("muir_request_mean_time_ms", "Mean total time of recent requests; 0 without any.");
+  for (const auto& [name, metrics] : requests) {
+    const Histogram times = scrape.recent.gain("mean time " + name, metrics.measures[RequestMeasure::total]);
+    means.add({{"request", name}}, times.count() == 0 ? 0 : average_of(times) / kMicrosecondsPerMs);
+  }
+}
+
 void write_durations(Exposition& out, const Requests& requests) {
   constexpr std::uint64_t kFirstBound = 1 << 5, kLastBound = 1 << 26;  // Microseconds.
   constexpr double kMicrosecondsPerSecond = 1e6;
@@ -126,6 +135,7 @@ void write_request_metrics(const Scrape& scrape) {
   const Requests requests = by_name(scrape.sample.total);
   write_counts(scrape.out, requests);
   write_summaries(scrape, requests);
+  write_mean_times(scrape, requests);
   write_durations(scrape.out, requests);
 }
 

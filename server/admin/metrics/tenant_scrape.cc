@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "server/admin/metrics/broker_sample.h"
+#include "server/admin/metrics/quota_metrics.h"
 #include "server/admin/metrics/tenant_metrics.h"
 #include "server/admin/metrics/writers.h"
 #include "server/broker/services/broker_services.h"
@@ -95,6 +96,10 @@ std::chrono::nanoseconds scrape_for_tenant(const MetricSources& sources, const T
   sources.run_on(*services.shards.front(), [&] { return begin_view(services, view.tenant, sample); });
   if (view.shows_usage()) write_tenant_metrics(out, {sample.usage}, sample.image.get(), MetricsReader::the_tenant);
   if (sample.image) scrape_topics_and_groups(sources, view, sample, out);
+  if (wants_quota_metrics(out) && view.shows_quotas()) {
+    const QuotaReadings readings = read_quotas(sources, sample.budget->client_quotas, sample.account);
+    if (!readings.is_empty()) write_quota_metrics(out, readings);
+  }
   const auto time = sample.account->take() + (CpuAccount::thread_time() - began);
   sample.budget->charge(time, services.clock.now());
   return time + sample.account->take_jobs();  // The pool has charged these.

@@ -16,19 +16,18 @@ struct TenantView {
   // These two take stored names.
   bool shows_topic(std::string_view topic) const { return shows(auth::ResourceType::TOPIC, topic); }
   bool shows_group(std::string_view group) const { return shows(auth::ResourceType::GROUP, group); }
-  bool shows_usage() const { return may_describe(auth::kCluster); }
+  bool shows_usage() const { return may(auth::Operation::DESCRIBE, auth::kCluster); }
+  bool shows_quotas() const { return may(auth::Operation::DESCRIBE_CONFIGS, auth::kCluster); }
 
   const Tenant& tenant;
   const auth::Subject& user;
 
  private:
   bool shows(auth::ResourceType type, std::string_view stored) const {
-    return tenant.owns(stored) && may_describe({type, tenant.to_client(stored)});
+    return tenant.owns(stored) && may(auth::Operation::DESCRIBE, {type, tenant.to_client(stored)});
   }
-  bool may_describe(const auth::Resource& resource) const {
-    return tenant.authorizer()
-        .decide(tenant.access()->acls.index(), user, auth::Operation::DESCRIBE, resource)
-        .is_allowed;
+  bool may(auth::Operation operation, const auth::Resource& resource) const {
+    return tenant.authorizer().decide(tenant.access()->acls.index(), user, operation, resource).is_allowed;
   }
 };
 

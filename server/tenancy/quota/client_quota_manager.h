@@ -51,6 +51,9 @@ class ClientQuotaManager final : public MetadataSubscriber {
   // a shard holds it.  May be called on any thread; takes a lock.
   std::shared_ptr<TenantBudget> budget_of(const Tenant& tenant);
 
+  // Returns the sensors of the clients without a tenant.
+  QuotaScope& scope() const { return *scope_; }
+
  private:
   struct Budgets;
   struct ShardQuotas;

@@ -26,6 +26,11 @@ class QuotaScope {
   // Returns the calling shard's share of the entity's quota.
   std::shared_ptr<QuotaShare> share(const QuotaEntity& entity);
 
+  const std::vector<Shard*>& shards() const { return shards_; }
+
+  // Returns the sensors that the calling shard owns.
+  const QuotaSensors& sensors() const { return parts_[Shard::current()->id().value]->sensors; }
+
   // Returns the token buckets of controller mutations.  Call it on the controller's shard.
   QuotaSensors& mutation_sensors() { return mutation_sensors_; }
 

@@ -18,6 +18,13 @@ std::shared_ptr<QuotaSensor> QuotaSensors::get(const QuotaEntity& entity, std::i
   return sensor;
 }
 
+std::vector<std::shared_ptr<QuotaSensor>> QuotaSensors::all() const {
+  std::vector<std::shared_ptr<QuotaSensor>> list;
+  list.reserve(sensors_.size());
+  for (const auto& [entity, sensor] : sensors_) list.push_back(sensor);
+  return list;
+}
+
 // Removes unused sensors.  Visiting all sensors is expensive, so it happens at most once a minute, or once per window
 // if there is no room.
 void QuotaSensors::make_room(std::int64_t now_ms) {

@@ -5,6 +5,7 @@
 #include <limits>
 #include <memory>
 #include <unordered_map>
+#include <vector>
 
 #include "server/tenancy/quota/quota_sensor.h"
 
@@ -31,10 +32,8 @@ class QuotaSensors {
 
   std::size_t size() const { return sensors_.size(); }
 
-  template <class Visit>  // (QuotaSensor&)
-  void for_each(const Visit& visit) {
-    for (const auto& [entity, sensor] : sensors_) visit(*sensor);
-  }
+  // Returns a copy of the list, so that the caller can yield to the event loop between two sensors.
+  std::vector<std::shared_ptr<QuotaSensor>> all() const;
 
  private:
   void make_room(std::int64_t now_ms);

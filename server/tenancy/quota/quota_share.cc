@@ -35,9 +35,11 @@ Task<std::int64_t> QuotaShare::report_home(Report report) {
 }
 
 Task<std::int64_t> QuotaShare::record(double value, double bound) {
-  last_used_ = Shard::current()->clock().now();
+  const Instant before = std::exchange(last_used_, Shard::current()->clock().now());
   if (is_at_home()) co_return record_at_home({value, bound, true});
-  if (unreported_ + value < lease(bound)) {
+  // The first value of each second is reported, so that the metrics also show a client that is far below its quota.
+  const bool is_same_second = floor<std::chrono::seconds>(before) == floor<std::chrono::seconds>(last_used_);
+  if (is_same_second && unreported_ + value < lease(bound)) {
     unreported_ += value;
     co_return 0;
   }
