@@ -6,7 +6,7 @@
 # Only `./dev test deep` runs these: long faults, deliberate bugs, and most comparisons with a running Apache Kafka.
 set(TESTS_deep
     "settings/.*-kafka"
-    adoption attacks bench-.* compaction "directory-swap.*" "ecosystem.*" offsets-compaction old-formats
+    adoption attacks bench-.* compaction "directory-swap.*" "ecosystem.*" offsets-compaction old-formats testcontainers
     quotas refusals suites/.* transactions-on-disk "migrate-check/.*" "migration/(levels|other-levels|quorums|roll-over)"
     "cluster/(dedicated|disk_faults|mixed|recovery|roles|tools)" "(exactly-once/)?mutants/.*"
     "exactly-once/(one-node|three-nodes|version-1)" "groups/(churn|tools)" "isolation/generated/.*"
@@ -24,7 +24,7 @@ set(TESTS_one_processor
     acl adoption bench-short-forms cli "cluster/(disk_faults|growth|recovery)" compaction delegation-tokens differential
     "directory-swap.*" "ecosystem.*" "groups/(churn|tools)" "java-.*" key-stores large-requests logins "migrate-check/.*"
     "migration/(levels|quorums)" "mutants/.*" offsets-compaction old-clients old-formats proxy-acl-matrix readme
-    released-directories scram-users "simulation.*" streams-groups "suites/.*" tls "transactions.*" upgrade
+    released-directories scram-users testcontainers "simulation.*" streams-groups "suites/.*" tls "transactions.*" upgrade
     proxy/old-cluster tenants/state/greedy)
 
 # These run a cluster under load and several JVMs at once.

@@ -40,11 +40,13 @@ CMD ["/opt/kafka/kafka_run.sh"]
 
 FROM base
 
+COPY docker/scripts cmake/package/kafka-scripts /usr/local/lib/muir/
+RUN bash /usr/local/lib/muir/install
 USER 1000:0
 WORKDIR /var/lib/kafka
 VOLUME /var/lib/kafka/data
 EXPOSE 9092
 STOPSIGNAL SIGTERM
 HEALTHCHECK --interval=10s --timeout=6s --start-period=60s CMD ["muir", "health", "--env-config=auto"]
-ENTRYPOINT ["muir"]
+ENTRYPOINT ["muir-entrypoint"]
 CMD ["broker", "--env-config=auto", "--format-if-needed"]

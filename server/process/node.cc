@@ -83,6 +83,8 @@ ConfigResult<> Node::start() {
   // Only now, because a start with too few descriptors must fail and not wait.
   storage::DescriptorReserve::keep(descriptors_to_reserve());
   const auto took = std::chrono::duration_cast<std::chrono::milliseconds>(shared_.clock.now() - began);
+  // Test libraries wait for one of these two lines of Kafka.
+  if (broker_) log_info("Transitioning from RECOVERY to RUNNING", field("node", config.node_id.value));
   log_info("Kafka Server started", field("node", config.node_id.value), field("listeners", listeners_.to_string()),
            field("took_ms", took.count()));
   set_state(ProcessState::running);

@@ -13,7 +13,7 @@ import sys
 import tempfile
 import time
 
-from clients.ecosystem import toolchains
+from harness import toolchains
 from harness.broker_process import Broker, default_kind
 from harness.test_cache import CannotPrepare, kafka_jars, made_once, python_environment, step
 

@@ -14,7 +14,7 @@ import signal
 import subprocess
 from collections.abc import Callable, Sequence
 
-from clients.ecosystem import toolchains
+from harness import toolchains
 from harness.broker_process import die_with_parent
 from harness.paths import COMPAT, HARNESS
 from harness.test_cache import kafka_jars, made_once, python_environment, step

@@ -50,7 +50,9 @@ class Image:
         settings = json.loads(buildah("inspect", "--type", "image", name))["OCIv1"]["config"]
         health = json.loads(buildah("inspect", "--type", "image", name))["Docker"]["config"].get("Healthcheck") or {}
         self.user: str = settings["User"]
-        self.command: list[str] = settings["Entrypoint"] + settings["Cmd"]
+        self.entry_point: list[str] = settings["Entrypoint"]
+        self.arguments: list[str] = settings["Cmd"]
+        self.command = self.entry_point + self.arguments
         self.health: list[str] = health.get("Test", [])[1:]
         self.volumes: list[str] = list(settings["Volumes"])
         self.environment = dict(entry.split("=", 1) for entry in settings["Env"])

@@ -15,10 +15,19 @@ set -e
 root=$1 user=$2 directory=$3
 shift 3
 mount -t proc proc "$root/proc"
+touch "$root/dev/null"
+mount --bind /dev/null "$root/dev/null"
 while [ "$1" != -- ]; do mount --bind "${1%%=*}" "$root${1#*=}"; shift; done
 shift
-exec chroot --userspec="$user" "$root" /usr/bin/env --chdir="$directory" "$@"
+# A change of the user would otherwise cancel --kill-child.
+exec chroot --userspec="$user" "$root" /usr/bin/setpriv --pdeathsig KILL /usr/bin/env --chdir="$directory" "$@"
 """
+
+
+def entering(root: pathlib.Path, user: str, directory: str, volumes: dict[pathlib.Path, str]) -> list[str]:
+    """The beginning of a command that runs in the files of a container."""
+    mounts = [f"{folder}={path}" for folder, path in volumes.items()]
+    return ["unshare", "--mount", "--pid", "--fork", "--kill-child", "bash", "-c", ENTER, "bash", str(root), user, directory, *mounts, "--"]
 
 
 class ImageContainer(Container):
@@ -28,9 +37,7 @@ class ImageContainer(Container):
         self.image = image
         root = image.new_root()
         (root / "etc/hosts").write_text("127.0.0.1 localhost kafka\n")
-        mounts = [f"{folder}={path}" for folder, path in volumes.items()]
-        enter = ["unshare", "--mount", "--pid", "--fork", "--kill-child", "sh", "-c", ENTER, "sh", str(root), image.user,
-                 image.directory, *mounts, "--"]
+        enter = entering(root, image.user, image.directory, volumes)
         super().__init__([*enter, "muir"], {**image.environment, **variables}, log)
         self.enter = enter
 

@@ -114,6 +114,7 @@ class Package(unittest.TestCase):
             tree = self.folder / name
             step("dpkg-deb", "--extract", package, tree)
             (tree / "usr/bin").rename(tree / "build")
+            step("cp", "--recursive", ROOT / "docker", ROOT / "cmake", tree)
             with timed(f"build the image {name}"):
                 image.build("given", name, tree)
         subprocess.run([sys.executable, CONTAINER / "image_upgrade_test.py", *packages], check=True)

@@ -7,6 +7,7 @@
 
 #include "server/client/connection/broker_client.h"
 #include "server/client/connection/tls_greeting.h"
+#include "server/config/container/container_files.h"
 #include "server/config/reconfiguration.h"
 
 namespace muir::server {
@@ -28,10 +29,21 @@ ClientResult<> check_listener(const Endpoint& listener) {
   return client ? ClientResult<>() : client.error();
 }
 
+// A start script may export variables that a container's health check does not get.  The scripts in docker/scripts
+// therefore write the complete settings to a file.
+ConfigResult<LoadedConfiguration> load_checked_configuration(ConfigurationSource source) {
+  constexpr const char* kWrittenSettings = "/etc/kafka/kafka.properties";
+  auto loaded = load_configuration(source);
+  if (loaded || !source.env_config || source.file || !process_files().exists(kWrittenSettings)) return loaded;
+  source.env_config.reset();
+  source.file = kWrittenSettings;
+  return load_configuration(source);
+}
+
 }  // namespace
 
 int check_health(const ConfigurationSource& source) {
-  const auto loaded = load_configuration(source);
+  const auto loaded = load_checked_configuration(source);
   if (!loaded) return fail(loaded.error().message);
   const auto& listeners = loaded->config.listeners;
   const auto plaintext_listener = std::ranges::find_if(listeners, is_plaintext);

@@ -8,9 +8,9 @@ must rebuild every schema, id and compatibility rule from the topic.
 import json
 import pathlib
 
-from clients.ecosystem import toolchains
 from clients.ecosystem.scenarios import scenario
 from clients.ecosystem.scenarios.scenario import Program, http
+from harness import toolchains
 from harness.cluster.cluster import Cluster
 from harness.free_ports import free_ports
 

@@ -8,9 +8,9 @@ import json
 import os
 import pathlib
 
-from clients.ecosystem import toolchains
 from clients.ecosystem.scenarios import scenario
 from clients.ecosystem.scenarios.scenario import Program
+from harness import toolchains
 from harness.cluster.cluster import Cluster
 from harness.test_cache import CannotPrepare, made_once, step
 

@@ -1,0 +1,50 @@
+"""A stand-in for the image that is ready at once: its scripts and settings, with the programs and libraries of this machine."""
+
+import json
+import pathlib
+import re
+import shutil
+import tempfile
+
+from harness.broker_process import muir_program
+from harness.paths import ROOT
+from harness.test_cache import step
+
+SHARED = ("usr/bin", "usr/lib", "usr/lib64", "etc/alternatives")
+DOCKERFILE = (ROOT / "docker/Dockerfile").read_text().replace("\\\n", "")
+
+
+def last_in_dockerfile(pattern: str) -> str:
+    return re.findall(pattern, DOCKERFILE, re.MULTILINE)[-1]
+
+
+class LocalImage:
+    """Has the interface of install.container.image.Image.  The test must have a /run of its own, which it never removes."""
+
+    def __init__(self) -> None:
+        self.user = last_in_dockerfile(r"^USER (.*)")
+        self.entry_point: list[str] = json.loads(last_in_dockerfile(r"^ENTRYPOINT (.*)"))
+        self.arguments: list[str] = json.loads(last_in_dockerfile(r"^CMD (.*)"))
+        self.health: list[str] = json.loads(last_in_dockerfile(r"^HEALTHCHECK .* CMD (.*)"))
+        self.directory = last_in_dockerfile(r"^WORKDIR (.*)")
+        self.environment = {"PATH": "/usr/local/bin:/usr/sbin:/usr/bin"}
+
+    def new_root(self) -> pathlib.Path:
+        root = pathlib.Path(tempfile.mkdtemp(dir="/run"))
+        step("install", "--directory", ".", *SHARED, "usr/sbin", "usr/local/bin", "proc", "dev", cwd=root)
+        step("install", "--directory", "--mode=1777", root / "tmp")
+        for name in ("bin", "lib", "lib64"):
+            (root / name).symlink_to(f"usr/{name}")
+        (root / "usr/local/bin/muir").touch()
+        for target, source in {**{name: f"/{name}" for name in SHARED}, "usr/local/bin/muir": muir_program()}.items():
+            if pathlib.Path(source).exists():
+                step("mount", "--bind", "--read-only", source, root / target)
+        *sources, scripts = last_in_dockerfile(r"^COPY (docker/scripts .*)").split()
+        for source in sources:
+            shutil.copytree(ROOT / source, f"{root}{scripts}", dirs_exist_ok=True)
+        for command in (r"&& (install --directory .*)", r"^RUN (.*/install)$"):
+            step("chroot", root, "/bin/sh", "-c", last_in_dockerfile(command))
+        return root
+
+    def remove_containers(self) -> None:
+        """Their files end with the mount namespace of the test."""

@@ -1,0 +1,28 @@
+# Functions of the start scripts.
+settings=/etc/kafka/kafka.properties
+
+# write_settings IMAGE: writes the settings that the variables make.  They may contain passwords.
+write_settings() {
+  (umask 077 && muir config --env-config="$1" >"$settings")
+}
+
+# If the variables describe a broker with a ZooKeeper in its own container, makes it the only controller instead.  The
+# controller gets ZooKeeper's port, for which test libraries wait.  Fails for any other ZooKeeper: the brokers that share
+# it would become separate clusters.
+replace_embedded_zookeeper() {
+  [[ -z ${KAFKA_PROCESS_ROLES:-} && ${KAFKA_ZOOKEEPER_CONNECT:-} = localhost:2181 && -n ${KAFKA_LISTENERS:-} ]] || return 1
+  local protocols=PLAINTEXT:PLAINTEXT,SSL:SSL,SASL_PLAINTEXT:SASL_PLAINTEXT,SASL_SSL:SASL_SSL
+  unset KAFKA_ZOOKEEPER_CONNECT
+  export KAFKA_PROCESS_ROLES=broker,controller KAFKA_NODE_ID=${KAFKA_BROKER_ID:-1} KAFKA_CONTROLLER_LISTENER_NAMES=CONTROLLER
+  export KAFKA_CONTROLLER_QUORUM_VOTERS=$KAFKA_NODE_ID@localhost:2181
+  export KAFKA_LISTENERS=$KAFKA_LISTENERS,CONTROLLER://:2181
+  export KAFKA_LISTENER_SECURITY_PROTOCOL_MAP=${KAFKA_LISTENER_SECURITY_PROTOCOL_MAP:-$protocols},CONTROLLER:PLAINTEXT
+}
+
+# Returns when the broker responds.  Fails after two minutes, or when the calling script has ended.
+wait_for_broker() {
+  until muir health "$settings" 2>/dev/null; do
+    ((SECONDS < 120)) && kill -0 $$ 2>/dev/null || return 1
+    sleep 0.05
+  done
+}
