@@ -96,6 +96,8 @@ muir_library(server/request DEPENDS wire/base wire/codec wire/schema wire/record
              server/tenancy/audit server/tenancy/quota)
 muir_library(server/request/login/strimzi DEPENDS wire/base auth/sasl auth/claims auth/tls server/runtime
              server/runtime/http server/config)
+muir_library(server/request/authorizers DEPENDS wire/base wire/schema auth/acl auth/sasl auth/tls server/runtime
+             server/runtime/http server/config server/request)
 muir_library(server/request/login DEPENDS wire/base wire/codec wire/schema auth/acl auth/sasl server/runtime/metrics
              server/runtime server/runtime/http server/config server/metadata server/tenancy/tenant server/tenancy/audit
              server/tenancy/quota server/request server/request/login/strimzi)
@@ -162,13 +164,14 @@ muir_library(server/handlers/steps DEPENDS wire/base wire/codec wire/schema wire
              server/runtime/metrics server/runtime server/config server/metadata server/errors server/tenancy/tenant
              server/kraft/quorum server/kraft/controller server/kraft/channel server/replica/partitions server/request
              server/coordinator/transaction server/coordinator/host server/net server/broker/share
-             server/broker/services server/broker/tenants server/tenancy/audit)
+             server/broker/services server/broker/tenants server/tenancy/audit server/request/authorizers)
 muir_handlers(server/handlers DEPENDS wire/base wire/codec wire/schema wire/record storage/disk storage/log
               server/runtime/metrics server/runtime server/config server/metadata server/errors server/tenancy/tenant
               server/tenancy/quota server/kraft/quorum server/kraft/controller server/kraft/channel
               server/replica/partitions server/replica/fetching server/request server/request/login
               server/coordinator/machine server/coordinator/consumer_group server/coordinator/streams_group
               server/coordinator/host server/net server/broker/cluster server/broker/share server/broker/services
+              server/request/authorizers
               server/handlers/steps TEST_DEPENDS auth/acl server/transport server/tenancy/audit server/tenancy/quota)
 muir_library(server/handlers/telemetry DEPENDS wire/schema server/metadata server/request server/broker/telemetry)
 muir_library(server/handlers/tenant DEPENDS wire/base wire/codec wire/schema server/runtime server/metadata
@@ -181,6 +184,7 @@ muir_library(server/process DEPENDS wire/base wire/codec wire/schema storage/dis
              server/tenancy/audit server/tenancy/quota server/kraft/quorum server/kraft/controller server/kraft/channel
              server/replica/encryption server/replica/partitions server/replica/fetching server/request
              server/request/login/strimzi
+             server/request/authorizers
              server/coordinator/host server/net server/broker/cluster server/broker/share server/broker/services
              server/broker/telemetry server/broker/tenants server/proxy/access server/proxy server/admin/http
              server/admin/strimzi

@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "server/config/authorizer_config.h"
 #include "server/config/config_text.h"
 #include "server/config/key_suggestion.h"
 #include "server/config/key_table.h"
@@ -74,6 +75,10 @@ class Findings {
 
   void add(const std::string& name, const std::string& text) {
     if (name.starts_with(kListenerPrefix)) return add_of_listener(name, text);
+    if (is_authorizer_key(config_.given(), name)) {
+      if (name.find("metrics") != std::string::npos && to_lower(text) != "false") found_.unused.push_back(name);
+      return;
+    }
     const ConfigKey* key = find_broker_key(name);
     if (const auto row = std::ranges::find(plugin_keys(), name, &ConfigKey::name); row != plugin_keys().end())
       key = &*row;

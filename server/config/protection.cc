@@ -39,6 +39,8 @@ constexpr std::pair<std::string_view, std::string_view> kOurClasses[] = {
     {"principal.builder.class", kStrimziPrincipalBuilder},
     {"sasl.server.callback.handler.class", kStrimziBearerHandler},
     {"sasl.server.callback.handler.class", kStrimziPlainHandler},
+    {"authorizer.class.name", kOpaAuthorizer},
+    {"authorizer.class.name", kKeycloakAuthorizer},
     {"sasl.server.callback.handler.class",
      "org.apache.kafka.common.security.oauthbearer.OAuthBearerValidatorCallbackHandler"},
     {"sasl.server.callback.handler.class",

@@ -9,8 +9,9 @@ using enum Scope;
 using enum Fate;
 
 constexpr std::string_view kNoAuthorizer =
-    "authorizers other than org.apache.kafka.metadata.authorizer.StandardAuthorizer are Java classes and are not "
-    "loaded; use that one";
+    "authorizers other than org.apache.kafka.metadata.authorizer.StandardAuthorizer, "
+    "org.openpolicyagent.kafka.OpaAuthorizer and io.strimzi.kafka.oauth.server.authorizer.KeycloakAuthorizer are Java "
+    "classes and are not loaded; express the rules as ACLs or as a policy of OPA";
 constexpr std::string_view kNoQuotaCallback = "quota callbacks are Java classes and are not loaded; remove the key";
 constexpr std::string_view kMoves = "the rate is the same at every moment, without windows";
 constexpr std::string_view kReporters = "reporters are Java classes";

@@ -7,6 +7,7 @@
 #include "server/request/response_list.h"
 #include "server/request/serve.h"
 #include "server/request/services.h"
+#include "server/request/verdicts.h"
 #include "wire/schema/consumer_group_describe_request.h"
 #include "wire/schema/consumer_group_describe_response.h"
 
@@ -94,12 +95,17 @@ Task<Described> describe(RequestContext& ctx, std::string_view id, bool with_ope
   for (const consumer::ConsumerGroup::Entry& entry : snapshot->members) {
     if (ctx.budget.is_spent(1 + entry.second.current.assigned.size())) co_await ctx.budget.next();
     const Response::Member& member = group.members.emplace_back(to_member(ctx.image(), entry));
+    for (const auto& topic : member.assignment.topic_partitions)
+      co_await load_topic_verdict(ctx, auth::Operation::DESCRIBE, topic.topic_name);
+    for (const auto& topic : member.target_assignment.topic_partitions)
+      co_await load_topic_verdict(ctx, auth::Operation::DESCRIBE, topic.topic_name);
     if (!may_describe(ctx, member.assignment) || !may_describe(ctx, member.target_assignment)) {
       co_return refuse(id, ErrorCode::TOPIC_AUTHORIZATION_FAILED,
                        "The group has described topic(s) that the client is not authorized to describe.");
     }
   }
   ctx.keep_alive(snapshot);
+  if (with_operations) co_await load_all_verdicts(ctx, auth::ResourceType::GROUP, id);
   if (with_operations) group.authorized_operations = ctx.authorized_operations({auth::ResourceType::GROUP, id});
   co_return group;
 }

@@ -6,6 +6,7 @@
 #include "server/metadata/metadata_cache.h"
 #include "server/request/serve.h"
 #include "server/request/services.h"
+#include "server/request/verdicts.h"
 #include "server/tenancy/tenant/owned_topics.h"
 #include "server/tenancy/tenant/tenant.h"
 #include "wire/schema/consumer_group_heartbeat_request.h"
@@ -52,8 +53,10 @@ Task<void> resolve(RequestContext& ctx, std::string_view group_id, consumer::Reg
   for (const TopicImage* const candidate : matching) {
     if (ctx.budget.is_spent(1)) co_await ctx.budget.next();
     const StoredTopicView topic = candidate->name.view();
+    co_await load_topic_verdict(ctx, auth::Operation::DESCRIBE, topic.name);
     if (ctx.owns(topic) && ctx.may_see_topic(auth::Operation::DESCRIBE, topic)) topics.emplace_back(topic.name);
   }
+  if (is_abandoned(ctx)) co_return;
   auto decide = [&](GroupMachine& machine, Moment now, Effects& effects) {
     consumer::store_matches(machine.kind<ConsumerGroups>(), group_id, lookup, std::move(topics), now, effects);
     return true;

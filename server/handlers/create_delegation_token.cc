@@ -5,6 +5,7 @@
 #include "server/handlers/steps/forward.h"
 #include "server/request/login/token_requests.h"
 #include "server/request/serve.h"
+#include "server/request/verdicts.h"
 #include "wire/schema/create_delegation_token_request.h"
 #include "wire/schema/create_delegation_token_response.h"
 
@@ -59,6 +60,9 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
   if (names_owner(request) && !request.owner_principal_type)
     co_return refuse(ctx, ErrorCode::UNKNOWN_SERVER_ERROR, {}, {});
   const auth::Principal owner = owner_of(request, requester);
+  const std::string owner_text = owner.to_string();
+  if (owner != requester)
+    co_await load_verdict(ctx, auth::Operation::CREATE_TOKENS, auth::ResourceType::USER, owner_text);
   const ErrorCode refusal = refusal_of(ctx, request, owner);
   if (refusal != ErrorCode::NONE) co_return refuse(ctx, refusal, owner, requester);
   auto response = co_await forward(ctx, request);

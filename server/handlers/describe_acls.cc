@@ -7,6 +7,7 @@
 #include "server/metadata/metadata_image.h"
 #include "server/request/serve.h"
 #include "server/request/services.h"
+#include "server/request/verdicts.h"
 #include "wire/schema/describe_acls_request.h"
 #include "wire/schema/describe_acls_response.h"
 
@@ -28,6 +29,7 @@ Response refuse(ErrorCode error, std::string_view message) {
 // DescribeAcls (API key 29): returns the access control entries that match a filter, by resource.  Versions 1-3.
 Task<Response> handle(RequestContext& ctx, const wire::DescribeAclsRequest& request) {
   if (!ctx.may_access_cluster()) co_return refuse(ErrorCode::CLUSTER_AUTHORIZATION_FAILED, kNeedsDescribe);
+  if (ignores_acls(ctx)) co_return refuse(ErrorCode::UNKNOWN_SERVER_ERROR, kAclsAreIgnored);
   if (!ctx.authorizer().is_configured())
     co_return refuse(ErrorCode::SECURITY_DISABLED, "No Authorizer is configured on the broker");
 

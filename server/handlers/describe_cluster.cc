@@ -8,6 +8,7 @@
 #include "server/metadata/metadata_cache.h"
 #include "server/request/serve.h"
 #include "server/request/services.h"
+#include "server/request/verdicts.h"
 #include "wire/schema/describe_cluster_request.h"
 #include "wire/schema/describe_cluster_response.h"
 
@@ -79,6 +80,7 @@ Task<Response> handle(RequestContext& ctx, const wire::DescribeClusterRequest& r
   if (expected == kControllers && controllers_cannot_register(ctx.image()))
     co_return refuse(ctx, ErrorCode::UNSUPPORTED_VERSION,
                      "Direct-to-controller communication is not supported with the current MetadataVersion.");
+  if (expected == kControllers) co_await load_cluster_verdict(ctx, auth::Operation::ALTER);
   // A broker responds to every client, a controller only to its operators (KIP-919).
   if (expected == kControllers && !ctx.may_cluster(auth::Operation::ALTER))
     co_return refuse(ctx, ErrorCode::CLUSTER_AUTHORIZATION_FAILED, "Request needs ALTER permission.");
@@ -96,6 +98,7 @@ Task<Response> handle(RequestContext& ctx, const wire::DescribeClusterRequest& r
   response.cluster_id = ctx.services().cluster_id;
   response.endpoint_type = expected;
   if (request.include_cluster_authorized_operations) {
+    co_await load_all_verdicts(ctx, auth::ResourceType::CLUSTER, auth::kClusterName);
     response.cluster_authorized_operations =
         ctx.may_cluster(auth::Operation::DESCRIBE) ? ctx.authorized_operations(auth::kCluster) : 0;
   }

@@ -9,6 +9,7 @@
 #include "server/request/serve.h"
 #include "server/request/services.h"
 #include "server/request/token_credentials.h"
+#include "server/request/verdicts.h"
 #include "wire/schema/describe_delegation_token_request.h"
 #include "wire/schema/describe_delegation_token_response.h"
 
@@ -87,7 +88,10 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
   constexpr std::size_t kTokenMicroseconds = 4;  // Includes computing its HMAC.
   for (const auto& [id, token] : ctx.image().delegation_tokens.all()) {
     if (ctx.budget.is_spent(kTokenMicroseconds)) co_await ctx.budget.next();
-    if (is_requested(*token) && may_see_token(ctx, id, *token)) response.tokens.push_back(describe(ctx, id, *token));
+    if (!is_requested(*token)) continue;
+    co_await load_verdict(ctx, auth::Operation::DESCRIBE, auth::ResourceType::DELEGATION_TOKEN, id);
+    co_await load_verdict(ctx, auth::Operation::DESCRIBE_TOKENS, auth::ResourceType::USER, token->owner);
+    if (may_see_token(ctx, id, *token)) response.tokens.push_back(describe(ctx, id, *token));
   }
   co_return response;
 }

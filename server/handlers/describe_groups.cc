@@ -4,6 +4,7 @@
 #include "server/request/response_list.h"
 #include "server/request/serve.h"
 #include "server/request/services.h"
+#include "server/request/verdicts.h"
 #include "wire/schema/describe_groups_request.h"
 #include "wire/schema/describe_groups_response.h"
 
@@ -66,6 +67,7 @@ Task<Described> describe(RequestContext& ctx, StoredGroupView id, bool with_oper
     fill_missing(ctx, id, has_other_type, group);
   }
   if (with_operations && group.error_code == ErrorCode::NONE) {
+    co_await load_all_verdicts(ctx, auth::ResourceType::GROUP, id.id);
     group.authorized_operations = ctx.authorized_operations({auth::ResourceType::GROUP, id.id});
   }
   co_return group;

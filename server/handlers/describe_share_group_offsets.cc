@@ -8,6 +8,7 @@
 #include "server/request/response_list.h"
 #include "server/request/serve.h"
 #include "server/request/services.h"
+#include "server/request/verdicts.h"
 #include "wire/schema/describe_share_group_offsets_request.h"
 #include "wire/schema/describe_share_group_offsets_response.h"
 
@@ -39,6 +40,8 @@ Task<void> describe_all(RequestContext& ctx, Group& group) {
     group.error_message = share_error_message(group.error_code);
     co_return;
   }
+  for (const SharePartitionOffset& offset : offsets)
+    co_await load_topic_verdict(ctx, auth::Operation::DESCRIBE, offset.topic_id);
   std::map<Uuid, bool> is_visible;
   std::erase_if(offsets, [&](const SharePartitionOffset& offset) {
     const auto [entry, is_new] = is_visible.try_emplace(offset.topic_id);

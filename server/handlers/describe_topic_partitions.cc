@@ -8,6 +8,7 @@
 #include "server/metadata/topic_rules.h"
 #include "server/request/serve.h"
 #include "server/request/services.h"
+#include "server/request/verdicts.h"
 #include "wire/schema/describe_topic_partitions_request.h"
 #include "wire/schema/describe_topic_partitions_response.h"
 
@@ -131,6 +132,7 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
   bool is_full = false;
   for (const StoredTopicView name : requested) {
     if (ctx.budget.is_spent(1)) co_await ctx.budget.next();
+    co_await load_topic_verdict(ctx, auth::Operation::DESCRIBE, name.name);
     const bool may_describe = ctx.may_topic(auth::Operation::DESCRIBE, name);
     if (may_describe && !is_full) is_full = !page.add(name);
     if (!may_describe && !request.topics.empty()) {
@@ -140,6 +142,7 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
   for (Topic& topic : response.topics) {
     if (ctx.budget.is_spent(1)) co_await ctx.budget.next();
     const StoredTopicView name(topic.name.value_or(""));
+    co_await load_all_verdicts(ctx, auth::ResourceType::TOPIC, name.name);
     topic.topic_authorized_operations = ctx.authorized_operations({auth::ResourceType::TOPIC, name.name});
   }
   response.topics.insert(response.topics.end(), unauthorized.begin(), unauthorized.end());

@@ -3,6 +3,7 @@
 #include "server/request/response_list.h"
 #include "server/request/serve.h"
 #include "server/request/services.h"
+#include "server/request/verdicts.h"
 #include "wire/schema/describe_transactions_request.h"
 #include "wire/schema/describe_transactions_response.h"
 
@@ -28,6 +29,7 @@ Task<void> list_partitions(RequestContext& ctx, const PartitionSet& partitions, 
       result.topics.push_back({.topic = ctx.keep(partition.topic)});
     result.topics.back().partitions.push_back(partition.index);
   }
+  for (const auto& topic : result.topics) co_await load_topic_verdict(ctx, auth::Operation::DESCRIBE, topic.topic);
   std::erase_if(result.topics, [&ctx](const auto& topic) {
     return !ctx.may_topic(auth::Operation::DESCRIBE, StoredTopicView(topic.topic));
   });

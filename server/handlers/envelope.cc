@@ -4,8 +4,10 @@
 #include <arpa/inet.h>
 
 #include "server/kraft/channel/node_services.h"
+#include "server/kraft/channel/remote_controller.h"
 #include "server/kraft/quorum/active_controller.h"
 #include "server/net/pipeline.h"
+#include "server/request/authorizers/forwarded_token.h"
 #include "server/request/enveloped_session.h"
 #include "server/request/serve.h"
 #include "server/request/services.h"
@@ -25,14 +27,25 @@ Response refuse(ErrorCode error) {
   return response;
 }
 
-std::optional<auth::Principal> read_principal(std::optional<ByteView> bytes) {
+struct Identity {
+  auth::Principal principal;
+  std::shared_ptr<const auth::AccessToken> token;  // May be null.
+};
+
+std::optional<Identity> read_principal(std::optional<ByteView> bytes) {
   if (!bytes) return std::nullopt;
   wire::Reader reader(*bytes);
   const std::int16_t version = reader.read_int16();
   wire::DefaultPrincipalData data;
   if (!reader.ok() || !wire::DefaultPrincipalData::kVersions.contains(version)) return std::nullopt;
   if (!decode(reader, version, data)) return std::nullopt;
-  return auth::Principal{std::string(data.type), std::string(data.name)};
+  Identity identity{{std::string(data.type), std::string(data.name)}, nullptr};
+  for (const auto& [tag, content] : data.unknown_tagged_fields.tags()) {
+    if (tag != RemoteController::kTokenTag) continue;
+    identity.token = decode_forwarded_token(as_text(content));
+    if (identity.token == nullptr) return std::nullopt;
+  }
+  return identity;
 }
 
 std::string read_address(ByteView bytes) {
@@ -43,14 +56,15 @@ std::string read_address(ByteView bytes) {
 }
 
 // The session of the client whose request was passed on.
-std::shared_ptr<EnvelopedSession> session_of(const Session& broker, auth::Principal principal, std::string host) {
+std::shared_ptr<EnvelopedSession> session_of(const Session& broker, Identity identity, std::string host) {
   auto session = std::make_shared<EnvelopedSession>();
   session->listener_name = broker.listener_name;
   session->security_protocol = broker.security_protocol;
   session->is_controller_listener = true;
   session->is_authenticated = true;
   session->client_host = std::move(host);
-  session->principal = std::move(principal);
+  session->principal = std::move(identity.principal);
+  session->access_token = std::move(identity.token);
   return session;
 }
 
@@ -73,8 +87,8 @@ Task<Response> handle(RequestContext& ctx, const wire::EnvelopeRequest& request)
   if (!begun) co_return refuse(ErrorCode::INVALID_REQUEST);
   PendingResponse serving = std::move(*begun);
   auto served = co_await serving;
-  if (!served) co_return refuse(ErrorCode::INVALID_REQUEST);
   if (session->must_be_sent_again) co_return refuse(ErrorCode::NOT_CONTROLLER);  // The broker does that.
+  if (!served) co_return refuse(ErrorCode::INVALID_REQUEST);
   const auto bytes = std::make_shared<const OwnedBytes>(served->writer.take());
   ctx.keep_alive(bytes);
   Response response;

@@ -12,6 +12,7 @@
 #include "server/request/serve.h"
 #include "server/request/services.h"
 #include "server/request/throttle.h"
+#include "server/request/verdicts.h"
 #include "server/runtime/metrics/shard_metrics.h"
 #include "server/tenancy/tenant/tenant.h"
 #include "wire/codec/writer.h"
@@ -140,6 +141,11 @@ class Admission {
   bool from_follower_;
 };
 
+Task<void> load_read_verdict(RequestContext& ctx, const FetchTarget& target) {
+  const bool is_unknown_id = ctx.api_version >= kFirstVersionWithTopicIds && target.topic.name.empty();
+  if (!is_unknown_id) co_await load_topic_verdict(ctx, auth::Operation::READ, target.topic.name);
+}
+
 // Uses the same image as the Admission.  `follower` is kNoNode for a consumer.
 FetchAccess access_of(RequestContext& ctx, NodeId follower) {
   const MetadataImage& image = *ctx.services().metadata.image();
@@ -148,7 +154,7 @@ FetchAccess access_of(RequestContext& ctx, NodeId follower) {
   return {.connection_id = ctx.session().connection_id,
           .tenant = tenant,
           .is_tenant_active = tenant != nullptr && tenant->is_active(),
-          .acl_version = (tenant == nullptr ? image : *tenant->access()).acls.index().version(),
+          .acl_version = (tenant == nullptr ? image : *tenant->access()).acls.index().version() + verdicts_version(ctx),
           .registered_epoch = broker == nullptr ? -1 : broker->epoch,
           .is_fenced = broker != nullptr && broker->is_fenced};
 }
@@ -258,6 +264,8 @@ Task<bool> ask_quota_at(RequestContext& ctx, Shard& home, std::vector<const Fetc
 Task<Response> handle(RequestContext& ctx, const Request& request) {
   const bool from_follower = replica_of(ctx, request) >= 0;
   if (ctx.measures != nullptr) ctx.measures->is_from_follower = from_follower;
+  if (from_follower || ctx.session().is_controller_listener)
+    co_await load_cluster_verdict(ctx, auth::Operation::CLUSTER_ACTION);
   if (ctx.session().is_controller_listener) co_return co_await fetch_metadata(ctx, request);
   FetchQuery query;
   query.session = session_of(ctx, request);
@@ -269,6 +277,8 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
   query.min_bytes = std::min<std::int64_t>(request.min_bytes, query.max_bytes);
 
   query.access = [&ctx, follower = query.reader.follower] { return access_of(ctx, follower); };
+  if (ctx.verdicts != nullptr && !from_follower)
+    query.before_admission = [&ctx](const FetchTarget& target) { return load_read_verdict(ctx, target); };
   query.payer = CpuAccount::current();
   if (ctx.throttle != nullptr && has_quota_for_fetch(ctx)) {
     query.gate = [&ctx, home = Shard::current()](const auto& partitions) {

@@ -5,6 +5,7 @@
 #include "server/handlers/steps/verification.h"
 #include "server/request/serve.h"
 #include "server/request/services.h"
+#include "server/request/verdicts.h"
 #include "wire/schema/init_producer_id_request.h"
 #include "wire/schema/init_producer_id_response.h"
 
@@ -18,6 +19,16 @@ using Response = wire::InitProducerIdResponse;
 
 constexpr std::int16_t kFirstWithFenced = 4;
 
+Task<void> load_further_verdicts(RequestContext& ctx, const Request& request) {
+  if (!request.transactional_id) {
+    co_await load_cluster_verdict(ctx, Operation::IDEMPOTENT_WRITE);
+    co_await ctx.verdicts->load_for_any_topic(Operation::WRITE);
+  } else if (request.enable2_pc) {
+    co_await load_verdict(ctx, Operation::TWO_PHASE_COMMIT, auth::ResourceType::TRANSACTIONAL_ID,
+                          *request.transactional_id);
+  }
+}
+
 ErrorCode authorize(const RequestContext& ctx, const Request& request) {
   if (!request.transactional_id) {
     const bool may = ctx.may_see(Operation::IDEMPOTENT_WRITE, auth::kCluster) || ctx.may_any_topic(Operation::WRITE);
@@ -30,6 +41,7 @@ ErrorCode authorize(const RequestContext& ctx, const Request& request) {
 }
 
 Task<ProducerGrant> grant(RequestContext& ctx, const Request& request) {
+  if (ctx.verdicts != nullptr) co_await load_further_verdicts(ctx, request);
   if (const ErrorCode error = authorize(ctx, request); error != ErrorCode::NONE) co_return ProducerGrant{error};
   if ((request.producer_id == -1) != (request.producer_epoch == -1))
     co_return ProducerGrant{ErrorCode::INVALID_REQUEST};

@@ -5,6 +5,7 @@
 #include "server/coordinator/host/group_coordinator.h"
 #include "server/request/serve.h"
 #include "server/request/services.h"
+#include "server/request/verdicts.h"
 #include "server/tenancy/tenant/tenant.h"
 #include "wire/schema/list_groups_request.h"
 #include "wire/schema/list_groups_response.h"
@@ -54,6 +55,7 @@ Task<Response> handle(RequestContext& ctx, const wire::ListGroupsRequest& reques
     const StoredGroupView id(listing.group_id);
     if (!ctx.owns(id) || !passes_state(request.states_filter, listing.state)) continue;
     if (!passes(request.types_filter, name_of(listing.type))) continue;
+    if (!may_see_all) co_await load_verdict(ctx, auth::Operation::DESCRIBE, auth::ResourceType::GROUP, id.id);
     if (!may_see_all && !ctx.may_see_group(auth::Operation::DESCRIBE, id)) continue;
     auto& group = response.groups.emplace_back();
     group.group_id = id.id;

@@ -8,6 +8,7 @@
 #include "server/request/large_request.h"
 #include "server/request/serve.h"
 #include "server/request/services.h"
+#include "server/request/verdicts.h"
 #include "server/tenancy/tenant/tenant.h"
 #include "wire/schema/list_transactions_request.h"
 #include "wire/schema/list_transactions_response.h"
@@ -100,6 +101,8 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
   response.unknown_state_filters.assign(unknown_states.begin(), unknown_states.end());
   for (const Listing& listing : *listings) {
     if (ctx.budget.is_spent(1)) co_await ctx.budget.next();
+    co_await load_verdict(ctx, auth::Operation::DESCRIBE, auth::ResourceType::TRANSACTIONAL_ID,
+                          listing.transactional_id);
     if (!ctx.may_see(auth::Operation::DESCRIBE, {auth::ResourceType::TRANSACTIONAL_ID, listing.transactional_id}))
       continue;
     response.transaction_states.push_back({.transactional_id = listing.transactional_id,

@@ -8,6 +8,7 @@
 #include "server/metadata/topic_rules.h"
 #include "server/request/serve.h"
 #include "server/request/services.h"
+#include "server/request/verdicts.h"
 #include "server/tenancy/tenant/tenant.h"
 #include "wire/schema/metadata_request.h"
 #include "wire/schema/metadata_response.h"
@@ -132,6 +133,14 @@ bool is_allowed_in_version(const wire::MetadataRequest& request, std::int16_t ve
   return true;
 }
 
+Task<void> load_topic_verdicts(RequestContext& ctx, StoredTopicView name, const TopicImage* found, bool may_create) {
+  co_await load_topic_verdict(ctx, Operation::DESCRIBE, name.name);
+  const bool exists = found != nullptr && !found->partitions.empty();
+  if (exists || !may_create || !ctx.may_see_topic(Operation::DESCRIBE, name)) co_return;
+  co_await load_cluster_verdict(ctx, Operation::CREATE);
+  co_await load_topic_verdict(ctx, Operation::CREATE, name.name);
+}
+
 void describe_cluster(RequestContext& ctx, const wire::MetadataRequest& request, const ListenerView& view,
                       Response& response) {
   for (const auto& [id, broker] : ctx.image().cluster.brokers()) {
@@ -176,6 +185,7 @@ Task<Response> handle(RequestContext& ctx, const wire::MetadataRequest& request)
   for (const StoredTopicView name : requested.names) {
     const TopicImage* found = topics.find(name);
     if (ctx.budget.is_spent(1 + (found == nullptr ? 0 : found->partitions.size()))) co_await ctx.budget.next();
+    if (ctx.verdicts != nullptr) co_await load_topic_verdicts(ctx, name, found, may_create);
     if (requested.all ? !ctx.may_see_topic(Operation::DESCRIBE, name) : !ctx.may_topic(Operation::DESCRIBE, name)) {
       if (requested.all) continue;
       refused.push_back(refuse(name, ErrorCode::TOPIC_AUTHORIZATION_FAILED, false));
@@ -201,13 +211,16 @@ Task<Response> handle(RequestContext& ctx, const wire::MetadataRequest& request)
       if (ctx.budget.is_spent(1)) co_await ctx.budget.next();
       if (!topic.name) continue;
       const StoredTopicView name(*topic.name);
+      co_await load_all_verdicts(ctx, auth::ResourceType::TOPIC, name.name);
       topic.topic_authorized_operations = ctx.authorized_operations({auth::ResourceType::TOPIC, name.name});
     }
   }
   for (Topic& topic : refused) response.topics.push_back(std::move(topic));
+  if (request.include_cluster_authorized_operations)
+    co_await load_all_verdicts(ctx, auth::ResourceType::CLUSTER, auth::kClusterName);
   describe_cluster(ctx, request, view, response);
 
-  if (!to_create.empty()) {
+  if (!to_create.empty() && !is_abandoned(ctx)) {
     AutoTopicCreation& creation = ctx.services().get<BrokerServices>().topic_creation;
     constexpr std::int16_t kAlwaysStrict = 0;
     const RequestMutations mutations(ctx, kAlwaysStrict);

@@ -6,6 +6,7 @@
 #include "server/request/response_list.h"
 #include "server/request/serve.h"
 #include "server/request/services.h"
+#include "server/request/verdicts.h"
 #include "wire/schema/offset_fetch_request.h"
 #include "wire/schema/offset_fetch_response.h"
 
@@ -97,6 +98,7 @@ Task<void> add_visible(RequestContext& ctx, FetchedOffsets& fetched, ResponseMem
     const StoredTopicView name(found.name);
     const bool by_id = ctx.api_version >= kFirstWithTopicIds;
     const TopicImage* const known = by_id ? ctx.image().topics.find(name) : nullptr;
+    co_await load_topic_verdict(ctx, auth::Operation::DESCRIBE, name.name);
     if (!ctx.may_topic(auth::Operation::DESCRIBE, name) || (by_id && known == nullptr)) {
       found.partitions = std::vector<FetchedOffsets::Partition>();
       memory.add(sizeof found + found.name.size());

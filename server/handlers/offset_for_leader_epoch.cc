@@ -5,6 +5,7 @@
 #include "server/metadata/metadata_cache.h"
 #include "server/request/serve.h"
 #include "server/request/services.h"
+#include "server/request/verdicts.h"
 #include "wire/schema/offset_for_leader_epoch_request.h"
 #include "wire/schema/offset_for_leader_epoch_response.h"
 
@@ -47,6 +48,7 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
   std::vector<Lookup*> work;
   for (const auto& request_topic : request.topics) {
     const StoredTopicView name(request_topic.topic);
+    if (!is_broker) co_await load_topic_verdict(ctx, auth::Operation::DESCRIBE, name.name);
     const bool is_allowed = is_broker || ctx.may_topic(auth::Operation::DESCRIBE, name);
     const TopicImage* topic = is_allowed ? ctx.image().topics.find(name) : nullptr;
     auto& of_topic = lookups.emplace_back();

@@ -445,6 +445,7 @@ Task<Result<PendingResponse>> begin_produce(RequestContext& ctx, ByteView body) 
   ctx.decoded(reader.memory_taken() + produce->replaced.memory_taken);
   produce->names = translation_for(ctx);
   produce->names.to_stored(produce->request);
+  if (ctx.services().authorizer.is_remote()) co_await ctx.load_verdicts(Request::table(), &produce->request);
   const Request& request = produce->request;
   produce->deadline = ctx.services().clock.now() + std::chrono::milliseconds(std::max(request.timeout_ms, 0));
   if (const auto refused = check_first_batches(request)) {

@@ -2,6 +2,7 @@
 
 #include "server/handlers/steps/share_request.h"
 #include "server/request/serve.h"
+#include "server/request/verdicts.h"
 #include "server/runtime/metrics/shard_metrics.h"
 #include "wire/schema/share_fetch_request.h"
 #include "wire/schema/share_fetch_response.h"
@@ -80,6 +81,10 @@ ErrorCode admit(RequestContext& ctx, const SessionPartition& partition) {
   return partition.was_known ? ErrorCode::UNKNOWN_TOPIC_OR_PARTITION : ErrorCode::UNKNOWN_TOPIC_ID;
 }
 
+Task<void> load_read_verdict(RequestContext& ctx, const SessionPartition& partition) {
+  co_await load_topic_verdict(ctx, auth::Operation::READ, partition.key.topic_id);
+}
+
 Task<void> fetch_records(RequestContext& ctx, const ShareFetchQuery& query, SessionFetch& fetch) {
   if (ctx.session().is_closed) co_return;
   const auto cancellation = std::make_shared<FetchCancellation>();
@@ -156,6 +161,8 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
   } else if (!request.is_renew_ack) {
     SessionFetch fetch(std::move(updated.partitions), std::move(updated.turn),
                        [&ctx](const SessionPartition& partition) { return admit(ctx, partition); });
+    if (ctx.verdicts != nullptr)
+      fetch.before_admission = [&ctx](const SessionPartition& one) { return load_read_verdict(ctx, one); };
     co_await fetch_records(ctx, query, fetch);
     fetch.end();
     co_await add_fetched(ctx, fetch, responses);

@@ -5,6 +5,7 @@
 #include "server/request/response_list.h"
 #include "server/request/serve.h"
 #include "server/request/services.h"
+#include "server/request/verdicts.h"
 #include "wire/schema/share_group_describe_request.h"
 #include "wire/schema/share_group_describe_response.h"
 
@@ -61,11 +62,14 @@ Task<Described> describe(RequestContext& ctx, std::string_view group_id, bool wi
   group.assignor_name = "simple";
   for (const auto& [id, member] : found->group.members) {
     if (ctx.budget.is_spent(1 + member.assignment.partitions.size())) co_await ctx.budget.next();
+    for (const auto& assigned : member.assignment.partitions)
+      co_await load_topic_verdict(ctx, auth::Operation::DESCRIBE, assigned.first);
     if (!add_member(ctx, id, member, group)) {
       co_return refuse(group_id, ErrorCode::TOPIC_AUTHORIZATION_FAILED,
                        "The group has described topic(s) that the client is not authorized to describe.");
     }
   }
+  if (with_operations) co_await load_all_verdicts(ctx, auth::ResourceType::GROUP, group_id);
   if (with_operations) group.authorized_operations = ctx.authorized_operations({auth::ResourceType::GROUP, group_id});
   co_return group;
 }

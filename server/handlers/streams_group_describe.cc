@@ -6,6 +6,7 @@
 #include "server/metadata/metadata_cache.h"
 #include "server/request/response_list.h"
 #include "server/request/serve.h"
+#include "server/request/verdicts.h"
 #include "wire/schema/streams_group_describe_request.h"
 #include "wire/schema/streams_group_describe_response.h"
 
@@ -22,6 +23,18 @@ DescribedGroup refuse(std::string_view group_id, ErrorCode error) {
   group.group_id = group_id;
   group.error_code = error;
   return group;
+}
+
+Task<void> load_topology_verdicts(RequestContext& ctx, const Response::Topology& topology) {
+  const auto load = [&ctx](std::string_view topic) {
+    return load_topic_verdict(ctx, auth::Operation::DESCRIBE, topic);
+  };
+  for (const Response::Subtopology& one : *topology.subtopologies) {
+    for (const std::string_view topic : one.source_topics) co_await load(topic);
+    for (const std::string_view topic : one.repartition_sink_topics) co_await load(topic);
+    for (const auto& topic : one.repartition_source_topics) co_await load(topic.name);
+    for (const auto& topic : one.state_changelog_topics) co_await load(topic.name);
+  }
 }
 
 bool may_describe_topics(RequestContext& ctx, const Response::Topology& topology) {
@@ -45,11 +58,13 @@ Task<DescribedGroup> describe(RequestContext& ctx, const Request& request, std::
   if (outcome.error != ErrorCode::NONE) co_return refuse(group_id, outcome.error);
   ctx.keep_alive(outcome.value);
   DescribedGroup group = std::move(outcome.value->group);
+  if (group.topology && ctx.verdicts != nullptr) co_await load_topology_verdicts(ctx, *group.topology);
   if (group.topology && !may_describe_topics(ctx, *group.topology)) {
     group = refuse(group_id, ErrorCode::TOPIC_AUTHORIZATION_FAILED);
     group.error_message = "The described group uses topics that the client is not authorized to describe.";
   }
   if (request.include_authorized_operations && group.error_code == ErrorCode::NONE) {
+    co_await load_all_verdicts(ctx, auth::ResourceType::GROUP, group_id);
     group.authorized_operations = ctx.authorized_operations({auth::ResourceType::GROUP, group_id});
   }
   co_return group;

@@ -14,6 +14,7 @@
 #include "server/metadata/internal_topics.h"
 #include "server/metadata/topic_rules.h"
 #include "server/request/serve.h"
+#include "server/request/verdicts.h"
 
 namespace muir::server::create_topics_handler {
 Task<wire::CreateTopicsResponse> handle(RequestContext& ctx, const wire::CreateTopicsRequest& request);
@@ -115,6 +116,7 @@ Task<void> create_missing_topics(RequestContext& ctx, std::string_view group_id,
   creating.api_key = wire::ApiKey::CREATE_TOPICS;
   creating.api_version = wire::CreateTopicsRequest::kVersions.max;
   creating.client_id = ctx.client_id;
+  creating.verdicts = ctx.verdicts;
   creating.throttle = ctx.throttle;
   const wire::CreateTopicsRequest request = creation_of(configured, ctx.services().config.request_timeout_ms);
   const wire::CreateTopicsResponse response = co_await create_topics(creating, request);
@@ -172,6 +174,11 @@ Task<Response> serve_streams_heartbeat(RequestContext& ctx, const Request& reque
   ctx.keep_alive(outcome.value);
   streams::HeartbeatReply& reply = *outcome.value;
   if (reply.incomplete != nullptr) {
+    co_await load_cluster_verdict(ctx, auth::Operation::CREATE);
+    for (const streams::InternalTopic* topic : reply.incomplete->missing_topics) {
+      co_await load_topic_verdict(ctx, auth::Operation::CREATE, topic->name);
+      co_await load_topic_verdict(ctx, auth::Operation::DESCRIBE_CONFIGS, topic->name);
+    }
     const std::string obstacle = obstacle_to_creation(ctx, reply);
     if (obstacle.empty()) {
       co_await create_missing_topics(ctx, request.group_id, *reply.incomplete, create_topics);

@@ -4,6 +4,7 @@
 #include <optional>
 
 #include "server/errors/handler_errc.h"
+#include "server/request/enveloped_session.h"
 #include "server/request/login/sasl_authentication.h"
 #include "server/request/login/sasl_session.h"
 #include "server/request/proxy_session.h"
@@ -12,6 +13,7 @@
 #include "server/request/tenancy.h"
 #include "server/request/tenant_capacity.h"
 #include "server/request/tenant_field.h"
+#include "server/request/verdicts.h"
 #include "server/runtime/log.h"
 #include "server/runtime/log_rate_limiter.h"
 #include "server/runtime/metrics/shard_metrics.h"
@@ -105,8 +107,15 @@ void attend_quotas(RequestContext& context) {
   CpuAccount::enter(payer_of(session.throttle));
 }
 
+// Makes the client, or the broker that has forwarded its request, send the request again.
+Error abandon(Session& session) {
+  if (session.is_forwarded) static_cast<EnvelopedSession&>(session).must_be_sent_again = true;
+  return NetErrc::closed_by_us;
+}
+
 Task<Result<EncodedResponse>> finish_request(std::unique_ptr<Request> request, PendingResponse finish) {
   auto response = co_await finish;
+  if (is_abandoned(request->context)) co_return abandon(request->context.session());
   if (response && request->context.measures != nullptr) record_request(request->context, *response);
   if (response) co_return response;
   if (is_reported(response.error())) co_return response.error();
@@ -196,6 +205,7 @@ Task<Result<PendingResponse>> begin_request(Services& services, Session& session
   auto begun = co_await api->begin(request->context, *body);
   if (!begun && is_reported(begun.error())) co_return begun.error();
   if (!begun) co_return refuse(session, begun.error().message(), target);
+  if (is_abandoned(request->context)) co_return abandon(session);  // No later Produce may append before this one.
   if (is_of_tenant && api->key != wire::ApiKey::PRODUCE) *begun = count_response(request->context, std::move(*begun));
   co_return finish_request(std::move(request), std::move(*begun));
 }

@@ -15,6 +15,8 @@
 #include "server/process/admin_listener.h"
 #include "server/process/broker_tenants.h"
 #include "server/process/version.h"
+#include "server/request/authorizers/keycloak_authorizer.h"
+#include "server/request/authorizers/opa_authorizer.h"
 #include "server/runtime/log.h"
 #include "storage/disk/descriptor_reserve.h"
 
@@ -112,6 +114,7 @@ ConfigResult<> Node::open() {
   if (auto opened = shared_.open(); !opened) return opened;
   const BrokerConfig& config = *shared_.config;
   if (auto opened = shared_.audit.open_tenant_files(config.given()); !opened) return opened;
+  if (auto opened = open_authorizer(); !opened) return opened;
   if (config.is_controller) controller_.emplace(shared_);
   channel_.emplace(controller_ ? &controller_->service() : nullptr, *shared_.remote_controller);
   if (config.is_broker) {
@@ -151,6 +154,18 @@ void Node::set_state(ProcessState state) {
   if (admin_) admin_->set_state(state);
 }
 
+ConfigResult<> Node::open_authorizer() {
+  const auto settings = read_authorizer_settings(shared_.config->given());
+  if (!settings) return settings.error();
+  try {
+    if (settings->opa) remote_authorizer_ = make_opa_authorizer(*settings->opa, shared_.clock);
+    if (settings->keycloak) remote_authorizer_ = make_keycloak_authorizer(*settings->keycloak, shared_.clock);
+  } catch (const std::system_error& error) {
+    return invalid_config(fmt::format("Cannot start the threads of the authorizer: {}", error.what()));
+  }
+  return {};
+}
+
 void Node::make_services() {
   node_services_.emplace(
       NodeServices{shared_.publisher, *channel_, shared_.controller_shard, *shared_.quorum, shared_.active_controller});
@@ -168,6 +183,7 @@ void Node::make_services() {
                                .request_pool = shared_.request_pool,
                                .login_pool = shared_.login_pool,
                                .groups = ServiceGroups::of(shared_.tls, *node_services_)});
+  if (remote_authorizer_) services_->groups.add(*remote_authorizer_);
   if (broker_) services_->groups.add(broker_->services());
   if (telemetry_) services_->groups.add(*telemetry_);
 }
@@ -267,6 +283,7 @@ Task<void> Node::stop_roles() {
   if (tenants_) co_await tenants_->stop();
   const bool has_others = shared_.publisher.published()->cluster.brokers().size() > 1;
   if (broker_ && has_others) co_await broker_->hand_over();
+  if (remote_authorizer_) remote_authorizer_->stop();
   co_await listeners_.begin_draining();
   if (broker_) co_await broker_->stop_coordinators();
   co_await listeners_.stop(Kind::broker);

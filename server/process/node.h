@@ -18,6 +18,7 @@
 #include "server/request/api_table.h"
 #include "server/request/services.h"
 #include "server/request/token_credentials.h"
+#include "server/request/verdicts.h"
 #include "server/tenancy/quota/client_quota_manager.h"
 
 namespace muir::server {
@@ -62,6 +63,7 @@ class Node {
 
  private:
   ConfigResult<> open();
+  ConfigResult<> open_authorizer();
   ConfigResult<> start_roles();
   ConfigResult<> open_admin_listener();
   void set_state(ProcessState state);
@@ -92,6 +94,7 @@ class Node {
   DynamicBrokerConfig dynamic_config_;
   const std::unique_ptr<ClientTelemetry> telemetry_;  // Null unless clients may push their metrics.
   const ApiTable apis_;
+  std::unique_ptr<RemoteAuthorizer> remote_authorizer_;  // Null unless OPA or Keycloak decides.
   std::optional<NodeServices> node_services_;
   std::unique_ptr<Services> services_;
   std::unique_ptr<BrokerTenants> tenants_;                 // Null unless the node is a broker with tenants.

@@ -7,6 +7,7 @@
 
 #include <fmt/format.h>
 
+#include "server/config/authorizer_config.h"
 #include "server/config/config_text.h"
 #include "server/config/key_table.h"
 #include "server/config/sasl_oauth.h"
@@ -64,6 +65,11 @@ ConfigResult<BrokerConfig> read_listener_config(const ProxyKeys& keys) {
   const auto listeners = keys.of_broker.find("listeners");
   if (listeners == keys.of_broker.end() || trim(listeners->second).empty())
     return invalid_config("listeners must be set, for example to PLAINTEXT://127.0.0.1:19092");
+  if (remote_authorizer_of(keys.of_broker))
+    return invalid_config(
+        fmt::format("A proxy cannot ask OPA or Keycloak. Set authorizer.class.name={}, or let the upstream cluster "
+                    "authorize with muir.proxy.credentials=passthrough",
+                    kStandardAuthorizer));
   const auto protocols = protocols_of(keys.of_broker);
   if (!protocols) return protocols.error();
   // Checked here too, so that the message does not quote what as_broker() adds.

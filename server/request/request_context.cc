@@ -4,6 +4,9 @@
 #include "server/metadata/metadata_cache.h"
 #include "server/metadata/metadata_image.h"
 #include "server/request/services.h"
+#include "server/request/verdicts.h"
+#include "server/runtime/log.h"
+#include "server/runtime/log_rate_limiter.h"
 #include "server/tenancy/audit/audit_log.h"
 #include "server/tenancy/tenant/tenant.h"
 #include "wire/schema/registry.h"
@@ -25,16 +28,33 @@ bool is_within(const Tenant& tenant, Operation operation, const auth::Resource& 
   return tenant.owns(resource.name) || is_invalid_name(resource.name);
 }
 
+// Returns nothing if the super users and the ACLs decide.
+std::optional<auth::Decision> decide_remotely(const RequestContext& ctx, const auth::Principal& principal,
+                                              Operation operation, const auth::Resource& resource) {
+  using Rule = auth::Decision::Rule;
+  if (ctx.verdicts == nullptr && ctx.authorizer().is_super_user(principal)) return std::nullopt;
+  const Verdict verdict = ctx.verdicts == nullptr ? Verdict::not_loaded : ctx.verdicts->find(operation, resource);
+  if (verdict == Verdict::by_acls) return std::nullopt;
+  if (verdict == Verdict::allowed || verdict == Verdict::denied)
+    return auth::Decision{verdict == Verdict::allowed, Rule::remote};
+  static thread_local LogRateLimiter limiter;
+  std::uint64_t left_out = 0;
+  if (verdict == Verdict::not_loaded && limiter.admits(system_clock().now(), &left_out)) {
+    log_warn("Denied an action whose verdict was not loaded", field("api", wire::name(ctx.api_key)),
+             field("operation", auth::name(operation)), field("resource_type", auth::name(resource.type)),
+             field("not_logged_before", left_out));
+  }
+  return auth::Decision{verdict == Verdict::allowed_on_error, Rule::no_verdict};
+}
+
+}  // namespace
+
 // The topic of the tenants has their credentials and decides who is confined to which names.  ACLs for all topics must
 // not open it.
 bool is_for_brokers_only(Operation operation, const auth::Resource& resource) {
   return resource.type == auth::ResourceType::TOPIC && resource.name == kTenantsTopic.name &&
          !only_describes(operation);
 }
-
-}  // namespace
-
-Task<void> RequestContext::load_verdicts(const wire::MessageTable&, void*) { co_return; }
 
 bool RequestContext::may(auth::Operation operation, const auth::Resource& resource) const {
   const MetadataImage& image = *services_.metadata.image();
@@ -43,7 +63,7 @@ bool RequestContext::may(auth::Operation operation, const auth::Resource& resour
   const bool is_to_be_written = services_.audit.wants_allowed(session_.tenant);
   if (!is_to_be_written && recently.knows(version, operation, resource)) return true;
   const bool may = may_in(image, operation, resource);
-  if (may && authorizer().is_configured()) recently.remember(version, operation, resource);
+  if (may && authorizer().is_configured() && verdicts == nullptr) recently.remember(version, operation, resource);
   return may;
 }
 
@@ -58,7 +78,9 @@ bool RequestContext::may_in(const MetadataImage& image, auth::Operation operatio
   if (is_for_brokers_only(operation, resource))
     return may_in(image, Operation::CLUSTER_ACTION, auth::kCluster, purpose);
   const auth::Resource named = as_in_acls(resource);
-  const auth::Decision decision = authorizer().decide(acls_in(image), subject(), operation, named);
+  const auto remote =
+      authorizer().is_remote() ? decide_remotely(*this, session_.principal, operation, named) : std::nullopt;
+  const auth::Decision decision = remote ? *remote : authorizer().decide(acls_in(image), subject(), operation, named);
   services_.audit.decided({subject(), operation, named, api_key, session_.tenant}, decision, purpose);
   return decision.is_allowed;
 }
@@ -89,11 +111,22 @@ bool RequestContext::may_topic(auth::Operation operation, StoredTopicView topic)
 
 bool RequestContext::may_any_topic(auth::Operation operation) const {
   if (session_.tenant != nullptr && !session_.tenant->is_active()) return false;
+  if (authorizer().is_remote()) {
+    if (verdicts == nullptr) return authorizer().is_super_user(session_.principal);
+    const Verdict verdict = verdicts->find_for_any_topic(operation);
+    if (verdict != Verdict::by_acls) return verdict == Verdict::allowed || verdict == Verdict::allowed_on_error;
+  }
   return authorizer().may_on_any(acls_in(*services_.metadata.image()), subject(), operation, auth::ResourceType::TOPIC);
 }
 
 std::int32_t RequestContext::authorized_operations(const auth::Resource& resource) const {
-  return authorizer().authorized_operations(acls_in(*services_.metadata.image()), subject(), as_in_acls(resource));
+  if (!authorizer().is_remote())
+    return authorizer().authorized_operations(acls_in(*services_.metadata.image()), subject(), as_in_acls(resource));
+  std::int32_t allowed = auth::supported_operations(resource.type);
+  for (int bit = 0; allowed >> bit != 0; ++bit) {
+    if ((allowed >> bit & 1) != 0 && !may_see(static_cast<Operation>(bit), resource)) allowed &= ~(1 << bit);
+  }
+  return allowed;
 }
 
 const MetadataImage& RequestContext::image() {

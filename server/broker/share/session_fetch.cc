@@ -16,6 +16,7 @@ Task<std::vector<ShareFetchItem*>> SessionFetch::collect(std::shared_ptr<FetchWa
   for (const SessionPartition& partition : due) {
     if (partition.position >= turn_.end_position) continue;
     if (budget.is_spent(1)) co_await budget.next();
+    if (before_admission) co_await before_admission(partition);
     const auto [entry, is_new] = items_.try_emplace(partition.position - turn_.first_position);
     ShareFetchItem& item = entry->second;
     if (is_new) item = {partition.key, admit_(partition), partition.must_respond};

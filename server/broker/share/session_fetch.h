@@ -21,6 +21,9 @@ class SessionFetch {
 
   SessionFetch(std::shared_ptr<SessionPartitions> session, SessionPartitions::Turn turn, Admit admit);
 
+  // Awaited for each partition before it is admitted.  May be empty.
+  std::function<Task<void>(const SessionPartition&)> before_admission;
+
   const std::shared_ptr<SessionPartitions>& session() const { return session_; }
   const SessionPartitions::Turn& turn() const { return turn_; }
 

@@ -4,6 +4,7 @@
 
 #include "server/errors/handler_errc.h"
 #include "server/request/request_context.h"
+#include "server/request/verdicts.h"
 #include "wire/schema/create_acls_request.h"
 #include "wire/schema/delete_acls_request.h"
 #include "wire/schema/describe_acls_request.h"
@@ -22,6 +23,7 @@ bool has_unknown(const Filter& filter) {
 std::optional<ApiErrorView> refusal_to_change_acls(RequestContext& ctx) {
   if (!ctx.may_access_cluster())
     return ApiErrorView{wire::ErrorCode::CLUSTER_AUTHORIZATION_FAILED, "Request needs ALTER permission."};
+  if (ignores_acls(ctx)) return ApiErrorView{wire::ErrorCode::UNKNOWN_SERVER_ERROR, kAclsAreIgnored};
   if (!ctx.authorizer().is_configured())
     return ApiErrorView{wire::ErrorCode::SECURITY_DISABLED, "No Authorizer is configured."};
   return std::nullopt;

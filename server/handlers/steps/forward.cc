@@ -4,8 +4,10 @@
 #include <cstdint>
 
 #include "server/broker/tenants/tenant_store.h"
+#include "server/config/authorizer_config.h"
 #include "server/errors/quorum_errc.h"
 #include "server/kraft/channel/node_services.h"
+#include "server/request/authorizers/forwarded_token.h"
 #include "server/request/enveloped_session.h"
 #include "server/runtime/listener_shard.h"
 
@@ -41,13 +43,21 @@ Task<Result<ControllerReply>> decide_for_tenant(RequestContext& ctx, ControllerM
   co_return ControllerReply{std::make_shared<const KeptTexts>(std::move(*texts)), std::nullopt};
 }
 
+// The controller's authorizer needs the token to get the client's grants.
+std::string_view token_to_forward(RequestContext& ctx) {
+  const Session& session = ctx.session();
+  if (session.access_token == nullptr || !has_oauth_principals(ctx.services().config.given())) return {};
+  return ctx.keep(encode_forwarded_token(*session.access_token, session.principal.name));
+}
+
 Task<Result<ControllerReply>> decide(RequestContext& ctx, ControllerMessages messages, ControllerRequest surroundings) {
   const Session& session = ctx.session();
   if (session.tenant != nullptr) return decide_for_tenant(ctx, messages, surroundings);
   ControllerChannel& controller = ctx.services().get<NodeServices>().controller;
   // A controller that is not active refuses: the broker or the tool then asks the active one.
   if (session.is_controller_listener) return controller.decide(messages, surroundings);
-  return controller.forward(messages, surroundings, {session.principal, session.client_host, ctx.client_id});
+  return controller.forward(messages, surroundings,
+                            {session.principal, session.client_host, ctx.client_id, token_to_forward(ctx)});
 }
 
 // The listener shard must not wait for the first shard, which may wait for a disk.  It gets each image last, so it

@@ -6,6 +6,7 @@
 #include "server/broker/share/share_group_service.h"
 #include "server/broker/share/share_services.h"
 #include "server/request/services.h"
+#include "server/request/verdicts.h"
 #include "server/tenancy/audit/audit_log.h"
 #include "server/tenancy/tenant/tenant.h"
 #include "server/tenancy/tenant/tenant_session.h"
@@ -55,6 +56,7 @@ ShareSessionRequest share_session_of(RequestContext& ctx, std::string_view group
 ShareAccess share_access_of(RequestContext& ctx) {
   const Session& session = ctx.session();
   ShareAccess access{session.principal.to_string(), session.client_host, ctx.access_image().acls.index().version()};
+  access.acls_version += verdicts_version(ctx);
   if (session.tenant != nullptr) access.tenant = session.tenancy->tenant;
   access.is_audited = ctx.services().audit.wants_allowed(session.tenant);
   return access;

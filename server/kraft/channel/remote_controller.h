@@ -34,7 +34,9 @@ class RemoteController {
     const auth::Principal& principal;
     const std::string& host;
     std::string_view client_id;
+    std::string_view token{};  // The content of the principal's tagged field kTokenTag.  Empty: there is none.
   };
+  static constexpr std::uint32_t kTokenTag = 575;  // Defined by Strimzi's OAuthKafkaPrincipalBuilder.
 
   // Everything passed outlives this object.
   RemoteController(NodeId self, const ActiveController& active, const std::vector<Shard*>& shards, Pool& pool,

@@ -174,6 +174,7 @@ Task<FetchOutcome> Fetcher::run(FetchQuery& query, FetchAdmission& admission, To
   TurnBudget budget;
   for (const FetchPartition& wanted : context->partitions()) {
     if (budget.is_spent(1)) co_await budget.next();
+    if (query.before_admission) co_await query.before_admission(wanted.target);
     items.push_back(admit(wanted, admission));
   }
 

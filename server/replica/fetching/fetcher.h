@@ -31,6 +31,8 @@ struct FetchQuery {
   CpuAccountPtr payer;         // Of what is done after a wait.
   // Returns what the admission depends on.  Called once, on the session's shard.  None: on nothing.
   std::function<FetchAccess()> access;
+  // Awaited on the session's shard for each partition that is not idle, before its admission.  May be empty.
+  std::function<Task<void>(const FetchTarget&)> before_admission;
 };
 
 // Which topic a target is, and whether this client may read it: the topic's id, or the error that the partition is

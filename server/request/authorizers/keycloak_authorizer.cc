@@ -1,0 +1,166 @@
+#include "server/request/authorizers/keycloak_authorizer.h"
+
+#include <algorithm>
+#include <thread>
+#include <vector>
+
+#include <fmt/format.h>
+
+#include "server/request/authorizers/grants_cache.h"
+#include "server/request/authorizers/server_calls.h"
+#include "server/runtime/http/http_text.h"
+#include "server/runtime/http/url_fetch.h"
+#include "wire/base/thread_count.h"
+
+namespace muir::server {
+namespace {
+
+constexpr std::size_t kGrantsResponseBytesMax = 4 << 20;
+constexpr unsigned kTokenIsRejected = 401;
+constexpr unsigned kNothingIsGranted = 403;
+
+// The grants decide every action, so there is nothing more to load.
+struct KeycloakVerdicts final : Verdicts {
+  Task<void> load(auth::Operation, auth::Resource) override { co_return; }
+  Task<void> load_for_any_topic(auth::Operation) override { co_return; }
+
+  Verdict find(auth::Operation operation, const auth::Resource& resource) const override {
+    using enum KeycloakGrants::Outcome;
+    const auto outcome = known.grants == nullptr ? not_granted : known.grants->find(operation, resource);
+    if (outcome == not_granted) return otherwise;
+    return outcome == granted ? Verdict::allowed : Verdict::denied_on_error;
+  }
+
+  // The plug-in leaves this to the ACLs.  Without them, Kafka checks a topic with this name.
+  Verdict find_for_any_topic(auth::Operation operation) const override {
+    return otherwise == Verdict::by_acls ? otherwise : find(operation, {auth::ResourceType::TOPIC, "hardcode"});
+  }
+
+  std::uint64_t version() const override { return known.version << 8 | static_cast<std::uint8_t>(otherwise); }
+  bool is_abandoned() const override { return has_no_call; }
+
+  GrantsCache::Versioned known;
+  Verdict otherwise = Verdict::denied;  // For what is not granted.
+  bool has_no_call = false;
+};
+
+class KeycloakAuthorizer final : public RemoteAuthorizer {
+ public:
+  KeycloakAuthorizer(KeycloakSettings settings, const Clock& clock)
+      : settings_(std::move(settings)),
+        clock_(clock),
+        cache_({.period = refreshes() ? settings_.refresh_period : settings_.gc_period,
+                .idle_time_max = settings_.idle_time_max},
+               clock),
+        calls_(clock),
+        refreshers_(start_pool_threads(settings_.refresh_threads, [this](std::size_t) { refresh_until_stopped(); })) {}
+
+  ~KeycloakAuthorizer() override {
+    calls_.stop();
+    for (std::thread& thread : refreshers_) thread.join();
+  }
+
+  bool uses_acls() const override { return settings_.delegates_to_acls; }
+  void stop() override { calls_.stop(); }
+
+  Task<std::shared_ptr<Verdicts>> begin(RequestContext& ctx) override {
+    const GrantsCache::TokenPtr token = ctx.session().access_token;
+    const auto verdicts = std::make_shared<KeycloakVerdicts>();
+    if (token != nullptr && token->expires_at_ms <= clock_.wall_ms()) co_return verdicts;
+    if (uses_acls()) verdicts->otherwise = Verdict::by_acls;
+    if (token == nullptr) co_return verdicts;
+    const std::string& user = ctx.session().principal.name;
+    const bool of_this_login = !settings_.reuses_grants && !ctx.session().is_forwarded;
+    verdicts->known = cache_.find(user, token, of_this_login);
+    if (verdicts->known.grants != nullptr) co_return verdicts;
+    Fetched fetched;
+    const auto job = [&] {
+      fetched.known = cache_.find(user, token, of_this_login);  // Another request may have asked meanwhile.
+      if (fetched.known.grants == nullptr) fetched = fetch(user, token);
+    };
+    const bool has_run = co_await calls_.run(user, job);
+    if (!has_run) log_failure("too many calls are waiting");
+    verdicts->known = fetched.known;
+    // As in the plug-in, the ACLs still count after an error status, but not if there was no valid response.
+    if (fetched.known.grants == nullptr && !fetched.error_status) {
+      verdicts->otherwise = Verdict::denied_on_error;
+      verdicts->has_no_call = !has_run || calls_.is_stopped();
+    }
+    co_return verdicts;
+  }
+
+ private:
+  struct Fetched {
+    GrantsCache::Versioned known{};
+    std::optional<unsigned> error_status{};
+  };
+
+  bool refreshes() const { return settings_.refresh_period.count() > 0; }
+  void log_failure(std::string_view reason) { calls_.log_failure("Keycloak", reason); }
+
+  // After any other failure the user keeps the earlier grants.
+  void refresh_until_stopped() {
+    while (const auto due = cache_.begin_refresh(calls_.stop_token())) {
+      if (refreshes() && fetch(due->user, due->token).error_status == kTokenIsRejected) cache_.remove_grants(due->user);
+      cache_.end_refresh(due->user);
+    }
+  }
+
+  // Gets the grants of a user, and puts them into the cache.  Blocks.
+  Fetched fetch(const std::string& user, const GrantsCache::TokenPtr& token) {
+    for (std::int64_t retries = 0;; ++retries) {
+      Fetched fetched = fetch_once(user, token);
+      const bool is_final = fetched.known.grants != nullptr || fetched.error_status == kTokenIsRejected;
+      if (is_final || retries == settings_.retries || calls_.is_stopped()) return fetched;
+    }
+  }
+
+  Fetched fetch_once(const std::string& user, const GrantsCache::TokenPtr& token) {
+    const auto response = post(token->text);
+    if (!response) {
+      log_failure(response.error());
+      return {};
+    }
+    if (response->status == kNothingIsGranted) return {cache_.put(user, token, {})};
+    if (response->status != 200) {
+      log_failure(fmt::format("the response has status {}", response->status));
+      return {.error_status = response->status};
+    }
+    auto grants = KeycloakGrants::parse(response->body, settings_.cluster_name);
+    if (!grants) {
+      log_failure("the response is not a JSON array");
+      return {};
+    }
+    if (const auto& name = grants->invalid_name())
+      log_failure(fmt::format("the resource '{}' does not have the form [kafka-cluster:NAME,]TYPE:NAME", *name));
+    return {cache_.put(user, token, std::move(*grants))};
+  }
+
+  BasicResult<HttpCallResponse, std::string> post(const std::string& token) const {
+    if (!std::ranges::all_of(token, [](char c) { return c > ' ' && c <= '~'; }))
+      return std::string("the client's token has characters that an HTTP header cannot have");
+    HttpCall call = settings_.call;
+    call.deadline = std::chrono::steady_clock::now() + settings_.call_time_max;
+    call.response_bytes_max = kGrantsResponseBytesMax;
+    call.stop = calls_.stop_token();
+    call.headers += fmt::format("Authorization: Bearer {}\r\n", token);
+    call.form_body = form_encoded({{"audience", settings_.client_id},
+                                   {"grant_type", "urn:ietf:params:oauth:grant-type:uma-ticket"},
+                                   {"response_mode", "permissions"}});
+    return call_url(settings_.token_endpoint, call);
+  }
+
+  const KeycloakSettings settings_;
+  const Clock& clock_;
+  GrantsCache cache_;
+  ServerCalls calls_;
+  std::vector<std::thread> refreshers_;
+};
+
+}  // namespace
+
+std::unique_ptr<RemoteAuthorizer> make_keycloak_authorizer(KeycloakSettings settings, const Clock& clock) {
+  return std::make_unique<KeycloakAuthorizer>(std::move(settings), clock);
+}
+
+}  // namespace muir::server

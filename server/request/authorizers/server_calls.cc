@@ -1,0 +1,45 @@
+#include "server/request/authorizers/server_calls.h"
+
+#include "server/runtime/log.h"
+
+namespace muir::server {
+
+Task<bool> ServerCalls::run(std::string client, std::function<void()> call) {
+  const CpuAccountPtr payer(CpuAccount::current());
+  const Instant deadline = clock_.now() + kQueueTimeMax;
+  bool has_run = false;
+  const auto job = [&] {
+    has_run = !is_stopped() && clock_.now() < deadline;
+    if (has_run) call();
+  };
+  const std::chrono::nanoseconds time = co_await pool_.run_for(&enter(client), job);
+  leave(client);
+  if (payer != nullptr) payer->add_job(time, clock_.now());
+  CpuAccount::enter(payer);
+  co_return has_run;
+}
+
+const ServerCalls::Client& ServerCalls::enter(const std::string& client) {
+  const std::lock_guard lock(mutex_);
+  Client& entry = clients_[client];
+  ++entry.calls;
+  return entry;
+}
+
+void ServerCalls::leave(const std::string& client) {
+  const std::lock_guard lock(mutex_);
+  const auto entry = clients_.find(client);
+  if (--entry->second.calls == 0) clients_.erase(entry);
+}
+
+void ServerCalls::log_failure(std::string_view server, std::string_view reason) {
+  std::uint64_t left_out = 0;
+  {
+    const std::lock_guard lock(mutex_);
+    if (is_stopped() || !failures_.admits(clock_.now(), &left_out)) return;
+  }
+  log_warn("Failed to get a verdict from the authorization server", field("server", server), field("why", reason),
+           field("not_logged_before", left_out));
+}
+
+}  // namespace muir::server

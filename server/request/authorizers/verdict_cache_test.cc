@@ -1,0 +1,53 @@
+#include "server/request/authorizers/verdict_cache.h"
+
+#include <gtest/gtest.h>
+
+namespace muir::server {
+namespace {
+
+constexpr std::chrono::seconds kLifetime{10};
+constexpr Instant kStart{std::chrono::hours{1}};
+
+TEST(VerdictCache, KeepsTheLastVerdictOfAClientUntilItExpires) {
+  VerdictCache cache(10, kLifetime);
+  cache.put("alice", "a", true, kStart);
+  EXPECT_TRUE(cache.find("alice", "a", kStart)->is_allowed);
+  EXPECT_FALSE(cache.find("bob", "a", kStart));
+  cache.put("alice", "a", false, kStart);
+  EXPECT_FALSE(cache.find("alice", "a", kStart + kLifetime / 2)->is_allowed);
+  EXPECT_FALSE(cache.find("alice", "a", kStart + kLifetime));
+}
+
+TEST(VerdictCache, AClientWithManyNamesDisplacesOnlyItsOwnUnusedOnes) {
+  VerdictCache cache(10, kLifetime);
+  cache.put("alice", "a", true, kStart);
+  for (int i = 0; i < 100; ++i) {
+    cache.put("bob", std::to_string(i), true, kStart);
+    ASSERT_TRUE(cache.find("bob", "0", kStart));
+  }
+  EXPECT_TRUE(cache.find("alice", "a", kStart));
+  EXPECT_TRUE(cache.find("bob", "92", kStart));
+  EXPECT_FALSE(cache.find("bob", "91", kStart));
+}
+
+TEST(VerdictCache, RemovesExpiredVerdictsFirst) {
+  VerdictCache cache(10, kLifetime);
+  for (int i = 0; i < 10; ++i) cache.put(std::to_string(i), "a", true, kStart);
+  for (int i = 0; i < 10; ++i) cache.put("bob", std::to_string(i), true, kStart + kLifetime);
+  EXPECT_TRUE(cache.find("bob", "0", kStart + kLifetime));
+}
+
+TEST(VerdictCache, CountsLongNamesSeveralTimes) {
+  VerdictCache cache(10, kLifetime);
+  const std::string name(10 * VerdictCache::kBytesPerUnit, 'a');
+  cache.put("bob", name, true, kStart);
+  EXPECT_FALSE(cache.find("bob", name, kStart));
+}
+
+TEST(VerdictCache, WithoutRoomAVerdictExpiresAtOnce) {
+  VerdictCache cache(0, kLifetime);
+  EXPECT_EQ(cache.put("bob", "a", true, kStart), kStart);
+}
+
+}  // namespace
+}  // namespace muir::server

@@ -1,0 +1,189 @@
+#include "server/request/verdicts.h"
+
+#include <array>
+#include <vector>
+
+#include "server/config/tenant_resource.h"
+#include "server/metadata/metadata_image.h"
+#include "server/request/large_request.h"
+#include "server/request/services.h"
+#include "wire/codec/visit_entities.h"
+
+namespace muir::server {
+namespace {
+
+using auth::Operation;
+using auth::ResourceType;
+
+// What a handler may check besides its row of api_permissions.cc.  UNKNOWN: nothing.
+struct FurtherChecks {
+  std::array<Operation, 2> topics{};  // For each topic that the request names.
+  Operation cluster{};
+  Operation configs{};  // For each resource whose configuration the request names.
+};
+
+FurtherChecks further_checks(wire::ApiKey api) {
+  using enum wire::ApiKey;
+  switch (api) {
+    case PRODUCE:
+    case ADD_PARTITIONS_TO_TXN:
+      return {.topics = {Operation::WRITE}};
+    case OFFSET_COMMIT:
+    case TXN_OFFSET_COMMIT:
+    case OFFSET_DELETE:
+    case DESCRIBE_PRODUCERS:
+    case SHARE_FETCH:
+    case SHARE_ACKNOWLEDGE:
+    case ALTER_SHARE_GROUP_OFFSETS:
+    case DELETE_SHARE_GROUP_OFFSETS:
+      return {.topics = {Operation::READ}};
+    case LIST_OFFSETS:
+    case OFFSET_FETCH:
+    case CONSUMER_GROUP_HEARTBEAT:
+    case SHARE_GROUP_HEARTBEAT:
+    case STREAMS_GROUP_HEARTBEAT:
+    case DESCRIBE_SHARE_GROUP_OFFSETS:
+      return {.topics = {Operation::DESCRIBE}};
+    case DELETE_RECORDS:
+      return {.topics = {Operation::DELETE}};
+    case CREATE_TOPICS:
+      return {.topics = {Operation::CREATE, Operation::DESCRIBE_CONFIGS}, .cluster = Operation::CREATE};
+    case DELETE_TOPICS:
+      return {.topics = {Operation::DELETE, Operation::DESCRIBE}, .cluster = Operation::DELETE};
+    case CREATE_PARTITIONS:
+      return {.topics = {Operation::ALTER}};
+    case OFFSET_FOR_LEADER_EPOCH:
+      return {.cluster = Operation::CLUSTER_ACTION};
+    case LIST_GROUPS:
+      return {.cluster = Operation::DESCRIBE};
+    case WRITE_TXN_MARKERS:
+      return {.cluster = Operation::ALTER};
+    case DESCRIBE_CONFIGS:
+      return {.configs = Operation::DESCRIBE_CONFIGS};
+    case ALTER_CONFIGS:
+    case INCREMENTAL_ALTER_CONFIGS:
+      return {.configs = Operation::ALTER_CONFIGS};
+    default:
+      return {};
+  }
+}
+
+// Lists the checks for the names in a request.  May run on any thread.
+class NamedChecks final : public wire::EntityVisitor {
+ public:
+  struct Check {
+    Operation operation;
+    auth::Resource resource;
+  };
+
+  explicit NamedChecks(RequestContext& ctx)
+      : table_(permissions_of(ctx.api_key)),
+        further_(further_checks(ctx.api_key)),
+        is_on_controller_(ctx.session().is_controller_listener) {
+    constexpr std::int16_t kFirstVersionOfBrokers = 4;
+    if (ctx.api_key == wire::ApiKey::ADD_PARTITIONS_TO_TXN && ctx.api_version >= kFirstVersionOfBrokers) {
+      table_ = {.api = ctx.api_key, .cluster = table_.as_node};
+      further_ = {};
+    }
+    add(table_.cluster, auth::kCluster);
+    add(further_.cluster, auth::kCluster);
+    if (further_.topics.front() != Operation::UNKNOWN) topics_ = &ctx.image().topics;
+  }
+
+  const std::vector<Check>& all() const { return checks_; }
+
+  void text(const wire::Entity& entity, std::string_view& name) override {
+    using enum wire::EntityKind;
+    if (entity.kind == topic_name) add_topic(name);
+    if (entity.kind == group) add(table_.group, {ResourceType::GROUP, name});
+    if (entity.kind == transactional_id) add(table_.transactional_id, {ResourceType::TRANSACTIONAL_ID, name});
+    if (entity.kind == coordinator_key) add_coordinator_key(entity.selector.number.value_or(0), name);
+    if (entity.kind == config_resource_name) add_config_resource(entity.selector.number.value_or(0), name);
+  }
+  void uuid(const wire::Entity& entity, Uuid& id) override {
+    if (entity.kind != wire::EntityKind::topic_id || topics_ == nullptr) return;
+    if (const TopicImage* const topic = topics_->find(id)) add_topic(topic->name.name);
+  }
+  void bytes(const wire::Entity&, ByteView&) override {}
+  void number(const wire::Entity&, std::int64_t&) override {}
+  void null(const wire::Entity&) override {}
+
+ private:
+  void add(Operation operation, const auth::Resource& resource) {
+    if (operation != Operation::UNKNOWN) checks_.push_back({operation, resource});
+  }
+
+  void add_topic(std::string_view name) {
+    for (const Operation operation : further_.topics) add(operation, {ResourceType::TOPIC, name});
+  }
+
+  void add_coordinator_key(std::int64_t type, std::string_view key) {
+    constexpr std::int64_t kOfGroup = 0, kOfTransaction = 1;
+    if (type == kOfGroup) return add(table_.group, {ResourceType::GROUP, key});
+    if (type == kOfTransaction) return add(table_.transactional_id, {ResourceType::TRANSACTIONAL_ID, key});
+    add(table_.as_node, auth::kCluster);
+  }
+
+  void add_config_resource(std::int64_t number, std::string_view name) {
+    const ConfigResourceType type = config_resource_type_of(static_cast<std::int8_t>(number));
+    if (type == ConfigResourceType::TOPIC) return add(further_.configs, {ResourceType::TOPIC, name});
+    if (type == ConfigResourceType::GROUP) return add(further_.configs, {ResourceType::GROUP, name});
+    add(further_.configs, auth::kCluster);
+    if (further_.configs != Operation::ALTER_CONFIGS) return;
+    if (type == ConfigResourceType::BROKER_LOGGER && is_on_controller_) add(Operation::CLUSTER_ACTION, auth::kCluster);
+    if (number != kTenantResourceType) return;
+    for (const Operation operation : {Operation::DESCRIBE, Operation::ALTER, Operation::CLUSTER_ACTION})
+      add(operation, auth::kCluster);
+  }
+
+  ApiPermissions table_;
+  FurtherChecks further_;
+  const bool is_on_controller_;
+  const TopicsImage* topics_ = nullptr;  // Null if no topic is checked.
+  std::vector<Check> checks_;
+};
+
+bool is_part_of_login(wire::ApiKey api) {
+  return api == wire::ApiKey::API_VERSIONS || api == wire::ApiKey::SASL_HANDSHAKE ||
+         api == wire::ApiKey::SASL_AUTHENTICATE;
+}
+
+Task<void> load_each_operation(Verdicts& verdicts, auth::Resource resource) {
+  const std::int32_t supported = auth::supported_operations(resource.type);
+  for (int bit = 0; supported >> bit != 0; ++bit) {
+    if ((supported >> bit & 1) != 0) co_await verdicts.load(static_cast<Operation>(bit), resource);
+  }
+}
+
+}  // namespace
+
+Task<void> RequestContext::load_verdicts(const wire::MessageTable& table, void* request) {
+  if (!authorizer().is_remote() || is_part_of_login(api_key) || authorizer().is_super_user(session_.principal))
+    co_return;
+  const std::shared_ptr<Verdicts> owned = co_await services_.get<RemoteAuthorizer>().begin(*this);
+  keep_alive(owned);
+  verdicts = owned.get();
+  NamedChecks checks(*this);
+  const auto list = [&] { wire::visit_entities(table, api_version, request, checks); };
+  co_await run_in_background_if_large(*this, list);
+  if (charge_ != nullptr) charge_->charge(checks.all().size() * sizeof(NamedChecks::Check));
+  for (const NamedChecks::Check& check : checks.all()) {
+    if (budget.is_spent(1)) co_await budget.next();
+    co_await verdicts->load(check.operation, check.resource);
+  }
+}
+
+VerdictLoad load_topic_verdict(RequestContext& ctx, Operation operation, const Uuid& topic_id) {
+  const TopicImage* const topic = ctx.verdicts == nullptr ? nullptr : ctx.find_topic(topic_id);
+  return topic == nullptr ? VerdictLoad() : load_topic_verdict(ctx, operation, topic->name.name);
+}
+
+VerdictLoad load_all_verdicts(RequestContext& ctx, ResourceType type, std::string_view name) {
+  return ctx.verdicts == nullptr ? VerdictLoad() : VerdictLoad(load_each_operation(*ctx.verdicts, {type, name}));
+}
+
+bool ignores_acls(RequestContext& ctx) {
+  return ctx.authorizer().is_remote() && !ctx.services().get<RemoteAuthorizer>().uses_acls();
+}
+
+}  // namespace muir::server
