@@ -225,6 +225,10 @@ muir_compat_test(quotas 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/pr
 
 # Every check of every API, allowed, denied and neither, to both.
 muir_compat_test(acl 600 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/protocol/acl/acl_test.py $<TARGET_FILE:trace_player>)
+muir_compat_test(opa-matrix 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/plugins/authorizers/opa_matrix_test.py
+                 $<TARGET_FILE:trace_player>)
+muir_compat_test(opa 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/plugins/authorizers/opa_test.py)
+muir_compat_test(keycloak 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/plugins/authorizers/keycloak_test.py)
 muir_compat_test(readme 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/security/readme_test.py)
 add_executable(rdkafka_logins security/rdkafka_logins.cc)
 target_link_libraries(rdkafka_logins PRIVATE PkgConfig::RDKAFKA)
