@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "server/config/config_text.h"
+#include "server/config/sasl_strimzi.h"
 
 namespace muir::server {
 namespace {
@@ -45,7 +46,7 @@ bool is_authorizer_key(const ConfigMap& keys, std::string_view name) {
 }
 
 bool has_oauth_principals(const ConfigMap& keys) {
-  return text_of(keys, "principal.builder.class") == kOAuthPrincipalBuilder;
+  return text_of(keys, "principal.builder.class") == kStrimziPrincipalBuilder;
 }
 
 ConfigResult<> read_authorizer(const ConfigMap& effective, BrokerConfig& config) {

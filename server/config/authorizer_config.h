@@ -14,7 +14,6 @@ inline constexpr std::string_view kKeycloakAuthorizer = "io.strimzi.kafka.oauth.
 
 inline constexpr std::string_view kOpaPrefix = "opa.authorizer.";
 inline constexpr std::string_view kKeycloakPrefix = "strimzi.authorization.";
-inline constexpr std::string_view kOAuthPrincipalBuilder = "io.strimzi.kafka.oauth.server.OAuthKafkaPrincipalBuilder";
 
 enum class RemoteAuthorizerKind { opa, keycloak };
 

@@ -48,7 +48,16 @@ std::optional<std::string> StrimziOptions::property(std::string_view name) const
   return at == properties_.end() ? std::nullopt : std::optional(at->second);
 }
 
-std::optional<std::string> StrimziOptions::text(std::string_view name) {
+std::optional<std::string> StrimziOptions::text(std::string_view name) { return look_up(deciding_name(name)); }
+
+std::string StrimziOptions::deciding_name(std::string_view name) {
+  constexpr std::string_view kPrefix = "oauth.";
+  if (preferred_prefix_.empty() || !name.starts_with(kPrefix)) return std::string(name);
+  const std::string preferred = preferred_prefix_ + std::string(name.substr(kPrefix.size()));
+  return look_up(preferred) ? preferred : std::string(name);
+}
+
+std::optional<std::string> StrimziOptions::look_up(std::string_view name) {
   const std::string key(name);
   if (const auto value = property(name)) {
     origins_[key] = "a system property";
@@ -95,8 +104,9 @@ std::optional<std::string> StrimziOptions::url(std::string_view name) {
 
 void StrimziOptions::reject(std::string_view name, std::string_view why) {
   if (!problem_.empty()) return;
-  const auto origin = origins_.find(name);
-  problem_ = fmt::format("{}{} {}", name, origin == origins_.end() ? "" : " (from " + origin->second + ")", why);
+  const std::string key = deciding_name(name);
+  const auto origin = origins_.find(key);
+  problem_ = fmt::format("{}{} {}", key, origin == origins_.end() ? "" : " (from " + origin->second + ")", why);
 }
 
 StrimziHttpSettings read_strimzi_http(StrimziOptions& options) {

@@ -19,6 +19,9 @@ class StrimziOptions {
  public:
   explicit StrimziOptions(ConfigMap given);
 
+  // From now on, `oauth.NAME` is only read if `prefix` followed by NAME is not set.
+  void prefer(std::string_view prefix) { preferred_prefix_ = prefix; }
+
   std::optional<std::string> text(std::string_view name);
   bool flag(std::string_view name, bool fallback);
   std::int32_t number(std::string_view name, std::int32_t fallback);
@@ -39,10 +42,14 @@ class StrimziOptions {
   const ConfigMap& found() const { return found_; }
 
  private:
+  std::optional<std::string> look_up(std::string_view name);
+  std::string deciding_name(std::string_view name);
+
   const ConfigMap given_;
   const ConfigMap properties_;
   ConfigMap found_;
   ConfigMap origins_;  // Of the options that are not from `given_`.
+  std::string preferred_prefix_;
   std::string problem_;
 };
 

@@ -9,6 +9,7 @@
 #include "auth/tls/trusted_pem.h"
 #include "server/config/authorizer_config.h"
 #include "server/config/config_text.h"
+#include "server/config/sasl_strimzi.h"
 #include "server/config/strimzi_options.h"
 
 namespace muir::server {
@@ -130,7 +131,7 @@ void read_keycloak_server(StrimziOptions& options, KeycloakSettings& keycloak) {
 
 ConfigResult<AuthorizerSettings> read_keycloak(const ConfigMap& given) {
   if (!has_oauth_principals(given))
-    return invalid_config(fmt::format("KeycloakAuthorizer needs principal.builder.class={}", kOAuthPrincipalBuilder));
+    return invalid_config(fmt::format("KeycloakAuthorizer needs principal.builder.class={}", kStrimziPrincipalBuilder));
   StrimziOptions options(given);
   options.prefer(kKeycloakPrefix);
   KeycloakSettings keycloak;

@@ -7,8 +7,9 @@ namespace muir::server {
 
 // The Java reader also requires fields for the claims and a session id, which its authorizer does not use.
 std::string encode_forwarded_token(const auth::AccessToken& token, std::string_view user) {
-  boost::json::object fields{{"n", user},    {"t", token.text}, {"e", token.expires_at_ms}, {"st", token.issued_at_ms}, {"j", nullptr},
-                             {"p", nullptr}, {"si", 0}};
+  boost::json::object fields{
+      {"n", user},    {"t", token.text}, {"e", token.expires_at_ms}, {"st", token.issued_at_ms}, {"j", nullptr},
+      {"p", nullptr}, {"si", 0}};
   if (!token.groups.empty()) fields["g"] = boost::json::array(token.groups.begin(), token.groups.end());
   if (!token.scopes.empty()) fields["sc"] = boost::json::array(token.scopes.begin(), token.scopes.end());
   return boost::json::serialize(fields);
