@@ -22,6 +22,7 @@
 #include "server/process/storage_directories.h"
 #include "server/process/upgrade_state.h"
 #include "server/process/version.h"
+#include "server/request/authorizers/authorizer_settings.h"
 #include "server/request/login/strimzi/strimzi_start.h"
 #include "server/runtime/child_process.h"
 #include "server/runtime/stop_signals.h"
@@ -81,6 +82,7 @@ ConfigResult<std::vector<std::int32_t>> parse_numbers(const std::string& text) {
 ConfigResult<> check_listeners(const BrokerConfig& config, const std::vector<std::int32_t>& held_ports) {
   if (auto keytabs = check_keytabs(config); !keytabs) return keytabs.error();
   if (auto files = check_strimzi_files(config); !files) return files;
+  if (auto authorizer = read_authorizer_settings(config.given()); !authorizer) return authorizer.error();
   if (auto tls = ListenerTls::load(config, system_clock()); !tls) return tls.error();
   ConnectionLimitsReader limits;
   limits.limits_of(config);

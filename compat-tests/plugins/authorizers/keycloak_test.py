@@ -10,6 +10,7 @@ from harness.broker_process import Broker
 from harness.cluster.cluster import Cluster
 from harness.free_ports import free_ports
 from harness.polling import eventually
+from harness.raw_connection import accepts_connections
 from harness.schema_client import Client, errors_in
 from harness.security.issuer import Issuer
 from harness.security.raw_login import authenticate, handshake, log_in
@@ -98,6 +99,7 @@ class KeycloakTest(AuthorizerTest):
         self.addCleanup(self.broker.kill)
         self.admin = self.connect(self.broker.start())
         self.address = self.broker.addresses["USERS"]
+        eventually("the listener is open", lambda: accepts_connections(self.broker.addresses["USERS"]))
 
     def user(self, name: str, response: Response | None = None, **claims: Any) -> Client:
         if response:
@@ -145,6 +147,7 @@ class KeycloakTest(AuthorizerTest):
             for node in cluster.all_nodes:
                 with_plugin(node, KEYCLOAK_JARS)
             with self.subTest(kinds), cluster:
+                eventually("the listener is open", lambda: accepts_connections(self.address))
                 alice = self.user("alice", grants("Topic:a*"))
                 create_topic(alice, "a1")
                 self.assertFalse(may(alice, "create", "b1"))

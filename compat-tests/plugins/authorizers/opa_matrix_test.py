@@ -69,7 +69,7 @@ def responses_of(player: Player, broker: Broker, cases: list[Case]) -> list[Any]
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("player", nargs="?", default=ROOT / "build" / "trace_player")
+    parser.add_argument("player", nargs="?", default=ROOT / "build" / "compat-tests" / "trace_player")
     parser.add_argument("--with-kafka", action="store_true")
     options = parser.parse_args()
     # opa_test.py has the requests about ACLs.

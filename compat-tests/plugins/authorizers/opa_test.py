@@ -17,6 +17,7 @@ from harness.broker_process import Broker, muir_program
 from harness.cluster.cluster import Cluster
 from harness.paths import ROOT
 from harness.polling import eventually
+from harness.raw_connection import accepts_connections
 from harness.schema_client import Client, errors_in
 from harness.security.certificates import PASSWORD, Authority
 from harness.security.raw_login import log_in
@@ -41,7 +42,7 @@ class OpaTest(AuthorizerTest):
     def setUp(self) -> None:
         self.outcomes: dict[str, Outcome] = {}  # By resource name.  Everything else is allowed.
         self.queries: list[Input] = []
-        self.released = threading.Event()  # Queries about names that begin with "slow" wait for it.
+        self.released = threading.Event()  # Queries about names that begin with "slow" wait for it; with "busy", briefly.
         self.url = self.enterContext(mock_opa(self.decide))
         self.addCleanup(self.released.set)
 
@@ -50,6 +51,9 @@ class OpaTest(AuthorizerTest):
         name = query["action"]["resourcePattern"]["name"]
         if name.startswith("slow"):
             self.released.wait()
+        if name.startswith("busy"):
+            self.released.wait(0.5)
+            return False
         return self.outcomes.get(name, True)
 
     def count(self, prefix: str) -> int:
@@ -62,6 +66,7 @@ class OpaTest(AuthorizerTest):
         self.addCleanup(lambda: self.assertNotIn(NOT_LOADED, broker.log.read_text()))
         self.addCleanup(broker.kill)
         self.admin = self.connect(broker.start())
+        eventually("the listener is open", lambda: accepts_connections(self.broker.addresses["USERS"]))
         return self.user("alice")
 
     def user(self, name: str) -> Client:
@@ -183,6 +188,21 @@ class OpaTest(AuthorizerTest):
         with concurrent.futures.ThreadPoolExecutor() as pool:
             self.assertEqual(list(pool.map(lambda client: may(client, "describe", "slow"), (strict, lenient))), [False, True])
         self.expect_in_log("no response in time")
+
+    def test_a_flood_of_calls_closes_connections_and_allows_nothing(self) -> None:
+        self.start(allow_on_error="true")
+        clients = [self.user("alice") for _ in range(160)]
+        for number, client in enumerate(clients):
+            self.begin(client, "describe", f"busy-{number}")
+        responses = [client.connection.receive() for client in clients]
+        self.assertIn(None, responses)
+        self.assertEqual(len(responses) - responses.count(None), self.count("busy"))
+
+    @unittest.skipUnless(WITH_KAFKA, "takes a minute")
+    def test_the_calls_of_one_request_have_a_time_limit(self) -> None:
+        alice = self.start(allow_on_error="true")
+        self.assertIsNone(alice.call("Metadata", 12, topics=[{"name": f"busy-{number}"} for number in range(1000)]))
+        self.expect_in_log("take too long")
 
     def test_a_stop_closes_waiting_connections_and_allows_nothing(self) -> None:
         alice = self.start(allow_on_error="true")

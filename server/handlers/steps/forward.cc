@@ -9,6 +9,7 @@
 #include "server/kraft/channel/node_services.h"
 #include "server/request/authorizers/forwarded_token.h"
 #include "server/request/enveloped_session.h"
+#include "server/request/verdicts.h"
 #include "server/runtime/listener_shard.h"
 
 namespace muir::server {
@@ -114,6 +115,7 @@ bool RequestPermissions::may_alter_configs(ConfigResourceType type, std::string_
 
 Task<Result<void>> forward(RequestContext& ctx, ControllerMessages messages,
                            const std::set<std::string, std::less<>>* unknown_hosts, RequestMutations* mutations) {
+  if (is_abandoned(ctx)) co_return std::make_error_code(std::errc::operation_canceled);  // The client sends it again.
   const RequestPermissions permissions(ctx);
   ControllerRequest surroundings;
   surroundings.api_version = ctx.api_version;

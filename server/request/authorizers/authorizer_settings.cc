@@ -118,7 +118,7 @@ void read_keycloak_server(StrimziOptions& options, KeycloakSettings& keycloak) {
   if (keycloak.client_id.empty()) options.reject(keycloak_key("client.id"), "must be set");
   const StrimziHttpSettings http = read_strimzi_http(options);
   keycloak.retries = options.number(keycloak_key("http.retries"), 0);
-  keycloak.call_time_max = http.connect_timeout + http.read_timeout;
+  keycloak.call.read_timeout = http.read_timeout;
   keycloak.call.connect_timeout = http.connect_timeout;
   keycloak.call.checks_host_name = http.checks_host_name;
   if (http.sends_accept_header) keycloak.call.headers = "Accept: application/json\r\n";

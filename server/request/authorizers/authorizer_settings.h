@@ -33,7 +33,6 @@ struct KeycloakSettings {
   std::size_t refresh_threads = 0;
   std::int32_t retries = 0;
   HttpCall call{};  // The parts that all calls have in common.
-  std::chrono::seconds call_time_max{};
 };
 
 // At most one is set.

@@ -140,7 +140,7 @@ class KeycloakAuthorizer final : public RemoteAuthorizer {
     if (!std::ranges::all_of(token, [](char c) { return c > ' ' && c <= '~'; }))
       return std::string("the client's token has characters that an HTTP header cannot have");
     HttpCall call = settings_.call;
-    call.deadline = std::chrono::steady_clock::now() + settings_.call_time_max;
+    call.deadline = std::chrono::steady_clock::now() + call.connect_timeout + call.read_timeout;
     call.response_bytes_max = kGrantsResponseBytesMax;
     call.stop = calls_.stop_token();
     call.headers += fmt::format("Authorization: Bearer {}\r\n", token);
