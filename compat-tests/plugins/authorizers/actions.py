@@ -26,7 +26,7 @@ ACTIONS: dict[str, tuple[str, int, Callable[[str], dict[str, Any]]]] = {
     "write": ("Produce", 9, lambda name: {"acks": 1, "timeout_ms": 30000, "topic_data": [
         {"name": name, "partition_data": [{"records": record_batch([b"v"], int(time.time() * 1000))}]}]}),
     "read": ("Fetch", 12, lambda name: {"topics": [{"topic": name, "partitions": [{"partition_max_bytes": 1000}]}]}),
-    "create": ("CreateTopics", 7, lambda name: {"topics": [{"name": name, "num_partitions": 1, "replication_factor": 1}]}),
+    "create": ("CreateTopics", 4, lambda name: {"topics": [{"name": name, "num_partitions": 1, "replication_factor": 1}]}),
     "delete": ("DeleteRecords", 2, lambda name: {"topics": [{"name": name, "partitions": [{"offset": 0}]}]}),
     "alter": ("CreatePartitions", 3, lambda name: {"topics": [{"name": name, "count": 2, "assignments": None}], "timeout_ms": 30000}),
     "describe-configs": ("DescribeConfigs", 4, lambda name: {"resources": [{"resource_type": 2, "resource_name": name}]}),
@@ -37,7 +37,8 @@ ACTIONS: dict[str, tuple[str, int, Callable[[str], dict[str, Any]]]] = {
     "describe-transaction": ("DescribeTransactions", 0, lambda name: {"transactional_ids": [name]}),
     "describe-cluster": ("ListPartitionReassignments", 0, lambda _: {}),
     "idempotence": ("InitProducerId", 4, lambda _: {"transactional_id": None}),
-    "describe-acls": ("DescribeAcls", 3, lambda _: {"resource_type_filter": 1, "pattern_type_filter": 1, "operation": 1, "permission_type": 1}),
+    "describe-acls": ("DescribeAcls", 3, lambda _: {
+        "resource_type_filter": 1, "pattern_type_filter": 1, "operation": 1, "permission_type": 1}),
     "create-acl": ("CreateAcls", 3, lambda name: {"creations": [{
         "resource_type": 2, "resource_name": name, "resource_pattern_type": 3, "principal": "User:*", "host": "*",
         "operation": 3, "permission_type": 3}]}),  # Everybody may read the topic.
@@ -62,8 +63,7 @@ def may(client: Client, action: str, name: str = "") -> bool:
 
 def create_topic(client: Client, name: str) -> bytes:
     """Returns its id when it can be read."""
-    created = send(client, "create", name)
-    assert not errors_in(created), created
+    created = client.must("CreateTopics", 7, **ACTIONS["create"][2](name))
     client.until(lambda response: not errors_in(response), "Fetch", 12, **ACTIONS["read"][2](name))
     return bytes(created.topics[0].topic_id)
 

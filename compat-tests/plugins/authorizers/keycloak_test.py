@@ -3,7 +3,6 @@
 and forwards requests between Java and Muir nodes."""
 
 import threading
-import time
 from typing import Any
 
 from harness.broker_process import Broker
@@ -11,10 +10,11 @@ from harness.cluster.cluster import Cluster
 from harness.free_ports import free_ports
 from harness.polling import eventually
 from harness.raw_connection import accepts_connections
-from harness.schema_client import Client, errors_in
+from harness.schema_client import Client, errors_in, request_frame
+from harness.schema_messages import APIS, Codec
 from harness.security.issuer import Issuer
 from harness.security.raw_login import authenticate, handshake, log_in
-from plugins.authorizers.actions import (KINDS, SMALL_CLUSTER, WITH_KAFKA, AuthorizerTest, FetchSession, create_topic, is_denied,
+from plugins.authorizers.actions import (ACTIONS, KINDS, SMALL_CLUSTER, WITH_KAFKA, AuthorizerTest, FetchSession, create_topic, is_denied,
                                          may, run_tests, send)
 from plugins.authorizers.plugin_jars import KEYCLOAK_JARS, with_plugin
 from plugins.oauth.authorization_server import AuthorizationServer, Request, Response
@@ -88,23 +88,25 @@ class KeycloakTest(AuthorizerTest):
             f"{PREFIX}token.endpoint.uri": f"{self.server.url}/grants", f"{PREFIX}kafka.cluster.name": "prod",
             f"{listener}sasl.enabled.mechanisms": "OAUTHBEARER,PLAIN",
             f"{listener}plain.sasl.jaas.config": 'org.apache.kafka.common.security.plain.PlainLoginModule required user_u2="secret";',
-            f"{listener}oauthbearer.sasl.server.callback.handler.class": "io.strimzi.kafka.oauth.server.JaasServerOauthValidatorCallbackHandler",
+            f"{listener}oauthbearer.sasl.server.callback.handler.class":
+                "io.strimzi.kafka.oauth.server.JaasServerOauthValidatorCallbackHandler",
             f"{listener}oauthbearer.sasl.jaas.config":
                 'org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required unsecuredLoginStringClaim_sub="unused" '
                 f'oauth.jwks.endpoint.uri="{self.server.url}/jwks" oauth.valid.issuer.uri="{Issuer.URL}";',
             **{PREFIX + name.replace("_", "."): str(value) for name, value in options.items()}}
 
     def start(self, kind: str = "muir", **options: object) -> None:
-        self.broker = with_plugin(Broker(self.new_folder(), kind, self.settings(**options), listeners={"USERS": "SASL_PLAINTEXT"}), KEYCLOAK_JARS)
+        self.broker = Broker(self.new_folder(), kind, self.settings(**options), listeners={"USERS": "SASL_PLAINTEXT"})
+        with_plugin(self.broker, KEYCLOAK_JARS)
         self.addCleanup(self.broker.kill)
         self.admin = self.connect(self.broker.start())
         self.address = self.broker.addresses["USERS"]
         eventually("the listener is open", lambda: accepts_connections(self.broker.addresses["USERS"]))
 
-    def user(self, name: str, response: Response | None = None, **claims: Any) -> Client:
+    def user(self, name: str, response: Response | None = None) -> Client:
         if response:
             self.responses[name] = response
-        token = self.server.jwt(sub=name, **claims)
+        token = self.server.jwt(sub=name)
         self.users[token] = name
         client = self.connect(self.address)
         handshake(client.connection, "OAUTHBEARER")
@@ -151,17 +153,28 @@ class KeycloakTest(AuthorizerTest):
                 alice = self.user("alice", grants("Topic:a*"))
                 create_topic(alice, "a1")
                 self.assertFalse(may(alice, "create", "b1"))
+                if kinds[0] == "muir":
+                    self.check_envelopes(self.connect(cluster.controllers[0]))
 
-    def test_grants_are_refreshed_and_outlast_a_failure_but_not_the_token(self) -> None:
+    def check_envelopes(self, controller: Client) -> None:
+        def forward(token: bytes) -> Any:
+            principal = b"\0\0\x05User\x06alice\0\x01\xbf\x04" + bytes([len(token)]) + token  # With the tagged field 575.
+            return controller.call("Envelope", 0, request_principal=principal, client_host_address=bytes([127, 0, 0, 1]),
+                                   request_data=request_frame("CreateTopics", 4, **ACTIONS["create"][2]("a2")))
+
+        self.assertEqual(forward(b"{}").error_code, "PRINCIPAL_DESERIALIZATION_FAILURE")
+        expired = forward(b'{"t": "token", "e": 1}')
+        self.assertTrue(is_denied(Codec(APIS["CreateTopics"].response, 4).decode(expired.response_data[4:])))
+
+    def test_grants_are_refreshed_and_outlast_a_failure(self) -> None:
         self.start(grants_refresh_period_seconds=1)
         create_topic(self.admin, "a")
         changed, rejected, failing = (self.user(name, grants("Topic:a")) for name in ("changed", "rejected", "failing"))
-        expiring = self.user("failing", exp=int(time.time()) + 4)
         session = FetchSession(changed, "a")
         self.assertTrue(not is_denied(session.next()) and may(rejected, "read", "a") and may(failing, "read", "a"))
         self.responses = {"changed": (403, {}), "rejected": (401, {}), "failing": (500, {})}
         self.calls.clear()
-        eventually("three are denied", lambda: not may(expiring, "read", "a") and is_denied(session.next()) and not may(rejected, "read", "a"))
+        eventually("both are denied", lambda: is_denied(session.next()) and not may(rejected, "read", "a"))
         eventually("a refresh has failed", lambda: self.calls.count("failing") >= 2)
         self.assertTrue(may(failing, "read", "a"))
 

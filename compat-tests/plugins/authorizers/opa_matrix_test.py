@@ -10,6 +10,7 @@ import contextlib
 import fnmatch
 import json
 import pathlib
+import re
 import sys
 import tempfile
 from typing import Any
@@ -53,7 +54,8 @@ def decide(data: dict[str, Any], query: Input) -> bool:
 def responses_of(player: Player, broker: Broker, cases: list[Case]) -> list[Any]:
     def play(text: str) -> list[Any]:
         trace = broker.directory / "requests.trace"
-        trace.write_text(text.replace(f"{acl_cases.PATIENCE}\n", f"{acl_cases.PATIENCE_WITH_LISTS}\n"))
+        # Only a request without a response waits for all of its time.
+        trace.write_text(re.sub(rf"(?m)^(?!.*acks: 0)(.*){acl_cases.PATIENCE}$", rf"\1{acl_cases.PATIENCE_WITH_LISTS}", text))
         return list(player.play(broker.address, trace))
 
     settings, has_acls = broker.settings, "opa.authorizer.url" not in broker.settings
@@ -69,18 +71,20 @@ def responses_of(player: Player, broker: Broker, cases: list[Case]) -> list[Any]
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("player", nargs="?", default=ROOT / "build" / "compat-tests" / "trace_player")
+    parser.add_argument("player", nargs="?", default=ROOT / "build" / "trace_player")
     parser.add_argument("--with-kafka", action="store_true")
     options = parser.parse_args()
     # opa_test.py has the requests about ACLs.
     rows = [(check, *variant) for check in checks.CHECKS + checks.NEWER_GROUPS if not check.name.endswith("Acls") for variant in VARIANTS]
     cases = [Case(number, *row) for number, row in enumerate(rows, 1)]
-    data = {"operators": [f"/{acl_cases.ADMIN_HOST}", f"/{acl_cases.BROKER_HOST}"], "acls": {f"/{case.host}": rules_of(case) for case in cases}}
+    data = {"operators": [f"/{acl_cases.ADMIN_HOST}", f"/{acl_cases.BROKER_HOST}"],
+            "acls": {f"/{case.host}": rules_of(case) for case in cases}}
     comparison = Comparison(cases)
     with contextlib.ExitStack() as stack:
         folder = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="opa-")))
         (folder / "data.json").write_text(json.dumps(data))
-        opa = real_opa(OPA_JARS / "matrix.rego", folder / "data.json") if options.with_kafka else mock_opa(lambda query: decide(data, query))
+        files = OPA_JARS / "matrix.rego", folder / "data.json"
+        opa = real_opa(*files) if options.with_kafka else mock_opa(lambda query: decide(data, query))
         settings = {**acl_cases.SETTINGS, **opa_settings(stack.enter_context(opa), cache_maximum_size=0)}
         reference = Broker(folder / "reference", *(("kafka", settings) if options.with_kafka else ("muir", acl_cases.SETTINGS)))
         muir = Broker(folder / "muir", "muir", settings)

@@ -258,7 +258,8 @@ class OpaTest(AuthorizerTest):
     def test_a_proxy_does_not_start(self) -> None:
         self.start()
         file = self.new_folder() / "proxy.properties"
-        settings = {**opa_settings(self.url), "listeners": "PLAINTEXT://127.0.0.1:0", "muir.proxy.upstream.bootstrap.servers": self.broker.address}
+        settings = {**opa_settings(self.url), "listeners": "PLAINTEXT://127.0.0.1:0",
+                    "muir.proxy.upstream.bootstrap.servers": self.broker.address}
         file.write_text("".join(f"{key}={value}\n" for key, value in settings.items()))
         done = subprocess.run([muir_program(), "proxy", file], capture_output=True, text=True, timeout=60, check=False)
         self.assertIn("A proxy cannot ask OPA", done.stdout + done.stderr)
