@@ -20,7 +20,7 @@ set(TESTS_undisturbed attacks quotas)
 
 # These keep a processor busy, most of them with JVMs.
 set(TESTS_one_processor
-    "settings/.*-kafka" opa opa-matrix
+    "settings/.*-kafka" opa-matrix
     acl adoption bench-short-forms cli "cluster/(disk_faults|growth|recovery)" compaction delegation-tokens differential
     "directory-swap.*" "ecosystem.*" "groups/(churn|tools)" "java-.*" key-stores large-requests logins "migrate-check/.*"
     "migration/(levels|quorums)" "mutants/.*" offsets-compaction old-clients old-formats proxy-acl-matrix readme
