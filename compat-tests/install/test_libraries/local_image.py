@@ -35,6 +35,7 @@ class LocalImage:
         step("install", "--directory", "--mode=1777", root / "tmp")
         for name in ("bin", "lib", "lib64"):
             (root / name).symlink_to(f"usr/{name}")
+        (root / "dev/fd").symlink_to("/proc/self/fd")
         (root / "usr/local/bin/muir").touch()
         for target, source in {**{name: f"/{name}" for name in SHARED}, "usr/local/bin/muir": muir_program()}.items():
             if pathlib.Path(source).exists():
