@@ -67,6 +67,7 @@ muir_library(server/client/balancer DEPENDS wire/schema server/runtime server/co
              server/client/admin)
 muir_library(server/client/doctor DEPENDS server/config server/client/connection server/client/admin
              server/client/balancer)
+muir_library(server/client/plugins DEPENDS wire/base wire/schema server/runtime server/config server/client/connection)
 muir_library(server/client/records DEPENDS wire/base wire/codec wire/schema wire/record server/client/connection)
 muir_library(server/errors DEPENDS wire/base wire/codec wire/record storage/log server/runtime server/transport)
 muir_library(server/tenancy/tenant DEPENDS wire/base wire/codec wire/schema auth/acl auth/sasl auth/tls server/runtime
@@ -160,6 +161,9 @@ muir_library(server/admin/metrics DEPENDS wire/base wire/codec wire/schema serve
              server/kraft/quorum server/kraft/controller server/kraft/channel server/replica/partitions
              server/replica/fetching server/request server/coordinator/consumer_group server/coordinator/streams_group
              server/coordinator/host server/net server/broker/share server/broker/services server/broker/tenants)
+muir_library(server/admin/cruise_control DEPENDS wire/base wire/codec server/runtime/metrics server/runtime
+             server/config server/metadata server/client/connection server/client/admin server/client/plugins
+             server/client/records server/broker/services server/admin/metrics)
 muir_library(server/handlers/steps DEPENDS wire/base wire/codec wire/schema wire/record storage/log
              server/runtime/metrics server/runtime server/config server/metadata server/errors server/tenancy/tenant
              server/kraft/quorum server/kraft/controller server/kraft/channel server/replica/partitions server/request
@@ -178,6 +182,8 @@ muir_library(server/handlers/tenant DEPENDS wire/base wire/codec wire/schema ser
              server/errors server/tenancy/tenant server/request server/handlers/steps LINK server_handlers)
 
 # Floor 10
+muir_library(server/process/plugins DEPENDS server/config server/client/plugins server/tenancy/quota
+             server/kraft/channel server/admin/metrics server/admin/cruise_control)
 muir_library(server/process DEPENDS wire/base wire/codec wire/schema storage/disk storage/log auth/acl auth/sasl
              server/runtime server/runtime/http server/config server/config/container server/metadata server/transport
              server/client/connection server/client/admin server/client/balancer server/tenancy/tenant
@@ -188,7 +194,8 @@ muir_library(server/process DEPENDS wire/base wire/codec wire/schema storage/dis
              server/coordinator/host server/net server/broker/cluster server/broker/share server/broker/services
              server/broker/telemetry server/broker/tenants server/proxy/access server/proxy server/admin/http
              server/admin/strimzi
-             server/admin/console server/admin/metrics server/handlers server/handlers/telemetry server/handlers/tenant)
+             server/admin/console server/admin/metrics server/handlers server/handlers/telemetry server/handlers/tenant
+             server/process/plugins)
 muir_library(server/process/migration DEPENDS storage/disk storage/log storage/raft server/runtime server/config
              server/metadata server/client/connection server/client/admin server/kraft/quorum server/net
              server/broker/tenants server/process)
@@ -211,6 +218,7 @@ if(MUIR_UNIT_TESTS)
   set_tests_properties(storage/log server/kraft/quorum PROPERTIES COST 100 TIMEOUT 600)
 endif()
 muir_runs_rarely(auth/claims server/request/login/strimzi)
+muir_runs_rarely(server/client/plugins server/admin/cruise_control server/process/plugins)
 muir_runs_rarely(server/config server/config/container server/config/documentation server/client/admin
                  server/client/balancer server/client/doctor server/broker/telemetry server/handlers/telemetry
                  server/admin/http server/admin/metrics server/admin/console server/process server/process/migration

@@ -222,6 +222,9 @@ muir_compat_test(differential 400 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_D
                  $<TARGET_FILE:trace_player>)
 
 muir_compat_test(quotas 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/protocol/quota/quota_test.py)
+muir_compat_test(plugins/static-quota 400 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/plugins/quotas/static_quota_test.py)
+muir_compat_test(plugins/cruise-control 400 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/plugins/cruise_control/reporter_test.py)
+set_tests_properties(compat/plugins/static-quota compat/plugins/cruise-control PROPERTIES SKIP_RETURN_CODE 77)
 
 # Every check of every API, allowed, denied and neither, to both.
 muir_compat_test(acl 600 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/protocol/acl/acl_test.py $<TARGET_FILE:trace_player>)

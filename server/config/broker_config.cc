@@ -9,6 +9,7 @@
 #include "server/config/broker_checks.h"
 #include "server/config/broker_fields.h"
 #include "server/config/config_text.h"
+#include "server/config/cruise_control_config.h"
 #include "server/config/dynamic_config.h"
 #include "server/config/group_bounds.h"
 #include "server/config/ineffective_keys.h"
@@ -16,9 +17,11 @@
 #include "server/config/key_table.h"
 #include "server/config/key_values.h"
 #include "server/config/listener_config.h"
+#include "server/config/metric_reporters.h"
 #include "server/config/protection.h"
 #include "server/config/proxy_protocol_config.h"
 #include "server/config/sasl_listener.h"
+#include "server/config/static_quota_config.h"
 #include "server/config/topic_policy.h"
 
 namespace muir::server {
@@ -97,6 +100,22 @@ ConfigResult<> read_everything(const ConfigMap& effective, BrokerConfig& config,
   return check_combinations(*values, config, warnings);
 }
 
+// The quota callback and the metric reporters are read once, from the file.
+ConfigResult<> check_callback_and_reporters(const BrokerConfig& config, std::vector<std::string>& warnings) {
+  if (const auto quota = StaticQuotaConfig::read(config.given()); !quota) return quota.error();
+  const auto reporter = CruiseControlConfig::read(config);
+  if (!reporter) warnings.push_back(CruiseControlConfig::disabled_by(reporter.error()));
+  if (reporter && *reporter && !(*reporter)->warning.empty()) warnings.push_back((*reporter)->warning);
+  for (const auto& [name, classes] : config.given()) {
+    if (!lists_reporters(name)) continue;
+    for (const std::string& ignored : ignored_reporters(name, classes)) {
+      warnings.push_back(fmt::format(
+          "Ignored {} in {}: Java classes are not loaded. Read the metrics from muir.admin.listener", ignored, name));
+    }
+  }
+  return {};
+}
+
 }  // namespace
 
 ConfigMap BrokerConfig::embedded_default() {
@@ -127,6 +146,7 @@ ConfigResult<BrokerConfig> BrokerConfig::load(ConfigMap given) {
   if (!everything) return everything.error();
   config.effective_ = given;
   config.given_ = std::move(given);
+  if (auto plugins = check_callback_and_reporters(config, config.warnings_); !plugins) return plugins.error();
   if (auto ineffective = name_ineffective_keys(config)) config.warnings_.push_back(std::move(*ineffective));
   return config;
 }

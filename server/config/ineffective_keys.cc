@@ -7,8 +7,11 @@
 
 #include "server/config/authorizer_config.h"
 #include "server/config/config_text.h"
+#include "server/config/cruise_control_config.h"
 #include "server/config/key_suggestion.h"
 #include "server/config/key_table.h"
+#include "server/config/metric_reporters.h"
+#include "server/config/static_quota_config.h"
 #include "server/config/streams_plugins.h"
 #include "server/config/topic_policy.h"
 
@@ -79,6 +82,11 @@ class Findings {
       if (name.find("metrics") != std::string::npos && to_lower(text) != "false") found_.unused.push_back(name);
       return;
     }
+    if (StaticQuotaConfig::reads(config_.given(), name) || CruiseControlConfig::reads(config_.given(), name)) return;
+    if (lists_reporters(name)) {
+      if (!ignored_reporters(name, text).empty()) found_.unused.push_back(name);
+      return;
+    }
     const ConfigKey* key = find_broker_key(name);
     if (const auto row = std::ranges::find(plugin_keys(), name, &ConfigKey::name); row != plugin_keys().end())
       key = &*row;
@@ -131,6 +139,7 @@ IneffectiveKeys find_ineffective_keys(const BrokerConfig& config, const ConfigMa
 std::optional<std::string> name_ineffective_keys(const BrokerConfig& config) {
   IneffectiveKeys keys = find_ineffective_keys(config, config.given());
   keys.unused.insert(keys.unused.end(), keys.foreign_classes.begin(), keys.foreign_classes.end());
+  std::erase_if(keys.unused, lists_reporters);  // A line of their own names the classes.
   std::ranges::sort(keys.unused);
   std::string groups;
   const auto add_group = [&](std::string_view reason, const std::vector<std::string>& names) {

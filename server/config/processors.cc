@@ -1,6 +1,7 @@
 #include "server/config/processors.h"
 
 #include <algorithm>
+#include <cmath>
 #include <fstream>
 #include <optional>
 #include <thread>
@@ -28,14 +29,18 @@ std::optional<Quota> quota_of(const std::string& group) {
 
 }  // namespace
 
-unsigned processors_of_quota(const std::string& root, unsigned allowed) {
-  std::int64_t processors = allowed;
+double cpu_limit(const std::string& root, unsigned allowed) {
+  double processors = allowed;
   for (const std::string& group : control_groups(root, "cpu")) {
     const auto quota = quota_of(group);
     if (!quota || quota->quota_us <= 0 || quota->period_us <= 0) continue;
-    processors = std::min(processors, (quota->quota_us + quota->period_us - 1) / quota->period_us);
+    processors = std::min(processors, static_cast<double>(quota->quota_us) / static_cast<double>(quota->period_us));
   }
-  return static_cast<unsigned>(std::max<std::int64_t>(1, processors));
+  return processors;
+}
+
+unsigned processors_of_quota(const std::string& root, unsigned allowed) {
+  return std::max(1U, static_cast<unsigned>(std::ceil(cpu_limit(root, allowed))));
 }
 
 unsigned usable_processors() {

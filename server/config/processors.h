@@ -12,4 +12,7 @@ unsigned usable_processors();
 // The quota part of that, as the files below `root` say ("": of this process).  `allowed` where there is no quota.
 unsigned processors_of_quota(const std::string& root, unsigned allowed);
 
+// The same without rounding: 0.5 for a quota of half a processor.
+double cpu_limit(const std::string& root, unsigned allowed);
+
 }  // namespace muir::server

@@ -10,6 +10,7 @@
 #include "server/config/config_value.h"
 #include "server/config/key_table.h"
 #include "server/config/sasl_strimzi.h"
+#include "server/config/static_quota_config.h"
 
 namespace muir::server {
 namespace {
@@ -41,6 +42,7 @@ constexpr std::pair<std::string_view, std::string_view> kOurClasses[] = {
     {"sasl.server.callback.handler.class", kStrimziPlainHandler},
     {"authorizer.class.name", kOpaAuthorizer},
     {"authorizer.class.name", kKeycloakAuthorizer},
+    {"client.quota.callback.class", kStaticQuotaCallback},
     {"sasl.server.callback.handler.class",
      "org.apache.kafka.common.security.oauthbearer.OAuthBearerValidatorCallbackHandler"},
     {"sasl.server.callback.handler.class",

@@ -7,6 +7,7 @@
 
 #include "server/config/config_text.h"
 #include "server/config/endpoint.h"
+#include "server/config/iso_duration.h"
 
 namespace muir::server {
 namespace {
@@ -98,19 +99,10 @@ ConfigResult<> check_throttled_replicas(const ConfigKey& key, const ConfigValue&
                                    key.name));
 }
 
-// The grammar of Java's Duration.parse, without its minus signs: by_duration must not be negative (KIP-1106).
-bool is_duration(std::string_view text) {
-  static const re2::RE2 kDuration(
-      R"((?i)\+?P(?:\+?[0-9]+D)?(?:T(?:\+?[0-9]+H)?(?:\+?[0-9]+M)?(?:\+?[0-9]+(?:[.,][0-9]{0,9})?S)?)?)");
-  const re2::StringPiece piece(text.data(), text.size());
-  const char last = text.empty() ? 'P' : text.back();
-  return re2::RE2::FullMatch(piece, kDuration) && last != 'P' && last != 'p' && last != 'T' && last != 't';
-}
-
 ConfigResult<> check_share_offset_reset(const ConfigKey& key, const std::string& strategy) {
   constexpr std::string_view kByDuration = "by_duration:";
   if (strategy == "earliest" || strategy == "latest") return {};
-  if (strategy.starts_with(kByDuration) && is_duration(std::string_view(strategy).substr(kByDuration.size())))
+  if (strategy.starts_with(kByDuration) && is_iso_duration(std::string_view(strategy).substr(kByDuration.size())))
     return {};
   return invalid_value(key.name, strategy,
                        fmt::format("Invalid value `{}` for configuration {}. The value must be either 'earliest', "

@@ -12,7 +12,9 @@ constexpr std::string_view kNoAuthorizer =
     "authorizers other than org.apache.kafka.metadata.authorizer.StandardAuthorizer, "
     "org.openpolicyagent.kafka.OpaAuthorizer and io.strimzi.kafka.oauth.server.authorizer.KeycloakAuthorizer are Java "
     "classes and are not loaded; express the rules as ACLs or as a policy of OPA";
-constexpr std::string_view kNoQuotaCallback = "quota callbacks are Java classes and are not loaded; remove the key";
+constexpr std::string_view kNoQuotaCallback =
+    "quota callbacks other than io.strimzi.kafka.quotas.StaticQuotaCallback are Java classes and are not loaded; "
+    "remove the key";
 constexpr std::string_view kMoves = "the rate is the same at every moment, without windows";
 constexpr std::string_view kReporters = "reporters are Java classes";
 constexpr std::string_view kShards = "its shards do this work, see `muir.shards`";
@@ -52,7 +54,7 @@ constexpr ConfigKey kServerKeys[] = {
     {"max.request.partition.size.limit", INT, "2000", at_least(1), MEDIUM, read_only, honoured},
     {"message.max.bytes", INT, "1048588", at_least(0), HIGH, cluster_wide, honoured},
     {"metric.reporters", LIST, "org.apache.kafka.common.metrics.JmxReporter", distinct_list(), LOW, cluster_wide,
-     no_meaning, kReporters},
+     honoured, "Muir has those of Cruise Control and Strimzi built in, and reads this key only from its file."},
     {"metrics.num.samples", INT, "2", at_least(1), LOW, read_only, waiting},
     {"metrics.recording.level", STRING, "INFO", any_value(), LOW, read_only, waiting},
     {"metrics.sample.window.ms", LONG, "30000", at_least(1), LOW, read_only, waiting},

@@ -108,6 +108,7 @@ class Wanted {
 };
 
 Task<LogsByDir> wanted_logs(RequestContext& ctx, const Request& request) {
+  if (request.topics && request.topics->empty()) co_return LogsByDir();
   HostedReplicas& replicas = ctx.services().get<BrokerServices>().replicas;
   const Wanted wanted(request);
   const auto own = partitions_of_tenant(ctx, replicas);

@@ -14,6 +14,7 @@
 #include "server/kraft/quorum/snapshot_writer.h"
 #include "server/process/admin_listener.h"
 #include "server/process/broker_tenants.h"
+#include "server/process/plugins/plugin_threads.h"
 #include "server/process/version.h"
 #include "server/request/authorizers/keycloak_authorizer.h"
 #include "server/request/authorizers/opa_authorizer.h"
@@ -78,9 +79,11 @@ ConfigResult<> Node::start() {
            field("cluster", shared_.directories.cluster_id), field("shards", shared_.shards.size()),
            field("log_dirs", fmt::format("{}", fmt::join(config.log_dirs, ","))));
   if (auto opened = open(); !opened) return opened;
+  if (auto opened = open_plugins(); !opened) return opened;
   shared_.start_shards();
   has_started_ = true;
   if (admin_) admin_->begin_to_measure();
+  plugins_->begin_to_measure();
   if (auto started = start_roles(); !started) return started;
   // Only now, because a start with too few descriptors must fail and not wait.
   storage::DescriptorReserve::keep(descriptors_to_reserve());
@@ -92,7 +95,18 @@ ConfigResult<> Node::start() {
   set_state(ProcessState::running);
   // The listeners start last, so that the log reports the start before the first client is served.
   SharedServer::run_on(*shared_.shards.front(), [this] { return start_broker_listeners(); });
+  if (auto started = plugins_->start(); !started) return started;
   return broker_ ? start_balancer() : ConfigResult<>();
+}
+
+ConfigResult<> Node::open_plugins() {
+  auto plugins = PluginThreads::open(*shared_.config);
+  if (!plugins) return plugins.error();
+  plugins_ = std::move(*plugins);
+  if (!plugins_->warning().empty()) log_warn(plugins_->warning());
+  plugins_->prepare({*services_, listeners_.net(), nullptr, shared_.broker_security, SharedServer::run_on},
+                    admin_ != nullptr);
+  return {};
 }
 
 ConfigResult<> Node::start_balancer() {
@@ -316,6 +330,7 @@ void Node::stop() {
   log_info("Shutting down");
   storage::DescriptorReserve::stop_waiting_after(kDescriptorWaitInStop);
   balancer_.reset();
+  plugins_->stop();
   Shard& first = *shared_.shards.front();
   set_state(ProcessState::handing_over);
   SharedServer::run_on(first, [this] { return stop_roles(); });

@@ -26,6 +26,7 @@ namespace muir::server {
 class AdminListener;
 class BrokerTenants;
 class ClientTelemetry;
+class PluginThreads;
 enum class ProcessState : std::uint8_t;
 namespace balancer {
 class AutomaticBalancer;
@@ -68,6 +69,7 @@ class Node {
   ConfigResult<> open_admin_listener();
   void set_state(ProcessState state);
   ConfigResult<> start_balancer();
+  ConfigResult<> open_plugins();
   void make_services();
   Task<void> start_quorum(bool& has_quorum);
   Task<void> write_snapshots();
@@ -100,6 +102,7 @@ class Node {
   std::unique_ptr<BrokerTenants> tenants_;                 // Null unless the node is a broker with tenants.
   std::unique_ptr<AdminListener> admin_;                   // Null without any HTTP port.
   std::unique_ptr<balancer::AutomaticBalancer> balancer_;  // Null unless muir.balancer.enable is set.
+  std::unique_ptr<PluginThreads> plugins_;
   bool has_started_ = false;
 };
 

@@ -19,6 +19,7 @@
 #include "server/process/admin_listener.h"
 #include "server/process/connection_limits.h"
 #include "server/process/login_checks.h"
+#include "server/process/plugins/plugin_threads.h"
 #include "server/process/storage_directories.h"
 #include "server/process/upgrade_state.h"
 #include "server/process/version.h"
@@ -121,6 +122,7 @@ ConfigResult<> check(const ConfigurationSource& source, const std::string& reque
   if (auto logins = check_logins_of_running_node(config, directories->metadata_directory_id); !logins) return logins;
   if (config.is_broker)
     if (auto tenants = configured_tenants(config); !tenants) return tenants.error();
+  if (auto plugins = PluginThreads::open(config); !plugins) return plugins.error();
   return check_listeners(config, {numbers->begin() + 1, numbers->end()});
 }
 

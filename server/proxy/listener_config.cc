@@ -41,7 +41,8 @@ std::string without_passed_logins(const ProtocolMap& protocols, const ProxyKeys&
 
 ConfigMap as_broker(const ProxyKeys& keys, const ProtocolMap& protocols) {
   ConfigMap broker = keys.of_broker;
-  for (const char* const key : {"broker.id", "controller.quorum.voters", "security.inter.broker.protocol"})
+  for (const char* const key :
+       {"broker.id", "controller.quorum.voters", "security.inter.broker.protocol", "metric.reporters"})
     broker.erase(key);
   broker["process.roles"] = "broker";
   broker["node.id"] = "0";

@@ -104,6 +104,8 @@ ConfigResult<ProxyKeys> ProxyKeys::sort(const ConfigMap& file) {
     if (full_name.starts_with("muir.tenant.")) continue;
     if (full_name.starts_with("muir.topic."))
       return invalid_config(full_name + " is a rule of controllers. In a proxy, use muir.tenant.NAME.topic.*");
+    if (full_name == "client.quota.callback.class" && !trim(value).empty())
+      return invalid_config(full_name + " is not supported in a proxy: use muir.proxy.quota.*");
     if (!full_name.starts_with(kProxy) || full_name.starts_with(kProxyProtocol)) {
       keys.of_broker[full_name] = value;
       continue;

@@ -26,7 +26,8 @@ Task<std::int64_t> count_time(RequestContext& ctx) {
 
 Task<std::int64_t> count_bytes(Part part, double bytes) {
   if (!part) co_return 0;
-  co_return co_await part.record(bytes);
+  const std::int64_t throttle_ms = co_await part.record(bytes);
+  co_return std::min(throttle_ms, part.throttle_ms_max);
 }
 
 // Returns the tenant's limit for Fetch responses, or null if there is none.

@@ -38,6 +38,7 @@ constexpr std::pair<std::string_view, std::string_view> kLoggersByPath[] = {
     {"server/broker/cluster/", "server.process"},
     {"server/broker/cluster/auto_topic_creation.", "server.handlers"},
     {"server/broker/tenants/", "server.tenant"},
+    {"server/client/plugins/disk_guard.", "server.throttling"},
     {"server/config/", "server.config"},
     {"server/coordinator/", "server.coordinator"},
     {"server/coordinator/host/share_", "server"},

@@ -1,8 +1,6 @@
 #include "server/broker/share/share_group_settings.h"
 
-#include <algorithm>
-#include <cctype>
-
+#include "server/config/iso_duration.h"
 #include "server/metadata/metadata_version.h"
 #include "server/replica/partitions/special_timestamp.h"
 
@@ -11,41 +9,6 @@ namespace {
 
 constexpr FeatureLevel kFirstLevelWithDeadLetters = 2;
 constexpr std::string_view kByDuration = "by_duration:";
-
-double milliseconds_of_unit(char unit) {
-  switch (std::toupper(static_cast<unsigned char>(unit))) {
-    case 'D':
-      return 86'400'000;
-    case 'H':
-      return 3'600'000;
-    case 'M':
-      return 60'000;
-    case 'S':
-      return 1000;
-    default:
-      return 0;
-  }
-}
-
-// Parses a duration such as P1DT2H3M4.5S, which the controller has validated.
-double milliseconds_of(std::string_view duration) {
-  constexpr double kTooLong = 1e24;
-  double total = 0;
-  double digits = 0;
-  double divisor = 0;  // Zero before the decimal point.
-  for (const char letter : duration) {
-    if (letter >= '0' && letter <= '9') {
-      digits = std::min(digits * 10 + (letter - '0'), kTooLong);
-      divisor *= 10;
-    } else if (letter == '.' || letter == ',') {
-      divisor = 1;
-    } else {
-      total += digits * milliseconds_of_unit(letter) / std::max(divisor, 1.0);
-      digits = divisor = 0;
-    }
-  }
-  return total;
-}
 
 }  // namespace
 
@@ -67,7 +30,7 @@ ShareGroupSettings ShareGroupSettings::of(const GroupCluster& cluster, std::stri
 std::int64_t ShareGroupSettings::start_timestamp(std::int64_t now_ms) const {
   if (auto_offset_reset == "earliest") return kEarliestTimestamp;
   if (!auto_offset_reset.starts_with(kByDuration)) return kLatestTimestamp;
-  const double duration_ms = milliseconds_of(std::string_view(auto_offset_reset).substr(kByDuration.size()));
+  const double duration_ms = iso_duration_ms(std::string_view(auto_offset_reset).substr(kByDuration.size()));
   return duration_ms >= static_cast<double>(now_ms) ? 0 : now_ms - static_cast<std::int64_t>(duration_ms);
 }
 

@@ -15,17 +15,23 @@ ClientResult<ClientConfig> read_client_config(const std::string& file) {
   auto given = read_settings_file(file);
   if (!given) return client_error(given.error().message);
   for (auto& [key, value] : given->keys) value = std::string(trim(value));
-  const ClientKeys settings{given->keys};
+  auto config = client_config_of(given->keys, file);
+  if (config) config->warnings.insert(config->warnings.begin(), given->warnings.begin(), given->warnings.end());
+  return config;
+}
+
+ClientResult<ClientConfig> client_config_of(const ConfigMap& keys, const std::string& origin) {
+  const ClientKeys settings{keys};
   const std::string protocol = to_upper(settings.text("security.protocol", "PLAINTEXT"));
   const bool has_sasl = protocol.starts_with("SASL_");
   const std::string below = has_sasl ? protocol.substr(5) : protocol;
   if (below != "SSL" && below != "PLAINTEXT")
-    return client_error(file + ": security.protocol is " + protocol +
+    return client_error(origin + ": security.protocol is " + protocol +
                         ": use PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL");
-  ClientConfig config{read_client_tls(given->keys, below == "SSL"), std::move(given->warnings)};
+  ClientConfig config{read_client_tls(keys, below == "SSL"), {}};
   if (!has_sasl) return config;
-  auto login = read_client_login(given->keys, {"KafkaClient"});
-  if (!login) return client_error(file + ": " + login.error().message);
+  auto login = read_client_login(keys, {"KafkaClient"});
+  if (!login) return client_error(origin + ": " + login.error().message);
   config.login = std::move(*login);
   if (!settings.optional("sasl.jaas.config") && !LoginConfigFile::of_process().warning().empty())
     config.warnings.push_back(LoginConfigFile::of_process().warning());

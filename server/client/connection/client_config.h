@@ -17,4 +17,7 @@ struct ClientConfig : NodeSecuritySettings {
 // Reads the settings in `file`.  The error message contains no secret.
 ClientResult<ClientConfig> read_client_config(const std::string& file);
 
+// Does the same with keys whose values are trimmed.  An error message begins with `origin`.
+ClientResult<ClientConfig> client_config_of(const ConfigMap& keys, const std::string& origin);
+
 }  // namespace muir::server

@@ -22,8 +22,8 @@ std::optional<NodeAddress> parse_address(const std::string& text) {
 
 }  // namespace
 
-Dialer::Loop::Loop(std::shared_ptr<const NodeSecurity> security)
-    : shard(ShardId{0}, "client", system_clock()), dialer(shard, nullptr, std::move(security), {}) {}
+Dialer::Loop::Loop(std::shared_ptr<const NodeSecurity> security, Pool* pool, NodeDialer::Settings settings)
+    : shard(ShardId{0}, "client", system_clock()), dialer(shard, pool, std::move(security), std::move(settings)) {}
 
 // The connections are closed, so their last tasks end soon.
 Dialer::Loop::~Loop() {
@@ -40,6 +40,9 @@ Dialer::Dialer() : Dialer(std::make_shared<const NodeSecurity>()) {}
 
 Dialer::Dialer(std::shared_ptr<const NodeSecurity> security, std::shared_ptr<const Detour> detour)
     : security_(std::move(security)), detour_(std::move(detour)), loop_(std::make_shared<Loop>(security_)) {}
+
+Dialer::Dialer(std::shared_ptr<const NodeSecurity> security, Pool& pool, NodeDialer::Settings settings)
+    : security_(std::move(security)), loop_(std::make_shared<Loop>(security_, &pool, std::move(settings))) {}
 
 ClientResult<Dialer> Dialer::create(const ClientConfig& config) {
   auto security = NodeSecurity::load(config);

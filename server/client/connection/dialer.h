@@ -22,6 +22,8 @@ class Dialer {
  public:
   Dialer();  // In plaintext, without a login.
   explicit Dialer(std::shared_ptr<const NodeSecurity> security, std::shared_ptr<const Detour> detour = nullptr);
+  // With a pool, which outlives all copies, interrupt() also ends the wait for a name server.
+  Dialer(std::shared_ptr<const NodeSecurity> security, Pool& pool, NodeDialer::Settings settings);
 
   // Reads the key store and the trust store that the settings name.
   static ClientResult<Dialer> create(const ClientConfig& config);
@@ -48,7 +50,8 @@ class Dialer {
 
  private:
   struct Loop final : Message {
-    explicit Loop(std::shared_ptr<const NodeSecurity> security);
+    explicit Loop(std::shared_ptr<const NodeSecurity> security, Pool* pool = nullptr,
+                  NodeDialer::Settings settings = {});
     ~Loop();
     void run() override;  // Carries out interrupt().
 

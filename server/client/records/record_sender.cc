@@ -53,6 +53,7 @@ ClientResult<RecordSender> RecordSender::create(TopicClient topic, Options optio
                                     *options.partition, topic.partition_count()));
   }
   RecordSender sender(std::move(topic), options);
+  if (!options.is_idempotent) return sender;
   const auto idempotent = sender.become_idempotent();
   if (!idempotent) return idempotent.error();
   return sender;

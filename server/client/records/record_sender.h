@@ -16,6 +16,7 @@ class RecordSender {
   struct Options {
     wire::Compression compression;
     std::optional<std::int32_t> partition;  // If absent: by the key, or round-robin without a key.
+    bool is_idempotent = true;
   };
 
   struct Position {

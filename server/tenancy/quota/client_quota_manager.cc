@@ -1,10 +1,12 @@
 #include "server/tenancy/quota/client_quota_manager.h"
 
+#include <algorithm>
 #include <mutex>
 #include <random>
 #include <unordered_map>
 
 #include "server/config/broker_config.h"
+#include "server/config/static_quota_config.h"
 #include "server/runtime/host_lookup.h"
 #include "server/runtime/host_resolver.h"
 #include "server/runtime/log.h"
@@ -77,6 +79,13 @@ QuotaLimits default_limits(const ClientQuotasImage& quotas) {
   return limits;
 }
 
+// Returns a quota that all clients of a scope share.  At the lowest rate one request would mute its connection for
+// days, so the throttle time is limited to Kafka's default for idle connections.
+ClientThrottle::Part shared_by_all(QuotaScope& scope, QuotaType type, double bound) {
+  constexpr std::int64_t kThrottleMsMax = 600'000;
+  return {scope.share({type, {}, {}}), std::max(bound, 1.0), kThrottleMsMax};
+}
+
 }  // namespace
 
 // The budgets that are in use.  Each removes its own entry, and may outlive the manager.
@@ -96,14 +105,17 @@ struct ClientQuotaManager::ShardQuotas {
   explicit ShardQuotas(Shard& shard) : tenants(shard, thread_busy_time, std::random_device{}()) {}
 
   ClientQuotasImage quotas;
-  LimitsPtr limits;  // The default quotas.  Null if no client has a quota.
+  LimitsPtr limits;  // The default quotas, or the static ones.  Null if no client has a quota.
   std::uint64_t version = 0;
+  bool stops_producers = false;  // The factor of the static produce rate is 0.
   TenantScheduler tenants;
 };
 
 ClientQuotaManager::Settings ClientQuotaManager::Settings::from(const BrokerConfig& config) {
+  auto quota = *StaticQuotaConfig::read(config.given());  // BrokerConfig::load() has checked it.
   return {{.client = {config.quota_window_num, config.quota_window_size_seconds * 1000},
-           .controller = {config.controller_quota_window_num, config.controller_quota_window_size_seconds * 1000}}};
+           .controller = {config.controller_quota_window_num, config.controller_quota_window_size_seconds * 1000}},
+          quota ? std::make_shared<const StaticQuotaConfig>(std::move(*quota)) : nullptr};
 }
 
 ClientQuotaManager::ClientQuotaManager(std::vector<Shard*> shards, Pool& pool, Settings settings,
@@ -111,10 +123,12 @@ ClientQuotaManager::ClientQuotaManager(std::vector<Shard*> shards, Pool& pool, S
     : shards_(std::move(shards)),
       pool_(pool),
       apply_ip_rates_(std::move(apply_ip_rates)),
-      settings_(settings),
-      scope_(std::make_shared<QuotaScope>(shards_, settings, QuotaSensors::kEntitiesMax)),
+      settings_(std::move(settings)),
+      scope_(std::make_shared<QuotaScope>(shards_, settings_, QuotaSensors::kEntitiesMax)),
       budgets_(std::make_shared<Budgets>()) {
   for (Shard* shard : shards_) parts_.push_back(std::make_unique<ShardQuotas>(*shard));
+  if (settings_.static_quota)
+    for (const auto& part : parts_) use_static_quota(*part, 1);
 }
 
 ClientQuotaManager::~ClientQuotaManager() = default;
@@ -139,12 +153,46 @@ Task<void> ClientQuotaManager::apply(MetadataImagePtr image, const MetadataChang
     if (!is_following_ip_rates_) Shard::current()->tasks().spawn("apply connection rates", follow_ip_rates());
   }
   log_info("Client quotas changed", field("entities", quotas.all().size()));
+  if (settings_.static_quota && limits)
+    log_warn("Ignored the quotas of users and client ids: client.quota.callback.class replaces them");
 }
 
 Task<void> ClientQuotaManager::use(ShardQuotas& on_shard, LimitsPtr limits, std::uint64_t version) {
+  if (settings_.static_quota) co_return;
   on_shard.limits = std::move(limits);
   on_shard.version = version;
+}
+
+Task<void> ClientQuotaManager::set_produce_factor(double factor) {
+  use_static_quota(*parts_[Shard::current()->id().value], factor);
   co_return;
+}
+
+void ClientQuotaManager::use_static_quota(ShardQuotas& on_shard, double produce_factor) const {
+  constexpr double kUnreachableRate = 1e18;
+  const StaticQuotaConfig& quota = *settings_.static_quota;
+  const std::pair<QuotaType, double> rates[] = {{QuotaType::produce, quota.produce_bytes * produce_factor},
+                                                {QuotaType::fetch, quota.fetch_bytes},
+                                                {QuotaType::request, quota.request_percent}};
+  std::shared_ptr<QuotaLimits> limits;
+  for (const auto& [type, rate] : rates) {
+    if (rate >= kUnreachableRate) continue;
+    if (!limits) limits = std::make_shared<QuotaLimits>();
+    limits->set(type, {}, {}, rate);
+  }
+  on_shard.limits = std::move(limits);
+  on_shard.stops_producers = produce_factor == 0;
+  ++on_shard.version;
+}
+
+void ClientQuotaManager::resolve_static(const ShardQuotas& on_shard, ClientThrottle& throttle) const {
+  const bool is_limited = on_shard.limits && !settings_.static_quota->excluded_users.contains(throttle.user_);
+  for (const QuotaType type : kAllQuotaTypes) {
+    const auto limit = is_limited ? on_shard.limits->resolve(type, {}, {}) : std::nullopt;
+    throttle.parts_[static_cast<std::size_t>(type)] =
+        limit ? shared_by_all(*scope_, type, limit->bound) : ClientThrottle::Part();
+  }
+  throttle.payer_ = throttle.request() ? throttle.account_.get() : nullptr;
 }
 
 ClientThrottle* ClientQuotaManager::attend(std::shared_ptr<ClientThrottle>& cached, std::string_view user,
@@ -159,7 +207,10 @@ ClientThrottle* ClientQuotaManager::attend(std::shared_ptr<ClientThrottle>& cach
     cached->version_ = on_shard.version;
     cached->user_ = user;
     cached->client_id_ = client_id;
-    resolve(on_shard.quotas, on_shard.limits.get(), *cached);
+    if (settings_.static_quota)
+      resolve_static(on_shard, *cached);
+    else
+      resolve(on_shard.quotas, on_shard.limits.get(), *cached);
   }
   return on_shard.limits == nullptr ? nullptr : cached.get();
 }
@@ -174,19 +225,27 @@ ClientThrottle* ClientQuotaManager::attend(std::shared_ptr<ClientThrottle>& cach
     cached->scope_ = std::shared_ptr<QuotaScope>(budget, &budget->client_quotas);
   }
   ClientThrottle& throttle = *cached;
+  const bool has_guard = settings_.static_quota && settings_.static_quota->disk_guard;
+  const bool is_stopped = has_guard && parts_[Shard::current()->id().value]->stops_producers;
+  const std::uint64_t guard_version = is_stopped ? 1 : 0;
   // The version also changes with every other tenant, so it is not compared.
-  if (throttle.tenant_ != tenant || !throttle.is_of(0, user, client_id)) {
+  if (throttle.tenant_ != tenant || !throttle.is_of(guard_version, user, client_id)) {
     const TenantLimits& limits = tenant->settings().limits;
     if (throttle.tenant_ != tenant) throttle.share_->budget().follow(limits, version, Shard::current()->clock().now());
     if (throttle.request()) throttle.collect_time();
     throttle.tenant_ = tenant;
+    throttle.version_ = guard_version;
     throttle.user_ = user;
     throttle.client_id_ = client_id;
     const ClientQuotasImage& quotas = tenant->access()->client_quotas;
     const bool has_quotas = has_quotas_of_clients(quotas);
     const QuotaLimits defaults = has_quotas ? default_limits(quotas) : QuotaLimits();
     resolve(quotas, has_quotas ? &defaults : nullptr, throttle);
-    throttle.unlimited_in_ = has_quotas || has_rate_limit(limits) ? nullptr : tenant.get();
+    if (is_stopped) {
+      throttle.parts_[static_cast<std::size_t>(QuotaType::produce)] =
+          shared_by_all(*throttle.scope_, QuotaType::produce, 0);
+    }
+    throttle.unlimited_in_ = has_guard || has_quotas || has_rate_limit(limits) ? nullptr : tenant.get();
     throttle.is_sampled_ = !throttle.request() && !limits.cpu_percent;
     if (!throttle.request() && limits.cpu_percent) throttle.payer_ = throttle.share_->meter().exact_payer();
   }

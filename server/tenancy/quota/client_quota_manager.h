@@ -18,6 +18,7 @@ namespace muir::server {
 
 struct BrokerConfig;
 class Pool;
+struct StaticQuotaConfig;
 class TenantBudget;
 
 // Enforces the cluster's client quotas.  Follows the metadata and finds the quotas that apply to each connection.  Each
@@ -27,6 +28,9 @@ class ClientQuotaManager final : public MetadataSubscriber {
  public:
   struct Settings : QuotaScope::Windows {
     static Settings from(const BrokerConfig& config);
+
+    // If it is set, its rates replace the cluster's quotas for users and client ids.
+    std::shared_ptr<const StaticQuotaConfig> static_quota = nullptr;
   };
   // Called on the first shard when the connection rates of IP addresses change.
   using ApplyIpRates = std::function<void(IpConnectionRates)>;
@@ -36,6 +40,9 @@ class ClientQuotaManager final : public MetadataSubscriber {
   ~ClientQuotaManager();
 
   Task<void> apply(MetadataImagePtr image, const MetadataChanges& changes) override;
+
+  // Multiplies the produce rate of the static quota on the calling shard.  0 also stops the producers of tenants.
+  Task<void> set_produce_factor(double factor);
 
   // Returns the quotas of a connection of `user` whose current request names `client_id`, or null if no client has a
   // quota.  `cached` belongs to the connection; it is created or updated if necessary.  Call it on the connection's
@@ -61,6 +68,8 @@ class ClientQuotaManager final : public MetadataSubscriber {
 
   Task<void> use(ShardQuotas& on_shard, LimitsPtr limits, std::uint64_t version);
   static void resolve(const ClientQuotasImage& quotas, const QuotaLimits* defaults, ClientThrottle& throttle);
+  void use_static_quota(ShardQuotas& on_shard, double produce_factor) const;
+  void resolve_static(const ShardQuotas& on_shard, ClientThrottle& throttle) const;
   Task<std::string> address_of_host(std::string host) const;
   Task<void> follow_ip_rates();
   Task<void> apply_ip_rates(const MetadataImage& image);

@@ -3,6 +3,7 @@
 #include <array>
 #include <chrono>
 #include <cstdint>
+#include <limits>
 #include <memory>
 #include <optional>
 #include <string>
@@ -28,6 +29,7 @@ class ClientThrottle {
   struct Part {
     std::shared_ptr<QuotaShare> share;
     double bound = 0;
+    std::int64_t throttle_ms_max = std::numeric_limits<std::int64_t>::max();  // For a byte rate.
 
     explicit operator bool() const { return share != nullptr; }
     Task<std::int64_t> record(double value) const { return share->record(value, bound); }
@@ -83,7 +85,7 @@ class ClientThrottle {
   bool is_sampled_ = false;
   std::shared_ptr<const Tenant> tenant_;  // No other tenant gets its address meanwhile.
   std::shared_ptr<QuotaScope> scope_;
-  std::uint64_t version_ = 0;  // The version of the cluster's quotas; starts at 1.  0 with a tenant.
+  std::uint64_t version_ = 0;  // Of the shard's quotas; starts at 1.  With a tenant: 1 if producers are stopped.
   std::string user_;
   std::string client_id_;
   std::array<Part, kQuotaTypes> parts_;

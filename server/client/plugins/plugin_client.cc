@@ -1,0 +1,55 @@
+#include "server/client/plugins/plugin_client.h"
+
+#include <system_error>
+
+#include <fmt/format.h>
+
+#include "server/config/client_keys.h"
+#include "server/config/config_text.h"
+
+namespace muir::server {
+
+ConfigResult<std::unique_ptr<PluginClient>> PluginClient::open(const PluginClientConfig& config) {
+  const std::string origin = config.prefix + "*";
+  auto settings = client_config_of(config.keys, origin);
+  if (!settings) return invalid_config(settings.error().message);
+  const ClientKeys from{config.keys};
+  auth::TlsSettings& tls = settings->tls;
+  tls.protocol = from.text("ssl.protocol", tls.protocol);
+  if (const auto protocols = from.optional("ssl.enabled.protocols")) tls.enabled_protocols = split_list(*protocols);
+  tls.cipher_suites = split_list(from.text("ssl.cipher.suites", ""));
+  auto security = NodeSecurity::load(*settings);
+  if (!security) return invalid_config(fmt::format("{}: {}", origin, security.error().message));
+  return std::make_unique<PluginClient>(config, std::move(*security));
+}
+
+PluginClient::PluginClient(const PluginClientConfig& config, std::shared_ptr<const NodeSecurity> security)
+    : bootstrap_servers_(config.keys.at("bootstrap.servers")),
+      dialer_(std::move(security), pool_, {config.keys.at("client.id"), kTimeout, kTimeout}) {}
+
+ConfigResult<> PluginClient::start(std::function<void()> work) {
+  try {
+    thread_ = std::thread(std::move(work));
+  } catch (const std::system_error& error) {
+    return invalid_config(fmt::format("Cannot start the thread of a plug-in: {}", error.what()));
+  }
+  return {};
+}
+
+void PluginClient::stop() {
+  if (!thread_.joinable()) return;
+  {
+    const std::lock_guard lock(mutex_);
+    is_stopping_ = true;
+    stop_requested_.notify_all();
+  }
+  dialer_.interrupt();
+  thread_.join();
+}
+
+bool PluginClient::pause(Instant::duration time) {
+  std::unique_lock lock(mutex_);
+  return !stop_requested_.wait_for(lock, time, [this] { return is_stopping_; });
+}
+
+}  // namespace muir::server

@@ -1,0 +1,23 @@
+#include "server/config/metric_reporters.h"
+
+#include <algorithm>
+
+#include "server/config/config_text.h"
+
+namespace muir::server {
+
+std::vector<std::string> ignored_reporters(std::string_view key, std::string_view classes) {
+  std::vector<std::string> ignored = split_list(trim(classes));
+  std::erase_if(ignored, [key](const std::string& name) {
+    return name == "org.apache.kafka.common.metrics.JmxReporter" || name.starts_with("io.strimzi.kafka.metrics.") ||
+           (name == kCruiseControlReporter && key == "metric.reporters");
+  });
+  return ignored;
+}
+
+bool has_cruise_control_reporter(const ConfigMap& keys) {
+  const auto classes = keys.find("metric.reporters");
+  return classes != keys.end() && std::ranges::count(split_list(trim(classes->second)), kCruiseControlReporter) > 0;
+}
+
+}  // namespace muir::server

@@ -1,0 +1,24 @@
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "server/config/config_error.h"
+
+namespace muir::server {
+
+inline constexpr std::string_view kCruiseControlReporter =
+    "com.linkedin.kafka.cruisecontrol.metricsreporter.CruiseControlMetricsReporter";
+
+// Returns whether the value of `key` is a list of metric reporters.
+inline bool lists_reporters(std::string_view key) {
+  return key == "metric.reporters" || key == "kafka.metrics.reporters";
+}
+
+// Returns the classes in such a list that no built-in feature replaces, without Kafka's default.
+std::vector<std::string> ignored_reporters(std::string_view key, std::string_view classes);
+
+bool has_cruise_control_reporter(const ConfigMap& keys);
+
+}  // namespace muir::server
