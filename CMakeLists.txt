@@ -55,12 +55,15 @@ muir_library(server/config/container DEPENDS wire/base server/config)
 # Floor 4
 muir_library(server/metadata DEPENDS wire/base wire/codec wire/schema storage/raft auth/acl auth/sasl
              server/runtime/metrics server/runtime server/config)
+muir_library(server/transport/tokens DEPENDS wire/base wire/codec auth/tls server/runtime server/runtime/http
+             server/config)
+muir_runs_rarely(server/transport/tokens)
 muir_library(server/transport DEPENDS wire/base wire/codec wire/schema auth/acl auth/sasl auth/tls
-             server/runtime/metrics server/runtime server/config)
+             server/runtime/metrics server/runtime server/config server/transport/tokens)
 
 # Floor 5
 muir_library(server/client/connection DEPENDS wire/base wire/codec wire/schema auth/tls server/runtime server/config
-             server/transport)
+             server/transport/tokens server/transport)
 muir_library(server/client/admin DEPENDS wire/codec wire/schema auth/acl auth/sasl server/config
              server/client/connection LINK Boost::json)
 muir_library(server/client/balancer DEPENDS wire/schema server/runtime server/config server/client/connection
@@ -145,7 +148,7 @@ muir_library(server/proxy/access DEPENDS wire/base wire/codec wire/schema auth/a
              TEST_DEPENDS server/tenancy/audit server/tenancy/quota LINK server_handlers)
 muir_library(server/proxy DEPENDS wire/base wire/codec wire/schema server/runtime server/config server/metadata
              server/transport server/errors server/tenancy/tenant server/tenancy/quota server/request
-             server/request/login server/net server/proxy/access)
+             server/request/login server/net server/proxy/access server/transport/tokens)
 
 # Floor 9
 muir_library(server/admin/http DEPENDS wire/base wire/codec auth/sasl auth/tls server/runtime server/config PRIVATE_LINK
@@ -192,6 +195,7 @@ muir_library(server/process DEPENDS wire/base wire/codec wire/schema storage/dis
              server/request/login/strimzi
              server/request/authorizers
              server/coordinator/host server/net server/broker/cluster server/broker/share server/broker/services
+             server/transport/tokens
              server/broker/telemetry server/broker/tenants server/proxy/access server/proxy server/admin/http
              server/admin/strimzi
              server/admin/console server/admin/metrics server/handlers server/handlers/telemetry server/handlers/tenant

@@ -251,6 +251,7 @@ muir_compat_test(plain-verifier 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE
 muir_compat_test(tenant-audit 240 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/security/tenant_audit_test.py)
 muir_compat_test(proxy-protocol 240 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/security/proxy_protocol_test.py)
 muir_compat_test(oauth 240 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/security/oauth_test.py)
+muir_compat_test(plugins/oauth-client 400 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/plugins/oauth_client/client_test.py)
 muir_compat_test(oauth-keys 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/security/oauth_keys_test.py)
 muir_compat_test(plugins/oauth-verdicts 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/plugins/oauth/verdicts_test.py)
 muir_compat_test(plugins/oauth-operation 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/plugins/oauth/operation_test.py)

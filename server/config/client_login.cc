@@ -48,6 +48,14 @@ ConfigResult<ClientLogin> read_kerberos_login(const ClientKeys& from, const std:
   return login;
 }
 
+ConfigResult<ClientLogin> read_token_login(const ClientKeys& from, const std::vector<std::string>& sections) {
+  const auto entry = read_login_module(from, Module::oauth_bearer, sections);
+  if (!entry) return entry.error();
+  if (entry->module != Module::oauth_bearer)
+    return invalid_config("sasl.jaas.config has no OAuthBearerLoginModule, which sasl.mechanism=OAUTHBEARER needs");
+  return ClientLogin{.mechanism = "OAUTHBEARER", .token_options = entry->options};
+}
+
 }  // namespace
 
 ConfigResult<ClientLogin> read_client_login(const ConfigMap& keys, const std::vector<std::string>& sections) {
@@ -55,10 +63,11 @@ ConfigResult<ClientLogin> read_client_login(const ConfigMap& keys, const std::ve
   ClientLogin login;
   login.mechanism = from.text("sasl.mechanism", "GSSAPI");
   if (login.mechanism == "GSSAPI") return read_kerberos_login(from, sections);
+  if (login.mechanism == "OAUTHBEARER") return read_token_login(from, sections);
   const bool is_plain = login.mechanism == "PLAIN";
   if (!is_plain && !auth::parse_scram_mechanism(login.mechanism))
     return invalid_config("sasl.mechanism is " + login.mechanism +
-                          ": use PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 or GSSAPI");
+                          ": use PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, GSSAPI or OAUTHBEARER");
   const Module module = is_plain ? Module::plain : Module::scram;
   const auto entry = read_login_module(from, module, sections);
   if (!entry) return entry.error();

@@ -54,7 +54,8 @@ TEST(Documentation, EachTextIsMadeOfSentences) {
 
 TEST(Documentation, SaysWhatThisVersionDoesOtherwise) {
   EXPECT_TRUE(documentation(ResourceType::BROKER, "num.io.threads").ends_with("see `muir.shards`."));
-  EXPECT_TRUE(documentation(ResourceType::BROKER, "sasl.login.retry.backoff.ms").ends_with("does not use it yet."));
+  EXPECT_TRUE(
+      documentation(ResourceType::BROKER, "sasl.oauthbearer.assertion.claim.aud").ends_with("does not use it yet."));
   EXPECT_EQ(documentation(ResourceType::TOPIC, "retention.ms"), key_text(ResourceType::TOPIC, "retention.ms"));
   EXPECT_NE(documentation(ResourceType::BROKER, "muir.shards"), "");
 }

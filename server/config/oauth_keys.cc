@@ -8,10 +8,12 @@ using enum Importance;
 using enum Scope;
 using enum Fate;
 
-constexpr std::string_view kNoRetrieval = "nodes do not authenticate to each other with tokens; remove the key";
+constexpr std::string_view kNoRetrieval =
+    "assertions are not sent; use a client secret or a token file, and remove the key";
 constexpr std::string_view kNoValidator =
     "classes other than Kafka's DefaultJwtValidator and BrokerJwtValidator are not loaded; remove the key";
-constexpr std::string_view kNoOauthClass = "classes are not loaded; remove the key";
+constexpr std::string_view kNoOauthClass =
+    "only Kafka's retrievers for client credentials and files are built in; remove the key";
 
 // OAuth bearer tokens.  Columns: name, type, default, rule, importance, scope, fate, note, sample, internal.
 constexpr ConfigKey kOauthKeys[] = {
@@ -33,8 +35,8 @@ constexpr ConfigKey kOauthKeys[] = {
      kNoRetrieval, "secret"},
     {"sasl.oauthbearer.assertion.template.file", STRING, kNull, any_value(), MEDIUM, read_only, protects, kNoRetrieval,
      "/etc/template"},
-    {"sasl.oauthbearer.client.credentials.client.id", STRING, kNull, any_value(), MEDIUM, read_only, waiting},
-    {"sasl.oauthbearer.client.credentials.client.secret", PASSWORD, kNull, any_value(), MEDIUM, read_only, waiting},
+    {"sasl.oauthbearer.client.credentials.client.id", STRING, kNull, any_value(), MEDIUM, read_only, honoured},
+    {"sasl.oauthbearer.client.credentials.client.secret", PASSWORD, kNull, any_value(), MEDIUM, read_only, honoured},
     {"sasl.oauthbearer.clock.skew.seconds", INT, "30", any_value(), LOW, read_only, honoured},
     {"sasl.oauthbearer.expected.audience", LIST, "", distinct_list(), HIGH, read_only, honoured},
     {"sasl.oauthbearer.expected.issuer", STRING, kNull, any_value(), HIGH, read_only, honoured},
@@ -47,10 +49,10 @@ constexpr ConfigKey kOauthKeys[] = {
      any_value(), MEDIUM, read_only, protects, kNoOauthClass, "com.example.Retriever"},
     {"sasl.oauthbearer.jwt.validator.class", CLASS, "org.apache.kafka.common.security.oauthbearer.DefaultJwtValidator",
      any_value(), MEDIUM, read_only, protects, kNoValidator, "com.example.Validator"},
-    {"sasl.oauthbearer.scope", STRING, kNull, any_value(), MEDIUM, read_only, waiting},
+    {"sasl.oauthbearer.scope", STRING, kNull, any_value(), MEDIUM, read_only, honoured},
     {"sasl.oauthbearer.scope.claim.name", STRING, "scope", any_value(), LOW, read_only, honoured},
     {"sasl.oauthbearer.sub.claim.name", STRING, "sub", any_value(), LOW, read_only, honoured},
-    {"sasl.oauthbearer.token.endpoint.url", STRING, kNull, any_value(), MEDIUM, read_only, waiting},
+    {"sasl.oauthbearer.token.endpoint.url", STRING, kNull, any_value(), MEDIUM, read_only, honoured},
 };
 
 }  // namespace

@@ -7,15 +7,31 @@
 #include "auth/sasl/sasl_client.h"
 #include "server/config/config_text.h"
 #include "server/config/dynamic_config.h"
+#include "server/config/listener_keys.h"
 #include "server/config/listener_values.h"
 #include "server/net/listener_tls.h"
 #include "server/runtime/log.h"
+#include "server/transport/tokens/token_keys.h"
+#include "server/transport/tokens/token_login.h"
 
 namespace muir::server {
 namespace {
 
+// These keys name files and URLs, so only the operator's file counts, and no dynamic setting.
+ConfigMap token_keys_of_node(const BrokerConfig& config, const std::string& listener) {
+  const ListenerKeys given(config.given(), listener);
+  ConfigMap keys{{"sasl.mechanism", "OAUTHBEARER"}};
+  const auto copy = [&](std::string_view key) {
+    if (const std::string* value = given.find("OAUTHBEARER", key)) keys.emplace(key, trim(*value));
+  };
+  copy("sasl.jaas.config");
+  for (const ConfigKey& key : token_login_keys()) copy(key.name);
+  return keys;
+}
+
 // Returns the keys of a Kafka client that logs in as this node does.
 ConfigMap login_keys(const BrokerConfig& config, const std::string& listener, const std::string& mechanism) {
+  if (mechanism == "OAUTHBEARER") return token_keys_of_node(config, listener);
   ConfigMap keys{{"sasl.mechanism", mechanism}};
   const auto copy = [&](const std::string& from, const std::string& to) {
     const auto value = listener_value(config, listener, from);
@@ -87,7 +103,7 @@ ConfigResult<std::shared_ptr<const NodeSecurity>> load_inter_node_security(const
   }
   if (speaks_sasl(protocol)) {
     auto login =
-        read_client_login(login_keys(config, name, route.mechanism), {to_lower(name) + ".KafkaServer", "KafkaServer"});
+        load_client_login(login_keys(config, name, route.mechanism), {to_lower(name) + ".KafkaServer", "KafkaServer"});
     if (!login) return cannot_log_in(route, login.error().message);
     if (auto plugin = check_sasl_plugin(config, route); !plugin) return plugin.error();
     settings.login = std::move(*login);

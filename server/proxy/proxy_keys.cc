@@ -9,6 +9,7 @@
 #include <fmt/format.h>
 
 #include "server/config/config_text.h"
+#include "server/transport/tokens/token_keys.h"
 #include "wire/base/check.h"
 #include "wire/base/closest_name.h"
 
@@ -68,12 +69,21 @@ ConfigError unknown_key(std::string_view full_name, std::string_view name) {
                                     closest ? fmt::format(" (did you mean {}{}?)", beginning, *closest) : ""));
 }
 
+// Returns null if there is no such key.
+const ConfigKey* find_proxy_key(std::string_view name) {
+  if (const auto* const own = std::ranges::find(kKeys, name, &ConfigKey::name); own != std::end(kKeys)) return own;
+  for (const ConfigKey& key : token_login_keys())
+    if (name == fmt::format("upstream.{}", key.name)) return &key;
+  return nullptr;
+}
+
 // `name` is the end of `full_name`.
 ConfigResult<> check(std::string_view full_name, std::string_view name, std::string_view value, bool is_of_listener) {
-  const auto* const found = std::ranges::find(kKeys, name, &ConfigKey::name);
-  if (is_of_listener && (is_access_rule(name) || found < kKeys + kWholeProxyKeys))
+  const bool is_of_whole_proxy = std::ranges::find(kKeys, name, &ConfigKey::name) < kKeys + kWholeProxyKeys;
+  if (is_of_listener && (is_access_rule(name) || is_of_whole_proxy))
     return invalid_config(fmt::format("{} cannot be set for one listener: use {}{}", full_name, kProxy, name));
-  if (found == std::end(kKeys)) return unknown_key(full_name, name);
+  const ConfigKey* const found = find_proxy_key(name);
+  if (found == nullptr) return unknown_key(full_name, name);
   ConfigKey key = *found;
   key.name = full_name;
   const auto parsed = parse_value(key, value);

@@ -11,6 +11,7 @@
 #include "server/proxy/proxy_keys.h"
 #include "server/tenancy/tenant/tenant_settings.h"
 #include "server/transport/client_tls.h"
+#include "server/transport/tokens/token_login.h"
 
 namespace muir::server {
 namespace {
@@ -80,7 +81,7 @@ ConfigResult<> read_security(const ConfigMap& keys, const KeyValues& values, Rou
         "muir.proxy.upstream.security.protocol");
   }
   if (!speaks_sasl(protocol) || (route.passes_credentials && !client.contains("sasl.jaas.config"))) return {};
-  auto login = read_client_login(client, {"KafkaClient"});
+  auto login = load_client_login(client, {"KafkaClient"});
   if (!login) return invalid_config("in the keys under muir.proxy.upstream: " + login.error().message);
   route.login = std::move(*login);
   return {};

@@ -6,6 +6,7 @@
 #include <fmt/ranges.h>
 
 #include "auth/sasl/sasl_client.h"
+#include "server/transport/tokens/token_source.h"
 #include "wire/schema/sasl_authenticate_request.h"
 #include "wire/schema/sasl_authenticate_response.h"
 #include "wire/schema/sasl_handshake_request.h"
@@ -21,6 +22,16 @@ using wire::ErrorCode;
 constexpr int kRenewalPercent = 80;
 constexpr std::chrono::milliseconds kLifetimeMax = std::chrono::hours(24 * 365);
 
+// How long a login in a server waits for the first token.  The wait cannot be cancelled, and its caller tries again.
+constexpr std::chrono::milliseconds kFirstTokenWait{2000};
+constexpr std::chrono::milliseconds kFirstTokenPoll{10};
+
+Task<void> wait_for_first_token(TokenSource& tokens, std::chrono::milliseconds timeout) {
+  const Clock& clock = Shard::current()->clock();
+  const Instant deadline = clock.now() + timeout;
+  while (tokens.state().is_pending() && clock.now() < deadline) co_await sleep_until(clock.now() + kFirstTokenPoll);
+}
+
 // One login in progress.
 class LoginExchange {
  public:
@@ -31,6 +42,7 @@ class LoginExchange {
   Task<NodeResult<>> run(const ClientLogin& login) {
     const auto chosen = co_await choose_mechanism(login.mechanism);
     if (!chosen) co_return chosen.error();
+    if (login.tokens) co_return co_await present_token(*login.tokens);
     const SaslClient::Login sasl_login{login.mechanism, login.user,         login.password,
                                        login.keytab,    login.service_name, connection_.address().host};
     auto sasl = co_await compute([&sasl_login] { return SaslClient::begin(sasl_login); });
@@ -70,8 +82,25 @@ class LoginExchange {
         fmt::format("the mechanism {} is not supported, but {}", mechanism, fmt::join(response.mechanisms, ", ")));
   }
 
+  Task<NodeResult<>> present_token(TokenSource& tokens) {
+    co_await wait_for_first_token(tokens, kFirstTokenWait);
+    const TokenSource::State state = tokens.state();
+    if (state.is_pending()) co_return failed("failed to get an OAuth token: the issuer has not responded yet");
+    if (state.message.empty()) co_return failed("failed to get an OAuth token: " + state.failure);
+    const auto challenge = co_await send(as_bytes(state.message));
+    if (!challenge && challenge.error().code != NodeErrc::login_failed) co_return challenge.error();
+    if (challenge && challenge->empty()) co_return NodeResult<>();
+    tokens.note_rejection();
+    // A challenge describes an error.  The node fails the login after the client has acknowledged it (RFC 7628).
+    auto rejection = challenge;
+    if (challenge) rejection = co_await send(as_bytes(std::string_view("\1")));
+    NodeError error = rejection ? failed("the token was rejected") : rejection.error();
+    if (!state.failure.empty()) error.message += "; failed to renew the token: " + state.failure;
+    co_return error;
+  }
+
   // Sends one message of the mechanism, and returns the node's.
-  Task<NodeResult<OwnedBytes>> send(const OwnedBytes& message) {
+  Task<NodeResult<OwnedBytes>> send(ByteView message) {
     wire::SaslAuthenticateRequest request;
     request.auth_bytes = message;
     wire::SaslAuthenticateResponse response;
@@ -113,6 +142,8 @@ class NodeChannel final : public LoginChannel {
 
 Task<NodeResult<>> log_in(NodeConnection& connection, const ClientLogin& login, Pool* pool,
                           std::chrono::milliseconds timeout) {
+  // A command has no pool.  It does not try again, so it waits for as long as its user allows.
+  if (login.tokens && pool == nullptr) co_await wait_for_first_token(*login.tokens, timeout - kFirstTokenWait);
   const Instant began = Shard::current()->clock().now();
   NodeChannel channel(connection, timeout);
   const auto lifetime = co_await log_in(channel, login, pool);

@@ -3,11 +3,11 @@
 #include <utility>
 
 #include "server/config/client_keys.h"
-#include "server/config/client_login.h"
 #include "server/config/config_text.h"
 #include "server/config/login_config_file.h"
 #include "server/config/settings_file.h"
 #include "server/transport/client_tls.h"
+#include "server/transport/tokens/token_login.h"
 
 namespace muir::server {
 
@@ -30,7 +30,7 @@ ClientResult<ClientConfig> client_config_of(const ConfigMap& keys, const std::st
                         ": use PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL");
   ClientConfig config{read_client_tls(keys, below == "SSL"), {}};
   if (!has_sasl) return config;
-  auto login = read_client_login(keys, {"KafkaClient"});
+  auto login = load_client_login(keys, {"KafkaClient"});
   if (!login) return client_error(origin + ": " + login.error().message);
   config.login = std::move(*login);
   if (!settings.optional("sasl.jaas.config") && !LoginConfigFile::of_process().warning().empty())

@@ -1,0 +1,19 @@
+#pragma once
+
+#include "server/config/config_error.h"
+#include "server/config/key_values.h"
+#include "server/transport/tokens/token_settings.h"
+
+// The classes that sasl.login.callback.handler.class may name.  Each function reads the keys and the options of the
+// login module that its class reads, and leaves the extensions and the renewal unset.
+namespace muir::server {
+
+inline constexpr const char* kAcceptJson = "Accept: application/json\r\n";
+
+// Kafka's OAuthBearerLoginCallbackHandler (KIP-768).  `values` are those of token_login_keys().
+ConfigResult<TokenSettings> read_kafka_login_handler(const KeyValues& values, const ConfigMap& options);
+
+// Strimzi's JaasClientOauthLoginCallbackHandler.
+ConfigResult<TokenSettings> read_strimzi_login_handler(const ConfigMap& given);
+
+}  // namespace muir::server
