@@ -1,5 +1,7 @@
 #pragma once
 
+#include <string_view>
+
 #include "server/config/config_error.h"
 #include "server/config/key_values.h"
 #include "server/transport/tokens/token_settings.h"
@@ -8,6 +10,10 @@
 // login module that its class reads, and leaves the extensions and the renewal unset.
 namespace muir::server {
 
+inline constexpr std::string_view kKafkaLoginHandler =
+    "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginCallbackHandler";
+inline constexpr std::string_view kStrimziLoginHandler =
+    "io.strimzi.kafka.oauth.client.JaasClientOauthLoginCallbackHandler";
 inline constexpr const char* kAcceptJson = "Accept: application/json\r\n";
 
 // Kafka's OAuthBearerLoginCallbackHandler (KIP-768).  `values` are those of token_login_keys().

@@ -15,9 +15,6 @@
 namespace muir::server {
 namespace {
 
-constexpr std::string_view kKafkaHandler =
-    "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginCallbackHandler";
-constexpr std::string_view kStrimziHandler = "io.strimzi.kafka.oauth.client.JaasClientOauthLoginCallbackHandler";
 constexpr std::chrono::milliseconds kRetryBackoffMin{10};
 constexpr std::chrono::milliseconds kRetryBackoffMax = std::chrono::hours(1);
 
@@ -51,10 +48,10 @@ ConfigResult<ConfigMap> read_extensions(const ConfigMap& options, std::string_vi
 
 ConfigResult<TokenSettings> read_token_settings(const ConfigMap& keys, const ConfigMap& options) {
   const auto handler = ClientKeys{keys}.optional("sasl.login.callback.handler.class");
-  const bool is_strimzi = handler == kStrimziHandler;
-  if (handler && !is_strimzi && handler != kKafkaHandler)
+  const bool is_strimzi = handler == kStrimziLoginHandler;
+  if (handler && !is_strimzi && handler != kKafkaLoginHandler)
     return invalid_config(fmt::format("sasl.login.callback.handler.class={} is not supported: use {} or {}", *handler,
-                                      kKafkaHandler, kStrimziHandler));
+                                      kKafkaLoginHandler, kStrimziLoginHandler));
   const auto values = KeyValues::parse(token_login_keys(), keys);
   if (!values) return values.error();
   auto settings = is_strimzi ? read_strimzi_login_handler(options) : read_kafka_login_handler(*values, options);

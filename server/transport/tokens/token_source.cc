@@ -41,7 +41,8 @@ TokenResult request_token(const TokenEndpoint& endpoint, const std::stop_token& 
                 .form_body = endpoint.form,
                 .trusted_pem = endpoint.trusted_pem,
                 .checks_host_name = endpoint.checks_host_name,
-                .connect_timeout = endpoint.connect_timeout};
+                .connect_timeout = endpoint.connect_timeout,
+                .read_timeout = endpoint.read_timeout};
   if (!endpoint.assertion_file.empty()) {
     const auto assertion = read_token_file(endpoint.assertion_file);
     if (!assertion) return assertion.error();
