@@ -202,7 +202,8 @@ muir_library(server/process DEPENDS wire/base wire/codec wire/schema storage/dis
              server/process/plugins)
 muir_library(server/process/migration DEPENDS storage/disk storage/log storage/raft server/runtime server/config
              server/metadata server/client/connection server/client/admin server/kraft/quorum server/net
-             server/broker/tenants server/process)
+             server/broker/tenants server/process server/process/plugins server/request/authorizers
+             server/request/login/strimzi server/transport/tokens server/admin/strimzi)
 
 # Floor 11
 muir_library(server/cli/command_line DEPENDS wire/base wire/record PRIVATE_LINK CLI11::CLI11)

@@ -7,6 +7,7 @@
 #include "server/config/sasl_kerberos.h"
 #include "server/process/admission_digest.h"
 #include "server/process/start_refusals.h"
+#include "server/request/login/strimzi/strimzi_start.h"
 #include "server/runtime/log.h"
 
 namespace muir::server {
@@ -27,6 +28,7 @@ ConfigResult<ListenerTls> load_added_listener(const BrokerConfig& config, const 
   const BrokerConfig alone = with_only_listener(config, listener);
   if (auto trusted = check_jvm_trust_store(alone); !trusted) return trusted.error();
   if (auto keytabs = check_keytabs(alone); !keytabs) return keytabs.error();
+  if (auto files = check_strimzi_files(alone); !files) return files.error();
   return ListenerTls::load(alone, clock);
 }
 

@@ -54,6 +54,7 @@ def check_running_node(kafka: Broker, jaas: pathlib.Path) -> None:
     assert "remote.log.storage.system.enable" in prediction.subjects("stops_start"), prediction.text
     assert prediction.mentions("needs_change", str(jaas)) and "--override" not in prediction.subjects("needs_change"), prediction.text
     assert prediction.subjects("unsafe_to_stop") == {"offline partitions", "metadata quorum"}, prediction.text
+    assert {"OAUTH_CLIENT_SECRET", "-Doauth.check.audience"} <= prediction.subjects("needs_change"), prediction.text
     assert not prediction.subjects("not_checked"), prediction.text
     assert "--override" in Prediction(kafka.file).subjects("needs_change")
 
@@ -64,7 +65,8 @@ def main(root: pathlib.Path) -> None:
     kafka = Broker(root / "node", "muir", TIERED | FREQUENT_SNAPSHOTS)
     kafka.format()
     kafka.kind = "kafka"
-    kafka.runner = ["env", f"JDK_JAVA_OPTIONS=-Djava.security.auth.login.config={jaas} -Djavax.net.ssl.keyStorePassword=store-secret"]
+    kafka.runner = ["env", "OAUTH_CLIENT_SECRET=login-secret", "JAVA_TOOL_OPTIONS=-Doauth.check.audience=true",
+                    f"JDK_JAVA_OPTIONS=-Djava.security.auth.login.config={jaas} -Djavax.net.ssl.keyStorePassword=store-secret"]
     with kafka:
         administer(kafka, "topic", "create", "archive", "-c", "remote.storage.enable=TRUE")
         administer(kafka, "config", "set", "--broker", "1", f"{BUILDER}=muir.compat.Plugins$PrincipalBuilder")

@@ -102,6 +102,42 @@ class CheckTest(unittest.TestCase):
         self.assertIn("Muir would not start", text)
         self.assertNotIn("\x1b", text)
 
+    def test_the_remedy_for_a_private_class_names_a_built_in_feature(self) -> None:
+        node = self.formatted_node()
+        replacements = {
+            "authorizer.class.name": "OpaAuthorizer", "client.quota.callback.class": "StaticQuotaCallback",
+            "create.topic.policy.class.name": "muir.topic.min.KEY", "principal.builder.class": "ssl.principal.mapping.rules",
+            "sasl.server.callback.handler.class": "oauth.custom.claim.check", "metric.reporters": "/metrics",
+            "listener.name.plaintext.oauthbearer.sasl.login.callback.handler.class": "file: URL"}
+        node.settings |= dict.fromkeys(replacements, "com.example.Plugin")
+        remedies = {finding["subject"]: finding["remedy"] for finding in node.check().result["findings"]}
+        for key, replacement in replacements.items():
+            self.assertIn(replacement, remedies[key])
+
+    def test_a_wrong_option_of_a_built_in_class_stops_the_start(self) -> None:
+        node = self.formatted_node()
+        self.add_listener(node, "SASL_PLAINTEXT")
+        plain = node.settings | {"sasl.enabled.mechanisms": "SCRAM-SHA-512"}
+        url, missing, oauth = "https://127.0.0.1:1/", str(self.root / "missing"), "listener.name.outside.oauthbearer.sasl."
+        opa = {"authorizer.class.name": "org.openpolicyagent.kafka.OpaAuthorizer", "opa.authorizer.url": url}
+
+        def handler(option: str) -> dict[str, str]:
+            return {"sasl.enabled.mechanisms": "OAUTHBEARER",
+                    f"{oauth}server.callback.handler.class": "io.strimzi.kafka.oauth.server.JaasServerOauthValidatorCallbackHandler",
+                    f"{oauth}jaas.config": "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required "
+                                           f'oauth.jwks.endpoint.uri="{url}" oauth.valid.issuer.uri="{url}" {option};'}
+        for cause, keys in (("opa.authorizer.mode", opa | {"opa.authorizer.mode": "strict"}),
+                            (missing, opa | {"opa.authorizer.truststore.path": missing}),
+                            ("oauth.check.colour", handler('oauth.check.colour="true"')),
+                            (missing, handler(f'oauth.ssl.truststore.location="{missing}"')),
+                            ("storage.hard", {"client.quota.callback.class": "io.strimzi.kafka.quotas.StaticQuotaCallback",
+                                              "client.quota.callback.static.storage.hard": "1"})):
+            with self.subTest(keys):
+                node.settings = plain | keys
+                prediction = node.check()
+                self.assertTrue(prediction.mentions("stops_start", cause), prediction.text)
+                prediction.confirm_refusal(node.run_to_end())
+
     def test_keys_that_ask_for_nothing_do_not_stop_the_start(self) -> None:
         node = self.formatted_node()
         self.add_listener(node, "SASL_SSL")

@@ -3,37 +3,44 @@
 
 Where the check predicts a refusal, the start must fail with a predicted message.  The remedies are then applied, and the
 second check and the start must both succeed.  The other voters of a quorum run as controllers with the same settings.
-Lines that begin with `#!` are for this test:
+Every HTTP server in a file is replaced by a mock.  Lines that begin with `#!` are for this test:
 
   env NAME=VALUE         a variable of the service
   file PATH SOURCE       a file that the settings need: a store of auth/tls/testdata, or one of content_of()
+  secret NAME KEY SOURCE a value of a Secret in Kubernetes
   scram USER             a user of the cluster
   expect LEVEL SUBJECT   a finding; those that stop the start are listed completely
   operator KEY=VALUE     a value that a remedy asks for, and that the check cannot know
 """
 
 import concurrent.futures
+import contextlib
 import pathlib
 import re
 import sys
 import tempfile
 
 from harness.free_ports import free_ports
-from harness.security.issuer import Issuer
+from harness.kubernetes_api import KubernetesApi
 from harness.security.kdc import Kdc
 from operations.migration.checked_node import STORES, CheckedNode, Prediction, state_of
+from plugins.oauth.authorization_server import AuthorizationServer
 
 CONFIGURATIONS = pathlib.Path(__file__).resolve().parent / "configurations"
 CONFIGURATION_COUNT = 15
+REFUSALS_MAX = 3
 AT_ONCE = 3  # Most of the time is spent waiting for elections.
 ABSOLUTE_PATH = re.compile(r'(?:^|(?<=[=:,"]))/(?=[a-z])')
+HTTP_SERVER = re.compile(r"https?://[\w.:-]+")
+REPORTER_SERVERS = "cruise.control.metrics.reporter.bootstrap.servers"
 OTHER_CONTROLLER = "3000"
 
 
 class Configuration:
     """One file, with its hosts, ports and paths replaced by those of the test."""
 
-    def __init__(self, source: pathlib.Path, root: pathlib.Path) -> None:
+    def __init__(self, source: pathlib.Path, root: pathlib.Path, mock_url: str) -> None:
+        self.mock_url = mock_url
         self.source = source
         self.root = root
         self.lines = source.read_text().splitlines()
@@ -50,7 +57,7 @@ class Configuration:
         return dict(line.split("=", 1) for line in self.directives(name))
 
     def moved(self, text: str) -> str:
-        return ABSOLUTE_PATH.sub(f"{self.root}/", text)
+        return HTTP_SERVER.sub(self.mock_url, ABSOLUTE_PATH.sub(f"{self.root}/", text))
 
     def port(self, name: str) -> int:
         if name not in self.ports:
@@ -71,6 +78,8 @@ class Configuration:
             names["advertised.listeners"].append(controller)
         for key, host in (("listeners", "127.0.0.1"), ("advertised.listeners", "localhost")):
             settings[key] = ",".join(f"{name}://{host}:{self.port(f'{node_id}/{name}')}" for name in names[key])
+        if REPORTER_SERVERS in given:
+            settings[REPORTER_SERVERS] = settings["listeners"].split(",")[0].split("//")[1]
         addresses = {voter: f"localhost:{self.port(f'{voter}/{controller}')}" for voter in self.voters(given)}
         if "controller.quorum.voters" in given:
             settings["controller.quorum.voters"] = ",".join(f"{voter}@{address}" for voter, address in addresses.items())
@@ -83,10 +92,6 @@ class Configuration:
             return self.moved(self.source.with_suffix(".jaas").read_text()).encode()
         if source == "rack":
             return b"zone-a"
-        if source == "jwks":
-            issuer = Issuer(self.root)
-            issuer.publish("key-1")
-            return issuer.file.read_bytes()
         if source in ("keytab", "krb5.conf"):
             self.kdc = self.kdc or Kdc(self.root / "kdc")
             return (self.kdc.keytab("broker", "kafka/localhost") if source == "keytab" else self.kdc.config).read_bytes()
@@ -98,6 +103,12 @@ class Configuration:
             target = pathlib.Path(self.moved(path))
             target.parent.mkdir(parents=True, exist_ok=True)
             target.write_bytes(self.content_of(source))
+
+    def create_secrets(self, kubernetes: KubernetesApi) -> None:
+        self.variables |= kubernetes.environment
+        for line in self.directives("secret"):
+            name, key, source = line.split(" ")
+            kubernetes.secrets.setdefault(name, {})[key] = self.content_of(source).decode()
 
     def format(self, node: CheckedNode) -> None:
         node.format(*(f"--add-scram=SCRAM-SHA-512=[name={user},password=login-secret]" for user in self.directives("scram")))
@@ -136,8 +147,11 @@ def with_remedies(configuration: Configuration, prediction: Prediction) -> dict[
     return given | configuration.pairs("operator")
 
 
-def confirm(source: pathlib.Path, root: pathlib.Path) -> str:
-    configuration = Configuration(source, root)
+def confirm(source: pathlib.Path, root: pathlib.Path, mocks: contextlib.ExitStack) -> str:
+    server = mocks.enter_context(contextlib.closing(AuthorizationServer(root)))
+    server.routes["/v1/data/kafka/allow"] = lambda _: (200, {"result": True})
+    configuration = Configuration(source, root, server.url)
+    configuration.create_secrets(mocks.enter_context(KubernetesApi(root)))
     configuration.create_files()
     given = configuration.given
     node = CheckedNode(root / "node", configuration.local(given, configuration.node_id), configuration.variables)
@@ -148,7 +162,7 @@ def confirm(source: pathlib.Path, root: pathlib.Path) -> str:
     data.mkdir(parents=True, exist_ok=True)
     before = state_of(data)
     prediction = node.check()
-    assert state_of(data) == before
+    assert state_of(data) == before and not server.requests
     compare_with_expected(configuration, prediction)
     outcome = f"predicted a start with {len(prediction.findings('needs_change'))} changes to make; it started"
     if not prediction.would_start:
@@ -172,9 +186,9 @@ def confirm(source: pathlib.Path, root: pathlib.Path) -> str:
 
 
 def outcome_of(source: pathlib.Path) -> str:
-    with tempfile.TemporaryDirectory() as root:
+    with tempfile.TemporaryDirectory() as root, contextlib.ExitStack() as mocks:
         try:
-            return confirm(source, pathlib.Path(root))
+            return confirm(source, pathlib.Path(root), mocks)
         except (AssertionError, RuntimeError) as failure:
             return f"FAILED: {failure}" + "".join(f"\n{log}\n{log.read_text()[-2000:]}" for log in pathlib.Path(root).glob("*/broker.log"))
 
@@ -183,12 +197,14 @@ def main() -> int:
     sources = sorted(CONFIGURATIONS.glob("*.properties"))
     assert len(sources) >= CONFIGURATION_COUNT
     sources = [CONFIGURATIONS / f"{name}.properties" for name in sys.argv[1:]] or sources
-    has_failed = False
+    has_failed, refusals = False, 0
     with concurrent.futures.ProcessPoolExecutor(AT_ONCE) as workers:
         for source, outcome in zip(sources, workers.map(outcome_of, sources), strict=True):
             print(f"{source.stem:28} {outcome}", flush=True)
             has_failed |= outcome.startswith("FAILED")
-    return int(has_failed)
+            refusals += outcome.startswith("predicted a refusal")
+    print(f"{refusals} of {len(sources)} configurations are refused")
+    return int(has_failed or refusals > REFUSALS_MAX)
 
 
 if __name__ == "__main__":

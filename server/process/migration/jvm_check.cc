@@ -9,6 +9,7 @@
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
+#include <re2/re2.h>
 #include <unistd.h>
 
 #include "server/config/config_text.h"
@@ -62,12 +63,14 @@ Words split(std::istream&& text, char separator) {
   return words;
 }
 
+Words variables_of(std::int32_t pid) { return split(std::ifstream(fmt::format("/proc/{}/environ", pid)), '\0'); }
+
 // Returns the arguments of a process, with the options that its JVM takes from the environment.
 Words options_of(std::int32_t pid) {
   const Words arguments = split(std::ifstream(fmt::format("/proc/{}/cmdline", pid)), '\0');
   if (arguments.empty()) return {};
   Words words;
-  for (const std::string& variable : split(std::ifstream(fmt::format("/proc/{}/environ", pid)), '\0')) {
+  for (const std::string& variable : variables_of(pid)) {
     for (const std::string_view name : {"JAVA_TOOL_OPTIONS=", "JDK_JAVA_OPTIONS=", "_JAVA_OPTIONS="})
       if (variable.starts_with(name))
         std::ranges::move(split(std::istringstream(variable.substr(name.size())), ' '), std::back_inserter(words));
@@ -120,6 +123,20 @@ void compare_overrides(const Words& java_options, const ConfigurationSource& sou
                 "Give the same --override options to Muir and to this check."});
 }
 
+// Strimzi's OAuth classes also take options from variables and system properties.  One that Muir lacks may be a check.
+void compare_oauth_options(const Words& java_settings, const Words& own_settings, Findings& findings) {
+  static const re2::RE2 kOption(R"(^(-D)?(oauth\.|strimzi\.authorization\.)|^(OAUTH|STRIMZI_AUTHORIZATION)_)");
+  Words missing;
+  for (const std::string& setting : java_settings)
+    if (re2::RE2::PartialMatch(setting, kOption) && std::ranges::count(own_settings, setting) == 0)
+      missing.push_back(name_of(setting));
+  if (missing.empty()) return;
+  findings.add(
+      {Level::needs_change, join(missing, " "),
+       "The Java process has these options of Strimzi's OAuth classes, and this check did not get the same.",
+       "Give the same variables and KAFKA_OPTS to Muir and to this check. Otherwise Muir may accept other tokens."});
+}
+
 void report_login_modules(const BrokerConfig& config, Findings& findings) {
   for (const auto& entry : config.sasl_of_listener) {
     const Words sections{to_lower(entry.first) + ".KafkaServer", "KafkaServer"};
@@ -159,6 +176,10 @@ void check_jvm(const ConfigurationSource& source, const BrokerConfig& config, co
   compare_overrides(java, source, findings);
   report_login_modules(config, findings);
   Words options = split(std::istringstream(jvm_options_of_process()), ' ');
+  if (!java.empty()) {
+    compare_oauth_options(java, options, findings);
+    compare_oauth_options(variables_of(*running->pid), variables_of(::getpid()), findings);
+  }
   if (std::getenv("JMX_PORT") != nullptr) options.emplace_back("JMX_PORT");
   options.insert(options.end(), java.begin(), java.end());
   report_ignored_options(options, findings);

@@ -88,9 +88,10 @@ void check_listener(const BrokerConfig& whole, const Endpoint& listener, Finding
 void check_route(const BrokerConfig& config, const NodeRoute& route, const std::string& key, Findings& findings) {
   const auto security = load_inter_node_security(config, route);
   if (security) return;
-  findings.add({route.is_needed ? Level::stops_start : Level::needs_change, key, security.error().message,
-                "Nodes of Muir connect to each other with PLAIN, SCRAM, GSSAPI or certificates. Give the listener "
-                "readable stores, and the node's own credentials in its sasl.jaas.config or in the JAAS file."});
+  findings.add(
+      {route.is_needed ? Level::stops_start : Level::needs_change, key, security.error().message,
+       "Nodes of Muir connect to each other with PLAIN, SCRAM, GSSAPI, OAUTHBEARER or certificates. Give the "
+       "listener readable stores, and the node's own credentials in its sasl.jaas.config or in the JAAS file."});
 }
 
 }  // namespace

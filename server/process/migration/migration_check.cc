@@ -5,6 +5,7 @@
 #include "server/client/admin/json_values.h"
 #include "server/process/migration/jvm_check.h"
 #include "server/process/migration/listener_check.h"
+#include "server/process/migration/plugin_check.h"
 #include "server/process/migration/settings_check.h"
 #include "server/process/migration/stop_check.h"
 #include "server/process/migration/storage_check.h"
@@ -50,8 +51,7 @@ void check_node(const ConfigurationSource& source, const UsableSettings& setting
   const auto stored = check_storage(config, findings);
   check_listeners(settings, needs_others(config, stored), findings);
   check_jvm(source, config, running, findings);
-  if (config.has_standard_authorizer)
-    findings.add({Level::works, "authorizer.class.name", "The ACLs of the cluster and super.users apply."});
+  check_plugins(config, findings);
   const auto voters = cluster == nullptr ? std::nullopt : ask_cluster(*cluster, config, stored, findings);
   result["node_id"] = config.node_id.value;
   result["is_running"] = running.has_value();

@@ -4,40 +4,49 @@
 
 #include <fmt/format.h>
 
+#include "server/config/sasl_strimzi.h"
+
 namespace muir::server::migration {
 namespace {
 
 constexpr std::string_view kReporters =
-    "Set muir.admin.listener, and scrape /metrics with Prometheus. Tools that need the reporter's topic, such as "
-    "Cruise Control, get no metrics of this node; `muir cluster balance` needs none.";
-constexpr std::string_view kNoTokens =
-    "Nodes of Muir fetch no OAuth tokens. Let nodes log in to each other with SCRAM, PLAIN, GSSAPI or certificates. "
-    "Clients can keep OAUTHBEARER.";
+    "Set muir.admin.listener, and scrape /metrics with Prometheus. The reporters of Cruise Control and Strimzi are "
+    "built in.";
+constexpr std::string_view kOwnTokens =
+    "Use Kafka's OAuthBearerLoginCallbackHandler or Strimzi's JaasClientOauthLoginCallbackHandler, which are built in, "
+    "with client credentials. Or let your own program write the token to a file, and name it by a file: URL in "
+    "sasl.oauthbearer.token.endpoint.url.";
 constexpr std::string_view kOwnValidator =
     "Muir verifies tokens by sasl.oauthbearer.jwks.endpoint.url, sasl.oauthbearer.expected.issuer and "
-    "sasl.oauthbearer.expected.audience, and passwords by the JAAS settings, SCRAM or muir.sasl.plain.verifier. Other "
-    "checks of the class no longer apply.";
+    "sasl.oauthbearer.expected.audience, and passwords by the JAAS settings, SCRAM or muir.sasl.plain.verifier. "
+    "For other checks use Strimzi's JaasServerOauthValidatorCallbackHandler, which is built in, with "
+    "oauth.custom.claim.check or oauth.introspection.endpoint.uri.";
 constexpr std::string_view kOpenSsl = "TLS is done by the system's OpenSSL. Keys must be in JKS, PKCS12 or PEM files.";
 
 // By a part of the key.  The first match counts.
 constexpr std::pair<std::string_view, std::string_view> kRemedies[] = {
     {"authorizer.class.name",
-     "Express the rules as ACLs and super.users, and switch the cluster to Kafka's StandardAuthorizer first. Do not "
+     "Express the rules as ACLs and super.users, and switch the cluster to Kafka's StandardAuthorizer first. "
+     "Rules that do not fit ACLs can be a policy for org.openpolicyagent.kafka.OpaAuthorizer, which is built in. Do "
+     "not "
      "remove the key: every client could then do everything."},
     {"principal.builder.class",
-     "Get the same principals from ssl.principal.mapping.rules or sasl.kerberos.principal.to.local.rules, or change "
-     "the ACLs and quotas to the default names."},
+     "Get the same principals from ssl.principal.mapping.rules, sasl.kerberos.principal.to.local.rules or Strimzi's "
+     "oauth.username.claim, or change the ACLs and quotas to the default names."},
     {".policy.class.name",
      "The policy is no longer enforced. Express it as the rules muir.topic.min.KEY, muir.topic.max.KEY and "
      "muir.topic.fixed.KEY on Muir's controllers, and limit names with ACLs."},
-    {"client.quota.callback.class", "The limits of the class no longer apply. Set quotas with `muir quota set`."},
+    {"client.quota.callback.class",
+     "The limits of the class no longer apply. Set quotas with `muir quota set`, or use "
+     "io.strimzi.kafka.quotas.StaticQuotaCallback, which is built in, for rates of the whole broker and free disk "
+     "space."},
     {"remote.",
      "Muir cannot read remote segments. Set remote.storage.enable=false and remote.log.delete.on.disable=true on each "
      "tiered topic, which deletes its remote data, or keep this cluster on Apache Kafka."},
     {"sasl.server.callback.handler.class", kOwnValidator},
     {"jwt.validator.class", kOwnValidator},
-    {"sasl.oauthbearer.", kNoTokens},
-    {"oauthbearer.sasl.", kNoTokens},
+    {"sasl.oauthbearer.", kOwnTokens},
+    {"oauthbearer.sasl.", kOwnTokens},
     {"sasl.", "A node logs in to others with the user and password, or the keytab, of its JAAS settings."},
     {"ssl.", kOpenSsl},
     {"security.providers", kOpenSsl},
@@ -50,8 +59,8 @@ constexpr std::pair<std::string_view, std::string_view> kRemedies[] = {
 };
 
 constexpr KeyFamily kFamilies[] = {
-    {"metric.reporters", Level::needs_change, "Metric reporters are Java classes, and are not loaded.", kReporters},
-    {"kafka.metrics.reporters", Level::needs_change, "Metric reporters are Java classes, and are not loaded.",
+    {"metric.reporters", Level::needs_change, "A reporter in this list is not built in, and is ignored.", kReporters},
+    {"kafka.metrics.reporters", Level::needs_change, "A reporter in this list is not built in, and is ignored.",
      kReporters},
     {"confluent.tier.", Level::needs_change, "Muir cannot read segments in Confluent's tiered storage.",
      "Do not replace this node while a topic has tiered segments."},
@@ -65,7 +74,8 @@ constexpr KeyFamily kFamilies[] = {
      "Muir writes nothing to ZooKeeper, and cannot take part in a migration from it.",
      "Finalize the migration to KRaft first, and remove the key."},
     {"zookeeper.", Level::no_effect, "A KRaft node does not use ZooKeeper.", "None."},
-    {"cruise.control.", Level::no_effect, "These keys belong to the metric reporter of Cruise Control.", "None."},
+    {"cruise.control.", Level::no_effect,
+     "These keys belong to the reporter of Cruise Control, which this node does not run.", "None."},
     {"rsm.config.", Level::no_effect, "These keys belong to a plug-in for tiered storage.", "None."},
     {"rlmm.config.", Level::no_effect, "These keys belong to a plug-in for tiered storage.", "None."},
 };
@@ -81,6 +91,12 @@ std::string remedy_for_key(std::string_view key) {
 std::string remedy_for_mechanism(const std::string& mechanism, const ListenerKeys& listener) {
   const std::string removal =
       fmt::format("If no client uses {}, leave it out of {}.", mechanism, listener.name("sasl.enabled.mechanisms"));
+  if (names_strimzi_handler(listener, mechanism)) {
+    return fmt::format(
+        "Correct the option of Strimzi's handler as the message says. Give Muir and this check the OAUTH_* variables "
+        "of the Java process. {}",
+        removal);
+  }
   if (mechanism == "OAUTHBEARER") {
     return fmt::format(
         "Set sasl.oauthbearer.jwks.endpoint.url, sasl.oauthbearer.expected.issuer and "

@@ -59,10 +59,12 @@ ConfigMap check_providers(const ConfigMap& keys, Findings& findings) {
     std::vector<std::string> users;
     for (const auto& [key, value] : keys)
       if (value.find(fmt::format("${{{}:", name)) != std::string::npos) users.push_back(key);
-    Finding& finding = refused.emplace_back(Finding{
-        Level::stops_start, fmt::format("{}.{}.class", kProviders, name), loaded.error().message,
-        users.empty() ? "No key uses this provider."
-                      : fmt::format("Take the values of {} from files or from the environment.", join(users, ", "))});
+    Finding& finding = refused.emplace_back(
+        Finding{Level::stops_start, fmt::format("{}.{}.class", kProviders, name), loaded.error().message,
+                users.empty() ? "No key uses this provider."
+                              : fmt::format("Take the values of {} from files, the environment or Kubernetes Secrets, "
+                                            "whose providers are built in.",
+                                            join(users, ", "))});
     for (const auto& entry : own) finding.remove.push_back(entry.first);
   }
   usable[kProviders] = join(names, ",");
@@ -86,7 +88,8 @@ std::optional<ConfigMap> read_key_by_key(const ConfigurationSource& source, Find
   for (auto& [key, value] : *keys) {
     ConfigMap one = providers;
     one[key] = value;
-    if (findings.require(resolve_variables(one, process_sources()), key, "Make the file readable for Muir's user."))
+    if (findings.require(resolve_variables(one, process_sources()), key,
+                         "Make the file or Secret readable for Muir's user."))
       value = one[key];
   }
   return std::move(*keys);
