@@ -57,7 +57,6 @@ muir_library(server/metadata DEPENDS wire/base wire/codec wire/schema storage/ra
              server/runtime/metrics server/runtime server/config)
 muir_library(server/transport/tokens DEPENDS wire/base wire/codec auth/tls server/runtime server/runtime/http
              server/config)
-muir_runs_rarely(server/transport/tokens)
 muir_library(server/transport DEPENDS wire/base wire/codec wire/schema auth/acl auth/sasl auth/tls
              server/runtime/metrics server/runtime server/config server/transport/tokens)
 
@@ -192,14 +191,11 @@ muir_library(server/process DEPENDS wire/base wire/codec wire/schema storage/dis
              server/client/connection server/client/admin server/client/balancer server/tenancy/tenant
              server/tenancy/audit server/tenancy/quota server/kraft/quorum server/kraft/controller server/kraft/channel
              server/replica/encryption server/replica/partitions server/replica/fetching server/request
-             server/request/login/strimzi
-             server/request/authorizers
-             server/coordinator/host server/net server/broker/cluster server/broker/share server/broker/services
-             server/transport/tokens
+             server/request/login/strimzi server/request/authorizers server/coordinator/host server/net
+             server/broker/cluster server/broker/share server/broker/services server/transport/tokens
              server/broker/telemetry server/broker/tenants server/proxy/access server/proxy server/admin/http
-             server/admin/strimzi
-             server/admin/console server/admin/metrics server/handlers server/handlers/telemetry server/handlers/tenant
-             server/process/plugins)
+             server/admin/strimzi server/admin/console server/admin/metrics server/handlers server/handlers/telemetry
+             server/handlers/tenant server/process/plugins)
 muir_library(server/process/migration DEPENDS storage/disk storage/log storage/raft server/runtime server/config
              server/metadata server/client/connection server/client/admin server/kraft/quorum server/net
              server/broker/tenants server/process server/process/plugins server/request/authorizers
@@ -222,13 +218,13 @@ if(MUIR_UNIT_TESTS)
   # The longest tests begin first.
   set_tests_properties(storage/log server/kraft/quorum PROPERTIES COST 100 TIMEOUT 600)
 endif()
-muir_runs_rarely(auth/claims server/request/login/strimzi)
-muir_runs_rarely(server/client/plugins server/admin/cruise_control server/process/plugins)
 muir_runs_rarely(server/config server/config/container server/config/documentation server/client/admin
                  server/client/balancer server/client/doctor server/broker/telemetry server/handlers/telemetry
                  server/admin/http server/admin/metrics server/admin/console server/process server/process/migration
                  server/cli/command_line server/cli/commands server/cli/dump server/runtime/http server/handlers/tenant
-                 server/broker/cluster server/kraft/channel server/config/kubernetes server/admin/strimzi)
+                 server/broker/cluster server/kraft/channel server/config/kubernetes server/admin/strimzi
+                 server/client/plugins server/admin/cruise_control server/process/plugins auth/claims
+                 server/request/login/strimzi server/transport/tokens)
 # Beast, Asio and CLI11 need much memory.
 muir_compiled_alone(server/admin/http/http_parsing.cc server/cli/command_line/command_line.cc
                     server/runtime/http/http_connection.cc server/runtime/http/http_exchange.cc)
