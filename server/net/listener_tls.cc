@@ -48,6 +48,12 @@ TlsSettings tls_settings(const BrokerConfig& config, const Endpoint& listener) {
   const bool requests_certificate = listener.security_protocol == SecurityProtocol::SSL ||
                                     has_own_value(config, listener.listener_name, "ssl.client.auth");
   if (requests_certificate) settings.client_auth = to_client_auth(keys.text("ssl.client.auth"));
+  // An empty value, as from a variable that is not set, must not admit the clients of every public authority.
+  if (TlsSettings::Store& trust = settings.truststore;
+      settings.client_auth != TlsSettings::ClientAuth::none && !trust.location && !trust.certificates) {
+    trust.certificates = listener_value(config, listener.listener_name, "ssl.truststore.certificates");
+    if (!trust.certificates) trust.location = listener_value(config, listener.listener_name, "ssl.truststore.location");
+  }
   settings.protocol = keys.text("ssl.protocol");
   settings.enabled_protocols = split_list(keys.text("ssl.enabled.protocols"));
   settings.cipher_suites = split_list(keys.text("ssl.cipher.suites"));

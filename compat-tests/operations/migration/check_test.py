@@ -10,6 +10,7 @@ from typing import Any
 from unittest import mock
 
 from harness.free_ports import free_ports
+from harness.kubernetes_api import KubernetesApi
 from harness.polling import eventually
 from harness.security.kdc import Kdc
 from operations.migration.checked_node import SECONDS_MAX, STORES, CheckedNode, Prediction, run_muir, state_of
@@ -185,6 +186,28 @@ class CheckTest(unittest.TestCase):
         node.check().confirm_refusal(node.run_to_end())
         trusted = [f"--override=ssl.truststore.location={STORES}/trust.jks", "--override=ssl.truststore.password=store-secret"]
         self.assertTrue(node.check(*trusted).would_start)
+
+    def test_an_empty_trust_store_is_not_replaced_by_that_of_the_system(self) -> None:
+        node = self.formatted_node()
+        self.add_listener(node, "SSL")
+        without = node.settings | KEY_STORE | {"ssl.truststore.type": "PEM"}
+        for key in ("ssl.truststore.certificates", "listener.name.outside.ssl.truststore.location"):
+            node.settings = without | {key: ""}
+            self.assertTrue(node.check().would_start)
+            node.settings["ssl.client.auth"] = "required"
+            prediction = node.check()
+            self.assertEqual(prediction.subjects("stops_start"), {"listener OUTSIDE"}, prediction.text)
+            prediction.confirm_refusal(node.run_to_end())
+
+    def test_a_missing_secret_is_not_requested_for_each_key(self) -> None:
+        node = self.formatted_node()
+        kubernetes = self.enterContext(KubernetesApi(self.root))
+        node.variables = kubernetes.environment
+        node.settings |= {"config.providers": "k", "config.providers.k.class": "io.strimzi.kafka.KubernetesSecretConfigProvider"}
+        node.settings |= {f"example.key{number}": "${k:missing:key}" for number in range(20)}
+        prediction = node.check()
+        self.assertLessEqual(len(kubernetes.requests), 3)
+        prediction.confirm_refusal(node.run_to_end())
 
     def test_the_kerberos_file_of_the_jvm_names_the_realm(self) -> None:
         node = self.formatted_node()

@@ -1,6 +1,7 @@
 #include "server/process/migration/settings_check.h"
 
 #include <algorithm>
+#include <map>
 #include <utility>
 
 #include <fmt/format.h>
@@ -75,6 +76,19 @@ ConfigMap check_providers(const ConfigMap& keys, Findings& findings) {
   return usable;
 }
 
+// Many keys name the same Secret, and an API server that hangs would delay each of them.
+ConfigSources reading_resources_once() {
+  using Results = std::map<std::pair<kubernetes::ResourceKind, std::string>, kubernetes::DataResult>;
+  ConfigSources sources = process_sources();
+  sources.resource = [read = sources.resource, results = Results()](kubernetes::ResourceKind kind,
+                                                                    const std::string& path) mutable {
+    const std::pair name(kind, path);
+    if (!results.contains(name)) results.emplace(name, read(kind, path));
+    return results.at(name);
+  };
+  return sources;
+}
+
 // Reads the file as far as possible after read_settings() has failed: each variable is resolved on its own.
 std::optional<ConfigMap> read_key_by_key(const ConfigurationSource& source, Findings& findings) {
   const auto text = read_named_file(*source.file);
@@ -85,11 +99,11 @@ std::optional<ConfigMap> read_key_by_key(const ConfigurationSource& source, Find
   if (!keys) return std::nullopt;
   const ConfigMap providers = check_providers(*keys, findings);
   std::erase_if(*keys, [](const auto& entry) { return entry.first.starts_with(kProviders); });
+  const ConfigSources sources = reading_resources_once();
   for (auto& [key, value] : *keys) {
     ConfigMap one = providers;
     one[key] = value;
-    if (findings.require(resolve_variables(one, process_sources()), key,
-                         "Make the file or Secret readable for Muir's user."))
+    if (findings.require(resolve_variables(one, sources), key, "Make the file or Secret readable for Muir's user."))
       value = one[key];
   }
   return std::move(*keys);
