@@ -35,7 +35,7 @@ const ConfigKey* protecting_row(std::string_view name) {
   return nullptr;
 }
 
-// Classes of Kafka's that we do the work of.  A node needs no token of its own to serve OAUTHBEARER.
+// The classes that are built in, by the key that names them.
 constexpr std::pair<std::string_view, std::string_view> kOurClasses[] = {
     {"principal.builder.class", kStrimziPrincipalBuilder},
     {"sasl.server.callback.handler.class", kStrimziBearerHandler},

@@ -118,8 +118,8 @@ ConfigResult<> SharedServer::open_quorum() {
   auto stored = check_cluster(quorum->log(), *config);
   if (!stored) return stored.error();
   stored_image = std::move(*stored);
-  auto dynamic = with_dynamic_settings(*config, *stored_image);
-  stored_config = dynamic ? std::make_shared<const BrokerConfig>(std::move(*dynamic)) : config;
+  const auto dynamic = with_dynamic_settings(*config, *stored_image);
+  stored_config = dynamic ? std::make_shared<const BrokerConfig>(*dynamic) : config;
   return check_logins(*config, *stored_image, bootstrap_records);
 }
 

@@ -22,9 +22,9 @@ import tempfile
 
 from harness.free_ports import free_ports
 from harness.kubernetes_api import KubernetesApi
+from harness.security.authorization_server import AuthorizationServer
 from harness.security.kdc import Kdc
 from operations.migration.checked_node import STORES, CheckedNode, Prediction, state_of
-from plugins.oauth.authorization_server import AuthorizationServer
 
 CONFIGURATIONS = pathlib.Path(__file__).resolve().parent / "configurations"
 CONFIGURATION_COUNT = 15

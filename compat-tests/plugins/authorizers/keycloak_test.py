@@ -16,8 +16,8 @@ from harness.security.issuer import Issuer
 from harness.security.raw_login import authenticate, handshake, log_in
 from plugins.authorizers.actions import (ACTIONS, KINDS, SMALL_CLUSTER, WITH_KAFKA, AuthorizerTest, FetchSession, create_topic, is_denied,
                                          may, run_tests, send)
+from harness.security.authorization_server import AuthorizationServer, Request, Response
 from plugins.authorizers.plugin_jars import KEYCLOAK_JARS, with_plugin
-from plugins.oauth.authorization_server import AuthorizationServer, Request, Response
 
 PREFIX = "strimzi.authorization."
 FORM = {"audience": "kafka & co", "grant_type": "urn:ietf:params:oauth:grant-type:uma-ticket", "response_mode": "permissions"}

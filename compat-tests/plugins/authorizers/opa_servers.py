@@ -14,8 +14,8 @@ from harness.broker_process import die_with_parent
 from harness.free_ports import free_ports
 from harness.polling import eventually
 from harness.raw_connection import accepts_connections
+from harness.security.authorization_server import Listener
 from harness.test_cache import install_from_conda_forge, made_once
-from plugins.oauth.authorization_server import Listener
 
 OPA_VERSION = "1.17.0"
 RULE = "/v1/data/kafka/allow"

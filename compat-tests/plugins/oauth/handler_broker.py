@@ -8,11 +8,11 @@ from harness.java_jars import jars, java
 from harness.paths import HARNESS
 from harness.raw_connection import RawConnection, accepts_connections
 from harness.schema_client import call_once
+from harness.security.authorization_server import BROKER_ID, BROKER_SECRET
 from harness.security.issuer import Issuer
 from harness.security.logins import OAUTH_MODULE
 from harness.security.raw_login import SASL_AUTHENTICATION_FAILED, authenticate, handshake
 from harness.security.sasl_broker import PLAIN_MODULE
-from plugins.oauth.authorization_server import BROKER_ID, BROKER_SECRET
 
 Options = dict[str, str | None]  # Without `oauth.`.  None leaves one out.
 

@@ -8,11 +8,11 @@ import time
 from collections.abc import Iterator
 from typing import Any, NamedTuple
 
+from harness.security.authorization_server import ABSENT, BROKER_TOKEN, AuthorizationServer
 from harness.security.certificates import PASSWORD, Authority
 from harness.security.issuer import base64url
 from harness.security.raw_login import plain
 from plugins.oauth import claim_checks
-from plugins.oauth.authorization_server import ABSENT, BROKER_TOKEN, AuthorizationServer
 from plugins.oauth.handler_broker import REJECTED, UNAVAILABLE, Options, bearer, by_introspection, by_keys
 
 # A system property wins over a variable, and a variable over the JAAS text.

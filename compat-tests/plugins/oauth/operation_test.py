@@ -15,9 +15,9 @@ from harness.polling import eventually
 from harness.proxy_process import Proxy
 from harness.raw_connection import RawConnection
 from harness.schema_client import Client, call_once, request_frame
+from harness.security.authorization_server import AuthorizationServer
 from harness.security.logins import OAUTH_MODULE
 from harness.security.raw_login import SASL_AUTHENTICATION_FAILED, plain
-from plugins.oauth.authorization_server import AuthorizationServer
 from plugins.oauth.handler_broker import (BEARER_HANDLER, PLAIN_HANDLER, REJECTED, SECONDS_MAX, UNAVAILABLE, HandlerBroker, Options,
                                           bearer, by_introspection, by_keys, choose_mechanism, handler_settings, log_in)
 

@@ -8,9 +8,9 @@ import sys
 import tempfile
 
 from harness.raw_connection import RawConnection
+from harness.security.authorization_server import BROKER_SECRET, BROKER_TOKEN, AuthorizationServer
 from harness.security.raw_login import plain
 from plugins.oauth import login_table
-from plugins.oauth.authorization_server import BROKER_SECRET, BROKER_TOKEN, AuthorizationServer
 from plugins.oauth.handler_broker import REJECTED, SECONDS_MAX, UNAVAILABLE, HandlerBroker, bearer, log_in
 
 

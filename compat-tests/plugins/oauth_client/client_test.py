@@ -21,10 +21,11 @@ from harness.java_jars import jars, java
 from harness.paths import COMPAT, HARNESS
 from harness.polling import eventually
 from harness.proxy_process import Proxy
+from harness.security.authorization_server import AuthorizationServer, Request, Response
 from harness.security.certificates import Authority
 from harness.security.issuer import Issuer
-from plugins.oauth.authorization_server import AuthorizationServer, Request, Response
-from plugins.oauth_client.client_files import PACKAGE, URL, Case, Keys, kafka_cases, kafka_login, module, strimzi_cases, strimzi_login, with_credentials
+from plugins.oauth_client.client_files import (PACKAGE, URL, Case, Keys, kafka_cases, kafka_login, module, strimzi_cases, strimzi_login,
+                                               with_credentials)
 
 WITH_KAFKA = "--with-kafka" in sys.argv
 BY_TOKEN = {"security.protocol": "SASL_PLAINTEXT", "sasl.mechanism": "OAUTHBEARER"}
@@ -119,13 +120,15 @@ class Tokens(unittest.TestCase):
     def test_a_command_names_an_issuer_that_hangs(self) -> None:
         self.hang()
         login = with_credentials(self.url) | {"sasl.login.connect.timeout.ms": "100", "sasl.login.read.timeout.ms": "100"}
-        self.assertRegex(list_topics(self.broker(), *self.client_options(login)).stderr, "failed to get an OAuth token: .*no response in time")
+        done = list_topics(self.broker(), *self.client_options(login))
+        self.assertRegex(done.stderr, "failed to get an OAuth token: .*no response in time")
 
     def test_nodes_form_a_cluster_when_the_issuer_is_back_and_outlive_their_tokens(self) -> None:
         self.lifetime = 20 if WITH_KAFKA else 5
         login = with_credentials(self.url) | QUICK_RETRY
         settings = self.accepting("plaintext", login) | self.accepting("controller", login) | {
-            "listener.security.protocol.map": "PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:SASL_PLAINTEXT", "inter.broker.listener.name": "PLAINTEXT",
+            "listener.security.protocol.map": "PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:SASL_PLAINTEXT",
+            "inter.broker.listener.name": "PLAINTEXT",
             "sasl.mechanism.inter.broker.protocol": "OAUTHBEARER", "sasl.mechanism.controller.protocol": "OAUTHBEARER",
             "sasl.oauthbearer.clock.skew.seconds": "0", "connections.max.reauth.ms": "600000", "min.insync.replicas": "3"}
         cluster = Cluster(self.folder, settings, kinds=["muir", "muir", "kafka" if WITH_KAFKA else "muir"])
@@ -133,7 +136,7 @@ class Tokens(unittest.TestCase):
         self.server.routes["/token"] = lambda request: (503, {}) if self.server.count("/token") <= 6 else self.grant(request)
         with cluster:
             options = self.client_options(kafka_login(f"file:{self.folder}/token"))
-            eventually("three brokers", lambda: all(node.address in muir("cluster", "describe", "-b", cluster.bootstrap, *options)
+            eventually("three brokers", lambda: all(str(node.port) in muir("cluster", "describe", "-b", cluster.bootstrap, *options)
                                                     for node in cluster.nodes))
             muir("topic", "create", "orders", "--partitions", "6", "-b", cluster.bootstrap, *options)
             records = KeptRecords(cluster, "orders", options)

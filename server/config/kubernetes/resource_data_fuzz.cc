@@ -9,7 +9,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   using namespace muir::server::kubernetes;
   const std::string text(reinterpret_cast<const char*>(data), size);
   const std::string head = R"({"kind":"Secret","data":)";
-  for (const std::string& json : {text, head + text + "}", head + R"({"a":")" + text + R"("}})"}) {
+  const std::string documents[] = {text, head + text + "}", head + R"({"a":")" + text + R"("}})"};
+  for (const std::string& json : documents) {
     const auto parsed = parse_resource(ResourceKind::secret, json);
     if (!parsed) continue;
     const std::string joined = join_matching(*parsed, "*", "\n");
