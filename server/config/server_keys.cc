@@ -37,7 +37,7 @@ constexpr ConfigKey kServerKeys[] = {
      honoured},
     {"compression.zstd.level", INT, "3", between(-131072, 22), MEDIUM, cluster_wide, honoured},
     {"config.providers", LIST, "", distinct_list(), LOW, cluster_wide, honoured,
-     "variables are replaced only in the file, never in dynamic settings"},
+     "Variables are replaced only in the file, never in dynamic settings."},
     {"controlled.shutdown.enable", BOOLEAN, "true", any_value(), MEDIUM, read_only, honoured},
     {"controller.quota.window.num", INT, "11", at_least(1), LOW, read_only, honoured},
     {"controller.quota.window.size.seconds", INT, "1", at_least(1), LOW, read_only, honoured},
