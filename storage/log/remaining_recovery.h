@@ -3,6 +3,8 @@
 #include <atomic>
 #include <cstddef>
 
+#include "wire/base/process_singleton.h"
+
 namespace muir::storage {
 
 // One loader's part of what the process still has to load.  The totals are Kafka's remainingLogsToRecover and
@@ -15,7 +17,7 @@ class RemainingRecovery {
   RemainingRecovery& operator=(const RemainingRecovery&) = delete;
   ~RemainingRecovery() { total_ -= own_; }
 
-  static std::size_t total() { return total_; }
+  static std::size_t total() { return process_singleton<Total>().count; }
 
   void add(std::size_t count) {
     own_ += count;
@@ -28,7 +30,11 @@ class RemainingRecovery {
   }
 
  private:
-  static inline std::atomic<std::size_t> total_{0};
+  struct Total {
+    std::atomic<std::size_t> count{0};
+  };
+
+  std::atomic<std::size_t>& total_ = process_singleton<Total>().count;
   std::atomic<std::size_t> own_{0};
 };
 
