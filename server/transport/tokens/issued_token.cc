@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cctype>
 #include <charconv>
+#include <cmath>
 #include <utility>
 
 #include <boost/json/parse.hpp>
@@ -43,6 +44,7 @@ std::optional<double> number_field(const json::object& object, std::string_view 
 }
 
 std::chrono::seconds as_lifetime(double seconds) {
+  if (std::isnan(seconds)) return {};  // Boost.JSON reads 0e999 as NaN.
   return std::chrono::seconds(static_cast<std::int64_t>(std::clamp(seconds, 0.0, kLifetimeSecondsMax)));
 }
 

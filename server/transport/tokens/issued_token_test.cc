@@ -12,6 +12,7 @@ TEST(IssuedToken, TakesTheLifetimeFromTheTokenAndElseFromTheResponse) {
   EXPECT_EQ(parse_token_response(200, kExpiresAt100, 40'000)->lifetime, 60s);
   EXPECT_EQ(parse_token_response(200, kExpiresAt100, 400'000)->lifetime, 0s);
   EXPECT_EQ(parse_token_response(200, R"({"access_token":"opaque","expires_in":"7"})", 0)->lifetime, 7s);
+  EXPECT_EQ(parse_token_response(200, R"({"access_token":"opaque","expires_in":0e999})", 0)->lifetime, 0s);
   EXPECT_EQ(parse_token_response(200, R"({"id_token":"opaque"})", 0)->lifetime, std::nullopt);
 }
 
