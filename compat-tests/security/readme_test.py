@@ -31,6 +31,8 @@ README, INSTALL, CONTAINERS = "README.md", "docs/start/install.md", "docs/start/
 MIGRATION, MIGRATE_CHECK = "docs/start/migration.md", "docs/start/migrate-check.md"
 AUTHENTICATION, ACLS, QUOTAS = "docs/secure/authentication.md", "docs/secure/acls.md", "docs/secure/quotas.md"
 SECURITY, HOSTING = "docs/secure/security.md", "docs/start/hosting.md"
+STRIMZI, TEST_BROKER, AUTHORIZERS = "docs/start/strimzi.md", "docs/start/test-broker.md", "docs/secure/authorizers.md"
+STRIMZI_OAUTH, OAUTH_CLIENT = "docs/secure/strimzi-oauth.md", "docs/secure/oauth-client.md"
 
 # The sections whose blocks each test follows.
 FOLLOWED: dict[str, tuple[str, ...]] = {
@@ -78,6 +80,18 @@ ELSEWHERE = [
     *((HOSTING, start, "hosting_page_test.py", AS_IT_STANDS) for start in (
         "for name in host", "cat > broker.properties", "muir broker", "for name in acme zenith; do\n  muir", "muir tenant alter",
         "for name in acme zenith; do\n  cat", "$ muir consume", "$ curl", "cat > bill.sh", "$ sh bill.sh")),
+    (STRIMZI, "docker build", "strimzi_cases.py", "rolls pods to that image, under a stand-in for the operator"),
+    (STRIMZI, "config.providers=", "providers_test.py", "resolves such variables with a mock of the API server"),
+    (TEST_BROKER, "docker build", None, "no test has Docker; modules_test.py builds the image by buildah"),
+    *((TEST_BROKER, start, "modules_test.py", "starts the image in this way, with a fake of Docker") for start in (
+        "var image", "container, err", "kafka = ", "const kafka", "jobs:", "test:")),
+    (AUTHORIZERS, "package kafka", "opa_test.py", "runs the policy on OPA, with --with-kafka"),
+    (AUTHORIZERS, "authorizer.class.name=org.", "opa_test.py", "starts a broker with such settings"),
+    (AUTHORIZERS, "authorizer.class.name=io.", "keycloak_test.py", "starts a broker with such settings"),
+    (QUOTAS, "client.quota.callback.class", "static_quota_test.py", "starts a broker with such settings"),
+    (OAUTH_CLIENT, "security.protocol", "client_test.py", "gives such files to a command"),
+    (STRIMZI_OAUTH, "principal.builder.class", "verdicts_test.py", "starts a broker with such settings"),
+    (STRIMZI_OAUTH, "./dev script", None, "it runs the tests of that page"),
 ]
 
 
