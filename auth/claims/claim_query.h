@@ -21,7 +21,7 @@ class RE2;
 namespace muir::auth {
 
 inline constexpr std::size_t kClaimQueryBytesMax = 16 * 1024;
-inline constexpr int kClaimQueryDepthMax = 32;               // Of parentheses, negations and filters.
+inline constexpr int kClaimQueryDepthMax = 32;               // Nested parentheses, negations and filters.
 inline constexpr std::size_t kClaimQueryPatternsMax = 64;    // Regular expressions.
 inline constexpr std::size_t kClaimQueryStepsMax = 500'000;  // Values that one evaluation visits or compares.
 
@@ -53,8 +53,8 @@ struct ClaimOperand {
 struct ClaimFilter {
   // clang-format off
   enum class Operator : std::uint8_t {
-    all, any, negation,  // Of `parts`.
-    exists, matches,     // Of `left`.
+    all, any, negation,  // These apply to `parts`.
+    exists, matches,     // These apply to `left`.
     equal, strictly_equal, less, less_or_equal, greater, greater_or_equal,
     in, contains, subset_of, any_of, none_of, size, empty,
   };

@@ -9,7 +9,7 @@
 
 namespace muir::auth {
 
-// What Strimzi's OAuth handlers demand of a token's claims, and how they name its user.
+// The rules by which Strimzi's OAuth handlers check a token's claims and name its user.
 struct ClaimRules {
   // A claim of the top level, or a query.  With neither it is not configured.
   struct UserClaim {

@@ -11,7 +11,7 @@ import uuid
 
 from harness.security.certificates import Authority
 
-NAMESPACE = "kafka"  # Of the pod.
+NAMESPACE = "kafka"  # The namespace of the pod.
 HANG = (0, b"")
 
 

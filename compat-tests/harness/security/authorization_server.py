@@ -50,7 +50,7 @@ class AuthorizationServer:
     def __init__(self, folder: pathlib.Path) -> None:
         self.issuer = Issuer(folder)
         self.published = ["key-1"]
-        self.clients: dict[tuple[str, str], Response] = {}  # What /token returns, by id and secret.
+        self.clients: dict[tuple[str, str], Response] = {}  # The responses of /token, by id and secret.
         self.introspected: dict[str, Response] = {}  # By token.
         self.user_info: dict[str, Response] = {}
         self.requests: list[Request] = []

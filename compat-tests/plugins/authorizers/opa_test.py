@@ -30,7 +30,7 @@ LOGINS = {"sasl.enabled.mechanisms": "PLAIN", "super.users": "User:ANONYMOUS", "
           "listener.name.users.plain.sasl.jaas.config":
           'org.apache.kafka.common.security.plain.PlainLoginModule required user_alice="secret" user_bob="secret";'}
 
-# What the server does, and the verdict.  None: allow.on.error decides.
+# Each behaviour of the server with its verdict.  None: allow.on.error decides.
 RESPONSES: list[tuple[Outcome, bool | None]] = [
     (True, True), (False, False), ((200, b"{}"), False), ((200, b""), False), ((200, b"true"), False),
     ((200, b'{"result": {"allow": true}}'), False), ((200, b'{"result": null}'), False), ((200, b'{"result": "true"}'), True),

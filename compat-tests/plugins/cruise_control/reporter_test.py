@@ -38,11 +38,11 @@ INTERVAL = "reporter.metrics.reporting.interval.ms"
 CREATION = {"topic.auto.create": "true", "topic.num.partitions": 4, "topic.replication.factor": 1, "topic.auto.create.retries": 1000}
 FAILED = "Failed to report metrics to Cruise Control"
 
-# What the real reporter writes.  Kafka does not count replication by topic, which would be the types 11 and 12.
+# The types that the real reporter writes.  Kafka does not count replication by topic, which would be the types 11 and 12.
 BROKER_TYPES = {0, 1, *range(5, 11), *range(16, 63)}
 TOPIC_TYPES = {2, 3, 13, 14, 15}
 SIZE = 4
-PARTITION_OF_KEY = {"1": 3, "my_orders": 1}  # Of four partitions.
+PARTITION_OF_KEY = {"1": 3, "my_orders": 1}  # The topic has four partitions.
 
 BATCH = record_batch([bytes(1000)] * 10, int(time.time() * 1000))
 

@@ -38,7 +38,7 @@ struct LoadSample {
   std::array<RequestMetrics, 3> requests;  // Produce, Fetch of consumers, Fetch of followers.
   Histogram flushes;
   TopicMetrics all_topics{};
-  // Those with a replica on this broker, now or earlier: the counters of a topic that returns do not begin at zero.
+  // The topics that have or had a replica here: the counters of a topic that returns do not begin at zero.
   std::map<Uuid, Topic> topics;
 };
 

@@ -13,13 +13,13 @@ namespace {
 constexpr std::string_view kHelpPrefix = "# HELP ";
 
 struct ReporterName {
-  std::string listed;       // What the allow list has to match.  Empty: the reporter has no such metric.
+  std::string listed;       // The name for the allow list.  Empty: the reporter has no such metric.
   std::string_view suffix;  // Follows it in the output.
   bool becomes_gauge = false;
 };
 
 // The reporter joins group, type and name of a metric without rules.  A meter is a counter with the suffix _total.
-// What Kafka does not measure with Yammer is a gauge without that suffix.
+// A metric that Kafka does not measure with Yammer is a gauge without that suffix.
 ReporterName reporter_name(std::string name) {
   struct Rule {
     re2::RE2 pattern;
