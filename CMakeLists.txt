@@ -106,7 +106,7 @@ muir_library(server/request/login DEPENDS wire/base wire/codec wire/schema auth/
              server/tenancy/quota server/request server/request/login/strimzi)
 
 # Floor 7
-muir_library(server/coordinator/machine DEPENDS wire/base wire/codec)
+muir_library(server/coordinator/machine DEPENDS wire/base wire/codec server/runtime/metrics)
 muir_library(server/coordinator/group DEPENDS wire/base wire/codec wire/schema server/config server/metadata
              server/coordinator/machine)
 muir_library(server/coordinator/consumer_group DEPENDS wire/base wire/codec wire/schema server/config server/metadata
@@ -121,7 +121,7 @@ muir_library(server/coordinator/host DEPENDS wire/base wire/codec wire/schema wi
              server/config server/metadata server/transport server/errors server/tenancy/tenant
              server/replica/partitions server/coordinator/machine server/coordinator/group
              server/coordinator/consumer_group server/coordinator/share_state server/coordinator/share_group
-             server/coordinator/streams_group server/coordinator/transaction)
+             server/coordinator/streams_group server/coordinator/transaction server/runtime/metrics)
 muir_library(server/net DEPENDS wire/base wire/codec wire/schema storage/disk auth/tls server/runtime/metrics
              server/runtime server/config server/metadata server/transport server/errors server/tenancy/tenant
              server/tenancy/audit server/tenancy/quota server/replica/fetching server/request server/request/login)
@@ -147,7 +147,7 @@ muir_library(server/proxy/access DEPENDS wire/base wire/codec wire/schema auth/a
              TEST_DEPENDS server/tenancy/audit server/tenancy/quota LINK server_handlers)
 muir_library(server/proxy DEPENDS wire/base wire/codec wire/schema server/runtime server/config server/metadata
              server/transport server/errors server/tenancy/tenant server/tenancy/quota server/request
-             server/request/login server/net server/proxy/access server/transport/tokens)
+             server/request/login server/net server/proxy/access server/transport/tokens server/runtime/metrics)
 
 # Floor 9
 muir_library(server/admin/http DEPENDS wire/base wire/codec auth/sasl auth/tls server/runtime server/config PRIVATE_LINK
@@ -162,7 +162,8 @@ muir_library(server/admin/metrics DEPENDS wire/base wire/codec wire/schema serve
              server/runtime/http server/config server/metadata server/transport server/tenancy/tenant server/tenancy/quota
              server/kraft/quorum server/kraft/controller server/kraft/channel server/replica/partitions
              server/replica/fetching server/request server/coordinator/consumer_group server/coordinator/streams_group
-             server/coordinator/host server/net server/broker/share server/broker/services server/broker/tenants)
+             server/coordinator/host server/net server/broker/share server/broker/services server/broker/tenants
+             auth/tls server/coordinator/share_group server/proxy)
 muir_library(server/admin/cruise_control DEPENDS wire/base wire/codec server/runtime/metrics server/runtime
              server/config server/metadata server/client/connection server/client/admin server/client/plugins
              server/client/records server/broker/services server/admin/metrics)

@@ -23,6 +23,8 @@ constexpr ConfigKey kMuirKeys[] = {
     {"muir.admin.listener", STRING, kNull, any_value(), MEDIUM, read_only, honoured,
      "Where metrics, health checks and the console are served: `[http://|https://][HOST:]PORT`. The default host is "
      "127.0.0.1. Without a value nothing is served, and nothing is measured."},
+    {"muir.admin.metrics.partitions.enable", BOOLEAN, "true", any_value(), LOW, read_only, honoured,
+     "Whether `/metrics` has series for each partition. Without them it still has the sums for topics and groups."},
     {"muir.admin.principals", STRING, kNull, any_value(), LOW, read_only, honoured,
      "The principals of the client certificates that may use `muir.admin.listener`, separated by semicolons as in "
      "`super.users`."},

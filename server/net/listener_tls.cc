@@ -123,6 +123,13 @@ ListenerTls ListenerTls::with_context_of(const std::string& listener, const List
   return tls;
 }
 
+std::vector<std::string> ListenerTls::names() const {
+  std::vector<std::string> all;
+  all.reserve(served_.size());
+  for (const auto& [name, served] : served_) all.push_back(name);
+  return all;
+}
+
 ListenerTls::Context ListenerTls::of(std::string_view listener) const {
   const auto at = served_.find(listener);
   return at == served_.end() ? nullptr : at->second.context;

@@ -49,6 +49,7 @@ class ListenerTls {
   // Checks whether this may replace `before` while the listeners run.  The error has Kafka's words.
   ConfigResult<> check_successor_of(const ListenerTls& before) const;
 
+  std::vector<std::string> names() const;
   bool is_empty() const { return served_.empty(); }
 
  private:

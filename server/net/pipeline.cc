@@ -187,6 +187,7 @@ Task<Result<PendingResponse>> begin_request(Services& services, Session& session
 
   auto request = std::make_unique<Request>(services, session, std::move(frame));
   if (shard_metrics() != nullptr) {
+    request->measures.noticed = shard_metrics()->polled_at;
     request->measures.began = services.clock.now();
     request->context.measures = &request->measures;
   }

@@ -240,7 +240,7 @@ HttpResponse AdminListener::scrape(const HttpRequest& request) {
               "1: starting, 2: loading the logs, 3: running, 6: handing over leadership, 7: shutting down.",
               static_cast<int>(state_.load()));
   }
-  collector_.write(out);
+  collector_.write(out, settings_.has_tls ? credentials_.get()->tls.get() : nullptr);
   if (services_.has<ClientTelemetry>()) services_.get<ClientTelemetry>().write(out, services_.clock.now());
   return {.content_type = kMetricsContentType, .body = out.text()};
 }

@@ -83,6 +83,7 @@ std::shared_ptr<UpstreamConnection> UpstreamConnection::open(RoutePtr route, Pro
                                                              std::unique_ptr<Transport> transport,
                                                              NodeAddress address) {
   auto self = std::make_shared<UpstreamConnection>(std::move(route), memory, std::move(transport), std::move(address));
+  self->meter_.count(UpstreamEvent::opened);
   self->shard_.tasks().spawn("read upstream", read_responses(self));
   return self;
 }
@@ -90,6 +91,9 @@ std::shared_ptr<UpstreamConnection> UpstreamConnection::open(RoutePtr route, Pro
 void UpstreamConnection::close(const NodeError& why) {
   if (failure_) return;
   failure_ = NodeError{why.code, address_.to_string() + ": " + why.message};
+  meter_.count(UpstreamEvent::closed);
+  // Brokers close idle connections.
+  if (why.code != NodeErrc::connection_lost || is_sending_ || !due_.empty()) meter_.count_failure(why.code);
   transport_->close();
   frames_.close();
   cancel();
@@ -114,6 +118,7 @@ Task<void> UpstreamConnection::read_responses(std::shared_ptr<UpstreamConnection
     if (!self->failure_) self->deliver(std::move(*frame));
   }
   const bool was_idle = self->due_.empty();
+  self->meter_.count(UpstreamEvent::waits_ended, self->due_.size());
   for (const DuePtr& due : std::exchange(self->due_, {})) due->response.complete(*self->failure_);
   if (const auto on_end = std::exchange(self->on_end, {})) on_end(*self->failure_, was_idle);
 }
@@ -124,6 +129,9 @@ void UpstreamConnection::deliver(Frame frame) {
   const auto body = read_response_header(frame.bytes, due->api, due->version, due->correlation_id);
   if (!body) return close(body.error());
   due_.erase(due_.begin());
+  meter_.count(UpstreamEvent::waits_ended);
+  meter_.count(UpstreamEvent::received_bytes, kSizeBytes + frame.bytes.size());
+  meter_.time_response(due->api, due->sent_at);
   arm();
   due->response.complete(UpstreamResponse{std::move(frame), *body});
 }
@@ -145,6 +153,10 @@ Task<Result<>> UpstreamConnection::write(const std::vector<ByteView>& pieces) {
   Unsent unsent(pieces);
   if (unsent.bytes() > static_cast<std::size_t>(std::numeric_limits<std::int32_t>::max()))
     co_return wire::Errc::length_out_of_range;
+  if (!failure_) {
+    meter_.count(UpstreamEvent::requests);
+    meter_.count(UpstreamEvent::sent_bytes, unsent.bytes());
+  }
   while (!failure_) {
     Result<> written = unsent.write_some(*transport_);
     if (unsent.bytes() == 0) co_return ok();
@@ -184,7 +196,9 @@ Task<NodeResult<UpstreamConnection::DuePtr>> UpstreamConnection::send(const Outg
     due->api = request.api;
     due->version = request.version;
     due->correlation_id = request.correlation_id;
-    due->deadline = shard_.clock().now() + timeout;
+    due->sent_at = shard_.clock().now();
+    due->deadline = due->sent_at + timeout;
+    meter_.count(UpstreamEvent::waits_begun);
     arm();
   }
   const auto written = co_await write(request.pieces);

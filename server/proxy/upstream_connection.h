@@ -9,6 +9,7 @@
 #include "server/net/frame_reader.h"
 #include "server/proxy/outgoing_request.h"
 #include "server/proxy/proxy_services.h"
+#include "server/proxy/upstream_meter.h"
 #include "server/transport/message_pair.h"
 #include "server/transport/node_error.h"
 
@@ -45,6 +46,7 @@ class UpstreamConnection final : public std::enable_shared_from_this<UpstreamCon
     wire::ApiKey api{};
     std::int16_t version = 0;
     std::int32_t correlation_id = 0;
+    Instant sent_at;
     Instant deadline;
     Completion<NodeResult<UpstreamResponse>> response;
   };
@@ -95,6 +97,7 @@ class UpstreamConnection final : public std::enable_shared_from_this<UpstreamCon
   const RoutePtr route_;  // Its dialer outlives the transport.
   const std::unique_ptr<Transport> transport_;
   const NodeAddress address_;
+  const UpstreamMeter meter_{*route_, address_};
   FrameReader frames_;
   std::vector<DuePtr> due_;  // Oldest first.  The client's ResponseQueue limits their number.
   bool is_sending_ = false;

@@ -58,6 +58,8 @@ Task<NodeResult<>> UpstreamDial::log_in(const Route& route, UpstreamConnection& 
   const Instant began = services_.clock.now();
   UpstreamLogin channel(connection);
   const auto lifetime = co_await server::log_in(channel, *route.settings.login, &services_.login_pool);
+  if (!lifetime && lifetime.error().code == NodeErrc::login_failed)  // The connection counts its own failures.
+    UpstreamMeter(route, connection.address()).count(UpstreamEvent::failed_logins);
   if (!lifetime) co_return lifetime.error();
   if (lifetime->count() > 0) next_login_ = began + std::min(*lifetime, kLifetimeMax) * kRenewalPercent / 100;
   co_return NodeResult<>();
@@ -70,7 +72,10 @@ Task<UpstreamDial::Connected> UpstreamDial::connect_to(const RoutePtr& route, No
   auto transport = co_await dialer.dial(address, attempt_, client);
   if (!transport) route->cluster->note_unreachable(address, services_.clock.now());
   if (attempt_.is_cancelled()) co_return node_error(NodeErrc::closed_by_us, "the client has left");
-  if (!transport) co_return transport.error();
+  if (!transport) {
+    UpstreamMeter(*route, address).count_failure(transport.error().code);
+    co_return transport.error();
+  }
   auto connection =
       UpstreamConnection::open(route, services_.get<ProxyServices>().of_this_shard(), std::move(*transport), address);
   last_ = connection;

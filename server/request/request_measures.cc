@@ -63,6 +63,7 @@ void record_request(RequestContext& ctx, EncodedResponse& response) {
   for (const auto& [code, count] : measures.errors) metrics.by_error[code] += count;
   const Instant now = ctx.services().clock.now();
   const auto waited = mostly_waits(ctx) ? now - measures.began : measures.waited;
+  metrics.measures[request_queue].add(microseconds_of(measures.began - measures.noticed));
   metrics.measures[local].add(microseconds_of(now - measures.began - waited));
   metrics.measures[remote].add(microseconds_of(waited));
   metrics.measures[throttle].add(microseconds_of(std::max(ctx.session().muted_until, now) - now));
@@ -72,9 +73,9 @@ void record_request(RequestContext& ctx, EncodedResponse& response) {
   constexpr std::size_t kSizeBytes = 4;
   ChannelMetrics& listener = shard.listener(ctx.session().listener_name);
   listener.received_bytes.add(ctx.request_bytes + kSizeBytes);
-  if (response.is_silent) return metrics.measures[total].add(microseconds_of(now - measures.began));
+  if (response.is_silent) return metrics.measures[total].add(microseconds_of(now - measures.noticed));
   listener.sent_bytes.add(response.writer.size() + kSizeBytes);
-  response.timing = {&metrics, measures.began, now};
+  response.timing = {&metrics, measures.noticed, now};
 }
 
 }  // namespace muir::server

@@ -18,6 +18,7 @@ struct RequestMeasures {
   std::size_t temporary_bytes = 0;
   bool is_from_follower = false;
   boost::container::small_vector<std::pair<std::int16_t, std::uint32_t>, 2> errors;  // Each code and how often.
+  Instant noticed{};  // When the loop turn began in which the request began.
 };
 
 // Adds a request that has ended to the metrics of this shard.  Prepares `response` to be measured when it is sent.

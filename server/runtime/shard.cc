@@ -124,6 +124,7 @@ void Shard::wait_for_events(std::optional<Instant::duration> sleep_max) {
 // Returns whether the turn had work, or has left some.
 bool Shard::take_turn(std::optional<Instant::duration> sleep_max) {
   wait_for_events(sleep_max);
+  if (ShardMetrics* const metrics = shard_metrics()) metrics->polled_at = clock_.now();
   std::size_t done = sockets_.resume_ready();
   done += inbox_.drain();
   const Instant now = clock_.now();

@@ -39,6 +39,7 @@ void add_totals(const ShardMetrics& metrics, LoadSample& sample) {
   sample.flushes += metrics.measures[Measure::log_flush];
   sample.all_topics += metrics.all_topics;
   for (const auto& [kind, requests] : metrics.requests) {
+    sample.queued_microseconds += requests.measures[RequestMeasure::request_queue].sum();
     const auto api = static_cast<wire::ApiKey>(kind.api_key);
     if (api == wire::ApiKey::PRODUCE) sample.requests[0] += requests;
     if (api == wire::ApiKey::FETCH) sample.requests[kind.is_from_follower ? 2 : 1] += requests;

@@ -35,6 +35,7 @@ struct LoadSample {
   double cpu_limit = 1;                  // How many CPUs the process may use.
   ByEnum<Event, std::uint64_t> events{};
   std::int64_t unsent_responses = 0;
+  std::uint64_t queued_microseconds = 0;   // The sum of the queue times of all requests.
   std::array<RequestMetrics, 3> requests;  // Produce, Fetch of consumers, Fetch of followers.
   Histogram flushes;
   TopicMetrics all_topics{};

@@ -1,6 +1,7 @@
 #include "server/admin/cruise_control/raw_metrics.h"
 
 #include <algorithm>
+#include <ratio>
 
 #include "wire/codec/writer.h"
 
@@ -61,7 +62,8 @@ class Report {
     add(kReplicationBytesOut, rate(Event::replication_bytes_out));
     add(kCpuShare, std::min(1.0, (now_.process_cpu - before_.process_cpu) / elapsed_ / now_.cpu_limit));
     add(kIdleShare, std::max(0.0, 1 - (now_.shard_cpu - before_.shard_cpu) / elapsed_));
-    add(kRequestQueueSize, 0);  // There is no such queue: the shard that reads a request serves it.
+    // The seconds of waiting per second are the average number of waiting requests.
+    add(kRequestQueueSize, rate(before_.queued_microseconds, now_.queued_microseconds) / std::micro::den);
     add(kResponseQueueSize, static_cast<double>(now_.unsent_responses));
     add(kFlushRate, rate(before_.flushes.count(), now_.flushes.count()));
     add_times(kFlushTimes, gain(before_.flushes, now_.flushes));
@@ -105,7 +107,7 @@ class Report {
   void add_requests(const RequestTypes& types, const RequestMetrics& before, const RequestMetrics& now) {
     using enum RequestMeasure;
     add(types.rate, rate(before.measures[local].count(), now.measures[local].count()));
-    add_times(types.queue, Histogram());
+    add_times(types.queue, gain(before.measures[request_queue], now.measures[request_queue]));
     add_times(types.total, gain(before.measures[total], now.measures[total]));
     add_times(types.local, gain(before.measures[local], now.measures[local]));
   }

@@ -1,6 +1,6 @@
 #include <algorithm>
 #include <functional>
-#include <optional>
+#include <map>
 #include <utility>
 
 #include <fmt/format.h>
@@ -11,8 +11,6 @@ namespace muir::server {
 namespace {
 
 using Partitions = std::vector<PartitionSample>;
-
-constexpr std::string_view kNoThreads = "Always 0: a failure of such a task ends the process.";
 
 bool is_under_replicated(const PartitionSample& one) { return one.is_leader && one.in_sync < one.replicas; }
 bool is_under_min_isr(const PartitionSample& one) { return one.is_leader && one.in_sync < one.in_sync_min; }
@@ -77,27 +75,11 @@ void write_replicas(const Scrape& scrape) {
                "Replicas whose log directory is not reported to the controller yet.", Level::queued_dir_assignments);
 }
 
-void write_followers(const Scrape& scrape) {
-  std::int64_t lag_max = 0;
-  std::size_t failed = 0;
-  std::optional<double> rate_min;
-  for (const ShardSample& shard : scrape.sample.shards) {
-    for (const auto& [leader, fetcher] : shard.metrics.fetchers) {
-      lag_max = std::max(lag_max, fetcher.lag_max);
-      failed += fetcher.failed_partitions;
-      const double rate = scrape.recent.rate(fmt::format("fetches {} {}", shard.name, leader.value),
-                                             static_cast<double>(fetcher.fetches));
-      rate_min = std::min(rate_min.value_or(rate), rate);
-    }
-  }
-  const auto gauge = [&](std::string_view end, std::string_view help, auto value) {
-    scrape.out.gauge(fmt::format("kafka_server_replicafetchermanager_{}", end), help)
-        .add({{"clientId", "Replica"}}, value);
-  };
-  gauge("maxlag", "The most records that a follower here is behind its leader.", lag_max);
-  gauge("minfetchrate", "The fewest fetches from any leader, recently per second.", rate_min.value_or(0));
-  gauge("failedpartitionscount", "Followers that failed to append the last records of their leader.", failed);
-  gauge("deadthreadcount", kNoThreads, 0);
+void write_topic_sizes(Exposition& out, const Partitions& partitions) {
+  std::map<std::string_view, std::uint64_t> sizes;
+  for (const PartitionSample& one : partitions) sizes[one.topic] += one.size_bytes;
+  auto& family = out.gauge("muir_topic_size_bytes", "Bytes of the replicas that this broker has of a topic.");
+  for (const auto& [topic, bytes] : sizes) family.add({{"topic", topic}}, bytes);
 }
 
 void write_moves(const Scrape& scrape) {
@@ -281,17 +263,23 @@ void write_partition_metrics(Exposition& out, const Partitions& partitions) {
         });
 }
 
+SeriesDetail series_detail_of(const BrokerConfig& config) {
+  return config.value("muir.admin.metrics.partitions.enable") == "false" ? SeriesDetail::topics
+                                                                         : SeriesDetail::partitions;
+}
+
 bool needs_broker_sample(const Exposition& out) {
-  constexpr std::string_view kPrefixes[] = {"kafka_cluster_", "kafka_log_", "kafka_topic_", "kafka_server_replica",
-                                            "kafka_server_sharesession"};
+  constexpr std::string_view kPrefixes[] = {
+      "kafka_cluster_",          "kafka_log_", "kafka_topic_", "kafka_server_replica", "kafka_server_sharesession",
+      "kafka_server_fetcherlag", "muir_topic_"};
   return std::ranges::any_of(kPrefixes, [&out](std::string_view prefix) { return out.wants(prefix); });
 }
 
 void write_broker_metrics(const Scrape& scrape) {
   write_topics(scrape);
-  write_partition_metrics(scrape.out, scrape.sample.broker->partitions);
+  write_topic_sizes(scrape.out, scrape.sample.broker->partitions);
+  if (scrape.detail == SeriesDetail::partitions) write_partition_metrics(scrape.out, scrape.sample.broker->partitions);
   write_replicas(scrape);
-  write_followers(scrape);
   write_moves(scrape);
   write_directories(scrape);
   write_cleaner(scrape);

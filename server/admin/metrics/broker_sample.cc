@@ -4,6 +4,7 @@
 #include <set>
 #include <unordered_set>
 
+#include "server/admin/metrics/machine_walk.h"
 #include "server/admin/metrics/tenant_view.h"
 #include "server/broker/services/broker_services.h"
 #include "server/broker/share/share_partitions.h"
@@ -40,6 +41,8 @@ PartitionSample sample_of(const Partition& partition, NodeId self, std::int64_t 
   return {.topic_id = partition.id().key.topic_id,
           .topic = partition.id().topic.name,
           .partition = partition.id().key.partition,
+          .shard = static_cast<std::size_t>(Shard::current()->id().value),
+          .leader = state.leader(),
           .is_leader = state.is_leader(),
           .is_in_sync = std::ranges::count(registration.isr, self) > 0,
           .is_reassigning = !registration.adding_replicas.empty() || !registration.removing_replicas.empty(),
@@ -125,30 +128,31 @@ Task<void> count_offline(HostedReplicas& replicas, const std::vector<PartitionKe
   co_return;
 }
 
-std::size_t members_of(const GroupMachine& machine, const std::string& group_id) {
-  const auto type = machine.type_of(group_id);
-  if (type == GroupType::consumer) return machine.kind<consumer::ConsumerGroups>().find(group_id)->members().size();
-  if (type == GroupType::streams) return machine.kind<streams::StreamsGroups>().member_count(group_id);
-  const ClassicGroup* const group = machine.groups().find(group_id);
-  return group == nullptr ? 0 : group->members().size();
-}
+std::size_t members_of(const ClassicGroup& group) { return group.members().size(); }
+std::size_t members_of(const consumer::ConsumerGroup& group) { return group.members().size(); }
+std::size_t members_of(const streams::Group& group) { return group.members.all().size(); }
 
 // Copies the groups of one partition of the coordinator after another.
 class GroupSampler {
  public:
   GroupSampler(BrokerSample& sample, const TenantView* view) : sample_(sample), view_(view) {}
 
-  void add(const GroupMachine& machine) {
-    if (sample_.lacks_groups) return;
-    const std::string_view prefix = view_ == nullptr ? std::string_view() : std::string_view(view_->tenant.prefix());
-    for (const GroupListing& listed : machine.list(prefix)) {
-      if (listed.type != GroupType::share && shows_group(listed.group_id) && has_room(1, listed.group_id.size()))
-        sample_.groups[listed.group_id].members = members_of(machine, listed.group_id);
-    }
-    const OffsetTable::Groups& groups = machine.offsets().stable().groups();
-    for (auto at = groups.lower_bound(prefix); at != groups.end() && at->first.starts_with(prefix); ++at) {
-      if (shows_group(at->first)) add_offsets(at->first, at->second);
-    }
+  Task<void> add(StateMachinePartition& hosted) {
+    if (sample_.lacks_groups) co_return;
+    const auto& machine = static_cast<const GroupMachine&>(hosted.machine());
+    const auto copy_members = [this](const auto& entry) {
+      if (shows_group(entry.first) && has_room(1, entry.first.size()))
+        sample_.groups[entry.first].members = members_of(entry.second);
+      return std::size_t{0};
+    };
+    const auto copy_offsets = [this](const OffsetTable::Groups::value_type& entry) {
+      return shows_group(entry.first) ? add_offsets(entry.first, entry.second) : 0;
+    };
+    MachineWalk walk(hosted, view_ == nullptr ? std::string_view() : std::string_view(view_->tenant.prefix()));
+    co_await walk.over(machine.groups().all(), copy_members);
+    co_await walk.over(machine.kind<consumer::ConsumerGroups>().all(), copy_members);
+    co_await walk.over(machine.kind<streams::StreamsGroups>().all(), copy_members);
+    co_await walk.over(machine.offsets().stable().groups(), copy_offsets);
   }
 
  private:
@@ -163,13 +167,15 @@ class GroupSampler {
     return !sample_.lacks_groups;
   }
 
-  void add_offsets(const std::string& group_id, const OffsetTable::Topics& topics) {
+  // Returns how many it has copied.
+  std::size_t add_offsets(const std::string& group_id, const OffsetTable::Topics& topics) {
     GroupSample& group = sample_.groups[group_id];
     for (const auto& [topic, partitions] : topics) {
       if (view_ != nullptr && !view_->shows_topic(topic)) continue;
-      if (!has_room(partitions.size(), group_id.size() + topic.size())) return;
+      if (!has_room(partitions.size(), group_id.size() + topic.size())) break;
       for (const auto& [partition, committed] : partitions) group.offsets[{topic, partition}] = committed.offset;
     }
+    return group.offsets.size();
   }
 
   BrokerSample& sample_;
@@ -252,10 +258,8 @@ Task<void> sample_groups(const MetricSources& sources, MetadataImagePtr image, B
                          const TenantView* view) {
   const Services& services = sources.services;
   GroupSampler sampler(sample, view);
-  const std::function<void(const GroupMachine&)> add = [&sampler](const GroupMachine& machine) {
-    sampler.add(machine);
-  };
-  co_await services.get<BrokerServices>().groups.for_each(add);
+  const CoordinatorPartitions::Visit add = [&sampler](StateMachinePartition& hosted) { return sampler.add(hosted); };
+  co_await services.get<BrokerServices>().groups.partitions().for_each(add);
   std::map<NodeId, std::set<TopicAndPartition>> unknown;
   const auto find = [&] { unknown = find_unknown_ends(*image, sample); };
   co_await services.request_pool.run_paid(find);

@@ -12,6 +12,9 @@ struct TenantView;
 // Reads the log directories, the replicas and the sessions of a broker.
 Task<BrokerSample> sample_broker(const MetricSources& sources, MetadataImagePtr image);
 
+// Counts the partitions, groups, offsets and transactions of the coordinators.
+Task<void> sample_coordinators(const Services& services, CoordinatorSample& sample);
+
 // Adds the replicas that this broker has of these topics.
 Task<void> sample_topics(const Services& services, const MetadataImage& image,
                          const std::vector<const TopicImage*>& topics, BrokerSample& sample);

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include "server/admin/metrics/writers.h"
+#include "server/metadata/supported_features.h"
 
 namespace muir::server {
 namespace {
@@ -87,6 +88,17 @@ void write_loader(const Scrape& scrape) {
                "Size of the last snapshot that this process wrote.", Level::metadata_snapshot_bytes);
 }
 
+void write_supported_levels(Exposition& out) {
+  auto& lowest = out.gauge("kafka_server_node_metrics_minimum_supported_level", "The lowest level of a feature.");
+  auto& highest = out.gauge("kafka_server_node_metrics_maximum_supported_level", "The highest level of a feature.");
+  for (const auto& [feature, levels] : supported_features()) {
+    std::string name = feature;
+    std::ranges::replace(name, '.', '-');
+    lowest.add({{"feature_name", name}}, levels.min);
+    highest.add({{"feature_name", name}}, levels.max);
+  }
+}
+
 void write_broker_metadata(const Scrape& scrape) {
   const Sample& sample = scrape.sample;
   const auto gauge = [&](std::string_view end, std::string_view help, std::int64_t value) {
@@ -159,6 +171,7 @@ void write_cluster_partitions(const Scrape& scrape) {
 void write_metadata_metrics(const Scrape& scrape) {
   write_quorum(scrape);
   write_loader(scrape);
+  write_supported_levels(scrape.out);
   if (scrape.sample.broker) write_broker_metadata(scrape);
 }
 

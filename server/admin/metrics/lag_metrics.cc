@@ -10,7 +10,7 @@
 namespace muir::server {
 namespace {
 
-void write_cluster(Exposition& out, const MetadataImage& image, bool is_active_controller) {
+void write_cluster(Exposition& out, const MetadataImage& image, bool is_active_controller, SeriesDetail detail) {
   auto& brokers = out.gauge("kafka_brokers", "Brokers that are not fenced.");
   auto& partitions = out.gauge("kafka_topic_partitions", "Partitions of a topic.");
   auto& leader = out.gauge("kafka_topic_partition_leader", "The leader of a partition, or -1.");
@@ -24,6 +24,7 @@ void write_cluster(Exposition& out, const MetadataImage& image, bool is_active_c
   for (const auto& [topic_id, topic] : image.topics.by_id()) {
     const Labels of_topic{{"topic", topic->name.name}};
     partitions.add(of_topic, topic->partitions.size());
+    if (detail != SeriesDetail::partitions) continue;
     for (const auto& [index, partition] : topic->partitions) {
       const Labels labels = of_topic.with("partition", fmt::to_string(index.value));
       leader.add(labels, partition->leader.value);
@@ -46,7 +47,8 @@ void write_offsets(Exposition& out, const BrokerSample& broker) {
   }
 }
 
-void write_groups(Exposition& out, const BrokerSample& broker) {
+void write_groups(Exposition& out, const BrokerSample& broker, SeriesDetail detail) {
+  const bool has_partitions = detail == SeriesDetail::partitions;
   auto& members = out.gauge("kafka_consumergroup_members", "Members of a group.");
   auto& offsets = out.gauge("kafka_consumergroup_current_offset", "The committed offset of a group.");
   auto& offset_sums = out.gauge("kafka_consumergroup_current_offset_sum", "The sum of a group's offsets in a topic.");
@@ -57,14 +59,17 @@ void write_groups(Exposition& out, const BrokerSample& broker) {
     members.add(of_group, group.members);
     std::map<std::string_view, double> offset_sum, lag_sum;  // Clients commit any number: integers could overflow.
     for (const auto& [key, offset] : group.offsets) {
-      const Labels labels = of_group.with("topic", key.first).with("partition", fmt::to_string(key.second));
-      offsets.add(labels, offset);
+      Labels labels;
+      if (has_partitions) {
+        labels = of_group.with("topic", key.first).with("partition", fmt::to_string(key.second));
+        offsets.add(labels, offset);
+      }
       const auto end = broker.high_watermarks.find(key);
       if (offset < 0) continue;
       offset_sum[key.first] += static_cast<double>(offset);
       if (end == broker.high_watermarks.end()) continue;
       const std::int64_t lag = end->second > offset ? end->second - offset : 0;
-      lags.add(labels, lag);
+      if (has_partitions) lags.add(labels, lag);
       lag_sum[key.first] += static_cast<double>(lag);
     }
     for (const auto& [topic, sum] : offset_sum) offset_sums.add(of_group.with("topic", topic), sum);
@@ -74,15 +79,15 @@ void write_groups(Exposition& out, const BrokerSample& broker) {
 
 }  // namespace
 
-void write_offset_metrics(Exposition& out, const BrokerSample& broker) {
-  write_offsets(out, broker);
-  write_groups(out, broker);
+void write_offset_metrics(Exposition& out, const BrokerSample& broker, SeriesDetail detail) {
+  if (detail == SeriesDetail::partitions) write_offsets(out, broker);
+  write_groups(out, broker, detail);
 }
 
 void write_lag_metrics(const Scrape& scrape) {
   const Sample& sample = scrape.sample;
-  if (sample.is_controller) write_cluster(scrape.out, *sample.image, sample.quorum.is_active_controller);
-  if (sample.broker) write_offset_metrics(scrape.out, *sample.broker);
+  if (sample.is_controller) write_cluster(scrape.out, *sample.image, sample.quorum.is_active_controller, scrape.detail);
+  if (sample.broker) write_offset_metrics(scrape.out, *sample.broker, scrape.detail);
 }
 
 }  // namespace muir::server

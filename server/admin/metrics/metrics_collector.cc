@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "server/admin/metrics/broker_sample.h"
+#include "server/admin/metrics/certificate_metrics.h"
 #include "server/admin/metrics/quota_metrics.h"
 #include "server/admin/metrics/tenant_metrics.h"
 #include "server/admin/metrics/tenant_scrape.h"
@@ -28,6 +29,7 @@ constexpr std::size_t kSoftwareBytesMax = 128;
 
 Task<void> attach_here(ShardMetrics& metrics) {
   ShardMetrics::current = &metrics;
+  metrics.polled_at = Shard::current()->clock().now();
   co_return;
 }
 
@@ -61,6 +63,8 @@ void add_to_total(ShardSample& shard, ShardMetrics& total, RecentValues& recent)
   total.levels += metrics.levels;
   total.measures += metrics.measures;
   total.all_topics += metrics.all_topics;
+  total.coordinators += metrics.coordinators;
+  for (const auto& [key, upstream] : metrics.upstreams) total.upstreams[key] += upstream;
   for (const auto& [kind, requests] : metrics.requests) total.requests[kind] += requests;
   for (const auto& [topic_id, counts] : metrics.topics) total.topics[topic_id] += counts;
   shard.idle_ratio = std::max(0.0, 1 - recent.rate("cpu " + shard.name, seconds_of(shard.cpu_time)));
@@ -156,7 +160,7 @@ Task<void> MetricsCollector::sample_quorum(Sample& sample) {
   }
 }
 
-Task<void> MetricsCollector::take(Sample& sample, bool wants_broker, bool wants_groups) {
+Task<void> MetricsCollector::take(Sample& sample, const Exposition& out) {
   const Services& services = sources_.services;
   sample.shards.resize(services.shards.size());
   for (std::size_t i = 0; i < services.shards.size(); ++i) {
@@ -180,18 +184,18 @@ Task<void> MetricsCollector::take(Sample& sample, bool wants_broker, bool wants_
   sample.eligible_leader_elections = eligible_leader_elections_;
   if (!services.has<BrokerServices>()) co_return;
   sample.broker.emplace();
-  if (wants_broker) *sample.broker = co_await sample_broker(sources_, sample.image);
+  const bool wants_groups = out.wants("kafka_consumergroup_");
+  if (wants_groups || needs_broker_sample(out)) *sample.broker = co_await sample_broker(sources_, sample.image);
   if (wants_groups) co_await sample_groups(sources_, sample.image, *sample.broker);
+  if (needs_coordinator_sample(out)) co_await sample_coordinators(services, sample.coordinators);
 }
 
-void MetricsCollector::write(Exposition& out) {
+void MetricsCollector::write(Exposition& out, const auth::TlsContext* admin_tls) {
   write_process_metrics(out, sources_.services.has<NodeServices>() ? &sources_.services.config : nullptr);
   const std::lock_guard lock(scraping_);
   if (!is_readable_) return;
-  const bool wants_groups = out.wants("kafka_consumergroup_");
-  const bool wants_broker = wants_groups || needs_broker_sample(out);
   Sample sample;
-  sources_.run_on(*shards_.front(), [&] { return take(sample, wants_broker, wants_groups); });
+  sources_.run_on(*shards_.front(), [&] { return take(sample, out); });
   const Clock& clock = sources_.services.clock;
   sample.uptime = clock.now() - began_;
   sample.wall_ms = clock.wall_ms();
@@ -201,12 +205,18 @@ void MetricsCollector::write(Exposition& out) {
   if (sample.listener_shard) add_to_total(*sample.listener_shard, sample.total, recent_);
   if (sample.controller_shard) add_to_total(*sample.controller_shard, sample.total, recent_);
 
-  Scrape scrape{sample, recent_, out};
+  Scrape scrape{sample, recent_, out, series_detail_of(sources_.services.config)};
   write_request_metrics(scrape);
   write_network_metrics(scrape);
   if (sample.controller_shard) write_metadata_metrics(scrape);
   if (sample.is_controller) write_controller_metrics(scrape);
-  if (sample.broker) write_broker_metrics(scrape);
+  if (sample.broker) {
+    write_broker_metrics(scrape);
+    write_follower_metrics(scrape, sources_.services.config.inter_broker_listener_name);
+    write_coordinator_metrics(scrape);
+  }
+  if (!sources_.services.has<NodeServices>()) write_upstream_metrics(scrape);
+  write_certificate_metrics(out, sources_, admin_tls);
   if (sample.image) write_lag_metrics(scrape);
   if (wants_quota_metrics(out)) write_quota_metrics(out, read_quotas(sources_, sources_.services.quotas.scope(), {}));
   write_tenants(out, sample.image.get());

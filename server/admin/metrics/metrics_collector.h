@@ -13,6 +13,10 @@
 #include "server/runtime/metrics/recent_values.h"
 #include "server/runtime/metrics/shard_metrics.h"
 
+namespace muir::auth {
+class TlsContext;
+}
+
 namespace muir::server {
 
 class Tenant;
@@ -33,8 +37,8 @@ class MetricsCollector final : public MetadataSubscriber {
   void set_readable(bool is_readable);
 
   // Writes the metrics; only those of the operating system while the process is not readable.  Blocks.  On any thread
-  // but those of the shards.
-  void write(Exposition& out);
+  // but those of the shards.  `admin_tls` is the admin listener's context, if it has one.
+  void write(Exposition& out, const auth::TlsContext* admin_tls = nullptr);
 
   // Writes what the ACLs of a tenant let one of its users see, and nothing else.  Blocks like write(), but never waits
   // for another scrape.
@@ -48,7 +52,7 @@ class MetricsCollector final : public MetadataSubscriber {
 
  private:
   void write_tenants(Exposition& out, const MetadataImage* cluster) const;
-  Task<void> take(Sample& sample, bool wants_broker, bool wants_groups);
+  Task<void> take(Sample& sample, const Exposition& out);
   Task<void> sample_shard(std::size_t index, ShardSample& sample);
   Task<void> sample_quorum(Sample& sample);
   void count_elections(const MetadataImage& before, const MetadataImage& after, const MetadataChanges& changes);

@@ -163,7 +163,13 @@ void write_listeners(const Scrape& scrape) {
 void write_queues(const Scrape& scrape) {
   const Sample& sample = scrape.sample;
   Exposition& out = scrape.out;
-  out.gauge("kafka_network_requestchannel_requestqueuesize", "Always 0: the shard that reads a request serves it.", 0);
+  // A shard is sampled when it has served its queue.  The seconds of waiting per second are the queue's average length.
+  std::chrono::microseconds waited{};
+  for (const auto& [kind, requests] : sample.total.requests)
+    waited += std::chrono::microseconds(requests.measures[RequestMeasure::request_queue].sum());
+  out.gauge("kafka_network_requestchannel_requestqueuesize",
+            "Recent average of the requests that wait for their shard.",
+            scrape.recent.rate("request queue", std::chrono::duration<double>(waited).count()));
   auto& unsent = out.gauge("kafka_network_requestchannel_responsequeuesize", "Responses that are ready and not sent.");
   unsent.add({}, sample.total.levels[Level::unsent_responses]);
   std::int64_t used = sample.listener_shard ? sample.listener_shard->request_bytes : 0;

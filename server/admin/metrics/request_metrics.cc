@@ -52,7 +52,10 @@ void write_summaries(const Scrape& scrape, const Requests& requests) {
     Summary summary(scrape.out, scrape.recent, fmt::format("{}{}", kPrefix, name), help, unit);
     for (const auto& [request, metrics] : requests) summary.add({{"request", request}}, metrics.measures[measure]);
   };
-  write("totaltimems", "Time from the beginning of a request until its response is sent.", total, kMicrosecondsPerMs);
+  write("totaltimems", "Time from when a shard notices a request until its response is sent.", total,
+        kMicrosecondsPerMs);
+  write("requestqueuetimems", "Time from when a shard notices a request until it begins to serve it.", request_queue,
+        kMicrosecondsPerMs);
   write("localtimems", "Time until the response is ready, without the remote time.", local, kMicrosecondsPerMs);
   write("remotetimems", "Time in which a request waits for replicas, records or its group.", remote,
         kMicrosecondsPerMs);
@@ -63,13 +66,10 @@ void write_summaries(const Scrape& scrape, const Requests& requests) {
   write("requestbytes", "Size of a request.", bytes, 1);
   write("temporarymemorybytes", "Memory that decoding a request allocates.", temporary_bytes, 1);
 
-  const auto write_zeros = [&](std::string_view name, std::string_view help) {
-    Summary summary(scrape.out, scrape.recent, fmt::format("{}{}", kPrefix, name), help, 1);
-    for (const auto& [request, metrics] : requests)
-      summary.add_zeros({{"request", request}}, metrics.measures[local].count());
-  };
-  write_zeros("requestqueuetimems", "Always 0: the shard that reads a request serves it.");
-  write_zeros("messageconversionstimems", "Always 0: records are never converted.");
+  Summary conversions(scrape.out, scrape.recent, fmt::format("{}messageconversionstimems", kPrefix),
+                      "Always 0: records are never converted.", 1);
+  for (const auto& [request, metrics] : requests)
+    conversions.add_zeros({{"request", request}}, metrics.measures[local].count());
 }
 
 // For systems that cannot compute it from the histogram, such as Datadog's check.
@@ -85,7 +85,7 @@ void write_durations(Exposition& out, const Requests& requests) {
   constexpr std::uint64_t kFirstBound = 1 << 5, kLastBound = 1 << 26;  // Microseconds.
   constexpr double kMicrosecondsPerSecond = 1e6;
   auto& durations = out.family("muir_request_duration_seconds", "histogram",
-                               "Time from the beginning of a request until its response is sent.");
+                               "Time from when a shard notices a request until its response is sent.");
   for (const auto& [name, metrics] : requests) {
     const Histogram& times = metrics.measures[RequestMeasure::total];
     const Labels request{{"request", name}};

@@ -6,6 +6,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <tuple>
 #include <utility>
 #include <vector>
@@ -33,6 +34,8 @@ struct PartitionSample {
   Uuid topic_id;
   std::string topic;
   PartitionId partition;
+  std::size_t shard = 0;
+  NodeId leader = kNoNode;
   bool is_leader = false;
   bool is_in_sync = false;
   bool is_reassigning = false;
@@ -74,6 +77,21 @@ struct BrokerSample {
   bool lacks_groups = false;                                  // A tenant's scrape has reached its limit.
 };
 
+// The state of the coordinators of a broker.
+struct CoordinatorSample {
+  struct Partitions {
+    std::size_t active = 0, loading = 0, failed = 0;
+  };
+  using ByState = std::map<std::string_view, std::size_t>;  // The names are constants.
+
+  ByEnum<CoordinatorKind, Partitions> partitions{};
+  ByState classic_groups, consumer_groups, share_groups, streams_groups;
+  std::size_t offsets = 0;
+  std::size_t transactional_ids = 0;
+  std::size_t open_transactions = 0;
+  std::optional<std::int64_t> oldest_start_ms;
+};
+
 struct QuorumSample {
   QuorumDescription description;
   Offset log_end;
@@ -88,7 +106,7 @@ struct Sample {
   std::chrono::nanoseconds uptime{};
   std::int64_t wall_ms = 0;
   std::vector<ShardSample> shards;  // The data shards.
-  ShardMetrics total;               // Sums the shards' events, levels, measures, requests and topics.
+  ShardMetrics total;               // Sums the shards' counters, except those of listeners and fetchers.
   std::int64_t request_bytes_max = 0;
 
   // These are absent in a proxy.
@@ -97,6 +115,7 @@ struct Sample {
   std::optional<ShardSample> controller_shard;
   QuorumSample quorum;
   std::optional<BrokerSample> broker;
+  CoordinatorSample coordinators;
   bool is_controller = false;
   std::uint64_t unclean_elections = 0;
   std::uint64_t eligible_leader_elections = 0;

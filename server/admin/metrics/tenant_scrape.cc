@@ -83,8 +83,9 @@ void scrape_topics_and_groups(const MetricSources& sources, const TenantView& vi
   out.gauge("muir_groups_truncated", "1 if groups are left out because their series are too large.",
             sample.broker.lacks_groups);
   const BrokerSample broker = with_client_names(view.tenant, std::move(sample.broker));
-  write_partition_metrics(out, broker.partitions);
-  write_offset_metrics(out, broker);
+  const SeriesDetail detail = series_detail_of(sources.services.config);
+  if (detail == SeriesDetail::partitions) write_partition_metrics(out, broker.partitions);
+  write_offset_metrics(out, broker, detail);
 }
 
 }  // namespace

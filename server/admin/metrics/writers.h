@@ -17,6 +17,7 @@
 namespace muir::server {
 
 inline constexpr double kMicrosecondsPerMs = 1000;
+inline constexpr std::string_view kNoThreads = "Always 0: a failure of such a task ends the process.";
 
 inline double seconds_of(std::chrono::nanoseconds time) { return std::chrono::duration<double>(time).count(); }
 
@@ -39,6 +40,10 @@ class Summary {
   Exposition::Family& count_;
 };
 
+// The smallest unit that has series of its own: muir.admin.metrics.partitions.enable.
+enum class SeriesDetail : std::uint8_t { topics, partitions };
+SeriesDetail series_detail_of(const BrokerConfig& config);
+
 struct Scrape {
   void summary(const std::string& name, std::string_view help, Measure measure,
                double unit = kMicrosecondsPerMs) const {
@@ -54,20 +59,25 @@ struct Scrape {
   const Sample& sample;
   RecentValues& recent;
   Exposition& out;
+  SeriesDetail detail;
 };
 
 // As in Kafka, these are NaN if there are no values.
 double average_of(const Histogram& values);
 double maximum_of(const Histogram& values);
 
-// Returns whether any of the wanted names is made from sample_broker().
+// Returns whether any of the wanted names is made from sample_broker(), or from sample_coordinators().
 bool needs_broker_sample(const Exposition& out);
+bool needs_coordinator_sample(const Exposition& out);
 
 void write_process_metrics(Exposition& out, const BrokerConfig* node);  // Null in a proxy.
 void write_request_metrics(const Scrape& scrape);
 void write_network_metrics(const Scrape& scrape);
 void write_metadata_metrics(const Scrape& scrape);
 void write_controller_metrics(const Scrape& scrape);
+void write_upstream_metrics(const Scrape& scrape);
+void write_coordinator_metrics(const Scrape& scrape);
+void write_follower_metrics(const Scrape& scrape, const std::string& inter_broker_listener);
 void write_broker_metrics(const Scrape& scrape);
 void write_lag_metrics(const Scrape& scrape);
 
@@ -75,6 +85,6 @@ void write_lag_metrics(const Scrape& scrape);
 using TopicTraffic = std::vector<std::pair<std::string_view, const TopicMetrics*>>;
 void write_topic_traffic(Exposition& out, const TopicTraffic& topics, const TopicMetrics* total);
 void write_partition_metrics(Exposition& out, const std::vector<PartitionSample>& partitions);
-void write_offset_metrics(Exposition& out, const BrokerSample& broker);
+void write_offset_metrics(Exposition& out, const BrokerSample& broker, SeriesDetail detail);
 
 }  // namespace muir::server

@@ -78,7 +78,7 @@ class Join {
     MemberUpdate member(context_, group_, member_id_, before, effects_.records);
     if (of_instance_ != nullptr && command_.member_id.empty()) member.take_over();
     member.set_metadata(changed(member.metadata(), subscription));
-    member.update_group_epoch();
+    if (member.update_group_epoch()) effects_.count(CoordinatorEvent::consumer_rebalances);
     const bool needs_rebalance = member.needs_targets();
     if (!needs_rebalance) member.reconcile(subscription.owned);
     if (replaces_last_new_member() &&

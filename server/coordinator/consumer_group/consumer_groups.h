@@ -35,6 +35,7 @@ class ConsumerGroups final : public GroupKind {
 
   // Returns null if there is no consumer group with this id.
   const ConsumerGroup* find(std::string_view group_id) const;
+  const std::map<std::string, ConsumerGroup, std::less<>>& all() const { return groups_; }
   const ConsumerSettings& settings() const { return settings_; }
 
   // --- for commands

@@ -122,7 +122,7 @@ class Heartbeat {
     MemberUpdate member(context_, group, member_id_, before, effects_.records);
     if (replaced != nullptr) member.take_over();
     if (may_change(member.metadata())) member.set_metadata(changed(member.metadata()));
-    member.update_group_epoch(needs_group_epoch);
+    if (member.update_group_epoch(needs_group_epoch)) effects_.count(CoordinatorEvent::consumer_rebalances);
     if (member.needs_targets()) member.update_targets(config->duration("consumer.assignment.interval.ms"));
     member.reconcile(request_.topic_partitions);
     split_if_large(effects_);
@@ -214,7 +214,9 @@ void store_matches(ConsumerGroups& groups, std::string_view group_id, const Rege
   RecordWriter records(group_id, effects.records);
   records.write(lookup.regex, ResolvedRegex{std::move(topics), lookup.image->last_offset.value, now.wall_ms});
   const std::int64_t hash = change.topics_hash(context);
-  if (has_new_topics || hash != group->group_epoch.topics_hash) records.write(group->group_epoch.next(hash));
+  if (!has_new_topics && hash == group->group_epoch.topics_hash) return;
+  records.write(group->group_epoch.next(hash));
+  effects.count(CoordinatorEvent::consumer_rebalances);
 }
 
 }  // namespace muir::server::consumer

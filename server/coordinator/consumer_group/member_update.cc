@@ -58,7 +58,7 @@ void MemberUpdate::set_metadata(MemberMetadata metadata) {
       has_new_topics || (has_new_regex && knows_matches) || assignor() != group_.preferred_assignor(context_.settings);
 }
 
-void MemberUpdate::update_group_epoch(bool is_forced) {
+bool MemberUpdate::update_group_epoch(bool is_forced) {
   const std::int64_t hash = subscriptions_.topics_hash(context_);
   if (is_forced || needs_group_epoch_ || hash != group_.group_epoch.topics_hash) {
     const GroupEpoch next = group_.group_epoch.next(hash);
@@ -66,6 +66,7 @@ void MemberUpdate::update_group_epoch(bool is_forced) {
     group_epoch_ = next.epoch;
   }
   if (group_.has_partition_metadata) records_.write_tombstone(RecordType::partition_metadata);
+  return group_epoch_ != group_.group_epoch.epoch;
 }
 
 void MemberUpdate::update_targets(Milliseconds interval) {

@@ -25,7 +25,8 @@ class MemberUpdate {
   void take_over();
   void set_metadata(MemberMetadata metadata);
   // Begins a group epoch if `is_forced`, or a subscription, the preferred assignor or a subscribed topic has changed.
-  void update_group_epoch(bool is_forced = false);
+  // Returns whether it has begun one.
+  bool update_group_epoch(bool is_forced = false);
   // Computes the targets of a new group epoch, unless the previous ones are more recent than `interval`.
   void update_targets(Milliseconds interval);
   void reconcile(const ReportedPartitions& reported);

@@ -76,6 +76,7 @@ void ClassicGroups::assignment_stored(const std::string& group_id, std::int32_t 
   propagate_assignment(*group, failure.value_or(ErrorCode::NONE), now, effects);
   if (failure) return rebalance_or_complete_join(*group, now, effects);
   group->transition_to(ClassicState::stable, now.wall_ms);
+  effects.count(CoordinatorEvent::classic_rebalances);
 }
 
 void ClassicGroups::propagate_assignment(ClassicGroup& group, ErrorCode error, Moment now, Effects& effects) {

@@ -99,6 +99,7 @@ PartitionCodes GroupMachine::commit_offsets(const CommitCommand& command, Moment
       if (command.retention_ms) value.expire_timestamp = add(now.wall_ms, *command.retention_ms);
       value.topic_id = topic.id;
       effects.records.push_back(offset_commit_record(command.group_id, topic.name, partition.index, value));
+      effects.count(CoordinatorEvent::offset_commits);
     }
   }
   return codes;
@@ -131,6 +132,7 @@ PartitionCodes GroupMachine::delete_offsets(std::string_view group_id, const std
       if (offsets_.stable().find(group_id, topic.name, partition) ||
           offsets_.is_pending(group_id, topic.name, partition)) {
         effects.records.push_back(offset_commit_tombstone(group_id, topic.name, partition));
+        effects.count(CoordinatorEvent::offset_deletions);
       }
     }
   }
@@ -207,6 +209,7 @@ bool GroupMachine::remove_expired_offsets(std::string_view group_id, std::option
         has_nothing_left = false;
       } else {
         effects.records.push_back(offset_commit_tombstone(group_id, topic, partition));
+        effects.count(CoordinatorEvent::offset_expirations);
       }
     }
   }

@@ -93,10 +93,11 @@ class CoordinatorHost : public MetadataSubscriber {
   // Ends every wait.  Later commands fail with NOT_COORDINATOR.
   Task<void> stop() { return partitions_.stop(); }
 
+  const CoordinatorPartitions& partitions() const { return partitions_; }
+
  protected:
   ~CoordinatorHost() = default;
 
-  const CoordinatorPartitions& partitions() const { return partitions_; }
   static Machine& machine_of(StateMachinePartition& partition) { return static_cast<Machine&>(partition.machine()); }
 
  private:

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "server/coordinator/host/concurrently.h"
+#include "server/coordinator/host/coordinator_measures.h"
 #include "server/runtime/log.h"
 
 namespace muir::server {
@@ -75,7 +76,10 @@ Task<void> ShareCoordinator::run(ShareStateCommand& command) {
   if (command.operation == ShareStateOperation::read_summary) {
     outcome = co_await read(metadata_.image(), key, summarize);
   } else {
+    CoordinatorStopwatch stopwatch(coordinator_metrics(CoordinatorKind::share));
     outcome = co_await execute(metadata_.image(), key, decide);
+    if (command.operation == ShareStateOperation::write && outcome.error == ErrorCode::NONE)
+      stopwatch.end_step(CoordinatorMeasure::share_write);
   }
   command.result =
       outcome.error == ErrorCode::NONE ? std::move(outcome.value) : ShareStateResult{outcome.error, {}, {}};

@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <span>
 
+#include "server/coordinator/host/coordinator_measures.h"
 #include "server/coordinator/host/state_ledger.h"
 #include "server/errors/to_wire.h"
+#include "server/metadata/internal_topics.h"
 #include "server/replica/partitions/same_payer.h"
 #include "server/runtime/log.h"
 #include "server/runtime/log_rate_limiter.h"
@@ -57,6 +59,11 @@ Result<std::size_t> replay_old(StateMachine& machine, const wire::LegacyBatchVie
   return unreadable;
 }
 
+CoordinatorKind coordinator_kind_of(const StoredTopic& topic) {
+  if (topic == kOffsetsTopic) return CoordinatorKind::group;
+  return topic == kTransactionStateTopic ? CoordinatorKind::transaction : CoordinatorKind::share;
+}
+
 }  // namespace
 
 StateMachinePartition::StateMachinePartition(Shard& shard, std::shared_ptr<Partition> partition,
@@ -67,7 +74,8 @@ StateMachinePartition::StateMachinePartition(Shard& shard, std::shared_ptr<Parti
       machine_(make_machine_()),
       writes_(writes),
       on_change_(std::move(on_change)),
-      leader_epoch_(partition_->state().leader_epoch()) {}
+      leader_epoch_(partition_->state().leader_epoch()),
+      metrics_(coordinator_metrics(coordinator_kind_of(partition_->id().topic))) {}
 
 StateMachinePartition::~StateMachinePartition() = default;
 
@@ -86,6 +94,7 @@ ErrorCode StateMachinePartition::refusal() const {
 
 Task<void> StateMachinePartition::load(std::shared_ptr<StateMachinePartition> predecessor) {
   const Instant began = shard_.clock().now();
+  CoordinatorStopwatch stopwatch(metrics_);
   if (predecessor) {
     const auto turn = co_await predecessor->turns_.turn();  // Its last append may still be under way.
   }
@@ -103,6 +112,7 @@ Task<void> StateMachinePartition::load(std::shared_ptr<StateMachinePartition> pr
   Effects effects;
   machine_->loaded(now(), effects);
   if (ledger_) ledger_->loaded();
+  stopwatch.end_step(CoordinatorMeasure::load);
   const auto took = std::chrono::duration_cast<std::chrono::milliseconds>(shard_.clock().now() - began);
   if (unreadable_ > 0) {
     log_warn("Skipped unreadable records", field("partition", name), field("records", unreadable_));
@@ -299,7 +309,11 @@ Task<ErrorCode> StateMachinePartition::mark_in_turn(TransactionMarker marker) {
 Task<ErrorCode> StateMachinePartition::decide_in_turn(const Decide& decide, Effects& effects, InTransaction transaction,
                                                       std::string_view key) {
   const SamePayer payer;
+  CoordinatorStopwatch stopwatch(metrics_);
+  CoordinatorFlag queued(metrics_, CoordinatorLevel::queued_commands, true);
   const auto turn = co_await turns_.turn();
+  queued.set(false);
+  stopwatch.end_step(CoordinatorMeasure::queue);
   payer.enter();
   if (const ErrorCode refused = refusal(); refused != ErrorCode::NONE) co_return refused;
   if (ledger_) effects.has_room = [this, &key](std::size_t bytes) { return ledger_->has_room(key, bytes); };
@@ -314,6 +328,8 @@ Task<ErrorCode> StateMachinePartition::decide_in_turn(const Decide& decide, Effe
   if (error != ErrorCode::NONE) tell_refusal(effects, error);
   if (ledger_) ledger_->measure(key.empty() ? std::string_view(effects.expired_group) : key);
   rearm();
+  if (metrics_ != nullptr && error == ErrorCode::NONE) metrics_->events[effects.event] += effects.event_count;
+  stopwatch.end_step(CoordinatorMeasure::processing);
   co_return error;
 }
 
@@ -353,7 +369,11 @@ Task<ErrorCode> StateMachinePartition::settle(Effects effects, ErrorCode failure
   ErrorCode result = failure;
   for (bool is_first = true;; is_first = false) {
     for (auto& reply : effects.answers) reply();
-    if (failure == ErrorCode::NONE) failure = co_await await_commit();
+    if (failure == ErrorCode::NONE) {
+      CoordinatorStopwatch stopwatch(effects.records.empty() ? nullptr : metrics_);
+      failure = co_await await_commit();
+      stopwatch.end_step(CoordinatorMeasure::commit);
+    }
     if (failure == ErrorCode::NONE && effects.needs_confirmed_leader) failure = co_await confirm_leadership();
     if (is_first) result = failure;
     if (!effects.stored) co_return result;
@@ -405,9 +425,11 @@ Task<Result<void>> StateMachinePartition::append_batch(std::span<const Coordinat
   auto batch = builder.build();
   if (!batch) co_return batch.error();
   if (!is_active()) co_return ReplicaErrc::not_leader_or_follower;  // A successor may have read the log.
+  CoordinatorStopwatch stopwatch(metrics_);
   const auto appended =
       co_await partition_->appender().append(*batch, true, storage::AppendOrigin::coordinator, transaction.checks);
   if (appended.error) co_return appended.error;
+  stopwatch.end_step(CoordinatorMeasure::append);
   appended_end_ = appended.end_offset();
   effects.accept();
   Offset offset = appended.info.first_offset;

@@ -21,6 +21,7 @@ namespace muir::server {
 
 class StateLedger;
 class TenantCache;
+struct CoordinatorMetrics;
 
 // Settings for the writes of a coordinator.
 struct LogWrites {
@@ -91,6 +92,7 @@ class StateMachinePartition final : public std::enable_shared_from_this<StateMac
 
   bool is_active() const { return state_ == State::active; }
   bool is_loading() const { return state_ == State::loading; }
+  bool has_failed() const { return state_ == State::failed; }
   Epoch leader_epoch() const { return leader_epoch_; }
   StateMachine& machine() { return *machine_; }
 
@@ -140,6 +142,7 @@ class StateMachinePartition final : public std::enable_shared_from_this<StateMac
   TaskGroup timers_running_;
   std::size_t executing_ = 0;
   Completion<bool>* all_settled_ = nullptr;
+  CoordinatorMetrics* const metrics_;  // Null if nothing is measured.
 };
 
 }  // namespace muir::server

@@ -1,5 +1,6 @@
 #include <algorithm>
 
+#include "server/coordinator/host/coordinator_measures.h"
 #include "server/coordinator/host/transaction_coordinator.h"
 #include "server/runtime/log.h"
 #include "server/runtime/log_rate_limiter.h"
@@ -34,6 +35,15 @@ bool exists_in(const MetadataImage& image, const TopicPartition& partition) {
   return topic != nullptr && topic->partition(PartitionId{partition.index}) != nullptr;
 }
 
+bool lacks_a_leader(const MetadataImage& image, const PartitionSet& partitions) {
+  return std::ranges::any_of(partitions, [&image](const TopicPartition& one) {
+    const TopicImage* const topic = image.topics.find(StoredTopicView(one.topic));
+    const PartitionRegistration* const partition =
+        topic == nullptr ? nullptr : topic->partition(PartitionId{one.index});
+    return partition != nullptr && !partition->has_leader();
+  });
+}
+
 Task<bool> await_decision(StateMachinePartition& hosted) {
   StateMachinePartition::Decide nothing = [](Moment, Effects&) {};
   const ErrorCode error = co_await hosted.execute(std::move(nothing));
@@ -42,9 +52,12 @@ Task<bool> await_decision(StateMachinePartition& hosted) {
 
 Task<ProducerGrant> record_completion(StateMachinePartition& hosted, TransactionMachine& machine,
                                       const PreparedTransaction& prepared, TransactionMachine::FreshId fresh_id) {
+  const auto event =
+      prepared.metadata.is_commit() ? CoordinatorEvent::committed_transactions : CoordinatorEvent::aborted_transactions;
   ProducerGrant grant;
   StateMachinePartition::Decide decide = [&](Moment now, Effects& effects) {
     grant = machine.complete(prepared, fresh_id, now, effects);
+    if (!effects.records.empty()) effects.count(event);
   };
   const ErrorCode error = co_await hosted.execute(std::move(decide));
   co_return error == ErrorCode::NONE ? grant : ProducerGrant{error};
@@ -64,12 +77,18 @@ Task<void> TransactionCoordinator::complete(HostedPtr hosted, PreparedTransactio
   };
   PartitionSet unmarked = prepared.metadata.partitions;
   bool is_decided = false;
+  CoordinatorMetrics* const metrics = coordinator_metrics(CoordinatorKind::transaction);
+  const CoordinatorFlag completing(metrics, CoordinatorLevel::completions, true);
+  CoordinatorFlag without_leader(metrics, CoordinatorLevel::markers_without_leader, false);
+  CoordinatorFlag unstored(metrics, CoordinatorLevel::unstored_completions, false);
   for (auto pause = kCompletionPauseMin; hosted->is_active(); pause = std::min(2 * pause, kCompletionPauseMax)) {
     if (!is_decided) is_decided = co_await await_decision(*hosted);
     if (is_decided && !unmarked.empty()) co_await write_markers(*hosted, prepared, unmarked);
+    without_leader.set(!unmarked.empty() && lacks_a_leader(*dependencies_.metadata.image(), unmarked));
     if (is_decided && unmarked.empty()) {
       const ProducerGrant recorded = co_await with_fresh_id(record);
       if (recorded.error == ErrorCode::NONE) co_return;
+      unstored.set(true);
     }
     const bool is_running = co_await here().pauses.sleep(pause);
     if (!is_running) co_return;

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <optional>
@@ -7,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "server/runtime/metrics/coordinator_event.h"
 #include "wire/base/bytes.h"
 #include "wire/base/clock.h"
 #include "wire/codec/error_code.h"
@@ -49,6 +51,15 @@ struct Effects {
   bool is_over_limit = false;  // Set by reserve().  The runtime then fails the command.
   bool only_converts = false;  // The records replace a group by one of another type, and are admitted at any limit.
   std::string expired_group;   // The group of the timer that tick() has handled.
+
+  // For the metrics.  A command has events of one kind, which count only if the log accepts its records.
+  CoordinatorEvent event{};
+  std::size_t event_count = 0;
+
+  void count(CoordinatorEvent kind) {
+    event = kind;
+    ++event_count;
+  }
 
   // Called before a command adds memory that is in no record.  After false the command must change nothing.
   bool reserve(std::size_t bytes) {

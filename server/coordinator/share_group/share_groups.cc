@@ -175,8 +175,10 @@ ShareGroups::Refresh ShareGroups::refresh(std::string_view group_id, const Share
   Refresh result{group.epoch, {}};
   if (!was_settled || hash != group.metadata_hash) {
     const bool is_assigned = group.assignment_epoch >= group.epoch;
-    if (has_new_topics || hash != group.metadata_hash || (is_assigned && !view.is_target_complete()))
+    if (has_new_topics || hash != group.metadata_hash || (is_assigned && !view.is_target_complete())) {
       ShareGroupWriter(group_id, effects).group_metadata(++result.group_epoch, hash);
+      effects.count(CoordinatorEvent::share_rebalances);
+    }
     result.uninitialized = view.uninitialized_partitions();
   }
   if (found != groups_.end()) {

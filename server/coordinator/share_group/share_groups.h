@@ -26,6 +26,12 @@ class ShareGroups final : public GroupKind {
  public:
   static constexpr GroupType kType = GroupType::share;
 
+  struct Entry {
+    ShareGroup group;
+    // The offset of the metadata with which the group was found to need neither a new epoch nor an initialization.
+    std::optional<Offset> settled_at;
+  };
+
   // Both arguments outlive this object.
   ShareGroups(GroupMachine& machine, const GroupCluster& cluster);
 
@@ -45,6 +51,7 @@ class ShareGroups final : public GroupKind {
   // --- queries
   ShareGroupDescription describe(std::string_view group_id) const;
   const ShareGroup* find(std::string_view group_id) const;
+  const std::map<std::string, Entry, std::less<>>& all() const { return groups_; }
   std::vector<std::string> groups_with_state_of(const std::set<Uuid>& topics) const;
 
   // --- GroupKind.  A share group has no committed offsets, and never expires.
@@ -70,12 +77,6 @@ class ShareGroups final : public GroupKind {
   void add_tombstones(std::string_view group_id, Effects& effects) const override;
 
  private:
-  struct Entry {
-    ShareGroup group;
-    // The offset of the metadata with which the group was found to need neither a new epoch nor an initialization.
-    std::optional<Offset> settled_at;
-  };
-
   // The result of comparing a group with the cluster's metadata.
   struct Refresh {
     std::int32_t group_epoch = 0;

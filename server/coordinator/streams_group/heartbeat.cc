@@ -285,6 +285,7 @@ class Heartbeat {
     metadata_.assignment_configs = assignment_configs(*config_);
     if (!needs_assignment_ && metadata_ == group_.metadata) return;
     ++metadata_.epoch;
+    context_.effects.count(CoordinatorEvent::streams_rebalances);
     records_.group_metadata(metadata_);
   }
 

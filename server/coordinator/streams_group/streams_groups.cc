@@ -77,6 +77,7 @@ std::shared_ptr<HeartbeatReply> StreamsGroups::heartbeat(const HeartbeatCommand&
   const MaybeRefusal refusal = run_heartbeat(command, now, effects, *reply);
   if (!refusal) return reply;
   effects.records.clear();
+  effects.event_count = 0;
   reply->response = {};
   reply->response.error_code = refusal->code;
   reply->response.error_message = reply->keep(refusal->message.value_or(""));

@@ -92,6 +92,7 @@ class TransactionMachine final : public StateMachine {
   PartitionErrors verify_partitions(const TransactionalProducer& who, const PartitionSet& partitions) const;
   const Entry* find(std::string_view transactional_id) const;
   const Entries& entries() const { return entries_; }
+  const std::set<std::string, std::less<>>& ongoing() const { return ongoing_; }
 
   // Returns the transactions that were prepared or loaded since the last call, each once.  Their records may not be
   // committed yet.

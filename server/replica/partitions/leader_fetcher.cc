@@ -196,8 +196,8 @@ void LeaderFetcher::update_metrics(bool has_fetched) {
   FetcherMetrics& metrics = shard->fetchers[leader_];
   if (has_fetched) ++metrics.fetches;
   metrics.failed_partitions = failed_.size();
-  metrics.lag_max = 0;
-  for (const auto& [key, lag] : lags_) metrics.lag_max = std::max(metrics.lag_max, lag);
+  metrics.lags.clear();
+  for (const auto& [key, lag] : lags_) metrics.lags.push_back({key.topic_id, key.partition, lag});
 }
 
 Task<void> LeaderFetcher::fetch() {
@@ -240,6 +240,7 @@ Task<void> LeaderFetcher::take(const Response& response) {
       const FollowPosition* const sent = session_.sent(key);
       if (followed == partitions_.end() || sent == nullptr) continue;
       if (!data.records.bytes.empty()) session_.got_records(key);
+      if (ShardMetrics* const shard = shard_metrics()) shard->fetchers[leader_].bytes += data.records.bytes.size();
       const bool is_append = data.error_code == ErrorCode::NONE && !has_diverged(data);
       (is_append ? appends : others).push_back({followed->second.partition, &data, sent->leader_epoch});
     }

@@ -9,6 +9,24 @@ RequestMetrics& RequestMetrics::operator+=(const RequestMetrics& other) {
   return *this;
 }
 
+CoordinatorMetrics& CoordinatorMetrics::operator+=(const CoordinatorMetrics& other) {
+  events += other.events;
+  levels += other.levels;
+  measures += other.measures;
+  return *this;
+}
+
+UpstreamMetrics& UpstreamMetrics::operator+=(const UpstreamMetrics& other) {
+  events += other.events;
+  response_times += other.response_times;
+  return *this;
+}
+
+UpstreamMetrics& ShardMetrics::upstream(const std::string& listener_name, const std::string& broker) {
+  const bool fits = upstreams.size() < kUpstreamsMax || upstreams.contains({listener_name, broker});
+  return upstreams[{listener_name, fits ? broker : "other"}];
+}
+
 ChannelMetrics& ShardMetrics::listener(std::string_view name) {
   const auto found = listeners.find(name);
   return found != listeners.end() ? found->second : listeners[std::string(name)];

@@ -8,8 +8,10 @@
 #include <string>
 #include <string_view>
 #include <unordered_map>
+#include <utility>
 #include <vector>
 
+#include "server/runtime/metrics/coordinator_event.h"
 #include "server/runtime/metrics/histogram.h"
 #include "wire/base/clock.h"
 #include "wire/base/ids.h"
@@ -146,6 +148,7 @@ enum class RequestMeasure : std::uint8_t {
   response_send,
   bytes,
   temporary_bytes,
+  request_queue,
   kSize,
 };
 
@@ -166,9 +169,61 @@ struct RequestMetrics {
 
 // The replication from one leader.
 struct FetcherMetrics {
+  struct Lag {
+    Uuid topic_id;
+    PartitionId partition;
+    std::int64_t records = 0;
+  };
   std::uint64_t fetches = 0;
-  std::int64_t lag_max = 0;
+  std::uint64_t bytes = 0;
   std::size_t failed_partitions = 0;
+  std::vector<Lag> lags;  // Only the partitions that are behind.
+};
+
+enum class CoordinatorKind : std::uint8_t { group, transaction, share, kSize };
+
+enum class CoordinatorLevel : std::uint8_t {
+  queued_commands,
+  completions,  // These three count transactions.
+  markers_without_leader,
+  unstored_completions,
+  kSize,
+};
+
+// Durations in microseconds.
+enum class CoordinatorMeasure : std::uint8_t { load, queue, processing, append, commit, share_write, kSize };
+
+// The partitions of one coordinator.
+struct CoordinatorMetrics {
+  ByEnum<CoordinatorEvent, std::uint64_t> events{};
+  ByEnum<CoordinatorLevel, std::int64_t> levels{};
+  ByEnum<CoordinatorMeasure, Histogram> measures{};
+
+  CoordinatorMetrics& operator+=(const CoordinatorMetrics& other);
+};
+
+enum class UpstreamEvent : std::uint8_t {
+  opened,
+  closed,
+  requests,
+  waits_begun,  // For a response.
+  waits_ended,
+  sent_bytes,
+  received_bytes,
+  unreachable,
+  failed_logins,
+  lost,
+  timeouts,
+  malformed_responses,
+  kSize,
+};
+
+// The connections from one listener of a proxy to one broker.
+struct UpstreamMetrics {
+  ByEnum<UpstreamEvent, std::uint64_t> events{};
+  Histogram response_times;  // In microseconds.
+
+  UpstreamMetrics& operator+=(const UpstreamMetrics& other);
 };
 
 // What one shard has counted.  The code that counts finds it by shard_metrics(), as it finds the loggers.
@@ -179,6 +234,9 @@ struct ShardMetrics {
     all_topics[event] += amount;
   }
   ChannelMetrics& listener(std::string_view name);
+  // The result is never removed.  Beyond kUpstreamsMax, the new brokers of a listener share the name "other".
+  UpstreamMetrics& upstream(const std::string& listener_name, const std::string& broker);
+  static constexpr std::size_t kUpstreamsMax = 512;
 
   ByEnum<Event, std::uint64_t> events{};
   ByEnum<Level, std::int64_t> levels{};
@@ -205,11 +263,19 @@ struct ShardMetrics {
   };
   Quorum quorum;
 
+  Instant polled_at{};  // When the event loop has last learned which sockets are ready.
+  ByEnum<CoordinatorKind, CoordinatorMetrics> coordinators{};
+  std::map<std::pair<std::string, std::string>, UpstreamMetrics> upstreams;  // By listener and broker address.
+
   static thread_local constinit inline ShardMetrics* current = nullptr;
 };
 
 // Returns the metrics of the calling shard.  Null on other threads, and if the process has no admin listener.
 inline ShardMetrics* shard_metrics() { return ShardMetrics::current; }
+
+inline CoordinatorMetrics* coordinator_metrics(CoordinatorKind kind) {
+  return shard_metrics() == nullptr ? nullptr : &shard_metrics()->coordinators[kind];
+}
 
 inline std::uint64_t microseconds_of(Instant::duration time) {
   return time.count() < 0 ? 0 : static_cast<std::uint64_t>(std::chrono::ceil<std::chrono::microseconds>(time).count());
