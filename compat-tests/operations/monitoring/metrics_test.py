@@ -5,7 +5,6 @@ With MUIR_WRITE_DOCS=1 it writes that page.
 """
 
 import os
-import pathlib
 import re
 import tempfile
 import unittest
@@ -16,21 +15,26 @@ from harness.free_ports import free_ports
 from harness.kafka_messages import create_topic, produce
 from harness.paths import ROOT
 from harness.polling import eventually
+from harness.proxy_process import Proxy
 from harness.raw_connection import RawConnection
 from harness.schema_client import Client
+from harness.tenants import belongings
 from harness.tenants.hosting import Host
 from operations.monitoring import workload
+from operations.monitoring.recording import kafkas_shapes
 from operations.monitoring.workload import CONSUMED, GROUP, RECORDS, TOPIC
 
-HERE = pathlib.Path(__file__).resolve().parent
 PAGE = ROOT / "docs" / "reference" / "metrics.md"
 TOPICS = "kafka_server_brokertopicmetrics_"
 REQUESTS = "kafka_network_requestmetrics_"
 # The sizes of a registry in the JVM.
 LEFT_OUT = {"kafka_server_kafkaserver_yammer_metrics_count", "kafka_server_controllerserver_yammer_metrics_count"}
-# The JMX exporter adds this label because Kafka registers one bean under two names.
-EXPORTERS_LABEL = "_objectname"
-SECTION = r"kafka_server_socket_server_metrics_|kafka_(topic|consumergroup)_|kafka_[a-z]+_[a-z]+_|muir_tenant_|[a-z]+_"
+SECTION = (r"kafka_server_(socket_server|[a-z]+_coordinator|node)_metrics_|kafka_coordinator_[a-z]+_[a-z]+_|kafka_(topic|consumergroup)_"
+           r"|kafka_[a-z]+_[a-z]+_|muir_(tenant|proxy_upstream|transaction_coordinator)_|[a-z]+_")
+# A single node without TLS has no series of these.  cluster_test.py and connections_test.py check their labels.
+UNSEEN_LABELS = {"kafka_server_fetcherlagmetrics_": {"clientId", "topic", "partition"}, "muir_encryption_": {"tenant"},
+                 "kafka_server_fetcherstats_": {"clientId", "brokerHost", "brokerPort"},
+                 "muir_certificate_": {"listener", "use", "subject"}}
 
 INTRODUCTION = """\
 # Metrics
@@ -39,32 +43,30 @@ All that `/metrics` of a node with both roles exports. [Monitoring](../operate/m
 `compat/monitoring/metrics` writes this page from the program's own descriptions if `MUIR_WRITE_DOCS=1` is set.
 
 A *summary* has recent quantiles under its name, and the number of all values as `NAME_count_total`. The names that
-begin with `muir_tenant_` need `muir.tenants.listeners`.
+begin with `muir_tenant_` need `muir.tenants.listeners`. Only a proxy has those that begin with `muir_proxy_`.
 """
 
 
-def kafkas_shapes() -> dict[str, tuple[str, set[str]]]:
-    rows = [line.split("\t") for line in (HERE / "kafka-metrics.tsv").read_text().splitlines()[1:]]
-    return {name: (kind, set(labels.replace(EXPORTERS_LABEL, "-").split())) for name, kind, labels in rows}
+def section_of(name: str) -> str:
+    found = re.match(SECTION, name)
+    assert found
+    return found[0]
 
 
 def page_of(metrics: Metrics) -> str:
     helps = dict(line.split(" ", 3)[2:] for line in metrics.text.split("\n") if line.startswith("# HELP "))
     shapes, page, last_prefix = metrics.shapes(), INTRODUCTION, ""
-    for name in sorted(helps):
+    for name in sorted(helps, key=lambda one: (section_of(one), one)):
         if name.removesuffix("_count_total") in helps.keys() - {name}:
             continue
-        found = re.match(SECTION, name)
-        assert found
-        if found[0] != last_prefix:
-            last_prefix = found[0]
+        if section_of(name) != last_prefix:
+            last_prefix = section_of(name)
             page += f"\n## `{last_prefix}`\n\n| name | type | labels | meaning |\n|--|--|--|--|\n"
         series = shapes.get(name) or shapes.get(f"{name}_count") or ("", set())
         labels = {label for names in series[1] for label in names.split(",")} - {"-", "quantile"}
         if name.startswith(TOPICS) and re.search("total.*requests|failed", name):
             labels.add("topic")  # Such a series appears with the first event of its topic.
-        if name.startswith("muir_encryption_"):
-            labels.add("tenant")
+        labels.update(*(more for prefix, more in UNSEEN_LABELS.items() if name.startswith(prefix)))
         if re.match("kafka_server_(produce|fetch|request|controllermutation)_", name):
             labels |= {"user", "client_id"}  # Only clients with a quota have series.
         kind = "summary" if f"{name}_count_total" in helps else metrics.types[name]
@@ -81,6 +83,13 @@ def metrics_of_a_tenant() -> str:
         with broker:
             host.create("acme")
             return get(f"http://127.0.0.1:{port}/metrics?prefix=muir_tenant_")[1]
+
+
+def metrics_of_a_proxy(upstream: str) -> str:
+    (port,) = free_ports(1)
+    with tempfile.TemporaryDirectory() as folder, Proxy(folder, upstream, {"muir.admin.listener": port}) as proxy:
+        workload.kcat(proxy.address, "-L")
+        return get(f"http://127.0.0.1:{port}/metrics?prefix=muir_proxy_")[1]
 
 
 class MetricsTest(unittest.TestCase):
@@ -102,7 +111,7 @@ class MetricsTest(unittest.TestCase):
         cls.metrics = scrape(cls.port)
 
     def test_has_kafkas_names_types_and_labels(self) -> None:
-        ours, kafkas = self.metrics.shapes(), kafkas_shapes()
+        ours, kafkas = self.metrics.shapes(), kafkas_shapes("kafka-metrics.tsv")
         self.assertGreater(len(kafkas), 270)
         self.assertEqual(kafkas.keys() - ours.keys(), LEFT_OUT)
         for name in kafkas.keys() - LEFT_OUT:
@@ -135,6 +144,30 @@ class MetricsTest(unittest.TestCase):
         self.assertEqual(value("muir_request_duration_seconds_bucket", request="Produce", le="+Inf"), produces)
         self.assertGreater(self.metrics.total("muir_request_duration_seconds_sum", request="Produce"), 0)
         self.assertGreater(self.metrics.total("kafka_server_delayedfetchmetrics_expires_total", fetcherType="consumer"), 0)
+
+    def test_measures_the_wait_of_requests_for_their_shard(self) -> None:
+        queue, total = (self.metrics.total(REQUESTS + name, request="Produce", quantile="0.99")
+                        for name in ("requestqueuetimems", "totaltimems"))
+        self.assertTrue(0 < queue <= total, (queue, total))
+        self.assertTrue(0 < self.metrics.total("kafka_network_requestchannel_requestqueuesize") < 10)
+
+    def test_keeps_the_sums_without_series_for_each_partition(self) -> None:
+        (port,) = free_ports(1)
+        broker = self.enterContext(Broker(self.enterContext(tempfile.TemporaryDirectory()), "muir", {
+            "muir.admin.listener": str(port), "muir.shards": "2", "muir.admin.metrics.partitions.enable": "FALSE",
+            "offsets.topic.num.partitions": "1"}))
+        client, batch = Client(broker.address), workload.batch(*[b"x"] * RECORDS)
+        self.addCleanup(client.close)
+        client.must("CreateTopics", topics=[belongings.topic(TOPIC, 2)])
+        for index in range(2):
+            client.must("Produce", 9, acks=1, topic_data=[{"name": TOPIC, "partition_data": [{"index": index, "records": batch}]}])
+        client.must("FindCoordinator", 3, key=GROUP)
+        client.must("OffsetCommit", 9, group_id=GROUP, topics=belongings.offsets(TOPIC))
+        metrics = scrape(port)
+        self.assertEqual([one for one in metrics.samples if "partition" in one.labels], [])
+        self.assertEqual(metrics.value("kafka_consumergroup_lag_sum", consumergroup=GROUP, topic=TOPIC), RECORDS - 1)
+        self.assertEqual(metrics.value("muir_topic_size_bytes", topic=TOPIC), 2 * len(batch))
+        self.assertEqual(metrics.value("kafka_topic_partitions", topic=TOPIC), 2)
 
     def test_has_the_lag_of_a_group(self) -> None:
         labels = {"consumergroup": GROUP, "topic": TOPIC}
@@ -177,7 +210,7 @@ class MetricsTest(unittest.TestCase):
         self.assertEqual({one.name for one in Metrics(text).samples}, {"kafka_consumergroup_lag_sum", "kafka_brokers"})
 
     def test_the_reference_is_current(self) -> None:
-        page = page_of(Metrics(self.metrics.text + metrics_of_a_tenant()))
+        page = page_of(Metrics(self.metrics.text + metrics_of_a_tenant() + metrics_of_a_proxy(self.broker.address)))
         if os.environ.get("MUIR_WRITE_DOCS"):
             PAGE.write_text(page)
         self.assertEqual(PAGE.read_text(), page, "run this test with MUIR_WRITE_DOCS=1")

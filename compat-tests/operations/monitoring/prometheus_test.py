@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Debian's Prometheus scrapes three nodes: each query of the dashboard finds series, and each alert fires on a fault.
+"""Debian's Prometheus scrapes three nodes and a proxy: each query of the dashboard finds series, and each alert fires on a fault.
 
 The rules are those of docs/operate/monitoring, without their waiting times.  Skipped (status 77) where nobody may mount.
 """
@@ -23,15 +23,20 @@ from harness.free_ports import free_ports
 from harness.kafka_messages import produce
 from harness.paths import ROOT
 from harness.polling import eventually
+from harness.proxy_process import Proxy
 from harness.raw_connection import RawConnection
 from harness.schema_client import Client
+from harness.security.certificate_maker import CertificateMaker
+from harness.tenants.belongings import LONG_MS, Objects, add_partitions, first_heartbeat
 from operations.monitoring import workload
+from operations.monitoring.cluster_workload import TRANSACTION_KEY, coordinator_of
 
 FILES = ROOT / "docs" / "operate" / "monitoring"
 SKIPPED = 77
 SECONDS_MAX = 120
 SMALL_DISK_BYTES = 200 << 20
 STALLED_RECORDS = 12000
+REBALANCES = 120
 
 
 class Prometheus:
@@ -120,7 +125,34 @@ def check_dashboard(prometheus: Prometheus) -> None:
         eventually(expression, lambda wanted=expression: bool(prometheus.query(wanted)), SECONDS_MAX)
 
 
-def inject_faults(cluster: Cluster, prometheus: Prometheus, small_disk: pathlib.Path, spare: pathlib.Path) -> None:
+def rebalance_often(cluster: Cluster, prometheus: Prometheus) -> None:
+    with contextlib.closing(Client(cluster.node(1).address)) as first, contextlib.closing(coordinator_of(first, "restless")) as client:
+        for number in range(REBALANCES):
+            client.must("ConsumerGroupHeartbeat", **{**first_heartbeat("ConsumerGroup", "restless", "strict"), "member_id": str(number)})
+    prometheus.expect("FrequentRebalances")
+
+
+def use_failed_broker(cluster: Cluster, prometheus: Prometheus, proxy: Proxy) -> None:
+    """Node 3 is down.  The proxy knows no other one."""
+    with contextlib.closing(Client(cluster.node(1).address)) as first:
+        coordinator = coordinator_of(first, "stuck", TRANSACTION_KEY)
+    with contextlib.closing(coordinator) as client:
+        granted = client.must("InitProducerId", 4, transactional_id="stuck", transaction_timeout_ms=LONG_MS)
+        stuck = Objects("stuck", producer_id=granted.producer_id, producer_epoch=granted.producer_epoch)
+        client.must("AddPartitionsToTxn", 3, **add_partitions("stuck", stuck, "only-on-3"))
+        client.must("EndTxn", 3, transactional_id="stuck", **stuck.producer, committed=True)
+    with contextlib.closing(Client(proxy.address)) as client:
+        eventually("the proxy fails",
+                   lambda: not client.call("ApiVersions", 0) and "ProxyUpstreamFailing" in prometheus.firing(), SECONDS_MAX, 0.2)
+    prometheus.expect("TransactionsCannotComplete", "ProxyUpstreamFailing")
+
+
+def write_certificate(folder: pathlib.Path, days: int) -> str:
+    maker = CertificateMaker(folder)
+    return str(maker.with_key(maker.make("proxy", "/CN=proxy", days=days)).replace(folder / "store.pem"))
+
+
+def inject_faults(cluster: Cluster, prometheus: Prometheus, proxy: Proxy, small_disk: pathlib.Path, spare: pathlib.Path) -> None:
     workload.kcat(cluster.bootstrap, "-P", "-t", "only-on-2", text="x\n" * STALLED_RECORDS)
     prometheus.expect("ConsumerGroupStalled")
     (small_disk / "ballast").write_bytes(bytes(shutil.disk_usage(small_disk).free - SMALL_DISK_BYTES // 20))
@@ -128,6 +160,7 @@ def inject_faults(cluster: Cluster, prometheus: Prometheus, small_disk: pathlib.
     (small_disk / "ballast").unlink()
     cluster.node(3).kill()
     prometheus.expect("NodeDown", "OfflinePartitions", "UnderMinIsrPartitionCount", "UnderReplicatedPartitions")
+    use_failed_broker(cluster, prometheus, proxy)
     cluster.node(2).kill()
     prometheus.expect("AbnormalControllerState")
     cluster.node(3).start()
@@ -158,21 +191,28 @@ def remove_key(cluster: Cluster, prometheus: Prometheus, key: pathlib.Path) -> N
 
 
 def run(folder: pathlib.Path, small_disk: pathlib.Path) -> None:
-    cluster, ports, spare = Cluster(folder), free_ports(3), folder / "spare"
-    for node, port in zip(cluster.nodes, ports, strict=True):
-        node.settings = {"muir.admin.listener": str(port), "offsets.topic.num.partitions": "1"}
+    cluster, ports, spare = Cluster(folder), free_ports(4), folder / "spare"
+    for node, port in zip(cluster.nodes, ports[:3], strict=True):
+        node.settings = {"muir.admin.listener": str(port), "offsets.topic.num.partitions": "1",
+                         "transaction.state.log.num.partitions": "1", "transaction.state.log.replication.factor": "2"}
     for node, directory in ((cluster.node(1), small_disk / "logs"), (cluster.node(3), spare)):
         node.file.write_text(node.file.read_text() + f"log.dirs={node.data},{directory}\n")
         node.format_for(cluster.cluster_id, ["--ignore-formatted", "--no-initial-controllers"])
     cluster.node(1).settings["cordoned.log.dirs"] = str(small_disk / "logs")
     (folder / "keys").mkdir()
     cluster.node(1).settings |= {"muir.encryption.key.dir": str(folder / "keys"), "muir.encryption.key.refresh.ms": "200"}
-    with cluster, contextlib.closing(Prometheus(folder, ports, small_disk)) as prometheus:
+    proxy = Proxy(folder / "proxy", cluster.node(3).address, {
+        "muir.admin.listener": ports[3], "ssl.keystore.type": "PEM", "ssl.keystore.location": write_certificate(folder, 90),
+        "muir.ssl.files.check.interval.ms": 200}, {"PLAINTEXT": "PLAINTEXT", "TLS": "SSL"})
+    with proxy, cluster, contextlib.closing(Prometheus(folder, ports, small_disk)) as prometheus:
         prepare(cluster)
         check_dashboard(prometheus)
         prometheus.expect_silence()
+        write_certificate(folder, 3)
+        rebalance_often(cluster, prometheus)
         remove_key(cluster, prometheus, folder / "keys" / "acme.key")
-        inject_faults(cluster, prometheus, small_disk, spare)
+        prometheus.expect("CertificateExpiresSoon")
+        inject_faults(cluster, prometheus, proxy, small_disk, spare)
         assert prometheus.fired == set(re.findall(r"alert: (\w+)", (FILES / "alerts.yml").read_text())), prometheus.fired
         eventually("the node says so", lambda: get(f"http://127.0.0.1:{ports[2]}/healthz") == (503, "a log directory is offline\n"))
         eventually("the ISR has grown", lambda: scrape(ports[0]).total("kafka_server_replicamanager_isrexpands_total") > 0)

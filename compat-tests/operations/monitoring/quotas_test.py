@@ -15,15 +15,11 @@ from harness.polling import eventually
 from harness.proxy_process import Proxy
 from harness.schema_client import Client
 from harness.tenants.belongings import fetch, produce, topic
+from operations.monitoring.cluster_workload import set_quotas
 
 PRODUCE, FETCH, MUTATION = "kafka_server_produce_", "kafka_server_fetch_", "kafka_server_controllermutation_"
 REQUEST_TIME, OMITTED = "kafka_server_request_request_time", "muir_quota_entities_omitted"
 SHARDS, ENTITIES_MAX, WINDOW_SECONDS = 3, 1000, 600
-
-
-def set_quotas(client: Client, entity: dict[str, str | None], **bounds: float) -> None:
-    client.must("AlterClientQuotas", entries=[{"entity": [{"entity_type": kind, "entity_name": name} for kind, name in entity.items()],
-                                               "ops": [{"key": key, "value": bound} for key, bound in bounds.items()]}])
 
 
 class QuotaMetrics(unittest.TestCase):

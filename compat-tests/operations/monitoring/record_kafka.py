@@ -1,8 +1,11 @@
 #!/usr/bin/env python3
-"""Writes kafka-metrics.tsv: the names, types and labels that Apache Kafka exports after workload.py.
+"""Records the names, types and labels that Apache Kafka exports.
+
+  record_kafka.py node [FILE]       writes kafka-metrics.tsv, from one node after workload.py
+  record_kafka.py cluster [FILE]    writes kafka-cluster-metrics.tsv, from three nodes after cluster_workload.py
 
 Kafka runs with Prometheus's JMX exporter.  Its rules give the lower-case names that Strimzi's dashboards ask for.
-With a file as argument, the whole scrape is also written there.
+The whole scrape is also written to FILE.
 """
 
 import json
@@ -12,10 +15,11 @@ import sys
 import tempfile
 
 from harness.broker_process import Broker
-from harness.exposition import scrape
+from harness.cluster.cluster import Cluster
+from harness.exposition import Metrics, scrape
 from harness.free_ports import free_ports
 from harness.test_cache import made_once, step
-from operations.monitoring import workload
+from operations.monitoring import cluster_workload, workload
 
 HERE = pathlib.Path(__file__).resolve().parent
 EXPORTER = "io.prometheus.jmx:jmx_prometheus_javaagent:1.0.1"
@@ -27,9 +31,9 @@ def rule(pattern: str, name: str, kind: str, labels: dict[str, str] | None = Non
 
 
 def yammer_rules(suffix: str, attribute: str, ending: str, kind: str) -> list[dict[str, object]]:
-    """One rule each for beans with two, one and no tags."""
+    """One rule each for beans with three, two, one and no tags."""
     rules = []
-    for count in (2, 1, 0):
+    for count in (3, 2, 1, 0):
         labels = {f"${4 + 2 * i}": f"${5 + 2 * i}" for i in range(count)}
         if "Percentile" in attribute:
             labels["quantile"] = f"0.${4 + 2 * count}"
@@ -62,27 +66,51 @@ def exporter_rules() -> list[dict[str, object]]:
     return rules
 
 
+def further_rules() -> list[dict[str, object]]:
+    """Covers what Strimzi's rules leave out.  Beans without a `name`, such as quotas, get the exporter's default names."""
+    unnamed = r"kafka[\w.]+<(?![^>]* name=)[^>]*><>"
+    return [rule(r"kafka.(\w+)\.(\w+)<type=(.+), name=(.+)><>Value", "kafka_$1_$2_$3_$4", "GAUGE"),
+            {"pattern": unnamed + r"[\w-]+-total:", "type": "COUNTER"}, {"pattern": unnamed, "type": "GAUGE"}]
+
+
 def fetch_exporter(folder: pathlib.Path) -> None:
     step("mvn", "-q", "dependency:copy", f"-Dartifact={EXPORTER}", f"-DoutputDirectory={folder}", cwd=folder)
 
 
+def exporter_environment(folder: pathlib.Path, port: int, rules: list[dict[str, object]]) -> dict[str, str]:
+    """Returns the environment of a node whose exporter listens at `port`."""
+    agent, file = next(made_once("jmx-exporter", [], fetch_exporter).glob("*.jar")), folder / "rules.yaml"
+    file.write_text(json.dumps({"lowercaseOutputName": True, "rules": rules}))
+    return {**os.environ, "MUIR_JAVA_SIZING": f"-Xmx512m -XX:TieredStopAtLevel=1 -javaagent:{agent}=127.0.0.1:{port}:{file}"}
+
+
+def scrape_node(folder: pathlib.Path) -> Metrics:
+    (port,) = free_ports(1)
+    broker = Broker(folder / "kafka", "kafka", {"offsets.topic.num.partitions": "1", "transaction.state.log.num.partitions": "1"})
+    broker.environment = exporter_environment(folder, port, exporter_rules())
+    with broker:
+        workload.run(broker.address)
+        return scrape(port)
+
+
+def scrape_cluster(folder: pathlib.Path) -> Metrics:
+    cluster, ports = Cluster(folder, cluster_workload.SETTINGS, kinds=("kafka",) * 3), free_ports(3)
+    for node, port in zip(cluster.nodes, ports, strict=True):
+        node.environment = exporter_environment(folder, port, exporter_rules() + further_rules())
+    with cluster:
+        cluster_workload.run(cluster)
+        return Metrics("".join(scrape(port).text for port in ports))
+
+
 def main() -> None:
-    agent = next(made_once("jmx-exporter", [], fetch_exporter).glob("*.jar"))
+    record, file = {"node": (scrape_node, "kafka-metrics.tsv"), "cluster": (scrape_cluster, "kafka-cluster-metrics.tsv")}[sys.argv[1]]
     with tempfile.TemporaryDirectory() as folder:
-        rules, (port,) = pathlib.Path(folder) / "rules.yaml", free_ports(1)
-        rules.write_text(json.dumps({"lowercaseOutputName": True, "rules": exporter_rules()}))
-        broker = Broker(pathlib.Path(folder) / "kafka", "kafka", {"offsets.topic.num.partitions": "1",
-                                                                  "transaction.state.log.num.partitions": "1"})
-        broker.format()
-        os.environ["MUIR_JAVA_SIZING"] = f"-Xmx512m -XX:TieredStopAtLevel=1 -javaagent:{agent}=127.0.0.1:{port}:{rules}"
-        with broker:
-            workload.run(broker.address)
-            metrics = scrape(port)
+        metrics = record(pathlib.Path(folder))
     lines = ["# Written by record_kafka.py: name, type, and the label names of its series (- for none)."]
     lines += [f"{name}\t{kind}\t{' '.join(sorted(labels))}" for name, (kind, labels) in sorted(metrics.shapes().items())
               if name.startswith(("kafka_", "process_"))]
-    (HERE / "kafka-metrics.tsv").write_text("\n".join(lines) + "\n")
-    for copy in sys.argv[1:]:
+    (HERE / file).write_text("\n".join(lines) + "\n")
+    for copy in sys.argv[2:]:
         pathlib.Path(copy).write_text(metrics.text)
 
 

@@ -97,8 +97,7 @@ def check_values(leader: list[list[Metric]], follower: list[list[Metric]]) -> No
     for kind, amount in {2: 20 * len(BATCH), 3: 40 * len(BATCH), 13: 20, 15: 200}.items():
         assert math.isclose(total := total_of(leader, kind, "my_orders"), amount, rel_tol=0.25), (kind, total, amount)
     assert min(total_of(leader, 0), total_of(leader, 1), total_of(leader, 7), total_of(follower, 6)) > 15 * len(BATCH)
-    queues = {*range(20, 28), *range(43, 49)}
-    for kind in BROKER_TYPES - queues - {6}:
+    for kind in BROKER_TYPES - {6, 21}:  # The leader copies nothing, and its responses need not wait.
         assert any(value_of(report, kind) > 0 for report in leader), kind
     assert all(0 <= value_of(report, kind) <= 1 for report in leader for kind in (5, 19))
 

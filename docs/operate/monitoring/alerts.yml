@@ -95,3 +95,40 @@ groups:
         annotations:
           summary: The group {{ $labels.consumergroup }} has stopped reading {{ $labels.topic }}.
           description: Its consumers have ended or are stuck. Delete the group if it is not used any more.
+      - alert: FrequentRebalances
+        expr: >-
+          increase(kafka_server_group_coordinator_metrics_group_completed_rebalance_count[10m])
+          + increase(kafka_server_group_coordinator_metrics_consumer_group_rebalance_count[10m])
+          + increase(kafka_server_group_coordinator_metrics_share_group_rebalance_count[10m])
+          + increase(kafka_server_group_coordinator_metrics_streams_group_rebalance_count[10m]) > 100
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: The groups on {{ $labels.instance }} rebalance more than ten times a minute.
+          description: Look for consumers that restart, or that exceed max.poll.interval.ms.
+      - alert: TransactionsCannotComplete
+        expr: >-
+          kafka_coordinator_transaction_transactionmarkerchannelmanager_unknowndestinationqueuesize
+          + kafka_coordinator_transaction_transactionmarkerchannelmanager_logappendretryqueuesize > 0
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: The broker {{ $labels.instance }} cannot complete {{ $value }} transactions.
+          description: Their producers are blocked. A partition has no leader, or __transaction_state lacks replicas.
+      - alert: CertificateExpiresSoon
+        expr: muir_certificate_expiry_timestamp_seconds - time() < 14 * 86400
+        labels:
+          severity: warning
+        annotations:
+          summary: The certificate {{ $labels.subject }} of {{ $labels.instance }} expires within two weeks.
+          description: Replace the key store of the listener {{ $labels.listener }}. No restart is needed.
+      - alert: ProxyUpstreamFailing
+        expr: increase(muir_proxy_upstream_failures_total[2m]) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: Connections of the proxy {{ $labels.instance }} to {{ $labels.broker }} fail ({{ $labels.reason }}).
+          description: Look at that broker, and at the proxy's log.
