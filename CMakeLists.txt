@@ -72,6 +72,10 @@ muir_library(server/client/doctor DEPENDS server/config server/client/connection
 muir_library(server/client/plugins DEPENDS wire/base wire/schema server/runtime server/config server/client/connection)
 muir_library(server/client/records DEPENDS wire/base wire/codec wire/schema wire/record server/client/connection)
 muir_library(server/errors DEPENDS wire/base wire/codec wire/record storage/log server/runtime server/transport)
+muir_library(server/client/schemas DEPENDS wire/base wire/codec wire/schema wire/record server/runtime/http server/config
+             server/client/connection PRIVATE_LINK Boost::url)
+muir_library(server/client/search DEPENDS wire/base server/config server/client/connection server/client/schemas
+             PRIVATE_LINK RE2)
 muir_library(server/tenancy/tenant DEPENDS wire/base wire/codec wire/schema auth/acl auth/sasl auth/tls server/runtime
              server/config server/metadata PRIVATE_LINK OpenSSL::Crypto RE2)
 muir_library(server/tenancy/audit DEPENDS wire/base wire/schema auth/acl server/runtime server/config
@@ -211,7 +215,7 @@ muir_library(server/cli/commands DEPENDS wire/base wire/codec storage/disk stora
              server/client/doctor server/client/records server/tenancy/tenant server/kraft/quorum
              server/replica/encryption server/process server/process/migration server/cli/command_line)
 muir_library(server/cli/dump DEPENDS wire/base wire/codec wire/schema wire/record storage/log server/config
-             server/kraft/quorum server/process server/cli/command_line)
+             server/client/schemas server/kraft/quorum server/process server/cli/command_line)
 muir_library(server/cli DEPENDS wire/base server/config server/process server/cli/command_line server/cli/bench
              server/cli/commands server/cli/dump)
 

@@ -6,10 +6,8 @@
 #include <boost/json/value.hpp>
 #include <fmt/format.h>
 
+#include "server/client/schemas/internal_records.h"
 #include "server/config/config_text.h"
-#include "wire/codec/any_message.h"
-#include "wire/codec/base64.h"
-#include "wire/codec/json.h"
 #include "wire/codec/typed_record.h"
 #include "wire/codec/utf8.h"
 #include "wire/schema/registry.h"
@@ -18,6 +16,7 @@ namespace muir::server {
 namespace {
 
 namespace json = boost::json;
+using internal_records::read_json;
 using wire::MessageTable;
 using wire::MessageType;
 
@@ -68,49 +67,11 @@ std::string text_of(const json::value& value) {
   return out;
 }
 
-Result<json::value> read_json(const MessageTable& table, wire::Reader& reader, std::int16_t version) {
-  if (!reader.ok()) return reader.error();
-  wire::AnyMessage message(table);
-  const auto decoded = wire::decode(table, reader, version, message.get());
-  if (!decoded) return decoded.error();
-  return wire::to_json(table, version, message.get());
-}
-
-bool belongs_to(LogKind kind, std::string_view message) {
-  if (message.starts_with("TransactionLog")) return kind == LogKind::transactions;
-  if (message.starts_with("ShareSnapshot") || message.starts_with("ShareUpdate"))
-    return kind == LogKind::share_group_state;
-  return kind == LogKind::offsets;
-}
-
 const MessageTable* find_coordinator_message(LogKind kind, MessageType part, std::int16_t type) {
-  for (const MessageTable* table : wire::all_messages())
-    if (table->type == part && table->api_key == type && belongs_to(kind, table->name)) return table;
-  return nullptr;
-}
-
-// Replaces base64 by the JSON of `message`.  Bytes that are no such message stay as they are.
-void expand(json::value& field, std::string_view message) {
-  const auto bytes = wire::from_base64(field.as_string());
-  if (!bytes) return;
-  wire::Reader reader(*bytes);
-  const std::int16_t version = reader.read_int16();
-  if (auto expanded = read_json(*wire::find_message(message), reader, version)) field = std::move(*expanded);
-}
-
-void expand_consumer_members(json::object& group) {
-  if (group.at("protocolType").as_string() != "consumer") return;
-  for (json::value& member : group.at("members").as_array()) {
-    expand(member.as_object().at("subscription"), "ConsumerProtocolSubscription");
-    expand(member.as_object().at("assignment"), "ConsumerProtocolAssignment");
-  }
-}
-
-void name_transaction_status(json::value& status) {
-  constexpr std::string_view kNames[] = {"Empty",          "Ongoing",       "PrepareCommit", "PrepareAbort",
-                                         "CompleteCommit", "CompleteAbort", "Dead",          "PrepareEpochFence"};
-  const std::int64_t id = status.as_int64();
-  if (id >= 0 && id < std::ssize(kNames)) status = kNames[id];
+  const std::string_view topic = kind == LogKind::offsets        ? internal_records::kOffsets
+                                 : kind == LogKind::transactions ? internal_records::kTransactions
+                                                                 : internal_records::kShareState;
+  return internal_records::find_message(topic, part, type);
 }
 
 Result<std::string> coordinator_value(const MessageTable& table, const wire::NullableBytes& value) {
@@ -119,8 +80,6 @@ Result<std::string> coordinator_value(const MessageTable& table, const wire::Nul
   const std::int16_t version = reader.read_int16();
   auto data = read_json(table, reader, version);
   if (!data) return data.error();
-  if (table.name == "GroupMetadataValue") expand_consumer_members(data->as_object());
-  if (table.name == "TransactionLogValue") name_transaction_status(data->as_object().at("transactionStatus"));
   return fmt::format(R"({{"version":"{}","data":{}}})", version, text_of(*data));
 }
 

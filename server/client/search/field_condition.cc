@@ -1,0 +1,163 @@
+#include "server/client/search/field_condition.h"
+
+#include <algorithm>
+#include <charconv>
+#include <compare>
+#include <cstring>
+
+#include <boost/json/parse.hpp>
+#include <fmt/format.h>
+
+#include "server/config/config_text.h"
+#include "wire/base/java_integer.h"
+
+namespace muir::server {
+namespace {
+
+std::string_view take_prefix(std::string_view& text, std::size_t size) {
+  const std::string_view prefix = text.substr(0, size);
+  text.remove_prefix(prefix.size());
+  return prefix;
+}
+
+void skip_json_space(std::string_view& text) {
+  while (!text.empty() && (text[0] == ' ' || text[0] == '\n' || text[0] == '\t' || text[0] == '\r'))
+    text.remove_prefix(1);
+}
+
+bool take_mark(std::string_view& text, char mark) {
+  skip_json_space(text);
+  return text.starts_with(mark) && !take_prefix(text, 1).empty();
+}
+
+// Removes the next value from `text`, with everything that is nested in it.
+std::string_view take_json_value(std::string_view& text) {
+  skip_json_space(text);
+  std::size_t end = 0;
+  for (std::size_t open = 0; end < text.size(); ++end) {
+    const char c = text[end];
+    const bool closes = c == '}' || c == ']';
+    if (open == 0 && (closes || c == ',' || static_cast<unsigned char>(c) <= ' ')) break;
+    if (c == '{' || c == '[') ++open;
+    if (closes) --open;
+    if (c == '"')
+      for (++end; end < text.size() && text[end] != '"';) end += text[end] == '\\' ? 2 : 1;
+    if (open == 0 && (closes || c == '"')) return take_prefix(text, end + 1);
+  }
+  return take_prefix(text, end);
+}
+
+// Returns the content of a JSON string, which may be in `buffer`, or nothing for another token.
+std::optional<std::string_view> string_content(std::string_view token, std::string& buffer) {
+  if (token.size() < 2 || token.front() != '"' || token.back() != '"') return std::nullopt;
+  if (token.find('\\') == std::string_view::npos) return token.substr(1, token.size() - 2);
+  boost::system::error_code error;
+  const boost::json::value parsed = boost::json::parse(token, error);
+  if (!parsed.is_string()) return std::nullopt;
+  return buffer = std::string_view(parsed.get_string());
+}
+
+// Integers of 64 bits stay exact.
+std::optional<long double> number_in(std::string_view text) {
+  if (const auto integer = parse_java_integer<std::int64_t>(text)) return static_cast<long double>(*integer);
+  if (const auto integer = parse_java_integer<std::uint64_t>(text)) return static_cast<long double>(*integer);
+  double real = 0;
+  const auto read = std::from_chars(text.begin(), text.end(), real);
+  if (read.ec != std::errc() || read.ptr != text.end()) return std::nullopt;
+  return real;
+}
+
+}  // namespace
+
+ClientResult<FieldCondition> FieldCondition::parse(std::string_view text, bool ignores_case) {
+  const ClientError malformed = client_error(
+      "field must be a path, or a path with one of = != < <= > >= ~ and a value, as in customer.tier=gold");
+  FieldCondition condition;
+  text = trim(text);
+  if (text.starts_with("$.") || text.starts_with("$[")) text.remove_prefix(1);
+  do {
+    if (!condition.read_step(text)) return malformed;
+  } while (text.starts_with('.') || text.starts_with('['));
+  if (condition.path_.size() > kStepsMax) return client_error(fmt::format("field has more than {} steps", kStepsMax));
+  skip_json_space(text);
+  if (text.empty()) return condition;
+  if (text.starts_with("==")) text.remove_prefix(1);
+  constexpr std::string_view kComparisons[] = {"!=", "<=", ">=", "=", "<", ">", "~"};
+  const auto* const comparison = std::ranges::find_if(kComparisons, [&](auto one) { return text.starts_with(one); });
+  if (comparison == std::end(kComparisons)) return malformed;
+  condition.comparison_ = take_prefix(text, comparison->size());
+  std::string buffer;
+  const auto quoted = string_content(trim(text), buffer);
+  condition.is_quoted_ = quoted.has_value();
+  condition.value_ = quoted.value_or(trim(text));
+  if (ignores_case) condition.value_ = to_lower(condition.value_);
+  condition.ignores_case_ = ignores_case;
+  return condition;
+}
+
+bool FieldCondition::read_step(std::string_view& text) {
+  take_mark(text, '.');
+  const bool has_bracket = take_mark(text, '[');
+  if (text.starts_with('"')) {
+    std::string buffer;
+    const auto name = string_content(take_json_value(text), buffer);
+    if (!name) return false;
+    path_.emplace_back(*name);
+  } else {
+    const std::string_view name = take_prefix(text, text.find_first_of(".[]=!<>~: "));
+    if (name.empty()) return false;
+    path_.push_back(name == "*" ? std::nullopt : std::optional<std::string>(name));
+  }
+  return !has_bracket || take_mark(text, ']');
+}
+
+// Removes one value from `json`, unless it matches.
+bool FieldCondition::search(std::string_view& json, std::size_t step) const {
+  if (step == path_.size()) return accepts(take_json_value(json));
+  const bool is_object = take_mark(json, '{');
+  if (!is_object && !take_mark(json, '[')) {
+    take_json_value(json);
+    return false;
+  }
+  const std::optional<std::string>& wanted = path_[step];
+  std::string buffer;
+  std::size_t index = 0;
+  do {
+    if (!is_object) buffer = std::to_string(index++);
+    const auto name = is_object ? string_content(take_json_value(json), buffer) : std::string_view(buffer);
+    if (!name || (is_object && !take_mark(json, ':'))) break;
+    if (wanted && *wanted != *name)
+      take_json_value(json);
+    else if (search(json, step + 1))
+      return true;
+  } while (take_mark(json, ','));
+  if (!take_mark(json, is_object ? '}' : ']')) json = {};
+  return false;
+}
+
+bool FieldCondition::accepts(std::string_view token) const {
+  if (token.empty() || comparison_.empty()) return !token.empty();
+  std::string buffer;
+  const auto content = string_content(token, buffer);
+  std::string_view text = content.value_or(token);
+  if (ignores_case_) text = buffer = to_lower(text);
+  if (comparison_ == "~") return contains_text(text, value_);
+  const bool is_equality = comparison_ == "=" || comparison_ == "!=";
+  // The strings "007" and "7" differ.  But decimals and Protobuf's long integers are strings, and have an order.
+  const auto number = is_quoted_ || (content && is_equality) ? std::nullopt : number_in(value_);
+  std::partial_ordering order = std::partial_ordering::unordered;
+  if (number) {
+    if (const auto found = number_in(text)) order = *found <=> *number;
+  } else if (content || (is_equality && !is_quoted_)) {
+    order = text <=> std::string_view(value_);
+  }
+  if (comparison_ == "!=") return !std::is_eq(order);
+  if (std::is_eq(order)) return comparison_.ends_with('=');
+  return comparison_.starts_with('<') ? std::is_lt(order) : comparison_.starts_with('>') && std::is_gt(order);
+}
+
+bool contains_text(std::string_view text, std::string_view part) {
+  return part.empty() || (!text.empty() && ::memmem(text.data(), text.size(), part.data(), part.size()) != nullptr);
+}
+
+}  // namespace muir::server

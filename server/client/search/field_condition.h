@@ -1,0 +1,38 @@
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "server/client/connection/client_error.h"
+
+namespace muir::server {
+
+// A condition on one field of a JSON text, such as items[*].price>9.5 (docs/operate/messages.md).  It reads the text
+// once, builds no tree, and does not validate the parts that it skips.
+class FieldCondition {
+ public:
+  static constexpr std::size_t kStepsMax = 32;
+
+  // With `ignores_case`, ASCII letters in values match in either case.
+  static ClientResult<FieldCondition> parse(std::string_view text, bool ignores_case);
+
+  bool matches(std::string_view json) const { return search(json, 0); }
+
+ private:
+  bool read_step(std::string_view& text);
+  bool search(std::string_view& json, std::size_t step) const;
+  bool accepts(std::string_view token) const;
+
+  std::vector<std::optional<std::string>> path_;  // Names or indexes.  A step without a value matches all.
+  std::string comparison_;                        // Empty: the field exists.
+  std::string value_;
+  bool is_quoted_ = false;  // The value matches only strings.
+  bool ignores_case_ = false;
+};
+
+// Takes linear time, which string_view::find() does not promise.
+bool contains_text(std::string_view text, std::string_view part);
+
+}  // namespace muir::server
