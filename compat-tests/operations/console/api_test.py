@@ -4,7 +4,6 @@
 import base64
 import gzip
 import pathlib
-import re
 import struct
 import tempfile
 import unittest
@@ -19,10 +18,9 @@ from harness.polling import eventually
 from harness.proxy_process import Proxy
 from harness.record_batch import record_batch
 from harness.tenants.belongings import NOW_MS, acl, produce, scram_user
+from operations.console.routes import CHANGES, ROUTES
 
 WEB = ROOT / "server/admin/console/web"
-ROUTE = re.compile(r'\{"(GET|POST|PUT|PATCH|DELETE)", "([^"]+)"')
-ROUTES = [route for file in sorted(WEB.parent.glob("*_routes.cc")) for route in ROUTE.findall(file.read_text())]
 
 
 def places(page: dict[str, Any]) -> list[tuple[int, int]]:
@@ -52,7 +50,7 @@ class Defaults(WithNode):
 
     def test_every_write_is_refused(self) -> None:
         self.assertEqual(self.node.get("console"), {"node_id": 1, "writable": False, "user": None})
-        writes = [(method, path.replace("*", "orders")) for method, path in ROUTES if method != "GET"]
+        writes = [(method, path.replace("*", "orders")) for method, path in CHANGES]
         self.assertGreaterEqual(len(writes), 14)
         for method, path in writes:
             self.assert_error(403, "muir.admin.console.writable", method, path, {})

@@ -25,10 +25,14 @@ struct ApiCall {
   int status = 200;  // Of a success.
 };
 
+// Marks a route that changes nothing although its method is not GET.
+inline constexpr bool kOnlyReads = true;
+
 struct ApiRoute {
-  std::string_view method;  // Every method but GET needs a writable console.
-  std::string_view path;    // Below /api/v1, for example "topics/*/configs".
+  std::string_view method;
+  std::string_view path;  // Below /api/v1, for example "topics/*/configs".
   operations::JsonResult (*handle)(ApiCall& call);
+  bool only_reads = method == "GET";  // All other routes need a writable console, and are closed to viewers.
 };
 
 std::span<const ApiRoute> cluster_routes();  // Brokers, topics, configurations and groups.

@@ -189,7 +189,7 @@ HttpResponse handle_api(const ConsoleSettings& settings, const HttpRequest& requ
       auto name = match(route.path, path);
       if (!name) continue;
       if (route.method == method)
-        return (is_read(request) ? call_route : call_write_route)(settings, request, route, *name);
+        return (route.only_reads ? call_route : call_write_route)(settings, request, route, *name);
       allowed.emplace_back(route.method);
     }
   }
