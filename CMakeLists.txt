@@ -76,6 +76,7 @@ muir_library(server/client/schemas DEPENDS wire/base wire/codec wire/schema wire
              server/client/connection PRIVATE_LINK Boost::url)
 muir_library(server/client/search DEPENDS wire/base server/config server/client/connection server/client/schemas
              PRIVATE_LINK RE2)
+muir_library(server/client/pages DEPENDS wire/schema server/client/connection server/client/records)
 muir_library(server/tenancy/tenant DEPENDS wire/base wire/codec wire/schema auth/acl auth/sasl auth/tls server/runtime
              server/config server/metadata PRIVATE_LINK OpenSSL::Crypto RE2)
 muir_library(server/tenancy/audit DEPENDS wire/base wire/schema auth/acl server/runtime server/config
@@ -161,7 +162,7 @@ muir_library(server/admin/strimzi DEPENDS wire/base storage/log auth/tls server/
 muir_embedded_files(console_files server/admin/console/web)
 muir_library(server/admin/console DEPENDS wire/base wire/codec wire/schema auth/acl server/runtime server/config
              server/transport server/client/connection server/client/admin server/client/records server/admin/http
-             SOURCES ${console_files})
+             server/client/pages server/client/schemas server/client/search SOURCES ${console_files})
 muir_library(server/admin/metrics DEPENDS wire/base wire/codec wire/schema server/runtime/metrics server/runtime
              server/runtime/http server/config server/metadata server/transport server/tenancy/tenant server/tenancy/quota
              server/kraft/quorum server/kraft/controller server/kraft/channel server/replica/partitions

@@ -7,6 +7,7 @@ import pathlib
 import tempfile
 import time
 import urllib.parse
+from collections.abc import Iterator
 from typing import Any
 
 from harness.broker_process import Broker
@@ -62,6 +63,17 @@ class Console:
     def get(self, path: str, **query: Any) -> Any:
         return self.must("GET", path, **query)
 
+    def pages(self, name: str, **query: Any) -> Iterator[Any]:
+        """Yields the responses that read or search a range of a topic."""
+        while True:
+            page = self.must("POST", f"topics/{name}/search", query)
+            yield page
+            if not page["remaining"]:
+                return
+            query["end_cursor"] = page["end_cursor"]
+            if query.get("offset") != "newest":
+                query["cursor"] = page["cursor"]
+
 
 class ConsoleNode(Console):
     """Formats a broker, which has the listeners of `Host` if `has_tenants`."""
@@ -105,8 +117,10 @@ class ConsoleNode(Console):
                           topics=[{"name": name, "partitions": ends}])
 
     def produce(self, name: str, partition: int, values: list[bytes], timestamp: int | None = None) -> None:
-        records = record_batch(values, timestamp or int(time.time() * 1000))
-        self.client.must("Produce", 12, acks=-1, timeout_ms=60_000, transactional_id=None,
+        self.produce_batch(name, partition, record_batch(values, timestamp or int(time.time() * 1000)))
+
+    def produce_batch(self, name: str, partition: int, records: bytes, transactional_id: str | None = None) -> None:
+        self.client.must("Produce", 12, acks=-1, timeout_ms=60_000, transactional_id=transactional_id,
                          topic_data=[{"name": name, "partition_data": [{"index": partition, "records": records}]}])
 
     def commit(self, group: str, name: str, offsets: list[int]) -> None:

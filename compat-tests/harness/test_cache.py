@@ -67,6 +67,12 @@ def kafka_jars(folder):
     return pathlib.Path(done.stdout.strip())
 
 
+def unpacked_archive(name: str, project: pathlib.Path) -> pathlib.Path:
+    """Returns the contents of the archive that the pom.xml in `project` names."""
+    return made_once(name, [project / "pom.xml"],
+                     lambda folder: step("tar", "-xzf", next(kafka_jars(project).glob("*.tar.gz")), "--no-same-owner", "-C", folder))
+
+
 def python_environment(name, requirements):
     """A virtual environment with exactly the packages of a requirements file that has a hash for each."""
     def make(folder):

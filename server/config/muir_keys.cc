@@ -17,6 +17,17 @@ constexpr ConfigKey kMuirKeys[] = {
      "A file with the settings of a Kafka client, with which the console connects to the cluster. It needs "
      "`muir.admin.users.file` or `muir.admin.principals`. Without a value the console is an anonymous client of this "
      "node's plaintext listener."},
+    {"muir.admin.console.schema.registry.basic.auth.user.info", PASSWORD, kNull, any_value(), LOW, read_only, honoured,
+     "`USER:PASSWORD` for the console's schema registry."},
+    {"muir.admin.console.schema.registry.bearer.auth.token", PASSWORD, kNull, any_value(), LOW, read_only, honoured,
+     "A bearer token for the console's schema registry, instead of a password."},
+    {"muir.admin.console.schema.registry.ssl.ca.location", STRING, kNull, any_value(), LOW, read_only, honoured,
+     "A PEM file with the authorities of the schema registry's certificate. The default is those of the system."},
+    {"muir.admin.console.schema.registry.timeout.ms", INT, "3000", at_least(1), LOW, read_only, honoured,
+     "How long the console waits for one schema with its references, at each URL of the registry."},
+    {"muir.admin.console.schema.registry.url", STRING, kNull, any_value(), MEDIUM, read_only, honoured,
+     "The URLs of a schema registry with Confluent's API, separated by commas. The console then decodes Avro, Protobuf "
+     "and JSON Schema records, except for tenants."},
     {"muir.admin.console.writable", BOOLEAN, "false", any_value(), MEDIUM, read_only, honoured,
      "Whether the console and `/api/v1` may change topics, groups, users, ACLs, quotas and tenants, and write "
      "records."},

@@ -2,7 +2,9 @@
 
 #include <algorithm>
 
+#include "server/admin/http/request_gate.h"
 #include "server/client/connection/broker_client.h"
+#include "server/client/schemas/schema_registry.h"
 #include "server/config/config_text.h"
 #include "server/process/authorizer_of.h"
 
@@ -23,6 +25,25 @@ std::string plaintext_address(const BrokerConfig& config, const std::vector<Endp
   return "";
 }
 
+// All searches together get half of one CPU, after a burst.
+constexpr RequestGate::Limits kSearchLimits{.time_per_cpu_time = 2};
+
+// Returns null if no registry is set.
+ConfigResult<std::shared_ptr<SchemaRegistry>> read_console_registry(const BrokerConfig& config) {
+  const std::string prefix = "muir.admin.console.";
+  ConfigMap keys;
+  for (const std::string_view key : RegistrySettings::kKeys)
+    if (const auto value = config.value(prefix + std::string(key))) keys.emplace(key, *value);
+  if (keys["schema.registry.url"].find('@') != std::string::npos) {
+    return invalid_config(prefix +
+                          "schema.registry.url must not contain credentials, because DescribeConfigs shows it: set " +
+                          prefix + "schema.registry.basic.auth.user.info");
+  }
+  auto settings = RegistrySettings::read(keys);
+  if (!settings) return invalid_config(prefix + settings.error().message);
+  return settings->urls.empty() ? nullptr : std::make_shared<SchemaRegistry>(std::move(*settings));
+}
+
 }  // namespace
 
 ConfigResult<ConsoleSettings> read_console_settings(const BrokerConfig& config, const AdminSettings& admin,
@@ -33,6 +54,10 @@ ConfigResult<ConsoleSettings> read_console_settings(const BrokerConfig& config, 
                            .bootstrap_servers = plaintext_address(config, listeners),
                            .cluster_id = cluster_id,
                            .authorizer = authorizer_of(config)};
+  auto registry = read_console_registry(config);
+  if (!registry) return registry.error();
+  settings.registry = std::move(*registry);
+  settings.search_gate = std::make_shared<RequestGate>(kSearchLimits);
   const std::string file = config.value("muir.admin.console.client.config").value_or("");
   if (file.empty()) return settings;
   if (!admin.authenticates()) {

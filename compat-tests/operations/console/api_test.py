@@ -100,13 +100,13 @@ class Messages(WithNode):
 
     def test_the_cursor_reaches_every_message_once(self) -> None:
         pages = [self.node.get("topics/paged/messages", offset="beginning", limit=6)]
-        self.assertEqual(places(pages[0]), [(0, 0), (0, 1), (1, 0), (1, 1), (0, 2), (1, 2)])
+        self.assertEqual(places(pages[0]), [(0, 0), (0, 1), (1, 0), (1, 1), (0, 2), (0, 3)])
         while pages[-1]["has_more"]:
             pages.append(self.node.get("topics/paged/messages", cursor=pages[-1]["cursor"], limit=6))
         self.assertEqual(sorted(place for page in pages for place in places(page)), [(p, o) for p in (0, 1) for o in range(10)])
 
     def test_the_start_is_an_offset_or_a_time(self) -> None:
-        for query, expected in (({"limit": 2}, [(0, 9), (1, 9)]), ({"partition": 1, "offset": 8}, [(1, 8), (1, 9)]),
+        for query, expected in (({"limit": 2}, [(1, 8), (1, 9)]), ({"partition": 1, "offset": 8}, [(1, 8), (1, 9)]),
                                 ({"offset": f"s@{NOW_MS + 9}"}, [(1, 8), (1, 9)]), ({"offset": -1}, [(0, 9), (1, 9)]),
                                 ({"offset": "end"}, []), ({"offset": 2**63 - 1}, []), ({"partition": 2}, [])):
             self.assertEqual(places(self.node.get("topics/paged/messages", **query)), expected, query)
@@ -162,9 +162,10 @@ class Messages(WithNode):
                               topic_data=[{"name": "compressed", "partition_data": [{"records": batch}]}])
         self.assert_error(502, "partition 0 of topic compressed", "GET", "topics/compressed/messages")
 
-    def test_many_partitions_are_read_one_at_a_time(self) -> None:
+    def test_many_partitions_are_read_together(self) -> None:
         self.node.create_topic("wide", 257)
-        self.assert_error(400, "choose one partition", "GET", "topics/wide/messages")
+        self.node.produce("wide", 200, [b"v"])
+        self.assertEqual(places(self.node.get("topics/wide/messages")), [(200, 0)])
         self.assertEqual(self.node.get("topics/wide/messages", partition=256)["cursor"], "256:0")
 
     def test_bad_input_names_its_cause(self) -> None:
@@ -338,13 +339,17 @@ class ThreeNodes(unittest.TestCase):
             for name, replicas in (("safe", 3), ("single", 1)):
                 console.must("POST", "topics", {"name": name, "partition_count": 3, "replication_factor": replicas})
             for partition in range(3):
-                console.must("POST", "topics/safe/messages", {"value": "v", "partition": partition})
+                for name in ("safe", "single"):
+                    console.must("POST", f"topics/{name}/messages", {"value": "v", "partition": partition})
             cluster.nodes[2].stop()
             eventually("a partition is offline", lambda: console.get("cluster/health")["offline_partitions"])
             eventually("the broker is missing", lambda: console.get("cluster/health")["missing_brokers"] == [3])
             self.assertEqual(sorted(places(console.get("topics/safe/messages"))), [(0, 0), (1, 0), (2, 0)])
-            self.assertEqual([one["leader"] for one in console.get("topics/single")["partitions"]].count(None), 1)
-            status, error = console.call("GET", "topics/single/messages")
+            offline, = [one["partition"] for one in console.get("topics/single")["partitions"] if one["leader"] is None]
+            for pages in (list(console.pages("single")), list(console.pages("single", text="v"))):
+                self.assertEqual(sum(len(page["messages"]) for page in pages), 2)
+                self.assertEqual(pages[0]["warnings"], [f"Failed to read partition {offline} of topic single: there is no leader"])
+            status, error = console.call("GET", "topics/single/messages", partition=offline)
             self.assertEqual((status, error["code"]), (503, "LEADER_NOT_AVAILABLE"))
 
 

@@ -232,9 +232,9 @@ class Changes(InBrowser):
         browser.find("pre", f'{{\n  "id": {BEYOND_DOUBLE},\n  "list": []\n}}')
         self.submit("Produce", key=f"k{MARKUP}", value=f"v{MARKUP}", headers=f"<b>h</b>=h{MARKUP}")
         browser.click("tr:first-child summary", f"v{MARKUP}")
-        for selector, text in (("td", f"k{MARKUP}"), ("details span", "Header <b>h</b>"), ("pre", f"h{MARKUP}")):
+        for selector, text in (("td", f"k{MARKUP}"), (".opened span", "Header <b>h</b>"), ("pre", f"h{MARKUP}")):
             browser.find(selector, text)
-        self.assertEqual(len(browser.texts("tbody tr")), 3)
+        self.assertEqual(len(browser.texts("summary")), 3)
 
     def test_messages_are_read_from_an_offset_or_a_time(self) -> None:
         self.node.create_topic("history")

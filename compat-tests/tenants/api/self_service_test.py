@@ -139,7 +139,8 @@ class OneBroker(unittest.TestCase):
         self.assertEqual((admin.status(), admin.status("/metrics")), (401, 401))
         guest = self.login("guest@strict", "p", OTHER_ADDRESS)
         results = call_every_route(guest, "open")
-        self.assertEqual([route for route, (status, _) in results.items() if status == 200 and route[0] != "GET"], [])
+        self.assertEqual([route for route, (status, _) in results.items() if status == 200 and route[0] != "GET"],
+                         [("POST", "topics/*/search")])
         self.assertEqual(len(results["GET", "topics/*/messages"][1]["messages"]), 1)
         self.assertNotIn("closed", json.dumps(list(results.values())))
         self.operator.must("PATCH", "tenants/strict", {"settings": {"max.connections": 0}})

@@ -23,7 +23,7 @@ using operations::OperationError;
 using Segments = std::span<const std::string>;
 
 constexpr int kOk = 200, kBadRequest = 400, kForbidden = 403, kNotFound = 404, kMethodNotAllowed = 405, kConflict = 409,
-              kBadGateway = 502, kUnavailable = 503;
+              kTooManyRequests = 429, kBadGateway = 502, kUnavailable = 503;
 
 constexpr std::string_view kReadOnly =
     "The console is read-only. Set muir.admin.console.writable=true on this node to allow changes.";
@@ -65,6 +65,8 @@ int status_of(wire::ErrorCode code) {
     case SECURITY_DISABLED:
     case UNSUPPORTED_VERSION:
       return kConflict;
+    case THROTTLING_QUOTA_EXCEEDED:
+      return kTooManyRequests;
     case NETWORK_EXCEPTION:
     case UNKNOWN_SERVER_ERROR:
       return kBadGateway;

@@ -11,6 +11,8 @@
 namespace muir::server {
 
 class NodeSecurity;
+class RequestGate;
+class SchemaRegistry;
 struct Detour;
 
 struct ConsoleSettings {
@@ -22,6 +24,10 @@ struct ConsoleSettings {
   // The node's own authorizer explains ACLs if the console is connected to the cluster with this id.
   std::string cluster_id;
   auth::Authorizer authorizer;
+
+  // Both are null for a tenant, which must not read the operator's schemas, and has a gate for all its requests.
+  std::shared_ptr<SchemaRegistry> registry = {};
+  std::shared_ptr<RequestGate> search_gate = {};
 
   // Only for a request of a tenant's user:
   std::string tenant = {};

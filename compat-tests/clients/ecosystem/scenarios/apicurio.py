@@ -10,9 +10,8 @@ import pathlib
 
 from clients.ecosystem.scenarios import scenario
 from clients.ecosystem.scenarios.scenario import Program, http
-from harness import toolchains
+from harness import apicurio
 from harness.cluster.cluster import Cluster
-from harness.free_ports import free_ports
 
 SUBJECTS, VERSIONS = 10, 3
 CONFLICT = 409
@@ -27,14 +26,9 @@ def schema(subject: int, version: int) -> dict[str, object]:
 
 class Registry(Program):
     def __init__(self, folder: pathlib.Path, name: str, cluster: Cluster) -> None:
-        port, management_port = free_ports(2)
-        self.url = f"http://127.0.0.1:{port}/apis/ccompat/v7"
-        settings = {"apicurio.storage.kind": "kafkasql", "apicurio.kafkasql.bootstrap.servers": cluster.bootstrap,
-                    "quarkus.http.host": "127.0.0.1", "quarkus.http.port": port, "quarkus.management.host": "127.0.0.1",
-                    "quarkus.management.port": management_port, "quarkus.otel.sdk.disabled": "true", "java.io.tmpdir": folder}
-        super().__init__(folder, name, [toolchains.java_21(), "-Xmx384m", "-XX:TieredStopAtLevel=1",
-                                        *(f"-D{key}={value}" for key, value in settings.items()),
-                                        "-jar", scenario.unpacked("apicurio") / "quarkus-run.jar"])
+        self.url, command = apicurio.server(folder, {"apicurio.storage.kind": "kafkasql",
+                                                     "apicurio.kafkasql.bootstrap.servers": cluster.bootstrap})
+        super().__init__(folder, name, command)
 
     def wait_until_ready(self) -> None:
         self.wait_for("it has read its topic", lambda: http("GET", f"{self.url}/subjects")[0] == 200)
@@ -70,7 +64,7 @@ def register_at_both(first: Registry, second: Registry) -> Schemas:
 
 
 def check(folder: pathlib.Path) -> str:
-    version = scenario.version_of(scenario.unpacked("apicurio"), "apicurio-registry-app")
+    version = scenario.version_of(apicurio.unpacked(), "apicurio-registry-app")
     with scenario.three_nodes(folder) as cluster:
         first, second, third = (Registry(folder, name, cluster) for name in ("first", "second", "third"))
         with first:

@@ -19,7 +19,7 @@ from harness.group_messages import committed_offsets, coordinator_of
 from harness.paths import HARNESS
 from harness.polling import eventually
 from harness.raw_connection import RawConnection
-from harness.test_cache import CannotPrepare, kafka_jars, made_once, step
+from harness.test_cache import CannotPrepare, kafka_jars, made_once, step, unpacked_archive
 
 HERE = pathlib.Path(__file__).resolve().parent
 NODES = 3
@@ -169,8 +169,7 @@ def version_of(jars: pathlib.Path, artifact: str) -> str:
 
 def unpacked(name: str) -> pathlib.Path:
     """Returns the contents of the archive that NAME/pom.xml names."""
-    return made_once(f"ecosystem-{name}", [HERE / name / "pom.xml"],
-                     lambda folder: step("tar", "-xzf", next(kafka_jars(HERE / name).glob("*.tar.gz")), "--no-same-owner", "-C", folder))
+    return unpacked_archive(f"ecosystem-{name}", HERE / name)
 
 
 def compiled(name: str) -> pathlib.Path:
