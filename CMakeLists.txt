@@ -194,7 +194,7 @@ muir_library(server/process/plugins DEPENDS server/config server/client/plugins 
              server/kraft/channel server/admin/metrics server/admin/cruise_control)
 muir_library(server/process DEPENDS wire/base wire/codec wire/schema storage/disk storage/log auth/acl auth/sasl
              server/runtime server/runtime/http server/config server/config/container server/metadata server/transport
-             server/client/connection server/client/admin server/client/balancer server/tenancy/tenant
+             server/client/connection server/client/admin server/client/balancer server/client/schemas server/tenancy/tenant
              server/tenancy/audit server/tenancy/quota server/kraft/quorum server/kraft/controller server/kraft/channel
              server/replica/encryption server/replica/partitions server/replica/fetching server/request
              server/request/login/strimzi server/request/authorizers server/coordinator/host server/net

@@ -1,5 +1,8 @@
 #!/usr/bin/env python3
-"""The messages of a topic in Chromium, with schemas from Apicurio Registry.  SCREENSHOTS=DIRECTORY keeps pictures."""
+"""The messages of a topic in Chromium, with schemas from Apicurio Registry.
+
+SCREENSHOTS=DIRECTORY keeps the pictures of the manual, and ALL_SCREENSHOTS=DIRECTORY those of all widths and themes.
+"""
 
 import csv
 import io
@@ -20,7 +23,7 @@ from harness.record_batch import record_batch
 from harness.test_cache import python_environment, step
 from operations.console.browser import DIRECT, ENTER, Browser, wait_for
 
-SCREENSHOTS = os.environ.get("SCREENSHOTS")
+IN_MANUAL = ("search-1400-light", "avro-900-dark")
 SERIALIZERS = pathlib.Path(__file__).resolve().parent / "serializers"
 # Counts the requests of the page, and holds each until the test calls release().
 HOLD_REQUESTS = """const real = fetch;
@@ -62,13 +65,16 @@ class Messages(unittest.TestCase):
         self.browser.call("/url", {"url": f"http://{self.node.address}/#/topics/{topic}/messages{place}"})
 
     def check_layout(self, name: str) -> None:
+        self.browser.run("document.getElementById('notice').textContent = ''")
         for width, theme in itertools.product((1400, 900), ("dark", "light")):
             self.browser.emulate("setDeviceMetricsOverride", width=width, height=860, deviceScaleFactor=1, mobile=False)
             self.browser.emulate("setEmulatedMedia", features=[{"name": "prefers-color-scheme", "value": theme}])
-            self.assertTrue(self.browser.run("return [...document.querySelectorAll('html, .scroll')].every(n => n.scrollWidth <= n.clientWidth)"))
+            self.assertTrue(self.browser.run(
+                "return [...document.querySelectorAll('html, .scroll')].every(n => n.scrollWidth <= n.clientWidth)"))
             self.assertTrue(self.browser.run("return [...document.querySelectorAll('pre')].every(n => n.offsetWidth > innerWidth * 0.6)"))
-            if SCREENSHOTS:
-                (pathlib.Path(SCREENSHOTS) / f"messages-{name}-{width}-{theme}.webp").write_bytes(self.browser.screenshot())
+            picture = f"{name}-{width}-{theme}"
+            for folder in filter(None, (os.environ.get("ALL_SCREENSHOTS"), picture in IN_MANUAL and os.environ.get("SCREENSHOTS"))):
+                pathlib.Path(folder, f"messages-{picture}.webp").write_bytes(self.browser.screenshot())
 
     def search(self, by: str, text: str) -> None:
         self.browser.click("option", by)
@@ -79,9 +85,9 @@ class Messages(unittest.TestCase):
         wait_for(name, lambda: (self.folder / name).exists() and (self.folder / name).stat().st_size)
         return (self.folder / name).read_bytes()
 
-    def copied(self, button: str) -> str:
+    def copied(self, selector: str) -> str:
         self.browser.run("document.getElementById('notice').textContent = ''")
-        self.browser.click("button", button)
+        self.browser.click(selector, "Copy")
         self.browser.find("#notice", "Copied")
         return str(self.browser.run("return navigator.clipboard.readText()"))
 
@@ -132,8 +138,8 @@ class Messages(unittest.TestCase):
         formats = {"orders-avro": "Avro", "orders-protobuf": "Protobuf", "orders-json": "JSON Schema"}
         for topic in formats:
             self.node.create_topic(topic)
-        expected = json.loads(subprocess.check_output([python, SERIALIZERS / "write_records.py", self.node.broker.address, self.registry_url],
-                                                      env={"PYTHONPATH": str(self.folder)}))
+        expected = json.loads(subprocess.check_output(
+            [python, SERIALIZERS / "write_records.py", self.node.broker.address, self.registry_url], env={"PYTHONPATH": str(self.folder)}))
         for topic, name in formats.items():
             def page(topic: str = topic) -> str:
                 return json.dumps(self.node.get(f"topics/{topic}/messages"))
@@ -158,12 +164,12 @@ class Messages(unittest.TestCase):
         browser.click("summary")
         browser.find("span", "only the beginning")
         self.check_layout("large")
-        self.assertTrue(self.copied("Copy") == self.downloaded("Save", "reports-0-0.value").decode() == value)
+        self.assertTrue(self.copied("header button") == self.downloaded("Save", "reports-0-0.value").decode() == value)
         self.assertTrue(json.loads(self.downloaded("Export JSON Lines", "reports.jsonl"))["value"] == value)
         browser.click("button", "Show the whole message")
         browser.click("pre span .fold")
         self.assertEqual(json.loads(browser.run("return document.querySelector('pre').innerText")), {"inner": {}, "last": f"END{MARKUP}"})
-        browser.call("/url", {"url": self.copied("Copy link")})
+        browser.call("/url", {"url": self.copied(".toolbar button")})
         browser.find("h2", "Partition 0, offset 0")
         browser.click("pre span .fold")
         self.check_layout("link")

@@ -21,6 +21,7 @@ from harness.tenants.belongings import NOW_MS, TRANSACTIONAL
 
 REGISTRY = "muir.admin.console.schema.registry."
 CREDENTIALS = "reader:registry-secret"
+LATER_MS = NOW_MS + 1_800_000  # After the time of every transaction marker.
 PERSON = {"type": "record", "name": "Person", "fields": [{"name": "nickname", "type": "string"}]}
 node: ConsoleNode
 registry: FakeRegistry
@@ -85,18 +86,18 @@ class Pages(unittest.TestCase):
             kind = "abort" if step > 36 else chance.choice(("plain", "plain", "commit", "abort"))
             if kind == "plain":
                 for partition, some in values.items():
-                    node.produce("mixed", partition, some, NOW_MS + step)
+                    node.produce("mixed", partition, some, LATER_MS + step)
             else:
-                transact("mixed", values, NOW_MS + step, kind == "commit")
+                transact("mixed", values, LATER_MS + step, kind == "commit")
             visible += [value.decode() for some in values.values() for value in some if kind != "abort"]
-        transact("mixed", {6: [b"aborted"] * 500}, NOW_MS + 40, False)
+        transact("mixed", {6: [b"aborted"] * 500}, LATER_MS + 40, False)
         for limit in (1, 2, 50, 500):
             self.assertEqual(texts(node.get("topics/mixed/messages", limit=limit)), visible[-limit:])
         for limit in (13, 100):
             self.assertEqual(texts(*node.pages("mixed", offset="beginning", limit=limit)), visible)
             self.assertEqual(texts(*reversed(list(node.pages("mixed", offset="newest", limit=limit)))), visible)
             self.assertCountEqual(texts(*node.pages("mixed", regex=".", limit=limit)), visible)
-        self.assertEqual(texts(*node.pages("mixed", offset=f"s@{NOW_MS + 10}", until=f"s@{NOW_MS + 20}")),
+        self.assertEqual(texts(*node.pages("mixed", offset=f"s@{LATER_MS + 10}", until=f"s@{LATER_MS + 20}")),
                          [text for text in visible if 10 <= int(text.split("/")[0]) < 20])
         states = decoded(node, "__transaction_state", field="data.transactionStatus=CompleteAbort")
         self.assertEqual({state["type"] for state in states}, {"TransactionLogValue"})
@@ -104,7 +105,8 @@ class Pages(unittest.TestCase):
     def test_the_newest_reach_across_the_gaps_of_compaction(self) -> None:
         node.must("POST", "topics", {"name": "compacted", "configs": {"cleanup.policy": "compact", "segment.ms": "1",
                                                                       "min.cleanable.dirty.ratio": "0"}})
-        subprocess.run(["kcat", "-P", "-b", node.broker.address, "-t", "compacted", "-K:"], input=b"a:old\n" + b"b:new\n" * 5000, check=True)
+        subprocess.run(["kcat", "-P", "-b", node.broker.address, "-t", "compacted", "-K:"],
+                       input=b"a:old\n" + b"b:new\n" * 5000, check=True)
 
         def is_compacted() -> bool:
             node.must("POST", "topics/compacted/messages", {"key": "c", "value": "rolls the segment"})
@@ -145,7 +147,7 @@ class Searches(unittest.TestCase):
         self.assertEqual(searched, 6)
 
     def test_bad_input_names_its_cause(self) -> None:
-        for name, value in (("regex", "("), ("regex", r"\pL{999}"), ("text", "x" * 1001), ("field", "a["), ("field", "a: 1"), ("in", "body"),
+        for name, value in (("regex", "("), ("regex", r"\pL{999}"), ("text", "x" * 1001), ("field", "a["), ("field", "a: 1"), ("in", "x"),
                             ("case", "any"), ("until", "stored"), ("offset", "newest"), ("end_cursor", "1"), ("cursor", 1)):
             status, result = node.call("POST", "topics/absent/search", {"text": "x", name: value})
             self.assertEqual((status, result["error"].split()[0]), (400, name), result)
@@ -175,7 +177,8 @@ class Decoding(unittest.TestCase):
 
     def test_the_schema_id_may_be_in_a_header(self) -> None:
         guid = uuid.uuid4()
-        registry.documents[f"/schemas/guids/{guid}"] = {"schema": "message A {} message B { optional int32 n = 1; }", "schemaType": "PROTOBUF"}
+        registry.documents[f"/schemas/guids/{guid}"] = {
+            "schema": "message A {} message B { optional int32 n = 1; }", "schemaType": "PROTOBUF"}
         node.create_topic("headed")
         node.must("POST", "topics/headed/messages", {"key": binary(b"\x08\x07"), "headers": [
             {"key": "__key_schema_id", "value": binary(b"\x01" + guid.bytes + b"\x02\x02")}]})
@@ -214,9 +217,9 @@ class Decoding(unittest.TestCase):
         self.assertNotIn(registry.url, json.dumps(tenant.get("brokers/1/configs")))
         self.assertNotIn(CREDENTIALS, json.dumps(node.get("brokers/1/configs")) + node.broker.log.read_text())
         with concurrent.futures.ThreadPoolExecutor(16) as pool:
-            calls = [pool.submit(tenant.call, "GET", "topics/same/messages", regex="A.n") for _ in range(48)]
+            calls = [pool.submit(tenant.exchange, "GET", "/api/v1/topics/same/messages?regex=A.n") for _ in range(48)]
             self.assertEqual(len(decoded(node, "same", text="nickname")), 2)
-        self.assertLessEqual({call.result()[0] for call in calls}, {200, 429})
+        self.assertLessEqual({call.result()[0].status for call in calls}, {200, 429})
 
     def test_a_hanging_registry_is_passed_over_and_unknown_ids_are_limited(self) -> None:
         hanging, second = self.enterContext(FakeRegistry()), self.enterContext(FakeRegistry("Bearer t0ken"))

@@ -38,6 +38,8 @@ class SchemaDownload {
  private:
   ClientResult<boost::json::value> get(const std::string& path) {
     const auto response = call_url(url_ + path, call_);
+    // One large schema must not stop the requests for the others.
+    if (!response && response.error().starts_with("the document is larger")) return client_error(response.error());
     is_outage_ = !response || response->status > 500 || response->status == 429;
     if (!response) return client_error("the request to the registry failed: " + response.error());
     if (response->status == 404)

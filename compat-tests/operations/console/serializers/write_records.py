@@ -22,6 +22,8 @@ from google.protobuf.json_format import MessageToDict, ParseDict
 
 ORDER = {"id": 2**53 + 1, "customer": {"name": "Zoë Marsh", "tier": "GOLD"}, "items": [{"product": "Oak desk", "price": 249.9}],
          "placed_at": "2026-03-14T09:26:53.589Z", "labels": {"channel": "web"}, "is_paid": False, "card": "visa"}
+JSON_SCHEMA = {"$schema": "http://json-schema.org/draft-07/schema#", "title": "Order", "type": "object",
+               "properties": {"id": {"type": "integer"}}}
 NUMBERS = {"a": "-Infinity", "b": 0.1, "c": -1, "d": -2**63, "e": 2**32 - 1, "f": 2**64 - 1, "g": -2**31, "h": -2**63, "i": 2**32 - 1,
            "j": 2**64 - 1, "k": -5, "l": -6, "m": "/wA=", "n": [-1, 300], "o": [1e300, 0], "p": [1, 2], "q": 0, "r": {"-3": {}},
            "s": {"x": [1, None, "y", {"z": True}]}, "t": 0}
@@ -46,7 +48,7 @@ def records(registry: SchemaRegistryClient) -> Iterator[tuple[str, Any, Any, Any
     given = {**shown, "placed_at": datetime.datetime.fromisoformat(ORDER["placed_at"]), "due": datetime.date(2026, 4, 1),
              "discount": decimal.Decimal("-0.05")}
     yield "orders-avro", AvroSerializer(registry, json.dumps(AVRO), conf=by_topic), given, shown
-    yield "orders-json", JSONSerializer('{"title": "Order", "type": "object"}', registry, conf=by_topic), ORDER, ORDER
+    yield "orders-json", JSONSerializer(json.dumps(JSON_SCHEMA), registry, conf=by_topic), ORDER, ORDER
     for kind, fields in ((order_pb2.Order, ORDER), (order_pb2.Numbers, NUMBERS), (order_pb2.Order.Item, {"price": 1}),
                          (order_pb2.Order.Note, {"text": "nested"}), (order_pb2.Order, {"customer": {"tier": "BANNED"}})):
         message = ParseDict(fields, kind())

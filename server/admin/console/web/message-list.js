@@ -8,13 +8,12 @@ import { button, COLUMNS, messageRow, readWhole } from "./message-view.js";
 
 const TAIL_INTERVAL_MS = 1000;
 const ROWS_MAX = 1000;
-const WARNINGS_MAX = 5;
 
 const counted = (count) => `${count === 0 ? "No" : format.integer(count)} message${count === 1 ? "" : "s"}`;
 
 // One query, and how far its responses have come.
 class Reading {
-  warnings = new Set();
+  warnings = new Map();  // By the words before the cause, which can differ in each response.
   searched = { offsets: 0, records: 0, bytes: 0 };
   remaining = null;  // The offsets that are left, after the first response.
   skipped = 0;
@@ -37,7 +36,7 @@ class Reading {
     else this.warnings.clear();
     this.remaining = Number(page.remaining);
     this.skipped += Number(page.skipped);
-    for (const text of page.warnings) if (this.warnings.size < WARNINGS_MAX) this.warnings.add(text);
+    for (const text of page.warnings) this.warnings.set(text.split(":")[0], text);
     for (const name in page.searched) this.searched[name] += Number(page.searched[name]);
   }
 
@@ -112,7 +111,7 @@ export class MessageList {
         const page = await send("POST", ["topics", this.#topic, "search"], { ...reading.query, limit });
         if (run !== this.#run || this.#view.signal.aborted) return;
         reading.advance(page);
-        replace(this.#problem, warnings({ warnings: [...reading.warnings] }));
+        replace(this.#problem, warnings({ warnings: [...reading.warnings.values()] }));
         this.#add(page.messages);
         limit -= page.messages.length;
       } while (reading.isSearch && reading.remaining > 0 && limit > 0);

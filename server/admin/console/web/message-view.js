@@ -34,8 +34,10 @@ async function copy(text) {
 
 function preview(data, nullText) {
   if (data === null) return muted(nullText);
-  if (readable(data) === "") return muted("empty");
-  return readable(data) === undefined ? muted(`binary, ${format.bytes(data.size)}`) : code(readable(data).slice(0, PREVIEW_LENGTH));
+  // The type and the version of an internal record would fill the cell.
+  const text = data.decoded?.format === "internal" ? data.decoded.text.replace(/^.*?"data":|}$/g, "") : readable(data);
+  if (text === "") return muted("empty");
+  return text === undefined ? muted(`binary, ${format.bytes(data.size)}`) : code(text.slice(0, PREVIEW_LENGTH));
 }
 
 // `whole` returns the same data without truncation.
@@ -67,13 +69,14 @@ export function messageContent(view, topic, message, isWhole = !isTruncated(mess
   });
   const omitted = message.header_count - message.headers.length;
   const content = el("div", { class: "stack message" },
+    el("div", { class: "toolbar" },
+      !isWhole && button("Show the whole message", async () => content.replaceWith(messageContent(view, topic, await whole(), true))),
+      button("Copy link", () => copy(location.origin + location.pathname + route(...segmentsOf(topic, message))))),
     part("Value", "value", (one) => one.value),
     part("Key", "key", (one) => one.key),
     message.headers.map((header, index) => part(`Header ${header.key}`, "header", (one) => one.headers[index].value)),
     omitted > 0 && muted(`${omitted} more headers are not shown.`),
-    el("div", { class: "toolbar" },
-      !isWhole && button("Show the whole message", async () => content.replaceWith(messageContent(view, topic, await whole(), true))),
-      button("Copy link", () => copy(location.origin + location.pathname + route(...segmentsOf(topic, message))))));
+  );
   return content;
 }
 
