@@ -63,8 +63,8 @@ muir_library(server/transport DEPENDS wire/base wire/codec wire/schema auth/acl 
 # Floor 5
 muir_library(server/client/connection DEPENDS wire/base wire/codec wire/schema auth/tls server/runtime server/config
              server/transport/tokens server/transport)
-muir_library(server/client/admin DEPENDS wire/codec wire/schema auth/acl auth/sasl server/config
-             server/client/connection LINK Boost::json)
+muir_library(server/client/admin DEPENDS wire/base wire/codec wire/schema auth/acl auth/sasl server/runtime/metrics
+             server/config server/client/connection LINK Boost::json)
 muir_library(server/client/balancer DEPENDS wire/schema server/runtime server/config server/client/connection
              server/client/admin)
 muir_library(server/client/doctor DEPENDS server/config server/client/connection server/client/admin
@@ -155,20 +155,23 @@ muir_library(server/proxy DEPENDS wire/base wire/codec wire/schema server/runtim
              server/request/login server/net server/proxy/access server/transport/tokens server/runtime/metrics)
 
 # Floor 9
-muir_library(server/admin/http DEPENDS wire/base wire/codec auth/sasl auth/tls server/runtime server/config PRIVATE_LINK
-             Boost::url)
+muir_library(server/admin/http DEPENDS wire/base wire/codec wire/record auth/sasl auth/tls server/runtime server/config
+             PRIVATE_LINK Boost::url)
 muir_library(server/admin/strimzi DEPENDS wire/base storage/log auth/tls server/config/kubernetes server/config
              server/admin/http)
 muir_embedded_files(console_files server/admin/console/web)
 muir_library(server/admin/console DEPENDS wire/base wire/codec wire/schema auth/acl server/runtime server/config
              server/transport server/client/connection server/client/admin server/client/records server/admin/http
-             server/client/pages server/client/schemas server/client/search SOURCES ${console_files})
+             server/client/pages server/client/schemas server/client/search auth/sasl server/metadata
+             SOURCES ${console_files})
 muir_library(server/admin/metrics DEPENDS wire/base wire/codec wire/schema server/runtime/metrics server/runtime
              server/runtime/http server/config server/metadata server/transport server/tenancy/tenant server/tenancy/quota
              server/kraft/quorum server/kraft/controller server/kraft/channel server/replica/partitions
              server/replica/fetching server/request server/coordinator/consumer_group server/coordinator/streams_group
              server/coordinator/host server/net server/broker/share server/broker/services server/broker/tenants
              auth/tls server/coordinator/share_group server/proxy)
+muir_library(server/admin/traffic DEPENDS wire/base wire/schema server/runtime/metrics server/runtime
+             server/admin/metrics)
 muir_library(server/admin/cruise_control DEPENDS wire/base wire/codec server/runtime/metrics server/runtime
              server/config server/metadata server/client/connection server/client/admin server/client/plugins
              server/client/records server/broker/services server/admin/metrics)
@@ -201,7 +204,7 @@ muir_library(server/process DEPENDS wire/base wire/codec wire/schema storage/dis
              server/broker/cluster server/broker/share server/broker/services server/transport/tokens
              server/broker/telemetry server/broker/tenants server/proxy/access server/proxy server/admin/http
              server/admin/strimzi server/admin/console server/admin/metrics server/handlers server/handlers/telemetry
-             server/handlers/tenant server/process/plugins)
+             server/handlers/tenant server/process/plugins server/admin/traffic)
 muir_library(server/process/migration DEPENDS storage/disk storage/log storage/raft server/runtime server/config
              server/metadata server/client/connection server/client/admin server/kraft/quorum server/net
              server/broker/tenants server/process server/process/plugins server/request/authorizers
@@ -229,6 +232,7 @@ muir_runs_rarely(server/config server/config/container server/config/documentati
                  server/admin/http server/admin/metrics server/admin/console server/process server/process/migration
                  server/cli/command_line server/cli/commands server/cli/dump server/runtime/http server/handlers/tenant
                  server/broker/cluster server/kraft/channel server/config/kubernetes server/admin/strimzi
+                 server/admin/traffic
                  server/client/plugins server/admin/cruise_control server/process/plugins auth/claims
                  server/request/login/strimzi server/transport/tokens)
 # Beast, Asio and CLI11 need much memory.

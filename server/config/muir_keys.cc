@@ -17,6 +17,9 @@ constexpr ConfigKey kMuirKeys[] = {
      "A file with the settings of a Kafka client, with which the console connects to the cluster. It needs "
      "`muir.admin.users.file` or `muir.admin.principals`. Without a value the console is an anonymous client of this "
      "node's plaintext listener."},
+    {"muir.admin.console.login.config", STRING, kNull, any_value(), MEDIUM, read_only, honoured,
+     "A file with the settings of a Kafka client for a listener with PLAIN or SCRAM, without a password. The users of "
+     "that listener may then log in to the console, and act under their own ACLs."},
     {"muir.admin.console.schema.registry.basic.auth.user.info", PASSWORD, kNull, any_value(), LOW, read_only, honoured,
      "`USER:PASSWORD` for the console's schema registry."},
     {"muir.admin.console.schema.registry.bearer.auth.token", PASSWORD, kNull, any_value(), LOW, read_only, honoured,
@@ -36,6 +39,8 @@ constexpr ConfigKey kMuirKeys[] = {
      "127.0.0.1. Without a value nothing is served, and nothing is measured."},
     {"muir.admin.metrics.partitions.enable", BOOLEAN, "true", any_value(), LOW, read_only, honoured,
      "Whether `/metrics` has series for each partition. Without them it still has the sums for topics and groups."},
+    {"muir.admin.metrics.principals", STRING, kNull, any_value(), LOW, read_only, honoured,
+     "Like `muir.admin.principals`, for client certificates with the role `metrics`."},
     {"muir.admin.principals", STRING, kNull, any_value(), LOW, read_only, honoured,
      "The principals of the client certificates that may use `muir.admin.listener`, separated by semicolons as in "
      "`super.users`."},
@@ -44,7 +49,9 @@ constexpr ConfigKey kMuirKeys[] = {
      "virtual cluster. It needs `muir.admin.users.file` or `muir.admin.principals`."},
     {"muir.admin.users.file", STRING, kNull, any_value(), MEDIUM, read_only, honoured,
      "A file with a line `NAME=PASSWORD` for each user who may use `muir.admin.listener` by HTTP basic "
-     "authentication."},
+     "authentication. `NAME:viewer=PASSWORD` and `NAME:metrics=PASSWORD` give a lower role than `admin`."},
+    {"muir.admin.viewer.principals", STRING, kNull, any_value(), LOW, read_only, honoured,
+     "Like `muir.admin.principals`, for client certificates with the role `viewer`."},
     {"muir.authentication.timeout.ms", INT, "10000", at_least(0), MEDIUM, read_only, honoured,
      "How long a new connection may take for the TLS handshake and the login together. 0 sets no limit."},
     {"muir.balancer.batch.size", INT, "10", between(1, 200), LOW, read_only, honoured,

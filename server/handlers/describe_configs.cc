@@ -6,6 +6,7 @@
 #include <set>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "server/config/describe.h"
 #include "server/config/documentation.h"
@@ -19,6 +20,8 @@
 #include "server/request/serve.h"
 #include "server/request/services.h"
 #include "server/runtime/loggers.h"
+#include "server/runtime/metrics/traffic_history.h"
+#include "wire/base/process_singleton.h"
 #include "wire/schema/describe_configs_request.h"
 #include "wire/schema/describe_configs_response.h"
 
@@ -168,6 +171,36 @@ Entries describe(RequestContext& ctx, const RequestResource& resource, Descripti
   }
 }
 
+bool requests_traffic(const RequestResource& resource) {
+  const auto& keys = resource.configuration_keys;
+  return keys && keys->size() == 1 && keys->front() == kTrafficKey &&
+         (type_of(resource) == ConfigResourceType::TOPIC || type_of(resource) == ConfigResourceType::BROKER);
+}
+
+// Adds the entries that kTrafficKey describes.  The traffic of a whole broker is hidden from tenants.
+void describe_traffic(RequestContext& ctx, const RequestResource& resource, Described& result) {
+  const auto history = process_singleton<TrafficHistory>().get();
+  if (!history) return;
+  const auto add = [&](std::string value) {
+    result.configs.push_back({.name = kTrafficKey,
+                              .value = ctx.keep(std::move(value)),
+                              .read_only = true,
+                              .config_source = static_cast<std::int8_t>(ConfigSource::DEFAULT_CONFIG)});
+  };
+  if (type_of(resource) == ConfigResourceType::TOPIC) {
+    const TopicImage* const topic = ctx.image().topics.find(StoredTopicView(resource.resource_name));
+    const auto found = topic == nullptr ? history->topics.end() : history->topics.find(topic->id);
+    const TrafficRates rates = found == history->topics.end() ? TrafficRates{} : found->second;
+    add(fmt::format("[{:.1f}]", fmt::join(rates, ",")));
+  } else if (ctx.session().tenant == nullptr &&
+             is_this_broker(ctx, resource, std::to_string(ctx.services().config.node_id.value), result)) {
+    add("");
+    for (const TrafficPoint& point : history->points)
+      add(fmt::format("[{},{:.1f},{}]", point.time_ms, fmt::join(point.rates, ","),
+                      fmt::join(point.latencies_us, ",")));
+  }
+}
+
 bool names_known_type(const RequestResource& resource) {
   switch (type_of(resource)) {
     case ConfigResourceType::TOPIC:
@@ -252,6 +285,10 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
     if (!has_room) {
       result.error_code = ErrorCode::INVALID_REQUEST;
       result.error_message = kResponseIsFull;
+      continue;
+    }
+    if (requests_traffic(resource)) {
+      describe_traffic(ctx, resource, result);
       continue;
     }
     std::set<std::string_view> wanted;

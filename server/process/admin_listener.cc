@@ -7,7 +7,9 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
+#include "server/admin/console/kafka_logins.h"
 #include "server/admin/strimzi/status_server.h"
+#include "server/admin/traffic/traffic_recorder.h"
 #include "server/broker/services/broker_services.h"
 #include "server/broker/telemetry/client_telemetry.h"
 #include "server/config/config_text.h"
@@ -55,6 +57,16 @@ ConfigResult<> check_can_listen(std::string_view key, const std::string& host, s
   return {};
 }
 
+// Later the file may become empty, to lock all users out.
+ConfigResult<> open_credentials(AdminCredentials& credentials, const AdminSettings& settings) {
+  if (auto opened = credentials.open(); !opened) return opened;
+  if (settings.users_file.empty() || !settings.admits_only_users_of_file() || !credentials.get()->users.empty())
+    return {};
+  return invalid_config(
+      fmt::format("muir.admin.users.file: {} has no users, so every login would fail. Add a line NAME=PASSWORD",
+                  settings.users_file));
+}
+
 void warn_of_disabled_reporter(const ConfigError& error) {
   log_warn("Disabled Strimzi's metrics reporter", field("why", error.message));
 }
@@ -92,7 +104,8 @@ AdminListener::AdminListener(const MetricSources& sources, const AdminSettings& 
       settings_(settings),
       credentials_(tls_of(services_.config, settings), settings.users_file, services_.clock),
       collector_(sources),
-      catch_up_(std::make_unique<CatchUp>(services_.config.node_id, services_.config.log_dirs.size())) {}
+      catch_up_(std::make_unique<CatchUp>(services_.config.node_id, services_.config.log_dirs.size())),
+      traffic_(std::make_unique<TrafficRecorder>(sources)) {}
 
 AdminListener::~AdminListener() = default;
 
@@ -120,10 +133,15 @@ ConfigResult<std::unique_ptr<AdminListener>> AdminListener::open(const MetricSou
 }
 
 ConfigResult<> AdminListener::serve_admin_port(const MetricSources& sources, const std::vector<Endpoint>& listeners) {
-  if (auto opened = credentials_.open(); !opened) return opened;
+  if (auto opened = open_credentials(credentials_, settings_); !opened) return opened;
   auto console = read_console_settings(services_.config, settings_, services_.cluster_id, listeners);
   if (!console) return console.error();
   console_ = console_handler(*console);
+  if (!settings_.login_config.empty()) {
+    auto logins = KafkaLogins::open(settings_.login_config, *console);
+    if (!logins) return logins.error();
+    kafka_logins_ = std::move(*logins);
+  }
   const auto fd = listen_on(kAdminListenerKey, settings_.host, settings_.port);
   if (!fd) return fd.error();
   const auto port = ListeningSocket::port_of(*fd);
@@ -132,7 +150,9 @@ ConfigResult<> AdminListener::serve_admin_port(const MetricSources& sources, con
   HttpServer::Handlers handlers{[this](const HttpRequest& request) { return respond_to_health_check(request); },
                                 [this](const HttpRequest& request) { return respond(request); }};
   if (settings_.admits_tenants && services_.tenants != nullptr)
-    handlers.log_in_tenant = open_self_service(sources, console->is_writable);
+    self_service_ = std::make_unique<SelfService>(sources, collector_, console->is_writable,
+                                                  std::bind_front(&AdminListener::scrape_tenant, this));
+  if (self_service_ || kafka_logins_) handlers.log_in_user = std::bind_front(&AdminListener::log_in, this);
   http_ = std::make_unique<HttpServer>(*fd, settings_, credentials_, std::move(handlers));
   return {};
 }
@@ -168,8 +188,11 @@ ConfigResult<> AdminListener::check_settings(const BrokerConfig& config) {
   if (!*configured) return {};
   const AdminSettings& settings = **configured;
   AdminCredentials credentials(tls_of(config, settings), settings.users_file, system_clock());
-  if (auto opened = credentials.open(); !opened) return opened;
-  if (auto console = read_console_settings(config, settings, "", config.listeners); !console) return console.error();
+  if (auto opened = open_credentials(credentials, settings); !opened) return opened;
+  const auto console = read_console_settings(config, settings, "", config.listeners);
+  if (!console) return console.error();
+  if (settings.login_config.empty()) return {};
+  if (const auto logins = KafkaLogins::open(settings.login_config, *console); !logins) return logins.error();
   return {};
 }
 
@@ -187,7 +210,9 @@ ConfigResult<> AdminListener::check(const BrokerConfig& config, const std::vecto
 void AdminListener::set_state(ProcessState state) {
   if (state == ProcessState::running) collector_.set_readable(true);
   if (state == ProcessState::running && collector_.image()) catch_up_->begin(*collector_.image());
+  if (state == ProcessState::running && services_.has<BrokerServices>()) traffic_->start();
   state_ = state;
+  if (state > ProcessState::running) traffic_->stop();
   if (state > ProcessState::running) collector_.set_readable(false);
 }
 
@@ -255,13 +280,14 @@ HttpResponse AdminListener::scrape_tenant(const HttpRequest& request, const Tena
   return {.content_type = kMetricsContentType, .body = out.text()};
 }
 
-TenantLogin AdminListener::open_self_service(const MetricSources& sources, bool is_writable) {
-  self_service_ = std::make_unique<SelfService>(sources, collector_, is_writable,
-                                                std::bind_front(&AdminListener::scrape_tenant, this));
-  return [this](const BasicCredentials& given, const std::string& peer) -> BasicResult<HttpHandler, HttpResponse> {
-    if (const ProcessState state = state_; state != ProcessState::running) return verdict_on({describe(state)});
-    return self_service_->log_in(given, peer);
-  };
+// A name with @ may belong to a tenant's user or to one of the cluster.
+BasicResult<HttpHandler, HttpResponse> AdminListener::log_in(const BasicCredentials& given, const std::string& peer) {
+  if (const ProcessState state = state_; state != ProcessState::running) return verdict_on({describe(state)});
+  if (self_service_) {
+    auto handler = self_service_->log_in(given, peer);
+    if (handler || handler.error().status != 401 || !kafka_logins_) return handler;
+  }
+  return kafka_logins_->log_in(given, peer);
 }
 
 HttpResponse AdminListener::respond(const HttpRequest& request) {

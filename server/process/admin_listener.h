@@ -10,8 +10,10 @@
 namespace muir::server {
 
 class CatchUp;
+class KafkaLogins;
 class SelfService;
 class StatusServer;
+class TrafficRecorder;
 struct StatusPort;
 
 // The states of Kafka's brokers, with its numbers.  A controller and a proxy are never in recovery.
@@ -59,7 +61,7 @@ class AdminListener {
   HttpResponse respond(const HttpRequest& request);
   HttpResponse scrape(const HttpRequest& request);
   HttpResponse scrape_tenant(const HttpRequest& request, const Tenant& tenant, const auth::Subject& user);
-  TenantLogin open_self_service(const MetricSources& sources, bool is_writable);
+  BasicResult<HttpHandler, HttpResponse> log_in(const BasicCredentials& given, const std::string& peer);
 
   Services& services_;
   const AdminSettings settings_;
@@ -68,6 +70,8 @@ class AdminListener {
   const std::unique_ptr<CatchUp> catch_up_;
   HttpHandler console_;
   std::unique_ptr<SelfService> self_service_;  // Null unless tenants are admitted.
+  std::unique_ptr<KafkaLogins> kafka_logins_;  // Null unless the users of the cluster are admitted.
+  const std::unique_ptr<TrafficRecorder> traffic_;
   std::atomic<ProcessState> state_{ProcessState::starting};
   std::unique_ptr<HttpServer> http_;  // Null without muir.admin.listener.
   std::vector<std::unique_ptr<StatusServer>> status_servers_;

@@ -23,7 +23,7 @@ class SelfService {
   // The process has tenants.  `collector` outlives this.
   SelfService(MetricSources sources, const MetricsCollector& collector, bool is_writable, Scrape scrape);
 
-  // A TenantLogin.
+  // A UserLogin.
   BasicResult<HttpHandler, HttpResponse> log_in(const BasicCredentials& given, const std::string& peer);
 
  private:

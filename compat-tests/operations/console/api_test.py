@@ -49,7 +49,7 @@ class Defaults(WithNode):
         cls.node.create_topic("orders", 2)
 
     def test_every_write_is_refused(self) -> None:
-        self.assertEqual(self.node.get("console"), {"node_id": 1, "writable": False, "user": None})
+        self.assertEqual(self.node.get("console"), {"node_id": 1, "writable": False, "role": "admin", "user": None})
         writes = [(method, path.replace("*", "orders")) for method, path in CHANGES]
         self.assertGreaterEqual(len(writes), 14)
         for method, path in writes:

@@ -3,6 +3,7 @@
 
 import base64
 import contextlib
+import gzip
 import http.client
 import pathlib
 import socket
@@ -87,9 +88,30 @@ class ListenerTest(unittest.TestCase):
             (b"POST /metrics HTTP/1.1\r\nHost: localhost\r\nOrigin: http://other.example\r\n"
              b"Content-Type: application/json\r\n\r\n", b"403"),
             (b"POST /metrics HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\n\r\n", b"405"),
+            (b"POST /metrics HTTP/1.1\r\nHost: LocalHost\r\nOrigin: http://localhost\r\nContent-Type: application/json\r\n\r\n", b"405"),
+            (b"GET HTTP://LOCALHOST:1/metrics?prefix=muir HTTP/1.1\r\nHost: other.example\r\n\r\n", b"200"),
+            (b"GET http://localhost HTTP/1.1\r\n\r\n", b"200"),
+            (b"GET http://other.example/metrics HTTP/1.1\r\nHost: localhost\r\n\r\n", b"403"),
+            (b"GET http://localhost:1@other.example/metrics HTTP/1.1\r\n\r\n", b"400"),
+            (b"GET ftp://localhost/metrics HTTP/1.1\r\n\r\n", b"400"),
+            (b"POST /metrics HTTP/1.1\r\nExpect: 100-continue\r\nContent-Length: 3000000\r\n\r\n", b"413"),
             (b"HEAD /metrics HTTP/1.0\r\n\r\n", b"200"),
         ]:
             self.assertEqual(self.status_line(request).split()[1], status, request[:60])
+
+    def test_requests_a_body_and_compresses_scrapes(self) -> None:
+        self.start()
+        with socket.create_connection(("127.0.0.1", self.port), timeout=60) as raw, raw.makefile("rb") as lines:
+            raw.sendall(b"POST /metrics HTTP/1.1\r\nExpect: 100-Continue\r\nContent-Type: application/json\r\nContent-Length: 2\r\n\r\n")
+            self.assertEqual(lines.readline() + lines.readline(), b"HTTP/1.1 100 Continue\r\n\r\n")
+            raw.sendall(b"{}")
+            self.assertIn(b" 405 ", lines.readline())
+        connection = self.enterContext(contextlib.closing(http.client.HTTPConnection("127.0.0.1", self.port, timeout=60)))
+        for accepted, coding in (("gzip", "gzip"), ("br;q=1.0, GZIP; q=0.5", "gzip"), ("gzip;q=0.0", None), ("identity", None), ("", None)):
+            connection.request("GET", "/metrics", headers={"Accept-Encoding": accepted})
+            response = connection.getresponse()
+            self.assertEqual(response.headers["Content-Encoding"], coding, accepted)
+            self.assertIn(b"muir_build_info", gzip.decompress(response.read()) if coding else response.read())
 
     def test_answers_probes_while_all_connections_are_taken(self) -> None:
         self.start()
@@ -124,6 +146,7 @@ class ListenerTest(unittest.TestCase):
         stores = {**authority.server("admin").key_settings("PEM"), **authority.trust_settings("PEM")}
         self.start({"muir.admin.listener": f"https://0.0.0.0:{self.port}", "muir.admin.users.file": str(self.folder / "users"),
                     "muir.admin.principals": "User:CN=prometheus",
+                    "muir.admin.metrics.principals": "User:CN=agent", "muir.admin.viewer.principals": "User:CN=support",
                     **{f"listener.name.muir_admin.{key}": value for key, value in stores.items()}})
 
         def status(path: str, headers: dict[str, str] | None = None, identity: Identity | None = None) -> int:
@@ -140,6 +163,10 @@ class ListenerTest(unittest.TestCase):
         self.assertEqual(status("/metrics", basic("alice:pa=ss:wörd")), 200)
         self.assertEqual(status("/metrics", identity=authority.issue("prometheus", "/CN=prometheus")), 200)
         self.assertEqual(status("/metrics", identity=authority.issue("customer", "/CN=customer")), 401)
+        for name, expected in (("agent", [200, 403, 403]), ("support", [200, 200, 403])):
+            identity = authority.issue(name, f"/CN={name}")
+            paths = ("/metrics", "/", "/api/v1/topics/__muir_tenants/messages")
+            self.assertEqual([status(path, identity=identity) for path in paths], expected, name)
 
     def test_a_proxy_has_metrics_of_its_requests_and_logins(self) -> None:
         upstream = self.enterContext(Broker(self.folder / "upstream", "muir"))

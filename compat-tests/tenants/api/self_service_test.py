@@ -39,7 +39,8 @@ def changes(name: str) -> dict[tuple[str, str], Any]:
 
 def call_every_route(client: DescribedClient, name: str) -> dict[tuple[str, str], tuple[int, Any]]:
     bodies = {**changes(name), ("DELETE", "acls"): {"resource_name": name}, ("PATCH", "tenants/*"): {"state": "suspended"},
-              ("PATCH", "brokers/*/configs"): {"configs": {"log.retention.ms": "777777777"}}}
+              ("PATCH", "brokers/*/configs"): {"configs": {"log.retention.ms": "777777777"}},
+              ("DELETE", "topics/*/records"): {"before": "end"}}
     results = {}
     for method, path in sorted({**bodies, **OPERATIONS}, key=lambda route: route[0] == "DELETE"):
         query = {"principal": "User:a", "operation": "Read", "resource": f"topic:{name}"} if path == "acls/explain" else {}
@@ -84,7 +85,8 @@ class OneBroker(unittest.TestCase):
                    self.node.broker.address, *(other.get("cluster")["cluster_id"] for other in (self.operator, self.zenith))]
         results = call_every_route(self.acme, "own")
         self.assertEqual({route for route, (status, _) in results.items() if status != 200},
-                         {route for route in OPERATIONS if route[1].startswith("tenants")} | {("PATCH", "brokers/*/configs")})
+                         {route for route in OPERATIONS if route[1].startswith("tenants")}
+                         | {("PATCH", "brokers/*/configs"), ("GET", "cluster/traffic")})
         self.acme.must("POST", "topics", {"name": "measured"})
         self.acme.must("POST", "topics/measured/messages", {"value": "v"})
         shown = json.dumps(list(results.values())) + self.acme.exchange("GET", "/metrics")[1].decode()
@@ -101,9 +103,20 @@ class OneBroker(unittest.TestCase):
             self.acme.must("PATCH", "quotas", {"entity": {"user": name}, "values": {"producer_byte_rate": None}})
         self.assertEqual([belongings(other, "private") for other in (self.operator, self.zenith)], before)
 
+    def test_a_tenant_gets_the_traffic_of_its_topics_and_not_of_brokers(self) -> None:
+        assert self.node.host
+        self.zenith.must("POST", "topics", {"name": "rated"})
+        self.assertEqual([one["name"] for one in self.zenith.get("topic-rates", topic="rated")["topics"]], ["rated"])
+        self.zenith.must("POST", "acls", {**rule("kafka-cluster", "ANONYMOUS", "DESCRIBE_CONFIGS"), "resource_type": "CLUSTER"})
+        client = self.node.host.client("ONE")
+        self.addCleanup(client.close)
+        response = client.until(lambda one: one.results[0].error_code == "NONE", "DescribeConfigs",
+                                resources=[{"resource_type": 4, "resource_name": "1", "configuration_keys": ["@traffic"]}])
+        self.assertEqual(response.results[0].configs, [])
+
     def test_only_a_current_password_of_the_tenant_logs_in(self) -> None:
         admin = add_tenant(self.operator, "brief")
-        self.assertEqual(admin.get("console"), {"node_id": 1, "writable": True, "user": "admin@brief", "tenant": "brief"})
+        self.assertEqual(admin.get("console"), {"node_id": 1, "writable": True, "role": "kafka", "user": "admin@brief", "tenant": "brief"})
         self.assertEqual((admin.status("/"), admin.status("/console/main.js")), (200, 200))
         refusals = [self.login(user, password).exchange("GET", "/metrics") for user, password in (
             ("admin@brief", "acme"), ("admin@acme", "brief"), ("admin", "brief"), ("admin@absent", "brief"), ("absent@brief", "brief"),

@@ -1,6 +1,7 @@
 #include "server/admin/console/api_arguments.h"
 
 #include <charconv>
+#include <utility>
 
 #include <fmt/format.h>
 
@@ -75,6 +76,22 @@ std::map<std::string, std::optional<std::string>> ApiArguments::texts(std::strin
       found[key] = entry.is_null() ? std::nullopt : std::optional<std::string>(entry.get_string());
   }
   return found;
+}
+
+std::set<std::int32_t> ApiArguments::partitions(std::string_view name) {
+  std::set<std::int32_t> indexes;
+  const json::value* value = find(name);
+  if (value == nullptr) return indexes;
+  if (!value->is_array() || value->get_array().empty()) {
+    reject(name, "must be a list of at least one partition");
+    return indexes;
+  }
+  for (const json::value& element : value->get_array()) {
+    const std::int64_t index = integer_of(element).value_or(-1);
+    if (index < 0 || !std::in_range<std::int32_t>(index)) reject(name, "must contain numbers of partitions");
+    indexes.insert(static_cast<std::int32_t>(index));
+  }
+  return indexes;
 }
 
 void ApiArguments::reject(std::string_view name, std::string_view problem) {

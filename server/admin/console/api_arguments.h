@@ -33,6 +33,9 @@ class ApiArguments {
   // Also accepts a string of digits, in which JavaScript can send 64 bits.
   std::optional<std::int64_t> integer(std::string_view name, std::int64_t min, std::int64_t max);
 
+  // Reads a list of at least one partition index.  The result is empty if the argument is absent.
+  std::set<std::int32_t> partitions(std::string_view name);
+
   // Reads an object whose values are strings or null.
   std::map<std::string, std::optional<std::string>> texts(std::string_view name);
 

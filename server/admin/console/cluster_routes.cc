@@ -3,8 +3,16 @@
 #include "server/admin/console/api_call.h"
 #include "server/client/admin/cluster.h"
 #include "server/client/admin/configs.h"
+#include "server/client/admin/group_lags.h"
 #include "server/client/admin/groups.h"
+#include "server/client/admin/json_values.h"
+#include "server/client/admin/reassignments.h"
+#include "server/client/admin/record_deletion.h"
+#include "server/client/admin/replica_sizes.h"
 #include "server/client/admin/topics.h"
+#include "server/client/admin/traffic.h"
+#include "server/client/admin/transactions.h"
+#include "server/config/documentation.h"
 
 namespace muir::server::console {
 namespace {
@@ -39,9 +47,21 @@ JsonResult add_partitions(ApiCall& call) {
   return operations::add_partitions(call.cluster, call.name, static_cast<std::int32_t>(*count));
 }
 
+// Adds the default and the description of each key that this node knows.
 template <ResourceType Type>
 JsonResult describe_configs(operations::ClusterConnection& cluster, const std::string& name) {
-  return operations::describe_configs(cluster, {Type, name}, operations::ConfigScope::all);
+  auto described = operations::describe_configs(cluster, {Type, name}, operations::ConfigScope::all);
+  if (!described) return described;
+  for (json::value& value : described->as_object()["configs"].as_array()) {
+    json::object& config = value.as_object();
+    const std::string key_name(config["name"].as_string());
+    const ConfigKey* const key = Type == ResourceType::topic ? find_topic_key(key_name) : find_broker_key(key_name);
+    const bool has_default = key != nullptr && key->has_default() && key->default_text.data() != nullptr;
+    const std::string_view text = documentation(static_cast<server::ResourceType>(Type), key_name);
+    config["default"] = has_default ? operations::json_text(key->default_text) : json::value();
+    config["description"] = text.empty() ? json::value() : operations::json_text(text);
+  }
+  return described;
 }
 
 template <ResourceType Type>
@@ -52,6 +72,12 @@ JsonResult alter_configs(ApiCall& call) {
   return operations::alter_configs(call.cluster, {Type, call.name}, changes);
 }
 
+std::int64_t read_offset_or_time(ApiArguments& arguments) {
+  const auto value = arguments.integer("value", 0, kOffsetMax);
+  if (!value) arguments.reject("value", "is required");
+  return value.value_or(0);
+}
+
 void read_target(ApiArguments& arguments, operations::OffsetReset& reset) {
   using enum operations::OffsetReset::Target;
   const std::string target = arguments.required_text("to");
@@ -59,9 +85,7 @@ void read_target(ApiArguments& arguments, operations::OffsetReset& reset) {
     reset.target = target == "earliest" ? earliest : latest;
   } else if (target == "offset" || target == "time") {
     reset.target = target == "offset" ? offset : time;
-    const auto value = arguments.integer("value", 0, kOffsetMax);
-    if (!value) arguments.reject("value", "is required");
-    reset.value = value.value_or(0);
+    reset.value = read_offset_or_time(arguments);
   } else {
     arguments.reject("to", "must be earliest, latest, offset or time");
   }
@@ -69,16 +93,63 @@ void read_target(ApiArguments& arguments, operations::OffsetReset& reset) {
 
 JsonResult reset_offsets(ApiCall& call) {
   operations::OffsetReset reset{.group_id = call.name};
-  if (const auto topic = call.arguments.text("topic")) reset.topics.try_emplace(*topic);
+  const auto partitions = call.arguments.partitions("partitions");
+  if (const auto topic = call.arguments.text("topic"))
+    reset.topics[*topic] = partitions;
+  else if (!partitions.empty())
+    call.arguments.reject("topic", "is required with partitions");
   read_target(call.arguments, reset);
   reset.is_dry_run = call.arguments.boolean("is_dry_run").value_or(false);
   if (auto valid = call.arguments.finish(); !valid) return valid.error();
   return operations::reset_offsets(call.cluster, reset);
 }
 
+JsonResult delete_records(ApiCall& call) {
+  using Before = operations::RecordDeletion::Before;
+  operations::RecordDeletion deletion{.topic = call.name, .partitions = call.arguments.partitions("partitions")};
+  const std::string before = call.arguments.required_text("before");
+  if (before == "end") {
+    deletion.before = Before::end;
+  } else if (before == "offset" || before == "time") {
+    deletion.before = before == "offset" ? Before::offset : Before::time;
+    deletion.value = read_offset_or_time(call.arguments);
+  } else {
+    call.arguments.reject("before", "must be end, offset or time");
+  }
+  deletion.is_dry_run = call.arguments.boolean("is_dry_run").value_or(false);
+  if (auto valid = call.arguments.finish(); !valid) return valid.error();
+  return operations::delete_records(call.cluster, deletion);
+}
+
+JsonResult read_traffic(ApiCall& call) {
+  const std::int64_t after_ms = call.arguments.integer("after", 0, kOffsetMax).value_or(0);
+  if (auto valid = call.arguments.finish(); !valid) return valid.error();
+  if (!call.settings.tenant.empty())
+    return operations::refused(wire::ErrorCode::CLUSTER_AUTHORIZATION_FAILED, "",
+                               "Only the operator sees the traffic of brokers. Use topic-rates.");
+  return operations::read_cluster_traffic(call.cluster, after_ms);
+}
+
+JsonResult list_transactions(ApiCall& call) {
+  constexpr std::int64_t kTransactionsMax = 1000;
+  const std::int64_t limit = call.arguments.integer("limit", 1, kTransactionsMax).value_or(kTransactionsMax);
+  if (auto valid = call.arguments.finish(); !valid) return valid.error();
+  return operations::list_transactions(call.cluster, static_cast<std::size_t>(limit));
+}
+
+template <auto Operation>
+JsonResult with_optional_topic(ApiCall& call) {
+  const auto topic = call.arguments.text("topic");
+  if (auto valid = call.arguments.finish(); !valid) return valid.error();
+  return Operation(call.cluster, topic);
+}
+
 constexpr ApiRoute kClusterRoutes[] = {
     {"GET", "cluster", without_arguments<operations::describe_cluster>},
     {"GET", "cluster/health", without_arguments<operations::check_cluster_health>},
+    {"GET", "cluster/traffic", read_traffic},
+    {"GET", "reassignments", without_arguments<operations::list_reassignments>},
+    {"GET", "transactions", list_transactions},
     {"GET", "log-dirs", without_arguments<operations::describe_log_dirs>},
     {"GET", "brokers/*/configs", without_arguments<describe_configs<ResourceType::broker>>},
     {"PATCH", "brokers/*/configs", alter_configs<ResourceType::broker>},
@@ -89,6 +160,10 @@ constexpr ApiRoute kClusterRoutes[] = {
     {"POST", "topics/*/partitions", add_partitions},
     {"GET", "topics/*/configs", without_arguments<describe_configs<ResourceType::topic>>},
     {"PATCH", "topics/*/configs", alter_configs<ResourceType::topic>},
+    {"DELETE", "topics/*/records", delete_records},
+    {"GET", "topic-sizes", without_arguments<operations::list_topic_sizes>},
+    {"GET", "topic-rates", with_optional_topic<operations::list_topic_rates>},
+    {"GET", "group-lags", with_optional_topic<operations::list_group_lags>},
     {"GET", "groups", without_arguments<operations::list_groups>},
     {"GET", "groups/*", without_arguments<operations::describe_group>},
     {"DELETE", "groups/*", without_arguments<operations::delete_group>},

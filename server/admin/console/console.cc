@@ -7,10 +7,11 @@
 #include <fmt/format.h>
 
 #include "server/admin/console/api_call.h"
+#include "server/admin/console/console_dialer.h"
 #include "server/admin/console/web_files.h"
-#include "server/client/connection/dialer.h"
 #include "server/config/config_text.h"
 #include "server/config/settings_file.h"
+#include "server/metadata/internal_topics.h"
 #include "server/runtime/log.h"
 #include "server/transport/client_stores.h"
 #include "wire/codec/utf8.h"
@@ -127,16 +128,31 @@ std::optional<std::string> tenant_in_path(const HttpRequest& request, const ApiR
   return route.path.starts_with("tenants/*/") ? std::optional(request.path[kSegment]) : std::nullopt;
 }
 
+// The topic of the tenants has their credentials and private keys, with which a viewer could get further permissions.
+bool reads_secrets(const ApiRoute& route, const std::string& name) {
+  return name == kTenantsTopic.name && route.path.starts_with("topics/*/") && route.path != "topics/*/configs";
+}
+
+bool may_change(AdminRole role) { return role == AdminRole::admin || role == AdminRole::kafka; }
+
+HttpResponse forbidden_for(AdminRole role, std::string_view action) {
+  return error_response(kForbidden,
+                        fmt::format("The role {} may not {}. That needs the role admin.", role_name(role), action));
+}
+
 HttpResponse call_route(const ConsoleSettings& settings, const HttpRequest& request, const ApiRoute& route,
                         std::string& name) {
   if (settings.bootstrap_servers.empty())
     return error_response(kUnavailable, settings.tenant.empty() ? kNoCluster : kNoTenantCluster);
   auto values = arguments_of(request, name);
   if (!values) return error_response(values.error());
+  if (!may_change(request.role) && reads_secrets(route, name))
+    return forbidden_for(request.role, "read the credentials of tenants");
   ApiArguments arguments(std::move(*values));
   if (settings.security && settings.security->stores() && !settings.detour)
     settings.security->stores()->follow_files("console");
-  const Dialer dialer = settings.security ? Dialer(settings.security, settings.detour) : Dialer();
+  const ConsoleDialer own_dialer(settings.security, settings.detour);
+  const Dialer& dialer = own_dialer.get();
   operations::ClusterConnection cluster(settings.bootstrap_servers, dialer,
                                         {.timeout = kRetryMax, .tenant = tenant_in_path(request, route)});
   ApiCall call{settings, dialer, cluster, name, arguments};
@@ -144,21 +160,24 @@ HttpResponse call_route(const ConsoleSettings& settings, const HttpRequest& requ
   return result ? json_response(call.status, *result) : error_response(result.error());
 }
 
-// The brokers see only the console's principal, so this log line is the only record of who made a change.
+// Unless the user is one of Kafka, the brokers see only the console's principal, and only this log line names the user.
 HttpResponse call_write_route(const ConsoleSettings& settings, const HttpRequest& request, const ApiRoute& route,
                               std::string& name) {
   if (!settings.is_writable) return error_response(kForbidden, kReadOnly);
-  HttpResponse response = call_route(settings, request, route, name);
+  HttpResponse response = may_change(request.role) ? call_route(settings, request, route, name)
+                                                   : forbidden_for(request.role, "make changes");
   log_info("Handled a change from the console", field("user", request.user), field("method", route.method),
            field("route", route.path), field("name", name), field("status", response.status),
-           field("tenant", tenant_in_path(request, route).value_or(settings.tenant)));
+           field("tenant", tenant_in_path(request, route).value_or(settings.tenant)),
+           field("role", role_name(request.role)), field("client", request.peer));
   return response;
 }
 
 HttpResponse describe_console(const ConsoleSettings& settings, const HttpRequest& request) {
   if (!is_read(request)) return method_not_allowed("GET");
   json::object console{{"node_id", settings.node_id},
-                       {"writable", settings.is_writable},
+                       {"writable", settings.is_writable && may_change(request.role)},
+                       {"role", json::string(role_name(request.role))},
                        {"user", request.user.empty() ? json::value() : json::string(request.user)}};
   if (!settings.tenant.empty()) console["tenant"] = settings.tenant;
   return json_response(kOk, console);

@@ -16,6 +16,10 @@ ConfigResult<> AdminCredentials::load_users(Loaded& next) const {
   auto users = AdminUsers::parse(*text);
   if (!users)
     return invalid_config(fmt::format("Failed to read the users in {}: {}", users_file_, users.error().message));
+  if (users->warnings() != next.users.warnings()) {
+    for (const std::string& warning : users->warnings())
+      log_warn("Read the users of the admin listener", field("file", users_file_), field("warning", warning));
+  }
   next.users = std::move(*users);
   return {};
 }

@@ -2,9 +2,11 @@
 
 #include <algorithm>
 #include <charconv>
+#include <set>
 #include <string_view>
 
 #include <arpa/inet.h>
+#include <fmt/format.h>
 #include <strings.h>
 
 #include "server/config/config_text.h"
@@ -54,6 +56,21 @@ std::set<std::string> principals_in(std::string_view list) {
   return principals;
 }
 
+ConfigResult<> read_principals(const ConfigMap& settings, AdminSettings& admin) {
+  for (const auto& [key, role] : {std::pair("muir.admin.principals", AdminRole::admin),
+                                  std::pair("muir.admin.viewer.principals", AdminRole::viewer),
+                                  std::pair("muir.admin.metrics.principals", AdminRole::metrics)}) {
+    for (const std::string& principal : principals_in(value_of(settings, key))) {
+      if (!admin.has_tls)
+        return invalid_config(
+            fmt::format("{} names client certificates, so {} must begin with https://", key, kListenerKey));
+      if (!admin.principals.emplace(principal, role).second)
+        return invalid_config(fmt::format("{} gives {} a second role: list it only once", key, principal));
+    }
+  }
+  return {};
+}
+
 }  // namespace
 
 bool AdminSettings::is_on_loopback() const {
@@ -70,10 +87,8 @@ ConfigResult<std::optional<AdminSettings>> AdminSettings::from(const ConfigMap& 
   if (!parse_address(address, admin))
     return invalid_value(kListenerKey, address, "Expected [http://|https://][HOST:]PORT, for example 127.0.0.1:9404");
   admin.users_file = value_of(settings, "muir.admin.users.file");
-  admin.principals = principals_in(value_of(settings, "muir.admin.principals"));
-  if (!admin.principals.empty() && !admin.has_tls)
-    return invalid_config(
-        "muir.admin.principals names client certificates, so muir.admin.listener must begin with https://");
+  admin.login_config = value_of(settings, "muir.admin.console.login.config");
+  if (auto read = read_principals(settings, admin); !read) return read.error();
   admin.admits_tenants = is_enabled_in(settings, "muir.admin.tenants.enable");
   if (admin.admits_tenants && !admin.authenticates())
     return invalid_config(
@@ -89,7 +104,8 @@ ConfigResult<std::optional<AdminSettings>> AdminSettings::from(const ConfigMap& 
   }
   if (admin.authenticates())
     return invalid_config(
-        "muir.admin.users.file needs https:// in muir.admin.listener, because that is not on loopback");
+        fmt::format("{} needs https:// in muir.admin.listener, because that is not on loopback",
+                    admin.users_file.empty() ? "muir.admin.console.login.config" : "muir.admin.users.file"));
   return std::optional(admin);
 }
 

@@ -1,10 +1,11 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
-#include <set>
 #include <string>
 
+#include "server/admin/http/admin_role.h"
 #include "server/config/config_error.h"
 
 namespace muir::server {
@@ -14,12 +15,14 @@ struct AdminSettings {
   std::string host = "127.0.0.1";
   std::uint16_t port = 0;
   bool has_tls = false;
-  std::string users_file;            // Empty: no user has a password.
-  std::set<std::string> principals;  // Client certificates with these principals are admitted.
-  bool serves_only_metrics = false;  // And the health checks, because the listener is not protected.
+  std::string users_file;                       // Empty: no user has a password.
+  std::map<std::string, AdminRole> principals;  // Client certificates with these principals are admitted.
+  bool serves_only_metrics = false;             // And the health checks, because the listener is not protected.
   bool admits_tenants = false;
+  std::string login_config;  // The file that says where Kafka users log in.  Empty: they are not admitted.
 
-  bool authenticates() const { return !users_file.empty() || !principals.empty(); }
+  bool authenticates() const { return !users_file.empty() || !principals.empty() || !login_config.empty(); }
+  bool admits_only_users_of_file() const { return principals.empty() && login_config.empty() && !admits_tenants; }
   bool is_on_loopback() const;
 
   // Returns nothing if there is no admin listener.  Fails if one that is not on loopback lacks TLS or authentication.

@@ -11,6 +11,7 @@
 #include "server/config/config_text.h"
 #include "wire/base/read_file.h"
 #include "wire/codec/base64.h"
+#include "wire/codec/utf8.h"
 
 namespace muir::server {
 namespace {
@@ -30,17 +31,35 @@ bool starts_with_ignoring_case(std::string_view text, std::string_view prefix) {
 // Returns whether a Host header is one that no other site can have.  A site can make its own name resolve to loopback.
 bool is_local_name(std::string_view host) {
   if (host.starts_with('[')) return true;
-  const std::string name(host.substr(0, host.find(':')));
+  const std::string name = to_lower(host.substr(0, host.find(':')));
   in_addr address{};
   return name.empty() || name == "localhost" || ::inet_pton(AF_INET, name.c_str(), &address) == 1;
 }
 
 bool is_same_origin(std::string_view origin, std::string_view host) {
   const std::size_t scheme_end = origin.find("://");
-  return scheme_end != std::string_view::npos && origin.substr(scheme_end + 3) == host;
+  return scheme_end != std::string_view::npos && to_lower(origin.substr(scheme_end + 3)) == to_lower(host);
 }
 
 HttpResponse refusal(int status, std::string_view why) { return {.status = status, .body = fmt::format("{}\n", why)}; }
+
+std::optional<AdminRole> role_named(std::string_view text) {
+  for (const AdminRole role : {AdminRole::metrics, AdminRole::viewer, AdminRole::admin})
+    if (to_lower(trim(text)) == role_name(role)) return role;
+  return std::nullopt;
+}
+
+// Returns why a user would probably type a name or a password differently than the file has it, or an empty string.
+std::string_view doubt_about(std::string_view text) {
+  const auto has = [text](std::string_view part) { return text.find(part) != std::string_view::npos; };
+  if (!wire::is_valid_utf8(text)) return "is not UTF-8, which browsers send; save the file as UTF-8";
+  if (has("\u00a0") || has("\u200b") || has("\ufeff")) return "has an invisible character or a no-break space";
+  // The combining accents from U+0300 on begin with this byte.
+  if (has("\xCC")) return "has an accent as a separate character; type the letter again";
+  const bool is_quoted = (text.front() == '"' || text.front() == '\'') && text.back() == text.front();
+  if (is_quoted || text.starts_with("\u201c")) return "has quotes, which are part of the name or password";
+  return has(" #") || has("\t#") ? "has a #, which begins a comment only at the start of a line" : "";
+}
 
 }  // namespace
 
@@ -73,19 +92,32 @@ ConfigResult<AdminUsers> AdminUsers::parse(std::string_view text) {
   if (text.starts_with(kByteOrderMark)) text.remove_prefix(kByteOrderMark.size());
   AdminUsers users;
   for (int number = 1; !text.empty(); ++number) {
-    const std::size_t end = std::min(text.find('\n'), text.size());
+    const std::size_t end = std::min(text.find_first_of("\r\n"), text.size());
     const std::string_view line = trim(text.substr(0, end));
-    text.remove_prefix(std::min(end + 1, text.size()));
+    text.remove_prefix(std::min(end + (text.substr(end).starts_with("\r\n") ? 2 : 1), text.size()));
     if (line.empty() || line.starts_with('#')) continue;
-    const std::size_t equals = line.find('=');
-    const std::string_view name = trim(line.substr(0, equals));
-    const std::string_view password = equals == std::string_view::npos ? "" : trim(line.substr(equals + 1));
-    if (name.empty() || password.empty() || name.find(':') != std::string_view::npos)
-      return invalid_config(fmt::format("line {} is not NAME=PASSWORD, with a name without a colon", number));
-    if (!users.digests_.emplace(name, digest_of(password)).second)
-      return invalid_config(fmt::format("line {} repeats a user", number));
+    if (auto added = users.add(line, number); !added) return added.error();
   }
+  if (users.empty()) users.warnings_.emplace_back("it has no users");
   return users;
+}
+
+ConfigResult<> AdminUsers::add(std::string_view line, int number) {
+  const std::size_t equals = line.find('=');
+  const std::string_view user = line.substr(0, equals);
+  const std::size_t colon = user.find(':');
+  const std::string_view name = trim(user.substr(0, colon));
+  const std::string_view password = equals == std::string_view::npos ? "" : trim(line.substr(equals + 1));
+  if (name.empty() || password.empty())
+    return invalid_config(fmt::format("line {} is not NAME=PASSWORD or NAME:ROLE=PASSWORD", number));
+  const auto role = colon == std::string_view::npos ? AdminRole::admin : role_named(user.substr(colon + 1));
+  if (!role)
+    return invalid_config(fmt::format("line {} must have the role metrics, viewer or admin after the colon", number));
+  if (!users_.emplace(name, User{digest_of(password), *role}).second)
+    return invalid_config(fmt::format("line {} repeats a user", number));
+  for (const std::string_view doubt : {doubt_about(name), doubt_about(password)})
+    if (!doubt.empty()) warnings_.push_back(fmt::format("line {} {}", number, doubt));
+  return {};
 }
 
 std::optional<BasicCredentials> BasicCredentials::parse(std::string_view authorization) {
@@ -102,8 +134,8 @@ std::optional<std::string> AdminUsers::authenticate(std::string_view authorizati
   const auto given = BasicCredentials::parse(authorization);
   if (!given) return std::nullopt;
   const std::string digest = digest_of(given->password);
-  const auto user = digests_.find(given->name);
-  if (user == digests_.end() || ::CRYPTO_memcmp(user->second.data(), digest.data(), digest.size()) != 0)
+  const auto user = users_.find(given->name);
+  if (user == users_.end() || ::CRYPTO_memcmp(user->second.digest.data(), digest.data(), digest.size()) != 0)
     return std::nullopt;
   return user->first;
 }
@@ -111,7 +143,9 @@ std::optional<std::string> AdminUsers::authenticate(std::string_view authorizati
 std::optional<HttpResponse> admit(ReceivedRequest& received, const AdminSettings& settings, const AdminUsers& users) {
   if (!received.principal.empty() && settings.principals.contains(received.principal)) {
     received.request.user = received.principal;
+    received.request.role = settings.principals.at(received.principal);
   } else if (auto user = users.authenticate(received.authorization)) {
+    received.request.role = users.role_of(*user);
     received.request.user = std::move(*user);
   } else if (!settings.users_file.empty()) {
     return password_required("A user name and a password of muir.admin.users.file are required.");
@@ -120,7 +154,11 @@ std::optional<HttpResponse> admit(ReceivedRequest& received, const AdminSettings
   } else if (!settings.serves_only_metrics && !is_local_name(received.host)) {
     return refusal(403,
                    "Without authentication the host must be localhost or an IP address; see muir.admin.users.file.");
+  } else {
+    received.request.role = AdminRole::admin;
   }
+  if (received.request.role == AdminRole::metrics && !received.request.is_scrape())
+    return refusal(403, "The role metrics may read only /metrics. The console needs the role viewer or admin.");
   return check_write(received);
 }
 

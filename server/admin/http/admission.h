@@ -4,6 +4,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "server/admin/http/admin_settings.h"
 #include "server/admin/http/http_parsing.h"
@@ -21,17 +22,31 @@ struct BasicCredentials {
 // The users of muir.admin.users.file.  Holds only digests of the passwords.
 class AdminUsers {
  public:
-  // Fails with a message that names the line, and never its content.
+  // Reads lines NAME[:ROLE]=PASSWORD.  Fails with a message that names the line, and never its content.
   static ConfigResult<AdminUsers> parse(std::string_view text);
 
   // Returns the user whose password is in this Authorization header.
   std::optional<std::string> authenticate(std::string_view authorization) const;
 
+  AdminRole role_of(const std::string& user) const { return users_.at(user).role; }
+  bool empty() const { return users_.empty(); }
+
+  // Names the lines that are valid, but probably not meant as they are read.
+  const std::vector<std::string>& warnings() const { return warnings_; }
+
  private:
-  std::map<std::string, std::string, std::less<>> digests_;
+  struct User {
+    std::string digest;
+    AdminRole role;
+  };
+
+  ConfigResult<> add(std::string_view line, int number);
+
+  std::map<std::string, User, std::less<>> users_;
+  std::vector<std::string> warnings_;
 };
 
-// Decides whether a request other than a health check is served.  Returns the refusal, or sets the request's user.
+// Decides whether a request other than a health check is served.  Returns the refusal, or sets the user and its role.
 // Besides authenticating, it keeps other sites from using the operator's browser to read or write.
 std::optional<HttpResponse> admit(ReceivedRequest& received, const AdminSettings& settings, const AdminUsers& users);
 

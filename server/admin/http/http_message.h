@@ -6,6 +6,8 @@
 #include <utility>
 #include <vector>
 
+#include "server/admin/http/admin_role.h"
+
 namespace muir::server {
 
 // A request to the admin listener, after authentication.  All of its text comes from the client.
@@ -16,6 +18,9 @@ struct HttpRequest {
   std::string body;
   std::string user;  // Empty if the listener does not authenticate.
   std::string peer;  // The IP address of the connection.
+  AdminRole role = AdminRole::metrics;
+
+  bool is_scrape() const { return !path.empty() && path.front() == "metrics"; }
 };
 
 struct HttpResponse {

@@ -4,6 +4,7 @@
 
 #include <boost/asio/buffer.hpp>
 #include <boost/beast/http/parser.hpp>
+#include <boost/beast/http/rfc7230.hpp>
 #include <boost/beast/http/string_body.hpp>
 #include <boost/url/parse.hpp>
 #include <fmt/format.h>
@@ -11,6 +12,28 @@
 namespace muir::server {
 
 namespace http = boost::beast::http;
+
+namespace {
+
+using boost::beast::iequals;
+
+// A coding with the weight 0 is not acceptable (RFC 9110, section 12.5.3).
+bool lists_gzip(std::string_view accepted) {
+  for (const auto& [coding, parameters] : http::ext_list(accepted)) {
+    if (!iequals(coding, "gzip")) continue;
+    for (const auto& [name, value] : parameters)
+      if (iequals(name, "q")) return value.find_first_not_of("0.") != std::string_view::npos;
+    return true;
+  }
+  return false;
+}
+
+bool is_http_url(const boost::urls::url_view& url) {
+  const bool is_http = url.scheme_id() == boost::urls::scheme::http || url.scheme_id() == boost::urls::scheme::https;
+  return is_http && !url.encoded_host().empty() && !url.has_userinfo();
+}
+
+}  // namespace
 
 struct HttpRequestParser::Parser : http::request_parser<http::string_body> {};
 
@@ -34,10 +57,17 @@ HttpRequestParser::State HttpRequestParser::parse(std::string& bytes) {
   return finish();
 }
 
+bool HttpRequestParser::expects_continue() const {
+  const auto& message = parser_->get();
+  return parser_->is_header_done() && message.version() >= 11 && iequals(message[http::field::expect], "100-continue");
+}
+
 HttpRequestParser::State HttpRequestParser::finish() {
   auto& message = parser_->get();
-  const auto url = boost::urls::parse_origin_form(message.target());
-  if (!url) return State::malformed;
+  const bool is_absolute = !message.target().starts_with('/');
+  const auto url = is_absolute ? boost::urls::parse_absolute_uri(message.target())
+                               : boost::urls::parse_origin_form(message.target());
+  if (!url || (is_absolute && !is_http_url(*url))) return State::malformed;
   HttpRequest& request = received_.request;
   request.method = message.method_string();
   for (std::string segment : url->segments()) request.path.push_back(std::move(segment));
@@ -47,6 +77,9 @@ HttpRequestParser::State HttpRequestParser::finish() {
   }
   request.body = std::move(message.body());
   received_.host = message[http::field::host];
+  // The host of an absolute target replaces the header (RFC 9112, section 3.2.2).
+  if (is_absolute) received_.host.assign(url->encoded_authority().data(), url->encoded_authority().size());
+  received_.accepts_gzip = lists_gzip(message[http::field::accept_encoding]);
   received_.origin = message[http::field::origin];
   received_.content_type = message[http::field::content_type];
   received_.authorization = message[http::field::authorization];

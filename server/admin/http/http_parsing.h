@@ -18,6 +18,7 @@ struct ReceivedRequest {
   std::string authorization;
   std::string principal;  // Empty if the client has no certificate.
   bool keeps_alive = false;
+  bool accepts_gzip = false;
 };
 
 // Parses one request from the bytes of a connection.  Does no I/O.
@@ -33,6 +34,9 @@ class HttpRequestParser {
 
   // Removes what it has parsed from the front of `bytes`.
   State parse(std::string& bytes);
+
+  // Returns whether the headers are complete, and the client waits for the status 100 before it sends the body.
+  bool expects_continue() const;
 
   // Once the state is `complete`.
   ReceivedRequest take() { return std::move(received_); }

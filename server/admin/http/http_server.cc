@@ -16,6 +16,7 @@
 #include "server/admin/http/http_stream.h"
 #include "server/runtime/log.h"
 #include "server/runtime/printed_address.h"
+#include "wire/record/compression.h"
 
 namespace muir::server {
 namespace {
@@ -39,6 +40,19 @@ HttpResponse response_to(const std::exception& failure) {
   return {.status = 500, .body = "The request failed; see the log.\n"};
 }
 
+// Only scrapes are compressed.  Other responses can have secrets beside text from clients, which their size would
+// reveal.
+void compress_scrape(const ReceivedRequest& received, HttpResponse& response) {
+  constexpr int kFastestLevel = 1;
+  if (!received.request.is_scrape() || response.status != 200) return;
+  response.headers.emplace_back("Vary", "Accept-Encoding");
+  if (!received.accepts_gzip) return;
+  OwnedBytes compressed;
+  if (!wire::compress({wire::CompressionType::gzip, kFastestLevel}, as_bytes(response.body), compressed)) return;
+  response.body = std::string(as_text(compressed));
+  response.headers.emplace_back("Content-Encoding", "gzip");
+}
+
 }  // namespace
 
 HttpServer::HttpServer(int listening_fd, AdminSettings settings, AdminCredentials& credentials, Handlers handlers)
@@ -46,7 +60,7 @@ HttpServer::HttpServer(int listening_fd, AdminSettings settings, AdminCredential
       settings_(std::move(settings)),
       credentials_(credentials),
       handlers_(std::move(handlers)),
-      tenants_(handlers_.log_in_tenant ? std::make_unique<SharedAdmission>(handlers_.log_in_tenant) : nullptr),
+      tenants_(handlers_.log_in_user ? std::make_unique<SharedAdmission>(handlers_.log_in_user) : nullptr),
       accepting_([this] { accept_loop(); }) {}
 
 HttpServer::~HttpServer() {
@@ -140,7 +154,11 @@ bool HttpServer::serve_request(Connection& connection, HttpStream& stream, std::
   const auto deadline = Time::now() + kRequestTimeMax;
   HttpRequestParser parser;
   State state = parser.parse(bytes);
-  for (; state == State::incomplete; state = parser.parse(bytes)) {
+  for (bool has_continued = false; state == State::incomplete; state = parser.parse(bytes)) {
+    if (!has_continued && parser.expects_continue()) {
+      if (!stream.write("HTTP/1.1 100 Continue\r\n\r\n", deadline)) return false;
+      has_continued = true;
+    }
     if (!stream.read_more(bytes, deadline)) return false;
   }
   ReceivedRequest received = state == State::complete ? parser.take() : ReceivedRequest{};
@@ -150,6 +168,7 @@ bool HttpServer::serve_request(Connection& connection, HttpStream& stream, std::
   if (!wants_body) received.request.method = "GET";
   if (connection.waits_since.exchange(kInHandler) == kReplaced) return false;
   HttpResponse response = state == State::complete ? respond(received) : refusal_of(state);
+  compress_scrape(received, response);
   connection.waits_since = Time::now();
   const auto sent_by = Time::now() + kResponseTimeMax;
   if (!stream.write(header_of(response, received.keeps_alive), sent_by)) return false;

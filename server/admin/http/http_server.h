@@ -36,7 +36,7 @@ class HttpServer {
     // Gets each request first, without authentication.  Never blocks.  Returns nothing for other paths.
     std::function<std::optional<HttpResponse>(const HttpRequest&)> health;
     HttpHandler others;
-    TenantLogin log_in_tenant = {};  // Empty: only the operator is admitted.
+    UserLogin log_in_user = {};  // Empty: only the operator is admitted.
   };
 
   // Takes the ownership of a non-blocking listening socket, and begins to serve.  `credentials` outlives this.

@@ -33,6 +33,7 @@ std::optional<HttpResponse> SharedAdmission::respond(ReceivedRequest& received, 
   guesses_.succeeded(*attempt);
   if (auto refusal = check_write(received)) return refusal;
   request.user = given->name;
+  request.role = AdminRole::kafka;
   return (*handler)(request);
 }
 

@@ -1,5 +1,7 @@
 #include "server/client/admin/group_state.h"
 
+#include <algorithm>
+
 #include <fmt/format.h>
 
 #include "server/client/connection/cluster_layout.h"
@@ -166,7 +168,78 @@ OperationResult<> write_start_offsets(ClusterConnection& cluster, const std::str
   return {};
 }
 
+// Calls `take_one` for each result of a response about `groups`, or removes the group if the result is an error.
+template <class Result, class Take>
+void take_each(const std::vector<Result>& results, GroupStates& groups, std::vector<OperationError>& errors,
+               const Take& take_one) {
+  for (const Result& result : results) {
+    const auto group = groups.find(result.group_id);
+    if (group == groups.end()) continue;
+    if (result.error_code == ErrorCode::NONE) {
+      take_one(result, group->second);
+    } else {
+      errors.push_back(refused(result.error_code, "group " + group->first));
+      groups.erase(group);
+    }
+  }
+}
+
+template <class Request, class Response>
+OperationResult<> describe_all_as(ClusterConnection& cluster, std::string_view type, GroupStates& groups,
+                                  std::vector<OperationError>& errors) {
+  std::vector<std::string_view> ids;
+  for (const auto& [id, group] : groups)
+    if (group.type == type) ids.emplace_back(id);
+  if (ids.empty()) return {};
+  const auto response = cluster.call<Response>(groups.begin()->second.coordinator, Request{std::move(ids)});
+  if (!response) return response.error();
+  take_each(response->groups, groups, errors, [](const auto& described, GroupState& group) { take(described, group); });
+  return {};
+}
+
+OperationResult<> read_all_offsets(ClusterConnection& cluster, GroupStates& groups,
+                                   std::vector<OperationError>& errors) {
+  constexpr std::int16_t kLastVersionWithNames = 9;
+  wire::OffsetFetchRequest request;
+  for (auto& [id, group] : groups) {
+    if (!group.is_share_group()) {
+      request.groups.push_back({.group_id = id, .topics = std::nullopt});
+    } else if (const auto read = read_start_offsets(cluster, id, group); !read) {
+      if (read.error().cause == OperationError::Cause::unreachable) return read.error();
+      errors.push_back(read.error());
+      group.positions.clear();
+    }
+  }
+  if (request.groups.empty()) return {};
+  const auto response =
+      cluster.call<wire::OffsetFetchResponse>(groups.begin()->second.coordinator, request, kLastVersionWithNames);
+  if (!response) return response.error();
+  take_each(response->groups, groups, errors, [](const auto& fetched, GroupState& group) {
+    for (const auto& topic : fetched.topics)
+      for (const auto& one : topic.partitions)
+        group.positions[PartitionKey(topic.name, one.partition_index)].offset = one.committed_offset;
+  });
+  return {};
+}
+
 }  // namespace
+
+std::int64_t GroupState::Position::lag_behind(std::int64_t end_offset) const {
+  return lag < 0 && offset >= 0 && end_offset >= 0 ? std::max<std::int64_t>(end_offset - offset, 0) : lag;
+}
+
+OperationResult<> read_groups(ClusterConnection& cluster, GroupStates& groups, std::vector<OperationError>& errors) {
+  for (const auto& [type, describe] :
+       {std::pair("consumer",
+                  &describe_all_as<wire::ConsumerGroupDescribeRequest, wire::ConsumerGroupDescribeResponse>),
+        std::pair("classic", &describe_all_as<wire::DescribeGroupsRequest, wire::DescribeGroupsResponse>),
+        std::pair("share", &describe_all_as<wire::ShareGroupDescribeRequest, wire::ShareGroupDescribeResponse>),
+        std::pair("streams",
+                  &describe_all_as<wire::StreamsGroupDescribeRequest, wire::StreamsGroupDescribeResponse>)}) {
+    if (const auto described = describe(cluster, type, groups, errors); !described) return described.error();
+  }
+  return read_all_offsets(cluster, groups, errors);
+}
 
 OperationResult<GroupState> find_coordinator(ClusterConnection& cluster, const std::string& group_id) {
   const auto found = locate_coordinator(cluster, group_id);

@@ -25,6 +25,8 @@ struct GroupState {
   struct Position {
     std::int64_t offset = -1;  // The committed offset, or the start offset of a share group.
     std::int64_t lag = -1;     // Only the coordinators of share groups report it.
+
+    std::int64_t lag_behind(std::int64_t end_offset) const;  // -1 if it is not known.
   };
 
   std::string coordinator;  // Its address.
@@ -45,6 +47,12 @@ OperationResult<GroupState> find_coordinator(ClusterConnection& cluster, const s
 
 // Reads the members and the offsets of a group.  Makes one attempt.
 OperationResult<GroupState> read_group(ClusterConnection& cluster, const std::string& group_id);
+
+using GroupStates = std::map<std::string, GroupState, std::less<>>;
+
+// Reads the members and the offsets of groups of one coordinator, with few requests.  Each state must have its type and
+// its coordinator.  A group that cannot be read is removed, with a reason in `errors`.
+OperationResult<> read_groups(ClusterConnection& cluster, GroupStates& groups, std::vector<OperationError>& errors);
 
 // Sets the committed offsets, or the start offsets, of a group without members.  Makes one attempt.
 OperationResult<> write_offsets(ClusterConnection& cluster, const std::string& group_id, const GroupState& group,

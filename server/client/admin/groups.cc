@@ -6,6 +6,8 @@
 
 #include "server/client/admin/group_state.h"
 #include "server/client/admin/json_values.h"
+#include "server/client/admin/partial_sum.h"
+#include "server/client/admin/partition_lists.h"
 #include "server/client/connection/cluster_layout.h"
 #include "server/config/config_text.h"
 #include "wire/schema/delete_groups_request.h"
@@ -63,13 +65,6 @@ json::array members_of(const GroupState& group) {
   return sorted_by(std::move(members), {"member_id"});
 }
 
-std::vector<std::string> topics_of(const std::vector<PartitionKey>& sorted_partitions) {
-  std::vector<std::string> topics;
-  for (const auto& [topic, partition] : sorted_partitions)
-    if (topics.empty() || topics.back() != topic) topics.push_back(topic);
-  return topics;
-}
-
 // Adds "offsets", "lag" and "warnings" to the description of a group.
 OperationResult<> add_offsets(ClusterConnection& cluster, const GroupState& group, json::object& described) {
   std::map<PartitionKey, std::set<std::string>> readers;
@@ -83,41 +78,25 @@ OperationResult<> add_offsets(ClusterConnection& cluster, const GroupState& grou
   if (!layout) return layout.error();
   const PartitionOffsets ends = read_offsets(cluster, *layout, keys, kLatestTimestamp);
   json::array offsets;
-  std::optional<std::uint64_t> total_lag;
+  PartialSum total_lag;
   for (const auto& [key, ids] : readers) {
-    auto [offset, lag] = group.positions.contains(key) ? group.positions.at(key) : GroupState::Position();
+    const auto position = group.positions.contains(key) ? group.positions.at(key) : GroupState::Position();
     const std::int64_t end = ends.of(key);
-    if (lag < 0 && offset >= 0 && end >= 0) lag = std::max<std::int64_t>(end - offset, 0);
-    if (lag >= 0) total_lag = total_lag.value_or(0) + static_cast<std::uint64_t>(lag);
+    const std::int64_t lag = position.lag_behind(end);
+    total_lag.add(lag);
     json::array member_ids;
     for (const std::string& id : ids) member_ids.push_back(json_text(id));
     offsets.push_back(json::object{{"topic", json_text(key.first)},
                                    {"partition", key.second},
-                                   {"offset", json_known(offset)},
+                                   {"offset", json_known(position.offset)},
                                    {"end_offset", json_known(end)},
                                    {"lag", json_known(lag)},
                                    {"member_ids", std::move(member_ids)}});
   }
-  described["lag"] = json_known(total_lag ? static_cast<std::int64_t>(*total_lag) : -1);
+  described["lag"] = json_known(total_lag.value());
   described["offsets"] = std::move(offsets);
   add_warnings(described["warnings"].emplace_array(), ends.errors);
   return {};
-}
-
-OperationResult<std::vector<PartitionKey>> select_partitions(const OffsetReset& reset, const ClusterLayout& layout) {
-  std::vector<PartitionKey> keys;
-  for (const auto& [name, partitions] : reset.topics) {
-    const auto topic = layout.topic(name);
-    if (!topic) return topic.error();
-    for (const std::int32_t index : partitions) {
-      if ((*topic)->partitions.contains(index)) continue;
-      return refused(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION, "",
-                     fmt::format("The topic {} has no partition {}.", name, index));
-    }
-    for (const auto& [index, partition] : (*topic)->partitions)
-      if (partitions.empty() || partitions.contains(index)) keys.emplace_back(name, index);
-  }
-  return keys;
 }
 
 OperationResult<Offsets> find_targets(ClusterConnection& cluster, const OffsetReset& reset) {
@@ -126,7 +105,7 @@ OperationResult<Offsets> find_targets(ClusterConnection& cluster, const OffsetRe
   for (const auto& [name, partitions] : reset.topics) names.push_back(name);
   const auto layout = read_layout(cluster, names);
   if (!layout) return layout.error();
-  const auto keys = select_partitions(reset, *layout);
+  const auto keys = select_partitions(reset.topics, *layout);
   if (!keys) return keys.error();
   const bool is_by_time = reset.target == OffsetReset::Target::time;
   const auto firsts = read_offsets(cluster, *layout, *keys, is_by_time ? reset.value : kEarliestTimestamp);

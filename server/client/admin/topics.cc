@@ -1,11 +1,13 @@
 #include "server/client/admin/topics.h"
 
 #include <algorithm>
+#include <set>
 
 #include <fmt/format.h>
 
 #include "server/client/admin/configs.h"
 #include "server/client/admin/json_values.h"
+#include "server/client/admin/replica_sizes.h"
 #include "server/client/connection/cluster_layout.h"
 #include "wire/schema/create_partitions_request.h"
 #include "wire/schema/create_partitions_response.h"
@@ -13,8 +15,6 @@
 #include "wire/schema/create_topics_response.h"
 #include "wire/schema/delete_topics_request.h"
 #include "wire/schema/delete_topics_response.h"
-#include "wire/schema/describe_log_dirs_request.h"
-#include "wire/schema/describe_log_dirs_response.h"
 
 namespace muir::server::operations {
 namespace {
@@ -34,29 +34,18 @@ std::vector<PartitionKey> keys_of(const std::string& name, const TopicLayout& to
   return keys;
 }
 
-// Returns the size of each partition's log on its leader.
-std::map<std::int32_t, std::int64_t> read_sizes(ClusterConnection& cluster, const ClusterLayout& layout,
-                                                const std::string& name, json::array& warnings) {
-  std::map<std::int32_t, std::vector<std::int32_t>> led;
-  for (const auto& [index, partition] : layout.topics.at(name).partitions)
-    if (layout.brokers.contains(partition.leader)) led[partition.leader].push_back(index);
-  std::map<std::int32_t, std::int64_t> sizes;
-  for (const auto& [leader, partitions] : led) {
-    cluster.report_progress(fmt::format("Reading sizes from broker {}", leader));
-    wire::DescribeLogDirsRequest request;
-    request.topics->push_back({name, partitions});
-    const auto response = cluster.call<wire::DescribeLogDirsResponse>(layout.brokers.at(leader), request);
-    if (!response || response->error_code != ErrorCode::NONE) {
-      add_warnings(warnings, {response ? refused(response->error_code, "the sizes of the logs") : response.error()});
-      continue;
-    }
-    for (const auto& dir : response->results)
-      for (const auto& topic : dir.topics)
-        for (const auto& partition : topic.partitions)
-          if (topic.name == name && !partition.is_future_key)
-            sizes[partition.partition_index] = partition.partition_size;
+// Removes the leaders that accept no connection from `layout`, so that each of them causes only one wait.
+void remove_silent_leaders(ClusterConnection& cluster, const TopicLayout& topic, ClusterLayout& layout,
+                           json::array& warnings) {
+  std::set<std::int32_t> leaders;
+  for (const auto& [index, partition] : topic.partitions)
+    if (layout.brokers.contains(partition.leader)) leaders.insert(partition.leader);
+  for (const std::int32_t leader : leaders) {
+    const auto reached = cluster.version_of(layout.brokers.at(leader), wire::ApiKey::LIST_OFFSETS);
+    if (reached) continue;
+    add_warnings(warnings, {reached.error()});
+    layout.brokers.erase(leader);
   }
-  return sizes;
 }
 
 json::value read_own_configs(ClusterConnection& cluster, const std::string& name, json::array& warnings) {
@@ -126,23 +115,24 @@ JsonResult list_topics(ClusterConnection& cluster, bool includes_internal) {
 }
 
 JsonResult describe_topic(ClusterConnection& cluster, const std::string& name) {
-  const auto layout = read_layout(cluster, std::vector{name});
+  auto layout = read_layout(cluster, std::vector{name});
   if (!layout) return layout.error();
   const auto found = layout->topic(name);
   if (!found) return found.error();
   const TopicLayout& topic = **found;
+  json::array warnings;
+  remove_silent_leaders(cluster, topic, *layout, warnings);
   const auto starts = read_offsets(cluster, *layout, keys_of(name, topic), kEarliestTimestamp);
   const auto ends = read_offsets(cluster, *layout, keys_of(name, topic), kLatestTimestamp);
-  json::array warnings;
   add_warnings(warnings, starts.errors);
   add_warnings(warnings, ends.errors);
-  const auto sizes = read_sizes(cluster, *layout, name, warnings);
+  const auto sizes = read_replica_sizes(cluster, *layout, SizedReplicas::leaders, warnings);
   json::value configs = read_own_configs(cluster, name, warnings);
   json::array partitions;
   std::uint64_t total_bytes = 0;
   bool has_all_sizes = true;
   for (const auto& [index, partition] : topic.partitions) {
-    const std::int64_t size_bytes = sizes.contains(index) ? sizes.at(index) : -1;
+    const std::int64_t size_bytes = sizes.of({name, index}, partition.leader);
     has_all_sizes = has_all_sizes && size_bytes >= 0;
     total_bytes += static_cast<std::uint64_t>(size_bytes);
     partitions.push_back(json::object{{"partition", index},

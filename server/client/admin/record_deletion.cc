@@ -1,0 +1,85 @@
+#include "server/client/admin/record_deletion.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "server/client/admin/json_values.h"
+#include "server/client/admin/partition_lists.h"
+#include "wire/schema/delete_records_request.h"
+#include "wire/schema/delete_records_response.h"
+
+namespace muir::server::operations {
+namespace {
+
+OperationResult<PartitionOffsets> find_new_starts(ClusterConnection& cluster, const ClusterLayout& layout,
+                                                  const std::vector<PartitionKey>& keys,
+                                                  const RecordDeletion& deletion) {
+  // The ends are read first, so that a record that arrives after the search by time is kept.
+  PartitionOffsets targets = read_offsets(cluster, layout, keys, kLatestTimestamp);
+  if (!targets.errors.empty()) return targets.errors.front();
+  if (deletion.before == RecordDeletion::Before::time) {
+    const PartitionOffsets found = read_offsets(cluster, layout, keys, deletion.value);
+    if (!found.errors.empty()) return found.errors.front();
+    for (const auto& [key, offset] : found.offsets)
+      if (offset >= 0) targets.offsets[key] = offset;
+  } else if (deletion.before == RecordDeletion::Before::offset) {
+    for (auto& [key, offset] : targets.offsets) {
+      if (deletion.value > offset)
+        return refused(wire::ErrorCode::OFFSET_OUT_OF_RANGE, "",
+                       fmt::format("Partition {} ends at offset {}.", key.second, offset));
+      offset = deletion.value;
+    }
+  }
+  return targets;
+}
+
+OperationResult<> send_deletion(ClusterConnection& cluster, const std::string& address,
+                                const wire::DeleteRecordsRequest& request) {
+  const auto response = cluster.call<wire::DeleteRecordsResponse>(address, request);
+  if (!response) return response.error();
+  for (const auto& topic : response->topics) {
+    for (const auto& one : topic.partitions) {
+      if (one.error_code == wire::ErrorCode::POLICY_VIOLATION)
+        return refused(one.error_code, "", "Records can be deleted only if cleanup.policy includes delete.");
+      if (one.error_code != wire::ErrorCode::NONE)
+        return refused(one.error_code, fmt::format("deleting records of {}-{}", topic.name, one.partition_index));
+    }
+  }
+  return {};
+}
+
+}  // namespace
+
+JsonResult delete_records(ClusterConnection& cluster, const RecordDeletion& deletion) {
+  const auto layout = read_layout(cluster, std::vector{deletion.topic});
+  if (!layout) return layout.error();
+  const auto keys = select_partitions({{deletion.topic, deletion.partitions}}, *layout);
+  if (!keys) return keys.error();
+  const PartitionOffsets starts = read_offsets(cluster, *layout, *keys, kEarliestTimestamp);
+  if (!starts.errors.empty()) return starts.errors.front();
+  const auto targets = find_new_starts(cluster, *layout, *keys, deletion);
+  if (!targets) return targets.error();
+  std::map<std::int32_t, wire::DeleteRecordsRequest> requests;  // By leader.
+  json::array offsets;
+  for (const PartitionKey& key : *keys) {
+    // In a request, -1 would mean all records.
+    const auto target = std::max<std::int64_t>({starts.of(key), targets->of(key), 0});
+    offsets.push_back(json::object{{"topic", json_text(key.first)},
+                                   {"partition", key.second},
+                                   {"old_offset", json_known(starts.of(key))},
+                                   {"new_offset", target}});
+    if (deletion.is_dry_run) continue;
+    auto& topics = requests[layout->find(key)->leader].topics;
+    if (topics.empty()) topics.push_back({deletion.topic});
+    topics.back().partitions.push_back({key.second, target});
+  }
+  for (auto& [leader, request] : requests) {
+    request.timeout_ms = cluster.broker_timeout_ms();
+    if (const auto sent = send_deletion(cluster, layout->brokers.at(leader), request); !sent) return sent.error();
+  }
+  return json::object{
+      {"name", json_text(deletion.topic)}, {"is_dry_run", deletion.is_dry_run}, {"offsets", std::move(offsets)}};
+}
+
+}  // namespace muir::server::operations
