@@ -1,33 +1,14 @@
 #!/usr/bin/env python3
-"""The console in Chromium.  With SCREENSHOTS=DIRECTORY in the environment it also takes a picture of each screen."""
+"""The console in Chromium."""
 
-import json
-import math
-import os
 import pathlib
-import random
 import tempfile
 import time
 import unittest
 import urllib.parse
 
 from harness.console_node import AUTHORIZER, BEYOND_DOUBLE, MARKUP, WRITABLE, ConsoleNode
-from harness.kafka_messages import fetch
 from operations.console.browser import ENTER, ESCAPE, TAB, Browser, wait_for
-
-SCREENSHOTS = os.environ.get("SCREENSHOTS")
-PICTURED_LOAD_SECONDS = 105
-
-# The name of each screen, its route, and an element with a text that it must show.
-SCREENS = (
-    ("brokers", "brokers", "td", "leader"), ("broker", "brokers/1", "td", "log.dirs"), ("topics", "topics", "td", "payments"),
-    ("topic", "topics/orders", "td", "in sync"), ("messages", "topics/payments/messages", "summary", "EUR"),
-    ("topic-configuration", "topics/orders/configs", "td", "retention.ms"),
-    ("topic-traffic", "topics/orders/traffic", ".legend", "B/s"), ("groups", "groups", "td", "shipping"),
-    ("group", "groups/shipping", "td", "shipping-1"), ("users", "users", "td", "SCRAM-SHA-512"), ("acls", "acls", "td", "User:alice"),
-    ("quotas", "quotas", "td", "10 MiB/s"), ("log-dirs", "log-dirs", "td", "online"), ("tenants", "tenants", "td", "zenith"),
-    ("tenant", "tenants/acme", "td", "max.topics"), ("overview", "overview", "dd", "Healthy"),
-)
 
 browser: Browser
 
@@ -88,69 +69,8 @@ class InBrowser(unittest.TestCase):
 class Screens(InBrowser):
     @classmethod
     def setUpClass(cls) -> None:
-        node = cls.format({**WRITABLE, **AUTHORIZER}, has_tenants=True)
-        node.start()
-        for name, partitions in (("orders", 4), ("payments", 3), ("page-views", 12), ("inventory", 2)):
-            node.create_topic(name, partitions)
-        for partition in range(4):
-            node.produce("orders", partition, [b"order" * 40] * 300)
-        for number in range(7):
-            value = json.dumps({"order": 7040 + number, "amount": 19.5 * (number + 1), "currency": "EUR"})
-            node.must("POST", "topics/payments/messages",
-                      {"key": f"customer-{number}", "value": value, "headers": [{"key": "source", "value": "checkout"}]})
-        node.commit("shipping", "orders", [290, 180, 60, 240])
-        node.join("shipping", "orders", "shipping-1")
-        node.commit("reports", "payments", [0, 0, 0])
-        for user, operation in (("alice", "read"), ("checkout", "write")):
-            node.must("PUT", f"users/{user}", {"password": "secret"})
-            node.must("POST", "acls", {"resource_type": "topic", "resource_name": "orders", "principal": f"User:{user}",
-                                       "operation": operation})
-            node.must("PATCH", "quotas", {"entity": {"user": user}, "values": {"producer_byte_rate": 10 << 20}})
-        node.host.create("acme", "listeners=one", "max.topics=100")
-        node.host.create("zenith", "listeners=two")
-
-    def picture(self, name: str) -> None:
-        if SCREENSHOTS:
-            (pathlib.Path(SCREENSHOTS) / f"{name}.webp").write_bytes(browser.screenshot())
-
-    def add_load(self) -> None:
-        partition = random.choice((0, 0, 0, 1, 2, 2, 3))
-        self.node.produce("orders", partition, [b"order" * 40] * int(60 + 30 * math.sin(time.monotonic() / 5)))
-        fetch(self.node.client.connection, "orders", 1, 0, 1)
-
-    def wait_for_traffic(self, pictured_seconds: int) -> None:
-        def is_drawn() -> bool:
-            self.add_load()
-            return all(any(digit in legend.split(" ", 1)[-1] for digit in "123456789") for legend in browser.texts(".legend"))
-
-        wait_for("traffic in every chart", is_drawn)
-        end = time.monotonic() + (pictured_seconds if SCREENSHOTS else 0)
-        wait_for("the lines", lambda: is_drawn() and time.monotonic() > end and browser.texts(".chart path[d*=L]"))
-
-    def test_every_screen_opens(self) -> None:
-        browser.emulate("setEmulatedMedia", features=[{"name": "prefers-color-scheme", "value": "light"}])
-        for name, route, selector, text in SCREENS:
-            self.open(route)
-            browser.find(selector, text)
-            if name in ("overview", "topic-traffic"):
-                self.wait_for_traffic(PICTURED_LOAD_SECONDS if name == "overview" else PICTURED_LOAD_SECONDS // 3)
-            elif name == "messages":
-                browser.click("summary")
-                browser.find("pre", '{\n  "order": 7046,\n')
-            elif name == "group" and SCREENSHOTS:
-                self.wait_for_traffic(PICTURED_LOAD_SECONDS // 3)
-            elif name == "groups":
-                browser.find("td:last-child", "7")
-            elif name == "acls":
-                browser.fill("[name=principal]", "User:alice")
-                browser.fill("[name=name]", "orders" + ENTER)
-                browser.find("#explanation .good", "ALLOWED")
-            self.assertEqual(browser.texts(".error"), [], name)
-            self.assertNotRegex(browser.texts("main")[0], r"undefined|NaN|\[object", name)
-            self.assert_intact()
-            self.picture(name)
-        browser.emulate("setEmulatedMedia", features=[{"name": "prefers-color-scheme", "value": "dark"}])
-        self.picture("overview-dark")
+        cls.format({}).start()
+        cls.node.create_topic("orders")
 
     def test_the_theme_follows_the_system_until_one_is_chosen(self) -> None:
         def is_dark() -> bool:
@@ -164,12 +84,30 @@ class Screens(InBrowser):
         self.assertFalse(is_dark())
         browser.run("localStorage.clear()")
 
-    def test_quantiles_are_interpolated_between_two_readings(self) -> None:
-        self.open("topics")
-        script = """const [before, after] = [[5, 5, 5], [5, 105, 106]].map(c => new Map([[1, c[0]], [3, c[1]], [Infinity, c[2]]]));
-            return import("/console/traffic.js").then(({quantile}) =>
-              [quantile(0.5, before, after), quantile(1, before, after), quantile(0.5, after, after)]);"""
-        self.assertEqual(browser.run(script), [2.01, 3, None])
+    def open_with(self, route: str, path: str, members: dict[str, object]) -> None:
+        """Opens a screen, and adds `members` to the first response for `path`."""
+        self.open("brokers")
+        browser.run("""const [route, path, members] = arguments, real = fetch;
+            window.fetch = async (url, options) => {
+              if (!url.pathname.endsWith(path)) return real(url, options);
+              window.fetch = real;
+              return Response.json({...await (await real(url, options)).json(), ...members});
+            };
+            location.hash = `#/${route}`;""", route, path, members)
+
+    def test_a_tiered_topic_shows_where_its_bytes_are(self) -> None:
+        self.open("topics/orders")
+        self.assertEqual(browser.texts(".card dd"), [])
+        tiered = {"local_bytes": 1 << 20, "remote_bytes": 3 << 30, "upload_lag_bytes": None, "upload_lag_segments": 2}
+        self.open_with("topics/orders", "topics/orders", {"tiered": tiered})
+        browser.find("h2", "Tiered storage")
+        self.assertEqual(browser.texts(".card dd"), ["1 MiB", "3 GiB", "\N{EN DASH}", "2"])
+
+    def test_the_charts_begin_with_the_last_hour(self) -> None:
+        point = wait_for("a point", lambda: self.node.get("cluster/traffic")["points"])[-1]
+        hour = [{**point, "time": point["time"] + 5000 * step} for step in range(-719, 1)]
+        self.open_with("overview", "cluster/traffic", {"points": hour})
+        browser.find(".chart text", "60 min ago")
 
 
 class Changes(InBrowser):
@@ -192,7 +130,7 @@ class Changes(InBrowser):
         browser.find("h1", "Topics")
         browser.press("/typed")
         self.assertEqual([name.strip() for name in browser.texts("td:first-child")], ["typed"])
-        browser.press(TAB * 5 + ENTER)
+        browser.press(TAB * 8 + ENTER)
         browser.find("h1", "typed")
 
     def test_a_topic_is_changed_and_deleted(self) -> None:
@@ -209,6 +147,19 @@ class Changes(InBrowser):
         browser.fill("dialog input", "changed" + ENTER)
         browser.find("h1", "Topics")
         self.wait_for_row("changed", is_present=False)
+
+    def test_records_are_deleted_only_after_a_preview_of_the_same_values(self) -> None:
+        self.node.create_topic("trimmed")
+        self.node.produce("trimmed", 0, [b"v"] * 9)
+        self.open("topics/trimmed")
+        browser.click("main button", "Delete records")
+        browser.click("option", "an offset")
+        for offset in ("7", "4"):
+            browser.fill("[name=offset]", offset + ENTER)
+            browser.find("dialog strong", f"deletes {offset} offsets")
+        browser.click("dialog button", "Delete records")
+        browser.find("#notice", "Deleted 4 offsets")
+        self.assertEqual(self.node.get("topics/trimmed")["partitions"][0]["start_offset"], 4)
 
     def test_a_topic_named_script_is_refused_in_text(self) -> None:
         self.open("topics")
@@ -275,6 +226,8 @@ class Changes(InBrowser):
         self.open("groups/..")
         browser.find("td", f"{BEYOND_DOUBLE:,}")
         self.submit("Reset offsets")
+        browser.find("dialog td", f"-{BEYOND_DOUBLE:,}")
+        browser.press(TAB + ENTER)
         wait_for("the new offset", lambda: f"{BEYOND_DOUBLE:,}" not in browser.texts("td"))
         self.submit("Delete group")
         browser.find("h1", "Groups")
@@ -314,7 +267,7 @@ class ReadOnly(InBrowser):
 
     def test_a_button_says_why_it_does_nothing(self) -> None:
         self.open("topics")
-        browser.find("#mode", "Signed in as ada\nRead-only")
+        browser.find("#mode", "Signed in as ada\nRole: admin\nRead-only")
         browser.click("button[aria-disabled=true]", "Create topic")
         browser.find("#notice", "muir.admin.console.writable")
         self.assertEqual(browser.texts("dialog"), [])

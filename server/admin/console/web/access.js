@@ -109,9 +109,9 @@ export async function aclsScreen(view) {
     { title: "Principal", value: (acl) => acl.principal },
     { title: "Permission", value: (acl) => acl.permission, format: (name) => badge(name, name === "ALLOW" ? "good" : "bad") },
     { title: "Operation", value: (acl) => acl.operation },
-    { title: "Resource type", value: (acl) => acl.resource_type },
-    { title: "Resource name", value: (acl) => acl.resource_name, format: code },
-    { title: "Pattern", value: (acl) => acl.pattern_type },
+    { title: "Resource", value: (acl) => acl.resource_type },
+    { title: "Name", value: (acl) => acl.resource_name, format: code },
+    { title: "Pattern", value: (acl) => acl.pattern_type, class: "narrow" },
     { title: "Host", value: (acl) => acl.host },
     { title: "Actions", format: (_, acl) => removeAction(view, describe(acl), ["acls"], acl), class: "narrow" },
   ], acls, { filter: "Filter ACLs", empty: "The cluster has no ACLs." }))];

@@ -4,10 +4,12 @@ import { bar } from "./chart.js";
 import { configsCard } from "./configs.js";
 import { badge, card, code, heading, link, muted, numberColumn, replace, stack, table, tiles, topicColumn, warnings } from "./dom.js";
 import * as format from "./format.js";
-import { trafficCharts } from "./traffic.js";
+import { clusterCharts } from "./traffic.js";
 
 const HEALTH_INTERVAL_MS = 5000;
 const NEARLY_FULL = 0.85;
+
+const nodes = (ids) => `${ids.length > 1 ? "Nodes" : "Node"} ${format.list(ids)}`;
 
 function healthTiles(health) {
   const [offline, underReplicated] = [health.offline_partitions.length, health.under_replicated_partitions.length];
@@ -16,9 +18,9 @@ function healthTiles(health) {
   return tiles([
     ["Cluster", health.is_healthy ? "Healthy" : "Degraded", tone],
     ["Brokers", health.broker_count],
-    health.missing_brokers.length > 0 && ["Missing brokers", format.list(health.missing_brokers), "bad"],
+    health.missing_brokers.length > 0 && ["Missing brokers", nodes(health.missing_brokers), "bad"],
     lacksController && ["Active controller", "none", "bad"],
-    health.missing_controllers.length > 0 && ["Missing controllers", format.list(health.missing_controllers), "warning"],
+    health.missing_controllers.length > 0 && ["Missing controllers", nodes(health.missing_controllers), "warning"],
     health.tenant_problems.length > 0 && ["Tenants with problems", format.list(health.tenant_problems.map((one) => one.tenant)), "bad"],
     ["Topics", format.integer(health.topic_count)],
     ["Partitions", format.integer(health.partition_count)],
@@ -43,21 +45,12 @@ export async function overviewScreen(view) {
       throw error;
     });
     const rows = [...health.offline_partitions, ...health.under_replicated_partitions];
-    replace(summary, healthTiles(health), warnings(health));
+    replace(summary, healthTiles(health));
+    view.warn("health", health);
     partitions.update([...new Map(rows.map((row) => [`${row.topic} ${row.partition}`, row])).values()]);
     problems.hidden = rows.length === 0;
   });
-  return [heading("Overview", muted(`The charts show the traffic of node ${session.node_id}.`)), summary, trafficCharts(view), problems];
-}
-
-function quorumCard(quorum) {
-  const voters = quorum.voters.map((voter) => ({ ...voter, role: voter.id === quorum.leader_id ? "leader" : "voter" }));
-  return card("Metadata quorum", table([
-    { title: "Node", value: (row) => row.id },
-    { title: "Role", value: (row) => row.role, format: (role) => badge(role, role === "leader" ? "good" : "muted") },
-    numberColumn("Log end offset", "log_end_offset"),
-    numberColumn("Lag", "lag"),
-  ], [...voters, ...quorum.observers.map((observer) => ({ ...observer, role: "observer" }))]));
+  return [heading("Overview", !session.tenant && muted("Traffic of all brokers, and latency of the slowest")), summary, clusterCharts(view), problems];
 }
 
 export async function brokersScreen(view, id) {
@@ -73,7 +66,6 @@ export async function brokersScreen(view, id) {
       { title: "State", value: (broker) => (broker.is_fenced ? "fenced" : "running"),
         format: (state, broker) => badge(state, broker.is_fenced ? "bad" : "good") },
     ], cluster.brokers)),
-    cluster.quorum && quorumCard(cluster.quorum),
     card("Features", table([
       { title: "Feature", value: (feature) => feature.name },
       numberColumn("Level", "level"),

@@ -61,6 +61,9 @@ export function tableRow(columns, row) {
 }
 
 export const numberColumn = (title, key, format = integer) => ({ title, value: (row) => row[key], format, class: "number" });
+// Shows a sum as a lower bound if the row's `is_partial` says that terms are missing.
+export const sumColumn = (title, key, format = integer) =>
+  numberColumn(title, key, (value, row) => (row.is_partial && value !== null ? "≥ " : "") + format(value));
 export const topicColumn = { title: "Topic", value: (row) => row.topic, format: (name) => link(name, "topics", name) };
 
 const collator = new Intl.Collator("en", { numeric: true });
@@ -69,7 +72,8 @@ function compare(a, b) {
   return collator.compare(String(a ?? ""), String(b ?? ""));
 }
 
-// Returns a table that sorts by any column. `filter` is the label of a search field, and `empty` the text for no rows.
+// Returns a table that sorts by any column, numbers at first with the largest on top. `filter` is the label of a search
+// field for the columns without numbers, and `empty` the text for no rows.
 // The method `update` of the result replaces the rows, and keeps the order and the filter.
 export function table(columns, rows, { empty = "None.", filter } = {}) {
   let [order, shownMax] = [null, ROWS_PER_PAGE];
@@ -81,7 +85,7 @@ export function table(columns, rows, { empty = "None.", filter } = {}) {
   const more = el("button", { type: "button", onclick: () => { shownMax += ROWS_PER_PAGE; draw(); } });
 
   function sortBy(index) {
-    order = { index, sign: order?.index === index ? -order.sign : 1 };
+    order = { index, sign: order?.index === index ? -order.sign : columns[index].class === "number" ? -1 : 1 };
     for (const header of headers) header.removeAttribute("aria-sort");
     headers[index].setAttribute("aria-sort", order.sign > 0 ? "ascending" : "descending");
     draw();
@@ -89,13 +93,14 @@ export function table(columns, rows, { empty = "None.", filter } = {}) {
 
   function draw() {
     const wanted = search ? search.value.toLowerCase() : "";
-    const found = rows.filter((row) => columns.some(({ value }) => String(value?.(row) ?? "").toLowerCase().includes(wanted)));
+    const searched = columns.filter((column) => column.class !== "number");
+    const found = rows.filter((row) => !wanted || searched.some(({ value }) => String(value?.(row) ?? "").toLowerCase().includes(wanted)));
     if (order) found.sort((a, b) => order.sign * compare(columns[order.index].value(a), columns[order.index].value(b)));
     replace(body, found.slice(0, shownMax).map((row) => tableRow(columns, row)));
     none.hidden = found.length > 0;
     none.textContent = rows.length > 0 ? "No row matches the filter." : empty;
     more.hidden = found.length <= shownMax;
-    more.textContent = `Show more (${shownMax} of ${found.length})`;
+    more.textContent = `Show more (${integer(shownMax)} of ${integer(found.length)})`;
   }
 
   draw();
@@ -108,4 +113,18 @@ export function table(columns, rows, { empty = "None.", filter } = {}) {
 }
 
 // Returns the "warnings" of a response, which say what it lacks.
-export const warnings = (response) => stack((response.warnings ?? []).map((text) => el("p", { class: "warning" }, text)));
+export function warnings(response) {
+  const [first, ...others] = response.warnings ?? [];
+  return stack(first && el("div", { class: "note" }, el("p", { class: "warning" }, first), others.length > 0 &&
+    el("details", {}, el("summary", {}, "More warnings"), others.map((text) => el("p", { class: "warning" }, text)))));
+}
+
+// Returns a card with the table `list`, which appears with the first response of a repeated request.
+export function loadingCard(view, intervalMs, segments, query, list, rowsOf) {
+  const result = card(null, el("p", { class: "empty loading" }, "Loading…"));
+  view.follow(intervalMs, segments, query, (response) => {
+    list.update(rowsOf(response));
+    if (!result.contains(list)) replace(result, list);
+  });
+  return result;
+}

@@ -19,10 +19,36 @@ export const integer = (value) => (value === null || value === undefined ? UNKNO
 export const bytes = (value) => scaled(value, 1024, [" B", " KiB", " MiB", " GiB", " TiB", " PiB"]);
 export const count = (value) => scaled(value, 1000, ["", " k", " M", " G", " T"]);
 export const duration = (seconds) => scaled(seconds === null ? null : seconds * 1e6, 1000, [" µs", " ms", " s"]);
+const perSecond = (format) => (value) => (value === null || value === undefined ? UNKNOWN : `${format(value)}/s`);
+export const byteRate = perSecond(bytes);
+export const countRate = perSecond(count);
+export const plural = (number, noun) => `${integer(number)} ${noun}${Number(number) === 1 ? "" : "s"}`;
 export const list = (values) => (values?.length > 0 ? values.join(", ") : UNKNOWN);
 export const text = (value) => (value === null || value === undefined || value === "" ? UNKNOWN : String(value));
 export const difference = (a, b) => (a === null || b === null ? null : BigInt(a) - BigInt(b));
 export const sum = (values) => values.reduce((total, value) => total + BigInt(value ?? 0), 0n);
+
+// Formats milliseconds in the largest unit that fits.
+export function period(milliseconds) {
+  if (milliseconds === null) return UNKNOWN;
+  const units = [[86_400_000, "day"], [3_600_000, "hour"], [60_000, "minute"], [1000, "second"]];
+  const [size, unit] = units.find(([each]) => milliseconds >= each) ?? [];
+  if (!unit) return `${milliseconds} ms`;
+  const amount = rounded(milliseconds / size);
+  return `${amount} ${unit}${amount === "1" ? "" : "s"}`;
+}
+
+// Formats a list of {topic, partitions} like "orders 0-3, 7; payments 1".
+export function partitions(topics) {
+  return topics.map(({ topic, partitions: indexes }) => {
+    const ranges = [];
+    for (const index of indexes.toSorted((a, b) => a - b)) {
+      if (ranges.at(-1)?.at(-1) === index - 1) ranges.at(-1)[1] = index;
+      else ranges.push([index]);
+    }
+    return `${topic} ${ranges.map((range) => range.join("-")).join(", ")}`;
+  }).join("; ");
+}
 
 // Formats milliseconds since 1970 in UTC.
 export function time(milliseconds) {

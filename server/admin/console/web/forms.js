@@ -22,6 +22,9 @@ export function select(label, name, options) {
   })));
 }
 
+// Returns `field`, which a dialog then shows only while `isWanted` accepts the values of its fields.
+export const onlyIf = (isWanted, field) => Object.assign(field, { isWanted });
+
 export const valuesOf = (form) => Object.fromEntries(new FormData(form));
 export const optionalNumber = (text) => (text === "" ? undefined : Number(text));
 
@@ -34,21 +37,46 @@ export function pairsOf(text) {
   });
 }
 
-function openDialog({ title, fields = () => [], verb, isDangerous, submit }) {
-  const problem = stack();
-  const confirm = el("button", { class: isDangerous ? "danger" : "primary" }, verb);
+function openDialog({ title, fields = () => [], verb, isDangerous, preview, submit }) {
+  const [problem, effect] = [stack(), stack()];
+  let previewed = null;  // The values whose effect is shown, as JSON.
+  // A double click on "Preview" must not make the change.
+  const confirm = el("button", { onclick: (event) => preview && event.detail > 1 && event.preventDefault() });
   const cancel = el("button", { type: "button", onclick: () => dialog.close() }, "Cancel");
-  const form = el("form", { class: "stack", onsubmit },
-    el("h2", {}, title), fields(), problem, el("div", { class: "toolbar" }, cancel, confirm));
-  const dialog = el("dialog", { "aria-label": title, onclose: () => dialog.remove() }, form);
+  const form = el("form", { class: "stack", onsubmit, oninput: refresh, onchange: refresh },
+    el("h2", {}, title), fields(), effect, problem, el("div", { class: "toolbar" }, cancel, confirm));
+  const dialog = el("dialog", { "aria-label": title, class: preview && "large", onclose: () => dialog.remove() }, form);
+
+  const needsPreview = () => Boolean(preview) && previewed !== JSON.stringify(valuesOf(form));
+
+  function refresh() {
+    for (const field of form.querySelectorAll("label")) {
+      if (field.isWanted) field.hidden = field.control.disabled = !field.isWanted(valuesOf(form));
+    }
+    effect.hidden = needsPreview();
+    confirm.textContent = needsPreview() ? "Preview" : verb;
+    confirm.className = isDangerous && !needsPreview() ? "danger" : "primary";
+  }
+
+  async function showEffect(values) {
+    replace(effect, await preview(values));
+    replace(problem);
+    previewed = JSON.stringify(values);
+    refresh();
+    cancel.focus();  // A second Enter must not make the change.
+  }
 
   async function onsubmit(event) {
     event.preventDefault();
     if (confirm.hasAttribute("aria-disabled")) return;
     confirm.setAttribute("aria-disabled", "true");
     try {
-      notify(await submit(valuesOf(form)));
-      dialog.close();
+      if (needsPreview()) {
+        await showEffect(valuesOf(form));
+      } else {
+        notify(await submit(valuesOf(form)));
+        dialog.close();
+      }
     } catch (error) {
       if (dialog.open) replace(problem, errorBox(error.message));
       else notify(error.message);
@@ -57,17 +85,20 @@ function openDialog({ title, fields = () => [], verb, isDangerous, submit }) {
   }
 
   document.body.append(dialog);
+  refresh();
   dialog.showModal();
 }
 
 // Returns a button that opens a dialog with `fields()`. `submit` gets their values, makes the change, and returns a
-// message. In a read-only console the button stays focusable and says why it does nothing.
+// message. If there is a `preview`, it gets the same values before, and returns elements that show the effect.
+// In a read-only console the button stays focusable and says why it does nothing.
 export function action(label, options) {
+  const reason = session.role === "viewer" ? "The role viewer may not make changes." : READ_ONLY;
   return el("button", {
     type: "button",
     class: options.isDangerous ? "danger" : options.isPrimary && "primary",
     "aria-disabled": !session.writable && "true",
-    title: !session.writable && READ_ONLY,
-    onclick: () => (session.writable ? openDialog({ title: label, verb: label, ...options }) : notify(READ_ONLY)),
+    title: !session.writable && reason,
+    onclick: () => (session.writable ? openDialog({ title: label, verb: label, ...options }) : notify(reason)),
   }, label);
 }

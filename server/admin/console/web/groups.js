@@ -1,55 +1,33 @@
 // The list of groups, and one group with its lag and its members.
 import { get, send } from "./api.js";
 import { bar, lineChart } from "./chart.js";
-import { badge, card, code, el, heading, link, numberColumn, replace, stack, table, tiles, topicColumn, warnings } from "./dom.js";
+import { badge, card, code, el, heading, link, loadingCard, muted, numberColumn, replace, stack, sumColumn, table, tiles, topicColumn } from "./dom.js";
 import * as format from "./format.js";
-import { action, input, select } from "./forms.js";
+import { action } from "./forms.js";
+import { resetAction } from "./offsets.js";
 
 const INTERVAL_MS = 2000;
-const LISTED_LAGS_MAX = 50;  // The list needs one request for the lag of each group.
+const LIST_INTERVAL_MS = 10_000;
+const LISTED_TOPICS_MAX = 2;
 
 const toneOf = (state) => ({ Stable: "good", Empty: "muted", Dead: "muted" })[state] ?? "warning";
 
-async function addLags(view, groups, list) {
-  for (const group of groups.slice(0, LISTED_LAGS_MAX)) {
-    const described = await get(view, ["groups", group.group_id]).catch(() => null);
-    if (view.signal.aborted) return;
-    Object.assign(group, { lag: described?.lag, member_count: described?.members.length });
-  }
-  list.update(groups);
+function topicLinks(names) {
+  const links = names.slice(0, LISTED_TOPICS_MAX).map((name, index) => [index > 0 && ", ", link(name, "topics", name)]);
+  return [links, names.length > LISTED_TOPICS_MAX && muted(` and ${names.length - LISTED_TOPICS_MAX} more`)];
 }
 
-async function groupList(view) {
-  const response = await get(view, ["groups"]);
+// Returns the groups of one topic, or all. The largest lag is first.
+export function groupsCard(view, topic) {
   const list = table([
     { title: "Group", value: (group) => group.group_id, format: (id) => link(id, "groups", id) },
-    { title: "Type", value: (group) => group.type },
+    { title: "Type", value: (group) => group.type, class: "narrow" },
     { title: "State", value: (group) => group.state, format: (state) => badge(format.text(state), toneOf(state)) },
-    numberColumn("Coordinator", "coordinator_id"),
+    topic === undefined && { title: "Topics", value: (group) => group.topics, format: topicLinks },
     numberColumn("Members", "member_count"),
-    numberColumn("Lag", "lag"),
-  ], response.groups, { filter: "Filter groups", empty: "The cluster has no groups." });
-  addLags(view, response.groups, list);
-  return [heading("Groups"), warnings(response), card(null, list)];
-}
-
-function resetAction(group) {
-  const topics = [...new Set(group.offsets.map((row) => row.topic))];
-  return action("Reset offsets", {
-    isDangerous: true,
-    fields: () => [
-      el("p", {}, "The group must have no members."),
-      select("Topic", "topic", [["", "All topics of the group"], ...topics]),
-      select("To", "to", [["earliest", "The earliest offset"], ["latest", "The latest offset"], ["time", "A time"]]),
-      input("Time (UTC), if that is chosen", "time", { type: "datetime-local", step: 1 }),
-    ],
-    submit: async ({ topic, to, time }) => {
-      if (to === "time" && !time) throw new Error("Enter the time.");
-      const value = to === "time" ? Date.parse(`${time}Z`) : undefined;
-      const { offsets } = await send("POST", ["groups", group.group_id, "offsets"], { topic: topic || undefined, to, value });
-      return `Reset the offsets of ${offsets.length} partitions.`;
-    },
-  });
+    sumColumn(topic === undefined ? "Lag" : "Lag in this topic", "lag"),
+  ].filter(Boolean), [], { filter: "Filter groups", empty: topic === undefined ? "The cluster has no groups." : "No group reads this topic." });
+  return loadingCard(view, LIST_INTERVAL_MS, ["group-lags"], { topic }, list, ({ groups }) => groups.sort((a, b) => (b.lag ?? -1) - (a.lag ?? -1)));
 }
 
 function deleteAction(view, id) {
@@ -85,11 +63,11 @@ const MEMBER_COLUMNS = [
   { title: "Host", value: (member) => member.host },
   { title: "Member id", value: (member) => member.member_id, format: code },
   { title: "Instance id", value: (member) => member.instance_id, format: format.text },
-  { title: "Assignment", value: (member) => member.assignment.map(({ topic, partitions }) => `${topic} ${partitions.join(", ")}`).join("; "), format: format.text },
+  { title: "Assignment", value: (member) => format.partitions(member.assignment), format: format.text },
 ];
 
 export async function groupsScreen(view, id) {
-  if (id === undefined) return groupList(view);
+  if (id === undefined) return [heading("Groups"), groupsCard(view)];
   const summary = stack();
   const chart = lineChart("Lag", ["total"], format.count);
   const offsets = table(OFFSET_COLUMNS, [], { empty: "The group has no offsets." });
@@ -97,9 +75,12 @@ export async function groupsScreen(view, id) {
 
   async function refresh() {
     const group = await get(view, ["groups", id]);
-    replace(summary, warnings(group), tiles([
+    const isPartial = group.lag !== null && group.offsets.some((row) => row.offset !== null && row.lag === null);
+    view.warn("group", group);
+    replace(summary, tiles([
       ["State", group.state, toneOf(group.state)], ["Type", group.type], ["Assignor", format.text(group.assignor)],
-      ["Members", group.members.length], ["Lag", format.integer(group.lag)],
+      ["Coordinator", `Broker ${group.coordinator_id}`], ["Members", group.members.length],
+      ["Lag", (isPartial ? "≥ " : "") + format.integer(group.lag)],
     ]));
     chart.add([group.lag === null ? null : Math.max(0, Number(group.lag))]);
     offsets.update(offsetRows(group));
@@ -109,5 +90,5 @@ export async function groupsScreen(view, id) {
 
   const group = await refresh();
   view.repeat(INTERVAL_MS, refresh);
-  return [heading(id, resetAction(group), deleteAction(view, id)), summary, chart, card("Partitions", offsets), card("Members", members)];
+  return [heading(id, resetAction(group), deleteAction(view, id)), summary, chart, card("Members", members), card("Partitions", offsets)];
 }

@@ -1,8 +1,9 @@
 // Opens the screen that the address names, and handles the theme and the keyboard.
 import { aclsScreen, usersScreen } from "./access.js";
+import { quorumScreen, reassignmentsScreen, transactionsScreen } from "./activity.js";
 import { get, session } from "./api.js";
 import { brokersScreen, logDirsScreen, overviewScreen } from "./cluster.js";
-import { errorBox, heading, replace, route, stack } from "./dom.js";
+import { errorBox, heading, replace, route, stack, warnings } from "./dom.js";
 import { groupsScreen } from "./groups.js";
 import { quotasScreen } from "./quotas.js";
 import { tenantsScreen } from "./tenants.js";
@@ -12,7 +13,8 @@ import { topicsScreen } from "./topics.js";
 const SCREENS = new Map([
   ["overview", overviewScreen], ["brokers", brokersScreen], ["topics", topicsScreen], ["groups", groupsScreen],
   ["users", usersScreen], ["acls", aclsScreen], ["quotas", quotasScreen], ["log-dirs", logDirsScreen],
-  ["tenants", tenantsScreen],
+  ["tenants", tenantsScreen], ["transactions", transactionsScreen], ["reassignments", reassignmentsScreen],
+  ["quorum", quorumScreen],
 ]);
 const THEMES = ["system", "light", "dark"];
 
@@ -25,6 +27,8 @@ class View {
   #controller = new AbortController();
   signal = this.#controller.signal;
   problems = stack();
+  notes = stack();
+  #warnings = new Map();
 
   close() { this.#controller.abort(); }
 
@@ -50,6 +54,23 @@ class View {
       await new Promise((resolve) => setTimeout(resolve, intervalMs));
     }
   }
+
+  // Passes each response of a repeated request to `show`, and shows its warnings. The screen does not wait for it.
+  follow(intervalMs, segments, query, show) {
+    this.repeat(intervalMs, async () => {
+      const response = await get(this, segments, query);
+      this.warn(String(segments), response);
+      show(response);
+    });
+  }
+
+  // Replaces the warnings from `source`. Several requests often have the same ones.
+  warn(source, response) {
+    if (String(this.#warnings.get(source)) === String(response.warnings)) return;
+    this.#warnings.set(source, response.warnings);
+    const texts = [...new Set([...this.#warnings.values()].flat())];
+    replace(this.notes, texts.length > 0 && warnings({ warnings: texts }));
+  }
 }
 
 async function loadSession(view) {
@@ -59,6 +80,7 @@ async function loadSession(view) {
     session.tenant && `Cluster ${session.tenant}`,
     `Node ${session.node_id}`,
     session.user && `Signed in as ${session.user}`,
+    session.user && (session.role === "kafka" ? "Your ACLs apply" : `Role: ${session.role}`),
     session.writable ? "Changes are allowed" : "Read-only",
   ].filter(Boolean).join("\n");
 }
@@ -83,7 +105,7 @@ async function openScreen() {
   main.ariaBusy = "true";
   const [first, ...rest] = await contentOf(view, name, segments, current?.textContent ?? "Not found");
   if (view.signal.aborted) return;
-  replace(main, first, view.problems, rest);
+  replace(main, first, view.problems, view.notes, rest);
   main.ariaBusy = "false";
   document.title = `${main.querySelector("h1").textContent} · Muir`;
   if (!isFirst) main.focus({ preventScroll: true });

@@ -1,70 +1,45 @@
-// Live charts of this node's throughput and latency, from the differences between two readings of /metrics.
-import { fetchText, session } from "./api.js";
+// Charts of the traffic that the brokers have recorded.
+import { session } from "./api.js";
 import { lineChart } from "./chart.js";
-import { el } from "./dom.js";
+import { el, replace, stack } from "./dom.js";
 import * as format from "./format.js";
 
-const INTERVAL_MS = 2000;
-const COUNTERS = "kafka_server_brokertopicmetrics_";
-const HISTOGRAM = "muir_request_duration_seconds";
+export const TRAFFIC_INTERVAL_MS = 5000;
 
-// Parses Prometheus's text format. Label values stay escaped: those that are used here contain no escapes.
-function parseSamples(text) {
-  return [...text.matchAll(/^([a-zA-Z_:][\w:]*)(?:\{(.*)\})? (\S+)/gm)].map(([, name, labels = "", value]) => ({
-    name,
-    labels: Object.fromEntries([...labels.matchAll(/(\w+)="((?:[^"\\]|\\.)*)"/g)].map((match) => match.slice(1))),
-    value: Number(value),
-  }));
-}
+const microseconds = (value) => format.duration(value === null ? null : value / 1e6);
+const grid = (charts) => el("div", { class: "charts" }, charts.map(([chart]) => chart));
 
-// The metrics of a tenant have no series for all topics together.
-function counter(samples, name, topic) {
-  const addsAll = session.tenant && topic === undefined;
-  return samples.filter((sample) => sample.name === `${COUNTERS}${name}_total` && (addsAll || sample.labels.topic === topic))
-    .reduce((sum, sample) => sum + sample.value, 0);
-}
+// Returns each chart with the keys of its lines.
+const rateCharts = () => [
+  [lineChart("Throughput", ["in", "out"], format.byteRate, 1024), ["bytes_in", "bytes_out"]],
+  [lineChart("Messages", ["in"], format.countRate), ["messages_in"]],
+];
 
-// Returns the cumulative count for each upper bound.
-function buckets(samples, request) {
-  const counts = new Map();
-  for (const { name, labels, value } of samples) {
-    if (name !== `${HISTOGRAM}_bucket` || labels.request !== request) continue;
-    const bound = labels.le === "+Inf" ? Infinity : Number(labels.le);
-    counts.set(bound, (counts.get(bound) ?? 0) + value);
-  }
-  return counts;
-}
-
-// Estimates a quantile of the requests between two readings, by interpolation within a bucket. Null without requests.
-export function quantile(fraction, before, after) {
-  const counts = [...after].map(([bound, count]) => [bound, count - (before.get(bound) ?? 0)]).sort((a, b) => a[0] - b[0]);
-  const rank = fraction * (counts.at(-1)?.[1] ?? 0);
-  if (rank <= 0) return null;
-  const index = counts.findIndex(([, count]) => count >= rank);
-  const [lower, below] = counts[index - 1] ?? [0, 0];
-  const [upper, within] = counts[index];
-  return upper === Infinity ? lower : lower + ((upper - lower) * (rank - below)) / (within - below);
-}
-
-// Returns the charts of one topic, or without `topic` those of the whole node, which include request times.
-export function trafficCharts(view, topic) {
-  const throughput = lineChart("Throughput", ["in", "out"], (value) => `${format.bytes(value)}/s`, 1024);
-  const messages = lineChart("Messages", ["in"], (value) => `${format.count(value)}/s`);
-  const requests = topic === undefined && !session.tenant ? ["Produce", "Fetch"] : [];
-  const latencies = requests.map((request) => lineChart(`${request} latency`, ["p50", "p99"], format.duration));
-  let before = null;
-  view.repeat(INTERVAL_MS, async () => {
-    const samples = parseSamples(await fetchText(`metrics?prefix=${COUNTERS}&prefix=${HISTOGRAM}`, { signal: view.signal }));
-    const time = performance.now();
-    if (before) {
-      // A counter decreases when the node restarts.
-      const rate = (name) => Math.max(0, counter(samples, name, topic) - counter(before.samples, name, topic)) / ((time - before.time) / 1000);
-      throughput.add([rate("bytesin"), rate("bytesout")]);
-      messages.add([rate("messagesin")]);
-      requests.forEach((request, index) => latencies[index].add(
-        [0.5, 0.99].map((fraction) => quantile(fraction, buckets(before.samples, request), buckets(samples, request)))));
-    }
-    before = { samples, time };
+// Returns charts of one topic, or of all that the user may see. They begin now.
+export function topicCharts(view, topic) {
+  const charts = rateCharts();
+  view.follow(TRAFFIC_INTERVAL_MS, ["topic-rates"], { topic }, ({ topics }) => {
+    const total = (key) => (topics.length > 0 ? topics.reduce((sum, rates) => sum + rates[key], 0) : null);
+    for (const [chart, keys] of charts) chart.add(keys.map(total));
   });
-  return el("div", { class: "charts" }, throughput, messages, latencies);
+  return grid(charts);
+}
+
+// Returns charts of all brokers, which begin with the last hour. A user who may not see them gets those of its topics.
+export function clusterCharts(view) {
+  if (session.tenant) return topicCharts(view);
+  const charts = [
+    ...rateCharts(),
+    [lineChart("Produce latency", ["p50", "p99"], microseconds), ["produce_p50_us", "produce_p99_us"]],
+    [lineChart("Fetch time, with waiting", ["p50", "p99"], microseconds), ["fetch_p50_us", "fetch_p99_us"]],
+  ];
+  const result = stack(grid(charts));
+  const query = { after: 0 };
+  let ofTopics = null;
+  view.follow(TRAFFIC_INTERVAL_MS, ["cluster", "traffic"], query, ({ points, warnings }) => {
+    if (!ofTopics && warnings[0]?.startsWith("CLUSTER_AUTHORIZATION_FAILED")) replace(result, (ofTopics = topicCharts(view)));
+    query.after = points.at(-1)?.time ?? query.after;
+    for (const [chart, keys] of charts) chart.extend(points.map((point) => ({ time: point.time, values: keys.map((key) => point[key]) })));
+  });
+  return result;
 }
