@@ -67,7 +67,7 @@ muir_library(server/client/admin DEPENDS wire/base wire/codec wire/schema auth/a
              server/config server/client/connection LINK Boost::json)
 muir_library(server/client/balancer DEPENDS wire/schema server/runtime server/config server/client/connection
              server/client/admin)
-muir_library(server/client/doctor DEPENDS server/config server/client/connection server/client/admin
+muir_library(server/client/doctor DEPENDS wire/base server/config server/client/connection server/client/admin
              server/client/balancer)
 muir_library(server/client/plugins DEPENDS wire/base wire/schema server/runtime server/config server/client/connection)
 muir_library(server/client/records DEPENDS wire/base wire/codec wire/schema wire/record server/client/connection)
@@ -211,17 +211,22 @@ muir_library(server/process/migration DEPENDS storage/disk storage/log storage/r
              server/request/login/strimzi server/transport/tokens server/admin/strimzi)
 
 # Floor 11
-muir_library(server/cli/command_line DEPENDS wire/base wire/record PRIVATE_LINK CLI11::CLI11)
+muir_library(server/cli/command_line DEPENDS wire/base wire/codec wire/record PRIVATE_LINK CLI11::CLI11)
+muir_library(server/cli/target DEPENDS wire/base wire/schema server/config server/client/connection
+             server/client/schemas server/cli/command_line)
+muir_library(server/cli/records DEPENDS wire/base wire/codec wire/record server/config server/client/connection
+             server/client/records server/client/schemas server/client/search server/cli/command_line server/cli/target
+             LINK Boost::json PRIVATE_LINK RE2)
 muir_library(server/cli/bench DEPENDS wire/base wire/codec wire/schema wire/record server/transport
-             server/client/connection server/cli/command_line LINK Boost::json)
+             server/client/connection server/cli/command_line server/cli/target LINK Boost::json)
 muir_library(server/cli/commands DEPENDS wire/base wire/codec storage/disk storage/log auth/sasl server/config
              server/config/container server/client/connection server/client/admin server/client/balancer
-             server/client/doctor server/client/records server/tenancy/tenant server/kraft/quorum
-             server/replica/encryption server/process server/process/migration server/cli/command_line)
+             server/client/doctor server/tenancy/tenant server/kraft/quorum
+             server/replica/encryption server/process server/process/migration server/cli/command_line server/cli/target)
 muir_library(server/cli/dump DEPENDS wire/base wire/codec wire/schema wire/record storage/log server/config
              server/client/schemas server/kraft/quorum server/process server/cli/command_line)
 muir_library(server/cli DEPENDS wire/base server/config server/process server/cli/command_line server/cli/bench
-             server/cli/commands server/cli/dump)
+             server/cli/commands server/cli/dump server/cli/records)
 
 if(MUIR_UNIT_TESTS)
   # The longest tests begin first.
@@ -230,6 +235,7 @@ endif()
 muir_runs_rarely(server/config server/config/container server/config/documentation server/client/admin
                  server/client/balancer server/client/doctor server/broker/telemetry server/handlers/telemetry
                  server/admin/http server/admin/metrics server/admin/console server/process server/process/migration
+                 server/cli/target
                  server/cli/command_line server/cli/commands server/cli/dump server/runtime/http server/handlers/tenant
                  server/broker/cluster server/kraft/channel server/config/kubernetes server/admin/strimzi
                  server/admin/traffic

@@ -1,7 +1,7 @@
 # The tests that look at the whole: the tree's own rules, and the running broker seen by real clients and real tools.
 
 # Where the scripts find their modules.  harness/environment.sh sets the same for everything that ctest does not start.
-set(TEST_ENVIRONMENT PYTHONPATH=${CMAKE_CURRENT_SOURCE_DIR}:${PROJECT_SOURCE_DIR}/wire/generator)
+set(TEST_ENVIRONMENT PYTHONPATH=${CMAKE_CURRENT_SOURCE_DIR}:${PROJECT_SOURCE_DIR}/wire/generator MUIR_PROFILE=none)
 
 add_test(NAME tidy COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/tidy/tidy.py)
 add_test(NAME tidy/self COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/tidy/tidy_test.py)
@@ -180,6 +180,9 @@ muir_compat_test(tls-reload 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR
 muir_compat_test(produce-consume 120 ${BROKER} run --set group.initial.rebalance.delay.ms=0
                  -- ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/operations/cli/produce_consume_test.py)
 muir_compat_test(cli 600 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/operations/cli/commands_test.py)
+muir_compat_test(cli/usage 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/operations/cli/usage_test.py)
+muir_compat_test(cli/kcat-table 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/operations/cli/kcat_table_test.py)
+muir_compat_test(cli/failing-partitions 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/operations/cli/failing_partitions_test.py)
 muir_compat_test(bench-driver 120 ${BROKER} run -- ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/bench/driver_test.py)
 add_executable(transaction_load bench/transaction_load/committed_records.cc bench/transaction_load/main.cc
                bench/transaction_load/transaction_lane.cc)

@@ -8,7 +8,7 @@ set(TESTS_deep
     "settings/.*-kafka" opa opa-matrix plugins/static-quota
     adoption attacks bench-.* compaction "directory-swap.*" "ecosystem.*" offsets-compaction old-formats testcontainers
     quotas refusals suites/.* transactions-on-disk "migrate-check/.*" "migration/(levels|other-levels|quorums|roll-over)"
-    "cluster/(dedicated|disk_faults|mixed|recovery|roles|tools)" "(exactly-once/)?mutants/.*"
+    cli/failing-partitions "cluster/(dedicated|disk_faults|mixed|recovery|roles|tools)" "(exactly-once/)?mutants/.*"
     "exactly-once/(one-node|three-nodes|version-1)" "groups/(churn|tools)" "isolation/generated/.*"
     proxy/old-cluster tenants/state/greedy)
 

@@ -2,3 +2,4 @@
 # compat-tests/CMakeLists.txt sets the same for ctest.  wire/generator has the parser of the schemas.
 PYTHONPATH=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && echo "$PWD/compat-tests:$PWD/wire/generator")
 export PYTHONPATH
+export MUIR_PROFILE=none  # A command without -b must not reach the cluster of a developer's profile.

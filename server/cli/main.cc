@@ -7,17 +7,18 @@
 #include "server/cli/command_line/storage_arguments.h"
 #include "server/cli/commands/admin_commands.h"
 #include "server/cli/commands/check_health.h"
-#include "server/cli/commands/consume_command.h"
 #include "server/cli/commands/explain_acl.h"
 #include "server/cli/commands/migrate_command.h"
 #include "server/cli/commands/print_settings.h"
-#include "server/cli/commands/produce_command.h"
+#include "server/cli/commands/profile_command.h"
 #include "server/cli/commands/recover_quorum.h"
 #include "server/cli/commands/run_format.h"
 #include "server/cli/commands/shred_tenant.h"
 #include "server/cli/commands/tenant_command.h"
 #include "server/cli/commands/upkeep_verbs.h"
 #include "server/cli/dump/offline_commands.h"
+#include "server/cli/records/consume_command.h"
+#include "server/cli/records/produce_command.h"
 #include "server/config/login_config_file.h"
 #include "server/process/configuration_file.h"
 #include "server/process/run_broker.h"
@@ -136,9 +137,8 @@ server::Command add_acl(const server::Command& program) {
 void add_explain(const server::Command& acl, server::ExplainArguments& arguments) {
   const server::Command explain =
       acl.add_command("explain", "Show whether a principal may do something, and which rule decides");
-  explain.add("--bootstrap-server", arguments.bootstrap_server, "Brokers to connect to first: HOST:PORT,...")
-      .required();
-  explain.add("--command-config", arguments.command_config, "File with Kafka's client settings, for TLS and SASL");
+  arguments.cluster.add_to(explain);
+  server::add_output_option(explain, arguments.is_json);
   explain.add("--principal", arguments.principal, "Principal, for example User:alice").required();
   explain.add("--operation", arguments.operation, "Operation: {Read,Write,Describe,...}").required();
   explain.add("--resource", arguments.resource, "Resource: {topic:NAME,group:NAME,transactional-id:NAME,cluster}")
@@ -194,6 +194,7 @@ int main(int argc, char** argv) {
   server::MigrateCommand migrate(program);
   const server::ProduceCommand produce(program);
   const server::ConsumeCommand consume(program);
+  server::add_profile_command(program);
   const server::BenchCommand bench(program);
   server::LogDumpCommand log_dump(program);
   server::StorageCommand storage(program);

@@ -1,6 +1,7 @@
 #include "server/transport/client_tls.h"
 
 #include "server/config/client_keys.h"
+#include "server/config/config_text.h"
 
 namespace muir::server {
 
@@ -16,6 +17,9 @@ NodeSecuritySettings read_client_tls(const ConfigMap& keys, bool has_tls) {
   tls.key_password = from.optional("ssl.key.password");
   tls.truststore = {from.text("ssl.truststore.type", "JKS"), from.optional("ssl.truststore.location"),
                     from.optional("ssl.truststore.password"), from.optional("ssl.truststore.certificates")};
+  tls.protocol = from.optional("ssl.protocol").value_or(tls.protocol);
+  if (const auto protocols = from.optional("ssl.enabled.protocols")) tls.enabled_protocols = split_list(*protocols);
+  tls.cipher_suites = split_list(from.text("ssl.cipher.suites", ""));
   return settings;
 }
 

@@ -101,7 +101,7 @@ def cut_power(scene: Scene) -> None:
 def recreate_topic(scene: Scene) -> None:
     """A topic is deleted and created again: nothing of the old one is there."""
     def muir(*arguments: str, given: str = "") -> str:
-        done = subprocess.run([muir_program(), *arguments, "-b", scene.cluster.bootstrap, "-t", "recreated"], input=given,
+        done = subprocess.run([muir_program(), *arguments, "-q", "-b", scene.cluster.bootstrap, "-t", "recreated"], input=given,
                               capture_output=True, text=True, timeout=90, check=False)
         return done.stdout + done.stderr
 

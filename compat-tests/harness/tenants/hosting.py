@@ -67,7 +67,7 @@ class Host:
                         "org.apache.kafka.common.security.scram.ScramLoginModule required "
                         f'username="{user}" password="{password}";\n')
         address = self.addresses[listener] if listener else self.broker.address
-        return subprocess.run([muir_program(), "produce", "-b", address, "-t", "orders", "--command-config", str(file)],
+        return subprocess.run([muir_program(), "produce", "-q", "-b", address, "-t", "orders", "--command-config", str(file)],
                               input="record\n", capture_output=True, text=True, timeout=SECONDS_MAX, check=False).stderr
 
 

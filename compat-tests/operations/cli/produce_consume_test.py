@@ -1,12 +1,17 @@
 #!/usr/bin/env python3
 """`muir produce` and `muir consume` against the broker that MUIR_BOOTSTRAP names, beside kcat."""
 
+import base64
+import http.server
+import json
 import os
 import subprocess
+import threading
 import unittest
 import uuid
 
 from harness.broker_process import muir_program
+from operations.cli.session import Session
 
 ADDRESS = os.environ["MUIR_BOOTSTRAP"]
 SECONDS_MAX = 60
@@ -25,6 +30,18 @@ def muir(verb: str, topic: str, *arguments: str, text: str = "") -> str:
 
 def kcat(topic: str, *arguments: str, text: str = "") -> str:
     return run("kcat", "-q", "-b", ADDRESS, "-t", topic, *arguments, text=text)
+
+
+class Registry(http.server.BaseHTTPRequestHandler):
+    """A schema registry with one schema."""
+
+    def do_GET(self) -> None:
+        schema = {"type": "record", "name": "Order", "fields": [{"name": "count", "type": "int"}]}
+        body = json.dumps({"schema": json.dumps(schema)}).encode()
+        self.send_response(200 if self.path.startswith("/schemas/ids/1") else 404)
+        self.send_header("Content-Length", str(len(body)))
+        self.end_headers()
+        self.wfile.write(body)
 
 
 class ProduceAndConsume(unittest.TestCase):
@@ -71,6 +88,69 @@ class ProduceAndConsume(unittest.TestCase):
         self.assertEqual(other.communicate(timeout=SECONDS_MAX)[0], "first\n")
         muir("produce", self.topic, text="second\n")
         self.assertEqual(muir("consume", self.topic, "-e", "--group", group), "second\n")
+
+    def test_records_without_keys_reach_all_partitions(self) -> None:
+        Session(ADDRESS).does(f"topic create {self.topic} -p 2", "Created")
+        for _ in range(40):
+            muir("produce", self.topic, text="a\n")
+            if set(muir("consume", self.topic, "-e", "-f", "%p")) == {"0", "1"}:
+                return
+        self.fail("all records are in one partition")
+
+    def test_json_lines_copy_any_record(self) -> None:
+        binary = base64.b64encode(bytes(range(256))).decode()
+        lines = [json.dumps({"key": binary, "key_encoding": "base64", "value": None,
+                             "headers": [{"key": "h", "value": binary, "value_encoding": "base64"}]}),
+                 "", '{"payload": {"price": 1.50}, "key": 7, "headers": {"a": "b"}}']
+        printed = muir("produce", self.topic, "-J", "--output", "json", text="\ufeff" + "\r\n".join(lines))
+        self.assertEqual(json.loads(printed), {"record_count": 2})
+        exported = muir("consume", self.topic, "-e", "--output", "json")
+        self.assertEqual([(one["key"], one["payload"], one["headers"]) for one in map(json.loads, exported.splitlines())],
+                         [(binary, None, ["h", binary]), ("7", '{"price": 1.50}', ["a", "b"])])
+        muir("produce", f"{self.topic}-copy", "-J", text=exported)
+        self.assertEqual(muir("consume", f"{self.topic}-copy", "-e", "-J").replace("-copy", ""), exported)
+
+    def test_a_wrong_json_line_is_named_after_the_earlier_ones_are_written(self) -> None:
+        for line, reason in (("{", "one JSON object"), ('{"id":1}', 'no member "id"'), ('{"key":"k"}', '"payload"'),
+                             ('{"payload":"a","partition":9}', "no partition 9"), ('{"payload":"a","headers":["a"]}', "headers"),
+                             ('{"payload":{},"value_schema_id":1}', "decoded"), ('{"value":"a","truncated":true}', "a part")):
+            done = Session(ADDRESS).run(f"produce -t {self.topic} -J", f'{{"payload":"a"}}\n{line}\n')
+            self.assertRegex(done.stderr, f"line 2 of standard input: .*{reason}.*\n.* 1 records were written")
+
+    def test_several_topics(self) -> None:
+        both = f"{self.topic}-a,{self.topic}-b"
+        self.assertEqual(muir("produce", both, "-T", text="x\n"), "x\n")
+        self.assertEqual(muir("consume", f"^{self.topic}-.$", "-e", "-O"), "0\tx\n0\tx\n")
+        self.assertEqual(muir("consume", both, "-e", "-g", self.topic), "x\nx\n")
+        self.assertEqual(muir("consume", both, "-e", "-g", self.topic), "")
+        self.assertEqual(muir("consume", both, "-e", "-X", f"group.id={self.topic}"), "x\nx\n")
+        self.assertEqual(muir("consume", both, "-e", "-X", f"group.id={self.topic}", "-o", "stored"), "")
+        self.assertEqual(muir("consume", both, "-e", "-G", self.topic, "-o", "beginning"), "x\nx\n")
+        self.assertIn(f'"topic":"{self.topic}-b"', muir("consume", "__consumer_offsets", "-e", "--decode", "-J"))
+
+    def test_filters_and_ranges(self) -> None:
+        muir("produce", self.topic, "-K=", text='ann={"price":5}\nbob={"price":12}\ncy=for Ann\n')
+        for options, offsets in (("--text ann", "0"), ("--text ann -i", "02"), ("--text ann -i --in value", "2"),
+                                 ("--regex ^(bob|cy)$ -c 1", "1"), ("--field price>9.5", "1"), ("-o 1 --until-offset 2", "1"),
+                                 ("--since 2001-01-01T00:00:00Z --until 2200-01-01T00:00:00Z", "012"), ("--until 1000", ""),
+                                 ("-s key=h$ -E", "2")):
+            self.assertEqual(muir("consume", self.topic, "-e", "-f", "%o", *options.split()), offsets, options)
+        Session(ADDRESS).fails(f"consume -t {self.topic} -e --regex '('", "--regex")
+        Session(ADDRESS).fails(f"consume -t {self.topic} -e -s key=q", "the key at offset 0")
+
+    def test_records_are_decoded_on_request(self) -> None:
+        server = self.enterContext(http.server.HTTPServer(("127.0.0.1", 0), Registry))
+        threading.Thread(target=server.serve_forever, args=(0.05,), daemon=True).start()
+        self.addCleanup(server.shutdown)
+        url, patient = f"http://127.0.0.1:{server.server_port}", "-Xschema.registry.timeout.ms=30000"
+        known, unknown = "\0\0\0\0\1\6\n", "\0\0\0\0\2\6\n"
+        muir("produce", self.topic, text=known + unknown)
+        self.assertEqual(muir("consume", self.topic, "-e", "-X", f"schema.registry.url={url}"), known + unknown)
+        done = Session(ADDRESS).run(f"consume -t {self.topic} -e -X schema.registry.url={url} -s value=avro {patient}")
+        self.assertEqual(done.stdout, '{"count":3}\n' + unknown)
+        self.assertIn("failed to decode records, first at offset 1", done.stderr)
+        found = json.loads(muir("consume", self.topic, "-e", "-J", "-r", url, "--field", "count=3", patient))
+        self.assertEqual((found["payload"], found["value_schema_id"]), ({"count": 3}, 1))
 
     def test_errors_name_the_cause(self) -> None:
         cases = ((("consume", "-t", "no-such-topic"), "no-such-topic does not exist"),

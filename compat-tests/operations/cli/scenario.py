@@ -57,6 +57,7 @@ class Scenario(Session):
 
     def normalize(self, command: str, output: str) -> str:
         text = f"$ muir {command}\n{output}"
+        text = re.sub(r"muir: Waiting for .*; retrying\n", "", text)
         for value, name in self.varying.items():
             text = text.replace(value, name)
         text = re.sub(r'(127\.0\.0\.1(:| +|","port":))\d{4,5}\b', r"\1PORT", text)

@@ -11,7 +11,7 @@
 #include "server/cli/bench/start_up.h"
 #include "server/cli/bench/workload.h"
 #include "server/cli/command_line/compression_option.h"
-#include "server/client/connection/dialer.h"
+#include "server/cli/target/cluster_target.h"
 
 namespace muir::server {
 namespace {
@@ -29,24 +29,24 @@ struct BenchCommand::Options {
   double duration_seconds = 10;
   double warmup_seconds = 0;
   std::int32_t idle = 0;
-  std::string command_config;
+  ClusterOptions cluster;
   bool handshakes = false;
   bool resumes = false;
   bool as_json = false;
   bool times_start_up = false;
   std::vector<std::string> broker_command;
 
-  ClientResult<> hold_idle() const;
-  ClientResult<> shake_hands() const;
+  ClientResult<> hold_idle(const Dialer& dialer) const;
+  ClientResult<> shake_hands(const Dialer& dialer) const;
   ClientResult<> time_start_up() const;
-  ClientResult<> load() const;
+  ClientResult<> load(const Dialer& dialer) const;
 };
 
 BenchCommand::BenchCommand(const Command& program)
     : options_(std::make_unique<Options>()),
       command_(program.add_command("bench", "Run a load test against a broker")) {
   Workload& workload = options_->workload;
-  command_.add("-b,--bootstrap", workload.bootstrap, "Broker to connect to: HOST:PORT").show_default().take_last();
+  options_->cluster.add_to(command_, workload.bootstrap, "-b,--bootstrap-server,--bootstrap").take_last();
   command_.add_choice("-m,--mode", workload.mode, kModes, "{produce,fetch,both}", "What to measure; default: produce");
   command_.add("-t,--topic", workload.topic, "Topic to use").show_default();
   command_.add("--create-topic", workload.create_partitions, "Create the topic with this many partitions");
@@ -75,7 +75,6 @@ BenchCommand::BenchCommand(const Command& program)
   command_.add("--fetch-max-wait-ms", workload.fetch_wait_ms, "Maximum wait for the minimum size").show_default();
   command_.add("--cpu-of", workload.cpu_of,
                "File with the broker's CPU time: cpuacct.usage, cpu.stat or /proc/PID/stat");
-  command_.add("--command-config", options_->command_config, "File with Kafka's client settings, for TLS and SASL");
   command_.add_flag("--handshakes", options_->handshakes,
                     "Measure only TLS handshakes, with one thread per connection");
   command_.add_flag("--resume", options_->resumes, "With --handshakes: resume the previous TLS session");
@@ -83,6 +82,7 @@ BenchCommand::BenchCommand(const Command& program)
   command_.add_flag("--start-up", options_->times_start_up,
                     "Measure the time from the start of COMMAND to its first acknowledgement");
   command_.add("COMMAND", options_->broker_command, "With --start-up: the broker's command, after --");
+  add_output_option(command_, options_->as_json);
   command_.add_flag("--json", options_->as_json, "Print a JSON object on one line instead of a table");
   command_.set_example("muir bench -t load --create-topic 8 -c 16 -d 30");
   command_.set_action([this] { return run(); });
@@ -90,18 +90,14 @@ BenchCommand::BenchCommand(const Command& program)
 
 BenchCommand::~BenchCommand() = default;
 
-ClientResult<> BenchCommand::Options::hold_idle() const {
-  const auto dialer = Dialer::from_file(command_config);
-  if (!dialer) return dialer.error();
-  const auto held = hold_idle_connections(workload.bootstrap, *dialer, idle, workload.duration);
+ClientResult<> BenchCommand::Options::hold_idle(const Dialer& dialer) const {
+  const auto held = hold_idle_connections(workload.bootstrap, dialer, idle, workload.duration);
   return held;
 }
 
-ClientResult<> BenchCommand::Options::shake_hands() const {
-  const auto dialer = Dialer::from_file(command_config);
-  if (!dialer) return dialer.error();
-  if (!dialer->has_tls()) return client_error("--handshakes needs a --command-config with TLS");
-  const auto report = measure_handshakes(workload, *dialer, resumes);
+ClientResult<> BenchCommand::Options::shake_hands(const Dialer& dialer) const {
+  if (!dialer.has_tls()) return client_error("--handshakes needs a --command-config with TLS");
+  const auto report = measure_handshakes(workload, dialer, resumes);
   if (!report) return report.error();
   const double elapsed = fractional_ms(report->elapsed) / 1000;
   const double cpu = fractional_ms(report->broker_cpu) / 1000;
@@ -130,14 +126,12 @@ ClientResult<> BenchCommand::Options::time_start_up() const {
   return {};
 }
 
-ClientResult<> BenchCommand::Options::load() const {
-  const auto dialer = Dialer::from_file(command_config);
-  if (!dialer) return dialer.error();
-  auto client = BrokerClient::connect_to_any(workload.bootstrap, *dialer);
+ClientResult<> BenchCommand::Options::load(const Dialer& dialer) const {
+  auto client = BrokerClient::connect_to_any(workload.bootstrap, dialer);
   if (!client) return client.error();
   auto topic = prepare_topic(*client, workload);
   if (!topic) return topic.error();
-  LoadRun run(workload, *topic, *dialer);
+  LoadRun run(workload, *topic, dialer);
   const auto report = run.run(client->versions(), *client);
   if (!report) return report.error();
   if (workload.deletes_topic) {
@@ -152,16 +146,21 @@ int BenchCommand::run() const {
   Workload& workload = options_->workload;
   workload.duration = std::chrono::milliseconds(static_cast<std::int64_t>(options_->duration_seconds * 1000));
   workload.warmup = std::chrono::milliseconds(static_cast<std::int64_t>(options_->warmup_seconds * 1000));
-  auto done = workload.check();
+  const auto target = ClusterTarget::resolve_and_warn(options_->cluster);
+  if (target && target->is_named()) workload.bootstrap = target->bootstrap_servers();
+  auto done = target ? workload.check() : ClientResult<>(target.error());
+  // A profile must not put load on a cluster unnoticed.
+  if (done && !options_->times_start_up && (workload.deletes_topic || !target->profile().empty()))
+    done = target->print_identity();
   if (done) {
     if (options_->handshakes) {
-      done = options_->shake_hands();
+      done = options_->shake_hands(target->dialer());
     } else if (options_->idle > 0) {
-      done = options_->hold_idle();
+      done = options_->hold_idle(target->dialer());
     } else if (options_->times_start_up) {
       done = options_->time_start_up();
     } else {
-      done = options_->load();
+      done = options_->load(target->dialer());
     }
   }
   if (done) return 0;

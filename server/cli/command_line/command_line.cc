@@ -6,10 +6,10 @@
 
 #include <CLI/CLI.hpp>
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include "server/cli/command_line/command_tree.h"
-#include "wire/base/closest_name.h"
+#include "server/cli/command_line/printable_text.h"
+#include "server/cli/command_line/usage_hints.h"
 
 namespace muir::server {
 namespace {
@@ -17,15 +17,12 @@ namespace {
 constexpr std::size_t kHelpColumn = 42;  // The column of the options' descriptions.
 constexpr std::string_view kExamplePrefix = "Example: ";
 
-// Returns an error that suggests a similar command, or nullopt if `word` is a command or an option.
-std::optional<std::string> unknown_command_error(const CLI::App& app, std::string_view word) {
-  if (word.starts_with('-')) return std::nullopt;
-  std::vector<std::string_view> names;
-  for (const CLI::App* command : app.get_subcommands({})) names.push_back(command->get_name());
-  if (std::ranges::find(names, word) != names.end()) return std::nullopt;
-  const auto closest = closest_name(word, names);
-  const std::string suggestion = closest ? fmt::format("Did you mean `muir {}`?  ", *closest) : "";
-  return fmt::format("There is no command `{}`.  {}The commands are: {}", word, suggestion, fmt::join(names, ", "));
+// CLI11 would read 010 as an octal number.
+std::string remove_leading_zeros(std::string& number) {
+  const std::size_t first = std::min(number.find_first_not_of(" +-"), number.size());
+  while (first + 1 < number.size() && number[first] == '0' && number[first + 1] >= '0' && number[first + 1] <= '9')
+    number.erase(first, 1);
+  return "";
 }
 
 OptionDescription describe(const CLI::Option& option) {
@@ -70,7 +67,7 @@ const CLI::App* chosen_command(const CLI::App* app) {
 }  // namespace
 
 CommandLine::CommandLine(const std::string& description, const std::string& version)
-    : app_(std::make_unique<CLI::App>(description)), actions_(std::make_unique<CommandActions>()) {
+    : app_(std::make_unique<CLI::App>(description, "muir")), actions_(std::make_unique<CommandActions>()) {
   app_->get_formatter()->column_width(kHelpColumn);  // Set first, because each command copies it.
   app_->require_subcommand(1);
   app_->set_version_flag("--version", version);
@@ -87,14 +84,23 @@ CommandTree CommandLine::tree() const {
 }
 
 int CommandLine::run(int argc, char** argv) const {
-  if (const auto error = argc > 1 ? unknown_command_error(*app_, argv[1]) : std::nullopt) {
-    fmt::print(stderr, "muir: {}\n", *error);
+  const CommandTree program = tree();
+  const std::vector<std::string> words = rewrite_help(program, {argv + std::min(argc, 1), argv + argc});
+  const auto unknown = find_unknown_command(program, words);
+  if (unknown && unknown->is_first_word) {
+    print_notice("muir", unknown->message);
     return 1;
   }
   try {
-    app_->parse(argc, argv);
+    app_->parse(std::vector<std::string>(words.rbegin(), words.rend()));
   } catch (const CLI::ParseError& error) {
-    return app_->exit(error);
+    if (unknown) {
+      print_notice("muir", unknown->message);
+      return error.get_exit_code() != 0 ? error.get_exit_code() : static_cast<int>(CLI::ExitCodes::ExtrasError);
+    }
+    const int code = app_->exit(error);
+    if (const auto hint = usage_hint(program, words); hint && code != 0) print_notice("muir", *hint);
+    return code;
   }
   const auto action = actions_->find(chosen_command(app_.get()));
   return action == actions_->end() ? 0 : action->second();
@@ -139,7 +145,10 @@ void Command::exclude(const Command& command) const { app_->excludes(command.app
 
 template <class Value>
 Option Command::add(const std::string& names, Value& value, const std::string& help) const {
-  return Option(*app_->add_option(names, value, help));
+  CLI::Option* const option = app_->add_option(names, value, help);
+  if constexpr (std::is_integral_v<Value> || std::is_same_v<Value, std::optional<std::int32_t>>)
+    option->transform(CLI::Validator(remove_leading_zeros, ""));
+  return Option(*option);
 }
 
 template Option Command::add(const std::string&, std::string&, const std::string&) const;

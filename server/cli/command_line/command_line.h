@@ -59,10 +59,15 @@ class Command {
   template <class Value>
   Option add_choice(const std::string& names, Value& value, const std::map<std::string, Value>& choices,
                     const std::string& shown, const std::string& help) const {
-    std::map<std::string, std::int64_t> numbers;
-    for (const auto& [name, choice] : choices) numbers[name] = static_cast<std::int64_t>(choice);
     return add_choice(
-        names, [&value](std::int64_t number) { value = static_cast<Value>(number); }, numbers, shown, help);
+        names, [&value](std::int64_t number) { value = static_cast<Value>(number); }, numbers_of(choices), shown, help);
+  }
+
+  template <class Value>
+  Option add_choice(const std::string& names, std::optional<Value>& value, const std::map<std::string, Value>& choices,
+                    const std::string& shown, const std::string& help) const {
+    return add_choice(
+        names, [&value](std::int64_t number) { value = static_cast<Value>(number); }, numbers_of(choices), shown, help);
   }
 
   void set_example(const std::string& example) const;
@@ -72,6 +77,13 @@ class Command {
   void set_action(CommandAction action) const;
 
  private:
+  template <class Value>
+  static std::map<std::string, std::int64_t> numbers_of(const std::map<std::string, Value>& choices) {
+    std::map<std::string, std::int64_t> numbers;
+    for (const auto& [name, choice] : choices) numbers[name] = static_cast<std::int64_t>(choice);
+    return numbers;
+  }
+
   Option add_choice(const std::string& names, std::function<void(std::int64_t)> take,
                     const std::map<std::string, std::int64_t>& choices, const std::string& shown,
                     const std::string& help) const;

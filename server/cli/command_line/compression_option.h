@@ -8,12 +8,17 @@
 
 namespace muir::server {
 
-// Adds the option -z, with the names of Kafka's compression.type.
-inline void add_compression_option(const Command& command, wire::CompressionType& compression) {
+// Returns the values of Kafka's compression.type.
+inline std::map<std::string, wire::CompressionType> compression_names() {
   using enum wire::CompressionType;
-  const std::map<std::string, wire::CompressionType> choices{
-      {"none", none}, {"gzip", gzip}, {"snappy", snappy}, {"lz4", lz4}, {"zstd", zstd}};
-  command.add_choice("-z,--compression", compression, choices, "{none,gzip,snappy,lz4,zstd}", "Codec; default: none");
+  return {{"none", none}, {"gzip", gzip}, {"snappy", snappy}, {"lz4", lz4}, {"zstd", zstd}};
+}
+
+// Adds the option -z.  `compression` is a wire::CompressionType, or an optional one.
+template <class Variable>
+void add_compression_option(const Command& command, Variable& compression) {
+  command.add_choice<wire::CompressionType>("-z,--compression", compression, compression_names(),
+                                            "{none,gzip,snappy,lz4,zstd}", "Codec; default: none");
 }
 
 }  // namespace muir::server

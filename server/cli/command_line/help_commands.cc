@@ -32,6 +32,10 @@ HelpCommands::HelpCommands(const CommandLine& command_line)
   completion_.set_example("source <(muir completion bash)");
   manual_.add("DIRECTORY", directory_, "Directory for the pages; created if needed").required().not_empty();
   manual_.set_example("muir manual ~/.local/share/man/man1");
+  // CommandLine::run() turns this command into --help.
+  const Command help = command_line.program().add_command("help", "Print the help of a command");
+  help.add("COMMAND", help_words_, "The words of the command");
+  help.set_example("muir help topic create");
   completion_.set_action([this] { return print_completion(); });
   manual_.set_action([this] { return write_manual(); });
 }

@@ -2,12 +2,13 @@
 
 #include <cstdint>
 #include <string>
+#include <vector>
 
 #include "server/cli/command_line/command_line.h"
 
 namespace muir::server {
 
-// `muir completion` and `muir manual`, which describe all commands of a command line.
+// `muir help`, `muir completion` and `muir manual`, which describe all commands of a command line.
 class HelpCommands {
  public:
   explicit HelpCommands(const CommandLine& command_line);  // Adds itself to its commands.  It outlives this object.
@@ -24,6 +25,7 @@ class HelpCommands {
   const Command manual_;
   Shell shell_ = Shell::bash;
   std::string directory_;
+  std::vector<std::string> help_words_;
 };
 
 }  // namespace muir::server

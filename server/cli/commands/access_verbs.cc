@@ -156,10 +156,11 @@ void add_acl_verbs(Verbs& verbs, const Command& acl) {
   addition.add("--host", options->fields.host, "IP address of the client; default: all hosts").not_empty();
   addition.add("--permission", options->fields.permission, "allow or deny; default: allow").not_empty();
 
-  const Command removal = verbs.add(
-      acl,
-      {"remove", "Remove the ACLs that match", "muir acl remove --principal User:alice --resource topic:orders --yes",
-       [options](ClusterConnection& cluster) { return run_acl_removal(cluster, *options); }, show_removed});
+  const Command removal =
+      verbs.add(acl, {"remove", "Remove the ACLs that match",
+                      "muir acl remove --principal User:alice --resource topic:orders --yes",
+                      [options](ClusterConnection& cluster) { return run_acl_removal(cluster, *options); },
+                      show_removed, Verb::Effect::destructive});
   add_filter_options(removal.add_group("Filter", 1, 0), *options);
   removal.add_flag("--yes", options->is_confirmed, "Do it; without this, only say how many ACLs match");
 }
@@ -181,7 +182,7 @@ void add_user_verbs(Verbs& verbs, const Command& user) {
   set.add("--iterations", options->iterations, "How often the password is hashed, from 4096 to 16384").show_default();
   add_with_name({"delete", "Delete the password of a user; its ACLs and quotas stay", "muir user delete alice",
                  [options](ClusterConnection& cluster) { return delete_user(cluster, options->user); },
-                 show_deleted_user});
+                 show_deleted_user, Verb::Effect::destructive});
 }
 
 }  // namespace muir::server

@@ -163,7 +163,7 @@ void add_config_verbs(Verbs& verbs, const Command& config, const Command& own_op
   add_with_resource({"delete", "Delete configuration keys, so that they have their defaults again",
                      "muir config delete --topic orders retention.ms",
                      [options](ClusterConnection& cluster) { return remove_configs(cluster, *options); },
-                     show_config_change})
+                     show_config_change, Verb::Effect::destructive})
       .add("KEY", options->words, "Name of a key")
       .required();
 }
@@ -192,7 +192,7 @@ void add_quota_verbs(Verbs& verbs, const Command& quota) {
       .required();
   add_with_entity({"delete", "Delete quotas", "muir quota delete --user alice producer_byte_rate",
                    [options](ClusterConnection& cluster) { return delete_quotas(cluster, *options); },
-                   show_quota_change})
+                   show_quota_change, Verb::Effect::destructive})
       .add("KEY", options->words, "Name of a quota")
       .required();
 }

@@ -3,15 +3,17 @@
 #include <optional>
 #include <string>
 
+#include "server/cli/target/cluster_options.h"
+
 namespace muir::server {
 
 // The arguments of `muir acl explain`.
 struct ExplainArguments {
-  std::string bootstrap_server;
-  std::string command_config;  // Kafka's client settings, for TLS and a login.
-  std::string principal;       // User:alice
-  std::string operation;       // Read, READ
-  std::string resource;        // topic:orders, cluster
+  ClusterOptions cluster;
+  bool is_json = false;
+  std::string principal;  // User:alice
+  std::string operation;  // Read, READ
+  std::string resource;   // topic:orders, cluster
   std::string host = "*";
   std::optional<std::string> config_file;  // A server.properties with super.users.
 };

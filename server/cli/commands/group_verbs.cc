@@ -2,11 +2,11 @@
 
 #include <charconv>
 #include <chrono>
-#include <ctime>
 #include <memory>
 
 #include <fmt/format.h>
 
+#include "server/cli/command_line/time_argument.h"
 #include "server/client/admin/groups.h"
 #include "server/config/config_text.h"
 
@@ -37,27 +37,6 @@ std::optional<Number> parse_number(std::string_view text) {
   Number number = 0;
   const auto [end, error] = std::from_chars(text.begin(), text.end(), number);
   return error == std::errc() && end == text.end() && number >= 0 ? std::optional(number) : std::nullopt;
-}
-
-// Parses milliseconds since 1970, or 2026-01-31T12:00:00 with optional milliseconds and zone.  The default is UTC.
-std::optional<std::int64_t> parse_time(const std::string& text) {
-  namespace chrono = std::chrono;
-  if (const auto number = parse_number<std::int64_t>(text)) return number;
-  std::tm time{};
-  const char* rest = ::strptime(text.c_str(), "%Y-%m-%dT%H:%M:%S", &time);
-  if (rest == nullptr) return std::nullopt;
-  int milliseconds = 0;
-  if (*rest == '.') {
-    ++rest;
-    for (int weight = 100; *rest >= '0' && *rest <= '9'; weight /= 10) milliseconds += weight * (*rest++ - '0');
-  }
-  std::tm zone{};
-  if (*rest != '\0') rest = ::strptime(rest, "%z", &zone);
-  const auto day = chrono::year(time.tm_year + 1900) / (time.tm_mon + 1) / time.tm_mday;
-  if (rest == nullptr || *rest != '\0' || !day.ok()) return std::nullopt;
-  const auto instant = chrono::sys_days(day) + chrono::hours(time.tm_hour) + chrono::minutes(time.tm_min) +
-                       chrono::seconds(time.tm_sec - zone.tm_gmtoff) + chrono::milliseconds(milliseconds);
-  return instant.time_since_epoch().count();
 }
 
 // Parses NAME or NAME:PARTITION,...
@@ -194,12 +173,13 @@ void add_group_verbs(Verbs& verbs, const Command& group) {
                [options](ClusterConnection& cluster) { return describe_group(cluster, options->group_id); },
                show_group});
   add_with_id({"delete", "Delete a group without members, and its offsets", "muir group delete billing --yes",
-               [options](ClusterConnection& cluster) { return remove_groups(cluster, *options); }, show_deleted_groups})
+               [options](ClusterConnection& cluster) { return remove_groups(cluster, *options); }, show_deleted_groups,
+               Verb::Effect::destructive})
       .add_flag("--yes", options->is_confirmed, "Do it; without this, only say what would be deleted");
-  const Command command =
-      add_with_id({"reset-offsets", "Move the offsets of a group without members",
-                   "muir group reset-offsets billing --topic orders --to-earliest --execute",
-                   [options](ClusterConnection& cluster) { return reset(cluster, *options); }, show_reset});
+  const Command command = add_with_id({"reset-offsets", "Move the offsets of a group without members",
+                                       "muir group reset-offsets billing --topic orders --to-earliest --execute",
+                                       [options](ClusterConnection& cluster) { return reset(cluster, *options); },
+                                       show_reset, Verb::Effect::destructive});
   add_reset_options(command, *options);
 }
 

@@ -10,7 +10,7 @@
 
 #include "server/cli/commands/terminal.h"
 #include "server/cli/commands/verbs.h"
-#include "server/client/connection/dialer.h"
+#include "server/cli/target/cluster_target.h"
 #include "server/config/config_text.h"
 #include "server/process/migration/migration_check.h"
 #include "wire/base/read_file.h"
@@ -88,13 +88,9 @@ MigrateCommand::MigrateCommand(const Command& program)
   settings.add("--env-config", env_config_, "Also the variables of an image: apache, confluent, bitnami or auto");
   check.add("--override", overrides_, "KEY=VALUE, overrides the file; may be repeated").take_one_value();
   const Command common = check.add_group("Connection and output", 0, 0);
-  common
-      .add("-b,--bootstrap-server", bootstrap_server_, "Brokers to ask about the quorum: HOST:PORT,...; default: none")
-      .not_empty();
-  common.add("--command-config", command_config_, "File with Kafka's client settings, for TLS and SASL");
-  common.add("--timeout-ms", timeout_ms_, "Maximum wait for each response").show_default();
-  common.add_choice("-o,--output", is_json_, {{"table", false}, {"json", true}}, "{table,json}",
-                    "Format of the result; default: table");
+  cluster_.add_to(common, "none");
+  common.add("--timeout-ms", cluster_.timeout_ms, "Maximum wait for each response; default: 30000");
+  add_output_option(common, is_json_);
   common.add_flag("--json", is_json_, "The same as --output json");
   check.set_action([this] { return run(); });
 }
@@ -118,15 +114,17 @@ int MigrateCommand::run() const {
     if (const auto text = read_named_file(*file_); !text) return reject(text.error().message);
   }
   if (const auto keys = with_overrides({}, overrides_); !keys) return reject("--override needs KEY=VALUE.");
-  if (timeout_ms_ <= 0) return reject("--timeout-ms must be at least 1.");
-  if (bootstrap_server_.empty() && !command_config_.empty())
-    return reject("--command-config needs --bootstrap-server.");
-  const auto dialer = Dialer::from_file(command_config_);
-  if (!dialer) return reject(dialer.error().message);
-  operations::ClusterConnection cluster(bootstrap_server_, *dialer, {std::chrono::milliseconds(timeout_ms_), {}});
+  auto target = ClusterTarget::resolve(cluster_);
+  if (!target) return reject(target.error().message);
+  if (!target->is_named() && !cluster_.command_config.empty())
+    return reject("--command-config needs --bootstrap-server, or bootstrap.servers in the file.");
+  const auto timeout = target->take_timeout(cluster_);
+  if (!timeout) return reject(timeout.error().message);
+  target->print_warnings();
+  operations::ClusterConnection cluster(target->bootstrap_servers(), target->dialer(), {*timeout, {}});
 
   const json::value result =
-      migration::check_migration({file_, overrides_, env_config_}, bootstrap_server_.empty() ? nullptr : &cluster);
+      migration::check_migration({file_, overrides_, env_config_}, target->is_named() ? &cluster : nullptr);
   if (!write_report(is_json_ ? report_as_json(result) : text_of(result)))
     return fail("Failed to write the result: " + last_system_error().message());
   return result.at("would_start").as_bool() ? Verbs::kDone : Verbs::kRefused;

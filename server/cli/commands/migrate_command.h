@@ -1,11 +1,11 @@
 #pragma once
 
-#include <cstdint>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "server/cli/command_line/command_line.h"
+#include "server/cli/target/cluster_options.h"
 
 namespace muir::server {
 
@@ -25,9 +25,7 @@ class MigrateCommand {
   std::optional<std::string> file_;
   std::optional<std::string> env_config_;
   std::vector<std::string> overrides_;
-  std::string bootstrap_server_;
-  std::string command_config_;
-  std::int32_t timeout_ms_ = 30'000;
+  ClusterOptions cluster_;
   bool is_json_ = false;
 };
 

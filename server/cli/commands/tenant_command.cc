@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 
 #include "server/cli/commands/terminal.h"
+#include "server/cli/target/cluster_target.h"
 #include "server/client/admin/tenant_client.h"
 #include "server/client/admin/tenants.h"
 #include "server/config/config_text.h"
@@ -71,8 +72,8 @@ ClientResult<std::string> setting_in_file(const std::string& path) {
 }  // namespace
 
 struct TenantCommand::Options {
-  std::string bootstrap_server = "localhost:9092";
-  std::string command_config;
+  ClusterOptions cluster;
+  std::optional<ClusterTarget> target;  // Set before an action runs.
   std::string name;
   std::vector<std::string> set;
   std::vector<std::string> set_from_files;
@@ -92,6 +93,7 @@ struct TenantCommand::Options {
   ClientResult<> describe() const;
 
  private:
+  ClientResult<TenantClient> connect() const;
   ClientResult<> add_settings(Changes& changes) const;
   ClientResult<> add_users(Changes& changes) const;
   void print_deletion(const ConfigMap& last, bool is_complete) const;
@@ -135,18 +137,18 @@ TenantCommand::~TenantCommand() = default;
 Command TenantCommand::add_verb(const std::string& name, const std::string& description, Action action) {
   const Command verb = command_.add_command(name, description);
   if (action != &Options::list) verb.add("NAME", options_->name, "Name of the tenant").required();
-  verb.add("-b,--bootstrap-server", options_->bootstrap_server, "Listeners of the operator: HOST:PORT,...")
-      .show_default();
-  verb.add("--command-config", options_->command_config, "File with Kafka's client settings, for TLS and SASL");
-  verb.add_choice("-o,--output", options_->prints_json, {{"table", false}, {"json", true}}, "{table,json}",
-                  "Format of the result; default: table");
+  options_->cluster.add_to(verb);
+  add_output_option(verb, options_->prints_json);
   verb.set_action([this, action] { return run(action); });
   return verb;
 }
 
 int TenantCommand::run(Action action) const {
   const auto named = action == &Options::list ? ConfigResult<>() : check_tenant_name(options_->name);
-  const auto done = named ? (*options_.*action)() : wrong_tenant_option(named.error().message);
+  auto target = ClusterTarget::resolve_and_warn(options_->cluster);
+  if (target) options_->target.emplace(std::move(*target));
+  const auto done = named && target ? (*options_.*action)()
+                                    : wrong_tenant_option(named ? target.error().message : named.error().message);
   if (done) return 0;
   if (options_->prints_json) {
     const operations::OperationError error = operations::operation_error(done.error());
@@ -156,6 +158,12 @@ int TenantCommand::run(Action action) const {
   }
   fmt::print(stderr, "muir tenant: {}\n", done.error().message);
   return 1;
+}
+
+ClientResult<TenantClient> TenantCommand::Options::connect() const {
+  auto broker = BrokerClient::connect_to_any(target->bootstrap_servers(), target->dialer());
+  if (!broker) return broker.error();
+  return TenantClient(std::move(*broker));
 }
 
 ClientResult<> TenantCommand::Options::add_settings(Changes& changes) const {
@@ -201,7 +209,7 @@ ClientResult<> TenantCommand::Options::add_users(Changes& changes) const {
 ClientResult<> TenantCommand::Options::change(Changes changes, std::string_view done) const {
   if (auto added = add_settings(changes); !added) return added;
   if (auto added = add_users(changes); !added) return added;
-  auto client = TenantClient::connect(bootstrap_server, command_config);
+  auto client = connect();
   if (!client) return client.error();
   if (auto altered = client->alter(name, changes); !altered) return altered;
   if (prints_json)
@@ -219,7 +227,8 @@ ClientResult<> TenantCommand::Options::alter() const {
 
 // The brokers finish the deletion also if this command is interrupted.
 ClientResult<> TenantCommand::Options::remove() const {
-  auto client = TenantClient::connect(bootstrap_server, command_config);
+  if (auto printed = target->print_identity(); !printed) return printed;
+  auto client = connect();
   if (!client) return client.error();
   auto last = client->describe_existing(name);
   if (!last) return last.error();
@@ -258,7 +267,7 @@ void TenantCommand::Options::print_deletion(const ConfigMap& last, bool is_compl
 }
 
 ClientResult<> TenantCommand::Options::list() const {
-  auto client = TenantClient::connect(bootstrap_server, command_config);
+  auto client = connect();
   if (!client) return client.error();
   const auto states = client->list();
   if (!states) return states.error();
@@ -273,7 +282,7 @@ ClientResult<> TenantCommand::Options::list() const {
 }
 
 ClientResult<> TenantCommand::Options::describe() const {
-  auto client = TenantClient::connect(bootstrap_server, command_config);
+  auto client = connect();
   if (!client) return client.error();
   const auto keys = client->describe_existing(name);
   if (!keys) return keys.error();

@@ -1,6 +1,8 @@
 #include "server/cli/commands/terminal.h"
 
+#include <array>
 #include <chrono>
+#include <csignal>
 #include <cstdio>
 #include <cstdlib>
 
@@ -9,7 +11,6 @@
 #include <unistd.h>
 
 #include "wire/base/read_file.h"
-#include "wire/codec/utf8.h"
 
 namespace muir::server {
 namespace {
@@ -17,11 +18,6 @@ namespace {
 constexpr std::chrono::milliseconds kProgressInterval{500};
 constexpr std::size_t kPasswordBytesMax = 4096;
 constexpr std::string_view kByteOrderMark = "\xEF\xBB\xBF";
-
-bool is_control(char32_t c) {
-  return c < 0x20 || (c >= 0x7F && c <= 0x9F) || c == 0x61C || c == 0x200E || c == 0x200F ||
-         (c >= 0x2028 && c <= 0x202E) || (c >= 0x2066 && c <= 0x2069);
-}
 
 std::string_view environment(const char* name) {
   const char* const value = std::getenv(name);
@@ -51,7 +47,39 @@ std::string read_line() {
   return line;
 }
 
+// While it exists, a signal that ends the process first turns the echo of the terminal on again.
+class EchoOnSignal {
+ public:
+  EchoOnSignal() {
+    struct sigaction action{};
+    action.sa_handler = restore_and_end;
+    action.sa_flags = SA_RESETHAND;
+    for (std::size_t i = 0; i < kSignals.size(); ++i) {
+      ::sigaction(kSignals[i], nullptr, &previous_[i]);
+      if (previous_[i].sa_handler != SIG_IGN) ::sigaction(kSignals[i], &action, nullptr);
+    }
+  }
+  EchoOnSignal(const EchoOnSignal&) = delete;
+  ~EchoOnSignal() {
+    for (std::size_t i = 0; i < kSignals.size(); ++i) ::sigaction(kSignals[i], &previous_[i], nullptr);
+  }
+
+ private:
+  static constexpr std::array kSignals{SIGINT, SIGQUIT, SIGTERM, SIGHUP};
+
+  static void restore_and_end(int signal) {
+    if (termios settings{}; ::tcgetattr(STDIN_FILENO, &settings) == 0) {
+      settings.c_lflag = (settings.c_lflag & ~static_cast<tcflag_t>(ECHONL)) | ECHO;
+      ::tcsetattr(STDIN_FILENO, TCSAFLUSH, &settings);  // The shell must not read a part of the password.
+    }
+    ::raise(signal);
+  }
+
+  std::array<struct sigaction, kSignals.size()> previous_{};
+};
+
 operations::OperationResult<std::string> ask_for_password(const termios& settings) {
+  const EchoOnSignal guard;
   termios hidden = settings;
   hidden.c_lflag = (hidden.c_lflag & ~static_cast<tcflag_t>(ECHO)) | ECHONL;
   if (::tcsetattr(STDIN_FILENO, TCSAFLUSH, &hidden) != 0)
@@ -66,24 +94,6 @@ operations::OperationResult<std::string> ask_for_password(const termios& setting
 }
 
 }  // namespace
-
-std::string escape_controls(std::string_view text) {
-  const std::string valid = wire::replace_invalid_utf8(text);
-  std::string escaped;
-  for (std::size_t at = 0; at < valid.size();) {
-    const auto first = static_cast<unsigned char>(valid[at]);
-    const std::size_t size = first < 0x80 ? 1 : first < 0xE0 ? 2 : first < 0xF0 ? 3 : 4;
-    char32_t code_point = size == 1 ? first : first & (0x7FU >> size);
-    for (std::size_t i = 1; i < size; ++i)
-      code_point = (code_point << 6) | (static_cast<unsigned char>(valid[at + i]) & 0x3FU);
-    if (is_control(code_point))
-      escaped += fmt::format("\\u{:04x}", static_cast<std::uint32_t>(code_point));
-    else
-      escaped.append(valid, at, size);
-    at += size;
-  }
-  return escaped;
-}
 
 bool output_has_colors() { return takes_escape_sequences(STDOUT_FILENO) && environment("NO_COLOR").empty(); }
 
@@ -111,8 +121,21 @@ ProgressLine::~ProgressLine() {
 void ProgressLine::set(std::string_view text) {
   const std::scoped_lock lock(mutex_);
   text_ = text;
+  if (text.ends_with("; retrying") && !takes_escape_sequences(STDERR_FILENO)) {
+    const auto now = std::chrono::steady_clock::now();
+    auto& due = retries_.try_emplace(text_, now + std::chrono::seconds(1)).first->second;
+    if (now < due) return;
+    due = std::chrono::steady_clock::time_point::max();
+    print_notice("muir", text);
+  }
   if (!thread_.joinable() && takes_escape_sequences(STDERR_FILENO))
     thread_ = std::thread([this] { draw_until_done(); });
+}
+
+void ProgressLine::print_above(std::string_view text) {
+  const std::scoped_lock lock(mutex_);
+  if (thread_.joinable()) std::fputs("\r\x1b[K", stderr);
+  print_notice("muir", text);
 }
 
 void ProgressLine::draw_until_done() {

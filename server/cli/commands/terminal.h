@@ -1,18 +1,17 @@
 #pragma once
 
+#include <chrono>
 #include <condition_variable>
+#include <map>
 #include <mutex>
 #include <string>
 #include <string_view>
 #include <thread>
 
+#include "server/cli/command_line/printable_text.h"
 #include "server/client/connection/operation_result.h"
 
 namespace muir::server {
-
-// Returns `text` with \uXXXX in place of each character that controls a terminal or the direction of text, and with
-// U+FFFD in place of what is not UTF-8.  JSON without line breaks keeps its meaning.
-std::string escape_controls(std::string_view text);
 
 // Returns whether the standard output is a terminal with colours, and NO_COLOR is not set.
 bool output_has_colors();
@@ -23,6 +22,7 @@ operations::OperationResult<std::string> read_password(const std::string& file);
 
 // A line on the standard error that says what a command is waiting for, and for how long it has worked.  It appears on
 // a terminal only, after half a second, and is erased on destruction.  It has its own thread, because operations block.
+// Without a terminal, only a text that ends with "; retrying" and lasts for a second is printed, once.
 class ProgressLine {
  public:
   ProgressLine() = default;
@@ -30,7 +30,8 @@ class ProgressLine {
   ProgressLine& operator=(const ProgressLine&) = delete;
   ~ProgressLine();
 
-  void set(std::string_view text);  // The first call starts the time.
+  void set(std::string_view text);          // The first call starts the time.
+  void print_above(std::string_view text);  // Prints a line that stays, also without a terminal.
 
  private:
   void draw_until_done();
@@ -38,6 +39,7 @@ class ProgressLine {
   std::mutex mutex_;  // Guards the text and `is_done_`.
   std::condition_variable done_;
   std::string text_;
+  std::map<std::string, std::chrono::steady_clock::time_point> retries_;  // When each text is to be printed.
   bool is_done_ = false;
   std::thread thread_;
 };

@@ -177,7 +177,7 @@ void add_topic_verbs(Verbs& verbs, const Command& topic) {
 
   add_with_name({"delete", "Delete a topic with its records", "muir topic delete orders --yes",
                  [options](ClusterConnection& cluster) { return remove_topics(cluster, *options); },
-                 show_deleted_topics})
+                 show_deleted_topics, Verb::Effect::destructive})
       .add_flag("--yes", options->is_confirmed, "Do it; without this, only say what would be deleted");
   add_with_name({"add-partitions", "Add partitions to a topic; this changes the partition that a key is written to",
                  "muir topic add-partitions orders --total 12",

@@ -8,17 +8,22 @@
 
 #include "server/cli/command_line/command_line.h"
 #include "server/cli/commands/report.h"
+#include "server/cli/target/cluster_options.h"
 #include "server/client/connection/cluster_connection.h"
 
 namespace muir::server {
 
 // A command that runs an operation on a cluster and prints its result, such as `muir topic list`.
 struct Verb {
+  using Show = void (*)(const boost::json::value& result, Report& report);
+  enum class Effect : std::uint8_t { harmless, destructive };
+
   std::string name;
   std::string description;
   std::string example;
   std::function<operations::JsonResult(operations::ClusterConnection&)> run;
-  void (*show)(const boost::json::value& result, Report& report) = nullptr;  // For --output table.
+  Show show = nullptr;               // For --output table.
+  Effect effect = Effect::harmless;  // A destructive verb first names its cluster.
 };
 
 // The verbs of the program, and the options that all of them have.  Outlives the parsing of the command line.
@@ -39,17 +44,14 @@ class Verbs {
   // Adds `verb` to the commands of `parent`.  Returns it, for its own options.
   Command add(const Command& parent, Verb verb);
 
+  static ExitCode print_result(const boost::json::value& result, bool is_json, Verb::Show show);
+  static ExitCode print_error(const operations::OperationError& error, bool is_json);
+
  private:
-  enum class Output : std::uint8_t { table, json };
-
   operations::JsonResult run(const Verb& verb) const;
-  ExitCode print_result(const Verb& verb, const boost::json::value& result) const;
-  ExitCode print_error(const operations::OperationError& error) const;
 
-  std::string bootstrap_server_ = "localhost:9092";
-  std::string command_config_;
-  Output output_ = Output::table;
-  std::int32_t timeout_ms_ = 30'000;
+  ClusterOptions cluster_;
+  bool is_json_ = false;
 };
 
 // Parses arguments of the form KEY=VALUE.  Fails if a key is repeated.

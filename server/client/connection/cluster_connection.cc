@@ -88,7 +88,7 @@ OperationResult<std::shared_ptr<const void>> ClusterConnection::exchange(std::st
 bool ClusterConnection::pause_before_retry(const OperationError& error, const RetryTimer& timer,
                                            std::string_view awaited) const {
   if (!is_temporary(error.code) || timer.is_expired()) return false;
-  report_progress(fmt::format("Waiting for {}", awaited));
+  report_progress(fmt::format("Waiting for {}: {}; retrying", awaited, error.name()));
   return timer.back_off();
 }
 

@@ -11,8 +11,8 @@
 #include "server/client/admin/liveness.h"
 #include "server/client/admin/tenants.h"
 #include "server/client/balancer/cluster_state.h"
+#include "server/client/doctor/client_file.h"
 #include "server/client/doctor/rules.h"
-#include "server/config/settings_file.h"
 #include "server/config/tenant_resource.h"
 
 namespace muir::server::doctor {
@@ -33,9 +33,11 @@ constexpr const char* kKindNames[] = {"cluster", "broker", "topic", "client", "t
 class Examination {
  public:
   OperationResult<> add_client(const std::string& file) {
-    const auto given = read_settings_file(file);
-    if (!given) return operations::invalid_argument(given.error().message);
-    subjects_.push_back({Subject::Kind::client, file, {{given->keys.begin(), given->keys.end()}}});
+    std::vector<std::string> warnings;
+    auto client = read_client_subject(file, warnings);
+    if (!client) return operations::invalid_argument(client.error().message);
+    for (const std::string& warning : warnings) errors_.push_back(operations::invalid_argument(warning));
+    subjects_.push_back(std::move(*client));
     return {};
   }
 

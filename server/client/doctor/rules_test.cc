@@ -130,6 +130,7 @@ TEST(DoctorRules, FindEachFaultOfAClient) {
   expect_rules(
       Kind::client,
       {{"idempotence-conflict", {set("transactional.id", "a"), set("max.in.flight.requests.per.connection", "6")}},
+       {"malformed-value", {set(&Subject::problem, "acks='1'")}},
        {"short-delivery-timeout", {set("linger.ms", "6")}},
        {"long-transaction-timeout", {set("transaction.timeout.ms", "900001")}},
        {"session-timeout", {set("session.timeout.ms", "1800001")}},

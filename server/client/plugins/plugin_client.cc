@@ -4,20 +4,12 @@
 
 #include <fmt/format.h>
 
-#include "server/config/client_keys.h"
-#include "server/config/config_text.h"
-
 namespace muir::server {
 
 ConfigResult<std::unique_ptr<PluginClient>> PluginClient::open(const PluginClientConfig& config) {
   const std::string origin = config.prefix + "*";
-  auto settings = client_config_of(config.keys, origin);
+  const auto settings = client_config_of(config.keys, origin);
   if (!settings) return invalid_config(settings.error().message);
-  const ClientKeys from{config.keys};
-  auth::TlsSettings& tls = settings->tls;
-  tls.protocol = from.text("ssl.protocol", tls.protocol);
-  if (const auto protocols = from.optional("ssl.enabled.protocols")) tls.enabled_protocols = split_list(*protocols);
-  tls.cipher_suites = split_list(from.text("ssl.cipher.suites", ""));
   auto security = NodeSecurity::load(*settings);
   if (!security) return invalid_config(fmt::format("{}: {}", origin, security.error().message));
   return std::make_unique<PluginClient>(config, std::move(*security));

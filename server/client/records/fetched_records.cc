@@ -53,6 +53,7 @@ ClientResult<bool> FetchedRecords::read_batch(const wire::BatchView& batch, std:
                                               const Consumer& consume) {
   const auto records = decompressor_.read_all(batch.compression(), batch.records(), decompressed_bytes_max_);
   if (!records) return damaged(records.error());
+  timestamp_type_ = batch.timestamp_type();
   wire::RecordReader reader(batch, *records);
   while (reader.has_next()) {
     wire::RecordView record;
@@ -70,6 +71,8 @@ ClientResult<bool> FetchedRecords::read_legacy(ByteView message, std::int64_t& p
   if (!batch) return damaged(batch.error());
   const auto records = legacy_reader_.read(*batch, decompressed_bytes_max_);
   if (!records) return damaged(records.error());
+  timestamp_type_ =
+      batch->has_log_append_time() ? wire::TimestampType::log_append_time : wire::TimestampType::create_time;
   for (const wire::RecordView& record : *records) {
     if (record.offset.value < position) continue;
     position = record.offset.value + 1;

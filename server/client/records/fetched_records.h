@@ -35,12 +35,16 @@ class FetchedRecords {
   ClientResult<bool> read(ByteView bytes, std::vector<Aborted> aborted, std::int64_t& position,
                           const Consumer& consume);
 
+  // Returns the type of the timestamp of the record that the consumer gets.
+  wire::TimestampType timestamp_type() const { return timestamp_type_; }
+
  private:
   ClientResult<bool> read_batch(const wire::BatchView& batch, std::int64_t& position, const Consumer& consume);
   ClientResult<bool> read_legacy(ByteView message, std::int64_t& position, const Consumer& consume);
   bool is_aborted(const wire::BatchView& batch, std::vector<Aborted>& aborted, std::vector<std::int64_t>& producers);
 
   std::size_t decompressed_bytes_max_ = kDecompressedBytesMax;
+  wire::TimestampType timestamp_type_ = wire::TimestampType::create_time;
   wire::Decompressor decompressor_;
   wire::LegacyRecordReader legacy_reader_;
 };

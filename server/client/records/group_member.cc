@@ -1,6 +1,7 @@
 #include "server/client/records/group_member.h"
 
 #include <thread>
+#include <utility>
 
 #include <fmt/format.h>
 
@@ -38,13 +39,16 @@ constexpr std::int16_t kOffsetCommitVersion = 9, kOffsetFetchVersion = 7, kLeave
 ClientResult<BrokerClient*> GroupMember::coordinator() {
   if (coordinator_) return coordinator_;
   const RetryTimer timer(kCoordinatorMax, kCoordinatorBackoff);
-  for (;;) {
+  const RetryTimer silence(std::chrono::seconds(1));
+  for (std::string reported;;) {
     std::string why_not;
     auto found = find_coordinator(why_not);
     if (!found) return found.error();
     coordinator_ = *found;
     if (coordinator_) return coordinator_;
-    if (!timer.back_off()) return client_error(fmt::format("group {} has no coordinator: {}", group_, why_not));
+    const std::string problem = fmt::format("group {} has no coordinator: {}", group_, why_not);
+    if (!timer.back_off()) return client_error(problem);
+    if (silence.is_expired() && std::exchange(reported, problem) != problem) on_problem_(problem);
   }
 }
 
@@ -88,7 +92,7 @@ ClientResult<> GroupMember::recover(std::string_view request, ErrorCode error) {
   }
 }
 
-ClientResult<std::optional<std::vector<std::int32_t>>> GroupMember::poll() {
+ClientResult<std::optional<TopicPartitions>> GroupMember::poll() {
   if (!is_joined_) {
     auto assigned = join();
     if (!assigned) return assigned.error();
@@ -98,10 +102,10 @@ ClientResult<std::optional<std::vector<std::int32_t>>> GroupMember::poll() {
     const auto sent = send_heartbeat();
     if (!sent) return sent.error();
   }
-  return std::optional<std::vector<std::int32_t>>();
+  return std::optional<TopicPartitions>();
 }
 
-ClientResult<std::vector<std::int32_t>> GroupMember::join() {
+ClientResult<TopicPartitions> GroupMember::join() {
   join_deadline_ = steady_clock::now() + kJoinMax;
   for (;;) {
     auto assigned = try_to_join();
@@ -113,17 +117,17 @@ ClientResult<std::vector<std::int32_t>> GroupMember::join() {
   }
 }
 
-ClientResult<std::optional<std::vector<std::int32_t>>> GroupMember::join_again(const ClientError& error) {
+ClientResult<std::optional<TopicPartitions>> GroupMember::join_again(const ClientError& error) {
   if (steady_clock::now() > join_deadline_) return error;
   coordinator_ = nullptr;
   std::this_thread::sleep_for(kCoordinatorBackoff);
-  return std::optional<std::vector<std::int32_t>>();
+  return std::optional<TopicPartitions>();
 }
 
-ClientResult<std::optional<std::vector<std::int32_t>>> GroupMember::try_to_join() {
+ClientResult<std::optional<TopicPartitions>> GroupMember::try_to_join() {
   const auto broker = coordinator();
   if (!broker) return broker.error();
-  const auto subscription = encode_subscription(topic_);
+  const auto subscription = encode_subscription(topics_);
   if (!subscription) return subscription.error();
   wire::JoinGroupRequest request;
   request.group_id = group_;
@@ -135,11 +139,11 @@ ClientResult<std::optional<std::vector<std::int32_t>>> GroupMember::try_to_join(
   const auto response = (*broker)->call<wire::JoinGroupResponse>(request);
   if (!response) return join_again(response.error());
   if (!response->member_id.empty()) member_id_ = response->member_id;
-  if (response->error_code == ErrorCode::MEMBER_ID_REQUIRED) return std::optional<std::vector<std::int32_t>>();
+  if (response->error_code == ErrorCode::MEMBER_ID_REQUIRED) return std::optional<TopicPartitions>();
   if (response->error_code != ErrorCode::NONE) {
     const auto recovered = recover("JoinGroup", response->error_code);
     if (!recovered) return recovered.error();
-    return std::optional<std::vector<std::int32_t>>();
+    return std::optional<TopicPartitions>();
   }
   generation_ = response->generation_id;
   return sync(*response);
@@ -180,7 +184,7 @@ ClientResult<std::vector<wire::SyncGroupRequest::SyncGroupRequestAssignment>> Gr
   return assignments;
 }
 
-ClientResult<std::optional<std::vector<std::int32_t>>> GroupMember::sync(const wire::JoinGroupResponse& joined) {
+ClientResult<std::optional<TopicPartitions>> GroupMember::sync(const wire::JoinGroupResponse& joined) {
   const auto broker = coordinator();
   if (!broker) return broker.error();
   wire::SyncGroupRequest request;
@@ -199,9 +203,9 @@ ClientResult<std::optional<std::vector<std::int32_t>>> GroupMember::sync(const w
   if (response->error_code != ErrorCode::NONE) {
     const auto recovered = recover("SyncGroup", response->error_code);
     if (!recovered) return recovered.error();
-    return std::optional<std::vector<std::int32_t>>();
+    return std::optional<TopicPartitions>();
   }
-  auto partitions = decode_assignment(response->assignment, topic_);
+  auto partitions = decode_assignment(response->assignment);
   if (!partitions) return partitions.error();
   return std::optional(std::move(*partitions));
 }
@@ -223,14 +227,16 @@ ClientResult<> GroupMember::send_heartbeat() {
   return recover("Heartbeat", response->error_code);
 }
 
-ClientResult<std::map<std::int32_t, std::int64_t>> GroupMember::committed(const std::vector<std::int32_t>& partitions) {
+ClientResult<std::map<std::int32_t, std::int64_t>> GroupMember::committed(const std::string& topic_name,
+                                                                          const std::vector<std::int32_t>& partitions) {
   std::map<std::int32_t, std::int64_t> offsets;
   for (;;) {
     const auto broker = coordinator();
     if (!broker) return broker.error();
     wire::OffsetFetchRequest request;
     request.group_id = group_;
-    request.topics.emplace().push_back({.name = topic_, .partition_indexes = partitions, .unknown_tagged_fields = {}});
+    request.topics.emplace().push_back(
+        {.name = topic_name, .partition_indexes = partitions, .unknown_tagged_fields = {}});
     const auto response = (*broker)->call<wire::OffsetFetchResponse>(request, kOffsetFetchVersion);
     if (!response) return response.error();
     if (response->error_code == ErrorCode::NONE) {
@@ -244,19 +250,21 @@ ClientResult<std::map<std::int32_t, std::int64_t>> GroupMember::committed(const 
   }
 }
 
-ClientResult<bool> GroupMember::commit(const std::map<std::int32_t, std::int64_t>& offsets) {
+ClientResult<bool> GroupMember::commit(const OffsetsByTopic& offsets) {
   if (offsets.empty() || member_id_.empty()) return true;
   wire::OffsetCommitRequest request;
   request.group_id = group_;
   request.generation_id_or_member_epoch = generation_;
   const std::string member_id = member_id_;
   request.member_id = member_id;
-  auto& topic = request.topics.emplace_back();
-  topic.name = topic_;
-  for (const auto& [index, offset] : offsets) {
-    auto& partition = topic.partitions.emplace_back();
-    partition.partition_index = index;
-    partition.committed_offset = offset;
+  for (const auto& [topic_name, positions] : offsets) {
+    auto& topic = request.topics.emplace_back();
+    topic.name = topic_name;
+    for (const auto& [index, offset] : positions) {
+      auto& partition = topic.partitions.emplace_back();
+      partition.partition_index = index;
+      partition.committed_offset = offset;
+    }
   }
   const auto deadline = steady_clock::now() + kCoordinatorMax;
   for (;;) {

@@ -30,9 +30,9 @@ bool decode_versioned(wire::Reader& reader, Message& message) {
 
 }  // namespace
 
-ClientResult<OwnedBytes> encode_subscription(const std::string& topic) {
+ClientResult<OwnedBytes> encode_subscription(const std::vector<std::string>& topics) {
   wire::ConsumerProtocolSubscription subscription;
-  subscription.topics = {topic};
+  subscription.topics.assign(topics.begin(), topics.end());
   return encode_versioned(subscription);
 }
 
@@ -73,14 +73,15 @@ ClientResult<OwnedBytes> encode_assignment(const TopicPartitions& partitions) {
   return encode_versioned(assignment);
 }
 
-ClientResult<std::vector<std::int32_t>> decode_assignment(ByteView assignment, std::string_view topic) {
-  if (assignment.empty()) return std::vector<std::int32_t>();
+ClientResult<TopicPartitions> decode_assignment(ByteView assignment) {
+  TopicPartitions partitions;
+  if (assignment.empty()) return partitions;
   wire::Reader reader(assignment);
   wire::ConsumerProtocolAssignment decoded;
   if (!decode_versioned(reader, decoded)) return client_error("the group's leader sent a malformed assignment");
   for (const auto& of_topic : decoded.assigned_partitions)
-    if (of_topic.topic == topic) return of_topic.partitions;
-  return std::vector<std::int32_t>();
+    partitions[std::string(of_topic.topic)] = of_topic.partitions;
+  return partitions;
 }
 
 }  // namespace muir::server

@@ -13,7 +13,7 @@ namespace muir::server {
 // The formats of the consumer protocol in a classic group, and its `range` assignor.
 
 // Returns the subscription that a member sends when it joins.
-ClientResult<OwnedBytes> encode_subscription(const std::string& topic);
+ClientResult<OwnedBytes> encode_subscription(const std::vector<std::string>& topics);
 
 // Returns the topics in a member's subscription.  Fails if it is malformed.
 ClientResult<std::vector<std::string>> decode_subscription(ByteView subscription);
@@ -28,7 +28,7 @@ std::map<std::string, TopicPartitions> assign_ranges(
 
 ClientResult<OwnedBytes> encode_assignment(const TopicPartitions& partitions);
 
-// Returns the partitions of `topic` in an assignment.  Empty bytes are an empty assignment.
-ClientResult<std::vector<std::int32_t>> decode_assignment(ByteView assignment, std::string_view topic);
+// Returns the partitions in an assignment.  Empty bytes are an empty assignment.
+ClientResult<TopicPartitions> decode_assignment(ByteView assignment);
 
 }  // namespace muir::server

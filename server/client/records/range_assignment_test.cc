@@ -29,14 +29,14 @@ TEST(RangeAssignment, LeavesMembersWithoutPartitionsIfThereAreTooFew) {
 }
 
 TEST(RangeAssignment, DecodesWhatItEncodes) {
-  const auto subscription = encode_subscription("t");
+  const auto subscription = encode_subscription({"t"});
   ASSERT_TRUE(subscription);
   EXPECT_THAT(*decode_subscription(*subscription), ElementsAre("t"));
   const auto assignment = encode_assignment({{"t", {1, 2}}, {"u", {3}}});
   ASSERT_TRUE(assignment);
-  EXPECT_THAT(*decode_assignment(*assignment, "u"), ElementsAre(3));
-  EXPECT_THAT(*decode_assignment(*assignment, "v"), IsEmpty());
-  EXPECT_THAT(*decode_assignment({}, "v"), IsEmpty());
+  EXPECT_THAT(decode_assignment(*assignment)->at("t"), ElementsAre(1, 2));
+  EXPECT_THAT(decode_assignment(*assignment)->at("u"), ElementsAre(3));
+  EXPECT_THAT(*decode_assignment({}), IsEmpty());
   EXPECT_FALSE(decode_subscription(as_bytes("x")));
 }
 

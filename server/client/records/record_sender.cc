@@ -1,10 +1,13 @@
 #include "server/client/records/record_sender.h"
 
+#include <algorithm>
 #include <chrono>
 #include <set>
 #include <thread>
+#include <utility>
 
 #include <fmt/format.h>
+#include <zlib.h>
 
 #include "server/client/records/murmur2.h"
 #include "wire/schema/init_producer_id_request.h"
@@ -19,11 +22,11 @@ using std::chrono::steady_clock;
 using wire::ErrorCode;
 
 constexpr std::size_t kBatchBytes = 512 * 1024;  // Below the default max.message.bytes.
-constexpr std::chrono::seconds kDeliveryMax{120};
+constexpr std::chrono::seconds kProducerIdMax{120};
 constexpr std::chrono::seconds kReplacementMax{15};  // How long the cluster may take to replace a lost leader.
-constexpr std::chrono::milliseconds kProduceBackoff{100};
 constexpr std::int32_t kRequestTimeoutMs = 30'000;
-constexpr std::int16_t kAllInSyncReplicas = -1;
+// An idempotent producer can repeat a batch safely, so it waits less for a partition whose followers are slow.
+constexpr std::int32_t kIdempotentTimeoutMs = 3000;
 
 // Returns whether another leader, or the same one later, may accept the batch.
 bool is_retriable_for_produce(ErrorCode error) {
@@ -48,10 +51,7 @@ bool is_retriable_for_produce(ErrorCode error) {
 }  // namespace
 
 ClientResult<RecordSender> RecordSender::create(TopicClient topic, Options options) {
-  if (options.partition && (*options.partition < 0 || *options.partition >= topic.partition_count())) {
-    return client_error(fmt::format("topic {} has no partition {}: it has {} partitions", topic.topic(),
-                                    *options.partition, topic.partition_count()));
-  }
+  if (const auto checked = topic.check_partition(options.partition.value_or(0)); !checked) return checked.error();
   RecordSender sender(std::move(topic), options);
   if (!options.is_idempotent) return sender;
   const auto idempotent = sender.become_idempotent();
@@ -64,30 +64,49 @@ ClientResult<> RecordSender::become_idempotent() {
   wire::InitProducerIdRequest request;
   request.transactional_id = std::nullopt;
   request.transaction_timeout_ms = kRequestTimeoutMs;
-  for (const auto began = steady_clock::now();; std::this_thread::sleep_for(kProduceBackoff)) {
-    const auto waited = steady_clock::now() - began;
-    const auto broker = topic_.broker(topic_.leader_of(0));
-    if (broker && (*broker)->versions().of(wire::ApiKey::INIT_PRODUCER_ID) < 0) return {};
-    const auto response = broker ? (*broker)->call<wire::InitProducerIdResponse>(request)
-                                 : ClientResult<wire::InitProducerIdResponse>{broker.error()};
-    if (!response) {
-      if (waited > kReplacementMax || !topic_.may_retry()) return response.error();
-      static_cast<void>(topic_.refresh());
-    } else if (!is_retriable_for_produce(response->error_code)) {
-      if (response->error_code != ErrorCode::NONE) return {};
+  const RetryTimer delivery(std::min<std::chrono::milliseconds>(options_.delivery_timeout, kProducerIdMax), kBackoff);
+  const RetryTimer replacement(kReplacementMax), silence(std::chrono::seconds(1));
+  for (std::string reported;;) {
+    // Any broker has producer ids.  A leader is preferred, because its connection is needed anyway.
+    BrokerLinks& links = topic_.links();
+    std::string broker = topic_.leader_of(options_.partition.value_or(healthy_partition()));
+    if (broker.empty() || links.has_failed_recently(broker)) broker = links.metadata_source();
+    const auto response = links.call<wire::InitProducerIdResponse>(broker, request);
+    const ClientError error =
+        response ? client_error(std::string(name(response->error_code)), response->error_code) : response.error();
+    if (response && error.code == ErrorCode::NONE) {
       producer_id_ = ProducerId{response->producer_id};
       producer_epoch_ = response->producer_epoch;
       return {};
-    } else if (waited > kDeliveryMax || !topic_.may_retry()) {
-      return client_error("the cluster did not provide a producer id in time");
     }
+    if (error.code == ErrorCode::UNSUPPORTED_VERSION || (response && !is_retriable_for_produce(error.code))) return {};
+    const std::string problem = "failed to get a producer id: " + error.message;
+    if ((!response && replacement.is_expired()) || !topic_.may_retry() || !delivery.back_off())
+      return client_error(problem, error.code);
+    if ((!response || silence.is_expired()) && std::exchange(reported, problem) != problem) topic_.report(problem);
+    if (!response) static_cast<void>(topic_.refresh());
   }
+}
+
+// Returns the partition whose turn it is, or the next one that works, if there is one.
+std::int32_t RecordSender::healthy_partition() {
+  const auto count = static_cast<std::uint32_t>(topic_.partition_count());
+  for (std::uint32_t tried = 0; tried < count; ++tried, ++turn_) {
+    const auto index = static_cast<std::int32_t>(turn_ % count);
+    const std::string& leader = topic_.leader_of(index);
+    if (!leader.empty() && !topic_.has_problem(index) && !topic_.links().has_failed_recently(leader)) break;
+  }
+  return static_cast<std::int32_t>(turn_ % count);
 }
 
 std::int32_t RecordSender::choose_partition(const wire::NewRecord& record) {
   if (options_.partition) return *options_.partition;
-  if (record.key) return partition_of_key(*record.key, topic_.partition_count());
-  return next_partition_ % topic_.partition_count();
+  if (record.key && options_.partitioner == Partitioner::murmur2)
+    return partition_of_key(*record.key, topic_.partition_count());
+  if (!record.key || record.key->empty() || options_.partitioner == Partitioner::ignore_keys)
+    return healthy_partition();
+  const uLong hash = ::crc32_z(0, reinterpret_cast<const Bytef*>(record.key->data()), record.key->size());
+  return static_cast<std::int32_t>(hash % static_cast<uLong>(topic_.partition_count()));
 }
 
 wire::BatchOptions RecordSender::batch_options(std::int32_t base_sequence) const {
@@ -105,102 +124,112 @@ RecordSender::Partition& RecordSender::open(std::int32_t partition) {
   return partitions_.emplace(partition, Partition{wire::BatchBuilder(batch_options(0))}).first->second;
 }
 
-ClientResult<> RecordSender::add(const wire::NewRecord& record) {
-  const std::int32_t index = choose_partition(record);
-  if (wire::BatchBuilder& builder = open(index).builder;
-      builder.record_count() > 0 && builder.size_bytes() + builder.size_with(record) > kBatchBytes) {
-    const auto flushed = flush();
-    if (!flushed) return flushed;
+ClientResult<> RecordSender::add(const wire::NewRecord& record, std::optional<std::int32_t> partition) {
+  const std::int32_t index = partition ? *partition : choose_partition(record);
+  if (auto checked = topic_.check_partition(index); !checked) return checked;
+  Partition& chosen = open(index);
+  wire::BatchBuilder& builder = chosen.builder;
+  if (builder.record_count() > 0 && builder.size_bytes() + builder.size_with(record) > kBatchBytes) {
+    if (auto closed = close_batch(chosen); !closed) return closed;
+    if (auto sent = send_until(kQueuedBytesMax); !sent) return sent;
   }
-  const auto added = open(index).builder.append(record);
+  const auto added = builder.append(record);
   if (!added) return client_error("a record does not fit into a batch: " + added.error().message());
+  ++added_;
   return {};
 }
 
-ClientResult<> RecordSender::build_batches() {
+ClientResult<> RecordSender::close_batch(Partition& partition) {
+  const std::int32_t count = partition.builder.record_count();
+  if (count == 0) return {};
+  auto batch = partition.builder.build();
+  if (!batch) return client_error("cannot build a batch: " + batch.error().message());
+  queued_bytes_ += batch->size();
+  partition.queue.push_back({std::move(*batch), count});
+  partition.next_sequence = wire::increment_sequence(partition.next_sequence, count);
+  partition.builder.restart(batch_options(partition.next_sequence));
+  return {};
+}
+
+ClientResult<> RecordSender::flush() { return send_until(0); }
+
+ClientResult<> RecordSender::send_until(std::size_t queued_bytes_max) {
+  for (;; std::this_thread::sleep_for(kBackoff))
+    if (auto sent = send(); !sent || queued_bytes_ <= queued_bytes_max) return sent;
+}
+
+ClientResult<> RecordSender::send() {
+  if (!has_unsent()) return {};
+  for (bool has_progress = true; has_progress && has_unsent();) {
+    const std::uint64_t before = acknowledged_;
+    if (auto sent = send_first_batches(); !sent) return sent;
+    has_progress = acknowledged_ > before;
+  }
+  ++turn_;
+  topic_.recover();
+  return topic_.check_problems(options_.delivery_timeout);
+}
+
+ClientResult<> RecordSender::send_first_batches() {
+  std::vector<std::int32_t> waiting;
   for (auto& [index, partition] : partitions_) {
-    if (partition.builder.record_count() == 0) continue;
-    auto batch = partition.builder.build();
-    if (!batch) return client_error("cannot build a batch: " + batch.error().message());
-    partition.unacknowledged = std::move(*batch);
+    if (partition.queue.empty())
+      if (auto closed = close_batch(partition); !closed) return closed;
+    if (!partition.queue.empty()) waiting.push_back(index);
   }
+  for (const auto& [leader, partitions] : topic_.ready(waiting))
+    if (auto sent = send_to(leader, partitions); !sent) return sent;
   return {};
 }
 
-ClientResult<> RecordSender::flush() {
-  auto built = build_batches();
-  if (!built) return built;
-  const auto began = steady_clock::now();
-  for (;;) {
-    const auto sent = send_all();
-    if (!sent) return sent.error();
-    if (*sent) break;
-    const auto waited = std::chrono::floor<std::chrono::seconds>(steady_clock::now() - began);
-    if (waited >= kDeliveryMax || !topic_.may_retry())
-      return client_error(fmt::format("topic {} accepted no records for {} s", topic_.topic(), waited.count()));
-    std::this_thread::sleep_for(kProduceBackoff);
-    // If this fails because the cluster is unreachable, the next attempt refreshes again.
-    static_cast<void>(topic_.refresh());
-  }
-  ++next_partition_;
-  return {};
-}
-
-ClientResult<bool> RecordSender::send_all() {
-  std::set<std::string> leaders;
-  for (const auto& [index, partition] : partitions_)
-    if (!partition.unacknowledged.empty()) leaders.insert(topic_.leader_of(index));
-  bool is_complete = true;
-  for (const std::string& leader : leaders) {
-    const auto sent = send_to(leader);
-    if (!sent) return sent.error();
-    is_complete &= *sent;
-  }
-  return is_complete;
-}
-
-ClientResult<bool> RecordSender::send_to(const std::string& leader) {
-  const auto broker = topic_.broker(leader);
-  if (!broker) return false;
+ClientResult<> RecordSender::send_to(const std::string& leader, const std::vector<std::int32_t>& partitions) {
+  const bool is_idempotent = producer_id_ != kNoProducerId;
   wire::ProduceRequest request;
-  request.acks = kAllInSyncReplicas;
-  request.timeout_ms = kRequestTimeoutMs;
+  request.acks = options_.acks;
+  request.timeout_ms = is_idempotent ? kIdempotentTimeoutMs : kRequestTimeoutMs;
   auto& topic = request.topic_data.emplace_back();
   topic.name = topic_.topic();
   topic.topic_id = topic_.topic_id();
-  for (const auto& [index, partition] : partitions_) {
-    if (partition.unacknowledged.empty() || topic_.leader_of(index) != leader) continue;
+  for (const std::int32_t index : partitions) {
     auto& data = topic.partition_data.emplace_back();
     data.index = index;
-    data.records = wire::Records::of(partition.unacknowledged);
+    data.records = wire::Records::of(open(index).queue.front().bytes);
   }
-  const auto response = (*broker)->call<wire::ProduceResponse>(request);
-  if (!response) return false;
-  bool is_complete = true;
+  const Instant began = steady_clock::now();
+  const auto response = topic_.links().call<wire::ProduceResponse>(
+      leader, request, is_idempotent ? std::chrono::seconds(0) : BrokerClient::kTimeout);
+  if (!response) {
+    for (const std::int32_t index : partitions) topic_.note_problem(index, response.error(), began);
+    return {};
+  }
+  std::set<std::int32_t> missing(partitions.begin(), partitions.end());
+  ClientResult<> outcome;
   for (const auto& of_topic : response->responses) {
     for (const auto& result : of_topic.partition_responses) {
+      if (missing.erase(result.index) == 0) continue;
       if (result.error_code == ErrorCode::NONE || result.error_code == ErrorCode::DUPLICATE_SEQUENCE_NUMBER) {
-        const auto found = partitions_.find(result.index);
-        if (found != partitions_.end()) acknowledge(found->second);
-        last_batch_ = {result.index, result.base_offset};
+        acknowledge({result.index, result.base_offset});
       } else if (is_retriable_for_produce(result.error_code)) {
-        is_complete = false;
+        topic_.note_problem(result.index, result.error_code, began);
       } else {
-        return client_error(fmt::format("partition {} of topic {} rejected the records: {} {}", result.index,
-                                        topic_.topic(), name(result.error_code), result.error_message.value_or("")),
-                            result.error_code);
+        outcome = client_error(fmt::format("partition {} of topic {} rejected the records: {} {}", result.index,
+                                           topic_.topic(), name(result.error_code), result.error_message.value_or("")),
+                               result.error_code);
       }
     }
   }
-  return is_complete;
+  if (outcome && !missing.empty())
+    return client_error(fmt::format("Produce: the response of {} lacks partition {}", leader, *missing.begin()));
+  return outcome;
 }
 
-void RecordSender::acknowledge(Partition& partition) {
-  const std::int32_t count = partition.builder.record_count();
-  acknowledged_ += static_cast<std::uint64_t>(count);
-  partition.next_sequence = wire::increment_sequence(partition.next_sequence, count);
-  partition.unacknowledged.clear();
-  partition.builder.restart(batch_options(partition.next_sequence));
+void RecordSender::acknowledge(Position position) {
+  std::deque<Batch>& queue = open(position.partition).queue;
+  acknowledged_ += static_cast<std::uint64_t>(queue.front().record_count);
+  queued_bytes_ -= queue.front().bytes.size();
+  queue.pop_front();
+  topic_.note_success(position.partition);
+  last_batch_ = position;
 }
 
 }  // namespace muir::server

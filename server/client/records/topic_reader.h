@@ -15,64 +15,69 @@
 
 namespace muir::server {
 
-// Reads records of committed transactions from partitions of one topic, in order within each partition.  Blocking; one
-// thread.
+// Reads records from partitions of one topic, in order within each partition.  A partition with a retriable error is
+// recorded as a problem of the TopicClient, and the others are read meanwhile.  Blocking; one thread.
 class TopicReader {
  public:
+  using Offsets = std::map<std::int32_t, std::int64_t>;  // By partition.
   // Returns whether it wants more records.
   using Consumer = std::function<bool(std::int32_t partition, const wire::RecordView& record)>;
 
   struct Options {
     // Called if a partition does not have the offset `missing`.  Reading continues at `next`.
     std::function<void(std::int32_t partition, std::int64_t missing, std::int64_t next)> on_reset;
-    std::int32_t response_bytes_max = 50 << 20;
-    std::size_t decompressed_bytes_max = FetchedRecords::kDecompressedBytesMax;  // Of one batch.
+    bool reads_uncommitted = false;
+    // A partition is finished at its end, or before its first record with at least this timestamp or offset.
+    bool stops_at_end = false;
+    std::optional<std::int64_t> end_timestamp;
+    std::optional<std::int64_t> end_offset;
   };
 
-  TopicReader(TopicClient& topic, Options options)
-      : topic_(topic), options_(std::move(options)), records_(options_.decompressed_bytes_max) {}
+  TopicReader(TopicClient& topic, Options options) : topic_(topic), options_(std::move(options)) {}
 
-  // Replaces the partitions to read.  Each is read from its offset.
-  void assign(const std::map<std::int32_t, std::int64_t>& offsets);
+  // Replaces the partitions to read.  Each is read from its offset in `known`, or else from `start`, which must not be
+  // `stored`.
+  void assign(const std::vector<std::int32_t>& partitions, OffsetChoice start, const Offsets& known = {});
 
-  // Returns the offset that `choice` selects in each of `partitions`.  `choice` must not be `stored`.
-  ClientResult<std::map<std::int32_t, std::int64_t>> find_offsets(const std::vector<std::int32_t>& partitions,
-                                                                  OffsetChoice choice);
+  // Fetches once from each leader, and waits up to `wait` in all if there are no records.  Returns whether the consumer
+  // wants more records.
+  ClientResult<bool> poll(const Consumer& consume, std::chrono::milliseconds wait);
 
-  // Fetches once from each leader, and waits up to half a second if there are no records.  Returns whether the consumer
-  // wants more records.  Looks up unreachable leaders again, for up to kSilenceMax.
-  ClientResult<bool> poll(const Consumer& consume);
+  // Returns the offset of the next record of each partition whose start is known.
+  Offsets positions() const;
 
-  // Returns the offset of the next record of each partition.
-  std::map<std::int32_t, std::int64_t> positions() const;
-
-  // Returns whether all records are read that each partition had when poll() first came to its end.
-  ClientResult<bool> has_read_all();
+  wire::TimestampType timestamp_type() const { return records_.timestamp_type(); }  // For the consumer's record.
+  bool is_finished() const;
+  bool has_healthy_partition() const;  // Counts only the unfinished ones.
 
  private:
+  enum class Step : std::uint8_t { find_start, fetch, return_to_log, find_end, finished };
+
   struct Partition {
+    Step step = Step::find_start;
     std::int64_t position = 0;
-    bool is_at_end = false;
+    std::optional<std::int64_t> end;
   };
 
-  wire::FetchRequest request_for(const std::string& leader) const;
-  ClientResult<bool> fetch(const std::string& leader, const Consumer& consume, int wait_ms);
-  ClientResult<bool> take(const wire::FetchResponse::PartitionData& data, const Consumer& consume);
-  ClientResult<bool> look_up_leaders();
+  std::vector<std::int32_t> partitions_at(Step step) const;
+  ClientResult<> find_starts();
+  ClientResult<> find_ends();
+  ClientResult<> return_to_log();
   // `timestamp` is -1 for the end and -2 for the beginning.  Returns -1 for a partition without a record that new.
-  ClientResult<std::map<std::int32_t, std::int64_t>> list_offsets(const std::vector<std::int32_t>& partitions,
-                                                                  std::int64_t timestamp);
-  // Adds the offsets that `leader` returns.  The caller retries the missing ones.
-  ClientResult<> ask_for_offsets(const std::string& leader, const std::vector<std::int32_t>& partitions,
-                                 std::int64_t timestamp, std::map<std::int32_t, std::int64_t>& offsets);
-  ClientResult<> go_back_to_log(std::int32_t index, Partition& partition);
+  // Leaves out the partitions that have a problem.
+  ClientResult<Offsets> list_offsets(const std::vector<std::int32_t>& partitions, std::int64_t timestamp);
+  ClientResult<> note_error(std::int32_t partition, wire::ErrorCode error);
+  wire::FetchRequest request_for(const std::vector<std::int32_t>& partitions) const;
+  ClientResult<bool> fetch(const std::string& leader, const std::vector<std::int32_t>& partitions,
+                           const Consumer& consume, std::chrono::milliseconds wait);
+  ClientResult<bool> take(const wire::FetchResponse::PartitionData& data, Partition& partition,
+                          const Consumer& consume);
 
   TopicClient& topic_;
   Options options_;
   FetchedRecords records_;
+  OffsetChoice start_;
   std::map<std::int32_t, Partition> partitions_;
-  std::optional<std::map<std::int32_t, std::int64_t>> ends_;  // Set by has_read_all() at the end of the partitions.
-  std::optional<std::chrono::steady_clock::time_point> silent_since_;  // When all brokers became unreachable.
 };
 
 }  // namespace muir::server

@@ -1,4 +1,4 @@
-#include "server/client/records/record_line.h"
+#include "server/cli/records/record_line.h"
 
 namespace muir::server {
 
@@ -7,12 +7,12 @@ wire::NewRecord RecordLine::read(std::string_view line) const {
     return text.empty() && empty_is_null ? wire::NullableBytes() : wire::NullableBytes(as_bytes(text));
   };
   wire::NewRecord record;
-  if (key) record.key = as_bytes(*key);
   if (const auto at = key_delimiter ? line.find(*key_delimiter) : std::string_view::npos;
       at != std::string_view::npos) {
     record.key = bytes(line.substr(0, at));
     line.remove_prefix(at + key_delimiter->size());
   }
+  if (key && !record.key) record.key = as_bytes(*key);
   record.value = bytes(line);
   return record;
 }

@@ -1,8 +1,10 @@
 #include <gmock/gmock.h>
 
+#include "server/cli/records/json_record.h"
+#include "server/cli/records/pack_format.h"
+#include "server/cli/records/record_format.h"
+#include "server/cli/records/record_line.h"
 #include "server/client/records/offset_choice.h"
-#include "server/client/records/record_format.h"
-#include "server/client/records/record_line.h"
 
 namespace muir::server {
 namespace {
@@ -22,7 +24,7 @@ std::string printed(std::string_view format, const wire::RecordView& record) {
   const auto parsed = RecordFormat::parse(format);
   EXPECT_TRUE(parsed) << parsed.error().message;
   std::string text;
-  parsed->print("topic", 3, record, text);
+  parsed->print("topic", 3, record, as_text(record.key.value_or(ByteView())), as_text(*record.value), text);
   return text;
 }
 
@@ -43,6 +45,28 @@ TEST(RecordFormat, NamesTheUnknownToken) {
   EXPECT_THAT(RecordFormat::parse("%s %q").error().message, HasSubstr("%q"));
   EXPECT_THAT(RecordFormat::parse("%s \\q").error().message, HasSubstr("\\q"));
   EXPECT_THAT(RecordFormat::parse("100%").error().message, HasSubstr("%"));
+}
+
+TEST(Delimiter, KeepsABackslashThatBeginsNoEscape) {
+  EXPECT_EQ(unescape_delimiter(R"(\t\r\n\x41\|\x\)"), "\t\r\nA\\|\\x\\");
+}
+
+TEST(PackFormat, ReadsBothByteOrdersAndChecksTheSize) {
+  EXPECT_EQ(*PackFormat::parse("h <h B$")->unpack("\xff\xfe\xfe\xff\xff"), "-2 -2 255");
+  EXPECT_FALSE(PackFormat::parse("i")->unpack("abc"));
+  EXPECT_FALSE(PackFormat::parse("h$")->unpack("abc"));
+}
+
+TEST(JsonRecord, KeepsTheSpellingOfAValueThatIsNoString) {
+  const auto record = JsonRecord::parse(R"( { "key" : 1.50 , "value" : {"key": [1e2, "}"]} } )");
+  ASSERT_TRUE(record) << record.error().message;
+  EXPECT_EQ(record->key, "1.50");
+  EXPECT_EQ(record->value, R"({"key": [1e2, "}"]})");
+}
+
+TEST(JsonRecord, LimitsTheDepth) {
+  const std::size_t depth = JsonRecord::kDepthMax;
+  EXPECT_FALSE(JsonRecord::parse(R"({"value":)" + std::string(depth, '[') + std::string(depth, ']') + "}"));
 }
 
 TEST(RecordLine, SplitsKeyAndValueAtTheFirstDelimiter) {

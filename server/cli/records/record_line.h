@@ -11,7 +11,7 @@ namespace muir::server {
 
 // Converts a line of text to a record.
 struct RecordLine {
-  std::optional<std::string> key;            // The key of every record.
+  std::optional<std::string> key;            // The key of every record that has none.
   std::optional<std::string> key_delimiter;  // Its first occurrence separates key and value.
   bool empty_is_null = false;
 

@@ -1,13 +1,15 @@
-#include "server/client/records/record_format.h"
+#include "server/cli/records/record_format.h"
 
+#include <cctype>
 #include <charconv>
+#include <utility>
 
 #include <fmt/format.h>
 
 namespace muir::server {
 namespace {
 
-constexpr std::string_view kFields = "sSkKhTtpo";
+constexpr std::string_view kFields = "sSRkKhTtpo";
 
 std::int64_t size_of(const wire::NullableBytes& bytes) {
   return bytes ? static_cast<std::int64_t>(bytes->size()) : std::int64_t{-1};
@@ -15,6 +17,14 @@ std::int64_t size_of(const wire::NullableBytes& bytes) {
 
 void append(std::string& out, const wire::NullableBytes& bytes) {
   if (bytes) out += as_text(*bytes);
+}
+
+// Appends the byte whose number begins `digits`.  Returns the length of the number.
+std::size_t read_byte(std::string_view digits, int base, std::string& out) {
+  unsigned value = 0;
+  const auto read = std::from_chars(digits.begin(), digits.end(), value, base);
+  if (read.ptr != digits.begin()) out += static_cast<char>(value);
+  return static_cast<std::size_t>(read.ptr - digits.begin());
 }
 
 // Decodes the escape at the start of `text`, which follows a backslash.  Returns its length, or 0 if it is invalid.
@@ -30,23 +40,30 @@ std::size_t read_escape(std::string_view text, std::string& out) {
     case 't':
       out += '\t';
       return 1;
-    case '\\':
-      out += '\\';
-      return 1;
     case 'x': {
-      unsigned value = 0;
-      const std::string_view digits = text.substr(1, 2);
-      const auto read = std::from_chars(digits.data(), digits.data() + digits.size(), value, 16);
-      if (read.ptr == digits.data()) return 0;
-      out += static_cast<char>(value);
-      return 1 + static_cast<std::size_t>(read.ptr - digits.data());
+      const std::size_t digits = read_byte(text.substr(1, 2), 16, out);
+      return digits == 0 ? 0 : 1 + digits;
     }
     default:
-      return 0;
+      if (std::ispunct(static_cast<unsigned char>(text.front())) == 0)
+        return read_byte(text.substr(0, 4), text.front() == '0' ? 8 : 10, out);
+      out += text.front();
+      return 1;
   }
 }
 
 }  // namespace
+
+std::string unescape_delimiter(std::string_view text) {
+  std::string delimiter;
+  for (std::size_t i = 0; i < text.size(); ++i) {
+    const bool is_escape = text[i] == '\\' && text.substr(i + 1, 1).find_first_of("nrtx") == 0;
+    const std::size_t taken = is_escape ? read_escape(text.substr(i + 1), delimiter) : 0;
+    if (taken == 0) delimiter += text[i];
+    i += taken;
+  }
+  return delimiter;
+}
 
 ClientResult<RecordFormat> RecordFormat::parse(std::string_view text) {
   RecordFormat format;
@@ -71,18 +88,21 @@ ClientResult<RecordFormat> RecordFormat::parse(std::string_view text) {
 }
 
 void RecordFormat::print(std::string_view topic, std::int32_t partition, const wire::RecordView& record,
-                         std::string& out) const {
+                         std::string_view key, std::string_view value, std::string& out) const {
   for (const Token& token : tokens_) {
     out += token.text;
     switch (token.field) {
       case 's':
-        append(out, record.value);
+        out += value;
+        break;
+      case 'R':
+        for (const int shift : {24, 16, 8, 0}) out += static_cast<char>(size_of(record.value) >> shift);
         break;
       case 'S':
         fmt::format_to(std::back_inserter(out), "{}", size_of(record.value));
         break;
       case 'k':
-        append(out, record.key);
+        out += key;
         break;
       case 'K':
         fmt::format_to(std::back_inserter(out), "{}", size_of(record.key));
