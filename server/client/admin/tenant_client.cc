@@ -32,15 +32,6 @@ ClientResult<> send_tenant_changes(BrokerClient& broker, std::string_view name, 
 
 }  // namespace
 
-ClientResult<TenantClient> TenantClient::connect(const std::string& bootstrap_servers,
-                                                 const std::string& command_config) {
-  const auto dialer = Dialer::from_file(command_config);
-  if (!dialer) return dialer.error();
-  auto broker = BrokerClient::connect_to_any(bootstrap_servers, *dialer);
-  if (!broker) return broker.error();
-  return TenantClient(std::move(*broker));
-}
-
 ClientResult<std::optional<ConfigMap>> TenantClient::describe(std::string_view name) {
   wire::DescribeConfigsRequest request;
   request.resources.push_back({.resource_type = kTenantResourceType, .resource_name = name});

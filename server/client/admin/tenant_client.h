@@ -21,8 +21,6 @@ class TenantClient {
 
   explicit TenantClient(BrokerClient broker) : broker_(std::move(broker)) {}
 
-  static ClientResult<TenantClient> connect(const std::string& bootstrap_servers, const std::string& command_config);
-
   // Returns the settings and figures of a tenant, or nothing if it does not exist.
   ClientResult<std::optional<ConfigMap>> describe(std::string_view name);
 

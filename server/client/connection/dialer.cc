@@ -3,8 +3,6 @@
 #include <charconv>
 #include <optional>
 
-#include <fmt/format.h>
-
 namespace muir::server {
 namespace {
 
@@ -43,20 +41,6 @@ Dialer::Dialer(std::shared_ptr<const NodeSecurity> security, std::shared_ptr<con
 
 Dialer::Dialer(std::shared_ptr<const NodeSecurity> security, Pool& pool, NodeDialer::Settings settings)
     : security_(std::move(security)), loop_(std::make_shared<Loop>(security_, &pool, std::move(settings))) {}
-
-ClientResult<Dialer> Dialer::create(const ClientConfig& config) {
-  auto security = NodeSecurity::load(config);
-  if (!security) return client_error(security.error().message);
-  return Dialer(std::move(*security));
-}
-
-ClientResult<Dialer> Dialer::from_file(const std::string& command_config) {
-  if (command_config.empty()) return Dialer();
-  const auto config = read_client_config(command_config);
-  if (!config) return config.error();
-  for (const std::string& warning : config->warnings) fmt::print(stderr, "muir: warning: {}\n", warning);
-  return create(*config);
-}
 
 NodeResult<std::shared_ptr<NodeConnection>> Dialer::connect(const std::string& address) const {
   auto parsed = parse_address(address);

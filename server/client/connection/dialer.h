@@ -25,12 +25,6 @@ class Dialer {
   // With a pool, which outlives all copies, interrupt() also ends the wait for a name server.
   Dialer(std::shared_ptr<const NodeSecurity> security, Pool& pool, NodeDialer::Settings settings);
 
-  // Reads the key store and the trust store that the settings name.
-  static ClientResult<Dialer> create(const ClientConfig& config);
-
-  // Does the same with a file for Kafka's tools.  Without a file, connections are in plaintext.
-  static ClientResult<Dialer> from_file(const std::string& command_config);
-
   const NodeSecurity& security() const { return *security_; }
   const Detour* detour() const { return detour_.get(); }  // May be null.
   bool has_tls() const { return security_->tls() != nullptr; }
