@@ -32,6 +32,12 @@ if(MUIR_UNIT_TESTS AND MUIR_SANITIZE)
 endif()
 muir_library(storage/replication DEPENDS wire/base)
 muir_library(storage/raft DEPENDS wire/base)
+muir_library(storage/tiering DEPENDS wire/base wire/codec wire/schema wire/record storage/log)
+muir_library(storage/stores DEPENDS wire/base)
+muir_library(storage/stores/cloud DEPENDS wire/base wire/codec storage/stores PRIVATE_LINK OpenSSL::Crypto
+             PkgConfig::PUGIXML)
+muir_library(storage/objects DEPENDS wire/base wire/codec wire/record storage/disk storage/encryption storage/log
+             storage/stores storage/tiering PRIVATE_LINK OpenSSL::Crypto)
 
 muir_library(auth/acl DEPENDS wire/base)
 muir_library(auth/principal LINK RE2)
@@ -51,6 +57,8 @@ muir_library(server/config/kubernetes DEPENDS wire/base wire/codec server/runtim
 muir_library(server/config DEPENDS wire/base wire/codec auth/sasl auth/claims auth/tls server/config/documentation
              server/config/kubernetes LINK RE2)
 muir_library(server/config/container DEPENDS wire/base server/config)
+muir_library(server/config/tiering DEPENDS wire/base wire/codec storage/stores storage/stores/cloud storage/objects
+             server/config)
 
 # Floor 4
 muir_library(server/metadata DEPENDS wire/base wire/codec wire/schema storage/raft auth/acl auth/sasl
@@ -68,9 +76,11 @@ muir_library(server/client/admin DEPENDS wire/codec wire/schema auth/acl auth/sa
 muir_library(server/client/balancer DEPENDS wire/schema server/runtime server/config server/client/connection
              server/client/admin)
 muir_library(server/client/doctor DEPENDS server/config server/client/connection server/client/admin
-             server/client/balancer)
+             server/client/balancer server/client/tiering)
 muir_library(server/client/plugins DEPENDS wire/base wire/schema server/runtime server/config server/client/connection)
 muir_library(server/client/records DEPENDS wire/base wire/codec wire/schema wire/record server/client/connection)
+muir_library(server/client/tiering DEPENDS wire/base wire/schema storage/tiering server/config server/client/connection
+             server/client/admin server/client/records)
 muir_library(server/errors DEPENDS wire/base wire/codec wire/record storage/log server/runtime server/transport)
 muir_library(server/tenancy/tenant DEPENDS wire/base wire/codec wire/schema auth/acl auth/sasl auth/tls server/runtime
              server/config server/metadata PRIVATE_LINK OpenSSL::Crypto RE2)
@@ -87,11 +97,11 @@ muir_library(server/kraft/controller DEPENDS wire/base wire/codec wire/schema au
 muir_library(server/kraft/channel DEPENDS wire/base wire/codec wire/schema auth/acl server/runtime server/config
              server/metadata server/transport server/errors server/kraft/quorum server/kraft/controller)
 muir_library(server/replica/encryption DEPENDS wire/base wire/codec wire/record storage/disk storage/encryption
-             storage/log server/runtime server/runtime/http server/config server/tenancy/tenant PRIVATE_LINK
-             OpenSSL::Crypto)
+             storage/log storage/stores server/runtime server/runtime/http server/config server/tenancy/tenant
+             PRIVATE_LINK OpenSSL::Crypto)
 muir_library(server/replica/partitions DEPENDS wire/base wire/codec wire/schema wire/record storage/disk
              storage/encryption storage/log storage/replication server/runtime/metrics server/runtime server/config
-             server/metadata server/transport server/errors server/tenancy/quota)
+             server/metadata server/transport server/errors server/tenancy/quota storage/tiering)
 muir_library(server/replica/fetching DEPENDS wire/base server/runtime/metrics server/runtime server/metadata
              server/errors server/tenancy/tenant server/replica/partitions)
 muir_library(server/request DEPENDS wire/base wire/codec wire/schema wire/record storage/disk auth/acl auth/sasl
@@ -140,8 +150,12 @@ muir_library(server/broker/telemetry DEPENDS wire/base wire/codec wire/record se
              server/config server/tenancy/tenant PRIVATE_LINK RE2)
 muir_library(server/broker/tenants DEPENDS wire/base wire/codec wire/schema wire/record storage/log auth/sasl
              server/runtime server/config server/metadata server/transport server/tenancy/tenant server/tenancy/audit
-             server/kraft/controller server/kraft/channel server/replica/partitions server/request
-             server/coordinator/transaction server/coordinator/host server/broker/share server/broker/services)
+             server/kraft/controller server/kraft/channel server/replica/encryption server/replica/partitions
+             server/request server/coordinator/transaction server/coordinator/host server/broker/share
+             server/broker/services)
+muir_library(server/broker/tiering DEPENDS wire/base wire/record wire/schema storage/encryption storage/log
+             storage/objects storage/tiering server/runtime server/config server/metadata server/kraft/channel
+             server/replica/partitions)
 muir_library(server/proxy/access DEPENDS wire/base wire/codec wire/schema auth/acl auth/sasl server/runtime
              server/config server/metadata server/errors server/tenancy/tenant server/kraft/quorum server/request
              TEST_DEPENDS server/tenancy/audit server/tenancy/quota LINK server_handlers)
@@ -157,12 +171,13 @@ muir_library(server/admin/strimzi DEPENDS wire/base storage/log auth/tls server/
 muir_embedded_files(console_files server/admin/console/web)
 muir_library(server/admin/console DEPENDS wire/base wire/codec wire/schema auth/acl server/runtime server/config
              server/transport server/client/connection server/client/admin server/client/records server/admin/http
-             SOURCES ${console_files})
+             server/client/tiering SOURCES ${console_files})
 muir_library(server/admin/metrics DEPENDS wire/base wire/codec wire/schema server/runtime/metrics server/runtime
              server/runtime/http server/config server/metadata server/transport server/tenancy/tenant server/tenancy/quota
              server/kraft/quorum server/kraft/controller server/kraft/channel server/replica/partitions
              server/replica/fetching server/request server/coordinator/consumer_group server/coordinator/streams_group
-             server/coordinator/host server/net server/broker/share server/broker/services server/broker/tenants)
+             server/coordinator/host server/net server/broker/share server/broker/services server/broker/tenants
+             server/broker/tiering)
 muir_library(server/admin/cruise_control DEPENDS wire/base wire/codec server/runtime/metrics server/runtime
              server/config server/metadata server/client/connection server/client/admin server/client/plugins
              server/client/records server/broker/services server/admin/metrics)
@@ -195,11 +210,11 @@ muir_library(server/process DEPENDS wire/base wire/codec wire/schema storage/dis
              server/broker/cluster server/broker/share server/broker/services server/transport/tokens
              server/broker/telemetry server/broker/tenants server/proxy/access server/proxy server/admin/http
              server/admin/strimzi server/admin/console server/admin/metrics server/handlers server/handlers/telemetry
-             server/handlers/tenant server/process/plugins)
+             server/handlers/tenant server/config/tiering server/broker/tiering server/process/plugins)
 muir_library(server/process/migration DEPENDS storage/disk storage/log storage/raft server/runtime server/config
              server/metadata server/client/connection server/client/admin server/kraft/quorum server/net
              server/broker/tenants server/process server/process/plugins server/request/authorizers
-             server/request/login/strimzi server/transport/tokens server/admin/strimzi)
+             server/request/login/strimzi server/transport/tokens server/admin/strimzi server/config/tiering)
 
 # Floor 11
 muir_library(server/cli/command_line DEPENDS wire/base wire/record PRIVATE_LINK CLI11::CLI11)
@@ -208,11 +223,16 @@ muir_library(server/cli/bench DEPENDS wire/base wire/codec wire/schema wire/reco
 muir_library(server/cli/commands DEPENDS wire/base wire/codec storage/disk storage/log auth/sasl server/config
              server/config/container server/client/connection server/client/admin server/client/balancer
              server/client/doctor server/client/records server/tenancy/tenant server/kraft/quorum
-             server/replica/encryption server/process server/process/migration server/cli/command_line)
+             server/replica/encryption server/process server/process/migration server/cli/command_line
+             server/client/tiering)
 muir_library(server/cli/dump DEPENDS wire/base wire/codec wire/schema wire/record storage/log server/config
-             server/kraft/quorum server/process server/cli/command_line)
+             server/kraft/quorum server/process server/cli/command_line storage/tiering)
+muir_library(server/cli/tiered DEPENDS wire/base wire/schema wire/record storage/disk storage/encryption storage/log
+             storage/stores storage/tiering storage/objects server/config server/config/tiering server/metadata
+             server/client/connection server/client/admin server/client/tiering server/kraft/quorum server/process
+             server/cli/command_line server/cli/commands)
 muir_library(server/cli DEPENDS wire/base server/config server/process server/cli/command_line server/cli/bench
-             server/cli/commands server/cli/dump)
+             server/cli/commands server/cli/dump server/cli/tiered)
 
 if(MUIR_UNIT_TESTS)
   # The longest tests begin first.
@@ -225,6 +245,8 @@ muir_runs_rarely(server/config server/config/container server/config/documentati
                  server/broker/cluster server/kraft/channel server/config/kubernetes server/admin/strimzi
                  server/client/plugins server/admin/cruise_control server/process/plugins auth/claims
                  server/request/login/strimzi server/transport/tokens)
+muir_runs_rarely(server/broker/tiering storage/stores/cloud server/config/tiering)
+muir_runs_rarely(server/client/tiering server/cli/tiered)
 # Beast, Asio and CLI11 need much memory.
 muir_compiled_alone(server/admin/http/http_parsing.cc server/cli/command_line/command_line.cc
                     server/runtime/http/http_connection.cc server/runtime/http/http_exchange.cc)

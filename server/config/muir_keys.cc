@@ -154,6 +154,9 @@ constexpr ConfigKey kMuirKeys[] = {
     {"muir.strimzi.agent.config", STRING, kNull, any_value(), LOW, read_only, honoured,
      "The settings file of Strimzi's agent. With it the node reports its state on port 8443, and on port 8080 of "
      "loopback. The image for Strimzi sets it."},
+    {"muir.tenants.adopting", LIST, "", any_value(), LOW, read_only, honoured,
+     "The tenants that may be created although topics with their prefix exist, as after `muir tiered restore`. They "
+     "become the owners of these topics."},
     {"muir.tenants.audit.allowed", BOOLEAN, "false", any_value(), LOW, read_only, honoured,
      "Whether the audit files of tenants also have a line for each access that their ACLs allow."},
     {"muir.tenants.audit.dir", STRING, kNull, any_value(), MEDIUM, read_only, honoured,
@@ -173,6 +176,11 @@ constexpr ConfigKey kMuirKeys[] = {
      "How often the broker stores the usage figures of its tenants. `max.stored.bytes` takes effect with these "
      "figures, "
      "and a crash loses those of the last interval."},
+    {"muir.tiered.orphan.delay.ms", LONG, "86400000", at_least(0), LOW, read_only, honoured,
+     "How long a broker waits before it deletes the remote segments of a topic that it has not seen since its start."},
+    {"muir.tiered.url", STRING, kNull, any_value(), MEDIUM, read_only, honoured,
+     "Turns tiered storage on and names its store: `s3://BUCKET/PREFIX`, `gs://BUCKET/PREFIX`, "
+     "`azure://CONTAINER/PREFIX` or `file:///PATH`. `muir config --tiered URL` prints the keys that it stands for."},
     {"muir.unauthenticated.request.max.bytes", INT, "524288", at_least(1), MEDIUM, read_only, honoured,
      "The largest request that a connection may send before its client has logged in."},
 };
@@ -182,7 +190,7 @@ constexpr ConfigKey kPluginKeys[] = {
     {"password.encoder.secret", PASSWORD, kNull, any_value(), MEDIUM, read_only, no_meaning,
      "passwords are not encrypted in the metadata, as in every KRaft cluster"},
     {"remote.storage.enable", BOOLEAN, "false", any_value(), MEDIUM, read_only, protects,
-     "there is no tiered storage, log segments stay on local disks; remove the key", "true"},
+     "it is a key of topics; remove it, and set it on each topic that is to be tiered", "true"},
     {"super.users", STRING, kNull, any_value(), MEDIUM, read_only, honoured},
 };
 

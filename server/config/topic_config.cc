@@ -62,6 +62,8 @@ void read_retention(const KeyValues& values, TopicConfig& config) {
   config.min_compaction_lag_ms = values.milliseconds("min.compaction.lag.ms");
   config.max_compaction_lag_ms = values.milliseconds("max.compaction.lag.ms");
   config.min_cleanable_dirty_ratio = values.real("min.cleanable.dirty.ratio");
+  config.remote_copy_lag_bytes = values.int64("remote.copy.lag.bytes");
+  config.remote_copy_lag_ms = values.milliseconds("remote.copy.lag.ms");
   config.remote_storage_enable = values.boolean("remote.storage.enable");
   config.remote_log_copy_disable = values.boolean("remote.log.copy.disable");
   config.remote_log_delete_on_disable = values.boolean("remote.log.delete.on.disable");

@@ -44,6 +44,8 @@ struct TopicConfig {
   Milliseconds min_compaction_lag_ms{};
   std::int32_t min_insync_replicas = 1;
   bool preallocate = false;
+  std::int64_t remote_copy_lag_bytes = -1;  // -1: as the local retention.
+  Milliseconds remote_copy_lag_ms{0};       // The same.
   bool remote_log_copy_disable = false;
   bool remote_log_delete_on_disable = false;
   bool remote_storage_enable = false;

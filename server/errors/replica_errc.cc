@@ -43,6 +43,10 @@ const char* text_of(ReplicaErrc errc) {
       return "fetch session mixes topic names and ids";
     case ReplicaErrc::fetch_cancelled:
       return "the connection of the fetch request was closed";
+    case ReplicaErrc::offset_moved_to_tiered_storage:
+      return "offset is only in tiered storage";
+    case ReplicaErrc::replica_not_available:
+      return "remote log metadata is not loaded yet";
     case ReplicaErrc::log_dir_not_found:
       return "log directory is not in log.dirs";
     case ReplicaErrc::invalid_replica_assignment:

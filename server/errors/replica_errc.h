@@ -32,6 +32,8 @@ enum class ReplicaErrc {
   log_dir_duplicate,                 // At start: two log directories, or two replicas of one partition, are the same.
   log_dir_mismatch,                  // At start: meta.properties is of another node or cluster, or not of Kafka.
   log_dirs_all_failed,               // No log directory is left: the broker stops.
+  offset_moved_to_tiered_storage,    // A follower needs records below the local log start (KIP-405).
+  replica_not_available,             // The metadata of the remote segments is not loaded yet: the client retries.
 };
 
 Error make_error_code(ReplicaErrc errc);

@@ -44,6 +44,10 @@ ErrorCode to_wire(ReplicaErrc errc) {
       return POLICY_VIOLATION;
     case ReplicaErrc::invalid_topic_exception:
       return INVALID_TOPIC_EXCEPTION;
+    case ReplicaErrc::offset_moved_to_tiered_storage:
+      return OFFSET_MOVED_TO_TIERED_STORAGE;
+    case ReplicaErrc::replica_not_available:
+      return REPLICA_NOT_AVAILABLE;
     case ReplicaErrc::log_dir_not_found:
       return LOG_DIR_NOT_FOUND;
     case ReplicaErrc::invalid_replica_assignment:

@@ -1,5 +1,6 @@
 #include <algorithm>
 #include <map>
+#include <utility>
 
 #include "server/broker/services/broker_services.h"
 #include "server/errors/to_wire.h"
@@ -25,12 +26,14 @@ constexpr std::int32_t kConsumer = -1;
 struct Reading {
   std::optional<FetchIsolation> isolation;
   bool leader_only = true;
+  LookupTime time;
 };
 
 struct Lookup {
   PartitionKey key;
   Request::ListOffsetsPartition requested;
   Response::ListOffsetsPartitionResponse* result = nullptr;
+  bool is_remote = false;  // The first pass has left it out, because it may wait for the remote store.
 };
 
 // Returns whether this version has the timestamp.  Special timestamps were added in different versions.
@@ -56,11 +59,14 @@ Task<void> look_up(Result<std::shared_ptr<Partition>> partition, Lookup& lookup,
     result.error_code = to_wire(partition.error());
     co_return;
   }
+  const bool needs_store = lookup.requested.timestamp >= 0 && (*partition)->log().tiering().has_remote_part();
+  if (needs_store && !std::exchange(lookup.is_remote, true)) co_return;
   std::optional<Epoch> epoch;
   if (lookup.requested.current_leader_epoch >= 0) epoch = Epoch{lookup.requested.current_leader_epoch};
-  const auto found = co_await (*partition)
-                         ->reader()
-                         .offset_for(lookup.requested.timestamp, reading.isolation, epoch, reading.leader_only);
+  const auto found =
+      co_await (*partition)
+          ->reader()
+          .offset_for(lookup.requested.timestamp, reading.isolation, epoch, reading.leader_only, reading.time);
   if (!found) {
     result.error_code = to_wire(found.error());
     // Clients before version 5 do not know the code (KIP-207).
@@ -72,6 +78,33 @@ Task<void> look_up(Result<std::shared_ptr<Partition>> partition, Lookup& lookup,
     result.offset = (*found)->offset.value;
     if (version >= 4) result.leader_epoch = (*found)->leader_epoch.value;
   }
+}
+
+Task<void> look_up_each(HostedReplicas& replicas, std::vector<Lookup*> work, Reading reading, std::int16_t version) {
+  return fan_out(replicas, std::move(work), [reading, version](auto partition, Lookup& lookup) {
+    return look_up(std::move(partition), lookup, reading, version);
+  });
+}
+
+// Several of these tasks share `left`.
+Task<void> look_up_remote(HostedReplicas& replicas, std::vector<Lookup*>& left, Reading reading, std::int16_t version) {
+  while (!left.empty()) {
+    std::vector<Lookup*> next(1, left.back());
+    left.pop_back();
+    co_await look_up_each(replicas, std::move(next), reading, version);
+  }
+}
+
+Task<void> look_up_all(HostedReplicas& replicas, std::vector<Lookup*> work, Reading reading, std::int16_t version) {
+  constexpr std::size_t kRemoteLookupsAtOnce = 8;
+  co_await look_up_each(replicas, work, reading, version);
+  std::erase_if(work, [](const Lookup* lookup) { return !lookup->is_remote; });
+  if (work.empty()) co_return;
+  reading.time.began = Shard::current()->clock().now();
+  TaskGroup lookups;
+  for (std::size_t i = 0; i < kRemoteLookupsAtOnce; ++i)
+    lookups.spawn("remote look-up", look_up_remote(replicas, work, reading, version));
+  co_await lookups.close();
 }
 
 std::map<std::pair<std::string_view, std::int32_t>, int> count_partitions(const Request& request) {
@@ -129,11 +162,8 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
   if (request.replica_id == kConsumer) {
     reading.isolation = request.isolation_level == 1 ? FetchIsolation::txn_committed : FetchIsolation::high_watermark;
   }
-  const std::int16_t version = ctx.api_version;
-  co_await fan_out(ctx.services().get<BrokerServices>().replicas, std::move(work),
-                   [reading, version](auto partition, Lookup& lookup) {
-                     return look_up(std::move(partition), lookup, reading, version);
-                   });
+  reading.time.timeout = std::chrono::milliseconds(std::max(0, request.timeout_ms));
+  co_await look_up_all(ctx.services().get<BrokerServices>().replicas, std::move(work), reading, ctx.api_version);
   co_return response;
 }
 

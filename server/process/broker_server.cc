@@ -6,6 +6,10 @@
 #include <fmt/format.h>
 #include <sys/resource.h>
 
+#include "server/broker/tenants/upload_admission.h"
+#include "server/broker/tiering/tiering.h"
+#include "server/config/tiering/tiered_store.h"
+#include "server/kraft/channel/node_services.h"
 #include "server/metadata/dynamic_broker_config.h"
 #include "server/process/login_checks.h"
 #include "server/process/share_delivery.h"
@@ -13,6 +17,9 @@
 #include "server/replica/encryption/key_slots.h"
 #include "server/runtime/log.h"
 #include "server/runtime/stop_signals.h"
+#include "server/tenancy/quota/client_quota_manager.h"
+#include "server/tenancy/quota/tenant_budget.h"
+#include "server/tenancy/tenant/tenant_cache.h"
 #include "server/transport/silence.h"
 
 namespace muir::server {
@@ -35,19 +42,63 @@ Task<void> use_here(storage::OpenFiles& files) {
   co_return;
 }
 
+// Returns an empty store without tiered storage.
+ConfigResult<TieredStore> open_probed_store(const BrokerConfig& config) {
+  if (!is_tiering_enabled(config)) return TieredStore();
+  auto store = open_tiered_store(config);
+  if (!store) return store;
+  const auto warning = probe_tiered_store(config);
+  if (!warning) return warning.error();
+  if (warning->empty()) {
+    log_info("Checked the tiered store", field("store", store->description));
+  } else {
+    log_warn("The tiered store is unavailable", field("store", store->description), field("error", *warning));
+  }
+  return store;
+}
+
+TransferOwner transfer_owner_of(const Services& services, const std::string& topic) {
+  const TenantSet* const tenants = services.tenants == nullptr ? nullptr : services.tenants->current();
+  const auto tenant = tenants == nullptr ? nullptr : tenants->owner_of(topic);
+  if (!tenant) return {};
+  return {tenant->name(), services.quotas.budget_of(*tenant)};
+}
+
 }  // namespace
 
 ConfigResult<std::unique_ptr<BrokerServer>> BrokerServer::open(SharedServer& shared, ControllerChannel& controller) {
   const auto key_statuses = std::make_shared<KeyStatuses>();
-  auto key_slot_of = start_key_slots(*shared.config, key_statuses);
-  if (!key_slot_of) return key_slot_of.error();
+  const auto store = open_probed_store(*shared.config);
+  if (!store) return store.error();
+  auto keys = start_key_slots(*shared.config, key_statuses, {store->objects, store->key_prefix});
+  if (!keys) return keys.error();
   auto disk = std::make_unique<ThreadedDisk>(shared.disk, shared.config->log_dirs);
   shared.log_dir_locks.clear();  // The LogManager takes its own locks.
-  auto logs = LogManager::start(*disk, log_settings(shared, std::move(*key_slot_of)), shared.clock);
+  auto logs = LogManager::start(*disk, log_settings(shared, std::move(keys->slot_of)), shared.clock);
   if (!logs) return invalid_config(fmt::format("Cannot open the log directories: {}", logs.error().message()));
   std::unique_ptr<BrokerServer> broker(new BrokerServer(shared, controller, std::move(disk), std::move(*logs)));
   broker->services_.key_statuses = key_statuses;
+  broker->segment_store_ = store->segments;
+  broker->shared_keys_ = keys->shared;
   return broker;
+}
+
+ConfigResult<> BrokerServer::open_tiering(Services& services) {
+  if (!segment_store_) return {};
+  auto settings = TieringSettings::from(*shared_.stored_config);
+  if (!settings) return settings.error();
+  if (shared_keys_ != nullptr) services.groups.add(*shared_keys_);
+  TieringDependencies dependencies{hosted_, shared_.publisher, services.get<NodeServices>().controller, segment_store_};
+  dependencies.broker_epoch = [this] { return lifecycle_.epoch(); };
+  dependencies.write_log_starts = [this] { return replicas_.write_log_offsets(); };
+  dependencies.owner_of = std::bind_front(transfer_owner_of, std::cref(services));
+  dependencies.may_upload = std::bind_front(admit_upload, std::cref(services));
+  const NodeDialer dialer = make_dialer(*shared_.shards.front(), "tiering");
+  tiering_ = std::make_unique<Tiering>(std::move(dependencies), std::move(*settings), dialer);
+  services_.tiering = tiering_.get();
+  replicas_.set_remote_logs(*tiering_);
+  shared_.publisher.subscribe(*tiering_);
+  return {};
 }
 
 BrokerServer::BrokerServer(SharedServer& shared, ControllerChannel& controller, std::unique_ptr<ThreadedDisk> disk,
@@ -166,6 +217,7 @@ Task<ConfigResult<>> BrokerServer::unfence() {
   if (!unfenced) co_return unfenced;
   Shard::current()->tasks().spawn("heartbeats", lifecycle_.keep_alive());
   co_await stalls_->start(lifecycle_.epoch());
+  if (tiering_) tiering_->start();
   co_return ConfigResult<>{};
 }
 
@@ -208,6 +260,7 @@ Task<ConfigResult<>> BrokerServer::load() {
 Task<void> BrokerServer::reconfigure(std::shared_ptr<const BrokerConfig> config) {
   transactions_.reconfigure(*config);
   group_cluster_.reconfigure(config);
+  if (tiering_) tiering_->reconfigure(*config);
   co_await replicas_.set_broker_config(std::move(config));
   lifecycle_.set_cordoned_dirs(logs_->cordoned_dirs());
 }
@@ -224,6 +277,7 @@ Task<void> BrokerServer::hand_over() {
 }
 
 Task<void> BrokerServer::stop_coordinators() {
+  if (tiering_) tiering_->stop();
   co_await share_delivery_->stop();
   co_await transactions_.stop_serving();
   co_await groups_.stop();
@@ -233,6 +287,7 @@ Task<void> BrokerServer::stop_coordinators() {
 }
 
 Task<void> BrokerServer::stop() {
+  if (tiering_) tiering_->stop();
   co_await stalls_->stop();
   co_await topic_creation_.close();
   shared_.publisher.stop();

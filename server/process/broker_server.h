@@ -26,9 +26,14 @@
 #include "server/request/services.h"
 #include "storage/disk/open_files.h"
 
+namespace muir::storage {
+class SegmentStore;
+}
+
 namespace muir::server {
 
 class ShareDelivery;
+class SharedKeys;
 class StallWatch;
 
 // The broker of a node: its partitions and coordinators, and its registration with the controller.
@@ -41,6 +46,9 @@ class BrokerServer {
   ~BrokerServer();
 
   BrokerServices& services() { return services_; }
+
+  // Sets up tiered storage, if it is enabled.  Called before the shards run.  `services` outlives their tasks.
+  ConfigResult<> open_tiering(Services& services);
 
   // Limits the open files of logs to half of the process's file descriptors.  Blocks; called once the shards run.
   void limit_open_files();
@@ -102,6 +110,9 @@ class BrokerServer {
   ShareServices shares_;
   std::unique_ptr<ShareDelivery> share_delivery_;
   std::unique_ptr<StallWatch> stalls_;
+  std::shared_ptr<storage::SegmentStore> segment_store_;  // These three are null without tiered storage.
+  SharedKeys* shared_keys_ = nullptr;
+  std::unique_ptr<Tiering> tiering_;
   BrokerServices services_;
   bool has_loaded_ = false;  // True once the logs are loaded.
 };

@@ -140,6 +140,7 @@ ConfigResult<> Node::open() {
   shared_.publisher.subscribe(dynamic_config_);
   make_services();
   if (broker_) {
+    if (auto opened = broker_->open_tiering(*services_); !opened) return opened;
     auto tenants = BrokerTenants::open(shared_, *services_);
     if (!tenants) return tenants.error();
     tenants_ = std::move(*tenants);

@@ -21,6 +21,10 @@ struct AbortedTxn {
 
   bool operator==(const AbortedTxn&) const = default;
 
+  // Returns whether no transaction with a later marker begins below `upper`.  A follower of an earlier release may have
+  // stored a stable offset beyond the marker.
+  bool is_last_to_reach(Offset upper) const { return last_stable_offset >= upper && last_offset >= upper + -1; }
+
   static std::int16_t version_of(const std::byte* at) { return load_big_endian<std::int16_t>(at); }
   static AbortedTxn decode(const std::byte* at) {
     return {ProducerId{load_big_endian<std::int64_t>(at + 2)}, Offset{load_big_endian<std::int64_t>(at + 10)},

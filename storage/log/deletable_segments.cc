@@ -22,8 +22,9 @@ std::size_t DeletableSegments::below_log_start() const {
 
 std::size_t DeletableSegments::by_size() const {
   const auto bytes = static_cast<std::int64_t>(segments_.size_bytes());
-  if (config_.retention_bytes < 0 || bytes < config_.retention_bytes) return 0;
-  std::int64_t excess = bytes - config_.retention_bytes;
+  const std::int64_t bytes_max = is_local_ ? config_.local_retention_bytes : config_.retention_bytes;
+  if (bytes_max < 0 || bytes < bytes_max) return 0;
+  std::int64_t excess = bytes - bytes_max;
   return count([&](const Segment& segment, bool, Offset) {
     if (excess < segment.size_bytes()) return false;
     excess -= segment.size_bytes();
@@ -32,8 +33,9 @@ std::size_t DeletableSegments::by_size() const {
 }
 
 std::size_t DeletableSegments::by_time(std::int64_t now_ms) const {
-  if (config_.retention_ms < 0) return 0;
+  if ((is_local_ ? config_.local_retention_ms : config_.retention_ms) < 0) return 0;
   return count([&](const Segment& segment, bool, Offset) {
+    if (is_local_) return segment.local_age_ms(now_ms) > config_.local_retention_ms;
     return now_ms - segment.largest_timestamp() > config_.retention_ms;
   });
 }

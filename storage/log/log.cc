@@ -58,6 +58,14 @@ std::uint64_t Log::disk_bytes() const {
   return sum;
 }
 
+void Log::set_config(const LogConfig& config) {
+  const bool ends_tiering = state_.config.is_tiered && !config.is_tiered;
+  state_.config = config;
+  if (!ends_tiering) return;
+  retention_.drop_remote_part();
+  tiering_.set_remote_size(0, 0);
+}
+
 void Log::set_high_watermark(Offset high_watermark) {
   state_.high_watermark = std::clamp(high_watermark, state_.log_start_offset, state_.log_end_offset);
   state_.producers.high_watermark_moved(state_.high_watermark);

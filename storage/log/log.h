@@ -16,6 +16,7 @@
 #include "storage/log/log_reader.h"
 #include "storage/log/log_retention.h"
 #include "storage/log/log_state.h"
+#include "storage/log/log_tiering.h"
 #include "storage/log/log_truncator.h"
 #include "storage/log/producer_state.h"
 #include "storage/log/segment_repair.h"
@@ -75,6 +76,8 @@ class Log {
   LogRetention& retention() { return retention_; }
   LogCompactor& compactor() { return compactor_; }
   const LogCompactor& compactor() const { return compactor_; }
+  LogTiering& tiering() { return tiering_; }
+  const LogTiering& tiering() const { return tiering_; }
 
   // Returns a repair of the segment in `file`.  The log must outlive it.
   SegmentRepair begin_repair(const std::string& file, std::vector<SegmentRepair::Source> sources,
@@ -83,7 +86,7 @@ class Log {
   const std::string& directory() const { return state_.directory; }
   std::optional<Uuid> topic_id() const { return state_.topic_id; }
   const LogConfig& config() const { return state_.config; }
-  void set_config(const LogConfig& config) { state_.config = config; }
+  void set_config(const LogConfig& config);  // If tiering ends, the log starts at its first segment.
   bool is_offline() const { return state_.offline; }
   LogEncryption* encryption() const { return state_.encryption.get(); }  // Null unless the log has a key slot.
   const LogRecovery& recovery() const { return recovery_; }
@@ -126,6 +129,7 @@ class Log {
   LogTruncator truncator_{state_};
   LogRetention retention_{state_, appender_, reader_};
   LogCompactor compactor_{state_};
+  LogTiering tiering_{state_};
 };
 
 }  // namespace muir::storage

@@ -41,6 +41,14 @@ struct LogConfig {
 
   std::int32_t max_decompressed_message_bytes = 2'147'483'639;  // max.decompressed.message.bytes: one record.
 
+  // Tiered storage.  Values that Kafka derives from other keys are resolved; negative ones mean no limit.
+  bool is_tiered = false;                   // remote.storage.enable: the log may start below its first segment.
+  bool uploads_segments = false;            // Local retention applies, and only to segments that are uploaded.
+  std::int64_t local_retention_bytes = -1;  // local.retention.bytes
+  std::int64_t local_retention_ms = -1;     // local.retention.ms
+  std::int64_t remote_copy_lag_bytes = -1;  // remote.copy.lag.bytes
+  std::int64_t remote_copy_lag_ms = 0;      // remote.copy.lag.ms
+
   // A broker's, not a topic's.
   std::int64_t producer_id_expiration_ms = 86'400'000;    // producer.id.expiration.ms
   std::int64_t decompressed_batch_max_bytes = 256 << 20;  // muir.decompressed.batch.max.bytes
@@ -48,6 +56,10 @@ struct LogConfig {
   wire::DecompressionLimits decompression_limits() const {
     return {static_cast<std::size_t>(decompressed_batch_max_bytes), max_decompressed_message_bytes};
   }
+
+  // The limits for the segments on the disk.
+  std::int64_t disk_retention_bytes() const { return uploads_segments ? local_retention_bytes : retention_bytes; }
+  std::int64_t disk_retention_ms() const { return uploads_segments ? local_retention_ms : retention_ms; }
 
   // After how long a segment is closed: a compacted log rolls in time for max.compaction.lag.ms.
   std::int64_t segment_ms_max() const {

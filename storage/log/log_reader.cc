@@ -88,6 +88,7 @@ TimestampedOffset LogReader::latest_offset() const {
 
 Io<LogSlice> LogReader::read(Offset from, std::uint64_t bytes_max, bool at_least_one_batch, Offset upper_bound) {
   if (from < state_.log_start_offset || from > state_.log_end_offset) return Error{Errc::offset_out_of_range};
+  if (state_.config.is_tiered && from < state_.local_start_offset()) return Error{Errc::offset_out_of_range};
   upper_bound = std::min(upper_bound, state_.log_end_offset);
   if (from >= upper_bound) return LogSlice{{}, from};
   if (auto slice = read_from_memory(from, bytes_max, upper_bound)) {

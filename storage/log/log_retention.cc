@@ -29,43 +29,77 @@ Task<Result<std::int64_t>> LogRetention::increment_log_start_offset(Offset offse
   co_return moved;
 }
 
-DeletableSegments LogRetention::deletable() const {
-  return {state_.segments, state_.config, {state_.log_start_offset, state_.high_watermark, state_.log_end_offset}};
+// During a truncation the first segment may lie above the end.
+void LogRetention::drop_remote_part() {
+  state_.uploaded_end = Offset{0};
+  raise_log_start_offset(std::min(state_.local_start_offset(), state_.log_end_offset));
+  state_.epochs.truncate_from_start(state_.log_start_offset);
 }
 
+DeletableSegments LogRetention::deletable(RetentionKind kind) const {
+  return {
+      state_.segments, state_.config, {state_.log_start_offset, state_.high_watermark, state_.log_end_offset}, kind};
+}
+
+// The leader expires the remote part of a log first.  After that, records past retention do not wait for the store.
 Task<Result<std::size_t>> LogRetention::delete_old_segments() {
   const auto turn = co_await state_.changes.turn();
   const auto may = state_.usable();
   if (!may) co_return may.error();
-  const auto passed = co_await delete_oldest(deletable().below_log_start());
+  const auto passed = co_await delete_oldest(deletable(RetentionKind::total).below_log_start(), RetentionKind::total);
   if (!passed) co_return state_.failed(passed.error());
-  if (!state_.config.cleanup_delete) co_return *passed;
-  const auto excess = co_await delete_oldest(deletable().by_size());
-  if (!excess) co_return state_.failed(excess.error());
-  const auto count = co_await count_expired();
-  if (!count) co_return count.error();
-  const auto expired = co_await delete_oldest(*count);
-  if (!expired) co_return state_.failed(expired.error());
-  co_return *passed + *excess + *expired;
+  Result<std::size_t> expired = std::size_t{0}, uploaded = std::size_t{0};
+  const bool has_remote_part = state_.config.uploads_segments && state_.log_start_offset < state_.local_start_offset();
+  if (state_.config.cleanup_delete && !has_remote_part) expired = co_await apply_limits(RetentionKind::total);
+  if (!expired) co_return expired;
+  if (state_.config.uploads_segments) uploaded = co_await apply_limits(RetentionKind::local);
+  if (!uploaded) co_return uploaded;
+  co_return *passed + *expired + *uploaded;
 }
 
-Task<Result<std::size_t>> LogRetention::count_expired() {
-  if (deletable().by_time(state_.clock.wall_ms()) == 0) co_return std::size_t{0};
+Task<Result<std::size_t>> LogRetention::apply_limits(RetentionKind kind) {
+  const auto excess = co_await delete_oldest(deletable(kind).by_size(), kind);
+  if (!excess) co_return state_.failed(excess.error());
+  if (deletable(kind).by_time(state_.clock.wall_ms()) == 0) co_return excess;
   const auto checked = co_await reader_.check_max_timestamps();  // A damaged index makes no record old.
   if (!checked) co_return checked.error();
-  co_return deletable().by_time(state_.clock.wall_ms());
+  const auto expired = co_await delete_oldest(deletable(kind).by_time(state_.clock.wall_ms()), kind);
+  if (!expired) co_return state_.failed(expired.error());
+  co_return *excess + *expired;
 }
 
-Task<Result<std::size_t>> LogRetention::delete_oldest(std::size_t count) {
+Task<Result<std::size_t>> LogRetention::delete_oldest(std::size_t count, RetentionKind kind) {
   if (count == 0) co_return count;
+  if (kind == RetentionKind::local) co_return co_await delete_uploaded(count);
   if (count == state_.segments.size()) {
     const auto rolled = co_await appender_.roll_to(state_.log_end_offset);
     if (!rolled && rolled.error() != Errc::disk_full) co_return rolled.error();
     if (!rolled) --count;  // What goes may make room for the rest, next time.
   }
   raise_log_start_offset(state_.segments[count]->base_offset());
+  co_return co_await remove_first(count);
+}
+
+// The active segment is closed instead, so that it can be uploaded.  While older ones wait for the store it stays open:
+// an outage must not create many small segments.
+Task<Result<std::size_t>> LogRetention::delete_uploaded(std::size_t count) {
+  Offset stored_end = state_.uploaded_end;
+  // After a crash, the next segment and its producer snapshot must be there.
+  if (state_.flushed.has_unsynced_segments()) stored_end = std::min(stored_end, state_.flushed.recovery_point());
+  const std::size_t closed = state_.segments.size() - 1;
+  std::size_t uploaded = 0;
+  while (uploaded < std::min(count, closed) && state_.end_offset_of(uploaded) <= stored_end) ++uploaded;
+  const auto removed = co_await remove_first(uploaded);
+  if (!removed || uploaded < closed || count <= closed) co_return removed;
+  const auto rolled = co_await appender_.roll_to(state_.log_end_offset);
+  if (!rolled && rolled.error() != Errc::disk_full) co_return rolled.error();
+  co_return removed;
+}
+
+Task<Result<std::size_t>> LogRetention::remove_first(std::size_t count) {
   for (std::size_t i = 0; i < count; ++i) {
     const auto dropped = state_.segments.remove(0);
+    if (!state_.config.is_tiered) raise_log_start_offset(state_.local_start_offset());  // Tiering may just have ended.
     const auto discarded = co_await state_.discard(dropped);
     if (!discarded) co_return discarded.error();
   }

@@ -9,6 +9,7 @@
 namespace muir::storage {
 
 class DeletableSegments;
+enum class RetentionKind : std::uint8_t;
 
 // Removes records from the start of a log: by time, by size and for DeleteRecords.
 // Owner: the Log.
@@ -26,12 +27,18 @@ class LogRetention {
   // Removes the segments that retention.ms, retention.bytes or the log start offset have passed, oldest first and only
   // below the high watermark, and returns their number.  LogFlusher::do_chores() removes their files after
   // file.delete.delay.ms.
+  // A log that uploads its segments also applies local.retention.* to the uploaded ones, which keeps its log start.
   Task<Result<std::size_t>> delete_old_segments();
 
+  // Raises the log start offset to the first local segment, when tiering is turned off.
+  void drop_remote_part();
+
  private:
-  DeletableSegments deletable() const;
-  Task<Result<std::size_t>> count_expired();
-  Task<Result<std::size_t>> delete_oldest(std::size_t count);
+  DeletableSegments deletable(RetentionKind kind) const;
+  Task<Result<std::size_t>> apply_limits(RetentionKind kind);
+  Task<Result<std::size_t>> delete_oldest(std::size_t count, RetentionKind kind);
+  Task<Result<std::size_t>> delete_uploaded(std::size_t count);
+  Task<Result<std::size_t>> remove_first(std::size_t count);
   void raise_log_start_offset(Offset offset);
 
   LogState& state_;

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -33,6 +34,7 @@ struct LogState {
 
   std::string path(const std::string& file) const { return directory + "/" + file; }
   Offset last_stable_offset() const;
+  Offset local_start_offset() const { return std::max(log_start_offset, segments.first()->base_offset()); }
   // Returns the offset at which the segment with this index ends.
   Offset end_offset_of(std::size_t index) const;
 
@@ -72,6 +74,7 @@ struct LogState {
   Offset log_start_offset;
   Offset high_watermark;
   Offset log_end_offset;
+  Offset uploaded_end{0};  // See LogTiering.
   FlushProgress flushed;
   std::uint64_t truncations = 0;  // Grows when a truncation begins, and again when it ends.
   bool is_truncating = false;     // The files do not match the offsets.  Stays set if the truncation fails.

@@ -70,7 +70,8 @@ Task<Result<std::int64_t>> LogTruncator::truncate_in_turn(Offset offset) {
     co_return std::int64_t{0};
   }
   if (state_.segments.first()->base_offset() > offset) {
-    const auto emptied = co_await truncate_fully_in_turn(offset, offset);
+    const Offset start = state_.config.is_tiered ? std::min(offset, state_.log_start_offset) : offset;
+    const auto emptied = co_await truncate_fully_in_turn(start, start);
     if (!emptied) co_return emptied.error();
     co_return removed;
   }
@@ -106,6 +107,7 @@ void LogTruncator::begin_truncation(Offset offset) {
   state_.is_truncating = true;
   ++state_.truncations;
   state_.positions.clear();
+  state_.uploaded_end = Offset{0};
   lowest_truncation_ = std::min(lowest_truncation_.value_or(offset), offset);
 }
 
@@ -141,6 +143,58 @@ Task<Result<void>> LogTruncator::truncate_fully_and_start_at(Offset offset, std:
   if (!state_.offline) end_truncation();
   if (!emptied) co_return state_.failed(emptied.error());
   co_return ok();
+}
+
+// The new segment appears last, because without its epochs and producers it would be taken for a whole log.
+Task<Result<void>> LogTruncator::start_after(LogPrefix prefix) {
+  const auto change = co_await state_.changes.turn();
+  const auto flush = co_await state_.flushes.turn();
+  const auto may = state_.usable();
+  if (!may) co_return may;
+  const Offset start = prefix.log_start_offset;
+  if (!state_.config.is_tiered || start.value < 0 || prefix.end_offset <= start) co_return Errc::offset_out_of_range;
+  if (!decode_producer_snapshot(prefix.producer_snapshot)) co_return Errc::corrupt_snapshot;
+  auto done = co_await truncate_fully_in_turn(start, start);
+  if (done) done = co_await store_prefix(prefix);
+  if (done) {
+    done = co_await move_empty_log_to(prefix.end_offset);
+    state_.offline |= !done;
+  }
+  if (!state_.offline) end_truncation();
+  if (!done) co_return state_.failed(done.error());
+  co_return ok();
+}
+
+// Does all that needs space.  Opening the log removes epochs and snapshots beyond its end.
+Task<Result<void>> LogTruncator::store_prefix(const LogPrefix& prefix) {
+  state_.epochs.set_loaded(prefix.epochs, true);
+  state_.epochs.truncate_from_end(prefix.end_offset);
+  state_.epochs.truncate_from_start(prefix.log_start_offset);
+  auto done = co_await create_spare_files(state_);
+  if (done) done = co_await state_.epochs.write();
+  if (done) done = co_await state_.sync_names();
+  if (done) done = co_await state_.snapshots.store(prefix.end_offset, prefix.producer_snapshot);
+  if (!done) state_.epochs.clear();
+  co_return done;
+}
+
+// The old segment goes first: beside the new one it would make the remote records look like a gap.
+Task<Result<void>> LogTruncator::move_empty_log_to(Offset offset) {
+  auto done = co_await state_.segments.first()->remove_files();
+  if (done) done = co_await state_.disk.sync_directory(state_.directory);
+  if (!done) co_return done;
+  const Segment::Place place(state_.disk, state_.directory, offset);
+  auto segment = co_await create_from_spare_files(state_, place);
+  if (!segment) co_return segment.error();
+  state_.segments = {};
+  state_.segments.add(std::move(*segment));
+  state_.log_end_offset = offset;
+  state_.high_watermark = offset;
+  state_.flushed.set_recovery_point(offset);
+  if (!state_.config.is_tiered) state_.log_start_offset = offset;  // Tiering has ended meanwhile.
+  done = co_await rebuild_producers();
+  if (done) done = co_await state_.disk.sync_directory(state_.directory);
+  co_return done;
 }
 
 Task<Result<void>> LogTruncator::truncate_fully_in_turn(Offset offset, Offset log_start_offset) {

@@ -106,6 +106,13 @@ Task<Result<void>> ProducerSnapshots::take(const ProducerState& state) {
   co_return ok();
 }
 
+Task<Result<void>> ProducerSnapshots::store(Offset offset, OwnedBytes bytes) {
+  const std::size_t size_bytes = bytes.size();
+  const auto written = co_await write_atomically(*disk_, path(offset), std::move(bytes));
+  if (written) add_existing(offset, size_bytes);
+  co_return written;
+}
+
 Task<Result<void>> ProducerSnapshots::sync() {
   const std::vector<Unsynced> all = std::exchange(unsynced_, {});
   for (const Unsynced& unsynced : all) {

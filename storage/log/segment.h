@@ -52,6 +52,10 @@ class Segment {
   std::int64_t modified_ms() const { return modified_ms_; }         // When it was last written.
   TimestampOffset max_timestamp() const { return max_timestamp_; }  // The offset is the last of its batch.
   std::int64_t largest_timestamp() const;  // max_timestamp(), or when the file was last written if no record has one.
+  // Returns the age for local retention and uploads.  A timestamp in the future must not keep a segment on the disk.
+  std::int64_t local_age_ms(std::int64_t now_ms) const {
+    return now_ms - (largest_timestamp() > now_ms ? modified_ms_ : largest_timestamp());
+  }
 
   // Fails with corrupt_index when an index contradicts itself or the log file.
   Task<Result<void>> load_indexes();

@@ -100,8 +100,7 @@ Task<Result<TransactionIndex::Search>> TransactionIndex::collect(Offset from, Of
     if (entries->empty()) break;
     for (const AbortedTxn& txn : *entries) {
       if (txn.first_offset < upper) search.txns.push_back(txn);
-      // A follower of an earlier release may have stored an offset beyond the marker, which skips later transactions.
-      if (txn.last_stable_offset < upper || txn.last_offset < upper + -1) continue;
+      if (!txn.is_last_to_reach(upper)) continue;
       search.is_complete = true;
       co_return search;
     }

@@ -8,6 +8,7 @@
 #include "server/admin/metrics/quota_metrics.h"
 #include "server/admin/metrics/tenant_metrics.h"
 #include "server/admin/metrics/tenant_scrape.h"
+#include "server/admin/metrics/tiering_metrics.h"
 #include "server/admin/metrics/writers.h"
 #include "server/broker/services/broker_services.h"
 #include "server/kraft/channel/node_services.h"
@@ -209,6 +210,7 @@ void MetricsCollector::write(Exposition& out) {
   if (sample.broker) write_broker_metrics(scrape);
   if (sample.image) write_lag_metrics(scrape);
   if (wants_quota_metrics(out)) write_quota_metrics(out, read_quotas(sources_, sources_.services.quotas.scope(), {}));
+  write_tiering_metrics(out, sources_);
   write_tenants(out, sample.image.get());
 }
 

@@ -16,6 +16,7 @@
 namespace muir::server {
 
 class KeyStatuses;
+class Tiering;
 
 // The parts of a broker that its handlers call.  They outlive every connection; each says on which shard it may be
 // used.
@@ -33,6 +34,7 @@ struct BrokerServices {
   ReplicaManager& replica_manager;    // Owner: the first shard.
 
   std::shared_ptr<KeyStatuses> key_statuses{};  // Any thread may use it.
+  Tiering* tiering = nullptr;                   // Null without tiered storage.  Owner: the first shard.
 };
 
 }  // namespace muir::server

@@ -41,7 +41,7 @@ OffsetRange offsets_of(const storage::BatchHeader& batch, Offset from) {
 // Reads the headers of the batches up to the one that reaches the end of `wanted`.
 Task<Result<BatchesRead>> scan(PartitionRead read, OffsetRange wanted) {
   const storage::FileSlice& slice = read.records;
-  BatchesRead result{{}, {slice.position}, slice.file};
+  BatchesRead result{{}, {slice.position}, slice.file, read.is_remote};
   if (slice.size_bytes == 0) co_return result;
   AbortedBatches aborted(std::move(read.aborted_transactions).value_or(std::vector<AbortedTransaction>{}));
   storage::BatchScanner scanner(slice.file, static_cast<std::uint32_t>(slice.position),
@@ -79,7 +79,9 @@ storage::FileSlice BatchesRead::slice_of(OffsetRange range) const {
 Task<Result<BatchesRead>> BatchReader::read(Partition& partition, BatchesWanted wanted) {
   FetchReader reader;
   if (wanted.reads_committed) reader.isolation = FetchIsolation::txn_committed;
-  PartitionFetch fetch{.fetch_offset = wanted.offsets.first, .at_least_one_batch = wanted.at_least_one_batch};
+  PartitionFetch fetch{.fetch_offset = wanted.offsets.first,
+                       .at_least_one_batch = wanted.at_least_one_batch,
+                       .remote_wait = wanted.remote_wait};
   for (std::uint64_t bytes = read_bytes_;; bytes *= kGrowth) {
     fetch.bytes_max = std::min(bytes, wanted.bytes_max);
     auto read = co_await partition.reader().read(fetch, reader);
@@ -89,7 +91,12 @@ Task<Result<BatchesRead>> BatchReader::read(Partition& partition, BatchesWanted 
     auto scanned = co_await scan(std::move(*read), wanted.offsets);
     if (!scanned) co_return scanned.error();
     const Offset reached = scanned->batches.empty() ? wanted.offsets.first : scanned->batches.back().offsets.end;
-    if (reached < end && bytes < wanted.bytes_max) continue;
+    const bool is_short = reached < end && bytes < wanted.bytes_max;
+    if (scanned->is_remote) {  // Each attempt may wait for the store, so only the next fetch reads more.
+      if (is_short && !scanned->batches.empty()) read_bytes_ = bytes * kGrowth;
+      if (is_short || scanned->batches.empty()) co_return scanned;
+    }
+    if (is_short) continue;
     const std::uint64_t needed = scanned->positions.back() - scanned->positions.front();
     read_bytes_ = std::max(kReadBytesMin, needed + needed / 4);
     co_return scanned;

@@ -13,6 +13,7 @@ struct BatchesRead {
   std::vector<LogBatch> batches;
   std::vector<std::uint64_t> positions;  // In `file`: of each batch, and then the end of the last one.
   storage::FilePtr file;
+  bool is_remote = false;  // They are, or would have been, from the remote store.
 
   // Returns the batches that have offsets in `range`.  There is at least one.
   storage::FileSlice slice_of(OffsetRange range) const;
@@ -24,6 +25,7 @@ struct BatchesWanted {
   std::uint64_t bytes_max = 0;
   bool at_least_one_batch = false;
   bool reads_committed = false;
+  RemoteWait remote_wait = RemoteWait::always;
 };
 
 // Reads a log for one share partition, by the same path as Fetch.  A share fetch is limited by a number of records, so

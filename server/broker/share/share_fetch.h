@@ -51,6 +51,7 @@ struct ShareFetchRound {
   std::int64_t bytes_left = query.max_bytes;
   bool has_records = false;
   bool should_repeat = false;  // The records that were read could not be delivered, but later ones may.
+  bool is_store_slow = false;  // A remote read has returned nothing, so the other partitions do not try.
 };
 
 // One partition of a request with acknowledgements.

@@ -167,8 +167,9 @@ Task<void> SharePartition::fetch(Partition& partition, ShareFetchRound& round, S
   item.next_offset = wanted->first;
   if (round.only_locates || round.records_left <= 0 || round.bytes_left <= 0) co_return;
   if (wanted->first >= partition.state().high_watermark()) co_return;
+  const RemoteWait remote_wait = round.is_store_slow ? RemoteWait::never : RemoteWait::once;
   const BatchesWanted batches{*wanted, static_cast<std::uint64_t>(round.bytes_left), !round.has_records,
-                              query.settings.reads_committed};
+                              query.settings.reads_committed, remote_wait};
   const auto read = co_await reader_.read(partition, batches);
   if (is_closed_ || read.error() == ReplicaErrc::offset_out_of_range) {
     round.should_repeat = true;
@@ -177,6 +178,8 @@ Task<void> SharePartition::fetch(Partition& partition, ShareFetchRound& round, S
   } else if (!read->batches.empty()) {
     take(*read, round, item);
     try_set_idle(partition, round);
+  } else if (read->is_remote) {
+    round.is_store_slow = true;
   }
 }
 

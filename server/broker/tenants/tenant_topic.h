@@ -1,11 +1,10 @@
 #pragma once
 
-#include <chrono>
-#include <optional>
 #include <string>
 
 #include "server/metadata/metadata_publisher.h"
 #include "server/replica/partitions/hosted_replicas.h"
+#include "server/replica/partitions/internal_consumer.h"
 #include "server/replica/partitions/internal_producer.h"
 #include "server/transport/node_clients.h"
 
@@ -16,11 +15,7 @@ namespace muir::server {
 // Owner: the TenantStore, on the first shard.
 class TenantTopic {
  public:
-  struct Read {
-    OwnedBytes batches;  // The last one may be incomplete.
-    Offset high_watermark;
-    bool is_out_of_range = false;
-  };
+  using Read = InternalConsumer::Read;
 
   // The references outlive this object.
   TenantTopic(NodeId self, std::string listener, const MetadataPublisher& metadata, HostedReplicas& replicas,
@@ -41,13 +36,11 @@ class TenantTopic {
 
  private:
   NodeId leader() const;
-  std::optional<NodeAddress> leader_address() const;
 
   const NodeId self_;
   const std::string listener_;
   const MetadataPublisher& metadata_;
-  HostedReplicas& replicas_;
-  NodeClients readers_;  // Separate connections, because a waiting Fetch would hold up a Produce.
+  InternalConsumer consumer_;  // Separate connections, because a waiting Fetch would hold up a Produce.
   InternalProducer producer_;
 };
 

@@ -6,7 +6,7 @@
 
 #include <fmt/format.h>
 
-#include "server/client/records/murmur2.h"
+#include "wire/record/murmur2.h"
 #include "wire/schema/init_producer_id_request.h"
 #include "wire/schema/init_producer_id_response.h"
 #include "wire/schema/produce_request.h"
@@ -86,7 +86,7 @@ ClientResult<> RecordSender::become_idempotent() {
 
 std::int32_t RecordSender::choose_partition(const wire::NewRecord& record) {
   if (options_.partition) return *options_.partition;
-  if (record.key) return partition_of_key(*record.key, topic_.partition_count());
+  if (record.key) return wire::partition_of_key(*record.key, topic_.partition_count());
   return next_partition_ % topic_.partition_count();
 }
 

@@ -75,6 +75,10 @@ NewPartitions partitions_for(const DecideContext& context, const GrowingTopic& t
                              fmt::format("The topic {} currently has {} partition(s); {} would not be an increase.",
                                          topic.name, current, topic.count));
   }
+  if (topic.name == "__remote_log_metadata") {
+    return refuse_partitions(ErrorCode::INVALID_PARTITIONS,
+                             "With more partitions of this topic, brokers would not find their remote segments.");
+  }
   const auto additional = topic.count - current;
   if (topic.assignments && static_cast<std::int64_t>(topic.assignments->size()) != additional) {
     return refuse_partitions(

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <memory>
+#include <utility>
 
 #include <boost/container/small_vector.hpp>
 
@@ -25,6 +26,16 @@ struct Round {
   std::span<const FetchSlotId> forgotten;
   bool is_first;
 };
+
+PartitionFetch fetch_of(const FetchPartition& wanted, std::uint64_t bytes_left, bool at_least_one_batch) {
+  return {.fetch_offset = wanted.fetch_offset,
+          .bytes_max = std::min(bytes_left, static_cast<std::uint64_t>(std::max(0, wanted.partition_max_bytes))),
+          .at_least_one_batch = at_least_one_batch,
+          .current_leader_epoch = wanted.current_leader_epoch,
+          .last_fetched_epoch = wanted.last_fetched_epoch,
+          .follower_log_start = wanted.log_start_offset,
+          .remote_wait = RemoteWait::never};
+}
 
 // The fetch of a follower can move the high watermark.  Reading again at once saves the fetch's own shard a round.
 Task<Result<PartitionRead>> read_partition(Partition& partition, PartitionFetch fetch, const FetchPlan& plan) {
@@ -59,14 +70,8 @@ Task<void> read_at_home(const Round& round, ShardReplicas& home, HomeWatches& wa
       item->answer.error = partition.error();
       continue;
     }
-    const auto partition_bytes_max = static_cast<std::uint64_t>(std::max(0, item->wanted.partition_max_bytes));
-    const PartitionFetch fetch{item->wanted.fetch_offset,
-                               std::min(bytes_left, partition_bytes_max),
-                               at_least_one_batch,
-                               item->wanted.current_leader_epoch,
-                               item->wanted.last_fetched_epoch,
-                               item->wanted.log_start_offset,
-                               round.is_first};
+    PartitionFetch fetch = fetch_of(item->wanted, bytes_left, at_least_one_batch);
+    fetch.counts_as_fetch = round.is_first;
     auto read = co_await read_partition(**partition, fetch, plan);
     if (!read) {
       item->answer.error = read.error();
@@ -74,6 +79,10 @@ Task<void> read_at_home(const Round& round, ShardReplicas& home, HomeWatches& wa
     }
     if (needs_watch(plan, *read)) watches.watch(item->wanted, **partition, *read, plan.reader.follower);
     item->answer.read = std::move(*read);
+    if (item->answer.read.is_remote && plan.reader.follower != kNoNode) {
+      item->answer.error = ReplicaErrc::offset_moved_to_tiered_storage;
+      item->answer.read.last_stable_offset = kNoOffset;
+    }
     const std::uint64_t bytes = item->answer.read.records.size_bytes;
     if (bytes > 0) at_least_one_batch = false;
     bytes_left -= std::min(bytes, bytes_left);
@@ -149,6 +158,13 @@ Task<std::uint64_t> available_at_home(const FetchPlan& plan, std::size_t home, c
   co_return bytes;
 }
 
+Task<void> read_from_store(const FetchPlan& plan, FetchItem& item, PartitionFetch fetch) {
+  const auto read_at = [&](Partition& partition) { return partition.reader().read(fetch, plan.reader); };
+  auto read = co_await plan.replicas->on_partition(item.key, read_at);
+  item.answer.error = read.error();
+  item.answer.read = read ? std::move(*read) : PartitionRead();
+}
+
 }  // namespace
 
 Task<void> read_stale(const FetchPlan& plan, std::vector<FetchItem>& items, bool first_round,
@@ -165,6 +181,24 @@ Task<void> read_stale(const FetchPlan& plan, std::vector<FetchItem>& items, bool
     for (const std::size_t home : used) reads.spawn("fetch read", read_there(round, home, homes[home]));
     co_await reads.close();
   }
+  keep_within(plan.bytes_max, items);
+}
+
+Task<void> read_remote(const FetchPlan& plan, std::vector<FetchItem>& items) {
+  const auto has_records = [](const FetchItem& item) { return item.answer.read.records.size_bytes > 0; };
+  const RemoteWait wait = std::ranges::any_of(items, has_records) ? RemoteWait::once : RemoteWait::always;
+  std::uint64_t bytes_left = plan.bytes_max;
+  bool is_first = true;
+  TaskGroup reads;
+  for (FetchItem& item : items) {
+    if (bytes_left == 0 && !is_first) break;
+    if (!has_records(item) && !item.awaits_store()) continue;
+    PartitionFetch fetch = fetch_of(item.wanted, bytes_left, std::exchange(is_first, false));
+    fetch.remote_wait = wait;
+    bytes_left -= std::min(bytes_left, has_records(item) ? item.answer.read.records.size_bytes : fetch.bytes_max);
+    if (item.awaits_store()) reads.spawn("remote read", read_from_store(plan, item, fetch));
+  }
+  co_await reads.close();
   keep_within(plan.bytes_max, items);
 }
 

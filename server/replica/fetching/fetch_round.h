@@ -17,6 +17,8 @@ struct FetchItem {
   FetchedPartition answer;
   bool is_stale = true;     // Not read yet, or it has moved since.
   bool is_refused = false;  // It is not read at all, and comes last in the response.
+
+  bool awaits_store() const { return answer.read.is_remote && !answer.error; }
 };
 
 // What holds for every round of one fetch.
@@ -37,6 +39,9 @@ struct FetchPlan {
 // first batch of the first partition that has any whatever its size (KIP-74).
 Task<void> read_stale(const FetchPlan& plan, std::vector<FetchItem>& items, bool first_round,
                       std::span<const FetchSlotId> forgotten = {});
+
+// Reads the items that await the remote store, all at once.  Each reserves its limit of bytes beforehand.
+Task<void> read_remote(const FetchPlan& plan, std::vector<FetchItem>& items);
 
 // Whether there are `min_bytes` to read, returned or not: a batch that does not fit into the response counts up to the
 // limit of its partition.  Also true if a partition has records in a later segment than that of the fetch offset. Kafka

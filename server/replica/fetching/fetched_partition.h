@@ -10,7 +10,8 @@
 
 namespace muir::server {
 
-// What a Fetch answers for one partition.  With an error there are no records, and the offsets are -1.
+// The response to a Fetch for one partition.  With an error there are no records, and the offsets are -1, except with
+// offset_moved_to_tiered_storage.
 struct FetchedPartition {
   FetchTarget target;
   Error error;

@@ -17,6 +17,7 @@ Task<bool> is_satisfied(const FetchPlan& plan, std::vector<FetchItem>& items, bo
     if (item.is_refused) continue;
     const PartitionRead& read = item.answer.read;
     if (item.answer.error || read.diverging_epoch || read.preferred_read_replica != kNoNode) co_return true;
+    if (read.is_remote && read.records.size_bytes > 0) co_return true;
     bytes += static_cast<std::int64_t>(read.records.size_bytes);
     has_readable = true;
   }
@@ -188,7 +189,14 @@ Task<FetchOutcome> Fetcher::run(FetchQuery& query, FetchAdmission& admission, To
   co_await read_stale(plan, items, true, context->forgotten());
   plan.watches->note_request(began);
   FetchOutcome outcome;
-  outcome.waited = co_await wait_for_bytes(query, plan, *context, admission, items, *wait, began);
+  if (std::ranges::any_of(items, &FetchItem::awaits_store)) {
+    const Instant remote_began = clock.now();
+    co_await read_remote(plan, items);
+    CpuAccount::enter(query.payer);
+    outcome.waited = clock.now() - remote_began;
+  }
+  const Instant::duration waited = co_await wait_for_bytes(query, plan, *context, admission, items, *wait, began);
+  outcome.waited += waited;
   wait->close();
   if (wait->is_cancelled()) co_return FetchOutcome{ReplicaErrc::fetch_cancelled, kNoFetchSession, {}};
 

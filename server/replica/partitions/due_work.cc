@@ -26,11 +26,14 @@ std::optional<std::int64_t> next_retention(const storage::Log& log) {
   const auto segments = log.compactor().cleanable().segments;
   if (segments.size() > 1 && segments[1].base_offset <= log.log_start_offset()) return DuePartitions::kNextRound;
   const storage::LogConfig& config = log.config();
-  if (!config.cleanup_delete) return std::nullopt;
+  if (!config.cleanup_delete && !config.uploads_segments) return std::nullopt;
   const auto later_bytes = static_cast<std::int64_t>(log.size_bytes() - segments.front().size_bytes);
-  if (config.retention_bytes >= 0 && later_bytes >= config.retention_bytes) return DuePartitions::kNextRound;
-  if (config.retention_ms < 0) return std::nullopt;
-  return reminder_after(segments.front().largest_timestamp, config.retention_ms);
+  const std::int64_t bytes_max = config.disk_retention_bytes();
+  if (bytes_max >= 0 && later_bytes >= bytes_max) return DuePartitions::kNextRound;
+  if (config.disk_retention_ms() < 0) return std::nullopt;
+  const std::int64_t timestamp = segments.front().largest_timestamp;
+  return reminder_after(config.uploads_segments ? std::min(timestamp, wall_ms_here()) : timestamp,
+                        config.disk_retention_ms());
 }
 
 // Returns when the first producer of a log expires.  The times of verifications are not known here.

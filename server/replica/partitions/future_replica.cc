@@ -11,6 +11,7 @@ Task<Result<FutureReplica::Step>> FutureReplica::copy_from(std::shared_ptr<stora
                                                            std::uint64_t bytes_max) {
   const auto turn = co_await turn_.turn();
   if (is_cancelled_) co_return ReplicaErrc::move_cancelled;
+  log_->set_config(current->config());  // Tiering may have begun or ended since the last step.
   const auto aligned = co_await align(*current);
   if (!aligned) co_return aligned.error();
   Step step;
@@ -26,9 +27,9 @@ Task<Result<FutureReplica::Step>> FutureReplica::copy_from(std::shared_ptr<stora
 }
 
 // What a follower does when its leader's log is not the continuation of its own (KIP-101, KIP-279).
-Task<Result<void>> FutureReplica::align(const storage::Log& current) {
+Task<Result<void>> FutureReplica::align(storage::Log& current) {
   const Offset end = log_->log_end_offset();
-  if (end < current.log_start_offset()) co_return co_await restart_at(current.log_start_offset());
+  if (end < current.tiering().local_start_offset()) co_return co_await restart_like(current);
   const auto epoch = log_->leader_epochs().latest_epoch();
   if (!epoch) {
     if (end <= current.log_end_offset()) co_return ok();
@@ -36,9 +37,9 @@ Task<Result<void>> FutureReplica::align(const storage::Log& current) {
   }
   const auto theirs = current.leader_epochs().end_offset_for(*epoch, current.log_end_offset());
   if (theirs.epoch == *epoch && end <= theirs.end_offset) co_return ok();
-  if (theirs.epoch == kNoEpoch) co_return co_await restart_at(current.log_start_offset());
+  if (theirs.epoch == kNoEpoch) co_return co_await restart_like(current);
   const auto ours = log_->leader_epochs().end_offset_for(theirs.epoch, end);
-  if (ours.epoch == kNoEpoch) co_return co_await restart_at(current.log_start_offset());
+  if (ours.epoch == kNoEpoch) co_return co_await restart_like(current);
   co_return co_await truncate_to(std::min(theirs.end_offset, ours.end_offset));
 }
 
@@ -46,6 +47,18 @@ Task<Result<void>> FutureReplica::truncate_to(Offset offset) {
   const auto truncated = co_await log_->truncator().truncate_to(offset);
   if (!truncated) co_return truncated.error();
   co_return ok();
+}
+
+// The remote part of a tiered log is not copied.
+Task<Result<void>> FutureReplica::restart_like(storage::Log& current) {
+  if (!current.tiering().has_remote_part()) co_return co_await restart_at(current.log_start_offset());
+  const Offset start = current.tiering().local_start_offset();
+  const std::uint64_t truncations = current.tiering().truncations();
+  auto prefix = co_await current.tiering().prefix_before(start);
+  if (current.tiering().local_start_offset() != start || current.tiering().truncations() != truncations)
+    co_return co_await restart_like(current);
+  if (!prefix) co_return prefix.error();
+  co_return co_await log_->truncator().start_after(std::move(*prefix));
 }
 
 Task<Result<void>> FutureReplica::restart_at(Offset offset) {

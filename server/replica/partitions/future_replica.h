@@ -55,7 +55,8 @@ class FutureReplica {
   bool is_assigned = false;
 
  private:
-  Task<Result<void>> align(const storage::Log& current);
+  Task<Result<void>> align(storage::Log& current);
+  Task<Result<void>> restart_like(storage::Log& current);
   Task<Result<void>> truncate_to(Offset offset);
   Task<Result<void>> restart_at(Offset offset);
   Task<Result<std::uint64_t>> copy_slice(storage::Log& current, Epoch leader_epoch, std::uint64_t bytes_max);

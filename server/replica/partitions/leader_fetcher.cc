@@ -15,11 +15,13 @@ namespace {
 
 using wire::ErrorCode;
 
-constexpr std::int64_t kLatest = -1, kEarliestLocal = -4;  // Special timestamps of ListOffsets.
+constexpr std::int64_t kLatest = -1, kEarliest = -2;  // Special timestamps of ListOffsets.
 constexpr std::chrono::hours kUntilWoken{1};
 
 // A new leader refuses until it has read the same metadata, which usually takes milliseconds.
 constexpr std::chrono::milliseconds kFirstDelay{5};
+
+constexpr std::chrono::milliseconds kRebuildCheckInterval{100};
 
 // With flush.messages each append waits for a sync.  Appends that wait at the same time share it.
 constexpr std::size_t kAppendsAtOnce = 512;
@@ -133,6 +135,7 @@ void LeaderFetcher::update_session_for(const PartitionKey& key, Instant now) {
   const Recopy recopy = partition.recopier().check_recopy();
   if (recopy == Recopy::may_truncate) damaged_.insert(key);
   if (recopy != Recopy::none || partition.follower().must_wait_to_follow()) delay(key, settings_.backoff);
+  if (partition.follower().is_rebuilding()) delayed_[key].until = now + kRebuildCheckInterval;
   const auto delayed = delayed_.find(key);
   if (delayed == delayed_.end() || delayed->second.until <= now)
     session_.want(key, {*position, partition.id().topic.view()});
@@ -276,6 +279,10 @@ Task<void> LeaderFetcher::take(const Fetched& fetched) {
   Result<void> taken = ok();
   if (data.error_code == ErrorCode::OFFSET_OUT_OF_RANGE) {
     taken = co_await find_range(*partition, leader_epoch);
+  } else if (data.error_code == ErrorCode::OFFSET_MOVED_TO_TIERED_STORAGE) {
+    if (partition->follower().begin_rebuild(leader_epoch, Offset{data.log_start_offset}))
+      co_return delay(partition->id().key, kFirstDelay);
+    taken = ReplicaErrc::offset_moved_to_tiered_storage;
   } else if (data.error_code != ErrorCode::NONE) {
     log_debug("The leader refused to send records", field("partition", partition->id().to_string()),
               field("error", wire::name(data.error_code)));
@@ -321,7 +328,7 @@ Task<Result<void>> LeaderFetcher::find_range(Partition& partition, Epoch leader_
              field("from", own_end.value), field("to", leader_end->value));
     co_return co_await partition.follower().truncate_to(*leader_end, leader_epoch);
   }
-  const auto leader_start = co_await leader_offset(partition, leader_epoch, kEarliestLocal);
+  const auto leader_start = co_await leader_offset(partition, leader_epoch, kEarliest);
   if (!leader_start) co_return leader_start.error();
   if (*leader_start <= own_end) co_return ok();
   log_warn("Starting a replica anew: its leader has deleted the records that it needs next",

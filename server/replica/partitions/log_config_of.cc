@@ -1,5 +1,8 @@
 #include "server/replica/partitions/log_config_of.h"
 
+#include "server/metadata/internal_topics.h"
+#include "storage/tiering/remote_records.h"
+
 namespace muir::server {
 namespace {
 
@@ -21,7 +24,27 @@ std::optional<wire::CompressionType> compression_of(TopicCompression compression
   return std::nullopt;
 }
 
+// A log stays tiered if it cannot upload.  Otherwise its log start would rise, and its remote records would be deleted.
+void set_tiering(const TopicConfig& topic, const BrokerConfig& broker, storage::LogConfig& log) {
+  constexpr std::int64_t kAsRetention = -2, kAsLocalRetention = -1;
+  const auto resolved = [](std::int64_t value, std::int64_t special, std::int64_t other) {
+    return value == special ? other : value;
+  };
+  log.is_tiered = true;
+  log.uploads_segments = !topic.remote_log_copy_disable && !topic.cleanup_compact &&
+                         broker.value("remote.log.storage.system.enable") == "true";
+  log.local_retention_bytes = resolved(topic.local_retention_bytes, kAsRetention, log.retention_bytes);
+  log.local_retention_ms = resolved(topic.local_retention_ms.count(), kAsRetention, log.retention_ms);
+  log.remote_copy_lag_bytes = resolved(topic.remote_copy_lag_bytes, kAsLocalRetention, log.local_retention_bytes);
+  log.remote_copy_lag_ms = resolved(topic.remote_copy_lag_ms.count(), kAsLocalRetention, log.local_retention_ms);
+}
+
 }  // namespace
+
+bool can_be_tiered(StoredTopicView topic) {
+  return !is_internal_topic(topic) && topic.name != kTenantsTopic.name &&
+         topic.name != storage::kRemoteLogMetadataTopic;
+}
 
 storage::LogConfig log_config_of(const TopicConfig& topic, const BrokerConfig& broker) {
   storage::LogConfig log;
@@ -55,6 +78,7 @@ storage::LogConfig log_config_of(const TopicConfig& topic, const BrokerConfig& b
   log.compression_zstd_level = topic.compression_zstd_level;
   log.producer_id_expiration_ms = broker.producer_id_expiration_ms.count();
   log.decompressed_batch_max_bytes = broker.decompressed_batch_max_bytes;
+  if (topic.remote_storage_enable) set_tiering(topic, broker, log);
   return log;
 }
 

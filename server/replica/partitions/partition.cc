@@ -9,6 +9,8 @@ namespace muir::server {
 Partition::Partition(TopicIdPartition id, PartitionHost host, std::unique_ptr<storage::Log> log,
                      std::int32_t min_insync_replicas, Offset high_watermark)
     : core_(*this, *this, std::move(id), std::move(host), std::move(log), min_insync_replicas) {
+  high_watermark =
+      std::max(high_watermark, core_.log->tiering().local_start_offset());  // Remote records are committed.
   core_.state.log_opened(core_.log->log_start_offset(), core_.log->log_end_offset(), high_watermark);
   core_.log->set_high_watermark(core_.state.high_watermark());
 }
@@ -16,7 +18,9 @@ Partition::Partition(TopicIdPartition id, PartitionHost host, std::unique_ptr<st
 Partition::~Partition() { core_.host.shard.forget(*this); }
 
 void Partition::set_config(const storage::LogConfig& config, std::int32_t min_insync_replicas) {
+  const bool had_remote_part = core_.log->tiering().has_remote_part();
   core_.log->set_config(config);
+  if (had_remote_part && !config.is_tiered) core_.carry_out(core_.state.log_start_moved(core_.log->log_start_offset()));
   if (std::exchange(core_.min_insync_replicas, min_insync_replicas) == min_insync_replicas) return;
   core_.carry_out(core_.state.min_insync_replicas_changed(min_insync_replicas, core_.host.shard.clock().now()));
 }

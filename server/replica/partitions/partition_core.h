@@ -18,6 +18,7 @@ namespace muir::server {
 
 class FutureReplica;
 class Partition;
+class RemoteLogs;
 
 // What a Partition needs of its broker.  All of it outlives every Partition.
 struct PartitionHost {
@@ -41,6 +42,7 @@ struct PartitionHost {
   std::function<void(const TopicIdPartition&)> leave_isr;
   // Returns whether a broker, at this epoch of its registration, would encrypt its copy of a log.  Empty: none would.
   std::function<bool(NodeId, std::int64_t broker_epoch)> can_encrypt;
+  RemoteLogs* remote_logs = nullptr;  // Null without tiered storage.
 };
 
 // The state that several parts of a Partition need: its log, its replication state, and the requests that wait.

@@ -4,6 +4,7 @@
 
 #include "server/errors/replica_errc.h"
 #include "server/replica/partitions/partition.h"
+#include "server/replica/partitions/remote_logs.h"
 #include "server/replica/partitions/storage_wait.h"
 #include "server/runtime/metrics/shard_metrics.h"
 #include "storage/log/log.h"
@@ -106,11 +107,40 @@ Task<Result<void>> PartitionFollower::restart_at(Offset offset, Epoch leader_epo
   if (!follows_in(leader_epoch)) co_return ReplicaErrc::not_leader_or_follower;
   const auto emptied = co_await core_.log->truncator().truncate_fully_and_start_at(offset);
   if (!emptied) co_return failures_.failed(emptied.error());
-  core_.state.log_opened(core_.log->log_start_offset(), core_.log->log_end_offset(), offset);
+  co_await note_restart();
+  co_return ok();
+}
+
+Task<void> PartitionFollower::note_restart() {
+  core_.state.log_opened(core_.log->log_start_offset(), core_.log->log_end_offset(), core_.log->log_end_offset());
   core_.moved();
   core_.partition.log_moved();
   if (core_.host.truncated) co_await core_.host.truncated();
+}
+
+Task<Result<void>> PartitionFollower::start_after(storage::LogPrefix prefix, Epoch leader_epoch) {
+  const auto self = core_.partition.shared_from_this();
+  const auto turn = co_await core_.changes.turn();
+  if (!follows_in(leader_epoch)) co_return ReplicaErrc::not_leader_or_follower;
+  const std::uint64_t truncations = core_.log->tiering().truncations();
+  const auto started = co_await core_.log->truncator().start_after(std::move(prefix));
+  if (core_.log->tiering().truncations() != truncations) co_await note_restart();  // A failure may have emptied it.
+  if (!started) co_return failures_.failed(started.error());
   co_return ok();
+}
+
+bool PartitionFollower::begin_rebuild(Epoch leader_epoch, Offset leader_log_start) {
+  if (core_.host.remote_logs == nullptr) return false;
+  if (follows_in(leader_epoch) && !is_rebuilding())
+    core_.host.shard.tasks().spawn("rebuild a follower", rebuild(leader_epoch, leader_log_start));
+  return true;
+}
+
+Task<void> PartitionFollower::rebuild(Epoch leader_epoch, Offset leader_log_start) {
+  const auto self = core_.partition.shared_from_this();
+  rebuilds_in_ = leader_epoch;
+  co_await core_.host.remote_logs->rebuild_follower(*self, leader_log_start);
+  if (rebuilds_in_ == leader_epoch) rebuilds_in_.reset();
 }
 
 }  // namespace muir::server

@@ -44,12 +44,22 @@ class PartitionFollower {
   Task<Result<void>> truncate_to(Offset offset, Epoch leader_epoch);
   // Removes everything: the leader's log begins at `offset`, above the end of this one.
   Task<Result<void>> restart_at(Offset offset, Epoch leader_epoch);
+  // Removes everything, and continues after records that are in the remote store.
+  Task<Result<void>> start_after(storage::LogPrefix prefix, Epoch leader_epoch);
+
+  // Begins RemoteLogs::rebuild_follower() in the background.  Returns false if the broker has no tiered storage.
+  bool begin_rebuild(Epoch leader_epoch, Offset leader_log_start);
+  // Returns whether that is running.  The partition must not be fetched meanwhile.
+  bool is_rebuilding() const { return rebuilds_in_ == core_.state.leader_epoch(); }
 
  private:
   bool follows_in(Epoch leader_epoch) const;
+  Task<void> rebuild(Epoch leader_epoch, Offset leader_log_start);
+  Task<void> note_restart();
 
   PartitionCore& core_;
   PartitionFailures& failures_;
+  std::optional<Epoch> rebuilds_in_;
 };
 
 }  // namespace muir::server

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -7,6 +8,7 @@
 
 #include "storage/disk/disk.h"
 #include "storage/replication/truncation.h"
+#include "wire/base/clock.h"
 #include "wire/base/ids.h"
 #include "wire/base/result.h"
 
@@ -34,6 +36,19 @@ struct FetchReader {
   bool waits_for_repair = true;
 };
 
+// How long a read waits for records that are only in the remote store.
+enum class RemoteWait : std::uint8_t {
+  always,  // Up to remote.fetch.max.wait.ms.
+  once,    // The same, unless an earlier fetch has waited for them in vain.  For a fetch that has other records.
+  never,   // The store is not used.
+};
+
+// Limits a look-up by time in the remote store.
+struct LookupTime {
+  std::optional<Instant> began;          // Nothing: now.
+  std::chrono::milliseconds timeout{0};  // 0: remote.list.offsets.request.timeout.ms.
+};
+
 // What one fetch wants of one partition.
 struct PartitionFetch {
   Offset fetch_offset{};
@@ -44,6 +59,7 @@ struct PartitionFetch {
   Offset follower_log_start = kNoOffset;
   bool counts_as_fetch = true;  // False when the same request reads again: the follower has said nothing new.
   bool only_locates = false;    // The records will not be sent, so those of an encrypted log are not decrypted.
+  RemoteWait remote_wait = RemoteWait::always;
 };
 
 struct AbortedTransaction {
@@ -66,6 +82,7 @@ struct PartitionRead {
   std::uint64_t moves = 0;                           // Partition::moves() when it was read.
   // There is nothing to read, and until the partition moves the same fetch would neither get nor change anything.
   bool is_idle = false;
+  bool is_remote = false;  // The offset is below the local log start.  A follower gets no records then.
 };
 
 }  // namespace muir::server

@@ -6,6 +6,7 @@
 
 #include "server/errors/replica_errc.h"
 #include "server/replica/partitions/partition.h"
+#include "server/replica/partitions/remote_logs.h"
 #include "server/replica/partitions/special_timestamp.h"
 #include "server/replica/partitions/topic_id_partition.h"
 #include "server/runtime/log.h"
@@ -70,6 +71,21 @@ Task<Result<std::vector<AbortedTransaction>>> aborted_transactions(storage::Log*
   co_return as_told(*txns);
 }
 
+// Returns the offset for one of the special timestamps of tiered storage.
+storage::TimestampedOffset tiered_offset(const storage::Log& log, std::int64_t timestamp) {
+  const auto with_epoch = [&log](Offset offset) {
+    return storage::TimestampedOffset{kNoTimestamp, offset,
+                                      log.leader_epochs().epoch_for_offset(offset).value_or(kNoEpoch)};
+  };
+  const storage::LogTiering& tiering = log.tiering();
+  if (timestamp == kEarliestLocalTimestamp)
+    return tiering.has_remote_part() ? with_epoch(tiering.local_start_offset()) : log.reader().earliest_offset();
+  if (!log.config().is_tiered) return {};
+  if (timestamp == kLatestTieredTimestamp) return with_epoch(tiering.uploaded_end() + -1);
+  if (tiering.uploaded_end() > Offset{0}) return with_epoch(std::max(tiering.uploaded_end(), log.log_start_offset()));
+  return tiering.has_remote_part() ? storage::TimestampedOffset() : log.reader().earliest_offset();
+}
+
 }  // namespace
 
 Result<storage::EpochEnd> PartitionReader::epoch_end_offset(std::optional<Epoch> current_leader_epoch, Epoch epoch,
@@ -113,13 +129,15 @@ Task<Result<PartitionRead>> PartitionReader::read(PartitionFetch fetch, FetchRea
       auto aborted = co_await aborted_transactions(log.get(), *slice, fetch.fetch_offset, fetch.bytes_max,
                                                    upper_bound(reader.isolation));
       // After a move to another directory the old indexes may be deleted, and the new ones describe other segments.
-      if (log != core_.log) co_return co_await read(fetch, reader);
+      // Local retention removes indexes too.
+      if (log != core_.log || log->tiering().is_remote(fetch.fetch_offset)) co_return co_await read(fetch, reader);
       if (!aborted) co_return failures_.failed(aborted.error());
       answer.aborted_transactions = std::move(*aborted);
     }
     if (slice && log->encryption() != nullptr && !fetch.only_locates)
       slice = co_await decrypted(log.get(), std::move(*slice), fetch.at_least_one_batch);
     if (!slice) {
+      if (core_.log->tiering().is_remote(fetch.fetch_offset)) co_return co_await read_remote(fetch, reader, answer);
       if (slice.error() == storage::Errc::offset_out_of_range) co_return ReplicaErrc::offset_out_of_range;
       const auto recovered = co_await failures_.recover_from_read(*log, slice.error(), reader.waits_for_repair);
       if (!recovered) co_return recovered.error();
@@ -136,6 +154,31 @@ Task<Result<PartitionRead>> PartitionReader::read(PartitionFetch fetch, FetchRea
     answer.is_idle = answer.records.size_bytes == 0 && is_idle(fetch, reader);
   }
   co_return answer;
+}
+
+Task<Result<PartitionRead>> PartitionReader::read_remote(PartitionFetch fetch, FetchReader reader,
+                                                         PartitionRead response) {
+  response.is_remote = true;
+  const Offset upper = upper_bound(reader.isolation);
+  const bool wants_records =
+      reader.follower == kNoNode && fetch.remote_wait != RemoteWait::never && !fetch.only_locates;
+  if (!wants_records || upper <= fetch.fetch_offset) co_return response;
+  if (core_.host.remote_logs == nullptr) co_return ReplicaErrc::kafka_storage_error;
+  const bool reads_committed = reader.isolation == FetchIsolation::txn_committed;
+  auto remote = co_await core_.host.remote_logs->read(core_.partition, fetch, upper, reads_committed);
+  // A replica that has lost its role may not know that segments were replaced or deleted.
+  const auto checked = core_.check(fetch.current_leader_epoch, reader.leader_only);
+  if (!checked) co_return checked.error();
+  if (fetch.fetch_offset < core_.log->log_start_offset()) co_return ReplicaErrc::offset_out_of_range;
+  if (!remote) co_return remote.error();
+  if (remote->continues_at) {
+    fetch.fetch_offset = *remote->continues_at;
+    fetch.last_fetched_epoch.reset();
+    co_return co_await read(fetch, reader);
+  }
+  response.records = std::move(remote->records);
+  if (reads_committed) response.aborted_transactions = std::move(remote->aborted);
+  co_return response;
 }
 
 // Two results change without a move: whether a follower may join the ISR, and which follower a consumer should use.
@@ -202,7 +245,7 @@ Offset PartitionReader::upper_bound(FetchIsolation isolation) const {
 
 Task<Result<std::optional<storage::TimestampedOffset>>> PartitionReader::offset_for(
     std::int64_t timestamp, std::optional<FetchIsolation> isolation, std::optional<Epoch> current_leader_epoch,
-    bool leader_only) {
+    bool leader_only, LookupTime time) {
   using Found = std::optional<storage::TimestampedOffset>;
   const auto self = core_.partition.shared_from_this();
   const auto checked = core_.check(current_leader_epoch, leader_only);
@@ -218,30 +261,45 @@ Task<Result<std::optional<storage::TimestampedOffset>>> PartitionReader::offset_
       if (is_lagging) co_return ReplicaErrc::offset_not_available;
       co_return Found{{kNoTimestamp, last_fetchable, core_.state.leader_epoch()}};
     case kEarliestTimestamp:
-    case kEarliestLocalTimestamp:
       co_return Found{core_.log->reader().earliest_offset()};
+    case kEarliestLocalTimestamp:
     case kLatestTieredTimestamp:
     case kEarliestPendingUploadTimestamp:
-      co_return Found{{kNoTimestamp, kNoOffset, kNoEpoch}};  // Nothing is tiered.
+      co_return Found{tiered_offset(*core_.log, timestamp)};
     default:
       break;
   }
 
-  const auto log = core_.log;
-  Result<Found> found = Found{};
-  if (timestamp == kMaxTimestamp) {
-    found = co_await log->reader().offset_of_max_timestamp();
-  } else {
-    found = co_await log->reader().offset_for_timestamp(timestamp);
-  }
-  if (!found) {
-    const auto recovered = co_await failures_.recover_from_read(*log, found.error());
-    if (!recovered) co_return recovered.error();
-    co_return co_await offset_for(timestamp, isolation, current_leader_epoch, leader_only);
-  }
+  const auto found = co_await search_by_time(timestamp, time);
+  if (!found) co_return found.error();
   if (*found && (*found)->offset < last_fetchable) co_return *found;
   if (is_lagging) co_return ReplicaErrc::offset_not_available;
   co_return Found{};
+}
+
+// The largest timestamp is searched only in the local segments, as in Kafka.
+Task<Result<std::optional<storage::TimestampedOffset>>> PartitionReader::search_by_time(std::int64_t timestamp,
+                                                                                        LookupTime time) {
+  for (;;) {
+    if (core_.stopped) co_return *core_.stopped;
+    const auto log = core_.log;
+    const Offset local_start = log->tiering().local_start_offset();
+    Result<std::optional<storage::TimestampedOffset>> found;
+    if (timestamp != kMaxTimestamp && log->tiering().has_remote_part()) {
+      if (core_.host.remote_logs == nullptr) co_return ReplicaErrc::kafka_storage_error;
+      found = co_await core_.host.remote_logs->offset_for(core_.partition, timestamp, time);
+      if (!found || *found) co_return found;
+    }
+    if (timestamp == kMaxTimestamp) {
+      found = co_await log->reader().offset_of_max_timestamp();
+    } else {
+      found = co_await log->reader().offset_for_timestamp(timestamp);
+    }
+    if (log->tiering().is_remote(local_start)) continue;  // Both searches may have missed a segment.
+    if (found) co_return found;
+    const auto recovered = co_await failures_.recover_from_read(*log, found.error());
+    if (!recovered) co_return recovered.error();
+  }
 }
 
 }  // namespace muir::server

@@ -31,13 +31,15 @@ class PartitionReader {
   Task<Result<std::optional<storage::TimestampedOffset>>> offset_for(std::int64_t timestamp,
                                                                      std::optional<FetchIsolation> isolation,
                                                                      std::optional<Epoch> current_leader_epoch,
-                                                                     bool leader_only);
+                                                                     bool leader_only, LookupTime time = {});
 
   // Returns where `epoch` ends in this log; -1 and -1 if that is not known.
   Result<storage::EpochEnd> epoch_end_offset(std::optional<Epoch> current_leader_epoch, Epoch epoch,
                                              bool leader_only) const;
 
  private:
+  Task<Result<PartitionRead>> read_remote(PartitionFetch fetch, FetchReader reader, PartitionRead response);
+  Task<Result<std::optional<storage::TimestampedOffset>>> search_by_time(std::int64_t timestamp, LookupTime time);
   Result<void> check_follower(const PartitionFetch& fetch, const FetchReader& reader) const;
   bool is_idle(const PartitionFetch& fetch, const FetchReader& reader) const;
   void throttle(const FetchReader& reader, PartitionRead& answer);

@@ -35,6 +35,16 @@ Task<void> PartitionUpkeep::do_chores() {
   core_.partition.log_moved();  // The recovery point, perhaps.
 }
 
+Task<Result<void>> PartitionUpkeep::raise_log_start(Offset offset) {
+  const auto self = core_.partition.shared_from_this();
+  const auto log = core_.log;
+  const auto moved = co_await log->retention().increment_log_start_offset(offset);
+  if (moved.error() == storage::Errc::offset_out_of_range) co_return ReplicaErrc::offset_out_of_range;
+  if (!moved) co_return failures_.failed(*log, moved.error());
+  core_.carry_out(core_.state.log_start_moved(core_.log->log_start_offset()));
+  co_return ok();
+}
+
 Task<Result<Offset>> PartitionUpkeep::delete_records(Offset offset, Instant deadline) {
   const auto self = core_.partition.shared_from_this();
   const auto checked = core_.check(std::nullopt, true);
@@ -44,13 +54,8 @@ Task<Result<Offset>> PartitionUpkeep::delete_records(Offset offset, Instant dead
 
   const Offset wanted = offset == kHighWatermark ? core_.state.high_watermark() : offset;
   if (wanted < Offset{0}) co_return ReplicaErrc::offset_out_of_range;
-  const auto log = core_.log;
-  const auto moved = co_await log->retention().increment_log_start_offset(wanted);
-  if (!moved) {
-    if (moved.error() == storage::Errc::offset_out_of_range) co_return ReplicaErrc::offset_out_of_range;
-    co_return failures_.failed(*log, moved.error());
-  }
-  core_.carry_out(core_.state.log_start_moved(core_.log->log_start_offset()));
+  const auto raised = co_await raise_log_start(wanted);
+  if (!raised) co_return raised.error();
 
   for (;;) {
     if (core_.stopped) co_return *core_.stopped;

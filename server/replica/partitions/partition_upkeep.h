@@ -17,6 +17,8 @@ class PartitionUpkeep {
   // watermark, which is at least that.  Fails with not_leader_or_follower, policy_violation, offset_out_of_range and
   // request_timed_out.
   Task<Result<Offset>> delete_records(Offset offset, Instant deadline);
+  // Raises the log start at once.  Fails with offset_out_of_range above the high watermark.
+  Task<Result<void>> raise_log_start(Offset offset);
   // Deletes the segments that are past retention.
   Task<void> apply_retention();
 

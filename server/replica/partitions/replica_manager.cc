@@ -9,6 +9,7 @@
 #include "server/replica/partitions/log_config_of.h"
 #include "server/replica/partitions/storage_wait.h"
 #include "server/runtime/log.h"
+#include "storage/tiering/remote_records.h"
 
 namespace muir::server {
 namespace {
@@ -104,7 +105,15 @@ ReplicaManager::~ReplicaManager() = default;
 
 TopicConfig ReplicaManager::topic_config(const MetadataImage& image, StoredTopicView topic) const {
   const ConfigMap& own = image.configs.of({ConfigResourceType::TOPIC, std::string(topic.name)});
-  return own.empty() ? defaults_of(config_) : TopicConfig::resolve(own, *config_);
+  if (own.empty()) return defaults_of(config_);
+  TopicConfig config = TopicConfig::resolve(own, *config_);
+  config.remote_storage_enable &= can_be_tiered(topic);
+  if (topic.name == storage::kRemoteLogMetadataTopic) {
+    // Replicas delete their segments because of these records, so no default and no power cut may remove them.
+    if (!own.contains("retention.bytes")) config.retention_bytes = -1;
+    if (!own.contains("flush.messages")) config.flush_messages = 1;
+  }
+  return config;
 }
 
 Task<Result<void>> ReplicaManager::load(MetadataImagePtr image) {
@@ -328,7 +337,8 @@ PartitionHost ReplicaManager::host_on(std::size_t shard) {
             Shard::current()->tasks().spawn("leave an ISR",
                                             call(shard_, [this, id] { return withdrawals_.withdraw(id); }));
           },
-          [this](NodeId broker, std::int64_t epoch) { return liveness_.can_encrypt(broker, epoch); }};
+          [this](NodeId broker, std::int64_t epoch) { return liveness_.can_encrypt(broker, epoch); },
+          remote_logs_};
 }
 
 Task<void> ReplicaManager::set_broker_config(BrokerConfigPtr config) {

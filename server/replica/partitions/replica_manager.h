@@ -59,6 +59,12 @@ class ReplicaManager final : public MetadataSubscriber {
   // Sets the epoch that followers fetch with: that of this process's registration.  Called before the first apply().
   void set_broker_epoch(std::int64_t epoch) { liveness_.set_own_epoch(epoch); }
 
+  // Called before the first apply(), if the broker has tiered storage.  `remote_logs` outlives the partitions.
+  void set_remote_logs(RemoteLogs& remote_logs) { remote_logs_ = &remote_logs; }
+
+  // Writes the log start offsets and recovery points that have changed.
+  Task<void> write_log_offsets() { return checkpoints_.write_log_offsets(); }
+
   // Opens every log in the directories, before the first apply().  `image`: the first that the broker has caught up
   // with.  Fails as LogManager::load().
   Task<Result<void>> load(MetadataImagePtr image);
@@ -136,6 +142,7 @@ class ReplicaManager final : public MetadataSubscriber {
   storage::AppendQueue changes_;  // New metadata, or a move: one at a time, so that no partition goes amid the other.
   ImageLiveness liveness_;
   ReplicationQuotas quotas_;
+  RemoteLogs* remote_logs_ = nullptr;
   MetadataImagePtr image_;          // As applied last; never null.
   std::vector<std::string> dirty_;  // The directories with a log that could not be closed.
   std::unordered_set<PartitionKey> hosted_;

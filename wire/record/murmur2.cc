@@ -1,6 +1,6 @@
-#include "server/client/records/murmur2.h"
+#include "wire/record/murmur2.h"
 
-namespace muir::server {
+namespace muir::wire {
 
 std::uint32_t murmur2(ByteView bytes) {
   constexpr std::uint32_t kSeed = 0x9747b28c, kMultiplier = 0x5bd1e995;
@@ -22,4 +22,4 @@ std::uint32_t murmur2(ByteView bytes) {
   return hash ^ hash >> 15;
 }
 
-}  // namespace muir::server
+}  // namespace muir::wire

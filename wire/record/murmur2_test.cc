@@ -1,8 +1,8 @@
-#include "server/client/records/murmur2.h"
+#include "wire/record/murmur2.h"
 
 #include <gtest/gtest.h>
 
-namespace muir::server {
+namespace muir::wire {
 namespace {
 
 // The expected values are results of org.apache.kafka.common.utils.Utils.murmur2.
@@ -32,4 +32,4 @@ TEST(Murmur2, ChoosesAnExistingPartition) {
 }
 
 }  // namespace
-}  // namespace muir::server
+}  // namespace muir::wire

@@ -1,0 +1,70 @@
+#include "server/broker/tiering/tiered_replica.h"
+
+#include "storage/log/log_encryption.h"
+#include "storage/tiering/remote_expiry.h"
+
+namespace muir::server {
+namespace {
+
+Task<Result<ReplicaView>> view_of(Partition& partition) {
+  if (partition.is_stopped()) co_return ReplicaErrc::not_leader_or_follower;
+  co_return ReplicaView::of(partition);
+}
+
+Task<Result<void>> tell_log(Partition& partition, ReplicaView& view, TieringLevels levels, bool has_more_epochs) {
+  storage::LogTiering& tiering = partition.log().tiering();
+  if (&partition.log() != view.log || tiering.truncations() != view.truncations)
+    co_return ReplicaErrc::not_leader_or_follower;
+  if (has_more_epochs) tiering.restore_epochs(view.history.epochs);
+  tiering.set_uploaded_end(view.uploaded_end);
+  if (tiering.remote_bytes() != levels.remote_bytes || tiering.remote_segment_count() != levels.remote_segments) {
+    tiering.set_remote_size(levels.remote_bytes, levels.remote_segments);
+    partition.log_moved();
+  }
+  view.backlog = tiering.backlog(view.uploaded_end);
+  view.next_upload_bytes = tiering.next_upload_bytes();
+  co_return ok();
+}
+
+}  // namespace
+
+ReplicaView ReplicaView::of(const Partition& partition) {
+  const storage::Log& log = partition.log();
+  const TopicIdPartition& id = partition.id();
+  return {.partition = {std::string(id.topic.name), id.key.topic_id, id.key.partition},
+          .history = {log.log_start_offset(), log.tiering().local_start_offset(), log.log_end_offset(),
+                      log.leader_epochs().entries()},
+          .config = log.config(),
+          .cipher = log.encryption() == nullptr ? nullptr : log.encryption()->cipher(),
+          .leader_epoch = partition.state().leader_epoch(),
+          .is_leader = partition.state().is_leader(),
+          .log = &log,
+          .truncations = log.tiering().truncations()};
+}
+
+Task<std::optional<ReplicaView>> TieredReplica::update(TieringContext& context, const RemoteMetadata& metadata,
+                                                       bool counts_bytes) {
+  const PartitionKey key = key_of(partition);
+  auto view = co_await context.broker.replicas.on_partition(key, &view_of);
+  const storage::RemoteSegments* const segments = metadata.segments_of(key);
+  if (!view || segments == nullptr) co_return std::nullopt;
+  const bool has_more_epochs = storage::complete_epochs(*segments, view->history);
+  view->uploaded_end = storage::uploaded_end_of(*segments, view->history);
+  if (!view->is_leader) levels = {};
+  if (view->is_leader && counts_bytes) {
+    const Instant began = context.now();
+    levels.remote_bytes = storage::remote_bytes_of(*segments, view->history, view->uploaded_end);
+    levels.size_computation_ms = static_cast<std::uint64_t>((context.now() - began) / std::chrono::milliseconds{1});
+  }
+  levels.remote_segments = segments->size();
+  const auto tell = [&, sizes = levels](Partition& replica) {
+    return tell_log(replica, *view, sizes, has_more_epochs);
+  };
+  const auto told = co_await context.broker.replicas.on_partition(key, tell);
+  if (!told) co_return std::nullopt;
+  levels.copy_lag_bytes = view->config.uploads_segments ? view->backlog.closed_bytes : 0;
+  levels.copy_lag_segments = view->config.uploads_segments ? view->backlog.closed_segments : 0;
+  co_return std::move(*view);
+}
+
+}  // namespace muir::server

@@ -1,0 +1,175 @@
+#include "server/broker/tiering/tiering.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "server/replica/partitions/log_config_of.h"
+
+namespace muir::server {
+namespace {
+
+bool may_have_remote_segments(const MetadataImage& image, const TopicImage& topic) {
+  const std::string name(topic.name.name);
+  return can_be_tiered(topic.name.view()) && (is_switched_on(image, name, "remote.storage.enable") ||
+                                              is_switched_on(image, name, "remote.log.delete.on.disable"));
+}
+
+// Adds the transactions that were aborted in the local log.  Returns false if some of it was deleted meanwhile.
+Task<bool> add_local_aborts(Partition& partition, StoredRecords& stored) {
+  const auto log = partition.shared_log();
+  const Offset from = *stored.later_markers;
+  const auto local = co_await log->reader().aborted_transactions(from, stored.aborted_bound);
+  if (!local || log != partition.shared_log() || from < log->tiering().local_start_offset()) co_return false;
+  stored.aborted.insert(stored.aborted.end(), local->begin(), local->end());
+  co_return true;
+}
+
+}  // namespace
+
+Tiering::Tiering(TieringDependencies dependencies, TieringSettings settings, const NodeDialer& dialer)
+    : context_(std::move(dependencies), std::move(settings)),
+      metadata_(context_, dialer),
+      rebuilder_(context_, metadata_, dialer) {}
+
+void Tiering::reconfigure(const BrokerConfig& config) {
+  if (auto settings = TieringSettings::from(config)) context_.settings = std::move(*settings);
+  uploader_.apply_settings();
+  fetches_.apply_settings();
+}
+
+void Tiering::start() { context_.tasks.spawn("tiered storage", run_rounds()); }
+
+void Tiering::stop() {
+  context_.is_stopping = true;
+  context_.broker.store->cancel();
+  context_.pauses.stop();
+  metadata_.close();
+  rebuilder_.close();
+}
+
+Task<void> Tiering::apply(MetadataImagePtr image, const MetadataChanges& changes) {
+  std::vector<Uuid> changed(changes.changed_topics.begin(), changes.changed_topics.end());
+  for (const auto& [id, name] : changes.deleted_topics) changed.push_back(id);
+  for (const ConfigResource& resource : changes.configs) {
+    const TopicImage* const topic = image->topics.find(StoredTopicView(resource.name));
+    if (resource.type == ConfigResourceType::TOPIC && topic != nullptr) changed.push_back(topic->id);
+  }
+  if (changes.is_snapshot) {
+    for (const auto& [id, replicas] : topics_) changed.push_back(id);
+    for (const auto& [id, topic] : image->topics.by_id()) changed.push_back(id);
+  }
+  TurnBudget budget;
+  for (const Uuid& id : changed) {
+    if (budget.is_spent(2)) co_await budget.next();
+    follow_topic(*image, id);
+  }
+}
+
+void Tiering::follow_topic(const MetadataImage& image, const Uuid& topic_id) {
+  const TopicImage* const topic = image.topics.find(topic_id);
+  if (topic == nullptr || !may_have_remote_segments(image, *topic)) {
+    const auto known = topics_.extract(topic_id);
+    if (known.empty()) return;
+    if (topic == nullptr) deleted_.note_deletion(topic_id);
+    for (const auto& [index, replica] : known.mapped())
+      if (replica->is_leader.exchange(false) && topic == nullptr) deleted_.note_last_leader(replica->partition);
+    return;
+  }
+  auto& replicas = topics_[topic_id];
+  for (const auto& entry : topic->partitions) {
+    const PartitionId index = entry.first;
+    const PartitionRegistration& registration = *topic->partition(index);
+    const bool is_hosted = contains(registration.replicas, context_.settings.self);
+    if (!is_hosted && !replicas.contains(index)) continue;
+    ReplicaPtr& replica = replicas[index];
+    if (!replica)
+      replica =
+          std::make_shared<TieredReplica>(storage::RemotePartition{std::string(topic->name.name), topic_id, index});
+    replica->is_leader = registration.leader == context_.settings.self;
+    if (!is_hosted) replicas.erase(index);
+  }
+}
+
+Task<void> Tiering::run_rounds() {
+  for (bool is_running = true; is_running;) {
+    const bool has_topic = co_await metadata_.ensure_topic();
+    if (has_topic) co_await begin_round();
+    const auto pause = has_topic ? context_.settings.task_interval : context_.settings.retry_backoff;
+    is_running = co_await context_.pauses.sleep(pause);
+  }
+}
+
+Task<void> Tiering::begin_round() {
+  const Instant began = context_.now();
+  std::erase_if(context_.figures.counts, [this](const auto& entry) {
+    return context_.image().topics.find(StoredTopicView(entry.first)) == nullptr;
+  });
+  deleted_.begin_round(began);
+  std::vector<ReplicaPtr> all;
+  for (const auto& [id, replicas] : topics_)
+    for (const auto& [index, replica] : replicas) all.push_back(replica);
+  for (const ReplicaPtr& replica : all) {
+    co_await YieldToLoop();
+    if (!replica->is_updating && !context_.is_stopping) context_.tasks.spawn("tiered replica", tend(replica, began));
+  }
+}
+
+// Uploads and deletions run on their own, so that the lag is reported while they hang.
+Task<void> Tiering::tend(ReplicaPtr replica, Instant began) {
+  replica->is_updating = true;
+  const PartitionKey key = key_of(replica->partition);
+  bool is_read = co_await metadata_.catch_up(key, began);
+  for (auto pause = context_.settings.retry_backoff; !is_read && 2 * pause < context_.settings.task_interval;
+       pause *= 2) {
+    const bool is_running = co_await context_.pauses.sleep(pause);
+    if (is_running) is_read = co_await metadata_.catch_up(key, context_.now() - pause / 2);
+  }
+  co_await YieldToLoop();  // Many replicas may have waited for the same read.
+  auto view = co_await replica->update(context_, metadata_, true);
+  replica->is_updating = false;
+  if (!is_read || !view || !view->is_leader || context_.is_stopping) co_return;
+  if (view->next_upload_bytes && !replica->is_uploading) context_.tasks.spawn("upload", uploader_.run(replica));
+  if (!replica->is_expiring) co_await remover_.expire(replica, std::move(*view));
+}
+
+TieringFigures Tiering::figures() const {
+  TieringFigures figures = context_.figures;
+  for (const auto& [id, replicas] : topics_) {
+    for (const auto& [index, replica] : replicas) {
+      if (!replica->is_leader) continue;
+      figures.counts.try_emplace(replica->partition.topic);
+      figures.levels.emplace(replica->partition.topic, replica->levels);
+    }
+  }
+  return figures;
+}
+
+Task<Result<RemoteRead>> Tiering::read(Partition& partition, PartitionFetch fetch, Offset upper_bound,
+                                       bool reads_committed) {
+  ReplicaView view = ReplicaView::of(partition);
+  const std::uint64_t truncations = view.truncations;
+  const RemoteQuery query{fetch.fetch_offset, upper_bound, fetch.bytes_max, fetch.at_least_one_batch, reads_committed};
+  const auto read_there = [&] { return fetches_.read(std::move(view), query, fetch.remote_wait); };
+  auto stored = co_await call(context_.shard, read_there);
+  if (!stored) co_return stored.error();
+  bool is_valid = true;
+  if (stored->later_markers) is_valid = co_await add_local_aborts(partition, *stored);
+  if (!is_valid || partition.log().tiering().truncations() != truncations) co_return RemoteRead();
+  RemoteRead found{std::move(stored->records), {}, stored->continues_at};
+  for (const storage::AbortedTxn& txn : stored->aborted) found.aborted.push_back({txn.producer_id, txn.first_offset});
+  co_return found;
+}
+
+Task<RemoteFetches::FoundOffset> Tiering::offset_for(Partition& partition, std::int64_t timestamp, LookupTime time) {
+  ReplicaView view = ReplicaView::of(partition);
+  const auto find_there = [&] { return fetches_.find(std::move(view), timestamp, time); };
+  co_return co_await call(context_.shard, find_there);
+}
+
+Task<void> Tiering::rebuild_follower(Partition& partition, Offset leader_log_start) {
+  ReplicaView view = ReplicaView::of(partition);
+  const auto rebuild_there = [&] { return rebuilder_.rebuild(std::move(view), leader_log_start); };
+  co_await call(context_.shard, rebuild_there);
+}
+
+}  // namespace muir::server

@@ -1,0 +1,37 @@
+#include "server/broker/tiering/tiering_context.h"
+
+#include <utility>
+
+#include "server/runtime/log.h"
+
+namespace muir::server {
+
+TieringContext::TieringContext(TieringDependencies dependencies, TieringSettings first_settings)
+    : broker(std::move(dependencies)),
+      settings(std::move(first_settings)),
+      shard(*broker.replicas.shards().front()),
+      pauses(shard) {}
+
+const MetadataImage& TieringContext::image() const {
+  static const MetadataImage kEmpty;
+  return broker.publisher.published() ? *broker.publisher.published() : kEmpty;
+}
+
+void TieringContext::count(const std::string& topic, std::uint64_t TieringCounts::* counter, std::uint64_t amount) {
+  figures.total.*counter += amount;
+  figures.counts[topic].*counter += amount;
+}
+
+void TieringContext::warn(std::string_view event, const storage::RemotePartition& partition, std::string_view error) {
+  std::uint64_t left_out = 0;
+  if (is_stopping || !warnings.admits(now(), &left_out)) return;
+  log_warn(event, field("topic", partition.topic), field("partition", partition.partition.value), field("error", error),
+           field("left_out", left_out));
+}
+
+Task<void> TieringContext::transfer(Pool& pool, TransferOwner owner, std::function<void()> work) const {
+  const std::chrono::nanoseconds time = co_await pool.run_for(owner.budget.get(), std::move(work));
+  if (owner.budget) owner.budget->charge(time, now());
+}
+
+}  // namespace muir::server

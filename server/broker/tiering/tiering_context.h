@@ -1,0 +1,70 @@
+#pragma once
+
+#include <atomic>
+#include <functional>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "server/broker/tiering/tiering_figures.h"
+#include "server/broker/tiering/tiering_settings.h"
+#include "server/kraft/channel/controller_channel.h"
+#include "server/metadata/metadata_publisher.h"
+#include "server/replica/partitions/hosted_replicas.h"
+#include "server/replica/partitions/periodic.h"
+#include "server/runtime/log_rate_limiter.h"
+#include "server/runtime/pool.h"
+#include "storage/objects/segment_store.h"
+
+namespace muir::server {
+
+// The tenant whose share of threads and caches a transfer uses.  Empty for other topics.
+struct TransferOwner {
+  std::string tenant;
+  std::shared_ptr<CpuOwner> budget;
+};
+
+// The parts of the broker that tiered storage uses.  They outlive it.  The functions are called on the first shard.
+struct TieringDependencies {
+  HostedReplicas& replicas;
+  const MetadataPublisher& publisher;
+  ControllerChannel& controller;
+  std::shared_ptr<storage::SegmentStore> store;
+  std::function<std::int64_t()> broker_epoch;
+  std::function<Task<void>()> write_log_starts;
+  std::function<TransferOwner(const std::string& topic)> owner_of;
+  // Called once for each attempt.  False postpones the upload to the next round.
+  std::function<bool(const std::string& topic, std::uint64_t size_bytes)> may_upload;
+};
+
+// The state that all parts of Tiering share.
+// Owner: the Tiering.  Used on the first shard, except `is_stopping`.
+struct TieringContext {
+  TieringContext(TieringDependencies dependencies, TieringSettings first_settings);
+
+  Instant now() const { return shard.clock().now(); }
+  std::int64_t wall_ms() const { return shard.clock().wall_ms(); }
+  const MetadataImage& image() const;  // The partitions have applied it.  Valid until the caller suspends.
+
+  void count(const std::string& topic, std::uint64_t TieringCounts::* counter, std::uint64_t amount = 1);
+  // Logs a failure, unless there are too many.
+  void warn(std::string_view event, const storage::RemotePartition& partition, std::string_view error);
+
+  // Runs a call of the store on `pool`, in the queue and at the cost of `owner`.
+  Task<void> transfer(Pool& pool, TransferOwner owner, std::function<void()> work) const;
+
+  const TieringDependencies broker;
+  TieringSettings settings;
+  Shard& shard;
+  Periodic pauses;
+  TaskGroup& tasks = shard.tasks();
+  TieringFigures figures;  // Without the levels.
+  LogRateLimiter warnings;
+  std::atomic<bool> is_stopping{false};
+};
+
+inline PartitionKey key_of(const storage::RemotePartition& partition) {
+  return {partition.topic_id, partition.partition};
+}
+
+}  // namespace muir::server
