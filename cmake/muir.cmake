@@ -29,6 +29,8 @@ pkg_check_modules(SNAPPY IMPORTED_TARGET snappy)
 pkg_check_modules(ZSTD REQUIRED IMPORTED_TARGET libzstd)
 pkg_check_modules(RE2 REQUIRED IMPORTED_TARGET re2)
 add_library(RE2 ALIAS PkgConfig::RE2)
+pkg_check_modules(PUGIXML REQUIRED IMPORTED_TARGET pugixml)
+find_path(CURL_HEADERS curl/curl.h REQUIRED)  # The library is loaded when a store needs it.
 pkg_check_modules(SASL2 REQUIRED IMPORTED_TARGET libsasl2)
 # CMake 3.25 reads -isystem from its cache in another way than from pkg-config, which would compile auth/sasl twice.
 unset(__pkg_config_checked_KERBEROS CACHE)
@@ -181,6 +183,7 @@ set(MUIR_FUZZ_RUNS_group_kinds_fuzz 4000)
 set(MUIR_FUZZ_RUNS_group_record_fuzz 12000)
 set(MUIR_FUZZ_RUNS_log_recovery_fuzz 16000)
 set(MUIR_FUZZ_RUNS_properties_fuzz 10000)
+set(MUIR_FUZZ_RUNS_cloud_documents_fuzz 20000)
 
 # muir_fuzzer(program source...): a libFuzzer program and the test that runs it.
 function(muir_fuzzer program)

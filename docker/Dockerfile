@@ -20,7 +20,7 @@ FROM ${PROGRAM} AS program
 FROM debian:12-slim AS base
 RUN apt-get update \
  && apt-get install --yes --no-install-recommends ca-certificates libboost-json1.81.0 libboost-url1.81.0 libfmt9 \
-    libgssapi-krb5-2 liblz4-1 libre2-9 libsasl2-2 libsasl2-modules libsasl2-modules-db \
+    libcurl4 libgssapi-krb5-2 liblz4-1 libpugixml1v5 libre2-9 libsasl2-2 libsasl2-modules libsasl2-modules-db \
     libsnappy1v5 libspdlog1.10 libssl3 libzstd1 zlib1g \
  && rm -rf /var/lib/apt/lists/* \
  && useradd --uid 1000 --gid 0 --home-dir /var/lib/kafka --no-create-home --shell /usr/sbin/nologin kafka \

@@ -22,6 +22,7 @@
 #include "server/config/proxy_protocol_config.h"
 #include "server/config/sasl_listener.h"
 #include "server/config/static_quota_config.h"
+#include "server/config/tiered_url.h"
 #include "server/config/topic_policy.h"
 
 namespace muir::server {
@@ -136,6 +137,7 @@ ConfigMap BrokerConfig::embedded_default() {
 
 ConfigResult<BrokerConfig> BrokerConfig::load(ConfigMap given) {
   populate_synonyms(given);
+  if (const auto expanded = expand_tiered_url(given); !expanded) return expanded.error();
   BrokerConfig config;
   adopt_released_batch_limit(given, config.warnings_);
   const auto names = check_own_names(given);

@@ -13,6 +13,7 @@
 #include "server/config/metric_reporters.h"
 #include "server/config/static_quota_config.h"
 #include "server/config/streams_plugins.h"
+#include "server/config/tiered_keys.h"
 #include "server/config/topic_policy.h"
 
 namespace muir::server {
@@ -83,6 +84,10 @@ class Findings {
       return;
     }
     if (StaticQuotaConfig::reads(config_.given(), name) || CruiseControlConfig::reads(config_.given(), name)) return;
+    if (const Fate fate = fate_in_tiered_storage(config_.given(), name); fate != Fate::waiting) {
+      if (fate == Fate::no_meaning) found_.unused.push_back(name);
+      return;
+    }
     if (lists_reporters(name)) {
       if (!ignored_reporters(name, text).empty()) found_.unused.push_back(name);
       return;

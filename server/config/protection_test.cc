@@ -35,14 +35,14 @@ TEST(Protection, ListsWhatAUserWouldTrustIn) {
   for (const std::string key :
        {"authorizer.class.name", "create.topic.policy.class.name", "alter.config.policy.class.name",
         "principal.builder.class", "sasl.server.callback.handler.class", "client.quota.callback.class",
-        "remote.storage.enable", "remote.log.storage.system.enable", "ssl.engine.factory.class", "security.providers"})
+        "remote.storage.enable", "ssl.engine.factory.class", "security.providers"})
     EXPECT_NE(std::ranges::find(keys, key, &ProtectedKey::key), keys.end()) << key;
 }
 
 TEST(Protection, SafeValueDoesNotStop) {
   EXPECT_TRUE(load_with_key("authorizer.class.name", ""));
   EXPECT_TRUE(load_with_key("ssl.provider", ""));
-  EXPECT_TRUE(load_with_key("remote.log.storage.system.enable", "FALSE"));
+  EXPECT_TRUE(load_with_key("remote.storage.enable", "FALSE"));
   EXPECT_TRUE(load_with_key("authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer"));
   EXPECT_TRUE(load_with_key("sasl.enabled.mechanisms", "GSSAPI"));
   EXPECT_TRUE(load_with_key("max.connection.creation.rate", "100"));

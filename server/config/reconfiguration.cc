@@ -13,6 +13,7 @@
 #include "server/config/listener_values.h"
 #include "server/config/protection.h"
 #include "server/config/sasl_oauth.h"
+#include "server/config/tiered_retention.h"
 
 namespace muir::server {
 namespace {
@@ -75,44 +76,13 @@ std::int64_t retention_ms(const BrokerConfig& config) {
   return ms < 0 ? -1 : ms;
 }
 
-// What stays on this broker's disks must not be more than what there is (KIP-405).  -2: as much.
-ConfigResult<> check_local_retention(const BrokerConfig& next, std::string_view local_key, std::string_view key,
-                                     std::int64_t all) {
-  constexpr std::int64_t kAsMuch = -2;
-  const auto local = number(next, local_key);
-  if (all == -1 || local == kAsMuch) return {};
-  if (local == -1) {
-    return refuse(
-        invalid_value(local_key, "-1", fmt::format("Value must not be -1 as {} value is set as {}.", key, all))
-            .message);
-  }
-  if (local <= all) return {};
-  return refuse(invalid_value(local_key, std::to_string(local),
-                              fmt::format("Value must not be more than {} property value: {}", key, all))
-                    .message);
-}
-
-// Segments are copied to remote storage before they are deleted from the local disk (KIP-1241).
-ConfigResult<> check_remote_copy_lag(const BrokerConfig& next, std::string_view lag_key, std::string_view local_key,
-                                     std::int64_t all) {
-  constexpr std::int64_t kAsMuch = -2;
-  const auto lag = number(next, lag_key), local = number(next, local_key);
-  const auto kept = local == kAsMuch ? all : local;
-  if (kept <= 0 || lag < 0 || lag <= kept) return {};
-  return refuse(invalid_value(lag_key, std::to_string(lag),
-                              fmt::format("Value must not exceed {} (effective value: {})", local_key, kept))
-                    .message);
-}
-
-// Both rules about local disks, for time and for bytes, in Kafka's order.
 ConfigResult<> check_log_limits(const BrokerConfig& next) {
-  const auto ms = retention_ms(next), bytes = number(next, "log.retention.bytes");
-  for (const auto& result :
-       {check_local_retention(next, "log.local.retention.ms", "log.retention.ms", ms),
-        check_local_retention(next, "log.local.retention.bytes", "log.retention.bytes", bytes),
-        check_remote_copy_lag(next, "log.remote.copy.lag.ms", "log.local.retention.ms", ms),
-        check_remote_copy_lag(next, "log.remote.copy.lag.bytes", "log.local.retention.bytes", bytes)})
-    if (!result) return result;
+  const auto checked =
+      check_tiered_limits({"log.", "ms", retention_ms(next), number(next, "log.local.retention.ms"),
+                           number(next, "log.remote.copy.lag.ms")},
+                          {"log.", "bytes", number(next, "log.retention.bytes"),
+                           number(next, "log.local.retention.bytes"), number(next, "log.remote.copy.lag.bytes")});
+  if (!checked) return refuse(checked.error().message);
   return {};
 }
 

@@ -18,7 +18,7 @@ constexpr ConfigKey kReplicationKeys[] = {
     {"delete.records.purgatory.purge.interval.requests", INT, "1", any_value(), MEDIUM, read_only, no_meaning,
      kNoPurgatory},
     {"fetch.purgatory.purge.interval.requests", INT, "1000", any_value(), MEDIUM, read_only, no_meaning, kNoPurgatory},
-    {"follower.fetch.last.tiered.offset.enable", BOOLEAN, "false", any_value(), MEDIUM, cluster_wide, waiting},
+    {"follower.fetch.last.tiered.offset.enable", BOOLEAN, "false", any_value(), MEDIUM, cluster_wide, honoured},
     {"inter.broker.listener.name", STRING, kNull, any_value(), MEDIUM, read_only, honoured},
     {"leader.imbalance.check.interval.seconds", LONG, "300", at_least(1), HIGH, read_only, honoured},
     {"num.replica.fetchers", INT, "1", at_least(1), HIGH, cluster_wide, no_meaning,

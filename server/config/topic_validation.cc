@@ -5,6 +5,7 @@
 #include "server/config/config_text.h"
 #include "server/config/key_table.h"
 #include "server/config/key_values.h"
+#include "server/config/tiered_retention.h"
 #include "server/config/topic_config.h"
 #include "server/config/topic_values.h"
 
@@ -24,13 +25,35 @@ ConfigResult<> check_compaction_lags(const KeyValues& values) {
       fmt::format("conflict topic config setting min.compaction.lag.ms ({}) > max.compaction.lag.ms ({})", low, high));
 }
 
-// There is no tiered storage, so that it cannot be switched on; a topic that has it from elsewhere may switch it off.
-ConfigResult<> check_tiered_storage(const ConfigMap& existing, const KeyValues& values) {
-  if (values.boolean("remote.storage.enable"))
+// Without uploads only the whole retention applies (KIP-950).
+ConfigResult<> check_disabled_copy(const KeyValues& values) {
+  if (!values.boolean("remote.log.copy.disable")) return {};
+  for (const std::string_view unit : {"bytes", "ms"}) {
+    const auto limits = TieredLimits::of_topic(values, unit);
+    if (limits.local_retention == TieredLimits::kSameAsRetention || limits.local_retention == limits.retention)
+      continue;
+    return invalid_config(fmt::format(
+        "When `remote.log.copy.disable` is set to true, the `local.retention.{0}` and `retention.{0}` must be set to "
+        "the identical value because there will be no more logs copied to the remote storage.",
+        unit));
+  }
+  return {};
+}
+
+ConfigResult<> check_tiered_topic(const KeyValues& values, const BrokerConfig& broker) {
+  if (broker.value("remote.log.storage.system.enable") != "true")
     return invalid_config(
         "Tiered Storage functionality is disabled in the broker. Topic cannot be configured with remote log storage.");
+  if (std::ranges::count(values.list("cleanup.policy"), "compact") > 0)
+    return invalid_config(
+        "Remote log storage only supports topics with cleanup.policy=delete or cleanup.policy being an empty list.");
+  if (auto limits = check_tiered_limits(values); !limits) return limits;
+  return check_disabled_copy(values);
+}
+
+ConfigResult<> check_end_of_tiering(const ConfigMap& existing, const KeyValues& values) {
   const auto stored = existing.find("remote.storage.enable");
-  const bool was_on = stored != existing.end() && to_lower(stored->second) == "true";
+  const bool was_on = stored != existing.end() && to_lower(trim(stored->second)) == "true";
   if (!was_on || values.boolean("remote.log.delete.on.disable")) return {};
   return invalid_config(
       "It is invalid to disable remote storage without deleting remote data. If you want to keep the remote data and "
@@ -48,7 +71,8 @@ ConfigResult<> validate_topic_configs(const ConfigMap& existing, const ConfigMap
   if (!values) return values.error();
   const auto lags = check_compaction_lags(*values);
   if (!lags) return lags;
-  return check_tiered_storage(existing, *values);
+  if (values->boolean("remote.storage.enable")) return check_tiered_topic(*values, broker);
+  return check_end_of_tiering(existing, *values);
 }
 
 }  // namespace muir::server

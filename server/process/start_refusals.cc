@@ -10,6 +10,7 @@
 #include "server/config/login_config_file.h"
 #include "server/config/protection.h"
 #include "server/config/sasl_strimzi.h"
+#include "server/config/tiering/tiered_store.h"
 #include "server/kraft/quorum/stored_metadata.h"
 #include "server/kraft/quorum/unsupported_metadata.h"
 #include "server/net/listener_tls.h"
@@ -43,7 +44,7 @@ ConfigResult<MetadataImagePtr> check_cluster(MetadataLog& log, const BrokerConfi
         fmt::format("Cannot apply the metadata in {}: {}", log.params().directory, stored.error().message()));
   }
   if (stored->unsupported) return invalid_config(*stored->unsupported);
-  if (auto tiered = check_tiered_topics(*stored->image); !tiered) return tiered.error();
+  if (auto tiered = check_tiered_topics(*stored->image, config); !tiered) return tiered.error();
   const NodeId node = config.node_id;
   const auto& settings = stored->image->configs.of({ConfigResourceType::BROKER, std::to_string(node.value)});
   if (auto classes = check_dynamic_classes(settings, node); !classes) return classes.error();
@@ -51,14 +52,16 @@ ConfigResult<MetadataImagePtr> check_cluster(MetadataLog& log, const BrokerConfi
   return stored->image;
 }
 
-ConfigResult<> check_tiered_topics(const MetadataImage& image) {
+ConfigResult<> check_tiered_topics(const MetadataImage& image, const BrokerConfig& config) {
+  if (!config.is_broker || is_tiering_enabled(config)) return {};
   std::vector<std::string> tiered = tiered_topics(image);
   if (tiered.empty()) return {};
   const std::size_t count = tiered.size();
   if (count > kNamesMax) tiered.resize(kNamesMax);
   return invalid_config(
-      fmt::format("Tiered storage is not supported, and {} topics have remote.storage.enable=true: {}", count,
-                  fmt::join(tiered, ", ")));
+      fmt::format("Tiered storage is turned off, and {} topics have remote.storage.enable=true: {}. "
+                  "Set muir.tiered.url or remote.log.storage.system.enable",
+                  count, fmt::join(tiered, ", ")));
 }
 
 ConfigResult<> check_dynamic_classes(const DynamicConfigs& settings, NodeId node) {

@@ -20,8 +20,8 @@ namespace muir::server {
 // Returns the metadata in `log`, with the records that are not committed.  Blocking.
 ConfigResult<MetadataImagePtr> check_cluster(MetadataLog& log, const BrokerConfig& config);
 
-// Rejects topics with tiered storage.
-ConfigResult<> check_tiered_topics(const MetadataImage& image);
+// Rejects topics with tiered storage on a broker that has it turned off.
+ConfigResult<> check_tiered_topics(const MetadataImage& image, const BrokerConfig& config);
 
 // Rejects dynamic settings of `node` that name a class for authentication or TLS.  Apache Kafka would load it.
 ConfigResult<> check_dynamic_classes(const DynamicConfigs& settings, NodeId node);

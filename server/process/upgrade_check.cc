@@ -13,6 +13,7 @@
 
 #include "server/broker/tenants/tenant_change.h"
 #include "server/config/sasl_kerberos.h"
+#include "server/config/tiering/tiered_store.h"
 #include "server/kraft/quorum/credential_files.h"
 #include "server/net/listener_tls.h"
 #include "server/net/listening_socket.h"
@@ -122,6 +123,8 @@ ConfigResult<> check(const ConfigurationSource& source, const std::string& reque
   if (auto logins = check_logins_of_running_node(config, directories->metadata_directory_id); !logins) return logins;
   if (config.is_broker)
     if (auto tenants = configured_tenants(config); !tenants) return tenants.error();
+  if (config.is_broker && is_tiering_enabled(config))
+    if (auto store = probe_tiered_store(config); !store) return store.error();
   if (auto plugins = PluginThreads::open(config); !plugins) return plugins.error();
   return check_listeners(config, {numbers->begin() + 1, numbers->end()});
 }

@@ -8,4 +8,7 @@ namespace muir::server {
 // as a server.properties for `muir broker`.  The output contains passwords.  Returns the exit code.
 int print_settings(const ConfigurationSource& source);
 
+// Prints the keys that this value of muir.tiered.url stands for.  Returns the exit code.
+int print_tiered_keys(const std::string& url);
+
 }  // namespace muir::server

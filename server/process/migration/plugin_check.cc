@@ -10,6 +10,8 @@
 #include "server/config/config_text.h"
 #include "server/config/sasl_strimzi.h"
 #include "server/config/static_quota_config.h"
+#include "server/config/tiering/tiered_store.h"
+#include "server/process/migration/remedies.h"
 #include "server/process/plugins/plugin_threads.h"
 #include "server/request/authorizers/authorizer_settings.h"
 #include "server/request/login/strimzi/strimzi_start.h"
@@ -65,11 +67,22 @@ void check_reporters(const BrokerConfig& config, const PluginThreads& threads, F
         {Level::works, kKey, fmt::format("Strimzi's reporter is built in. It serves port {}.", (*port)->port)});
 }
 
+void check_tiered_store(const BrokerConfig& config, Findings& findings) {
+  constexpr const char* kKey = "remote.log.storage.manager.class.name";
+  if (!config.is_broker || !is_tiering_enabled(config)) return;
+  const auto store = open_tiered_store(config);
+  if (!findings.require(store, kKey, remedy_for_key(kKey))) return;
+  findings.add({Level::works, kKey, fmt::format("Aiven's plug-in is built in. The store is {}.", store->description)});
+  findings.add({Level::not_checked, store->description, "This check does not contact the store.",
+                "Give Muir the credentials of the Java process. The start writes, reads and deletes a small object."});
+}
+
 }  // namespace
 
 void check_plugins(const BrokerConfig& config, Findings& findings) {
   findings.require(read_authorizer_settings(config.given()), "authorizer.class.name", kPluginRemedy);
   findings.require(check_strimzi_files(config), "sasl.server.callback.handler.class", kPluginRemedy);
+  check_tiered_store(config, findings);
   const auto threads = PluginThreads::open(config);
   if (findings.require(threads, "client.quota.callback.class", kPluginRemedy))
     check_reporters(config, **threads, findings);

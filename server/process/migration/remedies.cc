@@ -40,9 +40,11 @@ constexpr std::pair<std::string_view, std::string_view> kRemedies[] = {
      "The limits of the class no longer apply. Set quotas with `muir quota set`, or use "
      "io.strimzi.kafka.quotas.StaticQuotaCallback, which is built in, for rates of the whole broker and free disk "
      "space."},
-    {"remote.",
-     "Muir cannot read remote segments. Set remote.storage.enable=false and remote.log.delete.on.disable=true on each "
-     "tiered topic, which deletes its remote data, or keep this cluster on Apache Kafka."},
+    {"remote.log.",
+     "Correct the setting as the message says. Muir reads only the objects of Aiven's plug-in. With another one, keep "
+     "this cluster on Apache Kafka, or set remote.storage.enable=false and remote.log.delete.on.disable=true on each "
+     "tiered topic, which deletes its remote data."},
+    {"remote.storage.enable", "Apache Kafka ignores this key in the file of a broker."},
     {"sasl.server.callback.handler.class", kOwnValidator},
     {"jwt.validator.class", kOwnValidator},
     {"sasl.oauthbearer.", kOwnTokens},
@@ -76,8 +78,8 @@ constexpr KeyFamily kFamilies[] = {
     {"zookeeper.", Level::no_effect, "A KRaft node does not use ZooKeeper.", "None."},
     {"cruise.control.", Level::no_effect,
      "These keys belong to the reporter of Cruise Control, which this node does not run.", "None."},
-    {"rsm.config.", Level::no_effect, "These keys belong to a plug-in for tiered storage.", "None."},
-    {"rlmm.config.", Level::no_effect, "These keys belong to a plug-in for tiered storage.", "None."},
+    {"rsm.config.", Level::no_effect, "Tiered storage is off, or does not need these keys in Muir.", "None."},
+    {"rlmm.config.", Level::no_effect, "Tiered storage is off, or does not need these keys in Muir.", "None."},
 };
 
 }  // namespace

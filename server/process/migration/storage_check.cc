@@ -136,7 +136,8 @@ bool read_metadata(const BrokerConfig& config, const Uuid& directory_id, StoredC
   const auto stored = read_stored_metadata(**log, config.is_controller).run_inline();
   if (stored) {
     cluster.image = stored->image;
-    findings.require(check_tiered_topics(*cluster.image), "remote.storage.enable", remedy_for_key("remote."));
+    findings.require(check_tiered_topics(*cluster.image, config), "remote.storage.enable",
+                     "Give this broker the settings for tiered storage that the Java node has.");
     findings.require(check_logins(config, *cluster.image, *bootstrap), "SASL", "Do what the message says.");
     const std::string id = std::to_string(config.node_id.value);
     for (const auto& [name, value] : cluster.image->configs.of({ConfigResourceType::BROKER, id})) {

@@ -1,0 +1,112 @@
+#include "server/config/tiering/s3_options.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "server/config/config_text.h"
+#include "server/config/properties.h"
+#include "storage/stores/cloud/aws_credentials.h"
+#include "wire/base/read_file.h"
+
+namespace muir::server {
+namespace {
+
+using storage::AwsProvider;
+using storage::cloud_variable;
+
+constexpr std::pair<const char*, AwsProvider> kAwsProviders[] = {
+    {"Default", AwsProvider::first_configured},
+    {"EnvironmentVariable", AwsProvider::environment},
+    {"WebIdentityTokenFile", AwsProvider::web_identity},
+    {"Profile", AwsProvider::profile},
+    {"Container", AwsProvider::container},
+    {"InstanceProfile", AwsProvider::instance},
+};
+
+// The file has the three keys of the plug-in, with or without their prefix.
+storage::CredentialResult read_credentials_file(const std::string& path) {
+  const auto text = read_named_file(path, storage::kCredentialTimeout);
+  if (!text) return storage::store_rejection(text.error().message);
+  auto keys = parse_properties(*text);
+  if (!keys) return storage::store_rejection(path + " is not a properties file");
+  const auto value = [&](const std::string& key) {
+    const std::string whole = "rsm.config.storage." + key;
+    return std::string(trim((*keys)[keys->contains(whole) ? whole : key]));
+  };
+  storage::CloudCredentials credentials{value("aws.access.key.id"), value("aws.secret.access.key"),
+                                        value("aws.session.token")};
+  if (!credentials.id.empty() && !credentials.secret.empty()) return credentials;
+  return storage::store_rejection(path + " must have aws.access.key.id and aws.secret.access.key");
+}
+
+ConfigResult<storage::CredentialSource> read_aws_source(const StoreOptions& options, const std::string& region) {
+  const storage::CloudCredentials keys{options.text("storage.aws.access.key.id"),
+                                       options.text("storage.aws.secret.access.key"),
+                                       options.text("storage.aws.session.token")};
+  const std::string file = options.text("storage.aws.credentials.file");
+  const std::string provider = options.text("storage.aws.credentials.provider.class");
+  if (keys.id.empty() != keys.secret.empty())
+    return options.error("storage.aws.access.key.id", "and aws.secret.access.key must be set together");
+  if (int{!keys.id.empty()} + int{!file.empty()} + int{!provider.empty()} > 1)
+    return options.error("storage.aws.access.key.id",
+                         "or aws.credentials.file or aws.credentials.provider.class may be set, but only one");
+  if (!keys.id.empty()) return [keys](storage::CloudTransport&) { return keys; };
+  if (!file.empty()) {
+    if (const auto first = read_credentials_file(file); !first)
+      return options.error("storage.aws.credentials.file", "is invalid: " + first.error().message);
+    return [file](storage::CloudTransport&) { return read_credentials_file(file); };
+  }
+  if (provider.empty()) return storage::aws_credential_source(AwsProvider::first_configured, region);
+  for (const auto& [name, kind] : kAwsProviders)
+    if (provider == fmt::format("software.amazon.awssdk.auth.credentials.{}CredentialsProvider", name))
+      return storage::aws_credential_source(kind, region);
+  return options.error("storage.aws.credentials.provider.class",
+                       fmt::format("names {}, which is not built in", provider));
+}
+
+ConfigResult<storage::CloudUrl> read_bucket_url(const StoreOptions& options, const std::string& region) {
+  constexpr const char* kPathStyle = "storage.s3.path.style.access.enabled";
+  const std::string bucket = options.text("storage.s3.bucket.name");
+  if (!storage::is_word_with(bucket, "._-") || bucket.starts_with('.'))
+    return options.error("storage.s3.bucket.name", "must be the name of a bucket");
+  std::string endpoint = options.text("storage.s3.endpoint.url");
+  if (endpoint.empty()) endpoint = cloud_variable("AWS_ENDPOINT_URL_S3", cloud_variable("AWS_ENDPOINT_URL"));
+  auto url = storage::CloudUrl::parse(endpoint.empty() ? storage::aws_endpoint("s3", region) : endpoint);
+  if (!url)
+    return options.error("storage.s3.endpoint.url",
+                         "or AWS_ENDPOINT_URL must have the form http[s]://HOST[:PORT][/PATH]");
+  const bool prefers_path = options.values.is_null(kPathStyle) ? !endpoint.empty() : options.values.boolean(kPathStyle);
+  const bool is_address =
+      url->host().starts_with('[') || url->host().find_first_not_of("0123456789.") == std::string::npos;
+  // A wildcard certificate does not cover a bucket with a dot in its name.
+  if (prefers_path || is_address || !storage::is_word_with(bucket, "-") || bucket != to_lower(bucket))
+    return url->below(bucket);
+  url->authority = bucket + "." + url->authority;
+  return *url;
+}
+
+}  // namespace
+
+ConfigResult<S3Options> S3Options::read(const StoreOptions& options) {
+  const KeyValues& values = options.values;
+  std::string region = options.text("storage.s3.region");
+  if (region.empty()) region = storage::default_aws_region();
+  if (!storage::is_word_with(region, "_-")) return options.error("storage.s3.region", "must be the name of a region");
+  const auto bucket = read_bucket_url(options, region);
+  if (!bucket) return bucket.error();
+  const auto source = read_aws_source(options, region);
+  if (!source) return source.error();
+  storage::CloudSettings cloud{*bucket, *source};
+  cloud.transport.trusted_file = cloud_variable("AWS_CA_BUNDLE", cloud_variable("SSL_CERT_FILE"));
+  if (!values.boolean("storage.aws.certificate.check.enabled"))
+    cloud.transport.unverified_authority = bucket->authority;
+  cloud.part_bytes = values.int32("storage.s3.multipart.upload.part.size");
+  cloud.attempt_timeout = values.milliseconds("storage.s3.api.call.attempt.timeout");
+  cloud.call_timeout = values.milliseconds("storage.s3.api.call.timeout");
+  return S3Options{
+      std::move(cloud),
+      {region, values.text("storage.s3.storage.class"), values.boolean("storage.aws.checksum.check.enabled")}};
+}
+
+}  // namespace muir::server

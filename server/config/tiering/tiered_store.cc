@@ -1,0 +1,147 @@
+#include "server/config/tiering/tiered_store.h"
+
+#include <algorithm>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "server/config/key_table.h"
+#include "server/config/tiered_keys.h"
+#include "server/config/tiered_retention.h"
+#include "server/config/tiering/azure_options.h"
+#include "server/config/tiering/s3_options.h"
+#include "server/config/tiering/segment_options.h"
+#include "server/config/topic_values.h"
+#include "storage/stores/file_store.h"
+#include "storage/stores/rate_limited_store.h"
+#include "wire/base/uuid.h"
+
+namespace muir::server {
+namespace {
+
+constexpr std::chrono::seconds kProbeCallTimeout{5};
+constexpr std::chrono::hours kCallTimeoutMax{24};
+
+ConfigResult<> check_manager_classes(const BrokerConfig& config) {
+  constexpr const char* kStorage = "remote.log.storage.manager.class.name";
+  constexpr const char* kMetadata = "remote.log.metadata.manager.class.name";
+  if (!config.value(kStorage))
+    return invalid_config(fmt::format("Tiered storage needs muir.tiered.url or {}", kStorage));
+  const std::pair<const char*, std::string_view> classes[] = {{kStorage, kAivenStorageManager},
+                                                              {kMetadata, find_broker_key(kMetadata)->default_text}};
+  for (const auto& [key, built_in] : classes)
+    if (const std::string name = config.value(key).value_or(""); name != built_in)
+      return invalid_config(fmt::format("{}={} is not supported: only {} is built in", key, name, built_in));
+  return {};
+}
+
+ConfigResult<> check_metadata_topic(const BrokerConfig& config) {
+  constexpr ConfigKey kKeys[] = {{"num.partitions", ConfigType::INT, kNull, at_least(1), Importance::LOW},
+                                 {"replication.factor", ConfigType::SHORT, kNull, at_least(1), Importance::LOW},
+                                 {"min.isr", ConfigType::SHORT, kNull, at_least(1), Importance::LOW},
+                                 {"retention.ms", ConfigType::LONG, kNull, at_least(-1), Importance::LOW}};
+  const std::string prefix = *config.value("remote.log.metadata.manager.impl.prefix");
+  for (ConfigKey key : kKeys) {
+    const auto at = config.given().find(fmt::format("{}remote.log.metadata.topic.{}", prefix, key.name));
+    if (at == config.given().end()) continue;
+    key.name = at->first;
+    if (const auto value = parse_value(key, at->second); !value) return value.error();
+  }
+  return {};
+}
+
+// Apache Kafka checks these defaults at its start too, under the names of the topic keys.
+ConfigResult<> check_default_retention(const BrokerConfig& config) {
+  const auto defaults = KeyValues::parse(topic_keys(), topic_layers({}, config));
+  if (!defaults) return defaults.error();
+  for (const std::string_view unit : {"bytes", "ms"})
+    if (auto checked = TieredLimits::of_topic(*defaults, unit).check_local_retention(); !checked) return checked;
+  return {};
+}
+
+ConfigResult<TieredStore> described(storage::StoreResult<std::shared_ptr<storage::ObjectStore>> objects,
+                                    const StoreOptions& options, std::string_view scheme, std::string_view place_key) {
+  if (!objects) return invalid_config("Failed to open the tiered store: " + objects.error().message);
+  const std::string prefix = options.text("key.prefix");
+  return TieredStore{std::move(*objects), nullptr, prefix,
+                     fmt::format("{}://{}/{}", scheme, options.text(place_key), prefix)};
+}
+
+// Leaves `segments` null.
+ConfigResult<TieredStore> open_backend(const StoreOptions& options, std::chrono::milliseconds call_timeout_max) {
+  const std::string backend = options.text("storage.backend.class");
+  if (backend == kAivenS3Backend) {
+    auto s3 = S3Options::read(options);
+    if (!s3) return s3.error();
+    s3->cloud.call_timeout = std::min(s3->cloud.call_timeout, call_timeout_max);
+    return described(storage::open_s3_store(s3->cloud, s3->s3), options, "s3", "storage.s3.bucket.name");
+  }
+  if (backend == kAivenAzureBackend) {
+    auto azure = AzureOptions::read(options);
+    if (!azure) return azure.error();
+    azure->cloud.call_timeout = std::min(azure->cloud.call_timeout, call_timeout_max);
+    return described(storage::open_azure_store(azure->cloud, azure->sas_token), options, "azure",
+                     "storage.azure.container.name");
+  }
+  if (!options.given.contains("storage.root")) return options.error("storage.root", "must name a directory");
+  return described(storage::open_file_store(options.text("storage.root")), options, "file", "storage.root");
+}
+
+ConfigResult<TieredStore> open_with_timeout(const BrokerConfig& config, std::chrono::milliseconds call_timeout_max) {
+  for (const auto check : {check_manager_classes, check_metadata_topic, check_default_retention})
+    if (auto checked = check(config); !checked) return checked.error();
+  const auto options = StoreOptions::read(config);
+  if (!options) return options.error();
+  const auto settings = read_object_settings(*options, config);
+  if (!settings) return settings.error();
+  auto store = open_backend(*options, call_timeout_max);
+  if (!store) return store;
+  if (constexpr const char* kRate = "upload.rate.limit.bytes.per.second"; options->given.contains(kRate))
+    store->objects = storage::with_upload_rate(store->objects, options->values.int32(kRate));
+  auto segments = storage::open_segment_store(store->objects, *settings);
+  if (!segments) return invalid_config("Failed to open the tiered store: " + segments.error().message);
+  store->segments = std::move(*segments);
+  return store;
+}
+
+storage::StoreError probe_failure(std::string_view action, const storage::StoreError& error) {
+  return {error.kind, fmt::format("failed to {} an object: {}", action, error.message)};
+}
+
+storage::StoreResult<> write_read_and_delete(const TieredStore& store) {
+  const std::string content = "muir-probe-" + Uuid::random().to_string();
+  const std::string name = store.key_prefix + content;
+  ByteView rest = muir::as_bytes(content);
+  const auto written = store.objects->put(name, [&] { return std::exchange(rest, {}); });
+  if (!written) return probe_failure("write", written.error());
+  OwnedBytes range(content.size() - 1);
+  const auto read = store.objects->read(name, 1, range);
+  const auto removed = store.objects->remove(name);
+  if (!read) return probe_failure("read", read.error());
+  if (as_text(range) != content.substr(1))
+    return probe_failure("read", {storage::StoreError::Kind::damaged, "the bytes are not those that were written"});
+  if (!removed) return probe_failure("delete", removed.error());
+  return {};
+}
+
+}  // namespace
+
+bool is_tiering_enabled(const BrokerConfig& config) {
+  return config.value("remote.log.storage.system.enable") == "true";
+}
+
+ConfigResult<TieredStore> open_tiered_store(const BrokerConfig& config) {
+  return open_with_timeout(config, kCallTimeoutMax);
+}
+
+ConfigResult<std::string> probe_tiered_store(const BrokerConfig& config) {
+  const auto store = open_with_timeout(config, kProbeCallTimeout);
+  if (!store) return store.error();
+  const auto probed = write_read_and_delete(*store);
+  if (probed) return std::string();
+  const storage::StoreError& error = probed.error();
+  if (error.kind == storage::StoreError::Kind::unavailable) return error.message;
+  return invalid_config(fmt::format("The tiered store {} cannot be used: {}", store->description, error.message));
+}
+
+}  // namespace muir::server

@@ -1,0 +1,30 @@
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "server/config/broker_config.h"
+#include "storage/objects/segment_store.h"
+#include "storage/stores/object_store.h"
+
+namespace muir::server {
+
+// The store that the keys under rsm.config. or muir.tiered.url describe.
+struct TieredStore {
+  std::shared_ptr<storage::ObjectStore> objects;
+  std::shared_ptr<storage::SegmentStore> segments;
+  std::string key_prefix;
+  std::string description;  // For log lines, such as s3://bucket/prefix.  Has no secret.
+};
+
+// Returns the value of remote.log.storage.system.enable, which muir.tiered.url sets too.
+bool is_tiering_enabled(const BrokerConfig& config);
+
+// Checks the settings and reads key files.  Does not contact the store.  Blocks.
+ConfigResult<TieredStore> open_tiered_store(const BrokerConfig& config);
+
+// Writes, reads and deletes a small object within some seconds.  Fails if the store rejects that.  If the store is only
+// unavailable, returns a warning: a broker must be able to restart during an outage.  Otherwise returns an empty text.
+ConfigResult<std::string> probe_tiered_store(const BrokerConfig& config);
+
+}  // namespace muir::server

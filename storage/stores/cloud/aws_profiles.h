@@ -1,0 +1,21 @@
+#pragma once
+
+#include <map>
+#include <string>
+#include <string_view>
+
+#include "storage/stores/cloud/cloud_request.h"
+#include "storage/stores/object_store.h"
+
+namespace muir::storage {
+
+// The settings of each profile in the shared files of AWS's tools.
+using AwsProfiles = std::map<std::string, CloudFields>;
+
+// Adds the profiles of one file.  The sections of the config file are named `profile NAME`.
+void parse_aws_profiles(std::string_view text, bool is_config_file, AwsProfiles& profiles);
+
+// Reads ~/.aws/config and ~/.aws/credentials, or the files that the environment names.  A missing file is empty.
+StoreResult<AwsProfiles> read_aws_profiles();
+
+}  // namespace muir::storage

@@ -1,0 +1,59 @@
+// Any bytes as a response of a store or of a service for credentials, alone and inside the expected documents.
+#include <cstdlib>
+#include <string>
+
+#include "storage/stores/cloud/aws_profiles.h"
+#include "storage/stores/cloud/cloud_documents.h"
+#include "storage/stores/cloud/response_receiver.h"
+
+namespace muir::storage {
+namespace {
+
+// Each $ stands for the input.
+constexpr std::string_view kFuzzedDocuments[] = {
+    "$",
+    "<Error><Code>$</Code><Region>$</Region></Error>",
+    "<ListBucketResult><Contents><Key>a</Key><Size>1$</Size><LastModified>2020-01-01T00:00:0$</LastModified>"
+    "</Contents></ListBucketResult>",
+    "<EnumerationResults><Blobs><Blob><Name>$</Name><Properties>$</Properties></Blob></Blobs></EnumerationResults>",
+    "<ListMultipartUploadsResult><Upload><Key>a</Key>$</Upload></ListMultipartUploadsResult>",
+    "<a><b><Credentials>$</Credentials></b></a>",
+    R"({"AccessKeyId":"a","SecretAccessKey":"b","Expiration":"$","access_token":"c","expires_in":"$"})",
+};
+
+void parse_as_everything(const std::string& document) {
+  parse_s3_listing(document);
+  parse_azure_listing(document);
+  parse_upload_ids(document, "a");
+  parse_sts_credentials(document);
+  parse_aws_credentials(document);
+  parse_azure_token(document, 0);
+  if (!is_word_with(error_of_response({400, {}, document}).message, " ()._-")) std::abort();
+}
+
+void receive_as_response(const std::string& text) {
+  OwnedBytes into(text.size() % 16);
+  ResponseReceiver receiver({.into = into, .response_bytes_max = 16});
+  receiver.add_header("HTTP/1.1 206");
+  receiver.add_header(text);
+  if (receiver.add_body(text)) receiver.add_body(text);
+  if (receiver.take().filled_bytes > into.size()) std::abort();
+}
+
+}  // namespace
+}  // namespace muir::storage
+
+extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+  using namespace muir::storage;
+  if (size == 0) return 0;
+  const std::string text(reinterpret_cast<const char*>(data) + 1, size - 1);
+  std::string document(kFuzzedDocuments[data[0] % std::size(kFuzzedDocuments)]);
+  for (auto at = document.find('$'); at != std::string::npos; at = document.find('$', at + text.size()))
+    document.replace(at, 1, text);
+  parse_as_everything(document);
+  receive_as_response(text);
+  AwsProfiles profiles;
+  parse_aws_profiles(text, size % 2 == 0, profiles);
+  CloudUrl::parse("http://" + text);
+  return 0;
+}

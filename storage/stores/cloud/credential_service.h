@@ -1,0 +1,42 @@
+#pragma once
+
+#include <chrono>
+#include <functional>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "storage/stores/cloud/cloud_transport.h"
+#include "storage/stores/cloud/credential_cache.h"
+
+namespace muir::storage {
+
+// The steps that the sources of credentials share.
+
+// Fetches credentials.  Blocks.
+using CredentialSource = std::function<CredentialResult(CloudTransport&)>;
+
+inline constexpr std::chrono::seconds kCredentialTimeout{5};
+
+// Returns a variable of the environment, or `otherwise` if it is missing or empty.
+std::string cloud_variable(const char* name, const std::string& otherwise = "");
+
+// Returns the URL in a variable of the environment.
+StoreResult<CloudUrl> url_in_variable(const char* name, const std::string& otherwise);
+
+// Returns the token in a file, without its line end.  The platform replaces such files, so callers keep no copy.
+StoreResult<std::string> read_token_file(const std::string& path);
+
+// Returns a POST request.  `form` must outlive it.
+CloudRequest form_request(CloudUrl url, const std::string& form);
+
+// Returns the body of a successful response.
+StoreResult<std::string> ask_service(CloudTransport& transport, CloudRequest request,
+                                     std::chrono::milliseconds timeout = kCredentialTimeout);
+
+CredentialResult ask_for_credentials(CloudTransport& transport, const CloudRequest& request,
+                                     std::optional<CloudCredentials> (*parse)(std::string_view));
+
+inline StoreError store_rejection(std::string message) { return {StoreError::Kind::rejected, std::move(message)}; }
+
+}  // namespace muir::storage
