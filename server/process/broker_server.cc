@@ -83,12 +83,12 @@ ConfigResult<std::unique_ptr<BrokerServer>> BrokerServer::open(SharedServer& sha
   return broker;
 }
 
-ConfigResult<> BrokerServer::open_tiering(Services& services) {
+ConfigResult<> BrokerServer::open_tiering(const Services& services) {
   if (!segment_store_) return {};
   auto settings = TieringSettings::from(*shared_.stored_config);
   if (!settings) return settings.error();
-  if (shared_keys_ != nullptr) services.groups.add(*shared_keys_);
   TieringDependencies dependencies{hosted_, shared_.publisher, services.get<NodeServices>().controller, segment_store_};
+  dependencies.shared_keys = shared_keys_;
   dependencies.broker_epoch = [this] { return lifecycle_.epoch(); };
   dependencies.write_log_starts = [this] { return replicas_.write_log_offsets(); };
   dependencies.owner_of = std::bind_front(transfer_owner_of, std::cref(services));

@@ -48,7 +48,7 @@ class BrokerServer {
   BrokerServices& services() { return services_; }
 
   // Sets up tiered storage, if it is enabled.  Called before the shards run.  `services` outlives their tasks.
-  ConfigResult<> open_tiering(Services& services);
+  ConfigResult<> open_tiering(const Services& services);
 
   // Limits the open files of logs to half of the process's file descriptors.  Blocks; called once the shards run.
   void limit_open_files();

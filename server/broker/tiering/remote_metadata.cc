@@ -16,7 +16,7 @@ namespace {
 
 constexpr std::chrono::milliseconds kMetadataCommitTimeout{10'000};
 constexpr std::chrono::milliseconds kMetadataRequestTimeout{15'000};
-constexpr std::size_t kMetadataBatchBytesMax = 16 << 20;  // After decompression.
+constexpr std::size_t kRemoteBatchBytesMax = 16 << 20;  // After decompression.
 
 Result<OwnedBytes> batch_of(const storage::RemotePartition& partition,
                             const std::vector<storage::RemoteSegment>& segments) {
@@ -169,7 +169,7 @@ Task<Result<void>> RemoteMetadata::apply(Table& table, ByteView batches) {
   TurnBudget budget;
   for (auto batch = wire::BatchView::parse(batches); batch; batch = wire::BatchView::parse(batches)) {
     if (!batch->crc_is_valid()) co_return storage::Errc::corrupt_batch;
-    const auto records = decompressor.read_all(batch->compression(), batch->records(), kMetadataBatchBytesMax);
+    const auto records = decompressor.read_all(batch->compression(), batch->records(), kRemoteBatchBytesMax);
     if (!records) co_return records.error();
     for (wire::RecordReader reader(*batch, *records); reader.has_next() && !batch->is_control();) {
       wire::RecordView record;

@@ -70,9 +70,9 @@ void Tiering::follow_topic(const MetadataImage& image, const Uuid& topic_id) {
   if (topic == nullptr || !may_have_remote_segments(image, *topic)) {
     const auto known = topics_.extract(topic_id);
     if (known.empty()) return;
-    if (topic == nullptr) deleted_.note_deletion(topic_id);
+    if (topic == nullptr) sweeper_.note_deletion(topic_id);
     for (const auto& [index, replica] : known.mapped())
-      if (replica->is_leader.exchange(false) && topic == nullptr) deleted_.note_last_leader(replica->partition);
+      if (replica->is_leader.exchange(false) && topic == nullptr) sweeper_.note_last_leader(replica->partition);
     return;
   }
   auto& replicas = topics_[topic_id];
@@ -104,7 +104,7 @@ Task<void> Tiering::begin_round() {
   std::erase_if(context_.figures.counts, [this](const auto& entry) {
     return context_.image().topics.find(StoredTopicView(entry.first)) == nullptr;
   });
-  deleted_.begin_round(began);
+  sweeper_.begin_round(began);
   std::vector<ReplicaPtr> all;
   for (const auto& [id, replicas] : topics_)
     for (const auto& [index, replica] : replicas) all.push_back(replica);

@@ -3,8 +3,8 @@
 #include <map>
 #include <memory>
 
-#include "server/broker/tiering/deleted_topics.h"
 #include "server/broker/tiering/follower_rebuilder.h"
+#include "server/broker/tiering/orphan_sweeper.h"
 #include "server/broker/tiering/remote_fetches.h"
 #include "server/broker/tiering/segment_uploader.h"
 #include "server/metadata/metadata_subscriber.h"
@@ -28,6 +28,7 @@ class Tiering final : public RemoteLogs, public MetadataSubscriber {
   void stop();
 
   TieringFigures figures() const;
+  SharedKeys* shared_keys() const { return context_.broker.shared_keys; }
 
   Task<Result<RemoteRead>> read(Partition& partition, PartitionFetch fetch, Offset upper_bound,
                                 bool reads_committed) override;
@@ -46,7 +47,7 @@ class Tiering final : public RemoteLogs, public MetadataSubscriber {
   RemoteMetadata metadata_;
   SegmentRemover remover_{context_, metadata_};
   SegmentUploader uploader_{context_, metadata_, remover_};
-  DeletedTopics deleted_{context_, metadata_, remover_};
+  OrphanSweeper sweeper_{context_, metadata_, remover_};
   RemoteFetches fetches_{context_, metadata_};
   FollowerRebuilder rebuilder_;
   std::map<Uuid, std::map<PartitionId, ReplicaPtr>> topics_;  // Each topic that may have remote segments.

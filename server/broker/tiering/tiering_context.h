@@ -18,6 +18,8 @@
 
 namespace muir::server {
 
+class SharedKeys;
+
 // The tenant whose share of threads and caches a transfer uses.  Empty for other topics.
 struct TransferOwner {
   std::string tenant;
@@ -30,6 +32,7 @@ struct TieringDependencies {
   const MetadataPublisher& publisher;
   ControllerChannel& controller;
   std::shared_ptr<storage::SegmentStore> store;
+  SharedKeys* shared_keys = nullptr;  // Null without encryption at rest.
   std::function<std::int64_t()> broker_epoch;
   std::function<Task<void>()> write_log_starts;
   std::function<TransferOwner(const std::string& topic)> owner_of;

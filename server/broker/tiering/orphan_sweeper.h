@@ -11,9 +11,9 @@ namespace muir::server {
 // partition does so at once.  In case it cannot, the leader of the metadata partition follows: soon if it has seen the
 // deletion, otherwise after muir.tiered.orphan.delay.ms, since the cluster's metadata may only have been lost.
 // Owner: the Tiering, on the first shard.
-class DeletedTopics {
+class OrphanSweeper {
  public:
-  DeletedTopics(TieringContext& context, RemoteMetadata& metadata, SegmentRemover& remover)
+  OrphanSweeper(TieringContext& context, RemoteMetadata& metadata, SegmentRemover& remover)
       : context_(context), metadata_(metadata), remover_(remover) {}
 
   void note_deletion(const Uuid& topic_id) { seen_deletions_.emplace(topic_id, context_.now()); }

@@ -1,16 +1,16 @@
-#include "server/broker/tiering/deleted_topics.h"
+#include "server/broker/tiering/orphan_sweeper.h"
 
 #include <algorithm>
 
 namespace muir::server {
 
-void DeletedTopics::note_last_leader(const storage::RemotePartition& partition) {
+void OrphanSweeper::note_last_leader(const storage::RemotePartition& partition) {
   Orphan& orphan = orphans_[key_of(partition)];
   orphan.partition = partition;
   orphan.due = {};
 }
 
-void DeletedTopics::begin_round(Instant began) {
+void OrphanSweeper::begin_round(Instant began) {
   constexpr std::chrono::hours kDeletionLifetime{1};
   const Instant oldest = began - kDeletionLifetime;
   std::erase_if(seen_deletions_, [oldest](const auto& deletion) { return deletion.second < oldest; });
@@ -26,7 +26,7 @@ void DeletedTopics::begin_round(Instant began) {
     if (being_searched_.insert(partition).second) context_.tasks.spawn("find orphans", find_orphans(partition, began));
 }
 
-Task<void> DeletedTopics::find_orphans(PartitionId metadata_partition, Instant began) {
+Task<void> OrphanSweeper::find_orphans(PartitionId metadata_partition, Instant began) {
   co_await YieldToLoop();
   const bool is_read = co_await metadata_.catch_up(metadata_partition, began);
   being_searched_.erase(metadata_partition);
@@ -44,7 +44,7 @@ Task<void> DeletedTopics::find_orphans(PartitionId metadata_partition, Instant b
   }
 }
 
-Task<void> DeletedTopics::remove(Orphan& orphan, Instant began) {
+Task<void> OrphanSweeper::remove(Orphan& orphan, Instant began) {
   orphan.is_being_removed = true;
   co_await YieldToLoop();  // The caller iterates over `orphans_`.
   const PartitionKey key = key_of(orphan.partition);
