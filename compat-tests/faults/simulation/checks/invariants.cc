@@ -6,6 +6,7 @@
 #include <fmt/ranges.h>
 
 #include "compat-tests/faults/simulation/checks/availability.h"
+#include "compat-tests/faults/simulation/cluster/tiered_store.h"
 #include "compat-tests/faults/simulation/system/journal.h"
 #include "compat-tests/faults/simulation/system/network.h"
 #include "server/broker/services/broker_services.h"
@@ -142,6 +143,7 @@ void Invariants::check_leader(const Incarnation& incarnation, const server::Part
     violation("two leaders", fmt::format("{}, and {}", describe(partition), leadership.leader->process->name()));
   if (high_watermark < std::exchange(leadership.high_watermark, high_watermark))
     violation("high watermark moved back", fmt::format("{}, to {}", describe(partition), high_watermark.value));
+  if (partition.id().topic.name == kUncleanTopic) return;
   CommittedEnd& committed = committed_[key_of(partition)];
   committed.was_compacted = committed.was_compacted || partition.log().config().cleanup_compact;
   committed.log_start = std::max(committed.log_start, partition.log().log_start_offset());

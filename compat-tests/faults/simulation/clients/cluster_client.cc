@@ -5,6 +5,8 @@
 #include "compat-tests/faults/simulation/clients/response_checks.h"
 #include "wire/schema/create_topics_request.h"
 #include "wire/schema/create_topics_response.h"
+#include "wire/schema/delete_topics_request.h"
+#include "wire/schema/delete_topics_response.h"
 #include "wire/schema/find_coordinator_request.h"
 #include "wire/schema/find_coordinator_response.h"
 #include "wire/schema/metadata_request.h"
@@ -54,9 +56,10 @@ void ClusterClient::create_topic(const std::string& name, std::int32_t partition
     insist("find the leaders of " + name, [&] { return leader(name, partition) != nullptr; });
 }
 
-bool ClusterClient::try_create_topic(const std::string& name, std::int32_t partitions, const Settings& settings) {
+bool ClusterClient::try_create_topic(const std::string& name, std::int32_t partitions, const Settings& settings,
+                                     std::int16_t replicas) {
   wire::CreateTopicsRequest request{.timeout_ms = 2500};
-  request.topics.push_back({.name = name, .num_partitions = partitions, .replication_factor = -1});
+  request.topics.push_back({.name = name, .num_partitions = partitions, .replication_factor = replicas});
   for (const auto& [key, value] : settings) request.topics.front().configs.push_back({.name = key, .value = value});
   const auto response = any_broker().call<wire::CreateTopicsResponse>(request, 7);
   if (!response) return false;
@@ -64,6 +67,14 @@ bool ClusterClient::try_create_topic(const std::string& name, std::int32_t parti
   if (result.error_code == wire::ErrorCode::TOPIC_ALREADY_EXISTS) return true;
   return check_success_leniently(result.error_code, "CreateTopics",
                                  fmt::format("{} ({})", name, result.error_message.value_or("")));
+}
+
+bool ClusterClient::try_delete_topic(const std::string& name) {
+  const wire::DeleteTopicsRequest request{.topic_names = {name}, .timeout_ms = 2500};
+  const auto response = any_broker().call<wire::DeleteTopicsResponse>(request, 5);
+  if (!response) return false;
+  const wire::ErrorCode error = sole_result(response->responses, "DeleteTopics").error_code;
+  return error == wire::ErrorCode::UNKNOWN_TOPIC_OR_PARTITION || check_success(error, "DeleteTopics", name);
 }
 
 void ClusterClient::insist(std::string_view purpose, const std::function<bool()>& attempt) {

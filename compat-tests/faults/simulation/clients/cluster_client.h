@@ -38,7 +38,10 @@ class ClusterClient {
   // Creates a topic with the default number of replicas, and waits for its leaders.  Needs a healthy cluster.
   void create_topic(const std::string& name, std::int32_t partitions, const Settings& settings = {});
   // Sends CreateTopics once.  Returns whether the topic exists.
-  bool try_create_topic(const std::string& name, std::int32_t partitions, const Settings& settings = {});
+  bool try_create_topic(const std::string& name, std::int32_t partitions, const Settings& settings = {},
+                        std::int16_t replicas = -1);
+  // Sends DeleteTopics once.  Returns whether the topic no longer exists.
+  bool try_delete_topic(const std::string& name);
 
   // Repeats `attempt`, with back_off(), until it returns true.  After 90 s that is the violation "no progress".
   void insist(std::string_view purpose, const std::function<bool()>& attempt);

@@ -62,7 +62,9 @@ std::optional<ListedOffset> list_offset(ClusterClient& client, const PartitionNa
   wire::ListOffsetsRequest request{.replica_id = -1, .isolation_level = static_cast<std::int8_t>(isolation)};
   request.topics.push_back({.name = partition.topic});
   request.topics.front().partitions.push_back({.partition_index = partition.index, .timestamp = timestamp});
-  const int version = client.random().between(timestamp == ListedOffset::kMaxTimestamp ? 7 : 4, 10);
+  int version_min = timestamp == ListedOffset::kMaxTimestamp ? 7 : 4;
+  if (timestamp == ListedOffset::kEarliestLocal) version_min = 8;
+  const int version = client.random().between(version_min, 10);
   const auto response = leader->call<wire::ListOffsetsResponse>(request, static_cast<std::int16_t>(version));
   if (!response) return std::nullopt;
   const auto& result = sole_result(sole_result(response->topics, "ListOffsets").partitions, "ListOffsets");

@@ -40,7 +40,7 @@ ProduceResult produce_to_leader(ClusterClient& client, const PartitionName& part
 
 struct ListedOffset {
   // Timestamps with a special meaning.
-  static constexpr std::int64_t kLatest = -1, kEarliest = -2, kMaxTimestamp = -3;
+  static constexpr std::int64_t kLatest = -1, kEarliest = -2, kMaxTimestamp = -3, kEarliestLocal = -4;
 
   std::int64_t offset = -1;
   std::int64_t timestamp = -1;

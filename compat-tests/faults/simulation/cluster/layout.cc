@@ -133,10 +133,11 @@ Settings Layout::settings_of(int node) const {
 std::string Layout::initial_controllers() const { return list_controllers(*this, "{0}@{1}:{2}"); }
 
 std::string Layout::describe() const {
-  return fmt::format("brokers 1-{}, {} controllers {}-{}, {} shards, session {} ms, logs on {}, metadata on {}{}{}",
+  return fmt::format("brokers 1-{}, {} controllers {}-{}, {} shards, session {} ms, logs on {}, metadata on {}{}{}{}",
                      brokers, has_dynamic_quorum ? "dynamic" : "static", nodes - controllers + 1, nodes,
                      common.at("muir.shards"), session.count(), fmt::join(data_disks, " and "), metadata_disk,
-                     syncs_every_record ? ", every record synced" : "", has_proxy ? ", a proxy" : "");
+                     syncs_every_record ? ", every record synced" : "", has_proxy ? ", a proxy" : "",
+                     store ? ", tiered" : "");
 }
 
 }  // namespace muir::simulation

@@ -2,11 +2,13 @@
 
 #include <chrono>
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <vector>
 
 #include "compat-tests/faults/simulation/clients/cluster_client.h"
 #include "compat-tests/faults/simulation/cluster/format_choices.h"
+#include "compat-tests/faults/simulation/system/disk.h"
 
 namespace muir::simulation {
 
@@ -42,6 +44,7 @@ struct Layout {
   std::chrono::milliseconds session{};
   Settings common;  // For all nodes.
   FormatChoices format;
+  std::shared_ptr<Disk> store;  // Null without tiered storage.
 };
 
 }  // namespace muir::simulation

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "compat-tests/faults/simulation/cluster/tiered_store.h"
 #include "compat-tests/faults/simulation/system/journal.h"
 #include "compat-tests/faults/simulation/system/socket.h"
 #include "server/cli/commands/run_format.h"
@@ -41,6 +42,7 @@ void Node::replace_machine() {
   machine_ = &network().add_machine(Layout::host_of(id_));
   for (const std::string& disk : layout_.data_disks) replace_disk(disk);
   replace_disk(layout_.metadata_disk);
+  if (layout_.store) machine_->disks[kStoreDisk] = layout_.store;
 }
 
 void Node::format(bool is_new_cluster) {
@@ -123,7 +125,8 @@ void Node::cut_power() {
   machine_->has_power = false;
   for (const auto& socket : network().sockets_of(*machine_)) socket->abort(0);
   process().kill();
-  for (const auto& [name, disk] : machine_->disks) disk->lose_power();
+  for (const auto& [name, disk] : machine_->disks)
+    if (disk != layout_.store) disk->lose_power();
 }
 
 }  // namespace muir::simulation

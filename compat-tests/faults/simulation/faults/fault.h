@@ -60,5 +60,6 @@ std::vector<FaultKind> process_faults();
 std::vector<FaultKind> network_faults();
 std::vector<FaultKind> disk_faults();
 std::vector<FaultKind> operations();
+std::vector<FaultKind> tiering_faults();
 
 }  // namespace muir::simulation

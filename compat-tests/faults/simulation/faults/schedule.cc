@@ -20,8 +20,10 @@ std::vector<FaultKind> draw_kinds(Random& random) {
 
 }  // namespace
 
-Schedule Schedule::draw(Random random) {
-  const std::vector<FaultKind> kinds = draw_kinds(random);
+Schedule Schedule::draw(Random random, bool has_store) {
+  std::vector<FaultKind> kinds = draw_kinds(random);
+  const std::vector<FaultKind> of_tiering = tiering_faults();
+  for (int left = has_store ? random.between(1, 3) : 0; left > 0; --left) kinds.push_back(random.pick(of_tiering));
   Schedule schedule{.length = random.between(25s, 45s)};
   const Duration gap_max = random.one_of({3s, 6s, 6s, 12s, 30s});
   schedule.has_long_faults = gap_max == 30s;

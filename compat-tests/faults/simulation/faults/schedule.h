@@ -17,7 +17,7 @@ struct Schedule {
 
   // Chooses a few kinds of fault, and draws only from these.  That tries their combinations more often than one mix
   // of all kinds would.
-  static Schedule draw(Random random);
+  static Schedule draw(Random random, bool has_store);
 
   // Returns when all faults have ended.
   void run(Cluster& cluster) const;

@@ -121,7 +121,11 @@ int unlink(const char* path) noexcept {
 int rename(const char* from, const char* to) noexcept {
   SYSTEM_CALL(rename, from, to);
   const Location target = Location::of(to);
-  return change_name(from, Disk::Access::change, [&](Disk& disk, std::string_view name) {
+  return change_name(from, Disk::Access::change, [&](Disk& disk, std::string_view name) -> Outcome {
+    if (disk.faults.late_renames > 0 && scheduler().random.percent(30)) {
+      disk.link_later(name, target.path);
+      return -ETIMEDOUT;
+    }
     return &disk == target.disk.get() ? disk.rename(name, target.path) : -EXDEV;
   });
 }

@@ -8,6 +8,8 @@
 #include "compat-tests/faults/simulation/checks/readiness.h"
 #include "compat-tests/faults/simulation/checks/resource_levels.h"
 #include "compat-tests/faults/simulation/checks/stored_logs.h"
+#include "compat-tests/faults/simulation/checks/stored_objects.h"
+#include "compat-tests/faults/simulation/cluster/tiered_store.h"
 #include "compat-tests/faults/simulation/faults/schedule.h"
 #include "compat-tests/faults/simulation/system/heap.h"
 #include "compat-tests/faults/simulation/system/journal.h"
@@ -25,18 +27,19 @@ struct WorkloadKind {
   WorkloadPtr (*create)(const WorkloadContext&, Random);
   std::size_t percent_of_seeds;
   std::string_view excluded_by;  // An earlier kind that needs other settings.
+  std::size_t percent_of_tiered_seeds = percent_of_seeds;
 };
 
 constexpr WorkloadKind kWorkloadKinds[] = {
-    {"producers", idempotent_producers, 100},  {"transactions", transactions, 35},
-    {"compaction", log_cleanup, 20},           {"tenants", tenants, 10},
+    {"producers", idempotent_producers, 100},  {"transactions", transactions, 35, "", 80},
+    {"compaction", log_cleanup, 20, "", 40},   {"tenants", tenants, 10},
     {"groups", consumer_groups, 30},           {"shares", share_groups, 20},
     {"streams", streams_groups, 10},           {"admin", administration, 25},
     {"access", access_control, 13, "tenants"}, {"rejections", rejected_requests, 12},
-    {"upgrade", feature_upgrade, 12}};
+    {"upgrade", feature_upgrade, 12},          {"tiering", tiered_topics, 0, "", 100}};
 
 Schedule schedule_of(const Scenario& scenario) {
-  Schedule schedule = Schedule::draw(Random(scenario.seed).branch("faults"));
+  Schedule schedule = Schedule::draw(Random(scenario.seed).branch("faults"), is_tiered(scenario.seed));
   if (scenario.faults)
     std::erase_if(schedule.entries,
                   [&](const auto& entry) { return std::ranges::count(*scenario.faults, entry.number) == 0; });
@@ -47,7 +50,9 @@ Schedule schedule_of(const Scenario& scenario) {
 class Simulation {
  public:
   explicit Simulation(const Scenario& scenario)
-      : random_(scenario.seed), cluster_(Layout::draw(random_.branch("layout"))), schedule_(schedule_of(scenario)) {}
+      : random_(scenario.seed), cluster_(Layout::draw(random_.branch("layout"))), schedule_(schedule_of(scenario)) {
+    if (is_tiered(scenario.seed)) cluster_.layout.store = std::make_shared<Disk>();
+  }
 
   void run() {
     choose_workloads();
@@ -62,6 +67,7 @@ class Simulation {
     is_healed_ = true;
     for (Process* const application : applications_) application->wait_for_exit();
     probing_->kill();
+    if (cluster_.layout.store) check_deletion_of_objects(cluster_, random_.branch("deletion"));
     if (random_.branch("idle").percent(3)) check_resource_levels(cluster_);
     cluster_.wait_until_whole();
     const CommittedEnds committed = invariants_.committed();
@@ -74,9 +80,15 @@ class Simulation {
   void choose_workloads() {
     context_ = {cluster_.bootstrap_of_applications(), cluster_.broker_addresses(kSaslPort),
                 cluster_.broker_addresses()};
+    const bool has_store = cluster_.layout.store != nullptr;
+    if (has_store) {
+      for (const auto& [key, value] : draw_tiered_node_settings(random_.branch("store")))
+        cluster_.layout.common[key] = value;
+      context_.tiered_topic = draw_tiered_topic_settings(random_.branch("tiered topic"));
+    }
     for (const WorkloadKind& kind : kWorkloadKinds) {
       Random random = random_.branch(kind.name);
-      if (!random.percent(kind.percent_of_seeds)) continue;
+      if (!random.percent(has_store ? kind.percent_of_tiered_seeds : kind.percent_of_seeds)) continue;
       if (std::ranges::any_of(workloads_, [&](const auto& one) { return one.first == kind.excluded_by; })) continue;
       Workload& workload = *workloads_.emplace_back(kind.name, kind.create(context_, random)).second;
       workload.configure(cluster_.layout.common);
@@ -87,6 +99,7 @@ class Simulation {
   void start_cluster() {
     note_in_timeline(cluster_.layout.describe());
     for (const auto& [key, value] : cluster_.layout.common) note(fmt::format("{}={}", key, value));
+    for (const auto& [key, value] : context_.tiered_topic) note(fmt::format("tiered topics: {}={}", key, value));
     cluster_.start(random_, [this](Node& node, Incarnation& incarnation) { invariants_.check(node, incarnation); });
     this_process().start_thread([this] {
       for (;; sleep_for(130ms)) cluster_.note_recoveries();

@@ -36,7 +36,8 @@ Outcome Disk::access(Access kind) {
   allow_preemption();
   if (is_sync) sleep_for(random.between(50us, faults.slow > 0 ? 300ms : sync_time_max));
   if (faults.slow > 0 && random.percent(20)) sleep_for(random.between(1ms, 20ms));
-  while ((is_sync && faults.hanging_syncs > 0) || (kind != Access::read && faults.hanging_writes > 0))
+  while ((is_sync && faults.hanging_syncs > 0) ||
+         (kind == Access::read ? faults.hanging_reads : faults.hanging_writes) > 0)
     sleep_for(kHangCheckInterval);
   if (faults.failing > 0 && random.percent(30)) return -EIO;
   return kind == Access::grow && faults.full > 0 ? -ENOSPC : 0;
@@ -99,6 +100,12 @@ Outcome Disk::rename(std::string_view from, std::string_view to) {
   set_entry(to, inode);
   set_entry(from, nullptr);
   return 0;
+}
+
+void Disk::link_later(std::string_view from, std::string_view to) {
+  scheduler().after(scheduler().random.between(0s, 2s), [this, inode = find(from), path = std::string(to)] {
+    if (inode && parent_of(path)) set_entry(path, inode);
+  });
 }
 
 Outcome Disk::store(const std::vector<InodePtr>& inodes, std::uint64_t last_change) {

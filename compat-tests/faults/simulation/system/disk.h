@@ -31,6 +31,8 @@ struct DiskFaults {
   int slow = 0;
   int hanging_syncs = 0;
   int hanging_writes = 0;
+  int hanging_reads = 0;
+  int late_renames = 0;  // Some report a time-out, and take effect later.
   int full = 0;
   int failing = 0;
 };
@@ -50,6 +52,8 @@ class Disk {
   Outcome create(std::string_view path, bool is_directory);
   Outcome remove(std::string_view path, bool is_directory);
   Outcome rename(std::string_view from, std::string_view to);
+  // Gives a file a second name after up to two seconds, even if it was removed meanwhile.
+  void link_later(std::string_view from, std::string_view to);
 
   // These block, and may fail.
   Outcome sync(const InodePtr& inode);

@@ -21,7 +21,7 @@ void GroupWorkload::configure_sessions(Settings& nodes, std::string_view type) {
 }
 
 void GroupWorkload::add_topic(const std::string& name, std::int32_t partitions) {
-  cluster_.create_topic(name, partitions);
+  cluster_.create_topic(name, partitions, group_.context.with_tiering({}));
   cluster_.insist("find the id of " + name, [&] {
     const std::optional<Uuid> id = cluster_.topic_id(name);
     if (id) group_.topic_ids[name] = *id;

@@ -39,7 +39,7 @@ class IdempotentProducersWorkload final : public Workload {
     if (random_.percent(15)) settings["flush.messages"] = "1";
     if (random_.percent(15)) settings["compression.type"] = random_.one_of({"uncompressed", "snappy", "lz4"});
     if (random_.percent(15)) settings["message.timestamp.type"] = "LogAppendTime";
-    client_.create_topic(kTopic, static_cast<std::int32_t>(topic_.size()), settings);
+    client_.create_topic(kTopic, static_cast<std::int32_t>(topic_.size()), context_.with_tiering(settings));
     for (IdempotentProducer& producer : producers_) {
       producer.client().insist("get a producer id", [&] { return producer.initialize(); });
       add_producer_id(producer.id());

@@ -39,8 +39,12 @@ void ListedOffsets::verify(ClusterClient& client, const LogRange& log) {
     if (!found || !newest) return false;
     searches_.push_back({timestamp, found->offset});
     const Record& expected = *std::ranges::max_element(log.records, {}, &Record::timestamp);
-    if (newest->timestamp < expected.timestamp)
-      history_.report("wrong maximum timestamp", expected, fmt::format("listed_offset={}", newest->offset));
+    if (newest->timestamp < expected.timestamp) {  // As in Apache Kafka, only local segments count.
+      const auto local_start = list_offset(client, history_.name(), ListedOffset::kEarliestLocal);
+      if (!local_start) return false;
+      if (local_start->offset <= expected.offset)
+        history_.report("wrong maximum timestamp", expected, fmt::format("listed_offset={}", newest->offset));
+    }
     return list_end(client);
   });
   check_searches(log);

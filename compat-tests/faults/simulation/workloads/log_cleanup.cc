@@ -61,10 +61,10 @@ class CompactionAndRetentionWorkload final : public Workload {
     compacted_.create({{"cleanup.policy", random_.one_of({"compact", "compact,delete"})},
                        {"min.cleanable.dirty.ratio", "0"},
                        {"delete.retention.ms", keeps_tombstones_ ? "86400000" : "2000"}});
-    trimmed_.create({});
+    trimmed_.create(context_.with_tiering({}));
     Settings retention{{"retention.bytes", "3000"}};
     if (random_.percent(50)) retention["retention.ms"] = "3000";
-    expiring_.create(retention);
+    expiring_.create(context_.with_tiering(retention));
   }
 
   void run() override {

@@ -40,7 +40,7 @@ class TransactionsWorkload final : public Workload {
   void prepare() override {
     Settings settings;
     if (random_.percent(50)) settings["segment.ms"] = random_.one_of({"2000", "10000"});
-    client_.create_topic(kTopic, static_cast<std::int32_t>(history_.topic().size()), settings);
+    client_.create_topic(kTopic, static_cast<std::int32_t>(history_.topic().size()), context_.with_tiering(settings));
     client_.insist("find a group coordinator",
                    [&] { return client_.coordinator(CoordinatorType::group, kTopic) != nullptr; });
     restart_writers();

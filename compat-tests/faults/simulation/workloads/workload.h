@@ -15,6 +15,13 @@ struct WorkloadContext {
   std::vector<server::NodeAddress> sasl_bootstrap;  // The listener SASL of the brokers, which has no TLS.
   std::vector<server::NodeAddress> brokers;         // Without authentication, and never a proxy.
   bool is_stopping = false;                         // The faults have ended, and run() has to return.
+  Settings tiered_topic;                            // Empty without tiered storage.
+
+  // Returns the settings of a topic that is tiered if the cluster is.
+  Settings with_tiering(Settings own) const {
+    own.insert(tiered_topic.begin(), tiered_topic.end());
+    return own;
+  }
 };
 
 // An application that uses the cluster, and checks the promises that it relies on.  It reports by violation().
@@ -40,6 +47,7 @@ using WorkloadPtr = std::unique_ptr<Workload>;
 WorkloadPtr idempotent_producers(const WorkloadContext& context, Random random);
 WorkloadPtr transactions(const WorkloadContext& context, Random random);
 WorkloadPtr log_cleanup(const WorkloadContext& context, Random random);
+WorkloadPtr tiered_topics(const WorkloadContext& context, Random random);
 WorkloadPtr tenants(const WorkloadContext& context, Random random);
 WorkloadPtr consumer_groups(const WorkloadContext& context, Random random);  // Classic, KIP-848, or both in one group.
 WorkloadPtr share_groups(const WorkloadContext& context, Random random);
