@@ -9,7 +9,7 @@
 #include <fmt/format.h>
 #include <zlib.h>
 
-#include "server/client/records/murmur2.h"
+#include "wire/record/murmur2.h"
 #include "wire/schema/init_producer_id_request.h"
 #include "wire/schema/init_producer_id_response.h"
 #include "wire/schema/produce_request.h"
@@ -102,7 +102,7 @@ std::int32_t RecordSender::healthy_partition() {
 std::int32_t RecordSender::choose_partition(const wire::NewRecord& record) {
   if (options_.partition) return *options_.partition;
   if (record.key && options_.partitioner == Partitioner::murmur2)
-    return partition_of_key(*record.key, topic_.partition_count());
+    return wire::partition_of_key(*record.key, topic_.partition_count());
   if (!record.key || record.key->empty() || options_.partitioner == Partitioner::ignore_keys)
     return healthy_partition();
   const uLong hash = ::crc32_z(0, reinterpret_cast<const Bytef*>(record.key->data()), record.key->size());
