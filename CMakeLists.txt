@@ -152,7 +152,7 @@ muir_library(server/broker/tenants DEPENDS wire/base wire/codec wire/schema wire
              server/runtime server/config server/metadata server/transport server/tenancy/tenant server/tenancy/audit
              server/kraft/controller server/kraft/channel server/replica/encryption server/replica/partitions
              server/request server/coordinator/transaction server/coordinator/host server/broker/share
-             server/broker/services)
+             server/broker/services server/broker/tiering)
 muir_library(server/broker/tiering DEPENDS wire/base wire/record wire/schema storage/encryption storage/log
              storage/objects storage/tiering server/runtime server/config server/metadata server/kraft/channel
              server/replica/partitions)

@@ -18,6 +18,7 @@
 #include "server/cli/commands/tenant_command.h"
 #include "server/cli/commands/upkeep_verbs.h"
 #include "server/cli/dump/offline_commands.h"
+#include "server/cli/tiered/tiered_command.h"
 #include "server/config/login_config_file.h"
 #include "server/process/configuration_file.h"
 #include "server/process/run_broker.h"
@@ -176,8 +177,13 @@ int main(int argc, char** argv) {
   shown.add_flag("--protected", list_protected,
                  "Print the settings that this version does not support and refuses to start with");
   shown.add("--env-config", printed.env_config, "Print the settings from environment variables, including passwords");
+  std::optional<std::string> tiered_url;
+  shown.add("--tiered", tiered_url, "Print the settings that this value of muir.tiered.url stands for");
   config.add("FILE", printed.file, "With --env-config: a server.properties that the variables override");
-  config.set_action([&] { return list_protected ? server::list_protected_keys() : server::print_settings(printed); });
+  config.set_action([&] {
+    if (tiered_url) return server::print_tiered_keys(*tiered_url);
+    return list_protected ? server::list_protected_keys() : server::print_settings(printed);
+  });
 
   server::ConfigurationSource checked;
   add_health(program, checked);
@@ -191,6 +197,7 @@ int main(int argc, char** argv) {
   server::add_wait_verb(admin.verbs(), admin.cluster());
   server::add_balance_verb(admin.verbs(), admin.cluster());
   server::add_doctor_verb(admin.verbs(), program);
+  server::add_tiered_command(admin.verbs(), program);
   server::MigrateCommand migrate(program);
   const server::ProduceCommand produce(program);
   const server::ConsumeCommand consume(program);

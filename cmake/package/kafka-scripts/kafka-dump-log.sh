@@ -6,7 +6,6 @@ source "$scripts/muir-program.sh"
 
 for argument; do
   case $argument in
-    --remote-log-metadata-decoder) refuse "$argument is not supported: Muir has no tiered storage" ;;
     --version) exec "$muir" --version ;;
   esac
 done

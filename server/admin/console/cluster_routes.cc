@@ -5,6 +5,7 @@
 #include "server/client/admin/configs.h"
 #include "server/client/admin/groups.h"
 #include "server/client/admin/topics.h"
+#include "server/client/tiering/tiered_usage.h"
 
 namespace muir::server::console {
 namespace {
@@ -84,7 +85,7 @@ constexpr ApiRoute kClusterRoutes[] = {
     {"PATCH", "brokers/*/configs", alter_configs<ResourceType::broker>},
     {"GET", "topics", without_arguments<list_all_topics>},
     {"POST", "topics", create_topic},
-    {"GET", "topics/*", without_arguments<operations::describe_topic>},
+    {"GET", "topics/*", without_arguments<operations::describe_topic_with_tiers>},
     {"DELETE", "topics/*", without_arguments<operations::delete_topic>},
     {"POST", "topics/*/partitions", add_partitions},
     {"GET", "topics/*/configs", without_arguments<describe_configs<ResourceType::topic>>},

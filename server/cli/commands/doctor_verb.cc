@@ -31,6 +31,12 @@ std::string names_text(const json::value& subjects) {
 bool is_serious(const json::value& finding) { return finding.at("severity").as_string() != "advice"; }
 
 void show_findings(const json::value& result, Report& report) {
+  if (const json::value* const tiered = result.as_object().if_contains("tiered_topics")) {
+    report.add_table(*tiered, {{"TIERED-TOPIC", "name"},
+                               {"LOCAL", "local_bytes", bytes_text},
+                               {"REMOTE", "remote_bytes", bytes_text},
+                               {"UPLOAD-LAG", "upload_lag_bytes", bytes_text}});
+  }
   const json::array& findings = result.at("findings").as_array();
   for (const json::value& finding : findings) {
     report.add_fields(finding, {{finding.at("severity").as_string(), "rule", cell_text, is_serious},

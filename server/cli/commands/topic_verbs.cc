@@ -6,6 +6,7 @@
 
 #include "server/client/admin/cluster.h"
 #include "server/client/admin/topics.h"
+#include "server/client/tiering/tiered_usage.h"
 
 namespace muir::server {
 namespace {
@@ -54,6 +55,12 @@ void show_topic(const json::value& result, Report& report) {
                              {"Replication factor", "replication_factor"},
                              {"Size", "size_bytes", bytes_text},
                              {"Configuration", "configs"}});
+  if (const json::value* const tiered = result.as_object().if_contains("tiered")) {
+    report.add_fields(*tiered, {{"Local", "local_bytes", bytes_text},
+                                {"Remote", "remote_bytes", bytes_text},
+                                {"Upload lag", "upload_lag_bytes", bytes_text},
+                                {"Upload lag in segments", "upload_lag_segments"}});
+  }
   std::vector<Column> columns = with_replicas({});
   columns.insert(columns.end(),
                  {{"START-OFFSET", "start_offset"}, {"END-OFFSET", "end_offset"}, {"SIZE", "size_bytes", bytes_text}});
@@ -162,10 +169,11 @@ void add_topic_verbs(Verbs& verbs, const Command& topic) {
                    [options](ClusterConnection& cluster) { return list_topics(cluster, options->includes_internal); },
                    show_topics})
       .add_flag("--internal", options->includes_internal, "Include internal topics, such as __consumer_offsets");
-  add_with_name({"describe", "Show the partitions of a topic with their replicas, offsets and sizes",
-                 "muir topic describe orders",
-                 [options](ClusterConnection& cluster) { return describe_topic(cluster, options->topic.name); },
-                 show_topic});
+  add_with_name(
+      {"describe", "Show the partitions of a topic with their replicas, offsets and sizes",
+       "muir topic describe orders",
+       [options](ClusterConnection& cluster) { return describe_topic_with_tiers(cluster, options->topic.name); },
+       show_topic});
 
   const Command creation =
       add_with_name({"create", "Create a topic", "muir topic create orders -p 6 -r 3 -c retention.ms=86400000",

@@ -144,6 +144,7 @@ LogDumpCommand::LogDumpCommand(const Command& program) : command_(add_log_dump(p
   command_.add_flag("--transaction-log-decoder", decodes_transactions_, "Decode records of __transaction_state");
   command_.add_flag("--cluster-metadata-decoder", decodes_metadata_, "Decode records of __cluster_metadata");
   command_.add_flag("--share-group-state-decoder", decodes_share_state_, "Decode records of __share_group_state");
+  command_.add_flag("--remote-log-metadata-decoder", decodes_remote_, "Decode records of __remote_log_metadata");
   add_decoder_class(command_, "key", options_.decoders.key);
   add_decoder_class(command_, "value", options_.decoders.value);
   command_.add_flag("--verify-index-only", options_.verify_index_only, "Compare indexes with their segments only");
@@ -160,6 +161,7 @@ DumpOptions LogDumpCommand::chosen_options() const {
   RecordDecoders& decoders = options.decoders;
   // Of several decoders Kafka takes the one that is last here.
   if (decodes_share_state_) decoders.kind = LogKind::share_group_state;
+  if (decodes_remote_) decoders.kind = LogKind::remote_metadata;
   if (decodes_metadata_) decoders.kind = LogKind::cluster_metadata;
   if (decodes_transactions_) decoders.kind = LogKind::transactions;
   if (decodes_offsets_) decoders.kind = LogKind::offsets;

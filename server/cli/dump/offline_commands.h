@@ -26,6 +26,7 @@ class LogDumpCommand {
   bool decodes_offsets_ = false;
   bool decodes_transactions_ = false;
   bool decodes_metadata_ = false;
+  bool decodes_remote_ = false;
   bool decodes_share_state_ = false;
 };
 

@@ -6,6 +6,7 @@
 #include <boost/json/value.hpp>
 #include <fmt/format.h>
 
+#include "server/cli/dump/remote_metadata_text.h"
 #include "server/config/config_text.h"
 #include "wire/codec/any_message.h"
 #include "wire/codec/base64.h"
@@ -204,6 +205,8 @@ DumpResult<DecodedRecord> decode_record(const RecordDecoders& decoders, const wi
   if (decoders.kind == LogKind::cluster_metadata) {
     const auto text = metadata_record(record.value.value_or(ByteView()));
     decoded.payload = text ? *text : fmt::format("Error at {}, skipping. {}", offset, text.error().message());
+  } else if (decoders.kind == LogKind::remote_metadata) {
+    decoded.payload = remote_metadata_text(record);
   } else if (decoders.kind != LogKind::plain) {
     if (!record.key) return dump_error("the record at offset {} has no key, so the decoder does not fit", offset);
     decoded = coordinator_record(decoders.kind, record);

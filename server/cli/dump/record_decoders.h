@@ -10,7 +10,14 @@
 namespace muir::server {
 
 // The internal topic whose records a file holds.
-enum class LogKind : std::uint8_t { plain, offsets, transactions, share_group_state, cluster_metadata };
+enum class LogKind : std::uint8_t {
+  plain,
+  offsets,
+  transactions,
+  share_group_state,
+  cluster_metadata,
+  remote_metadata
+};
 
 // How the keys or the values of a plain topic are printed.  `unset` prints a string.
 enum class FieldDecoder : std::uint8_t { unset, string, integer, long_integer };

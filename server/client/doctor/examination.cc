@@ -12,6 +12,7 @@
 #include "server/client/admin/tenants.h"
 #include "server/client/balancer/cluster_state.h"
 #include "server/client/doctor/rules.h"
+#include "server/client/tiering/tiered_usage.h"
 #include "server/config/settings_file.h"
 #include "server/config/tenant_resource.h"
 
@@ -57,6 +58,7 @@ class Examination {
     for (const auto& [id, address] : state_.layout.brokers) add_broker(cluster, id);
     for (const auto& [name, topic] : state_.layout.topics)
       if (auto added = add_topic(cluster, name, topic); !added) return added;
+    add_tiers(cluster);
     return {};
   }
 
@@ -78,8 +80,10 @@ class Examination {
     }
     json::array warnings;
     operations::add_warnings(warnings, errors_);
-    return json::object{
+    json::object result{
         {"is_healthy", is_healthy}, {"findings", std::move(findings)}, {"warnings", std::move(warnings)}};
+    if (!tiered_topics_.empty()) result["tiered_topics"] = tiered_topics_;
+    return result;
   }
 
  private:
@@ -167,6 +171,22 @@ class Examination {
     return {};
   }
 
+  void add_tiers(ClusterConnection& cluster) {
+    std::vector<std::string> names;
+    std::map<std::string_view, Subject*> topics;
+    for (Subject& subject : subjects_) {
+      if (subject.kind != Subject::Kind::topic || subject.settings.text("remote.storage.enable") != "true") continue;
+      names.push_back(subject.name);
+      topics[subject.name] = &subject;
+    }
+    tiered_topics_ = operations::list_tiered_usage(cluster, names, errors_).as_array();
+    for (const json::value& usage : tiered_topics_) {
+      const auto topic = topics.find(usage.at("name").as_string());
+      const std::int64_t* const lag = usage.at("largest_lag_segments").if_int64();
+      if (topic != topics.end() && lag != nullptr) topic->second->upload_lag_segments = *lag;
+    }
+  }
+
   bool is_in_one_rack(const std::vector<balancer::BrokerId>& replicas) const {
     const auto& brokers = state_.load.brokers;
     return replicas.size() > 1 && std::ranges::all_of(replicas, [&](balancer::BrokerId id) {
@@ -176,6 +196,7 @@ class Examination {
 
   balancer::ClusterState state_;
   ClusterFacts facts_;
+  json::array tiered_topics_;
   std::vector<Subject> subjects_;
   std::vector<OperationError> errors_;
 };

@@ -10,6 +10,7 @@ namespace muir::server::doctor {
 // `cluster` may be null, and `client_file` empty.
 // {"is_healthy", "findings": [{"rule", "severity", "kind", "subjects": [NAME], "evidence", "reason", "cure"}],
 //  "warnings"}
+// If there are tiered topics, "tiered_topics" has the result of list_tiered_usage().
 // It is healthy if no finding is more severe than advice.
 operations::JsonResult examine(operations::ClusterConnection* cluster, const std::string& client_file);
 

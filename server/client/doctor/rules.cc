@@ -58,6 +58,15 @@ Evidence min_isr(bool is_so, Of topic) {
 
 Evidence partitions(std::int64_t count) { return when(count > 0, fmt::format("partitions: {}", count)); }
 
+// The lag is intended if uploads are disabled, or delayed by time and by size.
+Evidence upload_lag(Of topic, In) {
+  const Settings& settings = topic.settings;
+  const bool is_delayed = settings.number("remote.copy.lag.ms").value_or(0) != 0 &&
+                          settings.number("remote.copy.lag.bytes").value_or(0) != 0;
+  return when(topic.upload_lag_segments >= 4 && !is_delayed && settings.text("remote.log.copy.disable") != "true",
+              fmt::format("segments waiting in one partition: {}", topic.upload_lag_segments));
+}
+
 Evidence in_temporary_directory(Of broker, In) {
   const std::string_view key = broker.settings.text("log.dirs").empty() ? "log.dir" : "log.dirs";
   const auto is_temporary = [](const std::string& path) { return (path + "/").starts_with("/tmp/"); };
@@ -237,13 +246,17 @@ constexpr Rule kTopicRules[] = {
      [](Of s, In c) { return c.rack_count > 1 ? partitions(s.single_rack_partitions) : Evidence(); },
      "All replicas of these partitions fail with one rack.",
      "Spread them with kafka-reassign-partitions."},
+    {"upload-lag", warning, upload_lag,
+     "Segments stay on the local disks until they are in the tiered store.",
+     "Look for errors of the store in the leaders' logs, for upload quotas, and for a transaction that stays open."},
     {"short-segments", warning,
      [](Of s, In) { return below(s, "segment.ms", 60'000); },
      "Each partition creates more than a thousand segments a day, which slows starts and uses up inodes.",
      "Set segment.ms to an hour or more."},
     {"unlimited-retention", advice,
      [](Of s, In) { return when_set(s.settings.text("cleanup.policy") == "delete" && s.settings.number("retention.ms") == -1 &&
-                                    s.settings.number("retention.bytes") == -1 && !s.name.starts_with("__"),
+                                    s.settings.number("retention.bytes") == -1 && !s.name.starts_with("__") &&
+                                    s.settings.text("remote.storage.enable") != "true",
                                     s.settings, {"retention.ms", "retention.bytes"}); },
      "The topic grows until the disk is full.",
      "Set retention.ms or retention.bytes, or cleanup.policy=compact."},

@@ -48,6 +48,7 @@ struct Subject {
   std::int64_t offline_partitions = 0;
   std::int64_t under_replicated_partitions = 0;
   std::int64_t single_rack_partitions = 0;  // They have several replicas, all in one rack.
+  std::int64_t upload_lag_segments = 0;     // The largest of its partitions.
   std::string problem = {};
   bool is_unlimited = false;
 };

@@ -122,6 +122,7 @@ TEST(DoctorRules, FindEachFaultOfATopic) {
                              {"min-isr-too-low", {set("min.insync.replicas", "1")}},
                              {"unclean-election", {set("unclean.leader.election.enable", "true")}},
                              {"single-rack", {set(&Subject::single_rack_partitions, 1)}},
+                             {"upload-lag", {set(&Subject::upload_lag_segments, 4)}},
                              {"short-segments", {set("segment.ms", "59999")}},
                              {"unlimited-retention", {set("retention.ms", "-1")}}});
 }
