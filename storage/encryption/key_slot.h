@@ -28,8 +28,11 @@ class KeySlot {
 
   // Without `allows_old_plaintext`, records that were written before their log was encrypted count as tampering.
   // use() calls `on_wrong_key` when the first log names a key that the slot's key does not include.
-  explicit KeySlot(bool allows_old_plaintext = true, std::function<void()> on_wrong_key = {})
-      : allows_old_plaintext_(allows_old_plaintext), on_wrong_key_(std::move(on_wrong_key)) {}
+  explicit KeySlot(bool allows_old_plaintext = true, std::function<void()> on_wrong_key = {},
+                   std::function<void()> on_unknown_remote_key = {})
+      : allows_old_plaintext_(allows_old_plaintext),
+        on_wrong_key_(std::move(on_wrong_key)),
+        on_unknown_remote_key_(std::move(on_unknown_remote_key)) {}
 
   bool allows_old_plaintext() const { return allows_old_plaintext_; }
 
@@ -49,12 +52,18 @@ class KeySlot {
 
   Use use(const std::string& id);
 
+  // Reports that a batch in the tiered store needs a key that the slot's key does not include.
+  void report_unknown_remote_key() const {
+    if (on_unknown_remote_key_) on_unknown_remote_key_();
+  }
+
   // The decrypted records that wait in memory to be sent.  Above kDecryptedBytesMax readers get single batches.
   std::atomic<std::uint64_t>& decrypted_bytes() { return decrypted_bytes_; }
 
  private:
   const bool allows_old_plaintext_;
   const std::function<void()> on_wrong_key_;
+  const std::function<void()> on_unknown_remote_key_;
   std::atomic<std::uint64_t> decrypted_bytes_{0};
   mutable std::mutex mutex_;  // Guards the rest.
   TenantKeyPtr key_;

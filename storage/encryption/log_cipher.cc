@@ -149,4 +149,16 @@ Result<ByteView> LogCipher::decrypt(MutableByteView stored) const {
   return ByteView(stored.first(plain_bytes));
 }
 
+Result<ByteView> LogCipher::decrypt_remote(MutableByteView stored) const {
+  const auto frame = wire::BatchFrame::read(stored);
+  if (frame && frame->size_bytes <= stored.size() && is_encrypted_batch(stored.first(frame->size_bytes))) {
+    const TenantKeyPtr key = slot_->current();
+    if (key && !key->unwrap(wrapped_key_of(stored.first(frame->size_bytes)))) {
+      slot_->report_unknown_remote_key();
+      return EncryptionErrc::wrong_key;
+    }
+  }
+  return decrypt(stored);
+}
+
 }  // namespace muir::storage

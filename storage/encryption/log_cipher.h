@@ -65,6 +65,9 @@ class LogCipher {
   // Decrypts stored batches in place, up to the first one that is incomplete or not authentic.  Returns the original
   // batches, which are at the start of `stored`.  Fails with not_authentic if that leaves none.
   Result<ByteView> decrypt(MutableByteView stored) const;
+  // Does the same for batches from the tiered store, whose CRCs are right.  Another broker may have written them, so an
+  // unknown data key fails with wrong_key.
+  Result<ByteView> decrypt_remote(MutableByteView stored) const;
 
  private:
   class Decryption;

@@ -35,6 +35,8 @@ void write_usage(Exposition& out, const TenantRows& rows, bool is_broker) {
   write("muir_tenant_written_bytes_total", "Bytes of produced batches as the leader has stored them.",
         &TenantUsage::written_bytes);
   write("muir_tenant_state_bytes", "Memory on this broker that max.state.bytes limits.", &TenantUsage::state_bytes);
+  write("muir_tenant_remote_bytes", "Bytes in the tiered store, for the partitions that this broker leads.",
+        &TenantUsage::remote_bytes);
   write("muir_tenant_stored_bytes", "The part of the stored bytes that this broker reports.",
         [](const TenantUsage& usage) { return static_cast<double>(usage.log_bytes + usage.internal_bytes); });
 }
@@ -58,6 +60,8 @@ void add_limits(Exposition::Family& family, const Labels& labels, const TenantLi
   add("max.topics", limits.topics);
   add("max.partitions", limits.partitions);
   add("max.stored.bytes", limits.stored_bytes);
+  add("max.remote.bytes", limits.remote_bytes);
+  add("max.small.uploads.per.hour", limits.small_uploads_per_hour);
   add("max.connections", limits.connections);
   add("max.produce.bytes.per.second", limits.produce_bytes_per_second);
   add("max.fetch.bytes.per.second", limits.fetch_bytes_per_second);

@@ -20,6 +20,8 @@ Task<void> add_sizes(ShardLogSizes& logs, const TenantSet& tenants, LogUsage::Si
     LogUsage::Sizes& own = sizes[owner->usage()];
     own.disk_bytes += sum.sizes.disk_bytes;
     own.producer_bytes += sum.sizes.producers * TenantUsage::kProducerBytes;
+    own.producer_bytes += sum.sizes.remote_segments * TenantUsage::kRemoteSegmentBytes;
+    own.remote_bytes += sum.sizes.remote_bytes;
   }
 }
 
@@ -27,6 +29,7 @@ void store_sizes(LogUsage::Sizes sizes, TenantUsage& usage) {
   const std::int64_t more_state = sizes.producer_bytes - usage.producer_bytes.exchange(sizes.producer_bytes);
   usage.state_bytes += more_state;
   if (usage.log_bytes.exchange(sizes.disk_bytes) != sizes.disk_bytes || more_state != 0) usage.note_change();
+  if (usage.remote_bytes.exchange(sizes.remote_bytes) != sizes.remote_bytes) usage.note_change();
 }
 
 }  // namespace
@@ -42,7 +45,7 @@ Task<void> LogUsage::measure(BrokerServices& broker, std::shared_ptr<const Tenan
     co_await call(*replicas.shards()[shard], add);
   }
   for (const auto& [usage, sizes] : measured_) store_sizes(sizes, *usage);
-  std::erase_if(measured_, [](const auto& one) { return one.second.disk_bytes + one.second.producer_bytes == 0; });
+  std::erase_if(measured_, [](const auto& one) { return one.second == Sizes(); });
   broker.logs.remove_deleted_soon([&tenants](std::string_view topic) {
     const auto owner = tenants->owner_of(topic);
     return owner && owner->settings().limits.stored_bytes;

@@ -18,7 +18,10 @@ class LogUsage {
  public:
   struct Sizes {
     std::int64_t disk_bytes = 0;
-    std::int64_t producer_bytes = 0;
+    std::int64_t producer_bytes = 0;  // With the descriptions of remote segments.
+    std::int64_t remote_bytes = 0;
+
+    bool operator==(const Sizes&) const = default;
   };
   using SizesByTenant = std::unordered_map<std::shared_ptr<TenantUsage>, Sizes>;
 

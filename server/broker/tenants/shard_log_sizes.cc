@@ -33,11 +33,15 @@ void ShardLogSizes::add(Partition& partition) {
   const std::string_view prefix = possible_prefix_of(partition.id().topic.name);
   if (prefix.empty()) return;
   const Sizes sizes{static_cast<std::int64_t>(partition.log().disk_bytes()),
-                    static_cast<std::int64_t>(partition.log().appender().producer_count())};
-  if (sizes.disk_bytes == 0 && sizes.producers == 0) return;
+                    static_cast<std::int64_t>(partition.log().appender().producer_count()),
+                    static_cast<std::int64_t>(partition.log().tiering().remote_bytes()),
+                    static_cast<std::int64_t>(partition.log().tiering().remote_segment_count())};
+  if (sizes == Sizes()) return;
   const auto sum = sums_.try_emplace(std::string(prefix)).first;
   sum->second.sizes.disk_bytes += sizes.disk_bytes;
   sum->second.sizes.producers += sizes.producers;
+  sum->second.sizes.remote_bytes += sizes.remote_bytes;
+  sum->second.sizes.remote_segments += sizes.remote_segments;
   ++sum->second.logs;
   measured_.emplace(partition.id().key, Measured{sum, sizes});
 }
@@ -48,6 +52,8 @@ void ShardLogSizes::subtract(const PartitionKey& key) {
   const auto& [sum, sizes] = node.mapped();
   sum->second.sizes.disk_bytes -= sizes.disk_bytes;
   sum->second.sizes.producers -= sizes.producers;
+  sum->second.sizes.remote_bytes -= sizes.remote_bytes;
+  sum->second.sizes.remote_segments -= sizes.remote_segments;
   if (--sum->second.logs == 0) sums_.erase(sum);
 }
 

@@ -18,6 +18,10 @@ class ShardLogSizes {
   struct Sizes {
     std::int64_t disk_bytes = 0;
     std::int64_t producers = 0;
+    std::int64_t remote_bytes = 0;  // Counted by the leader only.
+    std::int64_t remote_segments = 0;
+
+    bool operator==(const Sizes&) const = default;
   };
   struct Sum {
     Sizes sizes;

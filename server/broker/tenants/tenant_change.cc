@@ -47,7 +47,9 @@ ConfigResult<> check_existence(const TenantChange& change, const TenantTable::En
 // A new tenant must not get topics of the operator, which would also be deleted with it.
 ConfigResult<> check_new(const TenantSettings& settings, const MetadataImage& cluster, const BrokerConfig& broker) {
   const std::string prefix = tenant_prefix(settings.name, settings.is_encrypted);
-  if (const auto topics = topics_with_prefix(cluster, prefix); !topics.empty()) {
+  const auto adopting = split_list(broker.value("muir.tenants.adopting").value_or(""));
+  const bool adopts = std::ranges::count(adopting, settings.name) > 0;
+  if (const auto topics = topics_with_prefix(cluster, prefix); !topics.empty() && !adopts) {
     return invalid_request(fmt::format("The topic {} exists already, and would belong to the tenant {}",
                                        topics.front()->name.name, settings.name));
   }
@@ -106,6 +108,14 @@ void add_differences(const std::string& name, const ConfigMap& before, const Con
   }
 }
 
+bool has_tiered_topic(const MetadataImage& cluster, const std::string& prefix) {
+  return std::ranges::any_of(topics_with_prefix(cluster, prefix), [&](const TopicImage* topic) {
+    const DynamicConfigs& settings = cluster.configs.of({ConfigResourceType::TOPIC, topic->name.name});
+    const auto found = settings.find("remote.storage.enable");
+    return found != settings.end() && to_lower(trim(found->second)) == "true";
+  });
+}
+
 }  // namespace
 
 ConfigResult<TenantRecords> decide_tenant_change(const TenantChange& change, const TenantTable& table,
@@ -160,7 +170,7 @@ ConfigResult<std::vector<TenantChange>> configured_tenants(const BrokerConfig& b
   return changes;
 }
 
-std::string problem_of(const std::string& name, const TenantTable::Entry& entry, const MetadataImage& /*cluster*/) {
+std::string problem_of(const std::string& name, const TenantTable::Entry& entry, const MetadataImage& cluster) {
   if (!entry.tenant) {
     const auto settings = TenantSettings::parse(name, entry.settings);
     return settings ? "" : settings.error().message;
@@ -171,6 +181,8 @@ std::string problem_of(const std::string& name, const TenantTable::Entry& entry,
     const KeyStatus status{.problem = static_cast<KeyStatus::Problem>(figures.key_problem)};
     problems.push_back(fmt::format("broker {}: {}", node_id, status.problem_text()));
   }
+  if (entry.tenant->usage()->has_different_keys && has_tiered_topic(cluster, entry.tenant->prefix()))
+    problems.emplace_back("no segment is uploaded, because the brokers have different encryption keys");
   return join(problems, "; ");
 }
 
@@ -199,6 +211,7 @@ ConfigMap describe_tenant(const std::string& name, const TenantTable::Entry& ent
       {"mutations", usage.mutations},
       {"partitions", counts.partitions},
       {"produced.bytes", usage.produced_bytes},
+      {"remote.bytes", usage.remote_bytes},
       {"requests", usage.requests},
       {"state.bytes", usage.state_bytes},
       {"stored.bytes", usage.stored_bytes},

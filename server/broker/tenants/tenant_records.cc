@@ -31,6 +31,7 @@ constexpr std::pair<std::string_view, std::int64_t UsageFigures::*> kFigures[] =
     {"logins", &UsageFigures::logins},
     {"mutations", &UsageFigures::mutations},
     {"state.bytes", &UsageFigures::state_bytes},
+    {"remote.bytes", &UsageFigures::remote_bytes},
     {"directories.left", &UsageFigures::directories_left},
     {"offline.dirs", &UsageFigures::offline_dirs},
     {"produce.demand", &UsageFigures::produce_demand},

@@ -50,6 +50,7 @@ struct UsageFigures {
   // At the moment:
   std::int64_t state_bytes = 0;
   std::int64_t stored_bytes = 0;
+  std::int64_t remote_bytes = 0;
   std::int64_t connections = 0;
   std::int64_t swept = 0;  // The sweep_mark() at which the broker had no state of this deleted tenant; else 0.
   std::int64_t directories_left = 0;  // The partition directories of this deleted tenant.

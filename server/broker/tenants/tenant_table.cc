@@ -39,7 +39,22 @@ bool apply_access(Entry& entry, std::string_view id, Value value) {
 }
 
 bool is_storage_full(const TenantSettings& settings, const Entry& entry) {
-  return settings.limits.stored_bytes && entry.total_usage().stored_bytes >= *settings.limits.stored_bytes;
+  const auto remote_bytes_max = settings.limits.remote_bytes_max();
+  if (!remote_bytes_max) return false;
+  const UsageFigures total = entry.total_usage();
+  return total.remote_bytes >= *remote_bytes_max ||
+         (settings.limits.stored_bytes && total.stored_bytes >= *settings.limits.stored_bytes);
+}
+
+// A key of a file or command is reported as "line N (KEY_ID)".
+bool has_different_keys(const Entry& entry) {
+  std::set<std::string_view> ids;
+  for (const auto& [node_id, report] : entry.usage) {
+    const std::string_view key = report.key_rotation;
+    if (const std::size_t id = key.find('('); id != std::string_view::npos && entry.brokers->trusts_report_of(node_id))
+      ids.insert(key.substr(id));
+  }
+  return ids.size() > 1;
 }
 
 // Returns whether the share has changed by more than a per cent.  Smaller changes are not worth a new Tenant.
@@ -66,6 +81,7 @@ std::int64_t stored_on_others(const Entry& entry) {
 bool follow_reports(const Entry& entry) {
   if (!entry.tenant) return false;
   entry.tenant->usage()->stored_on_others = stored_on_others(entry);
+  entry.tenant->usage()->has_different_keys = has_different_keys(entry);
   TenantLimits limits = entry.tenant->settings().limits;
   return update_shares(limits, entry) ||
          entry.tenant->is_storage_full() != is_storage_full(entry.tenant->settings(), entry);
@@ -119,7 +135,8 @@ UsageFigures Entry::usage_of(std::int32_t node_id) const {
 UsageFigures Entry::total_usage() const {
   UsageFigures total;
   for (auto [node_id, figures] : usage) {
-    if (!brokers->trusts_report_of(node_id)) figures.stored_bytes = figures.state_bytes = figures.connections = 0;
+    if (!brokers->trusts_report_of(node_id))
+      figures.stored_bytes = figures.remote_bytes = figures.state_bytes = figures.connections = 0;
     total += figures;
   }
   return total;
@@ -192,6 +209,7 @@ TenantSet::TenantPtr TenantTable::build(const std::string& name, Entry& entry, c
     usage->on_first_change = [active = active_, name] { active->add(name); };
   }
   usage->stored_on_others = stored_on_others(entry);
+  usage->has_different_keys = has_different_keys(entry);
   update_shares(settings->limits, entry);
   const bool is_full = is_storage_full(*settings, entry);
   return std::make_shared<const Tenant>(Tenant::Parts{

@@ -7,9 +7,11 @@
 #include "server/broker/tenants/tenant_deletion.h"
 #include "server/broker/tenants/tenant_removal.h"
 #include "server/broker/tenants/tenant_store.h"
+#include "server/broker/tenants/upload_admission.h"
 #include "server/kraft/channel/controller_channel.h"
 #include "server/kraft/channel/node_services.h"
 #include "server/metadata/internal_topics.h"
+#include "server/replica/encryption/shared_keys.h"
 #include "server/runtime/log.h"
 #include "server/runtime/pool.h"
 #include "server/tenancy/audit/audit_log.h"
@@ -201,6 +203,8 @@ Task<void> TenantUpkeep::do_cluster_work() {
   for (const auto& tenant : deleted) {
     if (store_.table().find(tenant->name()) == nullptr) {
       log_info("Deleted tenant", field("tenant", tenant->name()));
+      SharedKeys* const keys = shared_keys_of(services_);
+      if (tenant->settings().is_encrypted && keys != nullptr) keys->remove_when_unused(tenant->name());
     } else {
       co_await remove_from_metadata(services_.get<NodeServices>().controller, before, tenant->prefix());
     }

@@ -18,6 +18,7 @@ UsageFigures continued(const UsageFigures& start, const TenantUsage& counters) {
           .mutations = start.mutations + counters.mutations,
           .state_bytes = counters.state_bytes,
           .stored_bytes = counters.log_bytes + counters.internal_bytes,
+          .remote_bytes = counters.remote_bytes,
           .connections = counters.connections};
 }
 

@@ -75,7 +75,7 @@ ConfigResult<AzureOptions> AzureOptions::read(const StoreOptions& options) {
   if (!key) return options.error("storage.azure.account.key", "is not base64");
   storage::CloudSettings cloud{url->below(container), storage::fetch_azure_token};
   if (!key->empty() || !account->sas_token.empty()) {
-    const storage::CloudCredentials fixed{account->name, std::string(as_text(*key))};
+    storage::CloudCredentials fixed{account->name, std::string(as_text(*key))};
     cloud.credentials = [fixed](storage::CloudTransport&) { return fixed; };
   } else if (!url->is_https && !url->is_loopback()) {
     return options.error("storage.azure.endpoint.url", "must use https, because requests carry a bearer token");

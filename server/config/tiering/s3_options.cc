@@ -41,9 +41,9 @@ storage::CredentialResult read_credentials_file(const std::string& path) {
 }
 
 ConfigResult<storage::CredentialSource> read_aws_source(const StoreOptions& options, const std::string& region) {
-  const storage::CloudCredentials keys{options.text("storage.aws.access.key.id"),
-                                       options.text("storage.aws.secret.access.key"),
-                                       options.text("storage.aws.session.token")};
+  storage::CloudCredentials keys{options.text("storage.aws.access.key.id"),
+                                 options.text("storage.aws.secret.access.key"),
+                                 options.text("storage.aws.session.token")};
   const std::string file = options.text("storage.aws.credentials.file");
   const std::string provider = options.text("storage.aws.credentials.provider.class");
   if (keys.id.empty() != keys.secret.empty())

@@ -161,6 +161,11 @@ ConfigResult<> check_enforceable_in_proxy(const TenantSettings& settings) {
         "Use max.partitions and retention.bytes instead.",
         settings.name));
   }
+  if (settings.limits.remote_bytes || settings.limits.small_uploads_per_hour) {
+    return invalid_config(
+        fmt::format("Tenant {} cannot have {} in a proxy: the upstream brokers upload its segments.", settings.name,
+                    settings.limits.remote_bytes ? "max.remote.bytes" : "max.small.uploads.per.hour"));
+  }
   if (settings.limits.state_bytes) {
     return invalid_config(
         fmt::format("Tenant {} cannot have max.state.bytes in a proxy: the upstream brokers hold its groups, offsets "

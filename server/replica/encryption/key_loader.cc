@@ -107,10 +107,16 @@ class KeyLoader::TransitRound {
 KeyLoader::KeyLoader(const KeySources& sources, const std::string& tenant)
     : sources_(sources), tenant_(tenant), files_(sources.disk, sources.log_dirs, tenant) {}
 
-LoadedKey KeyLoader::load(const storage::TenantKeyPtr& held, const std::stop_token& stop) {
+WrappedKeys KeyLoader::wrapped_keys() const {
+  WrappedKeys keys = files_.load();
+  keys.insert(unsaved_.begin(), unsaved_.end());
+  return keys;
+}
+
+LoadedKey KeyLoader::load(const storage::TenantKeyPtr& held, const std::stop_token& stop, const WrappedKeys& shared) {
   const KeyReading local = read_tenant_keys(sources_.settings, tenant_, stop);
-  WrappedKeys loaded = files_.load();
-  loaded.insert(unsaved_.begin(), unsaved_.end());
+  WrappedKeys loaded = wrapped_keys();
+  loaded.merge(without_replaced_ciphertexts(shared));
   const bool uses_transit = sources_.transit && !keys_wrapped_by(loaded, WrappedTenantKey::kByTransit).empty();
   if (!local && !uses_transit) return {.source_failure = local.error().message};
   const KeyList local_keys = local ? *local : KeyList();

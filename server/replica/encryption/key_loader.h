@@ -35,8 +35,11 @@ class KeyLoader {
   // `sources` outlives this object.
   KeyLoader(const KeySources& sources, const std::string& tenant);
 
-  // `held` is the key in memory, or null.  Blocks.
-  LoadedKey load(const storage::TenantKeyPtr& held, const std::stop_token& stop);
+  // `held` is the key in memory, or null.  `shared` are the wrapped keys of other brokers.  Blocks.
+  LoadedKey load(const storage::TenantKeyPtr& held, const std::stop_token& stop, const WrappedKeys& shared = {});
+
+  // Returns the wrapped keys that this broker's segments may need.  Blocks.
+  WrappedKeys wrapped_keys() const;
 
   // Removes the wrapped keys.  No partition of the tenant may be left.
   void remove_files() { files_.remove(); }

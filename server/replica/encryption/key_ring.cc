@@ -34,7 +34,8 @@ TenantDirectories find_tenant_directories(const KeySources& sources) {
 
 }  // namespace
 
-KeyRing::KeyRing(EncryptionSettings settings, std::vector<std::string> log_dirs, std::shared_ptr<KeyStatuses> statuses)
+KeyRing::KeyRing(EncryptionSettings settings, std::vector<std::string> log_dirs, std::shared_ptr<KeyStatuses> statuses,
+                 KeyBucket bucket)
     : sources_{std::move(settings), disk_, std::move(log_dirs)}, statuses_(std::move(statuses)) {
   const TenantDirectories found = find_tenant_directories(sources_);
   for (const auto& [tenant, directory] : found.by_tenant) {
@@ -42,6 +43,10 @@ KeyRing::KeyRing(EncryptionSettings settings, std::vector<std::string> log_dirs,
     entry.directory = directory;
     schedule(entry, retry_time());
     statuses_->set(tenant, {.sufficient_key = "unknown"});
+  }
+  if (bucket.objects) {
+    shared_ = std::make_unique<SharedKeys>(std::move(bucket), sources_.settings.refresh_interval,
+                                           [this](const std::string& tenant) { read_again(tenant); });
   }
   readers_.reserve(kReaders);
   for (std::size_t i = 0; i < kReaders; ++i)
@@ -68,10 +73,15 @@ std::shared_ptr<storage::KeySlot> KeyRing::slot_of(const std::string& tenant) {
   Lock lock(mutex_);
   Entry& entry = entry_of(tenant);
   if (auto slot = entry.slot.lock()) return slot;
-  auto slot = std::make_shared<storage::KeySlot>(sources_.settings.allows_old_plaintext, [this, &entry] {
+  const auto on_wrong_key = [this, &entry] {
     const Lock guard(mutex_);
     schedule(entry, kAtOnce);
-  });
+  };
+  const auto on_unknown_remote_key = [this, &entry] {
+    if (shared_) shared_->refresh_soon(entry.tenant);
+  };
+  auto slot =
+      std::make_shared<storage::KeySlot>(sources_.settings.allows_old_plaintext, on_wrong_key, on_unknown_remote_key);
   entry.slot = slot;
   entry.has_read = false;
   schedule(entry, kAtOnce);
@@ -97,15 +107,39 @@ bool KeyRing::may_have_directory(Entry& entry) {
   return !entry.directory.empty() || !found.is_complete;
 }
 
+void KeyRing::read_again(const std::string& tenant) {
+  const Lock lock(mutex_);
+  const auto found = entries_.find(tenant);
+  if (found == entries_.end()) return;
+  found->second.is_outdated = true;
+  schedule(found->second, kAtOnce);
+}
+
+// With tiered storage, a key is sufficient only if it unwraps the keys in the store, and the store has the result.
+LoadedKey KeyRing::load(Entry& entry, const storage::TenantKeyPtr& held, const std::stop_token& stop) {
+  if (!shared_) return entry.loader.load(held, stop);
+  const WrappedKeys stored = shared_->state_of(entry.tenant).stored;
+  LoadedKey loaded = entry.loader.load(held, stop, stored);
+  const WrappedKeys own = entry.loader.wrapped_keys();
+  shared_->offer(entry.tenant, own);
+  const SharedKeys::State state = shared_->state_of(entry.tenant);
+  if (own.empty() || (state.is_current && state.stored == stored)) return loaded;
+  loaded.name.clear();
+  if (loaded.rotation_failure.empty()) loaded.rotation_failure = state.failure;
+  return loaded;
+}
+
 void KeyRing::read(Lock& lock, Entry& entry, OnFailure on_failure, const std::stop_token& stop) {
   const auto slot = entry.slot.lock();
   due_.erase({entry.due_at, entry.tenant});
   entry.is_being_read = true;
+  entry.is_outdated = false;
   ++reads_in_progress_;
   lock.unlock();
   const bool is_needed = slot || may_have_directory(entry);
   if (!is_needed) entry.loader.remove_files();
-  const LoadedKey loaded = is_needed ? entry.loader.load(slot ? slot->current() : nullptr, stop) : LoadedKey();
+  if (!is_needed && shared_) shared_->withdraw(entry.tenant);
+  const LoadedKey loaded = is_needed ? load(entry, slot ? slot->current() : nullptr, stop) : LoadedKey();
   lock.lock();
   --reads_in_progress_;
   entry.is_being_read = false;
@@ -120,6 +154,7 @@ void KeyRing::read(Lock& lock, Entry& entry, OnFailure on_failure, const std::st
   if (slot && (loaded.key || loaded.source_failure.empty() || on_failure == OnFailure::drop_key))
     install(entry, *slot, loaded.key);
   const KeyStatus status = report(entry, slot.get(), loaded);
+  if (entry.is_outdated) return schedule(entry, kAtOnce);
   const bool is_urgent = status.is_unavailable() || status.is_rotation_unfinished;
   schedule(entry, is_urgent ? retry_time() : SteadyClock::now() + sources_.settings.refresh_interval);
 }

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "server/replica/encryption/key_loader.h"
+#include "server/replica/encryption/shared_keys.h"
 #include "server/tenancy/tenant/key_statuses.h"
 #include "storage/disk/posix_disk.h"
 
@@ -28,7 +29,8 @@ class KeyRing {
   static constexpr std::chrono::milliseconds kFirstReadWait{500};
 
   // Blocks while it lists `log_dirs`.
-  KeyRing(EncryptionSettings settings, std::vector<std::string> log_dirs, std::shared_ptr<KeyStatuses> statuses);
+  KeyRing(EncryptionSettings settings, std::vector<std::string> log_dirs, std::shared_ptr<KeyStatuses> statuses,
+          KeyBucket bucket = {});
   KeyRing(const KeyRing&) = delete;
   KeyRing& operator=(const KeyRing&) = delete;
 
@@ -39,6 +41,9 @@ class KeyRing {
   // Reads a tenant's key now, and drops the one in memory unless the source gives it.  Returns whether this process has
   // no copy of the key any more.
   bool drop_deleted_key(const std::string& tenant, const std::stop_token& stop);
+
+  // Returns null without tiered storage.
+  SharedKeys* shared_keys() const { return shared_.get(); }
 
  private:
   using SteadyClock = std::chrono::steady_clock;
@@ -52,8 +57,9 @@ class KeyRing {
     std::vector<std::weak_ptr<const storage::TenantKey>> keys;  // Those of the slot that may still be in memory.
     SteadyClock::time_point due_at;
     bool is_being_read = false;
-    bool has_read = false;  // For the current slot.
-    std::string problem;    // The last one that was logged.
+    bool is_outdated = false;  // The shared keys have changed during that read.
+    bool has_read = false;     // For the current slot.
+    std::string problem;       // The last one that was logged.
   };
   using Lock = std::unique_lock<std::mutex>;
   enum class OnFailure : std::uint8_t { keep_key, drop_key };
@@ -64,6 +70,8 @@ class KeyRing {
   void read_until_stopped(const std::stop_token& stop);
   // May remove the entry.
   void read(Lock& lock, Entry& entry, OnFailure on_failure, const std::stop_token& stop);
+  LoadedKey load(Entry& entry, const storage::TenantKeyPtr& held, const std::stop_token& stop);
+  void read_again(const std::string& tenant);
   bool may_have_directory(Entry& entry);
   static void install(Entry& entry, storage::KeySlot& slot, const storage::TenantKeyPtr& key);
   KeyStatus report(Entry& entry, const storage::KeySlot* slot, const LoadedKey& loaded);
@@ -76,6 +84,7 @@ class KeyRing {
   std::map<std::string, Entry> entries_;
   std::set<std::pair<SteadyClock::time_point, std::string>> due_;  // The entries that are not being read.
   std::size_t reads_in_progress_ = 0;
+  std::unique_ptr<SharedKeys> shared_;  // It has its own lock.
   std::vector<std::jthread> readers_;
 };
 

@@ -8,8 +8,8 @@ namespace {
 
 struct KeyThreads {
   KeyThreads(const EncryptionSettings& settings, const std::vector<std::string>& log_dirs,
-             const std::shared_ptr<KeyStatuses>& statuses)
-      : keys(settings, log_dirs, statuses), shred_requests(keys, log_dirs) {}
+             const std::shared_ptr<KeyStatuses>& statuses, const KeyBucket& bucket)
+      : keys(settings, log_dirs, statuses, bucket), shred_requests(keys, log_dirs) {}
 
   KeyRing keys;
   ShredRequests shred_requests;
@@ -17,15 +17,17 @@ struct KeyThreads {
 
 }  // namespace
 
-ConfigResult<KeySlotOfTopic> start_key_slots(const BrokerConfig& config, const std::shared_ptr<KeyStatuses>& statuses) {
+ConfigResult<KeySlots> start_key_slots(const BrokerConfig& config, const std::shared_ptr<KeyStatuses>& statuses,
+                                       const KeyBucket& bucket) {
   const auto settings = EncryptionSettings::from(config);
   if (!settings) return settings.error();
-  if (!*settings) return KeySlotOfTopic();
-  const auto threads = std::make_shared<KeyThreads>(**settings, config.log_dirs, statuses);
-  return KeySlotOfTopic([threads](const std::string& topic) {
+  if (!*settings) return KeySlots();
+  const auto threads = std::make_shared<KeyThreads>(**settings, config.log_dirs, statuses, bucket);
+  const auto slot_of = [threads](const std::string& topic) {
     const std::string tenant(encrypted_tenant_of(topic));
     return tenant.empty() ? nullptr : threads->keys.slot_of(tenant);
-  });
+  };
+  return KeySlots{slot_of, threads->keys.shared_keys()};
 }
 
 }  // namespace muir::server

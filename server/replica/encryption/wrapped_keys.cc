@@ -49,6 +49,16 @@ std::vector<WrappedTenantKey> keys_wrapped_by(const WrappedKeys& keys, std::stri
   return {first, std::find_if(first, keys.end(), [&](const auto& key) { return key.wrapped_by != wrapped_by; })};
 }
 
+WrappedKeys without_replaced_ciphertexts(WrappedKeys keys) {
+  std::set<std::string> replaced;
+  for (const WrappedTenantKey& key : keys)
+    if (key.wrapped_by != WrappedTenantKey::kByTransit) replaced.insert(key.key_id);
+  std::erase_if(keys, [&](const WrappedTenantKey& key) {
+    return key.wrapped_by == WrappedTenantKey::kByTransit && replaced.contains(key.key_id);
+  });
+  return keys;
+}
+
 storage::TenantKeyPtr with_earlier_keys(const storage::TenantKey& key, const WrappedKeys& wrapped) {
   storage::TenantKey::ById found;
   for (std::vector<const storage::TenantKey*> pending{&key}; !pending.empty();) {

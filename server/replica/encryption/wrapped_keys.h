@@ -30,6 +30,9 @@ std::string format_wrapped_keys(const WrappedKeys& keys);
 // Returns the keys that `wrapped_by` has wrapped directly.
 std::vector<WrappedTenantKey> keys_wrapped_by(const WrappedKeys& keys, std::string_view wrapped_by);
 
+// Leaves out the transit engine's ciphertext of each key that a later key wraps.
+WrappedKeys without_replaced_ciphertexts(WrappedKeys keys);
+
 // Returns `key` together with every earlier key that it unwraps, directly or through others.
 storage::TenantKeyPtr with_earlier_keys(const storage::TenantKey& key, const WrappedKeys& wrapped);
 

@@ -31,7 +31,7 @@ class Tenant {
     std::shared_ptr<const MetadataImage> access;  // Only its ACLs, SCRAM credentials and client quotas count.
     std::shared_ptr<const NodeNumbers> nodes;
     std::shared_ptr<TenantUsage> usage;
-    bool is_storage_full = false;  // The usage reports have reached max.stored.bytes.
+    bool is_storage_full = false;  // The usage reports have reached max.stored.bytes or max.remote.bytes.
   };
 
   // No pointer may be null.

@@ -117,6 +117,8 @@ std::map<std::string_view, ReadValue> readers_for(TenantSettings& settings) {
       {"max.logins.per.second", number(limits.logins_per_second, 1)},
       {"max.partitions", number(limits.partitions, 0)},
       {"max.produce.bytes.per.second", number(limits.produce_bytes_per_second, 1)},
+      {"max.remote.bytes", number(limits.remote_bytes, 1)},
+      {"max.small.uploads.per.hour", number(limits.small_uploads_per_hour, 1)},
       {"max.state.bytes", number(limits.state_bytes, 1)},
       {"max.stored.bytes", number(limits.stored_bytes, 1)},
       {"max.topic.mutations.per.second", number(limits.mutations_per_second, 1)},

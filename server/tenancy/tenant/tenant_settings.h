@@ -36,6 +36,7 @@ struct TenantLimits {
   std::optional<std::int64_t> topics;        // In the whole cluster.
   std::optional<std::int64_t> partitions;    // In the whole cluster.
   std::optional<std::int64_t> stored_bytes;  // All replicas on all brokers together.
+  std::optional<std::int64_t> remote_bytes;  // In the tiered store.  The default is stored_bytes.
   std::optional<std::int64_t> connections;   // On each broker or proxy, like the following ones.
   std::optional<std::int64_t> produce_bytes_per_second;
   std::optional<std::int64_t> fetch_bytes_per_second;
@@ -43,12 +44,14 @@ struct TenantLimits {
   std::optional<std::int64_t> mutations_per_second;  // Topics created, extended and deleted.
   std::optional<std::int64_t> changes_per_second;    // Of settings, ACLs, users and quotas.
   std::optional<std::int64_t> logins_per_second;
+  std::optional<std::int64_t> small_uploads_per_hour;
   std::optional<std::int64_t> state_bytes;
   std::int64_t weight = 1;  // Its share, relative to the others, when the machine is full.
 
   ClusterRate cluster_produce;  // Bytes per second.
   ClusterRate cluster_fetch;
 
+  std::optional<std::int64_t> remote_bytes_max() const { return remote_bytes ? remote_bytes : stored_bytes; }
   bool operator==(const TenantLimits&) const = default;
 };
 

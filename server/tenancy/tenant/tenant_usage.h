@@ -11,7 +11,8 @@ namespace muir::server {
 // The use that a tenant makes of this process.  It lasts through changes of the tenant's settings.  Used from every
 // shard.
 struct TenantUsage {
-  static constexpr std::int64_t kProducerBytes = 256;  // The state of one producer in one partition.
+  static constexpr std::int64_t kProducerBytes = 256;       // The state of one producer in one partition.
+  static constexpr std::int64_t kRemoteSegmentBytes = 256;  // The description of one segment in the tiered store.
 
   // Call this after a change of a figure that is reported.  A broker does not look at the figures of idle tenants.
   void note_change() {
@@ -24,6 +25,7 @@ struct TenantUsage {
   std::atomic<std::int64_t> producer_bytes{0};  // The part of state_bytes that its logs hold.
   std::atomic<std::int64_t> log_bytes{0};       // The disk space of its logs.
   std::atomic<std::int64_t> stored_on_others{0};  // The bytes that the other brokers have reported.
+  std::atomic<std::int64_t> remote_bytes{0};      // In the tiered store, for the partitions led here.
 
   // Totals since the start of the process:
   std::atomic<std::int64_t> requests{0};
@@ -39,8 +41,11 @@ struct TenantUsage {
   std::atomic<std::int64_t> pending_partitions{0};
   std::atomic<std::int64_t> pending_metadata_bytes{0};  // The same for settings of topics and groups.
 
-  DrainingBytes recent_state_writes;  // Its records that the coordinators have appended.
-  DrainingBytes recent_tombstones;    // The tombstones among them, which compaction keeps for a day.
+  DrainingBytes recent_state_writes;   // Its records that the coordinators have appended.
+  DrainingBytes recent_tombstones;     // The tombstones among them, which compaction keeps for a day.
+  DrainingBytes recent_small_uploads;  // See admit_upload().
+
+  std::atomic<bool> has_different_keys{false};  // The key files or commands of the running brokers disagree.
 
   std::atomic<bool> is_changed{false};    // The reader resets it before it reads the figures.
   std::function<void()> on_first_change;  // Set before the object is shared.  Runs on any thread.

@@ -13,8 +13,8 @@ namespace {
 constexpr std::string_view kFuzzedDocuments[] = {
     "$",
     "<Error><Code>$</Code><Region>$</Region></Error>",
-    "<ListBucketResult><Contents><Key>a</Key><Size>1$</Size><LastModified>2020-01-01T00:00:0$</LastModified>"
-    "</Contents></ListBucketResult>",
+    ("<ListBucketResult><Contents><Key>a</Key><Size>1$</Size><LastModified>2020-01-01T00:00:0$</LastModified>"
+     "</Contents></ListBucketResult>"),
     "<EnumerationResults><Blobs><Blob><Name>$</Name><Properties>$</Properties></Blob></Blobs></EnumerationResults>",
     "<ListMultipartUploadsResult><Upload><Key>a</Key>$</Upload></ListMultipartUploadsResult>",
     "<a><b><Credentials>$</Credentials></b></a>",
