@@ -2,6 +2,8 @@
 
 # Where the scripts find their modules.  harness/environment.sh sets the same for everything that ctest does not start.
 set(TEST_ENVIRONMENT PYTHONPATH=${CMAKE_CURRENT_SOURCE_DIR}:${PROJECT_SOURCE_DIR}/wire/generator)
+file(STRINGS harness/no-cloud.env no_cloud REGEX "^[A-Z]")
+list(APPEND TEST_ENVIRONMENT ${no_cloud})
 
 add_test(NAME tidy COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/tidy/tidy.py)
 add_test(NAME tidy/self COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/tidy/tidy_test.py)
@@ -141,13 +143,14 @@ endforeach()
 # Every other faults/cluster/NAME_test.py is the test compat/cluster/NAME.
 file(GLOB scripts CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}/faults/cluster faults/cluster/*_test.py)
 list(TRANSFORM scripts REPLACE "_test\\.py$" "")
-list(REMOVE_ITEM scripts faults tools roles disk_faults secure_cluster)
+list(REMOVE_ITEM scripts faults tiered_faults tools roles disk_faults secure_cluster)
 foreach(name ${scripts})
   muir_compat_test(cluster/${name} 600 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/faults/cluster/${name}_test.py)
   set_tests_properties(compat/cluster/${name} PROPERTIES SKIP_RETURN_CODE 77)
 endforeach()
 muir_compat_test(cluster/security 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/faults/cluster/secure_cluster_test.py)
 muir_compat_test(simulation 1800 ${CMAKE_COMMAND} -E env $<TARGET_FILE:cluster_simulation> 0 200)
+muir_compat_test(simulation/tiered 900 ${CMAKE_COMMAND} -E env $<TARGET_FILE:cluster_simulation> 1000000 30)
 muir_compat_test(simulation/rules 900 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/faults/simulation/simulation_test.py
                  $<TARGET_FILE:cluster_simulation> $<TARGET_FILE:muir>)
 muir_compat_test(bit-flips 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/faults/node/bit_flips_test.py)
@@ -284,5 +287,7 @@ add_subdirectory(tenants/processor)
 add_subdirectory(tenants/security)
 add_subdirectory(tenants/api)
 add_subdirectory(tenants/metrics)
+add_subdirectory(tenants/tiering)
+add_subdirectory(storage/tiering)
 add_subdirectory(operations/monitoring)
 add_subdirectory(operations/migration)

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""short_forms_test.py LIBRDKAFKA_LOAD SLOW_SYNCS: `./dev bench report`, `scale`, `shards` and `syncs` report every figure at tiny sizes."""
+"""short_forms_test.py LIBRDKAFKA_LOAD SLOW_SYNCS: the commands of `./dev bench` in SHORT_FORMS report every figure at tiny sizes."""
 
 import json
 import os
@@ -23,6 +23,7 @@ SHORT_FORMS = {
     "scale": "--partitions 100 200 300 --pairs 1 --seconds 0.05 --idle-seconds 0.15 --publish scale.md",
     "shards": "--pairs 1 --seconds 0.1 --rate 1000 --publish shards.md",
     "replicated_syncs": "--partitions 3 --rounds 3 --delay-ms 5 --publish replicated_syncs.md",
+    "tiered": "delay replica --pairs 1 --mib 4 --segment-mib 2 --replica-mib 4 --seconds 0.3 --publish tiered.md",
     "report": "--without-kafka --tree . --pairs 1 --seconds 0.1 --warm-up 0 --rates 1000 --partitions 100 --hot-records 1000",
 }
 
@@ -65,6 +66,9 @@ class ShortForms(unittest.TestCase):
 
     def test_syncs_judges_one_leader_and_three(self) -> None:
         self.expect_published("replicated_syncs", 2)
+
+    def test_tiered_judges_a_consumer_a_producer_and_a_replica(self) -> None:
+        self.expect_published("tiered", 3)
 
     def test_the_report_writes_a_table_and_two_charts(self) -> None:
         self.assertEqual(len(self.figures_with_targets("report")), 8)

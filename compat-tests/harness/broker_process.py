@@ -22,6 +22,7 @@ START_SECONDS_MAX = float(os.environ.get("BROKER_START_SECONDS", "90"))
 STOP_SECONDS_MAX = float(os.environ.get("BROKER_STOP_SECONDS", "60"))
 PR_SET_PDEATHSIG = 1
 JAVA_AFTER_SIGTERM = 128 + signal.SIGTERM
+NO_CLOUD = dict(line.split("=") for line in (HARNESS / "no-cloud.env").read_text().splitlines() if not line.startswith("#"))
 
 SETTINGS = """\
 process.roles=broker,controller
@@ -147,9 +148,10 @@ class Broker:
 
     def launch(self, outlives_us=False):
         """Starts the process, and does not wait."""
+        environment = {**os.environ, **NO_CLOUD} if self.environment is None else {**NO_CLOUD, **self.environment}
         with open(self.log, "ab") as log:
             self.process = subprocess.Popen(
-                self.command(), cwd=self.directory, env=self.environment, stdin=subprocess.DEVNULL, stdout=log, stderr=log,
+                self.command(), cwd=self.directory, env=environment, stdin=subprocess.DEVNULL, stdout=log, stderr=log,
                 preexec_fn=None if outlives_us else die_with_parent, start_new_session=outlives_us)
         self.pid_file.write_text(str(self.process.pid))
 

@@ -2,3 +2,6 @@
 # compat-tests/CMakeLists.txt sets the same for ctest.  wire/generator has the parser of the schemas.
 PYTHONPATH=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && echo "$PWD/compat-tests:$PWD/wire/generator")
 export PYTHONPATH
+set -a
+source "$(dirname "${BASH_SOURCE[0]}")/no-cloud.env"
+set +a

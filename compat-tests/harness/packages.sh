@@ -4,7 +4,7 @@ boost= postgres= clang_tidy=19  # The default Boost of Debian 12 is too old.  It
 ! grep -qs '^VERSION_CODENAME=bookworm' /etc/os-release || boost=1.81 postgres=-15 clang_tidy=22
 packages_build=(g++ cmake ninja-build mold ccache pkg-config python3 "libboost$boost-dev" "libboost-json$boost-dev"
   "libboost-url$boost-dev" libfmt-dev libspdlog-dev libcli11-dev libre2-dev libxxhash-dev zlib1g-dev liblz4-dev libsnappy-dev libzstd-dev
-  libssl-dev libkrb5-dev libsasl2-dev libprotozero-dev libbenchmark-dev)
+  libssl-dev libkrb5-dev libsasl2-dev libcurl4-openssl-dev libpugixml-dev libprotozero-dev libbenchmark-dev)
 packages_test=(libgtest-dev libgmock-dev clang-19 libclang-rt-19-dev clang-format-19 universal-ctags git librdkafka-dev kcat
   openjdk-17-jdk-headless maven openssl python3-venv python3-yaml strace e2fsprogs iproute2 nftables prometheus
   krb5-kdc krb5-admin-server krb5-user libsasl2-modules libsasl2-modules-gssapi-mit sasl2-bin slapd
@@ -13,7 +13,7 @@ packages_lint=("clang-tidy-$clang_tidy")
 packages_package=(dpkg-dev file debootstrap systemd-container)
 packages_arm64=(g++-aarch64-linux-gnu qemu-user)
 packages_kernel_tls=(qemu-system-x86 busybox-static)
-packages_suites=(make rapidjson-dev libcurl4-openssl-dev)
+packages_suites=(make rapidjson-dev)
 packages_console=(chromium chromium-driver fonts-dejavu-core)
 packages_burrow=(burrow)
 packages_postgres=("postgresql$postgres")

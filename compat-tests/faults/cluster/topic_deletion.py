@@ -46,10 +46,10 @@ def create_with_offsets(cluster: Cluster) -> None:
         keep_trying(f"{group} has an offset", lambda group=group: commit_offset(address, group))
 
 
-def delete_after(cluster: Cluster, seconds: float) -> None:
+def delete_after(cluster: Cluster, seconds: float, topic: str) -> None:
     def is_deleted_by(address: str) -> bool:
         with contextlib.suppress(OSError):
-            return delete_topic(address, TOPIC) in (0, UNKNOWN_TOPIC_OR_PARTITION)
+            return delete_topic(address, topic) in (0, UNKNOWN_TOPIC_OR_PARTITION)
         return False
 
     time.sleep(seconds)
@@ -72,9 +72,9 @@ def check_nothing_is_left(cluster: Cluster) -> None:
 
 
 @contextlib.contextmanager
-def deleting(cluster: Cluster, after_seconds: float) -> Iterator[None]:
-    """Deletes the topic of create_with_offsets() in the background, and waits for that at the end."""
+def deleting(cluster: Cluster, after_seconds: float, topic: str = TOPIC) -> Iterator[None]:
+    """Deletes a topic, by default that of create_with_offsets(), in the background, and waits for that at the end."""
     with concurrent.futures.ThreadPoolExecutor(1) as thread:
-        deleted = thread.submit(delete_after, cluster, after_seconds)
+        deleted = thread.submit(delete_after, cluster, after_seconds, topic)
         yield
         deleted.result()

@@ -5,6 +5,7 @@ import os
 import pathlib
 import subprocess
 import time
+from typing import Any
 
 from harness.broker_process import die_with_parent
 from harness.cluster.cluster import Cluster
@@ -32,13 +33,14 @@ class Load:
     test, because it keeps reading from a former leader.
     """
 
-    def __init__(self, program: str, folder: pathlib.Path, cluster: Cluster, records_per_second: int) -> None:
+    def __init__(self, program: str, folder: pathlib.Path, cluster: Cluster, records_per_second: int,
+                 topic_configs: dict[str, str] | None = None) -> None:
         self.cluster = cluster
         self.history, self.ends = folder / "load.jsonl", folder / "ends.jsonl"
         self.ends.touch()
         self.progress = Progress(self.history)
         with RawConnection(cluster.nodes[0].address, timeout=30) as connection:
-            error = create_topic(connection, TOPIC, PARTITIONS, replicas=3)
+            error = create_topic(connection, TOPIC, PARTITIONS, topic_configs, replicas=3)
             assert error == 0, f"CreateTopics: error {error}"
         where = [str(self.history), TOPIC, str(PARTITIONS)]
         commands = ([JAVA, "muir.compat.Producers", *where, str(PRODUCERS), str(records_per_second)],
@@ -77,22 +79,32 @@ class Load:
                 file.write(json.dumps({"at": asked, "op": "end", "partition": partition, "offset": offset},
                                       separators=(",", ":")) + "\n")
 
-    def finish(self) -> list[str]:
-        """Ends the load and stops the nodes.  Returns what is wrong with the history and with the replicas."""
+    def stop_clients(self) -> None:
+        """The consumer reads everything once more."""
         self.producers.communicate(timeout=240)
         self.consumer.terminate()
         self.consumer.communicate(timeout=240)
         statuses = self.producers.returncode, self.consumer.returncode
         assert statuses == (0, 0), f"the producers and the consumer ended with {statuses}"
         self.note_ends()
+
+    def stop_nodes(self) -> None:
         time.sleep(2)  # The last high watermarks travel with the next fetches.
         for node in reversed(self.cluster.nodes):  # The first may be the only controller.
             if node.kind == "muir":
                 node.stop()
         for node in self.cluster.nodes:
             node.kill()  # Without a majority of controllers, Apache Kafka takes minutes to stop.
+
+    def events(self) -> list[dict[str, Any]]:
         history = check_history.events(self.history) + check_history.events(self.ends)
         acknowledged = sum(event["op"] == "ok" for event in history)
         print(f"{acknowledged} records acknowledged, {len(history)} events", flush=True)
-        return [*check_history.complaints(history),
+        return history
+
+    def finish(self) -> list[str]:
+        """Ends the load and stops the nodes.  Returns what is wrong with the history and with the replicas."""
+        self.stop_clients()
+        self.stop_nodes()
+        return [*check_history.complaints(self.events()),
                 *differences([node.data for node in self.cluster.nodes], TOPIC, PARTITIONS)]

@@ -97,7 +97,7 @@ class Commands(InFolder):
                 done = Session("no-port").run(command)
                 self.assertNotEqual(done.returncode, 0)
                 self.assertIn(error, done.stderr)
-        self.assertIn("Exactly 1 option from [--protected,--env-config]", muir("config").stderr)
+        self.assertIn("Exactly 1 option from [--protected,--env-config,--tiered]", muir("config").stderr)
 
 
 class Help(InFolder):

@@ -51,7 +51,7 @@ def confirm_refusal(kafka: Broker, copy: pathlib.Path, subjects: set[str]) -> No
 def check_running_node(kafka: Broker, jaas: pathlib.Path) -> None:
     overrides = [f"--override={key}={value}" for key, value in kafka.settings.items()]
     prediction = Prediction(kafka.file, "-b", kafka.address, *overrides)
-    assert "remote.log.storage.system.enable" in prediction.subjects("stops_start"), prediction.text
+    assert "remote.log.storage.manager.class.name" in prediction.subjects("stops_start"), prediction.text
     assert prediction.mentions("needs_change", str(jaas)) and "--override" not in prediction.subjects("needs_change"), prediction.text
     assert prediction.subjects("unsafe_to_stop") == {"offline partitions", "metadata quorum"}, prediction.text
     assert {"OAUTH_CLIENT_SECRET", "-Doauth.check.audience"} <= prediction.subjects("needs_change"), prediction.text

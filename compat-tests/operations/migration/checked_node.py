@@ -9,7 +9,7 @@ import struct
 import subprocess
 from typing import Any
 
-from harness.broker_process import Broker, muir_program
+from harness.broker_process import NO_CLOUD, Broker, muir_program
 from harness.paths import ROOT
 from harness.polling import eventually
 
@@ -76,7 +76,7 @@ class CheckedNode(Broker):
         """Writes the file, and returns the environment."""
         write_settings(self.file, self.settings)
         return {"PATH": os.environ["PATH"], **{name: value for name, value in os.environ.items() if "SAN_OPTIONS" in name},
-                **self.variables}
+                **NO_CLOUD, **self.variables}
 
     def protocols(self) -> dict[str, str]:
         named = self.settings.get("listener.security.protocol.map", "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT")

@@ -22,24 +22,27 @@ import tempfile
 
 from harness.free_ports import free_ports
 from harness.kubernetes_api import KubernetesApi
+from harness.s3_mock import S3Mock
 from harness.security.authorization_server import AuthorizationServer
 from harness.security.kdc import Kdc
 from operations.migration.checked_node import STORES, CheckedNode, Prediction, state_of
 
 CONFIGURATIONS = pathlib.Path(__file__).resolve().parent / "configurations"
 CONFIGURATION_COUNT = 15
-REFUSALS_MAX = 3
+REFUSALS_MAX = 2
 AT_ONCE = 3  # Most of the time is spent waiting for elections.
 ABSOLUTE_PATH = re.compile(r'(?:^|(?<=[=:,"]))/(?=[a-z])')
 HTTP_SERVER = re.compile(r"https?://[\w.:-]+")
 REPORTER_SERVERS = "cruise.control.metrics.reporter.bootstrap.servers"
+S3_ENDPOINT = "rsm.config.storage.s3.endpoint.url"
 OTHER_CONTROLLER = "3000"
 
 
 class Configuration:
     """One file, with its hosts, ports and paths replaced by those of the test."""
 
-    def __init__(self, source: pathlib.Path, root: pathlib.Path, mock_url: str) -> None:
+    def __init__(self, source: pathlib.Path, root: pathlib.Path, mock_url: str, s3_url: str) -> None:
+        self.s3_url = s3_url
         self.mock_url = mock_url
         self.source = source
         self.root = root
@@ -78,6 +81,8 @@ class Configuration:
             names["advertised.listeners"].append(controller)
         for key, host in (("listeners", "127.0.0.1"), ("advertised.listeners", "localhost")):
             settings[key] = ",".join(f"{name}://{host}:{self.port(f'{node_id}/{name}')}" for name in names[key])
+        if S3_ENDPOINT in given:
+            settings[S3_ENDPOINT] = self.s3_url
         if REPORTER_SERVERS in given:
             settings[REPORTER_SERVERS] = settings["listeners"].split(",")[0].split("//")[1]
         addresses = {voter: f"localhost:{self.port(f'{voter}/{controller}')}" for voter in self.voters(given)}
@@ -150,7 +155,8 @@ def with_remedies(configuration: Configuration, prediction: Prediction) -> dict[
 def confirm(source: pathlib.Path, root: pathlib.Path, mocks: contextlib.ExitStack) -> str:
     server = mocks.enter_context(contextlib.closing(AuthorizationServer(root)))
     server.routes["/v1/data/kafka/allow"] = lambda _: (200, {"result": True})
-    configuration = Configuration(source, root, server.url)
+    store = mocks.enter_context(S3Mock())
+    configuration = Configuration(source, root, server.url, store.url)
     configuration.create_secrets(mocks.enter_context(KubernetesApi(root)))
     configuration.create_files()
     given = configuration.given
@@ -162,7 +168,7 @@ def confirm(source: pathlib.Path, root: pathlib.Path, mocks: contextlib.ExitStac
     data.mkdir(parents=True, exist_ok=True)
     before = state_of(data)
     prediction = node.check()
-    assert state_of(data) == before and not server.requests
+    assert state_of(data) == before and not server.requests and not store.requests
     compare_with_expected(configuration, prediction)
     outcome = f"predicted a start with {len(prediction.findings('needs_change'))} changes to make; it started"
     if not prediction.would_start:

@@ -16,6 +16,7 @@ import tarfile
 import tempfile
 import typing
 
+from harness import tiering
 from harness.broker_process import Broker, muir_program
 from harness.disk.live_groups import SETTINGS, Application
 from harness.disk.remote import JAVA, Remote
@@ -90,6 +91,14 @@ def healthy_cases(folder: pathlib.Path) -> typing.Iterator[Case]:
     yield dump(folder.rglob("partition.metadata"), shows=("Ignoring unknown file",))
 
 
+def tiered_case(folder: pathlib.Path) -> Case:
+    store = tiering.file_store(folder / "store") | {"rsm.config.custom.metadata.fields.include": "REMOTE_SIZE"}
+    with Broker(folder / "tiered", kind="muir", settings=tiering.quick_settings() | store) as broker:
+        tiering.Topic(broker.address, "events").create().fill_store(3)
+    return dump(broker.data.glob(f"{tiering.METADATA_TOPIC}-*/*.log"), "--remote-log-metadata-decoder",
+                shows=("COPY_SEGMENT_STARTED", "CustomMetadata{"))
+
+
 def damaged_cases(folder: pathlib.Path, partition: pathlib.Path) -> typing.Iterator[Case]:
     def changed(name: str, suffix: str, change: typing.Callable[[bytes], bytes]) -> list[pathlib.Path]:
         path = min(shutil.copytree(partition, folder / name).glob(f"*{suffix}"))
@@ -147,8 +156,7 @@ def compare_with_kafka(folder: pathlib.Path, cases: list[Case]) -> None:
 
 
 def check_refusals() -> None:
-    for script, arguments, named in ((DUMP, ["--remote-log-metadata-decoder"], "--remote-log-metadata-decoder"),
-                                     (DUMP, ["--files", "0.log", "--colour"], "--colour"),
+    for script, arguments, named in ((DUMP, ["--files", "0.log", "--colour"], "--colour"),
                                      (DUMP, ["--files", "0.log", "--key-decoder-class", "my.Decoder"], "my.Decoder"),
                                      (DUMP, ["--files", "segment.log"], "base offset"),
                                      (STORAGE, ["feature-dependencies"], "--feature"),
@@ -184,7 +192,7 @@ def main() -> None:
         folder = pathlib.Path(name)
         broker = write_files(folder)
         cases = [*healthy_cases(folder), *damaged_cases(folder, broker.data / "ledger-0"), *storage_cases(folder, broker)]
-        compare_with_kafka(folder, cases)
+        compare_with_kafka(folder, [*cases, tiered_case(folder)])
         check_refusals()
         check_encrypted(folder)
         check_terminal(folder)

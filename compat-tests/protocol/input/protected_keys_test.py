@@ -15,7 +15,7 @@ SECONDS_MAX = 15
 HIDDEN = "[hidden]"
 # A broker that forgot one of these would promise what it does not do.
 AT_LEAST = {"authorizer.class.name", "alter.config.policy.class.name",
-            "create.topic.policy.class.name", "principal.builder.class", "remote.log.storage.system.enable",
+            "create.topic.policy.class.name", "principal.builder.class", "remote.storage.enable",
             "sasl.server.callback.handler.class", "ssl.engine.factory.class"}
 
 

@@ -102,6 +102,9 @@ record FakeReplicaManager(Node node) implements Fake {
         long logStartOffset() throws IOException {
             return offset(ListOffsetsRequest.DEBUGGING_REPLICA_ID, ListOffsetsRequest.EARLIEST_TIMESTAMP);
         }
+        long localLogStartOffset() throws IOException {
+            return offset(ListOffsetsRequest.DEBUGGING_REPLICA_ID, ListOffsetsRequest.EARLIEST_LOCAL_TIMESTAMP);
+        }
         long highWatermark() throws IOException {
             return new Partition(new FakeReplicaManager(node), topicPartition).isLeader() ? leaderHighWatermark() : checkpointedWatermark();
         }
@@ -183,13 +186,13 @@ record FakeReplicaManager(Node node) implements Fake {
         }
 
         private long offset(int replica, long which) throws IOException {
-            var builder = ListOffsetsRequest.Builder.forReplica((short) 7, replica)
+            var builder = ListOffsetsRequest.Builder.forReplica((short) 8, replica)
                               .setTargetTimes(List.of(new ListOffsetsRequestData.ListOffsetsTopic()
                                       .setName(topicPartition.topic())
                                       .setPartitions(List.of(new ListOffsetsRequestData.ListOffsetsPartition()
                                               .setPartitionIndex(topicPartition.partition())
                                               .setTimestamp(which)))));
-            var partition = node.<ListOffsetsResponse>send(true, builder.build((short) 7)).topics().get(0).partitions().get(0);
+            var partition = node.<ListOffsetsResponse>send(true, builder.build((short) 8)).topics().get(0).partitions().get(0);
             if (partition.errorCode() != 0)
                 throw new UnsupportedTest("reads an offset for which ListOffsets fails: " + Errors.forCode(partition.errorCode()));
             return partition.offset();

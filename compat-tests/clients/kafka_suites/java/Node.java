@@ -233,7 +233,9 @@ final class Node {
         for (String key : p.stringPropertyNames())
             if (CLASS_KEY.matcher(key).matches() && CLASS_OF_A_TEST.matcher(p.getProperty(key)).matches())
                 throw new UnsupportedTest("the server must load a Java class of the test: " + key);
-        if (p.getProperty("remote.log.storage.system.enable", "").equals("true")) throw new UnsupportedTest("needs tiered storage");
+        if (IS_KAFKA && p.getProperty("remote.log.storage.system.enable", "").equals("true"))
+            throw new UnsupportedTest("the process of Apache Kafka has no plug-in for tiered storage");
+        TieredSettings.replacePlugins(p, test.folder);
         return p;
     }
 

@@ -1,0 +1,159 @@
+"""Object stores on the loopback interface.  Each is a context manager, and settings() turns tiered storage on for it."""
+
+import base64
+import contextlib
+import email.utils
+import hashlib
+import hmac
+import http.client
+import json
+import pathlib
+import subprocess
+import time
+import urllib.parse
+import xml.etree.ElementTree as xml
+from typing import Self
+
+from harness.broker_process import die_with_parent
+from harness.free_ports import free_ports
+from harness.paths import HARNESS
+from harness.polling import eventually
+from harness.s3_mock import ACCESS_KEY, BUCKET, REGION, SECRET_KEY, S3Mock, s3_settings, signature_of
+from harness.test_cache import install_from_conda_forge, made_once, step
+
+__all__ = ["Azurite", "S3Mock", "SeaweedFs", "StoreProcess"]
+SEAWEEDFS_VERSION = "4.18"
+START_SECONDS_MAX = 300
+
+
+class StoreProcess:
+    """A real store with one bucket, and a small client for it."""
+
+    def __init__(self, folder: pathlib.Path) -> None:
+        self.folder = folder
+        self.port = free_ports(1)[0]
+        self.url = f"http://127.0.0.1:{self.port}"
+
+    def __enter__(self) -> Self:
+        self.folder.mkdir(parents=True, exist_ok=True)
+        log = self.folder / "store.log"
+        with log.open("ab") as output:
+            self.process = subprocess.Popen(self.command(), cwd=self.folder, stdin=subprocess.DEVNULL, stdout=output, stderr=output,
+                                            preexec_fn=die_with_parent)
+        eventually(lambda: f"the store is ready\n{log.read_text()[-2000:]}", self.is_ready, START_SECONDS_MAX, 0.2, self.process)
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.process.kill()
+        self.process.wait()
+
+    def is_ready(self) -> bool:
+        try:
+            self.create_bucket()
+            return self.call("PUT", "/ready", body=b"x")[0] < 300 and self.call("DELETE", "/ready")[0] < 300
+        except OSError:
+            return False
+
+    def send(self, method: str, target: str, headers: dict[str, str], body: bytes) -> tuple[int, bytes]:
+        with contextlib.closing(http.client.HTTPConnection("127.0.0.1", self.port, timeout=60)) as connection:
+            connection.request(method, target, body, headers)
+            response = connection.getresponse()
+            return response.status, response.read()
+
+    def listed(self, query: dict[str, str], element: str) -> list[str]:
+        status, body = self.call("GET", "", query)
+        assert status == 200, body
+        return [one.text or "" for one in xml.fromstring(body).iterfind(f".//{{*}}{element}")]
+
+    def command(self) -> list[str]:
+        raise NotImplementedError
+
+    def create_bucket(self) -> None:
+        raise NotImplementedError
+
+    def call(self, method: str, path: str, query: dict[str, str] | None = None, body: bytes = b"") -> tuple[int, bytes]:
+        """Sends a signed request.  `path` follows the bucket."""
+        raise NotImplementedError
+
+    def keys(self) -> list[str]:
+        """Returns the first page of names."""
+        raise NotImplementedError
+
+    def settings(self, prefix: str = "") -> dict[str, str]:
+        raise NotImplementedError
+
+
+class SeaweedFs(StoreProcess):
+    def command(self) -> list[str]:
+        installed = made_once(f"seaweedfs-{SEAWEEDFS_VERSION}", [],
+                              lambda folder: install_from_conda_forge(folder / "env", f"seaweedfs={SEAWEEDFS_VERSION}"))
+        identity = {"name": "muir", "credentials": [{"accessKey": ACCESS_KEY, "secretKey": SECRET_KEY}],
+                    "actions": ["Admin", "Read", "Write", "List"]}
+        (self.folder / "s3.json").write_text(json.dumps({"identities": [identity]}))
+        names = [f"{part}.port{kind}" for part in ("s3", "master", "volume", "filer") for kind in ("", ".grpc")]
+        ports = zip(names, [self.port, *free_ports(len(names) - 1)], strict=True)
+        return [str(installed / "env" / "bin" / "weed"), f"-logdir={self.folder}", "server", f"-dir={self.folder}", "-s3",
+                "-s3.config=s3.json", "-ip=127.0.0.1", "-ip.bind=127.0.0.1", "-master.telemetry=false", "-s3.port.iceberg=0",
+                "-volume.max=100", "-master.volumeSizeLimitMB=256", *(f"-{name}={port}" for name, port in ports)]
+
+    def create_bucket(self) -> None:
+        self.call("PUT", "")
+
+    def call(self, method: str, path: str, query: dict[str, str] | None = None, body: bytes = b"") -> tuple[int, bytes]:
+        target = f"/{BUCKET}{urllib.parse.quote(path)}?{urllib.parse.urlencode(query or {})}"
+        now = time.strftime("%Y%m%dT%H%M%SZ", time.gmtime())
+        digest, scope = hashlib.sha256(body).hexdigest(), f"{now[:8]}/{REGION}/s3/aws4_request"
+        headers = {"host": f"127.0.0.1:{self.port}", "x-amz-content-sha256": digest, "x-amz-date": now}
+        headers["authorization"] = (f"AWS4-HMAC-SHA256 Credential={ACCESS_KEY}/{scope}, SignedHeaders={';'.join(headers)}, "
+                                    f"Signature={signature_of(SECRET_KEY, scope, method, target, headers, digest)}")
+        return self.send(method, target, headers, body)
+
+    def keys(self) -> list[str]:
+        return self.listed({"list-type": "2"}, "Key")
+
+    def settings(self, prefix: str = "") -> dict[str, str]:
+        return s3_settings(self.url, prefix)
+
+
+class Azurite(StoreProcess):
+    ACCOUNT = "muir"
+    KEY = base64.b64encode(SECRET_KEY.encode()).decode()
+    VERSION = "2021-08-06"
+
+    def command(self) -> list[str]:
+        sources = [HARNESS / "azurite" / name for name in ("package.json", "package-lock.json")]
+
+        def install(folder: pathlib.Path) -> None:
+            step("cp", *sources, folder)
+            step("npm", "ci", "--no-audit", "--no-fund", "--ignore-scripts", cwd=folder)
+        program = made_once("azurite", sources, install) / "node_modules" / ".bin" / "azurite-blob"
+        return ["env", f"AZURITE_ACCOUNTS={self.ACCOUNT}:{self.KEY}", str(program), "--disableTelemetry", "--blobHost", "127.0.0.1",
+                "--blobPort", str(self.port), "--location", str(self.folder)]
+
+    def create_bucket(self) -> None:
+        self.call("PUT", "", {"restype": "container"})
+
+    def signed(self, lines: list[str]) -> str:
+        return base64.b64encode(hmac.digest(SECRET_KEY.encode(), "\n".join(lines).encode(), "sha256")).decode()
+
+    def call(self, method: str, path: str, query: dict[str, str] | None = None, body: bytes = b"") -> tuple[int, bytes]:
+        path, fields = f"/{self.ACCOUNT}/{BUCKET}{urllib.parse.quote(path)}", sorted((query or {}).items())
+        headers = {"x-ms-blob-type": "BlockBlob"} if body else {}
+        headers |= {"x-ms-date": email.utils.formatdate(usegmt=True), "x-ms-version": self.VERSION}
+        lines = [method, "", "", str(len(body) or ""), *[""] * 8, *map(":".join, headers.items()), f"/{self.ACCOUNT}{path}",
+                 *map(":".join, fields)]
+        headers["authorization"] = f"SharedKey {self.ACCOUNT}:{self.signed(lines)}"
+        return self.send(method, f"{path}?{urllib.parse.urlencode(fields)}", headers, body)
+
+    def sas_token(self) -> str:
+        """Returns a shared access signature for the account."""
+        fields = {"sp": "rwdlc", "ss": "b", "srt": "co", "st": "", "se": "2099-01-01T00:00:00Z", "sip": "", "spr": "", "sv": "2019-12-12"}
+        fields["sig"] = self.signed([self.ACCOUNT, *fields.values(), ""])
+        return urllib.parse.urlencode({name: value for name, value in fields.items() if value})
+
+    def keys(self) -> list[str]:
+        return self.listed({"restype": "container", "comp": "list"}, "Name")
+
+    def settings(self, prefix: str = "") -> dict[str, str]:
+        return {"muir.tiered.url": f"azure://{BUCKET}/{prefix}?account={self.ACCOUNT}&endpoint={self.url}/{self.ACCOUNT}",
+                "rsm.config.storage.azure.account.key": self.KEY}

@@ -1,0 +1,139 @@
+#!/usr/bin/env python3
+"""Each source of credentials for S3 and Azure, against mocks on the loopback interface."""
+
+import json
+import time
+import unittest
+import urllib.parse
+
+from harness.polling import eventually
+from harness.s3_mock import ACCESS_KEY, BUCKET, REGION, SECRET_KEY, MockRequest, MockResponse, MockServer, S3Mock
+from harness.s3_mock import document, elements, failure, iso_time
+from storage.tiering.store_case import STORAGE, StoreCase, without_keys
+
+ROLE = "arn:aws:iam::1:role/kafka"
+ROLES_PATH = "/latest/meta-data/iam/security-credentials/"
+KEYS = {"AWS_ACCESS_KEY_ID": ACCESS_KEY, "AWS_SECRET_ACCESS_KEY": SECRET_KEY}
+PROFILE_KEYS = f"aws_access_key_id = {ACCESS_KEY} # comment\r\naws_secret_access_key={SECRET_KEY}\n"
+
+
+def form_of(request: MockRequest) -> dict[str, str]:
+    return dict(urllib.parse.parse_qsl(request.body.decode()))
+
+
+class Aws(StoreCase):
+    def setUp(self) -> None:
+        super().setUp()
+        self.s3 = self.enterContext(S3Mock())
+        self.service = self.enterContext(MockServer(self.respond))
+        self.store = without_keys(self.s3.settings())
+        self.token, self.lifetime_seconds = "first+token-secret", 3600
+        self.token_file = self.file("token", self.token + "\n")
+        self.web_identity = {"AWS_ENDPOINT_URL_STS": self.service.url, "AWS_ROLE_ARN": ROLE, "AWS_WEB_IDENTITY_TOKEN_FILE": self.token_file}
+
+    def issue(self, token_name: str) -> dict[str, str]:
+        key = f"issued{len(self.s3.credentials)}"
+        secret, token = self.s3.credentials[key] = f"{key}-secret", f"{key}/session-secret"
+        return {"AccessKeyId": key, "SecretAccessKey": secret, token_name: token, "Expiration": iso_time(time.time() + self.lifetime_seconds)}
+
+    def respond(self, request: MockRequest) -> MockResponse:
+        if form := form_of(request):
+            action = form["Action"]
+            is_known = not self.s3.rejection(request, "sts") if action == "AssumeRole" else form["WebIdentityToken"] == self.token
+            if not is_known or form["RoleArn"] != ROLE:
+                return document("ErrorResponse", f"<Error>{elements(Code='InvalidIdentityToken', Message=form)}</Error>", 400)
+            credentials = elements(**self.issue("SessionToken"))
+            return document(f"{action}Response", f"<{action}Result><Credentials>{credentials}</Credentials></{action}Result>")
+        if (request.method, request.path) == ("PUT", "/latest/api/token"):
+            return MockResponse(200 if self.token else 404, self.token.encode())
+        header = "x-aws-ec2-metadata-token" if request.path in (ROLES_PATH, f"{ROLES_PATH}kafka") else "authorization"
+        if request.headers.get(header, "") != self.token:
+            return MockResponse(401)
+        return MockResponse(200, b"kafka\n" if request.path == ROLES_PATH else json.dumps(self.issue("Token")).encode())
+
+    def last_key(self) -> str:
+        return self.s3.requests[-1].headers["authorization"].split("=")[1].split("/")[0]
+
+    def test_environment_comes_first_unless_a_class_selects_the_source(self) -> None:
+        self.refuses("found no credentials.*AWS_EC2_METADATA_DISABLED", self.store, {"AWS_EC2_METADATA_SERVICE_ENDPOINT": self.service.url})
+        self.refuses("control character", self.store, KEYS | {"AWS_SESSION_TOKEN": "a-secret\r\nb: c"})
+        self.starts({"muir.tiered.url": f"s3://{BUCKET}"}, KEYS | self.web_identity | {"AWS_REGION": REGION, "AWS_ENDPOINT_URL_S3": self.s3.url})
+        self.assertEqual(self.service.requests, [])
+        provider = "software.amazon.awssdk.auth.credentials.WebIdentityTokenFileCredentialsProvider"
+        self.starts(self.store | {f"{STORAGE}aws.credentials.provider.class": provider}, KEYS | self.web_identity)
+        self.assertEqual(self.last_key(), "issued1")
+
+    def test_shared_files_with_keys_and_roles(self) -> None:
+        (self.folder / ".aws").mkdir()
+        self.file(".aws/credentials", f"[default]\n{PROFILE_KEYS}")
+        self.file(".aws/config", f"[profile role]\ns3 =\n  x = y\nrole_arn={ROLE}\nsource_profile=default\nexternal_id=x\n"
+                                 f"[profile web]\nrole_arn={ROLE}\nweb_identity_token_file={self.token_file}\n"
+                                 f"[profile loop]\nrole_arn={ROLE}\nsource_profile=loop\n[profile tool]\ncredential_process=false\n")
+        variables = {"AWS_SHARED_CREDENTIALS_FILE": "", "AWS_CONFIG_FILE": "", "AWS_ENDPOINT_URL_STS": self.service.url}
+        for profile, key in (("", ACCESS_KEY), ("role", "issued1"), ("web", "issued2")):
+            self.starts(self.store, variables | {"AWS_PROFILE": profile})
+            self.assertEqual(self.last_key(), key)
+        self.assertEqual(form_of(self.service.requests[0])["ExternalId"], "x")
+        for profile, cause in (("loop", "cycle"), ("tool", "not supported"), ("none", "none does not exist")):
+            self.refuses(cause, self.store, variables | {"AWS_PROFILE": profile})
+
+    def test_container(self) -> None:
+        full = {"AWS_CONTAINER_CREDENTIALS_FULL_URI": f"{self.service.url}/path-secret"}
+        self.refuses("failed to get credentials.*401", self.store, full)
+        self.starts(self.store, full | {"AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE": self.token_file})
+        self.starts(self.store, {"AWS_CONTAINER_SERVICE_ENDPOINT": self.service.url, "AWS_CONTAINER_CREDENTIALS_RELATIVE_URI": "/v2?id=1",
+                                 "AWS_CONTAINER_AUTHORIZATION_TOKEN": self.token})
+        self.assertEqual(self.service.requests[-1].target, "/v2?id=1")
+
+    def test_instance_with_both_versions(self) -> None:
+        variables = {"AWS_EC2_METADATA_DISABLED": "false", "AWS_EC2_METADATA_SERVICE_ENDPOINT": self.service.url}
+        self.starts(self.store, variables)
+        self.token = ""
+        self.starts(self.store, variables)
+        self.refuses("404", self.store, variables | {"AWS_EC2_METADATA_V1_DISABLED": "true"})
+
+    def test_web_identity_is_renewed_with_the_current_token(self) -> None:
+        self.lifetime_seconds = 2
+        self.starts(self.store, self.web_identity)
+        topic = self.topic().create()
+        topic.fill_store(2)
+        self.token = "second-secret"
+        self.file("token", self.token)
+        earlier = set(self.s3.credentials)
+        eventually("new credentials, although the store rejects nothing", lambda: topic.fill_store(1) and self.last_key() not in earlier)
+        self.token = "third-secret"
+        self.refuses("400 InvalidIdentityToken", self.store, self.web_identity)
+
+    def test_the_credentials_file_is_read_again(self) -> None:
+        file = self.file("keys", f"aws.access.key.id={ACCESS_KEY}\naws.secret.access.key={SECRET_KEY}")
+        self.starts(self.store | {f"{STORAGE}aws.credentials.file": file})
+        topic = self.topic().create()
+        topic.fill_store(2)
+        self.s3.credentials = {"new": ("new-secret", "token-secret")}
+        self.file("keys", f"{STORAGE}aws.access.key.id=new\n{STORAGE}aws.secret.access.key=new-secret\naws.session.token=token-secret")
+        topic.verify(0, topic.fill_store(1))
+
+
+class Azure(StoreCase):
+    def test_each_source_of_tokens(self) -> None:
+        blobs = self.enterContext(S3Mock())  # The three requests of the probe are the same in both protocols.
+        blobs.intercept = lambda one: blobs.execute(one) if one.headers["authorization"] == "Bearer token-secret" else failure(403, "No")
+        token = json.dumps({"access_token": "token-secret", "expires_in": 3600}).encode()
+        service = self.enterContext(MockServer(lambda _: MockResponse(200, token)))
+        store = {"muir.tiered.url": f"azure://{BUCKET}?endpoint={blobs.url}"}
+        application = {"AZURE_AUTHORITY_HOST": service.url + "/", "AZURE_TENANT_ID": "t", "AZURE_CLIENT_ID": "c"}
+        grant = {"path": "/t/oauth2/v2.0/token", "client_id": "c", "scope": "https://storage.azure.com/.default"}
+        for variables, expected in (
+                (application | {"AZURE_CLIENT_SECRET": "a&b-secret"}, grant | {"client_secret": "a&b-secret"}),
+                (application | {"AZURE_FEDERATED_TOKEN_FILE": self.file("jwt", "jwt-secret")}, grant | {"client_assertion": "jwt-secret"}),
+                ({"AZURE_POD_IDENTITY_AUTHORITY_HOST": service.url}, {"path": "/metadata/identity/oauth2/token", "metadata": "true"}),
+                ({"IDENTITY_ENDPOINT": service.url + "/msi", "IDENTITY_HEADER": "h"}, {"path": "/msi", "x-identity-header": "h"})):
+            self.starts(store, variables)
+            request = service.requests.pop()
+            self.assertLessEqual(expected.items(), {"path": request.path, **request.headers, **form_of(request)}.items())
+        service.respond = lambda _: MockResponse(401, b'{"error":"invalid_client"}')
+        self.refuses("401 invalid_client", store, application | {"AZURE_CLIENT_SECRET": "wrong-secret"})
+
+
+if __name__ == "__main__":
+    unittest.main()

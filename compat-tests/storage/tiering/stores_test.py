@@ -1,0 +1,117 @@
+#!/usr/bin/env python3
+"""The client of S3 against a mock.  The class Stalls waits for the real time limits."""
+
+import ssl
+import threading
+import unittest
+
+from harness.paths import ROOT
+from harness.polling import eventually
+from harness.s3_mock import BUCKET, REGION, MockRequest, MockResponse, MockServer, S3Mock, failure
+from harness.tiering import EARLIEST_LOCAL, SEGMENT_RECORDS
+from storage.tiering.store_case import ODD_PREFIX, SMALL_PARTS, STORAGE, StoreCase, without_keys
+
+CERTIFICATES = ROOT / "auth" / "tls" / "testdata"
+UNAVAILABLE = "The tiered store is unavailable"
+
+
+class S3(StoreCase):
+    def setUp(self) -> None:
+        super().setUp()
+        self.s3 = self.enterContext(S3Mock())
+
+    def replaced(self, old: str, new: str) -> dict[str, str]:
+        return {key: value.replace(old, new) for key, value in self.s3.settings().items()}
+
+    def respond_to(self, method: str, response: MockResponse) -> None:
+        self.s3.intercept = lambda request: response if request.method == method else None
+
+    def test_round_trip_with_pages_and_without_the_right_to_list_uploads(self) -> None:
+        self.s3.page_size = 2
+        self.s3.intercept = lambda request: failure(403, "AccessDenied") if not request.key and "uploads" in request.query else None
+        self.starts(self.s3.settings(ODD_PREFIX) | SMALL_PARTS | {f"{STORAGE}s3.storage.class": "STANDARD_IA"})
+        self.assertEqual((len(self.s3.connections), self.s3.keys()), (1, []), "the probe reuses its connection, and leaves nothing")
+        self.assertTrue(self.has_libcurl())
+        self.round_trip(self.s3.keys)
+        creations = [one for one in self.s3.requests if one.method in ("PUT", "POST") and "uploadId" not in one.query]
+        self.assertEqual({(one.method, one.headers["x-amz-storage-class"]) for one in creations},
+                         {("PUT", "STANDARD_IA"), ("POST", "STANDARD_IA")})
+
+    def test_a_damaged_part_and_an_error_with_status_200_lose_nothing_and_leave_no_parts(self) -> None:
+        faults = {"PUT": 1, "POST": 3, "DELETE": 3}
+
+        def intercept(request: MockRequest) -> MockResponse | None:
+            if "uploadId" not in request.query or not faults[request.method]:
+                return None
+            faults[request.method] -= 1
+            request.body = request.body[::-1]
+            return {"POST": failure(200, "InternalError"), "DELETE": failure(500, "InternalError")}.get(request.method)
+
+        self.s3.intercept = intercept
+        self.starts(self.s3.settings() | SMALL_PARTS)
+        self.read_large_segment(*self.write_large_segment())
+        eventually("no unfinished upload", lambda: not self.s3.uploads)
+        self.assertFalse(any(faults.values()), faults)
+
+    def test_a_rejection_stops_the_start_with_its_cause(self) -> None:
+        self.refuses("write.*403 SignatureDoesNotMatch", self.replaced("store-secret", "wrong-secret"))
+        self.refuses("404 NoSuchBucket", self.replaced(BUCKET, "other"))
+        self.refuses(f"in the region {REGION}", self.replaced(REGION, "other"))
+        for method, action in (("GET", "read"), ("DELETE", "delete")):
+            self.respond_to(method, failure(403, "AccessDenied"))
+            self.refuses(f"failed to {action}.*AccessDenied", self.s3.settings())
+        self.respond_to("PUT", MockResponse(307, b"echoed-secret" * 10_000, {"Location": f"{self.s3.url}/moved"}))
+        self.refuses("status 307", self.s3.settings())
+        self.assertNotIn("/moved", [one.path for one in self.s3.requests])
+
+    def test_an_outage_does_not_stop_the_start(self) -> None:
+        self.s3.hanging = {"PUT"}
+        self.starts(self.s3.settings() | {f"{STORAGE}s3.api.call.timeout": "50"}, line=UNAVAILABLE)
+        self.s3.recover()
+        self.respond_to("GET", MockResponse(200, b"the whole object"))
+        self.starts(self.s3.settings(), line="does not have the requested range")
+
+    def test_certificates_are_verified(self) -> None:
+        tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        tls.load_cert_chain(CERTIFICATES / "chain.pem", CERTIFICATES / "key.pem")
+        settings = self.enterContext(S3Mock(tls)).settings()
+        self.refuses("certificate", settings)
+        self.starts(settings, {"AWS_CA_BUNDLE": str(CERTIFICATES / "ca.pem")})
+        self.starts(settings | {f"{STORAGE}aws.certificate.check.enabled": "false"})
+
+    def test_the_bucket_is_in_the_host_name_and_a_proxy_is_used(self) -> None:
+        def forward(request: MockRequest) -> MockResponse:
+            target = request.target.removeprefix(f"http://{BUCKET}.localhost:{self.s3.server_port}")
+            return (self.s3.rejection(MockRequest(request.method, target, request.headers, request.body))
+                    or self.s3.execute(MockRequest(request.method, f"/{BUCKET}{target}", request.headers, request.body)))
+
+        proxy = self.enterContext(MockServer(forward))
+        self.starts(self.replaced("127.0.0.1", "localhost") | {f"{STORAGE}s3.path.style.access.enabled": "false"},
+                    {"http_proxy": proxy.url})
+        self.assertEqual(self.s3.requests, [])
+
+
+class Stalls(StoreCase):
+    def test_a_request_without_progress_is_repeated(self) -> None:
+        s3, ended = self.enterContext(S3Mock()), threading.Event()
+        self.addCleanup(ended.set)
+
+        def hang_once(_: MockRequest) -> None:
+            s3.intercept = lambda _: None
+            ended.wait()
+
+        s3.intercept = hang_once
+        self.starts(s3.settings(), line=UNAVAILABLE)
+        s3.intercept = hang_once
+        topic = self.topic().create()
+        topic.fill(2)
+        topic.wait_for(EARLIEST_LOCAL, SEGMENT_RECORDS)
+
+    def test_a_service_for_credentials_hangs(self) -> None:
+        s3, service = self.enterContext(S3Mock()), self.enterContext(S3Mock())
+        service.hanging = {"GET"}
+        self.starts(without_keys(s3.settings()), {"AWS_CONTAINER_CREDENTIALS_FULL_URI": service.url}, "failed to get credentials")
+
+
+if __name__ == "__main__":
+    unittest.main()
