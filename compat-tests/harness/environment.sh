@@ -3,3 +3,6 @@
 PYTHONPATH=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && echo "$PWD/compat-tests:$PWD/wire/generator")
 export PYTHONPATH
 export MUIR_PROFILE=none  # A command without -b must not reach the cluster of a developer's profile.
+set -a
+source "$(dirname "${BASH_SOURCE[0]}")/no-cloud.env"
+set +a
