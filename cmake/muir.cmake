@@ -183,6 +183,7 @@ set(MUIR_FUZZ_RUNS_group_kinds_fuzz 4000)
 set(MUIR_FUZZ_RUNS_group_record_fuzz 12000)
 set(MUIR_FUZZ_RUNS_log_recovery_fuzz 16000)
 set(MUIR_FUZZ_RUNS_properties_fuzz 10000)
+set(MUIR_FUZZ_RUNS_segment_objects_fuzz 4000)
 set(MUIR_FUZZ_RUNS_cloud_documents_fuzz 20000)
 
 # muir_fuzzer(program source...): a libFuzzer program and the test that runs it.

@@ -5,7 +5,7 @@
 
 # Only `./dev test deep` runs these: long faults, deliberate bugs, and most comparisons with a running Apache Kafka.
 set(TESTS_deep
-    "tiering/(both-ways|memory)"
+    "tiering/(both-ways|restore|memory)"
     "settings/.*-kafka" opa opa-matrix plugins/static-quota
     adoption attacks bench-.* compaction "directory-swap.*" "ecosystem.*" offsets-compaction old-formats testcontainers
     quotas refusals suites/.* transactions-on-disk "migrate-check/.*" "migration/(levels|other-levels|quorums|roll-over)"
