@@ -165,6 +165,18 @@ Task<void> read_from_store(const FetchPlan& plan, FetchItem& item, PartitionFetc
   item.answer.read = read ? std::move(*read) : PartitionRead();
 }
 
+// Only the first partition with records may exceed its own limit, and a remote one may have become the first.
+void keep_within_partition_limits(std::vector<FetchItem>& items) {
+  bool is_first = true;
+  for (FetchItem& item : items) {
+    storage::FileSlice& records = item.answer.read.records;
+    if (records.size_bytes == 0 || std::exchange(is_first, false)) continue;
+    if (std::cmp_less_equal(records.size_bytes, item.wanted.partition_max_bytes)) continue;
+    records = {};
+    item.is_stale = true;
+  }
+}
+
 }  // namespace
 
 Task<void> read_stale(const FetchPlan& plan, std::vector<FetchItem>& items, bool first_round,
@@ -199,6 +211,7 @@ Task<void> read_remote(const FetchPlan& plan, std::vector<FetchItem>& items) {
     if (item.awaits_store()) reads.spawn("remote read", read_from_store(plan, item, fetch));
   }
   co_await reads.close();
+  keep_within_partition_limits(items);
   keep_within(plan.bytes_max, items);
 }
 
