@@ -6,7 +6,7 @@ namespace muir::server {
 namespace {
 
 constexpr std::chrono::milliseconds kResultLifetime{2'000};  // For a result that no fetch has taken.
-constexpr std::chrono::milliseconds kResultCheckInterval{50};
+constexpr std::chrono::milliseconds kStopCheckInterval{50};
 
 }  // namespace
 
@@ -28,7 +28,9 @@ void RemoteFetches::end(const std::string& tenant) {
 }
 
 void RemoteFetches::forget(const ReadKey& key, RunningRead& read) {
-  if (!std::exchange(read.is_taken, true)) reads_.erase(key);
+  if (read.taken.value()) return;
+  reads_.erase(key);
+  read.taken.set(true);
 }
 
 Task<Result<StoredRecords>> RemoteFetches::read(ReplicaView view, RemoteQuery query, RemoteWait wait) {
@@ -67,8 +69,8 @@ Task<void> RemoteFetches::run_read(ReadKey key, std::shared_ptr<RunningRead> rea
   }
   read->result.set(std::move(found));
   const Instant deadline = context_.now() + kResultLifetime;
-  for (bool is_running = true; is_running && !read->is_taken && context_.now() < deadline;)
-    is_running = co_await context_.pauses.sleep(kResultCheckInterval);
+  while (!context_.is_stopping && !read->taken.value() && context_.now() < deadline)
+    co_await read->taken.wait_until(context_.now() + kStopCheckInterval);
   forget(key, *read);
   end(owner.tenant);
 }

@@ -33,7 +33,7 @@ class RemoteFetches {
   struct RunningRead {
     AwaitedResult<Result<StoredRecords>> result;
     Instant began;
-    bool is_taken = false;
+    AwaitedResult<bool> taken;  // Frees the records and the place among the running reads.
   };
 
   bool try_begin(const std::string& tenant);
