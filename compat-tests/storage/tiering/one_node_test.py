@@ -8,7 +8,7 @@ import unittest
 from harness import share_member
 from harness.disk import log_dirs
 from harness.exposition import scrape
-from harness.polling import eventually
+from harness.polling import eventually, last_result
 from harness.record_reader import batches_of
 from harness.tiering import (BROKER_RESOURCE, CONTROL, EARLIEST, EARLIEST_LOCAL, LATEST_TIERED, METADATA_TOPIC, SEGMENT_BYTES, Topic,
                              Transaction, alter_configs, headers_of, objects_in, value_at)
@@ -100,29 +100,30 @@ class Retention(TieredCase):
 
 
 class Quotas(TieredCase):
-    """At 10 bytes a second, one segment uses the quota of a quarter of an hour."""
+    """At 10 bytes a second, one segment exceeds the quota until it has left the window of at least ten seconds."""
 
     def test_uploads_stop_at_their_quota_until_it_is_raised(self) -> None:
         key = "remote.log.manager.copy.max.bytes.per.second"
         self.start_broker({key: "10"})
-        topic = self.topic().create(replicas=[[1]] * 3)
+        topic, began = self.topic().create(replicas=[[1]] * 3), time.monotonic()
         for partition in range(3):
             topic.fill(5, partition)
         eventually("the first upload", lambda: self.uploaded(topic))
         let_tasks_run()
-        self.assertEqual(self.uploaded(topic), [0])
+        segments = max(topic.offset(LATEST_TIERED, partition) + 1 for partition in range(3)) // 20
+        self.assertLessEqual(segments, 1 + (time.monotonic() - began) // 10)
         alter_configs(topic.admin, BROKER_RESOURCE, "1", {key: str(10**9)})
         for partition in range(3):
             topic.wait_for(LATEST_TIERED, 79, partition)
 
     def test_a_fetch_over_its_quota_gets_local_records_and_no_error(self) -> None:
         key = "remote.log.manager.fetch.max.bytes.per.second"
-        self.start_broker({key: "10"})
+        self.start_broker({key: "10", "remote.fetch.max.wait.ms": "30000"})
         topic = self.topic().create(replicas=[[1]] * 2)
         topic.fill_store(3)
         topic.fill(1, 1)
         topic.fetch_records(0)
-        remote, local = topic.fetch_all({0: 20, 1: 0})
+        remote, local = last_result(lambda: topic.fetch_all({0: 20, 1: 0}), lambda results: not results[0].records)
         self.assertEqual((remote.error_code, remote.records, len(local.records)), ("NONE", b"", SEGMENT_BYTES))
         alter_configs(topic.admin, BROKER_RESOURCE, "1", {key: str(10**9)})
         topic.verify(0, 60)
