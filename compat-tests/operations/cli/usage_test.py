@@ -51,6 +51,10 @@ class Usage(unittest.TestCase):
             for options in (f"--command-config {file}", f"-F {file}", f"-b {self.closed} --output json"):
                 self.check(f"{command} {options}", f"cannot connect to {self.closed}", None)
 
+    def test_a_missing_topic_has_the_exit_code_of_a_missing_option(self) -> None:
+        for command in ("produce", "consume"):
+            self.check(command, "--topic is required", 106)
+
     def test_no_setting_is_ignored_silently(self) -> None:
         for text, printed in (("linger.ms=5\nacks=1", "no effect on this command: acks, linger.ms"),
                               ("ssl.truststore.location=/a", "ssl.truststore.location (security.protocol is not set)"),

@@ -86,6 +86,7 @@ ConsumeCommand::~ConsumeCommand() = default;
 int ConsumeCommand::run() const {
   std::vector<std::string>& topics = options_->transfer.topics;
   topics.insert(topics.end(), options_->more_topics.begin(), options_->more_topics.end());
+  if (options_->transfer.topic_names().empty()) return reject_missing_topic();
   const auto done = options_->consume();
   if (done) return 0;
   print_notice("muir consume", done.error().message);
@@ -151,7 +152,6 @@ ClientResult<ConsumedTopics::Plan> ConsumeCommand::Options::make_plan(ClientProp
 }
 
 ClientResult<> ConsumeCommand::Options::consume() const {
-  if (transfer.topic_names().empty()) return client_error("--topic is required");
   auto target = transfer.resolve();
   if (!target) return target.error();
   auto printer = RecordPrinter::create(print, *target);

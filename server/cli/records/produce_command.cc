@@ -62,6 +62,7 @@ ProduceCommand::ProduceCommand(const Command& program)
 ProduceCommand::~ProduceCommand() = default;
 
 int ProduceCommand::run() const {
+  if (options_->transfer.topic_names().empty() && !options_->input.is_json) return reject_missing_topic();
   std::uint64_t acknowledged = 0;
   const auto done = options_->produce(acknowledged);
   if (options_->prints_json) {
@@ -84,7 +85,6 @@ int ProduceCommand::run() const {
 ClientResult<RecordInput::Options> ProduceCommand::Options::input_options() const {
   RecordInput::Options chosen = input;
   chosen.topics = transfer.topic_names();
-  if (chosen.topics.empty() && !input.is_json) return client_error("--topic is required");
   if (input.is_json && (input.line.key_delimiter || input.line.empty_is_null))
     return client_error("-K and -Z cannot be used with -J");
   if (input.line.key_delimiter && !files.empty() && !input.splits_files)

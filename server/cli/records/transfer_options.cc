@@ -54,4 +54,10 @@ TopicClient::ProblemListener TransferOptions::retry_printer(const char* source) 
   };
 }
 
+int reject_missing_topic() {
+  constexpr int kMissingOption = 106;
+  fmt::print(stderr, "--topic is required\nRun with --help for more information.\n");
+  return kMissingOption;
+}
+
 }  // namespace muir::server

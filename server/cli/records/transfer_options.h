@@ -40,4 +40,7 @@ struct TransferOptions {
   TopicClient::ProblemListener retry_printer(const char* source) const;
 };
 
+// Prints that --topic is required.  Returns the exit code that other commands have for a missing option.
+int reject_missing_topic();
+
 }  // namespace muir::server
