@@ -50,7 +50,8 @@ class StoreProcess:
     def is_ready(self) -> bool:
         try:
             self.create_bucket()
-            return self.call("PUT", "/ready", body=b"x")[0] < 300 and self.call("DELETE", "/ready")[0] < 300
+            # One of the first writes takes 20 s, until SeaweedFS has created its volumes.
+            return all(self.call("PUT", "/ready", body=bytes(4096))[0] < 300 for _ in range(10)) and self.call("DELETE", "/ready")[0] < 300
         except OSError:
             return False
 
@@ -91,10 +92,15 @@ class SeaweedFs(StoreProcess):
                     "actions": ["Admin", "Read", "Write", "List"]}
         (self.folder / "s3.json").write_text(json.dumps({"identities": [identity]}))
         names = [f"{part}.port{kind}" for part in ("s3", "master", "volume", "filer") for kind in ("", ".grpc")]
-        ports = zip(names, [self.port, *free_ports(len(names) - 1)], strict=True)
+        self.ports = dict(zip(names, [self.port, *free_ports(len(names) - 1)], strict=True))
         return [str(installed / "env" / "bin" / "weed"), f"-logdir={self.folder}", "server", f"-dir={self.folder}", "-s3",
                 "-s3.config=s3.json", "-ip=127.0.0.1", "-ip.bind=127.0.0.1", "-master.telemetry=false", "-s3.port.iceberg=0",
-                "-volume.max=100", "-master.volumeSizeLimitMB=256", *(f"-{name}={port}" for name, port in ports)]
+                "-volume.max=100", "-master.volumeSizeLimitMB=256", *(f"-{name}={port}" for name, port in self.ports.items())]
+
+    def __exit__(self, *_: object) -> None:
+        super().__exit__()
+        for name, port in self.ports.items():  # It creates these sockets outside of its folder.
+            pathlib.Path(f"/tmp/seaweedfs-{name.replace('.port', '').replace('.', '-')}-{port}.sock").unlink(missing_ok=True)
 
     def create_bucket(self) -> None:
         self.call("PUT", "")

@@ -34,7 +34,8 @@ class Aws(StoreCase):
     def issue(self, token_name: str) -> dict[str, str]:
         key = f"issued{len(self.s3.credentials)}"
         secret, token = self.s3.credentials[key] = f"{key}-secret", f"{key}/session-secret"
-        return {"AccessKeyId": key, "SecretAccessKey": secret, token_name: token, "Expiration": iso_time(time.time() + self.lifetime_seconds)}
+        return {"AccessKeyId": key, "SecretAccessKey": secret, token_name: token,
+                "Expiration": iso_time(time.time() + self.lifetime_seconds)}
 
     def respond(self, request: MockRequest) -> MockResponse:
         if form := form_of(request):
@@ -57,7 +58,8 @@ class Aws(StoreCase):
     def test_environment_comes_first_unless_a_class_selects_the_source(self) -> None:
         self.refuses("found no credentials.*AWS_EC2_METADATA_DISABLED", self.store, {"AWS_EC2_METADATA_SERVICE_ENDPOINT": self.service.url})
         self.refuses("control character", self.store, KEYS | {"AWS_SESSION_TOKEN": "a-secret\r\nb: c"})
-        self.starts({"muir.tiered.url": f"s3://{BUCKET}"}, KEYS | self.web_identity | {"AWS_REGION": REGION, "AWS_ENDPOINT_URL_S3": self.s3.url})
+        self.starts({"muir.tiered.url": f"s3://{BUCKET}"},
+                    KEYS | self.web_identity | {"AWS_REGION": REGION, "AWS_ENDPOINT_URL_S3": self.s3.url})
         self.assertEqual(self.service.requests, [])
         provider = "software.amazon.awssdk.auth.credentials.WebIdentityTokenFileCredentialsProvider"
         self.starts(self.store | {f"{STORAGE}aws.credentials.provider.class": provider}, KEYS | self.web_identity)

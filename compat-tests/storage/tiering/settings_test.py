@@ -63,13 +63,14 @@ class Controllers(TieredCase):
     def test_a_separate_controller_opens_no_store(self) -> None:
         s3 = self.enterContext(S3Mock())
         cluster = Cluster(self.folder, tiering.quick_settings(), ["muir"] * 2, roles=["controller", "broker"])
-        controller, broker = cluster.nodes
+        controller, broker = cluster.all_nodes
         controller.settings = controller.settings | s3.settings()
         broker.settings = broker.settings | tiering.file_store(self.root)
         self.addCleanup(controller.kill)
         self.adopt(broker)
         cluster.start()
-        self.topic().create().fill_store(2)
+        self.topic().admin.until(lambda response: response.brokers, "Metadata", topics=[])
+        self.topic().create(replicas=[[broker.node_id]]).fill_store(2)
         self.assertEqual(s3.requests, [])
 
 
