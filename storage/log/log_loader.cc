@@ -16,12 +16,12 @@ namespace muir::storage {
 
 Result<void> LogLoader::load() {
   using Step = Result<void> (LogLoader::*)();
-  for (const Step step :
-       {&LogLoader::prepare_directory, &LogLoader::check_key_slot, &LogLoader::check_topic_id,
-        &LogLoader::remove_temporary_files, &LogLoader::finish_swaps, &LogLoader::load_epochs,
-        &LogLoader::load_segments, &LogLoader::recover_unflushed_segments, &LogLoader::drop_unused_segment,
-        &LogLoader::rebuild_epochs, &LogLoader::make_end_consistent, &LogLoader::store_rebuilt_indexes,
-        &LogLoader::load_producers, &LogLoader::sync_removals, &LogLoader::load_encryption}) {
+  for (const Step step : {&LogLoader::prepare_directory, &LogLoader::check_key_slot, &LogLoader::check_topic_id,
+                          &LogLoader::remove_temporary_files, &LogLoader::finish_swaps, &LogLoader::load_epochs,
+                          &LogLoader::load_segments, &LogLoader::recover_unflushed_segments,
+                          &LogLoader::drop_unused_segment, &LogLoader::rebuild_epochs, &LogLoader::restore_first_epochs,
+                          &LogLoader::make_end_consistent, &LogLoader::store_rebuilt_indexes,
+                          &LogLoader::load_producers, &LogLoader::sync_removals, &LogLoader::load_encryption}) {
     const auto done = (this->*step)();
     if (!done) return done;
   }
@@ -180,6 +180,23 @@ Result<void> LogLoader::rebuild_epochs() {
     if (!noted) return noted;
   }
   mended(kLeaderEpochFile);
+  return ok();
+}
+
+// A crash can undo a rise of the log start that the file of epochs already has.  The records that come back would be
+// uploaded with a later epoch than their own.
+Result<void> LogLoader::restore_first_epochs() {
+  const auto first = epochs_.earliest();
+  if (!log_.config.is_tiered || !first || first->start_offset <= params_.log_start_offset) return ok();
+  LeaderEpochs all;
+  for (const auto& segment : log_.segments) {
+    if (segment->base_offset() >= first->start_offset) break;
+    const auto noted = note_epochs(*segment, all).run_inline();
+    if (!noted) return noted;
+  }
+  all.truncate_from_end(first->start_offset);
+  for (const auto& [epoch, start_offset] : epochs_.entries()) all.assign(epoch, start_offset);
+  epochs_ = std::move(all);
   return ok();
 }
 

@@ -42,6 +42,7 @@ class LogLoader {
   Result<void> remove_segments_from(std::size_t index);
   Result<void> drop_unused_segment();
   Result<void> rebuild_epochs();
+  Result<void> restore_first_epochs();
   Result<void> make_end_consistent();
   Result<void> find_end();
   Result<void> begin_segment(Offset base_offset);

@@ -61,6 +61,17 @@ TEST(LogTiering, KeepsTheLogStartWhenItIsTruncatedIntoTheRemotePart) {
   EXPECT_EQ(bench.log->tiering().uploaded_end(), Offset{0});
 }
 
+TEST(LogTiering, HasTheEpochsOfRecordsWhoseDeletionWasUndone) {
+  TieredBench bench;
+  const std::vector<EpochEntry> epochs = bench.log->leader_epochs().entries();
+  ASSERT_TRUE(bench.log->retention().increment_log_start_offset(Offset{4}).run_inline());
+  bench.close();
+  bench.log_start_offset = Offset{0};
+  bench.open(true);
+  ASSERT_EQ(bench.log->log_start_offset(), Offset{0});
+  EXPECT_EQ(bench.log->leader_epochs().entries(), epochs);
+}
+
 TEST(LogTiering, StartsAfterAPrefixWhollyOrNotAtAllInAPowerCut) {
   const LogPrefix prefix = TieredBench().log->tiering().prefix_before(Offset{3}).run_inline().value();
   bool has_finished = false;
