@@ -33,9 +33,6 @@ DELAY_SECONDS = 0.05
 MIB = 1 << 20
 RECORD_BYTES, BATCH_RECORDS = 1024, 64
 SETTINGS = {key: value for key, value in tiering.quick_settings(interval_ms=500).items() if key != "muir.shards"}
-# The plug-in gets a cache of the size that Muir has by default.
-PLUGIN_CACHE = {f"rsm.config.fetch.chunk.cache.{key}": str(value) for key, value in
-                {"class": f"{tiering.AIVEN}fetch.cache.MemoryChunkCache", "size": 256 * MIB, "prefetch.max.size": 16 * MIB}.items()}
 
 
 class History:
@@ -92,7 +89,7 @@ def cpu_slice(broker: BrokerSubject, root: pathlib.Path, options: argparse.Names
 def cpu(findings: Findings, folder: pathlib.Path) -> None:
     root, options = folder / "store", findings.options
     store = tiering.file_store(root, 4 * MIB)
-    with running("muir", folder, store) as muir, running("kafka-4.3", folder, store | PLUGIN_CACHE | tiering.aiven_class_path()) as kafka:
+    with running("muir", folder, store) as muir, running("kafka-4.3", folder, store | tiering.aiven_class_path()) as kafka:
         slices = findings.raw["cpu"] = {muir.name: [], kafka.name: []}
         for broker in kafka, kafka, muir:  # The JIT compiler needs two turns.
             cpu_slice(broker, root, options)
