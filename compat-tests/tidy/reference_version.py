@@ -9,6 +9,7 @@ CONSTANT_FILE = "server/process/version.h"
 CONSTANT = re.compile(r'kKafkaVersion = "([^"]+)"')
 # Maven and readers need the number itself.
 COPIES = {"README.md", "compat-tests/harness/java/pom.xml", "compat-tests/clients/suites/smoke/pom.xml",
+          "compat-tests/harness/tiered_jars/local/pom.xml",
           "compat-tests/clients/kafka_suites/server_jars/pom.xml", "docs/start/compatibility.md"}
 FILES_OF_JARS = "jars.sha256"
 CLIENTS = "compat-tests/clients/ecosystem/"  # Clients have versions of their own, which may happen to be the same.

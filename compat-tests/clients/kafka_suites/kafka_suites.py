@@ -28,10 +28,10 @@ STORAGE_AND_OTHERS = ["kafka-storage", "kafka-metadata", "kafka-raft", "kafka-gr
 JVMS = (
     Jvm("servers", SERVER_JARS, 5, (
         Suite("core", CORE, "cluster", 266),
-        Suite("core-scala", CORE, "scala", 551),
-        Suite("server", ["kafka-server"], "cluster", 180),
-        Suite("storage", STORAGE_AND_OTHERS, "cluster", 75),
-        Suite("tools", ["kafka-tools"], "cluster", 462))),
+        Suite("core-scala", CORE, "scala", 566),
+        Suite("server", ["kafka-server"], "cluster", 181),
+        Suite("storage", STORAGE_AND_OTHERS, "cluster", 130),
+        Suite("tools", ["kafka-tools"], "cluster", 468))),
     # These tests change the JAAS settings, so a JVM runs only one at a time.
     *(Jvm(f"sasl-{part}", SERVER_JARS, 1, (Suite("core-sasl", CORE, "sasl", 176),), part, parts=2) for part in range(2)),
     Jvm("clients", CLIENT_JARS, 4, (

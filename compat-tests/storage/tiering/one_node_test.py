@@ -217,6 +217,17 @@ class LocalFiles(TieredCase):
         self.assertEqual(topic.offset(EARLIEST), 0)
         self.assertEqual(topic.read(start), {offset: value_at(offset) for offset in range(start, end)})
 
+    def test_a_broker_with_tiered_topics_does_not_start_without_its_store(self) -> None:
+        broker = self.start_broker()
+        topic = self.topic().create()
+        topic.fill_store(2)
+        broker.stop()
+        tiered, broker.settings = broker.settings, {}
+        self.assertRaisesRegex(RuntimeError, "remote.storage.enable=true: events", broker.start)
+        broker.settings = tiered
+        broker.start()
+        topic.verify(0, 40)
+
     def survives_the_loss_of(self, name: str) -> None:
         broker = self.start_broker()
         topic = self.topic().create()
