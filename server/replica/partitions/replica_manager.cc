@@ -49,6 +49,11 @@ bool has_failed_to_create_log(const ReplicaChange& change) {
   return change.open_error && change.open_error != ReplicaErrc::kafka_storage_error;
 }
 
+void warn_of_missing_store(const TopicImage& topic) {
+  log_warn("A topic is tiered, but this broker has no store: it neither uploads nor reads remote records",
+           field("topic", topic.name.name));
+}
+
 }  // namespace
 
 ReplicaManager::ReplicaManager(Shard& shard, HostedReplicas& replicas, LogManager& logs, Pool& pool,
@@ -388,6 +393,7 @@ Task<void> ReplicaManager::reconfigure(const MetadataImage& image, const Metadat
   for (const TopicImage* topic : topics) {
     if (budget.is_spent(kTopicMicroseconds)) co_await budget.next();
     const TopicConfig config = topic_config(image, topic->name);
+    if (config.remote_storage_enable && remote_logs_ == nullptr) warn_of_missing_store(*topic);
     for (const auto& [partition, registration] : topic->partitions) {
       const PartitionKey key{topic->id, partition};
       if (!hosted_.contains(key)) continue;
