@@ -78,11 +78,8 @@ std::uint64_t remote_bytes_of(const RemoteSegments& segments, const LogHistory& 
   return sum;
 }
 
-// The time of the event may come from a clock that was ahead.
-bool awaits_late_writes(const RemoteSegments& segments, const RemoteSegment& segment, std::int64_t now_ms,
-                        std::int64_t late_write_ms) {
-  return segments.is_unfinished(segment.id) && now_ms - late_write_ms < segment.event_timestamp_ms &&
-         segment.event_timestamp_ms < now_ms + late_write_ms;
+bool awaits_late_writes(const RemoteSegments& segments, const RemoteSegment& segment, std::int64_t settled_ms) {
+  return segments.is_unfinished(segment.id) && settled_ms < segment.event_timestamp_ms;
 }
 
 ExpiryPlan plan_expiry(const RemoteSegments& segments, const LogHistory& history, const ExpiryRules& rules) {
@@ -90,7 +87,7 @@ ExpiryPlan plan_expiry(const RemoteSegments& segments, const LogHistory& history
                   {}};
   for (const RemoteSegment& segment : segments.all()) {
     if (is_obsolete(segment, history, rules, plan.log_start) &&
-        !awaits_late_writes(segments, segment, rules.now_ms, rules.late_write_ms))
+        !awaits_late_writes(segments, segment, rules.settled_ms))
       plan.deleted.push_back(segment.id);
   }
   return plan;

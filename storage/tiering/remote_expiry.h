@@ -16,7 +16,7 @@ struct ExpiryRules {
   Epoch leader_epoch;
   Uuid running_upload;  // The zero id if there is none.
   std::int64_t now_ms = 0;
-  std::int64_t late_write_ms = 0;  // For so long, a write that was given up may still reach the store.
+  std::int64_t settled_ms = 0;  // A write that was given up by this event time can no longer reach the store.
 };
 
 struct ExpiryPlan {
@@ -28,8 +28,7 @@ struct ExpiryPlan {
 std::uint64_t remote_bytes_of(const RemoteSegments& segments, const LogHistory& history, Offset uploaded_end);
 
 // Returns whether the deletion of a segment must wait because its objects could still appear.
-bool awaits_late_writes(const RemoteSegments& segments, const RemoteSegment& segment, std::int64_t now_ms,
-                        std::int64_t late_write_ms);
+bool awaits_late_writes(const RemoteSegments& segments, const RemoteSegment& segment, std::int64_t settled_ms);
 
 // Decides by retention.ms, retention.bytes and the log start.  The log start never goes back.  Pure.
 ExpiryPlan plan_expiry(const RemoteSegments& segments, const LogHistory& history, const ExpiryRules& rules);

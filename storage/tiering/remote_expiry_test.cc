@@ -15,7 +15,7 @@ struct RemoteExpiry : ::testing::Test {
   Uuid first = add_segment(segments, segment_of(10, 20));
   Uuid second = add_segment(segments, segment_of(20, 30));
   LogHistory history = history_of(10, 30, 40, {{0, 10}, {2, 30}});
-  ExpiryRules rules{.only_local_bytes = 100, .leader_epoch = Epoch{2}, .now_ms = 1000, .late_write_ms = 5000};
+  ExpiryRules rules{.only_local_bytes = 100, .leader_epoch = Epoch{2}, .now_ms = 1000, .settled_ms = -1};
 };
 
 TEST_F(RemoteExpiry, CountsFinishedRecordsOfItsOwnHistoryOnce) {
@@ -63,7 +63,7 @@ TEST_F(RemoteExpiry, DeletesAnAbandonedUploadOnlyWhenItIsCoveredAndOld) {
   const Uuid covered = add_segment(segments, segment_of(20, 30), RemoteState::copy_started);
   add_segment(segments, segment_of(30, 35, {{2, 30}}), RemoteState::copy_started);
   EXPECT_TRUE(plan().deleted.empty());
-  rules.now_ms = 5000;
+  rules.settled_ms = 0;
   EXPECT_EQ(plan().deleted, std::vector{covered});
   rules.running_upload = covered;
   EXPECT_TRUE(plan().deleted.empty());

@@ -18,6 +18,8 @@ constexpr std::chrono::milliseconds kMetadataCommitTimeout{10'000};
 constexpr std::chrono::milliseconds kMetadataRequestTimeout{15'000};
 constexpr std::size_t kRemoteBatchBytesMax = 16 << 20;  // After decompression.
 
+std::int64_t steady_ms_of(Instant time) { return time.time_since_epoch() / std::chrono::milliseconds{1}; }
+
 Result<OwnedBytes> batch_of(const storage::RemotePartition& partition,
                             const std::vector<storage::RemoteSegment>& segments) {
   wire::BatchBuilder builder({});
@@ -94,6 +96,10 @@ const storage::RemoteSegments* RemoteMetadata::segments_of(const PartitionKey& k
 const storage::RemoteSegment* RemoteMetadata::find(const PartitionKey& key, const Uuid& id) const {
   const storage::RemoteSegments* const segments = segments_of(key);
   return segments == nullptr ? nullptr : segments->find(id);
+}
+
+std::int64_t RemoteMetadata::settled_ms() const {
+  return steady_ms_of(context_.now() - context_.settings.late_write_time());
 }
 
 Task<bool> RemoteMetadata::catch_up(PartitionKey key, Instant since) {
@@ -188,6 +194,7 @@ void RemoteMetadata::apply_record(Table& table, ByteView value) {
   if (!record) return warn("Skipped a record of the remote log metadata", table.source.partition, "unknown format");
   const auto entry = table.entries.try_emplace(key_of(record->partition)).first;
   if (entry->second.segments.empty()) entry->second.topic = std::move(record->partition.topic);
+  record->segment.event_timestamp_ms = steady_ms_of(context_.now());
   entry->second.segments.apply(record->segment);
   if (entry->second.segments.empty()) table.entries.erase(entry);
 }

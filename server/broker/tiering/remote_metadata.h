@@ -32,6 +32,10 @@ class RemoteMetadata {
   // Returns null too if the segment is unknown.
   const storage::RemoteSegment* find(const PartitionKey& key, const Uuid& id) const;
 
+  // The event time of these segments is when this broker read their last record, on a clock that does not jump.
+  // Returns the newest such time that is at least TieringSettings::late_write_time() ago.
+  std::int64_t settled_ms() const;
+
   // Moves segments to `state`, and reads the records back.  After a failure they may still be committed.
   Task<bool> write(storage::RemotePartition partition, std::vector<storage::RemoteSegment> segments,
                    storage::RemoteState state);

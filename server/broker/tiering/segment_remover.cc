@@ -41,11 +41,10 @@ SegmentRemover::SegmentRemover(TieringContext& context, RemoteMetadata& metadata
     : context_(context), metadata_(metadata), barrier_(context), pool_(context.settings.expiration_threads) {}
 
 std::vector<Uuid> SegmentRemover::all_due(const storage::RemoteSegments& segments, const Uuid& running_upload) const {
-  const std::int64_t now_ms = context_.wall_ms();
-  const std::int64_t late_write_ms = context_.settings.late_write_time().count();
+  const std::int64_t settled_ms = metadata_.settled_ms();
   std::vector<Uuid> ids;
   for (const storage::RemoteSegment& segment : segments.all())
-    if (segment.id != running_upload && !storage::awaits_late_writes(segments, segment, now_ms, late_write_ms))
+    if (segment.id != running_upload && !storage::awaits_late_writes(segments, segment, settled_ms))
       ids.push_back(segment.id);
   return ids;
 }
@@ -65,7 +64,7 @@ storage::ExpiryPlan SegmentRemover::plan_for(const TieredReplica& replica, const
                                .leader_epoch = view.leader_epoch,
                                .running_upload = replica.running_upload,
                                .now_ms = context_.wall_ms(),
-                               .late_write_ms = context_.settings.late_write_time().count()});
+                               .settled_ms = metadata_.settled_ms()});
 }
 
 SegmentRemover::Segments SegmentRemover::find_all(const storage::RemotePartition& partition,

@@ -1,6 +1,5 @@
 #include "compat-tests/faults/simulation/faults/schedule.h"
 
-#include <algorithm>
 #include <set>
 
 #include <fmt/format.h>
@@ -25,9 +24,6 @@ Schedule Schedule::draw(Random random, bool has_store) {
   std::vector<FaultKind> kinds = draw_kinds(random);
   const std::vector<FaultKind> of_tiering = tiering_faults();
   for (int left = has_store ? random.between(1, 3) : 0; left > 0; --left) kinds.push_back(random.pick(of_tiering));
-  // Brokers measure the wait for late writes by wall clocks, so these two together can leave an orphaned object.
-  if (std::ranges::count(kinds, "clock jump", &FaultKind::name) > 0)
-    std::erase_if(kinds, [](const FaultKind& kind) { return kind.name == "store writes after a time-out"; });
   Schedule schedule{.length = random.between(25s, 45s)};
   const Duration gap_max = random.one_of({3s, 6s, 6s, 12s, 30s});
   schedule.has_long_faults = gap_max == 30s;
