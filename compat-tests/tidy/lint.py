@@ -72,8 +72,9 @@ def clang_tidy(files: list[str]) -> bool:
     """Also reports on the new headers that the files include.  Needs the generated headers of the release build."""
     program = shutil.which("clang-tidy-22") or "clang-tidy-19"  # 22 skips system headers, and takes a third of the time.
     kerberos = subprocess.run(["pkg-config", "--cflags", "mit-krb5-gssapi"], check=True, capture_output=True, text=True)
+    fuzzer = subprocess.run(["clang++-19", "-print-file-name=include"], check=True, capture_output=True, text=True)  # libFuzzer's headers.
     flags = ["-xc++", "-std=c++20", "-w", "-I.", "-isystem", "build/generated", "-DSPDLOG_FMT_EXTERNAL",
-             "-DSPDLOG_COMPILED_LIB", "-DBOOST_ASIO_NO_DEPRECATED", *kerberos.stdout.split()]
+             "-DSPDLOG_COMPILED_LIB", "-DBOOST_ASIO_NO_DEPRECATED", *kerberos.stdout.split(), "-idirafter", fuzzer.stdout.strip()]
     reported = f"--header-filter=({'|'.join(new_files('*.h') + files)})$"
 
     def check(batch: list[str]) -> bool:

@@ -70,7 +70,7 @@ std::optional<long double> number_in(std::string_view text) {
 }  // namespace
 
 ClientResult<FieldCondition> FieldCondition::parse(std::string_view text, bool ignores_case) {
-  const ClientError malformed = client_error(
+  ClientError malformed = client_error(
       "field must be a path, or a path with one of = != < <= > >= ~ and a value, as in customer.tier=gold");
   FieldCondition condition;
   text = trim(text);
