@@ -228,6 +228,14 @@ class LocalFiles(TieredCase):
         broker.start()
         topic.verify(0, 40)
 
+    def test_turning_it_off_deletes_the_objects_although_the_permission_is_withdrawn_at_once(self) -> None:
+        self.start_broker()
+        topic = self.topic().create()
+        topic.fill_store(3)
+        topic.configure({"remote.storage.enable": "false", "remote.log.delete.on.disable": "true"})
+        topic.configure({"remote.log.delete.on.disable": "false"})
+        eventually("the segments are deleted", lambda: not self.uploaded(topic))
+
     def survives_the_loss_of(self, name: str) -> None:
         broker = self.start_broker()
         topic = self.topic().create()

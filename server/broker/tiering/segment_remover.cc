@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "server/config/config_text.h"
 #include "server/runtime/log.h"
 
 namespace muir::server {
@@ -31,12 +30,6 @@ Task<Result<void>> confirm_expiry(Partition& partition, const ReplicaView& plann
 
 }  // namespace
 
-bool is_switched_on(const MetadataImage& image, const std::string& topic, std::string_view key) {
-  const auto& configs = image.configs.of({ConfigResourceType::TOPIC, topic});
-  const auto value = configs.find(key);
-  return value != configs.end() && to_lower(trim(value->second)) == "true";
-}
-
 SegmentRemover::SegmentRemover(TieringContext& context, RemoteMetadata& metadata)
     : context_(context), metadata_(metadata), barrier_(context), pool_(context.settings.expiration_threads) {}
 
@@ -52,9 +45,7 @@ std::vector<Uuid> SegmentRemover::all_due(const storage::RemoteSegments& segment
 storage::ExpiryPlan SegmentRemover::plan_for(const TieredReplica& replica, const ReplicaView& view) const {
   const storage::RemoteSegments* const segments = metadata_.segments_of(key_of(view.partition));
   const storage::LogConfig& config = view.config;
-  const bool may_delete =
-      config.is_tiered || is_switched_on(context_.image(), view.partition.topic, "remote.log.delete.on.disable");
-  if (segments == nullptr || !may_delete) return {view.history.log_start, {}};
+  if (segments == nullptr) return {view.history.log_start, {}};
   if (!config.is_tiered) return {view.history.log_start, all_due(*segments, replica.running_upload)};
   return storage::plan_expiry(*segments, view.history,
                               {.retention_ms = config.cleanup_delete ? config.retention_ms : -1,

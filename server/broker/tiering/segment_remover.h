@@ -10,9 +10,6 @@
 
 namespace muir::server {
 
-// Returns whether a topic has set this boolean key to true.
-bool is_switched_on(const MetadataImage& image, const std::string& topic, std::string_view key);
-
 // Deletes remote segments.  A deletion that fails is in the next plan again.
 // Owner: the Tiering, on the first shard.
 class SegmentRemover {

@@ -3,10 +3,17 @@
 #include <algorithm>
 #include <utility>
 
+#include "server/config/config_text.h"
 #include "server/replica/partitions/log_config_of.h"
 
 namespace muir::server {
 namespace {
+
+bool is_switched_on(const MetadataImage& image, const std::string& topic, std::string_view key) {
+  const auto& configs = image.configs.of({ConfigResourceType::TOPIC, topic});
+  const auto value = configs.find(key);
+  return value != configs.end() && to_lower(trim(value->second)) == "true";
+}
 
 bool may_have_remote_segments(const MetadataImage& image, const TopicImage& topic) {
   const std::string name(topic.name.name);
@@ -65,14 +72,15 @@ Task<void> Tiering::apply(MetadataImagePtr image, const MetadataChanges& changes
   }
 }
 
+// A topic stays until its deletion: remote.log.delete.on.disable may be removed before the segments are deleted.
 void Tiering::follow_topic(const MetadataImage& image, const Uuid& topic_id) {
   const TopicImage* const topic = image.topics.find(topic_id);
-  if (topic == nullptr || !may_have_remote_segments(image, *topic)) {
-    const auto known = topics_.extract(topic_id);
-    if (known.empty()) return;
-    if (topic == nullptr) sweeper_.note_deletion(topic_id);
-    for (const auto& [index, replica] : known.mapped())
-      if (replica->is_leader.exchange(false) && topic == nullptr) sweeper_.note_last_leader(replica->partition);
+  if (!topics_.contains(topic_id) && (topic == nullptr || !may_have_remote_segments(image, *topic))) return;
+  if (topic == nullptr) {
+    sweeper_.note_deletion(topic_id);
+    for (const auto& [index, replica] : topics_.at(topic_id))
+      if (replica->is_leader.exchange(false)) sweeper_.note_last_leader(replica->partition);
+    topics_.erase(topic_id);
     return;
   }
   auto& replicas = topics_[topic_id];
