@@ -29,16 +29,19 @@ struct PartitionReaderTest : ::testing::Test, testing::TestBroker {
     EXPECT_FALSE(run(home(partition), appender.append(marker, true, storage::AppendOrigin::coordinator)).error);
   }
 
-  Task<Result<std::unique_ptr<storage::Log>>> open_with_small_segments() {
+  Task<Result<std::unique_ptr<storage::Log>>> open_future_log() {
     storage::LogOpenParams params{"/data/moved", {}, topic_id};
-    params.config.segment_bytes = 1000;
+    params.config = partition->log().config();
     co_return storage::Log::open(disk, params, clock);
   }
 
   void move_to_small_segments() {
-    const auto future = std::make_shared<FutureReplica>(*open_with_small_segments().run_inline());
+    storage::LogConfig config = partition->log().config();
+    config.segment_bytes = 1000;
+    partition->log().set_config(config);
+    const auto future = std::make_shared<FutureReplica>(*open_future_log().run_inline());
     partition->mover().set_future(future);
-    const auto reopen = [this](const std::string&) { return open_with_small_segments(); };
+    const auto reopen = [this](const std::string&) { return open_future_log(); };
     EXPECT_TRUE(run(home(partition), partition->mover().promote_future(future, 1, reopen)));
   }
 
