@@ -5,6 +5,7 @@
 
 # Only `./dev test deep` runs these: long faults, deliberate bugs, and most comparisons with a running Apache Kafka.
 set(TESTS_deep
+    links/kafka_clients
     "tiering/(both-ways|restore|memory)"
     "settings/.*-kafka" opa opa-matrix plugins/static-quota
     adoption attacks bench-.* compaction "directory-swap.*" "ecosystem.*" offsets-compaction old-formats testcontainers
@@ -21,6 +22,7 @@ set(TESTS_undisturbed attacks quotas)
 
 # These keep a processor busy, most of them with JVMs.
 set(TESTS_one_processor
+    links/kafka_clients
     "tiering/(both-ways|memory)"
     "settings/.*-kafka" opa-matrix
     acl adoption bench-short-forms cli "cluster/(disk_faults|growth|recovery)" compaction delegation-tokens differential

@@ -2,15 +2,11 @@
 
 import contextlib
 import pathlib
-import subprocess
 import typing
 from collections.abc import Iterator
 
-from harness.broker_process import START_SECONDS_MAX, die_with_parent
+from harness.cluster.zookeeper import java_server, zookeeper_server
 from harness.free_ports import free_ports
-from harness.java_jars import jars
-from harness.polling import eventually
-from harness.raw_connection import accepts_connections
 
 PLAIN = "org.apache.kafka.common.security.plain.PlainLoginModule required"
 PARTITIONS = 2
@@ -33,11 +29,6 @@ transaction.state.log.num.partitions=1
 transaction.state.log.replication.factor=1
 transaction.state.log.min.isr=1
 """
-LOGGING = """\
-log4j.rootLogger=WARN,out
-log4j.appender.out=org.apache.log4j.ConsoleAppender
-log4j.appender.out.layout=org.apache.log4j.SimpleLayout
-"""
 
 
 class OldCluster(typing.NamedTuple):
@@ -46,29 +37,10 @@ class OldCluster(typing.NamedTuple):
 
 
 @contextlib.contextmanager
-def java_server(folder: pathlib.Path, address: str, *arguments: str) -> Iterator[None]:
-    classes = f"{folder}:{jars(pathlib.Path(__file__).parent / 'kafka-2.1')}/*"
-    command = ["java", "-Xmx256m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Dzookeeper.admin.enableServer=false", "-cp", classes]
-    path = folder / "java.log"
-    with open(path, "ab") as log:
-        process = subprocess.Popen([*command, *arguments], cwd=folder, stdout=log, stderr=log, preexec_fn=die_with_parent)
-    try:
-        eventually(lambda: f"{arguments[0]} listens\n{path.read_text()}", lambda: accepts_connections(address), START_SECONDS_MAX,
-                   process=process)
-        yield
-    finally:
-        process.kill()
-        process.wait()
-
-
-@contextlib.contextmanager
 def old_cluster(folder: pathlib.Path) -> Iterator[OldCluster]:
     ports = free_ports(3)
     zookeeper, plain, sasl = (f"127.0.0.1:{port}" for port in ports)
-    (folder / "log4j.properties").write_text(LOGGING)
-    (folder / "zoo.cfg").write_text(f"dataDir=zookeeper\nclientPortAddress=127.0.0.1\nclientPort={ports[0]}\nforceSync=no\n")
     settings = SETTINGS.format(zookeeper=zookeeper, plain=plain, sasl=sasl, module=PLAIN, partitions=PARTITIONS)
     (folder / "server.properties").write_text(settings)
-    with (java_server(folder, zookeeper, "org.apache.zookeeper.server.ZooKeeperServerMain", "./zoo.cfg"),
-          java_server(folder, plain, "kafka.Kafka", "server.properties")):
+    with zookeeper_server("2.1", folder, ports[0]), java_server("2.1", folder, plain, "kafka.Kafka", "server.properties"):
         yield OldCluster(plain, sasl)
