@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "server/coordinator/share_state/share_update.h"
 #include "server/coordinator/share_state/state_batches.h"
 
 namespace muir::server {
@@ -148,11 +149,7 @@ void ShareStateMachine::replay_update(const SharePartitionKey& key, const Stored
   if (!entries_.contains(key)) replay_snapshot(key, update, offset);
   Entry& entry = entries_.at(key);
   ShareState& state = entry.stored.state;
-  if (update.state.start_offset != -1) state.start_offset = update.state.start_offset;
-  if (update.state.leader_epoch != -1) state.leader_epoch = update.state.leader_epoch;
-  state.delivery_complete_count = update.state.delivery_complete_count;
-  append_batches(state.batches, update.state.batches);
-  state.batches = combine_batches(state.batches, state.start_offset);
+  apply_share_update(state, update.state);
   entry.leader_epoch_max = std::max(entry.leader_epoch_max, state.leader_epoch);
   ++entry.updates;
 }
