@@ -1,6 +1,7 @@
 #include "server/errors/to_wire.h"
 #include "server/handlers/steps/broker_settings.h"
 #include "server/handlers/steps/forward.h"
+#include "server/handlers/steps/link_requests.h"
 #include "server/handlers/steps/logger_levels.h"
 #include "server/handlers/steps/tenant_administration.h"
 #include "server/handlers/steps/tls_settings_check.h"
@@ -62,6 +63,7 @@ Screened<Request> screen_loggers(const Request& request, const LoggerChange& cha
 // forwards it to the controller.
 Task<Response> handle(RequestContext& ctx, const Request& request) {
   if (is_about_a_tenant(ctx, request)) co_return co_await alter_tenant(ctx, request);
+  if (is_about_a_link(ctx, request)) co_return co_await serve_link_request(ctx, request);
   const LoggerChange change = change_loggers(ctx, request.validate_only);
   std::optional<BrokerConfig> wanted;
   Screened<Request> screened;

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 #include <sys/resource.h>
 
+#include "server/broker/links/links.h"
 #include "server/broker/tenants/upload_admission.h"
 #include "server/broker/tiering/tiering.h"
 #include "server/config/tiering/tiered_store.h"
@@ -99,6 +100,12 @@ ConfigResult<> BrokerServer::open_tiering(const Services& services) {
   replicas_.set_remote_logs(*tiering_);
   shared_.publisher.subscribe(*tiering_);
   return {};
+}
+
+void BrokerServer::open_links(const Services& services) {
+  links_ = std::make_unique<Links>(services, make_dialer(*shared_.shards.front(), "links"));
+  services_.links = links_.get();
+  shared_.publisher.subscribe(*links_);
 }
 
 BrokerServer::BrokerServer(SharedServer& shared, ControllerChannel& controller, std::unique_ptr<ThreadedDisk> disk,
@@ -218,6 +225,7 @@ Task<ConfigResult<>> BrokerServer::unfence() {
   Shard::current()->tasks().spawn("heartbeats", lifecycle_.keep_alive());
   co_await stalls_->start(lifecycle_.epoch());
   if (tiering_) tiering_->start();
+  links_->start();
   co_return ConfigResult<>{};
 }
 
@@ -277,6 +285,7 @@ Task<void> BrokerServer::hand_over() {
 }
 
 Task<void> BrokerServer::stop_coordinators() {
+  links_->stop();
   if (tiering_) tiering_->stop();
   co_await share_delivery_->stop();
   co_await transactions_.stop_serving();
@@ -288,6 +297,7 @@ Task<void> BrokerServer::stop_coordinators() {
 
 Task<void> BrokerServer::stop() {
   if (tiering_) tiering_->stop();
+  co_await links_->close();
   co_await stalls_->stop();
   co_await topic_creation_.close();
   shared_.publisher.stop();

@@ -50,6 +50,9 @@ class BrokerServer {
   // Sets up tiered storage, if it is enabled.  Called before the shards run.  `services` outlives their tasks.
   ConfigResult<> open_tiering(const Services& services);
 
+  // Sets up links to other clusters.  Called as open_tiering(), once all other parts have subscribed to the metadata.
+  void open_links(const Services& services);
+
   // Limits the open files of logs to half of the process's file descriptors.  Blocks; called once the shards run.
   void limit_open_files();
 
@@ -113,6 +116,7 @@ class BrokerServer {
   std::shared_ptr<storage::SegmentStore> segment_store_;  // These three are null without tiered storage.
   SharedKeys* shared_keys_ = nullptr;
   std::unique_ptr<Tiering> tiering_;
+  std::unique_ptr<Links> links_;
   BrokerServices services_;
   bool has_loaded_ = false;  // True once the logs are loaded.
 };

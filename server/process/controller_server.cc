@@ -5,6 +5,7 @@
 #include "server/broker/cluster/registration_refusal.h"
 #include "server/kraft/channel/registration_fields.h"
 #include "server/kraft/quorum/bootstrap_checkpoint.h"
+#include "server/metadata/link_resources.h"
 #include "server/metadata/registration_fields.h"
 #include "server/metadata/supported_features.h"
 #include "server/process/log_end_survey.h"
@@ -106,7 +107,9 @@ Task<Result<wire::ErrorCode>> ControllerServer::send_registration() {
   request.controller_id = shared_.config->node_id.value;
   request.incarnation_id = incarnation_;
   add_listeners(request, advertised_);
-  copy_features(supported_features(), request.features);
+  SupportedFeatures features = supported_features();
+  features.emplace(kLinksFeature, FeatureRange{0, 1});
+  copy_features(features, request.features);
   wire::ControllerRegistrationResponse response;
   const auto reply = co_await channel_->send({request, response});
   if (!reply) co_return reply.error();

@@ -144,6 +144,7 @@ ConfigResult<> Node::open() {
     auto tenants = BrokerTenants::open(shared_, *services_);
     if (!tenants) return tenants.error();
     tenants_ = std::move(*tenants);
+    broker_->open_links(*services_);
   }
   if (controller_ && config.muir_fast_failure_detection) {
     dead_brokers_.emplace(shared_, controller_->service());

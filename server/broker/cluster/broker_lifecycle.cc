@@ -6,6 +6,7 @@
 #include "server/config/encryption_settings.h"
 #include "server/kraft/channel/registration_fields.h"
 #include "server/kraft/quorum/unsupported_metadata.h"
+#include "server/metadata/link_resources.h"
 #include "server/metadata/registration_fields.h"
 #include "server/metadata/supported_features.h"
 #include "server/runtime/log.h"
@@ -79,6 +80,7 @@ Task<wire::BrokerRegistrationResponse> BrokerLifecycle::send_registration(std::i
   add_listeners(request, advertised_);
   SupportedFeatures features = supported_features();
   if (has_key_source(config_)) features.emplace(kEncryptionFeature, FeatureRange{0, 1});
+  features.emplace(kLinksFeature, FeatureRange{0, 1});
   copy_features(features, request.features);
   request.rack = std::nullopt;
   if (config_.broker_rack) request.rack = *config_.broker_rack;

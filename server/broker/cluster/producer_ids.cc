@@ -1,5 +1,6 @@
 #include "server/broker/cluster/producer_ids.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "server/kraft/channel/controller_channel.h"
@@ -20,6 +21,12 @@ std::optional<ProducerId> ProducerIds::try_next() {
   for (std::int64_t id = next_.load(); id < end_.load();)
     if (next_.compare_exchange_weak(id, id + 1)) return ProducerId{id};
   return std::nullopt;
+}
+
+void ProducerIds::skip_to(std::int64_t floor) {
+  floor_ = std::max(floor_, floor);
+  for (std::int64_t id = next_.load(); id < floor;)
+    if (next_.compare_exchange_weak(id, floor)) break;
 }
 
 // Requests one block at a time.  Callers that come meanwhile wait for the same response.
@@ -44,7 +51,7 @@ Task<Result<void>> ProducerIds::ask_controller() {
   const auto reply = co_await controller_.send({request, response});
   const bool was_refused = !reply || response.error_code != wire::ErrorCode::NONE;
   if (was_refused) co_return HandlerErrc::no_producer_ids;
-  next_ = response.producer_id_start;
+  next_ = std::max(response.producer_id_start, floor_);
   end_ = response.producer_id_start + response.producer_id_len;
   co_return ok();
 }

@@ -30,6 +30,10 @@ class ProducerIds {
   // Returns a new id, or nothing if the block is used up.
   std::optional<ProducerId> try_next();
 
+  // No shard gets an id below `floor` after this call, not even from a block that has been requested already.  The logs
+  // that a link has copied contain such ids.
+  void skip_to(std::int64_t floor);
+
  private:
   Task<Result<void>> refill();
   Task<Result<void>> ask_controller();
@@ -39,6 +43,7 @@ class ProducerIds {
   ControllerChannel& controller_;
   std::atomic<std::int64_t> next_{0};
   std::atomic<std::int64_t> end_{0};  // Exclusive.
+  std::int64_t floor_ = 0;
   bool is_refilling_ = false;
   std::vector<Completion<Result<void>>*> waiting_;
 };

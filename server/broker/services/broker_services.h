@@ -16,6 +16,7 @@
 namespace muir::server {
 
 class KeyStatuses;
+class Links;
 class Tiering;
 
 // The parts of a broker that its handlers call.  They outlive every connection; each says on which shard it may be
@@ -35,6 +36,7 @@ struct BrokerServices {
 
   std::shared_ptr<KeyStatuses> key_statuses{};  // Any thread may use it.
   Tiering* tiering = nullptr;                   // Null without tiered storage.  Owner: the first shard.
+  Links* links = nullptr;                       // Owner: the first shard.
 };
 
 }  // namespace muir::server

@@ -9,6 +9,7 @@
 #include "server/broker/tenants/tenant_deletion.h"
 #include "server/config/config_text.h"
 #include "server/config/topic_config.h"
+#include "server/metadata/links/link_record.h"
 #include "server/metadata/record_frame.h"
 #include "server/tenancy/tenant/encryption_check.h"
 #include "server/tenancy/tenant/key_statuses.h"
@@ -132,6 +133,10 @@ ConfigResult<TenantRecords> decide_tenant_change(const TenantChange& change, con
   if (!settings) return settings.error();
   const bool is_deleted = settings->state == TenantState::deleting;
   if (entry == nullptr && is_deleted) return TenantRecords();
+  if (is_deleted && entry->tenant) {
+    if (const auto link = unfinished_link_into(cluster, entry->tenant->prefix()))
+      return invalid_request(fmt::format("The link {} copies into this tenant. Delete the link first", *link));
+  }
   if (entry != nullptr && entry->tenant && entry->tenant->settings().is_encrypted != settings->is_encrypted)
     return invalid_config("The setting encryption cannot change after the tenant is created");
 

@@ -8,6 +8,8 @@
 #include <fmt/format.h>
 
 #include "server/kraft/controller/alter_config_resource.h"
+#include "server/kraft/controller/link_control.h"
+#include "server/kraft/controller/link_rules.h"
 
 namespace muir::server {
 namespace {
@@ -97,7 +99,7 @@ Decision<Response> decide(const DecideContext& context, const Request& request, 
     auto error = problem_with_item(context, item, is_duplicate);
     if (!error.failed()) {
       auto outcome = change(context, item);
-      error = outcome.error;
+      error = outcome.error.failed() ? outcome.error : problem_with_linked_configs(context.image(), outcome.change);
       if (!error.failed()) changes.push_back(std::move(outcome.change));
     }
     auto& result = decision.response.responses.emplace_back();
@@ -123,6 +125,8 @@ Decision<Response> decide(const DecideContext& context, const Request& request, 
 
 Decision<wire::IncrementalAlterConfigsResponse> decide_incremental_alter_configs(
     const DecideContext& context, const wire::IncrementalAlterConfigsRequest& request) {
+  if (context.request.principal == nullptr && link_verb_of(request) == kLinkChangeVerb)
+    return decide_link_change(context, request);
   return decide<wire::IncrementalAlterConfigsRequest, wire::IncrementalAlterConfigsResponse>(
       context, request, [](const DecideContext& in, const Item& item) {
         return alter_config_resource(in, item.resource, item.operations, ConfigTarget::existing_resource);

@@ -10,6 +10,7 @@
 #include <fmt/format.h>
 
 #include "server/kraft/controller/leader_updates.h"
+#include "server/metadata/links/link_record.h"
 #include "server/metadata/registration_fields.h"
 
 namespace muir::server {
@@ -96,10 +97,21 @@ ApiError problem_with_features(const DecideContext& context, const RegistrationR
   return {};
 }
 
+// A broker without links would let clients write into copies.
+ApiError problem_with_links(const DecideContext& context, const RegistrationRequest& request) {
+  if (std::ranges::any_of(request.features, [](const auto& one) { return one.name == kLinksFeature; })) return {};
+  const auto link = unfinished_link_into(context.image(), "");
+  if (!link) return {};
+  return {
+      ErrorCode::UNSUPPORTED_VERSION,
+      fmt::format("The broker does not support links. It can join when the link {} is promoted or deleted.", *link)};
+}
+
 ApiError problem_with_registration(const DecideContext& context, const RegistrationRequest& request) {
   auto problem = problem_with_identity(context, request);
   if (!problem.failed()) problem = problem_with_directories(context, request);
   if (!problem.failed()) problem = problem_with_features(context, request);
+  if (!problem.failed()) problem = problem_with_links(context, request);
   return problem;
 }
 

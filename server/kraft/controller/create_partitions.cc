@@ -10,6 +10,7 @@
 
 #include "server/kraft/controller/assignment.h"
 #include "server/kraft/controller/cluster_topic_rules.h"
+#include "server/kraft/controller/link_rules.h"
 #include "server/kraft/controller/record_batch.h"
 
 namespace muir::server {
@@ -98,18 +99,24 @@ NewPartitions partitions_for(const DecideContext& context, const GrowingTopic& t
   return placed(context, static_cast<std::int32_t>(additional), factor);
 }
 
-ApiError create(const DecideContext& context, const GrowingTopic& topic, RecordBatch& records) {
-  const auto* existing = context.image().topics.find(StoredTopicView{topic.name});
-  if (existing == nullptr) return ApiError(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION);
-  const auto added = partitions_for(context, topic, *existing);
+ApiError grow(const DecideContext& context, const GrowingTopic& topic, const TopicImage& existing,
+              RecordBatch& records) {
+  const auto added = partitions_for(context, topic, existing);
   if (added.error.failed()) return added.error;
   const auto options = context.record_options();
-  auto index = static_cast<std::int32_t>(existing->partitions.size());
+  auto index = static_cast<std::int32_t>(existing.partitions.size());
   for (const auto& partition : added.partitions) {
-    records.add(partition.to_record(existing->id, PartitionId{index++}, options),
+    records.add(partition.to_record(existing.id, PartitionId{index++}, options),
                 partition_record_version(options.metadata_version));
   }
   return {};
+}
+
+ApiError create(const DecideContext& context, const GrowingTopic& topic, RecordBatch& records) {
+  const auto* existing = context.image().topics.find(StoredTopicView{topic.name});
+  if (existing == nullptr) return ApiError(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION);
+  if (auto problem = problem_with_linked_topic(context.image(), *existing); problem.failed()) return problem;
+  return grow(context, topic, *existing, records);
 }
 
 std::int64_t additional_partitions(const DecideContext& context, const GrowingTopic& topic) {
@@ -119,6 +126,15 @@ std::int64_t additional_partitions(const DecideContext& context, const GrowingTo
 }
 
 }  // namespace
+
+ApiError add_partitions(const DecideContext& context, const TopicImage& topic, std::int32_t count,
+                        RecordBatch& records) {
+  GrowingTopic growing;
+  growing.name = topic.name.name;
+  growing.count = count;
+  growing.assignments.reset();
+  return grow(context, growing, topic, records);
+}
 
 Decision<PartitionsResponse> decide_create_partitions(const DecideContext& context, const PartitionsRequest& request) {
   Decision<PartitionsResponse> decision;

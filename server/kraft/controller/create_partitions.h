@@ -11,4 +11,8 @@ namespace muir::server {
 Decision<wire::CreatePartitionsResponse> decide_create_partitions(const DecideContext& context,
                                                                   const wire::CreatePartitionsRequest& request);
 
+// Adds the records that give a topic `count` partitions, by the same rules.  The topic may be a copy of a link.
+ApiError add_partitions(const DecideContext& context, const TopicImage& topic, std::int32_t count,
+                        RecordBatch& records);
+
 }  // namespace muir::server

@@ -13,6 +13,7 @@
 #include "server/kraft/controller/alter_config_resource.h"
 #include "server/kraft/controller/assignment.h"
 #include "server/kraft/controller/cluster_topic_rules.h"
+#include "server/metadata/link_resources.h"
 #include "server/metadata/topic_rules.h"
 
 namespace muir::server {
@@ -249,6 +250,8 @@ ApiError problem_with_request(const DecideContext& context, const NewTopic& topi
     return {ErrorCode::INVALID_REQUEST, "Creation of internal topic __cluster_metadata is prohibited."};
   if (!context.permissions().may_create_topic(topic.name))
     return {ErrorCode::TOPIC_AUTHORIZATION_FAILED, "Authorization failed."};
+  if (is_link_topic(topic.name) && context.request.is_forwarded)
+    return {ErrorCode::INVALID_TOPIC_EXCEPTION, "This name is reserved for the topic of a link."};
   return {};
 }
 

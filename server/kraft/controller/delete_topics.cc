@@ -9,6 +9,9 @@
 
 #include <fmt/format.h>
 
+#include "server/kraft/controller/link_rules.h"
+#include "server/metadata/link_resources.h"
+
 namespace muir::server {
 namespace {
 
@@ -102,14 +105,14 @@ class Deletion {
     RecordBatch records;
     std::map<Uuid, ApiError> refused;
     for (const auto& [id, name] : doomed_) {
-      auto error = context_.charge_mutation(context_.image().topics.find(id)->partitions.size());
+      const TopicImage& topic = *context_.image().topics.find(id);
+      auto error = problem_with_linked_deletion(context_.image(), topic);
+      if (!error.failed()) error = context_.charge_mutation(topic.partitions.size());
       if (error.failed()) {
         refused.emplace(id, std::move(error));
         continue;
       }
-      wire::RemoveTopicRecord record;
-      record.topic_id = id;
-      records.add(record);
+      write_topic_removal(context_.image(), id, records);
     }
     for (const auto& [id, name] : doomed_) {
       const auto found = refused.find(id);
@@ -133,6 +136,14 @@ class Deletion {
   std::map<Uuid, std::string_view> doomed_;
 };
 
+// A broker deletes the topic of a link with the link, also if clients may delete no topics.
+bool deletes_link_topic(const DecideContext& context, const DeleteRequest& request) {
+  if (!request.topic_names.empty() || request.topics.size() != 1) return false;
+  const auto& wanted = request.topics.front();
+  const TopicImage* const topic = context.image().topics.find(wanted.topic_id);
+  return is_link_topic(topic != nullptr ? std::string_view(topic->name.name) : wanted.name.value_or(""));
+}
+
 // With delete.topic.enable=false.
 Decision<DeleteResponse> refuse_all_deletions(const DeleteRequest& request, std::int16_t version) {
   Decision<DeleteResponse> decision;
@@ -151,7 +162,8 @@ Decision<DeleteResponse> refuse_all_deletions(const DeleteRequest& request, std:
 }  // namespace
 
 Decision<DeleteResponse> decide_delete_topics(const DecideContext& context, const DeleteRequest& request) {
-  if (!context.settings.delete_topic_enable) return refuse_all_deletions(request, context.request.api_version);
+  if (!context.settings.delete_topic_enable && !deletes_link_topic(context, request))
+    return refuse_all_deletions(request, context.request.api_version);
   return Deletion(context).decide(request);
 }
 

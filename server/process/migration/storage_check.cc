@@ -16,6 +16,7 @@
 #include "server/kraft/quorum/stored_metadata.h"
 #include "server/kraft/quorum/unsupported_metadata.h"
 #include "server/metadata/dynamic_broker_config.h"
+#include "server/metadata/link_resources.h"
 #include "server/net/listener_tls.h"
 #include "server/process/dynamic_listeners.h"
 #include "server/process/login_checks.h"
@@ -206,7 +207,7 @@ void check_dynamic_settings(const BrokerConfig& file, const MetadataImage& image
 void check_topic_settings(const MetadataImage& image, Findings& findings) {
   std::set<std::string> unknown;
   for (const auto& [resource, settings] : image.configs.all()) {
-    if (resource.type != ConfigResourceType::TOPIC) continue;
+    if (resource.type != ConfigResourceType::TOPIC || is_link_resource(resource)) continue;
     for (const auto& entry : *settings)
       if (find_topic_key(entry.first) == nullptr) unknown.insert(entry.first);
   }

@@ -1,6 +1,7 @@
 #include "server/replica/partitions/log_config_of.h"
 
 #include "server/metadata/internal_topics.h"
+#include "server/metadata/link_resources.h"
 #include "storage/tiering/remote_records.h"
 
 namespace muir::server {
@@ -42,7 +43,7 @@ void set_tiering(const TopicConfig& topic, const BrokerConfig& broker, storage::
 }  // namespace
 
 bool can_be_tiered(StoredTopicView topic) {
-  return !is_internal_topic(topic) && topic.name != kTenantsTopic.name &&
+  return !is_internal_topic(topic) && topic.name != kTenantsTopic.name && !is_link_topic(topic.name) &&
          topic.name != storage::kRemoteLogMetadataTopic;
 }
 

@@ -1,0 +1,85 @@
+#include "server/handlers/steps/link_requests.h"
+
+#include <memory>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "server/broker/links/links.h"
+#include "server/broker/services/broker_services.h"
+#include "server/errors/to_wire.h"
+#include "server/kraft/channel/node_services.h"
+#include "server/request/large_request.h"
+#include "server/request/services.h"
+#include "server/request/verdicts.h"
+#include "server/runtime/log.h"
+
+namespace muir::server {
+namespace {
+
+using LinkRequest = wire::IncrementalAlterConfigsRequest;
+using LinkResponse = wire::IncrementalAlterConfigsResponse;
+
+LinkResponse link_response(RequestContext& ctx, const LinkRequest& request, const LinkReply& reply) {
+  const auto texts = std::make_shared<KeptTexts>();
+  ctx.keep_alive(texts);
+  return make_link_response(request.resources.front().resource_name, reply, *texts);
+}
+
+LinkResponse link_refusal(RequestContext& ctx, const LinkRequest& request, wire::ErrorCode code, std::string message) {
+  LinkResponse response = link_response(ctx, request, LinkError{std::move(message)});
+  response.responses.front().error_code = code;
+  return response;
+}
+
+// The controller accepts a change only as a request of its own process, which has no principal.
+Task<LinkResponse> serve_link_as_controller(RequestContext& ctx, const LinkRequest& request) {
+  if (link_verb_of(request) != kLinkChangeVerb)
+    co_return link_refusal(ctx, request, wire::ErrorCode::INVALID_CONFIG, "Send requests about links to a broker.");
+  LinkResponse response;
+  const ControllerRequest own;
+  auto reply =
+      co_await ctx.services().get<NodeServices>().controller.decide(ControllerMessages(request, response), own);
+  if (!reply) co_return link_refusal(ctx, request, to_wire(reply.error()), reply.error().message());
+  ctx.keep_alive(std::move(reply->memory));
+  co_return response;
+}
+
+bool is_operators_command(std::string_view verb) {
+  return link_operation(verb) == auth::Operation::ALTER && verb != "poll" && verb != "salt";
+}
+
+Task<LinkResponse> serve_link_as_broker(RequestContext& ctx, const LinkRequest& request) {
+  LinkResult<LinkCall> wanted;
+  const auto parse = [&] { wanted = read_link_request(request); };
+  co_await run_in_background_if_large(ctx, parse);
+  if (!wanted) co_return link_response(ctx, request, wanted.error());
+  if (is_operators_command(wanted->verb)) {
+    log_info("Received a command for a link", field("link", wanted->link), field("command", wanted->verb),
+             field("user", ctx.session().principal.name), field("host", ctx.session().client_host));
+  }
+  Links& links = *ctx.services().get<BrokerServices>().links;
+  const auto serve = [&] { return links.serve(std::move(*wanted)); };
+  const LinkReply reply = co_await call(*ctx.services().shards.front(), serve);
+  co_return link_response(ctx, request, reply);
+}
+
+}  // namespace
+
+bool is_about_a_link(RequestContext& ctx, const LinkRequest& request) {
+  const Session& session = ctx.session();
+  return session.tenancy == nullptr && session.tenant == nullptr && !session.is_forwarded && link_verb_of(request);
+}
+
+Task<LinkResponse> serve_link_request(RequestContext& ctx, const LinkRequest& request) {
+  const auth::Operation operation = link_operation(*link_verb_of(request));
+  co_await load_cluster_verdict(ctx, operation);
+  if (!ctx.may_cluster(operation)) {
+    co_return link_refusal(ctx, request, wire::ErrorCode::CLUSTER_AUTHORIZATION_FAILED,
+                           fmt::format("Request needs {} permission on the cluster.", auth::name(operation)));
+  }
+  if (ctx.session().is_controller_listener) co_return co_await serve_link_as_controller(ctx, request);
+  co_return co_await serve_link_as_broker(ctx, request);
+}
+
+}  // namespace muir::server

@@ -1,0 +1,52 @@
+#include "server/metadata/links/link_call.h"
+
+#include <gmock/gmock.h>
+
+namespace muir::server {
+namespace {
+
+LinkResult<LinkCall> sent(const LinkCall& call) {
+  KeptTexts texts;
+  return read_link_request(make_link_request(call, texts));
+}
+
+LinkReply returned(const LinkReply& reply) {
+  KeptTexts texts;
+  return read_link_response(make_link_response("east", reply, texts));
+}
+
+TEST(LinkCall, CarriesNamesThatAreNotUtf8) {
+  const auto call = sent({"east", "survey", "a\xff\n", 7});
+  ASSERT_TRUE(call);
+  EXPECT_EQ(call->verb, "survey");
+  EXPECT_TRUE(call->body == "a\xff\n");
+  EXPECT_EQ(call->metadata_end, 7);
+}
+
+TEST(LinkCall, LimitsNamesAndBodies) {
+  EXPECT_TRUE(sent({"", "list", {}}));
+  EXPECT_FALSE(sent({"", "status", {}}));
+  EXPECT_FALSE(sent({"a/b", "status", {}}));
+  EXPECT_FALSE(sent({std::string(101, 'a'), "status", {}}));
+  const boost::json::value large(std::string(5'000, 'a'));
+  EXPECT_FALSE(sent({"east", "status", large}));
+  EXPECT_TRUE(sent({"east", "create", large}));
+  EXPECT_FALSE(returned(boost::json::value(std::string(kLinkBodyBytesMax, 'a'))));
+}
+
+TEST(LinkCall, KeepsWhetherAnErrorIsFinal) {
+  EXPECT_TRUE(returned(LinkError{"No.", true}).error().is_final);
+  EXPECT_FALSE(returned(LinkError{"Later."}).error().is_final);
+  EXPECT_EQ(returned(LinkError{"Later."}).error().message, "Later.");
+}
+
+TEST(LinkCall, ExplainsTheResponseOfANodeWithoutLinks) {
+  wire::IncrementalAlterConfigsResponse response;
+  response.responses.emplace_back().error_code = wire::ErrorCode::INVALID_REQUEST;
+  const LinkError error = read_link_response(response).error();
+  EXPECT_TRUE(error.is_final);
+  EXPECT_THAT(error.message, ::testing::HasSubstr("does not support links"));
+}
+
+}  // namespace
+}  // namespace muir::server

@@ -1,0 +1,167 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "server/metadata/links/link_record.h"
+
+// The bodies of the calls of operators and proxies.  Topics and groups have their stored names at the destination.
+namespace muir::server {
+
+// The verbs `create`, `check`, `alter` and `reverse`.  A `check` without settings examines an existing link.
+struct LinkDefinition {
+  ConfigMap settings;         // For `alter`, an empty value removes a key.
+  bool is_confirmed = false;  // Without it `reverse` only returns its plan.
+};
+BOOST_DESCRIBE_STRUCT(LinkDefinition, (), (settings, is_confirmed))
+
+enum class LinkSeverity : std::uint8_t { note, warning, error };  // An error prevents the link or the switch.
+BOOST_DESCRIBE_ENUM(LinkSeverity, note, warning, error)
+
+// `check` and `create` return a list of these.
+struct LinkFinding {
+  LinkSeverity severity = LinkSeverity::note;
+  std::string code;  // Stable, for scripts: `passwords`, `unknown-setting`, `old-client`, ...
+  std::string subject;
+  std::string message;
+};
+BOOST_DESCRIBE_STRUCT(LinkFinding, (), (severity, code, subject, message))
+
+// `switch` and `failover` return a LinkStatus when they have begun.  The broker finishes them without the caller.
+struct SwitchOptions {
+  std::int64_t watch_ms = 5'000;             // How long to look for writers that avoid the proxies.
+  std::int64_t hold_ms_max = 8'000;          // A longer hold cancels the switch.
+  std::vector<std::string> without_proxies;  // The operator declares that these proxies have stopped.
+  bool needs_no_proxy = false;               // The clients are stopped.
+  std::vector<std::string> proxy_hosts;      // Further addresses that the source sees for proxies.  `*` is any.
+};
+BOOST_DESCRIBE_STRUCT(SwitchOptions, (), (watch_ms, hold_ms_max, without_proxies, needs_no_proxy, proxy_hosts))
+
+// The verb `delete`.  A link that has copies is deleted only with them.
+struct LinkDeletion {
+  bool deletes_copies = false;
+};
+BOOST_DESCRIBE_STRUCT(LinkDeletion, (), (deletes_copies))
+
+// The verb `poll`.  It registers the proxy, and returns when the link's version exceeds `version`, or after `wait_ms`.
+struct ProxyPoll {
+  std::string id;
+  std::string incarnation;
+  std::int64_t version = -1;
+  std::int64_t wait_ms = 0;
+  std::int64_t applied = -1;  // The phase_version in effect.  For a hold: no write is in flight, and none will be.
+  bool is_leaving = false;    // The proxy forwards nothing any more.  Removes its registration.
+  std::string problem;        // Why it could not serve clients from the destination, if so.
+  std::vector<std::string> addresses;      // Its own IP addresses on connections to the source.
+  std::vector<std::int64_t> producer_ids;  // With a confirmed hold: those forwarded since `watching`; -1 for none.
+  std::vector<std::string> old_clients;    // A line for each client that uses a version which Kafka 4 has removed.
+  std::int64_t held_ms = 0;                // The length of its last finished hold.
+};
+BOOST_DESCRIBE_STRUCT(ProxyPoll, (),
+                      (id, incarnation, version, wait_ms, applied, is_leaving, problem, addresses, producer_ids,
+                       old_clients, held_ms))
+
+struct ProxyOrder {
+  LinkPhase phase = LinkPhase::none;
+  std::int64_t version = 0;
+  std::int64_t phase_version = 0;
+  std::int64_t generation = 0;
+};
+BOOST_DESCRIBE_STRUCT(ProxyOrder, (), (phase, version, phase_version, generation))
+
+struct LinkLag {
+  std::int64_t records = 0;
+  std::int64_t bytes = 0;  // An estimate.
+  std::int64_t ms = 0;     // The time since the copy last had everything that the source had.
+};
+BOOST_DESCRIBE_STRUCT(LinkLag, (), (records, bytes, ms))
+
+struct CopyStatus {
+  std::string topic;
+  std::int32_t partitions = 0;
+  LinkLag lag;
+  std::string problem;
+};
+BOOST_DESCRIBE_STRUCT(CopyStatus, (), (topic, partitions, lag, problem))
+
+struct ProxyStatus {
+  std::string id;
+  std::int64_t silent_ms = -1;  // -1: this driver has not heard of it.
+  bool is_current = false;      // It has applied the phase.
+  std::int64_t held_ms = 0;
+  std::string problem;
+};
+BOOST_DESCRIBE_STRUCT(ProxyStatus, (), (id, silent_ms, is_current, held_ms, problem))
+
+// `status` returns one.  `list` returns one for each link, without `topics`.
+struct LinkStatus {
+  std::string name;
+  LinkPhase phase = LinkPhase::none;
+  std::int64_t version = 0;
+  std::int64_t generation = 0;
+  std::int32_t driver = -1;  // A broker.
+  ConfigMap settings;        // Without secrets.
+  std::string step;          // Of a switch in progress.
+  std::string cancellation;  // Why the last switch was cancelled.
+  std::int64_t pause_ms = -1;
+  bool is_measured = false;  // The lag covers every partition.
+  LinkLag lag;
+  std::int64_t bytes_per_second = 0;
+  std::int64_t remaining_ms = -1;  // -1: the lag does not fall.
+  std::int64_t topic_count = 0;
+  std::int64_t partition_count = 0;
+  std::int64_t groups = 0;
+  std::int64_t transactions = 0;
+  std::int64_t late_records = 0;  // The source has got them after the promotion.
+  std::vector<std::string> problems;
+  std::vector<ProxyStatus> proxies;
+  std::vector<CopyStatus> topics;
+};
+BOOST_DESCRIBE_STRUCT(LinkStatus, (),
+                      (name, phase, version, generation, driver, settings, step, cancellation, pause_ms, is_measured,
+                       lag, bytes_per_second, remaining_ms, topic_count, partition_count, groups, transactions,
+                       late_records, problems, proxies, topics))
+
+// The offsets from `begin` up to `end` of a partition.
+struct LinkRange {
+  std::string topic;
+  std::int32_t partition = 0;
+  std::int64_t begin = 0;
+  std::int64_t end = 0;
+};
+BOOST_DESCRIBE_STRUCT(LinkRange, (), (topic, partition, begin, end))
+
+struct CutOffset {
+  std::string group;
+  LinkRange range;  // The group had committed `end`, and continues at `begin`.
+};
+BOOST_DESCRIBE_STRUCT(CutOffset, (), (group, range))
+
+struct EndedTransaction {
+  std::string transactional_id;  // Empty if it is unknown.
+  std::int64_t producer_id = -1;
+  bool is_committed = false;
+  bool may_be_partial = false;        // It may be committed in one partition, and cut off or aborted in another.
+  std::vector<LinkRange> partitions;  // From its first open record to the end of the copy.
+};
+BOOST_DESCRIBE_STRUCT(EndedTransaction, (), (transactional_id, producer_id, is_committed, may_be_partial, partitions))
+
+// The verb `report` returns it after a promotion.
+struct PromotionReport {
+  bool is_failover = false;
+  std::vector<LinkRange> ends;  // `begin`: the end of the copy.  `end`: the last known end of the source, or -1.
+  std::vector<CutOffset> cut_offsets;
+  std::vector<EndedTransaction> transactions;
+};
+BOOST_DESCRIBE_STRUCT(PromotionReport, (), (is_failover, ends, cut_offsets, transactions))
+
+// `reverse` returns it.
+struct ReversalPlan {
+  std::vector<LinkRange> discarded;
+  std::vector<std::string> kept_topics;  // The new source does not have them.  They stay as they are.
+};
+BOOST_DESCRIBE_STRUCT(ReversalPlan, (), (discarded, kept_topics))
+
+}  // namespace muir::server

@@ -1,0 +1,93 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include <boost/describe.hpp>
+
+#include "server/config/config_error.h"
+#include "server/metadata/link_resources.h"
+#include "wire/base/uuid.h"
+
+// Links as the metadata of their destination has them (docs/internals/formats/links.md).
+namespace muir::server {
+
+struct MetadataChanges;
+struct MetadataImage;
+
+enum class LinkPhase : std::uint8_t {
+  none,       // The link does not exist, but proxies may have registered for it.  Proxies use the source.
+  reversing,  // The topics of a former source become copies.  Proxies use the source.
+  copying,
+  paused,
+  watching,   // A switch looks for writers that avoid the proxies.
+  holding,    // The proxies hold writes.  The switch can still be cancelled.
+  promoting,  // The switch or failover is committed, and copying has ended.  The proxies hold writes.
+  promoted,   // Proxies use the destination.
+  reversed,   // The same, and the link of this name on the other cluster now decides.
+  retired     // Deleted after its promotion.  Proxies use the destination.
+};
+BOOST_DESCRIBE_ENUM(LinkPhase, none, reversing, copying, paused, watching, holding, promoting, promoted, reversed,
+                    retired)
+
+inline bool is_copying_in(LinkPhase phase) {
+  return phase == LinkPhase::copying || phase == LinkPhase::watching || phase == LinkPhase::holding;
+}
+inline bool holds_writes_in(LinkPhase phase) { return phase == LinkPhase::holding || phase == LinkPhase::promoting; }
+inline bool has_copies_in(LinkPhase phase) { return phase != LinkPhase::none && phase < LinkPhase::promoted; }
+inline bool is_promoted_in(LinkPhase phase) { return phase >= LinkPhase::promoted; }
+
+// One link.  Secret: `settings` has passwords.
+struct LinkRecord {
+  std::string name;
+  LinkPhase phase = LinkPhase::none;
+  std::int64_t version = 0;        // The controller raises it with each change of this record.  It never goes back.
+  std::int64_t phase_version = 0;  // The version with which the phase began.
+  std::int64_t generation = 0;     // The number of reversals.
+  ConfigMap settings;              // See LinkSettings.
+  std::string source_cluster_id;   // Nothing is copied from another cluster.
+  std::string prefix;              // Of stored names here; empty without a tenant.
+  std::string source_prefix;       // Of stored names at the source; empty unless a tenant moves.
+  ConfigMap proxies;               // The incarnation of each registered proxy, by its id.
+  ConfigMap notes;                 // Small facts that the driver and its parts keep, such as the step of a promotion.
+};
+BOOST_DESCRIBE_STRUCT(LinkRecord, (),
+                      (name, phase, version, phase_version, generation, settings, source_cluster_id, prefix,
+                       source_prefix, proxies, notes))
+
+// The mark of a topic that a link writes.  Clients can only read such a topic.
+struct TopicCopy {
+  Uuid topic_id;
+  std::string link;
+  std::string source_topic;
+  Uuid source_id;  // Zero if the source has no topic ids.
+};
+
+// Returns a record in the phase `none` for an unknown name.
+LinkRecord find_link(const MetadataImage& image, std::string_view name);
+std::vector<LinkRecord> all_links(const MetadataImage& image);
+bool has_links(const MetadataImage& image);  // In any phase.  Once true, it stays true.
+// Returns the name of a link that is not promoted, and whose prefix begins with `prefix`.
+std::optional<std::string> unfinished_link_into(const MetadataImage& image, std::string_view prefix);
+std::optional<TopicCopy> find_copy(const MetadataImage& image, const Uuid& topic_id);
+std::vector<TopicCopy> copies_of(const MetadataImage& image, std::string_view link);
+
+// Returns whether a link or the mark of a copy may have changed.
+bool concerns_links(const MetadataChanges& changes);
+// Returns the topics whose mark was set or removed.  After a snapshot, any may have been.
+std::vector<Uuid> changed_copies(const MetadataChanges& changes);
+
+// Returns the id below which no broker may assign producer ids any more, or 0.
+std::int64_t producer_id_floor(const MetadataImage& image);
+
+// Returns the secret number that separates the producer ids of an imported tenant from those of others, or 0.
+std::int64_t producer_id_salt(const MetadataImage& image, std::string_view prefix);
+
+// Returns the name of the link's compacted topic, which has one partition.  Its leader drives the link.
+inline std::string link_topic_name(std::string_view link) { return std::string(kLinkTopicPrefix).append(link); }
+
+}  // namespace muir::server
