@@ -122,6 +122,8 @@ class Codec:
     def _write_value(self, field: Field, value: Any) -> bytes:
         if field.struct:
             return self._write_struct(field.struct, value)
+        if field.is_error_code and isinstance(value, str):
+            value = next(number for number, name in ERROR_NAMES.items() if name == value)
         if field.type in NUMBERS:
             return struct.pack(">" + NUMBERS[field.type], value)
         data = value.encode() if isinstance(value, str) else value

@@ -5,11 +5,12 @@ import threading
 from collections.abc import Iterator
 from typing import Any
 
+from harness import share_member
 from harness.cluster.link_side import SECONDS_MAX, Side
 from harness.links import Linked
 from harness.polling import eventually
 from harness.schema_messages import Fields
-from operations.links.scripted_clients import GROUP_SETTINGS
+from operations.links.scripted_clients import GROUP, GROUP_SETTINGS, ask
 from operations.links.source_front import SourceFront
 
 OFFSETS, SHARES, TRANSACTIONS = STATE_TOPICS = "__consumer_offsets", "__share_group_state", "__transaction_state"
@@ -53,6 +54,16 @@ def linked_through_front(**arguments: Any) -> Iterator[tuple[Linked, StateFront]
         linked.source.create_topic("input")
         linked.source.produce("input", [b"value"] * 10)
         yield linked, front
+
+
+def release_second_of_three(side: Side, topic_id: bytes) -> None:
+    """Accepts the offsets 0 and 2 in the group `share`.  A new start offset is stored with the next acknowledgement."""
+    reader = share_member.Member(side.bootstrap, "share", topic_id, "one")
+    reader.fetch(3)
+    reader.acknowledge(0, [share_member.ACCEPT])
+    reader.acknowledge(1, [share_member.RELEASE, share_member.ACCEPT])
+    group, = ask(side, "share", GROUP, "DescribeShareGroupOffsets", 0, groups=[{"group_id": "share", "topics": None}]).groups
+    assert group.topics[0].partitions[0].start_offset == 1, group
 
 
 def await_problem(linked: Linked, text: str) -> None:

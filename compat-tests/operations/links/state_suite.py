@@ -15,7 +15,7 @@ from harness.polling import eventually
 from operations.links.scripted_clients import (
     GROUP, GROUP_SETTINGS, Producer, ask, await_offset, commit, committed, coordinator, join_each_type, offset_rows, succeeded,
 )
-from operations.links.state_front import FAST, OFFSETS, SHARES, STATE_TOPICS, linked_through_front
+from operations.links.state_front import FAST, OFFSETS, SHARES, STATE_TOPICS, linked_through_front, release_second_of_three
 
 GROUPS, PARTITIONS = 1_000, 100
 ONE_PARTITION = {**GROUP_SETTINGS, "offsets.topic.num.partitions": "1", "share.coordinator.state.topic.num.partitions": "1"}
@@ -115,9 +115,7 @@ class LinkedStateSuite(unittest.TestCase):
                 front.denied = denied
                 share_member.configure_group([linked.source.bootstrap], "share", {"share.auto.offset.reset": "earliest"})
                 topic_id = min(join_each_type(linked.source, "input")[0].owned)[0]
-                reader = share_member.Member(linked.source.bootstrap, "share", topic_id, "one")
-                reader.fetch(3)
-                reader.acknowledge(0, [share_member.ACCEPT, share_member.RELEASE, share_member.ACCEPT])
+                release_second_of_three(linked.source, topic_id)
                 eventually("the source prunes", lambda: linked.source.end(SHARES, 0, EARLIEST), SECONDS_MAX)
                 linked.create(FAST, front.address)
                 linked.switch("--proxy-host", "*", watch_ms=0)
@@ -152,4 +150,4 @@ class LinkedStateSuite(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main(verbosity=2)
+    unittest.main(verbosity=2, warnings="ignore")

@@ -11,7 +11,7 @@ from harness.schema_messages import Fields, subscription
 from operations.links.scripted_clients import (
     GROUP, Producer, ask, await_log, await_offset, commit, committed, coordinator, join_each_type, settled, succeeded,
 )
-from operations.links.state_front import FAST, OFFSETS, STATE_TOPICS, await_problem, linked_through_front
+from operations.links.state_front import FAST, OFFSETS, STATE_TOPICS, await_problem, linked_through_front, release_second_of_three
 
 
 def descriptions(side: Side) -> list[Fields]:
@@ -51,9 +51,7 @@ class LinkedStateTest(unittest.TestCase):
             classic = ClassicMember(coordinator(source, "classic"), "classic")
             classic.heartbeat()
             topic_id = min(consumer.owned)[0]
-            reader = share_member.Member(source.bootstrap, "share", topic_id, "one")
-            reader.fetch(3)
-            reader.acknowledge(0, [share_member.ACCEPT, share_member.RELEASE, share_member.ACCEPT])
+            release_second_of_three(source, topic_id)
             plain, copier = Producer(source, "plain"), Producer(source, "copier")
             for producer in plain, copier:
                 source.create_topic(producer.name)
@@ -133,4 +131,4 @@ class LinkedStateTest(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    unittest.main(warnings="ignore")
