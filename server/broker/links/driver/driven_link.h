@@ -1,0 +1,50 @@
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "server/broker/links/context/link_context.h"
+#include "server/broker/links/context/wakeups.h"
+#include "server/broker/links/driver/proxy_roster.h"
+#include "server/broker/links/mirror/metadata_mirror.h"
+#include "server/broker/links/source/source_cluster.h"
+#include "server/broker/links/state/state_follower.h"
+
+namespace muir::server {
+
+// The state that a driver shares with its switch and its promotion.  Owner: the LinkDriver, on the first shard.
+struct DrivenLink {
+  DrivenLink(LinkContext& broker, std::string link);
+
+  LinkRecord record() const { return find_link(*context.image(), name); }
+  Instant now() const { return context.shard().clock().now(); }
+
+  // Returns whether this broker still drives the link, in the phase of `link`.
+  bool is_in(const LinkRecord& link) const;
+
+  // Waits for `time`, or until the phase ends.  Returns is_in().
+  Task<bool> pause(const LinkRecord& link, Instant::duration time);
+
+  // Shows and logs the step of a switch.  Returns is_in().
+  Task<bool> begin_step(const LinkRecord& link, std::string_view next);
+
+  // Sets `source` and `mirror` unless they are usable.
+  Task<LinkResult<>> connect(const LinkRecord& link);
+  // Fails the calls to the source that are in progress.
+  void disconnect();
+
+  LinkContext& context;
+  const std::string name;
+  Wakeups wakeups;  // Notified of new metadata and of the reports of proxies.
+  StateFollower state;
+  ProxyRoster proxies;
+  std::shared_ptr<SourceCluster> source;
+  std::optional<MetadataMirror> mirror;
+  bool is_connected = false;
+  std::string step;
+  std::string obstacle;  // A sentence on what the switch waits for.
+};
+
+}  // namespace muir::server

@@ -1,0 +1,219 @@
+#include "server/broker/links/driver/link_driver.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "server/broker/links/context/adoption.h"
+#include "server/broker/links/driver/link_switch.h"
+#include "server/broker/links/import/state_import.h"
+#include "server/broker/links/source/link_settings.h"
+#include "server/runtime/log.h"
+
+namespace muir::server {
+namespace {
+
+constexpr std::chrono::milliseconds kWorkPauseMin{10};
+constexpr std::chrono::milliseconds kWorkPauseMax{1'000};
+constexpr std::chrono::milliseconds kPromotionPauseMax{200};
+constexpr std::chrono::milliseconds kMeasureInterval{500};  // And one millisecond for every two partitions.
+constexpr std::chrono::hours kUntilNextPhase{1};
+
+std::chrono::milliseconds refresh_interval_of(const LinkRecord& link) {
+  const auto settings = LinkSettings::read(link.settings);
+  return settings ? settings->refresh_interval : kWorkPauseMax;
+}
+
+}  // namespace
+
+Task<void> LinkDriver::run() {
+  TaskGroup measuring;
+  measuring.spawn("measure a link", measure());
+  for (auto pause = kWorkPauseMin; !driven_.wakeups.is_stopped();) {
+    co_await interruptions_.close();
+    const LinkRecord link = driven_.record();
+    const auto done = co_await work(link);
+    if (done || !driven_.is_in(link)) {
+      problem_.clear();
+      pause = kWorkPauseMin;
+      continue;
+    }
+    if (std::exchange(problem_, done.error().message) != done.error().message)
+      log_warn("A link cannot go on yet", field("link", link.name), field("error", problem_));
+    co_await driven_.pause(link, pause);
+    pause = std::min(2 * pause, link.phase == LinkPhase::promoting ? kPromotionPauseMax : kWorkPauseMax);
+  }
+  co_await measuring.close();
+  co_await interruptions_.close();
+  co_await driven_.state.close();
+}
+
+void LinkDriver::stop() {
+  driven_.wakeups.stop();
+  driven_.state.stop();
+  driven_.disconnect();
+}
+
+// A cancellation or a failover must not wait for a source that hangs.
+void LinkDriver::metadata_changed() {
+  const LinkRecord before = std::exchange(seen_, driven_.record());
+  if (seen_.phase_version != before.phase_version) {
+    const bool has_ended_switch = is_cancellable_in(before.phase) && seen_.phase != LinkPhase::holding;
+    if (is_loaded_ && has_ended_switch) interruptions_.spawn("interrupt a link", interrupt_state());
+    if (!is_cancellable_in(seen_.phase) || seen_.settings != before.settings) driven_.disconnect();
+  }
+  driven_.wakeups.notify();
+}
+
+Task<void> LinkDriver::interrupt_state() {
+  followed_in_ = -1;
+  const auto frozen = co_await driven_.state.freeze();
+  if (!frozen) problem_ = frozen.error().message;
+}
+
+void LinkDriver::add_report(ProxyPoll report) {
+  driven_.proxies.add(driven_.record(), std::move(report), driven_.now());
+  driven_.wakeups.notify();
+}
+
+Task<LinkResult<>> LinkDriver::work(LinkRecord link) {
+  LinkResult<> done;
+  if (link.phase_version != seen_.phase_version) metadata_changed();
+  co_await interruptions_.close();
+  if (!driven_.is_in(link)) co_return done;
+  if (link.phase == LinkPhase::holding) {
+    done = co_await driven_.context.change(
+        cancellation_of(link, "A node of the destination failed during the switch. Run it again."));
+  } else if (!is_loaded_) {
+    done = co_await driven_.state.load();
+    is_loaded_ = done.has_value();
+  } else if (link.phase == LinkPhase::reversing) {
+    done = co_await adopt(link);
+  } else if (link.phase == LinkPhase::copying) {
+    done = co_await copy(link);
+  } else if (link.phase == LinkPhase::watching) {
+    follow_state(link);
+    LinkSwitch attempt(driven_, link);
+    co_await attempt.run();
+  } else if (link.phase == LinkPhase::promoting) {
+    done = co_await promotion_.advance(link);
+  } else if (link.phase == LinkPhase::promoted && !switch_note_of(link).is_failover) {
+    co_await watch_source(link);
+  } else {
+    done = co_await driven_.state.freeze();
+    if (done) co_await driven_.pause(link, kUntilNextPhase);
+  }
+  co_return done;
+}
+
+// The topics become read-only first, so that no client or coordinator adds to what is discarded.
+Task<LinkResult<>> LinkDriver::adopt(const LinkRecord& link) {
+  auto done = co_await driven_.connect(link);
+  if (done) done = co_await driven_.mirror->sync(link);
+  StateImport import(driven_.context, link, driven_.state.state());
+  if (done) done = co_await import.wipe();
+  const SwitchNote none;
+  if (done) done = co_await driven_.context.change(phase_change(link, LinkPhase::copying, none));
+  co_return done;
+}
+
+Task<LinkResult<>> LinkDriver::copy(const LinkRecord& link) {
+  follow_state(link);
+  auto done = co_await driven_.connect(link);
+  if (done) done = co_await driven_.mirror->sync(link);
+  if (!done) co_return done;
+  problem_.clear();
+  has_mirrored_ = true;
+  co_await driven_.pause(link, refresh_interval_of(link));
+  co_return done;
+}
+
+void LinkDriver::follow_state(const LinkRecord& link) {
+  if (std::exchange(followed_in_, link.phase_version) != link.phase_version) driven_.state.follow(link);
+}
+
+// A source that does not respond is no problem: the operator may have stopped it.
+Task<void> LinkDriver::watch_source(const LinkRecord& link) {
+  const bool goes_on = co_await driven_.pause(link, refresh_interval_of(link));
+  if (!goes_on) co_return;
+  const auto connected = co_await driven_.connect(link);
+  if (!connected) co_return;
+  const auto late = co_await promotion_.count_late_records();
+  if (!late || *late <= late_records_) co_return;
+  late_records_ = *late;
+  log_error("The source of a link has got records after the switch", field("link", link.name), field("records", *late));
+}
+
+Task<void> LinkDriver::measure() {
+  const SurveyOptions options;
+  while (!driven_.wakeups.is_stopped()) {
+    const LinkRecord link = driven_.record();
+    if (link.phase >= LinkPhase::holding) {
+      co_await driven_.pause(link, kUntilNextPhase);
+      continue;
+    }
+    const bool knows_topics = has_mirrored_;
+    const ClusterSurvey survey = co_await survey_cluster(driven_.context, link.name, options);
+    if (knows_topics || !survey.partitions.empty()) meter_.add(*driven_.context.image(), survey, driven_.now());
+    co_await end_adoption(link, survey);
+    co_await driven_.pause(link, kMeasureInterval + std::chrono::milliseconds{meter_.partition_count() / 2});
+  }
+}
+
+// From then on the copies of a reversed link are protected from a source that has lost everything, as others are.
+Task<void> LinkDriver::end_adoption(const LinkRecord& link, const ClusterSurvey& survey) {
+  if (link.phase != LinkPhase::copying || !link.notes.contains(kAdoptedNote) || !survey.gap.empty()) co_return;
+  const auto matches = [](const SurveyedPartition& copy) { return copy.source_epoch >= 0 && copy.is_settled; };
+  for (const SurveyedPartition& copy : survey.partitions) {
+    if (matches(copy)) adopted_.insert({copy.topic_id, PartitionId{copy.partition}});
+  }
+  const auto is_adopted = [this](const SurveyedPartition& copy) {
+    return adopted_.contains({copy.topic_id, PartitionId{copy.partition}});
+  };
+  if (!std::ranges::all_of(survey.partitions, is_adopted)) co_return;
+  LinkChange change = change_in_phase(link);
+  change.notes[std::string(kAdoptedNote)] = std::nullopt;
+  const auto changed = co_await driven_.context.change(std::move(change));
+  if (changed) adopted_.clear();
+}
+
+LinkStatus LinkDriver::status(bool lists_topics) const {
+  const LinkRecord link = driven_.record();
+  LinkStatus status = recorded_status(link);
+  status.driver = driven_.context.config().node_id.value;
+  if (is_cancellable_in(link.phase)) status.step = driven_.step;
+  if (link.phase != LinkPhase::reversed) status.proxies = driven_.proxies.statuses(link, driven_.now());
+  status.groups = static_cast<std::int64_t>(driven_.state.state().group_count());
+  status.transactions = static_cast<std::int64_t>(driven_.state.state().transaction_count());
+  if (!problem_.empty()) status.problems.push_back(problem_);
+  if (link.phase == LinkPhase::promoted) status.late_records = late_records_;
+  if (link.phase >= LinkPhase::promoting) return status;
+  if (driven_.mirror) std::ranges::copy(driven_.mirror->problems(), std::back_inserter(status.problems));
+  if (!driven_.state.problem().empty()) status.problems.push_back(driven_.state.problem());
+  meter_.describe(status, lists_topics);
+  if (driven_.state.lag_ms() < 0 || (link.phase == LinkPhase::copying && !has_mirrored_)) status.is_measured = false;
+  return status;
+}
+
+LinkResult<PromotionReport> LinkDriver::report() {
+  if (driven_.record().phase < LinkPhase::promoting)
+    return LinkError{"A link has a report only after its switch or failover.", true};
+  const LinkSeal* const seal = is_loaded_ ? promotion_.seal() : nullptr;
+  if (seal == nullptr) return LinkError{"The report is not available yet."};
+  return seal->report;
+}
+
+LinkStatus recorded_status(const LinkRecord& link) {
+  const SwitchNote note = switch_note_of(link);
+  LinkStatus status;
+  status.name = link.name;
+  status.phase = link.phase;
+  status.version = link.version;
+  status.generation = link.generation;
+  status.settings = without_secrets(link.settings);
+  status.cancellation = note.cancellation;
+  status.pause_ms = note.pause_ms;
+  if (link.phase == LinkPhase::promoting) status.step = boost::describe::enum_to_string(note.step, "");
+  return status;
+}
+
+}  // namespace muir::server

@@ -1,0 +1,82 @@
+#include "server/broker/links/driver/proxy_roster.h"
+
+#include <chrono>
+#include <utility>
+
+namespace muir::server {
+namespace {
+
+bool is_registered(const LinkRecord& link, const ProxyPoll& report) {
+  const auto found = link.proxies.find(report.id);
+  return found != link.proxies.end() && found->second == report.incarnation;
+}
+
+}  // namespace
+
+void ProxyRoster::add(const LinkRecord& link, ProxyPoll report, Instant now) {
+  std::erase_if(heard_, [&link](const auto& one) { return !is_registered(link, one.second.report); });
+  if (!is_registered(link, report)) return;
+  Heard& heard = heard_[report.id];
+  heard.at = now;
+  if (heard.report.id.empty() || report.applied >= heard.report.applied) heard.report = std::move(report);
+}
+
+const ProxyRoster::Heard* ProxyRoster::find(const LinkRecord& link, const std::string& id) const {
+  const auto found = heard_.find(id);
+  return found != heard_.end() && is_registered(link, found->second.report) ? &found->second : nullptr;
+}
+
+std::vector<std::string> ProxyRoster::unconfirmed(const LinkRecord& link) const {
+  std::vector<std::string> ids;
+  for (const auto& [id, incarnation] : link.proxies) {
+    const Heard* const heard = find(link, id);
+    if (heard == nullptr || heard->report.applied != link.phase_version) ids.push_back(id);
+  }
+  return ids;
+}
+
+std::vector<ProxyStatus> ProxyRoster::statuses(const LinkRecord& link, Instant now) const {
+  std::vector<ProxyStatus> statuses;
+  for (const auto& [id, incarnation] : link.proxies) {
+    ProxyStatus& status = statuses.emplace_back();
+    status.id = id;
+    const Heard* const heard = find(link, id);
+    if (heard == nullptr) continue;
+    status.silent_ms = std::chrono::duration_cast<std::chrono::milliseconds>(now - heard->at).count();
+    status.is_current = heard->report.applied == link.phase_version;
+    status.held_ms = heard->report.held_ms;
+    status.problem = heard->report.problem;
+  }
+  return statuses;
+}
+
+std::vector<LinkFinding> ProxyRoster::findings(const LinkRecord& link) const {
+  std::vector<LinkFinding> findings;
+  for (const auto& [id, heard] : heard_) {
+    if (!is_registered(link, heard.report)) continue;
+    if (!heard.report.problem.empty()) findings.push_back({LinkSeverity::error, "proxy", id, heard.report.problem});
+    for (const std::string& client : heard.report.old_clients) {
+      findings.push_back({LinkSeverity::warning, "old-client", client,
+                          "This client uses an API version that Kafka 4 has removed. Upgrade it before the switch."});
+    }
+  }
+  return findings;
+}
+
+std::set<std::int64_t> ProxyRoster::producer_ids(const LinkRecord& link) const {
+  std::set<std::int64_t> ids;
+  for (const auto& [id, heard] : heard_) {
+    if (is_registered(link, heard.report))
+      ids.insert(heard.report.producer_ids.begin(), heard.report.producer_ids.end());
+  }
+  return ids;
+}
+
+std::vector<std::string> ProxyRoster::addresses() const {
+  std::vector<std::string> all;
+  for (const auto& [id, heard] : heard_)
+    all.insert(all.end(), heard.report.addresses.begin(), heard.report.addresses.end());
+  return all;
+}
+
+}  // namespace muir::server
