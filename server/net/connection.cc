@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include <sys/socket.h>
+
 #include "server/net/connection_moves.h"
 #include "server/net/handover.h"
 #include "server/net/pipeline.h"
@@ -319,8 +321,10 @@ Task<Result<>> Connection::serve(Frame frame) {
   }
   auto begun = co_await begin_request_(session_, std::move(frame));
   if (!begun) co_return begun.error();
-  if (session_.proxied && !session_.proxied->close_client)
+  if (session_.proxied && !session_.proxied->close_client) {
     session_.proxied->close_client = [this] { answers_.push(last_response()); };
+    session_.proxied->end_responses = [this] { ::shutdown(transport_->fd(), SHUT_WR); };
+  }
   answers_.set_payer(payer_of(session_.throttle));
   answers_.push(std::move(*begun));
   if (overlaps) co_return ok();

@@ -22,6 +22,7 @@
 #include "server/process/console_settings.h"
 #include "server/process/self_service.h"
 #include "server/process/version.h"
+#include "server/proxy/proxy_services.h"
 #include "server/runtime/log.h"
 
 namespace muir::server {
@@ -219,6 +220,10 @@ void AdminListener::set_state(ProcessState state) {
 // A rolling restart stops the next broker as soon as this one is ready, so its replicas have to be in sync by then.
 std::vector<std::string> AdminListener::reasons_not_to_be_ready() const {
   if (const ProcessState state = state_; state != ProcessState::running) return {describe(state)};
+  if (services_.has<ProxyServices>()) {
+    for (const auto& [listener, status] : services_.get<ProxyServices>().links.all())
+      if (status.is_undecided) return {"requests are held until a link says which cluster is in use"};
+  }
   const MetadataImagePtr image = collector_.image();
   const std::size_t replicas = image ? catch_up_->replicas_to_copy(*image) : 0;
   if (replicas == 0) return {};
@@ -228,7 +233,7 @@ std::vector<std::string> AdminListener::reasons_not_to_be_ready() const {
 // Returns what is wrong with this process, without names of topics or paths: health checks need no authentication.
 std::vector<std::string> AdminListener::problems() const {
   if (const ProcessState state = state_; state != ProcessState::running) return {describe(state)};
-  if (!services_.has<NodeServices>()) return {};
+  if (!services_.has<NodeServices>()) return reasons_not_to_be_ready();
   std::vector<std::string> problems = reasons_not_to_be_ready();
   const MetadataImagePtr image = collector_.image();
   const auto metadata_age = services_.clock.now() - services_.get<NodeServices>().publisher.published_at();

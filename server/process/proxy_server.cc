@@ -6,15 +6,14 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "auth/sasl/sasl_client.h"
 #include "server/process/admin_listener.h"
 #include "server/process/authorizer_of.h"
 #include "server/process/data_shards.h"
 #include "server/process/shared_server.h"
 #include "server/process/version.h"
-#include "server/proxy/access/cluster_memory.h"
 #include "server/proxy/proxy_keys.h"
 #include "server/proxy/proxy_tenants.h"
+#include "server/proxy/route_maker.h"
 #include "server/runtime/log.h"
 #include "server/runtime/stop_together.h"
 
@@ -25,13 +24,6 @@ namespace {
 RequestMemory::Limits response_limits(const ProxySettings& settings, std::size_t shards) {
   const std::int64_t bytes = settings.queued_response_bytes_max / static_cast<std::int64_t>(shards);
   return {bytes, settings.routes.size() > 1 ? bytes - bytes / 4 : 0};
-}
-
-CurrentTls::Clients upstream_stores(const Routes& routes) {
-  CurrentTls::Clients all;
-  for (const auto& [listener, route] : routes)
-    if (const auto& stores = route->dialers.front()->security().stores()) all[listener] = stores;
-  return all;
 }
 
 void log_routes(const ProxySettings& settings) {
@@ -88,34 +80,12 @@ ProxyServer::~ProxyServer() {
   for (Shard* shard : shards_) shard->join();
 }
 
-ConfigResult<RoutePtr> ProxyServer::make_route(const RouteSettings& settings) {
-  const std::string& listener = settings.listener.listener_name;
-  const auto security = NodeSecurity::load(settings.security);
-  if (!security)
-    return invalid_config(fmt::format("Listener {}: cannot set up TLS by muir.proxy.upstream.ssl: {}", listener,
-                                      security.error().message));
-  if (const auto missing = settings.login ? auth::missing_plugin(settings.login->mechanism) : std::nullopt)
-    return invalid_config(fmt::format("Listener {}: cannot log in to the upstream cluster: {}", listener, *missing));
-  auto route = std::make_shared<Route>();
-  route->settings = settings;
-  const auto before = current_.routes.find(listener);
-  const bool is_same_cluster =
-      before != current_.routes.end() && before->second->settings.bootstrap_servers == settings.bootstrap_servers;
-  route->cluster =
-      is_same_cluster ? before->second->cluster : std::make_shared<UpstreamCluster>(settings.bootstrap_servers);
-  route->memory = is_same_cluster ? before->second->memory : std::make_shared<ClusterMemory>(shards_.size());
-  NodeDialer::Settings dialing;
-  dialing.setup_timeout = config_->socket_connection_setup_timeout_ms;
-  for (Shard* shard : shards_)
-    route->dialers.push_back(std::make_unique<NodeDialer>(*shard, &pool_, *security, dialing));
-  return RoutePtr(std::move(route));
-}
-
 // Everything that can fail comes before the first change.
 ConfigResult<> ProxyServer::apply(const ProxySettings& settings) {
   Prepared next;
+  const RouteMaker maker{shards_, pool_, config_->socket_connection_setup_timeout_ms, current_.routes};
   for (const RouteSettings& of_listener : settings.routes) {
-    auto route = make_route(of_listener);
+    auto route = maker.make(of_listener);
     if (!route) return route.error();
     next.routes[of_listener.listener.listener_name] = std::move(*route);
   }
@@ -132,10 +102,11 @@ ConfigResult<> ProxyServer::apply(const ProxySettings& settings) {
 }
 
 Task<void> ProxyServer::publish(const ProxySettings& settings, const Prepared& next, ConfigResult<>& outcome) {
-  outcome = listeners_.bind(settings);
+  outcome = links_.check(next.routes);
+  if (outcome) outcome = listeners_.bind(settings);
   if (!outcome) co_return;
-  const auto publish_there = [this, &settings, &next] { return publish_on_this_shard(settings, next); };
-  for (Shard* shard : shards_) co_await call(*shard, publish_there);
+  const std::function<void()> publish_there = [this, &settings, &next] { publish_on_this_shard(settings, next); };
+  co_await links_.publish(next.routes, publish_there);
   MetadataChanges changes;
   changes.is_snapshot = true;
   co_await quotas_.apply(settings.access, changes);
@@ -144,11 +115,9 @@ Task<void> ProxyServer::publish(const ProxySettings& settings, const Prepared& n
   listeners_.start();
 }
 
-Task<void> ProxyServer::publish_on_this_shard(const ProxySettings& settings, const Prepared& next) {
+void ProxyServer::publish_on_this_shard(const ProxySettings& settings, const Prepared& next) {
   metadata_.publish(settings.access);
   tenants_.publish(next.tenants);
-  proxy_.of_this_shard().routes = next.routes;
-  co_return;
 }
 
 ConfigResult<> ProxyServer::start() {
@@ -186,7 +155,9 @@ void ProxyServer::stop() {
   if (!std::exchange(has_started_, false)) return;
   log_info("Shutting down");
   if (admin_) admin_->close();
+  SharedServer::run_on(*shards_.front(), [this] { return links_.stop(); });
   SharedServer::run_on(*shards_.front(), [this] { return listeners_.stop(); });
+  SharedServer::run_on(*shards_.front(), [this] { return links_.leave(); });
   stop_together(shards_);
   log_info("Shutdown completed");
 }

@@ -7,6 +7,7 @@
 #include "server/handlers/all_apis.h"
 #include "server/metadata/metadata_cache.h"
 #include "server/process/proxy_listeners.h"
+#include "server/proxy/links/proxy_links.h"
 #include "server/proxy/proxy_apis.h"
 #include "server/proxy/proxy_services.h"
 #include "server/request/token_credentials.h"
@@ -46,10 +47,9 @@ class ProxyServer {
     ConnectionLimits limits;
   };
 
-  ConfigResult<RoutePtr> make_route(const RouteSettings& settings);
   ConfigResult<> apply(const ProxySettings& settings);
   Task<void> publish(const ProxySettings& settings, const Prepared& next, ConfigResult<>& outcome);
-  Task<void> publish_on_this_shard(const ProxySettings& settings, const Prepared& next);
+  void publish_on_this_shard(const ProxySettings& settings, const Prepared& next);
 
   ProxySettings settings_;
   const std::shared_ptr<const BrokerConfig> config_;  // That of the start.
@@ -71,6 +71,7 @@ class ProxyServer {
   const ApiTable apis_{proxy_apis(authorizer_.is_configured() ? ProxyClients::authorized : ProxyClients::unchecked)};
   const ApiTable tenant_apis_{proxy_apis(ProxyClients::of_tenants)};
   ProxyServices proxy_{broker_apis_, {}};
+  ProxyLinks links_{proxy_, shards_};
   Services services_;
   Prepared current_;
   ProxyListeners listeners_;

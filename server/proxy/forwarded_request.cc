@@ -14,6 +14,7 @@
 #include "server/proxy/address_rewrite.h"
 #include "server/proxy/any_field.h"
 #include "server/proxy/client_hosts.h"
+#include "server/proxy/gated_request.h"
 #include "server/proxy/proxied_client.h"
 #include "server/request/large_request.h"
 #include "server/request/response_limit.h"
@@ -82,21 +83,25 @@ class ForwardedRequest {
   ForwardedRequest(RequestContext& ctx, ByteView body)
       : ctx_(ctx),
         client_(ProxiedClient::of(ctx)),
-        route_(client_.route()),
+        gated_(client_, ctx.api_key, ctx.api_version, body),
         body_(body),
         response_table_(*wire::find_response(ctx.api_key)),
         version_(wire::schema_version(response_table_, ctx.api_version)),
         codec_(ctx.api_version),
         names_(ctx.session().tenant == nullptr ? Translation()
-                                               : Translation(*ctx.session().tenancy, ctx.api_key, version_)),
-        calls_(ctx, client_) {
-    if (RequestAccess::is_needed(ctx)) access_.emplace(ctx, calls_);
-    if (version_ != ctx.api_version) ctx.services().get<ProxyServices>().of_this_shard().old_clients.report(ctx);
+                                               : Translation(*ctx.session().tenancy, ctx.api_key, version_)) {
+    if (version_ != ctx.api_version)
+      ctx.services().get<ProxyServices>().of_this_shard().old_clients.report(ctx, client_.gate().findings);
   }
 
   // Returns when the broker's socket has taken the request, or it is clear that the request is not forwarded.
   Task<Result<>> send();
   Task<Result<EncodedResponse>> respond();
+
+  GatedRequest& gated() { return gated_; }
+  Task<void> collect_producer_ids();
+  // Returns whether the connection is still read after this request has failed.
+  bool survives_failure() { return client_.turned() != nullptr && client_.turned()->survives_failure(); }
 
  private:
   bool has_tenant() const { return names_.is_needed(); }
@@ -112,6 +117,10 @@ class ForwardedRequest {
   Result<> decode_request();
   Result<> encode_request(wire::Writer& writer, OutgoingRequest& outgoing);
   Task<Result<>> prepare_request();
+  void begin();
+  Task<Result<UpstreamConnection*>> begin_relay();
+  Task<Result<UpstreamConnection*>> relay();
+  Error relay_failed(const NodeError& why);
   Task<Result<>> receive();
   Result<> decode_response();
   Result<> read_response();
@@ -123,7 +132,8 @@ class ForwardedRequest {
 
   RequestContext& ctx_;
   ProxiedClient& client_;
-  const RoutePtr route_;
+  GatedRequest gated_;
+  RoutePtr route_;  // Set by begin(), because a switch can change it while the request waits.
   const ByteView body_;
   const wire::MessageTable& response_table_;
   const std::int16_t version_;  // Of the decoded messages.  Above that of the request if Kafka 4.0 has removed it.
@@ -134,7 +144,7 @@ class ForwardedRequest {
   std::optional<wire::AnyMessage> request_;  // Nothing if the original bytes are sent.
   wire::ReplacedTexts replaced_;
   std::size_t decoded_bytes_ = 0;  // The memory of the message that was decoded last.
-  AccessCalls calls_;
+  std::optional<AccessCalls> calls_;
   std::optional<RequestAccess> access_;  // Nothing if the client has no tenant, and the proxy no authorizer.
   UpstreamConnection::DuePtr due_;       // Null if no response comes from the broker.
 
@@ -206,28 +216,88 @@ Result<> ForwardedRequest::encode_request(wire::Writer& writer, OutgoingRequest&
   return encoded;
 }
 
+void ForwardedRequest::begin() {
+  gated_.begin();
+  route_ = client_.route();
+  if (!has_response_) client_.note_silent_write();
+  if (RequestAccess::is_needed(ctx_)) access_.emplace(ctx_, calls_.emplace(ctx_, client_));
+}
+
+Error ForwardedRequest::relay_failed(const NodeError& why) {
+  client_.log_failure("Failed to relay a request to the new cluster", why);
+  client_.turned()->stop();
+  return NetErrc::closed_by_us;
+}
+
+Task<Result<UpstreamConnection*>> ForwardedRequest::begin_relay() {
+  const bool is_admitted = client_.turned()->admits(relay_target_of(ctx_.api_key, has_response_));
+  if (!is_admitted || version_ != ctx_.api_version) co_return NetErrc::closed_by_us;
+  const auto connected = co_await client_.turned()->relay().connect(kNoNode);
+  if (!connected) co_return relay_failed(connected.error());
+  co_return connected->get();
+}
+
+// Returns the connection for the decoded request, or null if it is already sent.
+Task<Result<UpstreamConnection*>> ForwardedRequest::relay() {
+  RequestRelay& relay = client_.turned()->relay();
+  UpstreamDial::Connected connected;
+  if (is_produce()) {
+    const auto sent = co_await relay.produce(*request_->as<wire::ProduceRequest>(), version_);
+    if (!sent) connected = sent.error();
+  } else if (relay_target_of(ctx_.api_key, has_response_) == RelayTarget::group_coordinator) {
+    const auto group = *find_field<std::string_view>(*request_->table().body, version_, request_->get(), "group_id");
+    connected = co_await relay.connect_to_coordinator(group);
+  } else {
+    connected = co_await relay.connect(kNoNode);
+  }
+  if (!connected) co_return relay_failed(connected.error());
+  co_return connected->get();
+}
+
+Task<void> ForwardedRequest::collect_producer_ids() {
+  std::vector<std::int64_t> ids;
+  const auto find = [this, &ids] {
+    ids = producer_ids_in(ctx_.api_key, ctx_.api_version, body_, ctx_.decoded_bytes_max());
+    return Result<>(ok());
+  };
+  [[maybe_unused]] const auto found = co_await run(is_large_message(body_.size()), find);
+  for (const std::int64_t id : ids) client_.gate().findings.add_producer_id(id);
+}
+
 Task<Result<>> ForwardedRequest::send() {
   if (is_produce()) {
     const auto expects = expects_response(body_, ctx_.api_version);
     if (!expects) co_return expects.error();
     has_response_ = *expects;
   }
-  const auto upstream = co_await client_.upstream(ctx_.api_key);
+  Result<> passed = ok();
+  if (gated_.is_blocked()) passed = co_await gated_.pass();
+  if (!passed) co_return passed;
+  begin();
+  const bool is_relayed = client_.turned() != nullptr;
+  auto connecting = is_relayed ? begin_relay() : client_.upstream(ctx_.api_key);
+  auto upstream = co_await connecting;
   if (!upstream) co_return upstream.error();
   OutgoingRequest outgoing{ctx_.api_key, ctx_.api_version, ctx_.correlation_id, has_response_, {}};
   wire::Writer writer;
-  if (access_ || fetch_limit() > 0) {
+  if (access_ || is_relayed || fetch_limit() > 0) {
     auto prepared = co_await prepare_request();
     if (!prepared) co_return prepared;
     bool is_forwarded = true;
     if (access_) is_forwarded = co_await access_->restrict(*request_);
     if (!is_forwarded) co_return ok();
+    if (is_relayed) upstream = co_await relay();
+    if (!upstream) co_return upstream.error();
+    if (*upstream == nullptr) co_return ok();
     const auto encode = [this, &writer, &outgoing] { return encode_request(writer, outgoing); };
     prepared = co_await run(is_large_message(body_.size()), encode);
     if (!prepared) co_return prepared;
   } else {
     outgoing.pieces.push_back(request_frame());
   }
+  if (gated_.is_blocked()) passed = co_await gated_.pass();
+  if (!passed) co_return passed;
+  gated_.set_awaits_response(has_response_);
   auto due = co_await (*upstream)->send(outgoing, route_->settings.response_timeout);
   if (!due) co_return client_.fail(due.error());
   due_ = std::move(*due);
@@ -259,6 +329,7 @@ Task<Result<>> ForwardedRequest::receive() {
   auto received = co_await response;
   CpuAccount::enter(payer_of(ctx_.session().throttle));
   if (!received) co_return client_.fail(received.error());
+  gated_.set_awaits_response(false);
   received_ = std::move(*received);
   if (!access_ && !can_have_addresses(response_table_, version_)) co_return ok();
   const auto read = [this] { return read_response(); };
@@ -339,24 +410,34 @@ Task<Result<EncodedResponse>> ForwardedRequest::respond() {
   co_return encoded;
 }
 
-Task<Result<EncodedResponse>> finish(std::unique_ptr<ForwardedRequest> request, bool is_sent) {
-  if (!is_sent) {
-    const auto sent = co_await request->send();
-    if (!sent) co_return sent.error();
+// `sent` is the result of send(), or nothing if that is still to be called.
+Task<Result<EncodedResponse>> finish(std::unique_ptr<ForwardedRequest> request, std::optional<Result<>> sent) {
+  if (!sent) sent = co_await request->send();
+  Result<EncodedResponse> response = sent->error();
+  if (*sent) response = co_await request->respond();
+  GatedRequest& gated = request->gated();
+  if (gated.needs_producer_ids()) co_await request->collect_producer_ids();
+  if (response && !response->is_silent && gated.is_blocked()) {
+    const auto passed = co_await gated.pass();
+    if (!passed) response = passed.error();
   }
-  co_return co_await request->respond();
+  if (response || !request->survives_failure()) co_return std::move(response);
+  EncodedResponse nothing;
+  nothing.is_silent = true;
+  co_return std::move(nothing);
 }
 
 }  // namespace
 
 Task<Result<PendingResponse>> begin_forwarding(RequestContext& ctx, ByteView body) {
   auto request = std::make_unique<ForwardedRequest>(ctx, body);
-  const bool overlaps = ctx.api_key == ApiKey::PRODUCE;
-  if (overlaps) {
-    const auto sent = co_await request->send();
-    if (!sent) co_return sent.error();
+  std::optional<Result<>> sent;
+  if (ctx.api_key == ApiKey::PRODUCE) {
+    sent = co_await request->send();
+    // After a switch the responses to earlier requests are still sent, because the new cluster has their records.
+    if (!*sent && ProxiedClient::of(ctx).turned() == nullptr) co_return sent->error();
   }
-  co_return finish(std::move(request), overlaps);
+  co_return finish(std::move(request), sent);
 }
 
 }  // namespace muir::server

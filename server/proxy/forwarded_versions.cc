@@ -41,12 +41,14 @@ Result<EncodedResponse> refuse(RequestContext& ctx, ErrorCode error) {
 
 // A client can name the cluster and the node that it expects (KIP-1242).  The broker checks them, except for a tenant,
 // who knows both by other ids.  As in Kafka, nobody checks them before a login.
+// A switch changes both, and a client that bootstraps again would give up its requests on all other connections.
 ErrorCode check_expected_node(const Session& session, const ProxiedClient& client, Request& request) {
   if (request.cluster_id.has_value() != (request.node_id != kNoNode.value)) return ErrorCode::INVALID_REQUEST;
-  if (!request.cluster_id || (session.is_authenticated && session.tenancy == nullptr)) return ErrorCode::NONE;
+  if (!request.cluster_id || (session.is_authenticated && session.tenancy == nullptr && !client.route()->is_linked))
+    return ErrorCode::NONE;
   const std::string_view cluster_id = *std::exchange(request.cluster_id, std::nullopt);
   const std::int32_t number = std::exchange(request.node_id, kNoNode.value);
-  if (!session.is_authenticated) return ErrorCode::NONE;
+  if (!session.is_authenticated || session.tenancy == nullptr) return ErrorCode::NONE;
   const auto node_id = session.tenant->nodes().node_id_of(number);
   const bool is_the_node = node_id && (client.node() == kNoNode || client.node() == NodeId{*node_id});
   return is_the_node && cluster_id == session.tenant->cluster_id() ? ErrorCode::NONE : ErrorCode::REBOOTSTRAP_REQUIRED;

@@ -13,7 +13,7 @@
 
 namespace muir::server {
 
-void OldClientLog::report(RequestContext& ctx) {
+void OldClientLog::report(RequestContext& ctx, GateFindings& findings) {
   const Instant now = ctx.services().clock.now();
   if (now >= expires_) {
     logged_.clear();
@@ -24,6 +24,8 @@ void OldClientLog::report(RequestContext& ctx) {
   const std::string& place = session.tenant != nullptr ? session.tenant->name() : session.listener_name;
   const std::size_t client = std::hash<std::string>()(
       fmt::format("{} {} {} {} {}", api, place, session.client_host, session.principal.name, client_id));
+  findings.add_old_client(
+      fmt::format("client.id={} host={} api={} version={}", client_id, session.client_host, api, ctx.api_version), now);
   std::uint64_t left_out = 0;
   if (logged_.contains(client) || !limiter_.admits(now, &left_out)) return;
   logged_.insert(client);

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <unordered_set>
 
+#include "server/proxy/switch_gate.h"
 #include "server/request/request_context.h"
 #include "server/runtime/log_rate_limiter.h"
 
@@ -16,8 +17,8 @@ class OldClientLog {
   static constexpr std::chrono::hours kInterval{1};
   static constexpr std::size_t kClientIdBytesMax = 200;
 
-  // Call it for each such request.
-  void report(RequestContext& ctx);
+  // Call it for each such request.  `findings` are those of its listener.
+  void report(RequestContext& ctx, GateFindings& findings);
 
  private:
   LogRateLimiter limiter_;

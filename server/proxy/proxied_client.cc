@@ -6,6 +6,7 @@
 #include "server/request/tenant_field.h"
 #include "server/runtime/log.h"
 #include "server/runtime/log_rate_limiter.h"
+#include "server/tenancy/quota/client_throttle.h"
 #include "server/tenancy/tenant/tenant.h"
 #include "server/transport/errc.h"
 
@@ -14,8 +15,9 @@ namespace {
 
 constexpr std::string_view kClosing = "Closing connection: its upstream broker cannot be used";
 
-const RoutePtr& newest_route(const Services& services, const Session& session) {
-  return services.get<ProxyServices>().of_this_shard().routes.find(session.listener_name)->second;
+const RoutePtr& newest_route(const Services& services, const Session& session, const SwitchGate& gate) {
+  const Routes& routes = services.get<ProxyServices>().of_this_shard().routes;
+  return route_to(gate.state().side, routes.find(session.listener_name)->second);
 }
 
 // A client that passes its credentials through is not known to the broker before these are done.
@@ -32,16 +34,18 @@ ProxiedClient& ProxiedClient::of(RequestContext& ctx) {
   Session& session = ctx.session();
   if (session.proxied == nullptr) session.proxied = std::make_shared<ProxiedClient>(ctx.services(), session);
   auto& client = static_cast<ProxiedClient&>(*session.proxied);
-  client.follow(newest_route(ctx.services(), session));
+  client.follow(newest_route(ctx.services(), session, client.gate_));
   return client;
 }
 
 ProxiedClient::ProxiedClient(Services& services, Session& session)
     : services_(services),
       session_(session),
-      route_(newest_route(services, session)),
+      gate_(services.get<ProxyServices>().of_this_shard().gates[session.listener_name]),
+      route_(newest_route(services, session, gate_)),
       node_(wanted_node()),
       dial_(services, session, route_->settings.passes_credentials) {
+  gate_.add(*this);
   if (session.is_closed) ProxiedClient::client_closed();
 }
 
@@ -59,11 +63,75 @@ void ProxiedClient::follow(const RoutePtr& route) {
   is_rerouted_ = is_rerouted_ || route_->cluster != before->cluster || wanted_node() != node_;
 }
 
-void ProxiedClient::client_closed() {
-  has_ended_ = is_client_closed_ = true;
+void ProxiedClient::close_upstream() {
   dial_.cancel();
   for (UpstreamDial* dial : own_dials_) dial->cancel();
   if (connection_) connection_->on_end = {};
+  if (turned_) turned_->stop();
+}
+
+// A switch has to wait for the writes of a client that has left, so their connection stays open.
+void ProxiedClient::client_closed() {
+  if (std::exchange(is_client_closed_, true)) return;
+  has_ended_ = true;
+  unlink();
+  for (Sleep* wait : waits_) Shard::current()->timers().arm(*wait, services_.clock.now());
+  if (route_->is_linked && !turned_ && connection_ && (writes_ > 0 || connection_->has_unproved_write())) {
+    dial_.release();
+    gate_.adopt(connection_);
+  }
+  close_upstream();
+}
+
+// A client that has sent nothing to the old cluster keeps its connection.
+void ProxiedClient::turn() {
+  ++turns_;
+  route_ = newest_route(services_, session_, gate_);
+  if (!has_dialed_) return;
+  close_upstream();
+  if (turned_) return;
+  turned_ = std::make_unique<TurnedConnection>(services_, session_, *this, route_, silent_write_at_.has_value());
+  if (has_ended_) turned_->stop();
+  if (requests_ == 0) turned_->idle();
+}
+
+Task<Result<>> ProxiedClient::wait_at_gate(RequestEffect effect, bool has_begun) {
+  const Instant deadline = services_.clock.now() + SwitchGate::kWaitMax;
+  while (!is_client_closed_ && gate_.state().blocks(effect, has_begun)) {
+    if (services_.clock.now() >= deadline) co_return fail(must_reconnect("a link has held its request for too long"));
+    SwitchGate::GateWait wait(deadline);
+    gate_.add(wait);
+    Sleep& sleep = wait.sleep;
+    waits_.push_back(&sleep);
+    co_await sleep;
+    std::erase(waits_, &sleep);
+  }
+  CpuAccount::enter(payer_of(session_.throttle));
+  if (is_client_closed_) co_return NetErrc::closed_by_us;
+  co_return ok();
+}
+
+void ProxiedClient::request_ended() {
+  if (--requests_ == 0 && turned_ && !is_client_closed_) turned_->idle();
+}
+
+void ProxiedClient::write_began() {
+  ++writes_;
+  gate_.begin_write();
+}
+
+void ProxiedClient::write_ended(bool is_resolved) {
+  if (--writes_ == 0 && gate_.state().mode == GateMode::holding) account_for_silent_writes();
+  gate_.end_write(is_resolved);
+}
+
+void ProxiedClient::account_for_silent_writes() {
+  if (turned_ || is_client_closed_ || !connection_ || !connection_->has_unproved_write()) return;
+  if (gate_.state().mode == GateMode::holding) {
+    gate_.prove(connection_);
+  } else if (services_.clock.now() < *silent_write_at_ + UpstreamConnection::kShortRequestMax) {
+    gate_.findings.add_producer_id(kNoProducerId.value);
+  }
 }
 
 void ProxiedClient::log_failure(std::string_view event, const NodeError& why) const {
@@ -76,6 +144,7 @@ void ProxiedClient::log_failure(std::string_view event, const NodeError& why) co
 }
 
 Error ProxiedClient::fail(const NodeError& why) {
+  if (turned_) return NetErrc::closed_by_us;
   log_failure(kClosing, why);
   has_ended_ = true;
   return NetErrc::closed_by_us;
@@ -91,10 +160,16 @@ void ProxiedClient::upstream_ended(const NodeError& why, bool was_idle) {
 Task<NodeResult<>> ProxiedClient::connect() {
   if (!node_) co_return must_reconnect("no id in muir.proxy.node.ids has this address");
   const RoutePtr route = route_;
+  has_dialed_ = true;
   auto connected = co_await dial_.connect(route, *node_);
+  // After a switch, a client may know only brokers that this cluster does not have.  Any broker gives it metadata.
+  if (!connected && route->is_linked && node_ != kNoNode && connected.error().code == NodeErrc::unreachable &&
+      !route->cluster->address_of(*node_))
+    connected = co_await dial_.connect(route, kNoNode);
   if (!connected) co_return connected.error();
   connection_ = std::move(*connected);
-  if (!is_client_closed_)
+  gate_.findings.add_address(connection_->local_host());
+  if (!is_client_closed_ && !turned_)
     connection_->on_end = [this](const NodeError& why, bool was_idle) { upstream_ended(why, was_idle); };
   co_return NodeResult<>();
 }
@@ -109,12 +184,17 @@ Task<NodeResult<>> ProxiedClient::check_broker() {
     if (!looked_up) co_return looked_up.error();
   }
   moves_seen_ = cluster.moves();
-  if (cluster.address_of(*node_) == connection_->address()) co_return NodeResult<>();
+  const auto address = cluster.address_of(*node_);
+  if (address ? *address == connection_->address() : route->is_linked) co_return NodeResult<>();
   co_return must_reconnect("the broker is not at " + connection_->address().to_string());
 }
 
 Task<Result<UpstreamConnection*>> ProxiedClient::upstream(wire::ApiKey api) {
-  if (has_ended_) co_return NetErrc::closed_by_us;
+  if (gate_.state().mode == GateMode::stopped) {  // The requests of a login have no GatedRequest.
+    const auto passed = co_await wait_at_gate(RequestEffect::none, false);
+    if (!passed) co_return passed.error();
+  }
+  if (has_ended_ || turned_) co_return NetErrc::closed_by_us;
   NodeResult<> ready;
   if (is_rerouted_) ready = must_reconnect("the configuration of its address has changed");
   if (ready && !connection_) ready = co_await connect();
@@ -130,13 +210,14 @@ Task<Result<UpstreamConnection*>> ProxiedClient::upstream(wire::ApiKey api) {
 
 Task<Result<UpstreamResponse>> ProxiedClient::exchange(NodeId node, wire::ApiKey api, std::int16_t version,
                                                        UpstreamConnection::Encode encode) {
-  if (has_ended_) co_return NetErrc::closed_by_us;
+  std::shared_ptr<UpstreamConnection> own = turned_ ? turned_->relay().any_broker() : connection_;
+  if (has_ended_ || !own) co_return NetErrc::closed_by_us;
   const RoutePtr route = route_;
   const bool can_connect = route->settings.login || !route->settings.passes_credentials;
   UpstreamDial dial(services_, session_, false);
-  UpstreamDial::Connected connected = connection_;
+  UpstreamDial::Connected connected = own;
   own_dials_.push_back(&dial);
-  if (can_connect && node != kNoNode && route->cluster->address_of(node) != connection_->address())
+  if (can_connect && node != kNoNode && route->cluster->address_of(node) != own->address())
     connected = co_await dial.connect(route, node);
   NodeResult<wire::VersionRange> versions = connected ? NodeError() : connected.error();
   if (connected) versions = co_await (*connected)->versions_of(api);

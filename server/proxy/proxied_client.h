@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "server/proxy/access/access_services.h"
+#include "server/proxy/turned_connection.h"
 #include "server/proxy/upstream_dial.h"
 #include "server/request/proxy_session.h"
 #include "server/request/request_context.h"
@@ -14,7 +15,7 @@ namespace muir::server {
 
 // One client of a proxy: the broker that its address stands for, and its own connection to that broker.
 // Owner: its Session, on its shard.
-class ProxiedClient final : public ProxySession {
+class ProxiedClient final : public ProxySession, private SwitchGate::GateClient {
  public:
   // Returns the client of a request, with the newest route of its listener.  Call it when the request begins.
   static ProxiedClient& of(RequestContext& ctx);
@@ -43,10 +44,25 @@ class ProxiedClient final : public ProxySession {
   // the connection of the client.
   Error fail(const NodeError& why);
 
+  void log_failure(std::string_view event, const NodeError& why) const;
+
   void client_closed() override;
 
+  // The rest serves the switch of a link: see GatedRequest.
+  SwitchGate& gate() const { return gate_; }
+  std::uint32_t turns() const { return turns_; }
+  TurnedConnection* turned() const { return turned_.get(); }  // Null unless the proxy has left the client's cluster.
+  Task<Result<>> wait_at_gate(RequestEffect effect, bool has_begun);
+  void request_began() { ++requests_; }
+  void request_ended();
+  void write_began();
+  void write_ended(bool is_resolved);
+  void note_silent_write() { silent_write_at_ = services_.clock.now(); }
+
  private:
-  void log_failure(std::string_view event, const NodeError& why) const;
+  void account_for_silent_writes() override;
+  void turn() override;
+  void close_upstream();
   void follow(const RoutePtr& route);
   std::optional<NodeId> wanted_node() const;
   Task<NodeResult<>> connect();
@@ -55,6 +71,7 @@ class ProxiedClient final : public ProxySession {
 
   Services& services_;
   Session& session_;
+  SwitchGate& gate_;
   RoutePtr route_;
   std::optional<NodeId> node_;
   bool is_rerouted_ = false;  // A reload has given the client's address to another broker.
@@ -65,6 +82,14 @@ class ProxiedClient final : public ProxySession {
   bool has_ended_ = false;                   // One side has closed, or a failure was logged.
   bool is_client_closed_ = false;
   WithheldPartitions withheld_partitions_;
+
+  bool has_dialed_ = false;
+  std::uint32_t turns_ = 0;
+  std::int32_t requests_ = 0;  // In progress, the waiting ones included.
+  std::int32_t writes_ = 0;
+  std::optional<Instant> silent_write_at_;  // The time of its last Produce with acks=0.
+  std::vector<Sleep*> waits_;
+  std::unique_ptr<TurnedConnection> turned_;
 };
 
 }  // namespace muir::server

@@ -12,6 +12,7 @@
 #include "server/transport/tokens/token_keys.h"
 #include "wire/base/check.h"
 #include "wire/base/closest_name.h"
+#include "wire/base/kept_texts.h"
 
 namespace muir::server {
 namespace {
@@ -33,6 +34,8 @@ constexpr ConfigKey kKeys[] = {
     {"broker.first.port", INT, kNull, between(1, 65535), MEDIUM},
     {"broker.host", STRING, kNull, rule(Rule::Kind::non_empty_string), MEDIUM},
     {"credentials", STRING, "replace", one_of("replace,passthrough"), HIGH},
+    {"id", STRING, kNull, rule(Rule::Kind::non_empty_string), LOW},
+    {"link.name", STRING, "", any_value(), MEDIUM},
     {"routing", STRING, "port", one_of("port,sni"), HIGH},
     {"upstream.bootstrap.servers", LIST, "", any_value(), HIGH},
     {"upstream.proxy.protocol", BOOLEAN, "false", any_value(), LOW},
@@ -60,9 +63,18 @@ bool begins_with_any(std::string_view key, std::initializer_list<std::string_vie
   return std::ranges::any_of(beginnings, [key](std::string_view beginning) { return key.starts_with(beginning); });
 }
 
+// The keys under these prefixes are the same as those under `upstream.`.
+constexpr std::string_view kLinkedClusters[] = {"destination.", "link.destination.", "link.upstream."};
+
 ConfigError unknown_key(std::string_view full_name, std::string_view name) {
   std::vector<std::string_view> names;
   std::ranges::transform(kKeys, std::back_inserter(names), &ConfigKey::name);
+  KeptTexts texts;
+  for (const ConfigKey& key : kKeys) {
+    if (!key.name.starts_with("upstream.")) continue;
+    for (const std::string_view prefix : kLinkedClusters)
+      names.push_back(texts.keep(fmt::format("{}{}", prefix, key.name.substr(key.name.find('.') + 1))));
+  }
   const auto closest = closest_name(name, names);
   const std::string_view beginning = full_name.substr(0, full_name.size() - name.size());
   return invalid_config(fmt::format("Unknown configuration {}{}: the proxy has no such key", full_name,
@@ -71,10 +83,10 @@ ConfigError unknown_key(std::string_view full_name, std::string_view name) {
 
 // Returns null if there is no such key.
 const ConfigKey* find_proxy_key(std::string_view name) {
+  for (const std::string_view prefix : kLinkedClusters)
+    if (name.starts_with(prefix)) return find_proxy_key(fmt::format("upstream.{}", name.substr(prefix.size())));
   if (const auto* const own = std::ranges::find(kKeys, name, &ConfigKey::name); own != std::end(kKeys)) return own;
-  for (const ConfigKey& key : token_login_keys())
-    if (name == fmt::format("upstream.{}", key.name)) return &key;
-  return nullptr;
+  return name.starts_with("upstream.") ? find_login_key(name.substr(name.find('.') + 1)) : nullptr;
 }
 
 // `name` is the end of `full_name`.

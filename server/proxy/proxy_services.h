@@ -1,5 +1,6 @@
 #pragma once
 
+#include <array>
 #include <map>
 #include <memory>
 #include <string>
@@ -7,8 +8,10 @@
 
 #include "server/net/buffer.h"
 #include "server/net/request_memory.h"
+#include "server/proxy/listener_link_status.h"
 #include "server/proxy/old_client_log.h"
 #include "server/proxy/route_settings.h"
+#include "server/proxy/switch_gate.h"
 #include "server/proxy/upstream_cluster.h"
 #include "server/request/api_table.h"
 #include "server/runtime/service_groups.h"
@@ -26,9 +29,19 @@ struct Route {
   std::shared_ptr<UpstreamCluster> cluster;
   std::shared_ptr<ClusterMemory> memory;             // Authorization keeps facts about the cluster in it.
   std::vector<std::unique_ptr<NodeDialer>> dialers;  // By shard.  They outlive their connections.
+
+  bool is_linked = false;  // Clients may still know the brokers and the id of another cluster.
+  // These are null unless the settings have a link.  The arrays are by ProxySide, for the proxy's own connections.
+  std::shared_ptr<const Route> destination;
+  std::array<std::shared_ptr<const Route>, 2> polled;
+  std::array<std::shared_ptr<const Route>, 2> probed;
 };
 using RoutePtr = std::shared_ptr<const Route>;
 using Routes = std::map<std::string, RoutePtr, std::less<>>;  // By listener name.
+
+inline const RoutePtr& route_to(ProxySide side, const RoutePtr& of_listener) {
+  return side == ProxySide::destination ? of_listener->destination : of_listener;
+}
 
 // The parts of a proxy that its requests use.  They outlive every connection.
 struct ProxyServices {
@@ -41,6 +54,7 @@ struct ProxyServices {
     BufferPool buffers;
     RequestMemory responses;  // Limits the responses that are being received.  Each listener has an account.
     Routes routes;
+    std::map<std::string, SwitchGate, std::less<>> gates;  // By listener name.
     OldClientLog old_clients;
   };
 
@@ -48,6 +62,7 @@ struct ProxyServices {
 
   const ApiTable& broker_apis;  // A broker's handlers log in the clients.
   std::vector<std::unique_ptr<OfShard>> shards;
+  ListenerLinkStatuses links{};
 };
 
 }  // namespace muir::server

@@ -1,6 +1,7 @@
 #include "server/proxy/proxy_settings.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include <fmt/format.h>
@@ -10,6 +11,7 @@
 #include "server/config/memory_share.h"
 #include "server/proxy/access/access_rules.h"
 #include "server/proxy/listener_config.h"
+#include "server/proxy/listener_link.h"
 #include "server/proxy/proxy_keys.h"
 #include "server/runtime/host_lookup.h"
 #include "server/tenancy/tenant/tenant_security.h"
@@ -36,6 +38,24 @@ Endpoint advertised_for(const BrokerConfig& config, const Endpoint& listener) {
   Endpoint advertised = found == all.end() ? listener : *found;
   if (advertised.host.empty() || advertised.host == "0.0.0.0") advertised.host = canonical_host_name();
   return advertised;
+}
+
+// Each listener registers by itself, so two that follow one link need different ids.
+ConfigResult<> read_links(const ProxyKeys& keys, ProxySettings& settings) {
+  std::set<std::pair<std::string, std::string>> registrations;
+  bool has_destination = false;
+  for (RouteSettings& route : settings.routes) {
+    const ConfigMap own = keys.for_listener(route.listener.listener_name);
+    has_destination = has_destination || own.contains("destination.bootstrap.servers");
+    if (!own.contains("link.name")) continue;
+    const auto link = ListenerLink::read(own, route, advertised_for(*settings.config, route.listener));
+    if (!link) return link.error();
+    if (*link && !registrations.emplace((*link)->name, (*link)->proxy_id).second)
+      (*link)->proxy_id += fmt::format(":{}", route.listener.port);
+    route.link = *link;
+  }
+  if (!has_destination || !registrations.empty()) return {};
+  return invalid_config("muir.proxy.destination.* has no effect without muir.proxy.link.name; set that key");
 }
 
 ConfigResult<> read_routes(const ProxyKeys& keys, ProxySettings& settings) {
@@ -194,6 +214,7 @@ ConfigResult<ProxySettings> ProxySettings::read(const ConfigMap& file, const Pro
   settings.queued_response_bytes_max =
       has_limit ? values.int64("queued.response.max.bytes") : held_response_bytes_max_by_default();
   auto read = read_routes(*keys, settings);
+  if (read) read = read_links(*keys, settings);
   if (read) read = read_access(*keys, settings, before);
   if (read) read = read_tenants(settings, before);
   if (read) read = check_passthrough(settings);

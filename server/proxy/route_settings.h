@@ -2,6 +2,7 @@
 
 #include <chrono>
 #include <cstddef>
+#include <memory>
 #include <optional>
 #include <vector>
 
@@ -11,6 +12,8 @@
 #include "server/transport/node_security.h"
 
 namespace muir::server {
+
+struct ListenerLink;
 
 // The settings of one listener of a proxy: its upstream cluster, and its addresses for the brokers.
 // Secret: never logged.
@@ -29,6 +32,7 @@ struct RouteSettings {
   bool writes_proxy_header = false;
   std::size_t response_bytes_max = 0;
   std::chrono::milliseconds response_timeout{};
+  std::shared_ptr<const ListenerLink> link;  // Null without muir.proxy.link.name.
 };
 
 }  // namespace muir::server

@@ -7,6 +7,7 @@
 
 #include <fmt/format.h>
 
+#include "server/runtime/printed_address.h"
 #include "server/transport/errc.h"
 #include "server/transport/request_frame.h"
 #include "wire/codec/reader.h"
@@ -129,6 +130,7 @@ void UpstreamConnection::deliver(Frame frame) {
   const auto body = read_response_header(frame.bytes, due->api, due->version, due->correlation_id);
   if (!body) return close(body.error());
   due_.erase(due_.begin());
+  silent_proved_ = due->silent_before;
   meter_.count(UpstreamEvent::waits_ended);
   meter_.count(UpstreamEvent::received_bytes, kSizeBytes + frame.bytes.size());
   meter_.time_response(due->api, due->sent_at);
@@ -191,6 +193,7 @@ Task<NodeResult<UpstreamConnection::DuePtr>> UpstreamConnection::send(const Outg
     co_await turn;
   }
   DuePtr due;
+  if (!request.has_response) ++silent_sent_;
   if (request.has_response && !failure_) {
     due = due_.emplace_back(std::make_shared<Due>());
     due->api = request.api;
@@ -198,6 +201,7 @@ Task<NodeResult<UpstreamConnection::DuePtr>> UpstreamConnection::send(const Outg
     due->correlation_id = request.correlation_id;
     due->sent_at = shard_.clock().now();
     due->deadline = due->sent_at + timeout;
+    due->silent_before = silent_sent_;
     meter_.count(UpstreamEvent::waits_begun);
     arm();
   }
@@ -235,6 +239,18 @@ Task<NodeResult<UpstreamResponse>> UpstreamConnection::call(MessagePair messages
   close(node_error(NodeErrc::malformed_response,
                    fmt::format("cannot decode {}: {}", messages.response_name(), decoded.error().message())));
   co_return *failure_;
+}
+
+Task<void> UpstreamConnection::ping() {
+  const Encode no_body = [](wire::Writer&) { return Result<>(ok()); };
+  const auto response = co_await exchange(wire::ApiKey::API_VERSIONS, 0, kOwnClientId, no_body);
+  if (!response) close(response.error());
+}
+
+std::string UpstreamConnection::local_host() const {
+  sockaddr_storage local{};
+  socklen_t size = sizeof local;
+  return ::getsockname(transport_->fd(), reinterpret_cast<sockaddr*>(&local), &size) == 0 ? printed_address(local) : "";
 }
 
 void UpstreamConnection::learn_versions(const wire::ApiVersionsResponse& response) {

@@ -48,6 +48,7 @@ class UpstreamConnection final : public std::enable_shared_from_this<UpstreamCon
     std::int32_t correlation_id = 0;
     Instant sent_at;
     Instant deadline;
+    std::uint64_t silent_before = 0;  // The number of earlier requests without a response.
     Completion<NodeResult<UpstreamResponse>> response;
   };
   using DuePtr = std::shared_ptr<Due>;
@@ -80,6 +81,14 @@ class UpstreamConnection final : public std::enable_shared_from_this<UpstreamCon
   void close();
 
   const NodeAddress& address() const { return address_; }
+  std::string local_host() const;  // Empty if it is unknown.
+  bool is_open() const { return !failure_; }
+  bool is_busy() const { return is_sending_ || !due_.empty(); }
+
+  // Returns whether the broker may not have handled a Produce with acks=0 yet.  It handles the requests of a
+  // connection in order, so the response to any later request is the proof.  ping() sends one.
+  bool has_unproved_write() const { return silent_proved_ < silent_sent_; }
+  Task<void> ping();
 
   // Called once, with the reason, after the connection has ended and its requests have failed.  May be empty.
   std::function<void(const NodeError& why, bool was_idle)> on_end;
@@ -104,6 +113,8 @@ class UpstreamConnection final : public std::enable_shared_from_this<UpstreamCon
   std::vector<Completion<bool>*> senders_;  // They wait for their turn, oldest first.
   Instant writable_by_ = Instant::max();
   std::int32_t last_own_id_ = 0;
+  std::uint64_t silent_sent_ = 0;
+  std::uint64_t silent_proved_ = 0;
   std::vector<wire::VersionRange> versions_;  // By API key.  Empty: not known yet.
   std::optional<NodeError> failure_;
 };

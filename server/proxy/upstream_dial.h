@@ -34,6 +34,8 @@ class UpstreamDial {
 
   // Makes connect() fail in a later loop turn, and every later call.
   void cancel();
+  // Makes cancel() leave the last connection open.
+  void release() { last_.reset(); }
 
  private:
   Task<Connected> connect_to(const RoutePtr& route, NodeAddress address);

@@ -24,6 +24,9 @@ class ProxySession {
   // request has begun, and not called after client_closed().
   std::function<void()> close_client;
 
+  // Ends the stream to the client, whose requests are still read.  Set together with close_client.
+  std::function<void()> end_responses;
+
   // Handles the next frame if that is a SASL token without a header (SaslHandshake version 0).  Otherwise null.
   Task<Result<EncodedResponse>> (*forward_raw_token)(RequestContext& ctx, ByteView token) = nullptr;
 };

@@ -11,7 +11,7 @@
 
 #include "auth/tls/distinguished_name.h"
 #include "server/net/current_tls.h"
-#include "server/proxy/proxy_services.h"
+#include "server/proxy/route_maker.h"
 #include "server/transport/client_stores.h"
 
 namespace muir::server {
@@ -48,9 +48,7 @@ void add_chains(const auth::SslPtr& connection, std::string_view use, std::strin
 }
 
 Task<void> find_upstream_stores(const ProxyServices& proxy, CurrentTls::Clients& clients) {
-  for (const auto& [listener, route] : proxy.of_this_shard().routes) {
-    if (const auto& stores = route->dialers.front()->security().stores()) clients[listener] = stores;
-  }
+  clients.merge(upstream_stores(proxy.of_this_shard().routes));
   co_return;
 }
 

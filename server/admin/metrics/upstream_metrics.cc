@@ -1,6 +1,7 @@
 #include <fmt/format.h>
 
 #include "server/admin/metrics/writers.h"
+#include "server/proxy/listener_link_status.h"
 
 namespace muir::server {
 
@@ -34,6 +35,23 @@ void write_upstream_metrics(const Scrape& scrape) {
     sent.add(labels, events[sent_bytes]);
     received.add(labels, events[received_bytes]);
     times.add(labels, metrics.response_times);
+  }
+}
+
+void write_proxy_link_metrics(Exposition& out, const ListenerLinkStatuses& links, Instant now) {
+  using Seconds = std::chrono::duration<double>;
+  const auto statuses = links.all();
+  if (statuses.empty()) return;
+  auto& holding = out.gauge("muir_proxy_link_holding", "1 while the listener holds requests.");
+  auto& side = out.gauge("muir_proxy_link_uses_destination", "1 if the listener forwards to its destination.");
+  auto& silence = out.gauge("muir_proxy_link_silent_seconds", "Time since the last successful poll of the link.");
+  auto& hold = out.gauge("muir_proxy_link_last_hold_seconds", "The length of the last finished hold.");
+  for (const auto& [listener, status] : statuses) {
+    const Labels labels{{"listener", listener}, {"link", status.link}};
+    holding.add(labels, status.gate.is_open() ? 0 : 1);
+    side.add(labels, status.gate.side == ProxySide::destination ? 1 : 0);
+    silence.add(labels, Seconds(now - status.heard_at).count());
+    hold.add(labels, Seconds(status.last_hold).count());
   }
 }
 

@@ -16,6 +16,8 @@
 // texts.
 namespace muir::server {
 
+class ListenerLinkStatuses;
+
 inline constexpr double kMicrosecondsPerMs = 1000;
 inline constexpr std::string_view kNoThreads = "Always 0: a failure of such a task ends the process.";
 
@@ -75,6 +77,7 @@ void write_request_metrics(const Scrape& scrape);
 void write_network_metrics(const Scrape& scrape);
 void write_metadata_metrics(const Scrape& scrape);
 void write_controller_metrics(const Scrape& scrape);
+void write_proxy_link_metrics(Exposition& out, const ListenerLinkStatuses& links, Instant now);
 void write_upstream_metrics(const Scrape& scrape);
 void write_coordinator_metrics(const Scrape& scrape);
 void write_follower_metrics(const Scrape& scrape, const std::string& inter_broker_listener);

@@ -4,6 +4,7 @@
 
 #include "server/config/tenant_resource.h"
 #include "server/metadata/config_resource.h"
+#include "server/metadata/links/link_call.h"
 #include "server/proxy/access/api_check.h"
 #include "server/proxy/access/special_checks.h"
 #include "server/proxy/access/topic_rule_check.h"
@@ -59,6 +60,12 @@ auth::Operation operation_on_tenant(const MessagePart& resource) {
   return delegates ? auth::Operation::CLUSTER_ACTION : auth::Operation::ALTER;
 }
 
+// The broker sees the proxy's principal, which may have the permission for the calls between brokers.
+bool is_internal_link_call(const MessagePart& resource) {
+  const PartList configs = resource.list("configs");
+  return configs.size() != 1 || link_operation(configs[0].text("name").value_or("")) == auth::Operation::CLUSTER_ACTION;
+}
+
 // Checks the requests that describe or alter configurations.  The row's operation applies to each type of resource.
 class ConfigsCheck final : public ApiCheck {
  public:
@@ -83,6 +90,10 @@ class ConfigsCheck final : public ApiCheck {
     }
     const bool describes_broker = rule_.api == ApiKey::DESCRIBE_CONFIGS && type == ConfigResourceType::BROKER;
     if (tenant() != nullptr && !describes_broker) return denial(ErrorCode::CLUSTER_AUTHORIZATION_FAILED);
+    if (rule_.api != ApiKey::DESCRIBE_CONFIGS && element.number("resource_type") == kLinkResourceType) {
+      if (is_internal_link_call(element)) return denial(ErrorCode::CLUSTER_AUTHORIZATION_FAILED);
+      return check(auth::Operation::ALTER, auth::kCluster);
+    }
     const bool alters_tenant =
         rule_.api != ApiKey::DESCRIBE_CONFIGS && element.number("resource_type") == kTenantResourceType;
     return check(alters_tenant ? operation_on_tenant(element) : rule_.topic, auth::kCluster);

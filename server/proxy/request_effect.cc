@@ -1,0 +1,101 @@
+#include "server/proxy/request_effect.h"
+
+#include <algorithm>
+#include <initializer_list>
+
+#include "server/proxy/any_field.h"
+#include "wire/codec/any_message.h"
+#include "wire/codec/reader.h"
+#include "wire/codec/version_codec.h"
+#include "wire/record/batch.h"
+#include "wire/schema/metadata_request.h"
+#include "wire/schema/produce_request.h"
+#include "wire/schema/registry.h"
+
+namespace muir::server {
+namespace {
+
+bool is_api_among(wire::ApiKey api, std::initializer_list<wire::ApiKey> apis) {
+  return std::ranges::find(apis, api) != apis.end();
+}
+
+}  // namespace
+
+RequestEffect effect_of(wire::ApiKey api) {
+  using enum wire::ApiKey;
+  switch (api) {
+    case API_VERSIONS:
+    case SASL_HANDSHAKE:
+    case SASL_AUTHENTICATE:
+    case FIND_COORDINATOR:
+    case HEARTBEAT:  // The heartbeats of the newer protocols change assignments.
+    case DESCRIBE_ACLS:
+    case DESCRIBE_CLUSTER:
+    case DESCRIBE_CONFIGS:
+    case DESCRIBE_GROUPS:
+    case DESCRIBE_LOG_DIRS:
+    case DESCRIBE_TOPIC_PARTITIONS:
+    case CONSUMER_GROUP_DESCRIBE:
+    case SHARE_GROUP_DESCRIBE:
+    case STREAMS_GROUP_DESCRIBE:
+    case LIST_GROUPS:
+    case GET_TELEMETRY_SUBSCRIPTIONS:
+    case PUSH_TELEMETRY:
+      return RequestEffect::none;
+    case FETCH:
+    case LIST_OFFSETS:
+    case OFFSET_FETCH:
+    case OFFSET_FOR_LEADER_EPOCH:
+      return RequestEffect::read;
+    case JOIN_GROUP:
+    case SYNC_GROUP:
+    case SHARE_FETCH:
+      return RequestEffect::waiting_write;
+    default:
+      return RequestEffect::write;
+  }
+}
+
+bool may_create_topics(std::int16_t version, ByteView body) {
+  constexpr std::size_t kDecodedBytesMax = 64 << 10;
+  wire::MetadataRequest request;
+  wire::Reader reader(body, kDecodedBytesMax);
+  if (!decode(reader, version, request)) return true;
+  return request.allow_auto_topic_creation && request.topics && !request.topics->empty();
+}
+
+// Clients do not repeat asynchronous commits or records with acks=0, and some do not repeat changes of topics.  The
+// other requests of these lists can precede them on a connection.
+RelayTarget relay_target_of(wire::ApiKey api, bool has_response) {
+  using enum wire::ApiKey;
+  if (api == PRODUCE) return has_response ? RelayTarget::nobody : RelayTarget::leaders;
+  if (is_api_among(api, {OFFSET_COMMIT, LEAVE_GROUP, HEARTBEAT, CONSUMER_GROUP_HEARTBEAT, STREAMS_GROUP_HEARTBEAT}))
+    return RelayTarget::group_coordinator;
+  if (is_api_among(api, {METADATA, CREATE_TOPICS, DELETE_TOPICS, CREATE_PARTITIONS, CREATE_ACLS, DELETE_ACLS}))
+    return RelayTarget::any_broker;
+  return RelayTarget::nobody;
+}
+
+std::vector<std::int64_t> producer_ids_in(wire::ApiKey api, std::int16_t version, ByteView body,
+                                          std::size_t decoded_bytes_max) {
+  using enum wire::ApiKey;
+  if (!is_api_among(api, {PRODUCE, END_TXN, TXN_OFFSET_COMMIT})) return {};
+  wire::AnyMessage request(*wire::find_request(api));
+  wire::Reader reader(body, decoded_bytes_max);
+  if (!wire::VersionCodec(version).decode(request.table(), reader, request.get())) return {};
+  if (api != PRODUCE) {
+    const std::int16_t decoded_version = wire::schema_version(request.table(), version);
+    return {*find_field<std::int64_t>(*request.table().body, decoded_version, request.get(), "producer_id")};
+  }
+  std::vector<std::int64_t> ids;
+  for (const auto& topic : request.as<wire::ProduceRequest>()->topic_data) {
+    for (const auto& partition : topic.partition_data) {
+      const auto batch = wire::BatchView::parse(partition.records.bytes);  // Brokers accept only one.
+      const std::int64_t id = batch && batch->has_producer_id() ? batch->producer_id().value : kNoProducerId.value;
+      if (ids.empty() || ids.back() != id) ids.push_back(id);
+    }
+  }
+  return ids;
+}
+
+}  // namespace muir::server
