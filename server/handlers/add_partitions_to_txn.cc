@@ -2,6 +2,7 @@
 #include "server/coordinator/host/transaction_coordinator.h"
 #include "server/handlers/steps/topic_lookup.h"
 #include "server/handlers/steps/verification.h"
+#include "server/metadata/links/link_record.h"
 #include "server/request/serve.h"
 #include "server/request/services.h"
 #include "server/tenancy/tenant/tenant.h"
@@ -31,6 +32,18 @@ Task<void> for_each_partition(RequestContext& ctx, Results& results, F visit) {
   }
 }
 
+// The copy of a link accepts no marker.  The client retries during a switch, and if this broker may have missed one.
+ErrorCode admit_copy(RequestContext& ctx, StoredTopicView name) {
+  const MetadataImage& image = ctx.image();
+  const TopicImage* const topic = image.topics.find(name);
+  const auto copy = topic != nullptr ? find_copy(image, topic->id) : std::nullopt;
+  if (!copy) return ErrorCode::NONE;
+  const std::chrono::milliseconds age{ctx.services().clock.wall_ms() - image.last_timestamp_ms};
+  const bool stays = age < ctx.services().config.broker_session_timeout_ms / 2 &&
+                     find_link(image, copy->link).phase < LinkPhase::holding;
+  return stays ? ErrorCode::POLICY_VIOLATION : ErrorCode::COORDINATOR_LOAD_IN_PROGRESS;
+}
+
 // A broker has checked the client's permissions already, and may add partitions of __consumer_offsets.
 ErrorCode admit_topic(RequestContext& ctx, StoredTopicView topic) {
   if (ctx.api_version >= kFirstOfBrokers) return ErrorCode::NONE;
@@ -38,7 +51,7 @@ ErrorCode admit_topic(RequestContext& ctx, StoredTopicView topic) {
   if (!may) return ErrorCode::TOPIC_AUTHORIZATION_FAILED;
   // Each partition gets a marker, even if Produce is rejected.
   const Tenant* const tenant = ctx.session().tenant;
-  return tenant != nullptr && tenant->is_storage_full() ? ErrorCode::POLICY_VIOLATION : ErrorCode::NONE;
+  return tenant != nullptr && tenant->is_storage_full() ? ErrorCode::POLICY_VIOLATION : admit_copy(ctx, topic);
 }
 
 // Gives every partition its result: `refusal` if that is set, else its own error or OPERATION_NOT_ATTEMPTED.  Returns

@@ -104,6 +104,9 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
   auto beat = co_await ctx.services().get<BrokerServices>().groups.execute(image, group.id, decide);
   if (beat.value.lookup) co_await resolve(ctx, group.id, *beat.value.lookup);
   if (beat.error != ErrorCode::NONE) co_return refuse(ctx, explain_coordinator_error(beat.error));
+  if (auto& error = beat.value.refusal)
+    error->code = ctx.services().get<BrokerServices>().groups.heartbeat_error(
+        error->code, request.group_id, request.member_epoch, ctx.session().tenant != nullptr);
   co_return to_response(ctx, std::move(beat.value));
 }
 

@@ -82,6 +82,8 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
   }
   if (const auto problem = problem_of(request)) co_return refuse(ErrorCode::INVALID_REQUEST, problem);
   ShareHeartbeatResult result = co_await ctx.services().get<BrokerServices>().shares.groups->heartbeat(command);
+  result.error.code = ctx.services().get<BrokerServices>().groups.heartbeat_error(
+      result.error.code, request.group_id, request.member_epoch, ctx.session().tenant != nullptr);
   co_return response_of(ctx, request, std::move(result));
 }
 

@@ -173,6 +173,8 @@ Task<Response> serve_streams_heartbeat(RequestContext& ctx, const Request& reque
   if (outcome.error != ErrorCode::NONE) co_return refuse(ctx, explain_coordinator_error(outcome.error));
   ctx.keep_alive(outcome.value);
   streams::HeartbeatReply& reply = *outcome.value;
+  reply.response.error_code = ctx.services().get<BrokerServices>().groups.heartbeat_error(
+      reply.response.error_code, request.group_id, request.member_epoch, ctx.session().tenant != nullptr);
   if (reply.incomplete != nullptr) {
     co_await load_cluster_verdict(ctx, auth::Operation::CREATE);
     for (const streams::InternalTopic* topic : reply.incomplete->missing_topics) {

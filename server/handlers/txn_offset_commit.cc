@@ -51,22 +51,28 @@ Task<PartitionCodes> commit(RequestContext& ctx, const Request& request, Committ
       request.transactional_id,
       {ProducerId{request.producer_id}, request.producer_epoch},
       ctx.api_version >= kFirstOfTransactionsV2 ? TransactionVersion::v2 : TransactionVersion::v0};
-  const PartitionId index = ctx.services().get<BrokerServices>().groups.partition_of(ctx.image(), request.group_id);
+  const GroupCoordinator& groups = ctx.services().get<BrokerServices>().groups;
+  const PartitionId index = groups.partition_of(ctx.image(), request.group_id);
   if (ctx.session().tenant != nullptr) {
     const ErrorCode error = co_await check_owner(ctx, who, index);
     if (error != ErrorCode::NONE) co_return PartitionCodes{error};
   }
-  if (!is_verified(ctx, who.version)) co_return co_await committer.commit(InTransaction{who.producer});
+  const ProducerIdAndEpoch stored{groups.stored_producer_id(who.transactional_id, who.producer.id), who.producer.epoch};
+  if (!is_verified(ctx, who.version)) co_return co_await committer.commit(InTransaction{stored});
 
   const auto key = find_partition(ctx.image().topics.find(kOffsetsTopic.view()), index.value);
   if (!key) co_return PartitionCodes{ErrorCode::COORDINATOR_NOT_AVAILABLE};
   TransactionalWrite write{*key, kOffsetsTopic.name};
+  write.stored_id = stored.id;
   std::vector<TransactionalWrite*> writes{&write};
   co_await verify_writes(ctx, who, ctx.api_version >= kFirstWithAbortable, std::move(writes));
   // Clients would take NETWORK_EXCEPTION for a failure of their own connection.
   if (write.error == ErrorCode::NETWORK_EXCEPTION) co_return PartitionCodes{ErrorCode::COORDINATOR_LOAD_IN_PROGRESS};
   if (write.error != ErrorCode::NONE) co_return PartitionCodes{as_coordinator_error(write.error)};
-  const InTransaction transaction{who.producer, write.checks};
+  // If the tenant has got its salt meanwhile, a marker may have missed the guard.
+  if (groups.stored_producer_id(who.transactional_id, who.producer.id) != stored.id)
+    co_return PartitionCodes{ErrorCode::COORDINATOR_LOAD_IN_PROGRESS};
+  const InTransaction transaction{stored, write.checks};
   co_return co_await committer.commit(transaction);
 }
 

@@ -21,11 +21,19 @@ using Response = wire::WriteTxnMarkersResponse;
 using Place = std::tuple<std::int64_t, std::string_view, std::int32_t>;
 using Results = std::map<Place, const MarkerWrite*>;
 
+std::string_view tenant_prefix_of(const Request::WritableTxnMarker& marker) {
+  for (const auto& field : marker.unknown_tagged_fields.tags()) {
+    if (field.tag == kMarkerTenantTag) return as_text(field.content);
+  }
+  return {};
+}
+
 TransactionMarker marker_of(const Request::WritableTxnMarker& marker) {
   return {{ProducerId{marker.producer_id}, marker.producer_epoch},
           marker.transaction_result,
           Epoch{marker.coordinator_epoch},
-          static_cast<TransactionVersion>(marker.transaction_version)};
+          static_cast<TransactionVersion>(marker.transaction_version),
+          tenant_prefix_of(marker)};
 }
 
 Task<Response> respond(RequestContext& ctx, const Results& results) {

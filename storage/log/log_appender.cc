@@ -290,8 +290,8 @@ Result<void> LogAppender::check_producers(AppendBatches& batches, const Gathered
   // may_join() has checked the sequence of a batch that follows a gathered one; the state does not know that one yet.
   const BatchHeader& first = batches.headers.front();
   const bool is_in_sequence = first.has_producer_id() && gathered.last_batch_of(first.producer_id) != nullptr;
-  auto& changes =
-      batches.changes.emplace(state_.producers, is_in_sequence ? AppendOrigin::coordinator : batches.origin);
+  const AppendOrigin origin = batches.checks.marker_resets_epochs ? AppendOrigin::replication : batches.origin;
+  auto& changes = batches.changes.emplace(state_.producers, is_in_sequence ? AppendOrigin::coordinator : origin);
   for (std::size_t i = 0; i < batches.headers.size(); ++i) {
     const BatchHeader& header = batches.headers[i];
     if (!header.has_producer_id()) continue;
@@ -303,7 +303,7 @@ Result<void> LogAppender::check_producers(AppendBatches& batches, const Gathered
       info.is_duplicate = true;
       return ok();
     }
-    if (batches.origin != AppendOrigin::replication) {
+    if (origin != AppendOrigin::replication) {
       const auto guarded = guards_.check(header, batches.origin, batches.checks, state_.producers);
       if (!guarded) return guarded;
     }

@@ -28,6 +28,7 @@ struct TransactionChecks {
   std::optional<VerificationGuard> guard;  // From TransactionGuards::begin().  Empty if verification is off.
   Epoch verified_in = kNoEpoch;            // The leader epoch in which the verification began.
   bool marker_bumps_epoch = false;         // The marker ends a transaction of version 2 (KIP-1228).
+  bool marker_resets_epochs = false;       // The producer comes from another cluster, maybe with lower epochs.
 };
 
 // The verifications of one log that are in progress (KIP-890).  A batch may open a transaction only if the coordinator

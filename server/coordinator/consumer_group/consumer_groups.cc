@@ -240,12 +240,16 @@ void ConsumerGroups::update_rebalance_timer(const ConsumerGroup& group, const Co
 
 void ConsumerGroups::loaded(Moment now, Effects&) {
   now_ = now;
-  for (const auto& [id, group] : groups_) {
-    const Milliseconds session_timeout = cluster_.config_of(id)->duration("consumer.session.timeout.ms");
-    for (const ConsumerGroup::Entry& member : group.members()) {
-      set_timer(kSessionTimer, group, member.first, session_timeout);
-      update_rebalance_timer(group, member);
-    }
+  for (const auto& [id, group] : groups_) imported(id, now);
+}
+
+void ConsumerGroups::imported(std::string_view group_id, Moment now) {
+  now_ = now;
+  const ConsumerGroup& group = *find(group_id);
+  const Milliseconds session_timeout = cluster_.config_of(group_id)->duration("consumer.session.timeout.ms");
+  for (const ConsumerGroup::Entry& member : group.members()) {
+    set_timer(kSessionTimer, group, member.first, session_timeout);
+    update_rebalance_timer(group, member);
   }
 }
 

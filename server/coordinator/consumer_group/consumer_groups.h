@@ -69,6 +69,7 @@ class ConsumerGroups final : public GroupKind {
   bool reads(std::int16_t record_type) const override;
   bool replay(const ReplayedRecord& record, bool is_live) override;
   void loaded(Moment now, Effects& effects) override;
+  void imported(std::string_view group_id, Moment now) override;
   void unloaded(Effects& effects) override;
   std::optional<Instant> next_deadline() const override { return timers_.next(); }
   void tick(Moment now, Effects& effects) override;

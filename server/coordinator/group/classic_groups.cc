@@ -72,7 +72,8 @@ void ClassicGroups::replay(const GroupMetadataRecord& record, bool is_live) {
   if (!value.protocol_type.empty()) stored.protocol_type = value.protocol_type;
   if (value.current_state_timestamp != -1) stored.state_since_ms = value.current_state_timestamp;
   for (const auto& member : value.members) stored.members.push_back(member_of(value, member));
-  groups_.insert_or_assign(group_id, ClassicGroup::restore(group_id, std::move(stored)));
+  erase(group_id);  // An import can replace a group that has timers.
+  groups_.emplace(group_id, ClassicGroup::restore(group_id, std::move(stored)));
 }
 
 void ClassicGroups::loaded(Moment now, Effects& effects) {

@@ -27,6 +27,7 @@ class GroupKind {
   // --- as in StateMachine
   virtual bool replay(const ReplayedRecord& record, bool is_live) = 0;
   virtual void loaded(Moment now, Effects& effects) = 0;
+  virtual void imported(std::string_view group_id, Moment now) = 0;  // The group exists.
   virtual void unloaded(Effects& effects) = 0;
   virtual std::optional<Instant> next_deadline() const = 0;
   virtual void tick(Moment now, Effects& effects) = 0;
@@ -42,7 +43,7 @@ class GroupKind {
   // Returns whether the group is deleted once it has neither members nor offsets.
   virtual bool can_expire(std::string_view group_id) const = 0;
 
-  // Adds the records that delete the group, without its committed offsets.
+  // Adds the records that delete the group and its members, without its committed offsets.
   virtual void add_tombstones(std::string_view group_id, Effects& effects) const = 0;
 };
 

@@ -61,6 +61,7 @@ bool GroupMachine::replay(const ReplayedRecord& record, bool is_live) {
     if (commit->value && kind_of(commit->group) == nullptr)
       groups_.get_or_create(commit->group, {{}, now_ms_}).set_stored();
     offsets_.replay(*commit, record.offset, record.producer_id);
+    if (record.producer_id != kNoProducerId) transaction_groups_.try_emplace(record.producer_id, commit->group);
   } else {
     for (const auto& [type, kind] : kinds_) {
       if (kind->reads(std::get<OtherGroupRecord>(*parsed).type)) return kind->replay(record, is_live);
@@ -71,6 +72,12 @@ bool GroupMachine::replay(const ReplayedRecord& record, bool is_live) {
 
 void GroupMachine::replay_end_of_transaction(ProducerId producer, bool is_commit) {
   offsets_.end_of_transaction(producer, is_commit);
+  transaction_groups_.erase(producer);
+}
+
+std::string_view GroupMachine::group_of_transaction(ProducerId producer) const {
+  const auto found = transaction_groups_.find(producer);
+  return found == transaction_groups_.end() ? std::string_view() : found->second;
 }
 
 void GroupMachine::loaded(Moment now, Effects& effects) {
@@ -81,10 +88,22 @@ void GroupMachine::loaded(Moment now, Effects& effects) {
   for (const auto& [type, kind] : kinds_) kind->loaded(now, effects);
 }
 
+void GroupMachine::imported(std::string_view group_id, Moment now) {
+  for (const auto& [type, kind] : kinds_) {
+    if (kind->has(group_id)) kind->imported(group_id, now);
+  }
+  ClassicGroup* const group = groups_.find(group_id);
+  if (group == nullptr) return;
+  for (auto& [id, member] : group->members()) {
+    if (!member.awaiting_join) groups_.restart_session(*group, member, now);
+  }
+}
+
 void GroupMachine::unloaded(Effects& effects) {
   groups_.unloaded(effects);
   for (const auto& [type, kind] : kinds_) kind->unloaded(effects);
   offsets_ = CommittedOffsets();
+  transaction_groups_.clear();
   deleted_topics_ = DeletedTopics();
   next_expiry_.reset();
 }

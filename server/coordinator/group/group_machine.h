@@ -48,6 +48,10 @@ class GroupMachine final : public StateMachine {
   const ClassicGroups& groups() const { return groups_; }
   const CommittedOffsets& offsets() const { return offsets_; }
   DeletedTopics& deleted_topics() { return deleted_topics_; }
+  Offset end_offset() const { return end_offset_; }
+
+  // Returns the first group for which the producer's open transaction has written, or an empty text.
+  std::string_view group_of_transaction(ProducerId producer) const;
 
   // --- commands (group_offsets.cc).  Their error codes are valid once the records are committed.
   PartitionCodes commit_offsets(const CommitCommand& command, Moment now, Effects& effects);
@@ -64,6 +68,7 @@ class GroupMachine final : public StateMachine {
   bool replay(const ReplayedRecord& record, bool is_live) override;
   void replay_end_of_transaction(ProducerId producer, bool is_commit) override;
   void loaded(Moment now, Effects& effects) override;
+  void imported(std::string_view group_id, Moment now) override;
   void unloaded(Effects& effects) override;
   std::optional<Instant> next_deadline() const override;
   void tick(Moment now, Effects& effects) override;
@@ -86,6 +91,7 @@ class GroupMachine final : public StateMachine {
   ClassicGroups groups_;
   std::map<GroupType, std::unique_ptr<GroupKind>> kinds_;
   CommittedOffsets offsets_;
+  std::map<ProducerId, std::string> transaction_groups_;
   DeletedTopics deleted_topics_;
   Offset end_offset_{0};     // After the last replayed record.
   std::int64_t now_ms_ = 0;  // Time of the last event.  replay() uses it for new groups.

@@ -1,6 +1,9 @@
 #include "server/coordinator/host/group_coordinator.h"
 
 #include "server/coordinator/host/group_kinds.h"
+#include "server/coordinator/host/record_cost.h"
+#include "server/coordinator/transaction/producer_salt.h"
+#include "server/metadata/links/link_record.h"
 #include "wire/base/uuid.h"
 
 namespace muir::server {
@@ -66,7 +69,32 @@ Task<CoordinatorOutcome<FetchedOffsets>> GroupCoordinator::fetch_offsets(const O
 Task<wire::ErrorCode> GroupCoordinator::end_transaction(PartitionKey key, TransactionMarker marker) {
   const auto hosted = partitions().find_hosted(key);
   if (!hosted) co_return wire::ErrorCode::NOT_COORDINATOR;
+  const ProducerId stored = stored_producer_id(marker.tenant_prefix, marker.producer.id);
+  if (stored != marker.producer.id) {
+    if (hosted->is_loading()) co_return wire::ErrorCode::COORDINATOR_LOAD_IN_PROGRESS;
+    // The transaction may have begun before the tenant got its salt.  Otherwise the plain id is another producer's.
+    if (machine_of(*hosted).group_of_transaction(marker.producer.id).starts_with(marker.tenant_prefix)) {
+      const wire::ErrorCode error = co_await hosted->end_transaction(marker);
+      if (error != wire::ErrorCode::NONE) co_return error;
+    }
+    marker.producer.id = stored;
+  }
   co_return co_await hosted->end_transaction(marker);
+}
+
+// Offsets and markers are both salted by the partition's leader, so no marker uses older metadata than its offsets.
+ProducerId GroupCoordinator::stored_producer_id(std::string_view transactional_id, ProducerId id) const {
+  const std::string_view prefix = tenant_prefix_in(transactional_id);
+  return prefix.empty() ? id : salted_producer_id(id, producer_id_salt(*newest_image(), prefix));
+}
+
+wire::ErrorCode GroupCoordinator::heartbeat_error(wire::ErrorCode error, std::string_view group_id,
+                                                  std::int32_t member_epoch, bool is_of_tenant) const {
+  if (error != wire::ErrorCode::GROUP_ID_NOT_FOUND || member_epoch <= 0) return error;
+  const MetadataImagePtr image = newest_image();
+  const bool has_had_link =
+      is_of_tenant ? producer_id_salt(*image, tenant_prefix_in(group_id)) != 0 : producer_id_floor(*image) > 0;
+  return has_had_link ? wire::ErrorCode::UNKNOWN_MEMBER_ID : error;
 }
 
 // A partition that this image assigns is not told of the deletions: its last coordinator may have seen a new topic of
@@ -91,14 +119,17 @@ std::unique_ptr<GroupMachine> GroupCoordinator::make_machine() const {
   return machine;
 }
 
-// Uses the newer of two images: a partition is loaded before its shard has the image that assigns it.
+// A partition is loaded before its shard has the image that assigns it.
+MetadataImagePtr GroupCoordinator::newest_image() const {
+  MetadataImagePtr of_shard = cluster_.image();
+  const std::int64_t offset = of_shard->last_offset.value;
+  if (offset >= image_offset_ && offset >= 0) return of_shard;
+  const std::lock_guard lock(image_mutex_);
+  return image_;
+}
+
 Uuid GroupCoordinator::topic_id_of(std::string_view name) const {
-  MetadataImagePtr newest = cluster_.image();
-  const std::int64_t offset = newest->last_offset.value;
-  if (offset < image_offset_ || offset < 0) {
-    const std::lock_guard lock(image_mutex_);
-    newest = image_;
-  }
+  const MetadataImagePtr newest = newest_image();
   const TopicImage* const topic = newest->topics.find(StoredTopicView(name));
   return topic != nullptr ? topic->id : kZeroUuid;
 }

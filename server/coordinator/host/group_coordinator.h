@@ -36,6 +36,17 @@ class GroupCoordinator final : public CoordinatorHost<GroupMachine> {
   // of that partition.  Fails as execute().
   Task<wire::ErrorCode> end_transaction(PartitionKey key, TransactionMarker marker);
 
+  // Returns the id that a producer has in __consumer_offsets.  Tenants that links have imported can have equal producer
+  // ids, so theirs are combined with a secret of the tenant.
+  ProducerId stored_producer_id(std::string_view transactional_id, ProducerId id) const;
+
+  // Returns the error for a heartbeat.  A member whose group a link may have missed is told to join again.
+  wire::ErrorCode heartbeat_error(wire::ErrorCode error, std::string_view group_id, std::int32_t member_epoch,
+                                  bool is_of_tenant) const;
+
+  // Returns an image that is at least as new as that of every shard.
+  MetadataImagePtr newest_image() const;
+
   // Also hides the offsets of deleted topics.  Their tombstones are written in the background.
   Task<void> apply(MetadataImagePtr image, const MetadataChanges& changes) override;
 

@@ -33,10 +33,12 @@ void StateAccount::follow(const Tenant* tenant, std::int64_t replicas) {
   }
   if (tenant == nullptr) return;
   const std::int64_t bytes_max = state_bytes_max(tenant->settings().limits);
-  if (bytes_max != bytes_max_ && !is_empty()) granted_bytes_ = total_.memory + kGrantedExtraBytes;
+  if (bytes_max != bytes_max_ && !is_empty()) grant_total();
   bytes_max_ = bytes_max;
   report({total_.memory, total_.disk * replicas});
 }
+
+void StateAccount::grant_total() { granted_bytes_ = total_.memory + kGrantedExtraBytes; }
 
 void StateAccount::report(RecordCost total) {
   if (!usage_ || (total.memory == reported_.memory && total.disk == reported_.disk)) return;

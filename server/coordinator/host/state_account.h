@@ -27,6 +27,9 @@ class StateAccount {
   void add(RecordCost change);
   bool is_empty() const { return total_.memory == 0; }
 
+  // Admits about the present total from now on, also above the limit.
+  void grant_total();
+
   // Returns whether a group or transactional id that has `own_bytes` may have `bytes` more.
   bool has_room(std::int64_t bytes, std::int64_t own_bytes, bool is_new) const;
 

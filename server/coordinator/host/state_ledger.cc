@@ -90,6 +90,12 @@ void StateLedger::loaded() {
   for (auto& [prefix, account] : accounts_) follow(prefix, account);
 }
 
+void StateLedger::imported(std::string_view id) {
+  measure(id);
+  const auto found = accounts_.find(tenant_prefix_in(id));
+  if (found != accounts_.end()) found->second.grant_total();
+}
+
 void StateLedger::close() {
   is_closed_ = true;
   cancel();
@@ -130,13 +136,13 @@ bool StateLedger::is_kept(const StateKey& key) const {
   return topic_ != StateTopicKind::shares || key.type != wire::ShareUpdateKey::kApiKey;
 }
 
-void StateLedger::replay(const ReplayedRecord& record) {
+void StateLedger::replay(const ReplayedRecord& record, bool is_live) {
   const auto key = StateKey::parse(topic_, record.key);
   if (is_closed_ || !key || tenant_prefix_in(key->id).empty()) return;
   StateAccount& account = account_of(key->id);
   Entity& entity = find_or_add(key->id);
   const RecordCost cost = cost_of_record(topic_, *key, record.value.value_or(ByteView()));
-  account.note_write(cost.disk, !record.value, shard_.clock().now());
+  if (is_live) account.note_write(cost.disk, !record.value, shard_.clock().now());
   if (!record.value) {
     for (auto at = first_with_key(entity.records, *key); is_at_key(entity.records, at, *key);)
       at = erase(account, entity, at);
@@ -222,7 +228,7 @@ bool StateLedger::has_room(std::string_view id, std::size_t bytes) {
 
 wire::ErrorCode StateLedger::admit(const Effects& effects, ProducerId producer, bool is_of_client) {
   const auto first = std::ranges::find_if(effects.records, [](const auto& record) { return record.value.has_value(); });
-  if (is_closed_ || first == effects.records.end()) return wire::ErrorCode::NONE;
+  if (is_closed_ || first == effects.records.end() || !effects.imported_ids.empty()) return wire::ErrorCode::NONE;
   const auto key = StateKey::parse(topic_, first->key);
   if (!key || tenant_prefix_in(key->id).empty()) return wire::ErrorCode::NONE;
   if (!effects.only_converts && !admits(key->id, growth_of(key->id, effects, producer)))

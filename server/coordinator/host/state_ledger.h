@@ -28,9 +28,10 @@ class StateLedger final : private Timer {
   StateLedger(Shard& shard, const TenantCache& tenants, const Partition& partition, const StateMachine& machine);
 
   // --- called after the machine's functions of the same names.  Usage is reported from loaded() on.
-  void replay(const ReplayedRecord& record);
+  void replay(const ReplayedRecord& record, bool is_live);
   void replay_end_of_transaction(ProducerId producer, bool is_commit);
   void loaded();
+  void imported(std::string_view id);
 
   // Counts the memory of `id` that is in no record again.
   void measure(std::string_view id);

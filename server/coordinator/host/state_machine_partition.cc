@@ -33,14 +33,14 @@ constexpr std::size_t kControlKeyBytes = 4;
 constexpr std::int16_t kCommitMarker = 1;
 
 // Returns how many of the records go into one batch, if they need not be atomic: at least one.
-std::size_t records_in_next_batch(std::span<const CoordinatorRecord> records) {
+std::size_t records_in_next_batch(std::span<const CoordinatorRecord> records, std::size_t message_bytes_max) {
   constexpr std::size_t kRecordsMax = 500;
-  constexpr std::size_t kBytesMax = 256 << 10;
+  const std::size_t bytes_max = std::min<std::size_t>(256 << 10, message_bytes_max / 3);  // Framing needs room.
   std::size_t count = 0;
   std::size_t bytes = 0;
   for (const CoordinatorRecord& record : records) {
     bytes += record.key.size() + (record.value ? record.value->size() : 0);
-    if (count == kRecordsMax || (count > 0 && bytes > kBytesMax)) break;
+    if (count == kRecordsMax || (count > 0 && bytes > bytes_max)) break;
     ++count;
   }
   return count;
@@ -212,7 +212,7 @@ Result<void> StateMachinePartition::replay_batch(StateMachine& machine, const wi
 
 bool StateMachinePartition::replay_record(StateMachine& machine, const ReplayedRecord& record, bool is_live) {
   if (!machine.replay(record, is_live)) return false;
-  if (ledger_ && &machine == machine_.get()) ledger_->replay(record);
+  if (ledger_ && &machine == machine_.get()) ledger_->replay(record, is_live);
   return true;
 }
 
@@ -233,7 +233,7 @@ Task<ErrorCode> StateMachinePartition::execute(Decide decide, InTransaction tran
     const ErrorCode decided = co_await decide_in_turn(decide, effects, transaction, key);
     const bool has_written = decided == ErrorCode::NONE && !effects.records.empty();
     if (ledger_ && has_written && effects.records.back().value) delay = ledger_->write_delay(key);
-    if (on_change_ && has_written) on_change_(*this);
+    if (on_change_ && (has_written || !effects.imported_ids.empty())) on_change_(*this);
     result = co_await settle(std::move(effects), decided, key);
   }
   end_execution();
@@ -326,6 +326,10 @@ Task<ErrorCode> StateMachinePartition::decide_in_turn(const Decide& decide, Effe
     if (!appended) error = coordinator_to_wire(appended.error());
   }
   if (error != ErrorCode::NONE) tell_refusal(effects, error);
+  for (const std::string& id : effects.imported_ids) {
+    machine_->imported(id, now());
+    if (ledger_) ledger_->imported(id);
+  }
   if (ledger_) ledger_->measure(key.empty() ? std::string_view(effects.expired_group) : key);
   rearm();
   if (metrics_ != nullptr && error == ErrorCode::NONE) metrics_->events[effects.event] += effects.event_count;
@@ -394,7 +398,8 @@ Task<Result<void>> StateMachinePartition::append(Effects& effects, const InTrans
   }
   if (effects.is_atomic) co_return co_await append_batch(records, effects, transaction);
   for (auto rest = records; !rest.empty();) {
-    const std::size_t count = records_in_next_batch(rest);
+    const std::size_t count =
+        records_in_next_batch(rest, static_cast<std::size_t>(partition_->log().config().max_message_bytes));
     const auto appended = co_await append_batch(rest.first(count), effects, transaction);
     if (!appended) co_return appended.error();
     rest = rest.subspan(count);
@@ -437,7 +442,9 @@ Task<Result<void>> StateMachinePartition::append_batch(std::span<const Coordinat
     if (budget.is_spent(1)) co_await budget.next();
     ReplayedRecord replayed{offset, options.producer_id, record.key, std::nullopt};
     if (record.value) replayed.value = ByteView(*record.value);
-    CHECK(replay_record(*machine_, replayed, true));
+    const bool is_own = effects.imported_ids.empty();
+    const bool is_read = replay_record(*machine_, replayed, is_own);
+    CHECK(is_read || !is_own);
     ++offset;
   }
   co_return ok();

@@ -61,6 +61,8 @@ wire::WriteTxnMarkersRequest request_for(const std::vector<MarkerCall*>& calls) 
     marker.transaction_result = call->marker.is_commit;
     marker.coordinator_epoch = call->marker.coordinator_epoch.value;
     marker.transaction_version = static_cast<std::int8_t>(call->marker.version);
+    if (!call->marker.tenant_prefix.empty())
+      marker.unknown_tagged_fields.add(kMarkerTenantTag, as_bytes(call->marker.tenant_prefix));
     list_by_topic(call->errors, marker.topics,
                   &wire::WriteTxnMarkersRequest::WritableTxnMarkerTopic::partition_indexes);
   }

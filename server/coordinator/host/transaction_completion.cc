@@ -1,6 +1,7 @@
 #include <algorithm>
 
 #include "server/coordinator/host/coordinator_measures.h"
+#include "server/coordinator/host/record_cost.h"
 #include "server/coordinator/host/transaction_coordinator.h"
 #include "server/runtime/log.h"
 #include "server/runtime/log_rate_limiter.h"
@@ -83,6 +84,7 @@ Task<void> TransactionCoordinator::complete(HostedPtr hosted, PreparedTransactio
   CoordinatorFlag unstored(metrics, CoordinatorLevel::unstored_completions, false);
   for (auto pause = kCompletionPauseMin; hosted->is_active(); pause = std::min(2 * pause, kCompletionPauseMax)) {
     if (!is_decided) is_decided = co_await await_decision(*hosted);
+    if (!machine_of(*hosted).is_current(prepared)) unmarked.clear();  // A reversed link has replaced it.
     if (is_decided && !unmarked.empty()) co_await write_markers(*hosted, prepared, unmarked);
     without_leader.set(!unmarked.empty() && lacks_a_leader(*dependencies_.metadata.image(), unmarked));
     if (is_decided && unmarked.empty()) {
@@ -100,7 +102,7 @@ Task<void> TransactionCoordinator::write_markers(StateMachinePartition& hosted, 
                                                  PartitionSet& unmarked) {
   const TransactionMetadata& metadata = prepared.metadata;
   const TransactionMarker marker{metadata.producer, metadata.is_commit(), hosted.leader_epoch(),
-                                 metadata.client_version};
+                                 metadata.client_version, tenant_prefix_in(prepared.transactional_id)};
   const auto errors = co_await here().channels.write_markers(dependencies_.metadata.image(), marker, unmarked);
   unmarked.clear();
   for (const auto& [partition, error] : errors) {

@@ -52,6 +52,10 @@ struct Effects {
   bool only_converts = false;  // The records replace a group by one of another type, and are admitted at any limit.
   std::string expired_group;   // The group of the timer that tick() has handled.
 
+  // The groups or transactional ids whose records come from another cluster.  If there are any, the records are
+  // admitted at any limit and replayed as at a load, and StateMachine::imported() follows.
+  std::vector<std::string> imported_ids;
+
   // For the metrics.  A command has events of one kind, which count only if the log accepts its records.
   CoordinatorEvent event{};
   std::size_t event_count = 0;

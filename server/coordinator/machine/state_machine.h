@@ -44,6 +44,9 @@ class StateMachine {
   // Called when the whole log has been replayed.  Commands come afterwards.
   virtual void loaded(Moment now, Effects& effects) = 0;
 
+  // Does the work of loaded() for one of Effects::imported_ids.  The log may have refused some of its records.
+  virtual void imported(std::string_view /*id*/, Moment /*now*/) {}
+
   // Called when this broker no longer leads the partition.  Fails all waiting requests.
   virtual void unloaded(Effects& effects) = 0;
 

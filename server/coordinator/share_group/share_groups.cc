@@ -273,7 +273,9 @@ void ShareGroups::list(std::string_view prefix, std::vector<GroupListing>& listi
 }
 
 void ShareGroups::add_tombstones(std::string_view group_id, Effects& effects) const {
-  ShareGroupWriter(group_id, effects).remove_empty_group();
+  ShareGroupWriter writer(group_id, effects);
+  for (const auto& [id, member] : find(group_id)->members) writer.remove_member(id);
+  writer.remove_empty_group();
 }
 
 bool ShareGroups::reads(std::int16_t record_type) const {
@@ -304,11 +306,14 @@ bool ShareGroups::replay(const ReplayedRecord& record, bool /*is_live*/) {
 
 void ShareGroups::loaded(Moment now, Effects& /*effects*/) {
   for (const auto& [group_id, entry] : groups_) {
-    const Instant deadline = now.instant + cluster_.config_of(group_id)->duration("share.session.timeout.ms");
-    for (const auto& [member_id, member] : entry.group.members)
-      sessions_.set(session_of(group_id, member_id), deadline);
+    imported(group_id, now);
     changes_.loaded(group_id, entry.group, now.instant);
   }
+}
+
+void ShareGroups::imported(std::string_view group_id, Moment now) {
+  const Instant deadline = now.instant + cluster_.config_of(group_id)->duration("share.session.timeout.ms");
+  for (const auto& [id, member] : find(group_id)->members) sessions_.set(session_of(group_id, id), deadline);
 }
 
 void ShareGroups::unloaded(Effects& /*effects*/) {

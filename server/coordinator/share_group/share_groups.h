@@ -60,6 +60,7 @@ class ShareGroups final : public GroupKind {
   bool reads(std::int16_t record_type) const override;
   bool replay(const ReplayedRecord& record, bool is_live) override;
   void loaded(Moment now, Effects& effects) override;
+  void imported(std::string_view group_id, Moment now) override;
   void unloaded(Effects& effects) override;
   std::optional<Instant> next_deadline() const override { return sessions_.next(); }
   void tick(Moment now, Effects& effects) override;

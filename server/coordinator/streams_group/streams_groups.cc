@@ -221,13 +221,15 @@ void StreamsGroups::replay_tombstone(const Record& record) {
 }
 
 void StreamsGroups::loaded(Moment now, Effects& /*effects*/) {
-  for (const auto& [group_id, group] : groups_) {
-    const auto session_timeout = cluster_.config_of(group_id)->duration("streams.session.timeout.ms");
-    for (const auto& [id, member] : group.members.all()) {
-      timers_.set(session_timer(group_id, id), now.instant + session_timeout);
-      if (member.current.state != MemberState::unrevoked_tasks || member.current.epoch == kStaticLeaveEpoch) continue;
-      timers_.set(revocation_timer(group_id, id), now.instant + Milliseconds(member.metadata.rebalance_timeout_ms));
-    }
+  for (const auto& [group_id, group] : groups_) imported(group_id, now);
+}
+
+void StreamsGroups::imported(std::string_view group_id, Moment now) {
+  const auto session_timeout = cluster_.config_of(group_id)->duration("streams.session.timeout.ms");
+  for (const auto& [id, member] : at(group_id).members.all()) {
+    timers_.set(session_timer(group_id, id), now.instant + session_timeout);
+    if (member.current.state != MemberState::unrevoked_tasks || member.current.epoch == kStaticLeaveEpoch) continue;
+    timers_.set(revocation_timer(group_id, id), now.instant + Milliseconds(member.metadata.rebalance_timeout_ms));
   }
 }
 
@@ -287,7 +289,9 @@ bool StreamsGroups::is_subscribed_to(std::string_view group_id, std::string_view
 }
 
 void StreamsGroups::add_tombstones(std::string_view group_id, Effects& effects) const {
-  RecordWriter(group_id, effects).remove_group();
+  RecordWriter writer(group_id, effects);
+  for (const auto& [id, member] : at(group_id).members.all()) writer.remove_member(id);
+  writer.remove_group();
 }
 
 }  // namespace muir::server::streams

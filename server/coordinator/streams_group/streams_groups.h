@@ -47,6 +47,7 @@ class StreamsGroups final : public GroupKind {
   bool reads(std::int16_t record_type) const override { return is_streams_record(record_type); }
   bool replay(const ReplayedRecord& replayed, bool is_live) override;
   void loaded(Moment now, Effects& effects) override;
+  void imported(std::string_view group_id, Moment now) override;
   void unloaded(Effects& effects) override;
   std::optional<Instant> next_deadline() const override { return timers_.next(); }
   void tick(Moment now, Effects& effects) override;

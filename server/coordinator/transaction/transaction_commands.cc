@@ -28,6 +28,11 @@ ErrorCode check_writer(const TransactionMachine::Entry* entry, ProducerIdAndEpoc
   return entry->metadata.is_prepared() ? ErrorCode::CONCURRENT_TRANSACTIONS : ErrorCode::NONE;
 }
 
+// Returns the error after which a client aborts and gets a new id: by EndTxn in version 2, else by InitProducerId.
+ErrorCode abortable_error_of(TransactionVersion version) {
+  return version == TransactionVersion::v2 ? ErrorCode::TRANSACTION_ABORTABLE : ErrorCode::UNKNOWN_PRODUCER_ID;
+}
+
 // The response to an EndTxn that repeats the end of the last transaction.
 ErrorCode repeated_end(const TransactionMetadata& metadata, bool commits) {
   return metadata.is_complete() && metadata.is_commit() == commits ? ErrorCode::NONE : ErrorCode::INVALID_TXN_STATE;
@@ -71,6 +76,30 @@ ErrorCode validate(const InitCommand& command, const TransactionSettings& settin
   return command.is_two_phase || is_in_range ? ErrorCode::NONE : ErrorCode::INVALID_TRANSACTION_TIMEOUT;
 }
 
+bool TransactionMachine::is_interrupted(std::string_view transactional_id, ProducerIdAndEpoch producer) const {
+  const auto found = interrupted_.find(transactional_id);
+  return found != interrupted_.end() && found->second.id == producer.id && found->second.epoch_min <= producer.epoch &&
+         producer.epoch <= found->second.epoch_max;
+}
+
+// Two instances of a producer must not both get the new id.
+void TransactionMachine::recover_only(std::string_view transactional_id, std::int16_t epoch) {
+  InterruptedProducer& interrupted = interrupted_.find(transactional_id)->second;
+  interrupted.epoch_min = interrupted.epoch_max = epoch;
+}
+
+// A commit that the source may have carried out gets no abortable error: the producer would write the records again.
+ProducerGrant TransactionMachine::end_interrupted(const TransactionalProducer& who, bool commits) {
+  const TransactionMetadata& metadata = find(who.transactional_id)->metadata;
+  if (metadata.is_prepared()) return {ErrorCode::CONCURRENT_TRANSACTIONS};
+  if (commits) {
+    const bool is_in_doubt = interrupted_.find(who.transactional_id)->second.may_have_committed;
+    return {is_in_doubt ? ErrorCode::PRODUCER_FENCED : abortable_error_of(who.version)};
+  }
+  recover_only(who.transactional_id, who.producer.epoch);
+  return {ErrorCode::NONE, metadata.producer};
+}
+
 ProducerGrant TransactionMachine::init_producer_id(const InitCommand& command, FreshId fresh_id, Moment now,
                                                    Effects& effects) {
   const Entry* const entry = find(command.transactional_id);
@@ -82,6 +111,12 @@ ProducerGrant TransactionMachine::init_producer_id(const InitCommand& command, F
   const TransactionMetadata& metadata = entry->metadata;
   if (metadata.is_prepared()) return {ErrorCode::CONCURRENT_TRANSACTIONS};
   const auto& expected = command.expected;
+  if (expected && is_interrupted(command.transactional_id, *expected)) {
+    recover_only(command.transactional_id, expected->epoch);
+    InitCommand as_new = command;
+    as_new.expected.reset();
+    return bump_epoch(*entry, as_new, fresh_id, now, effects);
+  }
   if (expected && expected->id != metadata.producer.id && !missed_new_id(metadata, *expected))
     return {ErrorCode::PRODUCER_FENCED};
   if (metadata.state == TransactionState::ongoing) {
@@ -89,6 +124,7 @@ ProducerGrant TransactionMachine::init_producer_id(const InitCommand& command, F
     write(command.transactional_id, metadata.fenced(cluster_version_(), now.wall_ms), effects);
     return {ErrorCode::CONCURRENT_TRANSACTIONS};
   }
+  if (!interrupted_.empty()) interrupted_.erase(std::string(command.transactional_id));
   return bump_epoch(*entry, command, fresh_id, now, effects);
 }
 
@@ -117,6 +153,7 @@ ErrorCode TransactionMachine::add_partitions(const TransactionalProducer& who, c
                                              Moment now, Effects& effects) {
   const Entry* const entry = find(who.transactional_id);
   if (entry != nullptr && entry->metadata.is_prepared()) return ErrorCode::CONCURRENT_TRANSACTIONS;
+  if (is_interrupted(who.transactional_id, who.producer)) return abortable_error_of(who.version);
   if (const ErrorCode error = check_writer(entry, who.producer); error != ErrorCode::NONE) return error;
   const TransactionMetadata& metadata = entry->metadata;
   if (metadata.state != TransactionState::ongoing || !std::ranges::includes(metadata.partitions, partitions))
@@ -127,6 +164,8 @@ ErrorCode TransactionMachine::add_partitions(const TransactionalProducer& who, c
 PartitionErrors TransactionMachine::verify_partitions(const TransactionalProducer& who,
                                                       const PartitionSet& partitions) const {
   const Entry* const entry = find(who.transactional_id);
+  if (is_interrupted(who.transactional_id, who.producer))
+    return same_error_for(partitions, ErrorCode::TRANSACTION_ABORTABLE);
   PartitionErrors errors = same_error_for(partitions, check_writer(entry, who.producer));
   for (auto& [partition, error] : errors) {
     if (error == ErrorCode::NONE && !entry->metadata.partitions.contains(partition))
@@ -139,6 +178,7 @@ ProducerGrant TransactionMachine::end_transaction(const TransactionalProducer& w
                                                   Moment now, Effects& effects) {
   const Entry* const entry = find(who.transactional_id);
   if (entry == nullptr) return {ErrorCode::INVALID_PRODUCER_ID_MAPPING};
+  if (is_interrupted(who.transactional_id, who.producer)) return end_interrupted(who, commits);
   const TransactionMetadata& metadata = entry->metadata;
   const bool is_v2 = who.version == TransactionVersion::v2;
   const auto unchanged = (is_v2 ? check_end_v2 : check_end)(metadata, who.producer, commits);
@@ -155,9 +195,8 @@ ProducerGrant TransactionMachine::end_transaction(const TransactionalProducer& w
 
 ProducerGrant TransactionMachine::complete(const PreparedTransaction& prepared, FreshId fresh_id, Moment now,
                                            Effects& effects) {
-  const Entry* const entry = find(prepared.transactional_id);
-  if (entry == nullptr || entry->record_offset != prepared.record_offset) return {};
-  TransactionMetadata next = entry->metadata.completed(now.wall_ms);
+  if (!is_current(prepared)) return {};
+  TransactionMetadata next = find(prepared.transactional_id)->metadata.completed(now.wall_ms);
   // A transaction that was fenced with the last epoch has no next id yet.
   if (next.client_version == TransactionVersion::v2 && next.producer.epoch == TransactionMetadata::kFencingEpoch) {
     if (!fresh_id) return kNeedsFreshId;

@@ -19,6 +19,11 @@ const TransactionMachine::Entry* TransactionMachine::find(std::string_view trans
   return found == entries_.end() ? nullptr : &found->second;
 }
 
+bool TransactionMachine::is_current(const PreparedTransaction& prepared) const {
+  const Entry* const entry = find(prepared.transactional_id);
+  return entry != nullptr && entry->record_offset == prepared.record_offset;
+}
+
 void TransactionMachine::set_unmarked(const PreparedTransaction& prepared, PartitionSet partitions) {
   const auto found = entries_.find(prepared.transactional_id);
   if (found != entries_.end() && found->second.record_offset == prepared.record_offset)
@@ -44,11 +49,13 @@ bool TransactionMachine::replay(const ReplayedRecord& record, bool is_live) {
   const std::string id(parsed->transactional_id);
   if (parsed->value && parsed->value->state == TransactionState::ongoing) {
     ongoing_.insert(id);
+    interrupted_.erase(id);
   } else {
     ongoing_.erase(id);
   }
   if (!parsed->value) {
     entries_.erase(id);
+    interrupted_.erase(id);
     return true;
   }
   Entry& entry = entries_[id];
@@ -69,10 +76,29 @@ void TransactionMachine::loaded(Moment now, Effects&) {
   next_tick_ = std::min(next_timeout_check_, next_expiration_check_);
 }
 
+void TransactionMachine::import_id(const std::string& transactional_id, const TransactionMetadata& metadata,
+                                   std::optional<InterruptedProducer> interrupted, Effects& effects) {
+  write(transactional_id, metadata, effects);
+  effects.is_atomic = false;
+  effects.imported_ids.push_back(transactional_id);
+  if (interrupted) interrupted_[transactional_id] = *interrupted;
+}
+
+void TransactionMachine::imported(std::string_view transactional_id, Moment /*now*/) {
+  const std::string id(transactional_id);
+  const Entry* const entry = find(id);
+  if (entry == nullptr) {
+    interrupted_.erase(id);
+  } else if (entry->metadata.is_prepared()) {
+    prepared_.push_back({id, entry->metadata, entry->record_offset});
+  }
+}
+
 void TransactionMachine::unloaded(Effects&) {
   entries_.clear();
   ongoing_.clear();
   prepared_.clear();
+  interrupted_.clear();
   overdue_.clear();
   next_tick_.reset();
 }

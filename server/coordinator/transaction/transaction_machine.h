@@ -58,6 +58,14 @@ struct PreparedTransaction {
   Offset record_offset;  // Identifies this transaction among those of its id.
 };
 
+// A producer that cannot continue after the promotion of a link.  It may abort, and then gets a new producer id.
+struct InterruptedProducer {
+  ProducerId id = kNoProducerId;
+  std::int16_t epoch_min = 0;  // After a failover its epoch may be higher than any that was copied.
+  std::int16_t epoch_max = 0;
+  bool may_have_committed = true;  // At the source.  Otherwise a commit gets an error after which it can abort.
+};
+
 // The transaction coordinator of one partition of __transaction_state (KIP-98).  The checks and their order are
 // Kafka's. It decides; the owner writes the markers of what take_prepared() returns, and then calls complete(). Owner:
 // a StateMachinePartition.
@@ -86,6 +94,9 @@ class TransactionMachine final : public StateMachine {
                                 Effects& effects);
   // Records that all markers are written.  Does nothing if that is recorded already.
   ProducerGrant complete(const PreparedTransaction& prepared, FreshId fresh_id, Moment now, Effects& effects);
+  // Adds a transactional id of another cluster, which does not exist here.
+  void import_id(const std::string& transactional_id, const TransactionMetadata& metadata,
+                 std::optional<InterruptedProducer> interrupted, Effects& effects);
 
   // --- queries
   // Returns for each partition whether the producer may write to it (KIP-890).
@@ -97,6 +108,8 @@ class TransactionMachine final : public StateMachine {
   // Returns the transactions that were prepared or loaded since the last call, each once.  Their records may not be
   // committed yet.
   std::vector<PreparedTransaction> take_prepared() { return std::exchange(prepared_, {}); }
+  // Returns false if a later record has replaced that of `prepared`.
+  bool is_current(const PreparedTransaction& prepared) const;
   // Notes which markers are missing, for DescribeTransactions.
   void set_unmarked(const PreparedTransaction& prepared, PartitionSet partitions);
 
@@ -104,6 +117,7 @@ class TransactionMachine final : public StateMachine {
   bool replay(const ReplayedRecord& record, bool is_live) override;
   void replay_end_of_transaction(ProducerId, bool) override {}  // No transaction writes to this topic.
   void loaded(Moment now, Effects& effects) override;
+  void imported(std::string_view transactional_id, Moment now) override;
   void unloaded(Effects& effects) override;
   std::optional<Instant> next_deadline() const override;
   void tick(Moment now, Effects& effects) override;
@@ -114,12 +128,16 @@ class TransactionMachine final : public StateMachine {
   void write(std::string_view transactional_id, const TransactionMetadata& next, Effects& effects) const;
   std::int16_t last_epoch_after(const Entry& entry, const TransactionMetadata& next) const;
   void collect_overdue(Moment now);
+  bool is_interrupted(std::string_view transactional_id, ProducerIdAndEpoch producer) const;
+  void recover_only(std::string_view transactional_id, std::int16_t epoch);
+  ProducerGrant end_interrupted(const TransactionalProducer& who, bool commits);
 
   const TransactionSettings settings_;
   const std::function<TransactionVersion()> cluster_version_;
   Entries entries_;
   std::set<std::string, std::less<>> ongoing_;  // The ids in this state, so that the check of time-outs skips the rest.
   std::vector<PreparedTransaction> prepared_;
+  std::map<std::string, InterruptedProducer, std::less<>> interrupted_;  // Until the id is used.  Not stored.
   std::int16_t last_epoch_of_init_ = -1;  // From init_producer_id() to the replay of its record.
   std::vector<std::string> overdue_;      // Ids that have timed out or expired, and that tick() has not handled yet.
   std::optional<Instant> next_tick_;

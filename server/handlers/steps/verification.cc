@@ -23,10 +23,11 @@ Task<void> begin_one(Result<std::shared_ptr<Partition>> partition, Transactional
     write.error = to_wire(partition.error());
     co_return;
   }
-  const auto checks = (*partition)
-                          ->appender()
-                          .begin_verification({who.producer.id, who.producer.epoch, write.base_sequence,
-                                               who.version == TransactionVersion::v2});
+  const ProducerId id = write.stored_id != kNoProducerId ? write.stored_id : who.producer.id;
+  const auto checks =
+      (*partition)
+          ->appender()
+          .begin_verification({id, who.producer.epoch, write.base_sequence, who.version == TransactionVersion::v2});
   write.error = checks ? ErrorCode::NONE : to_wire(checks.error());
   if (checks) write.checks = *checks;
 }

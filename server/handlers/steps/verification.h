@@ -19,6 +19,7 @@ struct TransactionalWrite {
   std::int32_t base_sequence = wire::kNoSequence;
   wire::ErrorCode error = wire::ErrorCode::NONE;
   storage::TransactionChecks checks;  // For the append, which notices what has changed since the verification began.
+  ProducerId stored_id = kNoProducerId;  // Set if the batch has another producer id than the coordinator knows.
 };
 
 // Returns whether the writes of this version are verified.  Only version 1 can do without.

@@ -1,0 +1,250 @@
+#include "server/broker/links/import/state_import.h"
+
+#include <algorithm>
+#include <set>
+
+#include <fmt/format.h>
+
+#include "server/broker/links/import/import_calls.h"
+#include "server/broker/links/import/import_conflicts.h"
+#include "server/broker/services/broker_services.h"
+#include "server/coordinator/share_state/share_state_command.h"
+#include "server/runtime/log.h"
+#include "server/runtime/yield_to_loop.h"
+
+namespace muir::server {
+namespace {
+
+using UsedIds = std::set<std::string>;
+
+constexpr std::chrono::seconds kInternalTopicWaitMax{5};
+constexpr std::chrono::milliseconds kInternalTopicPollInterval{5};
+constexpr std::size_t kResetProducersMax = 10'000;
+
+std::vector<StoredTopic> missing_internal_topics(const CoordinatorTopics& topics, const LinkedState& state) {
+  std::vector<StoredTopic> missing;
+  const bool has_shares = (topics.shares == nullptr || topics.offsets == nullptr) && !state.share_partitions().empty();
+  if (topics.offsets == nullptr && (has_shares || state.group_count() + state.transaction_count() > 0))
+    missing.push_back(kOffsetsTopic);
+  if (topics.transactions == nullptr && state.transaction_count() > 0) missing.push_back(kTransactionStateTopic);
+  if (topics.shares == nullptr && has_shares) missing.emplace_back(kShareStateTopic);
+  return missing;
+}
+
+LinkChange guarded_change_of(const LinkRecord& link) {
+  LinkChange change;
+  change.link = link.name;
+  change.if_phase_version = link.phase_version;
+  return change;
+}
+
+// Adds the ids that the receivers have left as they are to `used`, unless that is null.
+Task<LinkResult<>> send_import(ImportCalls& calls, UsedIds* used = nullptr) {
+  const auto outcomes = co_await calls.send();
+  if (!outcomes) co_return outcomes.error();
+  for (const ImportCalls::Outcome& outcome : *outcomes) {
+    if (used != nullptr) used->insert(outcome.reply.used_ids.begin(), outcome.reply.used_ids.end());
+  }
+  co_return LinkResult<>();
+}
+
+void log_used_ids(const LinkRecord& link, std::string_view kind, const UsedIds& ids) {
+  for (const std::string& id : ids)
+    log_warn("Kept the destination's own state", field("link", link.name), field("kind", kind), field("id", id));
+}
+
+std::int32_t leader_epoch_for(const TopicImage& topic, std::string_view transactional_id) {
+  return topic.partition(PartitionId{coordinator_partition_in(topic, transactional_id)})->leader_epoch.value;
+}
+
+bool keeps_producer_id(const PlannedTransaction& planned) { return !planned.id.empty() && !planned.interrupted_epoch; }
+
+Task<LinkResult<>> reset_producer_epochs(LinkContext& context, const LinkRecord& link, const ImportPlan& plan) {
+  std::vector<ImportCall> bodies;
+  for (const auto& [id, planned] : plan.transactions().by_producer()) {
+    if (!keeps_producer_id(planned)) continue;
+    if (bodies.empty() || bodies.back().producers.size() == kResetProducersMax) bodies.emplace_back();
+    bodies.back().producers.push_back(
+        {id, planned.metadata.producer.epoch, leader_epoch_for(*plan.topics().transactions, planned.id)});
+  }
+  for (ImportCall& body : bodies) {
+    ImportCalls calls(context, link, kImportReset, std::move(body));
+    calls.add_all(plan.topics().offsets);
+    const auto sent = co_await send_import(calls);
+    if (!sent) co_return sent;
+  }
+  co_return LinkResult<>();
+}
+
+// A producer must not write before its markers.  Open transactions are sent in both steps, so that the second one
+// learns which of them no coordinator has taken.
+Task<LinkResult<>> send_transactions(LinkContext& context, const LinkRecord& link, const ImportPlan& plan,
+                                     bool has_marked, UsedIds& used) {
+  ImportCalls calls(context, link, kImportWrite, {.is_failover = plan.transactions().rules().is_failover});
+  const TopicImage* const topic = plan.topics().transactions;
+  TurnBudget budget;
+  for (const auto& [producer, planned] : plan.transactions().by_producer()) {
+    const bool waits = keeps_producer_id(planned) && !planned.markers.empty();
+    const bool is_due = has_marked ? waits || planned.stays_open() : !waits;
+    if (is_due && !planned.id.empty())
+      calls.add(topic->id, coordinator_partition_in(*topic, planned.id), planned.to_entry());
+    if (budget.is_spent(1)) co_await budget.next();
+  }
+  const auto sent = co_await send_import(calls, &used);
+  log_used_ids(link, "transactional id", used);
+  co_return sent;
+}
+
+void add_abort_markers(const ImportPlan& plan, const TransactionMetadata& open, ImportCalls& calls) {
+  for (const TopicPartition& partition : open.partitions) {
+    const SurveyedPartition* const copy = plan.copies().find(partition.topic, partition.index);
+    const ImportMarker marker{open.producer.id.value, open.producer.epoch, false,
+                              copy != nullptr ? copy->end : INT64_MAX};
+    calls.add(copy != nullptr ? copy->topic_id : plan.topics().offsets->id, partition.index, marker);
+  }
+}
+
+}  // namespace
+
+// Each step begins with this, so that it finds the topics in the image.
+Task<LinkResult<>> StateImport::prepare() {
+  if (!link_.prefix.empty() && producer_id_salt(*context_.image(), link_.prefix) == 0) {
+    LinkChange change = guarded_change_of(link_);
+    change.producer_id_salt =
+        static_cast<std::int64_t>(load_big_endian<std::uint64_t>(Uuid::random().bytes.data()) >> 2) | 1;
+    const auto changed = co_await context_.change(std::move(change));
+    if (!changed) co_return changed;
+  }
+  const std::vector<StoredTopic> missing = missing_internal_topics(CoordinatorTopics(context_.image()), state_);
+  co_await context_.broker().topic_creation.begin(missing, std::nullopt);
+  const Clock& clock = context_.shard().clock();
+  const Instant deadline = clock.now() + kInternalTopicWaitMax;
+  const auto exists = [this](const StoredTopic& topic) {
+    return context_.image()->topics.find(topic.view()) != nullptr;
+  };
+  while (clock.now() < deadline && !std::ranges::all_of(missing, exists))
+    co_await sleep_until(clock.now() + kInternalTopicPollInterval);
+  const std::vector<StoredTopic> left = missing_internal_topics(CoordinatorTopics(context_.image()), state_);
+  if (left.empty()) co_return LinkResult<>();
+  co_return LinkError{fmt::format("Failed to create {}. Check that its replication factor fits the running brokers.",
+                                  left.front().name)};
+}
+
+Task<LinkResult<>> StateImport::check_conflicts(const CopySurvey& survey) {
+  const auto prepared = co_await prepare();
+  if (!prepared) co_return prepared;
+  ImportPlan plan(context_, link_, state_, survey, false);
+  co_return co_await find_import_conflicts(context_, link_, plan);
+}
+
+// Transactions come first: their markers can still commit offsets.
+Task<LinkResult<>> StateImport::wipe() {
+  const CoordinatorTopics topics(context_.image());
+  const std::vector<const TopicImage*> in_order{topics.transactions, topics.offsets, topics.shares};
+  for (const TopicImage* const topic : in_order) {
+    ImportCalls calls(context_, link_, kImportWipe);
+    calls.add_all(topic);
+    UsedIds ending;
+    const auto sent = co_await send_import(calls, &ending);
+    if (!sent) co_return sent;
+    if (!ending.empty())
+      co_return LinkError{fmt::format("The transaction of {} waits for its markers.", *ending.begin())};
+  }
+  co_return LinkResult<>();
+}
+
+// A coordinator loads again in its new epoch, so only those are raised that need it.
+Task<LinkResult<>> StateImport::raise_coordinator_epochs(const CopySurvey& survey, bool is_failover) {
+  const auto prepared = co_await prepare();
+  if (!prepared) co_return prepared;
+  const ImportPlan plan(context_, link_, state_, survey, is_failover);
+  const TopicImage* const topic = plan.topics().transactions;
+  std::map<std::int32_t, std::int32_t> epochs;
+  for (const auto& [producer, planned] : plan.transactions().by_producer()) {
+    if (!keeps_producer_id(planned) || leader_epoch_for(*topic, planned.id) > planned.coordinator_epoch) continue;
+    std::int32_t& epoch = epochs[coordinator_partition_in(*topic, planned.id)];
+    epoch = std::max(epoch, planned.coordinator_epoch + 1);
+  }
+  if (epochs.empty()) co_return LinkResult<>();
+  LinkChange change = guarded_change_of(link_);
+  for (const auto& [partition, epoch] : epochs) change.epochs.push_back({topic->id, partition, epoch});
+  co_return co_await context_.change(std::move(change));
+}
+
+Task<LinkResult<>> StateImport::import_groups(const CopySurvey& survey, bool is_failover) {
+  auto done = co_await prepare();
+  if (!done) co_return done;
+  ImportPlan plan(context_, link_, state_, survey, is_failover);
+  const CoordinatorTopics& topics = plan.topics();
+  ImportCalls groups(context_, link_, kImportWrite, {.is_failover = is_failover});
+  std::vector<PlannedGroup> share_groups;
+  TurnBudget budget;
+  for (auto group = plan.next_group(); group; group = plan.next_group()) {
+    if (budget.is_spent(1 + group->entry.records.size())) co_await budget.next();
+    groups.add(topics.offsets->id, coordinator_partition_in(*topics.offsets, group->entry.id), group->entry);
+    if (group->is_share_group && topics.shares != nullptr) share_groups.push_back(std::move(*group));
+  }
+  UsedIds used;
+  done = co_await reset_producer_epochs(context_, link_, plan);
+  if (done) done = co_await send_import(groups, &used);
+  log_used_ids(link_, "group", used);
+  for (auto group = share_groups.begin(); done && group != share_groups.end();) {
+    constexpr std::size_t kIdBytesMax = 64 << 10;  // Each id is repeated for every partition.
+    ImportCalls shares(context_, link_, kImportWrite);
+    for (std::size_t bytes = 0; group != share_groups.end() && bytes < kIdBytesMax; ++group) {
+      if (used.contains(group->entry.id)) continue;
+      bytes += sizeof(ImportEntry) + group->entry.id.size();
+      std::int32_t partition = 0;
+      for (ImportEntry& entry : share_entries_of(*group, *topics.shares))
+        shares.add(topics.shares->id, partition++, std::move(entry));
+    }
+    done = co_await send_import(shares);
+  }
+  co_return done;
+}
+
+// The other coordinators learn of this step first.  Otherwise a delayed call of the last step could write pending
+// offsets after their transaction has ended, or replace a group that is in use.
+Task<LinkResult<>> StateImport::import_transactions(const CopySurvey& survey, bool is_failover) {
+  auto done = co_await prepare();
+  if (!done) co_return done;
+  const ImportPlan plan(context_, link_, state_, survey, is_failover);
+  ImportCalls fence(context_, link_, kImportWrite);
+  fence.add_all(plan.topics().offsets);
+  fence.add_all(plan.topics().shares);
+  done = co_await send_import(fence);
+  UsedIds used;
+  if (done) done = co_await send_transactions(context_, link_, plan, false, used);
+  co_return done;
+}
+
+Task<LinkResult<>> StateImport::write_markers(const CopySurvey& survey, bool is_failover) {
+  auto done = co_await prepare();
+  if (!done) co_return done;
+  const ImportPlan plan(context_, link_, state_, survey, is_failover);
+  ImportCalls markers(context_, link_, kImportMark);
+  for (const auto& [producer, planned] : plan.transactions().by_producer()) {
+    for (const auto& [open, marker] : planned.markers) markers.add(open.copy->topic_id, open.copy->partition, marker);
+  }
+  done = co_await send_import(markers);
+  UsedIds used;
+  if (done) done = co_await send_transactions(context_, link_, plan, true, used);
+  // A client of this cluster has taken these ids after the check for conflicts.
+  ImportCalls orphans(context_, link_, kImportMark);
+  for (const auto& [producer, planned] : plan.transactions().by_producer()) {
+    if (used.contains(planned.id)) add_abort_markers(plan, planned.metadata, orphans);
+  }
+  if (done) done = co_await send_import(orphans);
+  co_return done;
+}
+
+PromotionReport StateImport::report(const CopySurvey& survey, bool is_failover) const {
+  ImportPlan plan(context_, link_, state_, survey, is_failover);
+  PromotionReport report{.is_failover = is_failover, .transactions = plan.transactions().report()};
+  if (!is_failover) return report;
+  while (const auto group = plan.next_group())
+    report.cut_offsets.insert(report.cut_offsets.end(), group->cuts.begin(), group->cuts.end());
+  return report;
+}
+
+}  // namespace muir::server
