@@ -28,7 +28,7 @@ struct StateTableTest : ::testing::Test {
 };
 
 TEST_F(StateTableTest, HasTheOffsetsOfACoordinatorAfterAnyHistory) {
-  std::mt19937 random(1);
+  std::mt19937 random(1);  // NOLINT(bugprone-random-generator-seed): each run has the same history.
   CommittedOffsets expected;
   for (int step = 0; step < 5'000; ++step) {
     const std::string group = std::to_string(random() % 3);
