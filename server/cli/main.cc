@@ -17,6 +17,7 @@
 #include "server/cli/commands/tenant_command.h"
 #include "server/cli/commands/upkeep_verbs.h"
 #include "server/cli/dump/offline_commands.h"
+#include "server/cli/links/link_command.h"
 #include "server/cli/records/consume_command.h"
 #include "server/cli/records/produce_command.h"
 #include "server/cli/tiered/tiered_command.h"
@@ -198,6 +199,7 @@ int main(int argc, char** argv) {
   server::add_balance_verb(admin.verbs(), admin.cluster());
   server::add_doctor_verb(admin.verbs(), program);
   server::add_tiered_command(admin.verbs(), program);
+  server::add_link_command(admin.verbs(), program);
   server::MigrateCommand migrate(program);
   const server::ProduceCommand produce(program);
   const server::ConsumeCommand consume(program);

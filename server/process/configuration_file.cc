@@ -22,7 +22,8 @@ ConfigError missing_roles(const std::string& file, const ConfigMap& keys) {
   else if (keys.contains("zookeeper.connect"))
     what =
         "these are the settings of a broker with ZooKeeper, which Kafka 4.0 removed. Migrate its cluster to KRaft with "
-        "Kafka 3.9; for a new cluster set process.roles=broker,controller, node.id, a CONTROLLER among the listeners, "
+        "Kafka 3.9, or copy it with `muir link`; "
+        "for a new cluster set process.roles=broker,controller, node.id, a CONTROLLER among the listeners, "
         "controller.listener.names=CONTROLLER and controller.quorum.bootstrap.servers";
   return invalid_config(
       fmt::format("Missing required configuration \"process.roles\" which has no default value. {}: {}", file, what));

@@ -31,10 +31,13 @@ Command Verbs::add(const Command& parent, Verb verb) {
   add_output_option(common, is_json_);
   command.set_action([this, chosen = std::move(verb)] {
     const operations::JsonResult result = run(chosen);
-    return result ? print_result(*result, is_json_, chosen.show) : print_error(result.error(), is_json_);
+    const int code = result ? print_result(*result, is_json_, chosen.show) : print_error(result.error(), is_json_);
+    return code == kDone && chosen.exit_code != nullptr ? chosen.exit_code(*result) : code;
   });
   return command;
 }
+
+void Verbs::add_json_flag(const Command& command) { command.add_flag("--json", is_json_, "Short for --output json"); }
 
 operations::JsonResult Verbs::run(const Verb& verb) const {
   auto target = ClusterTarget::resolve(cluster_);
@@ -60,6 +63,7 @@ Verbs::ExitCode Verbs::print_result(const json::value& result, bool is_json, Ver
     print_notice("muir", "Failed to write the result: " + last_system_error().message());
     return kRefused;
   }
+  if (!result.is_object()) return kDone;
   if (const json::value* const warnings = result.as_object().if_contains("warnings"))
     for (const json::value& warning : warnings->as_array()) print_notice("muir", "warning: " + cell_text(warning));
   const json::value* const is_healthy = result.as_object().if_contains("is_healthy");

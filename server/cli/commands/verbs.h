@@ -22,8 +22,9 @@ struct Verb {
   std::string description;
   std::string example;
   std::function<operations::JsonResult(operations::ClusterConnection&)> run;
-  Show show = nullptr;               // For --output table.
-  Effect effect = Effect::harmless;  // A destructive verb first names its cluster.
+  Show show = nullptr;                                           // For --output table.
+  Effect effect = Effect::harmless;                              // A destructive verb first names its cluster.
+  int (*exit_code)(const boost::json::value& result) = nullptr;  // For a result that can be a failure.
 };
 
 // The verbs of the program, and the options that all of them have.  Outlives the parsing of the command line.
@@ -43,6 +44,8 @@ class Verbs {
 
   // Adds `verb` to the commands of `parent`.  Returns it, for its own options.
   Command add(const Command& parent, Verb verb);
+  // Adds --json, which is short for --output json.
+  void add_json_flag(const Command& command);
 
   static ExitCode print_result(const boost::json::value& result, bool is_json, Verb::Show show);
   static ExitCode print_error(const operations::OperationError& error, bool is_json);

@@ -196,7 +196,10 @@ ClientResult<> ClientProperties::translate_tls(ConfigMap& keys) {
 void ClientProperties::translate_login(ConfigMap& keys) {
   const std::string mechanism = take("sasl.mechanism").value_or("GSSAPI");
   if (mechanism == "GSSAPI") taken_.insert("sasl.kerberos.service.name");
-  if (mechanism == "OAUTHBEARER") taken_.insert(std::begin(kTokenKeys), std::end(kTokenKeys));
+  if (mechanism == "OAUTHBEARER" || mechanism == "AWS_MSK_IAM")
+    taken_.insert(std::begin(kTokenKeys), std::end(kTokenKeys));
+  if (ClientKeys{keys_}.text("sasl.client.callback.handler.class", "").starts_with("software.amazon.msk."))
+    taken_.insert("sasl.client.callback.handler.class");
   if (take("sasl.jaas.config") || (mechanism != "PLAIN" && !mechanism.starts_with("SCRAM-"))) return;
   const auto user = take("sasl.username");
   if (!user) return;
@@ -206,13 +209,33 @@ void ClientProperties::translate_login(ConfigMap& keys) {
                   with_backslash_before("\\\"", take("sasl.password").value_or("")));
 }
 
-ClientResult<ClientConfig> ClientProperties::take_security() {
+ClientResult<ConfigMap> ClientProperties::translate_security() {
   ConfigMap keys = keys_;
   const std::string protocol = to_upper(take("security.protocol").value_or(""));
   if (protocol.ends_with("SSL"))
     if (const auto translated = translate_tls(keys); !translated) return translated.error();
   if (protocol.starts_with("SASL_")) translate_login(keys);
-  auto config = client_config_of(keys, origin_.empty() ? "-X" : origin_);
+  return keys;
+}
+
+ClientResult<ConfigMap> ClientProperties::take_security_keys() {
+  const auto keys = translate_security();
+  if (!keys) return keys.error();
+  ConfigMap used;
+  const auto keep = [&](const char* key) {
+    if (taken_.contains(key) && keys->contains(key)) used[key] = keys->at(key);
+  };
+  for (const char* key : {"security.protocol", "sasl.mechanism", "sasl.jaas.config", "sasl.kerberos.service.name"})
+    keep(key);
+  std::ranges::for_each(kTlsKeys, keep);
+  std::ranges::for_each(kTokenKeys, keep);
+  return used;
+}
+
+ClientResult<ClientConfig> ClientProperties::take_security() {
+  const auto keys = translate_security();
+  if (!keys) return keys.error();
+  auto config = client_config_of(*keys, origin_.empty() ? "-X" : origin_);
   if (config) warnings_.insert(warnings_.end(), config->warnings.begin(), config->warnings.end());
   return config;
 }

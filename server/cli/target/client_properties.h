@@ -36,6 +36,8 @@ class ClientProperties {
 
   // Takes the keys for TLS and SASL that security.protocol and sasl.mechanism call for.
   ClientResult<ClientConfig> take_security();
+  // Takes the same keys, and returns them as a Java client has them.  Loads no store and no login.
+  ClientResult<ConfigMap> take_security_keys();
 
   void warn(std::string text) { warnings_.push_back(std::move(text)); }
   const std::vector<std::string>& file_warnings() const { return warnings_; }
@@ -44,6 +46,7 @@ class ClientProperties {
 
  private:
   void note_file(const std::string& file, const std::string& text);
+  ClientResult<ConfigMap> translate_security();
   ClientResult<> translate_tls(ConfigMap& keys);
   void translate_login(ConfigMap& keys);
 

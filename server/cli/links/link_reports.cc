@@ -1,0 +1,271 @@
+#include "server/cli/links/link_reports.h"
+
+#include <algorithm>
+#include <set>
+
+#include <fmt/format.h>
+
+#include "server/config/client_keys.h"
+#include "server/config/config_text.h"
+#include "server/metadata/links/link_json.h"
+
+namespace muir::server::link_reports {
+namespace {
+
+namespace json = boost::json;
+
+constexpr std::size_t kTopicsShownMax = 50;
+
+// The command has made `result` from a T.
+template <class T>
+T message_of(const json::value& result) {
+  return *from_link_json<T>(result);
+}
+
+std::string time_text(std::int64_t ms) {
+  const std::int64_t seconds = ms / 1000;
+  if (ms < 0) return "-";
+  if (seconds < 10) return fmt::format("{} ms", ms);
+  if (seconds < 120) return fmt::format("{} s", seconds);
+  if (seconds < 3600) return fmt::format("{} min", seconds / 60);
+  return fmt::format("{} h {} min", seconds / 3600, seconds / 60 % 60);
+}
+
+std::string time_cell(const json::value& ms) { return time_text(ms.as_int64()); }
+std::string optional_cell(const json::value& text) { return text.as_string().empty() ? "-" : cell_text(text); }
+bool has_problem(const json::value& row) { return !row.at("problem").as_string().empty(); }
+bool is_error(const json::value& finding) { return finding.at("severity").as_string() == "error"; }
+
+std::string lag_text(const LinkLag& lag) {
+  return fmt::format("{} records, {}, {}", lag.records, bytes_text(lag.bytes), time_text(lag.ms));
+}
+
+std::string remaining_text(const LinkStatus& status) {
+  if (!is_copying_in(status.phase) || !status.is_measured) return "-";
+  if (status.lag.records == 0) return status.problems.empty() ? "none" : "unknown";
+  return status.remaining_ms < 0 ? "unknown, the lag does not fall" : time_text(status.remaining_ms);
+}
+
+// The proxies release their clients later than the driver finishes.
+std::int64_t pause_ms_of(const LinkStatus& status) {
+  std::int64_t longest = status.pause_ms;
+  for (const ProxyStatus& proxy : status.proxies)
+    if (longest >= 0 && proxy.is_current) longest = std::max(longest, proxy.held_ms);
+  return longest;
+}
+
+json::object summary_of(const LinkStatus& status) {
+  const ClientKeys settings{status.settings};
+  const bool is_exact = status.is_measured && status.problems.empty() && status.phase != LinkPhase::paused;
+  const std::string lag = (is_exact ? "" : "at least ") + lag_text(status.lag);
+  return {{"name", status.name},
+          {"phase", cell_text(to_link_json(status.phase)) + (status.step.empty() ? "" : ", step " + status.step)},
+          {"source", settings.text("source.bootstrap.servers", "-")},
+          {"tenant", settings.text("tenant", "-")},
+          {"driver", status.driver < 0 ? "none" : fmt::format("broker {}", status.driver)},
+          {"copies", fmt::format("topics {}, partitions {}, groups {}, transactional ids {}", status.topic_count,
+                                 status.partition_count, status.groups, status.transactions)},
+          {"lag", is_promoted_in(status.phase) ? "-" : lag},
+          {"rate", bytes_text(status.bytes_per_second) + "/s"},
+          {"remaining", remaining_text(status)},
+          {"pause", time_text(pause_ms_of(status))},
+          {"problems", std::ssize(status.problems)}};
+}
+
+void add_list(const std::vector<LinkStatus>& links, Report& report) {
+  if (links.empty()) return report.add_sentence("The cluster has no links.");
+  json::array rows;
+  for (const LinkStatus& link : links) rows.push_back(summary_of(link));
+  report.add_table(rows, {{"LINK", "name"},
+                          {"PHASE", "phase"},
+                          {"SOURCE", "source"},
+                          {"TENANT", "tenant"},
+                          {"LAG", "lag"},
+                          {"REMAINING", "remaining"},
+                          {"PROBLEMS", "problems"}});
+}
+
+void add_settings(ConfigMap settings, Report& report) {
+  std::erase_if(settings, [](const auto& one) { return one.first.starts_with("source.") || one.first == "tenant"; });
+  if (!settings.empty()) report.add_sentence("Settings: " + cell_text(to_link_json(settings)));
+}
+
+void add_topics(std::vector<CopyStatus> topics, Report& report) {
+  if (topics.empty()) return;
+  std::ranges::stable_sort(topics, std::greater(),
+                           [](const CopyStatus& one) { return std::pair(!one.problem.empty(), one.lag.bytes); });
+  const std::size_t count = topics.size();
+  topics.resize(std::min(count, kTopicsShownMax));
+  report.add_table(to_link_json(topics),
+                   {{"TOPIC", "topic"},
+                    {"PARTITIONS", "partitions"},
+                    {"LAG", "lag", [](const json::value& lag) { return lag_text(message_of<LinkLag>(lag)); }},
+                    {"PROBLEM", "problem", optional_cell, has_problem}});
+  if (count > topics.size())
+    report.add_sentence(
+        fmt::format("These are the {} of {} topics that lag most. --json has all.", topics.size(), count));
+}
+
+void add_problems(const LinkStatus& status, Report& report) {
+  if (status.late_records > 0) {
+    report.add_sentence(fmt::format("Records that the source got after the promotion, and that are not here: {}.",
+                                    status.late_records));
+  }
+  for (const std::string& problem : std::set(status.problems.begin(), status.problems.end()))
+    report.add_sentence("Problem: " + problem);
+}
+
+void add_findings(const json::value& result, Report& report) {
+  auto findings = message_of<std::vector<LinkFinding>>(result);
+  if (findings.empty()) return;
+  std::ranges::stable_sort(findings, std::greater(), &LinkFinding::severity);
+  report.add_table(to_link_json(findings), {{"SEVERITY", "severity", cell_text, is_error},
+                                            {"CODE", "code"},
+                                            {"SUBJECT", "subject", optional_cell},
+                                            {"FINDING", "message"}});
+}
+
+json::object row_of(const LinkRange& range) {
+  json::object row = to_link_json(range).as_object();
+  row["count"] = nullptr;
+  if (range.begin >= 0 && range.end >= 0) row["count"] = std::max<std::int64_t>(range.end - range.begin, 0);
+  if (range.end < 0) row["end"] = nullptr;
+  return row;
+}
+
+json::array rows_of(const std::vector<LinkRange>& ranges) {
+  json::array rows;
+  for (const LinkRange& range : ranges) rows.push_back(row_of(range));
+  return rows;
+}
+
+void add_cut_offsets(const std::vector<CutOffset>& offsets, Report& report) {
+  if (offsets.empty()) return report.add_sentence("No offset of a group was cut.");
+  json::array rows;
+  for (const CutOffset& cut : offsets) rows.emplace_back(row_of(cut.range)).as_object()["group"] = cut.group;
+  report.add_sentence("These groups had read beyond the end of the copy:");
+  report.add_table(rows, {{"GROUP", "group"},
+                          {"TOPIC", "topic"},
+                          {"PARTITION", "partition"},
+                          {"COMMITTED", "end"},
+                          {"CONTINUES-AT", "begin"}});
+}
+
+std::string ranges_cell(const json::value& ranges) {
+  std::vector<std::string> parts;
+  for (const LinkRange& range : message_of<std::vector<LinkRange>>(ranges))
+    parts.push_back(fmt::format("{}-{} from {}", range.topic, range.partition, range.begin));
+  return parts.empty() ? "-" : join(parts, ", ");
+}
+
+std::string outcome_cell(const json::value& is_committed) { return is_committed.as_bool() ? "committed" : "aborted"; }
+
+void add_transactions(const json::value& transactions, Report& report) {
+  if (transactions.as_array().empty()) return report.add_sentence("The promotion ended no transaction.");
+  report.add_sentence("The promotion ended these transactions:");
+  report.add_table(transactions, {{"TRANSACTIONAL-ID", "transactional_id", optional_cell},
+                                  {"PRODUCER", "producer_id"},
+                                  {"OUTCOME", "is_committed", outcome_cell},
+                                  {"MAY-BE-PARTIAL", "may_be_partial"},
+                                  {"PARTITIONS", "partitions", ranges_cell}});
+}
+
+}  // namespace
+
+std::string progress_text(const LinkStatus& status) {
+  if (!status.is_measured) return "Measuring the lag";
+  return fmt::format("Lag: {}; copying {}/s; remaining: {}", lag_text(status.lag), bytes_text(status.bytes_per_second),
+                     remaining_text(status));
+}
+
+std::string lag_sentence(const LinkStatus& status) {
+  return status.is_measured ? "The last known lag is " + lag_text(status.lag) : "The lag is not known";
+}
+
+bool has_error(const json::value& findings) { return std::ranges::any_of(findings.as_array(), is_error); }
+
+void show_check(const json::value& result, Report& report) {
+  add_findings(result, report);
+  report.add_sentence(has_error(result) ? "Each error prevents the link or its switch." : "Found no error.");
+}
+
+void show_creation(const json::value& result, Report& report) {
+  add_findings(result, report);
+  report.add_sentence(has_error(result) ? "The link was not created."
+                                        : "Created the link. `muir link status` shows its progress.");
+}
+
+void show_status(const json::value& result, Report& report) {
+  if (result.is_array()) return add_list(message_of<std::vector<LinkStatus>>(result), report);
+  const auto status = message_of<LinkStatus>(result);
+  std::vector<Column> fields{{"Link", "name"}, {"Phase", "phase"}, {"Source", "source"}, {"Driver", "driver"}};
+  if (status.settings.contains("tenant")) fields.push_back({"Tenant", "tenant"});
+  if (!is_promoted_in(status.phase))
+    fields.insert(fields.end(), {{"Copies", "copies"}, {"Lag", "lag"}, {"Rate", "rate"}, {"Remaining", "remaining"}});
+  if (status.pause_ms >= 0) fields.push_back({"Pause of writes", "pause"});
+  report.add_fields(summary_of(status), fields);
+  add_settings(status.settings, report);
+  add_topics(status.topics, report);
+  if (!status.proxies.empty()) {
+    report.add_table(result.at("proxies"), {{"PROXY", "id"},
+                                            {"SILENT", "silent_ms", time_cell},
+                                            {"CURRENT", "is_current"},
+                                            {"LAST-HOLD", "held_ms", time_cell},
+                                            {"PROBLEM", "problem", optional_cell, has_problem}});
+  }
+  if (!status.cancellation.empty()) report.add_sentence("The last switch was cancelled: " + status.cancellation);
+  add_problems(status, report);
+}
+
+void show_phase(const json::value& result, Report& report) {
+  report.add_sentence(fmt::format("The link {} is {}.", cell_text(result.at("name")), cell_text(result.at("phase"))));
+}
+
+void show_switch(const json::value& result, Report& report) {
+  const auto status = message_of<LinkStatus>(result);
+  if (!is_promoted_in(status.phase))
+    return report.add_sentence("The switch was cancelled, and clients stay with the source. " + status.cancellation);
+  report.add_sentence(
+      fmt::format("Switched the link {}. This cluster serves its clients now.{}", status.name,
+                  status.pause_ms < 0 ? "" : fmt::format(" Writes paused for {} ms.", pause_ms_of(status))));
+  for (const ProxyStatus& proxy : status.proxies) {
+    if (!proxy.is_current)
+      report.add_sentence(fmt::format("The proxy {} has not yet confirmed that it uses this cluster.", proxy.id));
+  }
+  add_problems(status, report);
+}
+
+void show_promotion(const json::value& result, Report& report) {
+  const auto promotion = message_of<PromotionReport>(result);
+  report.add_sentence(promotion.is_failover
+                          ? "Promoted by a failover. The source's records from COPY-END on are not here. SOURCE-END is "
+                            "the last end that the link saw; the source may have more."
+                          : "Promoted by a switch.");
+  std::vector<Column> columns{{"TOPIC", "topic"}, {"PARTITION", "partition"}, {"COPY-END", "begin"}};
+  if (promotion.is_failover) columns.insert(columns.end(), {{"SOURCE-END", "end"}, {"MISSING", "count"}});
+  report.add_table(rows_of(promotion.ends), columns);
+  add_cut_offsets(promotion.cut_offsets, report);
+  add_transactions(result.at("transactions"), report);
+}
+
+void show_reversal(const json::value& result, Report& report) {
+  const auto plan = message_of<ReversalPlan>(result);
+  report.add_sentence(plan.discarded.empty() ? "The reversal discards no records."
+                                             : "The reversal discards these records, which only this cluster has:");
+  if (!plan.discarded.empty()) {
+    report.add_table(
+        rows_of(plan.discarded),
+        {{"TOPIC", "topic"}, {"PARTITION", "partition"}, {"FROM", "begin"}, {"END", "end"}, {"OFFSETS", "count"}});
+  }
+  if (!plan.kept_topics.empty())
+    report.add_sentence("These topics stay, because the other cluster lacks them: " + join(plan.kept_topics, ", "));
+  report.add_sentence(result.at("is_dry_run").as_bool()
+                          ? "It also deletes the link's groups and transactions here. Add --yes to do it."
+                          : "Reversed the link. This cluster now copies from the other one.");
+}
+
+void show_deletion(const json::value& result, Report& report) {
+  report.add_sentence(fmt::format("Deleted the link {}.", cell_text(result.at("name"))));
+}
+
+}  // namespace muir::server::link_reports
