@@ -23,6 +23,7 @@ TAB, ENTER, ESCAPE = "\ue004", "\ue007", "\ue00c"
 FLAGS = ["--headless", "--disable-gpu", "--disable-quic", "--no-first-run", "--disable-background-networking",
          "--disable-component-update", "--disable-sync", "--disable-dev-shm-usage", "--hide-scrollbars", "--no-proxy-server",
          "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"]
+TOO_WIDE = """return [...document.querySelectorAll("html, .scroll, dialog")].filter(node => node.scrollWidth > node.clientWidth).length"""
 DIRECT = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
 T = TypeVar("T")

@@ -18,7 +18,7 @@ from harness.console_node import AUTHORIZER
 from harness.kafka_messages import fetch
 from harness.tenants.described_client import rule
 from harness.tenants.hosting import Host
-from operations.console.browser import ENTER, Browser, wait_for
+from operations.console.browser import ENTER, TOO_WIDE, Browser, wait_for
 from operations.console.three_nodes import ConsoleCluster
 
 SCREENSHOTS, ALL_SCREENSHOTS = os.environ.get("SCREENSHOTS"), os.environ.get("ALL_SCREENSHOTS")
@@ -41,7 +41,6 @@ SCREENS = (
 SICK_SCREENS = (("sick-overview", "overview", "dd", "Degraded"), ("sick-topics", "topics", "td", "≥"),
                 ("sick-topic", "topics/orders", "td", "offline"), ("sick-groups", "groups", "td", "≥"))
 NOT_IN_MANUAL = {"messages", "topic-traffic", "topic-groups", "sick-overview", "sick-topics", "sick-groups"}
-TOO_WIDE = """return [...document.querySelectorAll("html, .scroll, dialog")].filter(node => node.scrollWidth > node.clientWidth).length"""
 
 
 def populate(api: ConsoleCluster, host: Host) -> None:

@@ -2,6 +2,7 @@
 """Debian's Prometheus scrapes three nodes and a proxy: each query of the dashboard finds series, and each alert fires on a fault.
 
 The rules are those of docs/operate/monitoring, without their waiting times.  Skipped (status 77) where nobody may mount.
+The alerts of links are tested by operations/links/monitoring_test.py.
 """
 
 import contextlib
@@ -213,7 +214,7 @@ def run(folder: pathlib.Path, small_disk: pathlib.Path) -> None:
         remove_key(cluster, prometheus, folder / "keys" / "acme.key")
         prometheus.expect("CertificateExpiresSoon")
         inject_faults(cluster, prometheus, proxy, small_disk, spare)
-        assert prometheus.fired == set(re.findall(r"alert: (\w+)", (FILES / "alerts.yml").read_text())), prometheus.fired
+        assert prometheus.fired == set(re.findall(r"alert: (?!Link)(\w+)", (FILES / "alerts.yml").read_text())), prometheus.fired
         eventually("the node says so", lambda: get(f"http://127.0.0.1:{ports[2]}/healthz") == (503, "a log directory is offline\n"))
         eventually("the ISR has grown", lambda: scrape(ports[0]).total("kafka_server_replicamanager_isrexpands_total") > 0)
 

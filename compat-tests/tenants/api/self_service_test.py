@@ -85,7 +85,7 @@ class OneBroker(unittest.TestCase):
                    self.node.broker.address, *(other.get("cluster")["cluster_id"] for other in (self.operator, self.zenith))]
         results = call_every_route(self.acme, "own")
         self.assertEqual({route for route, (status, _) in results.items() if status != 200},
-                         {route for route in OPERATIONS if route[1].startswith("tenants")}
+                         {route for route in OPERATIONS if route[1].startswith(("tenants", "links"))}
                          | {("PATCH", "brokers/*/configs"), ("GET", "cluster/traffic")})
         self.acme.must("POST", "topics", {"name": "measured"})
         self.acme.must("POST", "topics/measured/messages", {"value": "v"})

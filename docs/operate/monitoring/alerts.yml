@@ -132,3 +132,65 @@ groups:
         annotations:
           summary: Connections of the proxy {{ $labels.instance }} to {{ $labels.broker }} fail ({{ $labels.reason }}).
           description: Look at that broker, and at the proxy's log.
+      - alert: LinkLagging
+        expr: muir_link_lag_seconds > 300
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: The link {{ $labels.link }} is more than five minutes behind its source.
+          description: A failover would lose that time. This is expected during the first copy. Look at muir link status.
+      - alert: LinkFailing
+        expr: muir_link_problems > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: The link {{ $labels.link }} has problems.
+          description: It does not copy everything, or cannot be switched. muir link status names the causes.
+      - alert: LinkPaused
+        expr: max by (job, link) (muir_link_phase{phase="paused"}) == 1
+        for: 1h
+        labels:
+          severity: warning
+        annotations:
+          summary: The link {{ $labels.link }} is paused.
+          description: The source may delete records before they are copied. Resume or delete the link.
+      - alert: LinkWithoutDriver
+        expr: sum by (job, link) (muir_link_driver) == 0
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: No broker drives the link {{ $labels.link }}.
+          description: Groups are not copied, and a failover cannot finish. Restore a leader for its topic __muir_link.NAME.
+      - alert: LinkProxySilent
+        expr: muir_link_silent_proxies > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: A proxy of the link {{ $labels.link }} does not poll.
+          description: It prevents a switch, and would miss a failover. muir link status names it.
+      - alert: LinkSourceWritten
+        expr: muir_link_late_records > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: The source of the link {{ $labels.link }} has got records after the switch.
+          description: A client avoids the proxies, and its records are not copied. Redirect it, and close the source.
+      - alert: LinkHoldsWrites
+        expr: muir_proxy_link_holding == 1
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: The proxy {{ $labels.instance }} holds requests for the link {{ $labels.link }}.
+          description: Its clients wait. The switch cannot finish, or the proxy cannot reach the destination.
+      - alert: LinkUnreachable
+        expr: muir_proxy_link_silent_seconds > 60
+        labels:
+          severity: warning
+        annotations:
+          summary: The proxy {{ $labels.instance }} cannot poll the link {{ $labels.link }}.
+          description: It would miss a failover, and would not serve after a restart. Its log has the error.

@@ -39,6 +39,7 @@ std::span<const ApiRoute> cluster_routes();  // Brokers, topics, configurations 
 std::span<const ApiRoute> message_routes();
 std::span<const ApiRoute> access_routes();  // Users, ACLs and quotas.
 std::span<const ApiRoute> tenant_routes();
+std::span<const ApiRoute> link_routes();
 
 using operations::operation_error;
 

@@ -201,11 +201,11 @@ HttpResponse respond_with_file(const HttpRequest& request, std::string_view name
 HttpResponse handle_api(const ConsoleSettings& settings, const HttpRequest& request, Segments path) {
   if (match("console", path)) return describe_console(settings, request);
   if (match("openapi.json", path)) return respond_with_file(request, path.front());
-  if (!settings.tenant.empty() && !path.empty() && path.front() == "tenants")
-    return error_response(kForbidden, "Only the operator manages tenants.");
+  if (!settings.tenant.empty() && !path.empty() && (path.front() == "tenants" || path.front() == "links"))
+    return error_response(kForbidden, "Only the operator manages " + path.front() + ".");
   const std::string_view method = is_read(request) ? "GET" : std::string_view(request.method);
   std::vector<std::string> allowed;
-  for (const auto& routes : {cluster_routes(), message_routes(), access_routes(), tenant_routes()}) {
+  for (const auto& routes : {cluster_routes(), message_routes(), access_routes(), tenant_routes(), link_routes()}) {
     for (const ApiRoute& route : routes) {
       auto name = match(route.path, path);
       if (!name) continue;

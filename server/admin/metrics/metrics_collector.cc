@@ -6,6 +6,7 @@
 
 #include "server/admin/metrics/broker_sample.h"
 #include "server/admin/metrics/certificate_metrics.h"
+#include "server/admin/metrics/link_metrics.h"
 #include "server/admin/metrics/quota_metrics.h"
 #include "server/admin/metrics/tenant_metrics.h"
 #include "server/admin/metrics/tenant_scrape.h"
@@ -18,6 +19,7 @@
 #include "server/metadata/changed_partitions.h"
 #include "server/metadata/metadata_publisher.h"
 #include "server/net/server.h"
+#include "server/proxy/proxy_services.h"
 #include "server/replica/fetching/fetcher.h"
 #include "server/tenancy/quota/client_quota_manager.h"
 
@@ -217,10 +219,13 @@ void MetricsCollector::write(Exposition& out, const auth::TlsContext* admin_tls)
     write_coordinator_metrics(scrape);
   }
   if (!sources_.services.has<NodeServices>()) write_upstream_metrics(scrape);
+  if (sources_.services.has<ProxyServices>())
+    write_proxy_link_metrics(out, sources_.services.get<ProxyServices>().links, clock.now());
   write_certificate_metrics(out, sources_, admin_tls);
   if (sample.image) write_lag_metrics(scrape);
   if (wants_quota_metrics(out)) write_quota_metrics(out, read_quotas(sources_, sources_.services.quotas.scope(), {}));
   write_tiering_metrics(out, sources_);
+  if (sample.image) write_link_metrics(out, sources_, *sample.image);
   write_tenants(out, sample.image.get());
 }
 

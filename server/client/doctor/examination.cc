@@ -13,6 +13,7 @@
 #include "server/client/balancer/cluster_state.h"
 #include "server/client/doctor/client_file.h"
 #include "server/client/doctor/rules.h"
+#include "server/client/links/link_client.h"
 #include "server/client/tiering/tiered_usage.h"
 #include "server/config/tenant_resource.h"
 
@@ -28,7 +29,7 @@ using operations::OperationResult;
 
 constexpr std::int32_t kDiskPercentMax = 85;  // The rule full-disk names this number.
 constexpr const char* kSeverityNames[] = {"error", "warning", "advice"};
-constexpr const char* kKindNames[] = {"cluster", "broker", "topic", "client", "tenant"};
+constexpr const char* kKindNames[] = {"cluster", "broker", "topic", "client", "tenant", "link"};
 
 // Collects the facts.  What may not be read is left out, with a warning.
 class Examination {
@@ -57,6 +58,7 @@ class Examination {
     }
     add_facts(cluster);
     add_tenants(cluster);
+    add_links(cluster);
     for (const auto& [id, address] : state_.layout.brokers) add_broker(cluster, id);
     for (const auto& [name, topic] : state_.layout.topics)
       if (auto added = add_topic(cluster, name, topic); !added) return added;
@@ -128,6 +130,21 @@ class Examination {
                              .problem = problem,
                              .is_unlimited = selection == kUnlimitedTenants});
       }
+    }
+  }
+
+  void add_links(ClusterConnection& cluster) {
+    const auto first = state_.layout.topics.lower_bound(link_topic_name(""));
+    if (first == state_.layout.topics.end() || !first->first.starts_with(link_topic_name(""))) return;
+    const auto links = operations::LinkClient(cluster).list();
+    if (!links) return errors_.push_back(links.error());
+    for (const LinkStatus& link : *links) {
+      subjects_.push_back({.kind = Subject::Kind::link,
+                           .name = link.name,
+                           .problem = link.problems.empty() ? "" : link.problems.front(),
+                           .is_paused = link.phase == LinkPhase::paused,
+                           .lag_seconds = is_promoted_in(link.phase) ? 0 : link.lag.ms / 1000,
+                           .late_records = link.late_records});
     }
   }
 

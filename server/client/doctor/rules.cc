@@ -340,6 +340,21 @@ const Rule kTenantRules[] = {
      "The tenant can fill the disks, and use the network and the connections of all others.",
      "Run muir tenant alter NAME --recommended, or set limits of your own."},
 };
+
+constexpr Rule kLinkRules[] = {
+    {"link-problem", error,
+     [](Of s, In) { return when(!s.problem.empty(), s.problem); },
+     "The link does not copy everything, or cannot be switched.",
+     "Look at muir link status NAME."},
+    {"late-records", error,
+     [](Of s, In) { return when(s.late_records > 0, fmt::format("records: {}", s.late_records)); },
+     "The source has records from after the promotion, which this cluster lacks.",
+     "Move the remaining clients, and close the source. muir link report NAME has the offsets where the copies ended."},
+    {"link-behind", warning,
+     [](Of s, In) { return s.is_paused ? Evidence("paused") : when(s.lag_seconds > 300, fmt::format("lag: {} s", s.lag_seconds)); },
+     "A failover loses what is not copied, and the source may delete records before they are copied.",
+     "Resume the link, or raise its max.bytes.per.second and its quota at the source."},
+};
 // clang-format on
 
 }  // namespace
@@ -361,6 +376,7 @@ std::span<const Rule> rules_for(Subject::Kind kind) {
   if (kind == Subject::Kind::broker) return kBrokerRules;
   if (kind == Subject::Kind::topic) return kTopicRules;
   if (kind == Subject::Kind::tenant) return kTenantRules;
+  if (kind == Subject::Kind::link) return kLinkRules;
   return kClientRules;
 }
 

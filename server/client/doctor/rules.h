@@ -36,9 +36,9 @@ struct ClusterFacts {
   Settings broker;                    // Those of one broker, for the limits that clients have to keep.
 };
 
-// What a rule looks at.  The members after `settings` are those of a broker, a topic and a tenant.
+// What a rule looks at.  The members after `settings` are those of a broker, a topic, a tenant and a link.
 struct Subject {
-  enum class Kind : std::uint8_t { cluster, broker, topic, client, tenant };
+  enum class Kind : std::uint8_t { cluster, broker, topic, client, tenant, link };
 
   Kind kind = Kind::cluster;
   std::string name;
@@ -51,6 +51,9 @@ struct Subject {
   std::int64_t upload_lag_segments = 0;     // The largest of its partitions.
   std::string problem = {};
   bool is_unlimited = false;
+  bool is_paused = false;
+  std::int64_t lag_seconds = 0;
+  std::int64_t late_records = 0;
 };
 
 enum class Severity : std::uint8_t {

@@ -154,6 +154,13 @@ TEST(DoctorRules, FindEachFaultOfATenant) {
                               {"unlimited-tenant", {set(&Subject::is_unlimited, true)}}});
 }
 
+TEST(DoctorRules, FindEachFaultOfALink) {
+  expect_rules(Kind::link, {{"link-problem", {set(&Subject::problem, "the source does not respond")}},
+                            {"late-records", {set(&Subject::late_records, 1)}},
+                            {"link-behind", {set(&Subject::is_paused, true)}},
+                            {"link-behind", {set(&Subject::lag_seconds, 301)}}});
+}
+
 TEST(DoctorRules, AcceptWhatIsRightInItsContext) {
   const Change alone = set(&ClusterFacts::broker_count, 1);
   EXPECT_EQ(found_after(Kind::topic, {alone, set(&Subject::replication_factor, 1)}), Ids());

@@ -5,6 +5,7 @@ import { get, session } from "./api.js";
 import { brokersScreen, logDirsScreen, overviewScreen } from "./cluster.js";
 import { errorBox, heading, replace, route, stack, warnings } from "./dom.js";
 import { groupsScreen } from "./groups.js";
+import { linksScreen } from "./links.js";
 import { quotasScreen } from "./quotas.js";
 import { tenantsScreen } from "./tenants.js";
 import { topicsScreen } from "./topics.js";
@@ -14,7 +15,7 @@ const SCREENS = new Map([
   ["overview", overviewScreen], ["brokers", brokersScreen], ["topics", topicsScreen], ["groups", groupsScreen],
   ["users", usersScreen], ["acls", aclsScreen], ["quotas", quotasScreen], ["log-dirs", logDirsScreen],
   ["tenants", tenantsScreen], ["transactions", transactionsScreen], ["reassignments", reassignmentsScreen],
-  ["quorum", quorumScreen],
+  ["quorum", quorumScreen], ["links", linksScreen],
 ]);
 const THEMES = ["system", "light", "dark"];
 
@@ -75,7 +76,7 @@ class View {
 
 async function loadSession(view) {
   Object.assign(session, await get(view, ["console"]));
-  links.find((link) => link.hash === route("tenants")).hidden = Boolean(session.tenant);
+  for (const name of ["tenants", "links"]) links.find((link) => link.hash === route(name)).hidden = Boolean(session.tenant);
   document.getElementById("mode").textContent = [
     session.tenant && `Cluster ${session.tenant}`,
     `Node ${session.node_id}`,
