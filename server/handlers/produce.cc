@@ -13,6 +13,8 @@
 #include "server/handlers/steps/topic_lookup.h"
 #include "server/handlers/steps/verification.h"
 #include "server/metadata/internal_topics.h"
+#include "server/metadata/link_resources.h"
+#include "server/metadata/links/link_record.h"
 #include "server/metadata/metadata_cache.h"
 #include "server/request/api_table.h"
 #include "server/request/client_names.h"
@@ -112,6 +114,7 @@ ErrorCode admit(const RequestContext& ctx, const TopicImage* topic, const Reques
 ErrorCode admit_append(const RequestContext& ctx, const Request& request, StoredTopicView name) {
   const bool acks_are_valid = request.acks == kAllInSync || request.acks == kNoResponse || request.acks == kLeaderOnly;
   if (!acks_are_valid) return ErrorCode::INVALID_REQUIRED_ACKS;
+  if (is_link_topic(name.name)) return ErrorCode::INVALID_TOPIC_EXCEPTION;
   // Only Kafka's own admin tools may write to internal topics.
   if (is_internal_topic(name) && ctx.client_id != "__admin_client") return ErrorCode::INVALID_TOPIC_EXCEPTION;
   return ErrorCode::NONE;
@@ -353,6 +356,18 @@ Task<void> append_all(RequestContext& ctx, Produce& produce, std::vector<Write*>
   return fan_out(replicas, std::move(writes), submit, [](const auto&, Write& write) { return await_append(write); });
 }
 
+// Returns whether a partition is a copy whose promotion has not begun.  A promotion waits for each leader to learn of
+// it, unless that broker is fenced.  So only a leader with recent metadata can be sure.
+bool stays_read_only(RequestContext& ctx, const PartitionKey& key) {
+  const MetadataImage& image = *ctx.services().metadata.image();
+  const BrokerConfig& config = ctx.services().config;
+  const PartitionRegistration* const partition = image.topics.find(key.topic_id, key.partition);
+  if (partition == nullptr || partition->leader != config.node_id) return false;
+  const auto copy = find_copy(image, key.topic_id);
+  const std::chrono::milliseconds age{ctx.services().clock.wall_ms() - image.last_timestamp_ms};
+  return copy && age < config.broker_session_timeout_ms / 2 && find_link(image, copy->link).phase < LinkPhase::holding;
+}
+
 void describe(RequestContext& ctx, const Write& write, Response& response, Response::PartitionProduceResponse& result) {
   const AppendResult& appended = write.queued.result;
   result.index = write.index;
@@ -372,7 +387,11 @@ void describe(RequestContext& ctx, const Write& write, Response& response, Respo
     error.batch_index = record.batch_index;
     error.batch_index_error_message = ctx.keep(record.message);
   }
-  if (ctx.api_version >= 10 && write.error == ErrorCode::NOT_LEADER_OR_FOLLOWER) {
+  if (write.error == ErrorCode::NOT_LEADER_OR_FOLLOWER && stays_read_only(ctx, write.key)) {
+    result.error_code = ErrorCode::POLICY_VIOLATION;
+    result.error_message =
+        "This topic is a read-only copy from another cluster. Write to the source, or switch the link.";
+  } else if (ctx.api_version >= 10 && write.error == ErrorCode::NOT_LEADER_OR_FOLLOWER) {
     tell_current_leader(ctx, write.key.topic_id, write.index, result, response);
   }
 }

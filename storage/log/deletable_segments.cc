@@ -16,7 +16,7 @@ std::size_t DeletableSegments::count(Condition condition) const {
 
 std::size_t DeletableSegments::below_log_start() const {
   return count([&](const Segment&, bool is_active, Offset end_offset) {
-    return !is_active && end_offset <= bounds_.log_start_offset;
+    return (!is_active || config_.is_copy) && end_offset <= bounds_.log_start_offset;
   });
 }
 

@@ -30,6 +30,7 @@ ReplicationEffects PartitionState::become_leader(const PartitionRegistration& re
   const bool new_leader = !is_leader();
   // The response to AlterPartition came first.  The controller may still accept a proposal that was made since.
   const bool is_known = !new_leader && registration.partition_epoch == partition_epoch_;
+  const bool was_copy = is_copy();  // It may have been truncated below the known ends of its followers.
   registration_ = registration;
   partition_epoch_ = registration.partition_epoch;
   min_insync_replicas_ = min_insync_replicas;
@@ -43,10 +44,13 @@ ReplicationEffects PartitionState::become_leader(const PartitionRegistration& re
     // Known at once, even before the first append: a follower with records of a later epoch than any of ours must learn
     // where to truncate.
     leader_epoch_start_ = log_end_;
-    effects.epoch_start = ReplicationEffects::EpochStart{registration.leader_epoch, log_end_};
+    if (!is_copy()) effects.epoch_start = ReplicationEffects::EpochStart{registration.leader_epoch, log_end_};
     for (auto& [broker, replica] : followers_)
-      replica.begin_epoch(now, log_end_, new_leader, contains(registration.isr, broker));
+      replica.begin_epoch(now, log_end_, new_leader || was_copy, contains(registration.isr, broker));
     leader_epoch_ = registration.leader_epoch;
+  } else if (was_copy && !is_copy()) {
+    leader_epoch_start_ = log_end_;
+    effects.epoch_start = ReplicationEffects::EpochStart{leader_epoch_, log_end_};
   }
   role_ = ReplicaRole::leader;
   if (advance_high_watermark(now)) effects.high_watermark = high_watermark_;

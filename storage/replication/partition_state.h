@@ -104,6 +104,7 @@ class PartitionState {
 
   bool is_leader() const { return role_ == ReplicaRole::leader; }
   ReplicaRole role() const { return role_; }
+  bool is_copy() const { return registration_.is_copy; }
   NodeId leader() const { return registration_.leader; }
   Epoch leader_epoch() const { return leader_epoch_; }
   std::int32_t partition_epoch() const { return partition_epoch_; }

@@ -18,6 +18,8 @@ struct PartitionRegistration {
   std::vector<NodeId> adding_replicas;  // Both empty unless a reassignment is going on.
   std::vector<NodeId> removing_replicas;
   std::vector<NodeId> offline_replicas;  // Their log directories are full or have failed.
+  // A link copies the log from another cluster.  It has the leader epochs of that cluster, and none of its own.
+  bool is_copy = false;
 };
 
 // What the newest metadata says about brokers.  A follower may join the ISR only while the controller would agree.

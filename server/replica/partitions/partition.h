@@ -6,6 +6,7 @@
 
 #include "server/errors/replica_errc.h"
 #include "server/replica/partitions/partition_appender.h"
+#include "server/replica/partitions/partition_copier.h"
 #include "server/replica/partitions/partition_core.h"
 #include "server/replica/partitions/partition_failures.h"
 #include "server/replica/partitions/partition_flusher.h"
@@ -42,6 +43,7 @@ class Partition final : public std::enable_shared_from_this<Partition>, private 
   PartitionReader& reader() { return reader_; }
   PartitionFollower& follower() { return follower_; }
   PartitionRecopier& recopier() { return recopier_; }
+  PartitionCopier& copier() { return copier_; }
   PartitionMover& mover() { return mover_; }
   const PartitionMover& mover() const { return mover_; }
   PartitionUpkeep& upkeep() { return upkeep_; }
@@ -89,6 +91,7 @@ class Partition final : public std::enable_shared_from_this<Partition>, private 
   PartitionReader reader_{core_, failures_};
   PartitionFollower follower_{core_, failures_};
   PartitionRecopier recopier_{core_, failures_, follower_};
+  PartitionCopier copier_{core_, failures_};
   PartitionMover mover_{core_};
   PartitionUpkeep upkeep_{core_, failures_};
 };

@@ -10,6 +10,7 @@
 #include "server/replica/partitions/partition.h"
 #include "server/replica/partitions/same_payer.h"
 #include "server/replica/partitions/storage_wait.h"
+#include "server/replica/partitions/stored_batch.h"
 #include "server/runtime/end_of_turn.h"
 #include "server/runtime/metrics/shard_metrics.h"
 #include "storage/log/errc.h"
@@ -35,6 +36,15 @@ void limit_record_errors(storage::RecordRejection& rejection, std::size_t batch_
   if (errors.size() <= count_max) return;
   errors.erase(errors.begin() + static_cast<std::ptrdiff_t>(count_max), errors.end());
   errors.shrink_to_fit();
+}
+
+// A producer that got its id here before a link was created can have the id of a producer of the source.  It gets the
+// error that any other wrong sequence number would cause.
+Task<void> reject_false_duplicate(PartitionCore& core, storage::LeaderAppend& append) {
+  const auto sent = wire::BatchView::parse(append.records);
+  if (!sent || !core.host.producer_id_floor || sent->producer_id().value >= core.host.producer_id_floor()) co_return;
+  const bool is_retry = co_await is_same_as_stored(core.log, *sent, *append.info);
+  if (!is_retry) append.info = storage::Errc::out_of_order_sequence;
 }
 
 }  // namespace
@@ -88,6 +98,8 @@ Task<void> PartitionAppender::append_in_turn(std::span<QueuedAppend* const> appe
   if (std::ranges::any_of(admitted, [](const storage::LeaderAppend* one) { return one->info.has_value(); }))
     flusher_.count_appended();
   for (QueuedAppend* queued : appends) {
+    if (queued->append.info && queued->append.info->is_duplicate)
+      co_await reject_false_duplicate(core_, queued->append);
     if (!queued->append.info) queued->result.error = failures_.failed(queued->append.info.error());
     set_result(*queued);
     count_append(core_.id.key.topic_id, *queued);
@@ -97,6 +109,7 @@ Task<void> PartitionAppender::append_in_turn(std::span<QueuedAppend* const> appe
 Result<void> PartitionAppender::admit(const QueuedAppend& queued) const {
   const storage::TransactionChecks& checks = queued.append.checks;
   if (const auto checked = core_.check(std::nullopt, true); !checked) return checked;
+  if (core_.state.is_copy()) return ReplicaErrc::not_leader_or_follower;
   // Another leader may have ended the transaction.
   if (checks.guard && !core_.has_led_since(checks.verified_in)) return ReplicaErrc::not_leader_or_follower;
   if (queued.all_in_sync && core_.state.is_under_min_isr()) return ReplicaErrc::not_enough_replicas;
@@ -118,6 +131,7 @@ void PartitionAppender::set_result(QueuedAppend& queued) const {
 
 Result<storage::TransactionChecks> PartitionAppender::begin_verification(const storage::UnverifiedBatch& batch) {
   if (const auto checked = core_.check(std::nullopt, true); !checked) return checked.error();
+  if (core_.state.is_copy()) return ReplicaErrc::not_leader_or_follower;
   const auto guard = core_.log->appender().begin_verification(batch);
   if (!guard) return guard.error();
   core_.partition.log_moved();  // The guard has to expire, also if nothing is appended.

@@ -39,7 +39,7 @@ Result<void> PartitionCore::check(std::optional<Epoch> current_leader_epoch, boo
     case storage::EpochCheck::current:
       break;
   }
-  if (leader_only && !state.is_leader()) return ReplicaErrc::not_leader_or_follower;
+  if ((leader_only && !state.is_leader()) || awaits_epoch) return ReplicaErrc::not_leader_or_follower;
   return ok();
 }
 

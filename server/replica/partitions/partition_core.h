@@ -43,6 +43,8 @@ struct PartitionHost {
   // Returns whether a broker, at this epoch of its registration, would encrypt its copy of a log.  Empty: none would.
   std::function<bool(NodeId, std::int64_t broker_epoch)> can_encrypt;
   RemoteLogs* remote_logs = nullptr;  // Null without tiered storage.
+  // Returns the producer id below which a producer of another cluster may have used the same id.  May be empty.
+  std::function<std::int64_t()> producer_id_floor;
 };
 
 // The state that several parts of a Partition need: its log, its replication state, and the requests that wait.
@@ -75,6 +77,7 @@ struct PartitionCore {
   ThrottledRoles throttled;
   std::optional<ReplicaErrc> stopped;
   Epoch became_leader_in = kNoEpoch;
+  bool awaits_epoch = false;  // See PartitionCopier::truncate_to().
 
   storage::AppendQueue changes;  // Orders appends and changes of role, so that no epoch begins during an append.
   OffsetWaits commit_waits;

@@ -19,7 +19,9 @@ Task<Result<void>> PartitionRoles::become_leader(storage::PartitionRegistration 
   if (core_.stopped) co_return *core_.stopped;
   const auto settled = co_await flusher_.settle_appended();
   if (!settled) co_return settled.error();
-  if (!core_.state.is_leader()) core_.became_leader_in = registration.leader_epoch;
+  const bool ends_truncation = core_.awaits_epoch && core_.state.leader_epoch() < registration.leader_epoch;
+  if (!core_.state.is_leader() || ends_truncation) core_.became_leader_in = registration.leader_epoch;
+  if (ends_truncation) core_.awaits_epoch = false;
   const bool has_proposed = core_.state.isr().in_flight() && core_.state.leader_epoch() == registration.leader_epoch;
   const std::size_t in_sync = core_.state.isr().committed().size();
   const auto effects =
@@ -41,6 +43,7 @@ Task<Result<void>> PartitionRoles::become_follower(storage::PartitionRegistratio
   if (core_.stopped) co_return *core_.stopped;
   const auto settled = co_await flusher_.settle_appended();
   if (!settled) co_return settled.error();
+  core_.awaits_epoch = false;
   core_.carry_out(core_.state.become_follower(registration));
   core_.commit_waits.wake_all();
   core_.low_watermark_waits.wake_all();

@@ -4,6 +4,7 @@
 #include <set>
 
 #include "server/metadata/changed_partitions.h"
+#include "server/metadata/links/link_record.h"
 #include "server/replica/partitions/follower_fetchers.h"
 #include "server/replica/partitions/log_cleaner.h"
 #include "server/replica/partitions/log_config_of.h"
@@ -42,6 +43,15 @@ Replicas replicas_on_offline_dirs(const ClusterImage& cluster, const PartitionRe
 ThrottledRoles throttled_roles(const TopicConfig& topic, PartitionId partition, NodeId self) {
   return {names_replica(topic.leader_replication_throttled_replicas, partition, self),
           names_replica(topic.follower_replication_throttled_replicas, partition, self)};
+}
+
+// A copy follows the log start of its source instead of its retention settings.  Local retention still applies.
+storage::LogConfig log_config_in(const MetadataImage& image, const TopicImage* topic, const TopicConfig& config,
+                                 const BrokerConfig& broker) {
+  storage::LogConfig log = log_config_of(config, broker);
+  log.is_copy = topic != nullptr && find_copy(image, topic->id).has_value();
+  if (log.is_copy) log.retention_bytes = log.retention_ms = -1;
+  return log;
 }
 
 // A replica that may be in an offline directory is not created.  The controller knows of that directory.
@@ -132,7 +142,8 @@ Task<Result<void>> ReplicaManager::load(MetadataImagePtr image) {
     return registration == nullptr ? kLostDirectory : registration->directory_of(config_->node_id);
   };
   plan.config_of = [&](const std::string& topic) {
-    return log_config_of(topic_config(*image, StoredTopicView(topic)), *config_);
+    const StoredTopicView name(topic);
+    return log_config_in(*image, image->topics.find(name), topic_config(*image, name), *config_);
   };
   plan.loaded = [](const std::string& dir, const std::string& partition, std::size_t done, std::size_t total) {
     log_debug("Loaded log", field("dir", dir), field("partition", partition), field("done", done), field("of", total));
@@ -164,7 +175,9 @@ Task<void> ReplicaManager::apply(MetadataImagePtr image, const MetadataChanges& 
       plan_topic(*before, *image, *topic, plan);
     }
   } else {
-    for (const Uuid& id : changes.changed_topics) {
+    std::set<Uuid> changed = changes.changed_topics;
+    for (const Uuid& id : changed_copies(changes)) changed.insert(id);
+    for (const Uuid& id : changed) {
       if (budget.is_spent(kTopicMicroseconds)) co_await budget.next();
       if (const TopicImage* topic = image->topics.find(id)) plan_topic(*before, *image, *topic, plan);
     }
@@ -198,17 +211,20 @@ void ReplicaManager::plan_removals(const MetadataImage& before, const MetadataIm
 void ReplicaManager::plan_topic(const MetadataImage& before, const MetadataImage& after, const TopicImage& topic,
                                 Changes& plan) {
   const TopicConfig config = topic_config(after, topic.name);
-  const storage::LogConfig log_config = log_config_of(config, *config_);
-  for (const auto& [partition, then, now] : changed_partitions(before.topics.find(topic.id), topic)) {
+  const storage::LogConfig log_config = log_config_in(after, &topic, config, *config_);
+  const bool has_same_mark = log_config.is_copy == find_copy(before, topic.id).has_value();
+  const TopicImage* const known = has_same_mark ? before.topics.find(topic.id) : nullptr;
+  for (const auto& [partition, then, now] : changed_partitions(known, topic)) {
     const PartitionKey key{topic.id, partition};
     ReplicaChange change{ReplicaChange::Kind::host, {key, topic.name}, replication_of(*now)};
     if (contains(now->replicas, config_->node_id)) {
       change.registration.offline_replicas = replicas_on_offline_dirs(after.cluster, *now);
+      change.registration.is_copy = log_config.is_copy;
       change.config = log_config;
       change.min_insync_replicas = config.min_insync_replicas;
       change.throttled = throttled_roles(config, partition, config_->node_id);
       // What was there when we started is not new, although we hear of it for the first time.
-      change.is_new = then == nullptr && before.last_offset != kNoOffset;
+      change.is_new = before.topics.find(topic.id, partition) == nullptr && before.last_offset != kNoOffset;
       change.directory = now->directory_of(config_->node_id);
     } else {
       hosted_.erase(key);
@@ -240,7 +256,7 @@ Task<void> ReplicaManager::open_log(ReplicaChange& change) {
 }
 
 std::optional<Epoch> ReplicaManager::first_epoch_of(const ReplicaChange& change) const {
-  if (change.registration.leader != config_->node_id) return std::nullopt;
+  if (change.registration.leader != config_->node_id || change.registration.is_copy) return std::nullopt;
   return change.registration.leader_epoch;
 }
 
@@ -343,7 +359,8 @@ PartitionHost ReplicaManager::host_on(std::size_t shard) {
                                             call(shard_, [this, id] { return withdrawals_.withdraw(id); }));
           },
           [this](NodeId broker, std::int64_t epoch) { return liveness_.can_encrypt(broker, epoch); },
-          remote_logs_};
+          remote_logs_,
+          [this] { return producer_id_floor(*liveness_.image()); }};
 }
 
 Task<void> ReplicaManager::set_broker_config(BrokerConfigPtr config) {
@@ -384,6 +401,8 @@ Task<void> ReplicaManager::reconfigure(const MetadataImage& image, const Metadat
   if (changes == nullptr || changes->is_snapshot) {
     for (const auto& [id, topic] : image.topics.by_id()) topics.push_back(&*topic);
   } else {
+    for (const Uuid& id : changed_copies(*changes))
+      if (const TopicImage* topic = image.topics.find(id)) topics.push_back(topic);
     for (const ConfigResource& resource : changes->configs)
       if (resource.type == ConfigResourceType::TOPIC)
         if (const TopicImage* topic = image.topics.find(StoredTopicView(resource.name))) topics.push_back(topic);
@@ -393,12 +412,13 @@ Task<void> ReplicaManager::reconfigure(const MetadataImage& image, const Metadat
   for (const TopicImage* topic : topics) {
     if (budget.is_spent(kTopicMicroseconds)) co_await budget.next();
     const TopicConfig config = topic_config(image, topic->name);
+    const storage::LogConfig log_config = log_config_in(image, topic, config, *config_);
     if (config.remote_storage_enable && remote_logs_ == nullptr) warn_of_missing_store(*topic);
     for (const auto& [partition, registration] : topic->partitions) {
       const PartitionKey key{topic->id, partition};
       if (!hosted_.contains(key)) continue;
-      by_shard[replicas_.shard_index(key)].push_back({key, log_config_of(config, *config_), config.min_insync_replicas,
-                                                      throttled_roles(config, partition, config_->node_id)});
+      by_shard[replicas_.shard_index(key)].push_back(
+          {key, log_config, config.min_insync_replicas, throttled_roles(config, partition, config_->node_id)});
     }
   }
   for (std::size_t shard = 0; shard < by_shard.size(); ++shard)
