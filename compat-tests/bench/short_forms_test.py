@@ -24,6 +24,7 @@ SHORT_FORMS = {
     "shards": "--pairs 1 --seconds 0.1 --rate 1000 --publish shards.md",
     "replicated_syncs": "--partitions 3 --rounds 3 --delay-ms 5 --publish replicated_syncs.md",
     "tiered": "delay replica --pairs 1 --mib 4 --segment-mib 2 --replica-mib 4 --seconds 0.3 --publish tiered.md",
+    "link": "--without-kafka --mib 8 --pairs 1 --publish link.md",
     "report": "--without-kafka --tree . --pairs 1 --seconds 0.1 --warm-up 0 --rates 1000 --partitions 100 --hot-records 1000",
 }
 
@@ -69,6 +70,9 @@ class ShortForms(unittest.TestCase):
 
     def test_tiered_judges_a_consumer_a_producer_and_a_replica(self) -> None:
         self.expect_published("tiered", 3)
+
+    def test_link_judges_the_delay(self) -> None:
+        self.expect_published("link", 1)
 
     def test_the_report_writes_a_table_and_two_charts(self) -> None:
         self.assertEqual(len(self.figures_with_targets("report")), 8)
