@@ -87,7 +87,9 @@ class LoginExchange {
     const TokenSource::State state = tokens.state();
     if (state.is_pending()) co_return failed("failed to get an OAuth token: the issuer has not responded yet");
     if (state.message.empty()) co_return failed("failed to get an OAuth token: " + state.failure);
-    const auto challenge = co_await send(as_bytes(state.message));
+    const std::string message =
+        state.for_host ? bearer_message(state.for_host(connection_.address().host), {}) : state.message;
+    const auto challenge = co_await send(as_bytes(message));
     if (!challenge && challenge.error().code != NodeErrc::login_failed) co_return challenge.error();
     if (challenge && challenge->empty()) co_return NodeResult<>();
     tokens.note_rejection();

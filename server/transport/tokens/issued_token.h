@@ -3,6 +3,7 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -15,9 +16,13 @@ namespace muir::server {
 
 inline constexpr std::size_t kTokenResponseBytesMax = std::size_t{512} * 1024;
 
+// Returns a new token for a broker.  Does not block.
+using TokenForHost = std::function<std::string(std::string_view host)>;
+
 struct IssuedToken {
   std::string text;
   std::optional<std::chrono::seconds> lifetime;  // The remaining time, if it is known.  From zero to a year.
+  TokenForHost for_host = nullptr;               // If it is set, logins use it instead of `text`.
 };
 using TokenResult = BasicResult<IssuedToken, std::string>;
 

@@ -27,4 +27,14 @@ std::span<const ConfigKey> token_login_keys() {
   return kKeys;
 }
 
+const ConfigKey* find_login_key(std::string_view name) {
+  static constexpr ConfigKey kClientHandler{"sasl.client.callback.handler.class", ConfigType::STRING, kNull,
+                                            one_of("software.amazon.msk.auth.iam.IAMClientCallbackHandler,"
+                                                   "software.amazon.msk.auth.iam.IAMOAuthBearerLoginCallbackHandler"),
+                                            Importance::LOW};
+  for (const ConfigKey& key : token_login_keys())
+    if (key.name == name) return &key;
+  return name == kClientHandler.name ? &kClientHandler : nullptr;
+}
+
 }  // namespace muir::server

@@ -9,6 +9,7 @@
 #include "server/config/client_keys.h"
 #include "server/config/key_values.h"
 #include "server/transport/tokens/login_handlers.h"
+#include "server/transport/tokens/msk_login.h"
 #include "server/transport/tokens/token_keys.h"
 #include "server/transport/tokens/token_source.h"
 
@@ -49,12 +50,14 @@ ConfigResult<ConfigMap> read_extensions(const ConfigMap& options, std::string_vi
 ConfigResult<TokenSettings> read_token_settings(const ConfigMap& keys, const ConfigMap& options) {
   const auto handler = ClientKeys{keys}.optional("sasl.login.callback.handler.class");
   const bool is_strimzi = handler == kStrimziLoginHandler;
-  if (handler && !is_strimzi && handler != kKafkaLoginHandler)
-    return invalid_config(fmt::format("sasl.login.callback.handler.class={} is not supported: use {} or {}", *handler,
-                                      kKafkaLoginHandler, kStrimziLoginHandler));
+  if (handler && !is_strimzi && handler != kKafkaLoginHandler && handler != kMskLoginHandler)
+    return invalid_config(fmt::format("sasl.login.callback.handler.class={} is not supported: use {}, {} or {}",
+                                      *handler, kKafkaLoginHandler, kStrimziLoginHandler, kMskLoginHandler));
   const auto values = KeyValues::parse(token_login_keys(), keys);
   if (!values) return values.error();
-  auto settings = is_strimzi ? read_strimzi_login_handler(options) : read_kafka_login_handler(*values, options);
+  const auto read_options = is_strimzi ? read_strimzi_login_handler : read_msk_login_handler;
+  const bool is_kafka = !handler || handler == kKafkaLoginHandler;
+  auto settings = is_kafka ? read_kafka_login_handler(*values, options) : read_options(options);
   if (!settings) return settings;
   auto extensions = read_extensions(options, is_strimzi ? "oauth.sasl.extension." : "extension_");
   if (!extensions) return extensions.error();
@@ -66,9 +69,10 @@ ConfigResult<TokenSettings> read_token_settings(const ConfigMap& keys, const Con
 }  // namespace
 
 ConfigResult<ClientLogin> load_client_login(const ConfigMap& keys, const std::vector<std::string>& sections) {
-  auto login = read_client_login(keys, sections);
+  const ConfigMap translated = with_msk_as_oauth(keys);
+  auto login = read_client_login(translated, sections);
   if (!login || login->mechanism != "OAUTHBEARER") return login;
-  const auto settings = read_token_settings(keys, login->token_options);
+  const auto settings = read_token_settings(translated, login->token_options);
   if (!settings) return settings.error();
   login->tokens = TokenSource::shared_for(*settings);
   return login;

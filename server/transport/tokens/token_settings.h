@@ -1,6 +1,7 @@
 #pragma once
 
 #include <chrono>
+#include <optional>
 #include <string>
 
 #include "server/config/config_error.h"
@@ -33,12 +34,13 @@ struct TokenEndpoint {
   bool operator==(const TokenEndpoint&) const = default;
 };
 
-// How this process gets its own OAuth tokens.  Exactly one of `file`, `fixed_token` and `endpoint` is set.
-// Secret: never logged.
+// How this process gets its own OAuth tokens.  Exactly one of `file`, `fixed_token`, `endpoint` and `msk_options` is
+// set. Secret: never logged.
 struct TokenSettings {
   std::string file;
   std::string fixed_token;
   TokenEndpoint endpoint;
+  std::optional<ConfigMap> msk_options;
   ConfigMap extensions;                 // Sent to the broker with the token (KIP-342).
   std::chrono::seconds lifetime_max{};  // Zero or less: no limit.
   TokenRenewal renewal;

@@ -10,6 +10,7 @@
 #include "server/runtime/http/http_text.h"
 #include "server/runtime/http/url_fetch.h"
 #include "server/runtime/log.h"
+#include "server/transport/tokens/msk_login.h"
 #include "wire/base/clock.h"
 #include "wire/base/process_singleton.h"
 #include "wire/base/read_file.h"
@@ -56,6 +57,7 @@ TokenResult request_token(const TokenEndpoint& endpoint, const std::stop_token& 
 TokenResult get_token(const TokenSettings& settings, const std::stop_token& stop) {
   if (!settings.file.empty()) return read_token_file(settings.file);
   if (!settings.fixed_token.empty()) return parse_bearer_token(settings.fixed_token, system_clock().wall_ms());
+  if (settings.msk_options) return request_msk_token(*settings.msk_options, stop);
   return request_token(settings.endpoint, stop);
 }
 
@@ -112,6 +114,7 @@ void TokenSource::renew_until_stopped(const std::stop_token& stop) {
 void TokenSource::publish(const TokenResult& token) {
   std::unique_lock lock(mutex_);
   if (token) state_.message = bearer_message(token->text, settings_.extensions);
+  if (token) state_.for_host = token->for_host;
   // Without any token, the connections report the failure.
   const bool is_logged = !token && !state_.message.empty() && state_.failure != token.error();
   state_.failure = token.error();

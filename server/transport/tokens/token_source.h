@@ -21,6 +21,7 @@ class TokenSource {
   struct State {
     std::string message;  // The first message of OAUTHBEARER, with the newest token.  Secret.
     std::string failure;  // Why the last attempt failed; empty if it succeeded.
+    TokenForHost for_host = nullptr;
 
     bool is_pending() const { return message.empty() && failure.empty(); }  // The first attempt has not ended.
   };

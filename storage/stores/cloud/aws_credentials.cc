@@ -80,6 +80,13 @@ class AwsLookup {
     return from_instance();
   }
 
+  CredentialResult from(const AwsIdentity& identity) {
+    if (!identity.profile.empty()) return from_profile(identity.profile, 0);
+    auto caller = identity.keys.id.empty() ? from_first_configured() : CredentialResult(identity.keys);
+    if (!caller || identity.role.empty()) return caller;
+    return assume(identity.role, &*caller);
+  }
+
  private:
   CredentialResult from_first_configured() {
     if (has_variable("AWS_ACCESS_KEY_ID")) return from_environment();
@@ -194,6 +201,10 @@ class AwsLookup {
 
 CredentialSource aws_credential_source(AwsProvider provider, const std::string& region) {
   return [provider, region](CloudTransport& transport) { return AwsLookup(transport, region).from(provider); };
+}
+
+CredentialSource aws_credential_source(const AwsIdentity& identity, const std::string& region) {
+  return [identity, region](CloudTransport& transport) { return AwsLookup(transport, region).from(identity); };
 }
 
 std::string default_aws_region() {

@@ -19,6 +19,14 @@ enum class AwsProvider : std::uint8_t {
 // Returns a source that reads the same variables and files as the SDKs of AWS.  `region` selects the endpoint of STS.
 CredentialSource aws_credential_source(AwsProvider provider, const std::string& region);
 
+// An identity that settings name.  A profile takes precedence over a role, and without either the default applies.
+struct AwsIdentity {
+  std::string profile;
+  CloudFields role;       // The parameters of AssumeRole.
+  CloudCredentials keys;  // These assume the role, if they have an id.
+};
+CredentialSource aws_credential_source(const AwsIdentity& identity, const std::string& region);
+
 // Returns the region of the environment or the profile, or else us-east-1.
 std::string default_aws_region();
 
