@@ -63,8 +63,9 @@ muir_library(server/config/tiering DEPENDS wire/base wire/codec storage/stores s
 # Floor 4
 muir_library(server/metadata DEPENDS wire/base wire/codec wire/schema storage/raft auth/acl auth/sasl
              server/runtime/metrics server/runtime server/config)
+muir_library(server/metadata/links DEPENDS wire/base wire/schema auth/acl server/config server/metadata)
 muir_library(server/transport/tokens DEPENDS wire/base wire/codec auth/tls server/runtime server/runtime/http
-             server/config)
+             server/config storage/stores/cloud)
 muir_library(server/transport DEPENDS wire/base wire/codec wire/schema auth/acl auth/sasl auth/tls
              server/runtime/metrics server/runtime server/config server/transport/tokens)
 
@@ -75,8 +76,9 @@ muir_library(server/client/admin DEPENDS wire/base wire/codec wire/schema auth/a
              server/config server/client/connection LINK Boost::json)
 muir_library(server/client/balancer DEPENDS wire/schema server/runtime server/config server/client/connection
              server/client/admin)
+muir_library(server/client/links DEPENDS server/metadata/links server/client/connection)
 muir_library(server/client/doctor DEPENDS wire/base server/config server/client/connection server/client/admin
-             server/client/balancer server/client/tiering)
+             server/client/balancer server/client/tiering server/client/links)
 muir_library(server/client/plugins DEPENDS wire/base wire/schema server/runtime server/config server/client/connection)
 muir_library(server/client/records DEPENDS wire/base wire/codec wire/schema wire/record server/client/connection)
 muir_library(server/client/tiering DEPENDS wire/base wire/schema storage/tiering server/config server/client/connection
@@ -98,7 +100,8 @@ muir_library(server/kraft/quorum DEPENDS wire/base wire/codec wire/schema wire/r
              storage/raft auth/sasl server/runtime/metrics server/runtime server/config server/metadata server/transport
              server/errors LINK Boost::json)
 muir_library(server/kraft/controller DEPENDS wire/base wire/codec wire/schema auth/acl auth/sasl server/runtime/metrics
-             server/runtime server/config server/metadata server/errors server/kraft/quorum TEST_DEPENDS storage/disk)
+             server/runtime server/config server/metadata server/errors server/kraft/quorum server/metadata/links
+             TEST_DEPENDS storage/disk)
 muir_library(server/kraft/channel DEPENDS wire/base wire/codec wire/schema auth/acl server/runtime server/config
              server/metadata server/transport server/errors server/kraft/quorum server/kraft/controller)
 muir_library(server/replica/encryption DEPENDS wire/base wire/codec wire/record storage/disk storage/encryption
@@ -106,7 +109,7 @@ muir_library(server/replica/encryption DEPENDS wire/base wire/codec wire/record 
              PRIVATE_LINK OpenSSL::Crypto)
 muir_library(server/replica/partitions DEPENDS wire/base wire/codec wire/schema wire/record storage/disk
              storage/encryption storage/log storage/replication server/runtime/metrics server/runtime server/config
-             server/metadata server/transport server/errors server/tenancy/quota storage/tiering)
+             server/metadata server/transport server/errors server/tenancy/quota storage/tiering server/metadata/links)
 muir_library(server/replica/fetching DEPENDS wire/base server/runtime/metrics server/runtime server/metadata
              server/errors server/tenancy/tenant server/replica/partitions)
 muir_library(server/request DEPENDS wire/base wire/codec wire/schema wire/record storage/disk auth/acl auth/sasl
@@ -136,7 +139,8 @@ muir_library(server/coordinator/host DEPENDS wire/base wire/codec wire/schema wi
              server/config server/metadata server/transport server/errors server/tenancy/tenant
              server/replica/partitions server/coordinator/machine server/coordinator/group
              server/coordinator/consumer_group server/coordinator/share_state server/coordinator/share_group
-             server/coordinator/streams_group server/coordinator/transaction server/runtime/metrics)
+             server/coordinator/streams_group server/coordinator/transaction server/runtime/metrics
+             server/metadata/links)
 muir_library(server/net DEPENDS wire/base wire/codec wire/schema storage/disk auth/tls server/runtime/metrics
              server/runtime server/config server/metadata server/transport server/errors server/tenancy/tenant
              server/tenancy/audit server/tenancy/quota server/replica/fetching server/request server/request/login)
@@ -157,16 +161,44 @@ muir_library(server/broker/tenants DEPENDS wire/base wire/codec wire/schema wire
              server/runtime server/config server/metadata server/transport server/tenancy/tenant server/tenancy/audit
              server/kraft/controller server/kraft/channel server/replica/encryption server/replica/partitions
              server/request server/coordinator/transaction server/coordinator/host server/broker/share
-             server/broker/services server/broker/tiering)
+             server/broker/services server/broker/tiering server/metadata/links)
 muir_library(server/broker/tiering DEPENDS wire/base wire/record wire/schema storage/encryption storage/log
              storage/objects storage/tiering server/runtime server/config server/metadata server/kraft/channel
              server/replica/partitions)
+muir_library(server/broker/links/context DEPENDS wire/base server/runtime server/config server/metadata server/metadata/links)
+muir_library(server/broker/links/source DEPENDS wire/base wire/codec wire/schema server/config server/metadata
+             server/metadata/links server/transport server/transport/tokens server/tenancy/tenant server/broker/tenants
+             server/broker/links/context PRIVATE_LINK RE2)
+muir_library(server/broker/links/mirror DEPENDS wire/base wire/codec wire/schema wire/record auth/acl server/runtime
+             server/config server/metadata server/metadata/links server/tenancy/tenant server/kraft/channel
+             server/broker/tenants server/broker/links/context server/broker/links/source)
+muir_library(server/broker/links/copying DEPENDS wire/base wire/schema wire/record storage/log server/runtime
+             server/metadata server/metadata/links server/tenancy/tenant server/replica/partitions server/request
+             server/coordinator/host server/broker/services server/broker/links/context server/broker/links/source)
+muir_library(server/broker/links/state DEPENDS wire/base wire/codec wire/schema wire/record server/runtime
+             server/metadata server/metadata/links server/tenancy/tenant server/replica/partitions
+             server/coordinator/machine server/coordinator/group server/coordinator/consumer_group
+             server/coordinator/share_state server/coordinator/transaction server/broker/services
+             server/broker/links/context server/broker/links/source)
+muir_library(server/broker/links/driver DEPENDS wire/base server/runtime server/metadata server/metadata/links
+             server/kraft/channel server/coordinator/host server/broker/links/context server/broker/links/source
+             server/broker/links/mirror server/broker/links/state server/broker/links/import)
+muir_library(server/broker/links/import DEPENDS wire/base wire/codec server/runtime server/metadata server/metadata/links
+             server/errors server/tenancy/tenant server/request server/coordinator/machine server/coordinator/group
+             server/coordinator/consumer_group server/coordinator/share_state server/coordinator/share_group
+             server/coordinator/streams_group server/coordinator/transaction server/coordinator/host
+             server/broker/services server/broker/links/context server/broker/links/source server/broker/links/state)
+muir_library(server/broker/links DEPENDS server/runtime server/metadata server/metadata/links server/transport
+             server/kraft/channel server/request server/broker/services server/broker/tenants server/broker/links/context
+             server/broker/links/copying server/broker/links/import server/broker/links/driver)
 muir_library(server/proxy/access DEPENDS wire/base wire/codec wire/schema auth/acl auth/sasl server/runtime
              server/config server/metadata server/errors server/tenancy/tenant server/kraft/quorum server/request
-             TEST_DEPENDS server/tenancy/audit server/tenancy/quota LINK server_handlers)
+             server/metadata/links TEST_DEPENDS server/tenancy/audit server/tenancy/quota LINK server_handlers)
 muir_library(server/proxy DEPENDS wire/base wire/codec wire/schema server/runtime server/config server/metadata
              server/transport server/errors server/tenancy/tenant server/tenancy/quota server/request
-             server/request/login server/net server/proxy/access server/transport/tokens server/runtime/metrics)
+             server/request/login server/net server/proxy/access server/transport/tokens server/runtime/metrics
+             wire/record auth/sasl server/metadata/links)
+muir_library(server/proxy/links DEPENDS wire/base wire/schema server/runtime server/metadata/links server/proxy)
 
 # Floor 9
 muir_library(server/admin/http DEPENDS wire/base wire/codec wire/record auth/sasl auth/tls server/runtime server/config
@@ -177,14 +209,14 @@ muir_embedded_files(console_files server/admin/console/web)
 muir_library(server/admin/console DEPENDS wire/base wire/codec wire/schema auth/acl server/runtime server/config
              server/transport server/client/connection server/client/admin server/client/records server/admin/http
              server/client/pages server/client/schemas server/client/search auth/sasl server/metadata
-             server/client/tiering SOURCES ${console_files})
+             server/client/tiering server/client/links SOURCES ${console_files})
 muir_library(server/admin/metrics DEPENDS wire/base wire/codec wire/schema server/runtime/metrics server/runtime
              server/runtime/http server/config server/metadata server/transport server/tenancy/tenant
              server/tenancy/quota server/kraft/quorum server/kraft/controller server/kraft/channel
              server/replica/partitions server/replica/fetching server/request server/coordinator/consumer_group
              server/coordinator/streams_group server/coordinator/host server/net server/broker/share
              server/broker/services server/broker/tenants auth/tls server/coordinator/share_group server/proxy
-             server/broker/tiering)
+             server/broker/tiering server/metadata/links server/broker/links)
 muir_library(server/admin/traffic DEPENDS wire/base wire/schema server/runtime/metrics server/runtime
              server/admin/metrics)
 muir_library(server/admin/cruise_control DEPENDS wire/base wire/codec server/runtime/metrics server/runtime
@@ -194,14 +226,15 @@ muir_library(server/handlers/steps DEPENDS wire/base wire/codec wire/schema wire
              server/runtime/metrics server/runtime server/config server/metadata server/errors server/tenancy/tenant
              server/kraft/quorum server/kraft/controller server/kraft/channel server/replica/partitions server/request
              server/coordinator/transaction server/coordinator/host server/net server/broker/share
-             server/broker/services server/broker/tenants server/tenancy/audit server/request/authorizers)
+             server/broker/services server/broker/tenants server/tenancy/audit server/request/authorizers
+             server/metadata/links server/broker/links)
 muir_handlers(server/handlers DEPENDS wire/base wire/codec wire/schema wire/record storage/disk storage/log
               server/runtime/metrics server/runtime server/config server/metadata server/errors server/tenancy/tenant
               server/tenancy/quota server/kraft/quorum server/kraft/controller server/kraft/channel
               server/replica/partitions server/replica/fetching server/request server/request/login
               server/coordinator/machine server/coordinator/consumer_group server/coordinator/streams_group
               server/coordinator/host server/net server/broker/cluster server/broker/share server/broker/services
-              server/request/authorizers
+              server/request/authorizers server/metadata/links
               server/handlers/steps TEST_DEPENDS auth/acl server/transport server/tenancy/audit server/tenancy/quota)
 muir_library(server/handlers/telemetry DEPENDS wire/schema server/metadata server/request server/broker/telemetry)
 muir_library(server/handlers/tenant DEPENDS wire/base wire/codec wire/schema server/runtime server/metadata
@@ -220,7 +253,7 @@ muir_library(server/process DEPENDS wire/base wire/codec wire/schema storage/dis
              server/broker/telemetry server/broker/tenants server/proxy/access server/proxy server/admin/http
              server/admin/strimzi server/admin/console server/admin/metrics server/handlers server/handlers/telemetry
              server/handlers/tenant server/process/plugins server/admin/traffic server/config/tiering
-             server/broker/tiering)
+             server/broker/tiering server/proxy/links server/broker/links)
 muir_library(server/process/migration DEPENDS storage/disk storage/log storage/raft server/runtime server/config
              server/metadata server/client/connection server/client/admin server/kraft/quorum server/net
              server/broker/tenants server/process server/process/plugins server/request/authorizers
@@ -245,8 +278,10 @@ muir_library(server/cli/tiered DEPENDS wire/base wire/schema wire/record storage
              storage/stores storage/tiering storage/objects server/config server/config/tiering server/metadata
              server/client/connection server/client/admin server/client/tiering server/kraft/quorum server/process
              server/cli/command_line server/cli/commands)
+muir_library(server/cli/links DEPENDS wire/base server/config server/metadata/links server/client/connection
+             server/client/links server/cli/command_line server/cli/target server/cli/commands)
 muir_library(server/cli DEPENDS wire/base server/config server/process server/cli/command_line server/cli/bench
-             server/cli/commands server/cli/dump server/cli/records server/cli/tiered)
+             server/cli/commands server/cli/dump server/cli/records server/cli/tiered server/cli/links)
 
 if(MUIR_UNIT_TESTS)
   # The longest tests begin first.
@@ -262,7 +297,10 @@ muir_runs_rarely(server/config server/config/container server/config/documentati
                  server/client/plugins server/admin/cruise_control server/process/plugins auth/claims
                  server/request/login/strimzi server/transport/tokens)
 muir_runs_rarely(server/broker/tiering storage/stores/cloud server/config/tiering)
-muir_runs_rarely(server/client/tiering server/cli/tiered)
+muir_runs_rarely(server/broker/links/import)
+muir_runs_rarely(server/broker/links/driver server/proxy/links server/broker/links)
+muir_runs_rarely(server/client/tiering server/cli/tiered server/client/links server/cli/links)
+muir_runs_rarely(server/broker/links/source server/broker/links/mirror)
 # Beast, Asio and CLI11 need much memory.
 muir_compiled_alone(server/admin/http/http_parsing.cc server/cli/command_line/command_line.cc
                     server/runtime/http/http_connection.cc server/runtime/http/http_exchange.cc)

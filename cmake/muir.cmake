@@ -181,10 +181,12 @@ set(MUIR_FUZZ_RUNS_sasl_exchange_fuzz 1100000)
 set(MUIR_FUZZ_RUNS_unauthenticated_fuzz 30000)
 set(MUIR_FUZZ_RUNS_group_kinds_fuzz 4000)
 set(MUIR_FUZZ_RUNS_group_record_fuzz 12000)
+set(MUIR_FUZZ_RUNS_state_batch_fuzz 8000)
 set(MUIR_FUZZ_RUNS_log_recovery_fuzz 16000)
 set(MUIR_FUZZ_RUNS_payload_schema_fuzz 20000)
 set(MUIR_FUZZ_RUNS_properties_fuzz 10000)
 set(MUIR_FUZZ_RUNS_segment_objects_fuzz 4000)
+set(MUIR_FUZZ_RUNS_source_metadata_fuzz 10000)
 set(MUIR_FUZZ_RUNS_cloud_documents_fuzz 20000)
 
 # muir_fuzzer(program source...): a libFuzzer program and the test that runs it.

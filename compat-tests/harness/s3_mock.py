@@ -67,8 +67,8 @@ def signature_of(secret: str, scope: str, method: str, target: str, headers: dic
     query = urllib.parse.urlencode(sorted(request.query.items()), quote_via=urllib.parse.quote)
     lines = [method, urllib.parse.quote(request.path), query, *map(":".join, sorted(headers.items())), "", ";".join(sorted(headers))]
     digest = hashlib.sha256("\n".join([*lines, body_hash]).encode()).hexdigest()
-    key = f"AWS4{secret}".encode()
-    for part in [*scope.split("/"), f"AWS4-HMAC-SHA256\n{headers['x-amz-date']}\n{scope}\n{digest}"]:
+    key, stamp = f"AWS4{secret}".encode(), request.query.get("X-Amz-Date") or headers["x-amz-date"]
+    for part in [*scope.split("/"), f"AWS4-HMAC-SHA256\n{stamp}\n{scope}\n{digest}"]:
         key = hmac.digest(key, part.encode(), "sha256")
     return key.hex()
 

@@ -110,6 +110,10 @@ constexpr ConfigKey kMuirKeys[] = {
     {"muir.held.response.max.bytes", LONG, kNull, at_least(1), MEDIUM, read_only, honoured,
      "How much memory responses may use that their clients do not read. Beyond it the connections that have waited "
      "longest are closed. Without a value it is an eighth of the memory that the process may have."},
+    {"muir.links.allowed.urls", LIST, "", any_value(), LOW, read_only, honoured,
+     "The token endpoints, and the token files as `file:` URLs, that the settings of a link may name."},
+    {"muir.links.aws.credentials.enable", BOOLEAN, "false", any_value(), LOW, read_only, honoured,
+     "Allows links to authenticate to Amazon MSK with the AWS credentials of this broker."},
     {"muir.metrics.listener", STRING, kNull, any_value(), LOW, read_only, honoured,
      "A port that serves only `/metrics`, without TLS and authentication, as the JMX exporter does: "
      "`http://[HOST]:PORT`. Without a host it is on all interfaces. The metrics name all topics and groups."},

@@ -6,10 +6,13 @@
 #include "server/runtime/printed_address.h"
 #include "server/transport/connecting.h"
 #include "server/transport/errc.h"
+#include "server/transport/link_client_id.h"
 #include "server/transport/node_login.h"
 #include "server/transport/proxy_header.h"
 #include "wire/schema/api_versions_request.h"
 #include "wire/schema/api_versions_response.h"
+#include "wire/schema/metadata_request.h"
+#include "wire/schema/metadata_response.h"
 #include "wire/schema/registry.h"
 
 namespace muir::server {
@@ -62,6 +65,17 @@ Result<> send_first(Transport& socket, OwnedBytes header) {
   if (!sent) return sent.error();
   if (*sent < header.size()) return Error(ENOBUFS, boost::system::system_category());
   return ok();
+}
+
+Task<NodeResult<>> expect_cluster(NodeConnection& connection, std::string_view cluster_id, milliseconds timeout) {
+  wire::MetadataRequest request;
+  request.topics.emplace();
+  wire::MetadataResponse response;
+  const auto received = co_await connection.exchange(MessagePair(request, response), timeout);
+  if (!received) co_return received.error();
+  if (response.cluster_id == cluster_id) co_return NodeResult<>();
+  co_return node_error(NodeErrc::login_failed, fmt::format("{} does not belong to the cluster {}",
+                                                           connection.address().to_string(), cluster_id));
 }
 
 }  // namespace
@@ -121,7 +135,8 @@ Task<NodeResult<>> NodeDialer::learn_versions(NodeConnection& connection, millis
   request.client_software_version = "1";
   wire::ApiVersionsResponse response;
   const MessagePair messages(request, response);
-  const auto received = co_await connection.exchange_in(kApiVersionsVersion, messages, timeout);
+  const std::int16_t version = linked_cluster_of(settings_.client_id) ? std::int16_t{0} : kApiVersionsVersion;
+  const auto received = co_await connection.exchange_in(version, messages, timeout);
   if (!received) co_return received.error();
   ApiVersionTable versions;
   for (const auto& api : response.api_keys) {
@@ -145,6 +160,8 @@ Task<NodeResult<>> NodeDialer::introduce(NodeConnection& connection, ConnectAtte
   } else if (done && security_->tls() != nullptr) {
     count_event(ChannelEvent::logins);
   }
+  const std::string_view cluster_id = linked_cluster_of(settings_.client_id).value_or("");
+  if (done && !cluster_id.empty()) done = co_await expect_cluster(connection, cluster_id, timeout);
   attempt.connection_ = nullptr;
   co_return done;
 }

@@ -1,0 +1,83 @@
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "server/broker/links/mirror/mirror_pass.h"
+#include "server/kraft/channel/controller_channel.h"
+
+// ACLs, quotas, settings of groups and the records of a moving tenant follow the source in the same way.  The metadata
+// has a hash of each item that a link has created, so that the link changes and removes only these.
+namespace muir::server {
+
+using MirrorKey = std::vector<std::string>;
+using MirrorItems = std::map<MirrorKey, std::string>;
+using MirrorEdits = std::map<MirrorKey, std::optional<std::string>>;  // No value: a removal.
+
+// Makes a few edits, of which all or none are removals.  Fails with a final error if one is refused.
+using MirrorWriter = Task<LinkResult<>> (*)(MirrorPass& pass, const MirrorEdits& edits);
+
+// The first letter of a hash.
+enum class MirrorKind : char { acl = 'a', group_setting = 'g', quota = 'q', tenant_record = 't' };
+
+// One kind of item on both sides, for one pass.
+class ItemMirror {
+ public:
+  static constexpr std::size_t kItemsMax = 100'000;
+  static constexpr std::size_t kBytesMax = 32 << 20;
+
+  // `plural` names the items in messages.
+  ItemMirror(MirrorPass& pass, MirrorKind kind, std::string_view plural) : pass_(pass), kind_(kind), plural_(plural) {}
+
+  // Returns false beyond the limits, and reports that.  The caller then gives up.
+  bool add_wanted(MirrorKey key, std::string value);
+  void add_existing(MirrorKey key, std::string value) { existing_.emplace(std::move(key), std::move(value)); }
+
+  const MirrorItems& wanted() const { return wanted_; }
+  const MirrorItems& existing() const { return existing_; }
+  bool is_from_link(const MirrorKey& key) const;
+
+  Task<LinkResult<>> apply(MirrorWriter write);
+
+ private:
+  struct Plan;
+
+  std::string hash_of(const MirrorKey& key) const;
+  Plan make_plan(const ConfigMap& recorded) const;
+  Task<LinkResult<>> record(const std::vector<std::string>& hashes, bool is_from_link);
+
+  MirrorPass& pass_;
+  const MirrorKind kind_;
+  const std::string_view plural_;
+  MirrorItems wanted_;
+  MirrorItems existing_;
+  std::size_t wanted_bytes_ = 0;
+};
+
+// Returns the image with the ACLs and quotas of the link's scope.
+MetadataImagePtr access_of_scope(const MirrorPass& pass);
+
+// Sends a request to the controller.  The ACLs and quotas of a tenant go to its store instead.
+Task<LinkResult<ControllerReply>> decide_in_scope(MirrorPass& pass, ControllerMessages messages);
+
+// Returns the first error in a list of results.
+template <class Results>
+LinkResult<> first_refusal(const Results& results) {
+  for (const auto& one : results) {
+    if (one.error_code == wire::ErrorCode::NONE) continue;
+    std::string message(wire::name(one.error_code));
+    message.append(" ").append(one.error_message.value_or(""));
+    const bool is_passing =
+        one.error_code == wire::ErrorCode::REQUEST_TIMED_OUT || one.error_code == wire::ErrorCode::NOT_CONTROLLER;
+    return LinkError{printable_source_text(message), !is_passing};
+  }
+  return {};
+}
+
+Task<LinkResult<>> mirror_acls(MirrorPass& pass);
+Task<LinkResult<>> mirror_quotas(MirrorPass& pass);
+Task<LinkResult<>> mirror_group_settings(MirrorPass& pass);
+
+}  // namespace muir::server

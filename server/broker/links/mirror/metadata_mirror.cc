@@ -1,0 +1,87 @@
+#include "server/broker/links/mirror/metadata_mirror.h"
+
+#include <utility>
+
+#include "server/broker/links/mirror/item_mirror.h"
+#include "server/broker/links/mirror/link_scope.h"
+#include "server/broker/links/mirror/moving_tenant.h"
+#include "server/broker/links/mirror/topic_mirror.h"
+#include "server/runtime/log.h"
+#include "wire/base/task_group.h"
+
+namespace muir::server {
+namespace {
+
+Task<void> run_mirror_step(MirrorPass& pass, Task<LinkResult<>> (*step)(MirrorPass&)) {
+  const auto done = co_await step(pass);
+  pass.note(done);
+}
+
+// The tenant is read after the topics.  So topics that vanish with their tenant never count as deleted.
+Task<LinkResult<>> mirror_tenant(MirrorPass& pass, std::optional<MovingTenant>& tenant) {
+  if (!pass.moves_tenant()) co_return co_await check_no_source_tenants(pass.source);
+  if (!pass.tenant && !pass.is_dry) co_return LinkError{"The tenant of the link does not exist in this cluster."};
+  if (!tenant) tenant.emplace(pass.settings.tenant);
+  auto done = co_await tenant->read(pass.source);
+  if (done && !pass.is_dry) done = pass.check_phase();
+  if (!done) co_return done;
+  const auto stored = co_await tenant->store_settings(pass.context, pass.is_dry);
+  if (!stored) co_return stored.error();
+  const auto changed = find_link_tenant(pass.context, pass.settings);
+  if (!changed) co_return changed.error();
+  pass.tenant = *changed;
+  tenant->report_addresses(pass);
+  co_return co_await tenant->store_access(pass);
+}
+
+// ACLs come before the topics that they protect.
+Task<void> run_mirror_steps(MirrorPass& pass, std::optional<MovingTenant>& tenant, TopicMirror::Memory& topics) {
+  pass.outcome = co_await mirror_tenant(pass, tenant);
+  if (!pass.outcome) co_return;
+  co_await run_mirror_step(pass, mirror_deletions);
+  if (pass.is_halted) co_return;
+  TaskGroup steps;
+  if (pass.settings.copies_acls && !pass.moves_tenant()) steps.spawn("ACLs", run_mirror_step(pass, mirror_acls));
+  if (pass.settings.copies_quotas && !pass.moves_tenant()) steps.spawn("quotas", run_mirror_step(pass, mirror_quotas));
+  steps.spawn("group settings", run_mirror_step(pass, mirror_group_settings));
+  co_await steps.close();
+  TopicMirror mirror(pass, topics);
+  const auto done = co_await mirror.run();
+  pass.note(done);
+}
+
+}  // namespace
+
+struct MetadataMirror::Memory {
+  std::optional<MovingTenant> tenant;
+  TopicMirror::Memory topics;
+};
+
+MetadataMirror::MetadataMirror(LinkContext& context, std::shared_ptr<SourceCluster> source)
+    : context_(context), source_(std::move(source)), memory_(std::make_unique<Memory>()) {}
+
+MetadataMirror::~MetadataMirror() = default;
+
+Task<LinkResult<>> MetadataMirror::sync(LinkRecord link) {
+  MirrorPass pass(context_, *source_, std::move(link), false);
+  const auto begun = co_await pass.begin();
+  if (!begun) co_return begun;
+  co_await run_mirror_steps(pass, memory_->tenant, memory_->topics);
+  std::vector<std::string> problems;
+  for (LinkFinding& finding : pass.findings)
+    if (finding.severity == LinkSeverity::error) problems.push_back(std::move(finding.message));
+  if (problems.size() > problems_.size()) {
+    log_warn("Failed to copy a part of the source's metadata", field("link", pass.link.name),
+             field("problems", problems.size()), field("first", problems.front()));
+  }
+  problems_ = std::move(problems);
+  co_return pass.outcome;
+}
+
+Task<void> rehearse_mirror(MirrorPass& pass) {
+  std::optional<MovingTenant> tenant;
+  TopicMirror::Memory topics;
+  co_await run_mirror_steps(pass, tenant, topics);
+}
+
+}  // namespace muir::server

@@ -1,0 +1,40 @@
+#pragma once
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "server/broker/links/context/link_context.h"
+#include "server/broker/links/source/source_cluster.h"
+
+namespace muir::server {
+
+struct MirrorPass;
+
+// Makes the topics, settings, ACLs and quotas in the scope of a link follow its source.
+// Owner: the link's driver, on the first shard.
+class MetadataMirror {
+ public:
+  MetadataMirror(LinkContext& context, std::shared_ptr<SourceCluster> source);
+  ~MetadataMirror();
+
+  // Makes one complete pass, unless the link has left the phase of `link`.  In the phase `reversing`, topics that the
+  // source has too become copies.  One call at a time.  Closing the source ends it soon.
+  Task<LinkResult<>> sync(LinkRecord link);
+
+  // Returns what the last pass could not copy.  Each of these stops a switch.
+  const std::vector<std::string>& problems() const { return problems_; }
+
+ private:
+  struct Memory;
+
+  LinkContext& context_;
+  const std::shared_ptr<SourceCluster> source_;
+  const std::unique_ptr<Memory> memory_;
+  std::vector<std::string> problems_;
+};
+
+// Makes the steps of a check.  The results are in the pass, which has begun.
+Task<void> rehearse_mirror(MirrorPass& pass);
+
+}  // namespace muir::server

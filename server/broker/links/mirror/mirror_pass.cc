@@ -1,0 +1,54 @@
+#include "server/broker/links/mirror/mirror_pass.h"
+
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "server/metadata/dynamic_broker_config.h"
+
+namespace muir::server {
+
+MirrorPass::MirrorPass(LinkContext& of_broker, SourceCluster& cluster, LinkRecord record, bool only_checks)
+    : context(of_broker), source(cluster), link(std::move(record)), is_dry(only_checks), broker(of_broker.config()) {}
+
+Task<LinkResult<>> MirrorPass::begin() {
+  auto read = LinkSettings::read(link.settings);
+  if (!read) co_return read.error();
+  settings = std::move(*read);
+  const auto refreshed = co_await source.refresh();
+  if (!refreshed) co_return refreshed;
+  layout = source.layout();
+  auto scope = LinkNames::of(context, link);
+  if (!scope) co_return scope.error();
+  names = std::move(*scope);
+  if (const auto found = find_link_tenant(context, settings)) tenant = *found;
+  if (auto dynamic = with_dynamic_settings(context.config(), *context.image())) broker = std::move(*dynamic);
+  co_return LinkResult<>();
+}
+
+void MirrorPass::report(LinkSeverity severity, const std::string& code, std::string_view subject,
+                        std::string_view message) {
+  const std::size_t earlier = finding_counts[{severity, code}]++;
+  if (earlier < kFindingsPerCode)
+    findings.push_back({severity, code, printable_source_text(subject), printable_source_text(message)});
+  if (earlier == kFindingsPerCode)
+    findings.push_back({severity, code, "", fmt::format("There are more than {} findings of this kind.", earlier)});
+}
+
+void MirrorPass::note(const LinkResult<>& result) {
+  if (outcome) outcome = result;
+}
+
+LinkResult<> MirrorPass::check_phase() const {
+  if (!source.is_closed() && find_link(*context.image(), link.name).phase_version == link.phase_version) return {};
+  return LinkError{"The link has changed."};
+}
+
+Task<LinkResult<>> MirrorPass::commit(LinkChange change) {
+  if (const auto current = check_phase(); !current) co_return current;
+  change.link = link.name;
+  change.if_phase_version = link.phase_version;
+  co_return co_await context.change(std::move(change));
+}
+
+}  // namespace muir::server

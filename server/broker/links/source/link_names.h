@@ -1,0 +1,61 @@
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "server/broker/links/source/link_settings.h"
+#include "server/metadata/links/link_record.h"
+
+namespace muir::server {
+
+class LinkContext;
+class Tenant;
+class TenantSet;
+class TopicIdCipher;
+
+// Decides which names of the source belong to a link, and translates them to the stored names here.  The result always
+// begins with the link's prefix.  An object and its copies are used on one shard.
+class LinkNames {
+ public:
+  // Fails if the link's tenant does not exist.
+  static LinkResult<LinkNames> of(LinkContext& context, const LinkRecord& link);
+
+  LinkNames() = default;  // A whole cluster, without filters.
+  // Without a `cipher`, topic ids stay as they are.
+  LinkNames(const LinkRecord& link, const LinkSettings& settings, std::shared_ptr<TopicIdCipher> cipher = nullptr);
+
+  // These take a name as the source sends it, and return nothing if it is not in the scope.
+  std::optional<std::string> topic(std::string_view source) const;
+  std::optional<std::string> group(std::string_view source) const;
+  std::optional<std::string> transactional_id(std::string_view source) const;
+  Uuid topic_id(const Uuid& source) const;  // Zero stays zero.
+
+  // These take a stored name of this cluster.
+  bool has_topic(std::string_view stored) const;
+  bool has_group(std::string_view stored) const;
+  bool has_transactional_id(std::string_view stored) const;
+  std::string to_source(std::string_view stored) const;  // `stored` has the prefix.
+
+  const std::string& prefix() const { return prefix_; }
+  const std::string& source_prefix() const { return source_prefix_; }
+
+ private:
+  std::optional<std::string> renamed(std::string_view source) const;
+
+  std::string prefix_;
+  std::string source_prefix_;
+  LinkFilter topics_;
+  LinkFilter groups_;
+  std::shared_ptr<TopicIdCipher> cipher_;
+  std::shared_ptr<const TenantSet> tenants_;  // A link without a prefix leaves their names alone.  May be null.
+};
+
+// Returns null for a link without a tenant, and for a tenant that moves and does not exist here yet.
+LinkResult<std::shared_ptr<const Tenant>> find_link_tenant(LinkContext& context, const LinkSettings& settings);
+
+// Returns whether a topic holds the state of the brokers themselves.  No link copies it.
+bool is_never_copied(std::string_view topic);
+
+}  // namespace muir::server

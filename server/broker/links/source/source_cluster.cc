@@ -1,0 +1,317 @@
+#include "server/broker/links/source/source_cluster.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "server/transport/client_tls.h"
+#include "server/transport/link_client_id.h"
+#include "server/transport/tokens/token_login.h"
+#include "wire/base/task_group.h"
+#include "wire/schema/api_versions_request.h"
+#include "wire/schema/api_versions_response.h"
+#include "wire/schema/init_producer_id_request.h"
+#include "wire/schema/init_producer_id_response.h"
+#include "wire/schema/list_offsets_request.h"
+#include "wire/schema/list_offsets_response.h"
+#include "wire/schema/metadata_request.h"
+#include "wire/schema/offset_for_leader_epoch_request.h"
+#include "wire/schema/offset_for_leader_epoch_response.h"
+#include "wire/schema/registry.h"
+
+namespace muir::server {
+namespace {
+
+using std::chrono::milliseconds;
+using wire::ErrorCode;
+
+constexpr std::size_t kAddressesPerCall = 5;
+// A broker that is cut off from its controller still responds, with old metadata.  So the brokers take turns.
+constexpr std::chrono::seconds kBrokerTurn{30};
+constexpr std::int32_t kDebuggingReplica = -2;  // Gets the log end offset instead of the high watermark.
+
+LinkResult<std::shared_ptr<const NodeSecurity>> load_source_security(const LinkSettings& settings) {
+  NodeSecuritySettings security = read_client_tls(settings.client_keys, settings.has_tls);
+  if (settings.has_sasl) {
+    auto login = load_client_login(settings.client_keys, {});
+    if (!login) return LinkError{"The login for the source is not valid: " + login.error().message, true};
+    security.login = std::move(*login);
+  }
+  auto loaded = NodeSecurity::load(security);
+  if (!loaded) return LinkError{"The broker cannot use source.ssl.*: " + loaded.error().message, true};
+  return std::move(*loaded);
+}
+
+LinkError source_failure(const NodeError& error) {
+  return {"A request to the source failed: " + printable_source_text(error.message),
+          error.code == NodeErrc::unsupported_request};
+}
+
+LinkError partition_failure(std::string_view topic, std::int32_t partition, ErrorCode error) {
+  return {fmt::format("The source does not tell the end of {}-{}: {}.", topic, partition, wire::name(error))};
+}
+
+wire::MetadataRequest metadata_request(const std::vector<std::string>* topics) {
+  wire::MetadataRequest request;
+  request.allow_auto_topic_creation = false;
+  request.topics.reset();
+  if (topics == nullptr) return request;
+  auto& listed = request.topics.emplace();
+  for (const std::string& topic : *topics) listed.emplace_back().name = topic;
+  return request;
+}
+
+// Sets the offsets of `led`.  Each epoch has one leader, so a node that accepts the epoch still leads.
+Task<void> read_log_ends(SourceCluster& source, NodeId leader, SourceEnds& led, LinkResult<>& outcome) {
+  wire::ListOffsetsRequest request{.replica_id = kDebuggingReplica};
+  for (const auto& [key, end] : led) {
+    if (request.topics.empty() || request.topics.back().name != key.first)
+      request.topics.emplace_back().name = key.first;
+    request.topics.back().partitions.push_back(
+        {.partition_index = key.second, .current_leader_epoch = end.leader_epoch, .timestamp = -1});
+  }
+  const auto received = co_await source.call<wire::ListOffsetsResponse>(leader, request);
+  if (!received) {
+    outcome = received.error();
+    co_return;
+  }
+  for (const auto& topic : received->message.topics) {
+    for (const auto& one : topic.partitions) {
+      const auto found = led.find({std::string(topic.name), one.partition_index});
+      if (found == led.end()) continue;
+      found->second.offset = one.offset;
+      if (one.error_code != ErrorCode::NONE)
+        outcome = partition_failure(topic.name, one.partition_index, one.error_code);
+    }
+  }
+  for (const auto& [key, end] : led)
+    if (outcome && end.offset < 0) outcome = partition_failure(key.first, key.second, ErrorCode::OFFSET_NOT_AVAILABLE);
+}
+
+// A broker that has never assigned an id first has to get a block of them.
+Task<void> raise_to_new_producer(SourceCluster& source, NodeId broker, std::int64_t& highest) {
+  constexpr int kAttempts = 4;
+  constexpr milliseconds kPause{50};
+  constexpr milliseconds kPatience{3'000};
+  const wire::InitProducerIdRequest request{.transactional_id = std::nullopt, .transaction_timeout_ms = 60'000};
+  const std::optional<std::int16_t> version = 1;
+  for (int attempt = 0; attempt < kAttempts; ++attempt) {
+    const auto received = co_await source.call<wire::InitProducerIdResponse>(broker, request, version, kPatience);
+    if (!received) co_return;
+    if (received->message.error_code == ErrorCode::NONE) highest = std::max(highest, received->message.producer_id);
+    if (received->message.error_code != ErrorCode::COORDINATOR_LOAD_IN_PROGRESS) co_return;
+    co_await sleep_until(source.dialer().shard().clock().now() + kPause);
+  }
+}
+
+}  // namespace
+
+std::string printable_source_text(std::string_view text) {
+  constexpr std::size_t kTextBytesMax = 500;
+  std::string shown(text.substr(0, kTextBytesMax));
+  std::ranges::replace_if(shown, [](char letter) { return letter < ' ' || letter > '~'; }, '?');
+  return text.size() > kTextBytesMax ? shown + "..." : shown;
+}
+
+Task<LinkResult<std::shared_ptr<SourceCluster>>> SourceCluster::open(Shard& shard, Pool& pool, LinkRecord link) {
+  auto settings = LinkSettings::read(link.settings);
+  if (!settings) co_return settings.error();
+  const auto load = [&settings] { return load_source_security(*settings); };
+  const auto security = co_await pool.run(load);
+  if (!security) co_return security.error();
+  const NodeDialer::Settings dialing{.client_id = link_client_id(link.source_cluster_id),
+                                     .setup_timeout = kTimeout / 3,
+                                     .login_timeout = kTimeout * 2 / 3};
+  co_return std::make_shared<SourceCluster>(NodeDialer(shard, &pool, *security, dialing), std::move(*settings),
+                                            std::move(link.source_cluster_id));
+}
+
+SourceCluster::SourceCluster(const NodeDialer& dialer, LinkSettings settings, std::string cluster_id)
+    : dialer_(dialer),
+      settings_(std::move(settings)),
+      expected_cluster_id_(std::move(cluster_id)),
+      addresses_(settings_.bootstrap),
+      turn_end_(dialer_.shard().clock().now() + kBrokerTurn) {}
+
+void SourceCluster::close() {
+  const auto self = shared_from_this();
+  is_closed_ = true;
+  for (const auto& [address, lane] : std::exchange(lanes_, {})) lane->client.close();
+}
+
+std::shared_ptr<SourceCluster::Lane> SourceCluster::lane_to(const NodeAddress& address) {
+  const std::string key = address.to_string();
+  const auto [first, last] = lanes_.equal_range(key);
+  const auto best = std::ranges::min_element(first, last, {}, [](const auto& one) { return one.second->calls; });
+  if (best != last && (best->second->calls == 0 || lanes_.count(key) >= kConnectionsPerNode)) return best->second;
+  return lanes_.emplace(key, std::make_shared<Lane>(dialer_, address))->second;
+}
+
+void SourceCluster::try_last(const NodeAddress& address) {
+  const auto found = std::ranges::find(addresses_, address);
+  if (found != addresses_.end()) std::rotate(found, found + 1, addresses_.end());
+}
+
+// Advertised addresses come first, because the bootstrap address may be that of a broker that has stopped.
+void SourceCluster::follow_brokers() {
+  std::map<std::string, NodeAddress> left;
+  for (const auto& [id, address] : layout_.brokers) left.emplace(address.to_string(), address);
+  std::erase_if(addresses_, [&left](const NodeAddress& one) { return left.erase(one.to_string()) == 0; });
+  for (const auto& [text, address] : left) addresses_.push_back(address);
+  if (const Instant now = dialer_.shard().clock().now(); now >= turn_end_) {
+    try_last(addresses_.front());
+    turn_end_ = now + kBrokerTurn;
+  }
+  for (const NodeAddress& address : settings_.bootstrap)
+    if (std::ranges::count(addresses_, address) == 0) addresses_.push_back(address);
+  std::erase_if(lanes_, [this](const auto& one) {
+    return one.second->calls == 0 && std::ranges::count(addresses_, one.second->client.address()) == 0;
+  });
+}
+
+LinkResult<> SourceCluster::check_cluster(const wire::MetadataResponse& response) const {
+  if (expected_cluster_id_.empty() || response.cluster_id == expected_cluster_id_) return {};
+  return LinkError{fmt::format("The source has the cluster id {}, but the link was created for the cluster {}.",
+                               printable_source_text(response.cluster_id.value_or("null")), expected_cluster_id_)};
+}
+
+Task<LinkResult<ResponseFrame>> SourceCluster::exchange_at(NodeAddress address, MessagePair messages,
+                                                           std::optional<std::int16_t> version_max,
+                                                           milliseconds timeout) {
+  if (is_closed_) co_return LinkError{"The connections to the source were closed."};
+  const std::shared_ptr<Lane> lane = lane_to(address);
+  ++lane->calls;
+  auto frame = co_await lane->client.exchange(messages, timeout, version_max);
+  --lane->calls;
+  if (frame) co_return std::move(*frame);
+  const LinkError error = source_failure(frame.error());
+  if (!error.is_final) try_last(address);
+  co_return error;
+}
+
+Task<LinkResult<ResponseFrame>> SourceCluster::exchange(NodeId node, MessagePair messages,
+                                                        std::optional<std::int16_t> version_max, milliseconds timeout) {
+  const auto self = shared_from_this();
+  std::vector<NodeAddress> candidates;
+  if (node == kNoNode) {
+    std::copy_n(addresses_.begin(), std::min(addresses_.size(), kAddressesPerCall), std::back_inserter(candidates));
+  } else if (const NodeAddress* const address = layout_.address_of(node)) {
+    candidates.push_back(*address);
+  }
+  const Instant deadline = dialer_.shard().clock().now() + 2 * timeout;
+  LinkError error{fmt::format("The broker {} of the source is not running.", node.value)};
+  for (const NodeAddress& address : candidates) {
+    auto frame = co_await exchange_at(address, messages, version_max, timeout);
+    if (frame) co_return std::move(frame);
+    error = frame.error();
+    if (error.is_final || dialer_.shard().clock().now() >= deadline) break;
+  }
+  co_return error;
+}
+
+Task<LinkResult<>> SourceCluster::read_layout(NodeId node, const std::vector<std::string>* topics, SourceLayout& into) {
+  const auto self = shared_from_this();
+  const wire::MetadataRequest request = metadata_request(topics);
+  const auto received = co_await call<wire::MetadataResponse>(node, request);
+  if (!received) co_return received.error();
+  auto applied = check_cluster(received->message);
+  if (applied) applied = into.apply(received->message, topics);
+  if (!applied && node == kNoNode) try_last(addresses_.front());
+  if (!applied) co_return applied;
+  expected_cluster_id_ = into.cluster_id;
+  if (&into == &layout_) follow_brokers();
+  co_return applied;
+}
+
+Task<LinkResult<>> SourceCluster::refresh() { return read_layout(kNoNode, nullptr, layout_); }
+
+Task<LinkResult<>> SourceCluster::refresh(std::vector<std::string> topics) {
+  co_return co_await read_layout(kNoNode, &topics, layout_);
+}
+
+Task<LinkResult<std::int16_t>> SourceCluster::version_of(NodeId node, wire::ApiKey api) {
+  const wire::ApiVersionsRequest request{.client_software_name = "muir", .client_software_version = "1"};
+  const auto received = co_await call<wire::ApiVersionsResponse>(node, request);
+  if (!received) co_return received.error();
+  const wire::MessageTable* const known = wire::find_request(api);
+  for (const auto& one : received->message.api_keys) {
+    if (known == nullptr || one.api_key != static_cast<std::int16_t>(api)) continue;
+    const std::int16_t best = std::min(one.max_version, known->versions.max);
+    if (best >= std::max(one.min_version, known->versions.min)) co_return best;
+  }
+  co_return std::int16_t{-1};
+}
+
+Task<LinkReply> SourceCluster::call_link(LinkCall link_call) {
+  KeptTexts texts;
+  const auto request = make_link_request(link_call, texts);
+  const auto received = co_await call_any<wire::IncrementalAlterConfigsResponse>(request);
+  if (!received) co_return received.error();
+  LinkReply reply = read_link_response(received->message);
+  if (!reply) co_return LinkError{printable_source_text(reply.error().message), reply.error().is_final};
+  co_return std::move(reply);
+}
+
+Task<LinkResult<SourceEnds>> SourceCluster::ends(std::vector<std::string> topics) {
+  const auto self = shared_from_this();
+  auto outcome = co_await refresh(topics);
+  if (!outcome) co_return outcome.error();
+  std::map<NodeId, SourceEnds> by_leader;
+  for (const std::string& name : topics) {
+    const SourceTopic* const topic = layout_.topic(name);
+    const ErrorCode error = topic == nullptr ? ErrorCode::UNKNOWN_TOPIC_OR_PARTITION : topic->error;
+    if (error != ErrorCode::NONE) co_return partition_failure(name, 0, error);
+    std::int32_t index = 0;
+    for (const SourcePartition& one : topic->partitions) {
+      if (one.leader == kNoNode) co_return partition_failure(name, index, ErrorCode::LEADER_NOT_AVAILABLE);
+      by_leader[one.leader][{name, index++}].leader_epoch = one.leader_epoch;
+    }
+  }
+  TaskGroup requests;
+  for (auto& [leader, led] : by_leader) requests.spawn("log ends", read_log_ends(*this, leader, led, outcome));
+  co_await requests.close();
+  if (!outcome) co_return outcome.error();
+  SourceEnds all;
+  for (auto& [leader, led] : by_leader) all.merge(led);
+  co_return std::move(all);
+}
+
+Task<LinkResult<SourceEnd>> SourceCluster::epoch_end(std::string topic, std::int32_t partition, std::int32_t epoch) {
+  const auto self = shared_from_this();
+  const std::vector<std::string> names(1, topic);
+  LinkError error = partition_failure(topic, partition, ErrorCode::LEADER_NOT_AVAILABLE);
+  for (int attempt = 0; attempt < 2; ++attempt) {
+    if (attempt > 0) {
+      const auto refreshed = co_await refresh(names);
+      if (!refreshed) co_return refreshed.error();
+    }
+    const SourcePartition* const known = layout_.partition(topic, partition);
+    if (known == nullptr || known->leader == kNoNode) continue;
+    wire::OffsetForLeaderEpochRequest request;
+    request.topics.emplace_back().topic = topic;
+    request.topics.back().partitions.push_back(
+        {.partition = partition, .current_leader_epoch = known->leader_epoch, .leader_epoch = epoch});
+    const auto received = co_await call<wire::OffsetForLeaderEpochResponse>(known->leader, request);
+    if (!received) error = received.error();
+    if (!received || received->message.topics.empty() || received->message.topics[0].partitions.empty()) continue;
+    const auto& end = received->message.topics[0].partitions[0];
+    if (end.error_code == ErrorCode::NONE) co_return SourceEnd{end.end_offset, end.leader_epoch};
+    error = partition_failure(topic, partition, end.error_code);
+    error.is_final = end.error_code == ErrorCode::CLUSTER_AUTHORIZATION_FAILED;
+  }
+  co_return error;
+}
+
+Task<std::int64_t> SourceCluster::newest_producer_id() {
+  const auto self = shared_from_this();
+  std::int64_t highest = -1;
+  std::vector<NodeId> brokers;
+  for (const auto& [id, address] : layout_.brokers) brokers.push_back(id);
+  if (brokers.empty()) brokers.push_back(kNoNode);
+  TaskGroup requests;
+  for (const NodeId broker : brokers) requests.spawn("producer id", raise_to_new_producer(*this, broker, highest));
+  co_await requests.close();
+  co_return highest;
+}
+
+}  // namespace muir::server
