@@ -5,6 +5,9 @@
 
 # Only `./dev test deep` runs these: long faults, deliberate bugs, and most comparisons with a running Apache Kafka.
 set(TESTS_deep
+    links/proxies
+    links/cancellation
+    links/truncation
     links/kafka_clients
     "tiering/(both-ways|restore|memory)"
     "settings/.*-kafka" opa opa-matrix plugins/static-quota

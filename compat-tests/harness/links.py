@@ -38,13 +38,13 @@ class Linked:
     def __init__(self, source: str = "muir", source_nodes: int = 1, destination_nodes: int = 1, proxies: int = 0,
                  tenant: str = "", moves_tenant: bool = False, controllers: int = 0,
                  source_settings: Mapping[str, str] | None = None, destination_settings: Mapping[str, str] | None = None,
-                 proxy_settings: Settings | None = None, name: str = "move") -> None:
+                 proxy_settings: Settings | None = None, name: str = "move", first_destination_id: int = 1) -> None:
         self.name, self.tenant, self.moves_tenant = name, tenant, moves_tenant
         self.cleanup = contextlib.ExitStack()
         self.folder = pathlib.Path(self.cleanup.enter_context(tempfile.TemporaryDirectory(prefix="links-")))
         self.source = Side(self.folder / "source", source, source_nodes, source_settings or {}, moves_tenant)
         self.destination = Side(self.folder / "destination", "muir", destination_nodes,
-                                {**DESTINATION_SETTINGS, **(destination_settings or {})}, bool(tenant), controllers)
+                                {**DESTINATION_SETTINGS, **(destination_settings or {})}, bool(tenant), controllers, first_destination_id)
         self.proxies: list[Proxy] = []
         self._first_proxies = [proxy_settings] * proxies
 
@@ -114,7 +114,7 @@ class Linked:
     def wait_for_status(self, is_done: Callable[[Any], object], what: str = "the expected status") -> Any:
         """Returns the first status that `is_done` accepts.  Failures of the command are retried."""
         def is_accepted(done: "subprocess.CompletedProcess[str]") -> object:
-            return done.stdout.startswith("{") and is_done(json.loads(done.stdout))
+            return done.returncode == 0 and is_done(json.loads(done.stdout))
 
         done = last_result(lambda: self.try_link("status", "--json"), is_accepted, SECONDS_MAX, 2 * POLL_SECONDS)
         assert is_accepted(done), f"not within {SECONDS_MAX} s: {what}\n{done.stdout}{done.stderr}"

@@ -41,9 +41,9 @@ class SwitchCase(unittest.TestCase):
         self.keys: Settings = {"muir.proxy.link.name": "move", "muir.proxy.destination.bootstrap.servers": self.link.address,
                                "muir.proxy.link.upstream.bootstrap.servers": f"127.0.0.1:{free_ports(1)[0]}"}
 
-    def start(self, settings: Settings) -> None:
+    def start(self, settings: Settings, listeners: dict[str, str] | None = None) -> None:
         folder = self.enterContext(tempfile.TemporaryDirectory(prefix="proxy-"))
-        self.proxy = Proxy(folder, f"127.0.0.1:{self.source.port}", {"muir.shards": 2, **settings})
+        self.proxy = Proxy(folder, f"127.0.0.1:{self.source.port}", {"muir.shards": 2, **settings}, listeners)
         self.proxy.start()
         self.addCleanup(lambda: self.proxy.process and self.proxy.stop())
 
@@ -119,6 +119,12 @@ class Hold(SwitchCase):
         stale.wait_for_polls(1)
         self.link.wait_for_polls(1)
         self.assert_silent(broker)
+
+    def test_each_listener_registers_unless_it_is_exempt(self) -> None:
+        self.link.set("holding")
+        self.start(self.keys | {"muir.proxy.id": "p", "muir.proxy.listener.a.link.name": ""}, dict.fromkeys("ABC", "PLAINTEXT"))
+        eventually("two listeners poll", lambda: {poll["id"] for poll in self.link.polls} == {"p", f"p:{self.proxy.ports['C']}"})
+        self.assert_passes(*self.pair(), produce())
 
     def test_writes_wait_and_a_cancellation_releases_them_in_order(self) -> None:
         self.start(self.keys)
@@ -301,11 +307,12 @@ class Turn(SwitchCase):
 
     def test_the_address_of_a_former_broker_leads_to_metadata(self) -> None:
         self.start(self.keys)
+        self.assert_passes(*self.pair(), request_frame("Metadata", 4), metadata_body({9: self.source.port}))
         self.link.enter("promoted")
         client = self.connect(self.proxy.broker_address(9))
         versions = call_once(client, "ApiVersions", 5, client_software_name="raw", client_software_version="1", cluster_id="old", node_id=9)
         self.assertEqual(versions.error_code, "NONE")
-        self.assertEqual(metadata(client).brokers.keys(), self.destination.addresses.keys())
+        self.assertEqual(metadata(client).brokers, {node: self.proxy.broker_address(node) for node in (*self.destination.addresses, 9)})
 
     def test_a_reload_ends_the_link_only_on_the_side_in_use(self) -> None:
         self.start(self.keys)

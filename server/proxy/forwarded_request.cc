@@ -30,6 +30,7 @@
 #include "wire/codec/reader.h"
 #include "wire/codec/valid_text.h"
 #include "wire/codec/version_codec.h"
+#include "wire/schema/metadata_response.h"
 #include "wire/schema/produce_request.h"
 #include "wire/schema/registry.h"
 
@@ -67,6 +68,19 @@ std::vector<ByteView> take_records(wire::ProduceRequest& request) {
     }
   }
   return records;
+}
+
+// Keeps the brokers from before a switch in the list.  librdkafka waits for ever in send_offsets_to_transaction() if
+// the coordinator that it has cached leaves it.
+void add_former_brokers(const Route& route, Instant now, wire::MetadataResponse& response, RewrittenAddresses& kept) {
+  using Broker = wire::MetadataResponse::MetadataResponseBroker;
+  if (response.brokers.empty()) return;
+  for (const NodeId node : route.cluster->former_brokers(now)) {
+    auto address = route.settings.addresses.advertised(node);
+    if (!address || std::ranges::count(response.brokers, node.value, &Broker::node_id) > 0) continue;
+    const std::string& host = kept.hosts.emplace_front(std::move(address->host));
+    response.brokers.push_back({.node_id = node.value, .host = host, .port = address->port});
+  }
 }
 
 void report_unlisted(const Session& session, NodeId node) {
@@ -321,6 +335,8 @@ Result<> ForwardedRequest::read_response() {
   if (!decoded) return decoded;
   addresses_ =
       rewrite_addresses(response_table_, version_, response_->get(), route_->settings.addresses, *route_->cluster);
+  if (auto* const metadata = route_->is_linked ? response_->as<wire::MetadataResponse>() : nullptr)
+    add_former_brokers(*route_, ctx_.services().clock.now(), *metadata, addresses_);
   return decoded;
 }
 

@@ -65,4 +65,21 @@ void UpstreamCluster::note_look_up(Instant now) {
   next_look_up_ = now + kLookUpInterval;
 }
 
+void UpstreamCluster::take_over_from(const UpstreamCluster& former, Instant now) {
+  std::vector<NodeId> ids;
+  {
+    const std::scoped_lock lock(former.mutex_);
+    ids.reserve(former.brokers_.size());
+    for (const auto& [node, broker] : former.brokers_) ids.push_back(node);
+  }
+  const std::scoped_lock lock(mutex_);
+  former_brokers_.swap(ids);
+  former_until_ = now + kFormerBrokersFor;
+}
+
+std::vector<NodeId> UpstreamCluster::former_brokers(Instant now) const {
+  const std::scoped_lock lock(mutex_);
+  return now < former_until_ ? former_brokers_ : std::vector<NodeId>();
+}
+
 }  // namespace muir::server

@@ -24,6 +24,7 @@ class UpstreamCluster {
   static constexpr std::size_t kCandidatesMax = 16;
   static constexpr std::chrono::seconds kAvoidedFor{30};
   static constexpr std::chrono::milliseconds kLookUpInterval{250};
+  static constexpr std::chrono::seconds kFormerBrokersFor{60};
 
   explicit UpstreamCluster(const std::vector<NodeAddress>& bootstrap_servers);
 
@@ -45,6 +46,10 @@ class UpstreamCluster {
   bool may_look_up(Instant now) const;
   void note_look_up(Instant now);
 
+  // Records that clients come from another cluster.  former_brokers() returns its ids for kFormerBrokersFor.
+  void take_over_from(const UpstreamCluster& former, Instant now);
+  std::vector<NodeId> former_brokers(Instant now) const;
+
  private:
   struct Server {
     NodeAddress address;
@@ -57,6 +62,8 @@ class UpstreamCluster {
   std::map<NodeId, Server> brokers_;
   std::uint64_t namings_ = 0;
   Instant next_look_up_{};
+  std::vector<NodeId> former_brokers_;
+  Instant former_until_{};
   std::atomic<std::uint64_t> moves_{0};
 };
 

@@ -54,5 +54,14 @@ TEST(UpstreamCluster, LookupsHaveAMinimumInterval) {
   EXPECT_TRUE(cluster.may_look_up(kNow + UpstreamCluster::kLookUpInterval));
 }
 
+TEST(UpstreamCluster, KeepsTheBrokersOfAFormerClusterForAMinute) {
+  const std::vector<NodeAddress> none;
+  UpstreamCluster former(none), cluster(none);
+  former.learn(NodeId{7}, "old", 9092);
+  cluster.take_over_from(former, Instant{});
+  EXPECT_EQ(cluster.former_brokers(Instant{}).size(), 1U);
+  EXPECT_TRUE(cluster.former_brokers(Instant{} + UpstreamCluster::kFormerBrokersFor).empty());
+}
+
 }  // namespace
 }  // namespace muir::server

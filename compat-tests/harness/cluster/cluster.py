@@ -91,7 +91,8 @@ class Cluster:
 
     def __init__(self, folder: pathlib.Path, settings: dict[str, str] | None = None,
                  kinds: Sequence[str | None] = (None,) * 3, machines: Sequence[Machine] = (),
-                 roles: Sequence[str] = (), format_options: Sequence[str] = ()) -> None:
+                 roles: Sequence[str] = (), format_options: Sequence[str] = (), first_id: int = 1) -> None:
+        self.first_id = first_id
         self.folder, self.settings, self.cluster_id = folder, settings, new_cluster_id()
         machines = machines or [LOOPBACK] * len(kinds)
         roles = roles or [BOTH_ROLES] * len(kinds)
@@ -107,7 +108,7 @@ class Cluster:
 
     def new_nodes(self, kinds: Sequence[str | None], machines: Sequence[Machine], roles: Sequence[str]) -> Sequence[Node]:
         ports = free_ports(2 * len(kinds))
-        return [Node(self.folder, machines[i], i + 1, kind, self.settings, ports[2 * i:2 * i + 2], roles[i])
+        return [Node(self.folder, machines[i], self.first_id + i, kind, self.settings, ports[2 * i:2 * i + 2], roles[i])
                 for i, kind in enumerate(kinds)]
 
     def prepare(self, node: Node, format_options: Sequence[str]) -> None:

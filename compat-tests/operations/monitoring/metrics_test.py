@@ -30,7 +30,7 @@ REQUESTS = "kafka_network_requestmetrics_"
 # The sizes of a registry in the JVM.
 LEFT_OUT = {"kafka_server_kafkaserver_yammer_metrics_count", "kafka_server_controllerserver_yammer_metrics_count"}
 SECTION = (r"kafka_server_(socket_server|[a-z]+_coordinator|node)_metrics_|kafka_coordinator_[a-z]+_[a-z]+_|kafka_(topic|consumergroup)_"
-           r"|kafka_[a-z]+_[a-z]+_|muir_(tenant|proxy_upstream|transaction_coordinator)_|[a-z]+_")
+           r"|kafka_[a-z]+_[a-z]+_|muir_(tenant|proxy_link|proxy_upstream|transaction_coordinator)_|[a-z]+_")
 # A single node without TLS has no series of these.  cluster_test.py and connections_test.py check their labels.
 UNSEEN_LABELS = {"kafka_server_fetcherlagmetrics_": {"clientId", "topic", "partition"}, "muir_encryption_": {"tenant"},
                  "kafka_server_fetcherstats_": {"clientId", "brokerHost", "brokerPort"},
@@ -89,6 +89,9 @@ def metrics_of_a_proxy(upstream: str) -> str:
     (port,) = free_ports(1)
     with tempfile.TemporaryDirectory() as folder, Proxy(folder, upstream, {"muir.admin.listener": port}) as proxy:
         workload.kcat(proxy.address, "-L")
+        unused = f"127.0.0.1:{free_ports(1)[0]}"
+        proxy.reload(proxy.settings | {"muir.proxy.link.name": "move", "muir.proxy.destination.bootstrap.servers": unused,
+                                       "muir.proxy.link.upstream.bootstrap.servers": unused})
         return get(f"http://127.0.0.1:{port}/metrics?prefix=muir_proxy_")[1]
 
 

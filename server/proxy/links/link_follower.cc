@@ -122,6 +122,8 @@ Task<void> LinkFollower::apply() {
   problem_.clear();
   is_applied_ = !next.collects_ids();
   if (next.side != gates_.side && gates_ != stopped) co_await set_gates(stopped);  // Shards never use both sides.
+  if (next.side != gates_.side)
+    route_to(next.side, route_)->cluster->take_over_from(*route_to(gates_.side, route_)->cluster, clock_.now());
   co_await set_gates(next);
   log_info("Applied the phase of the link", field("link", link_), field("listener", listener_),
            field("phase", boost::describe::enum_to_string(order.phase, "")), field("side", side_name(next.side)),
