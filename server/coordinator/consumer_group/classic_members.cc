@@ -82,8 +82,8 @@ class Join {
     const bool needs_rebalance = member.needs_targets();
     if (!needs_rebalance) member.reconcile(subscription.owned);
     if (replaces_last_new_member() &&
-        groups_.try_downgrade(context_, group_, members_with(group_, before, member.view()), needs_rebalance,
-                              effects_)) {
+        groups_.try_downgrade(context_, group_, members_with(group_, before, member.view()),
+                              needs_rebalance || has_waiting_member(), effects_)) {
       return member.current().epoch;
     }
     if (needs_rebalance) {
@@ -101,6 +101,13 @@ class Join {
   bool replaces_last_new_member() const {
     return of_instance_ != nullptr && !of_instance_->second.metadata.classic &&
            group_.classic_members() + 1 == group_.members().size();
+  }
+
+  // A classic group assumes that each member of its generation has its target, and would never send it the rest.
+  bool has_waiting_member() const {
+    return std::ranges::any_of(group_.members(), [this](const ConsumerGroup::Entry& member) {
+      return &member != of_instance_ && member.second.current.state == MemberState::unreleased;
+    });
   }
 
   MemberMetadata changed(MemberMetadata metadata, const ClassicSubscription& subscription) const {

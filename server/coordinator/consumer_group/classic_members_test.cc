@@ -269,6 +269,21 @@ TEST(Downgrade, NeedsNoRebalanceWhenAStaticMemberChangesItsProtocol) {
   EXPECT_EQ(harness.heartbeat_any(joined.member_id, 2), ErrorCode::NONE);
 }
 
+TEST(Downgrade, RebalancesIfAnotherMemberStillWaitsForPartitions) {
+  ClassicHarness harness;
+  HeartbeatRequest request = ClassicHarness::first_request("x");
+  request.instance_id = "i";
+  harness.send(request);
+  const std::int32_t generation = harness.rejoin("c");
+  ASSERT_EQ(harness.sync_as("c", generation).error, ErrorCode::NONE);
+  ASSERT_EQ(harness.member_of("c").current.state, MemberState::unreleased);
+  JoinCommand command = harness.classic("");
+  command.group_instance_id = "i";
+  harness.join_any(command);
+  ASSERT_TRUE(harness.is_classic());
+  EXPECT_EQ(harness.heartbeat_any("c", generation), ErrorCode::REBALANCE_IN_PROGRESS);
+}
+
 TEST(Downgrade, IsLeftOutIfThePolicyOrALimitForbidsIt) {
   const auto is_downgraded = [](ClassicHarness harness, std::size_t metadata_bytes) {
     harness.send(ClassicHarness::first_request("x"));
