@@ -43,7 +43,10 @@ class Script:
         return self.first_ms + (5000 if offset == 45 else 10 * offset)
 
     def list_offset(self, topic: Topic, timestamp: int, **request: int) -> None:
-        found = topic.list_offset(timestamp if timestamp < 0 else self.first_ms + timestamp, **request)
+        wanted = timestamp if timestamp < 0 else self.first_ms + timestamp
+        found = topic.list_offset(wanted, **request)
+        if found.error_code == "REQUEST_TIMED_OUT" and self.broker.kind == "kafka":  # It sometimes says so at once.
+            found = topic.list_offset(wanted, **request)
         relative = found.timestamp - self.first_ms
         shown = found.timestamp if found.timestamp < 0 else relative if relative < 3600_000 else "now"
         self.lines.append(f"ListOffsets {timestamp}{options(request)}: {found.error_code} offset={found.offset} timestamp={shown} "
