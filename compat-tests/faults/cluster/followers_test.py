@@ -11,7 +11,7 @@ import unittest
 from collections.abc import Iterator
 
 from faults.cluster.long_form import long_form
-from faults.cluster.unsteady_link import Link, unsteady_link
+from harness.cluster.unsteady_link import Link, unsteady_link
 from harness.cluster.cluster import Cluster, Node
 from harness.cluster.cluster_state import PartitionState, partitions_of
 from harness.cluster.replicas import log_of

@@ -113,20 +113,26 @@ def kill_at(kind: str, step: str) -> str:
 
 def cut_off_at(step: str) -> str:
     """One proxy loses its way to the link's state until the switch has ended.  It still reaches its clients and the source."""
-    with Linked("muir", 3, 3, proxies=1) as linked:
+    linked = Linked("muir", 3, 3, proxies=1)
+    ways = []
+    for node, address in zip(linked.destination.nodes, linked.destination.add_listener("POLLED", "PLAINTEXT").values(), strict=True):
         port = free_ports(1)[0]
-        way = linked.cleanup.enter_context(unsteady_link(port, int(linked.destination.nodes[0].address.split(":")[1])))
+        node.settings["advertised.listeners"] = node.settings["advertised.listeners"].replace(address, f"127.0.0.1:{port}")
+        ways.append(linked.cleanup.enter_context(unsteady_link(port, int(address.split(":")[1]))))
+    with linked:
         linked.add_proxy({"muir.proxy.link.destination.bootstrap.servers": f"127.0.0.1:{port}"})
         load = ClientLoad(linked)
         load.start()
         linked.create(SLOW_STEPS)
         with switch_at(linked, step, hold_ms_max=6_000) as command:
-            way.admits = False
-            way.forget_connections()
+            for way in ways:
+                way.admits = False
+                way.forget_connections()
             status = outcome_of(command)
         assert status["phase"] == "promoted" or (step in CANCELLABLE_STEPS and "proxy-2" in status["cancellation"]), status
         before = data_batches(linked.source, load)
         linked.wait_for_status(lambda one: any(proxy["id"] == "proxy-2" and proxy["silent_ms"] > 3000 for proxy in one["proxies"]))
         assert status["phase"] != "promoted" or data_batches(linked.source, load) == before, "the proxy writes to the source"
-        way.admits = True
+        for way in ways:
+            way.admits = True
         return finish(linked, load, status)
