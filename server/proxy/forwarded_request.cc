@@ -104,6 +104,7 @@ class ForwardedRequest {
         codec_(ctx.api_version),
         names_(ctx.session().tenant == nullptr ? Translation()
                                                : Translation(*ctx.session().tenancy, ctx.api_key, version_)) {
+    if (ctx.api_key == ApiKey::TXN_OFFSET_COMMIT) client_.note_transactional_offsets();
     if (version_ != ctx.api_version)
       ctx.services().get<ProxyServices>().of_this_shard().old_clients.report(ctx, client_.gate().findings);
   }
@@ -312,7 +313,11 @@ Task<Result<>> ForwardedRequest::send() {
   if (gated_.is_blocked()) passed = co_await gated_.pass();
   if (!passed) co_return passed;
   gated_.set_awaits_response(has_response_);
-  auto due = co_await (*upstream)->send(outgoing, route_->settings.response_timeout);
+  std::chrono::milliseconds timeout = route_->settings.response_timeout;
+  // A write to a broker that has vanished prevents every switch until it ends.
+  if (route_->is_linked && effect_of(ctx_.api_key) == RequestEffect::write)
+    timeout = std::min<std::chrono::milliseconds>(timeout, SwitchGate::kWaitMax);
+  auto due = co_await (*upstream)->send(outgoing, timeout);
   if (!due) co_return client_.fail(due.error());
   due_ = std::move(*due);
   co_return ok();

@@ -103,6 +103,7 @@ Task<Result<EncodedResponse>> serve_versions(RequestContext& ctx, ProxiedClient&
   Request request;
   wire::Reader reader(body, ctx.decoded_bytes_max());
   if (const auto decoded = decode(reader, ctx.api_version, request); !decoded) co_return decoded.error();
+  client.note_software(request.client_software_name);
   const ErrorCode error = check_expected_node(session, client, request);
   if (error != ErrorCode::NONE) co_return refuse(ctx, error);
   co_return co_await forward(ctx, client, request);

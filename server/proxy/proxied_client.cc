@@ -83,11 +83,31 @@ void ProxiedClient::client_closed() {
   close_upstream();
 }
 
+// Bindings report their own names, such as confluent-kafka-go or rust-rdkafka.
+void ProxiedClient::note_software(std::string_view name) {
+  is_librdkafka_ |= name.find("rdkafka") != std::string_view::npos || name.starts_with("confluent-kafka-");
+}
+
+// librdkafka discards its brokers when all its connections close, and send_offsets_to_transaction() then waits for ever
+// for the discarded coordinator.  So that connection stays open.  Other clients must negotiate versions again, because
+// they may turn to version 2 of transactions.
+bool ProxiedClient::survives_turn() const {
+  return is_librdkafka_ && sends_transactional_offsets_ && connection_ && !turned_ && !has_ended_ &&
+         !silent_write_at_ && own_dials_.empty() && !route_->settings.passes_credentials;
+}
+
 // A client that has sent nothing to the old cluster keeps its connection.
 void ProxiedClient::turn() {
   ++turns_;
   route_ = newest_route(services_, session_, gate_);
   if (!has_dialed_) return;
+  if (survives_turn()) {
+    connection_->on_end = {};
+    connection_->close();  // A request that has begun may still refer to it.
+    has_dialed_ = false;
+    moves_seen_.reset();
+    return;
+  }
   close_upstream();
   if (turned_) return;
   turned_ = std::make_unique<TurnedConnection>(services_, session_, *this, route_, silent_write_at_.has_value());
@@ -161,6 +181,7 @@ Task<NodeResult<>> ProxiedClient::connect() {
   if (!node_) co_return must_reconnect("no id in muir.proxy.node.ids has this address");
   const RoutePtr route = route_;
   has_dialed_ = true;
+  connection_.reset();
   auto connected = co_await dial_.connect(route, *node_);
   // After a switch, a client may know only brokers that this cluster does not have.  Any broker gives it metadata.
   if (!connected && route->is_linked && node_ != kNoNode && connected.error().code == NodeErrc::unreachable &&
@@ -197,7 +218,7 @@ Task<Result<UpstreamConnection*>> ProxiedClient::upstream(wire::ApiKey api) {
   if (has_ended_ || turned_) co_return NetErrc::closed_by_us;
   NodeResult<> ready;
   if (is_rerouted_) ready = must_reconnect("the configuration of its address has changed");
-  if (ready && !connection_) ready = co_await connect();
+  if (ready && (!connection_ || !has_dialed_)) ready = co_await connect();
   if (ready && dial_.needs_login()) {
     const RoutePtr route = route_;
     ready = co_await dial_.log_in(*route, *connection_);

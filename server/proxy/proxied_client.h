@@ -58,8 +58,11 @@ class ProxiedClient final : public ProxySession, private SwitchGate::GateClient 
   void write_began();
   void write_ended(bool is_resolved);
   void note_silent_write() { silent_write_at_ = services_.clock.now(); }
+  void note_software(std::string_view name);
+  void note_transactional_offsets() { sends_transactional_offsets_ = true; }
 
  private:
+  bool survives_turn() const;
   void account_for_silent_writes() override;
   void turn() override;
   void close_upstream();
@@ -83,7 +86,9 @@ class ProxiedClient final : public ProxySession, private SwitchGate::GateClient 
   bool is_client_closed_ = false;
   WithheldPartitions withheld_partitions_;
 
-  bool has_dialed_ = false;
+  bool has_dialed_ = false;  // Since the last turn that it has survived.
+  bool is_librdkafka_ = false;
+  bool sends_transactional_offsets_ = false;
   std::uint32_t turns_ = 0;
   std::int32_t requests_ = 0;  // In progress, the waiting ones included.
   std::int32_t writes_ = 0;
