@@ -26,9 +26,9 @@ LinkResult<std::optional<LinkChange>> decide_proxy_registration(const LinkRecord
   const bool is_own = is_listed && found->second == poll.incarnation;
   LinkChange change;
   change.link = link.name;
+  change.if_version = link.version;  // The change may be delayed until a successor of the proxy has registered.
   if (poll.is_leaving) {
     if (!is_listed || !(is_own || is_free)) return std::nullopt;
-    change.if_version = link.version;  // Its successor may have registered.
     change.proxies[poll.id] = std::nullopt;
     return change;
   }
