@@ -43,7 +43,7 @@ class Simulation(unittest.TestCase):
         return dict(re.findall(r"seed (\S+) passed with the digest (\w+)", result.stdout))
 
     def test_a_seed_replays_exactly_whatever_ran_before(self):
-        scenarios = ["1", "1/1", "1:1", "2", "3", "133", "1000000"]
+        scenarios = ["1", "1/1", "1:1", "2", "3", "133", "1000000", "2000000"]
         digests = self.run_scenarios(*scenarios)
         self.assertEqual(len(set(digests.values())), len(scenarios))
         self.assertEqual(self.run_scenarios(*reversed(scenarios)), digests)

@@ -73,7 +73,7 @@ const server::PartitionRegistration& probed_partition(const Cluster& cluster, st
 }
 
 void AvailabilityProbe::probe(std::int32_t partition, NodeId broker) {
-  Connection connection({Layout::host_of(broker.value), kClientPort});
+  Connection connection({cluster_.layout.host_of(broker.value), kClientPort});
   for (;; sleep_for(kProbeInterval))
     if (probed_partition(cluster_, partition).leader == broker &&
         produce_once(connection, kProbedTopic, partition, "probe", 2s))

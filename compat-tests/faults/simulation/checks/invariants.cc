@@ -101,7 +101,8 @@ void Invariants::check_controller(Node& node, const server::MetadataQuorum& quor
   note_in_timeline("the active controller is " + who());
   if (quorum.log_end_offset() <= cluster_.image->last_offset) violation("committed metadata is lost", who());
   const auto stored = std::ranges::count_if(network().machines(), [&](const Machine& machine) {
-    return has_stored_epoch(machine, cluster_.layout.metadata_disk, epoch);
+    return machine.name.starts_with(cluster_.layout.name) &&
+           has_stored_epoch(machine, cluster_.layout.metadata_disk, epoch);
   });
   if (static_cast<std::size_t>(stored) < quorum.voters().majority()) violation("votes are not on the disks", who());
 }
@@ -141,6 +142,8 @@ void Invariants::check_leader(const Incarnation& incarnation, const server::Part
       leaderships_.try_emplace({key_of(partition), state.leader_epoch()}, Leadership{&incarnation}).first->second;
   if (leadership.leader != &incarnation)
     violation("two leaders", fmt::format("{}, and {}", describe(partition), leadership.leader->process->name()));
+  // A link begins such a copy again if it may have missed tombstones.
+  if (state.is_copy() && partition.log().config().cleanup_compact) return;
   if (high_watermark < std::exchange(leadership.high_watermark, high_watermark))
     violation("high watermark moved back", fmt::format("{}, to {}", describe(partition), high_watermark.value));
   if (partition.id().topic.name == kUncleanTopic) return;
@@ -148,6 +151,8 @@ void Invariants::check_leader(const Incarnation& incarnation, const server::Part
   committed.was_compacted = committed.was_compacted || partition.log().config().cleanup_compact;
   committed.log_start = std::max(committed.log_start, partition.log().log_start_offset());
   if (high_watermark <= committed.offset) return;
+  // An empty copy moves to the log start of its source without its followers.
+  if (state.is_copy() && high_watermark == partition.log().log_start_offset()) return;
   committed.offset = high_watermark;
   committed.epoch_of_last_record = epoch_before(partition.log(), high_watermark);
   committed.partition_epoch = state.partition_epoch();

@@ -124,7 +124,8 @@ bool TransactionalClient::add_group(const std::string& group) {
 
 // A simulation is too short to exhaust the epochs or to expire a transactional id, so the producer id stays.
 void TransactionalClient::adopt(ProducerIdentity granted) {
-  if (producer_.id >= 0 && (granted.id != producer_.id || granted.epoch <= producer_.epoch))
+  const bool is_new = producer_.id < 0 || (may_lose_state && granted.id != producer_.id);
+  if (!is_new && (granted.id != producer_.id || granted.epoch <= producer_.epoch))
     violation("lost producer epoch", fmt::format("{} had producer id {} with epoch {}, and got {} with epoch {}", id_,
                                                  producer_.id, producer_.epoch, granted.id, granted.epoch));
   producer_ = granted;
@@ -148,6 +149,7 @@ bool TransactionalClient::repeat(std::string_view request, const std::function<w
       pause *= 2;
       continue;
     }
+    if (may_lose_state && (error == INVALID_PRODUCER_ID_MAPPING || error == UNKNOWN_PRODUCER_ID)) return false;
     if (check_success(error, request, subject,
                       {CONCURRENT_TRANSACTIONS, PRODUCER_FENCED, INVALID_PRODUCER_EPOCH, INVALID_TXN_STATE,
                        TRANSACTION_ABORTABLE, OUT_OF_ORDER_SEQUENCE_NUMBER}))

@@ -34,6 +34,8 @@ class TransactionalClient {
   bool is_version_2() const { return is_version_2_; }
   ProducerIdentity producer() const { return producer_; }
 
+  bool may_lose_state = false;  // The failover of a link gives it another producer id.
+
  private:
   bool add_partition(const PartitionName& partition);
   bool add_group(const std::string& group);

@@ -14,6 +14,11 @@ namespace {
 constexpr Duration kConvergenceMax = 90s;
 constexpr Duration kStopMax = 90s;
 
+void stop_proxy(Process& proxy) {
+  proxy.terminate();
+  if (proxy.wait_for_exit(now() + kStopMax) != 0) violation("stop hangs", proxy.name());
+}
+
 }  // namespace
 
 bool wait_until(const std::function<bool()>& condition, Time deadline, Duration interval) {
@@ -32,19 +37,18 @@ void Cluster::start(const Random& random, const Node::TurnCheck& check) {
 
 void Cluster::start_proxy() {
   Machine& machine = network().add_machine("proxy");
-  std::string upstream;
-  for (const auto& address : broker_addresses()) upstream += (upstream.empty() ? "" : ",") + address.to_string();
   const server::ProxyArguments arguments{
       write_settings(machine, {{"listeners", fmt::format("PLAINTEXT://proxy:{}", kProxyPort)},
-                               {"muir.proxy.upstream.bootstrap.servers", upstream},
+                               {"muir.proxy.upstream.bootstrap.servers", layout.bootstrap_servers()},
                                {"muir.shards", layout.common.at("muir.shards")}})};
   proxy_ = &Process::start(machine, "proxy", [arguments] { return server::run_proxy(arguments); });
 }
 
 void Cluster::stop() {
-  if (proxy_ != nullptr) {
-    proxy_->terminate();
-    if (proxy_->wait_for_exit(now() + kStopMax) != 0) violation("stop hangs", proxy_->name());
+  if (proxy_ != nullptr) stop_proxy(*proxy_);
+  for (LinkProxy& proxy : link_proxies) {
+    ++proxy.holds;
+    stop_proxy(proxy.process());
   }
   for (Node& node : nodes) {
     ++node.holds;
@@ -103,7 +107,7 @@ void Cluster::wait_until_whole() {
 
 std::vector<server::NodeAddress> Cluster::broker_addresses(std::uint16_t port) const {
   std::vector<server::NodeAddress> addresses;
-  for (int id = 1; id <= layout.brokers; ++id) addresses.push_back({Layout::host_of(id), port});
+  for (int id = 1; id <= layout.brokers; ++id) addresses.push_back({layout.host_of(id), port});
   return addresses;
 }
 

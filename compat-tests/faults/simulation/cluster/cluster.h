@@ -6,13 +6,14 @@
 #include <string>
 #include <vector>
 
+#include "compat-tests/faults/simulation/cluster/link_proxy.h"
 #include "compat-tests/faults/simulation/cluster/node.h"
 #include "server/metadata/metadata_image.h"
 #include "storage/raft/voter_set.h"
 
 namespace muir::simulation {
 
-// The nodes of one simulation, and the newest state that any of them knows to be committed.
+// The nodes of one cluster, and the newest state that any of them knows to be committed.
 class Cluster {
  public:
   explicit Cluster(Layout drawn) : layout(std::move(drawn)) {}
@@ -35,6 +36,10 @@ class Cluster {
 
   Layout layout;
   std::deque<Node> nodes;
+
+  // Only the destination of a link has these.
+  Cluster* source = nullptr;
+  std::deque<LinkProxy> link_proxies;
 
   // The invariants keep these up to date.
   server::MetadataImagePtr image = std::make_shared<server::MetadataImage>();

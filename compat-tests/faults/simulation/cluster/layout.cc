@@ -69,7 +69,7 @@ std::string list_controllers(const Layout& layout, const char* pattern) {
   for (int node = 1; node <= layout.nodes; ++node) {
     if (!layout.is_controller(node)) continue;
     entries.push_back(fmt::format(fmt::runtime(pattern), node,
-                                  fmt::format("{}:{}", Layout::host_of(node), kControllerPort),
+                                  fmt::format("{}:{}", layout.host_of(node), kControllerPort),
                                   Uuid::from_halves(1, static_cast<std::uint64_t>(node)).to_string()));
   }
   return fmt::format("{}", fmt::join(entries, ","));
@@ -128,6 +128,12 @@ Settings Layout::settings_of(int node) const {
     settings["controller.quorum.voters"] = list_controllers(*this, "{0}@{1}");
   }
   return settings;
+}
+
+std::string Layout::bootstrap_servers() const {
+  std::string list;
+  for (int id = 1; id <= brokers; ++id) list += fmt::format("{}{}:{}", id == 1 ? "" : ",", host_of(id), kClientPort);
+  return list;
 }
 
 std::string Layout::initial_controllers() const { return list_controllers(*this, "{0}@{1}:{2}"); }

@@ -26,13 +26,16 @@ struct Layout {
   // Nodes are numbered from 1.  The brokers come first, and the controllers last.  Those in between have both roles.
   bool is_broker(int node) const { return node <= brokers; }
   bool is_controller(int node) const { return node > nodes - controllers; }
-  static std::string host_of(int node) { return "node-" + std::to_string(node); }
+  std::string host_of(int node) const { return name + "-" + std::to_string(node); }
+  std::string bootstrap_servers() const;
 
   Settings settings_of(int node) const;
   // Returns the value of `muir format --initial-controllers`.
   std::string initial_controllers() const;
   std::string describe() const;
 
+  std::string name = "node";
+  std::string cluster_id = kClusterId;
   int nodes = 3;
   int brokers = 3;
   int controllers = 3;

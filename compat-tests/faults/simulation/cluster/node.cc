@@ -39,14 +39,14 @@ void Node::replace_disk(const std::string& name) {
 }
 
 void Node::replace_machine() {
-  machine_ = &network().add_machine(Layout::host_of(id_));
+  machine_ = &network().add_machine(layout_.host_of(id_));
   for (const std::string& disk : layout_.data_disks) replace_disk(disk);
   replace_disk(layout_.metadata_disk);
   if (layout_.store) machine_->disks[kStoreDisk] = layout_.store;
 }
 
 void Node::format(bool is_new_cluster) {
-  server::FormatArguments arguments{.cluster_id = kClusterId,
+  server::FormatArguments arguments{.cluster_id = layout_.cluster_id,
                                     .ignore_formatted = true,
                                     .release_version = layout_.format.release_version,
                                     .features = layout_.format.features,
@@ -72,7 +72,7 @@ Settings Node::settings() const {
   Settings all = layout_.settings_of(id_);
   if (formats_at_start_ && is_controller()) {
     const int other = id_ == layout_.nodes ? id_ - 1 : layout_.nodes;
-    all["controller.quorum.bootstrap.servers"] = fmt::format("{}:{}", Layout::host_of(other), kControllerPort);
+    all["controller.quorum.bootstrap.servers"] = fmt::format("{}:{}", layout_.host_of(other), kControllerPort);
   }
   return all;
 }

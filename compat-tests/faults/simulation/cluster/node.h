@@ -44,6 +44,7 @@ class Node {
   // Runs `muir format` on the disks that are empty.
   void format(bool is_new_cluster);
   // Leaves an empty machine to `muir broker --format-if-needed`.  A controller then knows only one other controller.
+  // Only for the cluster with kClusterId.
   void format_at_start();
   // Starts the supervisor, as a thread of the calling process.
   void supervise();
@@ -56,6 +57,7 @@ class Node {
   void replace_machine();
 
   NodeId id() const { return NodeId{id_}; }
+  const std::string& cluster_id() const { return layout_.cluster_id; }
   bool is_broker() const { return layout_.is_broker(id_); }
   bool is_controller() const { return layout_.is_controller(id_); }
   Machine& machine() const { return *machine_; }

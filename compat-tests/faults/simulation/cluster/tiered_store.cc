@@ -6,7 +6,7 @@ namespace muir::simulation {
 
 bool is_tiered(std::uint64_t seed) {
   const std::uint64_t millions = seed / 1'000'000;
-  return millions == 1 || (millions > 1 && Random(seed).branch("tiered").percent(25));
+  return millions == 1 || (millions > 2 && Random(seed).branch("tiered").percent(25));
 }
 
 Settings draw_tiered_node_settings(Random random) {

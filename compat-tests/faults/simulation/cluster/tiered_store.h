@@ -12,7 +12,7 @@ inline constexpr const char* kStoreDisk = "store";
 // The only topic whose committed records may be lost: it has two replicas and unclean elections.
 inline constexpr const char* kUncleanTopic = "unclean";
 
-// Returns true for the seeds from 1,000,000 to 1,999,999, and for a quarter of the higher ones.
+// Returns true for the seeds from 1,000,000 to 1,999,999, and for a quarter of those from 3,000,000.
 bool is_tiered(std::uint64_t seed);
 
 // Returns the settings of the nodes of a tiered cluster.

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "compat-tests/faults/simulation/system/journal.h"
+#include "compat-tests/faults/simulation/system/network.h"
 
 namespace muir::simulation {
 
@@ -35,6 +36,19 @@ void Fault::last() {
   const Duration longest = random.one_of<Duration>({200ms, 3s, 8s, 15s, 40s});
   wait_until([this] { return cluster.is_healing; }, now() + (is_long ? 21s : random.between(longest / 4, longest)),
              longest / 40);
+}
+
+void Fault::pause(Process& process) {
+  begin(process.name());
+  process.pause();
+  last();
+  process.unpause();
+}
+
+void Fault::cut(const Machine& one, const Machine& other) {
+  if (&one == &other) return;
+  raise(network().link(one, other).cuts);
+  raise(network().link(other, one).cuts);
 }
 
 void Fault::raise(int& count) {

@@ -28,9 +28,12 @@ class Fault {
   void begin(std::string_view details);
   // Waits for a random time between milliseconds and several sessions, or until the cluster heals.
   void last();
+  // Begins the fault, and pauses the process while it lasts.
+  void pause(Process& process);
 
   // These hold until the fault ends.
   void raise(int& count);
+  void cut(const Machine& one, const Machine& other);
   void harm(Node& node);  // The node need not work.
   void suspend_bounds();  // Other nodes may suffer too, because they cannot tell which node has failed.
   void at_end(std::function<void()> undo) { undos_.push_back(std::move(undo)); }
@@ -61,5 +64,6 @@ std::vector<FaultKind> network_faults();
 std::vector<FaultKind> disk_faults();
 std::vector<FaultKind> operations();
 std::vector<FaultKind> tiering_faults();
+std::vector<FaultKind> link_faults();
 
 }  // namespace muir::simulation

@@ -38,18 +38,12 @@ void slow_down(Fault& fault, Duration Link::* time, Duration added) {
   for (Link* const link : links) link->*time -= added;
 }
 
-void cut_both_ways(Fault& fault, const Machine& one, const Machine& other) {
-  if (&one == &other) return;
-  fault.raise(network().link(one, other).cuts);
-  fault.raise(network().link(other, one).cuts);
-}
-
 // Clients still reach the node.
 void isolate(Fault& fault) {
   Node& node = fault.pick_node();
   fault.begin(node.machine().name);
   fault.harm(node);
-  for (const Node& other : fault.cluster.nodes) cut_both_ways(fault, node.machine(), other.machine());
+  for (const Node& other : fault.cluster.nodes) fault.cut(node.machine(), other.machine());
   fault.last();
 }
 
@@ -59,7 +53,7 @@ void split(Fault& fault) {
   std::string names;
   for (Node* const node : sides[0]) {
     names += node->machine().name + " ";
-    for (const Node* const other : sides[1]) cut_both_ways(fault, node->machine(), other->machine());
+    for (const Node* const other : sides[1]) fault.cut(node->machine(), other->machine());
   }
   fault.begin(names + "from the other nodes");
   fault.suspend_bounds();

@@ -85,8 +85,8 @@ void move_between_disks(Fault& fault) {
 }
 
 void remove_voter(const Node& broker, const storage::ReplicaKey& voter) {
-  send_to<wire::RemoveRaftVoterResponse>(broker,
-                                         wire::RemoveRaftVoterRequest{kClusterId, voter.id.value, voter.directory_id});
+  send_to<wire::RemoveRaftVoterResponse>(
+      broker, wire::RemoveRaftVoterRequest{broker.cluster_id(), voter.id.value, voter.directory_id});
 }
 
 // Returns false if the voters cannot change now.  They change for one reason in a simulation: a request to remove one
@@ -111,7 +111,7 @@ void keep_restoring_voters(Cluster& cluster, Random random) {
       const Node& broker = cluster.node(NodeId{random.between(1, cluster.layout.brokers)});
       if (const storage::Voter* const former = cluster.voters.find(node.id())) remove_voter(broker, former->key);
       send_to<wire::AddRaftVoterResponse>(
-          broker, wire::AddRaftVoterRequest{kClusterId,
+          broker, wire::AddRaftVoterRequest{broker.cluster_id(),
                                             2000,
                                             wanted.id.value,
                                             wanted.directory_id,
@@ -129,7 +129,7 @@ void remove_voters(Fault& fault) {
   if (!begin_voter_change(fault)) return;
   for (int left = fault.random.between(1, 2); left > 0; --left) {
     const storage::ReplicaKey voter = fault.random.pick(fault.cluster.voters.by_id()).second.key;
-    fault.begin(Layout::host_of(voter.id.value));
+    fault.begin(fault.cluster.layout.host_of(voter.id.value));
     this_process().start_thread([&broker = fault.pick_broker(), voter] { remove_voter(broker, voter); });
   }
   fault.last();
@@ -152,7 +152,7 @@ void replace_node(Fault& fault) {
   former.pause();
   ++node.holds;
   node.replace_machine();
-  if (fault.random.branch("format").percent(50)) {
+  if (fault.random.branch("format").percent(50) && node.cluster_id() == kClusterId) {
     node.format_at_start();
   } else {
     node.format(false);

@@ -55,12 +55,8 @@ void crash_repeatedly(Fault& fault) {
 
 void pause_process(Fault& fault) {
   Node& node = fault.pick_node();
-  Process& process = node.process();
-  fault.begin(process.name());
   fault.harm(node);
-  process.pause();
-  fault.last();
-  process.unpause();
+  fault.pause(node.process());
 }
 
 // A clean stop has synced everything, so the machine may lose its power afterwards.

@@ -20,10 +20,9 @@ std::vector<FaultKind> draw_kinds(Random& random) {
 
 }  // namespace
 
-Schedule Schedule::draw(Random random, bool has_store) {
+Schedule Schedule::draw(Random random, const std::vector<FaultKind>& special) {
   std::vector<FaultKind> kinds = draw_kinds(random);
-  const std::vector<FaultKind> of_tiering = tiering_faults();
-  for (int left = has_store ? random.between(1, 3) : 0; left > 0; --left) kinds.push_back(random.pick(of_tiering));
+  for (int left = special.empty() ? 0 : random.between(1, 3); left > 0; --left) kinds.push_back(random.pick(special));
   Schedule schedule{.length = random.between(25s, 45s)};
   const Duration gap_max = random.one_of({3s, 6s, 6s, 12s, 30s});
   schedule.has_long_faults = gap_max == 30s;

@@ -16,8 +16,8 @@ struct Schedule {
   };
 
   // Chooses a few kinds of fault, and draws only from these.  That tries their combinations more often than one mix
-  // of all kinds would.
-  static Schedule draw(Random random, bool has_store);
+  // of all kinds would.  Some of the `special` kinds are always among them.
+  static Schedule draw(Random random, const std::vector<FaultKind>& special);
 
   // Returns when all faults have ended.
   void run(Cluster& cluster) const;

@@ -4,13 +4,11 @@
 
 #include <fmt/format.h>
 
-#include "compat-tests/faults/simulation/checks/availability.h"
-#include "compat-tests/faults/simulation/checks/readiness.h"
 #include "compat-tests/faults/simulation/checks/resource_levels.h"
-#include "compat-tests/faults/simulation/checks/stored_logs.h"
 #include "compat-tests/faults/simulation/checks/stored_objects.h"
 #include "compat-tests/faults/simulation/cluster/tiered_store.h"
 #include "compat-tests/faults/simulation/faults/schedule.h"
+#include "compat-tests/faults/simulation/runner/link_operator.h"
 #include "compat-tests/faults/simulation/system/heap.h"
 #include "compat-tests/faults/simulation/system/journal.h"
 #include "compat-tests/faults/simulation/system/socket.h"
@@ -21,6 +19,8 @@ namespace muir::simulation {
 namespace {
 
 constexpr Duration kSimulationMax = 30min;
+constexpr Duration kLinkedFaultsLength = 25s;
+constexpr int kFaultsOfOneClusterMax = 1000;  // The numbers of those at the destination of a link are higher.
 
 struct WorkloadKind {
   const char* name;
@@ -38,48 +38,76 @@ constexpr WorkloadKind kWorkloadKinds[] = {
     {"access", access_control, 13, "tenants"}, {"rejections", rejected_requests, 12},
     {"upgrade", feature_upgrade, 12},          {"tiering", tiered_topics, 0, "", 100}};
 
-Schedule schedule_of(const Scenario& scenario) {
-  Schedule schedule = Schedule::draw(Random(scenario.seed).branch("faults"), is_tiered(scenario.seed));
+// With a link, the percentages are those of switches.  A failover loses records, which only the first kind allows.
+constexpr WorkloadKind kLinkedWorkloadKinds[] = {
+    {"moved", link_clients, 100},    {"producers", idempotent_producers, 50}, {"transactions", transactions, 70},
+    {"compaction", log_cleanup, 15}, {"groups", consumer_groups, 40},         {"shares", share_groups, 20},
+    {"streams", streams_groups, 10}};
+
+Schedule with_chosen_faults(Schedule schedule, const Scenario& scenario) {
+  if (is_linked(scenario.seed)) schedule.length = kLinkedFaultsLength;
+  std::erase_if(schedule.entries, [&](const auto& entry) { return entry.after >= schedule.length; });
   if (scenario.faults)
     std::erase_if(schedule.entries,
                   [&](const auto& entry) { return std::ranges::count(*scenario.faults, entry.number) == 0; });
   return schedule;
 }
 
+// A switch seldom succeeds while both clusters have faults, so some sources have none.
+Schedule schedule_of(const Scenario& scenario) {
+  const Random random = Random(scenario.seed).branch("faults");
+  Schedule schedule = Schedule::draw(random, is_tiered(scenario.seed) ? tiering_faults() : std::vector<FaultKind>());
+  if (is_linked(scenario.seed) && random.branch("healthy source").percent(40)) schedule.entries.clear();
+  return with_chosen_faults(std::move(schedule), scenario);
+}
+
+Schedule destination_schedule_of(const Scenario& scenario) {
+  if (!is_linked(scenario.seed)) return {};
+  Schedule schedule = Schedule::draw(Random(scenario.seed).branch("destination faults"), link_faults());
+  for (Schedule::Entry& entry : schedule.entries) entry.number += kFaultsOfOneClusterMax;
+  return with_chosen_faults(std::move(schedule), scenario);
+}
+
 // The course of one simulation.  It runs in the operator's process.
 class Simulation {
  public:
   explicit Simulation(const Scenario& scenario)
-      : random_(scenario.seed), cluster_(Layout::draw(random_.branch("layout"))), schedule_(schedule_of(scenario)) {
+      : random_(scenario.seed),
+        cluster_(random_),
+        schedule_(schedule_of(scenario)),
+        destination_schedule_(destination_schedule_of(scenario)),
+        context_{cluster_.bootstrap_of_applications(), cluster_.broker_addresses(kSaslPort),
+                 cluster_.broker_addresses()} {
     if (is_tiered(scenario.seed)) cluster_.layout.store = std::make_shared<Disk>();
+    if (is_linked(scenario.seed)) link_.emplace(cluster_, context_, random_.branch("link"));
   }
 
   void run() {
-    choose_workloads();
-    start_cluster();
+    link_ ? choose_linked_workloads() : choose_workloads();
+    for (const auto& [key, value] : context_.tiered_topic) note(fmt::format("tiered topics: {}={}", key, value));
+    cluster_.start_checked();
+    if (link_) link_->start();
     start_clients();
+    if (link_) link_->begin(destination_schedule_);
     schedule_.run(cluster_);
+    if (link_) link_->await_promotion();
     context_.is_stopping = true;
     for (const auto& socket : network().sockets_of(probing_->machine()))
       if (socket->is_silenced()) socket->abort(ECONNRESET);
     cluster_.wait_until_whole();
+    if (link_) link_->destination.wait_until_whole();
     note_in_timeline("the cluster is whole");
     is_healed_ = true;
     for (Process* const application : applications_) application->wait_for_exit();
     probing_->kill();
     if (cluster_.layout.store) check_deletion_of_objects(cluster_, random_.branch("deletion"));
-    if (random_.branch("idle").percent(3)) check_resource_levels(cluster_);
-    cluster_.wait_until_whole();
-    const CommittedEnds committed = invariants_.committed();
-    cluster_.stop();
-    for (Node& node : cluster_.nodes) node.cut_power();
-    compare_stored_logs(cluster_, committed);
+    if (random_.branch("idle").percent(3)) check_resource_levels(link_ ? link_->destination : cluster_);
+    if (link_) link_->finish();
+    cluster_.finish();
   }
 
  private:
   void choose_workloads() {
-    context_ = {cluster_.bootstrap_of_applications(), cluster_.broker_addresses(kSaslPort),
-                cluster_.broker_addresses()};
     const bool has_store = cluster_.layout.store != nullptr;
     if (has_store) {
       for (const auto& [key, value] : draw_tiered_node_settings(random_.branch("store")))
@@ -96,25 +124,23 @@ class Simulation {
     }
   }
 
-  void start_cluster() {
-    note_in_timeline(cluster_.layout.describe());
-    for (const auto& [key, value] : cluster_.layout.common) note(fmt::format("{}={}", key, value));
-    for (const auto& [key, value] : context_.tiered_topic) note(fmt::format("tiered topics: {}={}", key, value));
-    cluster_.start(random_, [this](Node& node, Incarnation& incarnation) { invariants_.check(node, incarnation); });
-    this_process().start_thread([this] {
-      for (;; sleep_for(130ms)) cluster_.note_recoveries();
-    });
-    for (Node& node : cluster_.nodes) this_process().start_thread([&node] { keep_checking_publication(node); });
+  void choose_linked_workloads() {
+    Settings needed;
+    for (const WorkloadKind& kind : kLinkedWorkloadKinds) {
+      Random random = random_.branch(kind.name);
+      if (random.percent(kind.percent_of_seeds))
+        workloads_.emplace_back(kind.name, kind.create(context_, random)).second->configure(needed);
+      if (context_.link->is_failover) break;
+    }
+    for (const auto& [key, value] : needed) cluster_.layout.common[key] = link_->destination.layout.common[key] = value;
   }
 
   // Returns when all are prepared.
   void start_clients() {
     Machine& machine = network().add_machine("clients");
     probing_ = &Process::start(machine, "probe", [this] {
-      probe_.start(random_.branch("probe"));
-      for (Node& node : cluster_.nodes)
-        if (node.is_broker() && cluster_.layout.common.contains("muir.admin.listener"))
-          this_process().start_thread([this, &node] { keep_checking_readiness(cluster_, node); });
+      cluster_.start_probes();
+      if (link_) link_->destination.start_probes();
       ++prepared_;
       return *this_process().wait_for_exit();
     });
@@ -133,11 +159,11 @@ class Simulation {
   }
 
   const Random random_;
-  Cluster cluster_;
+  CheckedCluster cluster_;  // The source, if there is a link.
   const Schedule schedule_;
-  Invariants invariants_{cluster_};
-  AvailabilityProbe probe_{cluster_};
+  const Schedule destination_schedule_;
   WorkloadContext context_;
+  std::optional<LinkOperator> link_;
   std::vector<std::pair<std::string, WorkloadPtr>> workloads_;
   std::vector<Process*> applications_;
   Process* probing_ = nullptr;
@@ -149,7 +175,8 @@ class Simulation {
 
 std::vector<int> fault_numbers(const Scenario& scenario) {
   std::vector<int> numbers;
-  for (const Schedule::Entry& entry : schedule_of(scenario).entries) numbers.push_back(entry.number);
+  for (const Schedule& schedule : {schedule_of(scenario), destination_schedule_of(scenario)})
+    for (const Schedule::Entry& entry : schedule.entries) numbers.push_back(entry.number);
   return numbers;
 }
 

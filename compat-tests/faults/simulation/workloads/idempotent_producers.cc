@@ -7,6 +7,7 @@
 #include "compat-tests/faults/simulation/workloads/live_reader.h"
 #include "compat-tests/faults/simulation/workloads/repeated_steps.h"
 #include "compat-tests/faults/simulation/workloads/workload.h"
+#include "server/metadata/links/link_change.h"
 
 namespace muir::simulation {
 namespace {
@@ -29,7 +30,11 @@ class IdempotentProducersWorkload final : public Workload {
     for (const bool uses_sessions : {false, true})
       readers_.emplace_back(new_client(), topic_,
                             LiveReader::Options{.uses_sessions = uses_sessions, .version_min = fetch_version_min});
-    for (PartitionHistory& history : topic_) listed_.emplace_back(history);
+    for (PartitionHistory& history : topic_) {
+      listed_.emplace_back(history).is_from_copy = [&link = context.link](std::int32_t epoch) {
+        return link && link->is_committed() && epoch < server::LinkChange::kReleaseEpochs;
+      };
+    }
   }
 
   void prepare() override {

@@ -9,7 +9,7 @@ namespace muir::simulation {
 // The end never moves back (KIP-207).  Only a leader of an older epoch may return a lower one.
 bool ListedOffsets::list_end(ClusterClient& client) {
   const auto end = list_offset(client, history_.name(), ListedOffset::kLatest);
-  if (!end) return false;
+  if (!end || (is_from_copy && is_from_copy(end->leader_epoch))) return false;
   for (const auto& [epoch, offset] : end_offsets_) {
     if (epoch > end->leader_epoch || offset <= end->offset) continue;
     violation("end offset moved back",

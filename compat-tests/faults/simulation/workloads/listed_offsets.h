@@ -20,6 +20,9 @@ class ListedOffsets {
   // Compares all responses, and some new ones, with the final log, which is not empty.
   void verify(ClusterClient& client, const LogRange& log);
 
+  // Optional.  A former leader of a link's copy responds with the epoch of its last record, and not with its own.
+  std::function<bool(std::int32_t epoch)> is_from_copy;
+
  private:
   struct Search {
     std::int64_t timestamp;

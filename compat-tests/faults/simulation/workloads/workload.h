@@ -9,13 +9,23 @@
 
 namespace muir::simulation {
 
+inline constexpr const char* kMovedTopic = "moved";
+
 // Describes the cluster to a workload.  It outlives the workload.
 struct WorkloadContext {
+  struct Link {
+    std::vector<server::NodeAddress> destination;
+    bool is_failover = false;
+    std::function<bool()> is_committed;
+    std::map<std::int32_t, std::int64_t> reported_ends;  // For each partition of kMovedTopic.  Set before verify().
+  };
+
   std::vector<server::NodeAddress> bootstrap;       // Without authentication: the brokers, or a proxy.
   std::vector<server::NodeAddress> sasl_bootstrap;  // The listener SASL of the brokers, which has no TLS.
   std::vector<server::NodeAddress> brokers;         // Without authentication, and never a proxy.
   bool is_stopping = false;                         // The faults have ended, and run() has to return.
   Settings tiered_topic;                            // Empty without tiered storage.
+  std::optional<Link> link;                         // `bootstrap` then has its proxies, and `brokers` its source.
 
   // Returns the settings of a topic that is tiered if the cluster is.
   Settings with_tiering(Settings own) const {
@@ -48,6 +58,7 @@ WorkloadPtr idempotent_producers(const WorkloadContext& context, Random random);
 WorkloadPtr transactions(const WorkloadContext& context, Random random);
 WorkloadPtr log_cleanup(const WorkloadContext& context, Random random);
 WorkloadPtr tiered_topics(const WorkloadContext& context, Random random);
+WorkloadPtr link_clients(const WorkloadContext& context, Random random);
 WorkloadPtr tenants(const WorkloadContext& context, Random random);
 WorkloadPtr consumer_groups(const WorkloadContext& context, Random random);  // Classic, KIP-848, or both in one group.
 WorkloadPtr share_groups(const WorkloadContext& context, Random random);
