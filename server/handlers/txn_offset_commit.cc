@@ -34,6 +34,7 @@ Task<ErrorCode> check_owner(RequestContext& ctx, TransactionalProducer who, Part
     case ErrorCode::INVALID_PRODUCER_EPOCH:
     case ErrorCode::CONCURRENT_TRANSACTIONS:
     case ErrorCode::TRANSACTION_ABORTABLE:
+    case ErrorCode::UNKNOWN_PRODUCER_ID:
     case ErrorCode::INVALID_TXN_STATE:
       co_return ErrorCode::NONE;
     case ErrorCode::NETWORK_EXCEPTION:

@@ -153,7 +153,7 @@ ErrorCode TransactionMachine::add_partitions(const TransactionalProducer& who, c
                                              Moment now, Effects& effects) {
   const Entry* const entry = find(who.transactional_id);
   if (entry != nullptr && entry->metadata.is_prepared()) return ErrorCode::CONCURRENT_TRANSACTIONS;
-  if (is_interrupted(who.transactional_id, who.producer)) return abortable_error_of(who.version);
+  if (is_interrupted(who.transactional_id, who.producer)) return ErrorCode::UNKNOWN_PRODUCER_ID;
   if (const ErrorCode error = check_writer(entry, who.producer); error != ErrorCode::NONE) return error;
   const TransactionMetadata& metadata = entry->metadata;
   if (metadata.state != TransactionState::ongoing || !std::ranges::includes(metadata.partitions, partitions))
@@ -165,7 +165,7 @@ PartitionErrors TransactionMachine::verify_partitions(const TransactionalProduce
                                                       const PartitionSet& partitions) const {
   const Entry* const entry = find(who.transactional_id);
   if (is_interrupted(who.transactional_id, who.producer))
-    return same_error_for(partitions, ErrorCode::TRANSACTION_ABORTABLE);
+    return same_error_for(partitions, ErrorCode::UNKNOWN_PRODUCER_ID);
   PartitionErrors errors = same_error_for(partitions, check_writer(entry, who.producer));
   for (auto& [partition, error] : errors) {
     if (error == ErrorCode::NONE && !entry->metadata.partitions.contains(partition))

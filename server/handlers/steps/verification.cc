@@ -6,6 +6,7 @@
 #include "server/coordinator/host/transaction_coordinator.h"
 #include "server/errors/to_wire.h"
 #include "server/handlers/steps/fan_out.h"
+#include "server/metadata/internal_topics.h"
 #include "server/request/services.h"
 #include "server/runtime/metrics/shard_metrics.h"
 
@@ -54,7 +55,14 @@ Task<void> verify_once(BrokerServices& broker, const TransactionalProducer& who,
 }
 
 // Producers expect the errors of a partition here, not those of a coordinator.
-ErrorCode as_write_error(ErrorCode error, bool knows_abortable) {
+ErrorCode as_write_error(const TransactionalWrite& write, bool knows_abortable) {
+  ErrorCode error = write.error;
+  // A link has interrupted the producer.  For records, Java clients can abort after either error, but Kafka Streams
+  // survives only the first.  That one is fatal for librdkafka, which sends older versions.
+  if (error == ErrorCode::UNKNOWN_PRODUCER_ID) {
+    const bool has_records = write.topic != kOffsetsTopic.name;
+    error = has_records && knows_abortable ? ErrorCode::INVALID_PRODUCER_EPOCH : ErrorCode::TRANSACTION_ABORTABLE;
+  }
   if (error == ErrorCode::TRANSACTION_ABORTABLE && !knows_abortable) return ErrorCode::INVALID_TXN_STATE;
   return for_client(error, false);
 }
@@ -78,7 +86,7 @@ Task<void> verify_writes(RequestContext& ctx, TransactionalProducer who, bool kn
     record(Measure::verification, services.clock.now() - began);
     const auto has_failed = [](const auto* write) { return write->error != ErrorCode::NONE; };
     count_event(Event::failed_verifications, static_cast<std::uint64_t>(std::ranges::count_if(writes, has_failed)));
-    for (TransactionalWrite* const write : writes) write->error = as_write_error(write->error, knows_abortable);
+    for (TransactionalWrite* const write : writes) write->error = as_write_error(*write, knows_abortable);
     // The previous transaction of the producer still waits for its markers.
     std::erase_if(writes, [](const auto* write) { return write->error != ErrorCode::CONCURRENT_TRANSACTIONS; });
     if (writes.empty() || !adds_partitions || services.clock.now() >= deadline) co_return;

@@ -83,7 +83,7 @@ TEST_F(ImportCommands, OneInterruptedProducerGetsANewIdAndNoneCommits) {
           .client_version = TransactionVersion::v2};
   put_transaction(3);
   transactions.complete_all();
-  EXPECT_EQ(transactions.add(in_epoch(4)), wire::ErrorCode::TRANSACTION_ABORTABLE);
+  EXPECT_EQ(transactions.add(in_epoch(4)), wire::ErrorCode::UNKNOWN_PRODUCER_ID);
   EXPECT_EQ(transactions.end(in_epoch(4), true).error, wire::ErrorCode::PRODUCER_FENCED);
   EXPECT_NE(transactions.end(in_epoch(2), false).error, wire::ErrorCode::NONE);
   EXPECT_EQ(transactions.end(in_epoch(4), false).producer, (ProducerIdAndEpoch{ProducerId{1000}, 0}));

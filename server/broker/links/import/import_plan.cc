@@ -46,7 +46,8 @@ ImportPlan::ImportPlan(const LinkContext& context, const LinkRecord& link, const
                               .offsets_partitions =
                                   topics_.offsets ? static_cast<std::int32_t>(topics_.offsets->partitions.size()) : 0,
                               .coordinator_epoch_max = coordinator_epoch_max_of(link),
-                              .now_ms = context.shard().clock().wall_ms()}) {
+                              .now_ms = context.shard().clock().wall_ms(),
+                              .verifies_partitions = context.config().transaction_partition_verification_enable}) {
   if (const auto settings = LinkSettings::read(link.settings)) names_ = LinkNames(link, *settings);
   for (const LinkedTransaction& one : state.transactions()) transactions_.add(one.id, one.metadata, one.is_incomplete);
   transactions_.add_unknown_producers();

@@ -130,12 +130,14 @@ TransactionFate TransactionPlan::fate_of_offsets(ProducerIdAndEpoch producer) co
 
 void TransactionPlan::add_markers(PlannedTransaction& planned, ProducerId producer) const {
   const bool continues = !planned.id.empty() && !planned.interrupted_epoch;
+  // A higher epoch is fatal for librdkafka.  It is needed only if partitions do not ask the coordinator.
+  const int bump = planned.interrupted_epoch && rules_.verifies_partitions ? 0 : 1;
   for (const CopyIndex::Trace& trace : copies_.traces_of(producer.value)) {
     if (trace.producer->open_from < 0) continue;
     const TransactionFate fate = fate_in(planned, trace);
     if (fate == TransactionFate::open) continue;
     const std::int16_t epoch =
-        continues ? planned.source.producer.epoch : as_producer_epoch(writer_of(trace).epoch + 1);
+        continues ? planned.source.producer.epoch : as_producer_epoch(writer_of(trace).epoch + bump);
     planned.markers.push_back({trace, {producer.value, epoch, fate == TransactionFate::committed, trace.copy->end}});
   }
 }

@@ -18,6 +18,7 @@ struct ImportRules {
   std::int32_t offsets_partitions = 0;  // The size of __consumer_offsets here.
   std::int32_t coordinator_epoch_max = 0;
   std::int64_t now_ms = 0;  // Only for timestamps.
+  bool verifies_partitions = false;
 };
 
 struct PlannedMarker {

@@ -108,7 +108,9 @@ void StateCheck::report_groups() {
 
 void StateCheck::report_transactions(bool has_groups, bool is_described, bool is_listed) {
   constexpr StateTopic kTopic = StateTopic::transactions;
-  const std::string recovery = " Its producer gets an abortable error, and can repeat it.";
+  const std::string recovery =
+      " Its producer gets an abortable error, and can repeat it. A thread of Kafka Streams can fail if it is "
+      "committing.";
   if (is_described && !is_listed) {
     return add(LinkSeverity::warning, "transactional-producers-fenced", kTopic,
                "The link cannot read this topic, and the source cannot list its transactions. Open transactions are "
