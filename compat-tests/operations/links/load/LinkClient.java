@@ -77,7 +77,7 @@ public final class LinkClient implements Runnable, ConsumerRebalanceListener {
             switch (words[0]) {
                 case "idempotent" -> runIdempotent();
                 case "transactional" -> runTransactional();
-                case "spanning" -> runSpanning(words[1].equals("commit"));
+                case "spanning" -> runSpanning(!words[1].equals("abort"), !words[1].equals("records"));
                 case "copier" -> runCopier();
                 case "member" -> runMember(words[1]);
                 case "share" -> runShare();
@@ -195,14 +195,16 @@ public final class LinkClient implements Runnable, ConsumerRebalanceListener {
         for (int i = 1; continuesAfter(STEP_MS); i++) transact(i % ABORT_EVERY != 0, transaction -> sendToAll("input", transaction));
     }
 
-    private void runSpanning(boolean commits) throws InterruptedException {
+    private void runSpanning(boolean commits, boolean hasOffset) throws InterruptedException {
         var first = host.partition("spanning", 0);
         openConsumer("classic");
         initTransactions(900_000);
         transact(commits, transaction -> {
             sendToAll("spanning", transaction);
-            note("offsets", "txn", transaction, "group", name, "partition", first, "from", 0, "offset", 1);
-            producer.sendOffsetsToTransaction(Map.of(first, new OffsetAndMetadata(1, transaction)), consumer.groupMetadata());
+            if (hasOffset) {
+                note("offsets", "txn", transaction, "group", name, "partition", first, "from", 0, "offset", 1);
+                producer.sendOffsetsToTransaction(Map.of(first, new OffsetAndMetadata(1, transaction)), consumer.groupMetadata());
+            }
             note("opened", "txn", transaction);
             stopping.await();
             sendToAll("spanning", transaction);

@@ -6,6 +6,7 @@ BOOTSTRAP` and `stop ROLE`.  PREFIX-ROLE is the client id, the group and the tra
   idempotent                        writes to PREFIX-input
   transactional                     writes to all its partitions, and aborts every fifth transaction
   spanning-commit, spanning-abort   keep one transaction with records and an offset open until they are stopped
+  spanning-records                  the same without an offset; it commits
   copier                            copies PREFIX-input to PREFIX-output, and commits its offsets in the transactions
   member-classic, member-consumer   read PREFIX-input in a group of that protocol, and commit each batch
   share                             reads it in a share group
@@ -36,7 +37,7 @@ from operations.links.load.load_checks import complaints, noticed, without_allow
 HERE = pathlib.Path(__file__).resolve().parent
 PARTITIONS = 3
 GROUP_RESOURCE = 32
-LIGHT = ("idempotent", "transactional", "spanning-commit", "spanning-abort", "copier", "member-classic")
+LIGHT = ("idempotent", "transactional", "spanning-commit", "spanning-abort", "spanning-records", "copier", "member-classic")
 # The event that shows the progress of each kind of client.
 PROGRESS = {"idempotent": "ok", "transactional": "committed", "copier": "committed", "member": "saved", "share": "accepted",
             "streams": "counted"}
@@ -81,6 +82,10 @@ class ClientLoad:
         self._runs: collections.Counter[str] = collections.Counter()
         self._stopping: set[str] = set()
         self._proxies = itertools.cycle(linked.proxies)
+
+    def expect_dead_brokers(self) -> None:
+        """Works around librdkafka's issue 5511: sending offsets to a dead coordinator hangs until any connection changes its state."""
+        self.commands[f"rdkafka{self.tag}"][:0] = ["env", "RECONNECTS=1"]
 
     def of_kind(self, *kinds: str) -> list[str]:
         return [client for client in self.clients if kind_of(client) in kinds]
@@ -135,14 +140,14 @@ class ClientLoad:
             self._command("stop", client)
         self._wait_for("the end", clients, self._has_stopped)
 
-    def finish(self, side: Side, drains: bool = True) -> list[Event]:
-        """Stops the producers, lets the others process all records, and reads everything again.  Returns the history."""
+    def finish(self, side: Side, since_ns: int = 0) -> list[Event]:
+        """Stops the producers, lets the others process all that was sent since then, and reads everything.  Returns the history."""
         self.stop(self.of_kind("idempotent", "transactional", "spanning"))
         readers = self.of_kind("copier", "member", "share", "streams")
-        if drains:
-            committed = [record for record in History(self.events()).records.values() if record.is_committed]
-            self._wait_for("the processing of all records", readers, lambda client: self._processed_by(client) >= {
-                record.value for record in committed if record.partition.startswith(f"{client.split('-')[0]}-input")})
+        history = History(self.events())
+        due = [sent for sent in history.by_op["send"] if sent["at"] >= since_ns and history.records[sent["value"]].is_committed]
+        self._wait_for("the processing of all records", readers, lambda client: self._processed_by(client) >= {
+            sent["value"] for sent in due if sent["partition"].startswith(f"{client.split('-')[0]}-input")})
         self.stop(readers)
         ends = self._final_ends(side)
         finals = [f"rdkafka{self.tag}-{reader}" for reader in (FINAL, FINAL_UNCOMMITTED)]
@@ -163,7 +168,7 @@ class ClientLoad:
         seen = noticed(events, self.steady_ns)
         counts = collections.Counter(event["op"] for event in events)
         print(f"{len(self.clients)} clients: {counts['ok']} records, {counts['committed']} commits, {counts['aborted']} aborts; "
-              f"noticed: {seen or 'nothing'}", flush=True)
+              f"repeated calls: {counts['retried']}; noticed: {seen or 'nothing'}", flush=True)
         found = complaints(without_allowed_repeats(events) if allows_errors else events)
         assert not found, "\n".join(found)
         assert allows_errors or not seen, f"applications have noticed {seen}"

@@ -19,6 +19,7 @@ INPUT, OUTPUT, SPANNING = (f"{PREFIX}-{name}" for name in ("input", "output", "s
 SEND_SECONDS, STEP_SECONDS, CALL_SECONDS = 0.04, 0.15, 120
 BATCH_RECORDS_MAX = 200
 ABORT_EVERY = 5
+RECONNECTS = {"connections.max.idle.ms": 2000, "topic.metadata.refresh.interval.ms": 4000} if "RECONNECTS" in os.environ else {}
 
 
 def place(topic: str, partition: int) -> str:
@@ -31,6 +32,8 @@ class Client(threading.Thread):
         self.role, self.arguments = role, arguments
         self.names = (f"{self.name}:{run}.{number}" for number in itertools.count())
         self.settings = {"bootstrap.servers": bootstrap, "client.id": self.name, "log_level": 5}
+        if os.environ.get("DEBUG_CLIENT") == self.name:
+            self.settings |= {"debug": "generic,broker,protocol,eos,cgrp", "log_level": 7}
         self.stopping = threading.Event()
         self.cleanup = contextlib.ExitStack()
         self.batch: list[Message] = []
@@ -70,16 +73,16 @@ class Client(threading.Thread):
         self.producer.flush()
 
     def init_transactions(self, timeout_ms: int = 120_000) -> None:
-        self.producer = Producer({**self.settings, "transactional.id": self.name, "transaction.timeout.ms": timeout_ms})
+        self.producer = Producer({**self.settings, "transactional.id": self.name, "transaction.timeout.ms": timeout_ms, **RECONNECTS})
         self.producer.init_transactions(CALL_SECONDS)
 
-    def call(self, function: Callable[..., None], *arguments: Any) -> None:
-        """librdkafka leaves some retries of its transactional calls to the application."""
+    def call(self, function: Callable[..., Any], *arguments: Any) -> Any:
+        """librdkafka leaves some retries to the application, also that of committed() after any move of the coordinator."""
         while True:
             try:
                 return function(*arguments)
             except KafkaException as failure:
-                if not failure.args[0].retriable():
+                if not failure.args[0].retriable() and (failure.args[0].fatal() or failure.args[0].code() != KafkaError.NOT_COORDINATOR):
                     raise
                 self.note("retried", error=failure.args[0].name())
 
@@ -115,7 +118,7 @@ class Client(threading.Thread):
 
     def fetch_offsets(self, topic: str) -> list[TopicPartition]:
         asked = time.monotonic_ns()
-        found = self.consumer.committed([TopicPartition(topic, partition) for partition in range(PARTITIONS)], CALL_SECONDS)
+        found = self.call(self.consumer.committed, [TopicPartition(topic, partition) for partition in range(PARTITIONS)], CALL_SECONDS)
         for one in found:
             self.note("fetched", group=self.name, partition=place(topic, one.partition), offset=max(one.offset, -1), asked=asked,
                       writer=one.metadata)
@@ -163,14 +166,15 @@ class Client(threading.Thread):
     def run_spanning(self) -> None:
         def work(txn: str) -> None:
             self.send_to_all(SPANNING, txn)
-            self.send_offsets(txn, SPANNING, {0: range(1)})
+            if self.role != "spanning-records":
+                self.send_offsets(txn, SPANNING, {0: range(1)})
             self.note("opened", txn=txn)
             self.stopping.wait()
             self.send_to_all(SPANNING, txn)
 
         self.open_consumer()
         self.init_transactions(900_000)
-        self.transact(work, self.role == "spanning-commit")
+        self.transact(work, self.role != "spanning-abort")
         self.fetch_offsets(SPANNING)
 
     def run_copier(self) -> None:

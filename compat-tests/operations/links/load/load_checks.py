@@ -1,6 +1,6 @@
 """Checks the history of a ClientLoad.  It has the events of harness/history/history.py, each with `who`, and these:
 
-  opened    txn                  a spanning transaction has records and offsets, and waits
+  opened    txn                  a spanning transaction has begun, and waits
   assigned                       a member has got partitions
   saved     partition offset     a member's commit is acknowledged
   shared    value                a member of a share group has received a record

@@ -29,11 +29,12 @@ def full_load(linked: Linked, tag: str = "") -> ClientLoad:
 
 
 def assert_transactions_are_open(side: Side, load: ClientLoad) -> None:
-    """Each partition has the first records of both spanning transactions, and no marker."""
+    """Each partition has the first records of the spanning transactions, and no marker."""
     for topic in (topic for topic in load.topics if topic.endswith("-spanning")):
+        writers = sum(client.startswith(topic) for client in load.clients)
         for partition in range(PARTITIONS):
             ends = side.stable_end(topic, partition), side.end(topic, partition)
-            assert ends == (0, 2), f"the last stable offset and the end of {topic}-{partition} in {side.cluster.folder.name} are {ends}"
+            assert ends == (0, writers), f"the stable end and the end of {topic}-{partition} in {side.cluster.folder.name} are {ends}"
 
 
 def switch_under_load(linked: Linked, load: ClientLoad) -> None:
