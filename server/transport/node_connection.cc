@@ -5,7 +5,6 @@
 
 #include "server/runtime/metrics/shard_metrics.h"
 #include "server/transport/errc.h"
-#include "server/transport/link_client_id.h"
 #include "server/transport/request_frame.h"
 #include "wire/codec/reader.h"
 
@@ -109,7 +108,7 @@ Task<NodeResult<ResponseFrame>> NodeConnection::exchange_in(std::int16_t version
   wire::Writer writer;
   const std::int32_t id = ++last_correlation_id_;
   // The request limits its response, except for the first batch, which is as large as a producer could make it.
-  if (messages.api_key() == wire::ApiKey::FETCH && !linked_cluster_of(client_id_)) reader_.accept_any_size();
+  if (messages.api_key() == wire::ApiKey::FETCH && !limits_fetch_responses_) reader_.accept_any_size();
   const auto begun = begin_request_frame(writer, messages.api_key(), version, id, client_id_);
   if (!begun) co_return begun.error();
   if (const auto encoded = messages.encode_request(writer, version); !encoded) {

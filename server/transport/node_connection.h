@@ -76,6 +76,9 @@ class NodeConnection final : public std::enable_shared_from_this<NodeConnection>
   // Returns the transport of an idle connection.  This object must not be used afterwards.
   std::unique_ptr<Transport> release() { return std::move(transport_); }
 
+  // Applies the limit of responses also to Fetch, for a node that is not trusted.
+  void limit_fetch_responses() { limits_fetch_responses_ = true; }
+
  private:
   struct Waiting {
     Instant deadline;
@@ -102,6 +105,7 @@ class NodeConnection final : public std::enable_shared_from_this<NodeConnection>
   std::unique_ptr<Transport> transport_;
   const NodeAddress address_;
   const std::string client_id_;
+  bool limits_fetch_responses_ = false;
   ApiVersionTable versions_;
   ResponseReader reader_;
   std::size_t partial_bytes_seen_ = 0;  // By the last extend_while_receiving().

@@ -6,7 +6,6 @@
 #include "server/runtime/printed_address.h"
 #include "server/transport/connecting.h"
 #include "server/transport/errc.h"
-#include "server/transport/link_client_id.h"
 #include "server/transport/node_login.h"
 #include "server/transport/proxy_header.h"
 #include "wire/schema/api_versions_request.h"
@@ -135,7 +134,7 @@ Task<NodeResult<>> NodeDialer::learn_versions(NodeConnection& connection, millis
   request.client_software_version = "1";
   wire::ApiVersionsResponse response;
   const MessagePair messages(request, response);
-  const std::int16_t version = linked_cluster_of(settings_.client_id) ? std::int16_t{0} : kApiVersionsVersion;
+  const std::int16_t version = settings_.foreign_cluster_id ? std::int16_t{0} : kApiVersionsVersion;
   const auto received = co_await connection.exchange_in(version, messages, timeout);
   if (!received) co_return received.error();
   ApiVersionTable versions;
@@ -160,7 +159,7 @@ Task<NodeResult<>> NodeDialer::introduce(NodeConnection& connection, ConnectAtte
   } else if (done && security_->tls() != nullptr) {
     count_event(ChannelEvent::logins);
   }
-  const std::string_view cluster_id = linked_cluster_of(settings_.client_id).value_or("");
+  const std::string cluster_id = settings_.foreign_cluster_id.value_or("");
   if (done && !cluster_id.empty()) done = co_await expect_cluster(connection, cluster_id, timeout);
   attempt.connection_ = nullptr;
   co_return done;
@@ -204,6 +203,7 @@ Task<NodeResult<std::shared_ptr<NodeConnection>>> NodeDialer::connect(NodeAddres
   if (!transport) co_return transport.error();
   auto connection =
       std::make_shared<NodeConnection>(shard_, buffers_, std::move(*transport), address, settings_.client_id);
+  if (settings_.foreign_cluster_id) connection->limit_fetch_responses();
   const auto introduced = co_await introduce(*connection, attempt);
   if (introduced) co_return std::move(connection);
   connection->close();

@@ -5,7 +5,6 @@
 #include <fmt/format.h>
 
 #include "server/transport/client_tls.h"
-#include "server/transport/link_client_id.h"
 #include "server/transport/tokens/token_login.h"
 #include "wire/base/task_group.h"
 #include "wire/schema/api_versions_request.h"
@@ -119,9 +118,10 @@ Task<LinkResult<std::shared_ptr<SourceCluster>>> SourceCluster::open(Shard& shar
   const auto load = [&settings] { return load_source_security(*settings); };
   const auto security = co_await pool.run(load);
   if (!security) co_return security.error();
-  const NodeDialer::Settings dialing{.client_id = link_client_id(link.source_cluster_id),
+  const NodeDialer::Settings dialing{.client_id = "muir-link-" + link.name,
                                      .setup_timeout = kTimeout / 3,
-                                     .login_timeout = kTimeout * 2 / 3};
+                                     .login_timeout = kTimeout * 2 / 3,
+                                     .foreign_cluster_id = link.source_cluster_id};
   co_return std::make_shared<SourceCluster>(NodeDialer(shard, &pool, *security, dialing), std::move(*settings),
                                             std::move(link.source_cluster_id));
 }
