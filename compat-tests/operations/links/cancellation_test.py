@@ -85,8 +85,21 @@ class Cancellation(unittest.TestCase):
         with switch_at(linked, "hold", hold_ms_max=2500) as command, self.hanging(linked.source.nodes[0]):
             self.assertIn("Writes were held for 2500 ms", outcome_of(command)["cancellation"])
             linked.link("alter", "--set", "switch.step.delay.ms=")
-            self.assertEqual([end["begin"] for end in linked.link("failover", "--yes")["ends"]], [1])
+            report = linked.link("failover", "--yes")
+        self.assertEqual(([end["begin"] for end in report["ends"]], report["may_lack_state"]), ([1], False))
         self.assertEqual(linked.destination.produce("orders", [b"two"]), 1)
+
+    def test_a_failover_before_the_first_complete_pass_says_so(self):
+        linked = self.enterContext(Linked())
+        linked.source.create_topic("orders", 20)
+        partitions = [{"partition_index": index, "committed_offset": 0, "committed_metadata": "m" * 4000} for index in range(20)]
+        with contextlib.closing(linked.source.client()) as client:
+            client.until(lambda one: not errors_in(one), "FindCoordinator", 3, key="large")
+            for group in range(20):
+                client.must("OffsetCommit", 8, group_id=f"large-{group}", topics=[{"name": "orders", "partitions": partitions}])
+        linked.create({"max.state.bytes": str(1 << 20)})
+        linked.wait_for_status(lambda status: "max.state.bytes" in str(status["problems"]))
+        self.assertIn("may be missing", linked.try_link("failover", "--yes").stdout)
 
     def test_other_brokers_cancel_the_switch_of_a_driver_that_hangs(self):
         linked = self.start({"switch.step.delay.ms": "1000"}, destination_nodes=3, controllers=1)

@@ -154,8 +154,9 @@ struct PromotionReport {
   std::vector<LinkRange> ends;  // `begin`: the end of the copy.  `end`: the last known end of the source, or -1.
   std::vector<CutOffset> cut_offsets;
   std::vector<EndedTransaction> transactions;
+  bool may_lack_state = false;  // The link had not read all topics, groups and transactions once.
 };
-BOOST_DESCRIBE_STRUCT(PromotionReport, (), (is_failover, ends, cut_offsets, transactions))
+BOOST_DESCRIBE_STRUCT(PromotionReport, (), (is_failover, ends, cut_offsets, transactions, may_lack_state))
 
 // `reverse` returns it.
 struct ReversalPlan {

@@ -52,7 +52,8 @@ struct SurveyedPartition {
 };
 BOOST_DESCRIBE_STRUCT(SurveyedPartition, (),
                       (topic_id, partition, leader_epoch, start, end, high_watermark, source_end, source_epoch,
-                       last_plain_offset, highest_producer_id, copied_bytes, is_settled, lag, problem, producers, epochs))
+                       last_plain_offset, highest_producer_id, copied_bytes, is_settled, lag, problem, producers,
+                       epochs))
 
 // In a phase without copying, no append is in progress when a broker responds, and none follows.
 using CopySurvey = std::vector<SurveyedPartition>;

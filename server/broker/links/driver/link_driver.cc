@@ -154,9 +154,18 @@ Task<void> LinkDriver::measure() {
     const bool knows_topics = has_mirrored_;
     const ClusterSurvey survey = co_await survey_cluster(driven_.context, link.name, options);
     if (knows_topics || !survey.partitions.empty()) meter_.add(*driven_.context.image(), survey, driven_.now());
+    co_await note_first_read(link);
     co_await end_adoption(link, survey);
     co_await driven_.pause(link, kMeasureInterval + std::chrono::milliseconds{meter_.partition_count() / 2});
   }
+}
+
+Task<void> LinkDriver::note_first_read(const LinkRecord& link) {
+  if (link.notes.contains(kReadOnceNote) || !has_mirrored_ || driven_.state.lag_ms() < 0) co_return;
+  LinkChange change = change_in_phase(link);
+  change.notes[std::string(kReadOnceNote)] = "true";
+  const auto changed = co_await driven_.context.change(std::move(change));
+  if (changed) log_info("A link has read all topics, groups and transactions", field("link", link.name));
 }
 
 // From then on the copies of a reversed link are protected from a source that has lost everything, as others are.
@@ -190,6 +199,7 @@ LinkStatus LinkDriver::status(bool lists_topics) const {
   if (driven_.mirror) std::ranges::copy(driven_.mirror->problems(), std::back_inserter(status.problems));
   if (!driven_.state.problem().empty()) status.problems.push_back(driven_.state.problem());
   meter_.describe(status, lists_topics);
+  if (!link.notes.contains(kReadOnceNote)) status.is_measured = false;
   if (driven_.state.lag_ms() < 0 || (link.phase == LinkPhase::copying && !has_mirrored_)) status.is_measured = false;
   return status;
 }

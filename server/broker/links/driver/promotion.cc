@@ -109,6 +109,7 @@ Task<LinkResult<>> Promotion::seal_copies(const LinkRecord& link, const SwitchNo
   for (const TopicCopy& copy : copies_of(*image, link.name)) sealed.source_topics[copy.source_topic] = copy.topic_id;
   sealed.report = StateImport(driven_.context, link, driven_.state.state()).report(sealed.copies, is_failover);
   sealed.report.is_failover = is_failover;
+  sealed.report.may_lack_state = note.is_failover && !link.notes.contains(kReadOnceNote);
   sealed.report.ends = std::move(ends);
   std::ranges::stable_sort(sealed.report.ends, {}, &LinkRange::topic);
   const auto saved = co_await driven_.state.save(kSealDocument, to_link_text(sealed));

@@ -13,6 +13,9 @@
 
 namespace muir::server {
 
+// A link has this note once it has read all topics, groups and transactions of its source.
+inline constexpr std::string_view kReadOnceNote = "read-once";
+
 // The steps after the commit, in their order.
 enum class PromotionStep : std::uint8_t { seal, raise, groups, transactions, release, markers, turn };
 BOOST_DESCRIBE_ENUM(PromotionStep, seal, raise, groups, transactions, release, markers, turn)
