@@ -198,7 +198,7 @@ muir_library(server/proxy DEPENDS wire/base wire/codec wire/schema server/runtim
              server/transport server/errors server/tenancy/tenant server/tenancy/quota server/request
              server/request/login server/net server/proxy/access server/transport/tokens server/runtime/metrics
              wire/record auth/sasl server/metadata/links)
-muir_library(server/proxy/links DEPENDS wire/base wire/schema server/runtime server/metadata/links server/proxy)
+muir_library(server/proxy/links DEPENDS wire/schema server/runtime server/metadata/links server/proxy)
 
 # Floor 9
 muir_library(server/admin/http DEPENDS wire/base wire/codec wire/record auth/sasl auth/tls server/runtime server/config
@@ -250,7 +250,7 @@ muir_library(server/process DEPENDS wire/base wire/codec wire/schema storage/dis
              server/kraft/channel server/replica/encryption server/replica/partitions server/replica/fetching
              server/request server/request/login/strimzi server/request/authorizers server/coordinator/host server/net
              server/broker/cluster server/broker/share server/broker/services server/transport/tokens
-             server/broker/telemetry server/broker/tenants server/proxy/access server/proxy server/admin/http
+             server/broker/telemetry server/broker/tenants server/proxy server/admin/http
              server/admin/strimzi server/admin/console server/admin/metrics server/handlers server/handlers/telemetry
              server/handlers/tenant server/process/plugins server/admin/traffic server/config/tiering
              server/broker/tiering server/proxy/links server/broker/links)

@@ -14,6 +14,7 @@ from harness.polling import SECONDS_MAX, eventually
 from harness.proxy_process import Proxy, Settings
 from harness.raw_connection import API_VERSIONS, RawConnection, api_versions_request, request_header
 from harness.schema_client import request_frame
+from proxy.fake_broker import TENANT, FakeBroker, metadata_body, versions_body
 from proxy.proxy_requests import compact
 
 FIND_COORDINATOR, HEARTBEAT, DESCRIBE_GROUPS, SASL_HANDSHAKE, SASL_AUTHENTICATE = 10, 12, 15, 17, 36
@@ -21,34 +22,6 @@ DELETE_TOPICS, TXN_OFFSET_COMMIT, VOTE, DESCRIBE_TRANSACTIONS, SHARE_FETCH = 20,
 COORDINATOR_NOT_AVAILABLE, UNSUPPORTED_VERSION, REBOOTSTRAP_REQUIRED = 15, 35, 129
 HIGH_ID = 2**30 + 5
 UNKNOWN_TAG = b"\x01\x63\x06secret"
-TENANT: Settings = {"muir.tenants.listeners": "PLAINTEXT", "muir.tenant.acme.listeners": "PLAINTEXT",
-                    "muir.tenant.acme.secret": "0123456789abcdef"}
-
-
-class Accepted(RawConnection):  # type: ignore[misc]
-    """The broker's side of a connection."""
-
-    def __init__(self, accepted: socket.socket) -> None:
-        self.socket = accepted
-        self.socket.settimeout(SECONDS_MAX)
-
-    def respond(self, body: bytes) -> bytes:
-        """Responds to the next request, and returns it."""
-        request: bytes = self.receive()
-        self.send(request[4:8] + body)
-        return request
-
-
-class FakeBroker:
-    def __init__(self, test: unittest.TestCase) -> None:
-        self.test = test
-        self.listener = test.enterContext(socket.create_server(("127.0.0.1", 0)))
-        self.listener.settimeout(SECONDS_MAX)
-        self.port: int = self.listener.getsockname()[1]
-
-    def accept(self) -> Accepted:
-        accepted: Accepted = self.test.enterContext(Accepted(self.listener.accept()[0]))
-        return accepted
 
 
 def heartbeat(group: str = "g", tags: bytes = b"\0") -> bytes:
@@ -59,15 +32,6 @@ def heartbeat(group: str = "g", tags: bytes = b"\0") -> bytes:
 def metadata_request() -> bytes:
     request: bytes = request_header(METADATA, 4, 3) + struct.pack(">i?", 0, False)
     return request
-
-
-def metadata_body(ports: dict[int, int], host: str = "127.0.0.1") -> bytes:
-    brokers = b"".join(struct.pack(">i", node) + string(host) + struct.pack(">ih", port, -1) for node, port in ports.items())
-    return struct.pack(">ii", 0, len(ports)) + brokers + struct.pack(">hii", -1, -1, 0)
-
-
-def versions_body(error: int, versions: dict[int, tuple[int, int]]) -> bytes:
-    return struct.pack(">hi", error, len(versions)) + b"".join(struct.pack(">hhh", key, *span) for key, span in versions.items())
 
 
 def endpoints_tag(node: int, host: str, port: int) -> bytes:

@@ -21,7 +21,7 @@ from harness.record_batch import record_batch
 from harness.schema_client import Client, call_once, errors_in, request_frame
 from harness.schema_messages import APIS, Codec
 from proxy.fake_link import FakeLink
-from proxy.fake_upstream_test import TENANT, Accepted, FakeBroker, metadata_body, versions_body
+from proxy.fake_broker import TENANT, Accepted, FakeBroker, metadata_body, versions_body
 from proxy.proxy_requests import metadata
 
 HEARTBEAT = request_frame("Heartbeat", 0)

@@ -21,7 +21,7 @@ MAY_PACK_REQUESTS = {
     "clients/invalid_text_test.py", "faults/cluster/response_limit_test.py", "harness/kafka_messages.py", "harness/many_partitions.py",
     "harness/request_fields.py", "harness/schema_client.py", "protocol/input/bad_input_test.py", "protocol/input/negotiation_test.py",
     "protocol/quota/quota_test.py", "proxy/fake_upstream_test.py", "security/attacks/attackers.py", "security/cves_test.py",
-    "proxy/removed_requests.py", "security/sasl_states_test.py", "storage/disk/offsets_compaction_test.py"}
+    "proxy/removed_requests.py", "proxy/switch_test.py", "security/sasl_states_test.py", "storage/disk/offsets_compaction_test.py"}
 PACKING = ([HARNESS, "raw_connection", "request_header"], [HARNESS, "request_fields", "ask"])
 LATE_IMPORT = re.compile(r"^(?:import|from) .*# noqa:.*E402", re.MULTILINE)
 

@@ -27,7 +27,7 @@ inline CoordinatorRecord test_offset(std::int64_t offset, std::string_view group
 
 // A partition of a source, and a cursor that reads each batch when it is written.
 struct FollowedPartition {
-  FollowedPartition(StateTable& table, const LinkNames& link_names, StateTopic of = StateTopic::groups,
+  FollowedPartition(StateTable& table, const LinkNames& link_names, FollowedTopic of = FollowedTopic::groups,
                     std::int32_t index = 0)
       : names(link_names), topic(of), cursor(of, table.part(of, index), 1) {
     cursor.begin_pass(0, 0);
@@ -69,7 +69,7 @@ struct FollowedPartition {
   }
 
   const LinkNames& names;
-  StateTopic topic;
+  FollowedTopic topic;
   StateCursor cursor;
   wire::Compression compression;
   std::int64_t end = 0;

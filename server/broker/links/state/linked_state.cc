@@ -19,7 +19,7 @@
 namespace muir::server {
 namespace {
 
-std::size_t name_count_in(const StateTable& table, StateTopic topic) {
+std::size_t name_count_in(const StateTable& table, FollowedTopic topic) {
   std::size_t count = 0;
   for (const StateSection* const section : table.sections(topic)) count += section->name_count();
   return count;
@@ -40,14 +40,14 @@ std::int64_t last_change_of(const StateSection& section, std::string_view group)
 // A name is in two sections if the source's topic has got more partitions.  The newer state applies.
 const StateSection* section_with(const StateTable& table, std::string_view group) {
   const StateSection* found = nullptr;
-  for (const StateSection* const section : table.sections(StateTopic::groups)) {
+  for (const StateSection* const section : table.sections(FollowedTopic::groups)) {
     if (section->entries_of(group).empty()) continue;
     if (found == nullptr || last_change_of(*section, group) > last_change_of(*found, group)) found = section;
   }
   return found;
 }
 
-std::map<std::string_view, const StateEntry*> newest_entries(const StateTable& table, StateTopic topic) {
+std::map<std::string_view, const StateEntry*> newest_entries(const StateTable& table, FollowedTopic topic) {
   std::map<std::string_view, const StateEntry*> entries;
   for (const StateSection* const section : table.sections(topic)) {
     for (const auto& [key, entry] : section->entries()) {
@@ -69,7 +69,7 @@ std::optional<LinkedTransaction> transaction_in(std::string_view key, std::strin
 // Visits the transactions in no order, and without a copy of all.
 template <class Visit>
 void visit_transactions(const StateTable& table, Visit visit) {
-  for (const StateSection* const section : table.sections(StateTopic::transactions)) {
+  for (const StateSection* const section : table.sections(FollowedTopic::transactions)) {
     for (const auto& [key, entry] : section->entries()) {
       if (const auto one = transaction_in(key, entry.value)) visit(*one);
     }
@@ -78,7 +78,7 @@ void visit_transactions(const StateTable& table, Visit visit) {
 
 template <class Visit>
 void visit_pending(const StateTable& table, Visit visit) {
-  for (const StateSection* const section : table.sections(StateTopic::groups)) {
+  for (const StateSection* const section : table.sections(FollowedTopic::groups)) {
     for (const auto& [producer, key] : section->pending())
       visit(PendingValue::of(section->entries().find(key)->second.value));
   }
@@ -123,14 +123,14 @@ OwnedBytes with_commit_time(std::string_view offset, std::int64_t time_ms) {
 
 }  // namespace
 
-bool LinkedState::has_exact_groups() const { return !table_.described_ms(StateTopic::groups); }
-bool LinkedState::has_exact_transactions() const { return !table_.described_ms(StateTopic::transactions); }
-std::size_t LinkedState::group_count() const { return name_count_in(table_, StateTopic::groups); }
-std::size_t LinkedState::transaction_count() const { return name_count_in(table_, StateTopic::transactions); }
+bool LinkedState::has_exact_groups() const { return !table_.described_ms(FollowedTopic::groups); }
+bool LinkedState::has_exact_transactions() const { return !table_.described_ms(FollowedTopic::transactions); }
+std::size_t LinkedState::group_count() const { return name_count_in(table_, FollowedTopic::groups); }
+std::size_t LinkedState::transaction_count() const { return name_count_in(table_, FollowedTopic::transactions); }
 
 std::vector<std::string> LinkedState::group_ids() const {
   std::set<std::string_view> ids;
-  for (const StateSection* const section : table_.sections(StateTopic::groups)) {
+  for (const StateSection* const section : table_.sections(FollowedTopic::groups)) {
     for (const std::string_view id : section->names()) ids.insert(id);
   }
   return {ids.begin(), ids.end()};
@@ -141,7 +141,7 @@ LinkedGroup LinkedState::group(std::string_view id) const {
   const StateSection* const section = section_with(table_, id);
   if (section == nullptr) return found;
   const std::string_view group_type = section->group_type(id);
-  const auto described_ms = table_.described_ms(StateTopic::groups);
+  const auto described_ms = table_.described_ms(FollowedTopic::groups);
   for (const GroupRecordType& type : group_record_types()) {
     const bool is_offset = type.key->api_key == EntryKey::kOffset;
     if (!is_offset && type.group_type != group_type) continue;
@@ -158,7 +158,7 @@ LinkedGroup LinkedState::group(std::string_view id) const {
 
 std::vector<LinkedMember> LinkedState::members() const {
   std::vector<LinkedMember> found;
-  for (const StateSection* const section : table_.sections(StateTopic::groups)) {
+  for (const StateSection* const section : table_.sections(FollowedTopic::groups)) {
     for (const std::string_view id : section->names()) {
       add_members<wire::GroupMetadataValue>(*section, id, found);
       add_members<wire::ConsumerGroupMemberMetadataValue>(*section, id, found);
@@ -176,7 +176,7 @@ std::vector<LinkedMember> LinkedState::members() const {
 
 std::vector<LinkedSharePartition> LinkedState::share_partitions() const {
   std::vector<LinkedSharePartition> found;
-  for (const auto& [key, entry] : newest_entries(table_, StateTopic::shares)) {
+  for (const auto& [key, entry] : newest_entries(table_, FollowedTopic::shares)) {
     auto record = parse_share_state_record(EntryKey::of(key).record_key(), as_bytes(entry->value));
     if (record && record->value) found.push_back({std::move(record->key), std::move(*record->value)});
   }
@@ -192,9 +192,9 @@ std::vector<LinkedTransaction> LinkedState::transactions() const {
     lacks_offsets |= is_producer_alias(pending.producer_id);  // It may be that of any producer.
   });
   const auto is_of_offsets = [](const TopicPartition& one) { return one.topic == kOffsetsTopic.name; };
-  const auto described_ms = table_.described_ms(StateTopic::transactions);
+  const auto described_ms = table_.described_ms(FollowedTopic::transactions);
   std::vector<LinkedTransaction> found;
-  for (const auto& [key, entry] : newest_entries(table_, StateTopic::transactions)) {
+  for (const auto& [key, entry] : newest_entries(table_, FollowedTopic::transactions)) {
     auto one = transaction_in(key, entry->value);
     if (!one) continue;
     TransactionMetadata& metadata = one->metadata;
@@ -224,7 +224,7 @@ bool LinkedState::has_prepared_commit() const {
 
 std::string LinkedState::transactional_id_of(std::int64_t producer_id) const {
   const std::string wanted = big_endian_text(producer_id);
-  for (const StateSection* const section : table_.sections(StateTopic::transactions)) {
+  for (const StateSection* const section : table_.sections(FollowedTopic::transactions)) {
     for (const auto& [key, entry] : section->entries()) {
       if (entry.value.find(wanted) == std::string::npos) continue;  // Saves the decoding.
       const auto one = transaction_in(key, entry.value);

@@ -127,14 +127,14 @@ class MessageRenamer final : public wire::EntityVisitor {
 };
 
 // Returns the tables of the key and the value, or nulls.
-std::pair<const wire::MessageTable*, const wire::MessageTable*> tables_of(StateTopic topic, std::int16_t type) {
-  if (topic == StateTopic::transactions && type == wire::TransactionLogKey::kApiKey)
+std::pair<const wire::MessageTable*, const wire::MessageTable*> tables_of(FollowedTopic topic, std::int16_t type) {
+  if (topic == FollowedTopic::transactions && type == wire::TransactionLogKey::kApiKey)
     return {&wire::TransactionLogKey::table(), &wire::TransactionLogValue::table()};
-  if (topic == StateTopic::shares && type == wire::ShareSnapshotKey::kApiKey)
+  if (topic == FollowedTopic::shares && type == wire::ShareSnapshotKey::kApiKey)
     return {&wire::ShareSnapshotKey::table(), &wire::ShareSnapshotValue::table()};
-  if (topic == StateTopic::shares && type == wire::ShareUpdateKey::kApiKey)
+  if (topic == FollowedTopic::shares && type == wire::ShareUpdateKey::kApiKey)
     return {&wire::ShareUpdateKey::table(), &wire::ShareUpdateValue::table()};
-  const GroupRecordType* const found = topic == StateTopic::groups ? find_group_record_type(type) : nullptr;
+  const GroupRecordType* const found = topic == FollowedTopic::groups ? find_group_record_type(type) : nullptr;
   if (found == nullptr) return {};
   return {found->key, found->value};
 }
@@ -153,13 +153,13 @@ std::string transaction_entry(std::string_view key, const std::string& value, bo
 
 }  // namespace
 
-std::optional<StateChange> rename_state_record(const LinkNames& names, StateTopic topic, const wire::RecordView& record,
-                                               ProducerIdAndEpoch transaction) {
+std::optional<StateChange> rename_state_record(const LinkNames& names, FollowedTopic topic,
+                                               const wire::RecordView& record, ProducerIdAndEpoch transaction) {
   wire::Reader head(record.key.value_or(ByteView()));
   const auto [key_table, value_table] = tables_of(topic, head.read_int16());
   const std::string_view source_name = head.read_text(head.read_uint16());
   if (!head.ok() || key_table == nullptr || !source_name.starts_with(names.source_prefix())) return std::nullopt;
-  const bool is_pending = topic == StateTopic::groups && key_table->api_key == EntryKey::kOffset &&
+  const bool is_pending = topic == FollowedTopic::groups && key_table->api_key == EntryKey::kOffset &&
                           transaction.id.value >= 0 && record.value;
   MessageRenamer key_renamer(names, *key_table);
   const std::string key = key_renamer.rename(*record.key);
@@ -172,7 +172,7 @@ std::optional<StateChange> rename_state_record(const LinkNames& names, StateTopi
   MessageRenamer value_renamer(names, *value_table);
   std::string value = value_renamer.rename(*record.value);
   if (is_pending) return pending_change(parts, value, transaction, record.offset);
-  if (topic == StateTopic::transactions) value = transaction_entry(key, value, value_renamer.has_dropped());
+  if (topic == FollowedTopic::transactions) value = transaction_entry(key, value, value_renamer.has_dropped());
   return StateChange{parts.text(), StateEntry{std::move(value), record.timestamp}};
 }
 

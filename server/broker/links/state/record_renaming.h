@@ -16,8 +16,8 @@ inline constexpr std::size_t kStateValueBytesMax = 8 << 20;
 // Returns what a record of an internal topic of the source changes in the table, with the names and ids that the same
 // requests would have stored here.  Returns nothing for a record outside the link's scope, or of an unknown type.
 // `transaction` has no id unless the batch is transactional.  The bytes are not trusted.
-std::optional<StateChange> rename_state_record(const LinkNames& names, StateTopic topic, const wire::RecordView& record,
-                                               ProducerIdAndEpoch transaction = {});
+std::optional<StateChange> rename_state_record(const LinkNames& names, FollowedTopic topic,
+                                               const wire::RecordView& record, ProducerIdAndEpoch transaction = {});
 
 // A Muir source stores the pending offsets of an imported tenant under an alias: salted_producer_id().
 inline constexpr std::int64_t kProducerAliasBit = std::int64_t{1} << 62;

@@ -25,13 +25,15 @@ struct RecordRenaming : ::testing::Test {
     transactions.write({transaction_record("x", open, TransactionVersion::v0)});
     return state.transactions().at(0);
   }
-  std::optional<std::string_view> unreadable() { return table.part(StateTopic::groups, 0).section.unreadable_name(); }
+  std::optional<std::string_view> unreadable() {
+    return table.part(FollowedTopic::groups, 0).section.unreadable_name();
+  }
 
   LinkNames names = names_into_acme("", std::make_shared<TopicIdCipher>(OwnedBytes(32)));
   StateTable table;
   const LinkedState state{table};
   FollowedPartition groups{table, names};
-  FollowedPartition transactions{table, names, StateTopic::transactions};
+  FollowedPartition transactions{table, names, FollowedTopic::transactions};
   const TopicPartition offsets{"__consumer_offsets", 41};
 };
 
@@ -86,7 +88,7 @@ TEST_F(RecordRenaming, KeepsTheNamesOfAMovingTenantAndNothingOfOthers) {
   groups.write(consumer_group_in("rival.", {}, 0));
   groups.write({test_offset(1, "rival.g", "rival.t")}, 4);
   groups.write({test_offset(1, "acme.g", "rival.t")});
-  EXPECT_EQ(table.bytes_without(StateTopic::shares), 0U);
+  EXPECT_EQ(table.bytes_without(FollowedTopic::shares), 0U);
   const auto own = consumer_group_in("acme.", Uuid::random(), 0);
   groups.write(own);
   EXPECT_EQ(state.group("acme.g").records, own);
@@ -130,14 +132,14 @@ TEST_F(RecordRenaming, ATransactionWithAnythingOutsideTheScopeIsIncomplete) {
     EXPECT_TRUE(open_transaction({offsets}).is_incomplete);
     groups.mark(4, true);
   }
-  EXPECT_EQ(table.bytes_without(StateTopic::transactions), 0U);
+  EXPECT_EQ(table.bytes_without(FollowedTopic::transactions), 0U);
 }
 
 TEST_F(RecordRenaming, UndoesTheAliasOfAProducer) {
   const ProducerId alias = salted_producer_id(ProducerId{4}, 0x123456789abc);
   groups.write({test_offset(1)}, alias.value);
   EXPECT_TRUE(open_transaction({offsets}).is_incomplete);
-  StateSection& section = table.part(StateTopic::groups, 0).section;
+  StateSection& section = table.part(FollowedTopic::groups, 0).section;
   StateChange change{section.entries().begin()->first, section.entries().begin()->second};
   undo_producer_alias(change, 0x123456789abc);
   section.apply(change);
@@ -148,7 +150,7 @@ TEST_F(RecordRenaming, UndoesTheAliasOfAProducer) {
 }
 
 TEST_F(RecordRenaming, ADescribedTransactionIsIncompleteIfItMayHaveOffsets) {
-  table.part(StateTopic::groups, StateTable::kDescribed).position = StatePosition();
+  table.part(FollowedTopic::groups, StateTable::kDescribed).position = StatePosition();
   for (const bool shows_offsets : {true, false}) {
     transactions.write({described_record({.transactional_id = "x", .transaction_state = "Ongoing"}, shows_offsets)});
     EXPECT_EQ(state.transactions().at(0).is_incomplete, !shows_offsets);

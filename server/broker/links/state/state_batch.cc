@@ -19,7 +19,7 @@ constexpr std::int64_t kSourceOffsetMax = std::int64_t{1} << 62;
 
 class StateBatchDecoder {
  public:
-  StateBatchDecoder(const LinkNames& names, StateTopic topic, const std::atomic<bool>& is_cancelled)
+  StateBatchDecoder(const LinkNames& names, FollowedTopic topic, const std::atomic<bool>& is_cancelled)
       : names_(names), topic_(topic), is_cancelled_(is_cancelled) {}
 
   LinkResult<> decode(const wire::BatchWalker::Step& step, StateBatch& batch) {
@@ -90,7 +90,7 @@ class StateBatchDecoder {
   }
 
   const LinkNames& names_;
-  const StateTopic topic_;
+  const FollowedTopic topic_;
   const std::atomic<bool>& is_cancelled_;
   wire::Decompressor decompressor_;
   wire::LegacyRecordReader legacy_;
@@ -99,7 +99,7 @@ class StateBatchDecoder {
 
 }  // namespace
 
-LinkResult<std::vector<StateBatch>> decode_state_batches(const LinkNames& names, StateTopic topic, ByteView batches,
+LinkResult<std::vector<StateBatch>> decode_state_batches(const LinkNames& names, FollowedTopic topic, ByteView batches,
                                                          const std::atomic<bool>& is_cancelled) {
   StateBatchDecoder decoder(names, topic, is_cancelled);
   std::vector<StateBatch> decoded;

@@ -31,7 +31,7 @@ struct StateBatch {
 
 // Decodes the first batches of a Fetch response, in any message format.  It stops after some megabytes, and fails when
 // `is_cancelled` is set.  The bytes are not trusted.  Call it on the thread pool.
-LinkResult<std::vector<StateBatch>> decode_state_batches(const LinkNames& names, StateTopic topic, ByteView batches,
+LinkResult<std::vector<StateBatch>> decode_state_batches(const LinkNames& names, FollowedTopic topic, ByteView batches,
                                                          const std::atomic<bool>& is_cancelled);
 
 // Moves the changes of the batch into the section.

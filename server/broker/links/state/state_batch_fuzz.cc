@@ -40,7 +40,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   static const LinkNames kNames = names_into_acme();
   const ByteView bytes(reinterpret_cast<const std::byte*>(data), size);
   wire::Reader input(bytes);
-  const StateTopic topic = kStateTopics[static_cast<std::uint8_t>(input.read_int8()) % kStateTopics.size()];
+  const FollowedTopic topic = kFollowedTopics[static_cast<std::uint8_t>(input.read_int8()) % kFollowedTopics.size()];
   StateTable table, loaded;
   FollowedPartition source(table, kNames, topic);
   while (input.ok() && input.remaining() > 0) {

@@ -22,24 +22,24 @@ class StateCheck {
     bool is_readable = false;
   };
 
-  Task<LinkResult<>> probe(StateTopic topic);
-  Topic& of(StateTopic topic) { return topics_[static_cast<std::size_t>(topic)]; }
+  Task<LinkResult<>> probe(FollowedTopic topic);
+  Topic& of(FollowedTopic topic) { return topics_[static_cast<std::size_t>(topic)]; }
   void report_groups();
   void report_transactions(bool has_groups, bool is_described, bool is_listed);
   std::string groups_of(std::string_view type) const;
   void warn_if_any(std::string_view type, std::string code, std::string message);
-  void add(LinkSeverity severity, std::string code, StateTopic topic, std::string message) {
+  void add(LinkSeverity severity, std::string code, FollowedTopic topic, std::string message) {
     findings_.push_back({severity, std::move(code), topic_name_of(topic), std::move(message)});
   }
 
   SourceCluster& source_;
   std::vector<LinkFinding>& findings_;
-  std::array<Topic, kStateTopics.size()> topics_;
+  std::array<Topic, kFollowedTopics.size()> topics_;
   StateListing groups_;
 };
 
 // Any broker checks the permission before it looks for the partition.
-Task<LinkResult<>> StateCheck::probe(StateTopic topic) {
+Task<LinkResult<>> StateCheck::probe(FollowedTopic topic) {
   const auto access = access_to(source_, topic);
   if (!access) co_return access.error();
   of(topic).exists = *access != StateAccess::absent;
@@ -57,29 +57,29 @@ Task<LinkResult<>> StateCheck::probe(StateTopic topic) {
 
 Task<LinkResult<>> StateCheck::run(const LinkNames& names) {
   auto done = co_await refresh_state_topics(source_);
-  for (const StateTopic topic : kStateTopics) {
+  for (const FollowedTopic topic : kFollowedTopics) {
     if (done) done = co_await probe(topic);
   }
   if (!done) co_return done;
-  auto groups = co_await list_state(source_, names, StateTopic::groups);
+  auto groups = co_await list_state(source_, names, FollowedTopic::groups);
   if (!groups) co_return groups.error();
   groups_ = std::move(*groups);
-  const Topic offsets = of(StateTopic::groups);
-  const Topic states = of(StateTopic::transactions);
+  const Topic offsets = of(FollowedTopic::groups);
+  const Topic states = of(FollowedTopic::transactions);
   LinkResult<StateListing> ids;
-  if (!states.is_readable) ids = co_await list_state(source_, names, StateTopic::transactions);
+  if (!states.is_readable) ids = co_await list_state(source_, names, FollowedTopic::transactions);
   if (!ids && !ids.error().is_final) co_return ids.error();
   const bool has_ids = ids && !ids->empty();
   const bool keeps_state_elsewhere = (has_ids && !states.exists) || (!groups_.empty() && !offsets.exists);
   const bool describes_groups = keeps_state_elsewhere || (offsets.exists && !offsets.is_readable);
   if (describes_groups) report_groups();
-  if (describes_groups || (of(StateTopic::shares).exists && !of(StateTopic::shares).is_readable)) {
+  if (describes_groups || (of(FollowedTopic::shares).exists && !of(FollowedTopic::shares).is_readable)) {
     warn_if_any("share", "share-groups-redeliver",
                 "Only the start offsets of share groups are copied. Later records are delivered "
                 "again, also acknowledged ones, with new delivery counts. Members may have to join again.");
   }
   if (!describes_groups && !offsets.exists) {
-    add(LinkSeverity::note, "state-topics-absent", StateTopic::groups,
+    add(LinkSeverity::note, "state-topics-absent", FollowedTopic::groups,
         "The source has no groups yet, so it is not known whether it shows their records. Check again before the "
         "switch.");
   }
@@ -89,7 +89,7 @@ Task<LinkResult<>> StateCheck::run(const LinkNames& names) {
 }
 
 void StateCheck::report_groups() {
-  add(LinkSeverity::warning, "groups-described", StateTopic::groups,
+  add(LinkSeverity::warning, "groups-described", FollowedTopic::groups,
       fmt::format(
           "The link cannot read the source's groups from this topic. It copies the offsets and descriptions of those "
           "that its login may describe: {} now. A switch keeps every committed offset; at a failover they can be "
@@ -107,7 +107,7 @@ void StateCheck::report_groups() {
 }
 
 void StateCheck::report_transactions(bool has_groups, bool is_described, bool is_listed) {
-  constexpr StateTopic kTopic = StateTopic::transactions;
+  constexpr FollowedTopic kTopic = FollowedTopic::transactions;
   const std::string recovery =
       " Its producer gets an abortable error, and can repeat it. A thread of Kafka Streams can fail if it is "
       "committing.";

@@ -5,7 +5,7 @@
 
 namespace muir::server {
 
-StateCursor::StateCursor(StateTopic topic, StateTable::Part& part, std::uint32_t scope)
+StateCursor::StateCursor(FollowedTopic topic, StateTable::Part& part, std::uint32_t scope)
     : topic_(topic), part_(part), position_(part.position.value_or(StatePosition())) {
   if (std::exchange(position_.scope, scope) != scope) restart(0);
 }

@@ -16,7 +16,7 @@ namespace muir::server {
 class StateCursor {
  public:
   // `part` outlives the cursor.
-  StateCursor(StateTopic topic, StateTable::Part& part, std::uint32_t scope);
+  StateCursor(FollowedTopic topic, StateTable::Part& part, std::uint32_t scope);
 
   // Begins to read up to `end`, and up to the next high watermark that the leader reports.
   void begin_pass(std::int32_t leader_epoch, std::int64_t end);
@@ -40,7 +40,7 @@ class StateCursor {
   bool should_save() const { return part_.unsaved.bytes >= StateTable::kAtomicBytesMax / 2; }
 
  private:
-  const StateTopic topic_;
+  const FollowedTopic topic_;
   StateTable::Part& part_;
   StatePosition position_;
   std::unique_ptr<StateSection> rebuilt_;

@@ -37,7 +37,7 @@ constexpr std::int16_t kOffsetFetchOfManyGroups = 8;
 // Builds the new sections in one pass.  The first failure ends it.
 class StateDescriber {
  public:
-  StateDescriber(StateSession& session, StateTopic topic)
+  StateDescriber(StateSession& session, FollowedTopic topic)
       : session_(session),
         source_(*session.source),
         table_(session.store.table()),
@@ -64,12 +64,12 @@ class StateDescriber {
   Task<void> add_offsets(std::string_view id, const Group& group);
   Task<void> fetch_share_offsets(const Chunk& chunk);
   Task<void> describe_transactions(const Chunk& chunk);
-  Task<void> publish(StateTopic topic, StateSection& section);
+  Task<void> publish(FollowedTopic topic, StateSection& section);
 
   // Returns whether the response has the state of this name.
   bool accepts(std::string_view name, ErrorCode error);
   bool has_all(const Chunk& chunk, std::size_t count);
-  void add(StateTopic topic, const CoordinatorRecord& record);
+  void add(FollowedTopic topic, const CoordinatorRecord& record);
   void add_rejoining(std::string_view group, std::string_view member, std::string_view host,
                      std::string_view client_id);
   void check_limits();
@@ -80,9 +80,9 @@ class StateDescriber {
   StateSession& session_;
   SourceCluster& source_;
   StateTable& table_;
-  const StateTopic topic_;
+  const FollowedTopic topic_;
   StateSection main_;
-  StateSection shares_{StateTopic::shares};
+  StateSection shares_{FollowedTopic::shares};
   const std::size_t other_bytes_;
   StateListing listing_;
   TurnBudget budget_;
@@ -95,7 +95,8 @@ Task<LinkResult<>> StateDescriber::run() {
   if (listed) {
     listing_ = std::move(*listed);
     done = co_await add_unlisted();
-  } else if (topic_ != StateTopic::transactions || !listed.error().is_final) {  // Kafka lists transactions from 3.0 on.
+  } else if (topic_ != FollowedTopic::transactions ||
+             !listed.error().is_final) {  // Kafka lists transactions from 3.0 on.
     done = listed.error();
   } else if (std::ranges::any_of(table_.sections(topic_), [](const auto* one) { return one->name_count() > 0; })) {
     done =
@@ -104,8 +105,8 @@ Task<LinkResult<>> StateDescriber::run() {
   const std::vector<Chunk> all = chunks();
   const IndexedWork describe_one = [&](std::size_t i) { return describe(all[i]); };
   if (done) done = co_await run_for_each_index(all.size(), describe_one);
-  if (done && topic_ != StateTopic::shares) co_await publish(topic_, main_);
-  if (done && topic_ != StateTopic::transactions) co_await publish(StateTopic::shares, shares_);
+  if (done && topic_ != FollowedTopic::shares) co_await publish(topic_, main_);
+  if (done && topic_ != FollowedTopic::transactions) co_await publish(FollowedTopic::shares, shares_);
   co_await main_.clear();
   co_return done;
 }
@@ -113,9 +114,9 @@ Task<LinkResult<>> StateDescriber::run() {
 // The lists lack a name while its coordinator moves, and after the login has lost its permission.  So only the
 // coordinator can say that it was deleted.
 Task<LinkResult<>> StateDescriber::add_unlisted() {
-  const bool is_group = topic_ != StateTopic::transactions;
+  const bool is_group = topic_ != FollowedTopic::transactions;
   std::vector<StateListing::value_type*> unlisted;
-  const auto sections = table_.sections(is_group ? StateTopic::groups : topic_);
+  const auto sections = table_.sections(is_group ? FollowedTopic::groups : topic_);
   for (const StateSection* const section : sections) {
     const auto names = section->names();
     for (const std::string_view name : names) {
@@ -123,7 +124,7 @@ Task<LinkResult<>> StateDescriber::add_unlisted() {
       if (is_group ? !session_.names.has_group(name) : !session_.names.has_transactional_id(name)) continue;
       const auto [entry, is_new] = listing_.try_emplace(session_.names.to_source(name));
       if (is_new && is_group) entry->second.type = section->group_type(name);
-      if (is_new && (topic_ != StateTopic::shares || entry->second.type == "share")) unlisted.push_back(&*entry);
+      if (is_new && (topic_ != FollowedTopic::shares || entry->second.type == "share")) unlisted.push_back(&*entry);
     }
   }
   const IndexedWork find = [&](std::size_t i) { return find_coordinator(*unlisted[i]); };
@@ -132,8 +133,8 @@ Task<LinkResult<>> StateDescriber::add_unlisted() {
 
 Task<LinkResult<>> StateDescriber::find_coordinator(StateListing::value_type& unlisted) {
   const std::optional<std::int16_t> last_version_with_one_key = 3;
-  const wire::FindCoordinatorRequest request{.key = unlisted.first,
-                                             .key_type = static_cast<std::int8_t>(topic_ == StateTopic::transactions)};
+  const wire::FindCoordinatorRequest request{
+      .key = unlisted.first, .key_type = static_cast<std::int8_t>(topic_ == FollowedTopic::transactions)};
   const auto received = co_await source_.call_any<wire::FindCoordinatorResponse>(request, last_version_with_one_key);
   if (!received) co_return received.error();
   if (accepts(unlisted.first, received->message.error_code))
@@ -145,7 +146,7 @@ std::vector<StateDescriber::Chunk> StateDescriber::chunks() const {
   std::vector<Chunk> all;
   std::map<ListedState, std::size_t> open;
   for (const auto& [name, listed] : listing_) {
-    if (topic_ == StateTopic::shares && listed.type != "share") continue;
+    if (topic_ == FollowedTopic::shares && listed.type != "share") continue;
     const auto [at, is_new] = open.try_emplace(listed, all.size());
     if (is_new) all.push_back({listed, {}});
     all[at->second].names.emplace_back(name);
@@ -167,7 +168,7 @@ Task<void> StateDescriber::describe_groups(const Chunk& chunk, std::vector<std::
       continue;
     const DescribedGroupRecords described = described_records(group);
     for (const CoordinatorRecord& record : described.records) {
-      add(StateTopic::groups, record);
+      add(FollowedTopic::groups, record);
       if (budget_.is_spent(kDescribedRecordMicroseconds)) co_await budget_.next();
     }
     for (const auto& member : group.members) {
@@ -179,9 +180,9 @@ Task<void> StateDescriber::describe_groups(const Chunk& chunk, std::vector<std::
 
 Task<LinkResult<>> StateDescriber::describe(const Chunk& chunk) {
   const std::string& type = chunk.listed.type;
-  if (topic_ == StateTopic::transactions) co_await describe_transactions(chunk);
+  if (topic_ == FollowedTopic::transactions) co_await describe_transactions(chunk);
   if (type == "share") co_await fetch_share_offsets(chunk);
-  if (topic_ != StateTopic::groups) co_return outcome_;
+  if (topic_ != FollowedTopic::groups) co_return outcome_;
   if (type == "classic")
     co_await describe_groups<wire::DescribeGroupsResponse>(chunk, &wire::DescribeGroupsRequest::groups);
   if (type == "consumer")
@@ -205,7 +206,7 @@ Task<void> StateDescriber::add_offsets(std::string_view id, const Group& group) 
       const wire::OffsetCommitValue value{.offset = one.committed_offset,
                                           .leader_epoch = one.committed_leader_epoch,
                                           .metadata = one.metadata.value_or("")};
-      add(StateTopic::groups, offset_commit_record(id, topic.name, one.partition_index, value));
+      add(FollowedTopic::groups, offset_commit_record(id, topic.name, one.partition_index, value));
       if (budget_.is_spent(kDescribedRecordMicroseconds)) co_await budget_.next();
     }
   }
@@ -246,7 +247,7 @@ Task<void> StateDescriber::fetch_share_offsets(const Chunk& chunk) {
   if (!received || !has_all(chunk, received->message.groups.size())) co_return;
   for (const auto& group : received->message.groups) {
     if (!accepts(group.group_id, group.error_code) || group.topics.empty()) continue;
-    if (topic_ == StateTopic::groups) add(topic_, initialized_shares_record(group));
+    if (topic_ == FollowedTopic::groups) add(topic_, initialized_shares_record(group));
     for (const auto& topic : group.topics) {
       if (!session_.names.topic(topic.topic_name)) continue;
       for (const auto& one : topic.partitions) {
@@ -254,7 +255,7 @@ Task<void> StateDescriber::fetch_share_offsets(const Chunk& chunk) {
         StoredShareState stored;
         stored.state.start_offset = one.start_offset;
         stored.state.delivery_complete_count = one.start_offset < 0 ? -1 : 0;
-        add(StateTopic::shares,
+        add(FollowedTopic::shares,
             share_snapshot_record({std::string(group.group_id), topic.topic_id, one.partition_index}, stored));
         if (budget_.is_spent(kDescribedRecordMicroseconds)) co_await budget_.next();
       }
@@ -276,7 +277,7 @@ Task<void> StateDescriber::describe_transactions(const Chunk& chunk) {
   }
 }
 
-Task<void> StateDescriber::publish(StateTopic topic, StateSection& section) {
+Task<void> StateDescriber::publish(FollowedTopic topic, StateSection& section) {
   StateTable::Part& part = table_.part(topic, StateTable::kDescribed);
   co_await part.section.replace_by(section);
   const std::int64_t now_ms = session_.context.shard().clock().wall_ms();
@@ -292,7 +293,7 @@ bool StateDescriber::accepts(std::string_view name, ErrorCode error) {
                                         ? " Allow the link's login to describe it, or set groups.exclude."
                                         : "";
     fail({fmt::format("The source does not describe the {} {}: {}.{}",
-                      topic_ == StateTopic::transactions ? "transactional id" : "group", printable_source_text(name),
+                      topic_ == FollowedTopic::transactions ? "transactional id" : "group", printable_source_text(name),
                       wire::name(error), remedy)});
   }
   return outcome_ && error == ErrorCode::NONE;
@@ -304,11 +305,11 @@ bool StateDescriber::has_all(const Chunk& chunk, std::size_t count) {
   return outcome_.has_value();
 }
 
-void StateDescriber::add(StateTopic topic, const CoordinatorRecord& record) {
+void StateDescriber::add(FollowedTopic topic, const CoordinatorRecord& record) {
   if (!outcome_) return;
   auto change =
       rename_state_record(session_.names, topic, {.key = ByteView(record.key), .value = ByteView(*record.value)});
-  if (change) (topic == StateTopic::shares ? shares_ : main_).apply(std::move(*change));
+  if (change) (topic == FollowedTopic::shares ? shares_ : main_).apply(std::move(*change));
   check_limits();
 }
 
@@ -331,7 +332,7 @@ void StateDescriber::check_limits() {
 
 }  // namespace
 
-Task<LinkResult<>> describe_state(StateSession& session, StateTopic topic) {
+Task<LinkResult<>> describe_state(StateSession& session, FollowedTopic topic) {
   StateDescriber describer(session, topic);
   co_return co_await describer.run();
 }

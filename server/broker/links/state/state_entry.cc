@@ -6,9 +6,9 @@
 
 namespace muir::server {
 
-std::string topic_name_of(StateTopic topic) {
-  if (topic == StateTopic::shares) return std::string(kShareStateTopic);
-  return std::string(topic == StateTopic::groups ? kOffsetsTopic.name : kTransactionStateTopic.name);
+std::string topic_name_of(FollowedTopic topic) {
+  if (topic == FollowedTopic::shares) return std::string(kShareStateTopic);
+  return std::string(topic == FollowedTopic::groups ? kOffsetsTopic.name : kTransactionStateTopic.name);
 }
 
 std::size_t entry_bytes(std::string_view key, std::string_view value) {

@@ -12,11 +12,11 @@
 // The entries of the table of a link's groups and transactions: docs/internals/formats/links.md.
 namespace muir::server {
 
-enum class StateTopic : std::uint8_t { groups, shares, transactions };
+enum class FollowedTopic : std::uint8_t { groups, shares, transactions };
 // The order of reading.  The transaction of a pending offset is thus never older than that offset.
-inline constexpr std::array kStateTopics{StateTopic::groups, StateTopic::shares, StateTopic::transactions};
+inline constexpr std::array kFollowedTopics{FollowedTopic::groups, FollowedTopic::shares, FollowedTopic::transactions};
 
-std::string topic_name_of(StateTopic topic);
+std::string topic_name_of(FollowedTopic topic);
 
 struct StateEntry {
   std::string value;       // Empty if the source's record cannot be read.

@@ -23,7 +23,9 @@ std::uint32_t state_scope_of(const LinkRecord& link) {
 
 StateReader::StateReader(LinkContext& context, StateStore& store, const LinkRecord& link)
     : session_{context, store, link, state_scope_of(link)},
-      topics_{{{session_, StateTopic::groups}, {session_, StateTopic::shares}, {session_, StateTopic::transactions}}} {}
+      topics_{{{session_, FollowedTopic::groups},
+               {session_, FollowedTopic::shares},
+               {session_, FollowedTopic::transactions}}} {}
 
 void StateReader::cancel() {
   session_.is_cancelled = true;
@@ -62,7 +64,7 @@ Task<LinkResult<>> StateReader::read(bool is_final) {
   auto outcome = co_await connect();
   if (!outcome) co_return outcome;
   std::vector<std::string> exact;
-  for (const StateTopic topic : kStateTopics) {
+  for (const FollowedTopic topic : kFollowedTopics) {
     const auto access = access_to(*session_.source, topic);
     if (is_final && access && *access == StateAccess::visible && !session_.store.table().described_ms(topic))
       exact.push_back(topic_name_of(topic));
@@ -70,7 +72,7 @@ Task<LinkResult<>> StateReader::read(bool is_final) {
   LinkResult<SourceEnds> ends;
   if (!exact.empty()) ends = co_await session_.source->ends(std::move(exact));
   if (!ends) co_return ends.error();
-  for (const StateTopic topic : kStateTopics) {
+  for (const FollowedTopic topic : kFollowedTopics) {
     const auto done = co_await read_topic(topic, *ends);
     if (outcome) outcome = done;
   }
@@ -79,20 +81,21 @@ Task<LinkResult<>> StateReader::read(bool is_final) {
 
 // A source may lack a topic because it has no such state yet, or because it keeps that elsewhere.  Descriptions are
 // right in both cases.
-Task<LinkResult<>> StateReader::read_topic(StateTopic topic, const SourceEnds& ends) {
+Task<LinkResult<>> StateReader::read_topic(FollowedTopic topic, const SourceEnds& ends) {
   const StateTable& table = session_.store.table();
   const LinkedState state(table);
   StateTopicReader& reader = topics_[static_cast<std::size_t>(topic)];
   const auto access = access_to(*session_.source, topic);
   if (!access) co_return access.error();
-  const bool has_shares = std::ranges::any_of(table.sections(StateTopic::groups), &StateSection::has_share_partitions);
-  if (topic == StateTopic::shares && (!state.has_exact_groups() || !has_shares)) {
+  const bool has_shares =
+      std::ranges::any_of(table.sections(FollowedTopic::groups), &StateSection::has_share_partitions);
+  if (topic == FollowedTopic::shares && (!state.has_exact_groups() || !has_shares)) {
     reader.reset();
     if (state.has_exact_groups()) co_await session_.store.table().keep_only(topic, 0, 0);
     co_return LinkResult<>();
   }
-  const bool lacks_offsets =
-      topic == StateTopic::groups && !shows_offsets_of_transactions(*session_.source) && state.transaction_count() > 0;
+  const bool lacks_offsets = topic == FollowedTopic::groups && !shows_offsets_of_transactions(*session_.source) &&
+                             state.transaction_count() > 0;
   if (*access == StateAccess::visible && !lacks_offsets) {
     const auto is_read = co_await reader.read(ends);
     if (!is_read) co_return is_read.error();
@@ -103,14 +106,14 @@ Task<LinkResult<>> StateReader::read_topic(StateTopic topic, const SourceEnds& e
 }
 
 LinkResult<> StateReader::check_readable() const {
-  for (const StateTopic topic : kStateTopics) {
+  for (const FollowedTopic topic : kFollowedTopics) {
     for (const StateSection* const section : session_.store.table().sections(topic)) {
       const auto name = section->unreadable_name();
       if (!name) continue;
       return LinkError{
           fmt::format("A record of {} in {} of the source is corrupt, too large, or of an unknown version.{}",
                       printable_source_text(session_.names.to_source(*name)), topic_name_of(topic),
-                      topic == StateTopic::transactions ? "" : " Delete that group, or set groups.exclude.")};
+                      topic == FollowedTopic::transactions ? "" : " Delete that group, or set groups.exclude.")};
     }
   }
   return {};

@@ -30,11 +30,11 @@ class StateReader {
 
  private:
   Task<LinkResult<>> connect();
-  Task<LinkResult<>> read_topic(StateTopic topic, const SourceEnds& ends);
+  Task<LinkResult<>> read_topic(FollowedTopic topic, const SourceEnds& ends);
   LinkResult<> check_readable() const;
 
   StateSession session_;
-  std::array<StateTopicReader, kStateTopics.size()> topics_;
+  std::array<StateTopicReader, kFollowedTopics.size()> topics_;
 };
 
 }  // namespace muir::server

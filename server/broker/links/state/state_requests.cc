@@ -87,8 +87,8 @@ Task<LinkResult<>> run_for_each_index(std::size_t count, const IndexedWork& work
 }
 
 Task<LinkResult<>> refresh_state_topics(SourceCluster& source) {
-  std::vector<std::string> topics(kStateTopics.size());
-  std::ranges::transform(kStateTopics, topics.begin(), topic_name_of);
+  std::vector<std::string> topics(kFollowedTopics.size());
+  std::ranges::transform(kFollowedTopics, topics.begin(), topic_name_of);
   return source.refresh(std::move(topics));
 }
 
@@ -97,7 +97,7 @@ bool denies_reading(ErrorCode error) {
          error == ErrorCode::POLICY_VIOLATION;
 }
 
-LinkResult<StateAccess> access_to(const SourceCluster& source, StateTopic topic) {
+LinkResult<StateAccess> access_to(const SourceCluster& source, FollowedTopic topic) {
   // Redpanda has a __consumer_offsets, but stores the offsets of transactions in batches that Fetch does not return.
   if (source.cluster_id().starts_with("redpanda.")) return StateAccess::hidden;
   const std::string name = topic_name_of(topic);
@@ -112,12 +112,12 @@ LinkResult<StateAccess> access_to(const SourceCluster& source, StateTopic topic)
 }
 
 bool shows_offsets_of_transactions(const SourceCluster& source) {
-  const auto offsets = access_to(source, StateTopic::groups);
-  const auto states = access_to(source, StateTopic::transactions);
+  const auto offsets = access_to(source, FollowedTopic::groups);
+  const auto states = access_to(source, FollowedTopic::transactions);
   return offsets && *offsets == StateAccess::visible && (!states || *states != StateAccess::absent);
 }
 
-Task<LinkResult<Received<wire::FetchResponse>>> fetch_state(SourceCluster& source, NodeId leader, StateTopic topic,
+Task<LinkResult<Received<wire::FetchResponse>>> fetch_state(SourceCluster& source, NodeId leader, FollowedTopic topic,
                                                             const std::map<std::int32_t, std::int64_t>& offsets) {
   constexpr std::int32_t kPartitionBytes = 1 << 20;
   const std::optional<std::int16_t> last_version_with_names = 12;
@@ -135,13 +135,13 @@ Task<LinkResult<Received<wire::FetchResponse>>> fetch_state(SourceCluster& sourc
   co_return co_await source.call<wire::FetchResponse>(leader, request, last_version_with_names);
 }
 
-Task<LinkResult<StateListing>> list_state(SourceCluster& source, const LinkNames& names, StateTopic topic) {
+Task<LinkResult<StateListing>> list_state(SourceCluster& source, const LinkNames& names, FollowedTopic topic) {
   std::vector<NodeId> brokers;
   brokers.reserve(source.layout().brokers.size());
   for (const auto& [id, address] : source.layout().brokers) brokers.push_back(id);
   StateLister lister{source, names};
   const IndexedWork list = [&](std::size_t i) {
-    return topic == StateTopic::transactions ? lister.list_transactions(brokers[i]) : lister.list_groups(brokers[i]);
+    return topic == FollowedTopic::transactions ? lister.list_transactions(brokers[i]) : lister.list_groups(brokers[i]);
   };
   const auto listed = co_await run_for_each_index(brokers.size(), list);
   if (!listed) co_return listed.error();

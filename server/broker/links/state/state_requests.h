@@ -27,7 +27,7 @@ enum class StateAccess : std::uint8_t {
 
 Task<LinkResult<>> refresh_state_topics(SourceCluster& source);
 // Uses the metadata of the last refresh.
-LinkResult<StateAccess> access_to(const SourceCluster& source, StateTopic topic);
+LinkResult<StateAccess> access_to(const SourceCluster& source, FollowedTopic topic);
 // Returns whether __consumer_offsets is among the partitions of a described transaction that has offsets.  A source
 // that has transactions without __transaction_state is not Kafka, and is not expected to do that.
 bool shows_offsets_of_transactions(const SourceCluster& source);
@@ -35,7 +35,7 @@ bool shows_offsets_of_transactions(const SourceCluster& source);
 bool denies_reading(wire::ErrorCode error);
 
 // Fetches from these offsets, by partition, without waiting.  The caller has seen the partitions in the layout.
-Task<LinkResult<Received<wire::FetchResponse>>> fetch_state(SourceCluster& source, NodeId leader, StateTopic topic,
+Task<LinkResult<Received<wire::FetchResponse>>> fetch_state(SourceCluster& source, NodeId leader, FollowedTopic topic,
                                                             const std::map<std::int32_t, std::int64_t>& offsets);
 
 struct ListedState {
@@ -48,7 +48,7 @@ using StateListing = std::map<std::string, ListedState>;  // By the source's nam
 
 // Lists the groups, or the transactional ids, that are in the link's scope.  The error is final if the source lacks the
 // API.
-Task<LinkResult<StateListing>> list_state(SourceCluster& source, const LinkNames& names, StateTopic topic);
+Task<LinkResult<StateListing>> list_state(SourceCluster& source, const LinkNames& names, FollowedTopic topic);
 
 LinkError state_is_too_large(const SourceCluster& source);
 

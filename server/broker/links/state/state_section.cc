@@ -25,7 +25,7 @@ std::optional<StoredShareState> share_state_in(const EntryKey& key, const StateE
 
 void StateSection::apply(StateChange change) {
   const EntryKey key = EntryKey::of(change.key);
-  if (topic_ == StateTopic::shares && key.type == wire::ShareUpdateKey::kApiKey) {
+  if (topic_ == FollowedTopic::shares && key.type == wire::ShareUpdateKey::kApiKey) {
     if (change.entry) update_share(key, std::move(*change.entry));
     return;
   }
@@ -78,7 +78,8 @@ void StateSection::set(std::string key, std::optional<StateEntry> entry) {
   const bool exists = at != entries_.end() && at->first == key;
   if (exists ? entry == at->second : !entry) return;
   const std::int16_t type = EntryKey::of(key).type;
-  if (topic_ == StateTopic::transactions || type == EntryKey::kOffset || type == EntryKey::kPendingOffset) ++commits_;
+  if (topic_ == FollowedTopic::transactions || type == EntryKey::kOffset || type == EntryKey::kPendingOffset)
+    ++commits_;
   if (unsaved_ != nullptr) {
     (entry ? unsaved_->removed : unsaved_->written).erase(key);
     if ((entry ? unsaved_->written : unsaved_->removed).insert(key).second)

@@ -37,7 +37,7 @@ class StateSection {
   };
 
   // Adds each changed key to `unsaved`, unless that is null.  It outlives the section.
-  explicit StateSection(StateTopic topic, Unsaved* unsaved = nullptr) : topic_(topic), unsaved_(unsaved) {}
+  explicit StateSection(FollowedTopic topic, Unsaved* unsaved = nullptr) : topic_(topic), unsaved_(unsaved) {}
   StateSection(const StateSection&) = delete;
 
   // These act as a coordinator does that loads the log.
@@ -73,7 +73,7 @@ class StateSection {
   void update_share(const EntryKey& key, StateEntry update);
   void account(Entries::const_iterator entry, bool is_added);
 
-  const StateTopic topic_;
+  const FollowedTopic topic_;
   Unsaved* const unsaved_;
   Entries entries_;
   Pending pending_;

@@ -42,11 +42,11 @@ std::size_t take_part(const std::string& prefix, StateTable::Part& part, std::ve
 
 }  // namespace
 
-StateTable::Part& StateTable::part(StateTopic topic, std::int32_t partition) {
+StateTable::Part& StateTable::part(FollowedTopic topic, std::int32_t partition) {
   return parts_.try_emplace({topic, partition}, topic).first->second;
 }
 
-Task<void> StateTable::keep_only(StateTopic topic, std::int32_t begin, std::int32_t end) {
+Task<void> StateTable::keep_only(FollowedTopic topic, std::int32_t begin, std::int32_t end) {
   for (auto& [id, one] : parts_) {
     if (id.first != topic || (id.second >= begin && id.second < end)) continue;
     one.position.reset();
@@ -54,7 +54,7 @@ Task<void> StateTable::keep_only(StateTopic topic, std::int32_t begin, std::int3
   }
 }
 
-std::vector<const StateSection*> StateTable::sections(StateTopic topic) const {
+std::vector<const StateSection*> StateTable::sections(FollowedTopic topic) const {
   std::vector<const StateSection*> found;
   for (const auto& [id, one] : parts_) {
     if (id.first != topic || !one.position) continue;
@@ -64,13 +64,13 @@ std::vector<const StateSection*> StateTable::sections(StateTopic topic) const {
   return found;
 }
 
-std::optional<std::int64_t> StateTable::described_ms(StateTopic topic) const {
+std::optional<std::int64_t> StateTable::described_ms(FollowedTopic topic) const {
   const auto found = parts_.find({topic, kDescribed});
   if (found == parts_.end() || !found->second.position) return std::nullopt;
   return found->second.position->described_ms;
 }
 
-std::size_t StateTable::bytes_without(StateTopic topic) const {
+std::size_t StateTable::bytes_without(FollowedTopic topic) const {
   std::size_t bytes = 0;
   for (const auto& [id, one] : parts_) bytes += id.first == topic ? 0 : one.section.bytes();
   return bytes;
@@ -103,10 +103,10 @@ bool StateTable::replay(ByteView key, std::optional<ByteView> value) {
   const auto topic = static_cast<std::uint8_t>(head.read_int8());
   const std::int32_t partition = head.read_int32();
   const std::string_view entry_key = head.read_text(head.remaining());
-  if (!head.ok() || !is_section || topic >= kStateTopics.size() || partition < kDescribed ||
+  if (!head.ok() || !is_section || topic >= kFollowedTopics.size() || partition < kDescribed ||
       partition >= kPartitionsMax)
     return false;
-  Part& one = part(static_cast<StateTopic>(topic), partition);
+  Part& one = part(static_cast<FollowedTopic>(topic), partition);
   wire::Reader body(value.value_or(ByteView()));
   if (entry_key.empty()) {
     one.position.reset();

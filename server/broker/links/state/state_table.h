@@ -33,7 +33,7 @@ class StateTable {
   static constexpr std::size_t kAtomicBytesMax = 1 << 20;
 
   struct Part {
-    explicit Part(StateTopic topic) : section(topic, &unsaved) {}
+    explicit Part(FollowedTopic topic) : section(topic, &unsaved) {}
 
     StateSection::Unsaved unsaved;
     StateSection section;
@@ -42,17 +42,17 @@ class StateTable {
   };
 
   // Creates the part if necessary.  It lives as long as the table.
-  Part& part(StateTopic topic, std::int32_t partition);
+  Part& part(FollowedTopic topic, std::int32_t partition);
 
   // Removes the sections of a topic that are not in this range of partitions.
-  Task<void> keep_only(StateTopic topic, std::int32_t begin, std::int32_t end);
+  Task<void> keep_only(FollowedTopic topic, std::int32_t begin, std::int32_t end);
 
   // Returns the sections that count.
-  std::vector<const StateSection*> sections(StateTopic topic) const;
+  std::vector<const StateSection*> sections(FollowedTopic topic) const;
   // Returns nothing unless the state of the topic comes from descriptions.
-  std::optional<std::int64_t> described_ms(StateTopic topic) const;
+  std::optional<std::int64_t> described_ms(FollowedTopic topic) const;
 
-  std::size_t bytes_without(StateTopic topic) const;
+  std::size_t bytes_without(FollowedTopic topic) const;
   std::uint64_t commits() const;
 
   // Returns the next batch for the link's topic, or no records if everything is saved.
@@ -61,7 +61,7 @@ class StateTable {
   bool replay(ByteView key, std::optional<ByteView> value);
 
  private:
-  using PartId = std::pair<StateTopic, std::int32_t>;
+  using PartId = std::pair<FollowedTopic, std::int32_t>;
 
   std::map<PartId, Part> parts_;
 };

@@ -47,7 +47,7 @@ TEST_F(StateTableTest, HasTheOffsetsOfACoordinatorAfterAnyHistory) {
     ASSERT_EQ(offset_in(table, group), offset == nullptr ? -1 : offset->offset) << step;
     if (step % 7 != 0) continue;
     save_one_batch(table, loaded);
-    const auto &live = table.part(StateTopic::groups, 0), &saved = loaded.part(StateTopic::groups, 0);
+    const auto &live = table.part(FollowedTopic::groups, 0), &saved = loaded.part(FollowedTopic::groups, 0);
     ASSERT_TRUE(live.section.entries() == saved.section.entries() && live.position == saved.position) << step;
     ASSERT_EQ(live.section.bytes(), saved.section.bytes());
   }
@@ -109,23 +109,23 @@ TEST_F(StateTableTest, ACrashInALargeCommitLosesNoOffsetAndRereadsThePartition) 
   std::vector<bool> rereads;
   while (save_one_batch(table, loaded)) {
     EXPECT_EQ(LinkedState(loaded).group_count(), 50U);
-    rereads.push_back(StateCursor(StateTopic::groups, loaded.part(StateTopic::groups, 0), 1).is_rebuilding());
+    rereads.push_back(StateCursor(FollowedTopic::groups, loaded.part(FollowedTopic::groups, 0), 1).is_rebuilding());
   }
   EXPECT_THAT(rereads, ElementsAre(true, true, false));
   EXPECT_EQ(offset_in(loaded, group(49)), 9);
 }
 
 TEST_F(StateTableTest, UsesTheNewerOfTwoPartitionsWithTheSameGroup) {
-  FollowedPartition second(table, names, StateTopic::groups, 1);
+  FollowedPartition second(table, names, FollowedTopic::groups, 1);
   source.write({test_offset(10)});
   second.write({test_offset(20)});
   EXPECT_EQ(offset_in(table), 20);
-  table.keep_only(StateTopic::groups, 0, 1).run_inline();
+  table.keep_only(FollowedTopic::groups, 0, 1).run_inline();
   EXPECT_EQ(offset_in(table), 10);
 }
 
 TEST_F(StateTableTest, CombinesTheUpdatesOfASharePartition) {
-  FollowedPartition shares(table, names, StateTopic::shares);
+  FollowedPartition shares(table, names, FollowedTopic::shares);
   const SharePartitionKey key{"g", Uuid::random(), 2};
   shares.write({share_snapshot_record(key, {.state = {.state_epoch = 4, .start_offset = 0, .batches = {{0, 5, 0, 1}}}}),
                 share_update_record(key, {.state = {.start_offset = 2, .batches = {{4, 5, 2, 1}}}})});

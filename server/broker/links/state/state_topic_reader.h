@@ -14,7 +14,7 @@ namespace muir::server {
 // Reads one internal topic of the source into the table, as a consumer does.  Owner: the StateReader.
 class StateTopicReader {
  public:
-  StateTopicReader(StateSession& session, StateTopic topic)
+  StateTopicReader(StateSession& session, FollowedTopic topic)
       : session_(session), topic_(topic), name_(topic_name_of(topic)) {}
 
   // Reads up to the high watermarks, and at least up to `ends`.  The layout has the topic.  Returns false if the source
@@ -42,7 +42,7 @@ class StateTopicReader {
   LinkError failure(std::int32_t partition, std::string_view reason) const;
 
   StateSession& session_;
-  const StateTopic topic_;
+  const FollowedTopic topic_;
   const std::string name_;
   std::deque<StateCursor> cursors_;  // By partition.
   std::vector<Instant> read_at_;     // By partition.
