@@ -167,6 +167,7 @@ def marker_during_verification(cluster: Cluster, session: Session) -> None:
     assert error.result() == INVALID_TXN_STATE, error.result()
     session.addresses = [node.address for node in cluster.nodes]
     producer.abort()
+    Producer(session, transactional_id)  # Waits for the marker.  Without a record, the last stable offset does not show it.
 
 
 Script = Callable[[Cluster, Session], None]
