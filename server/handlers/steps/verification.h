@@ -18,7 +18,7 @@ struct TransactionalWrite {
   std::string_view topic;
   std::int32_t base_sequence = wire::kNoSequence;
   wire::ErrorCode error = wire::ErrorCode::NONE;
-  storage::TransactionChecks checks;  // For the append, which notices what has changed since the verification began.
+  storage::TransactionChecks checks;     // For the append, which notices what has changed since the verification began.
   ProducerId stored_id = kNoProducerId;  // Set if the batch has another producer id than the coordinator knows.
 };
 
