@@ -42,6 +42,7 @@ using Routes = std::map<std::string, RoutePtr, std::less<>>;  // By listener nam
 inline const RoutePtr& route_to(ProxySide side, const RoutePtr& of_listener) {
   return side == ProxySide::destination ? of_listener->destination : of_listener;
 }
+const RoutePtr& route_to(ProxySide side, RoutePtr&& of_listener) = delete;
 
 // The parts of a proxy that its requests use.  They outlive every connection.
 struct ProxyServices {

@@ -54,6 +54,8 @@ class LinkDecider {
         new_uuid_([this, &outer] { return wanted_id_.is_zero() ? outer.new_uuid() : wanted_id_; }),
         context_{state_, outer.settings, outer.schema, outer.heartbeats, outer.random, new_uuid_, outer.request},
         original_(outer.image()) {}
+  LinkDecider(const LinkDecider&) = delete;
+  LinkDecider& operator=(const LinkDecider&) = delete;
 
   LinkResult<std::vector<OwnedBytes>> decide(const LinkRecord& link, const LinkChange& change) {
     if (link.version > 0) write_link_configs(image(), link_resource(link.name), to_configs(link), pending_);

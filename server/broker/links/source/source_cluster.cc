@@ -306,6 +306,7 @@ Task<std::int64_t> SourceCluster::newest_producer_id() {
   const auto self = shared_from_this();
   std::int64_t highest = -1;
   std::vector<NodeId> brokers;
+  brokers.reserve(layout_.brokers.size());
   for (const auto& [id, address] : layout_.brokers) brokers.push_back(id);
   if (brokers.empty()) brokers.push_back(kNoNode);
   TaskGroup requests;
