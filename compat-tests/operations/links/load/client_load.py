@@ -32,7 +32,7 @@ from harness.links import Linked
 from harness.paths import COMPAT, HARNESS
 from harness.polling import eventually, last_result
 from harness.test_cache import made_once, python_environment, step
-from operations.links.load.load_checks import complaints, noticed, without_allowed_repeats
+from operations.links.load.load_checks import complaints, noticed, rejoined_after_rebootstrap, without_allowed_repeats
 
 HERE = pathlib.Path(__file__).resolve().parent
 PARTITIONS = 3
@@ -171,7 +171,10 @@ class ClientLoad:
               f"repeated calls: {counts['retried']}; noticed: {seen or 'nothing'}", flush=True)
         found = complaints(without_allowed_repeats(events) if allows_errors else events)
         assert not found, "\n".join(found)
-        assert allows_errors or not seen, f"applications have noticed {seen}"
+        java_log = self.linked.folder / f"java{self.tag}.log"
+        for client in rejoined_after_rebootstrap(java_log.read_text()) if java_log.exists() else ():
+            seen.get(client, set()).discard("rejoined")
+        assert allows_errors or not any(seen.values()), f"applications have noticed {seen}"
         return events
 
     def _final_ends(self, side: Side) -> list[Event]:

@@ -11,6 +11,7 @@
 """
 
 import collections
+import re
 import itertools
 from collections.abc import Iterable, Iterator
 
@@ -87,6 +88,15 @@ def noticed(events: Iterable[Event], since_ns: int) -> dict[str, set[str]]:
         if event["at"] >= since_ns and event["op"] in ("assigned", "broken", "error"):
             found[event["who"]].add({"assigned": "rejoined", "broken": "fatal"}.get(event["op"]) or event["error"])
     return dict(found)
+
+
+def rejoined_after_rebootstrap(java_log: str) -> set[str]:
+    """Returns the classic groups that a Java member has rebalanced because it dropped its own metadata.
+
+    It bootstraps again when all its connections close (KIP-899), and can then take the empty metadata for a change.
+    """
+    after = java_log.partition("Rebootstrapping with")[2]
+    return set(re.findall(r"groupId=(\S+)\] Request joining group due to: cached metadata .* to \(version\d+: \{[^=]+=\[\]", after))
 
 
 def longest_waits_ms(events: Iterable[Event], begin_ns: int, end_ns: int) -> dict[str, int]:
