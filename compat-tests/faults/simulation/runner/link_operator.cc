@@ -18,7 +18,7 @@ constexpr Duration kPromotionMax = 200s;  // After the faults.  A proxy waits fo
 }  // namespace
 
 LinkOperator::LinkOperator(Cluster& source, WorkloadContext& context, Random random)
-    : destination(random.branch("destination")), random_(random), link_(context.link.emplace()) {
+    : destination(random.branch("destination")), random_(random), link_(context.link.emplace(WorkloadContext::Link{})) {
   destination.source = &source;
   destination.layout.name = "copy";
   destination.layout.cluster_id = "ZGVzdGluYXRpb24tc2lkZQ";
