@@ -39,6 +39,7 @@ class Invariants {
   struct Leadership {
     const Incarnation* leader = nullptr;
     Offset high_watermark{0};
+    bool is_empty_copy = false;
   };
 
   void check_controller(Node& node, const server::MetadataQuorum& quorum);
@@ -52,6 +53,7 @@ class Invariants {
   std::map<Offset, server::MetadataImagePtr> recent_images_;
   std::map<std::pair<TopicPartition, Epoch>, Leadership> leaderships_;
   CommittedEnds committed_;
+  std::map<CommittedEnds::key_type, Epoch> restarted_copies_;  // Earlier leaders still have the deleted records.
   Offset voters_offset_ = kNoOffset;  // Where the newest leader's log has the cluster's voters.
 };
 
