@@ -113,7 +113,7 @@ class Logins(unittest.TestCase):
         for words, keys in (("muir.links.allowed.urls", logins["oauthbearer"] | {"sasl.oauthbearer.token.endpoint.url": f"file:{token}2"}),
                             ("muir.links.allowed.urls", logins["oauthbearer"] | strimzi), ("muir.links.aws.credentials.enable", msk_file()),
                             ("Authentication failed", logins["plain"] | {"sasl.jaas.config": lines["plain"].replace("-word", "")}),
-                            ("certificate", logins["plain"] | Authority(linked.folder, "stranger").trust_settings("PEM"))):
+                            ("certificate", logins["plain"] | Authority(linked.folder, "untrusted").trust_settings("PEM"))):
             m.assert_refused(linked, words, prefixed("source.", keys), address)
         for name, keys in logins.items():
             copy_a_topic(linked, name, keys, address)

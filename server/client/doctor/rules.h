@@ -36,7 +36,7 @@ struct ClusterFacts {
   Settings broker;                    // Those of one broker, for the limits that clients have to keep.
 };
 
-// What a rule looks at.  The members after `settings` are those of a broker, a topic, a tenant and a link.
+// The input of a rule.  The members after `settings` describe a broker, a topic, a tenant and a link.
 struct Subject {
   enum class Kind : std::uint8_t { cluster, broker, topic, client, tenant, link };
 

@@ -58,7 +58,7 @@ struct LinkChange {
   std::vector<CopyChange> copies;
   std::vector<Uuid> deleted_copies;
   std::vector<Uuid> released_copies;     // They lose their mark, and gain kReleaseEpochs.  Other topics are ignored.
-  std::vector<EpochRaise> epochs;        // Of any topic.
+  std::vector<EpochRaise> epochs;        // The topics need not be copies.
   std::map<std::string, bool> mirrored;  // Adds to mirrored_items(), or removes from them.
   std::int64_t producer_id_floor = 0;
   std::int64_t producer_id_salt = 0;  // For the link's prefix, unless that has one.

@@ -103,7 +103,7 @@ struct LinkStatus {
   std::int64_t generation = 0;
   std::int32_t driver = -1;  // A broker.
   ConfigMap settings;        // Without secrets.
-  std::string step;          // Of a switch in progress.
+  std::string step;          // Set while a switch is in progress.
   std::string cancellation;  // Why the last switch was cancelled.
   std::int64_t pause_ms = -1;
   bool is_measured = false;  // The lag covers every partition.

@@ -50,8 +50,8 @@ struct LinkRecord {
   std::int64_t generation = 0;     // The number of reversals.
   ConfigMap settings;              // See LinkSettings.
   std::string source_cluster_id;   // Nothing is copied from another cluster.
-  std::string prefix;              // Of stored names here; empty without a tenant.
-  std::string source_prefix;       // Of stored names at the source; empty unless a tenant moves.
+  std::string prefix;              // Begins the stored names here; empty without a tenant.
+  std::string source_prefix;       // Begins the stored names at the source; empty unless a tenant moves.
   ConfigMap proxies;               // The incarnation of each registered proxy, by its id.
   ConfigMap notes;                 // Small facts that the driver and its parts keep, such as the step of a promotion.
 };

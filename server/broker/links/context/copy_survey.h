@@ -20,7 +20,7 @@ struct SurveyedProducer {
   std::int64_t id = -1;
   std::int32_t epoch = -1;
   std::int32_t coordinator_epoch = -1;
-  std::int64_t last_offset = -1;  // Of its last record that is no marker.
+  std::int64_t last_offset = -1;  // Markers do not count.
   std::int64_t last_timestamp = -1;
   std::int64_t open_from = -1;  // The first offset of its open transaction.
 };
@@ -41,8 +41,8 @@ struct SurveyedPartition {
   std::int64_t high_watermark = 0;
   std::int64_t source_end = -1;           // The last known high watermark there.
   std::int32_t source_epoch = -1;         // The source's leader epoch in which the copy was last found to match.
-  std::int64_t last_plain_offset = -1;    // Of the last batch without a producer id that this leader has copied.
-  std::int64_t highest_producer_id = -1;  // Of the batches that this leader has copied.
+  std::int64_t last_plain_offset = -1;    // The last record without a producer id that this leader has copied.
+  std::int64_t highest_producer_id = -1;  // Covers the batches that this leader has copied.
   std::int64_t copied_bytes = 0;          // By this leader.
   bool is_settled = false;                // Every in-sync replica is known to end exactly at `end`.
   LinkLag lag;

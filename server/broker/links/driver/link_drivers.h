@@ -43,7 +43,7 @@ class LinkDrivers {
   Wakeups wakeups_;
   LinkSupervisor supervisor_{context_, wakeups_};
   ProxyPolls polls_{context_, wakeups_};
-  std::list<LinkSetup*> setups_;  // Those in progress.
+  std::list<LinkSetup*> setups_;  // The commands in progress.
   bool is_started_ = false;
 };
 

@@ -21,7 +21,7 @@
 namespace muir::server {
 
 struct LinkHandOver {
-  std::string cluster_id;  // Of the caller.
+  std::string cluster_id;  // Identifies the calling cluster.
   bool is_confirmed = false;
 };
 BOOST_DESCRIBE_STRUCT(LinkHandOver, (), (cluster_id, is_confirmed))

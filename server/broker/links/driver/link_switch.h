@@ -45,7 +45,7 @@ class LinkSwitch {
   DrivenLink& driven_;
   LinkRecord link_;
   SwitchNote note_;
-  const ConfigMap proxies_;  // Those that were registered at the beginning.
+  const ConfigMap proxies_;  // The proxies that were registered at the beginning.
   Instant deadline_;
   std::optional<Ends> watched_from_;  // The proxies know the producers of all later records that they forwarded.
   std::optional<Ends> held_from_;     // They have forwarded no later record.

@@ -26,7 +26,7 @@ struct StateBatch {
   std::int64_t producer_id = -1;
   std::optional<bool> is_commit;  // Set for a marker.
   std::vector<StateChange> changes;
-  std::size_t bytes = 0;  // Of the changes, as entries.
+  std::size_t bytes = 0;  // The size of the changes as entries.
 };
 
 // Decodes the first batches of a Fetch response, in any message format.  It stops after some megabytes, and fails when
