@@ -307,6 +307,7 @@ muir_compiled_alone(server/admin/http/http_parsing.cc server/cli/command_line/co
 # These define macros for the headers that they include.
 muir_compiled_alone(server/coordinator/group/topics_hash.cc server/net/idle_connection_test.cc
                     wire/base/frame_pool_test.cc wire/record/xxhash32.cc)
+muir_compiled_alone(wire/base/frame_pool.cc)  # The simulation has its own allocator.
 
 add_executable(muir server/cli/main.cc)
 target_link_libraries(muir PRIVATE server_cli)

@@ -10,6 +10,7 @@
 #include <fmt/format.h>
 #include <sched.h>
 
+#include "compat-tests/faults/simulation/runner/huge_pages.h"
 #include "compat-tests/faults/simulation/runner/trial.h"
 
 namespace muir::simulation {
@@ -65,6 +66,7 @@ struct Totals {
 // Returns the first failure.
 std::optional<Verdict> search(std::uint64_t first, std::uint64_t count, bool stops_at_failure) {
   fmt::print("trying seeds from {} on\n", first);
+  move_code_to_huge_pages();
   Trials trials;
   Totals totals;
   std::optional<Verdict> failure;

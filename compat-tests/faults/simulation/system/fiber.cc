@@ -35,6 +35,7 @@ constexpr std::size_t kStackBytes = 1 << 20;
 constexpr std::size_t kGuardBytes = 64 << 10;
 
 std::vector<std::byte*> unused_stacks;
+std::size_t fibers_created = 0;
 Fiber* owner_of_thread_locals = nullptr;
 
 std::byte* allocate_stack() {
@@ -102,7 +103,9 @@ Fiber::Fiber(std::function<void()> body)
       stack_(allocate_stack()),
       contexts_(std::make_unique<Contexts>()),
       thread_locals_(thread_local_block().initial) {
-  contexts_->own = context::make_fcontext(stack_ + kStackBytes, kStackBytes, [](context::transfer_t from) {
+  // Stacks that begin at the same place of a page would compete for the same lines of the processor's cache.
+  const std::size_t bytes = kStackBytes - fibers_created++ * 23 % 64 * 64;
+  contexts_->own = context::make_fcontext(stack_ + bytes, bytes, [](context::transfer_t from) {
     Fiber& fiber = *static_cast<Fiber*>(from.data);
     fiber.contexts_->arrive(from);
     fiber.body_();

@@ -1,6 +1,7 @@
 #include "compat-tests/faults/simulation/system/heap.h"
 
 #include <array>
+#include <bit>
 #include <cstddef>
 #include <cstdlib>
 #include <new>
@@ -8,6 +9,7 @@
 #include <sys/mman.h>
 
 #include "wire/base/check.h"
+#include "wire/base/frame_pool.h"
 
 std::int64_t* muir::simulation::HeapAccount::current_ = nullptr;
 
@@ -26,18 +28,24 @@ struct alignas(16) BlockHeader {
 
 constexpr std::uintptr_t kArenaAddress = std::uintptr_t{1} << 36;
 constexpr std::size_t kArenaUnits = std::size_t{1} << 27;  // 2 GiB.
-constexpr std::size_t kSmallUnits = 1024;                  // Larger blocks are buffers, and come from malloc().
+constexpr std::size_t kSmallUnits = 1024;                  // Larger blocks are rounded up to a power of two.
+constexpr std::size_t kHugeUnits = 32 << 10;               // Larger blocks come from malloc().
 
 BlockHeader* arena = nullptr;
 std::size_t arena_units_used = 0;
-std::array<BlockHeader*, kSmallUnits> free_blocks;
+std::array<BlockHeader*, kSmallUnits + std::bit_width(kHugeUnits)> free_blocks;
+
+BlockHeader*& first_free_block(std::size_t units) {
+  return free_blocks[units < kSmallUnits ? units : kSmallUnits + std::bit_width(units - 1)];
+}
 
 BlockHeader* take_block(std::size_t units) {
-  if (arena == nullptr || units >= kSmallUnits)
+  if (arena == nullptr || units > kHugeUnits)
     return static_cast<BlockHeader*>(std::malloc(units * sizeof(BlockHeader)));
-  if (free_blocks[units] != nullptr) return std::exchange(free_blocks[units], free_blocks[units]->next_free);
-  arena_units_used += units;
-  return arena_units_used <= kArenaUnits ? arena + arena_units_used - units : nullptr;
+  if (BlockHeader*& first = first_free_block(units); first != nullptr) return std::exchange(first, first->next_free);
+  BlockHeader* const block = arena + arena_units_used;
+  arena_units_used += units < kSmallUnits ? units : std::bit_ceil(units);
+  return arena_units_used <= kArenaUnits ? block : nullptr;
 }
 
 void charge(const BlockHeader& header, std::int64_t sign) {
@@ -69,8 +77,12 @@ void muir::simulation::begin_repeatable_heap() {
   charge(*header, -1);
   if (reinterpret_cast<std::uintptr_t>(header) - kArenaAddress >= arena_units_used * sizeof(BlockHeader))
     return std::free(header);
-  header->next_free = std::exchange(free_blocks[header->units], header);
+  header->next_free = std::exchange(first_free_block(header->units), header);
 }
 
 void operator delete(void* block, std::size_t /*bytes*/) noexcept { operator delete(block); }
+
+// The product's pool of frames belongs to a thread.  A hundred of them would not fit into the caches of one processor.
+void* muir::detail::allocate_frame(std::size_t bytes) { return operator new(bytes); }
+void muir::detail::free_frame(void* frame, std::size_t /*bytes*/) noexcept { operator delete(frame); }
 #endif

@@ -5,6 +5,7 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <unordered_map>
 #include <utility>
 #include <vector>
 
@@ -33,7 +34,7 @@ class Network {
   Machine* find(std::uint32_t address);
   std::deque<Machine>& machines() { return machines_; }
 
-  Link& link(const Machine& from, const Machine& to) { return links_[{from.address, to.address}]; }
+  Link& link(const Machine& from, const Machine& to) { return links_[std::uint64_t{from.address} << 32 | to.address]; }
   // Returns whether a packet that is sent now arrives.
   bool draw_is_delivered(const Machine& from, const Machine& to);
   Duration draw_delay(const Machine& from, const Machine& to);
@@ -51,7 +52,7 @@ class Network {
 
  private:
   std::deque<Machine> machines_;
-  std::map<std::pair<std::uint32_t, std::uint32_t>, Link> links_;
+  std::unordered_map<std::uint64_t, Link> links_;
   std::vector<std::weak_ptr<Socket>> sockets_;
   unsigned ports_used_ = 0;
 };

@@ -14,10 +14,11 @@ Scheduler& scheduler() {
 }
 
 void Scheduler::run() {
-  while (!is_stopped_ && !events_.empty()) {
-    std::pop_heap(events_.begin(), events_.end(), std::greater<>());
-    const Event event = events_.back();
-    events_.pop_back();
+  while (!is_stopped_ && !(near_events_.empty() && far_events_.empty())) {
+    const bool is_far = near_events_.empty() || (!far_events_.empty() && near_events_.top() > far_events_.top());
+    Events& events = is_far ? far_events_ : near_events_;
+    const Event event = events.top();
+    events.pop();
     now_ = event.time;
     add_to_digest(event.sequence ^ static_cast<std::uint64_t>(now_.count()));
     if (event.thread != nullptr) {
@@ -47,8 +48,8 @@ void Scheduler::after(Duration delay, std::function<void()> action) {
 void Scheduler::resume_at(Time time, Thread& thread, std::uint64_t wait) { add(time, &thread, wait); }
 
 void Scheduler::add(Time time, Thread* thread, std::uint64_t number) {
-  events_.push_back({std::max(time, now_), ++event_count_, thread, number});
-  std::push_heap(events_.begin(), events_.end(), std::greater<>());
+  Events& events = time < now_ + kNearEventDelay ? near_events_ : far_events_;
+  events.push({std::max(time, now_), ++event_count_, thread, number});
 }
 
 Duration Scheduler::draw_wake_delay() {

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <queue>
 #include <vector>
 
 #include "compat-tests/faults/simulation/system/random.h"
@@ -49,10 +50,14 @@ class Scheduler {
     }
   };
 
+  using Events = std::priority_queue<Event, std::vector<Event>, std::greater<>>;
+  static constexpr Duration kNearEventDelay = 10ms;
+
   void add(Time time, Thread* thread, std::uint64_t number);
   void run_action(std::size_t index);
 
-  std::vector<Event> events_;  // A heap.
+  Events near_events_;  // Most events pass through this small queue.
+  Events far_events_;   // Thousands of time-outs wait here.
   std::vector<std::function<void()>> actions_;
   std::vector<std::size_t> free_actions_;
   Time now_{};
