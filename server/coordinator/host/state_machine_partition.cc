@@ -26,6 +26,9 @@ constexpr std::uint64_t kLoadBytes = 1 << 20;
 // The limit for a decompressed batch.  Batches that were appended here have passed a smaller limit.
 constexpr std::size_t kDecompressedBytesMax = std::size_t{256} << 20;
 
+// No client reads this log, so only a repeated load repairs its damage or hands the partition over.
+constexpr std::chrono::seconds kLoadRetryPause{5};
+
 constexpr std::chrono::milliseconds kConfirmationInterval{20};
 
 // A control record's key: int16 version, int16 type; type 1 commits (KIP-98).
@@ -99,7 +102,7 @@ Task<void> StateMachinePartition::load(std::shared_ptr<StateMachinePartition> pr
     const auto turn = co_await predecessor->turns_.turn();  // Its last append may still be under way.
   }
   predecessor.reset();
-  loaded_end_ = appended_end_ = partition_->log().log_end_offset();
+  loaded_end_ = partition_->log().log_end_offset();
   const auto replayed = co_await replay_log(*machine_, loaded_end_);
   if (state_ != State::loading) co_return;  // Unloaded meanwhile.
   const std::string name = partition_->id().to_string();
@@ -108,6 +111,7 @@ Task<void> StateMachinePartition::load(std::shared_ptr<StateMachinePartition> pr
     log_error("Failed to load coordinator", field("partition", name), field("error", replayed.error().message()));
     co_return;
   }
+  appended_end_ = loaded_end_;
   state_ = State::active;
   Effects effects;
   machine_->loaded(now(), effects);
@@ -134,9 +138,14 @@ bool StateMachinePartition::continue_in(const Partition& partition, Epoch leader
 
 Task<Result<void>> StateMachinePartition::replay_log(StateMachine& machine, Offset end) {
   Offset next = partition_->log().log_start_offset();
+  if (is_loading()) next = std::max(next, appended_end_);
   for (;;) {
     if (state_ == State::unloaded || next >= end) co_return ok();
     const auto bytes = co_await read_log(next, end);
+    if (!bytes && is_loading()) {
+      appended_end_ = next;
+      shard_.timers().arm(*this, shard_.clock().now() + kLoadRetryPause);
+    }
     if (!bytes) co_return bytes.error();
     if (bytes->empty()) co_return ok();  // Compaction has removed everything from here to the end.
     const auto replayed = replay_batches(machine, *bytes);
@@ -461,7 +470,11 @@ void StateMachinePartition::rearm() {
   }
 }
 
-void StateMachinePartition::fired() { timers_running_.spawn("coordinator timers", run_timers()); }
+void StateMachinePartition::fired() {
+  if (!has_failed()) return timers_running_.spawn("coordinator timers", run_timers());
+  state_ = State::loading;
+  timers_running_.spawn("load a coordinator", load());
+}
 
 Task<void> StateMachinePartition::run_timers() {
   while (state_ == State::active) {

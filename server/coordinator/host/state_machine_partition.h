@@ -64,7 +64,7 @@ class StateMachinePartition final : public std::enable_shared_from_this<StateMac
   void serve_tenants(const TenantCache& tenants);
 
   // Replays the whole log.  Commands fail with COORDINATOR_LOAD_IN_PROGRESS until it ends.  If the log cannot be read,
-  // they fail with NOT_COORDINATOR afterwards.  `predecessor` ran on the same partition, and its unload() has begun.
+  // they fail with NOT_COORDINATOR until a later read succeeds.  `predecessor` ran on the partition and is unloading.
   Task<void> load(std::shared_ptr<StateMachinePartition> predecessor = nullptr);
 
   // Continues in `leader_epoch` of `partition`, if no other broker can have led it since the last one.  Otherwise
@@ -133,7 +133,7 @@ class StateMachinePartition final : public std::enable_shared_from_this<StateMac
   Epoch leader_epoch_;
   State state_ = State::loading;
   Offset loaded_end_{0};
-  Offset appended_end_{0};
+  Offset appended_end_{0};                   // The machine has replayed the log up to here.
   std::unique_ptr<StateMachine> committed_;  // The second machine of read().  Null while the log commits.
   Offset committed_end_{0};                  // It has replayed the log up to here.
   bool is_loading_committed_ = false;

@@ -140,6 +140,29 @@ TEST_F(StateMachinePartitionTest, LoadsTheSameStateFromTheLog) {
   unload(*second);
 }
 
+TEST_F(StateMachinePartitionTest, ContinuesAFailedLoadWhenTheLogIsRepaired) {
+  lead(partition);
+  const auto first = make(partition);
+  load(*first);
+  write(*first, "one");
+  const std::uint64_t second_batch = partition->log().size_bytes();
+  write(*first, "two");
+  unload(*first);
+  const auto flip_length = [&] { disk.flip_bit("/data/t-0/00000000000000000000.log", second_batch + 8, 7); };
+  flip_length();
+
+  const auto second = make(partition);
+  load(*second);
+  pass(milliseconds(5'001));
+  EXPECT_EQ(**write(*second, "early"), ErrorCode::NOT_COORDINATOR);
+  flip_length();
+  pass(milliseconds(5'001));
+
+  EXPECT_EQ(**write(*second, "three"), ErrorCode::NONE);
+  EXPECT_EQ(notes->keys, (std::vector<std::string>{"one", "two", "three"}));
+  unload(*second);
+}
+
 TEST_F(StateMachinePartitionTest, ReplaysTransactionsAsItHasWrittenThem) {
   lead(partition);
   const auto first = make(partition);
