@@ -227,6 +227,8 @@ Task<Result<AppendInfo>> LogAppender::append_given(ByteView records, Epoch leade
   GatheredAppends gathered(1);
   taken = co_await gather(batches, gathered);
   if (taken) taken = co_await write(gathered);
+  // A follower must not report the epochs of batches that it does not have.
+  if (!taken && origin == AppendOrigin::replication) state_.epochs.truncate_from_end(state_.log_end_offset);
   if (!taken) co_return taken.error();
   co_return info;
 }

@@ -83,6 +83,23 @@ TEST(LogFault, AFullDiskRefusesTheAppendAndNothingElse) {
   EXPECT_EQ(bench.append({.value_bytes = 1000})->first_offset, Offset{1});
 }
 
+TEST(LogFault, AFollowerKeepsNoEpochsOfBatchesThatDidNotFit) {
+  LogBench bench;
+  bench.open();
+  ASSERT_TRUE(bench.replicate(make_batch({.leader_epoch = 1})));
+  OwnedBytes fetched = make_batch({.value_bytes = 1000, .base_offset = 1, .leader_epoch = 1});
+  std::ranges::copy(make_batch({.base_offset = 2, .leader_epoch = 2}), std::back_inserter(fetched));
+  bench.disk.set_capacity(500);
+
+  EXPECT_EQ(bench.replicate(fetched).error(), Errc::disk_full);
+
+  EXPECT_EQ(bench.log->leader_epochs().latest_epoch(), Epoch{1});
+  bench.disk.set_capacity(1 << 20);
+  ASSERT_TRUE(bench.replicate(fetched));
+  const std::vector<EpochEntry> expected{{Epoch{1}, Offset{0}}, {Epoch{2}, Offset{2}}};
+  EXPECT_EQ(bench.log->leader_epochs().entries(), expected);
+}
+
 TEST(LogFault, AFullDiskDoesNotWaitForFileDeleteDelay) {
   LogBench bench;
   bench.config.segment_bytes = 1500;

@@ -183,7 +183,9 @@ void Invariants::check_replica(const Node& node, const server::Partition& partit
   const std::optional<Epoch> epoch = epoch_before(partition.log(), committed.offset);
   if (epoch && committed.epoch_of_last_record && epoch != committed.epoch_of_last_record)
     violation("in-sync replica has other records",
-              fmt::format("{}, before {}", describe(partition), committed.offset.value));
+              fmt::format("{}, before {}: epoch {} instead of {}, in a log from {} to {}", describe(partition),
+                          committed.offset.value, epoch->value, committed.epoch_of_last_record->value,
+                          partition.log().log_start_offset().value, end.value));
 }
 
 }  // namespace muir::simulation
