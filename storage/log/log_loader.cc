@@ -13,6 +13,18 @@
 #include "storage/log/unprotected_fields.h"
 
 namespace muir::storage {
+namespace {
+
+// Returns false for a segment that begins with old messages, or whose first records were compacted before its copy.
+Result<bool> has_epochs_before(Segment& segment, Offset end) {
+  const auto file = segment.file().get();
+  if (!file) return file.error();
+  const auto first = read_header_at(*file, 0, segment.size_bytes()).run_inline();
+  if (!first) return first.error();
+  return *first && (*first)->base_offset < end && (*first)->leader_epoch != kNoEpoch;
+}
+
+}  // namespace
 
 Result<void> LogLoader::load() {
   using Step = Result<void> (LogLoader::*)();
@@ -184,13 +196,17 @@ Result<void> LogLoader::rebuild_epochs() {
 }
 
 // A crash can undo a rise of the log start that the file of epochs already has.  The records that come back would be
-// uploaded with a later epoch than their own.
+// uploaded with a later epoch than their own, and followers would not learn that they have diverged there.
 Result<void> LogLoader::restore_first_epochs() {
   const auto first = epochs_.earliest();
-  if (!log_.config.is_tiered || !first || first->start_offset <= params_.log_start_offset) return ok();
+  if (!first || first->start_offset <= params_.log_start_offset) return ok();
+  if (params_.clean_shutdown && !log_.config.is_tiered) return ok();
   LeaderEpochs all;
   for (const auto& segment : log_.segments) {
     if (segment->base_offset() >= first->start_offset) break;
+    const auto has_epochs = has_epochs_before(*segment, first->start_offset);
+    if (!has_epochs) return has_epochs.error();
+    if (!*has_epochs) continue;
     const auto noted = note_epochs(*segment, all).run_inline();
     if (!noted) return noted;
   }

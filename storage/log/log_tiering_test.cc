@@ -72,6 +72,18 @@ TEST(LogTiering, HasTheEpochsOfRecordsWhoseDeletionWasUndone) {
   EXPECT_EQ(bench.log->leader_epochs().entries(), epochs);
 }
 
+TEST(LogTiering, ALogWithoutAStoreHasSuchEpochsTooAfterACrash) {
+  TieredBench bench;
+  const std::vector<EpochEntry> epochs = bench.log->leader_epochs().entries();
+  ASSERT_TRUE(bench.log->retention().increment_log_start_offset(Offset{4}).run_inline());
+  bench.close();
+  bench.config.is_tiered = bench.config.uploads_segments = false;
+  bench.log_start_offset = Offset{0};
+  bench.open(false);
+  ASSERT_EQ(bench.log->log_start_offset(), Offset{0});
+  EXPECT_EQ(bench.log->leader_epochs().entries(), epochs);
+}
+
 TEST(LogTiering, StartsAfterAPrefixWhollyOrNotAtAllInAPowerCut) {
   const LogPrefix prefix = TieredBench().log->tiering().prefix_before(Offset{3}).run_inline().value();
   bool has_finished = false;

@@ -71,6 +71,13 @@ Task<Result<std::vector<AbortedTransaction>>> aborted_transactions(storage::Log*
   co_return as_told(*txns);
 }
 
+// After a crash a tiered log can begin before its first epoch, until the list of its remote segments is read.
+bool lacks_remote_epoch(const storage::Log& log, std::optional<Epoch> epoch) {
+  const auto first = log.leader_epochs().earliest();
+  if (!epoch || !first || first->epoch <= *epoch) return false;
+  return log.log_start_offset() < first->start_offset && first->start_offset <= log.tiering().local_start_offset();
+}
+
 // Returns the offset for one of the special timestamps of tiered storage.
 storage::TimestampedOffset tiered_offset(const storage::Log& log, std::int64_t timestamp) {
   const auto with_epoch = [&log](Offset offset) {
@@ -207,6 +214,9 @@ void PartitionReader::throttle(const FetchReader& reader, PartitionRead& answer)
 Result<void> PartitionReader::check_follower(const PartitionFetch& fetch, const FetchReader& reader) const {
   if (!core_.state.has_follower(reader.follower))
     return fetch.current_leader_epoch ? ReplicaErrc::unknown_leader_epoch : ReplicaErrc::not_leader_or_follower;
+  // It is not known yet where such a follower has diverged.
+  if (lacks_remote_epoch(*core_.log, fetch.last_fetched_epoch) && !core_.state.isr().contains(reader.follower))
+    return ReplicaErrc::not_leader_or_follower;
   if (core_.log->encryption() == nullptr) return ok();
   if (core_.host.can_encrypt && core_.host.can_encrypt(reader.follower, reader.follower_epoch)) return ok();
   log_follower_without_keys(core_.id, reader.follower, core_.host.shard.clock().now());
