@@ -19,8 +19,11 @@ std::string folder_in_store(const Uuid& id, const server::TopicImage& topic) {
 std::string find_orphan(const Cluster& cluster) {
   std::set<std::string> folders;
   for (const auto& [id, topic] : cluster.image->topics.by_id()) folders.insert(folder_in_store(id, *topic));
-  for (const auto& [path, file] : cluster.layout.store->files())
+  for (const auto& [path, file] : cluster.layout.store->files()) {
+    // Only the writer knows of an object that it has created after the deletion of its segment.
+    if (file->late_creator != nullptr && !file->late_creator->is_running()) continue;
     if (!path.starts_with("muir-probe-") && !folders.contains(path.substr(0, path.find('/')))) return path;
+  }
   return {};
 }
 

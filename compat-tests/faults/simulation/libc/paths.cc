@@ -113,7 +113,8 @@ int rmdir(const char* path) noexcept {
 
 int unlink(const char* path) noexcept {
   SYSTEM_CALL(unlink, path);
-  if (!Location::of(path).inode()) return finish(-ENOENT);
+  if (const Location location = Location::of(path); !location.inode())  // It does not wait for the disk.
+    return finish(location.disk ? location.disk->remove(location.path, false) : -ENOENT);
   return change_name(path, Disk::Access::change,
                      [](Disk& disk, std::string_view name) { return disk.remove(name, false); });
 }

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "compat-tests/faults/simulation/system/process.h"
+
 namespace muir::simulation {
 namespace {
 
@@ -74,6 +76,7 @@ Outcome Disk::create(std::string_view path, bool is_directory) {
   if (!parent_of(path)) return -ENOENT;
   const auto inode = std::make_shared<Inode>();
   inode->is_directory = is_directory;
+  if (current_thread != nullptr && missed_removals_.contains(path)) inode->late_creator = &this_process();
   inode->last_change = ++last_change_;
   set_entry(path, inode);
   return 0;
@@ -81,7 +84,10 @@ Outcome Disk::create(std::string_view path, bool is_directory) {
 
 Outcome Disk::remove(std::string_view path, bool is_directory) {
   const InodePtr inode = find(path);
-  if (!inode) return -ENOENT;
+  if (!inode) {
+    missed_removals_.emplace(path);
+    return -ENOENT;
+  }
   if (inode->is_directory != is_directory) return is_directory ? -ENOTDIR : -EISDIR;
   if (!inode->entries.empty()) return -ENOTEMPTY;
   ++last_change_;

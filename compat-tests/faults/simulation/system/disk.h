@@ -5,6 +5,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -14,6 +15,8 @@
 
 namespace muir::simulation {
 
+class Process;
+
 // A file or a directory.
 struct Inode {
   bool is_directory = false;
@@ -22,6 +25,7 @@ struct Inode {
   Duration modified{};
   std::uint64_t last_change = 0;  // A sync of this inode commits the disk's changes of names up to this one.
   bool is_locked = false;
+  const Process* late_creator = nullptr;  // Set if there was an attempt to remove the file before it was created.
 };
 
 using InodePtr = std::shared_ptr<Inode>;
@@ -83,6 +87,7 @@ class Disk {
 
   InodePtr root_;
   std::deque<Undo> uncommitted_;
+  std::set<std::string, std::less<>> missed_removals_;
   std::uint64_t last_change_ = 0;
 };
 
