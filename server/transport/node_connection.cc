@@ -9,6 +9,12 @@
 #include "wire/codec/reader.h"
 
 namespace muir::server {
+namespace {
+
+// No task reads an idle connection, so its timer releases the socket after the node has closed it.
+constexpr std::chrono::seconds kIdleCheckInterval{30};
+
+}  // namespace
 
 NodeConnection::NodeConnection(Shard& shard, std::shared_ptr<NodeBuffers> buffers, std::unique_ptr<Transport> transport,
                                NodeAddress address, std::string client_id)
@@ -76,15 +82,12 @@ Instant NodeConnection::next_deadline() const {
 }
 
 void NodeConnection::arm() {
-  const Instant next = next_deadline();
-  if (next == Instant::max()) {
-    cancel();
-  } else {
-    shard_.timers().arm(*this, next);
-  }
+  shard_.timers().arm(*this, waiting_.empty() ? shard_.clock().now() + kIdleCheckInterval : next_deadline());
 }
 
 void NodeConnection::fired() {
+  if (!transport_) return;
+  if (!is_open()) return lost(NetErrc::closed_by_peer);
   const bool is_late = next_deadline() <= shard_.clock().now();
   if (is_late) return fail(node_error(NodeErrc::timed_out, address_.to_string() + " did not respond in time"));
   arm();
