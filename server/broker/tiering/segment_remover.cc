@@ -15,6 +15,12 @@ std::span<const Uuid> next_write(const std::vector<Uuid>& ids, std::size_t first
   return std::span(ids).subspan(first, std::min(kSegmentsPerWrite, ids.size() - first));
 }
 
+// The upload of a segment that was given up just now may still run on another broker.
+bool is_settled(const RemoteMetadata& metadata, const PartitionKey& key, const storage::RemoteSegment& segment) {
+  const storage::RemoteSegments* const segments = metadata.segments_of(key);
+  return segments != nullptr && !storage::awaits_late_writes(*segments, segment, metadata.settled_ms());
+}
+
 // Raises the log start, if the plan was made with the present role and settings.
 Task<Result<void>> confirm_expiry(Partition& partition, const ReplicaView& planned, Offset log_start) {
   const storage::LogConfig& now = partition.log().config();
@@ -121,9 +127,10 @@ Task<void> SegmentRemover::remove(storage::RemotePartition partition, std::vecto
     const Segments started = find_all(partition, next_write(ids, first));
     Segments removed;
     for (std::size_t i = 0; i < started.size() && failures < kFailuresInARowMax; ++i) {
+      const bool is_last_removal = is_settled(metadata_, key_of(partition), started[i]);
       const bool is_removed = co_await remove_objects(partition, started[i]);
       failures = is_removed ? 0 : failures + 1;
-      if (!is_removed) continue;
+      if (!is_removed || !is_last_removal) continue;
       levels.delete_lag_segments -= std::min<std::uint64_t>(levels.delete_lag_segments, 1);
       levels.delete_lag_bytes -= std::min(levels.delete_lag_bytes, static_cast<std::uint64_t>(started[i].size_bytes));
       removed.push_back(started[i]);
