@@ -7,6 +7,7 @@
 #include "storage/log/disk_blocks.h"
 #include "storage/log/errc.h"
 #include "storage/log/file_names.h"
+#include "storage/log/log_directory.h"
 #include "storage/log/log_loader.h"
 
 namespace muir::storage {
@@ -106,8 +107,12 @@ Task<Result<std::string>> Log::mark_deleted() {
   const std::string target =
       parent + "/" + unique_directory_name(state_.name.topic, state_.name.partition, kDeleteDirSuffix);
   const auto renamed = co_await state_.disk.rename(state_.directory, target);
-  if (!renamed) co_return state_.failed(renamed.error());
+  if (!renamed && !is_out_of_space(renamed.error())) co_return state_.failed(renamed.error());
   state_.closed = true;
+  if (!renamed) {  // There is no room for the longer name.
+    const auto removed = co_await remove_partition_directory(state_.disk, state_.directory);
+    if (!removed) co_return state_.failed(removed.error());
+  }
   const auto named = co_await state_.disk.sync_directory(parent);
   if (!named) co_return state_.failed(named.error());
   co_return target;

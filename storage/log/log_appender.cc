@@ -75,6 +75,22 @@ RecordValidator& validator_of_this_thread() {
   return validator;
 }
 
+// Removes the epochs of batches that were not written, and the empty segment that began with them after a gap.  The
+// next leader may send other batches.  Takes the log offline and returns false if that fails.
+Task<bool> undo_failed_copy(LogState& log) {
+  log.epochs.truncate_from_end(log.log_end_offset);
+  if (!log.usable() || log.segments.active()->base_offset() <= log.log_end_offset) co_return true;
+  const auto flush = co_await log.flushes.turn();
+  const auto unused = log.segments.remove(log.segments.size() - 1);
+  log.flushed.truncated_to(log.log_end_offset);
+  log.producers.set_end_offset(log.log_end_offset);
+  auto undone = co_await log.discard(unused);
+  if (undone) undone = co_await log.disk.sync_directory(log.directory);
+  if (undone) undone = co_await log.segments.active()->open_for_append();
+  if (!undone) log.offline = true;
+  co_return undone.has_value();
+}
+
 }  // namespace
 
 Task<Result<void>> LogAppender::assign_epoch_start_offset(Epoch epoch, Offset start_offset) {
@@ -227,8 +243,10 @@ Task<Result<AppendInfo>> LogAppender::append_given(ByteView records, Epoch leade
   GatheredAppends gathered(1);
   taken = co_await gather(batches, gathered);
   if (taken) taken = co_await write(gathered);
-  // A follower must not report the epochs of batches that it does not have.
-  if (!taken && origin == AppendOrigin::replication) state_.epochs.truncate_from_end(state_.log_end_offset);
+  if (!taken && origin == AppendOrigin::replication) {
+    const bool is_undone = co_await undo_failed_copy(state_);
+    if (!is_undone) co_return Errc::log_offline;
+  }
   if (!taken) co_return taken.error();
   co_return info;
 }

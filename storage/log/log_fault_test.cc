@@ -10,6 +10,7 @@ namespace {
 
 using testing::BatchSpec;
 using testing::LogBench;
+using testing::make_batch;
 
 // Appends, rolls, truncates, flushes and closes, and says which offsets were promised to be durable.  Stops at the
 // first failure, as a broker's partition does.
@@ -98,6 +99,53 @@ TEST(LogFault, AFollowerKeepsNoEpochsOfBatchesThatDidNotFit) {
   ASSERT_TRUE(bench.replicate(fetched));
   const std::vector<EpochEntry> expected{{Epoch{1}, Offset{0}}, {Epoch{2}, Offset{2}}};
   EXPECT_EQ(bench.log->leader_epochs().entries(), expected);
+}
+
+TEST(LogFault, AFailedCopyAfterAGapLeavesNoSegmentAboveTheEnd) {
+  LogBench bench;
+  bench.config.segment_bytes = 1500;
+  bench.open();
+  ASSERT_TRUE(bench.replicate(make_batch({.value_bytes = 1000, .leader_epoch = 1})));
+  bench.disk.set_capacity(1500);
+  const OwnedBytes after_gap = make_batch({.value_bytes = 1000, .base_offset = 10, .leader_epoch = 1});
+  ASSERT_EQ(bench.replicate(after_gap).error(), Errc::disk_full);
+  bench.disk.set_capacity(1 << 20);
+
+  ASSERT_TRUE(bench.log->flusher().do_chores().run_inline());
+  EXPECT_LE(bench.log->recovery_point(), bench.log->log_end_offset());
+  EXPECT_TRUE(bench.replicate(make_batch({.base_offset = 1, .leader_epoch = 1})));
+  bench.close();
+  bench.open(true);
+  EXPECT_EQ(bench.log->log_end_offset(), Offset{2});
+}
+
+TEST(LogFault, ALogIsDeletedAtOnceIfThereIsNoRoomForItsNewName) {
+  LogBench bench;
+  bench.open();
+  ASSERT_TRUE(bench.append({}));
+  bench.disk.fail_operation(bench.disk.operations(), ENOSPC);
+
+  EXPECT_TRUE(bench.log->mark_deleted().run_inline());
+
+  EXPECT_EQ(bench.disk.list("/data").get().value(), std::vector<std::string>());
+}
+
+TEST(LogFault, RetentionFreesASegmentWhicheverRenameHasNoRoom) {
+  for (std::uint64_t failing = 0; failing < 8; ++failing) {
+    LogBench bench;
+    bench.config.file_delete_delay_ms = 0;
+    bench.open();
+    ASSERT_TRUE(bench.append({}));
+    ASSERT_TRUE(bench.log->appender().roll().run_inline());
+    ASSERT_TRUE(bench.log->retention().increment_log_start_offset(Offset{1}).run_inline());
+    ASSERT_TRUE(bench.log->flusher().flush().run_inline());
+    bench.disk.fail_operation(bench.disk.operations() + failing, ENOSPC);
+
+    if (!bench.log->retention().delete_old_segments().run_inline()) continue;
+    if (!bench.log->flusher().do_chores().run_inline()) continue;
+
+    EXPECT_FALSE(bench.disk.status("/data/t-0/00000000000000000000.log.deleted").get().value()) << failing;
+  }
 }
 
 TEST(LogFault, AFullDiskDoesNotWaitForFileDeleteDelay) {

@@ -72,6 +72,11 @@ Task<Result<void>> LogState::discard(std::shared_ptr<Segment> segment) {
     if (!is_out_of_space(paths.error())) co_return paths.error();
     const auto gone = co_await segment->remove_files();
     if (!gone) co_return gone;
+    for (const std::string_view suffix : {kLogSuffix, kIndexSuffix, kTimeIndexSuffix}) {  // Some may have been renamed.
+      const std::string renamed = path(offset_file_name(segment->base_offset(), suffix)) + std::string(kDeletedSuffix);
+      const auto freed = co_await disk.remove(renamed);
+      if (!freed) co_return freed;
+    }
   }
   const auto removed = co_await snapshots.remove(segment->base_offset());
   co_return removed;

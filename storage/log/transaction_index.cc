@@ -147,6 +147,7 @@ Task<Result<void>> TransactionIndex::write_out() {
   for (std::size_t i = 0; i < unwritten_.size(); ++i) unwritten_[i].encode(bytes.data() + i * AbortedTxn::kBytes);
   const ByteView whole = bytes;
   const auto written = co_await (*file)->write(first * AbortedTxn::kBytes, {&whole, 1});
+  file_is_longer_ |= !written;  // A part may have been written.
   if (!written) co_return written.error();
   if (end <= written_) co_return ok();  // Another call has written the same meanwhile.
   unwritten_.erase(unwritten_.begin(), unwritten_.begin() + static_cast<std::ptrdiff_t>(end - written_));

@@ -36,6 +36,21 @@ std::vector<AbortedTxn> found(TransactionIndex& index, std::int64_t from, std::i
   return index.collect(Offset{from}, Offset{upper}).run_inline()->txns;
 }
 
+TEST(TransactionIndex, CutsOffWhatAFailedWriteHasLeft) {
+  IndexBench bench;
+  TransactionIndex index = bench.load();
+  ASSERT_TRUE(index.append(txn(1, 0, 3, 4)));
+  ASSERT_TRUE(index.append(txn(1, 4, 6, 7)));
+  bench.disk.set_capacity(AbortedTxn::kBytes);
+  ASSERT_FALSE(index.write_out().run_inline());
+  ASSERT_FALSE(bench.disk.content(kPath).empty());
+
+  ASSERT_TRUE(index.truncate_to(Offset{0}).run_inline());
+  ASSERT_TRUE(index.sync().run_inline());
+
+  EXPECT_TRUE(bench.disk.content(kPath).empty());
+}
+
 TEST(TransactionIndex, HasNoFileBeforeTheFirstEntry) {
   IndexBench bench;
   TransactionIndex index = bench.load();
