@@ -113,6 +113,20 @@ struct CoordinatorHostTest : ::testing::Test, testing::TestBroker {
   MetadataImagePtr image;
 };
 
+TEST_F(CoordinatorHostTest, LoadsAPartitionWhoseLogIsCreatedLater) {
+  publish(NodeId{2});
+  for (const auto& one : partitions) replicas.at_home_of(one->id().key).mark_offline(one->id().key);
+  publish(NodeId{1});
+  pass(std::chrono::seconds(1));
+  EXPECT_EQ((*add("x"))->error, ErrorCode::NOT_COORDINATOR);
+  EXPECT_EQ(total(), 0);
+
+  for (const auto& one : partitions) replicas.at_home_of(one->id().key).host(one);
+  pass(std::chrono::seconds(1));
+
+  EXPECT_EQ((*add("x"))->value, 1);
+}
+
 TEST_F(CoordinatorHostTest, RunsEachCommandOnThePartitionOfItsKey) {
   ASSERT_NE(coordinator.partition_of(*image, "x"), coordinator.partition_of(*image, "y"));
 

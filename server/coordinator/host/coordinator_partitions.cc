@@ -18,6 +18,13 @@ Task<void> load_and_keep(HostedPtr partition, HostedPtr predecessor) {
 
 Task<void> unload_and_keep(HostedPtr partition) { co_await partition->unload(); }
 
+constexpr std::chrono::milliseconds kLogCheckInterval{100};  // A stop waits for this long.
+
+Task<void> repeat_until_done(std::function<bool()> attempt) {
+  for (bool is_done = false; !is_done; is_done = attempt())
+    co_await sleep_until(Shard::current()->clock().now() + kLogCheckInterval);
+}
+
 }  // namespace
 
 CoordinatorPartitions::CoordinatorPartitions(HostedReplicas& replicas, NodeId node_id, Settings settings,
@@ -84,7 +91,7 @@ Task<void> CoordinatorPartitions::follow_on(std::size_t shard, const Led& led) {
       ++hosted;
       continue;
     }
-    lost.emplace(hosted->first, hosted->second.partition);
+    if (hosted->second.partition) lost.emplace(hosted->first, hosted->second.partition);
     hosted = here.erase(hosted);
   }
   for (const auto& [key, partition] : lost) unloading_[shard].spawn("unload a coordinator", unload_and_keep(partition));
@@ -99,7 +106,7 @@ bool CoordinatorPartitions::stays_loaded(const PartitionKey& key, Loaded& loaded
   if (still == led.end()) return false;
   if (still->second == loaded.leader_epoch) return true;
   const auto partition = replicas_.at_home_of(key).get(key);
-  if (!partition || !loaded.partition->continue_in(**partition, still->second)) return false;
+  if (!partition || !loaded.partition || !loaded.partition->continue_in(**partition, still->second)) return false;
   loaded.leader_epoch = still->second;
   return true;
 }
@@ -107,17 +114,27 @@ bool CoordinatorPartitions::stays_loaded(const PartitionKey& key, Loaded& loaded
 // Requests that arrive while the partition loads get COORDINATOR_LOAD_IN_PROGRESS.
 void CoordinatorPartitions::load(PartitionKey key, Epoch leader_epoch, HostedPtr predecessor) {
   const auto partition = replicas_.at_home_of(key).get(key);
-  if (!partition) {
-    log_error("Bug: this broker leads a coordinator partition that it does not host",
-              field("topic", settings_.topic.name), field("partition", key.partition.value),
-              field("error", partition.error().message()));
-    return;
+  Hosted& here = hosted_[replicas_.shard_index(key)];
+  if (!partition) {  // The disk was full.  The log is created later, and the metadata may not change then.
+    log_warn("A coordinator waits for its log", field("topic", settings_.topic.name),
+             field("partition", key.partition.value), field("error", partition.error().message()));
+    here.emplace(key, Loaded{leader_epoch, nullptr});
+    const auto load_if_hosted = [this, &here, key, leader_epoch] {
+      const auto waiting = here.find(key);
+      if (waiting == here.end() || waiting->second.partition || waiting->second.leader_epoch != leader_epoch)
+        return true;
+      const auto created = replicas_.at_home_of(key).get(key);
+      if (!created || !(*created)->state().is_leader()) return false;
+      load(key, leader_epoch, nullptr);
+      return true;
+    };
+    return unloading_[replicas_.shard_index(key)].spawn("wait for a log", repeat_until_done(load_if_hosted));
   }
   Shard& shard = *Shard::current();
   auto loaded =
       std::make_shared<StateMachinePartition>(shard, *partition, make_machine_, settings_.writes, settings_.on_change);
   if (tenants_ != nullptr) loaded->serve_tenants(*tenants_);
-  hosted_[replicas_.shard_index(key)].emplace(key, Loaded{leader_epoch, loaded});
+  here.insert_or_assign(key, Loaded{leader_epoch, loaded});
   shard.tasks().spawn("load a coordinator", load_and_keep(std::move(loaded), std::move(predecessor)));
 }
 
@@ -130,7 +147,8 @@ Task<void> CoordinatorPartitions::for_each(Visit visit) const {
 
 Task<void> CoordinatorPartitions::visit_on(std::size_t shard, const Visit& visit) const {
   std::vector<std::shared_ptr<StateMachinePartition>> partitions;  // The map may change during a visit.
-  for (const auto& [key, hosted] : hosted_[shard]) partitions.push_back(hosted.partition);
+  for (const auto& [key, hosted] : hosted_[shard])
+    if (hosted.partition) partitions.push_back(hosted.partition);
   constexpr std::size_t kVisitMicroseconds = 32;  // For a hundred groups.
   TurnBudget budget;
   for (const auto& partition : partitions) {

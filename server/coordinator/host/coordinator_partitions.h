@@ -70,7 +70,7 @@ class CoordinatorPartitions {
  private:
   struct Loaded {
     Epoch leader_epoch;
-    std::shared_ptr<StateMachinePartition> partition;
+    std::shared_ptr<StateMachinePartition> partition;  // Null while the log is missing.
   };
   using Hosted = std::map<PartitionKey, Loaded>;  // The partitions of one shard.
   using Led = std::map<PartitionKey, Epoch>;

@@ -150,9 +150,12 @@ TEST_F(StateMachinePartitionTest, ContinuesAFailedLoadWhenTheLogIsRepaired) {
   unload(*first);
   const auto flip_length = [&] { disk.flip_bit("/data/t-0/00000000000000000000.log", second_batch + 8, 7); };
   flip_length();
+  disk.evict("/data/t-0/00000000000000000000.log");
+  pass(std::chrono::minutes(1));
 
   const auto second = make(partition);
-  load(*second);
+  start(home(partition), loaded(*second));
+  pass(milliseconds(2));
   pass(milliseconds(5'001));
   EXPECT_EQ(**write(*second, "early"), ErrorCode::NOT_COORDINATOR);
   flip_length();
