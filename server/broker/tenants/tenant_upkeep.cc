@@ -28,6 +28,11 @@ constexpr milliseconds kLastReportMax{1'000};
 constexpr milliseconds kCountingDelay{25};  // The shards add their counts to those of a tenant with less delay.
 constexpr int kRoundsLeftToLeader = 15;
 
+// Returns whether TenantStore::change() has failed because its topic could not be written.
+bool has_timed_out(const ConfigResult<>& changed) {
+  return !changed && changed.error().message.starts_with("Timed out");
+}
+
 // The records are few and small.  Small segments let the cleaner remove old figures and secrets soon.
 constexpr std::pair<std::string_view, std::string_view> kTopicConfigs[] = {
     {"cleanup.policy", "compact"},
@@ -128,7 +133,15 @@ Task<void> TenantUpkeep::apply_configured() {
   }
   for (const TenantChange& change : configured_) {
     if (is_in_effect(change, store_.table())) continue;
-    const auto changed = co_await store_.change(change);
+    auto changed = co_await store_.change(change);
+    while (has_timed_out(changed)) {
+      log_warn("Failed to store a tenant of the configuration file: trying again", field("tenant", change.name));
+      const bool is_running = co_await pauses_.sleep(kRoundInterval);
+      if (!is_running) co_return;
+      co_await do_round();
+      changed = {};
+      if (!is_in_effect(change, store_.table())) changed = co_await store_.change(change);
+    }
     if (!changed)
       log_error("Failed to apply a tenant of the configuration file", field("tenant", change.name),
                 field("why", changed.error().message));
