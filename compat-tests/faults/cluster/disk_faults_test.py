@@ -6,6 +6,7 @@ The faulty node is always Muir.  With OTHERS=kafka the controller and the other 
 
 import os
 import pathlib
+import re
 import sys
 import tempfile
 import unittest
@@ -15,7 +16,7 @@ from harness.cluster.cluster_load import PARTITIONS, TOPIC, Load
 from harness.cluster.cluster_state import active_controller, partitions_of
 from harness.cluster.machines import LOOPBACK, Machine
 from harness.disk.loop_disk import LoopDisk, fill, is_possible, shut_down
-from harness.kafka_messages import create_topic, produce
+from harness.kafka_messages import alter_config, create_topic, produce
 from harness.polling import eventually
 from harness.raw_connection import RawConnection
 from harness.record_batch import record_batch
@@ -23,6 +24,7 @@ from harness.record_reader import read_partition
 
 OTHERS = os.environ.get("OTHERS", "muir")
 CORRUPT_MESSAGE, KAFKA_STORAGE_ERROR = 2, 56
+TOPIC_RESOURCE = 2
 DISK_MIB = 64
 # Among nodes of Muir, no time-out may do the work.
 TIMEOUT_MS = "600000" if OTHERS == "muir" else "5000"
@@ -165,6 +167,29 @@ class DiskFaults(unittest.TestCase):
             self.assertEqual(read_partition(connection, TOPIC, partition), (records, 0))
         self.assertIn("Repaired damaged records", node.log.read_text())
         self.assertEqual(segment_of(node, partition).read_bytes(), segment_of(intact, partition).read_bytes())
+
+    def test_the_cleaner_repairs_records_that_were_intact_at_their_last_read(self) -> None:
+        node = self.start(self.small_machine("small"), {**PATIENT, "log.cleaner.backoff.ms": "100", "log.roll.ms": "1000"})
+        partition, records = self.write_and_damage(node, [])
+        with RawConnection(node.address, 30) as connection:
+            self.assertEqual(produce(connection, TOPIC, partition, record_batch([b"next segment"], 2000)).error, 0)
+        node.stop()  # Fresh records are not verified.
+        node.start()
+        self.cluster.wait_until_whole(TOPIC, 3)
+        self.cluster.lead_by_preference(TOPIC, node)
+        with RawConnection(node.address, 30) as connection:
+            self.assertEqual(read_partition(connection, TOPIC, partition)[0][:-1], records)
+            segment = segment_of(node, partition)
+            before = segment.stat()
+            with open(segment, "r+b", buffering=0) as file:
+                file.seek(40960)
+                file.write(b"damage")
+                os.fsync(file.fileno())
+            os.utime(segment, ns=(before.st_atime_ns, before.st_mtime_ns))  # A bad disk does not change the time.
+            alter_config(connection, TOPIC_RESOURCE, TOPIC, {"cleanup.policy": "compact"})
+        # The other replicas may have compacted these records by now.
+        eventually("the repair", lambda: re.search("Repaired damaged records|Truncating a damaged replica", node.log.read_text()))
+        self.cluster.wait_until_whole(TOPIC, 3)
 
     def test_damage_in_all_replicas_is_refused(self) -> None:
         self.cluster = self.enterContext(Cluster(self.folder, PATIENT))

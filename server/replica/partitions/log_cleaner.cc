@@ -4,6 +4,7 @@
 #include <limits>
 
 #include "server/replica/partitions/due_work.h"
+#include "server/replica/partitions/verify_log.h"
 #include "server/runtime/log.h"
 #include "server/runtime/metrics/shard_metrics.h"
 #include "server/runtime/yield_to_loop.h"
@@ -263,6 +264,8 @@ Task<bool> LogCleaner::clean(Candidate candidate) {
   if (!done) {
     co_await pool_.run([&] { return round.abandon(), true; });
     give_up(candidate, done.error());
+    if (storage::is_damage(done.error()))
+      co_await verify_log(replicas_, candidate.key, candidate.dirt.first_uncleanable, is_stopping_);
     co_return false;
   }
   if (uncleanable_.erase(candidate.key) > 0) publish_uncleanable();

@@ -260,6 +260,11 @@ Task<bool> LogDirMoves::blame(PartitionPtr partition, FuturePtr future, Error er
     static_cast<void>(partition->failures().failed(error));
     co_return true;
   }
+  if (storage::is_damage(error) && !future->is_finished() && !future->log().is_offline()) {
+    const auto log = partition->shared_log();
+    static_cast<void>(co_await partition->failures().recover_from_read(*log, error));
+    co_return false;
+  }
   const bool is_system_error = error.category() == boost::system::system_category();
   const bool is_broken =
       future->log().is_offline() || future->is_finished() || (is_system_error && !storage::is_disk_full(error));

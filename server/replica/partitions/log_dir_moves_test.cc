@@ -79,20 +79,21 @@ struct MovingBroker : testing::TestShards {
   }
 
   void host(OpenedLog log) {
-    partition =
-        std::make_shared<Partition>(kId,
-                                    PartitionHost{home(),
-                                                  {NodeId{1}},
-                                                  brokers,
-                                                  [](const auto&, const auto&) {},
-                                                  [this](const auto& failed, const Error&) {
-                                                    failed_dirs.insert(LogManager::dir_of(failed->log().directory()));
-                                                    failed->stop(ReplicaErrc::kafka_storage_error);
-                                                  }},
-                                    std::move(log.log), 1, log.high_watermark);
+    PartitionHost broker{home(), {NodeId{1}}, brokers, [](const auto&, const auto&) {}};
+    broker.log_failed = [this](const auto& failed, const Error&) {
+      failed_dirs.insert(LogManager::dir_of(failed->log().directory()));
+      failed->stop(ReplicaErrc::kafka_storage_error);
+    };
+    broker.repair = [this](const auto&) { return flip_first_length(); };
+    partition = std::make_shared<Partition>(kId, std::move(broker), std::move(log.log), 1, log.high_watermark);
     replicas.at_home_of(kId.key).host(partition);
     static_cast<void>(
         run(home(), partition->roles().become_leader({NodeId{1}, Epoch{3}, 1, {NodeId{1}}, {NodeId{1}}, {}, {}})));
+  }
+
+  Task<bool> flip_first_length() {
+    disk.flip_bit("/a/t-0/00000000000000000000.log", 8, 7);
+    co_return true;
   }
 
   Shard& home() { return replicas.home_of(kId.key); }
@@ -208,6 +209,23 @@ TEST_F(LogDirMovesTest, AThrottledMoveGoesOnWhenTheRateIsRaisedOrRemoved) {
     broker->settle();
     EXPECT_NE(broker->dir(), from);
   }
+}
+
+TEST_F(LogDirMovesTest, AMoveStartsTheRepairOfTheDamageThatItFinds) {
+  auto broker = boot();
+  OwnedBytes expected;
+  for (int i = 0; i < 20; ++i) extend(expected, broker->append());
+  const std::vector<NodeId> both{NodeId{1}, NodeId{2}};
+  auto leading = broker->partition->roles().become_leader({NodeId{1}, Epoch{3}, 2, both, {NodeId{1}}, {}, {}});
+  ASSERT_TRUE(broker->run(broker->home(), std::move(leading)));
+  broker->flip_first_length().run_inline();
+  broker->pass(std::chrono::hours{1});
+
+  ASSERT_TRUE(broker->move_to("/b"));
+  broker->settle();
+
+  EXPECT_EQ(broker->dir(), "/b");
+  EXPECT_EQ(content(*broker, Offset{0}), expected);
 }
 
 TEST_F(LogDirMovesTest, AReplicaMovesWithEverythingThatItsLogKnows) {

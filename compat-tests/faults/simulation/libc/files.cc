@@ -93,6 +93,12 @@ int fsync(int descriptor) {
 
 int fdatasync(int descriptor) { return ::fsync(descriptor); }
 
+// Chance decides whether a simulated page is cached.
+int posix_fadvise(int descriptor, off_t position, off_t bytes, int advice) noexcept {
+  SYSTEM_CALL(posix_fadvise, descriptor, position, bytes, advice);
+  return 0;
+}
+
 int syncfs(int descriptor) noexcept {
   SYSTEM_CALL(syncfs, descriptor);
   return with<DiskFile>(descriptor, [](DiskFile& file) { return file.disk().sync_all(); });
