@@ -162,14 +162,14 @@ storage::OffsetAndEpoch MetadataLog::position_at(Offset end) const {
   return {end, log_->leader_epochs().epoch_for_offset(Offset{end.value - 1}).value_or(of_snapshot)};
 }
 
-// The trimmed start is on no disk.  A segment that reaches below it brings back records without their epochs, which
-// must not be taken for records of the next epoch: the log begins at the snapshot that it was trimmed to.
+// The trimmed start is not stored, and the first segment can reach below it.  Only a snapshot tells the epoch before
+// the first record, so a log that was trimmed begins at one.
 Offset MetadataLog::trimmed_start() const {
   const auto& epochs = log_->leader_epochs().entries();
   const Offset known = epochs.empty() ? end_offset() : epochs.front().start_offset;
   const auto snapshot =
       std::ranges::find_if(snapshots_, [&](const auto& entry) { return known <= entry.first.offset; });
-  return start_offset() < known && snapshot != snapshots_.end() ? snapshot->first.offset : start_offset();
+  return Offset{0} < known && snapshot != snapshots_.end() ? snapshot->first.offset : start_offset();
 }
 
 Result<void> MetadataLog::summarize() {

@@ -282,7 +282,7 @@ TEST(MetadataSnapshots, AreDroppedIfTheirDownloadEndsAfterAnElection) {
   EXPECT_EQ(world.problem(), "");
 }
 
-// The first segment has records from below the oldest snapshot.  Their epochs are forgotten.
+// The first segment has records from below the oldest snapshot.
 TEST(MetadataSnapshots, AreWhereTheLogBeginsAfterARestart) {
   QuorumWorld world{0, 1000};
   world.format();
