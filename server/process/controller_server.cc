@@ -1,6 +1,8 @@
 #include "server/process/controller_server.h"
 
+#include <algorithm>
 #include <functional>
+#include <span>
 
 #include "server/broker/cluster/registration_refusal.h"
 #include "server/kraft/channel/registration_fields.h"
@@ -20,6 +22,16 @@ namespace {
 
 constexpr std::chrono::milliseconds kControllerCatchUpInterval{5};
 constexpr std::chrono::seconds kCatchUpMax{1};
+constexpr std::size_t kDirectoryMarkBytes = 6;
+// Two processes on copies of one disk would replace each other's registration for ever.
+constexpr int kLateRegistrationsMax = 3;
+
+// An incarnation id ends like the id of the metadata directory, so that a process can recognize its predecessors.
+Uuid with_directory_mark(Uuid incarnation, const SharedServer& shared) {
+  const auto mark = std::span(shared.directories.metadata_directory_id.bytes).last<kDirectoryMarkBytes>();
+  std::ranges::copy_backward(mark, incarnation.bytes.end());
+  return incarnation;
+}
 
 ControllerService::Settings settings_of(const SharedServer& shared) {
   auto settings = ControllerService::Settings::from(*shared.config);
@@ -37,7 +49,8 @@ ControllerServer::ControllerServer(SharedServer& shared)
       schema_(*shared.config),
       controller_(ControllerSettings::from(*shared.config, shared.directories.cluster_id), schema_, Uuid::random,
                   std::hash<Uuid>{}(Uuid::random())),
-      service_(shared.controller_shard, *shared.quorum, controller_, settings_of(shared)) {
+      service_(shared.controller_shard, *shared.quorum, controller_, settings_of(shared)),
+      incarnation_(with_directory_mark(Uuid::random(), shared)) {
   service_.read_log_ends = [&shared](const MetadataImage& image, LogEnds wanted) {
     return survey_log_ends(shared, image, std::move(wanted));
   };
@@ -91,7 +104,12 @@ Task<bool> ControllerServer::keep_registration() {
   if (image->features.level_of(kMetadataVersionFeature) < kControllerRegistrationLevel) co_return true;
   const auto* const known = image->cluster.controller(shared_.config->node_id);
   if (known != nullptr && known->incarnation_id == incarnation_) {
+    if (!has_seen_registration_ && late_registrations_ > 0)
+      log_info("Registered this controller again, because the request of its former process had arrived late");
     has_seen_registration_ = true;
+  } else if (known != nullptr && is_late_registration(known->incarnation_id)) {
+    ++late_registrations_;
+    is_registered_ = has_seen_registration_ = false;
   } else if (has_seen_registration_) {
     shared_.give_up(lost_registration_message("controller", shared_.config->node_id));
     co_return false;
@@ -100,6 +118,12 @@ Task<bool> ControllerServer::keep_registration() {
     if (code && *code == wire::ErrorCode::NONE) log_info("Registered this controller");
   }
   co_return true;
+}
+
+// This process holds the lock of the directory, so any other with the same mark has ended.
+bool ControllerServer::is_late_registration(const Uuid& incarnation) const {
+  return has_seen_registration_ && late_registrations_ < kLateRegistrationsMax &&
+         incarnation == with_directory_mark(incarnation, shared_);
 }
 
 Task<Result<wire::ErrorCode>> ControllerServer::send_registration() {

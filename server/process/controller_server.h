@@ -44,16 +44,18 @@ class ControllerServer {
  private:
   Task<Result<wire::ErrorCode>> send_registration();
   Task<void> wait_for_registration();
+  bool is_late_registration(const Uuid& incarnation) const;
 
   SharedServer& shared_;
   const BrokerConfigSchema schema_;
   Controller controller_;
   ControllerService service_;
-  const Uuid incarnation_ = Uuid::random();
+  const Uuid incarnation_;
   ControllerChannel* channel_ = nullptr;  // Null before register_with_cluster().
   std::vector<Endpoint> advertised_;
   bool is_registered_ = false;          // The active controller has accepted the registration,
   bool has_seen_registration_ = false;  // and it has been in the metadata of this node.
+  int late_registrations_ = 0;
 };
 
 }  // namespace muir::server

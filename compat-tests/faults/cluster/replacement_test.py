@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """A process that has lost its registration stops, and a replica on a new disk leads only if the operator says so."""
 
+import base64
 import concurrent.futures
 import contextlib
 import os
@@ -146,6 +147,19 @@ class Replacement(unittest.TestCase):
         self.assert_stops(standby, f"no longer registered as controller {standby.node_id}")
         must(cluster.node(active_controller(broker.address)), "UnregisterBroker", broker_id=1)
         self.assert_stops(broker, "no longer registered as broker 1")
+
+    def test_a_controller_outlives_three_late_registrations_of_its_former_process(self) -> None:
+        (controller,) = self.start(LONG_SESSION, ["broker", "controller"]).pure_controllers
+        wait_for_line(controller, "Kafka Server started")
+        directory_id = (controller.metadata / "meta.properties").read_text().split("directory.id=")[1].split()[0]
+        former = b"f" * 10 + base64.urlsafe_b64decode(directory_id + "==")[10:]
+        listener = {"name": "CONTROLLER", "host": "127.0.0.1", "port": controller.controller_port}
+
+        for sent in range(4):
+            eventually("it is registered", lambda sent=sent: controller.log.read_text().count("Registered this controller again") == sent)
+            must(controller, "ControllerRegistration", controller_id=controller.node_id, incarnation_id=former, listeners=[listener])
+
+        self.assert_stops(controller, f"no longer registered as controller {controller.node_id}")
 
     def test_unclean_elections_prefer_the_longest_log_to_a_new_disk(self) -> None:
         cluster = self.start(LONG_SESSION, ["broker", "broker", "broker", "controller"])
