@@ -35,7 +35,9 @@ bool leads_a_partition(const Cluster& cluster, NodeId broker) {
 void keep_checking_readiness(const Cluster& cluster, Node& broker) {
   for (;;) {
     const Incarnation* const former = &broker.incarnation();
-    wait_until([&] { return &broker.incarnation() != former; }, kNever, 50ms);
+    Offset before_start = kNoOffset;
+    for (; &broker.incarnation() == former; sleep_for(50ms)) before_start = cluster.image->last_offset;
+    const Offset after_start = cluster.image->last_offset;
     const Incarnation& started = broker.incarnation();
     const server::PartitionRegistration before = probed_partition(cluster, 0);
     const auto is_missing = [&] {
@@ -43,8 +45,12 @@ void keep_checking_readiness(const Cluster& cluster, Node& broker) {
              probed_partition(cluster, 0) == before && before.has_leader() &&
              server::contains(before.replicas, broker.id()) && !server::contains(before.isr, broker.id());
     };
-    for (; is_missing(); sleep_for(50ms))
-      if (reports_ready(broker.machine()) && is_missing()) violation("ready before in sync", started.process->name());
+    for (; is_missing(); sleep_for(50ms)) {
+      // The leader may have been elected since the start, and the broker may not know that yet.
+      const bool lacks_news = before_start < started.published_offset && started.published_offset < after_start;
+      if (reports_ready(broker.machine()) && is_missing() && !lacks_news)
+        violation("ready before in sync", started.process->name());
+    }
   }
 }
 

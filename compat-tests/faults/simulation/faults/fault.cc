@@ -33,7 +33,7 @@ void Fault::begin(std::string_view details) {
 }
 
 void Fault::last() {
-  const Duration longest = random.one_of<Duration>({200ms, 3s, 8s, 15s, 40s});
+  const Duration longest = random.one_of<Duration>({200ms, 3s, 8s, 15s, 40s}) / (is_short ? 4 : 1);
   wait_until([this] { return cluster.is_healing; }, now() + (is_long ? 21s : random.between(longest / 4, longest)),
              longest / 40);
 }

@@ -47,6 +47,7 @@ class Fault {
   Cluster& cluster;
   Random random;
   bool is_long = false;
+  bool is_short = false;
 
  private:
   const std::string title_;

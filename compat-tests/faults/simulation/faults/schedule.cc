@@ -35,6 +35,19 @@ Schedule Schedule::draw(Random random, const std::vector<FaultKind>& special) {
   return schedule;
 }
 
+Schedule Schedule::draw_dense(Random random, const std::vector<FaultKind>& special) {
+  std::vector<FaultKind> kinds = draw_kinds(random);
+  for (const auto& family : {process_faults(), disk_faults(), special})
+    if (!family.empty()) kinds.push_back(random.pick(family));
+  Schedule schedule{.length = 50s, .has_short_faults = true};
+  const Duration gap_max = random.one_of({1s, 2s, 3s});
+  for (Duration after = 0s; after < schedule.length; after += random.between(0s, gap_max)) {
+    const FaultKind kind = random.pick(kinds);
+    schedule.entries.push_back({static_cast<int>(schedule.entries.size()) + 1, after, kind, Random(random.next())});
+  }
+  return schedule;
+}
+
 void Schedule::run(Cluster& cluster) const {
   std::set<std::string> unfinished;
   for (const Entry& entry : entries) {
@@ -43,6 +56,7 @@ void Schedule::run(Cluster& cluster) const {
       sleep_for(entry.after);
       Fault fault(cluster, entry.random, title);
       fault.is_long = has_long_faults;
+      fault.is_short = has_short_faults;
       entry.kind.run(fault);
       unfinished.erase(title);
     });

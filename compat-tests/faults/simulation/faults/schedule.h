@@ -19,12 +19,16 @@ struct Schedule {
   // of all kinds would.  Some of the `special` kinds are always among them.
   static Schedule draw(Random random, const std::vector<FaultKind>& special);
 
+  // The same with about three times as many faults, which are shorter.
+  static Schedule draw_dense(Random random, const std::vector<FaultKind>& special);
+
   // Returns when all faults have ended.
   void run(Cluster& cluster) const;
 
   std::vector<Entry> entries;
   Duration length{};
   bool has_long_faults = false;  // They are few, and outlast the time bounds.
+  bool has_short_faults = false;
 };
 
 }  // namespace muir::simulation

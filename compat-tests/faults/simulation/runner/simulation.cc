@@ -20,6 +20,7 @@ namespace {
 
 constexpr Duration kSimulationMax = 30min;
 constexpr Duration kLinkedFaultsLength = 25s;
+constexpr std::uint64_t kFirstDenseSeed = 10'000'000'000;
 constexpr int kFaultsOfOneClusterMax = 1000;  // The numbers of those at the destination of a link are higher.
 
 struct WorkloadKind {
@@ -44,8 +45,11 @@ constexpr WorkloadKind kLinkedWorkloadKinds[] = {
     {"compaction", log_cleanup, 15}, {"groups", consumer_groups, 40},         {"shares", share_groups, 20},
     {"streams", streams_groups, 10}};
 
+bool has_tiering(const Scenario& scenario) { return is_tiered(scenario.seed % kFirstDenseSeed); }
+bool has_link(const Scenario& scenario) { return is_linked(scenario.seed % kFirstDenseSeed); }
+
 Schedule with_chosen_faults(Schedule schedule, const Scenario& scenario) {
-  if (is_linked(scenario.seed)) schedule.length = kLinkedFaultsLength;
+  if (has_link(scenario)) schedule.length = kLinkedFaultsLength;
   std::erase_if(schedule.entries, [&](const auto& entry) { return entry.after >= schedule.length; });
   if (scenario.faults)
     std::erase_if(schedule.entries,
@@ -56,13 +60,14 @@ Schedule with_chosen_faults(Schedule schedule, const Scenario& scenario) {
 // A switch seldom succeeds while both clusters have faults, so some sources have none.
 Schedule schedule_of(const Scenario& scenario) {
   const Random random = Random(scenario.seed).branch("faults");
-  Schedule schedule = Schedule::draw(random, is_tiered(scenario.seed) ? tiering_faults() : std::vector<FaultKind>());
-  if (is_linked(scenario.seed) && random.branch("healthy source").percent(40)) schedule.entries.clear();
+  const auto draw = scenario.seed < kFirstDenseSeed ? Schedule::draw : Schedule::draw_dense;
+  Schedule schedule = draw(random, has_tiering(scenario) ? tiering_faults() : std::vector<FaultKind>());
+  if (has_link(scenario) && random.branch("healthy source").percent(40)) schedule.entries.clear();
   return with_chosen_faults(std::move(schedule), scenario);
 }
 
 Schedule destination_schedule_of(const Scenario& scenario) {
-  if (!is_linked(scenario.seed)) return {};
+  if (!has_link(scenario)) return {};
   Schedule schedule = Schedule::draw(Random(scenario.seed).branch("destination faults"), link_faults());
   for (Schedule::Entry& entry : schedule.entries) entry.number += kFaultsOfOneClusterMax;
   return with_chosen_faults(std::move(schedule), scenario);
@@ -78,8 +83,8 @@ class Simulation {
         destination_schedule_(destination_schedule_of(scenario)),
         context_{cluster_.bootstrap_of_applications(), cluster_.broker_addresses(kSaslPort),
                  cluster_.broker_addresses()} {
-    if (is_tiered(scenario.seed)) cluster_.layout.store = std::make_shared<Disk>();
-    if (is_linked(scenario.seed)) link_.emplace(cluster_, context_, random_.branch("link"));
+    if (has_tiering(scenario)) cluster_.layout.store = std::make_shared<Disk>();
+    if (has_link(scenario)) link_.emplace(cluster_, context_, random_.branch("link"));
   }
 
   void run() {
