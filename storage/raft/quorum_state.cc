@@ -34,6 +34,8 @@ Actions QuorumState::tick(Instant now) {
     else
       fetch_from_anybody(actions, now);
   } else if (auto* follower = std::get_if<FollowerState>(&state_)) {
+    // An observer may be a new voter without knowing it, so it has to grant pre-votes when its leader is silent.
+    if (follower->fetch_deadline <= now) follower->has_fetched = false;
     if (is_voter() && follower->fetch_deadline <= now)
       become_prospective(actions, now);
     else if (!follower->fetching_snapshot)
@@ -69,7 +71,8 @@ Instant QuorumState::next_deadline(Instant now) const {
   };
   sooner(pacing_.next(now));
   sooner(next_search());
-  if (const auto* unattached = std::get_if<UnattachedState>(&state_)) sooner(unattached->election_deadline);
+  if (const auto* unattached = std::get_if<UnattachedState>(&state_); unattached && is_voter())
+    sooner(unattached->election_deadline);
   if (const auto* prospective = std::get_if<ProspectiveState>(&state_)) sooner(prospective->election_deadline);
   if (const auto* candidate = std::get_if<CandidateState>(&state_)) sooner(candidate->election_deadline);
   if (const auto* follower = std::get_if<FollowerState>(&state_); follower && is_voter())

@@ -58,7 +58,7 @@ std::optional<Instant> QuorumState::deadline_of_unattached(Instant now) {
 }
 
 void QuorumState::become_prospective(Actions& actions, Instant now) {
-  CHECK(is_voter() && !is_leader());
+  CHECK(!is_leader());
   const ElectionState before = election();
   ProspectiveState next{.leader_id = before.leader_id,
                         .leader_endpoints = hint().leader_endpoints,
@@ -74,7 +74,7 @@ void QuorumState::become_prospective(Actions& actions, Instant now) {
 }
 
 void QuorumState::become_candidate(Actions& actions, Instant now) {
-  CHECK(is_voter() && std::holds_alternative<ProspectiveState>(state_));
+  CHECK(std::holds_alternative<ProspectiveState>(state_));
   epoch_ = Epoch{epoch_.value + 1};
   CandidateState next{VoteTally{voters_.voters()}, random_election_deadline(now)};
   next.tally.record(config_.local.id, true);

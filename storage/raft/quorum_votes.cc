@@ -4,6 +4,18 @@
 #include "storage/raft/state_change.h"
 
 namespace muir::storage {
+namespace {
+
+// Returns whether the newest voters lack `replica`, and it does not know that this change is committed.
+bool is_being_removed(const QuorumState& quorum, const ReplicaKey& replica) {
+  const VoterHistory& history = quorum.voters();
+  const std::optional<Offset> change = history.voters_offset();
+  if (!change || change < quorum.high_watermark() || history.voters().find(replica.id) != nullptr) return false;
+  const std::optional<VoterSet> former = history.voters_before(*change);
+  return former && former->is_voter(replica);
+}
+
+}  // namespace
 
 Actions QuorumState::receive(const VoteRequest& request, Instant now) {
   Actions actions;
@@ -27,6 +39,16 @@ Actions QuorumState::receive(const VoteRequest& request, Instant now) {
   const bool granted = can_grant(request);
   if (granted && !request.pre_vote) remember_vote(request.candidate, actions, now);
   answer_vote(QuorumError::none, granted, actions);
+
+  // Voters that lack the removal of this replica may need its vote, and cannot get it.  So it stands itself, without a
+  // vote of its own, and leads until the removal is committed (section 4.2.2 of the dissertation on Raft).
+  const auto* follower = std::get_if<FollowerState>(&state_);
+  const bool has_no_leader =
+      std::holds_alternative<UnattachedState>(state_) || (follower != nullptr && !follower->has_fetched);
+  if (has_no_leader && is_being_removed(*this, config_.local) && request.log_end < log_.end()) {
+    become_prospective(actions, now);
+    request_votes(std::get<ProspectiveState>(state_).tally, true, actions, now);
+  }
   return actions;
 }
 

@@ -61,6 +61,14 @@ class VoterChanges : public testing::Test {
     changed.endpoints.front().port = 1234;
     return changed;
   }
+  void cut_from_leader(std::size_t number) {
+    cluster_.set_cut(leader_, follower(number), true);
+    cluster_.set_cut(follower(number), leader_, true);
+  }
+  bool elects_follower_1_or_2() {
+    return cluster_.run_until([&] { return cluster_.leader() == follower(1) || cluster_.leader() == follower(2); },
+                              20s);
+  }
 
   TaskGroup tasks_;
   std::list<Outcome> outcomes_;
@@ -211,6 +219,48 @@ TEST_F(VoterChanges, MakeItResignAlsoIfTheRequestHasTimedOut) {
   EXPECT_EQ(end(begin(remove_voter(leader(), {"CONTROLLER", 100ms}, voter(0).key))), ErrorCode::REQUEST_TIMED_OUT);
   for (std::size_t i = 1; i < kVoters; ++i) cluster_.set_hanging(follower(i), false);
   EXPECT_TRUE(cluster_.run_until([&] { return cluster_.leader() && cluster_.leader() != leader_; }, 2s));
+}
+
+TEST_F(VoterChanges, AreCompletedByARestartedLeaderThatAloneKnowsOfItsRemoval) {
+  for (std::size_t i = 2; i < kVoters; ++i) ASSERT_EQ(end(remove(i)), ErrorCode::NONE);
+  cluster_.crash(follower(1));
+  ASSERT_EQ(end(remove(0)), ErrorCode::REQUEST_TIMED_OUT);
+  cluster_.crash(leader_);
+
+  cluster_.start(leader_);
+  cluster_.start(follower(1));
+
+  EXPECT_TRUE(elects_follower_1_or_2());
+  EXPECT_EQ(cluster_.quorum(follower(1)).voters().size(), 1U);
+  EXPECT_EQ(cluster_.problem(), "");
+}
+
+TEST_F(VoterChanges, AreCompletedByAFollowerThatAloneKnowsOfItsRemoval) {
+  ASSERT_EQ(end(remove(4)), ErrorCode::NONE);
+  cut_from_leader(1);
+  cut_from_leader(2);
+  remove(3);
+  cluster_.run(500ms);
+  ASSERT_EQ(cluster_.quorum(follower(3)).voters().size(), 3U);
+  ASSERT_EQ(cluster_.quorum(follower(1)).voters().size(), 4U);
+
+  cluster_.crash(leader_);
+
+  EXPECT_TRUE(elects_follower_1_or_2());
+  EXPECT_EQ(cluster_.problem(), "");
+}
+
+TEST_F(VoterChanges, LetANewVoterVoteBeforeItKnowsOfItsAddition) {
+  for (std::size_t i = 3; i < kVoters; ++i) ASSERT_EQ(end(remove(i)), ErrorCode::NONE);
+  cluster_.run(1s);
+  cut_from_leader(3);
+  ASSERT_EQ(end(add(voter(3))), ErrorCode::NONE);
+  ASSERT_EQ(cluster_.quorum(follower(3)).voters().size(), 3U);
+
+  cluster_.crash(leader_);
+
+  EXPECT_TRUE(elects_follower_1_or_2());
+  EXPECT_EQ(cluster_.problem(), "");
 }
 
 TEST_F(VoterChanges, EndWhenTheLeaderStops) {
