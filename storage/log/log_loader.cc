@@ -390,10 +390,9 @@ Result<void> LogLoader::forget_what_was_lost_before(std::size_t index) {
 Result<void> LogLoader::drop_unused_segment() {
   const std::size_t count = log_.segments.size();
   if (count < 2 || log_.segments.active()->size_bytes() > 0) return ok();
-  const auto end = log_.segments[count - 2]->read_next_offset().run_inline();
-  if (!end && is_damage(end.error())) return ok();
-  if (!end) return end.error();
-  return *end <= log_.segments.active()->base_offset() ? ok() : remove_segments_from(count - 1);
+  const auto has_grown = has_grown_beyond(*log_.segments[count - 2], log_.segments.active()->base_offset());
+  if (!has_grown && !is_damage(has_grown.error())) return has_grown.error();
+  return has_grown && *has_grown ? remove_segments_from(count - 1) : ok();
 }
 
 Result<void> LogLoader::remove_segments_from(std::size_t index) {

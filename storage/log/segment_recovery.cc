@@ -162,4 +162,20 @@ Task<Result<void>> note_epochs(Segment& segment, LeaderEpochs& epochs) {
   }
 }
 
+Result<bool> has_grown_beyond(Segment& segment, Offset end) {
+  const auto claimed_end = segment.read_next_offset().run_inline();
+  if (!claimed_end) return claimed_end.error();
+  if (*claimed_end <= end) return false;
+  const auto file = segment.file().get();
+  if (!file) return file.error();
+  BatchScanner scanner(*file, 0, segment.size_bytes(), BatchScanner::kSequentialChunkBytes);
+  for (Offset previous_end = segment.base_offset();;) {
+    const auto batch = scanner.next().get();
+    if (!batch || !*batch) return batch ? make_error_code(Errc::corrupt_segment) : batch.error();
+    const BatchHeader& header = (*batch)->header;
+    if ((*batch)->end_position() == segment.size_bytes()) return !has_raised_base_offset(header, previous_end, end);
+    previous_end = header.last_offset() + 1;
+  }
+}
+
 }  // namespace muir::storage

@@ -26,4 +26,8 @@ Task<Result<std::uint32_t>> recover_segment(Segment& segment, LeaderEpochs& epoc
 // Notes the epochs of all batches that can be walked, without looking at anything else.
 Task<Result<void>> note_epochs(Segment& segment, LeaderEpochs& epochs);
 
+// Returns whether the batches of a segment really go beyond `end`, and do not only have a damaged base offset.
+// Blocking: the disk must respond inline.
+Result<bool> has_grown_beyond(Segment& segment, Offset end);
+
 }  // namespace muir::storage
