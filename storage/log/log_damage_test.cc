@@ -156,6 +156,31 @@ TEST(LogDamage, RecoveryCutsAtABatchWithAWrongBaseOffset) {
                   [](LogBench& bench, int batch) { EXPECT_EQ(bench.log->log_end_offset(), base_of(batch)); });
 }
 
+TEST(LogDamage, AWrongBaseOffsetBeforeAnEmptySegmentDoesNotMoveTheEnd) {
+  const auto expected = written_batches();
+  for (std::size_t bit = 0; bit < 64; ++bit) {
+    LogBench bench;
+    write(bench);
+    bench.open(true);
+    ASSERT_TRUE(bench.log->truncator().truncate_to(base_of(5)).run_inline());
+    bench.close();
+    bench.disk.flip_bit(kFirstSegment + ".log", 4 * expected[0].size() + bit / 8, static_cast<int>(bit % 8));
+    bench.open(false);
+    EXPECT_EQ(bench.log->log_end_offset(), base_of(5)) << "bit " << bit;
+    EXPECT_FALSE(bench.read(base_of(4), 1)) << "bit " << bit;
+  }
+}
+
+TEST(LogDamage, ATruncationIntoDamageLeavesTheLogWhole) {
+  LogBench bench;
+  write(bench);
+  bench.disk.lose_last_bytes(kFirstSegment + ".log", 3 * written_batches()[0].size() + 1);
+  bench.open(true);
+  EXPECT_TRUE(is_damage(bench.log->truncator().truncate_to(base_of(3)).run_inline().error()));
+  EXPECT_EQ(bench.log->log_end_offset(), base_of(kBatches));
+  EXPECT_TRUE(bench.log->truncator().truncate_to(Offset{0}).run_inline());
+}
+
 TEST(LogDamage, TheCleanerRejectsASegmentWithAWrongBaseOffset) {
   flip_in_headers(0, 8, true, [](LogBench& bench, int batch) {
     const CleanableLog log = bench.log->compactor().cleanable();

@@ -75,6 +75,11 @@ Task<Result<std::int64_t>> LogTruncator::truncate_in_turn(Offset offset) {
     if (!emptied) co_return emptied.error();
     co_return removed;
   }
+  // Damage has to show while the log is still whole.  The caller can then remove the whole segment.
+  if (const auto last = state_.segments[state_.segments.floor(offset)]; last->base_offset() < offset) {
+    const auto located = co_await last->locate(offset);
+    if (!located) co_return located.error();
+  }
   begin_truncation(offset);
   while (state_.segments.active()->base_offset() > offset) {
     const auto dropped = state_.segments.remove(state_.segments.size() - 1);

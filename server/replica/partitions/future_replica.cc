@@ -12,7 +12,8 @@ Task<Result<FutureReplica::Step>> FutureReplica::copy_from(std::shared_ptr<stora
   const auto turn = co_await turn_.turn();
   if (is_cancelled_) co_return ReplicaErrc::move_cancelled;
   log_->set_config(current->config());  // Tiering may have begun or ended since the last step.
-  const auto aligned = co_await align(*current);
+  auto aligned = co_await align(*current);
+  if (!aligned && storage::is_damage(aligned.error())) aligned = co_await restart_like(*current);
   if (!aligned) co_return aligned.error();
   Step step;
   if (log_->log_end_offset() < current->log_end_offset()) {

@@ -34,6 +34,7 @@ Task<Result<void>> PartitionCopier::truncate_to(Offset offset, Epoch leader_epoc
   if (!leads_in(leader_epoch)) co_return ReplicaErrc::not_leader_or_follower;
   core_.awaits_epoch = true;
   const auto truncated = co_await core_.log->truncator().truncate_to(offset);
+  if (!truncated && storage::is_damage(truncated.error())) core_.partition.recopier().copy_again_from(offset);
   if (!truncated) co_return failures_.failed(truncated.error());
   co_await note_removal();
   co_return ok();

@@ -93,6 +93,7 @@ Task<Result<void>> PartitionFollower::truncate_to(Offset offset, Epoch leader_ep
   if (!follows_in(leader_epoch)) co_return ReplicaErrc::not_leader_or_follower;
   StorageWait waiting(core_.host.shard.clock().now());
   const auto truncated = co_await core_.log->truncator().truncate_to(offset);
+  if (!truncated && storage::is_damage(truncated.error())) core_.partition.recopier().copy_again_from(offset);
   if (!truncated) co_return failures_.failed(truncated.error());
   core_.state.truncated(core_.log->log_end_offset());
   core_.moved();

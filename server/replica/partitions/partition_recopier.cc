@@ -14,6 +14,14 @@ namespace {
 // After this time the replica that had the records intact may have lost them.  The next failed repair begins anew.
 constexpr std::chrono::seconds kLeaveTimeout{30};
 
+// A truncation to this offset reads nothing of the segment.
+Offset start_of_segment(storage::Log& log, Offset offset) {
+  Offset start = offset;
+  for (const auto& segment : log.compactor().cleanable().segments)
+    if (segment.base_offset <= offset) start = segment.base_offset;
+  return start;
+}
+
 }  // namespace
 
 // A replica that leaves a smaller ISR remains eligible as a leader (KIP-966), so it must keep all its records.
@@ -27,7 +35,8 @@ bool PartitionRecopier::are_others_enough() const {
 void PartitionRecopier::copy_again_from(Offset offset) {
   if (core_.stopped || !core_.host.leave_isr) return;
   if (are_others_enough()) {
-    recopy_ = PlannedRecopy{offset, core_.state.partition_epoch(), core_.host.shard.clock().now() + kLeaveTimeout};
+    recopy_ = PlannedRecopy{start_of_segment(*core_.log, offset), core_.state.partition_epoch(),
+                            core_.host.shard.clock().now() + kLeaveTimeout};
     core_.moved();  // The fetcher looks only at partitions that have moved.
     core_.host.leave_isr(core_.id);
   } else if (core_.state.is_leader()) {
