@@ -43,7 +43,10 @@ class ReplicaComparison {
       expect_next(end, batch->base_offset());
       end = batch->end_offset();
       const std::pair identity(batch->leader_epoch(), committed_.was_compacted ? 0 : batch->crc());
-      if (committed_.log_start < end && end <= committed_.offset &&
+      // The cleaner copies a damaged leader epoch.  Only a reader corrects it.
+      const bool awaits_reader =
+          committed_.was_compacted && cluster_.flipped_epoch == std::pair(batch->base_offset(), batch->leader_epoch());
+      if (!awaits_reader && committed_.log_start < end && end <= committed_.offset &&
           batches_.emplace(end, identity).first->second != identity)
         fail(fmt::format("has another batch at offset {}", batch->base_offset().value));
       bytes = bytes.subspan(batch->size_bytes());

@@ -54,6 +54,7 @@ class Cluster {
   bool is_changing_voters = false;
   bool is_healing = false;
   std::vector<InodePtr> damaged_files;
+  std::optional<std::pair<Offset, Epoch>> flipped_epoch;  // With the base offset of its batch.
 
  private:
   void start_proxy();

@@ -111,7 +111,12 @@ void flip_bit(Fault& fault, const SegmentFiles& segment) {
   if (Random choice = fault.random.branch("header"); choice.percent(30))
     position = std::min(position, start_of_batch_at(file, position) + choice.below(wire::kBatchFrameBytes));
   fault.begin(fmt::format("at byte {}", position));
+  const std::size_t start = start_of_batch_at(file, position);
   file->contents.flip_bit(position, fault.random.between(0, 7));
+  const auto batch = wire::BatchView::parse(as_bytes(file->contents.cached()).subspan(start));
+  const std::size_t epoch_end = start + wire::kBatchMagicAt;
+  if (batch && epoch_end - sizeof(Epoch) <= position && position < epoch_end)
+    fault.cluster.flipped_epoch = {batch->base_offset(), batch->leader_epoch()};
 }
 
 std::size_t last_indexed_position(const InodePtr& index) {
