@@ -45,8 +45,10 @@ ReplicationEffects PartitionState::become_leader(const PartitionRegistration& re
     // where to truncate.
     leader_epoch_start_ = log_end_;
     if (!is_copy()) effects.epoch_start = ReplicationEffects::EpochStart{registration.leader_epoch, log_end_};
+    // Another broker may have led in between, and the followers may have truncated their logs for it.
+    const bool skips_epoch = leader_epoch_.value + 1 < registration.leader_epoch.value;
     for (auto& [broker, replica] : followers_)
-      replica.begin_epoch(now, log_end_, new_leader || was_copy, contains(registration.isr, broker));
+      replica.begin_epoch(now, log_end_, new_leader || was_copy || skips_epoch, contains(registration.isr, broker));
     leader_epoch_ = registration.leader_epoch;
   } else if (was_copy && !is_copy()) {
     leader_epoch_start_ = log_end_;

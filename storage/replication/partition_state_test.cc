@@ -237,6 +237,21 @@ void tell_stories(const std::string& name) {
 TEST(PartitionState, TellsTheStoriesOfTheIsr) { tell_stories("isr.txt"); }
 TEST(PartitionState, TellsTheStoriesOfLeadersAndFollowers) { tell_stories("roles.txt"); }
 
+TEST(PartitionState, ForgetsWhatFollowersHadBeforeAnEpochThatItHasMissed) {
+  for (const int epoch : {2, 3}) {
+    FakeBrokers brokers;
+    const std::vector<NodeId> all{NodeId{1}, NodeId{2}, NodeId{3}};
+    PartitionState state({NodeId{1}}, brokers);
+    state.become_leader({NodeId{1}, Epoch{1}, 0, all, all, {}, {}}, 2, {});
+    state.appended(Offset{5}, {});
+    state.follower_fetched({NodeId{2}, Offset{5}, Offset{0}, Offset{5}, 102}, {});
+
+    state.become_leader({NodeId{1}, Epoch{epoch}, 2, all, {NodeId{1}, NodeId{2}}, {}, {}}, 2, {});
+
+    EXPECT_EQ(state.high_watermark(), Offset{epoch == 2 ? 5 : 0});
+  }
+}
+
 // Whatever happens in whatever order: committed means that every member of the committed ISR has it, and no commit is
 // ever taken back while the leader leads.
 TEST(PartitionState, NeverCommitsWhatAnInSyncReplicaLacks) {
