@@ -1,10 +1,25 @@
 #include "server/metadata/metadata_publisher.h"
 
+#include "server/metadata/record_codec.h"
 #include "server/runtime/broadcast.h"
 #include "server/runtime/log.h"
 #include "server/runtime/metrics/shard_metrics.h"
+#include "wire/schema/no_op_record.h"
 
 namespace muir::server {
+namespace {
+
+// Only the offset of the image moves.  It must not lag behind that of a node which got the batch in a snapshot.
+void pass_control_batch(MetadataLoader& loader, const CommittedBatch& batch) {
+  if (loader.image()->last_offset == kNoOffset) return;  // Nothing is published before the first metadata.
+  const OwnedBytes no_op = encode_record(wire::NoOpRecord{}, 0).value();
+  const ByteView record = no_op;
+  const auto loaded = loader.load({batch.end_offset + -1, batch.epoch, batch.timestamp_ms, {&record, 1}});
+  CHECK(loaded);
+  loader.flush();
+}
+
+}  // namespace
 
 MetadataPublisher::MetadataPublisher(Shard& controller_shard, std::vector<Shard*> shards, MetadataCache& cache)
     : controller_shard_(controller_shard),
@@ -25,7 +40,7 @@ void MetadataPublisher::on_load_snapshot(const LoadedSnapshot& snapshot) {
 }
 
 void MetadataPublisher::on_committed(const CommittedBatch& batch) {
-  if (batch.records.empty()) return;
+  if (batch.records.empty()) return pass_control_batch(loader_, batch);
   const Instant began = controller_shard_.clock().now();
   const auto loaded = loader_.load({batch.base_offset, batch.epoch, batch.timestamp_ms, batch.records});
   if (!loaded) log_error("Cannot apply committed metadata", field("error", loaded.error().message()));
