@@ -91,6 +91,21 @@ Task<bool> undo_failed_copy(LogState& log) {
   co_return undone.has_value();
 }
 
+// A closed segment below the recovery point is not recovered, so its indexes must be on stable storage by then.  In a
+// compacted log, recovery could not tell the lost end of a closed segment from a gap of the cleaner.
+Task<Result<void>> sync_before_roll(LogState& log, Segment& old) {
+  if (log.flushed.recovery_point() > old.base_offset() || log.config.cleanup_compact) {
+    auto synced = co_await old.sync(true);
+    if (synced && log.config.cleanup_compact) synced = co_await log.disk.sync_directory(log.directory);
+    co_return synced;
+  }
+  // A flush that ends during the roll takes the segment for the active one, and leaves out its indexes.
+  const bool may_be_flushed =
+      std::min(log.config.flush_ms, log.config.flush_messages) < std::numeric_limits<std::int64_t>::max();
+  if (may_be_flushed) co_return co_await old.close();
+  co_return ok();
+}
+
 }  // namespace
 
 Task<Result<void>> LogAppender::assign_epoch_start_offset(Epoch epoch, Offset start_offset) {
@@ -429,16 +444,10 @@ Task<Result<Offset>> LogAppender::roll() {
 Task<Result<void>> LogAppender::prepare_roll(std::shared_ptr<Segment> old, std::shared_ptr<Segment> created) {
   const auto closed = co_await old->become_inactive();
   if (!closed) co_return state_.failed(closed.error());
-  // Parts of the old segment count as synced already: as soon as a new one is there it will not be recovered any more,
-  // and its indexes must be on stable storage before.
-  // In a compacted log, recovery could not tell the lost end of a closed segment from a gap of the cleaner.
-  if (state_.flushed.recovery_point() > old->base_offset() || state_.config.cleanup_compact) {
-    auto synced = co_await old->sync(true);
-    if (synced && state_.config.cleanup_compact) synced = co_await state_.disk.sync_directory(state_.directory);
-    if (!synced) {
-      state_.offline = true;
-      co_return Errc::log_offline;
-    }
+  const auto synced = co_await sync_before_roll(state_, *old);
+  if (!synced) {
+    state_.offline = true;
+    co_return Errc::log_offline;
   }
   const auto made = co_await created->create_files(state_.config);
   if (made) co_return ok();

@@ -94,6 +94,27 @@ TEST_F(LogFlush, ASegmentThatIsRolledDuringItsSyncHasItsIndexesSyncedToo) {
   EXPECT_EQ(disk.content("/data/t-0/00000000000000000000.index"), index);
 }
 
+TEST_F(LogFlush, ASegmentThatIsRolledAtTheEndOfAFlushHasItsIndexesSyncedToo) {
+  config.flush_ms = 1000;
+  log->set_config(config);
+  ASSERT_TRUE(append({.records = 10, .value_bytes = 10'000}));
+  ASSERT_TRUE(append({.records = 10, .value_bytes = 10'000}));
+  begin_flush();
+  held.release_one();  // The sync of the segment.  That of the directory follows.
+  ASSERT_FALSE(is_flushed());
+  std::optional<Result<Offset>> rolled;
+  tasks.spawn("roll", keep(log->appender().roll(), &rolled));
+  held.release_all();
+  ASSERT_TRUE(is_flushed() && rolled && *rolled);
+  ASSERT_EQ(log->recovery_point(), Offset{20});
+
+  const OwnedBytes index = disk.content("/data/t-0/00000000000000000000.index");
+  ASSERT_FALSE(index.empty());
+  log.reset();
+  disk.crash();
+  EXPECT_EQ(disk.content("/data/t-0/00000000000000000000.index"), index);
+}
+
 TEST_F(LogFlush, ASegmentThatRetentionRemovesDuringItsSyncIsNoFailure) {
   ASSERT_TRUE(append({}));
   held.release_all();
