@@ -1,14 +1,29 @@
 #include "compat-tests/faults/simulation/checks/stored_logs.h"
 
 #include <algorithm>
+#include <set>
 
 #include <fmt/format.h>
 
 #include "compat-tests/faults/simulation/system/journal.h"
+#include "storage/log/batch_header.h"
+#include "storage/log/transaction_index.h"
 #include "wire/record/batch.h"
 
 namespace muir::simulation {
 namespace {
+
+// Returns the offsets of the markers in the transaction indexes of a replica.
+std::set<Offset> indexed_aborts(const Inode& directory) {
+  using storage::AbortedTxn;
+  std::set<Offset> markers;
+  for (const auto& [name, file] : directory.entries) {
+    ByteView rest = name.ends_with(".txnindex") ? as_bytes(file->contents.stored()) : ByteView();
+    for (; rest.size() >= AbortedTxn::kBytes; rest = rest.subspan(AbortedTxn::kBytes))
+      markers.insert(AbortedTxn::decode(rest.data()).last_offset);
+  }
+  return markers;
+}
 
 // Compares the replicas of one partition.
 class ReplicaComparison {
@@ -22,6 +37,8 @@ class ReplicaComparison {
     for (const auto& [name, disk] : machine.disks)
       if (InodePtr directory = disk->find(partition_)) directories.push_back(std::move(directory));
     if (directories.size() != 1) fail(fmt::format("is on {} disks", directories.size()));
+    indexed_aborts_ = indexed_aborts(*directories.front());
+    open_transactions_.clear();
     std::optional<Offset> end;
     for (const auto& [name, file] : directories.front()->entries) {
       if (!name.ends_with(".log")) continue;
@@ -49,9 +66,20 @@ class ReplicaComparison {
       if (!awaits_reader && committed_.log_start < end && end <= committed_.offset &&
           batches_.emplace(end, identity).first->second != identity)
         fail(fmt::format("has another batch at offset {}", batch->base_offset().value));
+      if (committed_.log_start < end) check_transaction_index(*batch);
       bytes = bytes.subspan(batch->size_bytes());
     }
     return end;
+  }
+
+  void check_transaction_index(const wire::BatchView& batch) {
+    const auto marker = batch.is_control() ? storage::EndTxnMarker::of(batch) : std::nullopt;
+    const bool is_abort = marker && marker->is_abort;
+    const bool ends_records = batch.is_control() && open_transactions_.erase(batch.producer_id()) > 0;
+    if (batch.record_count() == 0) return;
+    if (batch.is_transactional() && !batch.is_control()) open_transactions_.insert(batch.producer_id());
+    if (indexed_aborts_.contains(batch.base_offset()) ? !is_abort : is_abort && ends_records)
+      fail(fmt::format("has a wrong transaction index at offset {}", batch.base_offset().value));
   }
 
   void expect_next(Offset end, Offset next) const {
@@ -64,7 +92,9 @@ class ReplicaComparison {
   const Cluster& cluster_;
   const std::string partition_;
   const CommittedEnd committed_;
-  std::string where_;
+  std::string where_;  // These three describe the current replica.
+  std::set<Offset> indexed_aborts_;
+  std::set<ProducerId> open_transactions_;
   std::map<Offset, std::pair<Epoch, std::uint32_t>> batches_;
 };
 
