@@ -7,19 +7,6 @@ namespace {
 
 constexpr std::size_t kChunkBytes = std::size_t{256} << 10;
 
-// Returns the header of the batch that ends at `position`, or nothing if there is none or it cannot be reached.
-Task<Result<std::optional<BatchHeader>>> header_before(FilePtr file, std::uint32_t position) {
-  BatchScanner scanner(file, 0, position, BatchScanner::kLookupChunkBytes);
-  std::optional<BatchHeader> header;
-  for (;;) {
-    const auto batch = co_await scanner.next();
-    if (!batch && is_damage(batch.error())) co_return std::optional<BatchHeader>();
-    if (!batch) co_return batch.error();
-    if (!*batch) co_return header;
-    header = (*batch)->header;
-  }
-}
-
 bool differs_from_stored_epoch(const BatchHeader& header, const LeaderEpochs* epochs) {
   if (epochs == nullptr || header.leader_epoch == kNoEpoch) return false;
   return epochs->epoch_for_offset(header.last_offset()).value_or(header.leader_epoch) != header.leader_epoch;

@@ -168,14 +168,11 @@ Result<bool> has_grown_beyond(Segment& segment, Offset end) {
   if (*claimed_end <= end) return false;
   const auto file = segment.file().get();
   if (!file) return file.error();
-  BatchScanner scanner(*file, 0, segment.size_bytes(), BatchScanner::kSequentialChunkBytes);
-  for (Offset previous_end = segment.base_offset();;) {
-    const auto batch = scanner.next().get();
-    if (!batch || !*batch) return batch ? make_error_code(Errc::corrupt_segment) : batch.error();
-    const BatchHeader& header = (*batch)->header;
-    if ((*batch)->end_position() == segment.size_bytes()) return !has_raised_base_offset(header, previous_end, end);
-    previous_end = header.last_offset() + 1;
-  }
+  const auto last = header_before(*file, segment.size_bytes()).run_inline();
+  if (!last || !*last) return last ? make_error_code(Errc::corrupt_segment) : last.error();
+  const auto previous = header_before(*file, segment.size_bytes() - (*last)->size_bytes).run_inline();
+  if (!previous) return previous.error();
+  return !has_raised_base_offset(**last, *previous ? (*previous)->last_offset() + 1 : segment.base_offset(), end);
 }
 
 }  // namespace muir::storage

@@ -12,6 +12,18 @@ Task<Result<std::optional<BatchHeader>>> read_header_at(FilePtr file, std::uint3
   co_return std::optional((*batch)->header);
 }
 
+Task<Result<std::optional<BatchHeader>>> header_before(FilePtr file, std::uint32_t position) {
+  BatchScanner scanner(file, 0, position, BatchScanner::kLookupChunkBytes);
+  std::optional<BatchHeader> header;
+  for (;;) {
+    const auto batch = co_await scanner.next();
+    if (!batch && is_damage(batch.error())) co_return std::optional<BatchHeader>();
+    if (!batch) co_return batch.error();
+    if (!*batch) co_return header;
+    header = (*batch)->header;
+  }
+}
+
 bool has_raised_base_offset(const BatchHeader& batch, Offset previous_end, Offset next_base) {
   return previous_end + (batch.last_offset() - batch.base_offset) < next_base && next_base <= batch.last_offset();
 }

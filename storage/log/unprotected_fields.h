@@ -13,6 +13,10 @@ namespace muir::storage {
 // Returns the header of the batch at `position`, or nothing if no whole batch begins there.
 Task<Result<std::optional<BatchHeader>>> read_header_at(FilePtr file, std::uint32_t position, std::uint32_t file_end);
 
+// Returns the header of the batch that ends at `position`, or nothing if there is none or the file is damaged before.
+// Reads all headers from the start of the file.
+Task<Result<std::optional<BatchHeader>>> header_before(FilePtr file, std::uint32_t position);
+
 // Returns whether `batch` overlaps the next batch although it would fit between its neighbours.
 bool has_raised_base_offset(const BatchHeader& batch, Offset previous_end, Offset next_base);
 
