@@ -14,6 +14,11 @@ class FlushProgress {
   Offset recovery_point() const { return recovery_point_; }  // Everything below is on stable storage.
   void set_recovery_point(Offset offset) { recovery_point_ = offset; }
 
+  // Returns the highest recovery point that a checkpoint may have at the next start.  It includes a flush in progress.
+  // A truncation does not lower it, because a full disk may keep the old checkpoint.
+  Offset checkpoint_max() const { return std::max(recovery_point_, checkpoint_max_); }
+  void raise_checkpoint_max(Offset offset) { checkpoint_max_ = std::max(checkpoint_max_, offset); }
+
   // Everything below `end` has been synced.
   void flushed_up_to(Offset end, std::int64_t now_ms) {
     recovery_point_ = std::max(recovery_point_, end);
@@ -22,6 +27,7 @@ class FlushProgress {
   // The segments below `base_offset` are complete, and a chore is to sync them.
   void rolled_at(Offset base_offset) { rolled_end_ = base_offset; }
   void truncated_to(Offset end) {
+    raise_checkpoint_max(recovery_point_);
     recovery_point_ = std::min(recovery_point_, end);
     rolled_end_ = std::min(rolled_end_, end);
   }
@@ -35,6 +41,7 @@ class FlushProgress {
 
  private:
   Offset recovery_point_{0};
+  Offset checkpoint_max_{0};
   Offset rolled_end_{0};
   std::int64_t last_flush_ms_;
 };

@@ -91,19 +91,18 @@ Task<bool> undo_failed_copy(LogState& log) {
   co_return undone.has_value();
 }
 
-// A closed segment below the recovery point is not recovered, so its indexes must be on stable storage by then.  In a
-// compacted log, recovery could not tell the lost end of a closed segment from a gap of the cleaner.
+// A closed segment below the checkpointed recovery point is not recovered, so its records, indexes and epochs must be
+// on stable storage by then.  In a compacted log, recovery could not tell the lost end of a closed segment from a gap
+// of the cleaner.
 Task<Result<void>> sync_before_roll(LogState& log, Segment& old) {
-  if (log.flushed.recovery_point() > old.base_offset() || log.config.cleanup_compact) {
-    auto synced = co_await old.sync(true);
-    if (synced && log.config.cleanup_compact) synced = co_await log.disk.sync_directory(log.directory);
-    co_return synced;
-  }
-  // A flush that ends during the roll takes the segment for the active one, and leaves out its indexes.
-  const bool may_be_flushed =
-      std::min(log.config.flush_ms, log.config.flush_messages) < std::numeric_limits<std::int64_t>::max();
-  if (may_be_flushed) co_return co_await old.close();
-  co_return ok();
+  const Offset checkpoint = log.flushed.checkpoint_max();
+  if (checkpoint <= old.base_offset() && !log.config.cleanup_compact) co_return ok();
+  const bool needs_epochs = checkpoint >= log.log_end_offset && checkpoint > log.flushed.recovery_point();
+  auto synced = co_await old.sync(true);
+  if (synced && needs_epochs) synced = co_await log.write_epochs();
+  if (synced && needs_epochs) synced = co_await log.epochs.sync();
+  if (synced && (needs_epochs || log.config.cleanup_compact)) synced = co_await log.disk.sync_directory(log.directory);
+  co_return synced;
 }
 
 }  // namespace
@@ -463,6 +462,7 @@ Task<Result<void>> LogAppender::prepare_roll(std::shared_ptr<Segment> old, std::
 Task<Result<void>> LogAppender::roll_to(Offset base_offset) {
   const auto old = state_.segments.active();
   if (old->base_offset() == base_offset) co_return ok();  // It is empty: nothing to roll.
+  const auto turn = co_await state_.rolls.turn();
   auto segment = std::make_shared<Segment>(Segment::Place(state_.disk, state_.directory, base_offset), state_.config,
                                            state_.clock.wall_ms());
   const auto prepared = co_await prepare_roll(old, segment);

@@ -76,43 +76,90 @@ TEST_F(LogFlush, ACompactedLogBeginsASegmentOnlyAfterTheSyncOfTheLastOne) {
 }
 
 // Below the recovery point nothing is looked at after a crash: a rolled segment's indexes must be there too.
-TEST_F(LogFlush, ASegmentThatIsRolledDuringItsSyncHasItsIndexesSyncedToo) {
-  ASSERT_TRUE(append({.records = 10, .value_bytes = 10'000}));
-  ASSERT_TRUE(append({.records = 10, .value_bytes = 10'000}));
-  begin_flush();
-  std::optional<Result<Offset>> rolled;
-  tasks.spawn("roll", keep(log->appender().roll(), &rolled));
-  ASSERT_TRUE(rolled && *rolled);
-  held.release_all();
-  ASSERT_TRUE(is_flushed());
-  ASSERT_EQ(log->recovery_point(), Offset{20});
+struct RollAndFlush : LogFlush {
+  void SetUp() override {
+    LogFlush::SetUp();
+    for (int i = 0; i < 2; ++i) ASSERT_TRUE(append({.records = 10, .value_bytes = 10'000}));
+  }
+  void begin_roll() { tasks.spawn("roll", keep(log->appender().roll(), &rolled)); }
 
-  const OwnedBytes index = disk.content("/data/t-0/00000000000000000000.index");
-  ASSERT_FALSE(index.empty());
-  log.reset();
-  disk.crash();
-  EXPECT_EQ(disk.content("/data/t-0/00000000000000000000.index"), index);
+  void expect_durable_index() {
+    held.release_all();
+    ASSERT_TRUE(is_flushed() && rolled && *rolled);
+    ASSERT_EQ(log->recovery_point(), Offset{20});
+    const OwnedBytes index = disk.content("/data/t-0/00000000000000000000.index");
+    ASSERT_FALSE(index.empty());
+    crash();
+    EXPECT_EQ(disk.content("/data/t-0/00000000000000000000.index"), index);
+  }
+
+  std::optional<Result<Offset>> rolled;
+};
+
+TEST_F(RollAndFlush, ARollDuringTheSyncOfItsSegmentSyncsTheIndexes) {
+  begin_flush();
+  begin_roll();
+  expect_durable_index();
 }
 
-TEST_F(LogFlush, ASegmentThatIsRolledAtTheEndOfAFlushHasItsIndexesSyncedToo) {
-  config.flush_ms = 1000;
-  log->set_config(config);
-  ASSERT_TRUE(append({.records = 10, .value_bytes = 10'000}));
-  ASSERT_TRUE(append({.records = 10, .value_bytes = 10'000}));
+TEST_F(RollAndFlush, ARollAtTheEndOfAFlushSyncsTheIndexes) {
   begin_flush();
   held.release_one();  // The sync of the segment.  That of the directory follows.
   ASSERT_FALSE(is_flushed());
-  std::optional<Result<Offset>> rolled;
-  tasks.spawn("roll", keep(log->appender().roll(), &rolled));
-  held.release_all();
-  ASSERT_TRUE(is_flushed() && rolled && *rolled);
-  ASSERT_EQ(log->recovery_point(), Offset{20});
+  begin_roll();
+  expect_durable_index();
+}
 
-  const OwnedBytes index = disk.content("/data/t-0/00000000000000000000.index");
-  ASSERT_FALSE(index.empty());
-  log.reset();
-  disk.crash();
-  EXPECT_EQ(disk.content("/data/t-0/00000000000000000000.index"), index);
+TEST_F(RollAndFlush, AFlushDuringARollSyncsTheIndexes) {
+  held.hold_opens();
+  begin_roll();
+  ASSERT_FALSE(rolled);
+  held.stop_holding();
+  begin_flush();
+  expect_durable_index();
+}
+
+TEST_F(RollAndFlush, ARollDoesNotWaitForTheSyncOfEarlierSegments) {
+  config.flush_ms = 1000;
+  log->set_config(config);
+  begin_roll();
+  ASSERT_TRUE(std::exchange(rolled, std::nullopt));
+  tasks.spawn("chores", keep(log->flusher().do_chores(), &flushed));
+  ASSERT_TRUE(append({}));
+  begin_roll();
+  EXPECT_TRUE(rolled && *rolled);
+  EXPECT_FALSE(flushed);
+  held.release_all();
+}
+
+// A full disk can keep the checkpoint from before a truncation.
+TEST(OutdatedRecoveryPoint, ClosedSegmentsBelowItSurviveAPowerCut) {
+  for (std::uint64_t seed = 0; seed < 40; ++seed) {
+    SCOPED_TRACE(seed);
+    LogBench bench(seed);
+    bench.open();
+    for (int i = 0; i < 5; ++i) ASSERT_TRUE(bench.append({}));
+    ASSERT_TRUE(bench.log->flusher().flush().run_inline());
+    bench.checkpoint();
+    ASSERT_TRUE(bench.log->truncator().truncate_to(Offset{0}).run_inline());
+    if (seed % 2 == 1) {
+      bench.log.reset();
+      bench.log = bench.try_open().value();
+    }
+    for (bench.leader_epoch = Epoch{1}; bench.leader_epoch < Epoch{4}; ++bench.leader_epoch.value) {
+      ASSERT_TRUE(bench.append({}));
+      ASSERT_TRUE(bench.log->appender().roll().run_inline());
+    }
+
+    bench.crash();
+    bench.open();
+
+    ASSERT_EQ(bench.log->log_end_offset(), Offset{3});
+    for (int offset = 0; offset < 3; ++offset) {
+      EXPECT_EQ(wire::BatchView::parse(bench.read(Offset{offset}).value()).value().base_offset(), Offset{offset});
+      EXPECT_EQ(bench.log->leader_epochs().epoch_for_offset(Offset{offset}), Epoch{offset + 1});
+    }
+  }
 }
 
 TEST_F(LogFlush, ASegmentThatRetentionRemovesDuringItsSyncIsNoFailure) {

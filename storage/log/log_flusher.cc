@@ -20,12 +20,15 @@ Task<Result<void>> LogFlusher::flush() {
 // Whoever waited for its turn may find that the one before it has synced its bytes too.
 Task<Result<void>> LogFlusher::flush_up_to(Offset offset) {
   const auto turn = co_await state_.flushes.turn();
+  auto between_rolls = co_await state_.rolls.turn();
   const auto may = state_.usable();
   if (!may) co_return may;
   if (offset <= state_.flushed.recovery_point()) co_return ok();
 
   // One sync of the active segment serves everything that is in it now; what is appended meanwhile needs the next.
   const Offset end = offset > state_.segments.active()->base_offset() ? state_.log_end_offset : offset;
+  state_.flushed.raise_checkpoint_max(end);
+  between_rolls.release();
   const auto synced = co_await sync_segments(state_.flushed.recovery_point(), end);
   if (!synced) {
     state_.offline = true;  // Whatever the error: the kernel may have dropped what it could not write.
@@ -44,14 +47,9 @@ Task<Result<void>> LogFlusher::sync_segments(Offset begin, Offset end) {
   bool has_new_names = state_.names.has_unsynced();
   for (const auto& segment : unsynced) {
     has_new_names |= segment->base_offset() >= begin;
-    // It may be rolled while its sync is under way; then its indexes, which recovery will not look at, follow.
-    for (bool with_indexes = segment != state_.segments.active(), again = true; again;) {
-      const auto synced = co_await segment->sync(with_indexes);
-      const bool is_deleted =
-          std::find(state_.segments.begin(), state_.segments.end(), segment) == state_.segments.end();
-      if (!synced && !is_deleted) co_return synced;
-      again = !is_deleted && !std::exchange(with_indexes, true) && segment != state_.segments.active();
-    }
+    // If the active segment is rolled meanwhile, the roll syncs its indexes.
+    const auto synced = co_await segment->sync(segment != state_.segments.active());
+    if (!synced && std::ranges::find(state_.segments, segment) != state_.segments.end()) co_return synced;
   }
   // Below the recovery point nobody asks the batches for their epochs.
   const auto epochs = co_await state_.write_epochs();

@@ -475,6 +475,7 @@ Result<void> LogLoader::make_end_consistent() {
   const bool trusted = params_.clean_shutdown && !files_were_lost;
   const Offset end = log_.log_end_offset;
   log_.flushed.set_recovery_point(trusted ? end : std::min(params_.recovery_point, end));
+  log_.flushed.raise_checkpoint_max(params_.recovery_point);
   log_.high_watermark = std::max(checkpointed_start, log_.segments.first()->base_offset());
   log_.log_start_offset = log_.config.is_tiered ? checkpointed_start : log_.high_watermark;
 

@@ -81,6 +81,7 @@ struct LogState {
 
   AppendQueue changes;  // Lets one coroutine at a time change the log.
   AppendQueue flushes;  // The same for syncs; taken after `changes` where both are needed.
+  AppendQueue rolls;    // Held during a roll, so that no flush begins then.  Taken last.
 };
 
 }  // namespace muir::storage

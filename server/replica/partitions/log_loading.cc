@@ -102,13 +102,13 @@ Result<void> LogLoading::run() {
 }
 
 // A log that ends below its recovery point, as after a truncation into a batch, gets other records there, which are not
-// synced: a crash must find the checkpoint lowered.
+// synced: a crash should find the checkpoint lowered.  If the disk is full, the syncs of its rolls protect the log.
 void LogLoading::lower_recovery_points(Dir& dir) {
   if (!dir.has_lower_recovery_points) return;
   const auto written =
       dir.managed->open->write_checkpoint(storage::kRecoveryPointCheckpoint, dir.checkpoints.recovery_points)
           .run_inline();
-  if (!written) dir.failure = written.error();
+  if (!written && !storage::is_disk_full(written.error())) dir.failure = written.error();
 }
 
 // Nothing that lies there counts.

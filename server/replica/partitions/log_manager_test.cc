@@ -433,6 +433,18 @@ TEST_F(LogManagerTest, ARecoveryPointBeyondTheEndOfALogIsLoweredBeforeAnythingIs
   EXPECT_EQ(as_text(disk.content(path)), lowered);
 }
 
+TEST_F(LogManagerTest, ADirectoryStaysOnlineWithoutRoomForALowerRecoveryPoint) {
+  leave("/a/t-0", 0);
+  const auto beyond = as_bytes("0\n1\nt 0 5\n");
+  disk.put("/a/" + std::string(storage::kRecoveryPointCheckpoint), OwnedBytes(beyond.begin(), beyond.end()));
+  disk.set_capacity(0);
+
+  boot();
+
+  EXPECT_TRUE(logs->take(id_of(0).key));
+  EXPECT_EQ(checkpointed("/a").front(), 5);
+}
+
 TEST_F(LogManagerTest, ADamagedCheckpointCostsARecoveryAndNothingElse) {
   boot();
   auto created = create(0);
