@@ -17,6 +17,8 @@ namespace {
 
 // If the disks of all replicas are full, leadership must not move with each retry of a producer.
 constexpr std::chrono::seconds kHandOverInterval{30};
+// A preferred election can return the leadership before the next record shows that the disk is still full.
+constexpr int kEarlyHandOversMax = 2;
 
 void log_damage(const TopicIdPartition& id, const storage::CorruptBatch& where, Instant now) {
   std::uint64_t left_out = 0;
@@ -63,8 +65,10 @@ void PartitionFailures::hand_over_to_others() {
   if (!core_.host.leave_isr || core_.stopped) return;
   if (core_.state.is_leader()) {
     const Instant now = core_.host.shard.clock().now();
-    if (core_.state.isr().committed().size() < 2 || now < next_hand_over_) return;
-    next_hand_over_ = now + kHandOverInterval;
+    const int early = left_isr_in_ == core_.state.partition_epoch() ? 0 : kEarlyHandOversMax;
+    if (core_.state.isr().committed().size() < 2 || now + early * kHandOverInterval < next_hand_over_) return;
+    next_hand_over_ = std::max(now, next_hand_over_) + kHandOverInterval;
+    left_isr_in_ = core_.state.partition_epoch();
   } else {
     const auto& isr = core_.state.registration().isr;
     if (std::ranges::count(isr, core_.host.replication.self) == 0 || std::ssize(isr) <= core_.min_insync_replicas)

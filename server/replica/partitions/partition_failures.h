@@ -29,8 +29,8 @@ class PartitionFailures {
 
  private:
   PartitionCore& core_;
-  Instant next_hand_over_{};       // A leader on a full disk keeps its leadership until then.
-  std::int32_t left_isr_in_ = -1;  // The partition epoch in which a follower last asked to leave the ISR.
+  Instant next_hand_over_{};       // Limits how often a leader hands over.
+  std::int32_t left_isr_in_ = -1;  // The partition epoch in which the replica last asked to leave the ISR.
   bool has_failed_ = false;
 };
 

@@ -97,6 +97,19 @@ TEST_F(PartitionTest, ALeaderOnAFullDiskHandsOverButNotWithEachRetry) {
   EXPECT_EQ(withdrawals, 2);
 }
 
+TEST_F(PartitionTest, ALeaderOnAFullDiskHandsOverAgainAfterTwoMoreElections) {
+  const auto partition = open(0);
+  disk.set_capacity(0);
+  for (int election = 1; election < 10; ++election) {
+    lead(partition, kBoth, kBoth, election);
+    append(partition);
+    EXPECT_EQ(withdrawals, std::min(election, 3));
+  }
+  pass(std::chrono::seconds{30});
+  append(partition);
+  EXPECT_EQ(withdrawals, 4);
+}
+
 TEST_F(PartitionTest, AFollowerOnAFullDiskLeavesOnlyAnIsrThatCommitsWithoutIt) {
   const auto needed = open(0, {}, 2);
   const auto spare = open(1, {}, 1);
