@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "server/errors/replica_errc.h"
+#include "server/replica/partitions/hidden_divergence.h"
 
 namespace muir::server {
 
@@ -31,6 +32,12 @@ Task<Result<FutureReplica::Step>> FutureReplica::copy_from(std::shared_ptr<stora
 Task<Result<void>> FutureReplica::align(storage::Log& current) {
   const Offset end = log_->log_end_offset();
   if (end < current.tiering().local_start_offset()) co_return co_await restart_like(current);
+  if (may_hide_divergence(*log_, current.leader_epochs().latest_epoch().value_or(kNoEpoch), current.high_watermark())) {
+    const Offset committed = co_await end_of_committed_batches(*log_);
+    const auto truncated = co_await truncate_to(committed);
+    if (!truncated) co_return truncated;
+    co_return co_await align(current);
+  }
   const auto epoch = log_->leader_epochs().latest_epoch();
   if (!epoch) {
     if (end <= current.log_end_offset()) co_return ok();

@@ -138,6 +138,7 @@ Task<Result<void>> LogDirMoves::begin(TopicIdPartition id, FuturePtr future) {
 Task<void> LogDirMoves::resume(TopicIdPartition id, OpenedLog future) {
   log_info("Resuming move of replica to another log directory", field("partition", id.to_string()),
            field("to", future.log->directory()));
+  future.log->set_high_watermark(future.high_watermark);
   const auto begun = co_await begin(id, std::make_shared<FutureReplica>(std::move(future.log)));
   if (!begun)
     log_error("Failed to resume move of replica to another log directory", field("partition", id.to_string()),

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "server/errors/replica_errc.h"
+#include "server/replica/partitions/hidden_divergence.h"
 #include "server/replica/partitions/partition.h"
 #include "server/replica/partitions/remote_logs.h"
 #include "server/replica/partitions/storage_wait.h"
@@ -50,6 +51,11 @@ Task<Result<void>> PartitionFollower::append_fetched(ByteView records, Epoch lea
                                                      Offset leader_log_start) {
   const auto self = core_.partition.shared_from_this();
   StorageWait waiting(core_.host.shard.clock().now());
+  if (may_hide_divergence(*core_.log, leader_epoch, leader_high_watermark)) {
+    const auto log = core_.log;
+    const Offset committed = co_await end_of_committed_batches(*log);
+    co_return co_await truncate_to(committed, leader_epoch);
+  }
   if (const auto start = start_of_split_batch(*core_.log, records, leader_log_start)) {
     const auto restarted = co_await restart_at(*start, leader_epoch);
     if (!restarted) co_return restarted.error();

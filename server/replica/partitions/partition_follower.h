@@ -35,7 +35,8 @@ class PartitionFollower {
   // Whether the records of the leader have to wait for that quota.
   bool must_wait_to_follow() const;
 
-  // Appends what the leader has sent, and takes over its high watermark and log start.
+  // Appends what the leader has sent, and takes over its high watermark and log start.  It may truncate a compacted
+  // log instead (hidden_divergence.h).
   Task<Result<void>> append_fetched(ByteView records, Epoch leader_epoch, Offset leader_high_watermark,
                                     Offset leader_log_start);
   // Removes the records that the leader does not have.  `leader_end`: its response to the last fetch.
