@@ -267,6 +267,19 @@ TEST(Downgrade, NeedsNoRebalanceWhenAStaticMemberChangesItsProtocol) {
   ASSERT_TRUE(harness.is_classic());
   EXPECT_EQ(*harness.sync_as(joined.member_id, joined.generation_id).assignment, *harness.assignment("a0 a1 a2 a3"));
   EXPECT_EQ(harness.heartbeat_any(joined.member_id, 2), ErrorCode::NONE);
+  harness.start();
+  EXPECT_EQ(harness.heartbeat_any(joined.member_id, 2), ErrorCode::NONE);
+}
+
+TEST(Downgrade, TheNextCoordinatorRepeatsAnUnfinishedRebalance) {
+  ClassicHarness harness;
+  const std::string old = harness.make_classic();
+  harness.send(ClassicHarness::first_request("x"));
+  harness.rejoin(old);
+  harness.beat("x", kLeaveEpoch);
+  harness.start();
+  ASSERT_TRUE(harness.is_classic());
+  EXPECT_EQ(harness.heartbeat_any(old, 2), ErrorCode::REBALANCE_IN_PROGRESS);
 }
 
 TEST(Downgrade, RebalancesIfAnotherMemberStillWaitsForPartitions) {

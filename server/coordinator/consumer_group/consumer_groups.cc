@@ -111,7 +111,7 @@ bool ConsumerGroups::try_downgrade(const Context& context, const ConsumerGroup& 
   if (!settings_.allows_downgrade || members.size() > size_max) return false;
   std::vector<CoordinatorRecord> records;
   RecordWriter(group.id(), records).write_group_tombstones(group);
-  ClassicGroup classic = downgrade(context, group, members);
+  ClassicGroup classic = downgrade(context, group, members, needs_rebalance);
   records.push_back(classic.to_record(classic.assignments()));
   if (batch_bytes_of(records) > kDowngradeBytesMax) return false;
   effects.records = std::move(records);

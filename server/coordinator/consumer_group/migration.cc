@@ -129,10 +129,11 @@ std::optional<std::string_view> upgrade(const Context& context, const ClassicGro
   return std::nullopt;
 }
 
-ClassicGroup downgrade(const Context& context, const ConsumerGroup& group, const std::vector<MemberView>& members) {
-  ClassicGroup::Stored stored{.generation = group.group_epoch.epoch,
-                              .protocol_type = std::string(kProtocolType),
-                              .state_since_ms = context.now.wall_ms};
+ClassicGroup downgrade(const Context& context, const ConsumerGroup& group, const std::vector<MemberView>& members,
+                       bool needs_rebalance) {
+  ClassicGroup::Stored stored{.generation = group.group_epoch.epoch, .protocol_type = std::string(kProtocolType)};
+  // The record has no field for a state.  Without a time, the next coordinator rebalances the group too.
+  if (!needs_rebalance) stored.state_since_ms = context.now.wall_ms;
   for (const MemberView& member : members) stored.members.push_back(downgrade_member(member));
   stored.protocol_name = ClassicGroup::restore(group.id(), stored).select_protocol();
   for (std::size_t i = 0; i < members.size(); ++i) {

@@ -35,6 +35,7 @@ std::optional<std::string_view> upgrade(const Context& context, const ClassicGro
 
 // Returns a stable classic group of `members`, which all use the classic protocol.  Each has its target as its
 // assignment, and the group epoch becomes the generation.
-ClassicGroup downgrade(const Context& context, const ConsumerGroup& group, const std::vector<MemberView>& members);
+ClassicGroup downgrade(const Context& context, const ConsumerGroup& group, const std::vector<MemberView>& members,
+                       bool needs_rebalance);
 
 }  // namespace muir::server::consumer

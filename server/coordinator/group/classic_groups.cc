@@ -80,9 +80,9 @@ void ClassicGroups::loaded(Moment now, Effects& effects) {
   for (auto& [id, group] : groups_) {
     for (auto& [member_id, member] : group.members()) restart_session(group, member, now);
     // group.max.size may have been lowered since the group was stored.
-    if (group.members().size() > static_cast<std::size_t>(settings_.group_max_size)) {
-      prepare_rebalance(group, now, effects);
-    }
+    const bool is_too_large = group.members().size() > static_cast<std::size_t>(settings_.group_max_size);
+    const bool has_unfinished_downgrade = !group.members().empty() && !group.state_since_ms();
+    if (is_too_large || has_unfinished_downgrade) prepare_rebalance(group, now, effects);
   }
 }
 
