@@ -149,6 +149,13 @@ Task<void> remove_from_metadata(ControllerChannel& controller, MetadataImagePtr 
   co_await delete_group_configs(controller, *image, prefix);
 }
 
+Task<bool> are_coordinators_settled(BrokerServices& broker) {
+  bool are_settled = co_await broker.transactions.partitions().are_settled();
+  if (are_settled) are_settled = co_await broker.groups.partitions().are_settled();
+  if (are_settled) are_settled = co_await broker.shares.coordinator->partitions().are_settled();
+  co_return are_settled;
+}
+
 Task<bool> sweep_coordinators(BrokerServices& broker, MetadataImagePtr image, std::string prefix) {
   const bool has_no_transactions = co_await sweep_transactions(broker.transactions, image, prefix);
   const bool has_no_groups = co_await sweep_groups(broker.groups, image, prefix);

@@ -16,6 +16,9 @@ namespace muir::server {
 // Asks the controller to delete the topics with this prefix, and the settings of such groups.
 Task<void> remove_from_metadata(ControllerChannel& controller, MetadataImagePtr image, std::string prefix);
 
+// Returns whether the next sweep_coordinators() sees all state, and the deletions of the last one are committed.
+Task<bool> are_coordinators_settled(BrokerServices& broker);
+
 // Deletes the groups and transactional ids with this prefix that this broker coordinates.  Returns whether there were
 // none.  An open transaction is aborted first; a group is deleted when the sessions of its members have expired.
 Task<bool> sweep_coordinators(BrokerServices& broker, MetadataImagePtr image, std::string prefix);

@@ -153,6 +153,7 @@ Task<void> TenantUpkeep::do_round() {
   if (!store_.is_loaded()) co_return;
   co_await remove_audit_files();
   TenantFindings swept;
+  std::optional<std::int64_t> mark;
   bool has_deletions = false;
   const auto deleted = deleted_tenants();
   for (const auto& tenant : deleted) {
@@ -163,9 +164,11 @@ Task<void> TenantUpkeep::do_round() {
     if (is_paused) {
       left = swept_.at(tenant->name());
     } else {
-      left = co_await sweep(tenant);
+      if (!mark) mark = co_await mark_of_next_sweeps();
+      left = co_await sweep(tenant, *mark);
     }
   }
+  std::erase_if(first_sweeps_, [&swept](const auto& entry) { return !swept.contains(entry.first); });
   const auto with_new_keys = services_.get<BrokerServices>().key_statuses->take_changed();
   active_.insert(with_new_keys.begin(), with_new_keys.end());
   const bool has_news = std::exchange(swept_, swept) != swept || !with_new_keys.empty();
@@ -177,12 +180,22 @@ Task<void> TenantUpkeep::do_round() {
   co_await do_cluster_work();
 }
 
-Task<UsageFigures> TenantUpkeep::sweep(TenantSet::TenantPtr tenant) {
+// Returns 0 if a sweep proves nothing now.
+Task<std::int64_t> TenantUpkeep::mark_of_next_sweeps() {
+  const std::int64_t mark = sweep_mark(*image());
+  const bool are_settled = co_await are_coordinators_settled(services_.get<BrokerServices>());
+  co_return are_settled ? mark : 0;
+}
+
+Task<UsageFigures> TenantUpkeep::sweep(TenantSet::TenantPtr tenant, std::int64_t mark) {
   BrokerServices& broker = services_.get<BrokerServices>();
   UsageFigures left;
-  const std::int64_t mark = sweep_mark(*image());
+  // A request that the tenant has sent before its deletion could still create a topic.
+  const Instant now = services_.clock.now();
+  const Instant first_sweep = first_sweeps_.try_emplace(tenant->name(), now).first->second;
+  const bool has_requests = services_.get<NodeServices>().controller.creations().has_begun_by(first_sweep, now);
   const bool is_swept = co_await sweep_coordinators(broker, image(), tenant->prefix());
-  if (is_swept && mark == sweep_mark(*broker.replica_manager.newest_image())) left.swept = mark;
+  if (is_swept && !has_requests && mark == sweep_mark(*broker.replica_manager.newest_image())) left.swept = mark;
   left.directories_left = count_topics(*image(), tenant->prefix()).partitions;
   if (left.directories_left == 0) co_await sweep_log_dirs(broker.logs, services_.pool, tenant->prefix(), left);
   co_return left;

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <chrono>
+#include <map>
 #include <set>
 #include <string>
 #include <vector>
@@ -36,7 +37,8 @@ class TenantUpkeep {
   Task<void> create_topic();
   Task<void> apply_configured();
   Task<void> do_round();
-  Task<UsageFigures> sweep(TenantSet::TenantPtr tenant);
+  Task<std::int64_t> mark_of_next_sweeps();
+  Task<UsageFigures> sweep(TenantSet::TenantPtr tenant, std::int64_t mark);
   bool is_waiting_for_stopped_brokers(const Tenant& tenant) const;
   Task<void> do_cluster_work();
   Task<void> remove_audit_files();
@@ -55,8 +57,9 @@ class TenantUpkeep {
   TaskGroup following_;
   TaskGroup working_;
   LogUsage log_usage_;
-  TenantFindings swept_;  // What this broker has left of each deleted tenant.
-  TenantNames active_;    // The tenants for the next report.
+  std::map<std::string, Instant> first_sweeps_;  // By deleted tenant.
+  TenantFindings swept_;                         // What this broker has left of each deleted tenant.
+  TenantNames active_;                           // The tenants for the next report.
   Instant next_report_{};
   int rounds_undone_ = 0;  // For how many rounds the leader has left work undone.
   bool is_ready_ = false;

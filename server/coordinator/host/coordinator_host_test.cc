@@ -120,6 +120,7 @@ TEST_F(CoordinatorHostTest, LoadsAPartitionWhoseLogIsCreatedLater) {
   pass(std::chrono::seconds(1));
   EXPECT_EQ((*add("x"))->error, ErrorCode::NOT_COORDINATOR);
   EXPECT_EQ(total(), 0);
+  EXPECT_FALSE(run(a, coordinator.partitions().are_settled()));
 
   for (const auto& one : partitions) replicas.at_home_of(one->id().key).host(one);
   pass(std::chrono::seconds(1));
@@ -188,6 +189,29 @@ TEST_F(CoordinatorHostTest, AppliesAnImageWhileACommandWaitsForAReplica) {
   EXPECT_EQ(total(), 1);
   pass(std::chrono::seconds(6));
   EXPECT_EQ((*added)->error, ErrorCode::COORDINATOR_NOT_AVAILABLE);
+}
+
+TEST_F(CoordinatorHostTest, IsNotSettledWhileARecordIsNotCommitted) {
+  const std::vector<NodeId> both{NodeId{1}, NodeId{2}};
+  for (const auto& partition : partitions) lead(partition, both, both, 2);
+  publish(NodeId{1}, 2);
+  EXPECT_TRUE(run(a, coordinator.partitions().are_settled()));
+  add("x");
+
+  const auto is_settled = start(a, coordinator.partitions().are_settled());
+  pass(std::chrono::seconds(6));
+
+  EXPECT_EQ(*is_settled, false);
+}
+
+TEST_F(CoordinatorHostTest, IsNotSettledWhileALogIsDamaged) {
+  add("x");
+  publish(NodeId{2}, 1);
+  for (const std::string& path : disk.paths())
+    if (path.ends_with(".log") && !disk.content(path).empty()) disk.flip_bit(path, 8, 7);
+  publish(NodeId{1}, 2);
+
+  EXPECT_FALSE(run(a, coordinator.partitions().are_settled()));
 }
 
 TEST_F(CoordinatorHostTest, ACommandCanWaitForALaterOne) {

@@ -157,6 +157,26 @@ Task<void> CoordinatorPartitions::visit_on(std::size_t shard, const Visit& visit
   }
 }
 
+Task<bool> CoordinatorPartitions::are_settled() const {
+  for (std::size_t shard = 0; shard < hosted_.size(); ++shard) {
+    const auto there = [this, shard] { return are_settled_on(shard); };
+    const bool is_settled = co_await call(*replicas_.shards()[shard], there);
+    if (!is_settled) co_return false;
+  }
+  co_return !is_stopped_;
+}
+
+Task<bool> CoordinatorPartitions::are_settled_on(std::size_t shard) const {
+  const Hosted partitions = hosted_[shard];  // The map may change meanwhile.
+  for (const auto& [key, hosted] : partitions) {
+    if (!hosted.partition) co_return false;
+    StateMachinePartition::Decide nothing = [](Moment, Effects&) {};
+    const wire::ErrorCode error = co_await hosted.partition->execute(std::move(nothing));
+    if (error != wire::ErrorCode::NONE) co_return false;
+  }
+  co_return true;
+}
+
 Task<void> CoordinatorPartitions::stop() {
   is_stopped_ = true;
   for (std::size_t shard = 0; shard < hosted_.size(); ++shard) {

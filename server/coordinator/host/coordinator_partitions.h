@@ -64,6 +64,10 @@ class CoordinatorPartitions {
   using Visit = std::function<Task<void>(StateMachinePartition&)>;
   Task<void> for_each(Visit visit) const;
 
+  // Returns whether all partitions that this broker leads are loaded, and commit their records so far.  Only then does
+  // a machine prove that something does not exist.  Waits for at most one time-out.  Called on the first shard.
+  Task<bool> are_settled() const;
+
   // Unloads every partition, and waits for their commands.  Later calls of follow() have no effect.
   Task<void> stop();
 
@@ -79,6 +83,7 @@ class CoordinatorPartitions {
   bool stays_loaded(const PartitionKey& key, Loaded& loaded, const Led& led) const;
   void load(PartitionKey key, Epoch leader_epoch, std::shared_ptr<StateMachinePartition> predecessor);
   Task<void> stop_on(std::size_t shard);
+  Task<bool> are_settled_on(std::size_t shard) const;
   Task<void> visit_on(std::size_t shard, const Visit& visit) const;
 
   HostedReplicas& replicas_;

@@ -4,6 +4,7 @@
 #include <optional>
 #include <utility>
 
+#include "server/kraft/channel/pending_requests.h"
 #include "server/kraft/channel/remote_controller.h"
 #include "server/kraft/controller/controller_apis.h"
 #include "server/kraft/controller/controller_service.h"
@@ -56,11 +57,16 @@ class ControllerChannel {
   // Asks only the controller in this process.  Fails with not_leader if it is not active.
   Task<Result<ControllerReply>> decide(ControllerMessages messages, ControllerRequest surroundings);
 
+  // Returns the calls of send() that may create topics or settings.
+  PendingRequests& creations() { return creations_; }
+
  private:
+  Task<Result<ControllerReply>> send_to_leader(ControllerMessages messages, ControllerRequest surroundings);
   bool is_elsewhere(const Error& error) const;
 
   ControllerService* const local_;
   RemoteController& remote_;
+  PendingRequests creations_;
 };
 
 }  // namespace muir::server
