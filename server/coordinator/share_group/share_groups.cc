@@ -134,7 +134,9 @@ ShareHeartbeatResult ShareGroups::heartbeat(const ShareHeartbeatCommand& command
   const auto config = cluster_.config_of(command.group_id);
   const ShareGroupView view(*group, *image, command.member_id, changed ? &*changed : &member.metadata);
   const bool has_new_topics = changed && changed->topics != member.metadata.topics;
-  const auto [group_epoch, uninitialized] = refresh(command.group_id, *group, view, has_new_topics, effects);
+  auto [group_epoch, uninitialized] = refresh(command.group_id, *group, view, has_new_topics, effects);
+  if (group_epoch == group->epoch && changes_.has_overdue_change(command.group_id, uninitialized, now.instant))
+    writer.group_metadata(++group_epoch, group->metadata_hash);
 
   std::int32_t epoch = group->assignment_epoch;
   std::optional<SharedPartitions> target;

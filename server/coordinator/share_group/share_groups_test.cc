@@ -220,6 +220,21 @@ TEST(ShareGroups, RepeatsAnInitializationThatFailedOrWasLost) {
   EXPECT_EQ(coordinator.heartbeat("a").initializations.at(0).state.start_offset, -1);
 }
 
+TEST(ShareGroups, ARepeatedInitializationFencesAndReplacesTheOneThatHangs) {
+  Coordinator coordinator;
+  const Uuid jobs = coordinator.set_topic("jobs", 1);
+  const Commands first = coordinator.send("a", 0, Names{"jobs"}).initializations;
+  coordinator.advance(milliseconds(30'000));
+  const Commands second = coordinator.heartbeat("a").initializations;
+  EXPECT_GT(second.at(0).state.state_epoch, first.at(0).state.state_epoch);
+  coordinator.end(first);
+  const ShareHeartbeatResult waiting = coordinator.heartbeat("a");
+  EXPECT_FALSE(waiting.assignment);
+  EXPECT_TRUE(waiting.initializations.empty());
+  coordinator.end(second);
+  EXPECT_EQ(coordinator.heartbeat("a").assignment, (SharedPartitions{{jobs, {0}}}));
+}
+
 TEST(ShareGroups, AcceptsOnlyTheCurrentAndThePreviousEpoch) {
   Coordinator coordinator;
   coordinator.set_topic("jobs", 1);

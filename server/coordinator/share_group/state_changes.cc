@@ -1,5 +1,6 @@
 #include "server/coordinator/share_group/state_changes.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "server/coordinator/share_group/share_group_record.h"
@@ -23,11 +24,20 @@ ShareStateCommand command_for(ShareStateOperation operation, std::string_view gr
 
 }  // namespace
 
+bool StateChanges::has_overdue_change(std::string_view group_id, const SharedPartitions& missing, Instant now) const {
+  return std::ranges::any_of(missing, [&](const auto& topic) {
+    const auto deadline = running_until(group_id, topic.first);
+    return deadline && *deadline <= now;
+  });
+}
+
 std::vector<ShareStateCommand> StateChanges::initialize_missing(const Context& context, const SharedPartitions& missing,
                                                                 std::int32_t state_epoch) {
   ShareStartOffsets offsets;
   for (const auto& [topic, partitions] : missing) {
-    if (is_running(context.group_id, topic, context.now)) continue;
+    const auto deadline = running_until(context.group_id, topic);
+    if (deadline && context.now < *deadline) continue;
+    if (deadline) replaced_below_[std::string(context.group_id)][topic] = state_epoch;
     // A partition that was added to a consumed topic is read from its beginning, whatever share.auto.offset.reset says.
     const auto known = context.group.state_topics.find(topic);
     const bool is_consumed = known != context.group.state_topics.end() && !known->second.initialized.empty();
@@ -85,7 +95,7 @@ void StateChanges::begin(const Context& context, const StateTopics& recorded, st
   context.effects.stored = [this, group_id = std::move(group_id), topics = std::move(topics)](
                                std::optional<ErrorCode> failure, Moment, Effects&) {
     if (!failure) return;
-    for (const Uuid& topic : topics) release(group_id, topic);
+    for (const Uuid& topic : topics) cancel(group_id, topic);
   };
 }
 
@@ -94,8 +104,9 @@ void StateChanges::end(std::string_view group_id, const ShareGroup& group,
   // A topic's change is repeated as a whole, so that all its partitions begin by the same rule.
   std::set<Uuid> failed;
   for (const ShareStateCommand& command : commands) {
-    release(group_id, command.key.topic_id);
-    if (command.result.error != ErrorCode::NONE) failed.insert(command.key.topic_id);
+    const bool was_replaced = command.state.state_epoch < group.epoch && is_replaced(command);
+    if (!was_replaced) release(group_id, command.key.topic_id);
+    if (was_replaced || command.result.error != ErrorCode::NONE) failed.insert(command.key.topic_id);
   }
   StateTopics recorded = group.state_topics;
   for (const ShareStateCommand& command : commands) {
@@ -118,6 +129,19 @@ void StateChanges::loaded(std::string_view group_id, const ShareGroup& group, In
   }
 }
 
+void StateChanges::forget(const std::string& group_id) {
+  running_until_.erase(group_id);
+  replaced_below_.erase(group_id);
+}
+
+// The epoch of a replacement is lost with its records, so the change before it is overdue again.
+void StateChanges::cancel(const std::string& group_id, const Uuid& topic) {
+  release(group_id, topic);
+  const auto replaced = replaced_below_.find(group_id);
+  if (replaced != replaced_below_.end() && replaced->second.contains(topic))
+    running_until_[group_id][topic] = Instant();
+}
+
 void StateChanges::release(std::string_view group_id, const Uuid& topic) {
   const auto found = running_until_.find(group_id);
   if (found == running_until_.end()) return;
@@ -125,11 +149,18 @@ void StateChanges::release(std::string_view group_id, const Uuid& topic) {
   if (found->second.empty()) running_until_.erase(found);
 }
 
-bool StateChanges::is_running(std::string_view group_id, const Uuid& topic, Instant now) const {
+std::optional<Instant> StateChanges::running_until(std::string_view group_id, const Uuid& topic) const {
   const auto of_group = running_until_.find(group_id);
-  if (of_group == running_until_.end()) return false;
+  if (of_group == running_until_.end()) return std::nullopt;
   const auto found = of_group->second.find(topic);
-  return found != of_group->second.end() && now < found->second;
+  return found != of_group->second.end() ? std::optional(found->second) : std::nullopt;
+}
+
+bool StateChanges::is_replaced(const ShareStateCommand& command) const {
+  const auto of_group = replaced_below_.find(command.key.group_id);
+  if (command.operation != ShareStateOperation::initialize || of_group == replaced_below_.end()) return false;
+  const auto found = of_group->second.find(command.key.topic_id);
+  return found != of_group->second.end() && command.state.state_epoch < found->second;
 }
 
 }  // namespace muir::server

@@ -3,6 +3,7 @@
 #include <chrono>
 #include <functional>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -31,6 +32,10 @@ class StateChanges {
   // A change whose end is not reported counts as failed after `retry_interval`.
   explicit StateChanges(std::chrono::milliseconds retry_interval) : retry_interval_(retry_interval) {}
 
+  // Returns whether initialize_missing() would replace a change that may still arrive.  It then needs a new state
+  // epoch, which fences that change.
+  bool has_overdue_change(std::string_view group_id, const SharedPartitions& missing, Instant now) const;
+
   // Each begins a change, and returns the commands for the share coordinators.
   std::vector<ShareStateCommand> initialize_missing(const Context& context, const SharedPartitions& missing,
                                                     std::int32_t state_epoch);
@@ -38,21 +43,25 @@ class StateChanges {
                                             std::int32_t state_epoch);
   std::vector<ShareStateCommand> remove(const Context& context, const std::set<Uuid>& topics);
 
-  // Records the results of the commands of one change.
+  // Records the results of the commands of one change, unless it was replaced: its successor could still discard what
+  // members would consume.
   void end(std::string_view group_id, const ShareGroup& group, const std::vector<ShareStateCommand>& commands,
            Effects& effects);
 
   // Assumes that the previous coordinator still runs the changes that the group has recorded.
   void loaded(std::string_view group_id, const ShareGroup& group, Instant now);
-  void forget(const std::string& group_id) { running_until_.erase(group_id); }
+  void forget(const std::string& group_id);
 
  private:
   void begin(const Context& context, const StateTopics& recorded, std::set<Uuid> topics);
+  void cancel(const std::string& group_id, const Uuid& topic);
   void release(std::string_view group_id, const Uuid& topic);
-  bool is_running(std::string_view group_id, const Uuid& topic, Instant now) const;
+  std::optional<Instant> running_until(std::string_view group_id, const Uuid& topic) const;
+  bool is_replaced(const ShareStateCommand& command) const;
 
   const std::chrono::milliseconds retry_interval_;
   std::map<std::string, std::map<Uuid, Instant>, std::less<>> running_until_;  // By group id and topic id.
+  std::map<std::string, std::map<Uuid, std::int32_t>> replaced_below_;         // State epochs, by the same keys.
 };
 
 }  // namespace muir::server
