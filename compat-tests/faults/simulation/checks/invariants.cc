@@ -137,7 +137,9 @@ void Invariants::check_image(const server::MetadataImagePtr& image) {
 
 void Invariants::check_leader(const Incarnation& incarnation, const server::Partition& partition) {
   const storage::PartitionState& state = partition.state();
-  const Offset high_watermark = state.high_watermark();
+  // While a copy is truncated, its log has the new end before its state does.
+  const Offset high_watermark =
+      state.is_copy() ? std::min(state.high_watermark(), partition.log().log_end_offset()) : state.high_watermark();
   Leadership& leadership =
       leaderships_.try_emplace({key_of(partition), state.leader_epoch()}, Leadership{&incarnation}).first->second;
   if (leadership.leader != &incarnation)
