@@ -8,6 +8,7 @@ import subprocess
 
 from harness.broker_process import die_with_parent
 from harness.free_ports import free_ports
+from harness.freezing import freeze
 from harness.polling import SECONDS_MAX, eventually
 
 ENVIRONMENT = {**os.environ, "PATH": f"{os.environ.get('PATH', '')}:/usr/sbin"}
@@ -61,7 +62,7 @@ class Daemon:
             self.process = None
 
     def pause(self) -> None:
-        self.process.send_signal(signal.SIGSTOP)
+        freeze(self.process.pid)
         os.waitpid(self.process.pid, os.WUNTRACED)
 
     def resume(self) -> None:

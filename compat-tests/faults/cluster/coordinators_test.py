@@ -13,6 +13,7 @@ from typing import Any
 from harness.broker_process import Broker
 from harness.cluster.cluster import BOTH_ROLES, Cluster
 from harness.cluster.cluster_state import partitions_of
+from harness.freezing import freeze
 from harness.kafka_messages import produce
 from harness.polling import eventually
 from harness.record_batch import record_batch
@@ -97,7 +98,7 @@ class TwoBrokers(CoordinatorCase):
         self.client.must("OffsetCommit", LAST_COMMIT_WITH_RETENTION, retention_time_ms=86_400_000,
                          **self.commit_of("old", "scratch", 5))
 
-        os.kill(self.follower_pid, signal.SIGSTOP)
+        freeze(self.follower_pid)
         self.client.must("DeleteTopics", topics=[{"name": "scratch"}], timeout_ms=30000)
         eventually("node 1 leads the other topic", lambda: partitions_of(self.client.address, "orders")[0].leader == 1)
         self.wait_for_replicas(1)
@@ -121,7 +122,7 @@ class TwoBrokers(CoordinatorCase):
                   "producer_epoch": former.producer_epoch}
         self.assertEqual(self.once("EndTxn", **commit).error_code, "PRODUCER_FENCED")
 
-        os.kill(self.follower_pid, signal.SIGSTOP)
+        freeze(self.follower_pid)
         time.sleep(0.1)  # Its last fetch arrives.
         with concurrent.futures.ThreadPoolExecutor(1) as thread:
             response = thread.submit(self.once, "EndTxn", **commit)
@@ -136,7 +137,7 @@ class TwoBrokers(CoordinatorCase):
         generation = self.client.must("JoinGroup", member_id=member_id, **JOIN).generation_id
         member = {"group_id": "classic", "member_id": member_id, "generation_id": generation}
 
-        os.kill(self.follower_pid, signal.SIGSTOP)
+        freeze(self.follower_pid)
         self.wait_for_replicas(1)
         self.assertEqual(self.once("Heartbeat", **member).error_code, "NONE")
         refused = self.once("OffsetCommit", LAST_COMMIT_WITH_NAMES, **self.commit_of("other", "orders", 8))

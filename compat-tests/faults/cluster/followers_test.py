@@ -16,6 +16,7 @@ from harness.cluster.cluster import Cluster, Node
 from harness.cluster.cluster_state import PartitionState, partitions_of
 from harness.cluster.replicas import log_of
 from harness.free_ports import free_ports
+from harness.freezing import freeze
 from harness.kafka_messages import fetch, produce
 from harness.polling import eventually
 from harness.raw_connection import RawConnection
@@ -42,7 +43,7 @@ def tear(segment: pathlib.Path) -> None:
 
 @contextlib.contextmanager
 def frozen_process(node: Node) -> Iterator[None]:
-    node.process.send_signal(signal.SIGSTOP)
+    freeze(node.process.pid)
     try:
         yield
     finally:

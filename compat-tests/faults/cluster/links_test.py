@@ -19,6 +19,7 @@ from harness.cluster.cluster import Cluster, Node, kill_all
 from harness.cluster.cluster_state import PartitionState, active_controller, partitions_of
 from harness.cluster.machines import LOOPBACK, Machine
 from harness.free_ports import free_ports
+from harness.freezing import freeze
 from harness.kafka_messages import create_topic, produce
 from harness.polling import eventually
 from harness.raw_connection import RawConnection
@@ -85,7 +86,7 @@ class Firewall:
 
 @contextlib.contextmanager
 def frozen(node: Node) -> Iterator[None]:
-    node.process.send_signal(signal.SIGSTOP)
+    freeze(node.process.pid)
     try:
         yield
     finally:

@@ -20,6 +20,7 @@ from faults.node.injection import Injection
 from harness.cluster.cluster import Cluster, Node
 from harness.cluster.cluster_state import active_controller
 from harness.free_ports import free_ports
+from harness.freezing import freeze
 from harness.polling import eventually
 from harness.schema_client import Client
 from harness.schema_messages import Fields
@@ -78,7 +79,7 @@ class Voters(QuorumCase):
         self.assertEqual(refused.error_code, "REQUEST_TIMED_OUT")
         self.assertIn(f"127.0.0.1:{closed_port}", refused.error_message)
         self.assertEqual(add(new.controller_port, "OTHER").error_code, "INVALID_REQUEST")
-        os.kill(new.process.pid, signal.SIGSTOP)
+        freeze(new.process.pid)
         self.assertEqual(add(new.controller_port).error_code, "REQUEST_TIMED_OUT")
         os.kill(new.process.pid, signal.SIGCONT)
         self.assertEqual(voters_of(leader), {1})
@@ -93,7 +94,7 @@ class Voters(QuorumCase):
         clients = [self.enterContext(contextlib.closing(Client(leader.address))) for _ in range(2)]
         versions = [client.advertised["UpdateFeatures"][-1] for client in clients]
         upgrade = [{"feature": "kraft.version", "max_version_level": 1, "upgrade_type": 1}]
-        os.kill(leader.process.pid, signal.SIGSTOP)
+        freeze(leader.process.pid)
         for client, version in zip(clients, versions, strict=True):
             client.connection.send(client.frame("UpdateFeatures", version, feature_updates=upgrade))
         os.kill(leader.process.pid, signal.SIGCONT)
@@ -110,7 +111,7 @@ class Forwarding(QuorumCase):
         others = [node for node in cluster.pure_controllers if node is not leader]
         change = [{"resource_type": 4, "resource_name": "", "configs": [{"name": "log.retention.ms", "value": "1000"}]}]
         for node in others:
-            os.kill(node.process.pid, signal.SIGSTOP)
+            freeze(node.process.pid)
         with concurrent.futures.ThreadPoolExecutor() as threads:
             response = threads.submit(call, cluster.nodes[0], "IncrementalAlterConfigs", resources=change)
             eventually("the leader resigns", lambda: active_controller(leader.address) != leader.node_id)

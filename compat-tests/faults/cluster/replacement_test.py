@@ -17,6 +17,7 @@ from harness.cluster.cluster import Cluster, Node, start_all
 from harness.cluster.cluster_state import active_controller, partitions_of
 from harness.cluster.machines import LOOPBACK
 from harness.free_ports import free_ports
+from harness.freezing import freeze
 from harness.kafka_messages import offset_at, produce
 from harness.polling import eventually
 from harness.record_batch import record_batch
@@ -89,7 +90,7 @@ class Replacement(unittest.TestCase):
         (first, old), (controller,) = cluster.nodes, cluster.pure_controllers
         create(first, "orders", [1, 2])
         append(first, "orders")
-        os.kill(old.process.pid, signal.SIGSTOP)
+        freeze(old.process.pid)
         wait_for_line(controller, 'reason="broker 2 has sent no heartbeat for 2000 ms"')
         new = self.twin_of(old, SHORT_SESSION)
         new.start()
@@ -108,7 +109,7 @@ class Replacement(unittest.TestCase):
         (leader, follower), (controller,) = cluster.nodes, cluster.pure_controllers
         create(leader, "orders", [1, 2])
         append(leader, "orders")
-        os.kill(follower.process.pid, signal.SIGSTOP)
+        freeze(follower.process.pid)
         partition = {"index": 0, "records": record_batch([b"waiting"], int(time.time() * 1000))}
         with contextlib.closing(Client(leader.address)) as client, concurrent.futures.ThreadPoolExecutor() as threads:
             write = threads.submit(call_once, client.connection, "Produce", 9, acks=-1, timeout_ms=100_000,
@@ -186,7 +187,7 @@ class Replacement(unittest.TestCase):
         elect_unclean(emptied, "single")
         wait_for_end_offset(emptied, "single", 0)
 
-        os.kill(short.process.pid, signal.SIGSTOP)
+        freeze(short.process.pid)
         elect_unclean(emptied, "hanging")
         os.kill(short.process.pid, signal.SIGCONT)
         wait_for_end_offset(long, "hanging", 2)

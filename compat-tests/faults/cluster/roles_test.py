@@ -3,7 +3,6 @@
 
 import collections
 import pathlib
-import signal
 import socket
 import sys
 import tempfile
@@ -20,6 +19,7 @@ from harness.cluster.kafka_tools import KafkaTools
 from harness.cluster.kept_records import KeptRecords
 from harness.cluster.relay import relay
 from harness.free_ports import free_ports
+from harness.freezing import freeze
 from harness.polling import eventually
 from harness.raw_connection import accepts_connections
 
@@ -94,7 +94,7 @@ class Roles(unittest.TestCase):
         cluster.nodes.remove(node)
         self.addCleanup(node.kill)
         if hangs_first:
-            node.process.send_signal(signal.SIGSTOP)
+            freeze(node.process.pid)
             eventually("another controller is active", lambda: is_replaced(node, cluster.nodes[0]))
             time.sleep(3)
             self.assertIn(node.node_id, partitions_of(cluster.nodes[0].address, "kept")[0].in_sync)

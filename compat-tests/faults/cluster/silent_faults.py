@@ -12,6 +12,7 @@ from faults.cluster.scene import Scene, machine_of
 from harness.cluster.cluster import Cluster, Node
 from harness.cluster.cluster_load import Load
 from harness.cluster.machines import SeparateMachine
+from harness.freezing import freeze
 from harness.polling import eventually
 
 LOSS_PERCENT = 10
@@ -87,7 +88,7 @@ def replace_hung_broker(scene: SceneWithNames) -> None:
     """A broker hangs, and an empty machine gets its id and its name.  Then the old process wakes up, and has to stop."""
     cluster = scene.cluster
     old = scene.harm(scene.chance.choice(replaceable_brokers(cluster)))
-    os.kill(old.process.pid, signal.SIGSTOP)
+    freeze(old.process.pid)
     scene.replacements += 1
     scene.names.give_name(scene.spare, old.machine.name)
     new = Node(cluster.folder / f"replacement-{scene.replacements}", scene.spare, old.node_id, old.kind, old.settings,

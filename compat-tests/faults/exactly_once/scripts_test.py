@@ -18,6 +18,7 @@ from collections.abc import Callable
 from faults.exactly_once.scripted_client import TOPIC, Producer, Session
 from harness.cluster.cluster import Cluster
 from harness.cluster.cluster_state import partitions_of
+from harness.freezing import freeze
 from harness.history.check_transactions import Complaint, complaints, report
 from harness.history.history import History
 from harness.history.transactional_load import TRANSACTIONS, cluster_settings
@@ -127,7 +128,7 @@ def commit_without_followers(cluster: Cluster, session: Session) -> None:
     cluster.wait_until_whole(TRANSACTIONS, len(cluster.nodes))
     followers = [node for node in cluster.nodes if node is not coordinator]
     for node in followers:
-        os.kill(node.process.pid, signal.SIGSTOP)
+        freeze(node.process.pid)
     time.sleep(5 * FETCH_WAIT_SECONDS)  # A fetch that still waits would carry the record to a follower.
     producer.try_to_commit(coordinator.address, seconds=1)
     coordinator.kill()
@@ -156,7 +157,7 @@ def marker_during_verification(cluster: Cluster, session: Session) -> None:
     producer.abort()
     producer.begin()
     session.addresses = [leader.address]
-    os.kill(coordinator.process.pid, signal.SIGSTOP)
+    freeze(coordinator.process.pid)
     with concurrent.futures.ThreadPoolExecutor() as threads:  # Both responses wait for the frozen node.
         error = threads.submit(producer.send_for_error, leader.address)
         time.sleep(ARRIVAL_SECONDS)

@@ -3,16 +3,15 @@
 
 import difflib
 import json
-import os
 import pathlib
 import re
 import shlex
-import signal
 import tempfile
 import unittest
 
 from harness.broker_process import Broker, muir_program
 from harness.cluster.cluster import Cluster
+from harness.freezing import freeze
 from operations.cli.scenario import Scenario
 from operations.cli.session import INVALID_ARGUMENT, UNHEALTHY, UNREACHABLE, Session, muir, on_terminal
 
@@ -81,7 +80,7 @@ class Commands(InFolder):
                 self.assertEqual(code, wanted, shown)
                 self.assertIn(printed, shown)
                 self.assertNotIn("secret", shown)
-            os.kill(broker.process.pid, signal.SIGSTOP)
+            freeze(broker.process.pid)
             resume = f'"$@" & read -r; kill -CONT {broker.process.pid}; wait $!'
             code, shown = on_terminal(["bash", "-c", resume, "bash", *listing], [(f"Connecting to {broker.address} (", "\n")])
             self.assertEqual(code, 0, shown)

@@ -12,6 +12,7 @@ import unittest
 from harness.broker_process import muir_program
 from harness.cluster.cluster import Cluster
 from harness.cluster.cluster_state import partitions_of
+from harness.freezing import freeze
 from harness.polling import eventually
 from operations.cli.session import SECONDS_MAX, Session
 
@@ -86,7 +87,7 @@ class FailingPartitions(unittest.TestCase):
         producer = self.start("produce", "-J")
         self.write(producer, "logs", self.bad, "before")
         self.wait_for("consume", "before")
-        os.kill(self.cluster.node(2).process.pid, signal.SIGSTOP)
+        freeze(self.cluster.node(2).process.pid)
         self.write(producer, "logs", self.bad, "delayed")
         self.wait_for("produce", f"partition {self.bad} of topic logs: ")
         self.write(producer, "logs", self.good, "prompt")

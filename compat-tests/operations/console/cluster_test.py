@@ -2,12 +2,12 @@
 """The routes of the console that combine the responses of several brokers."""
 
 import contextlib
-import signal
 import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
+from harness.freezing import freeze
 from harness.polling import eventually
 from operations.console.three_nodes import ConsoleCluster
 
@@ -114,7 +114,7 @@ class Sick(unittest.TestCase):
             api.produce("logs", number, [b"v"] * 10)
             api.commit(f"g{number}", "logs", [0, 0, 0])
         sick = api.nodes[1 if api.get("cluster")["quorum"]["leader_id"] == 3 else 2]
-        sick.process.send_signal(signal.SIGSTOP)
+        freeze(sick.process.pid)
         api.move("logs", 0, [sick.node_id])
         eventually("the move is known", lambda: len(api.clients[0].must("Metadata", topics=[{"name": "logs"}]).topics[0]
                                                     .partitions[0].replica_nodes) == 2)

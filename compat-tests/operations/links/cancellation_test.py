@@ -6,6 +6,7 @@ import itertools
 import signal
 import unittest
 
+from harness.freezing import freeze
 from harness.links import Linked
 from harness.polling import eventually
 from harness.schema_client import errors_in
@@ -24,7 +25,7 @@ class Cancellation(unittest.TestCase):
 
     @contextlib.contextmanager
     def hanging(self, server):
-        server.process.send_signal(signal.SIGSTOP)
+        freeze(server.process.pid)
         try:
             yield
         finally:

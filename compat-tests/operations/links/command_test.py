@@ -7,6 +7,7 @@ import unittest
 
 from harness.broker_process import die_with_parent, muir_program
 from harness.cluster.link_side import SECONDS_MAX
+from harness.freezing import freeze
 from harness.links import Linked
 from harness.polling import eventually
 from harness.security.authorization_server import AuthorizationServer
@@ -164,7 +165,7 @@ class Command(unittest.TestCase):
     def test_a_committed_switch_survives_ctrl_c_and_a_restart(self) -> None:
         self.create({"switch.step.delay.ms": "300"})
         command = self.begin("Looking for writers", "switch", "--yes", "--no-proxy", "--watch", "0", "--max-hold", "120000")
-        command.send_signal(signal.SIGSTOP)
+        freeze(command.pid)
         self.linked.wait_for_status(lambda status: status["phase"] in ("promoting", "promoted"))
         self.linked.destination.nodes[0].kill()
         command.send_signal(signal.SIGINT)

@@ -19,6 +19,7 @@ from harness.cluster.link_side import SECONDS_MAX, Side
 from harness.cluster.relay import relay
 from harness.cluster.replicas import log_of
 from harness.free_ports import free_ports
+from harness.freezing import freeze
 from harness.links import Linked
 from harness.polling import eventually
 from operations.links import copied_logs as logs
@@ -40,7 +41,7 @@ def hanging_broker() -> None:
         linked.wait_until_switchable()
         hanging = linked.source.nodes[-1]
         others = [partition for partition in range(6) if linked.source.leader("spread", partition) is not hanging]
-        hanging.process.send_signal(signal.SIGSTOP)
+        freeze(hanging.process.pid)
         for end in 1, 2:
             for partition in others:
                 linked.source.produce("spread", [b"one"], partition)
@@ -128,7 +129,7 @@ def slow_followers() -> None:
         linked.wait_until_copied()
         leader = linked.destination.leader("bulk")
         follower = next(node for node in linked.destination.nodes if node is not leader)
-        follower.process.send_signal(signal.SIGSTOP)
+        freeze(follower.process.pid)
         fill(linked.source, "bulk", 150)
         time.sleep(3)
         assert len(log_of(logs.folder_of(leader, "bulk"))) <= (64 + 32) * MIB

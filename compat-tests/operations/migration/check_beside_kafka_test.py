@@ -8,6 +8,7 @@ import signal
 import tempfile
 
 from harness.broker_process import Broker
+from harness.freezing import freeze
 from harness.polling import eventually
 from operations.migration.checked_node import SECONDS_MAX, Prediction, run_muir, state_of
 
@@ -28,7 +29,7 @@ def administer(kafka: Broker, *arguments: str) -> None:
 
 def check_while_suspended(kafka: Broker, copy: pathlib.Path) -> None:
     """The JVM keeps its lock and writes nothing, so that every change would be one of the check."""
-    os.kill(kafka.process.pid, signal.SIGSTOP)
+    freeze(kafka.process.pid)
     try:
         os.waitid(os.P_PID, kafka.process.pid, os.WSTOPPED)
         before = state_of(kafka.data)

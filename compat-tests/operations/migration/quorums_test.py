@@ -24,6 +24,7 @@ from harness.broker_process import new_cluster_id
 from harness.cluster.cluster import kill_all, new_directory_id, start_all
 from harness.cluster.machines import LOOPBACK
 from harness.free_ports import free_ports
+from harness.freezing import freeze
 from harness.polling import eventually
 from operations.migration.mixed_nodes import (KRAFT_VERSION, METADATA_TOPIC, MUIR, Fields, Node, call, directory_id, finalized_levels,
                                               kind_of, must, update_features, wait_for_levels)
@@ -114,7 +115,7 @@ class Quorum:
             leader, _ = self.describe()
             if leader.kind == kind:
                 return leader
-            leader.process.send_signal(signal.SIGSTOP)
+            freeze(leader.process.pid)
             self.describe([node for node in self.voters if node is not leader])
             leader.process.send_signal(signal.SIGCONT)
         raise AssertionError(f"no controller of the kind {kind} has won in {ELECTIONS_MAX} elections")

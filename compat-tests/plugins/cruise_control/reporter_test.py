@@ -10,7 +10,6 @@ import itertools
 import math
 import os
 import pathlib
-import signal
 import socket
 import subprocess
 import tempfile
@@ -21,6 +20,7 @@ from harness import kafka_messages, many_partitions, private_machine
 from harness.broker_process import Broker
 from harness.cluster.cluster import Cluster
 from harness.free_ports import free_ports
+from harness.freezing import freeze
 from harness.java_jars import jars
 from harness.paths import HARNESS
 from harness.plugin_settings import add_settings, silent_server, wait_for_log
@@ -181,7 +181,7 @@ def continues_after_failures(folder: pathlib.Path, kind: str) -> None:
         kafka_messages.alter_config(client.connection, 2, TOPIC, {"max.message.bytes": None})
         reports_until_now(first)
         create(client, "local", [1], {})
-        os.kill(int(second.pid_file.read_text()), signal.SIGSTOP)
+        freeze(int(second.pid_file.read_text()))
         for _ in range(10):  # For several intervals.
             assert kafka_messages.produce(client.connection, "local", 0, BATCH).error == 0
             time.sleep(0.1)

@@ -16,6 +16,7 @@ import unittest
 from harness import kafka_messages as kafka
 from harness.broker_process import Broker, default_kind
 from harness.free_ports import free_ports
+from harness.freezing import freeze
 from harness.raw_connection import RawConnection, api_versions_request
 from harness.record_batch import record_batch
 
@@ -199,7 +200,7 @@ class ConnectionLimits(unittest.TestCase):
     def test_many_clients_that_connect_at_once_need_not_try_again(self) -> None:
         self.start()
         host, port = self.address.rsplit(":", 1)
-        self.broker.process.send_signal(signal.SIGSTOP)  # As if it were busy.
+        freeze(self.broker.process.pid)  # As if it were busy.
         self.closing.callback(self.broker.process.send_signal, signal.SIGCONT)
         for _ in range(120):  # Old kernels allow 128.
             self.closing.enter_context(socket.create_connection((host, int(port)), timeout=A_WHILE_SECONDS))

@@ -13,6 +13,7 @@ from harness.cluster.cluster import Cluster
 from harness.cluster.kept_records import muir
 from harness.exposition import Metrics, get
 from harness.free_ports import free_ports
+from harness.freezing import freeze
 from harness.kafka_messages import alter_config
 from harness.polling import eventually, last_result
 from harness.proxy_process import Proxy
@@ -194,7 +195,7 @@ class TenantMetrics(unittest.TestCase):
     def test_with_a_hanging_leader_only_its_lag_is_missing(self) -> None:
         process = self.hosts[1].broker.process
         assert process
-        process.send_signal(signal.SIGSTOP)
+        freeze(process.pid)
         self.addCleanup(process.send_signal, signal.SIGCONT)
         os.waitpid(process.pid, os.WUNTRACED)
         lags = [one for one in scrape(self.ports[0], "admin@acme").samples if one.name == "kafka_consumergroup_lag"]
