@@ -5,6 +5,7 @@
 
 #include "server/errors/replica_errc.h"
 #include "server/replica/partitions/hidden_divergence.h"
+#include "server/runtime/log.h"
 
 namespace muir::server {
 
@@ -14,9 +15,11 @@ Task<Result<FutureReplica::Step>> FutureReplica::copy_from(std::shared_ptr<stora
   if (is_cancelled_) co_return ReplicaErrc::move_cancelled;
   log_->set_config(current->config());  // Tiering may have begun or ended since the last step.
   auto aligned = co_await align(*current);
-  if (!aligned && storage::is_damage(aligned.error())) aligned = co_await restart_like(*current);
+  if (aligned && !check_.is_done()) aligned = co_await check_.check_next(*log_, *current, bytes_max);
+  if (!aligned && storage::is_damage(aligned.error())) aligned = co_await replace_damaged_copy(*current);
   if (!aligned) co_return aligned.error();
   Step step;
+  if (!check_.is_done()) co_return step;
   if (log_->log_end_offset() < current->log_end_offset()) {
     const auto copied = co_await copy_slice(*current, leader_epoch, bytes_max);
     if (!copied) co_return copied.error();
@@ -55,6 +58,11 @@ Task<Result<void>> FutureReplica::truncate_to(Offset offset) {
   const auto truncated = co_await log_->truncator().truncate_to(offset);
   if (!truncated) co_return truncated.error();
   co_return ok();
+}
+
+Task<Result<void>> FutureReplica::replace_damaged_copy(storage::Log& current) {
+  log_warn("Restarting move of replica because its copy is damaged or incomplete", field("dir", log_->directory()));
+  return restart_like(current);
 }
 
 // The remote part of a tiered log is not copied.

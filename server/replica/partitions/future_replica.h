@@ -4,6 +4,7 @@
 #include <memory>
 #include <string>
 
+#include "server/replica/partitions/resumed_copy_check.h"
 #include "server/runtime/timer_wheel.h"
 #include "storage/log/append_queue.h"
 #include "storage/log/log.h"
@@ -19,7 +20,7 @@ namespace muir::server {
 // Owner: the Partition whose current log it copies; used on that shard only.  Whoever waits keeps it alive.
 class FutureReplica {
  public:
-  explicit FutureReplica(std::unique_ptr<storage::Log> log) : log_(std::move(log)) {}
+  explicit FutureReplica(std::unique_ptr<storage::Log> log) : log_(std::move(log)), check_(log_->log_end_offset()) {}
 
   struct Step {
     std::uint64_t size_bytes = 0;  // That were copied.
@@ -56,6 +57,7 @@ class FutureReplica {
 
  private:
   Task<Result<void>> align(storage::Log& current);
+  Task<Result<void>> replace_damaged_copy(storage::Log& current);
   Task<Result<void>> restart_like(storage::Log& current);
   Task<Result<void>> truncate_to(Offset offset);
   Task<Result<void>> restart_at(Offset offset);
@@ -63,6 +65,7 @@ class FutureReplica {
   Task<Result<void>> follow_offsets(const storage::Log& current);
 
   std::unique_ptr<storage::Log> log_;
+  ResumedCopyCheck check_;
   storage::AppendQueue turn_;  // A step, or its end: one at a time.
   Sleep* sleeping_ = nullptr;
   bool is_cancelled_ = false;

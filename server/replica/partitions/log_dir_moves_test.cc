@@ -228,6 +228,63 @@ TEST_F(LogDirMovesTest, AMoveStartsTheRepairOfTheDamageThatItFinds) {
   EXPECT_EQ(content(*broker, Offset{0}), expected);
 }
 
+struct ResumedMoveTest : LogDirMovesTest {
+  // Stops the broker when the copy is synced and only the controller's response is missing.
+  void SetUp() override {
+    const auto broker = boot();
+    for (int i = 0; i < 30; ++i) extend(expected, broker->append());
+    broker->controller_is_deaf = true;
+    ASSERT_TRUE(broker->move_to("/b"));
+    broker->settle();
+    const auto future = broker->partition->mover().future();
+    const Offset end = future->log().log_end_offset();
+    ASSERT_EQ(end, broker->partition->log().log_end_offset());
+    const std::string directory = future->log().directory();
+    ASSERT_TRUE(broker->run(broker->home(), future->close()));
+    const OffsetsByDir ends{{"/b", {{{"t", PartitionId{0}}, end}}}};
+    broker->run(broker->a, ended(write_recovery_points(*broker->logs, ends)));
+    const auto names = disk.list(directory).get();
+    for (const std::string& name : *names)
+      if (name.ends_with(".log")) segments.push_back(directory + "/" + name);
+    ASSERT_GE(segments.size(), 3U);
+  }
+  static Task<void> write_recovery_points(LogManager& logs, OffsetsByDir ends) {
+    co_await logs.write_checkpoint(storage::kRecoveryPointCheckpoint, std::move(ends));
+  }
+  void expect_whole_move() {
+    const auto broker = boot();
+    broker->settle();
+    EXPECT_EQ(broker->dir(), "/b");
+    EXPECT_EQ(content(*broker), expected);
+  }
+
+  OwnedBytes expected;
+  std::vector<std::string> segments;  // Of the copy.
+};
+
+TEST_F(ResumedMoveTest, ReplacesACopyWithAFlippedBit) {
+  disk.flip_bit(segments[1], 100, 0);
+  expect_whole_move();
+}
+
+TEST_F(ResumedMoveTest, ReplacesACopyWithoutItsFirstSegment) {
+  ASSERT_TRUE(disk.remove(segments[0]).get());
+  expect_whole_move();
+}
+
+TEST_F(ResumedMoveTest, ReplacesACopyWithAGap) {
+  ASSERT_TRUE(disk.remove(segments[1]).get());
+  expect_whole_move();
+}
+
+TEST_F(ResumedMoveTest, KeepsAnIntactCopy) {
+  const std::string first = segments[0].substr(segments[0].rfind('/'));
+  const std::int64_t written_ms = disk.status(segments[0]).get().value()->modified_ms;
+  clock.advance(milliseconds{1000});
+  expect_whole_move();
+  EXPECT_EQ(disk.status("/b/t-0" + first).get().value()->modified_ms, written_ms);
+}
+
 TEST_F(LogDirMovesTest, AReplicaMovesWithEverythingThatItsLogKnows) {
   auto broker = boot();
   OwnedBytes expected;
