@@ -83,6 +83,10 @@ class LevelWork:
         self.change("AlterUserScramCredentials", upsertions=[
             {"name": name, "mechanism": SHA_256, "iterations": 4096, "salt": b"salt", "salted_password": bytes(32)}
             for name in names])
+        # Apache Kafka may lose the first user too if it applies both changes at once.
+        for node in self.nodes:
+            with connect(node.address) as client:
+                client.until(lambda users: users.results[0].credential_infos, "DescribeUserScramCredentials", users=[{"name": self.name}])
         self.change("AlterUserScramCredentials", deletions=[{"name": names[1], "mechanism": SHA_256}])
 
     def use_token(self) -> None:
