@@ -245,8 +245,8 @@ struct ResumedMoveTest : LogDirMovesTest {
     broker->run(broker->a, ended(write_recovery_points(*broker->logs, ends)));
     const auto names = disk.list(directory).get();
     for (const std::string& name : *names)
-      if (name.ends_with(".log")) segments.push_back(directory + "/" + name);
-    ASSERT_GE(segments.size(), 3U);
+      if (name.ends_with(".log")) copied_segments.push_back(directory + "/" + name);
+    ASSERT_GE(copied_segments.size(), 3U);
   }
   static Task<void> write_recovery_points(LogManager& logs, OffsetsByDir ends) {
     co_await logs.write_checkpoint(storage::kRecoveryPointCheckpoint, std::move(ends));
@@ -259,27 +259,27 @@ struct ResumedMoveTest : LogDirMovesTest {
   }
 
   OwnedBytes expected;
-  std::vector<std::string> segments;  // Of the copy.
+  std::vector<std::string> copied_segments;
 };
 
 TEST_F(ResumedMoveTest, ReplacesACopyWithAFlippedBit) {
-  disk.flip_bit(segments[1], 100, 0);
+  disk.flip_bit(copied_segments[1], 100, 0);
   expect_whole_move();
 }
 
 TEST_F(ResumedMoveTest, ReplacesACopyWithoutItsFirstSegment) {
-  ASSERT_TRUE(disk.remove(segments[0]).get());
+  ASSERT_TRUE(disk.remove(copied_segments[0]).get());
   expect_whole_move();
 }
 
 TEST_F(ResumedMoveTest, ReplacesACopyWithAGap) {
-  ASSERT_TRUE(disk.remove(segments[1]).get());
+  ASSERT_TRUE(disk.remove(copied_segments[1]).get());
   expect_whole_move();
 }
 
 TEST_F(ResumedMoveTest, KeepsAnIntactCopy) {
-  const std::string first = segments[0].substr(segments[0].rfind('/'));
-  const std::int64_t written_ms = disk.status(segments[0]).get().value()->modified_ms;
+  const std::string first = copied_segments[0].substr(copied_segments[0].rfind('/'));
+  const std::int64_t written_ms = disk.status(copied_segments[0]).get().value()->modified_ms;
   clock.advance(milliseconds{1000});
   expect_whole_move();
   EXPECT_EQ(disk.status("/b/t-0" + first).get().value()->modified_ms, written_ms);
