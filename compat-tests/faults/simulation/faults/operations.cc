@@ -168,7 +168,7 @@ void replace_node(Fault& fault) {
   // A partition that was created while all other brokers were fenced had only the hanging one in its ISR.
   const auto was_never_served = [&](const Uuid& id, PartitionId index, const server::PartitionRegistration& partition) {
     return before->topics.find(id, index) == nullptr && partition.leader_epoch == Epoch{1} && partition.isr.empty() &&
-           partition.elr.empty() && partition.replicas.front() == node.id();
+           partition.elr.empty() && std::ranges::count(partition.replicas, node.id()) > 0;
   };
   while (request_unclean_elections(fault, was_never_served)) sleep_for(1s);
 }
