@@ -86,6 +86,7 @@ def run(name, version, client, codecs):
     consume(members, [record(codec, number) for codec in codecs for number in range(EACH)], seen)
     for member in members:
         member.commit()
+    for member in members:
         member.close()
     later = range(EACH, EACH + LATER)
     produce(client, codecs[0], topic, later)
