@@ -75,8 +75,10 @@ LeaderFetcher::LeaderFetcher(NodeId leader, const ImageLiveness& cluster, NodeDi
 // A request of an earlier leader epoch may have gone to a process or an address that no longer responds.
 void LeaderFetcher::add(std::shared_ptr<Partition> partition) {
   const PartitionKey key = partition->id().key;
-  delayed_.erase(key);
-  const bool delays_producers = contains(partition->state().registration().isr, settings_.self);
+  // A replica that cannot append would otherwise leave and join the ISR in a loop, because each change calls this.
+  const bool has_failed = failed_.contains(key);
+  if (!has_failed) delayed_.erase(key);
+  const bool delays_producers = !has_failed && contains(partition->state().registration().isr, settings_.self);
   const FollowPosition* const sent = session_.sent(key);
   const bool is_requested = sent != nullptr && sent->leader_epoch == partition->state().leader_epoch();
   Followed& followed = partitions_[key];
