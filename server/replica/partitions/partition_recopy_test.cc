@@ -77,6 +77,14 @@ TEST_F(PartitionRecopy, ALeaderOfASmallIsrOnlyHandsOver) {
   EXPECT_EQ(partition->recopier().check_recopy(), Recopy::none);
 }
 
+TEST_F(PartitionRecopy, TheLastInSyncReplicaHandsOverAndKeepsItsUncommittedRecords) {
+  lead(partition, all, {kSelf}, ++epoch);
+  run(home(partition), ask());
+  EXPECT_EQ(withdrawals, 1);
+  EXPECT_FALSE(truncate());
+  EXPECT_EQ(partition->log().log_end_offset(), Offset{3});
+}
+
 TEST_F(PartitionRecopy, FetchesAgainIfTheControllerDoesNotRemoveIt) {
   follow_with(all);
   run(home(partition), ask());
