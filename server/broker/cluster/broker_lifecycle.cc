@@ -320,7 +320,11 @@ Task<void> BrokerLifecycle::controlled_shutdown() {
   if (epoch_ < 0 || is_replaced_) co_return;
   for (int beats = 0; beats < kShutdownBeatsMax; ++beats) {
     const Beat response = co_await beat(false, true);
-    if (response.error != ErrorCode::NONE || response.should_shut_down) co_return;
+    if (response.error != ErrorCode::NONE) co_return;
+    if (response.should_shut_down) {
+      on_replaced = nullptr;  // The session has ended, so another registration with this id is no failure.
+      co_return;
+    }
     co_await sleep_until(Shard::current()->clock().now() + kRetryInterval);
   }
   log_warn("Controlled shutdown timed out: stopping without it");
