@@ -55,14 +55,18 @@ bool Connection::connect(Deadline deadline) {
   const addrinfo hints{.ai_family = AF_INET, .ai_socktype = SOCK_STREAM};
   addrinfo* found = nullptr;
   if (::getaddrinfo(address_.host.c_str(), std::to_string(address_.port).c_str(), &hints, &found) != 0) return false;
-  socket_ = OwnedFd(::socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK, 0));
-  const bool has_begun =
-      socket_ && (::connect(socket_.get(), found->ai_addr, found->ai_addrlen) == 0 || errno == EINPROGRESS);
+  bool is_connected = false;
+  for (const addrinfo* one = found; one != nullptr && !is_connected; one = one->ai_next) {
+    socket_ = OwnedFd(::socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK, 0));
+    const bool has_begun =
+        socket_ && (::connect(socket_.get(), one->ai_addr, one->ai_addrlen) == 0 || errno == EINPROGRESS);
+    if (!has_begun || !wait_for(POLLOUT, deadline)) continue;
+    int error = 0;
+    socklen_t size = sizeof(error);
+    is_connected = ::getsockopt(socket_.get(), SOL_SOCKET, SO_ERROR, &error, &size) == 0 && error == 0;
+  }
   ::freeaddrinfo(found);
-  if (!has_begun || !wait_for(POLLOUT, deadline)) return false;
-  int error = 0;
-  socklen_t size = sizeof(error);
-  return ::getsockopt(socket_.get(), SOL_SOCKET, SO_ERROR, &error, &size) == 0 && error == 0;
+  return is_connected;
 }
 
 bool Connection::authenticate(Deadline deadline) {
