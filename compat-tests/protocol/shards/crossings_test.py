@@ -7,6 +7,7 @@ import pathlib
 import struct
 import sys
 import tempfile
+import time
 import unittest
 from collections.abc import Callable
 
@@ -24,6 +25,8 @@ REQUESTS = 2 * SHARDS
 # The broker also sends messages by its timers.  They only add to a count, so one round within the limit is enough.
 ROUNDS_MAX = 20
 BACKGROUND_PER_REQUEST = 0.25
+# In this interval the shard of the listeners asks each other one whether it responds.
+STALL_CHECK_SECONDS = 0.5
 
 
 class Crossings(unittest.TestCase):
@@ -77,7 +80,11 @@ class Crossings(unittest.TestCase):
             locks.append((self.locks() - before) / REQUESTS)
 
         for _ in range(ROUNDS_MAX):
-            sent.append(sum(self.sent_for(run).values()) / REQUESTS)
+            began = time.monotonic()
+            by_shard = self.sent_for(run)
+            # On a busy machine no round fits between two checks.
+            stall_checks = min(int((time.monotonic() - began) / STALL_CHECK_SECONDS), max(by_shard["listeners"], 0) // SHARDS)
+            sent.append((sum(by_shard.values()) - 2 * SHARDS * stall_checks) / REQUESTS)
             if min(sent) < messages_max + BACKGROUND_PER_REQUEST and min(locks) < locks_max + BACKGROUND_PER_REQUEST:
                 print(f"{self.id()}: {min(sent):.2f} messages, {min(locks):.2f} locks")
                 return
