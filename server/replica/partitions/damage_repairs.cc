@@ -1,25 +1,9 @@
 #include "server/replica/partitions/damage_repairs.h"
 
-#include <algorithm>
-
 #include "server/runtime/log.h"
 #include "storage/log/segment_repair.h"
 
 namespace muir::server {
-namespace {
-
-// No follower can copy beyond uncommitted damage of the last in-sync replica, so nothing would be committed again.  An
-// eligible leader has all committed records (KIP-966).
-bool needs_eligible_leader(const Partition& partition, Offset damaged, const ImageLiveness& cluster) {
-  if (!partition.state().is_leader() || damaged < partition.log().high_watermark()) return false;
-  const MetadataImagePtr image = cluster.image();
-  const PartitionKey& key = partition.id().key;
-  const PartitionRegistration* const registration = image->topics.find(key.topic_id, key.partition);
-  return registration != nullptr && registration->isr.size() == 1 &&
-         std::ranges::any_of(registration->elr, [&image](NodeId id) { return image->cluster.is_active(id); });
-}
-
-}  // namespace
 
 Task<bool> DamageRepairs::repair(std::shared_ptr<Partition> partition) {
   const Clock& clock = Shard::current()->clock();
@@ -57,8 +41,8 @@ Task<Result<void>> DamageRepairs::repair_segment(Partition& partition, const std
   repaired_bytes_ += repair.repaired_bytes();
   if (outcome || outcome.error() != storage::Errc::corrupt_batch) co_return outcome;
   const bool is_intact = co_await is_intact_elsewhere(partition, repair.damaged_offset());
-  const bool can_replace = is_intact || needs_eligible_leader(partition, repair.damaged_offset(), cluster_);
-  if (can_replace) partition.recopier().copy_again_from(repair.base_offset());
+  if (is_intact) partition.recopier().copy_again_from(repair.base_offset());
+  partition.failures().hand_over_to_eligible_leader(repair.damaged_offset());
   co_return outcome;
 }
 

@@ -24,7 +24,8 @@ class DamageRepairs {
       : clients_(std::move(dialer)), cluster_(cluster), settings_(settings) {}
 
   // Repairs the segment in which the log of `partition` found damage last.  Returns whether to read again.  If the
-  // repair fails and an in-sync replica has the records, the partition is told to copy them again.
+  // repair fails and an in-sync replica has the records, the partition is told to copy them again.  The last in-sync
+  // replica may hand over to an eligible leader instead.
   Task<bool> repair(std::shared_ptr<Partition> partition);
 
   // Returns when no repair runs any more.

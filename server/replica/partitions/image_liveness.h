@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <atomic>
 
 #include "server/metadata/metadata_image.h"
@@ -45,6 +46,14 @@ class ImageLiveness final : public storage::BrokerLiveness {
     const auto* registration = cluster_.get().broker(broker);
     if (registration == nullptr || (epoch >= 0 && epoch != registration->epoch)) return false;
     return registration->features.contains(kEncryptionFeature);
+  }
+
+  // Returns whether the ISR of a partition has one replica, and an eligible leader (KIP-966) runs.
+  bool has_only_eligible_successors(const PartitionKey& key) const {
+    const MetadataImagePtr image = image_.load();
+    const PartitionRegistration* const partition = image ? image->topics.find(key.topic_id, key.partition) : nullptr;
+    return partition != nullptr && partition->isr.size() == 1 &&
+           std::ranges::any_of(partition->elr, [&image](NodeId id) { return image->cluster.is_active(id); });
   }
 
   bool is_shutting_down(NodeId broker) const override {

@@ -45,6 +45,8 @@ struct PartitionHost {
   RemoteLogs* remote_logs = nullptr;  // Null without tiered storage.
   // Returns the producer id below which a producer of another cluster may have used the same id.  May be empty.
   std::function<std::int64_t()> producer_id_floor;
+  // Returns whether the ISR has one replica, and an eligible leader (KIP-966) runs.  May be empty.
+  std::function<bool(const PartitionKey&)> has_only_eligible_successors;
 };
 
 // The state that several parts of a Partition need: its log, its replication state, and the requests that wait.

@@ -78,6 +78,13 @@ void PartitionFailures::hand_over_to_others() {
   core_.host.leave_isr(core_.id);
 }
 
+// No follower can copy beyond the damage, so nothing would be committed again.
+void PartitionFailures::hand_over_to_eligible_leader(Offset damaged) {
+  if (!core_.host.leave_isr || !core_.host.has_only_eligible_successors || core_.stopped) return;
+  if (!core_.state.is_leader() || damaged < core_.log->high_watermark()) return;
+  if (core_.host.has_only_eligible_successors(core_.id.key)) core_.host.leave_isr(core_.id);
+}
+
 Task<Result<void>> PartitionFailures::recover_from_read(const storage::Log& log, Error error, bool may_repair) {
   if (!storage::is_damage(error)) co_return failed(log, error);
   const auto self = core_.partition.shared_from_this();

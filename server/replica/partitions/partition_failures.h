@@ -26,6 +26,9 @@ class PartitionFailures {
 
   // Asks the controller to remove this replica from the ISR, if other replicas can take over.
   void hand_over_to_others();
+  // The same for the last in-sync replica, if the records at `damaged` are not committed and an eligible leader runs.
+  // That one has all committed records (KIP-966).  As its follower this replica removes the damaged ones.
+  void hand_over_to_eligible_leader(Offset damaged);
 
  private:
   PartitionCore& core_;

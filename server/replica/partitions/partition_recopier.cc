@@ -22,11 +22,6 @@ Offset start_of_segment(storage::Log& log, Offset offset) {
   return start;
 }
 
-bool holds_only_copy_of_uncommitted_records(const PartitionCore& core) {
-  return core.state.is_leader() && core.state.registration().isr.size() == 1 &&
-         core.log->high_watermark() < core.log->log_end_offset();
-}
-
 }  // namespace
 
 // A replica that leaves a smaller ISR remains eligible as a leader (KIP-966), so it must keep all its records.
@@ -44,8 +39,6 @@ void PartitionRecopier::copy_again_from(Offset offset) {
                             core_.host.shard.clock().now() + kLeaveTimeout};
     core_.moved();  // The fetcher looks only at partitions that have moved.
     core_.host.leave_isr(core_.id);
-  } else if (holds_only_copy_of_uncommitted_records(core_)) {
-    core_.host.leave_isr(core_.id);  // As the follower of an eligible leader it removes them.
   } else if (core_.state.is_leader()) {
     failures_.hand_over_to_others();
   }

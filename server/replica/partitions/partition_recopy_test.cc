@@ -28,6 +28,10 @@ struct PartitionRecopy : ::testing::Test, testing::TestBroker {
     partition->recopier().copy_again_from(Offset{0});
     co_return true;
   }
+  Task<bool> report_damage(Offset offset) {
+    partition->failures().hand_over_to_eligible_leader(offset);
+    co_return true;
+  }
   bool truncate() { return run(home(partition), partition->recopier().truncate_for_recopy()).has_value(); }
 };
 
@@ -79,10 +83,27 @@ TEST_F(PartitionRecopy, ALeaderOfASmallIsrOnlyHandsOver) {
 
 TEST_F(PartitionRecopy, TheLastInSyncReplicaHandsOverAndKeepsItsUncommittedRecords) {
   lead(partition, all, {kSelf}, ++epoch);
-  run(home(partition), ask());
+  has_eligible_leader = true;
+  run(home(partition), report_damage(Offset{0}));
   EXPECT_EQ(withdrawals, 1);
   EXPECT_FALSE(truncate());
   EXPECT_EQ(partition->log().log_end_offset(), Offset{3});
+}
+
+TEST_F(PartitionRecopy, TheLastInSyncReplicaStaysWithoutAnEligibleLeader) {
+  lead(partition, all, {kSelf}, ++epoch);
+  run(home(partition), ask());  // The ISR has shrunk while another replica showed that it has the records.
+  run(home(partition), report_damage(Offset{0}));
+  EXPECT_EQ(withdrawals, 0);
+}
+
+TEST_F(PartitionRecopy, TheLastInSyncReplicaStaysIfTheDamagedRecordsAreCommitted) {
+  lead(partition, {kSelf}, {kSelf}, ++epoch);
+  lead(partition, all, {kSelf}, ++epoch);
+  ASSERT_EQ(partition->log().high_watermark(), Offset{3});
+  has_eligible_leader = true;
+  run(home(partition), report_damage(Offset{0}));
+  EXPECT_EQ(withdrawals, 0);
 }
 
 TEST_F(PartitionRecopy, FetchesAgainIfTheControllerDoesNotRemoveIt) {

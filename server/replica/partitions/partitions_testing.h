@@ -115,6 +115,7 @@ struct TestBroker : TestShards {
     host.log_failed = [this](const auto&, const Error& error) { failures.push_back(error); };
     host.moved = [this](const Partition& moved) { replicas.at_home_of(moved.id().key).partition_moved(moved); };
     host.leave_isr = [this](const TopicIdPartition&) { ++withdrawals; };
+    host.has_only_eligible_successors = [this](const PartitionKey&) { return has_eligible_leader; };
     auto partition = std::make_shared<Partition>(id, std::move(host), std::move(*log), min_isr, Offset{0});
     replicas.at_home_of(id.key).host(partition);
     return partition;
@@ -165,6 +166,7 @@ struct TestBroker : TestShards {
   std::vector<storage::IsrProposal> proposals;
   std::vector<Error> failures;
   int withdrawals = 0;  // How often a replica has asked to leave its ISR.
+  bool has_eligible_leader = false;
   HostedReplicas replicas{{&a, &b}};
 };
 

@@ -360,7 +360,8 @@ PartitionHost ReplicaManager::host_on(std::size_t shard) {
           },
           [this](NodeId broker, std::int64_t epoch) { return liveness_.can_encrypt(broker, epoch); },
           remote_logs_,
-          [this] { return producer_id_floor(*liveness_.image()); }};
+          [this] { return producer_id_floor(*liveness_.image()); },
+          [this](const PartitionKey& key) { return liveness_.has_only_eligible_successors(key); }};
 }
 
 Task<void> ReplicaManager::set_broker_config(BrokerConfigPtr config) {

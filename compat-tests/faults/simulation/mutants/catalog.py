@@ -58,7 +58,7 @@ UNDONE_FIXES: dict[str, Mutant] = {
     "elects_a_new_disk": {"server/kraft/controller/partition_change.cc": [
         "{+if (MUTANT) return *this; +}replaced_broker_ = unclean_broker_ = broker;"]},
     "claims_lost_records": {"server/replica/partitions/log_manager.cc": ["{+if (!MUTANT) +}manager->find_incomplete_logs();"]},
-    "keeps_unrepaired_damage": {"server/replica/partitions/damage_repairs.cc": ["if (can_replace{+ && !MUTANT+})"]},
+    "keeps_unrepaired_damage": {"server/replica/partitions/damage_repairs.cc": ["if (is_intact{+ && !MUTANT+}) partition.recopier()"]},
     "changes_voters_too_early": {
         "server/kraft/quorum/voter_changes.cc": ["if (!quorum.has_committed_epoch(){+ && !MUTANT+})"],
         "server/kraft/quorum/metadata_quorum.cc": [
