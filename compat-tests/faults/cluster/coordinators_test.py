@@ -89,6 +89,17 @@ class TwoBrokers(CoordinatorCase):
                                     groups=[{"group_id": group, "topics": None}])
         return {topic.name: topic.partitions[0].committed_offset for topic in response.groups[0].topics}
 
+    def once_the_follower_fetches(self, api: str, **request: Any) -> Any:
+        """Sends a request, and checks that it has no response while the follower hangs."""
+        freeze(self.follower_pid)
+        time.sleep(0.1)  # Its last fetch arrives.
+        with concurrent.futures.ThreadPoolExecutor(1) as thread:
+            response = thread.submit(self.once, api, **request)
+            has_responded = bool(concurrent.futures.wait([response], timeout=0.7).done)
+            os.kill(self.follower_pid, signal.SIGCONT)
+            self.assertFalse(has_responded)
+            return response.result()
+
     def test_a_topic_is_deleted_and_created_again_while_a_replica_hangs(self) -> None:
         self.create(SHARE_STATE, [1, 2])
         self.create("scratch", [1])
@@ -121,15 +132,15 @@ class TwoBrokers(CoordinatorCase):
         commit = {"transactional_id": "app", "producer_id": former.producer_id, "committed": True,
                   "producer_epoch": former.producer_epoch}
         self.assertEqual(self.once("EndTxn", **commit).error_code, "PRODUCER_FENCED")
+        self.assertEqual(self.once_the_follower_fetches("EndTxn", **commit).error_code, "PRODUCER_FENCED")
 
-        freeze(self.follower_pid)
-        time.sleep(0.1)  # Its last fetch arrives.
-        with concurrent.futures.ThreadPoolExecutor(1) as thread:
-            response = thread.submit(self.once, "EndTxn", **commit)
-            has_responded = bool(concurrent.futures.wait([response], timeout=0.7).done)
-            os.kill(self.follower_pid, signal.SIGCONT)
-            self.assertFalse(has_responded)
-            self.assertEqual(response.result().error_code, "PRODUCER_FENCED")
+    def test_a_share_partition_has_no_state_only_after_the_followers_have_confirmed_the_coordinator(self) -> None:
+        self.create(SHARE_STATE, [1, 2])
+        topic_id = self.once("Metadata", topics=[{"name": "orders"}]).topics[0].topic_id
+        key = {"group_id": "queue", "topics": [{"topic_id": topic_id, "partitions": [{}]}]}
+        for api, error in (("ReadShareGroupState", "INVALID_REQUEST"), ("DeleteShareGroupState", "NONE")):
+            self.client.must("DeleteShareGroupState", **key)
+            self.assertEqual(self.once_the_follower_fetches(api, **key).results[0].partitions[0].error_code, error)
 
     def test_a_rebalance_outlasts_too_few_replicas_and_a_new_leader_epoch(self) -> None:
         self.client.must("OffsetCommit", LAST_COMMIT_WITH_NAMES, **self.commit_of("other", "orders", 7))

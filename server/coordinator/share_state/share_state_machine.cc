@@ -67,6 +67,8 @@ ShareStateResult ShareStateMachine::execute(const ShareStateCommand& command, Mo
   const auto found = entries_.find(command.key);
   const Entry* const entry = found != entries_.end() ? &found->second : nullptr;
   ShareStateResult result = validate(command, entry);
+  // A successor may have initialized the partition.  Brokers repeat neither a refused command nor a confirmed deletion.
+  effects.needs_confirmed_leader = entry == nullptr && command.operation != Operation::initialize;
   if (result.error != ErrorCode::NONE) return result;
   if (command.operation == Operation::initialize) {
     effects.records.push_back(share_snapshot_record(command.key, initial_snapshot(command.state, entry, now)));

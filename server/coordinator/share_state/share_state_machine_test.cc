@@ -53,6 +53,7 @@ class Coordinator {
   ShareStateResult run(ShareStateOperation operation, ShareState state = {}, std::int32_t partition = 0) {
     Effects effects;
     ShareStateResult result = machine->execute({operation, key_of(partition), std::move(state), {}}, now_, effects);
+    needs_confirmed_leader = effects.needs_confirmed_leader;
     append(effects);
     return result;
   }
@@ -86,6 +87,7 @@ class Coordinator {
   std::vector<CoordinatorRecord> log;
   std::set<std::int32_t> missing;  // Partitions that the cluster does not have.
   bool refuses_appends = false;
+  bool needs_confirmed_leader = false;  // For the last command.
   std::size_t largest_tick = 0;
 
  private:
@@ -145,6 +147,18 @@ TEST(ShareStateMachine, OnlyAnInitializedPartitionIsReadAndWritten) {
   EXPECT_TRUE(coordinator.log.empty());
   coordinator.run(Operation::initialize, {.state_epoch = 2, .start_offset = 7});
   EXPECT_EQ(coordinator.run(Operation::read).state, (ShareState{2, 0, 7, 0}));
+}
+
+TEST(ShareStateMachine, OnlyAConfirmedLeaderSaysThatAPartitionHasNoState) {
+  for (const Operation operation : {Operation::read, Operation::write, Operation::remove}) {
+    Coordinator coordinator;
+    coordinator.run(operation);
+    EXPECT_TRUE(coordinator.needs_confirmed_leader);
+    coordinator.run(Operation::initialize);
+    EXPECT_FALSE(coordinator.needs_confirmed_leader);
+    coordinator.run(operation);
+    EXPECT_FALSE(coordinator.needs_confirmed_leader);
+  }
 }
 
 TEST(ShareStateMachine, RefusesNegativeNumbersAndUnknownPartitions) {

@@ -6,12 +6,10 @@
 #include <fmt/ranges.h>
 
 #include "compat-tests/faults/simulation/checks/availability.h"
-#include "compat-tests/faults/simulation/checks/former_coordinators.h"
 #include "compat-tests/faults/simulation/cluster/tiered_store.h"
 #include "compat-tests/faults/simulation/system/journal.h"
 #include "compat-tests/faults/simulation/system/network.h"
 #include "server/broker/services/broker_services.h"
-#include "server/coordinator/share_state/share_state_command.h"
 #include "server/kraft/quorum/quorum_state_file.h"
 #include "server/process/node.h"
 
@@ -48,19 +46,6 @@ std::string list_nodes(const server::Replicas& replicas) {
   return text;
 }
 
-bool is_former_share_coordinator(NodeId broker, const server::MetadataImage& known,
-                                 const server::MetadataImage& newest) {
-  if (known.last_offset >= newest.last_offset) return false;
-  const server::TopicImage* const topic = known.topics.find(server::StoredTopicView{server::kShareStateTopic});
-  if (topic == nullptr) return false;
-  for (const auto& [index, partition] : topic->partitions) {
-    const server::PartitionRegistration* const current = newest.topics.find(topic->id, index);
-    if (partition->leader == broker && current != nullptr && current->has_leader() && current->leader != broker)
-      return true;
-  }
-  return false;
-}
-
 void note_partition_changes(const server::MetadataImage& before, const server::MetadataImage& after) {
   for (const auto& [id, topic] : after.topics.by_id()) {
     for (const auto& [index, partition] : topic->partitions) {
@@ -93,8 +78,6 @@ void Invariants::check(Node& node, Incarnation& incarnation) {
   }
   if (shard == services->shards.front()) incarnation.published_offset = services->metadata.image()->last_offset;
   if (!node.is_broker() || shard->id().value >= services->shards.size()) return;
-  if (is_former_share_coordinator(node.id(), *services->metadata.image(), *cluster_.image))
-    ++turns_of_former_share_coordinators;
   const server::ShardReplicas& replicas = services->get<server::BrokerServices>().replicas.on(shard->id().value);
   const std::uint64_t version = replicas.moves() + static_cast<std::uint64_t>(cluster_.image->last_offset.value);
   if (std::exchange(state.version_checked, version) == version) return;

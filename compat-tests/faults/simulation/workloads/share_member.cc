@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "compat-tests/faults/simulation/checks/former_coordinators.h"
 #include "compat-tests/faults/simulation/clients/records.h"
 #include "wire/schema/share_acknowledge_request.h"
 #include "wire/schema/share_acknowledge_response.h"
@@ -136,18 +135,13 @@ class ShareMember final : public GroupMember {
 
   Deliveries fetch(const Deliveries& acknowledged) {
     const auto requested_at = std::chrono::steady_clock::now();
-    const std::uint64_t turns_before = turns_of_former_share_coordinators;
     const auto response = call_in_session<wire::ShareFetchResponse>(fetch_request(acknowledged));
     if (!response) history_.add_lost_fetch(partition_);
     if (!response || response->responses.empty()) return {};
     const auto& partition = sole_result(sole_result(response->responses).partitions);
     Deliveries deliveries = deliveries_of(partition, requested_at);
     confirm(acknowledged, partition.acknowledge_error_code);
-    if (turns_of_former_share_coordinators == turns_before) {
-      coordinator_.judge("ShareFetch", partition.error_code);
-    } else {
-      coordinator_.judge("ShareFetch", partition.error_code, {wire::ErrorCode::UNKNOWN_SERVER_ERROR});
-    }
+    coordinator_.judge("ShareFetch", partition.error_code);
     return deliveries;
   }
 
