@@ -24,7 +24,7 @@ bool had_working_quorum_since(const Cluster& cluster, Time time) {
   const auto healthy = std::ranges::count_if(
       cluster.nodes, [&](const Node& node) { return node.is_controller() && was_healthy_since(node, time); });
   return cluster.partial_failures == 0 && cluster.last_partial_failure < time &&
-         network().last_first_lookup_failure < time && 2 * healthy > cluster.layout.controllers;
+         network().last_unknown_address < time && 2 * healthy > cluster.layout.controllers;
 }
 
 }  // namespace

@@ -216,10 +216,13 @@ int getaddrinfo(const char* host, const char* service, const addrinfo* hints, ad
   if (std::strcmp(host, "localhost") == 0) return list_addresses({INADDR_LOOPBACK}, service, result);
   if (host == machine.name) return list_addresses({machine.address}, service, result);  // From its file of hosts.
   const bool hangs = machine.name_server_outages > 0;
-  if (!hangs) this_process().resolved_names.insert(host);
-  if (!this_process().resolved_names.contains(host)) network().last_first_lookup_failure = now() + kLookupTimeout;
+  const std::vector<std::uint32_t>& addresses = network().names[host];
+  const std::uint32_t present = addresses.empty() ? 0 : addresses.back();  // A wrong address stands before it.
+  auto& resolved = this_process().resolved_addresses;
+  if (!hangs) resolved[host] = present;
+  if (!resolved.contains(host) || resolved[host] != present) network().last_unknown_address = now() + kLookupTimeout;
   sleep_for(hangs ? kLookupTimeout : 100us);
-  return hangs ? EAI_AGAIN : list_addresses(network().names[host], service, result);
+  return hangs ? EAI_AGAIN : list_addresses(addresses, service, result);
 }
 
 void freeaddrinfo(addrinfo* list) noexcept {

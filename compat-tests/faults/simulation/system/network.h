@@ -46,7 +46,7 @@ class Network {
 
   std::map<std::string, std::vector<std::uint32_t>> names;
   std::map<std::pair<std::uint32_t, std::uint16_t>, Socket*> listeners;
-  Time last_first_lookup_failure = -1h;  // A process has got no address for a name, and has none from before.
+  Time last_unknown_address = -1h;  // A look-up has failed, and the process has never had the name's present address.
   Duration delay_max = 500us;
   std::size_t buffer_bytes = 64 << 10;  // For each direction at each socket.
 

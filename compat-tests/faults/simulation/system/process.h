@@ -7,7 +7,6 @@
 #include <map>
 #include <memory>
 #include <optional>
-#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -86,10 +85,10 @@ class Process {
   DescriptorTable descriptors;
   Random random;
   std::int64_t heap_bytes = 0;
-  std::size_t preemption_percent = 0;       // With 0, its threads take turns only where they block.
-  std::map<const void*, void*> singletons;  // See wire/base/process_singleton.h.
-  std::set<std::string> resolved_names;
-  std::function<void()> on_loop_turn;  // Called on each thread that enters epoll_wait().
+  std::size_t preemption_percent = 0;                       // With 0, its threads take turns only where they block.
+  std::map<const void*, void*> singletons;                  // See wire/base/process_singleton.h.
+  std::map<std::string, std::uint32_t> resolved_addresses;  // By name, as of the last look-up that succeeded.
+  std::function<void()> on_loop_turn;                       // Called on each thread that enters epoll_wait().
 
  private:
   Process(Machine& machine, std::string name)
