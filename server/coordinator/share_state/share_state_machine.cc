@@ -67,11 +67,14 @@ ShareStateResult ShareStateMachine::execute(const ShareStateCommand& command, Mo
   const auto found = entries_.find(command.key);
   const Entry* const entry = found != entries_.end() ? &found->second : nullptr;
   ShareStateResult result = validate(command, entry);
-  // A successor may have initialized the partition.  Brokers repeat neither a refused command nor a confirmed deletion.
-  effects.needs_confirmed_leader = entry == nullptr && command.operation != Operation::initialize;
+  // A successor may have initialized the partition, and brokers do not repeat a command after this error.
+  effects.needs_confirmed_leader = entry == nullptr && result.error == ErrorCode::INVALID_REQUEST;
   if (result.error != ErrorCode::NONE) return result;
   if (command.operation == Operation::initialize) {
     effects.records.push_back(share_snapshot_record(command.key, initial_snapshot(command.state, entry, now)));
+  } else if (command.operation == Operation::remove) {
+    // Also without an entry: the commit proves the leadership, and does not wait for the end of an idle fetch.
+    effects.records.push_back(share_state_tombstone(command.key));
   } else if (entry == nullptr) {
     return result;
   } else if (command.operation == Operation::read) {
@@ -84,8 +87,6 @@ ShareStateResult ShareStateMachine::execute(const ShareStateCommand& command, Mo
     ShareState update = command.state;
     update.leader_epoch = entry->stored.state.leader_epoch;  // Only a read changes it.
     effects.records.push_back(record_of(command.key, *entry, std::move(update), now));
-  } else if (command.operation == Operation::remove) {
-    effects.records.push_back(share_state_tombstone(command.key));
   } else {
     result.state = summary_of(entry->stored.state);
   }

@@ -143,14 +143,13 @@ TEST(ShareStateMachine, OnlyAnInitializedPartitionIsReadAndWritten) {
   EXPECT_EQ(coordinator.run(Operation::read).message, "Read operation on uninitialized share partition not allowed.");
   EXPECT_EQ(coordinator.run(Operation::write).error, ErrorCode::INVALID_REQUEST);
   EXPECT_EQ(coordinator.run(Operation::read_summary).state, (ShareState{0, 0, -1, -1}));
-  EXPECT_EQ(coordinator.run(Operation::remove).error, ErrorCode::NONE);
   EXPECT_TRUE(coordinator.log.empty());
   coordinator.run(Operation::initialize, {.state_epoch = 2, .start_offset = 7});
   EXPECT_EQ(coordinator.run(Operation::read).state, (ShareState{2, 0, 7, 0}));
 }
 
 TEST(ShareStateMachine, OnlyAConfirmedLeaderSaysThatAPartitionHasNoState) {
-  for (const Operation operation : {Operation::read, Operation::write, Operation::remove}) {
+  for (const Operation operation : {Operation::read, Operation::write}) {
     Coordinator coordinator;
     coordinator.run(operation);
     EXPECT_TRUE(coordinator.needs_confirmed_leader);
@@ -159,6 +158,15 @@ TEST(ShareStateMachine, OnlyAConfirmedLeaderSaysThatAPartitionHasNoState) {
     coordinator.run(operation);
     EXPECT_FALSE(coordinator.needs_confirmed_leader);
   }
+}
+
+TEST(ShareStateMachine, TheDeletionOfAPartitionWithoutStateWritesATombstone) {
+  Coordinator coordinator;
+  EXPECT_EQ(coordinator.run(Operation::remove).error, ErrorCode::NONE);
+  EXPECT_FALSE(coordinator.needs_confirmed_leader);
+  ASSERT_EQ(coordinator.log.size(), 1U);
+  EXPECT_FALSE(coordinator.last_record().value);
+  EXPECT_TRUE(coordinator.load(Offset{0})->entries().empty());
 }
 
 TEST(ShareStateMachine, RefusesNegativeNumbersAndUnknownPartitions) {
