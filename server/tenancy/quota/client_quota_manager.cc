@@ -7,11 +7,9 @@
 
 #include "server/config/broker_config.h"
 #include "server/config/static_quota_config.h"
-#include "server/runtime/host_lookup.h"
 #include "server/runtime/host_resolver.h"
 #include "server/runtime/log.h"
 #include "server/runtime/pool.h"
-#include "server/runtime/printed_address.h"
 #include "server/tenancy/quota/tenant_scheduler.h"
 #include "server/tenancy/quota/thread_busy_time.h"
 #include "server/tenancy/tenant/tenant.h"
@@ -19,13 +17,7 @@
 namespace muir::server {
 namespace {
 
-constexpr std::string_view kConnectionRate = "connection_creation_rate";
-
 using Name = std::optional<std::string>;
-
-constexpr std::string_view kIp = "ip";  // An entity of type ip has no other part.
-
-bool is_of_ip(const ClientQuotaEntity& entity) { return entity.begin()->first == kIp; }
 
 // Returns whether there are quotas for users or client ids.  Entities are sorted by type, and `ip` lies between
 // `client-id` and `user`.
@@ -34,22 +26,9 @@ bool has_quotas_of_clients(const ClientQuotasImage& quotas) {
   return !all.empty() && !(is_of_ip(all.begin()->first) && is_of_ip(all.last().first));
 }
 
-// Returns the first quota for an IP address.
-auto begin_of_ips(const ClientQuotasImage& quotas) {
-  return quotas.all().lower_bound(ClientQuotaEntity{{std::string(kIp), std::nullopt}});
-}
-
-// Returns whether both images have the same quotas for IP addresses.  Images share unchanged entries, so comparing
-// addresses in memory is enough for nearly all of them.
-bool have_same_ips(const ClientQuotasImage& a, const ClientQuotasImage& b) {
-  auto in_a = begin_of_ips(a);
-  auto in_b = begin_of_ips(b);
-  for (;; ++in_a, ++in_b) {
-    const bool a_ends = in_a == a.all().end() || !is_of_ip(in_a->first);
-    const bool b_ends = in_b == b.all().end() || !is_of_ip(in_b->first);
-    if (a_ends || b_ends) return a_ends && b_ends;
-    if (&*in_a != &*in_b && *in_a != *in_b) return false;
-  }
+IpQuotas::Resolve system_resolver(Pool& pool) {
+  static constexpr std::chrono::milliseconds kLookUpTimeout{2000};
+  return [&pool](const std::string& host) { return HostResolver::of_process().resolve(host, pool, kLookUpTimeout); };
 }
 
 QuotaName name_of(const std::optional<Name>& part) {
@@ -121,8 +100,7 @@ ClientQuotaManager::Settings ClientQuotaManager::Settings::from(const BrokerConf
 ClientQuotaManager::ClientQuotaManager(std::vector<Shard*> shards, Pool& pool, Settings settings,
                                        ApplyIpRates apply_ip_rates)
     : shards_(std::move(shards)),
-      pool_(pool),
-      apply_ip_rates_(std::move(apply_ip_rates)),
+      ip_quotas_(system_resolver(pool), std::move(apply_ip_rates)),
       settings_(std::move(settings)),
       scope_(std::make_shared<QuotaScope>(shards_, settings_, QuotaSensors::kEntitiesMax)),
       budgets_(std::make_shared<Budgets>()) {
@@ -137,7 +115,6 @@ Task<void> ClientQuotaManager::apply(MetadataImagePtr image, const MetadataChang
   if (!changes.is_snapshot && !changes.client_quotas) co_return;
   const ClientQuotasImage& quotas = image->client_quotas;
   if (version_ == 0 && quotas.all().empty()) co_return;  // There have never been quotas.
-  const bool changes_ips = !have_same_ips(parts_.front()->quotas, quotas);
   ++version_;
   const LimitsPtr limits =
       has_quotas_of_clients(quotas) ? std::make_shared<const QuotaLimits>(default_limits(quotas)) : nullptr;
@@ -148,10 +125,7 @@ Task<void> ClientQuotaManager::apply(MetadataImagePtr image, const MetadataChang
     };
     co_await call(*shards_[i], use_there);
   }
-  if (changes_ips) {
-    next_ip_quotas_ = image;
-    if (!is_following_ip_rates_) Shard::current()->tasks().spawn("apply connection rates", follow_ip_rates());
-  }
+  ip_quotas_.update(quotas);
   log_info("Client quotas changed", field("entities", quotas.all().size()));
   if (settings_.static_quota && limits)
     log_warn("Ignored the quotas of users and client ids: client.quota.callback.class replaces them");
@@ -289,54 +263,6 @@ void ClientQuotaManager::resolve(const ClientQuotasImage& quotas, const QuotaLim
     throttle.parts_[static_cast<std::size_t>(type)] = std::move(part);
   }
   throttle.payer_ = throttle.request() ? throttle.account_.get() : nullptr;
-}
-
-Task<std::string> ClientQuotaManager::address_of_host(std::string host) const {
-  if (is_numeric_host(host)) co_return address_of(host);
-  // The metadata of this node waits for the result.
-  constexpr std::chrono::milliseconds kLookUpTimeout{2000};
-  const ResolvedHost resolved = co_await HostResolver::of_process().resolve(host, pool_, kLookUpTimeout);
-  if (resolved.addresses.empty()) co_return std::string();
-  co_return printed_address(resolved.addresses.front());
-}
-
-// Runs in the background, because the metadata must not wait for a name server.
-Task<void> ClientQuotaManager::follow_ip_rates() {
-  is_following_ip_rates_ = true;
-  while (next_ip_quotas_ != nullptr) {
-    const MetadataImagePtr image = std::move(next_ip_quotas_);
-    co_await apply_ip_rates(*image);
-  }
-  is_following_ip_rates_ = false;
-}
-
-// Resolves the hosts of IP quotas and applies their connection rates.  A host name that no longer resolves limits no
-// address.
-Task<void> ClientQuotaManager::apply_ip_rates(const MetadataImage& image) {
-  constexpr std::size_t kRateMicroseconds = 2;
-  TurnBudget budget;
-  IpConnectionRates rates;
-  const auto end = image.client_quotas.all().end();
-  for (auto at = begin_of_ips(image.client_quotas); at != end && is_of_ip(at->first); ++at) {
-    if (budget.is_spent(kRateMicroseconds)) co_await budget.next();
-    const Name& host = at->first.begin()->second;
-    const auto rate = at->second->find(kConnectionRate);
-    if (rate == at->second->end()) continue;
-    const auto bound = static_cast<std::int32_t>(rate->second);
-    if (!host) {
-      rates.of_any = bound;
-      continue;
-    }
-    const auto address = co_await address_of_host(*host);
-    if (address.empty()) {
-      log_warn("Ignored a connection quota: its host name does not resolve", field("host", *host));
-    } else {
-      rates.of_ip[address] = bound;
-    }
-  }
-  if (rates == ip_rates_) co_return;
-  ip_rates_ = rates;
-  apply_ip_rates_(std::move(rates));
 }
 
 }  // namespace muir::server

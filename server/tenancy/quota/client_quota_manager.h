@@ -1,7 +1,6 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -10,7 +9,7 @@
 #include "server/metadata/metadata_publisher.h"
 #include "server/runtime/shard.h"
 #include "server/tenancy/quota/client_throttle.h"
-#include "server/tenancy/quota/ip_connection_rates.h"
+#include "server/tenancy/quota/ip_quotas.h"
 #include "server/tenancy/quota/quota_limits.h"
 #include "server/tenancy/quota/quota_scope.h"
 
@@ -33,7 +32,7 @@ class ClientQuotaManager final : public MetadataSubscriber {
     std::shared_ptr<const StaticQuotaConfig> static_quota = nullptr;
   };
   // Called on the first shard when the connection rates of IP addresses change.
-  using ApplyIpRates = std::function<void(IpConnectionRates)>;
+  using ApplyIpRates = IpQuotas::Apply;
 
   // `pool` outlives this and resolves the host names of IP quotas.
   ClientQuotaManager(std::vector<Shard*> shards, Pool& pool, Settings settings, ApplyIpRates apply_ip_rates);
@@ -70,20 +69,13 @@ class ClientQuotaManager final : public MetadataSubscriber {
   static void resolve(const ClientQuotasImage& quotas, const QuotaLimits* defaults, ClientThrottle& throttle);
   void use_static_quota(ShardQuotas& on_shard, double produce_factor) const;
   void resolve_static(const ShardQuotas& on_shard, ClientThrottle& throttle) const;
-  Task<std::string> address_of_host(std::string host) const;
-  Task<void> follow_ip_rates();
-  Task<void> apply_ip_rates(const MetadataImage& image);
 
   const std::vector<Shard*> shards_;
-  Pool& pool_;
-  const ApplyIpRates apply_ip_rates_;
+  IpQuotas ip_quotas_;  // Used on the first shard.
   const Settings settings_;
   const std::shared_ptr<QuotaScope> scope_;          // For clients without a tenant.
   std::vector<std::unique_ptr<ShardQuotas>> parts_;  // One part per shard.
   std::uint64_t version_ = 0;                        // The version applied last.  Used on the first shard.
-  IpConnectionRates ip_rates_;
-  MetadataImagePtr next_ip_quotas_;  // Null unless follow_ip_rates() has yet to apply them.
-  bool is_following_ip_rates_ = false;
   const std::shared_ptr<Budgets> budgets_;
 };
 
