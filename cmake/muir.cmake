@@ -43,7 +43,7 @@ if(CCACHE)
       CCACHE_PCH_EXTSUM=true CCACHE_SLOPPINESS=pch_defines,time_macros ${CMAKE_SOURCE_DIR}/cmake/cached-compile ${CCACHE})
 endif()
 find_program(MOLD mold)
-if(MOLD AND NOT MUIR_FUZZ AND NOT CMAKE_CROSSCOMPILING)
+if(MOLD AND NOT CMAKE_CROSSCOMPILING)
   add_link_options(-fuse-ld=mold)
 endif()
 
