@@ -199,7 +199,8 @@ function(muir_fuzzer program)
   endif()
   add_test(NAME fuzz/${program} COMMAND ${program} -seed=1 -runs=${runs} -rss_limit_mb=2048 -verbosity=0
            -artifact_prefix=${CMAKE_BINARY_DIR}/)
-  set_tests_properties(fuzz/${program} PROPERTIES TIMEOUT 600 LABELS fuzz)
+  # The deep tier runs it at the lowest priority.  libFuzzer itself reports an input that hangs.
+  set_tests_properties(fuzz/${program} PROPERTIES TIMEOUT 3600 LABELS fuzz)
 endfunction()
 
 # muir_testing_library(name dir header folder...): what the tests of a folder, and of folders that depend on it, share.
