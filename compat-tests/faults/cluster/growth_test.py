@@ -50,7 +50,7 @@ class Growth(unittest.TestCase):
     def test_a_directory_of_the_first_release_becomes_a_cluster(self) -> None:
         folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="growth-")))
         with tarfile.open(DISK_TESTS / "released" / "c225ea9.tar.xz") as files:
-            files.extractall(folder, filter="data")
+            files.extractall(folder)
         unchanging = {**SINGLE, "log.cleaner.enable": "false", "offsets.retention.minutes": "2000000000"}
         cluster = Cluster(folder, unchanging, [None])
         cluster.cluster_id = re.findall(r"cluster\.id=(\S+)", (folder / "first" / "meta.properties").read_text())[0]

@@ -28,7 +28,7 @@ class ReleasedClusters(unittest.TestCase):
         for archive in archives:
             with self.subTest(archive.name), tempfile.TemporaryDirectory(prefix="released-cluster-") as folder:
                 with tarfile.open(archive) as files:
-                    files.extractall(folder, filter="data")
+                    files.extractall(folder)
                 self.open_whole(pathlib.Path(folder), has_crashed, loses_a_node)
 
     def open_whole(self, folder: pathlib.Path, has_crashed: bool, loses_a_node: bool) -> None:

@@ -66,7 +66,7 @@ def main() -> None:
                 with tempfile.TemporaryDirectory(prefix="released-") as folder:
                     directory = ReleasedDirectory(pathlib.Path(folder))
                     with tarfile.open(archive) as files:
-                        files.extractall(folder, filter="data")
+                        files.extractall(folder)
                     directory.write_settings()
                     if end == "killed":
                         for log_dir in directory.log_dirs:
