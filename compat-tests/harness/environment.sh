@@ -4,7 +4,7 @@ PYTHONPATH=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && echo "$PWD/compat-test
 export PYTHONPATH
 # The system's Python comes first, if there is one.  The tests start it very often, and that of a version manager
 # such as pyenv takes ten times as long to start.
-PATH=${PYTHONPATH%%:*}/harness/programs:$PATH
+[[ ! -x /usr/bin/python3 ]] || PATH=${PYTHONPATH%%:*}/harness/programs:$PATH
 export MUIR_PROFILE=none  # A command without -b must not reach the cluster of a developer's profile.
 set -a
 source "$(dirname "${BASH_SOURCE[0]}")/no-cloud.env"
