@@ -101,16 +101,24 @@ Task<void> IpQuotas::look_up_next() {
       log_warn("Failed to look up the host of a connection quota: trying again", field("host", host),
                field("left_out", left_out));
   } else if (resolved.addresses.empty()) {
-    hosts_.at(host).address.clear();
+    set_address(host, "");
     log_warn("Ignored a connection quota: its host name does not resolve", field("host", host));
   } else {
-    hosts_.at(host).address = printed_address(resolved.addresses.front());
+    set_address(host, printed_address(resolved.addresses.front()));
   }
   // Applying takes time for each quota, so it waits for the end of a series of successful look-ups.
-  if (is_silent || due_.empty()) apply_rates();
+  if (has_unapplied_address_ && (is_silent || due_.empty())) apply_rates();
+}
+
+void IpQuotas::set_address(const std::string& host, std::string address) {
+  std::string& known = hosts_.at(host).address;
+  if (known == address) return;
+  known = std::move(address);
+  has_unapplied_address_ = true;
 }
 
 void IpQuotas::apply_rates() {
+  has_unapplied_address_ = false;
   IpConnectionRates rates = without_hosts_;
   for (const auto& [name, host] : hosts_)
     if (!host.address.empty()) rates.of_ip[host.address] = host.rate;

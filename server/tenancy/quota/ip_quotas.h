@@ -47,12 +47,14 @@ class IpQuotas final : Timer {
   Task<void> run();
   Task<void> read_quotas();
   Task<void> look_up_next();
+  void set_address(const std::string& host, std::string address);
   void apply_rates();
 
   const Resolve resolve_;
   const Apply apply_;
   ClientQuotasImage quotas_;
   bool has_unread_quotas_ = false;
+  bool has_unapplied_address_ = false;
   bool is_running_ = false;
   IpConnectionRates without_hosts_;
   IpConnectionRates applied_;
