@@ -30,6 +30,10 @@ bool has_diverged(const wire::FetchResponse::PartitionData& data) {
   return data.diverging_epoch.epoch >= 0 || data.diverging_epoch.end_offset >= 0;
 }
 
+bool is_append(const wire::FetchResponse::PartitionData& data) {
+  return data.error_code == ErrorCode::NONE && !has_diverged(data);
+}
+
 // A silent connection must be replaced long before the leader removes this follower from the ISR.
 std::chrono::milliseconds patience_of(const BrokerConfig& config) {
   constexpr std::chrono::milliseconds kPatienceMin{250}, kPatienceMax{2000};
@@ -246,8 +250,7 @@ Task<void> LeaderFetcher::take(const Response& response) {
       if (followed == partitions_.end() || sent == nullptr) continue;
       if (!data.records.bytes.empty()) session_.got_records(key);
       if (ShardMetrics* const shard = shard_metrics()) shard->fetchers[leader_].bytes += data.records.bytes.size();
-      const bool is_append = data.error_code == ErrorCode::NONE && !has_diverged(data);
-      (is_append ? appends : others).push_back({followed->second.partition, &data, sent->leader_epoch});
+      (is_append(data) ? appends : others).push_back({followed->second.partition, &data, sent->leader_epoch});
     }
   }
   std::span<const Fetched> left = appends;
@@ -279,6 +282,7 @@ Task<void> LeaderFetcher::take(const Fetched& fetched) {
   const Response::PartitionData& data = *fetched.data;
   const Epoch leader_epoch = fetched.leader_epoch;
   const auto& diverging = data.diverging_epoch;
+  const auto rejected_position = is_append(data) ? std::nullopt : partition->follower().follow_position();
   Result<void> taken = ok();
   if (data.error_code == ErrorCode::OFFSET_OUT_OF_RANGE) {
     taken = co_await find_range(*partition, leader_epoch);
@@ -304,6 +308,9 @@ Task<void> LeaderFetcher::take(const Fetched& fetched) {
   moved_.insert(key);
   lags_.erase(key);
   if (const auto lag = data.high_watermark - partition->state().log_end_offset().value; lag > 0) lags_[key] = lag;
+  // The leader would reject the same position again at once.
+  if (taken && rejected_position && rejected_position == partition->follower().follow_position())
+    co_return delay(key, kFirstDelay);
   if (taken) {
     delayed_.erase(key);
     failed_.erase(key);

@@ -1,0 +1,106 @@
+#include "server/replica/partitions/leader_fetcher.h"
+
+#include <gtest/gtest.h>
+
+#include "server/metadata/metadata_changes.h"
+#include "server/replica/partitions/partitions_testing.h"
+#include "server/transport/fake_node_testing.h"
+#include "wire/schema/list_offsets_request.h"
+#include "wire/schema/list_offsets_response.h"
+
+namespace muir::server {
+namespace {
+
+using namespace std::chrono_literals;
+
+// An empty replica follows a fake leader, which responds to each fetch with `fetched`.
+struct LeaderFetcherTest : ::testing::Test, testing::TestBroker {
+  LeaderFetcherTest() {
+    leader.on<wire::FetchRequest, wire::FetchResponse>([this](const auto&) {
+      ++fetches;
+      wire::FetchResponse response;
+      response.responses.emplace_back().topic_id = topic_id;
+      response.responses.back().partitions.push_back(fetched);
+      return response;
+    });
+    leader.on<wire::ListOffsetsRequest, wire::ListOffsetsResponse>([this](const auto&) {
+      wire::ListOffsetsResponse response;
+      response.topics.emplace_back().partitions.emplace_back().offset = listed_offset;
+      return response;
+    });
+    register_leader();
+    follow(partition, 1);
+    fetcher.add(partition);
+  }
+  ~LeaderFetcherTest() override {
+    fetcher.close();
+    run_turns();
+  }
+
+  void register_leader() {
+    wire::RegisterBrokerRecord record;
+    record.broker_id = 2;
+    auto& endpoint = record.end_points.emplace_back();
+    endpoint.name = settings.listener;
+    endpoint.host = "127.0.0.1";
+    endpoint.port = leader.address().port;
+    auto image = std::make_shared<MetadataImage>();
+    MetadataChanges changes;
+    ASSERT_TRUE(image->cluster.apply(record, changes));
+    cluster.set(std::move(image));
+  }
+
+  // The number of turns is limited, so that a fetcher without pauses fails a test and does not block it.
+  void run_turns() {
+    for (int turn = 0; turn < 100; ++turn) shard.run_turn();
+  }
+  Task<bool> spawn_fetcher() {
+    shard.tasks().spawn("fetch", fetcher.run());
+    co_return true;
+  }
+  void fetch_for(std::chrono::milliseconds time) {
+    shard.run(spawn_fetcher());
+    for (run_turns(); time > 0ms; time -= 100ms) {
+      clock.advance(100ms);
+      run_turns();
+    }
+  }
+
+  std::shared_ptr<Partition> partition = open(0);
+  Shard& shard = home(partition);
+  FakeNode leader{shard};
+  NodeDialer dialer{shard, nullptr, std::make_shared<const NodeSecurity>(), {}};
+  ImageLiveness cluster;
+  LeaderFetcher::Settings settings{
+      .self = NodeId{1}, .listener = "INTERNAL", .wait_max = 500ms, .backoff = 1s, .timeout = 30s, .patience = 2s};
+  LeaderFetcher fetcher{NodeId{2}, cluster, dialer, settings};
+  wire::FetchResponse::PartitionData fetched;
+  std::int64_t listed_offset = 0;  // Both the start and the end of the leader's log.
+  int fetches = 0;
+};
+
+TEST_F(LeaderFetcherTest, BacksOffIfTheLeaderRejectsAnOffsetWithinItsLog) {
+  fetched.error_code = wire::ErrorCode::OFFSET_OUT_OF_RANGE;
+  fetch_for(10s);
+  EXPECT_GE(fetches, 10);
+  EXPECT_LE(fetches, 20);
+}
+
+TEST_F(LeaderFetcherTest, BacksOffIfADivergenceRemovesNothing) {
+  fetched.diverging_epoch.epoch = 0;
+  fetched.diverging_epoch.end_offset = 0;
+  fetch_for(10s);
+  EXPECT_GE(fetches, 10);
+  EXPECT_LE(fetches, 20);
+}
+
+TEST_F(LeaderFetcherTest, FetchesFromANewPositionAtOnce) {
+  fetched.error_code = wire::ErrorCode::OFFSET_OUT_OF_RANGE;
+  listed_offset = 7;
+  fetch_for(0s);
+  EXPECT_EQ(partition->log().log_end_offset(), Offset{7});
+  EXPECT_EQ(fetches, 2);
+}
+
+}  // namespace
+}  // namespace muir::server
