@@ -21,8 +21,13 @@ Task<Result<FutureReplica::Step>> FutureReplica::copy_from(std::shared_ptr<stora
   Step step;
   if (!check_.is_done()) co_return step;
   if (log_->log_end_offset() < current->log_end_offset()) {
+    const std::uint64_t truncations = current->tiering().truncations();
     const auto copied = co_await copy_slice(*current, leader_epoch, bytes_max);
     if (!copied) co_return copied.error();
+    const bool was_overtaken = current->tiering().truncations() != truncations ||
+                               log_->log_end_offset() < current->tiering().local_start_offset();
+    // For example, a truncation has put the end into a gap of compaction.  The next step would copy nothing either.
+    if (*copied == 0 && !was_overtaken) co_return storage::Errc::offset_out_of_range;
     step.size_bytes = *copied;
   }
   const auto followed = co_await follow_offsets(*current);

@@ -313,6 +313,39 @@ TEST_F(LogDirMovesTest, AReplicaMovesWithEverythingThatItsLogKnows) {
   EXPECT_FALSE(disk.exists("/a/t-0"));
 }
 
+TEST_F(LogDirMovesTest, ALeaderKeepsItsEpochIfAllRecordsWereDeleted) {
+  auto broker = boot();
+  for (int i = 0; i < 5; ++i) broker->append();
+  broker->pass(milliseconds{1});
+  ASSERT_TRUE(broker->run(broker->home(), broker->partition->upkeep().delete_records(Offset{5}, broker->clock.now())));
+
+  ASSERT_TRUE(broker->move_to("/b"));
+  broker->settle();
+
+  ASSERT_EQ(broker->dir(), "/b");
+  const auto end = broker->partition->reader().epoch_end_offset(Epoch{3}, Epoch{3}, true);
+  EXPECT_EQ(end->epoch, Epoch{3});
+  EXPECT_EQ(end->end_offset, Offset{5});
+}
+
+TEST_F(LogDirMovesTest, AStepFailsWhileTheLogEndsInAGap) {
+  auto broker = boot();
+  OwnedBytes after_gap = broker->append();
+  after_gap[7] = std::byte{10};  // The last byte of the base offset.
+  broker->controller_is_deaf = true;
+  ASSERT_TRUE(broker->move_to("/b"));
+  broker->settle();
+  const auto log = broker->partition->shared_log();
+  const auto future = broker->partition->mover().future();
+  ASSERT_TRUE(log->appender().append_as_follower(after_gap, Epoch{3}).run_inline());
+  ASSERT_TRUE(log->truncator().truncate_to(Offset{5}).run_inline());
+
+  EXPECT_FALSE(future->copy_from(log, Epoch{3}, 1 << 20).run_inline()) << "the swap would repeat it for ever";
+
+  ASSERT_TRUE(log->appender().append_as_follower(after_gap, Epoch{3}).run_inline());
+  EXPECT_TRUE(future->copy_from(log, Epoch{3}, 1 << 20).run_inline()->is_caught_up);
+}
+
 TEST_F(LogDirMovesTest, AMoveIsCancelledByGoingBack) {
   auto broker = boot();
   broker->controller_is_deaf = true;  // So that it never ends.
