@@ -127,6 +127,8 @@ Actions QuorumState::snapshot_fetched(OffsetAndEpoch id, VoterHistory voters) {
   auto* follower = std::get_if<FollowerState>(&state_);
   if (follower == nullptr) return actions;
   follower->fetching_snapshot.reset();
+  // After a change of the leader a fetch may be in flight.  Its response is about the log before this snapshot.
+  pacing_.reset();
   log_.restarted_at(id);
   voters_ = std::move(voters);
   leader_high_watermark_ = std::max(leader_high_watermark_, id.offset);
