@@ -193,11 +193,12 @@ std::unique_ptr<auth::SaslExchange> begin_exchange(Services& services, Session& 
 }
 
 Task<void> fail_authentication(Session& session, std::string reason) {
+  // The session has a principal already if a tenant rejects the first authentication.
+  const bool is_renewal = session.sasl->began_again_at().has_value();
   log_info("Failed authentication", field("client", session.client()), field("listener", session.listener_name),
-           tenant_field(session), field("mechanism", session.sasl->mechanism()), field("during", session.sasl->what()),
-           field("why", reason));
-  count_event(session.listener_name,
-              session.sasl->began_again_at() ? ChannelEvent::failed_renewed_logins : ChannelEvent::failed_logins);
+           tenant_field(session), field("mechanism", session.sasl->mechanism()),
+           field("during", is_renewal ? session.sasl->what() : "authentication"), field("why", reason));
+  count_event(session.listener_name, is_renewal ? ChannelEvent::failed_renewed_logins : ChannelEvent::failed_logins);
   const auto delay = session.sasl->config().failure_delay;
   if (delay.count() > 0) co_await sleep_until(Shard::current()->clock().now() + delay);
   session.is_closed = true;
