@@ -193,12 +193,11 @@ std::unique_ptr<auth::SaslExchange> begin_exchange(Services& services, Session& 
 }
 
 Task<void> fail_authentication(Session& session, std::string reason) {
-  // The session has a principal already if a tenant rejects the first authentication.
-  const bool is_renewal = session.sasl->began_again_at().has_value();
   log_info("Failed authentication", field("client", session.client()), field("listener", session.listener_name),
-           tenant_field(session), field("mechanism", session.sasl->mechanism()),
-           field("during", is_renewal ? session.sasl->what() : "authentication"), field("why", reason));
-  count_event(session.listener_name, is_renewal ? ChannelEvent::failed_renewed_logins : ChannelEvent::failed_logins);
+           tenant_field(session), field("mechanism", session.sasl->mechanism()), field("during", session.sasl->what()),
+           field("why", reason));
+  count_event(session.listener_name,
+              session.sasl->began_again_at() ? ChannelEvent::failed_renewed_logins : ChannelEvent::failed_logins);
   const auto delay = session.sasl->config().failure_delay;
   if (delay.count() > 0) co_await sleep_until(Shard::current()->clock().now() + delay);
   session.is_closed = true;
@@ -216,7 +215,6 @@ Task<SaslOutcome> authenticate(Services& services, Session& session, ByteView to
   if (step.verdict == auth::SaslStep::Verdict::challenge) co_return outcome;
 
   const auth::Principal principal{"User", session.sasl->exchange().identity().authorization_id};
-  const std::string_view what = session.sasl->what();
   const bool has_raw_tokens = session.sasl->expects_raw_token();
   const auto lifetime = session.sasl->complete(principal, services.clock);
   if (!lifetime) {
@@ -234,7 +232,8 @@ Task<SaslOutcome> authenticate(Services& services, Session& session, ByteView to
   if (!why.empty()) {
     // A client of another tenant or network must not learn that its password is right.
     const bool is_foreign = why == kNotOfThisTenant || why == kNotInNetworks;
-    std::string message = is_foreign ? wrong_password(what, session.sasl->mechanism()) : std::string(why);
+    std::string message =
+        is_foreign ? wrong_password(session.sasl->what(), session.sasl->mechanism()) : std::string(why);
     co_return co_await refuse(services, session, user, std::move(message), std::string(why));
   }
   count_login(session, has_raw_tokens, services.clock.now());

@@ -58,7 +58,7 @@ class SaslSession {
   bool may_change_to(std::string_view mechanism) const { return !principal_ || mechanism_ == mechanism; }
 
   const std::string& mechanism() const { return mechanism_; }
-  std::string_view what() const { return principal_ ? "re-authentication" : "authentication"; }
+  std::string_view what() const { return began_again_at_ ? "re-authentication" : "authentication"; }
   auth::SaslExchange& exchange() { return *exchange_; }
 
   // Sets the delegation token that the client has named, for the exchange to find.

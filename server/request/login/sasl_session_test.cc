@@ -85,8 +85,9 @@ TEST_F(SaslSessionTest, AnExpiredSessionAcceptsOnlyReauthentication) {
   ASSERT_TRUE(serves(sasl, ApiKey::SASL_HANDSHAKE));
   ASSERT_TRUE(sasl.takes_handshake(clock_.now()));
 
-  EXPECT_EQ(sasl.what(), "re-authentication");
+  EXPECT_EQ(sasl.what(), "authentication") << "a tenant can reject it after the exchange";
   ASSERT_EQ(log_in(sasl, "alice"), 5000);
+  EXPECT_EQ(sasl.what(), "re-authentication");
   EXPECT_TRUE(serves(sasl, ApiKey::METADATA));
 }
 
