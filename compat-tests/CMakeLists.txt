@@ -256,6 +256,7 @@ muir_compat_test(delegation-tokens 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOU
 muir_compat_test(secrets 240 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/security/secrets_test.py)
 muir_compat_test(plain-verifier 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/security/plain_verifier_test.py)
 muir_compat_test(tenant-audit 240 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/security/tenant_audit_test.py)
+muir_compat_test(tenant-connections 240 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/security/tenant_connections_test.py)
 muir_compat_test(proxy-protocol 240 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/security/proxy_protocol_test.py)
 muir_compat_test(oauth 240 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/security/oauth_test.py)
 muir_compat_test(plugins/oauth-client 400 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/plugins/oauth_client/client_test.py)

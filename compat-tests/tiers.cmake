@@ -15,7 +15,7 @@ set(TESTS_deep
     quotas refusals suites/.* transactions-on-disk "migrate-check/.*" "migration/(levels|other-levels|quorums|roll-over)"
     cli/failing-partitions "cluster/(dedicated|disk_faults|mixed|recovery|roles|tools)" "(exactly-once/)?mutants/.*"
     "exactly-once/(one-node|three-nodes|version-1)" "groups/(churn|tools)" "isolation/generated/.*"
-    proxy/old-cluster tenants/state/greedy)
+    proxy/old-cluster tenants/state/greedy tenant-connections)
 
 # These judge how long clients wait while nodes fail, so no other test runs beside them.
 set(TESTS_schedule cluster "cluster/(dedicated|mixed)" "exactly-once/(one-node|three-nodes|version-1)" migration/roll-over)

@@ -8,6 +8,7 @@
 #include "server/net/handover.h"
 #include "server/net/pipeline.h"
 #include "server/net/tenant_admission.h"
+#include "server/net/vanished_peer.h"
 #include "server/replica/fetching/fetch_cancellation.h"
 #include "server/request/login/sasl_session.h"
 #include "server/request/proxy_session.h"
@@ -115,6 +116,7 @@ void Connection::note_activity() { last_active_ = Shard::current()->clock().now(
 void Connection::arm_timer() {
   Instant deadline = is_known(session_) ? Instant::max() : known_by_;
   if (limits_.idle_max.count() >= 0) deadline = std::min(deadline, last_active_ + limits_.idle_max);
+  if (session_.tenant != nullptr) deadline = std::min(deadline, Shard::current()->clock().now() + kPeerCheckInterval);
   for (const auto span : {limits_.request_progress_max, limits_.response_progress_max})
     if (span.count() > 0) deadline = std::min(deadline, Shard::current()->clock().now() + span);
   deadline =
@@ -131,6 +133,8 @@ void Connection::fired() {
     return close(NetErrc::unauthenticated);
   }
   if (is_too_slow(now)) return close(NetErrc::slow);
+  if (session_.tenant != nullptr && retransmits_to_vanished_peer(transport_->fd()))
+    return close(NetErrc::closed_by_peer);
   const bool waits_for_us = !is_reading_ && !answers_.is_writing();
   const std::uint64_t bytes = answers_.is_writing() ? answers_.bytes_written() : frames_.pending();
   const bool has_moved = std::exchange(bytes_seen_, bytes) != bytes && bytes > 0;
@@ -159,6 +163,10 @@ bool Connection::is_too_slow(Instant now) {
 void Connection::client_is_known() {
   frames_.set_frame_bytes_max(is_known(session_) ? limits_.frame_bytes_max : limits_.unauthenticated_frame_bytes_max);
   frames_.set_account(request_memory_.account_of(account_name(session_)));
+  if (session_.tenant == nullptr) return;
+  // Each tenant has a limit of connections, so those of vanished clients would lock out the others.
+  probe_for_vanished_peer(transport_->fd());
+  arm_timer();
 }
 
 // Runs the handshake of the transport and authenticates the client by it.  On SASL listeners, SASL authenticates the

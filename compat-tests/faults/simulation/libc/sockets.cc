@@ -47,6 +47,14 @@ int set_option(TcpOptions& options, int level, int name, int value) {
   return name == TCP_ULP ? -ENOENT : 0;
 }
 
+int store_state(const Socket& socket, tcp_info& state) {
+  state = {};
+  state.tcpi_retransmits = socket.retransmission_time() > 0s ? 1 : 0;
+  state.tcpi_last_ack_recv = static_cast<std::uint32_t>(socket.retransmission_time() / 1ms);
+  state.tcpi_last_data_recv = state.tcpi_last_ack_recv;
+  return 0;
+}
+
 int count_ready(std::span<pollfd> watched) {
   int ready = 0;
   for (pollfd& one : watched) {
@@ -124,6 +132,7 @@ int setsockopt(int descriptor, int level, int name, const void* value, socklen_t
 int getsockopt(int descriptor, int level, int name, void* value, socklen_t* size) noexcept {
   SYSTEM_CALL(getsockopt, descriptor, level, name, value, size);
   return with<Socket>(descriptor, [&](Socket& socket) {
+    if (level == IPPROTO_TCP && name == TCP_INFO) return store_state(socket, *static_cast<tcp_info*>(value));
     if (level != SOL_SOCKET || name != SO_ERROR) return -ENOPROTOOPT;
     *static_cast<int*>(value) = socket.take_error();
     return 0;

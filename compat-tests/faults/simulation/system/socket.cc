@@ -151,6 +151,8 @@ void Socket::retransmit_later() {
   schedule(std::min(waited + kFirstRetransmissionPause, timeout - waited), &Socket::deliver_segments);
 }
 
+Duration Socket::retransmission_time() const { return now() - stalled_since_.value_or(now()); }
+
 void Socket::probe_peer() {
   if (is_closed_) return;
   const Duration idle = now() - last_heard_;

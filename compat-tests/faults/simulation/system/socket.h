@@ -48,6 +48,9 @@ class Socket final : public OpenFile, public std::enable_shared_from_this<Socket
   void silence();
   bool is_silenced() const { return is_silenced_; }
 
+  // Returns for how long the oldest unacknowledged segment has been retransmitted.
+  Duration retransmission_time() const;
+
   Machine& machine() const { return machine_; }
   std::uint16_t port() const { return port_; }
   const Machine* remote() const { return remote_; }

@@ -1,0 +1,77 @@
+#!/usr/bin/env python3
+"""Clients that vanish without closing their connections do not keep their tenant at max.connections."""
+
+import ctypes
+import fcntl
+import pathlib
+import socket
+import struct
+import subprocess
+import tempfile
+import termios
+import unittest
+
+from harness.broker_process import Broker, muir_program
+from harness.kafka_messages import FETCH, FETCH_VERSION, create_topic, fetch, string
+from harness.polling import SECONDS_MAX, eventually
+from harness.raw_connection import RawConnection, api_versions_request, request_header
+from harness.security.raw_login import log_in
+
+SCRAM = "SCRAM-SHA-256"
+SO_ATTACH_FILTER = 26
+BPF_RETURN_CONSTANT = 6
+UNREAD_RESPONSES = 3000  # More than the receive buffer of a client holds.
+FETCH_WAIT_MS = 5000
+WAIT_SECONDS_MAX = 100  # Far below connections.max.idle.ms.
+
+
+def waiting_fetch_request(topic: str) -> bytes:
+    body = struct.pack(">iiiibi", -1, FETCH_WAIT_MS, 1, 1000, 0, 1) + string(topic) + struct.pack(">iiqi", 1, 0, 0, 1000)
+    return request_header(FETCH, FETCH_VERSION, 1) + body
+
+
+def vanish(connection: RawConnection) -> None:
+    """Makes the kernel drop all packets that the client receives.  Its end of the connection then sends nothing more."""
+    connection.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_QUICKACK, 1)
+    eventually("all sent bytes are acknowledged", lambda: not any(fcntl.ioctl(connection.socket, termios.TIOCOUTQ, bytes(4))))
+    program = ctypes.create_string_buffer(struct.pack("HBBI", BPF_RETURN_CONSTANT, 0, 0, 0))
+    connection.socket.setsockopt(socket.SOL_SOCKET, SO_ATTACH_FILTER, struct.pack("HP", 1, ctypes.addressof(program)))
+
+
+class TenantConnections(unittest.TestCase):
+    def setUp(self) -> None:
+        folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="tenant-connections-")))
+        self.broker = self.enterContext(Broker(folder, "muir", listeners={"LOGIN": "SASL_PLAINTEXT"}, settings={
+            "sasl.enabled.mechanisms": SCRAM, "muir.tenants.listeners": "LOGIN", "muir.request.progress.timeout.ms": 0}))
+        subprocess.run([muir_program(), "tenant", "create", "acme", "-b", self.broker.address, "--user", "admin:secret",
+                        "--set", "listeners=LOGIN", "--set", "super.users=User:admin", "--set", "max.connections=4"],
+                       check=True, stdout=subprocess.DEVNULL, timeout=SECONDS_MAX)
+
+    def try_to_connect(self) -> RawConnection | None:
+        connection = self.enterContext(RawConnection(self.broker.addresses["LOGIN"], SECONDS_MAX))
+        return connection if log_in(connection, SCRAM, "admin", "secret")[0] == 0 else None
+
+    def test_closes_the_connections_of_vanished_clients_and_no_others(self) -> None:
+        idle, not_reading, vanished_idle, vanished_fetching = (self.try_to_connect() for _ in range(4))
+        self.assertEqual(create_topic(idle, "empty"), 0)
+        eventually("the topic has a leader", lambda: fetch(idle, "empty", 0, 0)[0] == 0)
+        for _ in range(UNREAD_RESPONSES):
+            not_reading.send(api_versions_request())
+        vanished_fetching.send(waiting_fetch_request("empty"))
+        vanish(vanished_fetching)
+        vanish(vanished_idle)
+        self.assertIsNone(self.try_to_connect())
+        eventually("the rejection is logged", lambda: "during=authentication" in self.broker.log.read_text())
+
+        for _ in range(2):
+            eventually("the tenant admits another client", self.try_to_connect, WAIT_SECONDS_MAX, pause=1)
+
+        self.assertIsNone(self.try_to_connect())
+        for _ in range(UNREAD_RESPONSES):
+            self.assertIsNotNone(not_reading.receive())
+        for connection in (idle, not_reading):
+            self.assertIsNotNone(connection.call(api_versions_request()))
+
+
+if __name__ == "__main__":
+    unittest.main()
