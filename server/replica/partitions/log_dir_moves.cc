@@ -122,8 +122,10 @@ Task<void> spawn_at_home(Shard& home, Start start) {
 
 Task<Result<void>> LogDirMoves::begin(TopicIdPartition id, FuturePtr future) {
   Shard& home = replicas_.home_of(id.key);
-  const auto attached =
-      co_await call(home, [&] { return attach_at_home(replicas_.at_home_of(id.key), id.key, future); });
+  Result<PartitionPtr> attached = ReplicaErrc::kafka_storage_error;
+  const auto target = logs_.dir_at(LogManager::dir_of(future->log().directory()));
+  if (target && target->is_online)  // It may have failed while the future log was opened.
+    attached = co_await call(home, [&] { return attach_at_home(replicas_.at_home_of(id.key), id.key, future); });
   if (!attached) {
     const std::string directory = future->log().directory();
     const auto renamed = co_await call(home, [&] { return future->discard(); });
@@ -153,10 +155,8 @@ Task<void> LogDirMoves::move(PartitionPtr partition, FuturePtr future) {
     log_error("Failed to move replica to another log directory", field("partition", partition->id().to_string()),
               field("to", future->log().directory()), field("error", moved.error().message()));
     const bool is_hopeless = co_await blame(partition, future, moved.error());
-    if (is_hopeless) {
-      static_cast<void>(co_await partition->mover().give_up_future());
-      co_return;
-    }
+    // The future stays with the partition.  Taking the directory offline finds it there, and undoes its assignment.
+    if (is_hopeless) co_return future->cancel();
     // The disk is full, say.
     Shard& home = *Shard::current();
     const bool goes_on = co_await future->sleep_until(home.timers(), home.clock().now() + kRetryAfter);
@@ -266,10 +266,8 @@ Task<bool> LogDirMoves::blame(PartitionPtr partition, FuturePtr future, Error er
     static_cast<void>(co_await partition->failures().recover_from_read(*log, error));
     co_return false;
   }
-  const bool is_system_error = error.category() == boost::system::system_category();
-  const bool is_broken =
-      future->log().is_offline() || future->is_finished() || (is_system_error && !storage::is_disk_full(error));
-  if (!is_broken) co_return false;
+  // A failed read is repeated.  It says nothing about the target, whose log goes offline if a write fails.
+  if (!future->log().is_offline() && !future->is_finished()) co_return false;
   const std::string dir = LogManager::dir_of(future->log().directory());
   co_await call(shard_, [&] { return host_.dir_failed(dir); });
   co_return true;

@@ -118,8 +118,11 @@ struct MovingBroker : testing::TestShards {
   std::string dir() { return LogManager::dir_of(partition->log().directory()); }
 
   // Until nothing moves any more; not for a controller that does not listen.
-  void settle() {
+  void settle(std::uint64_t disk_operations_max = UINT64_MAX) {
     for (int passes = 0; a.tasks().size() + b.tasks().size() > 0 && (passes < 200 || !controller_is_deaf); ++passes) {
+      const auto& future = partition->mover().future();
+      const bool is_copying = future != nullptr && !future->is_finished();  // Afterwards the pool uses the disk.
+      if (is_copying && disk.operations() > disk_operations_max) return;
       pass(milliseconds{1});
       std::this_thread::yield();
     }
@@ -363,6 +366,58 @@ TEST_F(LogDirMovesTest, AMoveIsCancelledByGoingBack) {
   EXPECT_EQ(count("/b", "-delete"), 1u);
 }
 
+// The copy has caught up, and the controller has not responded yet.  One more batch is left to copy.
+struct AssignedMoveTest : LogDirMovesTest {
+  void SetUp() override {
+    broker->controller_is_deaf = true;
+    ASSERT_TRUE(broker->move_to("/b"));
+    broker->settle();
+    expected = broker->append();
+    broker->pass(milliseconds{1});
+    broker->controller_is_deaf = false;
+  }
+
+  std::unique_ptr<MovingBroker> broker = boot();
+  OwnedBytes expected;
+};
+
+TEST_F(AssignedMoveTest, AFailedReadOfTheSourceIsRepeatedAndTheTargetStaysOnline) {
+  disk.fail_from(disk.operations());
+  broker->pass(milliseconds{3000});
+  ASSERT_EQ(assigned, kTargetDirId);
+  ASSERT_EQ(broker->dir(), "/a");
+  disk.heal();
+  broker->settle();
+
+  EXPECT_TRUE(broker->failed_dirs.empty());
+  EXPECT_EQ(broker->dir(), "/b");
+  EXPECT_EQ(content(*broker), expected);
+}
+
+TEST_F(AssignedMoveTest, TheAssignmentStaysKnownIfTheMoveFindsItsTargetOffline) {
+  const auto future = broker->partition->mover().future();
+  disk.fail_from(disk.operations());
+  ASSERT_FALSE(future->log().appender().append_as_follower(expected, Epoch{3}).run_inline());
+  disk.heal();
+  broker->settle();
+
+  EXPECT_EQ(broker->failed_dirs, std::set<std::string>{"/b"});
+  EXPECT_EQ(broker->partition->mover().future(), future);
+  EXPECT_TRUE(future->is_assigned && future->is_cancelled());
+}
+
+TEST_F(LogDirMovesTest, AMoveDoesNotBeginIfItsTargetHasFailedMeanwhile) {
+  auto broker = boot();
+  auto log = broker->run(broker->a, broker->logs->create_future(broker->pool, kId, "/b", broker->config));
+  ASSERT_TRUE(log && broker->logs->dir_failed("/b"));
+
+  broker->run(broker->a, ended(broker->moves->resume(kId, {std::move(*log), Offset{0}})));
+  broker->settle();
+
+  EXPECT_EQ(broker->dir(), "/a");
+  EXPECT_EQ(assigned, kSourceDirId);
+}
+
 TEST_F(LogDirMovesTest, TheSameMoveTwiceIsOne) {
   auto broker = boot();
   broker->controller_is_deaf = true;
@@ -437,6 +492,7 @@ struct Disturbed {
 
 // Moves a replica under load while the disk fails at its operation `number`: this one, or all from there on.
 Disturbed disturb(storage::FaultyDisk& disk, Uuid& assigned, std::uint64_t number, bool for_good) {
+  constexpr std::uint64_t kFailedOperationsMax = 10;  // A move repeats a failed read for ever.
   Disturbed result;
   MovingBroker broker(disk, assigned);
   if (!broker.start()) return result;
@@ -445,7 +501,7 @@ Disturbed disturb(storage::FaultyDisk& disk, Uuid& assigned, std::uint64_t numbe
   for_good ? disk.fail_from(before + number) : disk.fail_operation(before + number);
   static_cast<void>(broker.move_to("/b"));
   for (int i = 0; i < 3; ++i) extend(result.acknowledged, broker.append());
-  broker.settle();
+  broker.settle(for_good ? before + number + kFailedOperationsMax : UINT64_MAX);
   extend(result.acknowledged, broker.append());
   result.was_reached = disk.operations() > before + number;
   broker.stop();

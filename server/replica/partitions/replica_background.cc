@@ -79,11 +79,11 @@ Task<void> stop_leaders_at_home(ShardReplicas& replicas) {
   co_return;
 }
 
-// A replica that was to move into the failed directory or out of it, and stays where it is.
+// A move into the failed directory or out of it.  The replica stays in `source`, but the metadata may name `target`.
 struct StoppedMove {
   PartitionKey key;
-  std::string dir;
-  bool was_assigned = false;  // The controller believes it to be elsewhere.
+  std::string source;
+  std::string target;
 };
 
 Task<std::vector<StoppedMove>> take_offline_at_home(ShardReplicas& replicas, std::string dir) {
@@ -96,13 +96,20 @@ Task<std::vector<StoppedMove>> take_offline_at_home(ShardReplicas& replicas, std
       if (future == nullptr) continue;
       const auto closed = co_await future->close();  // The next start goes on with it.
       if (!closed) log_warn("Failed to close future log", field("dir", future->log().directory()));
-      stopped.push_back({partition->id().key, dir, future->is_assigned});
+      if (future->is_assigned)
+        stopped.push_back({partition->id().key, dir, LogManager::dir_of(future->log().directory())});
     } else if (future != nullptr && LogManager::dir_of(future->log().directory()) == dir) {
       static_cast<void>(co_await partition->mover().give_up_future());
-      stopped.push_back({partition->id().key, LogManager::dir_of(partition->log().directory()), future->is_assigned});
+      if (future->is_assigned)
+        stopped.push_back({partition->id().key, LogManager::dir_of(partition->log().directory()), dir});
     }
   }
   co_return stopped;
+}
+
+Task<void> await_assignment(Task<bool> assignment, std::string dir) {
+  const bool is_told = co_await assignment;
+  if (!is_told) log_error("Failed to report the log directory of a replica to the controller", field("dir", dir));
 }
 
 template <class Work>
@@ -213,17 +220,26 @@ Task<void> ReplicaManager::handle_dir_failure(std::string dir) {
   if (!id || std::ranges::find(online, *id) == online.end()) co_return;  // Known.
   const auto others = logs_.dir_failed(dir);
   log_error("Took log directory offline", field("dir", dir));
+  std::vector<StoppedMove> moves;
   for (std::size_t shard = 0; shard < replicas_.shards().size(); ++shard) {
     const auto stopped =
         co_await call(*replicas_.shards()[shard], [&] { return take_offline_at_home(replicas_.on(shard), dir); });
-    for (const StoppedMove& move : stopped) {
-      const auto current = logs_.dir_id(move.dir);
-      if (!move.was_assigned || !current) continue;
-      const bool is_told = co_await events_.assign_to_dir(move.key, *current);
-      if (!is_told)
-        log_error("Failed to report the log directory of a replica to the controller", field("dir", move.dir));
+    moves.insert(moves.end(), stopped.begin(), stopped.end());
+  }
+  // A replica counts as empty if it leaves a directory that the controller knows to have failed.  So it returns to its
+  // source before the failure of its target is reported, or not at all.
+  TaskGroup returning;
+  for (const StoppedMove& move : moves) {
+    const auto source = logs_.dir_id(move.source);
+    const auto target = logs_.dir_at(move.target);
+    if (!source || !target) continue;
+    if (move.target == dir) {
+      returning.spawn("assign a replica", await_assignment(events_.assign_to_dir(move.key, *source), move.source));
+    } else if (target->is_online) {
+      events_.assigned_to_dir(move.key, *source);
     }
   }
+  co_await returning.close();
   if (events_.dir_failed) events_.dir_failed(*id, !others);
 }
 
