@@ -60,7 +60,8 @@ void Cluster::stop() {
 
 std::optional<std::string> Cluster::shortcoming(Node& node) const {
   const Incarnation& incarnation = node.incarnation();
-  if (!node.is_running() || incarnation.is_stopping) return "does not run";
+  // A process sends the signal to itself after a fatal error.
+  if (!node.is_running() || node.process().has_received_sigterm()) return "does not run";
   if (incarnation.published_offset == kNoOffset || incarnation.published_offset < image->last_offset)
     return "lacks metadata";
   if (node.is_controller() && !(are_voters_committed && voters.is_voter({node.id(), incarnation.directory_id})))

@@ -52,7 +52,7 @@ void Process::exit(int status) {
 
 void Process::terminate() {
   if (!is_sigterm_blocked_) return exit(kTerminated);
-  is_sigterm_pending_ = true;
+  is_sigterm_pending_ = has_received_sigterm_ = true;
   changes_.wake_all();
 }
 

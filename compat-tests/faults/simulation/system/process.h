@@ -64,6 +64,7 @@ class Process {
   void kill() { exit(kKilled); }
   // Sends SIGTERM, which is the only simulated signal.
   void terminate();
+  bool has_received_sigterm() const { return has_received_sigterm_; }
   void block_sigterm() { is_sigterm_blocked_ = true; }
   bool is_sigterm_pending() const { return is_sigterm_pending_; }
   // Takes SIGTERM, or returns false at the deadline.
@@ -101,6 +102,7 @@ class Process {
   int pauses_ = 0;
   bool is_sigterm_blocked_ = false;
   bool is_sigterm_pending_ = false;
+  bool has_received_sigterm_ = false;
   std::optional<int> status_;
   WaitQueue changes_;
 };
