@@ -12,9 +12,10 @@ import termios
 import unittest
 
 from harness.broker_process import Broker, muir_program
-from harness.kafka_messages import FETCH, FETCH_VERSION, create_topic, fetch, string
+from harness.kafka_messages import FETCH_VERSION, create_topic, fetch
 from harness.polling import SECONDS_MAX, eventually
-from harness.raw_connection import RawConnection, api_versions_request, request_header
+from harness.raw_connection import RawConnection, api_versions_request
+from harness.schema_client import request_frame
 from harness.security.raw_login import log_in
 
 SCRAM = "SCRAM-SHA-256"
@@ -26,8 +27,8 @@ WAIT_SECONDS_MAX = 100  # Far below connections.max.idle.ms.
 
 
 def waiting_fetch_request(topic: str) -> bytes:
-    body = struct.pack(">iiiibi", -1, FETCH_WAIT_MS, 1, 1000, 0, 1) + string(topic) + struct.pack(">iiqi", 1, 0, 0, 1000)
-    return request_header(FETCH, FETCH_VERSION, 1) + body
+    topics = [{"topic": topic, "partitions": [{"partition": 0, "fetch_offset": 0, "partition_max_bytes": 1000}]}]
+    return request_frame("Fetch", FETCH_VERSION, max_wait_ms=FETCH_WAIT_MS, min_bytes=1, max_bytes=1000, topics=topics)
 
 
 def vanish(connection: RawConnection) -> None:
