@@ -12,6 +12,7 @@ from harness.raw_connection import accepts_connections
 
 SECONDS_MAX = 30
 
+# With kdc_timesync, a client's clock stays a second ahead if a new second begins while kinit waits for the KDC.
 KRB5_CONF = """\
 [libdefaults]
   default_realm = {realm}
@@ -21,6 +22,7 @@ KRB5_CONF = """\
   rdns = false
   udp_preference_limit = 1
   clockskew = {skew}
+  kdc_timesync = 0
 [realms]
   {realm} = {{
     kdc = 127.0.0.1:{port}
