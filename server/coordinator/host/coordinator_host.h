@@ -74,7 +74,7 @@ class CoordinatorHost : public MetadataSubscriber {
   Task<Outcome<R>> read(MetadataImagePtr image, std::string_view key, F query) {
     const auto home = partitions_.find_home(*image, key);
     if (!home) co_return Outcome<R>{wire::ErrorCode::NOT_COORDINATOR, {}};
-    auto there = [this, &home, &query] { return read_at_home<F, R>(*home, query); };
+    auto there = [this, &home, key, &query] { return read_at_home<F, R>(*home, key, query); };
     co_return co_await call(partitions_.shard_of(*home), std::move(there));
   }
 
@@ -111,7 +111,7 @@ class CoordinatorHost : public MetadataSubscriber {
   template <class F, class R>
   Task<Outcome<R>> execute_at_home(const CoordinatorPartitions::Home& home, std::string_view key, F& decide,
                                    const InTransaction& transaction) {
-    const auto hosted = partitions_.find_hosted(home.key);
+    const auto hosted = co_await partitions_.find_serving(home, key);
     if (!hosted) co_return Outcome<R>{wire::ErrorCode::NOT_COORDINATOR, {}};
     Outcome<R> outcome;
     StateMachinePartition::Decide run = [&](Moment now, Effects& effects) {
@@ -122,8 +122,8 @@ class CoordinatorHost : public MetadataSubscriber {
   }
 
   template <class F, class R>
-  Task<Outcome<R>> read_at_home(const CoordinatorPartitions::Home& home, F& query) {
-    const auto hosted = partitions_.find_hosted(home.key);
+  Task<Outcome<R>> read_at_home(const CoordinatorPartitions::Home& home, std::string_view key, F& query) {
+    const auto hosted = co_await partitions_.find_serving(home, key);
     if (!hosted) co_return Outcome<R>{wire::ErrorCode::NOT_COORDINATOR, {}};
     Outcome<R> outcome;
     StateMachinePartition::Read run = [&](const StateMachine& machine) {
@@ -135,7 +135,7 @@ class CoordinatorHost : public MetadataSubscriber {
 
   template <class R, class F>
   Task<Outcome<R>> wait_at_home(const CoordinatorPartitions::Home& home, std::string_view key, F& decide) {
-    const auto hosted = partitions_.find_hosted(home.key);
+    const auto hosted = co_await partitions_.find_serving(home, key);
     if (!hosted) co_return Outcome<R>{wire::ErrorCode::NOT_COORDINATOR, {}};
     Completion<R> response;
     bool was_decided = false;

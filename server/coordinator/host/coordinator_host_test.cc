@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "server/metadata/links/link_configs.h"
 #include "server/replica/partitions/partitions_testing.h"
 
 namespace muir::server {
@@ -232,6 +233,101 @@ TEST_F(CoordinatorHostTest, RefusesCommandsForPartitionsThatAnotherBrokerLeads) 
   ASSERT_TRUE(*waiting) << "the wait ends when this broker loses the leadership";
   EXPECT_EQ((*waiting)->value, -1);
   EXPECT_EQ((*add("x"))->error, ErrorCode::NOT_COORDINATOR);
+}
+
+// Broker 2 is in sync, and fetches only when a test says so.
+struct LinkedCoordinatorTest : CoordinatorHostTest {
+  LinkedCoordinatorTest() {
+    const std::vector<NodeId> both{NodeId{1}, NodeId{2}};
+    for (const auto& partition : partitions) lead(partition, both, both, 2);
+    publish(NodeId{1}, 2);
+    pass(kLongSilence);
+  }
+
+  void publish_link(LinkPhase phase, const std::string& prefix = "") {
+    auto next = std::make_shared<MetadataImage>(*image);
+    next->last_timestamp_ms = clock.wall_ms();
+    const ConfigResource resource = link_resource("move");
+    MetadataChanges changes;
+    for (const auto& [key, value] : to_configs(LinkRecord{.phase = phase, .prefix = prefix})) {
+      wire::ConfigRecord record;
+      record.resource_type = static_cast<std::int8_t>(resource.type);
+      record.resource_name = resource.name;
+      record.name = key;
+      record.value = value;
+      ASSERT_TRUE(next->configs.apply(record, changes));
+    }
+    image = std::move(next);
+    EXPECT_TRUE(*start(a, ended(coordinator.apply(image, changes))));
+  }
+
+  Pending<CoordinatorOutcome<int>> count(std::string_view name) {
+    return start(a, coordinator.read(image, name, [name](const Counters& counters) { return counters.count(name); }));
+  }
+
+  bool serves_at_once(std::string_view name) {
+    const auto counted = count(name);
+    return *counted && (*counted)->error == ErrorCode::NONE;
+  }
+
+  static constexpr std::chrono::seconds kLongSilence{6};
+};
+
+TEST_F(LinkedCoordinatorTest, RefusesAllCommandsIfItMayHaveMissedTheSwitch) {
+  publish_link(LinkPhase::copying);
+  EXPECT_TRUE(serves_at_once("x"));
+  pass(kLongSilence);
+
+  const std::string name = "x";
+  const std::vector commands{count("x"), count("y"), add(name), wait_for(name)};
+  pass(kLongSilence);
+  turns();  // Delivers what the timers of the second shard have sent.
+
+  for (const auto& command : commands) {
+    ASSERT_TRUE(*command);
+    EXPECT_EQ((*command)->error, ErrorCode::NOT_COORDINATOR);
+  }
+  EXPECT_EQ(total(), 0);
+}
+
+TEST_F(LinkedCoordinatorTest, ServesWithoutAControllerWhileItsFollowersFetch) {
+  publish_link(LinkPhase::copying);
+  pass(kLongSilence);
+  const auto counted = count("x");
+  EXPECT_FALSE(*counted);
+
+  for (const auto& partition : partitions)
+    EXPECT_TRUE(read(partition, 0, {FetchIsolation::log_end, true, NodeId{2}, 102}));
+  pass(std::chrono::milliseconds(100));
+
+  ASSERT_TRUE(*counted);
+  EXPECT_EQ((*counted)->error, ErrorCode::NONE);
+  EXPECT_TRUE(serves_at_once("x"));
+}
+
+TEST_F(LinkedCoordinatorTest, DoesNotDelayKeysThatNoLinkWillImport) {
+  EXPECT_TRUE(serves_at_once("x"));
+
+  publish_link(LinkPhase::copying, "x");
+  pass(kLongSilence);
+  EXPECT_FALSE(serves_at_once("x"));
+  EXPECT_TRUE(serves_at_once("y"));
+
+  publish_link(LinkPhase::promoted, "x");
+  pass(kLongSilence);
+  EXPECT_TRUE(serves_at_once("x"));
+}
+
+TEST_F(LinkedCoordinatorTest, EndsTheWaitForFollowersWhenItLosesThePartition) {
+  publish_link(LinkPhase::copying);
+  pass(kLongSilence);
+  const auto counted = count("x");
+
+  publish(NodeId{2}, 3);
+  pass(std::chrono::milliseconds(100));
+
+  ASSERT_TRUE(*counted);
+  EXPECT_EQ((*counted)->error, ErrorCode::NOT_COORDINATOR);
 }
 
 }  // namespace

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "server/metadata/links/link_record.h"
 #include "server/runtime/log.h"
 #include "server/runtime/yield_to_loop.h"
 #include "wire/codec/java_string.h"
@@ -18,7 +19,15 @@ Task<void> load_and_keep(HostedPtr partition, HostedPtr predecessor) {
 
 Task<void> unload_and_keep(HostedPtr partition) { co_await partition->unload(); }
 
+Task<void> replace_prefixes(std::vector<std::string>& prefixes, std::vector<std::string> next) {
+  prefixes = std::move(next);
+  co_return;
+}
+
 constexpr std::chrono::milliseconds kLogCheckInterval{100};  // A stop waits for this long.
+
+// No broker is fenced so soon after it has heard from the controller or from its followers.
+constexpr std::chrono::milliseconds kRecentContact{1'000};
 
 Task<void> repeat_until_done(std::function<bool()> attempt) {
   for (bool is_done = false; !is_done; is_done = attempt())
@@ -34,7 +43,8 @@ CoordinatorPartitions::CoordinatorPartitions(HostedReplicas& replicas, NodeId no
       settings_(std::move(settings)),
       make_machine_(std::move(make_machine)),
       hosted_(replicas.shards().size()),
-      unloading_(replicas.shards().size()) {}
+      unloading_(replicas.shards().size()),
+      linked_(replicas.shards().size()) {}
 
 PartitionId CoordinatorPartitions::partition_of(const MetadataImage& image, std::string_view key) const {
   const TopicImage* topic = image.topics.find(settings_.topic.view());
@@ -54,7 +64,7 @@ std::optional<CoordinatorPartitions::Home> CoordinatorPartitions::find_home(cons
   const TopicImage* topic = image.topics.find(settings_.topic.view());
   const PartitionRegistration* registration = topic ? topic->partition(partition) : nullptr;
   if (!registration || registration->leader != node_id_) return std::nullopt;
-  return Home{{topic->id, partition}, registration->leader_epoch};
+  return Home{{topic->id, partition}, registration->leader_epoch, image.last_timestamp_ms};
 }
 
 std::shared_ptr<StateMachinePartition> CoordinatorPartitions::find_hosted(const PartitionKey& key) const {
@@ -63,13 +73,45 @@ std::shared_ptr<StateMachinePartition> CoordinatorPartitions::find_hosted(const 
   return found == here.end() ? nullptr : found->second.partition;
 }
 
+// A link is promoted without the brokers that are fenced.  Such a broker would tell a consumer that it has no offsets.
+bool CoordinatorPartitions::may_have_missed_import(const Home& home, std::string_view key) const {
+  const Prefixes& linked = linked_[replicas_.shard_index(home.key)];
+  if (linked.empty()) return false;
+  const std::chrono::milliseconds age{Shard::current()->clock().wall_ms() - home.known_at_ms};
+  return std::chrono::abs(age) > kRecentContact &&
+         std::ranges::any_of(linked, [key](const std::string& prefix) { return key.starts_with(prefix); });
+}
+
+Task<HostedPtr> CoordinatorPartitions::find_serving(Home home, std::string_view key) const {
+  HostedPtr hosted = find_hosted(home.key);
+  if (!hosted || !hosted->is_active() || !may_have_missed_import(home, key)) co_return hosted;
+  const wire::ErrorCode error = co_await hosted->confirm_leadership(kRecentContact);
+  if (error != wire::ErrorCode::NONE) hosted.reset();
+  co_return hosted;
+}
+
 Task<void> CoordinatorPartitions::follow(MetadataImagePtr image, const MetadataChanges& changes) {
   if (is_stopped_) co_return;
   const TopicImage* topic = image->topics.find(settings_.topic.view());
   const bool has_changed =
       changes.is_snapshot || (topic && changes.changed_topics.contains(topic->id)) ||
       std::ranges::any_of(changes.deleted_topics, [&](const auto& one) { return one.second == settings_.topic; });
-  if (!has_changed) co_return;
+  if (has_changed) co_await follow_leaders(topic);
+  if (concerns_links(changes)) co_await follow_links(*image);
+}
+
+Task<void> CoordinatorPartitions::follow_links(const MetadataImage& image) {
+  Prefixes linked;
+  for (const LinkRecord& link : all_links(image))
+    if (has_copies_in(link.phase)) linked.push_back(link.prefix);
+  if (linked == linked_.front()) co_return;
+  for (std::size_t shard = 0; shard < linked_.size() && !is_stopped_; ++shard) {
+    const auto there = [this, shard, &linked] { return replace_prefixes(linked_[shard], linked); };
+    co_await call(*replicas_.shards()[shard], there);
+  }
+}
+
+Task<void> CoordinatorPartitions::follow_leaders(const TopicImage* topic) {
   std::vector<Led> led(hosted_.size());
   if (topic != nullptr) {
     for (const auto& [index, registration] : topic->partitions) {

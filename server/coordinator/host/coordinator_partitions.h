@@ -5,6 +5,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -36,6 +37,7 @@ class CoordinatorPartitions {
   struct Home {
     PartitionKey key;
     Epoch leader_epoch;
+    std::int64_t known_at_ms = 0;  // The time of the last metadata record.
   };
 
   // `replicas` outlives this.
@@ -56,6 +58,10 @@ class CoordinatorPartitions {
 
   // Returns null if the partition is no longer hosted.  Called on the partition's shard.
   std::shared_ptr<StateMachinePartition> find_hosted(const PartitionKey& key) const;
+
+  // Like find_hosted(), for a command about `key`.  Also returns null if a link may have imported the key at another
+  // coordinator.  To rule that out, it may wait for the followers as long as a commit does.
+  Task<std::shared_ptr<StateMachinePartition>> find_serving(Home home, std::string_view key) const;
 
   // Loads and unloads partitions so that they match `image`.  Waits for neither.
   Task<void> follow(MetadataImagePtr image, const MetadataChanges& changes);
@@ -78,7 +84,11 @@ class CoordinatorPartitions {
   };
   using Hosted = std::map<PartitionKey, Loaded>;  // The partitions of one shard.
   using Led = std::map<PartitionKey, Epoch>;
+  using Prefixes = std::vector<std::string>;
 
+  bool may_have_missed_import(const Home& home, std::string_view key) const;
+  Task<void> follow_links(const MetadataImage& image);
+  Task<void> follow_leaders(const TopicImage* topic);
   Task<void> follow_on(std::size_t shard, const Led& led);
   bool stays_loaded(const PartitionKey& key, Loaded& loaded, const Led& led) const;
   void load(PartitionKey key, Epoch leader_epoch, std::shared_ptr<StateMachinePartition> predecessor);
@@ -93,6 +103,7 @@ class CoordinatorPartitions {
   const TenantCache* tenants_ = nullptr;
   std::vector<Hosted> hosted_;        // One per shard, used only on that shard.
   std::vector<TaskGroup> unloading_;  // The same.
+  std::vector<Prefixes> linked_;      // The same.  The prefixes of the links that are not promoted.
   bool is_stopped_ = false;           // Used on the first shard.
 };
 

@@ -365,11 +365,11 @@ Task<ErrorCode> StateMachinePartition::await_commit() {
 }
 
 // A successor comes from the ISR, and no longer fetches from this broker.  Few commands wait here, so they poll.
-Task<ErrorCode> StateMachinePartition::confirm_leadership() {
+Task<ErrorCode> StateMachinePartition::confirm_leadership(std::chrono::milliseconds age_max) {
   const Instant began = shard_.clock().now();
   partition_->wake_idle_readers();
   while (is_active() && partition_->state().is_leader()) {
-    if (partition_->state().has_isr_fetched_since(began)) co_return ErrorCode::NONE;
+    if (partition_->state().has_isr_fetched_since(began - age_max)) co_return ErrorCode::NONE;
     const Instant now = shard_.clock().now();
     if (now - began >= writes_.commit_timeout) co_return ErrorCode::COORDINATOR_NOT_AVAILABLE;
     co_await sleep_until(now + kConfirmationInterval);
@@ -480,11 +480,15 @@ Task<void> StateMachinePartition::run_timers() {
   while (state_ == State::active) {
     const auto deadline = machine_->next_deadline();
     if (!deadline || *deadline > shard_.clock().now()) break;
-    const Decide tick = [this](Moment at, Effects& effects) { machine_->tick(at, effects); };
+    bool has_records = false;
+    const Decide tick = [this, &has_records](Moment at, Effects& effects) {
+      machine_->tick(at, effects);
+      has_records = !effects.records.empty();
+    };
     const ErrorCode failure = co_await execute(tick);
     thread_local LogRateLimiter limiter;  // Each member that has expired repeats its attempt.
     std::uint64_t left_out = 0;
-    if (failure != ErrorCode::NONE && limiter.admits(shard_.clock().now(), &left_out)) {
+    if (has_records && failure != ErrorCode::NONE && limiter.admits(shard_.clock().now(), &left_out)) {
       log_warn("Failed to write records of a coordinator timer", field("partition", partition_->id().to_string()),
                field("error", name(failure)), field("not_logged_before", left_out));
     }

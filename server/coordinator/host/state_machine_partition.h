@@ -84,6 +84,9 @@ class StateMachinePartition final : public std::enable_shared_from_this<StateMac
   // Writes the marker of a transaction, tells the machine, and waits until it is committed.  Fails as execute().
   Task<wire::ErrorCode> end_transaction(TransactionMarker marker);
 
+  // Waits until each in-sync follower has fetched, at most `age_max` before this call.  Fails as a commit does.
+  Task<wire::ErrorCode> confirm_leadership(std::chrono::milliseconds age_max = {});
+
   // Fails all waiting requests, and returns when no task of this object runs any more.  That may wait for replicas.
   Task<void> unload();
 
@@ -111,7 +114,6 @@ class StateMachinePartition final : public std::enable_shared_from_this<StateMac
   bool is_stalled() const;
   Task<wire::ErrorCode> read_stalled(const Read& read);
   Task<wire::ErrorCode> await_commit();
-  Task<wire::ErrorCode> confirm_leadership();
   void tell_refusal(Effects& effects, wire::ErrorCode refusal);
   Task<wire::ErrorCode> decide_in_turn(const Decide& decide, Effects& effects, InTransaction transaction,
                                        std::string_view key);
