@@ -12,6 +12,7 @@ from harness.polling import eventually
 from harness.schema_client import errors_in
 from harness.tiering import Topic, Transaction
 from operations.links.load.switch_faults import kill_at, outcome_of, switch_at
+from operations.links.scripted_clients import await_offset, commit, coordinator
 
 STAYS_IN_STEP = {"switch.step.delay.ms": "60000"}
 
@@ -110,6 +111,25 @@ class Cancellation(unittest.TestCase):
                 eventually("a cancellation", lambda: any("Cancelling the switch" in node.log.read_text()
                                                          for node in linked.destination.nodes))
             self.assertEqual(outcome_of(command)["phase"], "copying")
+
+    def test_a_coordinator_that_has_missed_the_switch_sends_consumers_away(self):
+        linked = self.start(proxies=0, destination_nodes=3, controllers=1)
+        source, destination = linked.source, linked.destination
+        former = destination.nodes[-1]
+        group = next(name for name in "abcd" if coordinator(destination, name).address == former.address)
+        source.produce("orders", [b"one"])
+        commit(source, group, "orders", 1)
+        linked.wait_until_copied()
+        await_offset(destination, group, "orders", -1)
+        with contextlib.ExitStack() as later:
+            with self.hanging(former):
+                eventually("the broker is fenced", lambda: len(destination.metadata([]).brokers) == 2)
+                linked.switch()
+                await_offset(destination, group, "orders", 1)
+                later.enter_context(self.hanging(destination.cluster.pure_controllers[0]))
+            client = later.enter_context(contextlib.closing(destination.client(former.node_id)))
+            # For a second it may trust fetches that its followers have sent during the pause.
+            client.until(lambda one: one.error_code == "NOT_COORDINATOR", "OffsetFetch", 7, group_id=group, topics=None)
 
     def test_a_dead_proxy_stops_the_switch_until_the_operator_names_it(self):
         linked = self.start(proxies=2)
