@@ -1,9 +1,10 @@
 #!/usr/bin/env python3
-"""Clients that vanish without closing their connections do not keep their tenant at max.connections."""
+"""Clients that vanish without closing their connections use up neither their tenant's max.connections nor all descriptors."""
 
 import ctypes
 import fcntl
 import pathlib
+import resource
 import socket
 import struct
 import subprocess
@@ -39,6 +40,11 @@ def vanish(connection: RawConnection) -> None:
     connection.socket.setsockopt(socket.SOL_SOCKET, SO_ATTACH_FILTER, struct.pack("HP", 1, ctypes.addressof(program)))
 
 
+def is_open_at_broker(connection: RawConnection) -> bool:
+    ends = f"( sport = :{connection.socket.getpeername()[1]} and dport = :{connection.socket.getsockname()[1]} )"
+    return bool(subprocess.check_output(["ss", "-Htn", "state", "established", ends], timeout=SECONDS_MAX))
+
+
 class TenantConnections(unittest.TestCase):
     def setUp(self) -> None:
         folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="tenant-connections-")))
@@ -68,6 +74,35 @@ class TenantConnections(unittest.TestCase):
             eventually("the tenant admits another client", self.try_to_connect, WAIT_SECONDS_MAX, pause=1)
 
         self.assertIsNone(self.try_to_connect())
+        for _ in range(UNREAD_RESPONSES):
+            self.assertIsNotNone(not_reading.receive())
+        for connection in (idle, not_reading):
+            self.assertIsNotNone(connection.call(api_versions_request()))
+
+    def test_closes_those_of_any_vanished_client_if_no_descriptor_is_left(self) -> None:
+        def connect() -> RawConnection:
+            return self.enterContext(RawConnection(self.broker.address, WAIT_SECONDS_MAX))
+
+        idle, not_reading, *vanished = (connect() for _ in range(12))
+        self.assertEqual(create_topic(idle, "empty"), 0)
+        eventually("the topic has a leader", lambda: fetch(idle, "empty", 0, 0)[0] == 0)
+        for connection in (not_reading, *vanished):
+            self.assertIsNotNone(connection.call(api_versions_request()))
+        for _ in range(UNREAD_RESPONSES):
+            not_reading.send(api_versions_request())
+        vanished[0].send(waiting_fetch_request("empty"))
+        for connection in vanished:
+            vanish(connection)
+        pid = self.broker.process.pid
+        limit = 1 + max(int(path.name) for path in pathlib.Path(f"/proc/{pid}/fd").iterdir())
+        resource.prlimit(pid, resource.RLIMIT_NOFILE, (limit, limit))
+        while "Too many open files" not in self.broker.log.read_text():
+            self.assertIsNotNone(connect().call(api_versions_request()))
+
+        for connection in vanished:
+            eventually("the broker closes its end", lambda one=connection: not is_open_at_broker(one), WAIT_SECONDS_MAX, pause=1)
+
+        self.assertIsNotNone(connect().call(api_versions_request()))
         for _ in range(UNREAD_RESPONSES):
             self.assertIsNotNone(not_reading.receive())
         for connection in (idle, not_reading):

@@ -23,6 +23,8 @@
 namespace muir::server {
 namespace {
 
+constexpr std::chrono::seconds kUrgentCheckPause{1};
+
 // A draining connection sleeps until it is closed, in steps of this length.
 constexpr std::chrono::seconds kDrainingSleep{1};
 
@@ -97,6 +99,7 @@ bool Connection::drain() {
 bool Connection::is_logging_in() const { return session_.sasl != nullptr && session_.sasl->expects_token(); }
 
 std::optional<PassedConnection> Connection::release() {
+  set_urgent_probes(false);
   auto passed = PassedConnection::of(session_);
   SocketRelease release(passed ? transport_->fd() : -1);
   const ByteView unread = frames_.unread();
@@ -111,12 +114,35 @@ void Connection::resume(ByteView unread) {
   if (const auto restored = frames_.restore(unread); !restored) close(restored.error());
 }
 
+void Connection::check_peer_urgently(std::chrono::seconds span) {
+  if (is_closed() || is_moving_) return;
+  urgent_checks_left_ = static_cast<std::uint16_t>(1 + span / kUrgentCheckPause);
+  arm_timer();
+}
+
+// The system's own interval of probes cannot be restored, so that of tenants follows the urgent one.
+void Connection::set_urgent_probes(bool is_urgent) {
+  if (is_closed() || std::exchange(is_probed_urgently_, is_urgent) == is_urgent) return;
+  probe_for_vanished_peer(transport_->fd(), is_urgent ? kUrgentPeerCheckInterval : kPeerCheckInterval);
+}
+
+bool Connection::has_peer_vanished() {
+  if (urgent_checks_left_ > 0) --urgent_checks_left_;
+  set_urgent_probes(urgent_checks_left_ > 0);
+  if (is_probed_urgently_) return retransmits_to_vanished_peer(transport_->fd(), kUrgentPeerCheckInterval);
+  return session_.tenant != nullptr && retransmits_to_vanished_peer(transport_->fd(), kPeerCheckInterval);
+}
+
 void Connection::note_activity() { last_active_ = Shard::current()->clock().now(); }
 
 void Connection::arm_timer() {
   Instant deadline = is_known(session_) ? Instant::max() : known_by_;
   if (limits_.idle_max.count() >= 0) deadline = std::min(deadline, last_active_ + limits_.idle_max);
   if (session_.tenant != nullptr) deadline = std::min(deadline, Shard::current()->clock().now() + kPeerCheckInterval);
+  if (urgent_checks_left_ > 0) {  // The connections of a shard do not make their system calls in one turn.
+    const auto spread = std::chrono::milliseconds(session_.connection_id) % kUrgentCheckPause;
+    deadline = std::min(deadline, Shard::current()->clock().now() + kUrgentCheckPause + spread);
+  }
   for (const auto span : {limits_.request_progress_max, limits_.response_progress_max})
     if (span.count() > 0) deadline = std::min(deadline, Shard::current()->clock().now() + span);
   deadline =
@@ -133,8 +159,7 @@ void Connection::fired() {
     return close(NetErrc::unauthenticated);
   }
   if (is_too_slow(now)) return close(NetErrc::slow);
-  if (session_.tenant != nullptr && retransmits_to_vanished_peer(transport_->fd()))
-    return close(NetErrc::closed_by_peer);
+  if (has_peer_vanished()) return close(NetErrc::closed_by_peer);
   const bool waits_for_us = !is_reading_ && !answers_.is_writing();
   const std::uint64_t bytes = answers_.is_writing() ? answers_.bytes_written() : frames_.pending();
   const bool has_moved = std::exchange(bytes_seen_, bytes) != bytes && bytes > 0;
@@ -165,7 +190,7 @@ void Connection::client_is_known() {
   frames_.set_account(request_memory_.account_of(account_name(session_)));
   if (session_.tenant == nullptr) return;
   // Each tenant has a limit of connections, so those of vanished clients would lock out the others.
-  probe_for_vanished_peer(transport_->fd());
+  if (!is_probed_urgently_) probe_for_vanished_peer(transport_->fd(), kPeerCheckInterval);
   arm_timer();
 }
 
@@ -272,6 +297,7 @@ Task<bool> Connection::begin_move() {
 
 Connection::Moving Connection::depart() {
   cancel();
+  set_urgent_probes(false);
   session_.throttle = nullptr;  // The next request finds the quotas on the new shard.
   session_.waiting_fetch = nullptr;
   transport_->leave_shard();

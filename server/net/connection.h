@@ -77,6 +77,9 @@ class Connection final : public boost::intrusive::list_base_hook<>, private Time
   // no request is in progress and all responses are sent; call it again until then.
   bool drain();
 
+  // For at least the next `span`, closes the connection within seconds if its peer has vanished.
+  void check_peer_urgently(std::chrono::seconds span);
+
   // Returns whether the client has begun a SASL exchange and not completed it.
   bool is_logging_in() const;
 
@@ -112,6 +115,8 @@ class Connection final : public boost::intrusive::list_base_hook<>, private Time
   void arm_timer();
   void note_activity();
   bool is_too_slow(Instant now);
+  void set_urgent_probes(bool is_urgent);
+  bool has_peer_vanished();
   void client_is_known();
 
   const BeginRequest& begin_request_;
@@ -134,6 +139,8 @@ class Connection final : public boost::intrusive::list_base_hook<>, private Time
   bool is_reading_ = false;  // The connection waits for the next frame.
   bool is_draining_ = false;
   bool is_moving_ = false;
+  bool is_probed_urgently_ = false;
+  std::uint16_t urgent_checks_left_ = 0;
   std::uint16_t destination_ = 0;  // Set by wants_to_move().
   Error why_closed_;
 };

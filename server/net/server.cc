@@ -251,6 +251,13 @@ Task<void> NetServer::accept_failed(Listener& listener, Error why) {
     log_warn("Accepting a connection failed", field("listener", listener.name()), field("error", why.message()),
              field("attempts", std::exchange(accept_failures_.not_logged, 0)));
     accept_failures_.next_line_at = now + kAcceptFailureLineInterval;
+    // Connections that a firewall has dropped would keep their descriptors until connections.max.idle.ms.
+    for (const auto& home : homes_) {
+      const auto check = [&open = home->open] {
+        for (Connection& connection : open) connection.check_peer_urgently(kAcceptFailureLineInterval);
+      };
+      listener.tasks.spawn("check the peers", run_on(home->shard, check));
+    }
   }
   co_await sleep_until(now + kAcceptRetry);
 }
