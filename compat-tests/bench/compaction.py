@@ -4,8 +4,8 @@
   compaction.py [--megabytes N] [--rounds N]
 
 A topic is filled while its min.cleanable.dirty.ratio forbids cleaning, then the ratio is lowered; what counts is the
-processor time from then until the cleaner's checkpoint says that all closed segments are clean.  Wall-clock time does not
-matter, so a busy machine disturbs little.  The first rounds are practice, for the JIT.
+processor time from then until the cleaner's checkpoint says that all closed segments are clean, and the replaced ones are
+deleted.  Wall-clock time does not matter, so a busy machine disturbs little.  The first rounds are practice, for the JIT.
 """
 
 import argparse
@@ -19,6 +19,8 @@ import subjects
 from harness.kafka_messages import alter_config, create_topic
 from harness.polling import eventually
 from harness.raw_connection import RawConnection
+from harness.schema_client import call_once
+from meter import cpu_seconds
 
 TOPIC_RESOURCE = 2
 SEGMENT_BYTES = 32 << 20
@@ -34,12 +36,6 @@ SETTINGS = {**subjects.SETTINGS, "log.cleaner.backoff.ms": "100"}
 def alter_topic(connection, topic, configs):
     error = alter_config(connection, TOPIC_RESOURCE, topic, configs).error_code
     assert error == "NONE", f"IncrementalAlterConfigs of {topic}: {error}"
-
-
-def cpu_seconds(pid):
-    with open(f"/proc/{pid}/stat", encoding="ascii") as stat:
-        fields = stat.read().rsplit(")", 1)[1].split()
-    return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
 
 
 def closed_bytes(folder):
@@ -67,14 +63,17 @@ def clean_once(subject, topic, load, megabytes):
         alter_topic(connection, topic, {"cleanup.policy": "compact", "min.cleanable.dirty.ratio": "1.0",
                                         "segment.bytes": str(SEGMENT_BYTES)})
         fill(subject, topic, load, megabytes)
-        bytes_before, end = closed_bytes(subject.broker.data / f"{topic}-0")
+        folder = subject.broker.data / f"{topic}-0"
+        bytes_before, end = closed_bytes(folder)
         began = cpu_seconds(subject.pid)
         alter_topic(connection, topic, {"min.cleanable.dirty.ratio": "0.0"})
         eventually(lambda: f"{subject.name} has cleaned {topic}\n{subject.broker.log_tail()}",
                    lambda: checkpointed(subject.broker.data, topic) >= end, CLEAN_SECONDS_MAX)
+        eventually("the replaced segments are deleted", lambda: not any(folder.glob("*.deleted")))
         spent = cpu_seconds(subject.pid) - began
-        alter_topic(connection, topic, {"cleanup.policy": "delete", "retention.ms": "1"})
-    return bytes_before / 1e6 / max(spent, 0.01)
+        assert call_once(connection, "DeleteTopics", 5, topic_names=[topic], timeout_ms=30000).responses[0].error_number == 0
+    subject.wait_until_deleted(topic)
+    return bytes_before / 1e6 / spent
 
 
 def measure(directory, megabytes, rounds, tell):
