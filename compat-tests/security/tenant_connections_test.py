@@ -4,6 +4,7 @@
 import ctypes
 import fcntl
 import pathlib
+import re
 import resource
 import socket
 import struct
@@ -24,6 +25,7 @@ SO_ATTACH_FILTER = 26
 BPF_RETURN_CONSTANT = 6
 UNREAD_RESPONSES = 3000  # More than the receive buffer of a client holds.
 FETCH_WAIT_MS = 5000
+NEXT_PROBE_IN_10_TO_20_SECONDS = re.compile(r"keepalive,(1\d|20)sec")
 WAIT_SECONDS_MAX = 100  # Far below connections.max.idle.ms.
 
 
@@ -40,9 +42,10 @@ def vanish(connection: RawConnection) -> None:
     connection.socket.setsockopt(socket.SOL_SOCKET, SO_ATTACH_FILTER, struct.pack("HP", 1, ctypes.addressof(program)))
 
 
-def is_open_at_broker(connection: RawConnection) -> bool:
+def end_at_broker(connection: RawConnection) -> str:
+    """Returns the kernel's description of the broker's socket with its timer.  It is empty if the socket is closed."""
     ends = f"( sport = :{connection.socket.getpeername()[1]} and dport = :{connection.socket.getsockname()[1]} )"
-    return bool(subprocess.check_output(["ss", "-Htn", "state", "established", ends], timeout=SECONDS_MAX))
+    return subprocess.check_output(["ss", "-Htno", "state", "established", ends], text=True, timeout=SECONDS_MAX)
 
 
 class TenantConnections(unittest.TestCase):
@@ -100,7 +103,8 @@ class TenantConnections(unittest.TestCase):
             self.assertIsNotNone(connect().call(api_versions_request()))
 
         for connection in vanished:
-            eventually("the broker closes its end", lambda one=connection: not is_open_at_broker(one), WAIT_SECONDS_MAX, pause=1)
+            eventually("the broker closes its end", lambda one=connection: not end_at_broker(one), WAIT_SECONDS_MAX, pause=1)
+        eventually("the urgent probes end", lambda: NEXT_PROBE_IN_10_TO_20_SECONDS.search(end_at_broker(idle)), WAIT_SECONDS_MAX, pause=1)
 
         self.assertIsNotNone(connect().call(api_versions_request()))
         for _ in range(UNREAD_RESPONSES):
