@@ -162,6 +162,8 @@ def write_contents(cluster: ReleasedCluster) -> None:
     client.must(client.any_node, "AlterClientQuotas", 1, entries=[quota("user", "alice")])
     create_topic(client, ORDERS)
     create_topic(client, QUEUE, 1)
+    for node in cluster.nodes:  # The numbers by which tenants know the brokers can arrive after the first tenant.
+        cluster.tenant.must(lambda node=node: node.tenant_address, "Metadata", 12, lambda response: len(response.brokers) == 3, topics=[])
     create_topic(cluster.tenant, SECRETS)
     for partition in range(PARTITIONS):
         produce(client, ORDERS, partition, [b"first", b"second"])
