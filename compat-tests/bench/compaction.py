@@ -16,10 +16,10 @@ import subprocess
 import tempfile
 
 import subjects
+from harness.cluster.cluster_state import delete_topic
 from harness.kafka_messages import alter_config, create_topic
 from harness.polling import eventually
 from harness.raw_connection import RawConnection
-from harness.schema_client import call_once
 from meter import cpu_seconds
 
 TOPIC_RESOURCE = 2
@@ -71,7 +71,7 @@ def clean_once(subject, topic, load, megabytes):
                    lambda: checkpointed(subject.broker.data, topic) >= end, CLEAN_SECONDS_MAX)
         eventually("the replaced segments are deleted", lambda: not any(folder.glob("*.deleted")))
         spent = cpu_seconds(subject.pid) - began
-        assert call_once(connection, "DeleteTopics", 5, topic_names=[topic], timeout_ms=30000).responses[0].error_number == 0
+    assert delete_topic(subject.address, topic) == 0
     subject.wait_until_deleted(topic)
     return bytes_before / 1e6 / spent
 

@@ -151,10 +151,14 @@ def run_muir(cluster: ReleasedCluster, *arguments: str) -> str:
     return done.stdout
 
 
+def wait_for_all_brokers(client: RoutingClient) -> None:
+    for address in client.addresses:
+        client.must(lambda address=address: address, "Metadata", 12, lambda response: len(response.brokers) == 3, topics=[])
+
+
 def write_contents(cluster: ReleasedCluster) -> None:
     client = cluster.operator
-    for node in cluster.nodes:
-        client.must(lambda node=node: node.address, "Metadata", 12, lambda response: len(response.brokers) == 3, topics=[])
+    wait_for_all_brokers(client)
     run_muir(cluster, "tenant", "create", TENANT, "--set", "encryption=true", "--set", "listeners=TENANT",
              "--set", "super.users=User:ANONYMOUS")
     client.must(client.any_node, "CreateAcls", 3, creations=[acl(ORDERS, "User:alice")])
@@ -162,8 +166,7 @@ def write_contents(cluster: ReleasedCluster) -> None:
     client.must(client.any_node, "AlterClientQuotas", 1, entries=[quota("user", "alice")])
     create_topic(client, ORDERS)
     create_topic(client, QUEUE, 1)
-    for node in cluster.nodes:  # The numbers by which tenants know the brokers can arrive after the first tenant.
-        cluster.tenant.must(lambda node=node: node.tenant_address, "Metadata", 12, lambda response: len(response.brokers) == 3, topics=[])
+    wait_for_all_brokers(cluster.tenant)  # The numbers by which tenants know the brokers can arrive after the first tenant.
     create_topic(cluster.tenant, SECRETS)
     for partition in range(PARTITIONS):
         produce(client, ORDERS, partition, [b"first", b"second"])
