@@ -1,5 +1,6 @@
 #include "server/metadata/scram_image.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "server/metadata/errc.h"
@@ -12,6 +13,10 @@ OwnedBytes owned(ByteView bytes) { return {bytes.begin(), bytes.end()}; }
 
 }  // namespace
 
+bool is_superseded(const wire::UserScramCredentialRecord& record) {
+  return std::ranges::count(record.unknown_tagged_fields.tags(), kSupersededTag, &wire::UnknownTags::Tag::tag) > 0;
+}
+
 bool ScramImage::erase(const ScramKey& key) {
   const auto* credential = credentials_.find(key);
   if (credential == nullptr) return false;
@@ -22,6 +27,7 @@ bool ScramImage::erase(const ScramKey& key) {
 Result<> ScramImage::apply(const wire::UserScramCredentialRecord& record, MetadataChanges& changes) {
   ScramKey key{record.mechanism, std::string(record.name)};
   ScramCredential credential{owned(record.salt), owned(record.stored_key), owned(record.server_key), record.iterations};
+  credential.is_superseded = is_superseded(record);
   erase(key);
   shapes_.add(key.mechanism, auth::shape_of(credential.salt, credential.iterations));
   credentials_.set(std::move(key), Cow<ScramCredential>(std::move(credential)));

@@ -23,12 +23,18 @@ struct ScramKey {
   auto operator<=>(const ScramKey&) const = default;
 };
 
+// The tagged field of a UserScramCredentialRecord that sets `is_superseded`.  Only records of tenants have it.
+inline constexpr std::uint32_t kSupersededTag = 10'000;
+bool is_superseded(const wire::UserScramCredentialRecord& record);
+
 // The stored form of a password (RFC 5802).  Secret: never logged.
 struct ScramCredential {
   OwnedBytes salt;
   OwnedBytes stored_key;
   OwnedBytes server_key;
   std::int32_t iterations = 0;
+  // The user's other credential was set or removed later.  This one serves only its own mechanism, and not PLAIN.
+  bool is_superseded = false;
 
   bool operator==(const ScramCredential&) const = default;
 };

@@ -21,7 +21,7 @@ auth::ScramCredential credential_to_check(const Tenant* tenant, auth::ScramMecha
   const std::uint64_t chance = auth::chance_of(mechanism, tenant->derive_key("made-up credentials"), user);
   made_up.iterations = scram.shapes().choose(number, chance).iterations;
   const auto* const stored = scram.all().find(ScramKey{number, user});
-  if (stored == nullptr) return made_up;
+  if (stored == nullptr || (*stored)->is_superseded) return made_up;
   return {(*stored)->salt, (*stored)->stored_key, {}, (*stored)->iterations};
 }
 

@@ -114,6 +114,16 @@ class OneBroker(unittest.TestCase):
                                 resources=[{"resource_type": 4, "resource_name": "1", "configuration_keys": ["@traffic"]}])
         self.assertEqual(response.results[0].configs, [])
 
+    def test_a_change_of_one_mechanism_ends_the_old_password(self) -> None:
+        admin = add_tenant(self.operator, "mechanisms")
+        for mechanism in ("SCRAM-SHA-256", "SCRAM-SHA-512"):
+            admin.must("PUT", "users/user", {"password": "old"})
+            self.assertEqual(self.login("user@mechanisms", "old").status(), 200)
+            admin.must("PUT", "users/user", {"password": "new", "mechanism": mechanism})
+            self.assertEqual([self.login("user@mechanisms", password).status() for password in ("old", "new")], [401, 200])
+            admin.must("DELETE", f"users/user?mechanism={mechanism}")
+            self.assertEqual([self.login("user@mechanisms", password).status() for password in ("old", "new")], [401, 401])
+
     def test_only_a_current_password_of_the_tenant_logs_in(self) -> None:
         admin = add_tenant(self.operator, "brief")
         self.assertEqual(admin.get("console"), {"node_id": 1, "writable": True, "role": "kafka", "user": "admin@brief", "tenant": "brief"})

@@ -17,6 +17,10 @@ Result<AccessDecision> decide_access(std::string_view tenant, const MetadataImag
   if (const auto active = controller.activate(surroundings, {}); !active) return active.error();
   Decision<> made = decision.make(controller, surroundings);
   AccessDecision decided{{}, std::move(made.texts)};
+  // Compaction drops the record of a removal, so its effect on the other credential is stored too.
+  for (std::size_t i = 0, count = made.records.size(); i < count; ++i)
+    if (auto other = supersede_other_credential(access.scram, made.records[i]))
+      made.records.push_back(std::move(*other));
   for (const OwnedBytes& frame : made.records) {
     auto record = access_record(tenant, frame);
     if (!record) return record.error();

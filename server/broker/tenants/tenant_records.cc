@@ -6,8 +6,10 @@
 
 #include <fmt/format.h>
 
+#include "auth/sasl/scram_credential.h"
 #include "server/config/config_text.h"
 #include "server/metadata/record_codec.h"
+#include "server/metadata/scram_image.h"
 #include "wire/schema/access_control_entry_record.h"
 #include "wire/schema/client_quota_record.h"
 #include "wire/schema/remove_access_control_entry_record.h"
@@ -139,6 +141,35 @@ Result<TenantRecord> access_record(std::string_view tenant, ByteView frame) {
   TenantRecord record{TenantKey{tenant, TenantKey::kAccess, as_text(*removal.frame)}.to_string(), std::nullopt};
   if (!removal.is_same) record.value = as_text(frame);
   return record;
+}
+
+std::optional<OwnedBytes> supersede_other_credential(const ScramImage& scram, ByteView removal) {
+  const auto head = read_record_head(removal);
+  if (!head || head->type != MetadataRecordType::REMOVE_USER_SCRAM_CREDENTIAL_RECORD) return std::nullopt;
+  const auto changed = decode_record<wire::RemoveUserScramCredentialRecord>(*head);
+  if (!changed) return std::nullopt;
+  for (const auth::ScramMechanism mechanism : auth::kScramMechanisms) {
+    const auto number = static_cast<std::int8_t>(mechanism);
+    const auto* const found = scram.all().find(ScramKey{number, std::string(changed->name)});
+    if (found == nullptr || number == changed->mechanism) continue;
+    const ScramCredential& other = **found;
+    wire::UserScramCredentialRecord record{.name = changed->name,
+                                           .mechanism = number,
+                                           .salt = other.salt,
+                                           .stored_key = other.stored_key,
+                                           .server_key = other.server_key,
+                                           .iterations = other.iterations};
+    record.unknown_tagged_fields.add(kSupersededTag, as_bytes(std::string_view("\1")));
+    if (auto frame = encode_record(record, 0)) return std::move(*frame);
+  }
+  return std::nullopt;
+}
+
+bool is_superseded_credential(ByteView frame) {
+  const auto head = read_record_head(frame);
+  if (!head || head->type != MetadataRecordType::USER_SCRAM_CREDENTIAL_RECORD) return false;
+  const auto record = decode_record<wire::UserScramCredentialRecord>(*head);
+  return record && is_superseded(*record);
 }
 
 }  // namespace muir::server

@@ -12,6 +12,8 @@
 // The records of the topic __muir_tenants.  Format: docs/internals/formats/tenants-topic.md.
 namespace muir::server {
 
+class ScramImage;
+
 // One record.  The last one of each key counts, and one without a value removes its key.
 struct TenantRecord {
   std::string key;
@@ -68,5 +70,12 @@ TenantRecord node_record(std::int32_t number, std::int32_t node_id);
 // Returns the record for a metadata record that adds or removes an ACL, a SCRAM credential or a quota.  Its id is the
 // metadata record that removes the same thing.  Fails with MetadataErrc::malformed_record for any other.
 Result<TenantRecord> access_record(std::string_view tenant, ByteView frame);
+
+// A user of a tenant has one password for PLAIN and the console: the one that was set last.  If `removal` removes a
+// SCRAM credential, returns the user's other credential as a metadata record that marks it as superseded.
+std::optional<OwnedBytes> supersede_other_credential(const ScramImage& scram, ByteView removal);
+
+// Returns whether a metadata record is such a credential.
+bool is_superseded_credential(ByteView frame);
 
 }  // namespace muir::server

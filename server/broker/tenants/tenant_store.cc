@@ -70,7 +70,7 @@ std::size_t access_bytes_max(const TenantTable::Entry& entry) {
 bool has_room_for(const TenantTable::Entry& entry, const TenantRecords& records) {
   std::size_t count = 0, bytes = 0;
   for (const TenantRecord& record : records) {
-    if (!record.value) continue;
+    if (!record.value || is_superseded_credential(as_bytes(*record.value))) continue;  // A removal always fits.
     const auto old = entry.access_records.find(TenantKey::parse(record.key)->id);
     const bool is_new = old == entry.access_records.end();
     count += is_new ? 1 : 0;

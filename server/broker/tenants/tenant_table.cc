@@ -29,11 +29,14 @@ bool set(ConfigMap& map, std::string_view key, Value value) {
 // The id of the key is the metadata record that removes the value.
 bool apply_access(Entry& entry, std::string_view id, Value value) {
   const bool existed = entry.access_records.contains(id);
-  if (!set(entry.access_records, id, value)) return false;
+  auto superseded = supersede_other_credential(entry.access.scram, as_bytes(id));
+  if (value && is_superseded_credential(as_bytes(*value))) superseded.reset();
+  if (!set(entry.access_records, id, value) && !superseded) return false;
   MetadataChanges ignored;
   Result<> applied = ok();
   if (existed) applied = entry.access.apply(as_bytes(id), ignored);
   if (value) applied = entry.access.apply(as_bytes(*value), ignored);
+  if (applied && superseded) applied = entry.access.apply(*superseded, ignored);
   if (!applied) log_warn("Ignored a record about a tenant's users", field("error", applied.error().message()));
   return true;
 }

@@ -30,9 +30,9 @@ struct ServingBrokers {
   std::set<std::int32_t> stopped;
 };
 
-// The state that the records of __muir_tenants yield.  It depends only on the last record of each key, so compaction
-// does not change it.  A record costs the same however many other tenants there are.
-// Pure.  Owner: the TenantStore.
+// The state that the records of __muir_tenants yield.  It depends only on the last record of each key and on their
+// order, so compaction does not change it.  A record costs the same however many other tenants there are. Pure.  Owner:
+// the TenantStore.
 class TenantTable {
  public:
   struct Entry {

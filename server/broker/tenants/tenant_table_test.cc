@@ -7,6 +7,7 @@
 #include <gtest/gtest.h>
 
 #include "server/metadata/record_codec.h"
+#include "server/tenancy/tenant/tenant.h"
 #include "wire/schema/access_control_entry_record.h"
 #include "wire/schema/client_quota_record.h"
 #include "wire/schema/remove_access_control_entry_record.h"
@@ -160,6 +161,29 @@ TEST(TenantTable, ANodeWithTwoNumbersKeepsTheLowest) {
 TEST(AccessRecord, RefusesOtherMetadataRecords) {
   EXPECT_FALSE(access_record("acme", *encode_record(wire::TopicRecord{.name = "orders"}, 0)));
   EXPECT_FALSE(access_record("acme", as_bytes("")));
+}
+
+TEST(TenantTable, OnlyTheCredentialThatWasSetLastIsThePasswordOfAUser) {
+  const auto credential = [](std::int8_t mechanism) {
+    return access("acme", wire::UserScramCredentialRecord{.name = "user", .mechanism = mechanism, .iterations = 4096});
+  };
+  const auto passwords = [](const TenantTable& table) {
+    std::vector<int> mechanisms;
+    for (const auto& [key, one] : table.find("acme")->access.scram.all())
+      if (!one->is_superseded) mechanisms.push_back(key.mechanism);
+    return mechanisms;
+  };
+  TenantTable table = with_acme();
+  for (const int mechanism : {1, 2, 1}) {
+    add(table, credential(static_cast<std::int8_t>(mechanism)));
+    EXPECT_EQ(passwords(table), std::vector{mechanism});
+  }
+  const OwnedBytes removal = *encode_record(wire::RemoveUserScramCredentialRecord{.name = "user", .mechanism = 2}, 0);
+  TenantTable compacted = with_acme();
+  add(compacted, *access_record("acme", *supersede_other_credential(table.find("acme")->access.scram, removal)));
+  add(table, *access_record("acme", removal));
+  EXPECT_TRUE(passwords(table).empty());
+  EXPECT_EQ(compacted.find("acme")->access.scram, table.find("acme")->access.scram);
 }
 
 }  // namespace

@@ -67,8 +67,11 @@ std::vector<PasswordCandidate> password_candidates(Services& services, const Ses
     auth::ScramFound found = lookup.user(user);
     auth::ScramCredential made_up = lookup.made_up(user);
     if (!found.is_of_user) found.credential = std::move(made_up);
+    const auto* const stored = all.find(ScramKey{number, std::string(user)});
+    if (stored != nullptr && (*stored)->is_superseded) found.is_of_user = false;
     candidates.push_back({mechanism, std::move(found)});
   }
+  std::ranges::stable_partition(candidates, [](const auto& one) { return one.found.is_of_user; });
   return candidates;
 }
 
