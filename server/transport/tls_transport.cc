@@ -119,7 +119,7 @@ Result<> TlsTransport::flush() {
   unsent_.clear();
   unsent_from_ = 0;
   if (unsent_.capacity() > bench_->sealed.capacity()) std::swap(unsent_, bench_->sealed);
-  unsent_ = {};
+  unsent_ = OwnedBytes();
   return ok();
 }
 
@@ -300,8 +300,8 @@ void TlsTransport::close() {
     filter_.close(unsent_);
     static_cast<void>(flush());
   }
-  unsent_ = {};
-  unread_ = {};
+  unsent_ = OwnedBytes();
+  unread_ = OwnedBytes();
   socket_->close();
 }
 

@@ -81,7 +81,7 @@ class IndexTable {
   void release() {
     CHECK(written_ == count_);
     resident_ = false;
-    entries_ = {};
+    entries_ = std::vector<Entry>();  // Assigning `{}` would keep the capacity.
     file_.release();
   }
 
