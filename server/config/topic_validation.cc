@@ -65,7 +65,13 @@ ConfigResult<> check_end_of_tiering(const ConfigMap& existing, const KeyValues& 
 }  // namespace
 
 ConfigResult<> validate_topic_configs(const ConfigMap& existing, const ConfigMap& wanted, const BrokerConfig& broker) {
-  const auto names = check_names(wanted);
+  // An earlier version or another distribution may have stored a key that is unknown here.
+  ConfigMap changed = wanted;
+  std::erase_if(changed, [&existing](const auto& entry) {
+    const auto stored = existing.find(entry.first);
+    return stored != existing.end() && stored->second == entry.second;
+  });
+  const auto names = check_names(changed);
   if (!names) return names;
   const auto values = KeyValues::parse(topic_keys(), topic_layers(wanted, broker));
   if (!values) return values.error();
