@@ -112,6 +112,18 @@ class TenantConnections(unittest.TestCase):
         for connection in (idle, not_reading):
             self.assertIsNotNone(connection.call(api_versions_request()))
 
+    def test_closes_those_of_vanished_clients_that_fill_max_connections(self) -> None:
+        self.broker.stop()
+        self.broker.settings["listener.name.login.max.connections"] = "2"
+        self.broker.settings["muir.authentication.timeout.ms"] = "0"
+        self.broker.start()
+        idle, vanished = (self.enterContext(RawConnection(self.broker.addresses["LOGIN"], WAIT_SECONDS_MAX)) for _ in range(2))
+        self.assertIsNotNone(vanished.call(api_versions_request()))
+        vanish(vanished)
+
+        for connection in (self.enterContext(RawConnection(self.broker.addresses["LOGIN"], WAIT_SECONDS_MAX)), idle):
+            self.assertIsNotNone(connection.call(api_versions_request()))
+
 
 if __name__ == "__main__":
     unittest.main()

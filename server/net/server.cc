@@ -251,15 +251,22 @@ Task<void> NetServer::accept_failed(Listener& listener, Error why) {
     log_warn("Accepting a connection failed", field("listener", listener.name()), field("error", why.message()),
              field("attempts", std::exchange(accept_failures_.not_logged, 0)));
     accept_failures_.next_line_at = now + kAcceptFailureLineInterval;
-    // Connections that a firewall has dropped would keep their descriptors until connections.max.idle.ms.
-    for (const auto& home : homes_) {
-      const auto check = [&open = home->open] {
-        for (Connection& connection : open) connection.check_peer_urgently(kAcceptFailureLineInterval);
-      };
-      listener.tasks.spawn("check the peers", run_on(home->shard, check));
-    }
   }
+  check_peers_urgently();
   co_await sleep_until(now + kAcceptRetry);
+}
+
+// Connections that a firewall has dropped would keep their places until connections.max.idle.ms.
+void NetServer::check_peers_urgently() {
+  const Instant now = acceptor_.clock().now();
+  if (now < next_peer_check_ || is_stopping_[kBroker]) return;
+  next_peer_check_ = now + kAcceptFailureLineInterval;
+  for (const auto& home : homes_) {
+    const auto check = [&open = home->open] {
+      for (Connection& connection : open) connection.check_peer_urgently(kAcceptFailureLineInterval);
+    };
+    upkeep_.spawn("check the peers", run_on(home->shard, check));
+  }
 }
 
 // Waits until the quota allows the accepted connection.  As in Kafka, the wait follows accept(): if the quota were
@@ -277,9 +284,14 @@ Task<void> NetServer::until_allowed(Listener& listener) {
     listener.sleeping = nullptr;
   }
   if (delay.count() <= 0 && quota.has_room(listener.name())) co_return;
-  while (!listener.is_closed && !quota.has_room(listener.name())) co_await until_one_closes();
+  while (!listener.is_closed && !quota.has_room(listener.name())) co_await until_room();
   const std::chrono::nanoseconds blocked = shard.clock().now() - now;
   count_event(listener.name(), ChannelEvent::blocked_ns, static_cast<std::uint64_t>(blocked.count()));
+}
+
+Task<void> NetServer::until_room() {
+  check_peers_urgently();
+  return until_one_closes();
 }
 
 // Waits until a connection closes, the limits change, or the server stops.
@@ -367,7 +379,7 @@ Task<void> NetServer::deal_after_header(ListeningSocket::Accepted accepted, List
     if (header->client) accepted.peer = std::move(*header->client);
     // Other connections may have taken the last place while the header was on its way.
     const ConnectionQuota& quota = quota_of(listener.is_controller_listener);
-    while (!listener.is_closed && !quota.has_room(listener.name())) co_await until_one_closes();
+    while (!listener.is_closed && !quota.has_room(listener.name())) co_await until_room();
     co_await deal(std::move(accepted), listener);
   } else {
     refuse_proxied(accepted, listener, header.error());

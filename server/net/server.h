@@ -145,7 +145,9 @@ class NetServer {
   ConnectionQuota& quota_of(bool is_controller_listener);
   Task<void> accept_loop(Listener& listener);
   Task<void> accept_failed(Listener& listener, Error why);
+  void check_peers_urgently();
   Task<void> until_allowed(Listener& listener);
+  Task<void> until_room();
   Task<void> until_one_closes();
   void one_has_closed();
   Task<void> expect_header(ListeningSocket::Accepted accepted, Listener& listener);
@@ -182,6 +184,7 @@ class NetServer {
   bool is_closing_excess_ = false;
   int excess_closing_ = 0;  // Connections that close_least_active() has closed and forget() has not seen yet.
   AcceptFailures accept_failures_;
+  Instant next_peer_check_{};
   LogRateLimiter refusals_pace_;
   LogRateLimiter header_refusals_limiter_;
   std::uint64_t connections_made_ = 0;

@@ -9,7 +9,7 @@ namespace muir::server {
 
 // A peer has vanished if it acknowledges nothing for two of these intervals.
 inline constexpr std::chrono::seconds kPeerCheckInterval{20};
-inline constexpr std::chrono::seconds kUrgentPeerCheckInterval{2};  // While the process has no descriptor left.
+inline constexpr std::chrono::seconds kUrgentPeerCheckInterval{2};  // While the node can accept no connection.
 
 // Makes the kernel end the connection if the peer vanishes while no sent byte is unacknowledged.
 void probe_for_vanished_peer(int fd, std::chrono::seconds interval);
