@@ -15,6 +15,16 @@ bool is_being_removed(const QuorumState& quorum, const ReplicaKey& replica) {
   return former && former->is_voter(replica);
 }
 
+// A voter with an empty log may have lost its disk, and with it records that the candidate lacks.  It leaves the
+// election to the others, until it has fetched from a leader.  Two majorities of an even number of voters share another
+// voter.
+bool may_have_lost_records(const QuorumState& quorum, OffsetAndEpoch candidate_end) {
+  // Before its first commit a quorum has only its version, its voters, and a record for each leader.
+  constexpr std::int32_t kFirstElectionsMax = 8;
+  const bool is_new_quorum = candidate_end.offset.value <= 2 + std::min(candidate_end.epoch.value, kFirstElectionsMax);
+  return quorum.log().end_offset() == Offset{0} && !is_new_quorum && quorum.voters().voters().size() % 2 == 1;
+}
+
 }  // namespace
 
 Actions QuorumState::receive(const VoteRequest& request, Instant now) {
@@ -55,7 +65,7 @@ Actions QuorumState::receive(const VoteRequest& request, Instant now) {
 // KIP-996: whoever hears from a leader refuses pre-votes; everybody else grants one to a log that is not behind.  A
 // real vote goes to the first who asks in an epoch without a leader.
 bool QuorumState::can_grant(const VoteRequest& request) const {
-  const bool up_to_date = log_.end() <= request.log_end;
+  const bool up_to_date = log_.end() <= request.log_end && !may_have_lost_records(*this, request.log_end);
   if (is_leader()) return false;
   if (const auto* follower = std::get_if<FollowerState>(&state_))
     return request.pre_vote && up_to_date && !follower->has_fetched;

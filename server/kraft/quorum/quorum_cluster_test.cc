@@ -186,6 +186,8 @@ void run_story(std::uint64_t seed) {
       60s));
   cluster.run(5s);
   EXPECT_EQ(cluster.problem(), "");
+  for (std::size_t i = 0; i < cluster.size(); ++i)
+    EXPECT_TRUE(std::ranges::includes(cluster.state(i), cluster.acknowledged()));
 }
 
 TEST(QuorumCluster, LosesNothingInAnyStory) {

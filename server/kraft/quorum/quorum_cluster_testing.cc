@@ -158,6 +158,7 @@ void QuorumCluster::start(std::size_t replica) {
   if (!is_running(replica)) replicas_[replica]->start();
 }
 void QuorumCluster::crash(std::size_t replica) {
+  if (state(replica).size() > longest_former_state_.size()) longest_former_state_ = state(replica);
   if (is_running(replica)) replicas_[replica]->crash();
 }
 
@@ -320,12 +321,14 @@ bool QuorumCluster::snapshot(std::size_t index) {
 
 std::string QuorumCluster::problem() const {
   if (!problem_.empty()) return problem_;
-  const std::vector<int>* longest = &state(0);
+  const std::vector<int>* longest = &longest_former_state_;
   for (std::size_t i = 0; i < size(); ++i)
     if (state(i).size() > longest->size()) longest = &state(i);
   for (std::size_t i = 0; i < size(); ++i)
     if (!std::equal(state(i).begin(), state(i).end(), longest->begin()))
       return fmt::format("replica {} differs: {} and {}", i, fmt::join(state(i), ","), fmt::join(*longest, ","));
+  if (!std::equal(longest_former_state_.begin(), longest_former_state_.end(), longest->begin()))
+    return "the state differs from that before a crash";
   for (const int number : acknowledged_)
     if (std::ranges::find(*longest, number) == longest->end()) return fmt::format("{} is lost", number);
   return "";

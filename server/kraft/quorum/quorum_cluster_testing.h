@@ -85,6 +85,7 @@ class QuorumCluster {
   TaskGroup tasks_;
   int last_number_ = 0;
   std::set<int> acknowledged_;
+  std::vector<int> longest_former_state_;  // A replica that starts again has no state until it learns of a commit.
   std::map<Epoch, std::size_t> leaders_;
   std::string problem_;
 };
