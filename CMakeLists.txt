@@ -78,7 +78,8 @@ muir_library(server/client/balancer DEPENDS wire/schema server/runtime server/co
              server/client/admin)
 muir_library(server/client/links DEPENDS server/metadata/links server/client/connection)
 muir_library(server/client/doctor DEPENDS wire/base server/config server/client/connection server/client/admin
-             server/client/balancer server/client/tiering server/client/links)
+             server/client/balancer server/client/tiering server/client/links wire/schema
+             server/client/records)
 muir_library(server/client/plugins DEPENDS wire/base wire/schema server/runtime server/config server/client/connection)
 muir_library(server/client/records DEPENDS wire/base wire/codec wire/schema wire/record server/client/connection)
 muir_library(server/client/tiering DEPENDS wire/base wire/schema storage/tiering server/config server/client/connection

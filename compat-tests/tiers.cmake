@@ -13,7 +13,8 @@ set(TESTS_deep
     "settings/.*-kafka" opa opa-matrix plugins/static-quota
     adoption attacks bench-.* compaction "directory-swap.*" "ecosystem.*" offsets-compaction old-formats testcontainers
     quotas refusals suites/.* transactions-on-disk "migrate-check/.*" "migration/(levels|other-levels|quorums|roll-over)"
-    cli/failing-partitions "cluster/(dedicated|disk_faults|mixed|recovery|roles|tools)" "(exactly-once/)?mutants/.*"
+    cli/failing-partitions "cluster/(damaged_files|dedicated|disk_faults|mixed|recovery|roles|stale_replicas|tools)"
+    "(exactly-once/)?mutants/.*"
     "exactly-once/(one-node|three-nodes|version-1)" "groups/(churn|tools)" "isolation/generated/.*"
     proxy/old-cluster tenants/state/greedy tenant-connections)
 

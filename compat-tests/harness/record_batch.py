@@ -26,9 +26,9 @@ def record(delta, value, key=None):
     return varint(len(body)) + body
 
 
-def record_batch(values, timestamp_ms, producer=NO_PRODUCER, attributes=0, magic=2, crc=None, count=None):
+def record_batch(values, timestamp_ms, producer=NO_PRODUCER, attributes=0, magic=2, crc=None, count=None, key=None):
     """A batch of one record a value.  `producer`: (id, epoch, first sequence).  `crc`, `count`: lies, if not None."""
-    records = b"".join(record(delta, value) for delta, value in enumerate(values))
+    records = b"".join(record(delta, value, key) for delta, value in enumerate(values))
     count = len(values) if count is None else count
     rest = struct.pack(">hiqqqhii", attributes, len(values) - 1, timestamp_ms, timestamp_ms, *producer, count) + records
     crc = crc32c(rest) if crc is None else crc

@@ -197,6 +197,8 @@ int main(int argc, char** argv) {
   const server::AdminCommands admin(program, config, shown, acl);
   server::add_wait_verb(admin.verbs(), admin.cluster());
   server::add_balance_verb(admin.verbs(), admin.cluster());
+  server::add_remove_broker_verb(admin.verbs(), admin.cluster());
+  server::add_verify_verb(admin.verbs(), admin.cluster());
   server::add_doctor_verb(admin.verbs(), program);
   server::add_tiered_command(admin.verbs(), program);
   server::add_link_command(admin.verbs(), program);

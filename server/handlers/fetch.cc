@@ -267,6 +267,7 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
   if (from_follower || ctx.session().is_controller_listener)
     co_await load_cluster_verdict(ctx, auth::Operation::CLUSTER_ACTION);
   if (ctx.session().is_controller_listener) co_return co_await fetch_metadata(ctx, request);
+  if (from_follower) ctx.services().get<BrokerServices>().replicas.note_follower_fetch();
   FetchQuery query;
   query.session = session_of(ctx, request);
   query.reader = reader_of(ctx, request);

@@ -117,6 +117,9 @@ BrokerServer::BrokerServer(SharedServer& shared, ControllerChannel& controller, 
       lifecycle_(*shared.config, shared.directories.cluster_id, controller, shared.publisher),
       replicas_(*shared.shards.front(), hosted_, *logs_, shared.pool, shared.config, shared.broker_security,
                 replica_events()),
+      log_reporter_(shared.config->node_id, hosted_, controller, lifecycle_),
+      isolation_(*shared.config, hosted_, shared.publisher, lifecycle_),
+      scrubber_(*shared.config, hosted_),
       fetcher_(hosted_, static_cast<std::size_t>(shared.config->max_incremental_fetch_session_cache_slots),
                std::hash<Uuid>{}(Uuid::random())),
       group_cluster_([&shared] { return shared.metadata.image(); }, shared.config),
@@ -141,6 +144,7 @@ BrokerServer::BrokerServer(SharedServer& shared, ControllerChannel& controller, 
   shared.publisher.subscribe(lifecycle_);  // First, to keep the metadata of a successor from all others.
   // The coordinators need the partitions of an image.
   shared.publisher.subscribe(replicas_);
+  shared.publisher.subscribe(log_reporter_);
   shared.publisher.subscribe(groups_);
   shared.publisher.subscribe(transactions_);
   shared.publisher.subscribe(share_coordinator_);
@@ -211,6 +215,7 @@ Task<ConfigResult<>> BrokerServer::start(std::vector<Endpoint> advertised) {
   lifecycle_.set_cordoned_dirs(logs_->cordoned_dirs());
   const auto registered = co_await register_with_cluster(std::move(advertised));
   if (!registered) co_return registered;
+  Shard::current()->tasks().spawn("heartbeats while loading", lifecycle_.keep_session());
   replicas_.set_broker_epoch(lifecycle_.epoch());
   auto loaded = co_await load();
   if (!loaded) co_return loaded;
@@ -223,6 +228,8 @@ Task<ConfigResult<>> BrokerServer::unfence() {
   const auto unfenced = co_await lifecycle_.unfence();
   if (!unfenced) co_return unfenced;
   Shard::current()->tasks().spawn("heartbeats", lifecycle_.keep_alive());
+  Shard::current()->tasks().spawn("watch for isolation", isolation_.run());
+  scrubber_.start();
   co_await stalls_->start(lifecycle_.epoch());
   if (tiering_) tiering_->start();
   links_->start();
@@ -243,7 +250,6 @@ Task<ConfigResult<>> BrokerServer::load() {
   MetadataImagePtr image = co_await call(shared_.controller_shard, [&publisher] { return publisher.latest(); });
   while (!lifecycle_.is_registered_in(*image)) {
     if (is_stop_requested()) co_return invalid_config("Stopped before the metadata was read");
-    if (image->last_offset.value >= lifecycle_.epoch()) co_await lifecycle_.verify_registration();
     co_await sleep_until(shared_.clock.now() + kCatchUpInterval);
     image = co_await call(shared_.controller_shard, [&publisher] { return publisher.latest(); });
   }
@@ -261,6 +267,7 @@ Task<ConfigResult<>> BrokerServer::load() {
   const auto online = logs_->online_dirs();
   for (const auto& dir : shared_.directories.dirs)
     if (!dir.is_unusable && std::ranges::find(online, dir.id) == online.end()) lifecycle_.dir_failed(dir.id);
+  lifecycle_.end_loading();
   Shard::current()->tasks().spawn("publish metadata", publisher.run(image));
   co_return ConfigResult<>{};
 }
@@ -274,14 +281,14 @@ Task<void> BrokerServer::reconfigure(std::shared_ptr<const BrokerConfig> config)
 }
 
 Task<void> BrokerServer::hand_over() {
-  if (!has_loaded_) co_return;
+  isolation_.stop();
   if (shared_.config->controlled_shutdown_enable && !shared_.has_lost_controller) {
     co_await lifecycle_.controlled_shutdown();
   } else {
     lifecycle_.stop();
   }
   // Its followers have another leader, so a write would wait for them until its time-out.
-  if (lifecycle_.is_replaced()) co_await replicas_.stop_leading();
+  if (has_loaded_ && lifecycle_.is_replaced()) co_await replicas_.stop_leading();
 }
 
 Task<void> BrokerServer::stop_coordinators() {
@@ -297,6 +304,8 @@ Task<void> BrokerServer::stop_coordinators() {
 
 Task<void> BrokerServer::stop() {
   if (tiering_) tiering_->stop();
+  log_reporter_.stop();
+  co_await scrubber_.stop();
   co_await links_->close();
   co_await stalls_->stop();
   co_await topic_creation_.close();

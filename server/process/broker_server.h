@@ -7,7 +7,9 @@
 
 #include "server/broker/cluster/auto_topic_creation.h"
 #include "server/broker/cluster/broker_lifecycle.h"
+#include "server/broker/cluster/isolation_watch.h"
 #include "server/broker/cluster/isr_changes.h"
+#include "server/broker/cluster/log_reporter.h"
 #include "server/broker/cluster/producer_ids.h"
 #include "server/broker/services/broker_services.h"
 #include "server/broker/share/share_group_service.h"
@@ -21,6 +23,7 @@
 #include "server/process/shared_server.h"
 #include "server/replica/fetching/fetcher.h"
 #include "server/replica/partitions/log_manager.h"
+#include "server/replica/partitions/log_scrubber.h"
 #include "server/replica/partitions/replica_manager.h"
 #include "server/replica/partitions/threaded_disk.h"
 #include "server/request/services.h"
@@ -101,6 +104,9 @@ class BrokerServer {
   BrokerLifecycle lifecycle_;
   std::vector<std::unique_ptr<IsrChanges>> isr_changes_;  // By data shard, used there.
   ReplicaManager replicas_;
+  LogReporter log_reporter_;
+  IsolationWatch isolation_;
+  LogScrubber scrubber_;
   Fetcher fetcher_;
   GroupCluster group_cluster_;
   GroupCoordinator groups_;

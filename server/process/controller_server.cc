@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <functional>
-#include <span>
 
 #include "server/broker/cluster/registration_refusal.h"
 #include "server/kraft/channel/registration_fields.h"
@@ -22,16 +21,7 @@ namespace {
 
 constexpr std::chrono::milliseconds kControllerCatchUpInterval{5};
 constexpr std::chrono::seconds kCatchUpMax{1};
-constexpr std::size_t kDirectoryMarkBytes = 6;
-// Two processes on copies of one disk would replace each other's registration for ever.
-constexpr int kLateRegistrationsMax = 3;
-
-// An incarnation id ends like the id of the metadata directory, so that a process can recognize its predecessors.
-Uuid with_directory_mark(Uuid incarnation, const SharedServer& shared) {
-  const auto mark = std::span(shared.directories.metadata_directory_id.bytes).last<kDirectoryMarkBytes>();
-  std::ranges::copy_backward(mark, incarnation.bytes.end());
-  return incarnation;
-}
+constexpr std::chrono::seconds kExplanationInterval{10};
 
 ControllerService::Settings settings_of(const SharedServer& shared) {
   auto settings = ControllerService::Settings::from(*shared.config);
@@ -50,7 +40,7 @@ ControllerServer::ControllerServer(SharedServer& shared)
       controller_(ControllerSettings::from(*shared.config, shared.directories.cluster_id), schema_, Uuid::random,
                   std::hash<Uuid>{}(Uuid::random())),
       service_(shared.controller_shard, *shared.quorum, controller_, settings_of(shared)),
-      incarnation_(with_directory_mark(Uuid::random(), shared)) {
+      holder_(controller_, shared.config->node_id, incarnation_) {
   service_.read_log_ends = [&shared](const MetadataImage& image, LogEnds wanted) {
     return survey_log_ends(shared, image, std::move(wanted));
   };
@@ -58,6 +48,7 @@ ControllerServer::ControllerServer(SharedServer& shared)
 
 void ControllerServer::start() {
   shared_.quorum->add_listener(service_);
+  shared_.quorum->add_listener(holder_);
   shared_.controller_shard.tasks().spawn("controller's housekeeping", service_.run_housekeeping());
 }
 
@@ -70,9 +61,14 @@ Task<Result<void>> ControllerServer::register_with_cluster(ControllerChannel& ch
                                                            std::vector<Endpoint> advertised) {
   channel_ = &channel;
   advertised_ = std::move(advertised);
+  Instant next_explanation = shared_.clock.now() + kExplanationInterval;
   auto code = co_await send_registration();
   while (!code && is_controller_missing(code.error()) && !is_stop_requested()) {
     log_info("Waiting for a majority of the controllers");
+    if (shared_.clock.now() >= next_explanation) {
+      next_explanation = shared_.clock.now() + kExplanationInterval;
+      co_await call(shared_.controller_shard, [this] { return explain_missing_leader(); });
+    }
     co_await sleep_until(shared_.clock.now() + kRegistrationRetry);
     code = co_await send_registration();
   }
@@ -88,42 +84,71 @@ Task<Result<void>> ControllerServer::register_with_cluster(ControllerChannel& ch
   co_return refusal_error(*code);
 }
 
+Task<void> ControllerServer::explain_missing_leader() {
+  const storage::Voter* const voter = shared_.quorum->voters().find(shared_.config->node_id);
+  if (voter == nullptr || voter->endpoints.empty()) co_return;
+  const storage::Endpoint& stored = voter->endpoints.front();
+  const auto is_stored = [&](const Endpoint& own) { return own.host == stored.host && own.port == stored.port; };
+  if (shared_.quorum->kraft_version() > 0 && std::ranges::none_of(advertised_, is_stored)) {
+    log_warn(
+        "The metadata log has an outdated address of this controller. If most controllers have moved, they cannot "
+        "find each other: stop all nodes and run `muir recover-quorum`",
+        field("stored", fmt::format("{}:{}", stored.host, stored.port)));
+  } else if (shared_.quorum->log_end_offset() == Offset{0}) {
+    log_warn(
+        "This controller has no metadata, so it votes only in a new cluster. Start the other controllers. If they "
+        "are lost, run `muir recover-quorum` on one that has its disk");
+  }
+}
+
 // Only a process that has read its registration notices the loss of it.
 Task<void> ControllerServer::wait_for_registration() {
   const Instant deadline = shared_.clock.now() + kCatchUpMax;
   for (;;) {
-    co_await keep_registration();
-    if (has_seen_registration_ || shared_.clock.now() >= deadline) co_return;
+    const auto holder = co_await call(shared_.controller_shard, [this] { return holder_.state(); });
+    if (holder.own_registrations > 0 || shared_.clock.now() >= deadline) break;
     co_await sleep_until(shared_.clock.now() + kControllerCatchUpInterval);
   }
+  if (!shared_.config->is_broker) disputed_until_ = shared_.clock.now() + dispute_time();
+}
+
+// A running process checks its registration once in a fetch time-out.
+std::chrono::milliseconds ControllerServer::dispute_time() const {
+  return 3 * shared_.config->controller_quorum_fetch_timeout_ms;
 }
 
 Task<bool> ControllerServer::keep_registration() {
   MetadataPublisher& publisher = shared_.publisher;
   const MetadataImagePtr image = co_await call(shared_.controller_shard, [&publisher] { return publisher.latest(); });
   if (image->features.level_of(kMetadataVersionFeature) < kControllerRegistrationLevel) co_return true;
-  const auto* const known = image->cluster.controller(shared_.config->node_id);
-  if (known != nullptr && known->incarnation_id == incarnation_) {
-    if (!has_seen_registration_ && late_registrations_ > 0)
-      log_info("Registered this controller again, because the request of its former process had arrived late");
-    has_seen_registration_ = true;
-  } else if (known != nullptr && is_late_registration(known->incarnation_id)) {
-    ++late_registrations_;
-    is_registered_ = has_seen_registration_ = false;
-  } else if (has_seen_registration_) {
-    shared_.give_up(lost_registration_message("controller", shared_.config->node_id));
-    co_return false;
-  } else if (!is_registered_) {
-    const auto code = co_await send_registration();
-    if (code && *code == wire::ErrorCode::NONE) log_info("Registered this controller");
+  const auto holder = co_await call(shared_.controller_shard, [this] { return holder_.state(); });
+  if (holder.incarnation == incarnation_) co_return true;
+  if (holder.own_registrations > lost_registrations_) {
+    if (must_yield_to(holder)) {
+      shared_.give_up(lost_registration_message("controller", shared_.config->node_id));
+      co_return false;
+    }
+    log_warn("Another process has registered with the node.id of this controller: registering again");
+    lost_registrations_ = holder.own_registrations;
+    is_registered_ = false;
   }
+  if (is_registered_) co_return true;
+  const auto code = co_await send_registration();
+  if (code && *code == wire::ErrorCode::NONE) log_info("Registered this controller");
+  disputed_until_ = shared_.clock.now() + dispute_time();
   co_return true;
 }
 
-// This process holds the lock of the directory, so any other with the same mark has ended.
-bool ControllerServer::is_late_registration(const Uuid& incarnation) const {
-  return has_seen_registration_ && late_registrations_ < kLateRegistrationsMax &&
-         incarnation == with_directory_mark(incarnation, shared_);
+// Controllers have no session, so two processes with one id overwrite each other's registration until one yields: the
+// one that was absent while the other took over, or else the newer one.  Each tries again first, because the
+// registration may be a late one of a process that has ended.  On a node with both roles the broker's session decides.
+bool ControllerServer::must_yield_to(const IdHolder::State& holder) {
+  if (!holder.incarnation) return true;
+  if (shared_.config->is_broker) return false;
+  if (is_undisputed()) attempts_left_.reset();
+  if (!attempts_left_ && holder.age_ms > dispute_time().count()) attempts_left_ = 1;
+  if (!attempts_left_ && holder.incarnation == holder.predecessor) attempts_left_ = 2;
+  return attempts_left_ && (*attempts_left_)-- == 0;
 }
 
 Task<Result<wire::ErrorCode>> ControllerServer::send_registration() {

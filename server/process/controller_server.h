@@ -7,6 +7,7 @@
 #include "server/kraft/controller/broker_config_schema.h"
 #include "server/kraft/controller/controller.h"
 #include "server/kraft/controller/controller_service.h"
+#include "server/process/id_holder.h"
 #include "server/process/shared_server.h"
 #include "wire/base/result.h"
 #include "wire/base/task.h"
@@ -34,9 +35,13 @@ class ControllerServer {
   // controller's error, which has been logged.  On the first shard.
   Task<Result<void>> register_with_cluster(ControllerChannel& channel, std::vector<Endpoint> advertised);
 
-  // Registers if metadata.version did not allow it before.  Stops the node and returns false if this process was
-  // replaced or unregistered.  On the first shard, after register_with_cluster().
+  // Registers if metadata.version did not allow it before, or another process has overwritten the registration.  Stops
+  // the node and returns false if it was unregistered, or the id belongs to the other process.  On the first shard,
+  // after register_with_cluster().
   Task<bool> keep_registration();
+
+  // Returns false while another process may still claim the id.  This one must not take its place among the voters.
+  bool is_undisputed() const { return shared_.clock.now() >= disputed_until_; }
 
   // On the controller's shard.
   void stop() { service_.stop(); }
@@ -44,18 +49,22 @@ class ControllerServer {
  private:
   Task<Result<wire::ErrorCode>> send_registration();
   Task<void> wait_for_registration();
-  bool is_late_registration(const Uuid& incarnation) const;
+  bool must_yield_to(const IdHolder::State& holder);
+  Task<void> explain_missing_leader();
+  std::chrono::milliseconds dispute_time() const;
 
   SharedServer& shared_;
   const BrokerConfigSchema schema_;
   Controller controller_;
   ControllerService service_;
-  const Uuid incarnation_;
+  const Uuid incarnation_ = Uuid::random();
+  IdHolder holder_;
   ControllerChannel* channel_ = nullptr;  // Null before register_with_cluster().
   std::vector<Endpoint> advertised_;
-  bool is_registered_ = false;          // The active controller has accepted the registration,
-  bool has_seen_registration_ = false;  // and it has been in the metadata of this node.
-  int late_registrations_ = 0;
+  bool is_registered_ = false;  // The active controller has accepted the last registration.
+  int lost_registrations_ = 0;
+  std::optional<int> attempts_left_;  // In the present dispute, if the other process has the better claim.
+  Instant disputed_until_{};
 };
 
 }  // namespace muir::server

@@ -25,7 +25,7 @@ void log_result(std::string_view what, const Result<ResponseFrame>& reply, wire:
 Task<void> QuorumMembership::keep(std::vector<Endpoint> endpoints, ControllerServer& controller) {
   endpoints_ = std::move(endpoints);
   while (!is_stopping_) {
-    co_await check();
+    co_await check(controller.is_undisputed());
     if (is_stopping_) co_return;
     Sleep sleep(Shard::current()->timers(), shared_.clock.now() + shared_.config->controller_quorum_fetch_timeout_ms);
     sleeping_ = &sleep;
@@ -42,13 +42,14 @@ void QuorumMembership::stop() {
   if (sleeping_ != nullptr) sleeping_->wake();
 }
 
-Task<void> QuorumMembership::check() {
+Task<void> QuorumMembership::check(bool may_replace) {
   if (shared_.active_controller.id() == shared_.config->node_id) co_return;
   const auto voter = co_await call(shared_.controller_shard, [this] { return known_voter(); });
   if (voter && voter->key.directory_id.is_zero()) {  // A static voter has no directory id.
     if (reported_in_ != shared_.active_controller.get().epoch) co_await update();
     co_return;
   }
+  if (voter && !may_replace) co_return;
   if (voter && voter->key.directory_id == shared_.directories.metadata_directory_id) {
     if (!has_own_endpoints(*voter)) co_await update();
     co_return;

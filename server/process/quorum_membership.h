@@ -24,7 +24,7 @@ class QuorumMembership {
   // Returns the voter with this node's id, if there is one.  On the controller's shard.
   Task<std::optional<storage::Voter>> known_voter();
   bool has_own_endpoints(const storage::Voter& voter) const;
-  Task<void> check();
+  Task<void> check(bool may_replace);
   Task<void> add();
   Task<void> remove(storage::ReplicaKey voter);
   Task<void> update();

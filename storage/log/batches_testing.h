@@ -84,6 +84,8 @@ struct LogBench {
     params.log_start_offset = log_start_offset;
     params.key_slot = key_slot;
     params.has_other_copy = has_other_copy;
+    params.finds_gaps = is_of_broker && has_other_copy;
+    params.keeps_synced_records = is_of_broker;
     return Log::open(disk, params, clock);
   }
   void open(bool clean = false) {
@@ -144,6 +146,7 @@ struct LogBench {
   Offset log_start_offset{0};
   Epoch leader_epoch{0};
   bool has_other_copy = false;
+  bool is_of_broker = false;          // It is opened as LogLoading does it.
   std::shared_ptr<KeySlot> key_slot;  // Null: the log is not encrypted.
   std::unique_ptr<Log> log;
 };

@@ -44,6 +44,7 @@ struct CleanableLog {
   ActiveProducers producers;               // LogCompactor::active_producers(), once it is to be cleaned.
   std::uint64_t truncations = 0;           // Of the log so far: content that has been cut may have come back different.
   std::shared_ptr<const LogCipher> cipher;  // Null unless the log is encrypted.
+  bool keeps_deletions = false;  // Tombstones and transaction markers do not expire, because a replica may lack them.
 
   Offset active_base_offset() const { return segments.back().base_offset; }
 };

@@ -36,7 +36,7 @@ Log::~Log() { CHECK(!state_.changes.is_taken() && !state_.flushes.is_taken()); }
 
 Result<std::unique_ptr<Log>> Log::open(Disk& disk, LogOpenParams params, const Clock& clock) {
   std::unique_ptr<Log> log{new Log(disk, params, clock)};
-  LogLoader loader(log->state_, log->recovery_, params);
+  LogLoader loader(log->state_, log->recovery_, std::move(params));
   const auto loaded = loader.load();
   if (!loaded) return loaded.error();
   for (const auto& segment : log->state_.segments) segment->release_files();
@@ -87,6 +87,8 @@ Task<Result<void>> Log::close() {
   const auto active = co_await state_.segments.active()->close();
   if (!active) co_return state_.failed(active.error());
   state_.closed = true;  // Up to here a full disk leaves the log open, so that the caller can try again.
+  const auto checksums = co_await state_.write_abort_checksums();
+  if (!checksums) co_return state_.failed(checksums.error());
   const bool are_epochs_stored = co_await file_lacks_only_empty_epochs(state_);
   if (!are_epochs_stored) {
     const auto epochs = co_await state_.write_epochs();

@@ -13,6 +13,7 @@
 #include "storage/log/log_compactor.h"
 #include "storage/log/log_config.h"
 #include "storage/log/log_flusher.h"
+#include "storage/log/log_gaps.h"
 #include "storage/log/log_reader.h"
 #include "storage/log/log_retention.h"
 #include "storage/log/log_state.h"
@@ -38,6 +39,8 @@ struct LogOpenParams {
   std::optional<Epoch> first_epoch;
   std::shared_ptr<KeySlot> key_slot;  // Set: new records are encrypted with the key there, which may come later.
   bool has_other_copy = false;        // Records that are missing here can be fetched from another replica.
+  bool finds_gaps = false;            // The owner fills gaps from other replicas: see LogGaps.
+  bool keeps_synced_records = false;  // Damage below the recovery point does not end the log.
 };
 
 // What opening a log has done to it, for whoever tells the operator.
@@ -48,6 +51,8 @@ struct LogRecovery {
   std::uint32_t cut_position = 0;
   std::string mended;                        // Lists the other repairs.  Empty if there were none.
   std::vector<std::string> shortened_files;  // Closed segments that have lost their end.
+  std::string damaged_file;                  // The segment in which recovery has left damaged batches.
+  bool has_lost_start = false;               // The first segment is an empty one in place of those that are missing.
 };
 
 // One replica of one partition: its batches in segments, their indexes, leader epochs and idempotent producers, as
@@ -74,6 +79,7 @@ class Log {
   const LogReader& reader() const { return reader_; }
   LogTruncator& truncator() { return truncator_; }
   LogRetention& retention() { return retention_; }
+  LogGaps& gaps() { return gaps_; }
   LogCompactor& compactor() { return compactor_; }
   const LogCompactor& compactor() const { return compactor_; }
   LogTiering& tiering() { return tiering_; }
@@ -130,6 +136,7 @@ class Log {
   LogRetention retention_{state_, appender_, reader_};
   LogCompactor compactor_{state_};
   LogTiering tiering_{state_};
+  LogGaps gaps_{state_, appender_};
 };
 
 }  // namespace muir::storage

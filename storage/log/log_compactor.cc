@@ -22,6 +22,8 @@ CleanableLog LogCompactor::cleanable() const {
   log.log_start_offset = state_.log_start_offset;
   log.log_end_offset = state_.log_end_offset;
   log.last_stable_offset = state_.last_stable_offset();
+  // Cleaning would merge the segments around a gap, and would not know the markers in it.
+  if (state_.gap_after(kNoOffset)) log.last_stable_offset = state_.log_start_offset;
   log.truncations = state_.truncations;
   if (state_.encryption) log.cipher = state_.encryption->cipher();
   for (const auto& segment : state_.segments)
@@ -83,7 +85,7 @@ Task<Result<void>> LogCompactor::swap_in(SegmentSwap swap) {
   for (std::size_t i = 0; i < swap.replaced.size(); ++i) state_.segments.remove(first);
   state_.segments.add(cleaned);
   state_.positions.clear();
-  co_return ok();
+  co_return co_await state_.write_abort_checksums();
 }
 
 Task<Result<void>> LogCompactor::remove_replaced(SegmentSwap swap) {

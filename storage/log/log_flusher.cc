@@ -58,7 +58,8 @@ Task<Result<void>> LogFlusher::sync_segments(Offset begin, Offset end) {
   const auto snapshots = co_await state_.snapshots.sync();
   if (!snapshots || !has_new_names) co_return snapshots;
   const auto named = co_await state_.sync_names();
-  co_return named;
+  if (!named) co_return named;
+  co_return co_await state_.write_abort_checksums();
 }
 
 bool LogFlusher::has_timed_chores() const {

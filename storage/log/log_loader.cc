@@ -4,6 +4,7 @@
 #include <limits>
 
 #include "storage/log/checkpoint_file.h"
+#include "storage/log/epoch_check.h"
 #include "storage/log/file_names.h"
 #include "storage/log/log_encryption.h"
 #include "storage/log/partition_metadata.h"
@@ -28,12 +29,13 @@ Result<bool> has_epochs_before(Segment& segment, Offset end) {
 
 Result<void> LogLoader::load() {
   using Step = Result<void> (LogLoader::*)();
-  for (const Step step : {&LogLoader::prepare_directory, &LogLoader::check_key_slot, &LogLoader::check_topic_id,
-                          &LogLoader::remove_temporary_files, &LogLoader::finish_swaps, &LogLoader::load_epochs,
-                          &LogLoader::load_segments, &LogLoader::recover_unflushed_segments,
-                          &LogLoader::drop_unused_segment, &LogLoader::rebuild_epochs, &LogLoader::restore_first_epochs,
-                          &LogLoader::make_end_consistent, &LogLoader::store_rebuilt_indexes,
-                          &LogLoader::load_producers, &LogLoader::sync_removals, &LogLoader::load_encryption}) {
+  for (const Step step :
+       {&LogLoader::prepare_directory, &LogLoader::check_key_slot, &LogLoader::check_topic_id,
+        &LogLoader::remove_temporary_files, &LogLoader::finish_swaps, &LogLoader::load_epochs,
+        &LogLoader::load_abort_checksums, &LogLoader::load_segments, &LogLoader::recover_unflushed_segments,
+        &LogLoader::drop_unused_segment, &LogLoader::rebuild_epochs, &LogLoader::restore_first_epochs,
+        &LogLoader::find_gaps, &LogLoader::make_end_consistent, &LogLoader::store_rebuilt_indexes,
+        &LogLoader::load_producers, &LogLoader::sync_removals, &LogLoader::load_encryption}) {
     const auto done = (this->*step)();
     if (!done) return done;
   }
@@ -92,6 +94,7 @@ Result<void> LogLoader::check_topic_id() {
 // one.
 Result<void> LogLoader::remove_temporary_files() {
   if (is_new_) return ok();
+  if (params_.finds_gaps) gap_search_.note_files(names_);
   Offset first_cleaned{std::numeric_limits<std::int64_t>::max()};
   for (const std::string& name : names_)
     if (name.ends_with(kCleanedSuffix))
@@ -179,13 +182,42 @@ Result<void> LogLoader::load_epochs() {
   if (epochs_are_damaged_) return ok();
   stored_epochs_ = epochs->entries();
   epochs_ = std::move(*epochs);
+  // Both files have the log start after a clean stop.  One that is too high would spread to the other replicas.
+  const bool compares_starts = params_.finds_gaps && params_.clean_shutdown && !log_.config.is_tiered;
+  if (compares_starts && !stored_epochs_.empty() && stored_epochs_.front().start_offset < params_.log_start_offset) {
+    mended("log-start-offset-checkpoint");
+    params_.log_start_offset = stored_epochs_.front().start_offset;
+  }
   return ok();
+}
+
+Result<void> LogLoader::load_abort_checksums() {
+  if (!has_file(std::string(kAbortChecksumsFile))) return ok();
+  const auto text = read_text(log_.disk, log_.path(std::string(kAbortChecksumsFile))).run_inline();
+  if (!text) return text.error();
+  log_.abort_checksums = AbortChecksums::parse(*text);
+  return ok();
+}
+
+Result<void> LogLoader::find_gaps() {
+  if (!params_.finds_gaps || log_.segments.empty()) return ok();
+  const auto has_lost_start = gap_search_.keep_lost_start(
+      stored_epochs_.empty() ? std::nullopt : std::optional(stored_epochs_.front().start_offset));
+  if (!has_lost_start) return has_lost_start.error();
+  recovery_.has_lost_start = *has_lost_start;
+  return gap_search_.find_gaps();
 }
 
 // Every batch says its epoch.
 Result<void> LogLoader::rebuild_epochs() {
   const bool is_empty = log_.segments.empty() || (log_.segments.size() == 1 && log_.segments[0]->size_bytes() == 0);
-  if (!epochs_are_damaged_ || is_empty) return ok();
+  if (is_empty) return ok();
+  if (!epochs_are_damaged_) {
+    if (!params_.finds_gaps || log_.config.is_tiered) return ok();
+    const auto is_wrong = batches_contradict(epochs_, log_.segments);
+    if (!is_wrong) return is_wrong.error();
+    if (!*is_wrong) return ok();
+  }
   epochs_.clear();
   for (const auto& segment : log_.segments) {
     const auto noted = note_epochs(*segment, epochs_).run_inline();
@@ -268,7 +300,8 @@ Result<void> LogLoader::load_segment(Offset base_offset, std::optional<Offset> n
     if (!is_marked) return is_marked.error();
     if (*is_marked) return load_segment(base_offset, std::nullopt);
   }
-  if (!loaded) loaded = rebuild_indexes(*segment);
+  const bool is_trusted = params_.clean_shutdown || (next_base_offset && *next_base_offset <= params_.recovery_point);
+  if (!loaded || (is_trusted && log_.abort_checksums.contradict(**segment))) loaded = rebuild_indexes(*segment);
   if (loaded) log_.segments.add(*segment);
   return loaded;
 }
@@ -304,10 +337,11 @@ Result<void> LogLoader::rebuild_indexes(const std::shared_ptr<Segment>& segment)
 
 // Returns how many bytes were cut.
 Result<std::uint32_t> LogLoader::recover(const std::shared_ptr<Segment>& segment, const RecoveryRules& rules) {
-  has_recovered_ = true;
   const auto before = load_producers_before(segment->base_offset());
   if (!before) return before.error();
-  const auto cut = recover_segment(*segment, epochs_, recovered_producers_, rules).run_inline();
+  bool has_damage = false;
+  const auto cut = recover_segment(*segment, epochs_, recovered_producers_, rules, &has_damage).run_inline();
+  if (has_damage) recovery_.damaged_file = segment->file_path();
   rebuilt_.push_back(segment);
   if (!cut) return cut;
   recovery_.bytes_walked += segment->size_bytes() + *cut;
@@ -320,7 +354,8 @@ Result<std::uint32_t> LogLoader::recover(const std::shared_ptr<Segment>& segment
 }
 
 Result<RecoveryRules> LogLoader::rules_after_crash(std::size_t index) {
-  RecoveryRules rules{.may_cut = params_.may_cut};
+  RecoveryRules rules{.may_cut = params_.may_cut, .has_other_copy = params_.has_other_copy};
+  if (params_.keeps_synced_records) rules.synced_end = params_.recovery_point;
   if (index + 1 == log_.segments.size()) {
     rules.distrusts_last_gap = params_.has_other_copy && !log_.config.cleanup_compact;
     return rules;
@@ -346,12 +381,8 @@ Result<void> LogLoader::load_producers_before(Offset base_offset) {
                             .run_inline();
     if (!loaded) return loaded;
   }
-  const std::size_t floor = log_.segments.floor(state.end_offset());
-  for (std::size_t i = floor == SegmentList::kNone ? 0 : floor; i < log_.segments.size(); ++i) {
-    if (log_.segments[i]->base_offset() >= base_offset) break;
-    const auto replayed = replay_segment(log_.segments[i], state, base_offset).run_inline();
-    if (!replayed && replayed.error() != Errc::corrupt_segment) return replayed;
-  }
+  const auto replayed = replay_segments(log_.segments, state, base_offset).run_inline();
+  if (!replayed) return replayed;
   state.set_end_offset(base_offset);
   return ok();
 }
@@ -397,6 +428,7 @@ Result<void> LogLoader::drop_unused_segment() {
 
 Result<void> LogLoader::remove_segments_from(std::size_t index) {
   has_removed_segments_ |= index < log_.segments.size();
+  if (index == 0) log_.gaps.clear();
   while (log_.segments.size() > index) {
     const auto discarded = log_.discard(log_.segments.remove(index)).run_inline();
     if (!discarded) return discarded;
@@ -514,14 +546,16 @@ Result<void> LogLoader::load_producers() {
   for (const auto& segment : log_.segments) base_offsets.push_back(segment->base_offset());
   const auto cleaned = log_.snapshots.remove_stray(base_offsets).run_inline();
   if (!cleaned) return cleaned;
+  // A replay would end at the damage.
+  if (!recovery_.damaged_file.empty() && recovered_producers_.end_offset() == log_.log_end_offset)
+    log_.producers = std::move(recovered_producers_);
   ProducerReplay replay{log_.segments,
                         log_.producers,
                         log_.snapshots,
                         log_.log_start_offset,
                         log_.log_end_offset,
                         log_.clock.wall_ms(),
-                        log_.config.producer_id_expiration_ms,
-                        params_.clean_shutdown && !has_recovered_};
+                        log_.config.producer_id_expiration_ms};
   return replay.run().run_inline();
 }
 

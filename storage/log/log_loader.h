@@ -1,7 +1,9 @@
 #pragma once
 
+#include <utility>
 #include <vector>
 
+#include "storage/log/gap_search.h"
 #include "storage/log/log.h"
 #include "storage/log/segment_recovery.h"
 
@@ -10,8 +12,8 @@ namespace muir::storage {
 // Fills a Log from its directory: Kafka's LogLoader.  Runs once, blocking, before the Log has an owner.
 class LogLoader {
  public:
-  LogLoader(LogState& log, LogRecovery& recovery, const LogOpenParams& params)
-      : log_(log), recovery_(recovery), params_(params) {
+  LogLoader(LogState& log, LogRecovery& recovery, LogOpenParams params)
+      : log_(log), recovery_(recovery), params_(std::move(params)) {
     recovered_producers_.clear(kNoOffset);
   }
 
@@ -28,6 +30,7 @@ class LogLoader {
   Result<void> finish_swaps();
   Result<Offset> next_offset_of_swap(const std::string& name);
   Result<void> load_epochs();
+  Result<void> load_abort_checksums();
   Result<void> load_segments();
   Result<void> load_segment(Offset base_offset, std::optional<Offset> next_base_offset);
   Result<std::shared_ptr<Segment>> open_segment(Offset base_offset);
@@ -41,6 +44,7 @@ class LogLoader {
   void mended(std::string_view what);
   Result<void> remove_segments_from(std::size_t index);
   Result<void> drop_unused_segment();
+  Result<void> find_gaps();
   Result<void> rebuild_epochs();
   Result<void> restore_first_epochs();
   Result<void> make_end_consistent();
@@ -55,11 +59,11 @@ class LogLoader {
 
   LogState& log_;
   LogRecovery& recovery_;
-  const LogOpenParams& params_;
+  LogOpenParams params_;
+  GapSearch gap_search_{log_, params_};
   std::vector<std::string> names_;  // Of the directory, sorted.
   LeaderEpochs epochs_;
   std::vector<EpochEntry> stored_epochs_;  // What the file had.
-  bool has_recovered_ = false;             // A segment: then the files are not all as a clean stop left them.
   ProducerState recovered_producers_;      // Of the batches below its end offset, while segments are recovered.
   bool epochs_are_damaged_ = false;
   std::vector<std::shared_ptr<Segment>> rebuilt_;

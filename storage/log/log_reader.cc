@@ -222,6 +222,8 @@ Task<Result<LogSlice>> LogReader::read_from_disk(Offset from, std::uint64_t byte
     const auto first = co_await find_first(*segment, from, state_.positions.find(from, segment->base_offset()));
     if (!first) co_return read_failed(*segment, from, first.error());
     if (!*first) {
+      if (const auto gap = state_.gap_after(from); gap && gap->end == end_offset)
+        co_return read_failed(*segment, from, segment->damaged(segment->size_bytes(), Errc::corrupt_segment));
       // Compaction left nothing from here to the end of the segment.  Retention may have shifted the list meanwhile.
       index = state_.segments.floor(segment->base_offset());
       if (index == SegmentList::kNone) co_return Errc::offset_out_of_range;

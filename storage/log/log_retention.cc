@@ -36,34 +36,38 @@ void LogRetention::drop_remote_part() {
   state_.epochs.truncate_from_start(state_.log_start_offset);
 }
 
-DeletableSegments LogRetention::deletable(RetentionKind kind) const {
-  return {
-      state_.segments, state_.config, {state_.log_start_offset, state_.high_watermark, state_.log_end_offset}, kind};
+DeletableSegments LogRetention::deletable(RetentionKind kind, Offset end) const {
+  return {state_.segments,
+          state_.config,
+          {state_.log_start_offset, std::min(end, state_.high_watermark), state_.log_end_offset},
+          kind};
 }
 
 // The leader expires the remote part of a log first.  After that, records past retention do not wait for the store.
-Task<Result<std::size_t>> LogRetention::delete_old_segments() {
+Task<Result<std::size_t>> LogRetention::delete_old_segments(bool may_raise_start) {
   const auto turn = co_await state_.changes.turn();
   const auto may = state_.usable();
   if (!may) co_return may.error();
-  const auto passed = co_await delete_oldest(deletable(RetentionKind::total).below_log_start(), RetentionKind::total);
+  const Offset end = may_raise_start ? state_.high_watermark : state_.log_start_offset;
+  const auto passed =
+      co_await delete_oldest(deletable(RetentionKind::total, end).below_log_start(), RetentionKind::total);
   if (!passed) co_return state_.failed(passed.error());
   Result<std::size_t> expired = std::size_t{0}, uploaded = std::size_t{0};
   const bool has_remote_part = state_.config.uploads_segments && state_.log_start_offset < state_.local_start_offset();
-  if (state_.config.cleanup_delete && !has_remote_part) expired = co_await apply_limits(RetentionKind::total);
+  if (state_.config.cleanup_delete && !has_remote_part) expired = co_await apply_limits(RetentionKind::total, end);
   if (!expired) co_return expired;
-  if (state_.config.uploads_segments) uploaded = co_await apply_limits(RetentionKind::local);
+  if (state_.config.uploads_segments) uploaded = co_await apply_limits(RetentionKind::local, state_.high_watermark);
   if (!uploaded) co_return uploaded;
   co_return *passed + *expired + *uploaded;
 }
 
-Task<Result<std::size_t>> LogRetention::apply_limits(RetentionKind kind) {
-  const auto excess = co_await delete_oldest(deletable(kind).by_size(), kind);
+Task<Result<std::size_t>> LogRetention::apply_limits(RetentionKind kind, Offset end) {
+  const auto excess = co_await delete_oldest(deletable(kind, end).by_size(), kind);
   if (!excess) co_return state_.failed(excess.error());
-  if (deletable(kind).by_time(state_.clock.wall_ms()) == 0) co_return excess;
+  if (deletable(kind, end).by_time(state_.clock.wall_ms()) == 0) co_return excess;
   const auto checked = co_await reader_.check_max_timestamps();  // A damaged index makes no record old.
   if (!checked) co_return checked.error();
-  const auto expired = co_await delete_oldest(deletable(kind).by_time(state_.clock.wall_ms()), kind);
+  const auto expired = co_await delete_oldest(deletable(kind, end).by_time(state_.clock.wall_ms()), kind);
   if (!expired) co_return state_.failed(expired.error());
   co_return *excess + *expired;
 }

@@ -28,14 +28,15 @@ class LogRetention {
   // below the high watermark, and returns their number.  LogFlusher::do_chores() removes their files after
   // file.delete.delay.ms.
   // A log that uploads its segments also applies local.retention.* to the uploaded ones, which keeps its log start.
-  Task<Result<std::size_t>> delete_old_segments();
+  // Without `may_raise_start`, as on a follower, retention removes only records below the log start offset.
+  Task<Result<std::size_t>> delete_old_segments(bool may_raise_start = true);
 
   // Raises the log start offset to the first local segment, when tiering is turned off.
   void drop_remote_part();
 
  private:
-  DeletableSegments deletable(RetentionKind kind) const;
-  Task<Result<std::size_t>> apply_limits(RetentionKind kind);
+  DeletableSegments deletable(RetentionKind kind, Offset end) const;
+  Task<Result<std::size_t>> apply_limits(RetentionKind kind, Offset end);
   Task<Result<std::size_t>> delete_oldest(std::size_t count, RetentionKind kind);
   Task<Result<std::size_t>> delete_uploaded(std::size_t count);
   Task<Result<std::size_t>> remove_first(std::size_t count);

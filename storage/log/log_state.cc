@@ -52,6 +52,10 @@ Task<Result<void>> LogState::write_epochs() {
   co_return ok();
 }
 
+Task<Result<void>> LogState::write_abort_checksums() {
+  return abort_checksums.write(disk, directory, segments, segments.size() - (closed ? 0 : 1));
+}
+
 Task<Result<void>> LogState::sync_names() {
   const auto synced = co_await epochs.sync();
   if (!synced) co_return synced;
@@ -61,6 +65,11 @@ Task<Result<void>> LogState::sync_names() {
 
 Offset LogState::end_offset_of(std::size_t index) const {
   return index + 1 == segments.size() ? log_end_offset : segments[index + 1]->base_offset();
+}
+
+std::optional<LogGap> LogState::gap_after(Offset offset) const {
+  const auto found = std::ranges::upper_bound(gaps, std::max(offset, log_start_offset), {}, &LogGap::end);
+  return found == gaps.end() ? std::nullopt : std::optional(*found);
 }
 
 Task<Result<void>> LogState::discard(std::shared_ptr<Segment> segment) {

@@ -5,8 +5,10 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "storage/disk/disk.h"
+#include "storage/log/abort_checksums.h"
 #include "storage/log/append_queue.h"
 #include "storage/log/directory_names.h"
 #include "storage/log/file_names.h"
@@ -25,6 +27,14 @@ namespace muir::storage {
 
 class LogEncryption;  // log_encryption.h
 
+// Offsets at the start of a log or between two segments whose records may have been lost.  See LogGaps.
+struct LogGap {
+  Offset begin;
+  Offset end;  // The base offset of a segment.
+
+  bool operator==(const LogGap&) const = default;
+};
+
 // The state that several parts of a Log need: its files, its offsets, and the queues that order changes.
 //
 // Owner: the Log, which passes it to its parts, to LogLoader and to SegmentRepair.  No other code has access to it.
@@ -37,6 +47,8 @@ struct LogState {
   Offset local_start_offset() const { return std::max(log_start_offset, segments.first()->base_offset()); }
   // Returns the offset at which the segment with this index ends.
   Offset end_offset_of(std::size_t index) const;
+  // Returns the first gap that ends above `offset` and above the log start offset.
+  std::optional<LogGap> gap_after(Offset offset) const;
 
   // Fails with closed or log_offline if the log must not be changed.
   Result<void> usable() const;
@@ -46,6 +58,8 @@ struct LogState {
 
   // Writes the file of the leader epochs, if they have changed.
   Task<Result<void>> write_epochs();
+  // Writes the checksums of the transaction indexes that no longer grow.  The caller has the turn of `flushes`.
+  Task<Result<void>> write_abort_checksums();
   // Syncs the file of the leader epochs, then the directory.
   Task<Result<void>> sync_names();
   // Moves the files of a segment to the trash and removes its producer snapshot.  Does not change `segments`.
@@ -66,6 +80,8 @@ struct LogState {
   ProducerState producers;
   ProducerSnapshots snapshots;
   SegmentTrash trash;
+  AbortChecksums abort_checksums;
+  std::vector<LogGap> gaps;  // In the order of their offsets.
   std::unique_ptr<LogEncryption> encryption;
   bool needs_space = false;  // A change has failed because the disk is full.
   PositionCache positions;

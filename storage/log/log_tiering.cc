@@ -41,6 +41,7 @@ bool LogTiering::has_waited_for_upload(std::size_t index) const {
 
 std::optional<std::size_t> LogTiering::next_upload() const {
   if (!state_.config.uploads_segments || state_.is_truncating || !state_.usable()) return std::nullopt;
+  if (state_.gap_after(state_.uploaded_end)) return std::nullopt;
   const std::size_t index = state_.segments.floor(std::max(state_.uploaded_end, local_start_offset()));
   const bool is_closed = index + 1 < state_.segments.size();
   if (!is_closed || state_.end_offset_of(index) > state_.last_stable_offset()) return std::nullopt;
@@ -106,11 +107,8 @@ Task<Result<LogPrefix>> LogTiering::prefix_before(Offset base_offset) {
       producers, state_.log_start_offset, base_offset, state_.clock.wall_ms(), state_.config.producer_id_expiration_ms);
   if (!loaded) co_return loaded.error();
   const bool has_snapshot = producers.end_offset() >= base_offset;
-  for (std::size_t i = 0; i + 1 < segments.size() && segments[i]->base_offset() < base_offset; ++i) {
-    if (segments[i + 1]->base_offset() <= producers.end_offset()) continue;
-    const auto replayed = co_await replay_segment(segments[i], producers, base_offset);
-    if (!replayed) co_return replayed.error();
-  }
+  const auto replayed = co_await replay_segments(segments, producers, base_offset);
+  if (!replayed) co_return replayed.error();
   prefix.producer_snapshot = encode_producer_snapshot(producers);
   if (has_snapshot) co_return prefix;
   const auto turn = co_await state_.changes.turn();

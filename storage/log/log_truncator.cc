@@ -62,6 +62,7 @@ Task<Result<std::int64_t>> LogTruncator::truncate_to(Offset offset) {
 }
 
 Task<Result<std::int64_t>> LogTruncator::truncate_in_turn(Offset offset) {
+  if (const auto gap = state_.gap_after(offset)) offset = std::min(offset, gap->begin);  // A log ends in no gap.
   const std::int64_t removed = state_.log_end_offset - offset;
   if (removed <= 0) {
     state_.epochs.truncate_from_end(state_.log_end_offset);
@@ -113,6 +114,7 @@ void LogTruncator::begin_truncation(Offset offset) {
   ++state_.truncations;
   state_.positions.clear();
   state_.uploaded_end = Offset{0};
+  std::erase_if(state_.gaps, [offset](const LogGap& gap) { return offset < gap.end; });
   lowest_truncation_ = std::min(lowest_truncation_.value_or(offset), offset);
 }
 
@@ -208,6 +210,7 @@ Task<Result<void>> LogTruncator::truncate_fully_in_turn(Offset offset, Offset lo
   begin_truncation(offset);
   state_.log_end_offset = offset;
   state_.log_start_offset = log_start_offset;
+  state_.gaps.clear();
   state_.high_watermark = std::clamp(state_.high_watermark, log_start_offset, offset);
   state_.flushed.truncated_to(offset);
   // A Log always has a segment, so the old ones stay in the list until the new one exists.

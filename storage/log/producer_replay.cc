@@ -15,10 +15,6 @@ Task<Result<void>> take_if_there_is_room(ProducerSnapshots& snapshots, const Pro
 }  // namespace
 
 Task<Result<void>> ProducerReplay::run() {
-  if (snapshots.offsets().empty() && after_clean_shutdown) {
-    const auto taken = co_await take_snapshots_of_nothing();
-    co_return taken;
-  }
   // Nothing was there, so nothing can come back by cutting.
   const bool stays_empty = state.is_empty() && state.end_offset() >= end_offset;
   if (end_offset != state.end_offset()) {
@@ -61,19 +57,6 @@ Task<Result<void>> ProducerReplay::remove_snapshots_of_another_log() {
   co_return ok();
 }
 
-Task<Result<void>> ProducerReplay::take_snapshots_of_nothing() {
-  std::vector<Offset> offsets;
-  for (std::size_t i = segments.size() < 2 ? 0 : segments.size() - 2; i < segments.size(); ++i)
-    offsets.push_back(segments[i]->base_offset());
-  offsets.push_back(end_offset);
-  for (const Offset offset : offsets) {
-    state.set_end_offset(offset);
-    const auto taken = co_await snapshots.take(state);
-    if (!taken) co_return taken.error();
-  }
-  co_return ok();
-}
-
 Task<Result<void>> replay_segment(std::shared_ptr<Segment> segment, ProducerState& state, Offset end_offset) {
   const auto first = co_await segment->locate(state.end_offset());
   if (!first && is_damage(first.error())) co_return ok();  // Readers will be told.
@@ -105,6 +88,16 @@ Task<Result<void>> replay_segment(std::shared_ptr<Segment> segment, ProducerStat
     if (!added) co_return added.error();
     state.apply(changes);
   }
+}
+
+Task<Result<void>> replay_segments(const SegmentList& segments, ProducerState& state, Offset end_offset) {
+  const std::size_t floor = segments.floor(state.end_offset());
+  for (std::size_t i = floor == SegmentList::kNone ? 0 : floor; i < segments.size(); ++i) {
+    if (segments[i]->base_offset() >= end_offset) break;
+    const auto replayed = co_await replay_segment(segments[i], state, end_offset);
+    if (!replayed && replayed.error() != Errc::corrupt_segment) co_return replayed;
+  }
+  co_return ok();
 }
 
 }  // namespace muir::storage

@@ -15,16 +15,17 @@ struct ProducerReplay {
   Offset end_offset;
   std::int64_t now_ms;
   std::int64_t expiration_ms;
-  bool after_clean_shutdown = false;  // Then a log without any snapshot has no producers.
 
   Task<Result<void>> run();
 
  private:
-  Task<Result<void>> take_snapshots_of_nothing();
   Task<Result<void>> remove_snapshots_of_another_log();
 };
 
 // Applies the batches of `segment` from state.end_offset() on, as far as they begin below `end_offset`.
 Task<Result<void>> replay_segment(std::shared_ptr<Segment> segment, ProducerState& state, Offset end_offset);
+
+// Does the same with all segments between the end of `state` and `end_offset`.  The list must not change meanwhile.
+Task<Result<void>> replay_segments(const SegmentList& segments, ProducerState& state, Offset end_offset);
 
 }  // namespace muir::storage

@@ -58,7 +58,7 @@ RecordRetention::Fate RecordRetention::fate_of(const wire::BatchView& batch, Cle
     const bool is_empty = batch.record_count() == 0;
     const bool is_useless = transactions.on_control_batch(header, EndTxnMarker::of(batch), is_empty);
     const auto horizon_ms = batch.delete_horizon_ms();
-    fate.drop_records = is_useless && horizon_ms && *horizon_ms <= plan_.now_ms;
+    fate.drop_records = is_useless && !log_.keeps_deletions && horizon_ms && *horizon_ms <= plan_.now_ms;
     fate.sets_horizon = is_useless;
   } else {
     fate.drop_records = transactions.on_batch(header);
@@ -93,7 +93,8 @@ bool RecordRetention::stays(const wire::BatchView& batch, const Seen& record) {
     return false;
   }
   if (record.offset < map_.get(record.hash)) return false;
-  return record.has_value || !batch.has_delete_horizon() || plan_.now_ms < batch.base_timestamp();
+  return record.has_value || log_.keeps_deletions || !batch.has_delete_horizon() ||
+         plan_.now_ms < batch.base_timestamp();
 }
 
 Result<void> RecordRetention::retain(ByteView bytes, CleanedTransactions& transactions, OwnedBytes& out) {
@@ -144,7 +145,7 @@ bool RecordRetention::stays_of_old(const wire::RecordView& record) {
     return false;
   }
   if (record.offset < map_.get(map_.hash(*record.key))) return false;
-  return record.value || segment_modified_ms_ > old_tombstone_horizon_ms_;
+  return record.value || log_.keeps_deletions || segment_modified_ms_ > old_tombstone_horizon_ms_;
 }
 
 Result<void> RecordRetention::retain_old(const wire::LegacyBatchView& message, CleanedTransactions& transactions,

@@ -233,6 +233,12 @@ Result<void> Segment::index_batch(const BatchHeader& header, std::uint32_t posit
   return ok();
 }
 
+Result<void> Segment::index_after_damage(const BatchHeader& header, std::uint32_t position) {
+  if (!can_hold(header.last_offset())) return Errc::corrupt_segment;
+  last_indexed_ = position;
+  return offset_index_.append(header.last_offset(), position);
+}
+
 void Segment::begin_rebuild() {
   offset_index_.table().reset();
   time_index_.table().reset();

@@ -148,10 +148,16 @@ class Segment {
   // The indexes are in memory then; of one that is not the active segment become_inactive() writes them.
   void begin_rebuild();
   Result<void> index_batch(const BatchHeader& header, std::uint32_t position);
+  // Indexes the first intact batch after damage, which readers could not find otherwise.
+  Result<void> index_after_damage(const BatchHeader& header, std::uint32_t position);
+  // Makes readers verify all batches again.
+  void forget_verified() { verified_.remove(0, size_bytes_); }
   // Without `may_cut` the rest of the file stays as it is.
   Task<Result<void>> end_rebuild(std::uint32_t valid_bytes, bool may_cut = true);
 
   Io<FilePtr> file() { return file_.get(); }
+  // Uses a file that gets the name of this segment later.
+  void adopt_file(FilePtr file) { file_.adopt(std::move(file)); }
   const std::string& file_path() const { return file_.path(); }
   // Closes what is open and has no unsynced writes; it is opened again when it is needed.
   void release_files();

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <bit>
 
+#include "storage/log/synced_damage.h"
 #include "storage/log/unprotected_fields.h"
 
 namespace muir::storage {
@@ -76,6 +77,9 @@ class NeighbourCheck {
     return true;
   }
 
+  Offset end_offset() const { return end_offset_; }
+  void continue_at(Offset offset) { end_offset_ = offset; }
+
  private:
   Task<Result<bool>> compare_with_next(ScannedBatch& batch) {
     BatchHeader& header = batch.header;
@@ -110,17 +114,11 @@ class NeighbourCheck {
   bool has_gap_ = false;
 };
 
-}  // namespace
-
-Task<Result<std::uint32_t>> recover_segment(Segment& segment, LeaderEpochs& epochs, ProducerState& producers,
-                                            RecoveryRules rules) {
-  const auto file = co_await segment.file();
-  if (!file) co_return file.error();
-  const std::uint32_t size_before = segment.size_bytes();
-  BatchScanner scanner(*file, 0, size_before, BatchScanner::kSequentialChunkBytes);
-  segment.begin_rebuild();
-  std::uint32_t valid_bytes = 0;
-  NeighbourCheck neighbours(*file, segment, epochs, rules);
+// Indexes the batches of `scanner` up to the first that is wrong, and returns the position after them.
+Task<Result<std::uint32_t>> index_intact_batches(Segment& segment, BatchScanner& scanner, NeighbourCheck& neighbours,
+                                                 LeaderEpochs& epochs, ProducerState& producers,
+                                                 const RecoveryRules& rules) {
+  std::uint32_t valid_bytes = scanner.position();
   for (;;) {
     auto batch = co_await scanner.next();
     if (!batch && batch.error() != Errc::corrupt_segment) co_return batch.error();
@@ -144,9 +142,74 @@ Task<Result<std::uint32_t>> recover_segment(Segment& segment, LeaderEpochs& epoc
     }
     valid_bytes = (*batch)->end_position();
   }
+  co_return valid_bytes;
+}
+
+// A transaction whose marker may be damaged counts as aborted, or the next commit of its producer would include it.
+Result<void> abort_transactions_in(const SyncedDamage& damage, Offset begin, Segment& segment,
+                                   ProducerState& producers) {
+  std::vector<BatchHeader> markers;
+  for (const auto& [id, producer] : producers.producers()) {
+    if (!producer.current_txn_first_offset || !damage.may_end_transaction_of(id, producers)) continue;
+    constexpr std::int16_t kTransactionalControl = 0x30;
+    markers.push_back({.base_offset = begin + std::ssize(markers),
+                       .attributes = kTransactionalControl,
+                       .producer_id = id,
+                       .producer_epoch = producer.producer_epoch});
+  }
+  // Each entry of the index needs an offset of its own.
+  if (std::ssize(markers) > damage.next.header.base_offset - begin) return Errc::corrupt_index;
+  for (const BatchHeader& header : markers) {
+    const EndTxnMarker marker{.is_abort = true, .timestamp = damage.next.header.max_timestamp};
+    if (const auto noted = note_producer(segment, producers, header, marker); !noted) return noted;
+  }
+  return ok();
+}
+
+// Returns whether recovery continues after the damage.  A replica that could end up with other transactions or
+// sequences than the others fetches the records again instead.
+bool pass_over(const SyncedDamage& damage, Offset begin, Segment& segment, ProducerState& producers,
+               const RecoveryRules& rules) {
+  const bool has_header = damage.has_usable_header(producers);
+  if (!has_header && rules.has_other_copy) return false;
+  const auto noted = has_header ? note_producer(segment, producers, *damage.header, std::nullopt)
+                                : abort_transactions_in(damage, begin, segment, producers);
+  return noted && segment.index_after_damage(damage.next.header, damage.next.position);
+}
+
+}  // namespace
+
+Task<Result<std::uint32_t>> recover_segment(Segment& segment, LeaderEpochs& epochs, ProducerState& producers,
+                                            RecoveryRules rules, bool* has_damage) {
+  const auto file = co_await segment.file();
+  if (!file) co_return file.error();
+  const std::uint32_t size_before = segment.size_bytes();
+  segment.begin_rebuild();
+  NeighbourCheck neighbours(*file, segment, epochs, rules);
+  std::uint32_t start = 0, valid_bytes = 0;
+  for (;;) {
+    BatchScanner scanner(*file, start, size_before, BatchScanner::kSequentialChunkBytes);
+    const auto end = co_await index_intact_batches(segment, scanner, neighbours, epochs, producers, rules);
+    if (!end) co_return end.error();
+    valid_bytes = *end;
+    const Offset begin = neighbours.end_offset();
+    if (*end == size_before || rules.synced_end <= begin) break;
+    auto damage = co_await find_end_of_damage(*file, *end, size_before, begin, rules.synced_end);
+    if (!damage) co_return damage.error();
+    if (!*damage) break;
+    NeighbourCheck after_damage = neighbours;
+    after_damage.continue_at((*damage)->next.header.base_offset);
+    const auto fits = co_await after_damage.accept((*damage)->next);
+    if (!fits) co_return fits.error();
+    if (!*fits || !pass_over(**damage, begin, segment, producers, rules)) break;
+    start = (*damage)->next.position;
+    neighbours.continue_at((*damage)->next.header.base_offset);
+  }
   if (valid_bytes < size_before && !rules.may_cut) co_return segment.damaged(valid_bytes, Errc::corrupt_segment);
   const auto ended = co_await segment.end_rebuild(valid_bytes);
   if (!ended) co_return ended.error();
+  if (start > 0) segment.forget_verified();
+  if (has_damage != nullptr) *has_damage = start > 0;
   co_return size_before - valid_bytes;
 }
 

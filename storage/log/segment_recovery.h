@@ -13,15 +13,18 @@ struct RecoveryRules {
   bool distrusts_last_gap = false;
   std::optional<Offset> next_base_offset;  // Both describe the start of the next segment, if they are known.
   std::optional<Epoch> next_epoch;
+  Offset synced_end{0};  // Damage below it is no torn write, so the intact batches after it stay (synced_damage.h).
+  bool has_other_copy = false;
 };
 
 // Walks every batch of a segment that may be torn: checks structure and CRC, cuts the file where the first is wrong,
 // rebuilds the indexes, and notes leader epochs that `epochs` does not know yet.  `producers` is the state of the
 // batches before the segment, and afterwards that of those in it too: it tells where an aborted transaction began.
-// Corrects damaged leader epochs if it may cut.  Returns how many bytes were cut.
-// Fails with corrupt_segment when something would have to be cut and may not be; otherwise with what the disk said.
+// Corrects damaged leader epochs if it may cut.  Returns how many bytes were cut.  Sets `*has_damage` if damaged
+// batches stay. Fails with corrupt_segment when something would have to be cut and may not be; otherwise with what the
+// disk said.
 Task<Result<std::uint32_t>> recover_segment(Segment& segment, LeaderEpochs& epochs, ProducerState& producers,
-                                            RecoveryRules rules);
+                                            RecoveryRules rules, bool* has_damage = nullptr);
 
 // Notes the epochs of all batches that can be walked, without looking at anything else.
 Task<Result<void>> note_epochs(Segment& segment, LeaderEpochs& epochs);

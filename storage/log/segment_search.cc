@@ -1,4 +1,6 @@
 // How a Segment finds batches and records, and where it is cut.
+#include <bit>
+
 #include "storage/log/batch_verifier.h"
 #include "storage/log/file_names.h"
 #include "storage/log/log_encryption.h"
@@ -41,6 +43,15 @@ Task<Result<std::optional<TimestampOffset>>> search_batch(Disk& disk, ByteView s
   co_return found;
 }
 
+// Returns false if damage may have made the present batch of `scanner` claim `target`.  The one before ends at `end`.
+Task<Result<bool>> surely_holds(BatchScanner& scanner, const BatchHeader& header, Offset target, Offset end) {
+  if (std::has_single_bit(static_cast<std::uint64_t>(header.base_offset.value ^ end.value))) co_return false;
+  if (header.base_offset == target) co_return true;
+  const auto intact = co_await scanner.check_crc();
+  if (!intact && !is_damage(intact.error())) co_return intact.error();
+  co_return intact.has_value();
+}
+
 }  // namespace
 
 Error Segment::damaged(std::uint32_t position, Error error) {
@@ -57,7 +68,7 @@ Task<Result<std::optional<ScannedBatch>>> Segment::scan_to(Offset target, ScanSt
   BatchScanner scanner(*file, start.position, size_bytes_, BatchScanner::kLookupChunkBytes);
   scanner.tell(verified_);
   Offset end = base_offset_;
-  std::optional<ScannedBatch> above;  // Begins above the target: right if compaction left nothing there.
+  std::optional<ScannedBatch> above;  // Follows a gap, or is damaged: right if the next batch begins above the target.
   std::optional<std::uint32_t> liar;  // Where one stands whose offsets cannot be.
   for (;;) {
     const auto batch = co_await scanner.next();
@@ -80,7 +91,13 @@ Task<Result<std::optional<ScannedBatch>>> Segment::scan_to(Offset target, ScanSt
       liar = (*batch)->position;
       continue;
     }
-    if (header.last_offset() >= target && header.base_offset <= target) co_return *batch;
+    if (header.last_offset() >= target && header.base_offset <= target) {
+      if (liar) co_return *batch;
+      const auto is_sure = co_await surely_holds(scanner, header, target,
+                                                 (*batch)->position == start.position ? header.base_offset : end);
+      if (!is_sure) co_return is_sure.error();
+      if (*is_sure) co_return *batch;
+    }
     if (header.last_offset() >= target && liar) co_return damaged(*liar, Errc::corrupt_segment);
     if (header.last_offset() >= target) {
       above = **batch;
@@ -115,8 +132,17 @@ Task<Result<std::optional<ScannedBatch>>> Segment::locate_without(OffsetPosition
     auto found = co_await scan_to(target, {before->position, before->offset, false});
     if (found || !is_damage(found.error())) co_return found;
   }
-  auto found = co_await scan_to(target, {});
-  co_return found;
+  const auto found = co_await scan_to(target, {});
+  if (found || !is_damage(found.error())) co_return found;
+  // Recovery gives the first batch after damage an entry, which has only its last offset.
+  const std::uint32_t damage = damaged_at_;
+  const auto next_offset = co_await indexed_offset_from(entry.position + 1);
+  if (!next_offset || !*next_offset) co_return found;
+  const auto next = co_await offset_index_.lookup(**next_offset);
+  if (!next || next->position >= size_bytes_) co_return found;
+  const auto after = co_await scan_to(next->offset, {next->position, next->offset, true});
+  if (after && *after && (*after)->header.base_offset <= target && target <= next->offset) co_return after;
+  co_return damaged(damage, found.error());
 }
 
 Task<Result<Segment::Boundary>> Segment::boundary_before(std::uint32_t start, std::uint64_t end_max) {

@@ -1,11 +1,20 @@
 #include "storage/log/transaction_index.h"
 
 #include <algorithm>
+#include <array>
+
+#include "wire/record/crc32c.h"
 
 namespace muir::storage {
 namespace {
 
 constexpr std::size_t kEntriesPerRead = 120;  // Some 4 KiB.
+
+std::uint32_t checksum_of(const AbortedTxn& txn) {
+  std::array<std::byte, AbortedTxn::kBytes> bytes{};
+  txn.encode(bytes.data());
+  return wire::crc32c(bytes);
+}
 
 }  // namespace
 
@@ -30,6 +39,7 @@ Task<Result<void>> TransactionIndex::check_entries() {
       const bool in_order = txn.first_offset <= txn.last_offset && (!last_ || txn.last_offset > last_->last_offset);
       if (txn.last_offset < base_offset_ || !in_order) co_return Errc::corrupt_index;
       last_ = txn;
+      checksum_ += checksum_of(txn);
     }
     slot += entries->size();
   }
@@ -39,6 +49,7 @@ Task<Result<void>> TransactionIndex::check_entries() {
 void TransactionIndex::reset() {
   unwritten_.clear();
   count_ = written_ = 0;
+  checksum_ = 0;
   last_.reset();
   file_is_longer_ = true;
 }
@@ -48,6 +59,7 @@ Result<void> TransactionIndex::append(const AbortedTxn& txn) {
   unwritten_.push_back(txn);
   last_ = txn;
   ++count_;
+  checksum_ += checksum_of(txn);
   return ok();
 }
 
@@ -113,6 +125,12 @@ Task<Result<void>> TransactionIndex::truncate_to(Offset offset) {
   if (!reaches(offset)) co_return ok();
   const auto kept = co_await first_reaching(offset);
   if (!kept) co_return kept.error();
+  for (std::size_t slot = *kept; slot < count_;) {
+    const auto dropped = co_await read_entries(slot);
+    if (!dropped) co_return dropped.error();
+    for (const AbortedTxn& txn : *dropped) checksum_ -= checksum_of(txn);
+    slot += dropped->size();
+  }
   last_.reset();
   if (*kept > 0) {
     const auto entries = co_await read_entries(*kept - 1);
@@ -151,6 +169,7 @@ Task<Result<void>> TransactionIndex::write_out() {
   if (!written) co_return written.error();
   if (end <= written_) co_return ok();  // Another call has written the same meanwhile.
   unwritten_.erase(unwritten_.begin(), unwritten_.begin() + static_cast<std::ptrdiff_t>(end - written_));
+  unwritten_.shrink_to_fit();
   written_ = end;
   co_return ok();
 }

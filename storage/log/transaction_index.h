@@ -49,6 +49,7 @@ class TransactionIndex {
   Task<Result<void>> sync();
 
   std::size_t size() const { return count_; }
+  std::uint32_t checksum() const { return checksum_; }  // The sum of the CRC-32C of all entries.
   std::optional<AbortedTxn> last() const { return last_; }
   bool reaches(Offset from) const { return last_ && last_->last_offset >= from; }  // Else collect() finds nothing.
   bool must_write_out() const { return unwritten_.size() >= kUnwrittenMax; }
@@ -68,6 +69,7 @@ class TransactionIndex {
   std::size_t written_ = 0;            // Entries that the file has; the others are unwritten_.
   std::vector<AbortedTxn> unwritten_;  // Invariant: count_ == written_ + unwritten_.size().
   std::optional<AbortedTxn> last_;
+  std::uint32_t checksum_ = 0;
   bool file_is_longer_ = false;  // Bytes behind the written entries are to be cut off, if there is a file.
   bool name_is_new_ = false;     // The directory is to be synced.
   bool dirty_ = false;           // Written out and not synced.

@@ -20,7 +20,7 @@ Result<Offset> end_offset_of(Disk& disk, const CleanableLog& log, const Cleanabl
 // A gap that begins below the recovery point was there when the log was synced.
 Result<std::optional<Offset>> find_gap(Disk& disk, const Log& log) {
   const CleanableLog files = log.compactor().cleanable();
-  for (std::size_t i = 0; i + 1 < files.segments.size(); ++i) {
+  for (std::size_t i = log.recovery().has_lost_start ? 1 : 0; i + 1 < files.segments.size(); ++i) {
     const Offset next = files.segments[i + 1].base_offset;
     if (next <= log.recovery_point() || next <= log.log_start_offset()) continue;
     const auto end = end_offset_of(disk, files, files.segments[i]);
@@ -30,13 +30,13 @@ Result<std::optional<Offset>> find_gap(Disk& disk, const Log& log) {
   return std::optional<Offset>();
 }
 
+}  // namespace
+
 bool may_have_been_cleaned(Disk& disk, const std::string& directory) {
   const auto name = parse_partition_directory(directory.substr(directory.find_last_of('/') + 1));
   const auto cleaned = read_offset_checkpoint(disk, parent_directory(directory), kCleanerCheckpoint).run_inline();
   return !name || !cleaned || cleaned->contains({name->topic, name->partition});
 }
-
-}  // namespace
 
 Result<std::optional<Offset>> cut_at_unsynced_gap(Disk& disk, Log& log) {
   if (log.config().cleanup_compact || log.segment_count() < 2) return std::optional<Offset>();

@@ -249,8 +249,13 @@ NodeId PartitionState::nearest_replica(const std::vector<NodeId>& near, Offset f
   return nearest;
 }
 
+// A replica that a reassignment adds counts once it is in sync, because the partition is no less safe without it than
+// before.  An eligible leader must not miss a committed record, and only the metadata tells whether there is one.
 std::int32_t PartitionState::effective_min_isr() const {
-  return std::min(min_insync_replicas_, static_cast<std::int32_t>(followers_.size()) + 1);
+  auto replicas = std::ssize(followers_) + 1;
+  if (!registration_.has_eligible_leaders && registration_.partition_epoch == partition_epoch_)
+    replicas -= std::ranges::count_if(registration_.adding_replicas, [this](NodeId id) { return !isr_.contains(id); });
+  return std::min(min_insync_replicas_, static_cast<std::int32_t>(replicas));
 }
 
 void PartitionState::set_followers(const std::vector<NodeId>& replicas) {

@@ -20,6 +20,7 @@ struct PartitionRegistration {
   std::vector<NodeId> offline_replicas;  // Their log directories are full or have failed.
   // A link copies the log from another cluster.  It has the leader epochs of that cluster, and none of its own.
   bool is_copy = false;
+  bool has_eligible_leaders = false;  // The ELR is not empty (KIP-966).
 };
 
 // What the newest metadata says about brokers.  A follower may join the ISR only while the controller would agree.

@@ -1,83 +1,44 @@
 #!/usr/bin/env python3
 """A process that has lost its registration stops, and a replica on a new disk leads only if the operator says so."""
 
-import base64
 import concurrent.futures
 import contextlib
 import os
-import pathlib
 import shutil
 import signal
-import tempfile
 import time
 import unittest
-from typing import Any
 
-from harness.cluster.cluster import Cluster, Node, start_all
-from harness.cluster.cluster_state import active_controller, partitions_of
+from faults.cluster.replica_steps import (
+    ClusterTest,
+    append,
+    create,
+    elect_unclean,
+    in_sync,
+    leader_of,
+    must,
+    wait_for_end_offset,
+    wait_for_line,
+)
+from harness.cluster.cluster import Node, start_all
+from harness.cluster.cluster_state import active_controller
 from harness.cluster.machines import LOOPBACK
 from harness.free_ports import free_ports
 from harness.freezing import freeze
-from harness.kafka_messages import offset_at, produce
 from harness.polling import eventually
 from harness.record_batch import record_batch
 from harness.schema_client import Client, call_once, errors_in
 
-LATEST = -1
 SHORT_SESSION = {"broker.session.timeout.ms": "2000", "broker.heartbeat.interval.ms": "200"}
+AUTO_JOIN = {"controller.quorum.auto.join.enable": "true"}
 LONG_SESSION = {"broker.session.timeout.ms": "60000", "broker.heartbeat.interval.ms": "100"}
 
 
-def must(node: Node, api: str, **request: Any) -> Any:
-    with contextlib.closing(Client(node.address)) as client:
-        return client.must(api, **request)
-
-
-def leader_of(node: Node, topic: str) -> int | None:
-    return next((one.leader for one in partitions_of(node.address, topic)), None)
-
-
-def in_sync(node: Node, topic: str) -> set[int]:
-    return {broker for one in partitions_of(node.address, topic) for broker in one.in_sync}
-
-
-def create(node: Node, topic: str, replicas: list[int], configs: dict[str, str] | None = None) -> None:
-    values = {"min.insync.replicas": "1", **(configs or {})}
-    must(node, "CreateTopics", timeout_ms=30000, topics=[{
-        "name": topic, "num_partitions": -1, "replication_factor": -1, "assignments": [{"broker_ids": replicas}],
-        "configs": [{"name": name, "value": value} for name, value in values.items()]}])
-    eventually("the topic has a leader", lambda: leader_of(node, topic) == replicas[0])
-
-
-def append(node: Node, topic: str) -> None:
-    with contextlib.closing(Client(node.address)) as client:
-        batch = record_batch([b"acknowledged"], int(time.time() * 1000))
-        eventually("the record is acknowledged", lambda: produce(client.connection, topic, 0, batch).error == 0)
-
-
-def wait_for_end_offset(node: Node, topic: str, end: int) -> None:
-    with contextlib.closing(Client(node.address)) as client:
-        eventually(f"{topic} ends at {end}", lambda: offset_at(client.connection, topic, 0, LATEST) == (0, end))
-
-
-def wait_for_line(node: Node, text: str) -> None:
-    eventually(f"node {node.node_id} logs {text!r}", lambda: text in node.log.read_text())
-
-
-def elect_unclean(node: Node, topic: str) -> None:
-    must(node, "ElectLeaders", election_type=1, topic_partitions=[{"topic": topic, "partitions": [0]}])
-
-
-class Replacement(unittest.TestCase):
-    def start(self, settings: dict[str, str], roles: list[str]) -> Cluster:
-        self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="replacement-")))
-        self.cluster = self.enterContext(Cluster(self.folder, settings, [None] * len(roles), roles=roles))
-        return self.cluster
-
-    def twin_of(self, node: Node, settings: dict[str, str]) -> Node:
-        """Returns a broker with the same id, another address and an empty disk."""
-        twin = Node(self.folder / "twin", LOOPBACK, node.node_id, None, settings, free_ports(2), "broker")
-        self.cluster.prepare(twin, [])
+class Replacement(ClusterTest):
+    def twin_of(self, node: Node, settings: dict[str, str], roles: str = "broker") -> Node:
+        """Returns a node with the same id, another address and an empty disk."""
+        twin = Node(self.folder / "twin", LOOPBACK, node.node_id, None, settings, free_ports(2), roles)
+        self.cluster.prepare(twin, ["--no-initial-controllers"] if "controller" in roles else [])
         self.addCleanup(twin.kill)
         return twin
 
@@ -149,18 +110,58 @@ class Replacement(unittest.TestCase):
         must(cluster.node(active_controller(broker.address)), "UnregisterBroker", broker_id=1)
         self.assert_stops(broker, "no longer registered as broker 1")
 
-    def test_a_controller_outlives_three_late_registrations_of_its_former_process(self) -> None:
+    def test_a_controller_outlives_late_registrations(self) -> None:
         (controller,) = self.start(LONG_SESSION, ["broker", "controller"]).pure_controllers
         wait_for_line(controller, "Kafka Server started")
-        directory_id = (controller.metadata / "meta.properties").read_text().split("directory.id=")[1].split()[0]
-        former = b"f" * 10 + base64.urlsafe_b64decode(directory_id + "==")[10:]
         listener = {"name": "CONTROLLER", "host": "127.0.0.1", "port": controller.controller_port}
 
-        for sent in range(4):
-            eventually("it is registered", lambda sent=sent: controller.log.read_text().count("Registered this controller again") == sent)
-            must(controller, "ControllerRegistration", controller_id=controller.node_id, incarnation_id=former, listeners=[listener])
+        for sent in range(1, 5):
+            must(controller, "ControllerRegistration", controller_id=controller.node_id, incarnation_id=b"f" * 16, listeners=[listener])
+            eventually("it is registered", lambda sent=sent: controller.log.read_text().count("Registered this controller") == sent)
 
-        self.assert_stops(controller, f"no longer registered as controller {controller.node_id}")
+    def start_with_standby(self, roles: str) -> Node:
+        cluster = self.start({}, ["broker", roles, roles, roles])
+        eventually("a controller is active", lambda: active_controller(cluster.node(1).address) > 0)
+        standby = cluster.node(3 if active_controller(cluster.node(1).address) == 2 else 2)
+        wait_for_line(standby, "Kafka Server started")
+        return standby
+
+    def assert_keeps_its_id(self, roles: str, copies_disk: bool, message: str) -> None:
+        running = self.start_with_standby(roles)
+        twin = self.twin_of(running, {**AUTO_JOIN, "initial.broker.registration.timeout.ms": "5000"}, roles)
+        if copies_disk:
+            freeze(running.process.pid)
+            shutil.rmtree(twin.metadata)
+            shutil.copytree(running.metadata, twin.metadata)
+            os.kill(running.process.pid, signal.SIGCONT)
+
+        twin.launch()
+
+        self.assert_stops(twin, message)
+        wait_for_line(running, "Another process has registered with the node.id")
+        self.assertIsNone(running.process.poll())
+        self.assertNotIn("The voters of the metadata quorum have changed", running.log.read_text())
+
+    def test_a_node_with_both_roles_keeps_its_id(self) -> None:
+        self.assert_keeps_its_id("broker,controller", False, "another process is registered with node.id")
+
+    def test_a_controller_keeps_its_id_against_an_empty_node(self) -> None:
+        self.assert_keeps_its_id("controller", False, "no longer registered as controller")
+
+    def test_a_controller_keeps_its_id_against_a_copy_of_its_disk(self) -> None:
+        self.assert_keeps_its_id("controller", True, "no longer registered as controller")
+
+    def test_a_replaced_controller_stops_when_it_wakes_up(self) -> None:
+        old = self.start_with_standby("controller")
+        freeze(old.process.pid)
+        new = self.twin_of(old, AUTO_JOIN, "controller")
+        new.launch()
+        wait_for_line(new, "Joined the quorum of controllers")
+
+        os.kill(old.process.pid, signal.SIGCONT)
+
+        self.assert_stops(old, "no longer registered as controller")
+        self.assertIsNone(new.process.poll())
 
     def test_unclean_elections_prefer_the_longest_log_to_a_new_disk(self) -> None:
         cluster = self.start(LONG_SESSION, ["broker", "broker", "broker", "controller"])

@@ -7,6 +7,7 @@
 #include "server/kraft/channel/registration_fields.h"
 #include "server/kraft/quorum/unsupported_metadata.h"
 #include "server/metadata/link_resources.h"
+#include "server/metadata/log_report.h"
 #include "server/metadata/registration_fields.h"
 #include "server/metadata/supported_features.h"
 #include "server/runtime/log.h"
@@ -48,10 +49,17 @@ Task<ConfigResult<>> BrokerLifecycle::register_broker(std::vector<Endpoint> adve
   Instant logged_at{};
   for (;;) {
     const auto response = co_await send_registration(epoch_of_clean_stop.value_or(-1));
-    const ErrorCode code = response.error_code;
+    ErrorCode code = response.error_code;
     if (code == ErrorCode::NONE) {
       epoch_ = response.broker_epoch;
-      co_return ConfigResult<>{};
+      // The session begins with the first heartbeat.  Until then a late registration can replace this one.
+      const Beat first = co_await beat(false, false);
+      if (first.error != ErrorCode::STALE_BROKER_EPOCH) {
+        loading_pauses_.emplace(*Shard::current());
+        co_return ConfigResult<>{};
+      }
+      epoch_ = -1;
+      code = ErrorCode::DUPLICATE_BROKER_REGISTRATION;
     }
     std::string cause = cause_of_refusal(code, config_.node_id, cluster_id_);
     if (const auto failures = controller_.remote().failures();
@@ -81,6 +89,7 @@ Task<wire::BrokerRegistrationResponse> BrokerLifecycle::send_registration(std::i
   SupportedFeatures features = supported_features();
   if (has_key_source(config_)) features.emplace(kEncryptionFeature, FeatureRange{0, 1});
   features.emplace(kLinksFeature, FeatureRange{0, 1});
+  features.emplace(kLogReportsFeature, FeatureRange{0, 1});
   copy_features(features, request.features);
   request.rack = std::nullopt;
   if (config_.broker_rack) request.rack = *config_.broker_rack;
@@ -97,13 +106,12 @@ bool BrokerLifecycle::is_registered_in(const MetadataImage& image) const {
   return own != nullptr && own->incarnation_id == incarnation_ && own->epoch == epoch_;
 }
 
-Task<void> BrokerLifecycle::verify_registration() {
-  const Instant now = Shard::current()->clock().now();
-  // The first call only sets the time: the registration usually is in one of the next batches.
-  const bool is_first = next_verification_ == Instant{};
-  if (now < next_verification_) co_return;
-  next_verification_ = now + config_.broker_heartbeat_interval_ms;
-  if (!is_first) co_await beat(true, false);
+Task<void> BrokerLifecycle::keep_session() {
+  for (;;) {
+    const bool is_loading = co_await loading_pauses_->sleep(config_.broker_heartbeat_interval_ms);
+    if (!is_loading) co_return;
+    co_await beat(false, false);
+  }
 }
 
 Task<void> BrokerLifecycle::apply(MetadataImagePtr image, const MetadataChanges&) {
@@ -114,6 +122,7 @@ Task<void> BrokerLifecycle::apply(MetadataImagePtr image, const MetadataChanges&
 // Later metadata assigns roles to the other process.  This one must not take them, for example to lead with its old
 // logs.
 void BrokerLifecycle::replaced() {
+  if (!loading_pauses_) return;  // register_broker() tries again.
   if (std::exchange(is_replaced_, true)) return;
   metadata_.stop();
   stop();
@@ -312,6 +321,7 @@ Task<void> BrokerLifecycle::report_directories() {
 
 void BrokerLifecycle::stop() {
   is_stopping_ = true;
+  if (loading_pauses_) loading_pauses_->stop();
   if (sleeping_ != nullptr) sleeping_->wake();
 }
 

@@ -12,6 +12,7 @@
 #include "server/config/broker_config.h"
 #include "server/kraft/channel/controller_channel.h"
 #include "server/metadata/metadata_publisher.h"
+#include "server/replica/partitions/periodic.h"
 #include "server/replica/partitions/topic_id_partition.h"
 #include "wire/base/uuid.h"
 
@@ -33,9 +34,10 @@ class BrokerLifecycle final : public MetadataSubscriber {
   // Returns whether the registration of this broker in `image` is that of this process.
   bool is_registered_in(const MetadataImage& image) const;
 
-  // Asks the controller whether the registration is still valid, at most once in a heartbeat interval.  For a fenced
-  // broker that waits for its registration in the metadata.
-  Task<void> verify_registration();
+  // Sends heartbeats until end_loading() or stop(), so that no other process can take the id of a broker that is
+  // loading its logs.  They do not unfence it, because no metadata is published yet.  One task.
+  Task<void> keep_session();
+  void end_loading() { loading_pauses_->stop(); }
 
   // Stops the publisher if `image` lacks the registration of this process.
   Task<void> apply(MetadataImagePtr image, const MetadataChanges& changes) override;
@@ -101,7 +103,7 @@ class BrokerLifecycle final : public MetadataSubscriber {
   std::vector<Uuid> log_dirs_;
   bool is_replaced_ = false;  // The cluster does not have this registration any more.
   bool is_reporting_directories_ = false;
-  Instant next_verification_{};
+  std::optional<Periodic> loading_pauses_;  // Set by the registration.
   std::atomic<std::int64_t> epoch_{-1};
   Assignments assignments_;  // Not reported yet.
   bool is_telling_assignments_ = false;

@@ -8,6 +8,7 @@
 #include "server/cli/commands/upkeep_verbs.h"
 #include "server/cli/commands/verbs.h"
 #include "server/client/admin/json_values.h"
+#include "server/client/balancer/broker_removal.h"
 #include "server/client/balancer/executor.h"
 
 namespace muir::server {
@@ -24,6 +25,7 @@ using operations::json_text;
 struct BalanceOptions {
   bool is_dry_run = false;
   balancer::BalanceSettings settings;
+  balancer::BrokerId leaving = -1;  // For remove-broker.
 };
 
 // The limits are those of the keys muir.balancer.*.
@@ -135,8 +137,38 @@ operations::JsonResult balance(ClusterConnection& cluster, const BalanceOptions&
                       {"warnings", std::move(warnings)}};
 }
 
+operations::JsonResult remove_broker(ClusterConnection& cluster, const BalanceOptions& options) {
+  if (const auto checked = check(options.settings); !checked) return checked.error();
+  Plan plan;
+  balancer::Executor executor(cluster, options.settings, hooks_for(cluster, plan));
+  if (!options.is_dry_run)
+    if (const auto resumed = executor.resume(); !resumed) return resumed.error();
+  const auto state = balancer::read_cluster_state(cluster, options.settings.disk_percent_max);
+  if (!state) return state.error();
+  if (const auto checked = balancer::check_removal(cluster, *state, options.leaving); !checked) return checked.error();
+  auto planned = balancer::plan_removal(state->load, options.leaving);
+  if (!planned) return planned.error();
+  plan = std::move(*planned);
+  if (!options.is_dry_run) {
+    if (const auto executed = executor.execute(plan); !executed) return executed.error();
+    if (const auto removed = balancer::unregister_empty_broker(cluster, options.leaving); !removed)
+      return removed.error();
+  }
+  json::array warnings;
+  for (const std::string& warning : executor.progress().warnings) warnings.push_back(json_text(warning));
+  return json::object{{"is_dry_run", options.is_dry_run},
+                      {"broker", options.leaving},
+                      {"moves", describe_moves(plan)},
+                      {"brokers", describe_brokers(state->load, balancer::after_plan(state->load, plan))},
+                      {"planned_bytes", copied_bytes_of(plan)},
+                      {"warnings", std::move(warnings)}};
+}
+
 std::string summary_of(const json::value& result) {
   const std::size_t moves = result.at("moves").as_array().size();
+  if (result.as_object().contains("broker") && !result.at("is_dry_run").as_bool())
+    return fmt::format("Broker {} is empty and unregistered. Disable its service, or it registers again.",
+                       cell_text(result.at("broker")));
   if (moves == 0) return "There is nothing to move.";
   if (result.at("is_dry_run").as_bool())
     return fmt::format("The plan changes {} partitions and copies {}. Without --dry-run it is carried out.", moves,
@@ -167,6 +199,14 @@ void show_balance(const json::value& result, Report& report) {
   report.add_sentence(summary_of(result));
 }
 
+void add_move_options(const Command& command, BalanceOptions& options) {
+  balancer::BalanceSettings& settings = options.settings;
+  command.add_flag("--dry-run", options.is_dry_run, "Show the plan and change nothing");
+  command.add("--throttle", settings.throttle_bytes_per_second, "Bytes a second that each broker sends or receives")
+      .show_default();
+  command.add("--batch-size", settings.batch_size, "Partitions that are copied at the same time").show_default();
+}
+
 }  // namespace
 
 void add_balance_verb(Verbs& verbs, const Command& cluster) {
@@ -176,16 +216,25 @@ void add_balance_verb(Verbs& verbs, const Command& cluster) {
       {"balance", "Move replicas and leaders until the brokers have equal shares", "muir cluster balance --dry-run",
        [options](ClusterConnection& connection) { return balance(connection, *options); }, show_balance});
   balancer::BalanceSettings& settings = options->settings;
-  command.add_flag("--dry-run", options->is_dry_run, "Show the plan and change nothing");
-  command.add("--throttle", settings.throttle_bytes_per_second, "Bytes a second that each broker sends or receives")
-      .show_default();
-  command.add("--batch-size", settings.batch_size, "Partitions that are copied at the same time").show_default();
+  add_move_options(command, *options);
   command.add("--tolerance-percent", settings.tolerance.percent, "How far bytes and leaders may be from the mean")
       .show_default();
   command.add("--tolerance-bytes", settings.tolerance.bytes_min, "A difference in bytes that is always tolerated")
       .show_default();
   command.add("--max-disk-percent", settings.disk_percent_max, "Fill no disk beyond this, and relieve fuller ones")
       .show_default();
+}
+
+void add_remove_broker_verb(Verbs& verbs, const Command& cluster) {
+  const auto options = std::make_shared<BalanceOptions>();
+  const Command command =
+      verbs.add(cluster, {"remove-broker", "Move all replicas off a broker, and unregister it",
+                          "muir cluster remove-broker 4 --dry-run",
+                          [options](ClusterConnection& connection) { return remove_broker(connection, *options); },
+                          show_balance, Verb::Effect::destructive});
+  command.add("ID", options->leaving, "The node.id of the broker").required();
+  add_move_options(command, *options);
+  command.add("--max-disk-percent", options->settings.disk_percent_max, "Fill no disk beyond this").show_default();
 }
 
 }  // namespace muir::server

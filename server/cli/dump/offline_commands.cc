@@ -5,6 +5,7 @@
 #include <set>
 #include <vector>
 
+#include "server/cli/dump/remains_command.h"
 #include "server/config/config_text.h"
 #include "server/kraft/quorum/feature_levels.h"
 #include "server/process/configuration_file.h"
@@ -17,6 +18,7 @@ namespace {
 Command add_log_dump(const Command& program) {
   const Command log = program.add_command("log", "Read the files of a log directory");
   log.require_command();
+  add_remains_command(log);
   return log.add_command("dump", "Print segments, indexes and snapshots, as kafka-dump-log does");
 }
 

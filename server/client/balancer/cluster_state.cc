@@ -30,7 +30,7 @@ void add_partitions(ClusterState& state) {
       const bool is_moving = running != state.reassignments.end();
       const bool is_whole = !layout.is_offline() && !layout.is_under_replicated() && layout.offline_replicas.empty();
       state.load.partitions[{name, index}] = {is_moving ? running->second.target : layout.replicas, layout.leader, 0,
-                                              is_whole && !is_moving};
+                                              is_whole && !is_moving, !layout.is_offline() && !is_moving};
       for (const BrokerId id : layout.replicas)
         if (!state.layout.brokers.contains(id)) state.missing_brokers.insert(id);
     }

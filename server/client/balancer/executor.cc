@@ -66,8 +66,8 @@ OperationResult<> reassign(ClusterConnection& cluster, const Targets& targets) {
 // Returns whether `move` is still safe, and then takes its room from `load`.
 bool admit(const Move& move, ClusterLoad& load) {
   const auto partition = load.partitions.find(move.partition);
-  if (partition == load.partitions.end() || !partition->second.is_movable || partition->second.replicas != move.from)
-    return false;
+  if (partition == load.partitions.end() || partition->second.replicas != move.from) return false;
+  if (!(move.is_removal ? partition->second.is_replaceable : partition->second.is_movable)) return false;
   const std::int64_t size = partition->second.size_bytes;
   for (const BrokerId id : move.added()) {
     const auto broker = load.brokers.find(id);

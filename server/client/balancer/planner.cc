@@ -278,7 +278,7 @@ Plan plan_balance(const ClusterLoad& load, const Tolerance& tolerance) { return 
 ClusterLoad after_plan(ClusterLoad load, const Plan& plan) {
   const auto take_room = [&load](const std::vector<BrokerId>& replicas, std::int64_t bytes) {
     for (const BrokerId id : replicas)
-      if (auto& room = load.brokers.at(id).room_bytes) *room -= bytes;
+      if (load.brokers.contains(id) && load.brokers.at(id).room_bytes) *load.brokers.at(id).room_bytes -= bytes;
   };
   for (const Move& move : plan) {
     PartitionLoad& partition = load.partitions.at(move.partition);

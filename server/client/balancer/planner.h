@@ -27,6 +27,7 @@ struct PartitionLoad {
   BrokerId leader = -1;
   std::int64_t size_bytes = 0;  // Of the largest replica.
   bool is_movable = true;       // All replicas are in sync, and none is being moved.
+  bool is_replaceable = true;   // It has a leader, and none of its replicas is being moved.
 };
 
 struct ClusterLoad {
@@ -47,6 +48,7 @@ struct Move {
   std::vector<BrokerId> to;
   BrokerId leader = -1;  // Before the move.  Afterwards it is the first of `to`.
   std::int64_t size_bytes = 0;
+  bool is_removal = false;  // It empties a broker, so not all replicas have to be in sync.
 
   std::vector<BrokerId> added() const;  // The brokers that have to copy the partition.
   std::int64_t copied_bytes() const { return size_bytes * std::ssize(added()); }

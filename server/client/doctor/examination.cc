@@ -167,6 +167,7 @@ class Examination {
     Subject broker{Subject::Kind::broker, std::to_string(id)};
     broker.settings = read_settings(cluster, {ConfigResource::Type::broker, broker.name}).value_or(Settings());
     if (facts_.broker.values.empty()) facts_.broker = broker.settings;
+    if (!broker.settings.values.empty()) facts_.retentions.insert(retention_of(broker.settings));
     const auto load = state_.load.brokers.find(id);
     broker.has_full_disk = load != state_.load.brokers.end() && load->second.room_bytes.value_or(0) < 0;
     subjects_.push_back(std::move(broker));

@@ -137,7 +137,7 @@ constexpr Rule kClusterRules[] = {
     {"missing-broker", error,
      [](Of, In c) { return when(!c.missing_brokers.empty(), fmt::format("brokers: {}", fmt::join(c.missing_brokers, ","))); },
      "These brokers have replicas and are not running.",
-     "Start them, or reassign their partitions and unregister them."},
+     "Start them, or run muir cluster remove-broker."},
     {"no-active-controller", error,
      [](Of, In c) { return when(c.lacks_active_controller, "no controller responds"); },
      "No leader is elected and no ISR changes, so acks=all fails wherever a replica has stopped.",
@@ -179,6 +179,10 @@ constexpr Rule kBrokerRules[] = {
      [](Of s, In) { return when(s.has_full_disk, "a disk is more than 85% full"); },
      "A full disk takes no more records.",
      "Lower the retention of large topics, add a disk, or run muir cluster balance."},
+    {"different-retention", warning,
+     [](Of s, In c) { return when(c.retentions.size() > 1 && !s.settings.values.empty(), retention_of(s.settings)); },
+     "The brokers have different defaults. While the strictest one leads, it deletes records on all replicas.",
+     "Give all brokers the same log.retention.* and log.cleanup.policy."},
     {"temporary-directory", warning, in_temporary_directory,
      "The system deletes files in /tmp, at a reboot or by age.",
      "Stop the broker, move the directory, and change log.dirs."},
@@ -395,6 +399,14 @@ std::vector<Finding> apply_rules(const std::vector<Subject>& subjects, const Clu
   std::ranges::stable_sort(findings, {},
                            [](const Finding& one) { return std::pair(one.rule->severity, one.rule->id); });
   return findings;
+}
+
+std::string retention_of(const Settings& broker) {
+  std::int64_t minutes = broker.number("log.retention.hours").value_or(0) * 60;
+  minutes = broker.number("log.retention.minutes").value_or(minutes);
+  return fmt::format("log.retention.ms={}, log.retention.bytes={}, log.cleanup.policy={}",
+                     std::max<std::int64_t>(broker.number("log.retention.ms").value_or(minutes * 60'000), -1),
+                     broker.text("log.retention.bytes"), broker.text("log.cleanup.policy"));
 }
 
 }  // namespace muir::server::doctor

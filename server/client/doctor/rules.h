@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <string_view>
@@ -34,7 +35,11 @@ struct ClusterFacts {
   bool has_transactions_topic = false;
   std::int64_t unbalanced_bytes = 0;  // What the balancer would copy.
   Settings broker;                    // Those of one broker, for the limits that clients have to keep.
+  std::set<std::string> retentions;   // The result of retention_of() for each broker.
 };
+
+// Describes the default retention of a broker.  Equal retentions have equal texts.
+std::string retention_of(const Settings& broker);
 
 // The input of a rule.  The members after `settings` describe a broker, a topic, a tenant and a link.
 struct Subject {

@@ -279,7 +279,7 @@ Housekeeping Controller::elect_unclean_leaders(const ControllerRequest& context)
   RecordBatch records;
   server::elect_unclean_leaders(context_for(context), records);
   const bool has_more = records.size() >= kElectionsPerStepMax;
-  return {.records = records.take(), .has_more = has_more, .reason = "unclean.leader.election.enable"};
+  return {.records = records.take(), .has_more = has_more, .reason = "the best log, or unclean.leader.election.enable"};
 }
 
 Housekeeping Controller::sweep_expired_tokens(const ControllerRequest& context) {

@@ -13,6 +13,9 @@ namespace {
 
 constexpr std::chrono::seconds kActivationMax{5};
 constexpr std::chrono::milliseconds kActivationCheckInterval{5};
+// How long an unclean election waits for reports, before it asks the brokers.
+constexpr int kReportChecks = 10;
+constexpr std::chrono::milliseconds kReportCheckInterval{100};
 // The longest sleep of run_housekeeping().
 constexpr std::chrono::seconds kIdleSleep{1};
 
@@ -68,6 +71,7 @@ Task<Result<Committed>> ControllerService::decide_at_home(DecisionToMake to_make
   if (const auto* const election = to_make.request_if<wire::ElectLeadersRequest>())
     log_ends = co_await log_ends_for(election);
   surroundings.log_ends = &log_ends;
+  surroundings.reported_logs = &reported_logs_;
   // A failed commit makes room as well: its records are withdrawn.
   while (heartbeat == nullptr && is_active() && controller_.is_full())
     static_cast<void>(co_await commit_up_to(applied_end_));
@@ -79,6 +83,7 @@ Task<Result<Committed>> ControllerService::decide_at_home(DecisionToMake to_make
   const auto reported_voters = quorum_.reported_voters();
   surroundings.kraft_version = quorum_.appended_kraft_version();
   surroundings.can_upgrade_kraft_version = reported_voters.has_value();
+  if (const auto* const change = to_make.request_if<wire::AlterPartitionRequest>()) take_log_reports(*change);
   Decision<> decision = to_make.make(controller_, surroundings);
   const auto* const registration = to_make.request_if<wire::BrokerRegistrationRequest>();
   if (registration != nullptr && decision.records.empty())
@@ -115,9 +120,27 @@ Task<Result<void>> ControllerService::commit_for(const wire::BrokerHeartbeatRequ
   co_return committed;
 }
 
+void ControllerService::take_log_reports(const wire::AlterPartitionRequest& request) {
+  for (const auto& [tag, content] : request.unknown_tagged_fields.tags()) {
+    auto reports = tag == kLogReportsTag ? decode_log_reports(content) : std::nullopt;
+    if (!reports) continue;
+    reported_logs_.add(controller_.image(), NodeId{request.broker_id}, request.broker_epoch, std::move(*reports),
+                       shard_.clock().now());
+    is_unclean_election_due_ = true;
+  }
+}
+
 Task<LogEnds> ControllerService::log_ends_for(const wire::ElectLeadersRequest* request) {
-  if (!is_active()) co_return LogEnds();
-  LogEnds wanted = controller_.log_ends_wanted(surroundings(), request);
+  const auto will_report = [this](const auto& one) {
+    return reports_logs(controller_.image().cluster, one.first.broker);
+  };
+  LogEnds wanted;
+  for (int checks = 0;; ++checks) {
+    if (!is_active()) co_return LogEnds();
+    wanted = controller_.log_ends_wanted(surroundings(), request);
+    if (checks == kReportChecks || is_stopping_ || std::ranges::none_of(wanted, will_report)) break;
+    co_await sleep_until(shard_.clock().now() + kReportCheckInterval);
+  }
   if (wanted.empty() || !read_log_ends) co_return std::move(wanted);
   auto reading = read_log_ends(controller_.image(), std::move(wanted));
   co_return co_await std::move(reading);
@@ -135,11 +158,13 @@ Task<void> ControllerService::elect_unclean_leaders() {
     has_more = work.has_more;
     if (!append(std::move(work))) break;
   }
+  reported_logs_.remove_outdated(controller_.image());
   is_electing_ = false;
 }
 
 ControllerRequest ControllerService::surroundings() const {
   ControllerRequest surroundings;
+  surroundings.reported_logs = &reported_logs_;
   surroundings.now = shard_.clock().now();
   surroundings.wall_ms = shard_.clock().wall_ms();
   surroundings.next_offset = quorum_.log_end_offset();
@@ -219,6 +244,7 @@ void ControllerService::on_leader(Epoch epoch) {
 
 void ControllerService::on_resigned(Epoch) {
   epoch_.reset();
+  reported_logs_ = ReportedLogs();
   controller_.resign();
   controller_.rollback();
   applied_end_ = committed_end_.offset;

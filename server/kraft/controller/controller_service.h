@@ -127,6 +127,7 @@ class ControllerService final : public MetadataListener {
   Task<Result<Committed>> decide_at_home(DecisionToMake to_make, ControllerRequest surroundings);
   ControllerRequest surroundings() const;
   Task<LogEnds> log_ends_for(const wire::ElectLeadersRequest* request);
+  void take_log_reports(const wire::AlterPartitionRequest& request);
   Task<void> elect_unclean_leaders();
   Task<Result<void>> commit_for(const wire::BrokerHeartbeatRequest& heartbeat, bool has_records);
   Result<void> append(std::vector<OwnedBytes> records, bool is_atomic, std::string_view reason);
@@ -147,6 +148,7 @@ class ControllerService final : public MetadataListener {
   std::vector<Due> chores_;
   SnapshotWriter snapshots_{quorum_, shard_.clock()};
   ElectionLog election_log_;
+  ReportedLogs reported_logs_;
   std::multiset<std::pair<NodeId, std::int64_t>> waiting_heartbeats_;  // By broker and epoch; they wait for a commit.
   bool is_unclean_election_due_ = false;
   bool is_electing_ = false;  // elect_unclean_leaders() runs.

@@ -6,6 +6,8 @@
 
 #include <fmt/format.h>
 
+#include "server/kraft/controller/best_log.h"
+
 namespace muir::server {
 
 const Permissions& DecideContext::permissions() const {
@@ -65,6 +67,11 @@ std::int32_t DecideContext::min_isr(const TopicImage& topic) const {
   return std::min(election_settings(topic.name.view()).min_insync_replicas, replicas);
 }
 
+const ReportedLogs::Entry* DecideContext::report_of(NodeId broker, const PartitionKey& key) const {
+  if (request.reported_logs == nullptr) return nullptr;
+  return request.reported_logs->find(image(), {broker, key.topic_id, key.partition});
+}
+
 bool DecideContext::is_unclean_election_enabled(StoredTopicView topic) const {
   return election_settings(topic).is_unclean_election_enabled;
 }
@@ -80,6 +87,7 @@ PartitionChange::Cluster DecideContext::cluster_for(const TopicImage& topic, con
     return may_lead(id) && has_online_dir(id);
   };
   cluster.default_dir = [this](NodeId id) { return default_dir(id); };
+  cluster.best_log = [this](const PartitionKey& key, NodeId last) { return choose_best_log(*this, key, last); };
   cluster.options = record_options();
   cluster.min_isr = min_isr(topic);
   return cluster;

@@ -18,6 +18,7 @@
 #include "server/kraft/controller/partition_change.h"
 #include "server/kraft/controller/permissions.h"
 #include "server/kraft/controller/placement.h"
+#include "server/kraft/controller/reported_logs.h"
 #include "server/metadata/mutation_quota.h"
 #include "wire/base/clock.h"
 
@@ -38,6 +39,7 @@ struct ControllerRequest {
   MutationQuota* mutation_quota = nullptr;     // Null: there is none.
   const auth::Principal* principal = nullptr;  // Who sent it.  Null: this process.
   const LogEnds* log_ends = nullptr;  // For unclean elections; to read them takes I/O.  Null: no broker was asked.
+  const ReportedLogs* reported_logs = nullptr;  // Null: there are none.
 
   auth::Principal sender() const { return principal == nullptr ? auth::Principal{} : *principal; }
 };
@@ -81,6 +83,9 @@ struct DecideContext {
   // min.insync.replicas, but never more than the topic has replicas.
   std::int32_t min_isr(const TopicImage& topic) const;
   bool is_unclean_election_enabled(StoredTopicView topic) const;
+
+  // Returns what a broker has reported of its replica, or null.
+  const ReportedLogs::Entry* report_of(NodeId broker, const PartitionKey& key) const;
 
   // What PartitionChange needs to know; `may_lead` on top of an online directory.
   PartitionChange::Cluster cluster_for(const TopicImage& topic, const PartitionRegistration& partition,

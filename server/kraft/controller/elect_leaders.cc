@@ -1,5 +1,6 @@
 #include "server/kraft/controller/elect_leaders.h"
 
+#include <algorithm>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -171,7 +172,10 @@ void balance_leaders(const DecideContext& context, RecordBatch& records) {
 
 void elect_unclean_leaders(const DecideContext& context, RecordBatch& records) {
   const auto elect_one = [&](const TopicImage& topic, PartitionId index, const PartitionRegistration& partition) {
-    if (partition.has_leader() || !context.is_unclean_election_enabled(topic.name)) return true;
+    if (partition.has_leader()) return true;
+    const auto has_reported = [&](NodeId id) { return context.report_of(id, {topic.id, index}) != nullptr; };
+    if (std::ranges::none_of(partition.replicas, has_reported) && !context.is_unclean_election_enabled(topic.name))
+      return true;
     PartitionChange change(partition, topic.id, index, context.cluster_for(topic, partition));
     allow_unclean_by_setting(context, topic, index, change);
     const auto record = change.build();

@@ -23,7 +23,8 @@ LogEnds log_ends_wanted(const DecideContext& context);
 // kElectionsPerStepMax records; at that many there may be more to do.
 void balance_leaders(const DecideContext& context, RecordBatch& records);
 
-// Elects a leader for partitions without one where the topic prefers losing records to being offline.
+// Elects a leader for partitions without one by the reports of their logs, or where the topic prefers losing records to
+// being offline.
 void elect_unclean_leaders(const DecideContext& context, RecordBatch& records);
 
 }  // namespace muir::server

@@ -81,7 +81,9 @@ void PartitionChange::complete_reassignment() {
 // Below min.insync.replicas nothing can be committed, so whoever leaves the ISR then still has all that is committed.
 void PartitionChange::populate_elr() {
   if (!cluster_.options.is_elr_enabled) return;
-  if (static_cast<std::int64_t>(isr_.size()) >= cluster_.min_isr) {
+  // The leader commits without the replicas that a reassignment adds, unless they are in sync.
+  const auto counted = std::ssize(replicas_) - std::ssize(without(adding_, isr_));
+  if (!isr_.empty() && std::ssize(isr_) >= std::min<std::int64_t>(cluster_.min_isr, counted)) {
     elr_.clear();
     return;
   }
@@ -99,19 +101,28 @@ bool PartitionChange::may_be_elected(NodeId replica) const {
   return (contains(isr_, replica) || (isr_.empty() && contains(elr_, replica))) && cluster_.may_lead(replica);
 }
 
-bool PartitionChange::can_elect_last_known_leader() const {
-  return cluster_.options.is_elr_enabled && elr_.empty() && isr_.empty() && partition_.last_known_elr.size() == 1 &&
-         partition_.last_known_elr.front() != replaced_broker_ && cluster_.may_lead(partition_.last_known_elr.front());
+// Returns the last leader if no replica is known to have all committed records.  Without ELR that replica stays in the
+// ISR, however its broker has ended.
+NodeId PartitionChange::unproven_last_leader() const {
+  if (!cluster_.options.is_elr_enabled) return !partition_.has_leader() && isr_.size() == 1 ? isr_.front() : kNoNode;
+  const bool is_unproven = elr_.empty() && isr_.empty() && partition_.last_known_elr.size() == 1;
+  return is_unproven ? partition_.last_known_elr.front() : kNoNode;
 }
 
 PartitionChange::Elected PartitionChange::elected() const {
-  const bool by_preference = election_ == Election::preferred && !replicas_.empty();
-  if (by_preference && may_be_elected(replicas_.front())) return {replicas_.front()};
-  if (may_be_elected(partition_.leader)) return {partition_.leader};
-  for (const auto replica : replicas_) {
-    if (may_be_elected(replica)) return {replica};
+  const NodeId last_leader = unproven_last_leader();
+  if (last_leader == kNoNode) {
+    const bool by_preference = election_ == Election::preferred && !replicas_.empty();
+    if (by_preference && may_be_elected(replicas_.front())) return {replicas_.front()};
+    if (may_be_elected(partition_.leader)) return {partition_.leader};
+    for (const auto replica : replicas_) {
+      if (may_be_elected(replica)) return {replica};
+    }
+  } else if (last_leader != replaced_broker_ && cluster_.may_lead(last_leader)) {
+    const NodeId best = cluster_.best_log({topic_id_, index_}, last_leader);
+    if (best != replaced_broker_ && contains(replicas_, best) && cluster_.may_lead(best))
+      return {best, !contains(isr_, best)};
   }
-  if (can_elect_last_known_leader()) return {partition_.last_known_elr.front(), true};
   if (!choose_unclean_) return {};
   Replicas running = replicas_;
   std::erase_if(running, [this](NodeId id) { return !cluster_.may_lead(id); });

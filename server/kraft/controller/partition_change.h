@@ -5,6 +5,7 @@
 #include <optional>
 
 #include "server/metadata/metadata_version.h"
+#include "server/metadata/partition_key.h"
 #include "server/metadata/partition_registration.h"
 #include "wire/base/ids.h"
 #include "wire/base/uuid.h"
@@ -26,6 +27,7 @@ class PartitionChange {
     std::function<Uuid(NodeId)> default_dir;  // For a replica that is new to the partition.
     RecordOptions options;
     std::int32_t min_isr = 1;  // Effective for the topic: never above the replication factor.
+    std::function<NodeId(const PartitionKey&, NodeId last_leader)> best_log;  // As choose_best_log().
   };
 
   PartitionChange(const PartitionRegistration& partition, const Uuid& topic_id, PartitionId index, Cluster cluster);
@@ -60,7 +62,7 @@ class PartitionChange {
   void elect(wire::PartitionChangeRecord& record);
   Elected elected() const;
   bool may_be_elected(NodeId replica) const;
-  bool can_elect_last_known_leader() const;
+  NodeId unproven_last_leader() const;
   void bump_epoch_for_reassignment(wire::PartitionChangeRecord& record) const;
   void bump_epoch_for_isr_shrink(wire::PartitionChangeRecord& record) const;
   void update_elr(wire::PartitionChangeRecord& record);

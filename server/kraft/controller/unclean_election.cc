@@ -12,12 +12,15 @@ Replicas UncleanElection::candidates(const Replicas& running) const {
 }
 
 bool UncleanElection::was_asked(NodeId replica) const {
+  if (context_->report_of(replica, {topic_->id, index_}) != nullptr) return true;
   const LogEnds* const ends = context_->request.log_ends;
   return ends != nullptr && ends->contains({replica, topic_->id, index_});
 }
 
-Offset UncleanElection::log_end_of(NodeId replica) const {
-  return was_asked(replica) ? context_->request.log_ends->at({replica, topic_->id, index_}) : kNoOffset;
+// Only a report has epochs.
+LogReport UncleanElection::log_of(NodeId replica) const {
+  if (const auto* const report = context_->report_of(replica, {topic_->id, index_})) return report->log;
+  return {.end_offset = was_asked(replica) ? context_->request.log_ends->at({replica, topic_->id, index_}) : kNoOffset};
 }
 
 NodeId UncleanElection::operator()(const Replicas& running) const {
@@ -26,8 +29,11 @@ NodeId UncleanElection::operator()(const Replicas& running) const {
   if (cause_ == Cause::setting && !std::ranges::all_of(choice, [this](NodeId id) { return was_asked(id); }))
     return kNoNode;
   const Replicas emptied = replaced();
-  const auto rank = [&](NodeId id) { return std::pair(log_end_of(id), !contains(emptied, id)); };
-  const NodeId longest = *std::ranges::max_element(choice, {}, rank);
+  const auto is_worse = [&](NodeId one, NodeId other) {
+    if (is_later(log_of(one), log_of(other))) return false;
+    return is_later(log_of(other), log_of(one)) || (contains(emptied, one) && !contains(emptied, other));
+  };
+  const NodeId longest = *std::ranges::max_element(choice, is_worse);
   if (log_end_of(longest) > Offset{0} && !contains(emptied, longest)) return longest;
   // An original replica that has not responded probably has more than an empty or a replaced one.
   const auto is_silent_original = [&](NodeId id) { return log_end_of(id) == kNoOffset && !contains(emptied, id); };
@@ -43,7 +49,8 @@ void UncleanElection::add_wanted(LogEnds& wanted) const {
   std::erase_if(running, [&](NodeId id) { return !cluster.may_lead(id); });
   const Replicas choice = candidates(running);
   if (choice.size() <= 1) return;
-  for (const NodeId replica : choice) wanted[{replica, topic_->id, index_}] = kNoOffset;
+  for (const NodeId replica : choice)
+    if (!was_asked(replica)) wanted[{replica, topic_->id, index_}] = kNoOffset;
 }
 
 void allow_unclean_by_setting(const DecideContext& context, const TopicImage& topic, PartitionId index,

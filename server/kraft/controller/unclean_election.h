@@ -7,7 +7,7 @@
 namespace muir::server {
 
 // The choice of a leader for one partition when no replica is known to have all committed records.  It prefers the
-// longest log, by ControllerRequest::log_ends.  Pure; lives no longer than its context.
+// latest log, by the reports of brokers and by ControllerRequest::log_ends.  Pure; lives no longer than its context.
 class UncleanElection {
  public:
   enum class Cause {
@@ -28,7 +28,8 @@ class UncleanElection {
   Replicas replaced() const { return context_->state.replaced_replicas.of(topic_->id, index_); }
   Replicas candidates(const Replicas& running) const;
   bool was_asked(NodeId replica) const;
-  Offset log_end_of(NodeId replica) const;
+  LogReport log_of(NodeId replica) const;
+  Offset log_end_of(NodeId replica) const { return log_of(replica).end_offset; }
 
   const DecideContext* context_;
   const TopicImage* topic_;

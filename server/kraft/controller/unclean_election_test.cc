@@ -5,6 +5,7 @@
 
 #include <gtest/gtest.h>
 
+#include "server/kraft/controller/best_log.h"
 #include "server/kraft/controller/controller_testing.h"
 
 namespace muir::server {
@@ -56,7 +57,8 @@ class LostDisks : public testing::TestWithParam<bool> {
     request.broker_id = id;
     request.cluster_id = "cluster";
     request.incarnation_id = Uuid::from_halves(6, ++incarnations_);
-    const auto supported = ControllerSettings::default_supported_features();
+    auto supported = ControllerSettings::default_supported_features();
+    if (sends_reports) supported.emplace(kLogReportsFeature, FeatureRange{0, 1});
     for (const auto& [name, range] : supported) {
       auto& feature = request.features.emplace_back();
       feature.name = name;
@@ -141,6 +143,32 @@ class LostDisks : public testing::TestWithParam<bool> {
     fixture.append(fixture.controller.elect_unclean_leaders(context).records);
   }
 
+  // All brokers crash and return.  Broker 1 has led last.
+  void crash_all_of_this_release() {
+    fixture.create("t", {{1, 2, 3}});
+    configure("min.insync.replicas", "2");
+    crash({3, 2, 1});
+    sends_reports = true;
+    for (std::int32_t id = 1; id <= 3; ++id) start(id);
+  }
+
+  // Returns the leader after the report.
+  std::int32_t report_log(std::int32_t id, std::int64_t end, std::int64_t committed = 0,
+                          std::int64_t second_epoch_at = 0) {
+    LogReport log{{topic_id(), PartitionId{0}},
+                  partition().leader_epoch,
+                  Offset{end},
+                  Offset{committed},
+                  {{Epoch{0}, Offset{0}}}};
+    if (second_epoch_at > 0) log.epochs.push_back({Epoch{1}, Offset{second_epoch_at}});
+    reports.add(fixture.controller.image(), NodeId{id}, fixture.epoch_of(id),
+                *decode_log_reports(encode_log_reports({&log, 1})), fixture.now);
+    auto context = fixture.context();
+    context.reported_logs = &reports;
+    fixture.append(fixture.controller.elect_unclean_leaders(context).records);
+    return leader();
+  }
+
   // Broker 1 leads last, and returns with a new disk after the others.
   void lose_power_and_the_disk_of_the_leader() {
     fixture.create("t", {{1, 2, 3}});
@@ -152,10 +180,61 @@ class LostDisks : public testing::TestWithParam<bool> {
   }
 
   ControllerFixture fixture;
+  ReportedLogs reports;
+  bool sends_reports = false;
 
  private:
   std::uint64_t incarnations_ = 0;
 };
+
+TEST_P(LostDisks, TheLongestLogLeadsAfterACrashOfAll) {
+  crash_all_of_this_release();
+  EXPECT_EQ(report_log(1, 10), -1);
+  EXPECT_EQ(report_log(2, 900), -1);
+  EXPECT_EQ(report_log(3, 1000), 3);
+  EXPECT_EQ(partition().isr, broker_ids({3}));
+}
+
+TEST_P(LostDisks, AnUncommittedLaterEpochDoesNotReplaceTheLogOfTheLastLeader) {
+  crash_all_of_this_release();
+  report_log(2, 95, 90, 90);
+  report_log(3, 100);
+  EXPECT_EQ(report_log(1, 100), 1);
+}
+
+TEST_P(LostDisks, ACommittedLaterEpochReplacesAnOldDiskOfTheLastLeader) {
+  crash_all_of_this_release();
+  report_log(2, 95, 95, 90);
+  report_log(3, 100);
+  EXPECT_EQ(report_log(1, 100), 2);
+}
+
+TEST_P(LostDisks, ABrokerThatHangsDelaysTheElectionForALimitedTime) {
+  crash_all_of_this_release();
+  report_log(2, 100);
+  EXPECT_EQ(report_log(1, 100, 100), -1);
+  fixture.now += kLogReportWaitMax;
+  EXPECT_EQ(report_log(1, 100, 100), 1);
+}
+
+TEST_P(LostDisks, LogsThatLackCommittedRecordsWaitForAStoppedReplica) {
+  crash_all_of_this_release();
+  crash({3});
+  report_log(2, 50);
+  EXPECT_EQ(report_log(1, 10, 100), -1);
+  start(3);
+  EXPECT_EQ(report_log(3, 100), 3);
+}
+
+TEST_P(LostDisks, TheReportOfAFormerProcessDoesNotCount) {
+  crash_all_of_this_release();
+  report_log(3, 1000);
+  crash({3});
+  start(3);
+  report_log(1, 100);
+  EXPECT_EQ(report_log(2, 100), -1);
+  EXPECT_EQ(report_log(3, 0), 1);
+}
 
 INSTANTIATE_TEST_SUITE_P(WithAndWithoutElr, LostDisks, testing::Bool());
 

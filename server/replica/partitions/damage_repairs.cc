@@ -1,25 +1,65 @@
 #include "server/replica/partitions/damage_repairs.h"
 
+#include <fmt/ranges.h>
+
+#include "server/replica/partitions/gap_repair.h"
 #include "server/runtime/log.h"
 #include "storage/log/segment_repair.h"
 
 namespace muir::server {
 
 Task<bool> DamageRepairs::repair(std::shared_ptr<Partition> partition) {
+  co_return co_await repair_file(*partition, partition->log().reader().corruption().file);
+}
+
+Task<void> DamageRepairs::restore(std::shared_ptr<Partition> partition) {
+  constexpr std::chrono::seconds kRestorePause{1};
+  const std::string damaged = partition->log().recovery().damaged_file;
+  const auto& registration = partition->state().registration();
+  bool has_damage = !damaged.empty() && registration.replicas.size() > 1;
+  while (!partition->is_stopped() && (has_damage || partition->log().gaps().first())) {
+    const bool is_shorter = co_await shorten_gap(*partition);
+    // Replicas send only records that they know to be committed.  After a failure here the next reader tries again.
+    const bool has_sources = has_damage && registration.isr.size() > 1;
+    const bool is_running = co_await pauses_.sleep(is_shorter ? std::chrono::seconds{0} : kRestorePause);
+    if (!is_running) co_return;
+    if (!has_sources) continue;
+    has_damage = false;
+    co_await repair_file(*partition, damaged);
+  }
+}
+
+Task<bool> DamageRepairs::shorten_gap(Partition& partition) {
+  const auto turn = co_await turns_.turn();
+  const auto gap = partition.log().gaps().first();
+  if (!gap || is_closed_) co_return false;
+  GapRepair repair(partition, others_);
+  const auto is_shorter = co_await repair.run();
+  if (is_shorter && *is_shorter) co_return true;
+  if (std::uint64_t left_out = 0; gap_lines_.admits(Shard::current()->clock().now(), &left_out)) {
+    const std::string error =
+        is_shorter ? fmt::format("waiting for the brokers {}", ids_of(repair.awaited())) : is_shorter.error().message();
+    log_error("Failed to restore the records that are missing in a log: trying again",
+              field("partition", partition.id().to_string()), field("from", gap->begin.value),
+              field("to", gap->end.value), field("error", error), field("left_out", left_out));
+  }
+  co_return false;
+}
+
+Task<bool> DamageRepairs::repair_file(Partition& partition, std::string file) {
   const Clock& clock = Shard::current()->clock();
-  const std::string file = partition->log().reader().corruption().file;
   const std::uint64_t repaired_before = repaired_bytes_;
   const auto turn = co_await turns_.turn();
   if (repaired_bytes_ != repaired_before) co_return true;  // Another reader may have found the same damage.
   std::erase_if(paused_until_, [&clock](const auto& entry) { return entry.second <= clock.now(); });
   if (is_closed_ || paused_until_.contains(file)) co_return false;
 
-  const auto repaired = co_await repair_segment(*partition, file);
+  const auto repaired = co_await repair_segment(partition, file);
   const std::uint64_t bytes = repaired_bytes_ - repaired_before;
   if (bytes > 0) log_warn("Repaired damaged records from another replica", field("file", file), field("bytes", bytes));
   if (!repaired) {
     log_error("Failed to repair damaged records from other replicas", field("file", file),
-              field("error", partition->failures().failed(repaired.error()).message()));
+              field("error", partition.failures().failed(repaired.error()).message()));
   }
   if (!repaired || bytes == 0) paused_until_[file] = clock.now() + kRetryPause;
   co_return bytes > 0;
@@ -27,9 +67,10 @@ Task<bool> DamageRepairs::repair(std::shared_ptr<Partition> partition) {
 
 Task<Result<void>> DamageRepairs::repair_segment(Partition& partition, const std::string& file) {
   std::vector<storage::SegmentRepair::Source> sources;
-  for (const NodeId replica : partition.state().registration().replicas) {
-    if (replica == settings_.self || !cluster_.alive_broker_epoch(replica)) continue;
-    sources.emplace_back([this, &partition, replica](Offset offset) { return fetch(partition, replica, offset); });
+  for (const NodeId replica : others_.of(partition)) {
+    if (!others_.is_running(replica)) continue;
+    sources.emplace_back(
+        [this, &partition, replica](Offset offset) { return others_.fetch(partition, replica, offset); });
   }
   const auto log = partition.shared_log();
   storage::SegmentRepair repair = log->begin_repair(file, std::move(sources));
@@ -48,47 +89,20 @@ Task<Result<void>> DamageRepairs::repair_segment(Partition& partition, const std
 
 // If all replicas have the damage, it would cost the intact records behind it to copy the log again.
 Task<bool> DamageRepairs::is_intact_elsewhere(const Partition& partition, Offset offset) {
-  const std::vector<NodeId> isr = partition.state().registration().isr;
-  for (const NodeId replica : isr) {
-    if (replica == settings_.self) continue;
-    const OwnedBytes records = co_await fetch(partition, replica, offset);
+  const std::vector<NodeId> replicas = others_.of(partition);
+  for (const NodeId replica : replicas) {
+    if (!contains(partition.state().registration().isr, replica)) continue;
+    const OwnedBytes records = co_await others_.fetch(partition, replica, offset);
     const auto batch = wire::BatchView::parse(records);
     if (batch ? batch->crc_is_valid() : batch.error() == wire::RecordErrc::old_format) co_return true;
   }
   co_return false;
 }
 
-// Fetches as a consumer, because followers serve no other replicas.
-Task<OwnedBytes> DamageRepairs::fetch(const Partition& partition, NodeId replica, Offset offset) {
-  const auto address = cluster_.address_of(replica, settings_.listener);
-  if (!address) co_return OwnedBytes{};
-  wire::FetchRequest request;
-  request.replica_state.replica_id = kDebuggingConsumer;
-  request.max_bytes = settings_.partition_bytes_max;
-  auto& topic = request.topics.emplace_back();
-  topic.topic = partition.id().topic.name;
-  topic.topic_id = partition.id().key.topic_id;
-  auto& wanted = topic.partitions.emplace_back();
-  wanted.partition = partition.id().key.partition.value;
-  wanted.fetch_offset = offset.value;
-  wanted.partition_max_bytes = settings_.partition_bytes_max;
-
-  const auto received = co_await clients_.of(*address).call<wire::FetchResponse>(request, kFetchTimeout);
-  std::string error = received ? std::string(wire::name(received->message.error_code)) : received.error().message;
-  if (received && received->message.responses.size() == 1 && received->message.responses[0].partitions.size() == 1) {
-    const auto& data = received->message.responses[0].partitions[0];
-    const ByteView records = data.records.bytes;
-    if (data.error_code == wire::ErrorCode::NONE) co_return OwnedBytes(records.begin(), records.end());
-    error = wire::name(data.error_code);
-  }
-  log_warn("Failed to fetch records for a repair", field("partition", partition.id().to_string()),
-           field("replica", replica.value), field("offset", offset.value), field("error", error));
-  co_return OwnedBytes{};
-}
-
 Task<void> DamageRepairs::close() {
   is_closed_ = true;
-  clients_.close();
+  pauses_.stop();
+  others_.close();
   const auto turn = co_await turns_.turn();
 }
 

@@ -5,28 +5,30 @@
 #include <memory>
 #include <string>
 
-#include "server/replica/partitions/leader_fetcher.h"
-#include "server/transport/node_clients.h"
+#include "server/replica/partitions/other_replicas.h"
+#include "server/replica/partitions/periodic.h"
+#include "server/runtime/log_rate_limiter.h"
 
 namespace muir::server {
 
-// Repairs the damaged segments that readers on one shard find, with batches of the other replicas.  One repair runs at
-// a time.  It has connections of its own, because a follower's fetch may wait at the leader.
+// Repairs the logs of one shard with batches of the other replicas.  One repair runs at a time.
 // Owner: the FollowerFetchers of the shard.
 class DamageRepairs {
  public:
   // After a failed repair, readers of that segment get their error at once for this long.
   static constexpr std::chrono::seconds kRetryPause{30};
-  static constexpr std::chrono::seconds kFetchTimeout{5};
 
   // `cluster` and `settings` outlive this object.
   DamageRepairs(NodeDialer dialer, const ImageLiveness& cluster, const LeaderFetcher::Settings& settings)
-      : clients_(std::move(dialer)), cluster_(cluster), settings_(settings) {}
+      : others_(std::move(dialer), cluster, settings) {}
 
   // Repairs the segment in which the log of `partition` found damage last.  Returns whether to read again.  If the
   // repair fails and an in-sync replica has the records, the partition is told to copy them again.  The last in-sync
   // replica may hand over to an eligible leader instead.
   Task<bool> repair(std::shared_ptr<Partition> partition);
+
+  // Repairs what opening the log has found.  Waits for replicas that do not run, until close().
+  Task<void> restore(std::shared_ptr<Partition> partition);
 
   // Returns when no repair runs any more.
   Task<void> close();
@@ -34,11 +36,12 @@ class DamageRepairs {
  private:
   Task<Result<void>> repair_segment(Partition& partition, const std::string& file);
   Task<bool> is_intact_elsewhere(const Partition& partition, Offset offset);
-  Task<OwnedBytes> fetch(const Partition& partition, NodeId replica, Offset offset);
+  Task<bool> repair_file(Partition& partition, std::string file);
+  Task<bool> shorten_gap(Partition& partition);
 
-  NodeClients clients_;
-  const ImageLiveness& cluster_;
-  const LeaderFetcher::Settings& settings_;
+  OtherReplicas others_;
+  Periodic pauses_{*Shard::current()};
+  LogRateLimiter gap_lines_;
   storage::AppendQueue turns_;
   std::map<std::string, Instant> paused_until_;  // By the path of the segment.
   std::uint64_t repaired_bytes_ = 0;

@@ -19,7 +19,7 @@ class FollowerFetchers {
                    std::shared_ptr<const NodeSecurity> security)
       : shard_(shard), pool_(pool), cluster_(cluster), settings_(settings), security_(std::move(security)) {}
 
-  // Copies the partition from its present leader, if it follows one.
+  // Copies the partition from its present leader, if it follows one.  Begins to restore what its log has lost.
   void follow(const std::shared_ptr<Partition>& partition);
 
   // As DamageRepairs::repair().
@@ -29,6 +29,7 @@ class FollowerFetchers {
   Task<void> close();
 
  private:
+  DamageRepairs& repairs();
   NodeDialer make_dialer(std::string_view purpose) const;
 
   Shard& shard_;

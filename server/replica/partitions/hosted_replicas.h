@@ -1,5 +1,6 @@
 #pragma once
 
+#include <atomic>
 #include <deque>
 #include <memory>
 #include <optional>
@@ -100,6 +101,13 @@ class HostedReplicas {
   ShardReplicas& on(std::size_t shard_index) { return *replicas_[shard_index]; }
   ShardReplicas& at_home_of(const PartitionKey& key) { return on(shard_index(key)); }
 
+  // A follower has sent a Fetch.  It rarely writes, so that the shards do not contend for the flag.
+  void note_follower_fetch() {
+    if (!has_follower_fetches_.load(std::memory_order_relaxed)) has_follower_fetches_ = true;
+  }
+  // Returns whether one has since the last call.
+  bool take_follower_fetches() { return has_follower_fetches_.exchange(false); }
+
   // Runs `function`, which takes a Partition& and returns a Task of some Result, at the partition's home, and waits.
   // The partition lives until it has ended.  Fails as ShardReplicas::get() does.
   template <class F, class R = typename std::invoke_result_t<F&, Partition&>::value_type>
@@ -117,6 +125,7 @@ class HostedReplicas {
 
   std::vector<Shard*> shards_;
   std::vector<std::unique_ptr<ShardReplicas>> replicas_;
+  std::atomic<bool> has_follower_fetches_{false};
 };
 
 }  // namespace muir::server

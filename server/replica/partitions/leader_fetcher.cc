@@ -3,12 +3,11 @@
 #include <algorithm>
 #include <vector>
 
+#include "server/replica/partitions/offset_request.h"
 #include "server/runtime/log.h"
 #include "server/runtime/log_rate_limiter.h"
 #include "server/runtime/metrics/shard_metrics.h"
 #include "server/transport/silence.h"
-#include "wire/schema/list_offsets_request.h"
-#include "wire/schema/list_offsets_response.h"
 
 namespace muir::server {
 namespace {
@@ -311,6 +310,10 @@ Task<void> LeaderFetcher::take(const Fetched& fetched) {
   // The leader would reject the same position again at once.
   if (taken && rejected_position && rejected_position == partition->follower().follow_position())
     co_return delay(key, kFirstDelay);
+  // The session has told the high watermark together with the divergence, and would not repeat it.
+  const Offset committed{data.high_watermark};
+  if (taken && partition->log().high_watermark() < committed && committed <= partition->log().log_end_offset())
+    session_.reset();
   if (taken) {
     delayed_.erase(key);
     failed_.erase(key);
@@ -336,7 +339,7 @@ Task<Result<void>> LeaderFetcher::find_range(Partition& partition, Epoch leader_
   if (*leader_end < own_end) {
     log_warn("Truncating a replica: its leader's log is shorter", field("partition", partition.id().to_string()),
              field("from", own_end.value), field("to", leader_end->value));
-    co_return co_await partition.follower().truncate_to(*leader_end, leader_epoch);
+    co_return co_await partition.follower().give_up_from(*leader_end, leader_epoch);
   }
   const auto leader_start = co_await leader_offset(partition, leader_epoch, kEarliest);
   if (!leader_start) co_return leader_start.error();
@@ -348,20 +351,11 @@ Task<Result<void>> LeaderFetcher::find_range(Partition& partition, Epoch leader_
 }
 
 Task<Result<Offset>> LeaderFetcher::leader_offset(const Partition& partition, Epoch leader_epoch, std::int64_t which) {
-  wire::ListOffsetsRequest request;
-  request.replica_id = settings_.self.value;
-  auto& topic = request.topics.emplace_back();
-  topic.name = partition.id().topic.name;
-  auto& wanted = topic.partitions.emplace_back();
-  wanted.partition_index = partition.id().key.partition.value;
-  wanted.current_leader_epoch = leader_epoch.value;
-  wanted.timestamp = which;
+  const auto request = offset_request(partition.id(), settings_.self.value, leader_epoch, which);
   const auto received = co_await link_.call<wire::ListOffsetsResponse>(request, std::chrono::milliseconds{0});
-  const bool is_complete = received && received->message.topics.size() == 1 &&
-                           received->message.topics[0].partitions.size() == 1 &&
-                           received->message.topics[0].partitions[0].error_code == ErrorCode::NONE;
-  if (!is_complete) co_return ReplicaErrc::request_timed_out;
-  co_return Offset{received->message.topics[0].partitions[0].offset};
+  const auto offset = received ? listed_offset(received->message) : std::nullopt;
+  if (!offset) co_return ReplicaErrc::request_timed_out;
+  co_return *offset;
 }
 
 }  // namespace muir::server

@@ -179,6 +179,8 @@ void LogLoading::tell_recovery(Dir& dir, const storage::Log& log) {
              field("log_end_offset", log.log_end_offset().value));
   }
   for (const std::string& file : recovery.shortened_files) log_warn("Segment has lost its end", field("file", file));
+  if (!recovery.damaged_file.empty())
+    log_error("Kept the synced records after a damaged batch", field("file", recovery.damaged_file));
   if (!recovery.mended.empty())
     log_warn("Repaired log", field("dir", log.directory()), field("rebuilt", recovery.mended));
 }
@@ -199,7 +201,11 @@ Result<void> LogLoading::load(Dir& dir, const storage::FoundPartition& found) {
   if (!topic_id) {
     log_error("Failed to read partition.metadata", field("dir", found.path),
               field("error", topic_id.error().message()));
-    return topic_id.error();
+    const bool is_damaged = topic_id.error() == storage::Errc::malformed_file ||
+                            topic_id.error() == storage::Errc::unsupported_file_version;
+    const bool has_other_copy =
+        plan_.topic_id_of && plan_.is_replicated({plan_.topic_id_of(found.name.topic), found.name.partition});
+    return is_damaged && has_other_copy ? make_stray(dir, found) : Result<void>(topic_id.error());
   }
   const PartitionKey key{topic_id->value_or(kZeroUuid), found.name.partition};
   if (!*topic_id && is_unfinished(found))
@@ -220,7 +226,9 @@ Result<void> LogLoading::open(Dir& dir, const storage::FoundPartition& found, co
                                 .clean_shutdown = dir.was_clean && !must_cut,
                                 .recovery_point = offset_of(dir.checkpoints.recovery_points, found.name),
                                 .log_start_offset = offset_of(dir.checkpoints.log_start_offsets, found.name),
-                                .has_other_copy = has_other_copy},
+                                .has_other_copy = has_other_copy,
+                                .finds_gaps = has_other_copy && !is_future,
+                                .keeps_synced_records = !is_future},
                                found.name.topic);
   if (!log) {
     log_error("Failed to open log", field("dir", found.path), field("error", log.error().message()));

@@ -117,7 +117,8 @@ Task<Result<OpenedLog>> LogManager::create(Pool& pool, TopicIdPartition id, Uuid
     --managed->partitions;
     co_return log.error();
   }
-  co_return OpenedLog{std::move(*log), Offset{0}};
+  // The directory of an older partition may have been lost, so its log must not pass for a complete, empty one.
+  co_return OpenedLog{std::move(*log), Offset{is_new ? 0 : 1}};
 }
 
 Result<std::unique_ptr<storage::Log>> LogManager::open_log(storage::LogOpenParams params, const std::string& topic) {

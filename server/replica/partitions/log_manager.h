@@ -50,6 +50,8 @@ struct LogLoadPlan {
   // Whether other brokers have the partition too.  Then an incomplete log is cut, and fetches its end again.  May be
   // empty.
   std::function<bool(const PartitionKey& key)> is_replicated;
+  // Returns zero for an unknown topic.  May be empty.
+  std::function<Uuid(const std::string& topic)> topic_id_of;
 };
 
 // A log that is open, and what the checkpoint said about it.

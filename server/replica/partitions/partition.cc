@@ -11,6 +11,7 @@ Partition::Partition(TopicIdPartition id, PartitionHost host, std::unique_ptr<st
     : core_(*this, *this, std::move(id), std::move(host), std::move(log), min_insync_replicas) {
   high_watermark =
       std::max(high_watermark, core_.log->tiering().local_start_offset());  // Remote records are committed.
+  if (high_watermark > core_.log->log_end_offset()) core_.lost_end = high_watermark;
   core_.state.log_opened(core_.log->log_start_offset(), core_.log->log_end_offset(), high_watermark);
   core_.log->set_high_watermark(core_.state.high_watermark());
 }

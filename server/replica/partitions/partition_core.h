@@ -33,7 +33,7 @@ struct PartitionHost {
   std::function<void(const Partition&)> moved;
   // Writes the recovery points of all logs, because one was truncated.  May be empty.
   std::function<Task<void>()> truncated;
-  // Copies a partition from the leader that it now follows.  May be empty.
+  // Copies a partition from the leader that it now follows, and restores what its log has lost.  May be empty.
   std::function<void(const std::shared_ptr<Partition>&)> follow;
   ReplicationQuotas* quotas = nullptr;  // Null: replication is not throttled.
   // Repairs the damage that the log found last from other replicas.  Returns whether to read again.  May be empty.
@@ -47,6 +47,8 @@ struct PartitionHost {
   std::function<std::int64_t()> producer_id_floor;
   // Returns whether the ISR has one replica, and an eligible leader (KIP-966) runs.  May be empty.
   std::function<bool(const PartitionKey&)> has_only_eligible_successors;
+  // Copies the records of a log from an offset on, before a follower gives them up.  May be empty.
+  std::function<Task<void>(const Partition&, storage::Log&, Offset)> keep_remains;
 };
 
 // The state that several parts of a Partition need: its log, its replication state, and the requests that wait.
@@ -79,6 +81,7 @@ struct PartitionCore {
   ThrottledRoles throttled;
   std::optional<ReplicaErrc> stopped;
   Epoch became_leader_in = kNoEpoch;
+  Offset lost_end{0};         // See PartitionRecopier::lost_end().
   bool awaits_epoch = false;  // See PartitionCopier::truncate_to().
 
   storage::AppendQueue changes;  // Orders appends and changes of role, so that no epoch begins during an append.

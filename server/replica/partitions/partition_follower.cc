@@ -56,30 +56,44 @@ Task<Result<void>> PartitionFollower::append_fetched(ByteView records, Epoch lea
     const Offset committed = co_await end_of_committed_batches(*log);
     co_return co_await truncate_to(committed, leader_epoch);
   }
+  // The leader has no epochs below its log start, so it cannot tell whether uncommitted records there have diverged.
+  const storage::Log& own = *core_.log;
+  if (agrees_in_ != leader_epoch && own.log_end_offset() == leader_log_start &&
+      own.high_watermark() < leader_log_start && own.leader_epochs().latest_epoch() != leader_epoch) {
+    const auto restarted = co_await restart_at(leader_log_start, leader_epoch);
+    if (!restarted) co_return restarted.error();
+  }
   if (const auto start = start_of_split_batch(*core_.log, records, leader_log_start)) {
     const auto restarted = co_await restart_at(*start, leader_epoch);
     if (!restarted) co_return restarted.error();
   }
   const auto turn = co_await core_.changes.turn();
   if (!follows_in(leader_epoch)) co_return ReplicaErrc::not_leader_or_follower;
+  agrees_in_ = leader_epoch;
+  Result<void> outcome = ok();
   if (!records.empty()) {
     if (core_.throttled.as_follower && core_.host.quotas != nullptr)
       core_.host.quotas->follower.record(records.size(), core_.host.shard.clock().now());
     const auto appended = co_await core_.log->appender().append_as_follower(records, leader_epoch);
-    if (!appended) co_return failures_.failed(appended.error());
+    if (!appended) outcome = failures_.failed(appended.error());
+    if (!appended && appended.error() != storage::Errc::disk_full) co_return outcome;
+  }
+  if (outcome && !records.empty()) {
     count_event(Event::replication_bytes_in, records.size());
     if (core_.state.is_adding_replica(core_.host.replication.self))
       count_event(Event::reassignment_bytes_in, records.size());
     core_.carry_out(core_.state.appended(core_.log->log_end_offset(), core_.host.shard.clock().now()));
   }
   core_.carry_out(core_.state.leader_said(leader_high_watermark));
+  if (leader_high_watermark <= core_.log->log_end_offset()) core_.lost_end = Offset{0};
+  // A full disk needs the log start too, because only that lets retention make room.
   const Offset start = std::min(leader_log_start, core_.log->high_watermark());
   if (core_.log->log_start_offset() < start) {
     const auto raised = co_await core_.log->retention().increment_log_start_offset(start);
     if (!raised) co_return failures_.failed(raised.error());
     core_.carry_out(core_.state.log_start_moved(core_.log->log_start_offset()));
   }
-  co_return ok();
+  co_return outcome;
 }
 
 Task<Result<void>> PartitionFollower::truncate_diverged(storage::EpochEnd leader_end, Epoch leader_epoch) {
@@ -88,7 +102,19 @@ Task<Result<void>> PartitionFollower::truncate_diverged(storage::EpochEnd leader
   if (own.epoch != kNoEpoch) local = storage::EpochEnd{own.epoch, own.end_offset};
   const Offset end = core_.log->log_end_offset();
   const auto plan = storage::plan_truncation(leader_end, local, end, end);
-  co_return co_await truncate_to(plan.offset, leader_epoch);
+  co_return co_await give_up_from(plan.offset, leader_epoch);
+}
+
+// The own high watermark may be old.  After an unclean election no follower is in the ISR, and a clean failover must
+// not wait for copies.
+Task<Result<void>> PartitionFollower::give_up_from(Offset offset, Epoch leader_epoch) {
+  const auto self = core_.partition.shared_from_this();
+  const auto log = core_.log;
+  const bool is_in_sync = std::ranges::count(core_.state.registration().isr, core_.host.replication.self) > 0;
+  const bool may_be_committed = !is_in_sync || offset < log->high_watermark();
+  if (may_be_committed && core_.host.keep_remains && follows_in(leader_epoch) && !core_.state.is_copy())
+    co_await core_.host.keep_remains(*self, *log, offset);
+  co_return co_await truncate_to(offset, leader_epoch);
 }
 
 // The recovery point is written before anything is appended: after a crash, records would otherwise be trusted that

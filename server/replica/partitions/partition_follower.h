@@ -42,6 +42,8 @@ class PartitionFollower {
   // Removes the records that the leader does not have.  `leader_end`: its response to the last fetch.
   Task<Result<void>> truncate_diverged(storage::EpochEnd leader_end, Epoch leader_epoch);
   // Does the same with everything from `offset` on.
+  Task<Result<void>> give_up_from(Offset offset, Epoch leader_epoch);
+  // Removes everything from `offset` on, and keeps no remains.
   Task<Result<void>> truncate_to(Offset offset, Epoch leader_epoch);
   // Removes everything: the leader's log begins at `offset`, above the end of this one.
   Task<Result<void>> restart_at(Offset offset, Epoch leader_epoch);
@@ -61,6 +63,7 @@ class PartitionFollower {
   PartitionCore& core_;
   PartitionFailures& failures_;
   std::optional<Epoch> rebuilds_in_;
+  std::optional<Epoch> agrees_in_;  // The leader of this epoch has accepted the end of the log.
 };
 
 }  // namespace muir::server

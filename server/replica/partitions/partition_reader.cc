@@ -78,6 +78,17 @@ bool lacks_remote_epoch(const storage::Log& log, std::optional<Epoch> epoch) {
   return log.log_start_offset() < first->start_offset && first->start_offset <= log.tiering().local_start_offset();
 }
 
+// Returns false if the reader has to retry until a gap is filled, which may also contain the markers of earlier
+// transactions.  A replica that repairs its own log gets what follows the gap.
+bool pass_gaps(storage::Log& log, const FetchReader& reader, PartitionFetch& fetch) {
+  const auto gap = log.gaps().first(fetch.fetch_offset);
+  if (!gap || fetch.fetch_offset < log.log_start_offset()) return true;
+  if (reader.isolation == FetchIsolation::txn_committed) return false;
+  if (fetch.fetch_offset < gap->begin) return true;
+  fetch.fetch_offset = gap->end;
+  return !reader.waits_for_repair && pass_gaps(log, reader, fetch);
+}
+
 // Returns the offset for one of the special timestamps of tiered storage.
 storage::TimestampedOffset tiered_offset(const storage::Log& log, std::int64_t timestamp) {
   const auto with_epoch = [&log](Offset offset) {
@@ -111,6 +122,7 @@ Task<Result<PartitionRead>> PartitionReader::read(PartitionFetch fetch, FetchRea
   const auto self = core_.partition.shared_from_this();
   const auto checked = core_.check(fetch.current_leader_epoch, reader.leader_only);
   if (!checked) co_return checked.error();
+  if (!pass_gaps(*core_.log, reader, fetch)) co_return ReplicaErrc::kafka_storage_error;
   if (!fetch.only_locates) count_event(core_.id.key.topic_id, TopicEvent::fetches);
 
   // All as it was before the read: what is appended meanwhile must not make a follower look late.
@@ -301,6 +313,7 @@ Task<Result<std::optional<storage::TimestampedOffset>>> PartitionReader::search_
   for (;;) {
     if (core_.stopped) co_return *core_.stopped;
     const auto log = core_.log;
+    if (log->gaps().first()) co_return ReplicaErrc::kafka_storage_error;
     const Offset local_start = log->tiering().local_start_offset();
     Result<std::optional<storage::TimestampedOffset>> found;
     if (timestamp != kMaxTimestamp && log->tiering().has_remote_part()) {

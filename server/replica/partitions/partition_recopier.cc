@@ -45,7 +45,7 @@ void PartitionRecopier::copy_again_from(Offset offset) {
 }
 
 Recopy PartitionRecopier::check_recopy() {
-  if (!recopy_) return Recopy::none;
+  if (!recopy_) return is_held_ && core_.log->gaps().first() ? Recopy::leaving_isr : Recopy::none;
   if (!are_others_enough() || recopy_->deadline <= core_.host.shard.clock().now()) {
     recopy_.reset();
     return Recopy::none;

@@ -31,6 +31,17 @@ class PartitionRecopier {
   // Removes the records to copy again.  Fails with not_leader_or_follower unless check_recopy() returns may_truncate.
   Task<Result<void>> truncate_for_recopy();
 
+  // Returns the high watermark of the checkpoint if the log ended below it, until the replica leads or has caught up.
+  Offset lost_end() const { return core_.lost_end; }
+
+  // Returns whether opening the log has found gaps or damage, and begin_restoring() was not called yet.
+  bool needs_restoring() const {
+    return !has_begun_restoring_ && (core_.log->gaps().first() || !core_.log->recovery().damaged_file.empty());
+  }
+  // A follower with a gap does not fetch, and so stays out of the ISR, until allow_fetching().
+  void begin_restoring() { has_begun_restoring_ = is_held_ = true; }
+  void allow_fetching() { is_held_ = false; }
+
  private:
   struct PlannedRecopy {
     Offset from;
@@ -44,6 +55,8 @@ class PartitionRecopier {
   PartitionFailures& failures_;
   PartitionFollower& follower_;
   std::optional<PlannedRecopy> recopy_;
+  bool has_begun_restoring_ = false;
+  bool is_held_ = false;
 };
 
 }  // namespace muir::server

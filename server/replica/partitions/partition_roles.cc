@@ -22,6 +22,7 @@ Task<Result<void>> PartitionRoles::become_leader(storage::PartitionRegistration 
   const bool ends_truncation = core_.awaits_epoch && core_.state.leader_epoch() < registration.leader_epoch;
   if (!core_.state.is_leader() || ends_truncation) core_.became_leader_in = registration.leader_epoch;
   if (ends_truncation) core_.awaits_epoch = false;
+  core_.lost_end = Offset{0};
   const bool has_proposed = core_.state.isr().in_flight() && core_.state.leader_epoch() == registration.leader_epoch;
   const std::size_t in_sync = core_.state.isr().committed().size();
   const auto effects =

@@ -10,12 +10,13 @@
 
 namespace muir::server {
 
-// Deletes whole segments from the front, and with them goes the log start.
+// Deletes whole segments from the front, and with them goes the log start.  A follower only takes over that of its
+// leader, so its own settings and its clock cost no records.
 Task<void> PartitionUpkeep::apply_retention() {
   const auto self = core_.partition.shared_from_this();
   const auto turn = co_await core_.changes.turn();
   if (core_.stopped) co_return;
-  const auto deleted = co_await core_.log->retention().delete_old_segments();
+  const auto deleted = co_await core_.log->retention().delete_old_segments(core_.state.is_leader());
   if (!deleted) std::ignore = failures_.failed(deleted.error());
   if (core_.state.log_start_offset() < core_.log->log_start_offset())
     core_.carry_out(core_.state.log_start_moved(core_.log->log_start_offset()));

@@ -7,6 +7,7 @@
 #include "server/replica/partitions/follower_fetchers.h"
 #include "server/replica/partitions/future_replica.h"
 #include "server/replica/partitions/log_cleaner.h"
+#include "server/replica/partitions/remains_keeper.h"
 #include "server/replica/partitions/replica_manager.h"
 #include "server/runtime/log.h"
 #include "storage/disk/open_files.h"
@@ -144,6 +145,9 @@ void ReplicaManager::start() {
                            [this] { return checkpoints_.write_log_offsets(); }));
   tasks.spawn("logs that could not be created",
               periodic.run(kCreationRetry, kCreationRetry, [this] { return create_missing_logs(); }));
+  const auto retention_every = config_->log_retention_check_interval_ms;
+  tasks.spawn("expiry of remains",
+              periodic.run(retention_every, retention_every, [this] { return remains_->remove_expired(image_); }));
   tasks.spawn("removal of deleted partitions",
               periodic.run(kChoresInterval, kChoresInterval, [this] { return logs_.remove_deleted(pool_); }));
 }

@@ -8,6 +8,7 @@
 #include "server/replica/partitions/follower_fetchers.h"
 #include "server/replica/partitions/log_cleaner.h"
 #include "server/replica/partitions/log_config_of.h"
+#include "server/replica/partitions/remains_keeper.h"
 #include "server/replica/partitions/storage_wait.h"
 #include "server/runtime/log.h"
 #include "storage/tiering/remote_records.h"
@@ -80,6 +81,7 @@ ReplicaManager::ReplicaManager(Shard& shard, HostedReplicas& replicas, LogManage
       image_(std::make_shared<const MetadataImage>()),
       checkpoints_(replicas_, logs_),
       cleaner_(std::make_unique<LogCleaner>(shard, replicas, logs, pool, config_)),
+      remains_(std::make_unique<RemainsKeeper>(*config_, logs, pool)),
       fetcher_settings_(LeaderFetcher::Settings::from(*config_)) {
   for (Shard* const home : replicas_.shards())
     fetchers_.push_back(std::make_unique<FollowerFetchers>(*home, pool_, liveness_, fetcher_settings_, security));
@@ -152,8 +154,13 @@ Task<Result<void>> ReplicaManager::load(MetadataImagePtr image) {
     const auto* registration = image->topics.find(key.topic_id, key.partition);
     return registration != nullptr && registration->replicas.size() > 1;
   };
+  plan.topic_id_of = [&](const std::string& name) {
+    const TopicImage* const topic = image->topics.find(StoredTopicView(name));
+    return topic != nullptr ? topic->id : kZeroUuid;
+  };
   const auto withheld = co_await withdrawals_.withhold_incomplete(image, config_->node_id);
   if (!withheld) co_return withheld;
+  co_await remains_->remove_expired(image);
   co_return co_await pool_.run([&] { return logs_.load(plan); });
 }
 
@@ -219,6 +226,7 @@ void ReplicaManager::plan_topic(const MetadataImage& before, const MetadataImage
     ReplicaChange change{ReplicaChange::Kind::host, {key, topic.name}, replication_of(*now)};
     if (contains(now->replicas, config_->node_id)) {
       change.registration.offline_replicas = replicas_on_offline_dirs(after.cluster, *now);
+      change.registration.has_eligible_leaders = !now->elr.empty();
       change.registration.is_copy = log_config.is_copy;
       change.config = log_config;
       change.min_insync_replicas = config.min_insync_replicas;
@@ -361,7 +369,10 @@ PartitionHost ReplicaManager::host_on(std::size_t shard) {
           [this](NodeId broker, std::int64_t epoch) { return liveness_.can_encrypt(broker, epoch); },
           remote_logs_,
           [this] { return producer_id_floor(*liveness_.image()); },
-          [this](const PartitionKey& key) { return liveness_.has_only_eligible_successors(key); }};
+          [this](const PartitionKey& key) { return liveness_.has_only_eligible_successors(key); },
+          [this](const Partition& partition, storage::Log& log, Offset begin) {
+            return remains_->keep(partition, log, begin);
+          }};
 }
 
 Task<void> ReplicaManager::set_broker_config(BrokerConfigPtr config) {

@@ -26,6 +26,7 @@
 namespace muir::server {
 
 class FollowerFetchers;
+class RemainsKeeper;
 class LogCleaner;
 class NodeSecurity;
 
@@ -149,6 +150,7 @@ class ReplicaManager final : public MetadataSubscriber {
   std::unordered_set<Uuid> topics_without_log_;  // The log of one of their partitions could not be created.
   OffsetCheckpoints checkpoints_;
   std::unique_ptr<LogCleaner> cleaner_;
+  std::unique_ptr<RemainsKeeper> remains_;
   const LeaderFetcher::Settings fetcher_settings_;
   std::vector<std::unique_ptr<FollowerFetchers>> fetchers_;  // By shard, touched there.
   std::vector<std::unique_ptr<Periodic>> periodic_;          // By shard, touched there; the manager's own is the last.

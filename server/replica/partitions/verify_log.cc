@@ -28,38 +28,48 @@ Task<Result<Offset>> check_batches_of(storage::FileSlice slice) {
   co_return end;
 }
 
-// The log trusts verified bytes while they are in memory, also if the cleaner has read them from the disk again.
-void remove_from_page_cache(const storage::FileSlice& slice) {
-  constexpr std::uint64_t kPageBytesMax = 2 << 20;  // The kernel keeps pages that the range covers only in part.
-  ::posix_fadvise(slice.file->native_handle(), static_cast<off_t>(slice.position - slice.position % kPageBytesMax),
-                  static_cast<off_t>(slice.size_bytes + 2 * kPageBytesMax), POSIX_FADV_DONTNEED);
+// Returns where to continue.
+Task<Result<Offset>> verify_if_replicated(Partition& partition, Offset from, Offset end) {
+  if (partition.state().registration().replicas.size() < 2) co_return end;
+  const auto verified = co_await verify_next_batches(partition, from, end);
+  if (!verified) co_return verified.error();
+  co_return verified->end;
 }
 
-// Returns where to continue.
-Task<Result<Offset>> verify_next_batches(Partition& partition, Offset from, Offset end) {
-  if (partition.state().registration().replicas.size() < 2) co_return end;
+}  // namespace
+
+void remove_from_page_cache(const storage::FileSlice& slice, bool with_following) {
+  constexpr std::uint64_t kPageBytesMax = 2 << 20;  // The kernel keeps pages that the range covers only in part.
+  const std::uint64_t begin = slice.position - slice.position % kPageBytesMax;
+  const std::uint64_t end = slice.position + slice.size_bytes + (with_following ? kPageBytesMax : 0);
+  ::posix_fadvise(slice.file->native_handle(), static_cast<off_t>(begin), static_cast<off_t>(end - begin),
+                  POSIX_FADV_DONTNEED);
+}
+
+// The log trusts verified bytes while they are in memory, also if the cleaner has read them from the disk again.
+Task<Result<VerifiedBatches>> verify_next_batches(Partition& partition, Offset from, Offset end) {
   const auto log = partition.shared_log();
-  from = std::max(from, log->log_start_offset());
+  from = std::max(from, log->tiering().local_start_offset());
   for (bool was_evicted = false;; was_evicted = true) {
     const auto slice = co_await log->reader().read(from, kVerifiedPerStepBytes, true, end);
     if (!slice) {
       const auto recovered = co_await partition.failures().recover_from_read(*log, slice.error());
       if (!recovered) co_return recovered.error();
-      co_return from;
+      co_return VerifiedBatches{from};
     }
-    if (slice->bytes.size_bytes == 0) co_return end;
+    if (slice->bytes.size_bytes == 0) co_return VerifiedBatches{end};
     const auto checked = co_await check_batches_of(slice->bytes);
-    if (checked) co_return std::max(*checked, from + 1);
-    if (was_evicted) co_return checked;
-    remove_from_page_cache(slice->bytes);
+    if (checked) co_return VerifiedBatches{std::max(*checked, from + 1), slice->bytes};
+    if (was_evicted) co_return checked.error();
+    remove_from_page_cache(slice->bytes, true);
   }
 }
 
-}  // namespace
-
 Task<void> verify_log(HostedReplicas& replicas, PartitionKey key, Offset end, const bool& is_stopping) {
   for (Result<Offset> next = Offset{0}; next && *next < end && !is_stopping;) {
-    const auto verify = [from = *next, end](Partition& partition) { return verify_next_batches(partition, from, end); };
+    const auto verify = [from = *next, end](Partition& partition) {
+      return verify_if_replicated(partition, from, end);
+    };
     next = co_await replicas.on_partition(key, verify);
     co_await YieldToLoop();
   }

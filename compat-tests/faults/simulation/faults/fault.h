@@ -63,6 +63,7 @@ struct FaultKind {
 std::vector<FaultKind> process_faults();
 std::vector<FaultKind> network_faults();
 std::vector<FaultKind> disk_faults();
+std::vector<FaultKind> file_losses();
 std::vector<FaultKind> operations();
 std::vector<FaultKind> tiering_faults();
 std::vector<FaultKind> link_faults();

@@ -41,8 +41,7 @@ UNDONE_FIXES: dict[str, Mutant] = {
             "{+if (MUTANT && response.error == ErrorCode::STALE_BROKER_EPOCH) { const auto again = co_await send_registration(epoch_); "
             "if (again.error_code == ErrorCode::NONE) epoch_ = again.broker_epoch; } +}next = std::min<Instant>(next,"],
         "server/process/controller_server.cc": [
-            "} else if (has_seen_registration_{+ && !MUTANT+}) {",
-            "} else if (!is_registered_{+ || MUTANT+}) {"]},
+            "if (must_yield_to(holder){+ && !MUTANT+}) {"]},
     # The replaced process stops after ten seconds, so that only the harm that it does can reveal it.
     "acts_as_its_successor": {
         "server/replica/partitions/leader_fetcher.cc": [
@@ -54,7 +53,7 @@ UNDONE_FIXES: dict[str, Mutant] = {
             "{+if (MUTANT && error == ErrorCode::STALE_BROKER_EPOCH) { "
             "co_await sleep_until(Shard::current()->clock().now() + std::chrono::seconds(10)); } +}"
             "if (error == ErrorCode::STALE_BROKER_EPOCH ||"],
-        "server/process/controller_server.cc": ["} else if (has_seen_registration_{+ && !MUTANT+}) {"]},
+        "server/process/controller_server.cc": ["if (must_yield_to(holder){+ && !MUTANT+}) {"]},
     "elects_a_new_disk": {"server/kraft/controller/partition_change.cc": [
         "{+if (MUTANT) return *this; +}replaced_broker_ = unclean_broker_ = broker;"]},
     "claims_lost_records": {"server/replica/partitions/log_manager.cc": ["{+if (!MUTANT) +}manager->find_incomplete_logs();"]},

@@ -21,6 +21,7 @@ namespace {
 constexpr Duration kSimulationMax = 30min;
 constexpr Duration kLinkedFaultsLength = 25s;
 constexpr std::uint64_t kFirstDenseSeed = 10'000'000'000;
+constexpr std::uint64_t kFirstLossSeed = 2 * kFirstDenseSeed;
 constexpr int kFaultsOfOneClusterMax = 1000;  // The numbers of those at the destination of a link are higher.
 
 struct WorkloadKind {
@@ -60,6 +61,8 @@ Schedule with_chosen_faults(Schedule schedule, const Scenario& scenario) {
 // A switch seldom succeeds while both clusters have faults, so some sources have none.
 Schedule schedule_of(const Scenario& scenario) {
   const Random random = Random(scenario.seed).branch("faults");
+  if (scenario.seed / kFirstDenseSeed == kFirstLossSeed / kFirstDenseSeed)
+    return with_chosen_faults(Schedule::draw(random, file_losses()), scenario);
   const auto draw = scenario.seed < kFirstDenseSeed ? Schedule::draw : Schedule::draw_dense;
   Schedule schedule = draw(random, has_tiering(scenario) ? tiering_faults() : std::vector<FaultKind>());
   if (has_link(scenario) && random.branch("healthy source").percent(40)) schedule.entries.clear();

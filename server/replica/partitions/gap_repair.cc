@@ -1,0 +1,93 @@
+#include "server/replica/partitions/gap_repair.h"
+
+#include <algorithm>
+#include <limits>
+#include <utility>
+
+#include "server/replica/partitions/special_timestamp.h"
+#include "server/runtime/log.h"
+
+namespace muir::server {
+
+Task<Result<bool>> GapRepair::run() {
+  const Offset from = std::max(gap_.begin, log_->log_start_offset());
+  const std::vector<NodeId> replicas = others_.of(partition_);
+  Piece earliest{{}, gap_.end, gap_.end};
+  std::optional<Offset> deleted_end;
+  const std::vector<NodeId> isr = partition_.state().registration().isr;
+  bool has_asked_leader = false;
+  for (const NodeId replica : replicas) {
+    const auto start = co_await others_.offset_at(partition_, replica, kEarliestTimestamp);
+    std::optional<Offset> end;
+    if (start) end = co_await others_.offset_at(partition_, replica, kLatestTimestamp);
+    if (!end) {
+      awaited_.push_back(replica);
+      continue;
+    }
+    has_asked_leader |= replica == partition_.state().leader();
+    const bool is_in_sync = contains(isr, replica);
+    if (is_in_sync) deleted_end = std::min(deleted_end.value_or(*start), *start);
+    if (std::min(*end, gap_.end) <= std::max(from, *start)) continue;
+    Piece piece = co_await fetch_piece(replica, std::max(from, *start));
+    if (piece.batches.empty()) continue;
+    const bool is_compacted = log_->config().cleanup_compact && is_in_sync && *start <= from;
+    if (piece.begin <= from || is_compacted) co_return co_await store(std::move(piece));
+    if (piece.begin < earliest.begin) earliest = std::move(piece);
+  }
+  // The leader cannot send the records either.  It may need this replica to advance its high watermark.
+  if (has_asked_leader) partition_.recopier().allow_fetching();
+  if (from < deleted_end && without(isr, awaited_) == isr)
+    co_return co_await raise_log_start(std::min(*deleted_end, earliest.begin));
+  if (!awaited_.empty()) co_return false;
+  log_warn("No replica has records in a gap of a log: readers skip it", field("partition", partition_.id().to_string()),
+           field("from", from.value), field("to", earliest.begin.value));
+  if (from == log_->log_start_offset()) co_return co_await raise_log_start(earliest.begin);
+  co_return co_await store(std::move(earliest));
+}
+
+Task<GapRepair::Piece> GapRepair::fetch_piece(NodeId replica, Offset from) {
+  Piece piece{{}, from, from};
+  for (bool has_more = true; has_more && piece.end < gap_.end && piece.batches.size() < kSegmentBytes;) {
+    const OwnedBytes fetched = co_await others_.fetch(partition_, replica, piece.end);
+    if (fetched.empty() && piece.batches.empty()) awaited_.push_back(replica);
+    has_more = add_batches(fetched, piece);
+  }
+  co_return piece;
+}
+
+// Returns whether the piece may continue after these batches.  It ends at a gap of its source.
+bool GapRepair::add_batches(ByteView fetched, Piece& piece) const {
+  const std::size_t size_before = piece.batches.size();
+  for (auto batch = wire::BatchView::parse(fetched); batch; batch = wire::BatchView::parse(fetched)) {
+    if (batch->last_offset() < piece.end || !log_->gaps().belongs_into(gap_, *batch)) return false;
+    if (piece.batches.empty()) piece.begin = piece.end = batch->base_offset();
+    if (batch->base_offset() != piece.end && !log_->config().cleanup_compact) return false;
+    if (batch->last_offset() - piece.begin > std::numeric_limits<std::int32_t>::max()) return false;
+    piece.batches.insert(piece.batches.end(), batch->bytes().begin(), batch->bytes().end());
+    piece.end = batch->end_offset();
+    fetched = fetched.subspan(batch->size_bytes());
+  }
+  return piece.batches.size() > size_before;
+}
+
+Task<Result<bool>> GapRepair::store(Piece piece) {
+  const std::size_t bytes = piece.batches.size();
+  auto storing = bytes == 0 ? log_->gaps().dismiss(gap_) : log_->gaps().fill(gap_, std::move(piece.batches), piece.end);
+  const auto stored = co_await storing;
+  if (!stored) co_return partition_.failures().failed(*log_, stored.error());
+  partition_.wake_idle_readers();
+  if (bytes == 0) co_return true;
+  log_warn("Restored missing records from another replica", field("partition", partition_.id().to_string()),
+           field("from", piece.begin.value), field("to", piece.end.value), field("gap_end", gap_.end.value));
+  co_return true;
+}
+
+// A crash can leave the high watermark below the gap.  The records before the log start of a replica are committed.
+Task<Result<bool>> GapRepair::raise_log_start(Offset offset) {
+  log_->set_high_watermark(std::max(log_->high_watermark(), offset));
+  const auto raised = co_await partition_.upkeep().raise_log_start(offset);
+  if (!raised) co_return raised.error();
+  co_return true;
+}
+
+}  // namespace muir::server

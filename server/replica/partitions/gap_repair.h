@@ -1,0 +1,47 @@
+#pragma once
+
+#include <memory>
+#include <vector>
+
+#include "server/replica/partitions/other_replicas.h"
+
+namespace muir::server {
+
+// One attempt to shorten the first gap of a log (storage::LogGaps).  Offsets count as empty only if all other replicas
+// have said so, or the logs of all in-sync replicas start after them.
+// Owner: one task on the shard of the partition.
+class GapRepair {
+ public:
+  static constexpr std::size_t kSegmentBytes = 16 << 20;  // The batches for one new segment are held in memory.
+
+  // The log has a gap.  Both arguments outlive this object.
+  GapRepair(Partition& partition, OtherReplicas& others)
+      : partition_(partition), others_(others), log_(partition.shared_log()), gap_(*log_->gaps().first()) {}
+
+  // Returns whether the gap has become shorter.  Fails as the log.
+  Task<Result<bool>> run();
+
+  // After run(): the replicas that may have the records, and have not sent them.
+  const std::vector<NodeId>& awaited() const { return awaited_; }
+
+ private:
+  // Consecutive batches of one replica.
+  struct Piece {
+    OwnedBytes batches;
+    Offset begin;
+    Offset end;
+  };
+
+  Task<Piece> fetch_piece(NodeId replica, Offset from);
+  bool add_batches(ByteView fetched, Piece& piece) const;
+  Task<Result<bool>> store(Piece piece);
+  Task<Result<bool>> raise_log_start(Offset offset);
+
+  Partition& partition_;
+  OtherReplicas& others_;
+  const std::shared_ptr<storage::Log> log_;
+  const storage::LogGap gap_;
+  std::vector<NodeId> awaited_;
+};
+
+}  // namespace muir::server

@@ -1,0 +1,199 @@
+#include "storage/log/log_gaps.h"
+
+#include <gtest/gtest.h>
+
+#include "storage/log/batches_testing.h"
+
+namespace muir::storage {
+namespace {
+
+// A replica with four segments of six records.  Each transaction of producer 7 is aborted in the next segment.
+struct LostFiles : ::testing::Test, testing::LogBench {
+  void SetUp() override {
+    is_of_broker = has_other_copy = true;
+    open();
+    for (int segment = 0; segment < 4; ++segment) {
+      if (segment > 0) {
+        ASSERT_TRUE(log->appender().roll().run_inline());
+      }
+      ASSERT_TRUE(append({.records = 2}));
+      ASSERT_TRUE(replicate(testing::make_marker(7, 0, true, log->log_end_offset().value)));
+      ASSERT_TRUE(append({.records = 2}));
+      ASSERT_TRUE(replicate(testing::make_batch({.producer_id = 7,
+                                                 .producer_epoch = 0,
+                                                 .base_sequence = segment,
+                                                 .is_transactional = true,
+                                                 .base_offset = log->log_end_offset().value,
+                                                 .leader_epoch = 0})));
+      intact.push_back(*read(Offset{6 * segment}));
+    }
+    intact_aborted = aborted();
+    ASSERT_EQ(intact_aborted.size(), 3u);
+    close();
+  }
+
+  static std::string path_of(std::int64_t base_offset, std::string_view suffix) {
+    return "/data/t-0/" + offset_file_name(Offset{base_offset}, suffix);
+  }
+  void lose(std::int64_t base_offset, std::string_view suffix = kLogSuffix) {
+    ASSERT_TRUE(disk.remove(path_of(base_offset, suffix)).get());
+  }
+  void flip(const std::string& path, std::size_t position) {
+    const std::byte flipped = disk.content(path).at(position) ^ std::byte{1};
+    const ByteView bytes(&flipped, 1);
+    ASSERT_TRUE((*disk.open(path, OpenMode::read_write).get())->write(position, {&bytes, 1}).get());
+  }
+  std::vector<AbortedTxn> aborted() { return *log->reader().aborted_transactions(Offset{0}, Offset{24}).run_inline(); }
+  void fill(std::size_t segment) {
+    ASSERT_TRUE(log->gaps().first());
+    ASSERT_TRUE(log->gaps()
+                    .fill(*log->gaps().first(), intact[segment], Offset{6 * static_cast<int>(segment + 1)})
+                    .run_inline());
+  }
+  void expect_intact() {
+    EXPECT_FALSE(log->gaps().first());
+    for (std::size_t i = 0; i < intact.size(); ++i) EXPECT_EQ(*read(Offset{6 * static_cast<int>(i)}), intact[i]);
+    EXPECT_EQ(aborted(), intact_aborted);
+  }
+
+  std::vector<OwnedBytes> intact;
+  std::vector<AbortedTxn> intact_aborted;
+};
+
+TEST_F(LostFiles, AMissingSegmentFailsReadsUntilItIsFilled) {
+  lose(6);
+  open(true);
+  EXPECT_EQ(log->gaps().first(), (LogGap{Offset{6}, Offset{12}}));
+  EXPECT_EQ(read(Offset{8}).error(), Errc::corrupt_segment);
+  fill(1);
+  expect_intact();
+  crash();
+  open();
+  expect_intact();
+}
+
+TEST_F(LostFiles, TheLogStartStaysAlsoIfTheRepairIsInterrupted) {
+  for (const auto suffix : {kLogSuffix, kIndexSuffix, kTimeIndexSuffix, kTxnIndexSuffix, kSnapshotSuffix})
+    for (const int base_offset : {0, 6}) lose(base_offset, suffix);
+  for (const std::size_t segment : {0u, 1u}) {
+    open(true);
+    EXPECT_EQ(log->log_start_offset(), Offset{0});
+    fill(segment);
+    close();
+  }
+  open(true);
+  expect_intact();
+}
+
+TEST_F(LostFiles, ACompactedLogRemembersItsGapAndIsNotCleaned) {
+  config.cleanup_compact = true;
+  lose(12);
+  open(true);
+  close();
+  open(true);
+  EXPECT_EQ(log->compactor().cleanable().last_stable_offset, Offset{0});
+  fill(2);
+  expect_intact();
+}
+
+TEST_F(LostFiles, ATruncationIntoAGapEndsTheLogBeforeIt) {
+  lose(6);
+  open(true);
+  ASSERT_TRUE(log->truncator().truncate_to(Offset{9}).run_inline());
+  EXPECT_EQ(log->log_end_offset(), Offset{6});
+  EXPECT_FALSE(log->gaps().first());
+}
+
+TEST_F(LostFiles, AGapTakesNoBatchOfAnotherEpoch) {
+  lose(6);
+  open(true);
+  for (const int epoch : {0, 1}) {
+    const OwnedBytes batch = testing::make_batch({.base_offset = 6, .leader_epoch = epoch});
+    EXPECT_EQ(log->gaps().belongs_into(*log->gaps().first(), *wire::BatchView::parse(batch)), epoch == 0);
+  }
+}
+
+TEST_F(LostFiles, OnlyALeadersRetentionRaisesTheLogStartAndLeavesNoGap) {
+  config.retention_bytes = static_cast<std::int64_t>(intact.back().size());
+  open(true);
+  EXPECT_EQ(*log->retention().delete_old_segments(false).run_inline(), 0u);
+  EXPECT_EQ(*log->retention().delete_old_segments(true).run_inline(), 3u);
+  log.reset();
+  open();
+  EXPECT_EQ(log->log_start_offset(), Offset{18});
+  EXPECT_FALSE(log->gaps().first());
+}
+
+TEST_F(LostFiles, ACheckpointAloneDoesNotRaiseTheLogStart) {
+  log_start_offset = Offset{20};
+  open(true);
+  expect_intact();
+}
+
+TEST_F(LostFiles, TheBatchesOverruleAWrongEpochInTheFile) {
+  for (const bool is_clean : {true, false}) {
+    flip("/data/t-0/leader-epoch-checkpoint", 4);
+    open(is_clean);
+    EXPECT_EQ(log->recovery().mended, kLeaderEpochFile);
+    expect_intact();
+    close();
+  }
+}
+
+TEST_F(LostFiles, AnOpenTransactionSurvivesTheLossOfAllSnapshots) {
+  for (const int offset : {6, 12, 18, 24}) lose(offset, kSnapshotSuffix);
+  open(true);
+  ASSERT_TRUE(replicate(testing::make_marker(7, 0, true, 24)));
+  EXPECT_EQ(aborted().back().first_offset, Offset{23});
+}
+
+TEST_F(LostFiles, TheFilesThatCompactionHasReplacedDoNotExcuseALoss) {
+  config.cleanup_compact = true;
+  for (const auto* suffix : {".log.deleted", ".index.deleted"})
+    ASSERT_TRUE(disk.open(path_of(0, suffix), OpenMode::create).get());
+  lose(0);
+  open();
+  fill(0);
+  expect_intact();
+}
+
+TEST_F(LostFiles, AMissingOrDamagedTransactionIndexIsRebuilt) {
+  for (std::size_t position = 0; position < AbortedTxn::kBytes; ++position) {
+    lose(6, kTxnIndexSuffix);
+    flip(path_of(18, kTxnIndexSuffix), position);
+    open(true);
+    expect_intact();
+    close();
+  }
+}
+
+TEST_F(LostFiles, AReplicaKeepsTheSyncedRecordsAfterADamagedValue) {
+  flip(path_of(18, kLogSuffix), wire::kBatchHeaderBytes + 10);
+  open();
+  EXPECT_EQ(log->log_end_offset(), Offset{24});
+  EXPECT_EQ(log->recovery().damaged_file, path_of(18, kLogSuffix));
+  EXPECT_EQ(read(Offset{18}).error(), Errc::corrupt_batch);
+  EXPECT_EQ(aborted(), intact_aborted);
+}
+
+TEST_F(LostFiles, TheOnlyReplicaLosesOnlyTheBatchOrMarkerWithTheDamage) {
+  has_other_copy = false;
+  const std::size_t marker_end =
+      testing::make_batch({.records = 2}).size() + testing::make_marker(7, 0, true, 0).size();
+  for (std::size_t position = 0; position < marker_end; ++position) {
+    SCOPED_TRACE(position);
+    flip(path_of(18, kLogSuffix), position);
+    open();
+    ASSERT_EQ(log->log_end_offset(), Offset{24});
+    const auto rest = read(Offset{21});
+    ASSERT_TRUE(rest) << rest.error();
+    EXPECT_EQ(*rest, OwnedBytes(intact[3].begin() + static_cast<int>(marker_end), intact[3].end()));
+    EXPECT_EQ(aborted().back().first_offset, Offset{17});
+    log.reset();
+    const ByteView whole = intact[3];
+    ASSERT_TRUE((*disk.open(path_of(18, kLogSuffix), OpenMode::replace).get())->write(0, {&whole, 1}).get());
+  }
+}
+
+}  // namespace
+}  // namespace muir::storage
