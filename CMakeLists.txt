@@ -273,7 +273,7 @@ muir_library(server/cli/commands DEPENDS wire/base wire/codec storage/disk stora
              server/config/container server/client/connection server/client/admin server/client/balancer
              server/client/doctor server/tenancy/tenant server/kraft/quorum server/replica/encryption server/process
              server/process/migration server/cli/command_line server/cli/target server/client/tiering)
-muir_library(server/cli/dump DEPENDS wire/base wire/codec wire/schema wire/record storage/log server/config
+muir_library(server/cli/dump DEPENDS wire/base wire/codec wire/schema wire/record storage/disk storage/log server/config
              server/client/schemas server/kraft/quorum server/process server/cli/command_line storage/tiering)
 muir_library(server/cli/tiered DEPENDS wire/base wire/schema wire/record storage/disk storage/encryption storage/log
              storage/stores storage/tiering storage/objects server/config server/config/tiering server/metadata

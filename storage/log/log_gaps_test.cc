@@ -125,8 +125,15 @@ TEST_F(LostFiles, OnlyALeadersRetentionRaisesTheLogStartAndLeavesNoGap) {
 }
 
 TEST_F(LostFiles, ACheckpointAloneDoesNotRaiseTheLogStart) {
+  for (const bool is_clean : {true, false}) {
+    log_start_offset = Offset{20};
+    open(is_clean);
+    expect_intact();
+    close();
+  }
+  ASSERT_TRUE(disk.remove("/data/t-0/leader-epoch-checkpoint").get());
   log_start_offset = Offset{20};
-  open(true);
+  open();
   expect_intact();
 }
 

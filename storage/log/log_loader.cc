@@ -179,16 +179,24 @@ Result<void> LogLoader::load_epochs() {
   if (!text) return text.error();
   auto epochs = LeaderEpochs::parse(*text);
   epochs_are_damaged_ = text->empty() || !epochs || epochs->format() != *text;
-  if (epochs_are_damaged_) return ok();
-  stored_epochs_ = epochs->entries();
-  epochs_ = std::move(*epochs);
-  // Both files have the log start after a clean stop.  One that is too high would spread to the other replicas.
-  const bool compares_starts = params_.finds_gaps && params_.clean_shutdown && !log_.config.is_tiered;
-  if (compares_starts && !stored_epochs_.empty() && stored_epochs_.front().start_offset < params_.log_start_offset) {
-    mended("log-start-offset-checkpoint");
-    params_.log_start_offset = stored_epochs_.front().start_offset;
+  if (!epochs_are_damaged_) {
+    stored_epochs_ = epochs->entries();
+    epochs_ = std::move(*epochs);
   }
+  if (params_.finds_gaps && !log_.config.is_tiered) check_log_start();
   return ok();
+}
+
+// Each rise of the log start is written to the file of epochs at once.  A checkpoint that is too high would spread to
+// the other replicas, while the leader corrects one that is too low.
+void LogLoader::check_log_start() {
+  std::optional<Offset> confirmed;
+  if (!stored_epochs_.empty()) confirmed = stored_epochs_.front().start_offset;
+  const auto first = std::ranges::find_if(names_, [](const std::string& name) { return name.ends_with(kLogSuffix); });
+  if (epochs_are_damaged_ && !params_.clean_shutdown && first != names_.end()) confirmed = offset_of_file(*first);
+  if (!confirmed || params_.log_start_offset <= *confirmed) return;
+  mended("log-start-offset-checkpoint");
+  params_.log_start_offset = *confirmed;
 }
 
 Result<void> LogLoader::load_abort_checksums() {

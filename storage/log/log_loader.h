@@ -30,6 +30,7 @@ class LogLoader {
   Result<void> finish_swaps();
   Result<Offset> next_offset_of_swap(const std::string& name);
   Result<void> load_epochs();
+  void check_log_start();
   Result<void> load_abort_checksums();
   Result<void> load_segments();
   Result<void> load_segment(Offset base_offset, std::optional<Offset> next_base_offset);

@@ -84,6 +84,28 @@ class StaleReplicas(ClusterTest):
         wait_for_end_offset(third, "orders", 2)
         self.assertEqual(consume(first, "orders"), ["first", "second"])
 
+    def test_a_damaged_epoch_does_not_make_a_stale_log_the_best(self) -> None:
+        stale, *others = self.start({"replica.high.watermark.checkpoint.interval.ms": "100"}, THREE_BROKERS).nodes
+        epochs = {"possible": 1, "impossible": 8}
+        for end, ended in (1, [stale]), (2, others):
+            for topic in epochs:
+                if end == 1:
+                    create(stale, topic, [2, 3, 1], SAFE)
+                append(others[0], topic)
+            for node in ended:
+                file = node.data / "replication-offset-checkpoint"
+                eventually("it is stored", lambda file=file, end=end: file.exists() and file.read_text().count(f" 0 {end}\n") == 2)
+            crash(ended)
+        for topic, epoch in epochs.items():
+            with (stale.data / f"{topic}-0" / f"{0:020}.log").open("r+b") as segment:
+                segment.seek(15)
+                segment.write(bytes([epoch]))
+        stale.start()
+        start_all(others)
+        for topic in epochs:
+            self.cluster.wait_until_whole(topic, 1)
+            self.assertEqual(consume(stale, topic), ["acknowledged"] * 2)
+
     def test_a_replica_keeps_what_an_unclean_election_takes(self) -> None:
         first, second, third = self.start({"log.retention.check.interval.ms": "100"}, THREE_BROKERS).nodes
         topics = ["deleted", "expired", "removed"]

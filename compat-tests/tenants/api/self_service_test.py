@@ -121,7 +121,7 @@ class OneBroker(unittest.TestCase):
             self.assertEqual(self.login("user@mechanisms", "old").status(), 200)
             admin.must("PUT", "users/user", {"password": "new", "mechanism": mechanism})
             self.assertEqual([self.login("user@mechanisms", password).status() for password in ("old", "new")], [401, 200])
-            admin.must("DELETE", f"users/user?mechanism={mechanism}")
+            admin.must("DELETE", "users/user", {"mechanism": mechanism})
             self.assertEqual([self.login("user@mechanisms", password).status() for password in ("old", "new")], [401, 401])
 
     def test_only_a_current_password_of_the_tenant_logs_in(self) -> None:

@@ -18,7 +18,8 @@ Command add_subject(const Command& program, const std::string& name, const std::
 
 AdminCommands::AdminCommands(const Command& program, const Command& config, const Command& config_options,
                              const Command& acl)
-    : verbs_(std::make_unique<Verbs>()), cluster_(add_subject(program, "cluster", "Show the state of a cluster")) {
+    : verbs_(std::make_unique<Verbs>()),
+      cluster_(add_subject(program, "cluster", "Show, check and balance a cluster")) {
   add_cluster_verbs(*verbs_, cluster_);
   add_topic_verbs(*verbs_, add_subject(program, "topic", "Manage topics"));
   add_group_verbs(*verbs_, add_subject(program, "group", "Manage consumer, share and streams groups"));

@@ -58,7 +58,7 @@ int run_remains(const RemainsArguments& arguments) {
   if (!strays) return fail(fmt::format("Cannot read {}: {}", arguments.log_dir, strays.error().message()));
   const auto properties = disk.status(fmt::format("{}/{}", arguments.log_dir, storage::kMetaPropertiesFile)).get();
   if (strays->empty() && properties && !*properties)
-    return fail(arguments.log_dir + " is no log directory: it has no meta.properties");
+    return fail(arguments.log_dir + " is not a log directory: it has no meta.properties");
   const auto& name = arguments.printed ? arguments.printed : arguments.removed;
   if (!name) return list_strays(*strays);
   const auto stray =

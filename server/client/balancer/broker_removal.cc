@@ -76,9 +76,10 @@ OperationResult<Plan> plan_removal(const ClusterLoad& load, BrokerId leaving) {
       return removal_refused(leaving, key, "is being reassigned. Wait for that, or cancel it");
     const auto target = replacement_for(partition, leaving, brokers, totals);
     if (!target)
-      return removal_refused(leaving, key,
-                             "would lose a replica: no other running broker has room for it. Add a broker, raise "
-                             "--max-disk-percent, or reduce the replicas of the topic");
+      return removal_refused(
+          leaving, key,
+          "would lose a replica: each other running broker has one already, or has no room. Add a broker, raise "
+          "--max-disk-percent, or reduce the replicas of the topic");
     Move& move = plan.emplace_back(
         Move{key, partition.replicas, partition.replicas, partition.leader, partition.size_bytes, true});
     std::ranges::replace(move.to, leaving, *target);

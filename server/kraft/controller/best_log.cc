@@ -15,7 +15,9 @@ bool is_better_log(const LogReport& log, const LogReport& other) {
   if (log.epochs.empty() || other.epochs.empty()) return true;
   const Epoch last_of_other = other.epochs.back().epoch;
   const auto later = std::ranges::upper_bound(log.epochs, last_of_other, {}, &LogReport::EpochStart::epoch);
-  return later == log.epochs.end() || later->offset >= other.end_offset || log.committed_end > later->offset;
+  if (later == log.epochs.end() || later->offset >= other.end_offset) return true;
+  // If both claim to be committed there, the epoch may be damaged: no checksum covers it.
+  return log.committed_end > later->offset && other.committed_end <= later->offset;
 }
 
 bool is_worth_waiting_for(const DecideContext& context, NodeId broker, Instant since) {

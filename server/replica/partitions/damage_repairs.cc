@@ -14,7 +14,9 @@ Task<bool> DamageRepairs::repair(std::shared_ptr<Partition> partition) {
 
 Task<void> DamageRepairs::restore(std::shared_ptr<Partition> partition) {
   constexpr std::chrono::seconds kRestorePause{1};
-  const std::string damaged = partition->log().recovery().damaged_file;
+  const storage::LogRecovery& recovery = partition->log().recovery();
+  std::vector<std::string> damaged = recovery.shortened_files;
+  if (!recovery.damaged_file.empty()) damaged.push_back(recovery.damaged_file);
   const auto& registration = partition->state().registration();
   bool has_damage = !damaged.empty() && registration.replicas.size() > 1;
   while (!partition->is_stopped() && (has_damage || partition->log().gaps().first())) {
@@ -25,7 +27,7 @@ Task<void> DamageRepairs::restore(std::shared_ptr<Partition> partition) {
     if (!is_running) co_return;
     if (!has_sources) continue;
     has_damage = false;
-    co_await repair_file(*partition, damaged);
+    for (const std::string& file : damaged) co_await repair_file(*partition, file);
   }
 }
 

@@ -36,7 +36,9 @@ class PartitionRecopier {
 
   // Returns whether opening the log has found gaps or damage, and begin_restoring() was not called yet.
   bool needs_restoring() const {
-    return !has_begun_restoring_ && (core_.log->gaps().first() || !core_.log->recovery().damaged_file.empty());
+    const storage::LogRecovery& found = core_.log->recovery();
+    return !has_begun_restoring_ &&
+           (core_.log->gaps().first() || !found.damaged_file.empty() || !found.shortened_files.empty());
   }
   // A follower with a gap does not fetch, and so stays out of the ISR, until allow_fetching().
   void begin_restoring() { has_begun_restoring_ = is_held_ = true; }
