@@ -115,14 +115,17 @@ class OneBroker(unittest.TestCase):
         self.assertEqual(response.results[0].configs, [])
 
     def test_a_change_of_one_mechanism_ends_the_old_password(self) -> None:
-        admin = add_tenant(self.operator, "mechanisms")
-        for mechanism in ("SCRAM-SHA-256", "SCRAM-SHA-512"):
-            admin.must("PUT", "users/user", {"password": "old"})
-            self.assertEqual(self.login("user@mechanisms", "old").status(), 200)
-            admin.must("PUT", "users/user", {"password": "new", "mechanism": mechanism})
-            self.assertEqual([self.login("user@mechanisms", password).status() for password in ("old", "new")], [401, 200])
-            admin.must("DELETE", "users/user", {"mechanism": mechanism})
-            self.assertEqual([self.login("user@mechanisms", password).status() for password in ("old", "new")], [401, 401])
+        assert self.node.host
+        self.zenith.must("POST", "acls", {**rule("kafka-cluster", "ANONYMOUS", "ALTER"), "resource_type": "CLUSTER"})
+        client = self.node.host.client("ONE")
+        self.addCleanup(client.close)
+        for number, mechanism in enumerate(("SCRAM-SHA-256", "SCRAM-SHA-512"), 1):
+            self.zenith.must("PUT", "users/changed", {"password": "old"})
+            self.assertEqual(self.login("changed@zenith", "old").status(), 200)
+            self.zenith.must("PUT", "users/changed", {"password": "new", "mechanism": mechanism})
+            self.assertEqual([self.login("changed@zenith", password).status() for password in ("old", "new")], [401, 200])
+            client.must("AlterUserScramCredentials", deletions=[{"name": "changed", "mechanism": number}])
+            self.assertEqual([self.login("changed@zenith", password).status() for password in ("old", "new")], [401, 401])
 
     def test_only_a_current_password_of_the_tenant_logs_in(self) -> None:
         admin = add_tenant(self.operator, "brief")
