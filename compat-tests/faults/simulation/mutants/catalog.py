@@ -54,8 +54,10 @@ UNDONE_FIXES: dict[str, Mutant] = {
             "co_await sleep_until(Shard::current()->clock().now() + std::chrono::seconds(10)); } +}"
             "if (error == ErrorCode::STALE_BROKER_EPOCH ||"],
         "server/process/controller_server.cc": ["if (must_yield_to(holder){+ && !MUTANT+}) {"]},
-    "elects_a_new_disk": {"server/kraft/controller/partition_change.cc": [
-        "{+if (MUTANT) return *this; +}replaced_broker_ = unclean_broker_ = broker;"]},
+    "elects_a_new_disk": {  # Either defence alone prevents the loss.
+        "server/kraft/controller/partition_change.cc": ["{+if (MUTANT) return *this; +}replaced_broker_ = unclean_broker_ = broker;"],
+        "server/kraft/controller/best_log.cc": ["if ({+MUTANT || +}replicas.size() == 1 ||"]},
+    "elects_the_last_leader": {"server/kraft/controller/best_log.cc": ["if ({+MUTANT || +}replicas.size() == 1 ||"]},
     "claims_lost_records": {"server/replica/partitions/log_manager.cc": ["{+if (!MUTANT) +}manager->find_incomplete_logs();"]},
     "keeps_unrepaired_damage": {"server/replica/partitions/damage_repairs.cc": ["if (is_intact{+ && !MUTANT+}) partition.recopier()"]},
     "changes_voters_too_early": {

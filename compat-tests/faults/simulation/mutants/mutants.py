@@ -26,6 +26,7 @@ ROOT = HERE.parents[3]
 FIRST_SEEDS = HERE / "first-seeds.txt"
 ORDERS_PER_TEST = 20
 SEEDS_PER_TEST = 3000
+SEEDS_OF_ONE_KIND = 10_000_000_000  # Each such range has other faults.
 MUTANTS = SIMULATION_MUTANTS | TRANSACTION_MUTANTS
 SOURCES = sorted({source for mutant in MUTANTS.values() for source in mutant})
 LISTS = {"simulation": list(SIMULATION_MUTANTS), "transactions": list(TRANSACTION_MUTANTS), "sources": SOURCES}
@@ -130,9 +131,10 @@ def search(program: str, count: int, names: list[str]) -> bool:
     print("| Mutant | Seeds | Rule |\n|---|---|---|", flush=True)
     are_all_noticed = True
     for name in names:
-        if failure := find_failure(program, name, 0, count):
+        first = read_first_seeds().get(name, 0) // SEEDS_OF_ONE_KIND * SEEDS_OF_ONE_KIND
+        if failure := find_failure(program, name, first, count):
             store_first_seed(name, failure.seed)
-            print(f"| `{name}` | {failure.seed + 1} | {failure.rule} |", flush=True)
+            print(f"| `{name}` | {failure.seed - first + 1} | {failure.rule} |", flush=True)
         else:
             are_all_noticed = False
             print(f"| `{name}` | over {count} | not noticed |", flush=True)
