@@ -434,8 +434,7 @@ void remove_member(const GroupContext& context, std::string_view member_id) {
   ++metadata.epoch;
   records.group_metadata(metadata);
   if (context.group.members.all().size() == 1) records.target_epoch(metadata.epoch, 0);
-  // The session timer stays, so that the member expires if the records cannot be written.
-  context.timers.cancel(revocation_timer(context.group_id, member_id));
+  // Its timers stay, because the records may be refused.
 }
 
 void end_initial_delay(const GroupContext& context) {

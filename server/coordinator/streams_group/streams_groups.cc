@@ -207,6 +207,7 @@ void StreamsGroups::replay_tombstone(const Record& record) {
     group.targets.erase(record.member_id);
   } else if (std::holds_alternative<MemberMetadata>(record.value)) {
     group.members.erase(record.member_id);
+    timers_.cancel(revocation_timer(record.group_id, record.member_id));
     group.transient.reported.erase(record.member_id);
     if (group.is_empty()) group.transient.shutdown_requester.reset();
   } else if (std::holds_alternative<Record::TargetEpoch>(record.value)) {
