@@ -53,6 +53,8 @@ class RollOver:
             remaining.remove(node)
             self.replace(node, kind)
         changed = folders ^ self.cluster.replica_folders()
+        if self.killer:  # After a crash a replica keeps a copy of the records that it gives up.
+            changed = {folder for folder in changed if not (folder / "muir-remains").exists()}
         assert not changed, f"replicas have left their folders: {sorted(changed)}"
 
     def replace(self, node: Node, kind: str) -> None:

@@ -105,13 +105,13 @@ Task<Result<void>> PartitionFollower::truncate_diverged(storage::EpochEnd leader
   co_return co_await give_up_from(plan.offset, leader_epoch);
 }
 
-// The own high watermark may be old.  After an unclean election no follower is in the ISR, and a clean failover must
-// not wait for copies.
+// After a crash the high watermark is that of an old checkpoint, until the replica is in sync again.
 Task<Result<void>> PartitionFollower::give_up_from(Offset offset, Epoch leader_epoch) {
   const auto self = core_.partition.shared_from_this();
   const auto log = core_.log;
   const bool is_in_sync = std::ranges::count(core_.state.registration().isr, core_.host.replication.self) > 0;
-  const bool may_be_committed = !is_in_sync || offset < log->high_watermark();
+  const bool is_back_from_crash = log->recovery().bytes_walked > 0 && !is_in_sync && !agrees_in_;
+  const bool may_be_committed = is_back_from_crash || offset < log->high_watermark();
   if (may_be_committed && core_.host.keep_remains && follows_in(leader_epoch) && !core_.state.is_copy())
     co_await core_.host.keep_remains(*self, *log, offset);
   co_return co_await truncate_to(offset, leader_epoch);

@@ -42,7 +42,7 @@ Task<void> RemainsKeeper::keep(const Partition& partition, storage::Log& source,
   begin = std::max({begin, log.log_start_offset, log.segments.front().base_offset});
   if (log.log_end_offset <= begin) co_return;
   const bool is_committed = begin < source.high_watermark();
-  const TopicIdPartition id = partition.id();
+  const TopicIdPartition& id = partition.id();
   const std::string path = LogManager::dir_of(log.directory) + "/" +
                            storage::unique_directory_name(id.topic.name, id.key.partition, storage::kStrayDirSuffix);
   Offset end = begin;

@@ -44,6 +44,8 @@ void lose_files(Fault& fault) {
 void cut_power_in_outage(Fault& fault) {
   if (!fault.cluster.is_undisturbed()) return;
   Node& node = fault.pick_broker();
+  // Without a controller the others would exit after initial.broker.registration.timeout.ms.
+  if (node.is_controller() && fault.cluster.voters.ids().size() == 1) return;
   fault.begin(fmt::format("{} loses power, and the other brokers are killed", node.machine().name));
   for (Node& one : fault.cluster.nodes)
     if (one.is_broker() && fault.try_crash(one)) one.process().kill();
