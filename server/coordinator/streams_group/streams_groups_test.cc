@@ -161,6 +161,18 @@ TEST_F(StreamsGroupTest, MemberThatKeepsARevokedTaskIsRemoved) {
   EXPECT_EQ(error_of(a.beat(broker)), ErrorCode::UNKNOWN_MEMBER_ID);
 }
 
+TEST_F(StreamsGroupTest, RefusedExpiryKeepsTheDeadlineOfARevocation) {
+  a.beat(broker);
+  b.beat(broker);
+  broker.heartbeat(a.request());
+  broker.refuses_appends = true;
+  broker.advance(45s);
+  broker.refuses_appends = false;
+  EXPECT_EQ(error_of(broker.heartbeat(a.request())), ErrorCode::NONE);
+  broker.advance(10s);
+  EXPECT_EQ(error_of(a.beat(broker)), ErrorCode::UNKNOWN_MEMBER_ID);
+}
+
 // Another epoch is fenced, except for the previous one of a member that has missed a response.
 TEST_F(StreamsGroupTest, OnlyTheCurrentAndThePreviousEpochAreAccepted) {
   a.beat(broker);
