@@ -4,11 +4,14 @@
 `./dev suites released` runs it.  released_program.py says where the old program comes from.
 """
 
+import itertools
 import pathlib
 import tempfile
 import unittest
 
+from harness.cluster.cluster import kill_all
 from harness.cluster.cluster_state import active_controller, elect_preferred_leaders, partitions_of
+from harness.freezing import freeze
 from harness.polling import eventually
 from harness.raw_connection import RawConnection
 from harness.released.cluster_contents import (PARTITIONS, check_contents, continue_work, create_topic, describe_contents,
@@ -105,6 +108,21 @@ class FromRelease(unittest.TestCase):
             for controller in dict.fromkeys((nodes[-1], node)):  # The last node is old until the last round.
                 self.make_controller(controller)
                 self.work()
+        self.finish()
+
+    def test_nodes_are_upgraded_and_downgraded_with_a_crash_of_all_at_each_step(self) -> None:
+        self.start(is_static=False)
+        nodes = self.cluster.nodes
+        for program, node in itertools.product((NEW, self.old), nodes):
+            node.stop()
+            node.install(program)
+            node.start()
+            self.work()
+            for one in nodes:
+                freeze(one.process.pid)
+            kill_all(nodes)
+            self.cluster.start()
+            self.work()
         self.finish()
 
     def test_nodes_are_upgraded_in_place_and_keep_their_connections(self) -> None:

@@ -7,7 +7,7 @@ import shutil
 from harness.paths import ROOT
 from harness.test_cache import made_once, step
 
-COMMIT = "b86be3d"
+COMMIT = "fca230a8"
 BUILD_SECONDS_MAX = 4 * 3600
 
 
