@@ -108,6 +108,7 @@ muir_compat_test(compaction 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR
 
 muir_compat_test(offsets-compaction 240 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/storage/disk/offsets_compaction_test.py)
 muir_compat_test(released-directories 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/storage/disk/released_test.py)
+muir_compat_test(released-features 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/storage/disk/released_features_test.py)
 
 muir_compat_test(directory-swap/moved 240 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/storage/disk/moved_test.py)
 muir_compat_test(transactions-on-disk 400 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/storage/disk/transactions_test.py)

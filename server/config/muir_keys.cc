@@ -79,6 +79,9 @@ constexpr ConfigKey kMuirKeys[] = {
      "The largest size of all records of one compressed batch together, after decompression. Without a value it is an "
      "eighth of the memory that the process may have, at most 256 MiB, but at least `max.decompressed.message.bytes` "
      "if that is set."},
+    {"muir.election.replica.wait.ms", INT, "30000", at_least(0), LOW, read_only, honoured,
+     "After a crash of all in-sync replicas, how long the controller waits for a stopped replica that may have the "
+     "best log."},
     {"muir.encryption.allow.old.plaintext", BOOLEAN, "true", any_value(), LOW, read_only, honoured,
      "Whether records are served that a topic of an encrypted tenant had before it was encrypted. They cannot be "
      "authenticated."},

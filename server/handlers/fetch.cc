@@ -48,6 +48,12 @@ std::shared_ptr<const std::vector<NodeId>> brokers_near(RequestContext& ctx, std
   return std::make_shared<const std::vector<NodeId>>(std::move(near));
 }
 
+bool is_for_repair(const Request& request) {
+  for (const auto& [tag, content] : request.unknown_tagged_fields.tags())
+    if (tag == kRepairFetchTag) return request.replica_state.replica_id == kDebuggingConsumer;
+  return false;
+}
+
 FetchReader reader_of(RequestContext& ctx, const Request& request) {
   FetchReader reader;
   const std::int32_t replica = replica_of(ctx, request);
@@ -61,6 +67,8 @@ FetchReader reader_of(RequestContext& ctx, const Request& request) {
     reader.leader_only = ctx.api_version < 11;  // Fetching from followers came with rack_id (KIP-392).
     reader.near = brokers_near(ctx, request.rack_id);
     reader.waits_for_repair = replica != kDebuggingConsumer;
+    if (is_for_repair(request) && ctx.may_see(auth::Operation::CLUSTER_ACTION, auth::kCluster))
+      reader.isolation = FetchIsolation::log_end;
   }
   return reader;
 }
@@ -264,7 +272,7 @@ Task<bool> ask_quota_at(RequestContext& ctx, Shard& home, std::vector<const Fetc
 Task<Response> handle(RequestContext& ctx, const Request& request) {
   const bool from_follower = replica_of(ctx, request) >= 0;
   if (ctx.measures != nullptr) ctx.measures->is_from_follower = from_follower;
-  if (from_follower || ctx.session().is_controller_listener)
+  if (from_follower || ctx.session().is_controller_listener || is_for_repair(request))
     co_await load_cluster_verdict(ctx, auth::Operation::CLUSTER_ACTION);
   if (ctx.session().is_controller_listener) co_return co_await fetch_metadata(ctx, request);
   if (from_follower) ctx.services().get<BrokerServices>().replicas.note_follower_fetch();

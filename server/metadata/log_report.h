@@ -15,6 +15,8 @@ namespace muir::server {
 // reports are a tagged field of an AlterPartition request without topics, which other controllers ignore.
 inline constexpr std::string_view kLogReportsFeature = "muir.log.reports";
 inline constexpr std::uint32_t kLogReportsTag = 10'000;
+// This field has the same form.  It names partitions whose leaders lack records that the sender knows as committed.
+inline constexpr std::uint32_t kObjectionsTag = 10'001;
 inline constexpr std::size_t kLogReportsPerRequestMax = 2000;
 
 // The end of one replica's log.  It does not change while the partition has no leader.
@@ -32,7 +34,7 @@ struct LogReport {
   PartitionKey partition;
   Epoch leader_epoch;              // Of the partition, in the metadata.
   Offset end_offset = kNoOffset;   // kNoOffset: the replica is offline.
-  Offset committed_end{0};         // The highest high watermark that it knows.  Above the end if it has lost records.
+  Offset committed_end{0};         // Its high watermark, which is above the end after a loss of records.
   std::vector<EpochStart> epochs;  // The last ones that have records, oldest first.
 };
 

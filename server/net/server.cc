@@ -403,7 +403,7 @@ void NetServer::refuse_proxied(const ListeningSocket::Accepted& accepted, const 
 
 // Assigns a new or passed connection to a shard.  Only the data shards know tenants.
 Task<void> NetServer::deal(ListeningSocket::Accepted accepted, const Listener& listener, PassedConnection* passed) {
-  if (passed == nullptr && !may_open(accepted, listener)) co_return;
+  if (passed == nullptr && !may_open(accepted, listener)) co_return check_peers_urgently();
   set_socket_options(accepted.fd, options_.send_buffer_bytes, speaks_tls(listener.endpoint.security_protocol));
   const auto connection = std::make_shared<NewConnection>();
   Session& session = connection->session;

@@ -16,6 +16,7 @@
 #include "server/process/share_delivery.h"
 #include "server/process/stall_watch.h"
 #include "server/replica/encryption/key_slots.h"
+#include "server/replica/partitions/clean_stop.h"
 #include "server/runtime/log.h"
 #include "server/runtime/stop_signals.h"
 #include "server/tenancy/quota/client_quota_manager.h"
@@ -168,6 +169,7 @@ ReplicaManagerEvents BrokerServer::replica_events() {
     lifecycle_.assigned_to_dir(key, directory);
   };
   events.assign_to_dir = [this](PartitionKey key, Uuid directory) { return lifecycle_.assign_to_dir(key, directory); };
+  events.object_to_leader = [this](PartitionKey key, Epoch epoch) { return log_reporter_.object(key, epoch); };
   events.dir_failed = [this](const Uuid& directory, bool is_last) { dir_failed(directory, is_last); };
   return events;
 }
@@ -239,7 +241,8 @@ Task<ConfigResult<>> BrokerServer::unfence() {
 Task<ConfigResult<>> BrokerServer::register_with_cluster(std::vector<Endpoint> advertised) {
   std::vector<Uuid> dirs = logs_->online_dirs();
   std::ranges::sort(dirs);
-  const auto clean_epoch = co_await shared_.pool.run([this] { return logs_->broker_epoch_of_clean_stop(); });
+  const auto clean_epoch = co_await shared_.pool.run(
+      [this] { return confirmed_clean_stop(*logs_, *std::exchange(stored_image_, nullptr), shared_.config->node_id); });
   co_return co_await lifecycle_.register_broker(std::move(advertised), std::move(dirs), clean_epoch);
 }
 

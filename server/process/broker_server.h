@@ -103,6 +103,7 @@ class BrokerServer {
   HostedReplicas hosted_;
   BrokerLifecycle lifecycle_;
   std::vector<std::unique_ptr<IsrChanges>> isr_changes_;  // By data shard, used there.
+  MetadataImagePtr stored_image_ = shared_.stored_image;  // Until the registration.
   ReplicaManager replicas_;
   LogReporter log_reporter_;
   IsolationWatch isolation_;

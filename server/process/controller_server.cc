@@ -158,6 +158,7 @@ Task<Result<wire::ErrorCode>> ControllerServer::send_registration() {
   add_listeners(request, advertised_);
   SupportedFeatures features = supported_features();
   features.emplace(kLinksFeature, FeatureRange{0, 1});
+  features.emplace(kLogReportsFeature, FeatureRange{0, 1});
   copy_features(features, request.features);
   wire::ControllerRegistrationResponse response;
   const auto reply = co_await channel_->send({request, response});

@@ -12,6 +12,7 @@
 #include "server/handlers/all_apis.h"
 #include "server/handlers/telemetry/telemetry_apis.h"
 #include "server/kraft/quorum/snapshot_writer.h"
+#include "server/kraft/quorum/voter_probe.h"
 #include "server/process/admin_listener.h"
 #include "server/process/broker_tenants.h"
 #include "server/process/plugins/plugin_threads.h"
@@ -208,11 +209,14 @@ void Node::make_services() {
 ConfigResult<> Node::start_roles() {
   if (broker_) broker_->limit_open_files();
   Shard& first = *shared_.shards.front();
+  ConfigResult<> outcome;
+  if (controller_ && !listeners_.are_inherited())
+    SharedServer::run_on(shared_.controller_shard, [this, &outcome] { return check_for_original(outcome); });
+  if (!outcome) return outcome;
   bool has_quorum = true;
   SharedServer::run_on(shared_.controller_shard, [this, &has_quorum] { return start_quorum(has_quorum); });
   if (!has_quorum) return invalid_config("The metadata log cannot be used: see the error in the broker's log");
   const bool needs_others = !shared_.quorum->is_only_voter();
-  ConfigResult<> outcome;
   const auto listen_as_controller = [this, &outcome] { return start_controller_listeners(outcome); };
   if (needs_others) SharedServer::run_on(first, listen_as_controller);
   if (outcome) SharedServer::run_on(first, [this, &outcome] { return join_cluster(outcome); });
@@ -220,6 +224,27 @@ ConfigResult<> Node::start_roles() {
   if (outcome && controller_) SharedServer::run_on(first, [this] { return join_quorum(); });
   if (outcome && tenants_) SharedServer::run_on(first, [this] { return tenants_->start(); });
   return outcome;
+}
+
+// The quorum cannot tell a copy of a voter from the voter: both would vote, and acknowledge records.
+Task<void> Node::check_for_original(ConfigResult<>& outcome) {
+  const BrokerConfig& config = *shared_.config;
+  const storage::Voter* const voter = shared_.quorum->voters().find(config.node_id);
+  if (voter == nullptr || voter->endpoints.empty()) co_return;
+  const storage::Endpoint stored = voter->endpoints.front();
+  const auto is_stored = [&stored](const Endpoint& own) { return own.host == stored.host && own.port == stored.port; };
+  if (std::ranges::any_of(config.listeners, is_stored)) co_return;
+  const std::chrono::milliseconds timeout{1000};
+  const NodeDialer::Settings settings{.setup_timeout = timeout, .login_timeout = timeout};
+  auto probing = is_running_at(NodeDialer(*Shard::current(), &shared_.pool, shared_.controller_security, settings),
+                               stored, shared_.quorum->local_key(), shared_.directories.cluster_id, timeout);
+  const bool is_copy = co_await probing;
+  if (!is_copy) co_return;
+  shared_.quorum_end.complete(false);  // It never begins.
+  outcome =
+      invalid_config(fmt::format("This disk is a copy of the controller with node.id={}, which runs at {}:{}. Stop "
+                                 "that process first, or give the copy another cluster.id to rehearse a recovery",
+                                 config.node_id.value, stored.host, stored.port));
 }
 
 Task<void> Node::start_quorum(bool& has_quorum) {

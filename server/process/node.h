@@ -71,6 +71,7 @@ class Node {
   ConfigResult<> start_balancer();
   ConfigResult<> open_plugins();
   void make_services();
+  Task<void> check_for_original(ConfigResult<>& outcome);
   Task<void> start_quorum(bool& has_quorum);
   Task<void> write_snapshots();
   Task<void> join_cluster(ConfigResult<>& outcome);

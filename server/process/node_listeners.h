@@ -67,6 +67,8 @@ class NodeListeners {
   // Waits for the requests in progress, up to muir.shutdown.drain.timeout.ms, and ends all connections.
   Task<void> stop(NetServer::Kind kind);
 
+  bool are_inherited() const { return inherited_ != nullptr && inherited_->paused_at != Instant{}; }
+
  private:
   ConfigResult<> bind();
   Task<void> follow_limits();

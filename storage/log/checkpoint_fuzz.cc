@@ -2,13 +2,13 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "storage/log/abort_checksums.h"
 #include "storage/log/clean_shutdown_file.h"
 #include "storage/log/leader_epochs.h"
 #include "storage/log/meta_properties.h"
 #include "storage/log/offset_checkpoint.h"
 #include "storage/log/partition_metadata.h"
 #include "storage/log/producer_snapshots.h"
+#include "storage/log/segment_inventory.h"
 
 using namespace muir;
 using namespace muir::storage;
@@ -26,7 +26,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     CHECK(*parse_partition_metadata(format_partition_metadata(*topic_id)) == *topic_id);
   }
   if (const auto properties = parse_meta_properties(text)) (void)format_meta_properties(*properties);
-  (void)AbortChecksums::parse(text);
+  (void)SegmentInventory::parse(text);
   (void)parse_clean_shutdown(text);
   (void)decode_producer_snapshot(bytes);
   return 0;

@@ -3,35 +3,35 @@
 #include <algorithm>
 #include <span>
 
+#include "wire/record/crc32c.h"
+
 namespace muir::storage {
 namespace {
 
-constexpr std::size_t kCheckedEntries = 2;
-
 struct EpochCheck {
-  // Returns the batch at `offset` if the file gives it another epoch.
-  Result<std::optional<BatchHeader>> differing_batch(Offset offset) const {
+  // Returns nothing if the batch is missing or has no epoch.
+  Result<std::optional<BatchHeader>> batch_at(Offset offset) const {
     const std::size_t index = segments.floor(offset);
     if (index == SegmentList::kNone) return std::optional<BatchHeader>();
     const auto batch = segments[index]->locate(offset).run_inline();
+    segments[index]->release_files();
     if (!batch && !is_damage(batch.error())) return batch.error();
     if (!batch || !*batch || (*batch)->header.leader_epoch == kNoEpoch) return std::optional<BatchHeader>();
-    const BatchHeader& header = (*batch)->header;
-    const auto stored = epochs.epoch_for_offset(header.last_offset());
-    return stored && *stored != header.leader_epoch ? std::optional(header) : std::nullopt;
+    return std::optional((*batch)->header);
   }
 
   Result<bool> is_contradicted_at(Offset offset) const {
-    const auto batch = differing_batch(offset);
+    const auto batch = batch_at(offset);
     if (!batch) return batch.error();
     if (!*batch) return false;
-    for (const Offset beside : {(*batch)->base_offset + -1, (*batch)->last_offset() + 1}) {
-      const auto other = differing_batch(beside);
-      if (!other) return other.error();
-      if (*other && (*other)->base_offset != (*batch)->base_offset && (*other)->leader_epoch == (*batch)->leader_epoch)
-        return true;
-    }
-    return false;
+    const Epoch epoch = (*batch)->leader_epoch;
+    if (epochs.epoch_for_offset((*batch)->last_offset()).value_or(epoch) == epoch) return false;
+    auto previous = batch_at((*batch)->base_offset + -1);
+    const auto next = batch_at((*batch)->last_offset() + 1);
+    if (!previous || !next) return previous ? next.error() : previous.error();
+    if (*previous && (*previous)->base_offset == (*batch)->base_offset) previous->reset();
+    if (*previous && *next) return (*previous)->leader_epoch <= epoch && epoch <= (*next)->leader_epoch;
+    return (*previous && (*previous)->leader_epoch == epoch) || (*next && (*next)->leader_epoch == epoch);
   }
 
   const LeaderEpochs& epochs;
@@ -40,14 +40,24 @@ struct EpochCheck {
 
 }  // namespace
 
-Result<bool> batches_contradict(const LeaderEpochs& epochs, const SegmentList& segments) {
+// The start of the first epoch rises with the log start.
+SegmentInventory::Entry checksum_of_epochs(const LeaderEpochs& epochs, Offset end) {
+  const auto& entries = epochs.entries();
+  std::string text;
+  for (const auto& [epoch, start] : entries)
+    if (start < end) text += std::to_string(epoch.value) + " " + std::to_string(text.empty() ? 0 : start.value) + "\n";
+  return {end.value, wire::crc32c(as_bytes(text))};
+}
+
+Result<bool> batches_contradict(const LeaderEpochs& epochs, const SegmentList& segments, Offset from) {
   const std::span entries(epochs.entries());
   if (entries.empty() || segments.empty()) return false;
   const auto end = segments.active()->read_next_offset().run_inline();
   if (!end && !is_damage(end.error())) return end.error();
   std::vector<Offset> offsets;
   if (end) offsets.push_back(*end + -1);
-  for (const EpochEntry& entry : entries.last(std::min(entries.size(), kCheckedEntries))) {
+  for (const EpochEntry& entry : entries) {
+    if (entry.start_offset < from) continue;
     offsets.push_back(entry.start_offset + -1);
     offsets.push_back(entry.start_offset);
   }

@@ -1,12 +1,19 @@
 #pragma once
 
 #include "storage/log/leader_epochs.h"
-#include "storage/log/segment_list.h"
+#include "storage/log/segment_inventory.h"
 
 namespace muir::storage {
 
-// Returns whether the batches contradict the latest entries of `epochs`, which decide elections and truncations.
-// Neither has a checksum for its epochs, so it takes two neighbouring batches to overrule the file.  Blocking.
-Result<bool> batches_contradict(const LeaderEpochs& epochs, const SegmentList& segments);
+// The inventory has a checksum of the leader epochs before the active segment under this offset, so that a start need
+// not read old segments.
+inline constexpr Offset kEpochsInInventory{-1};
+
+// Returns that entry for the epochs that start below `end`.
+SegmentInventory::Entry checksum_of_epochs(const LeaderEpochs& epochs, Offset end);
+
+// Returns whether the batches at the starts of the epochs from `from` on, or at the end of the log, show that `epochs`
+// is wrong.  A single batch whose epoch is out of order does not, because no checksum covers that field.  Blocks.
+Result<bool> batches_contradict(const LeaderEpochs& epochs, const SegmentList& segments, Offset from);
 
 }  // namespace muir::storage

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "storage/log/log_rebuild.h"
 #include "storage/log/unsynced_gap.h"
 
 namespace muir::storage {
@@ -11,6 +12,20 @@ namespace {
 bool has_offset_in(const std::set<Offset>& offsets, Offset begin, Offset end) {
   const auto found = offsets.lower_bound(begin);
   return found != offsets.end() && *found < end;
+}
+
+// An old version of a file can have batches that a later leader has replaced.  Returns whether it has removed some.
+Result<bool> cut_abandoned_batches(Segment& segment, Offset end, const LeaderEpochs& epochs) {
+  const auto last = segment.locate(end + -1).run_inline();
+  if (!last || !*last || (*last)->header.leader_epoch == kNoEpoch) return false;
+  const Epoch epoch = (*last)->header.leader_epoch;
+  if (epochs.epoch_for_offset(end + -1) <= epoch) return false;
+  const Offset fork = std::max(epochs.end_offset_for(epoch, end).end_offset, segment.base_offset());
+  const auto first = segment.locate(fork).run_inline();
+  if (!first || !*first || (*first)->header.leader_epoch != epoch) return false;
+  const auto cut = segment.end_rebuild((*first)->position).run_inline();
+  if (!cut) return cut.error();
+  return true;
 }
 
 }  // namespace
@@ -28,13 +43,20 @@ void GapSearch::note_files(const std::vector<std::string>& names) {
   for (const Offset offset : deleted_)
     if (!std::ranges::binary_search(names, offset_file_name(offset, kIndexSuffix) + std::string(kDeletedSuffix)))
       missing_.erase(offset);
-  for (const Offset end : markers_) missing_.insert(end + -1);
+}
+
+void GapSearch::note_inventory(const std::vector<std::string>& names) {
+  for (const auto& [offset, entry] : log_.inventory.entries())
+    if (offset.value >= 0 && entry.size_bytes > 0 &&
+        !std::ranges::binary_search(names, offset_file_name(offset, kLogSuffix)))
+      missing_.insert(offset);
 }
 
 // Retention raises the start of the first epoch at once, and the checkpoint later.
-Result<bool> GapSearch::keep_lost_start(std::optional<Offset> first_epoch_start) {
-  if (log_.config.is_tiered || (!first_epoch_start && missing_.empty())) return false;
-  const Offset start = std::max(params_.log_start_offset, first_epoch_start ? *first_epoch_start : *missing_.begin());
+Result<bool> GapSearch::keep_lost_start(Offset first_epoch_start) {
+  Offset start = log_.config.is_tiered ? log_.segments.first()->base_offset() : first_epoch_start;
+  if (!missing_.empty()) start = std::min(start, *missing_.begin());
+  start = std::max(start, params_.log_start_offset);
   const Offset found_start = log_.segments.first()->base_offset();
   if (found_start <= start) return false;
   if (has_offset_in(deleted_, start, found_start) && !has_offset_in(missing_, start, found_start)) return false;
@@ -55,11 +77,8 @@ Result<void> GapSearch::find_gaps() {
     const auto added = add_gap_after(*log_.segments[i], log_.segments[i + 1]->base_offset());
     if (!added) return added;
   }
-  for (const LogGap& gap : log_.gaps) {
-    if (markers_.erase(gap.end) > 0 || may_be_compacted_ == false) continue;
-    const auto marked = log_.disk.open(log_.path(offset_file_name(gap.end, kGapSuffix)), OpenMode::create).get();
-    if (!marked && !is_out_of_space(marked.error())) return marked.error();
-  }
+  if (const auto rebuilt = rebuild_segments(); !rebuilt) return rebuilt;
+  for (const LogGap& gap : log_.gaps) markers_.erase(gap.end);
   for (const Offset end : markers_) {
     const auto removed = log_.disk.remove(log_.path(offset_file_name(end, kGapSuffix))).get();
     if (!removed) return removed;
@@ -70,15 +89,39 @@ Result<void> GapSearch::find_gaps() {
 // Compaction leaves gaps too, so a compacted log needs a trace of the missing segment.
 Result<void> GapSearch::add_gap_after(Segment& segment, Offset next_base_offset) {
   if (next_base_offset <= params_.log_start_offset) return ok();
-  if (may_be_compacted_ == true && !has_offset_in(missing_, segment.base_offset(), next_base_offset)) return ok();
-  const auto end = segment.read_next_offset().run_inline();
+  const bool is_marked = has_offset_in(markers_, segment.base_offset() + 1, next_base_offset + 1);
+  if (may_be_compacted_ == true && !is_marked && !has_offset_in(missing_, segment.base_offset(), next_base_offset))
+    return ok();
+  auto end = segment.read_next_offset().run_inline();
   segment.release_files();
   if (!end && !is_damage(end.error())) return end.error();
-  if (!end || next_base_offset <= *end) return ok();  // Readers find damage.
-  if (!may_be_compacted_) may_be_compacted_ = may_have_been_cleaned(log_.disk, log_.directory);
-  if (!*may_be_compacted_ || has_offset_in(missing_, *end, next_base_offset))
-    log_.gaps.push_back({*end, next_base_offset});
-  return ok();
+  if (end && *end != next_base_offset && next_base_offset <= checked_epochs_end && segment.base_offset() < *end) {
+    const auto is_cut = cut_abandoned_batches(segment, std::min(*end, next_base_offset), epochs_);
+    if (!is_cut) return is_cut.error();
+    if (*is_cut) end = Errc::corrupt_segment;
+  }
+  if (!end || next_base_offset < *end) {
+    to_rebuild_.insert(segment.base_offset());
+    // The rebuild finds where the gap begins.
+    return LogRebuild(log_, params_.recovery_point).add_gap({next_base_offset, next_base_offset}).run_inline();
+  }
+  if (*end == next_base_offset && !is_marked) return ok();
+  if (!may_be_compacted_) may_be_compacted_ = may_have_been_cleaned(log_.disk, log_.directory, false);
+  if (*may_be_compacted_ && !is_marked && !has_offset_in(missing_, *end, next_base_offset)) return ok();
+  return LogRebuild(log_, params_.recovery_point).add_gap({*end, next_base_offset}).run_inline();
+}
+
+Result<void> GapSearch::rebuild_segments() {
+  LogRebuild rebuild(log_, params_.recovery_point);
+  if (first_recovered_ && log_.segments.floor(*first_recovered_) != SegmentList::kNone) {
+    const auto has_snapshot = rebuild.has_snapshot_before(log_.segments.floor(*first_recovered_)).run_inline();
+    if (!has_snapshot) return has_snapshot.error();
+    if (!*has_snapshot) to_rebuild_.insert(*first_recovered_);
+  }
+  Result<Offset> end = kNoOffset;
+  for (const Offset offset : to_rebuild_)
+    if (end && *end <= offset) end = rebuild.around(offset).run_inline();
+  return end ? ok() : end.error();
 }
 
 }  // namespace muir::storage

@@ -9,30 +9,44 @@
 
 namespace muir::storage {
 
-// Finds the records that a log has lost at its start or between two segments, while it is opened.  A result is only a
-// suspicion: the other replicas decide (LogGaps).  Blocking.  Owner: the LogLoader.
+// Finds the offsets at the start of a log and between its segments whose records may be lost.  The other replicas show
+// later whether there were any (LogGaps). Blocking.  Owner: the LogLoader.
 class GapSearch {
  public:
-  GapSearch(LogState& log, const LogOpenParams& params) : log_(log), params_(params) {}
+  GapSearch(LogState& log, const LogOpenParams& params, const LeaderEpochs& epochs)
+      : log_(log), params_(params), epochs_(epochs) {}
 
   // Notes the traces of missing segments in the sorted names of the directory, before the loader removes any file.
   void note_files(const std::vector<std::string>& names);
+  // Notes the segments of the inventory that are not among `names`.
+  void note_inventory(const std::vector<std::string>& names);
+  // Notes that the segment before `next_base_offset` may have lost its end.
+  void suspect_end(Offset next_base_offset) { markers_.insert(next_base_offset); }
+  // These make find_gaps() rebuild a segment: in any case, or if no snapshot has the producers before it.
+  void rebuild_later(Offset base_offset) { to_rebuild_.insert(base_offset); }
+  void check_snapshot_later(Offset base_offset) { first_recovered_ = base_offset; }
 
   // Adds an empty segment where the log should begin, if its first ones are missing, so that the log start offset does
   // not rise.  `first_epoch_start` is of the file of leader epochs.  Returns whether it did.
-  Result<bool> keep_lost_start(std::optional<Offset> first_epoch_start);
+  Result<bool> keep_lost_start(Offset first_epoch_start);
 
-  // Fills LogState::gaps.
+  // Fills LogState::gaps, and rebuilds the segments that need it.
   Result<void> find_gaps();
+
+  Offset checked_epochs_end{0};  // The inventory confirms the epochs below it.
 
  private:
   Result<void> add_gap_after(Segment& segment, Offset next_base_offset);
+  Result<void> rebuild_segments();
 
   LogState& log_;
   const LogOpenParams& params_;
+  const LeaderEpochs& epochs_;
   std::set<Offset> missing_;  // Offsets that lie in a missing segment.
   std::set<Offset> deleted_;  // The base offsets of the segments whose deletion a crash has interrupted.
   std::set<Offset> markers_;  // Of the files with kGapSuffix.
+  std::set<Offset> to_rebuild_;
+  std::optional<Offset> first_recovered_;
   std::optional<bool> may_be_compacted_;
 };
 

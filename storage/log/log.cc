@@ -87,7 +87,7 @@ Task<Result<void>> Log::close() {
   const auto active = co_await state_.segments.active()->close();
   if (!active) co_return state_.failed(active.error());
   state_.closed = true;  // Up to here a full disk leaves the log open, so that the caller can try again.
-  const auto checksums = co_await state_.write_abort_checksums();
+  const auto checksums = co_await state_.write_inventory();
   if (!checksums) co_return state_.failed(checksums.error());
   const bool are_epochs_stored = co_await file_lacks_only_empty_epochs(state_);
   if (!are_epochs_stored) {

@@ -1,4 +1,4 @@
-// The order on disk is Kafka's, so that either finishes what the other began (LogLoader::finish_swaps):
+// The order on disk is Kafka's, so that either finishes what the other began (TemporaryFiles):
 //   1. "<base>.*.cleaned" becomes "<base>.*.swap"    before: the old segments are the log; after: the swap is
 //   2. the old segments become "*.deleted"
 //   3. "<base>.*.swap" becomes "<base>.*"
@@ -67,6 +67,8 @@ Task<Result<void>> LogCompactor::replace_segments(SegmentSwap swap) {
 }
 
 Task<Result<void>> LogCompactor::swap_in(SegmentSwap swap) {
+  const auto unlisted = co_await state_.write_inventory(swap.base_offset, swap.replaced.back().base_offset + 1);
+  if (!unlisted) co_return unlisted;
   const auto committed = co_await rename_all(swap.base_offset, kCleanedSuffix, kSwapSuffix);
   if (!committed) co_return committed.error();
   const auto removed = co_await remove_replaced(swap);
@@ -85,7 +87,7 @@ Task<Result<void>> LogCompactor::swap_in(SegmentSwap swap) {
   for (std::size_t i = 0; i < swap.replaced.size(); ++i) state_.segments.remove(first);
   state_.segments.add(cleaned);
   state_.positions.clear();
-  co_return co_await state_.write_abort_checksums();
+  co_return co_await state_.write_inventory();
 }
 
 Task<Result<void>> LogCompactor::remove_replaced(SegmentSwap swap) {

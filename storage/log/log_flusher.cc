@@ -59,7 +59,7 @@ Task<Result<void>> LogFlusher::sync_segments(Offset begin, Offset end) {
   if (!snapshots || !has_new_names) co_return snapshots;
   const auto named = co_await state_.sync_names();
   if (!named) co_return named;
-  co_return co_await state_.write_abort_checksums();
+  co_return co_await state_.write_inventory();
 }
 
 bool LogFlusher::has_timed_chores() const {

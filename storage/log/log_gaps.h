@@ -9,10 +9,10 @@
 
 namespace muir::storage {
 
-// An empty file "<end of the gap>.gap" remembers a gap of a compacted log, where offsets do not show it.
+// An empty file "<end of the gap>.gap" remembers a gap until it is filled and the indexes after it are rebuilt.
 inline constexpr std::string_view kGapSuffix = ".gap";
 
-// Fills the gaps that opening a log has found with batches of another replica.  Until then reads in a gap fail with
+// Fills the gaps of a log with batches of another replica.  Until then reads in a gap fail with
 // corrupt_segment, and the log is neither compacted nor uploaded.
 // Owner: the Log.
 class LogGaps {
@@ -20,15 +20,23 @@ class LogGaps {
   LogGaps(LogState& state, LogAppender& appender) : state_(state), appender_(appender) {}
   LogGaps(const LogGaps&) = delete;
 
+  // Tells whether the log has other replicas.  Only then damage becomes a gap.
+  void enable(bool has_other_replicas) { state_.fills_gaps = has_other_replicas; }
+  // Returns all gaps, also those below the log start.  One can be empty: then its surroundings are in doubt.
+  const std::vector<LogGap>& all() const { return state_.gaps; }
+  // Returns whether the sequences and transactions of producers are unknown because of a gap.
+  bool hide_producers() const { return state_.has_gap_in_producers(); }
   // Returns the first gap that ends above `offset`.
   std::optional<LogGap> first(Offset offset = kNoOffset) const {
     return state_.gaps.empty() ? std::nullopt : state_.gap_after(offset);
   }
 
-  // Returns whether `batch` is intact, lies in `gap`, and is of the leader epoch that this log had there (KIP-101).
-  bool belongs_into(const LogGap& gap, const wire::BatchView& batch) const;
+  // Returns whether `batch` is intact and lies in `gap`.
+  bool lies_in(const LogGap& gap, const wire::BatchView& batch) const;
+  // Makes gaps of the damaged batches in the segment of `offset`.  Fails as an append.
+  Task<Result<void>> cut_out_damage(Offset offset);
 
-  // Stores batches that belong into `gap` as a new segment, durably.  The gap then begins at `next`, the offset after
+  // Stores batches that lie in `gap` as a new segment, durably.  The gap then begins at `next`, the offset after
   // them.  Fails with segments_changed if `gap` is no longer the first, or as an append.
   Task<Result<void>> fill(LogGap gap, OwnedBytes batches, Offset next);
 
@@ -36,10 +44,6 @@ class LogGaps {
   Task<Result<void>> dismiss(LogGap gap);
 
  private:
-  Task<Result<std::shared_ptr<Segment>>> write_segment(Offset base_offset, ByteView stored);
-  Task<Result<void>> build_indexes(Segment& segment);
-  Task<Result<void>> insert(std::shared_ptr<Segment> segment, LogGap gap, Offset next);
-
   LogState& state_;
   LogAppender& appender_;
 };

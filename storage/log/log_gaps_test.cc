@@ -96,21 +96,48 @@ TEST_F(LostFiles, ACompactedLogRemembersItsGapAndIsNotCleaned) {
   expect_intact();
 }
 
+TEST_F(LostFiles, TheInventoryRemembersAGapWithoutItsMarker) {
+  config.cleanup_compact = true;
+  lose(0);
+  open(true);
+  close();
+  lose(6, kGapSuffix);
+  open(true);
+  fill(0);
+  expect_intact();
+}
+
+TEST_F(LostFiles, ADamagedLastIndexEntryDoesNotStopAppends) {
+  config.index_interval_bytes = 0;
+  lose(18, kIndexSuffix);
+  open(true);
+  close();
+  flip(path_of(18, kIndexSuffix), disk.content(path_of(18, kIndexSuffix)).size() - 8);
+  open(true);
+  for (int i = 0; i < 3; ++i) ASSERT_TRUE(append({.records = 1}));
+  EXPECT_TRUE(read(Offset{26}));
+}
+
+TEST_F(LostFiles, ASegmentThatOverlapsTheNextOnesIsCutBack) {
+  for (const bool is_clean : {true, false}) {
+    const std::array<ByteView, 3> parts{intact[0], intact[1], intact[2]};
+    ASSERT_TRUE((*disk.open(path_of(0, kLogSuffix), OpenMode::replace).get())->write(0, parts).get());
+    if (!is_clean) recovery_point = Offset{0};
+    open(is_clean);
+    if (is_clean) {
+      ASSERT_TRUE(log->gaps().dismiss({Offset{6}, Offset{6}}).run_inline());
+    }
+    expect_intact();
+    close();
+  }
+}
+
 TEST_F(LostFiles, ATruncationIntoAGapEndsTheLogBeforeIt) {
   lose(6);
   open(true);
   ASSERT_TRUE(log->truncator().truncate_to(Offset{9}).run_inline());
   EXPECT_EQ(log->log_end_offset(), Offset{6});
   EXPECT_FALSE(log->gaps().first());
-}
-
-TEST_F(LostFiles, AGapTakesNoBatchOfAnotherEpoch) {
-  lose(6);
-  open(true);
-  for (const int epoch : {0, 1}) {
-    const OwnedBytes batch = testing::make_batch({.base_offset = 6, .leader_epoch = epoch});
-    EXPECT_EQ(log->gaps().belongs_into(*log->gaps().first(), *wire::BatchView::parse(batch)), epoch == 0);
-  }
 }
 
 TEST_F(LostFiles, OnlyALeadersRetentionRaisesTheLogStartAndLeavesNoGap) {
@@ -174,13 +201,71 @@ TEST_F(LostFiles, AMissingOrDamagedTransactionIndexIsRebuilt) {
   }
 }
 
-TEST_F(LostFiles, AReplicaKeepsTheSyncedRecordsAfterADamagedValue) {
-  flip(path_of(18, kLogSuffix), wire::kBatchHeaderBytes + 10);
-  open();
-  EXPECT_EQ(log->log_end_offset(), Offset{24});
-  EXPECT_EQ(log->recovery().damaged_file, path_of(18, kLogSuffix));
-  EXPECT_EQ(read(Offset{18}).error(), Errc::corrupt_batch);
+TEST_F(LostFiles, AReplicaMakesAGapOfADamagedMarkerAndKeepsTheSyncedRecordsAfterIt) {
+  const OwnedBytes marker = testing::make_marker(7, 0, true, 20);
+  lose(24, kSnapshotSuffix);
+  flip(path_of(18, kLogSuffix), testing::make_batch({.records = 2}).size() + marker.size() - 1);
+  for (const bool is_clean : {false, true}) {
+    open(is_clean);
+    EXPECT_EQ(log->log_end_offset(), Offset{24});
+    ASSERT_EQ(log->gaps().first(), (LogGap{Offset{20}, Offset{21}}));
+    EXPECT_TRUE(log->gaps().hide_producers());
+    if (!is_clean) close();
+  }
+  ASSERT_TRUE(log->gaps().fill(*log->gaps().first(), marker, Offset{21}).run_inline());
+  EXPECT_FALSE(log->gaps().hide_producers());
   EXPECT_EQ(aborted(), intact_aborted);
+  ASSERT_TRUE(replicate(testing::make_marker(7, 0, true, 24)));
+  EXPECT_EQ(aborted().back().first_offset, Offset{23});
+}
+
+TEST_F(LostFiles, WhatWasDerivedWithoutASegmentIsRebuiltWithIt) {
+  lose(6);
+  lose(12, kTxnIndexSuffix);
+  for (const int offset : {12, 18, 24}) lose(offset, kSnapshotSuffix);
+  open(true);
+  EXPECT_NE(aborted(), intact_aborted);
+  fill(1);
+  expect_intact();
+}
+
+TEST_F(LostFiles, DamageOfARunningLogBecomesAGap) {
+  open(true);
+  flip(path_of(6, kLogSuffix), wire::kBatchHeaderBytes);
+  ASSERT_TRUE(log->gaps().cut_out_damage(Offset{6}).run_inline());
+  EXPECT_EQ(log->gaps().all(), (std::vector<LogGap>{{Offset{6}, Offset{8}}}));
+  EXPECT_TRUE(read(Offset{8}));
+}
+
+TEST_F(LostFiles, TheInventoryShowsALossInACompactedOrTieredLog) {
+  for (const int base_offset : {12, 0}) {
+    config.is_tiered = base_offset == 0;
+    config.cleanup_compact = !config.is_tiered;
+    open(true);
+    close();
+    for (const auto suffix : {kLogSuffix, kIndexSuffix, kTimeIndexSuffix, kTxnIndexSuffix, kSnapshotSuffix})
+      lose(base_offset, suffix);
+    open(true);
+    fill(static_cast<std::size_t>(base_offset / 6));
+    expect_intact();
+    close();
+  }
+}
+
+TEST_F(LostFiles, AnOldMarkOfACleanStopDoesNotVouchForLaterRecords) {
+  open(true);
+  ASSERT_TRUE(replicate(testing::make_marker(7, 0, true, 24)));
+  log.reset();
+  open(true);
+  EXPECT_EQ(aborted().back().first_offset, Offset{23});
+}
+
+TEST_F(LostFiles, ADamagedOffsetOfTheLastBatchDoesNotPassForCompaction) {
+  config.cleanup_compact = true;
+  flip(path_of(18, kLogSuffix),
+       2 * testing::make_batch({.records = 2}).size() + testing::make_marker(7, 0, true, 0).size() + 6);
+  open();
+  EXPECT_EQ(log->log_end_offset(), Offset{23});
 }
 
 TEST_F(LostFiles, TheOnlyReplicaLosesOnlyTheBatchOrMarkerWithTheDamage) {

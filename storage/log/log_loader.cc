@@ -7,10 +7,12 @@
 #include "storage/log/epoch_check.h"
 #include "storage/log/file_names.h"
 #include "storage/log/log_encryption.h"
+#include "storage/log/log_rebuild.h"
 #include "storage/log/partition_metadata.h"
 #include "storage/log/producer_replay.h"
 #include "storage/log/remaining_recovery.h"
 #include "storage/log/shortened_segment.h"
+#include "storage/log/temporary_files.h"
 #include "storage/log/unprotected_fields.h"
 
 namespace muir::storage {
@@ -28,13 +30,14 @@ Result<bool> has_epochs_before(Segment& segment, Offset end) {
 }  // namespace
 
 Result<void> LogLoader::load() {
+  log_.fills_gaps = params_.finds_gaps;
   using Step = Result<void> (LogLoader::*)();
   for (const Step step :
        {&LogLoader::prepare_directory, &LogLoader::check_key_slot, &LogLoader::check_topic_id,
-        &LogLoader::remove_temporary_files, &LogLoader::finish_swaps, &LogLoader::load_epochs,
-        &LogLoader::load_abort_checksums, &LogLoader::load_segments, &LogLoader::recover_unflushed_segments,
-        &LogLoader::drop_unused_segment, &LogLoader::rebuild_epochs, &LogLoader::restore_first_epochs,
-        &LogLoader::find_gaps, &LogLoader::make_end_consistent, &LogLoader::store_rebuilt_indexes,
+        &LogLoader::finish_interrupted_work, &LogLoader::load_epochs, &LogLoader::load_inventory,
+        &LogLoader::load_segments, &LogLoader::check_clean_stop, &LogLoader::recover_unflushed_segments,
+        &LogLoader::drop_unused_segment, &LogLoader::find_gaps, &LogLoader::rebuild_epochs,
+        &LogLoader::restore_first_epochs, &LogLoader::make_end_consistent, &LogLoader::store_rebuilt_indexes,
         &LogLoader::load_producers, &LogLoader::sync_removals, &LogLoader::load_encryption}) {
     const auto done = (this->*step)();
     if (!done) return done;
@@ -45,12 +48,8 @@ Result<void> LogLoader::load() {
 Result<void> LogLoader::prepare_directory() {
   const auto status = log_.disk.status(log_.directory).get();
   if (!status) return status.error();
-  if (*status) return list_files();
-  is_new_ = true;
-  return log_.disk.create_directory(log_.directory).get();
-}
-
-Result<void> LogLoader::list_files() {
+  is_new_ = !*status;
+  if (is_new_) return log_.disk.create_directory(log_.directory).get();
   auto names = log_.disk.list(log_.directory).get();
   if (!names) return names.error();
   names_ = std::move(*names);
@@ -89,89 +88,10 @@ Result<void> LogLoader::check_topic_id() {
   return write_partition_metadata(log_.disk, log_.directory, *params_.topic_id).run_inline();
 }
 
-// What a deletion or a compaction left behind.  A .swap at or above an unfinished .cleaned belongs to a compaction that
-// had not got to the point of no return; it goes first, and durably, or a second crash would take it for a finished
-// one.
-Result<void> LogLoader::remove_temporary_files() {
+Result<void> LogLoader::finish_interrupted_work() {
   if (is_new_) return ok();
   if (params_.finds_gaps) gap_search_.note_files(names_);
-  Offset first_cleaned{std::numeric_limits<std::int64_t>::max()};
-  for (const std::string& name : names_)
-    if (name.ends_with(kCleanedSuffix))
-      first_cleaned = std::min(first_cleaned, offset_of_file(name).value_or(Offset{0}));
-  const auto swaps = remove_files([&](const std::string& name) {
-    return name.ends_with(kSwapSuffix) && offset_of_file(name).value_or(Offset{0}) >= first_cleaned;
-  });
-  if (!swaps) return swaps;
-  // A snapshot of the metadata log that is being deleted is not ours.
-  const auto others = remove_files([](const std::string& name) {
-    return name.ends_with(kCleanedSuffix) || (name.ends_with(kDeletedSuffix) && !name.ends_with(".checkpoint.deleted"));
-  });
-  if (!others) return others;
-  return list_files();
-}
-
-template <class Condition>
-Result<void> LogLoader::remove_files(Condition is_to_go) {
-  bool removed_any = false;
-  for (const std::string& name : names_) {
-    if (!is_to_go(name)) continue;
-    const auto removed = log_.disk.remove(log_.path(name)).get();
-    if (!removed) return removed;
-    removed_any = true;
-  }
-  if (!removed_any) return ok();
-  return log_.disk.sync_directory(log_.directory).get();
-}
-
-Result<Offset> LogLoader::next_offset_of_swap(const std::string& name) {
-  const auto status = log_.disk.status(log_.path(name)).get();
-  if (!status) return status.error();
-  if (!*status) return Errc::corrupt_segment;
-  const auto file = log_.disk.open(log_.path(name), OpenMode::read).get();
-  if (!file) return file.error();
-  BatchScanner scanner(*file, 0, static_cast<std::uint32_t>((*status)->size_bytes),
-                       BatchScanner::kSequentialChunkBytes);
-  Offset next = *offset_of_file(name);
-  for (;;) {
-    const auto batch = scanner.next().get();
-    if (!batch) return batch.error();
-    if (!*batch) return next;
-    next = (*batch)->header.last_offset() + 1;
-  }
-}
-
-// Completes a compaction that had renamed its result to .swap: the segments it replaces go, then it takes their place.
-Result<void> LogLoader::finish_swaps() {
-  if (is_new_) return ok();
-  const std::string swap_log = std::string(kLogSuffix) + std::string(kSwapSuffix);
-  Offset first{std::numeric_limits<std::int64_t>::max()}, end{std::numeric_limits<std::int64_t>::min()};
-  for (const std::string& name : names_) {
-    const auto base_offset = offset_of_file(name);
-    if (!base_offset || !name.ends_with(swap_log)) continue;
-    const auto next = next_offset_of_swap(name);
-    if (!next) return next.error();
-    first = std::min(first, *base_offset);
-    end = std::max(end, *next);
-  }
-  // An index without its log is of a compaction of which the rest is in place already, or never came.
-  const auto replaced = remove_files([&](const std::string& name) {
-    const auto offset = offset_of_file(name);
-    if (!offset) return false;
-    if (name.ends_with(kSwapSuffix)) return !has_file(offset_file_name(*offset, swap_log));
-    return *offset >= first && *offset < end;
-  });
-  if (!replaced) return replaced;
-  for (const std::string& name : names_) {
-    if (!name.ends_with(kSwapSuffix) || !has_file(offset_file_name(offset_of_file(name).value_or(Offset{0}), swap_log)))
-      continue;
-    const std::string target = name.substr(0, name.size() - kSwapSuffix.size());
-    const auto renamed = log_.disk.rename(log_.path(name), log_.path(target)).get();
-    if (!renamed) return renamed;
-  }
-  const auto named = first < end ? log_.disk.sync_directory(log_.directory).get() : ok();
-  if (!named) return named;
-  return list_files();
+  return TemporaryFiles(log_, names_).resolve();
 }
 
 Result<void> LogLoader::load_epochs() {
@@ -183,7 +103,8 @@ Result<void> LogLoader::load_epochs() {
     stored_epochs_ = epochs->entries();
     epochs_ = std::move(*epochs);
   }
-  if (params_.finds_gaps && !log_.config.is_tiered) check_log_start();
+  if (params_.finds_gaps) check_log_start();
+  log_.log_start_offset = params_.log_start_offset;
   return ok();
 }
 
@@ -193,24 +114,33 @@ void LogLoader::check_log_start() {
   std::optional<Offset> confirmed;
   if (!stored_epochs_.empty()) confirmed = stored_epochs_.front().start_offset;
   const auto first = std::ranges::find_if(names_, [](const std::string& name) { return name.ends_with(kLogSuffix); });
-  if (epochs_are_damaged_ && !params_.clean_shutdown && first != names_.end()) confirmed = offset_of_file(*first);
+  if (epochs_are_damaged_ && first != names_.end()) confirmed = offset_of_file(*first);
   if (!confirmed || params_.log_start_offset <= *confirmed) return;
   mended("log-start-offset-checkpoint");
   params_.log_start_offset = *confirmed;
 }
 
-Result<void> LogLoader::load_abort_checksums() {
-  if (!has_file(std::string(kAbortChecksumsFile))) return ok();
-  const auto text = read_text(log_.disk, log_.path(std::string(kAbortChecksumsFile))).run_inline();
+Result<void> LogLoader::load_inventory() {
+  if (!has_file(std::string(kSegmentInventoryFile))) return ok();
+  const auto text = read_text(log_.disk, log_.path(std::string(kSegmentInventoryFile))).run_inline();
   if (!text) return text.error();
-  log_.abort_checksums = AbortChecksums::parse(*text);
+  log_.inventory = SegmentInventory::parse(*text);
+  if (params_.finds_gaps) gap_search_.note_inventory(names_);
+  const auto listed = log_.inventory.entries().find(kEpochsInInventory);
+  if (listed == log_.inventory.entries().end() || epochs_are_damaged_) return ok();
+  const Offset end{listed->second.size_bytes};
+  if (listed->second == checksum_of_epochs(epochs_, end)) {
+    gap_search_.checked_epochs_end = end;
+  } else if (log_.config.is_tiered) {
+    epochs_are_damaged_ = true;  // Those of the remote part return from its metadata.
+  }
   return ok();
 }
 
 Result<void> LogLoader::find_gaps() {
   if (!params_.finds_gaps || log_.segments.empty()) return ok();
-  const auto has_lost_start = gap_search_.keep_lost_start(
-      stored_epochs_.empty() ? std::nullopt : std::optional(stored_epochs_.front().start_offset));
+  const auto has_lost_start =
+      gap_search_.keep_lost_start(stored_epochs_.empty() ? Offset{0} : stored_epochs_.front().start_offset);
   if (!has_lost_start) return has_lost_start.error();
   recovery_.has_lost_start = *has_lost_start;
   return gap_search_.find_gaps();
@@ -219,17 +149,24 @@ Result<void> LogLoader::find_gaps() {
 // Every batch says its epoch.
 Result<void> LogLoader::rebuild_epochs() {
   const bool is_empty = log_.segments.empty() || (log_.segments.size() == 1 && log_.segments[0]->size_bytes() == 0);
+  if (is_empty && epochs_are_damaged_) epochs_.clear();
   if (is_empty) return ok();
   if (!epochs_are_damaged_) {
-    if (!params_.finds_gaps || log_.config.is_tiered) return ok();
-    const auto is_wrong = batches_contradict(epochs_, log_.segments);
+    if (!params_.keeps_synced_records) return ok();
+    const auto is_wrong =
+        batches_contradict(epochs_, log_.segments,
+                           params_.finds_gaps ? gap_search_.checked_epochs_end : log_.segments.active()->base_offset());
     if (!is_wrong) return is_wrong.error();
     if (!*is_wrong) return ok();
   }
-  epochs_.clear();
-  for (const auto& segment : log_.segments) {
-    const auto noted = note_epochs(*segment, epochs_).run_inline();
-    if (!noted) return noted;
+  epochs_.truncate_from_end(epochs_are_damaged_ ? Offset{0} : log_.segments.first()->base_offset());
+  Offset last_batch;
+  for (std::size_t i = 0; i < log_.segments.size(); ++i) {
+    const auto is_whole = note_epochs(*log_.segments[i], epochs_, last_batch).run_inline();
+    if (!is_whole) return is_whole.error();
+    if (*is_whole || !params_.finds_gaps) continue;
+    const auto rebuilt = LogRebuild(log_, params_.recovery_point).around(log_.segments[i]->base_offset()).run_inline();
+    if (!rebuilt) return rebuilt.error();
   }
   mended(kLeaderEpochFile);
   return ok();
@@ -242,13 +179,14 @@ Result<void> LogLoader::restore_first_epochs() {
   if (!first || first->start_offset <= params_.log_start_offset) return ok();
   if (params_.clean_shutdown && !log_.config.is_tiered) return ok();
   LeaderEpochs all;
+  Offset last_batch;
   for (const auto& segment : log_.segments) {
     if (segment->base_offset() >= first->start_offset) break;
     const auto has_epochs = has_epochs_before(*segment, first->start_offset);
     if (!has_epochs) return has_epochs.error();
     if (!*has_epochs) continue;
-    const auto noted = note_epochs(*segment, all).run_inline();
-    if (!noted) return noted;
+    const auto noted = note_epochs(*segment, all, last_batch).run_inline();
+    if (!noted) return noted.error();
   }
   all.truncate_from_end(first->start_offset);
   for (const auto& [epoch, start_offset] : epochs_.entries()) all.assign(epoch, start_offset);
@@ -309,7 +247,10 @@ Result<void> LogLoader::load_segment(Offset base_offset, std::optional<Offset> n
     if (*is_marked) return load_segment(base_offset, std::nullopt);
   }
   const bool is_trusted = params_.clean_shutdown || (next_base_offset && *next_base_offset <= params_.recovery_point);
-  if (!loaded || (is_trusted && log_.abort_checksums.contradict(**segment))) loaded = rebuild_indexes(*segment);
+  const bool is_resized = params_.finds_gaps && next_base_offset && log_.inventory.has_other_size(**segment);
+  if (is_resized) gap_search_.suspect_end(*next_base_offset);
+  if (!loaded || is_resized || (is_trusted && log_.inventory.has_other_aborts(**segment)))
+    loaded = rebuild_indexes(*segment);
   if (loaded) log_.segments.add(*segment);
   return loaded;
 }
@@ -322,6 +263,8 @@ Result<bool> LogLoader::mark_lost_end(Segment& segment, Offset next_base_offset)
   if (!shortened) return shortened.error();
   if (!*shortened) return false;
   recovery_.shortened_files.push_back(segment.file_path());
+  if (params_.finds_gaps) gap_search_.suspect_end(next_base_offset);
+  if (params_.finds_gaps) return false;
   if (!(*shortened)->is_torn && !params_.has_other_copy) return false;  // Readers skip the gap, as with Kafka.
   const auto file = segment.file().get();
   if (!file) return file.error();
@@ -336,6 +279,11 @@ Result<bool> LogLoader::mark_lost_end(Segment& segment, Offset next_base_offset)
 // damage stays until a reader finds it.
 Result<void> LogLoader::rebuild_indexes(const std::shared_ptr<Segment>& segment) {
   mended(offset_file_name(segment->base_offset(), kIndexSuffix));
+  if (params_.finds_gaps) {
+    segment->begin_rebuild();
+    gap_search_.rebuild_later(segment->base_offset());
+    return ok();
+  }
   const auto recovered = recover(segment, {});
   if (recovered) return ok();
   const bool may_be_damaged = params_.may_cut || params_.clean_shutdown;
@@ -362,10 +310,10 @@ Result<std::uint32_t> LogLoader::recover(const std::shared_ptr<Segment>& segment
 }
 
 Result<RecoveryRules> LogLoader::rules_after_crash(std::size_t index) {
-  RecoveryRules rules{.may_cut = params_.may_cut, .has_other_copy = params_.has_other_copy};
+  RecoveryRules rules{.may_cut = params_.may_cut, .fills_gaps = params_.finds_gaps};
   if (params_.keeps_synced_records) rules.synced_end = params_.recovery_point;
   if (index + 1 == log_.segments.size()) {
-    rules.distrusts_last_gap = params_.has_other_copy && !log_.config.cleanup_compact;
+    rules.distrusts_last_gap = params_.finds_gaps || (params_.has_other_copy && !log_.config.cleanup_compact);
     return rules;
   }
   Segment& next = *log_.segments[index + 1];
@@ -382,7 +330,8 @@ Result<RecoveryRules> LogLoader::rules_after_crash(std::size_t index) {
 // damaged itself gives what it has: it is still to be recovered, and then everything behind it again.
 Result<void> LogLoader::load_producers_before(Offset base_offset) {
   ProducerState& state = recovered_producers_;
-  if (state.end_offset() == kNoOffset || state.end_offset() > base_offset) {
+  if (state.end_offset() == kNoOffset || state.end_offset() > base_offset ||
+      (params_.finds_gaps && log_.snapshots.offsets().contains(base_offset))) {
     const auto loaded = log_.snapshots
                             .load_newest(state, params_.log_start_offset, base_offset, log_.clock.wall_ms(),
                                          log_.config.producer_id_expiration_ms)
@@ -395,20 +344,48 @@ Result<void> LogLoader::load_producers_before(Offset base_offset) {
   return ok();
 }
 
+// A clean stop leaves a snapshot and the recovery point at the end.  Another log was copied from a running broker.
+Result<void> LogLoader::check_clean_stop() {
+  if (!params_.clean_shutdown || !params_.keeps_synced_records || log_.segments.empty()) return ok();
+  const auto end = log_.segments.active()->read_next_offset().run_inline();
+  if (!end || *end < params_.recovery_point || *end <= params_.log_start_offset) return ok();  // See find_end().
+  const bool is_at_point = params_.recovery_point == Offset{0} || params_.recovery_point == *end;
+  if (is_at_point && log_.snapshots.offsets().contains(*end)) return ok();
+  const auto is_contiguous = log_.segments.active()->is_contiguous().run_inline();
+  if (!is_contiguous || !*is_contiguous) return ok();
+  Offset last_batch;
+  for (std::size_t i = 0; i < log_.segments.size(); ++i) {
+    if (i + 1 < log_.segments.size() && log_.end_offset_of(i) <= params_.recovery_point) continue;
+    if (const auto rebuilt = rebuild_indexes(log_.segments[i]); !rebuilt) return rebuilt;
+    if (const auto noted = note_epochs(*log_.segments[i], epochs_, last_batch).run_inline(); !noted)
+      return noted.error();
+  }
+  return ok();
+}
+
 Result<void> LogLoader::recover_unflushed_segments() {
   if (params_.clean_shutdown || log_.segments.empty()) return ok();
   recovered_producers_.clear(kNoOffset);
   const std::size_t floor = log_.segments.floor(params_.recovery_point);
   const std::size_t first = floor == SegmentList::kNone ? 0 : floor;
+  if (params_.finds_gaps) gap_search_.check_snapshot_later(log_.segments[first]->base_offset());
   RemainingSegments remaining;
   remaining.add(log_.segments.size() - first);
   for (std::size_t i = first; i < log_.segments.size(); ++i) {
     const auto rules = rules_after_crash(i);
     if (!rules) return rules.error();
     const auto cut_bytes = recover(log_.segments[i], *rules);
+    if (!cut_bytes && params_.finds_gaps && is_damage(cut_bytes.error())) {
+      const auto split =
+          LogRebuild(log_, params_.recovery_point).split_at_damage(i, recovered_producers_.end_offset()).run_inline();
+      if (!split) return split;
+      recovery_.damaged_file = log_.segments[i]->file_path();
+      continue;
+    }
     if (!cut_bytes) return cut_bytes.error();
     // What follows a hole is not the log any more.
-    if (*cut_bytes > 0) return remove_segments_from(i + 1);
+    const bool reaches_next = params_.finds_gaps && recovered_producers_.end_offset() == rules->next_base_offset;
+    if (*cut_bytes > 0 && !reaches_next) return remove_segments_from(i + 1);
     const auto forgotten = forget_what_was_lost_before(i + 1);
     if (!forgotten) return forgotten;
     remaining.finish_one();
@@ -533,7 +510,9 @@ Result<void> LogLoader::store_rebuilt_indexes() {
     const auto synced = segment->sync(true).run_inline();
     if (!synced) return synced;
   }
-  return ok();
+  // The snapshot at the end vouches for this one: see check_clean_stop().
+  const auto written = log_.segments.active()->transaction_index().write_out().run_inline();
+  return written || is_out_of_space(written.error()) ? ok() : written;
 }
 
 // Epochs beyond the end of the log leave the file with the next sync: a follower may get older epochs at their offsets.
@@ -555,16 +534,13 @@ Result<void> LogLoader::load_producers() {
   const auto cleaned = log_.snapshots.remove_stray(base_offsets).run_inline();
   if (!cleaned) return cleaned;
   // A replay would end at the damage.
-  if (!recovery_.damaged_file.empty() && recovered_producers_.end_offset() == log_.log_end_offset)
+  if (!params_.finds_gaps && !recovery_.damaged_file.empty() &&
+      recovered_producers_.end_offset() == log_.log_end_offset)
     log_.producers = std::move(recovered_producers_);
-  ProducerReplay replay{log_.segments,
-                        log_.producers,
-                        log_.snapshots,
-                        log_.log_start_offset,
-                        log_.log_end_offset,
-                        log_.clock.wall_ms(),
-                        log_.config.producer_id_expiration_ms};
-  return replay.run().run_inline();
+  const auto replayed = replay_producers(log_, log_.producers).run_inline();
+  if (!replayed || !log_.fills_gaps) return replayed;
+  // After a clean stop the inventory also has the active segment, which only matters after the next one.
+  return params_.clean_shutdown && log_.segments.size() == 1 ? ok() : log_.write_inventory().run_inline();
 }
 
 // What was removed must not come back beside what will be appended.

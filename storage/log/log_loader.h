@@ -23,20 +23,16 @@ class LogLoader {
   Result<void> prepare_directory();
   Result<void> check_key_slot();
   Result<void> check_topic_id();
-  Result<void> list_files();
-  Result<void> remove_temporary_files();
-  template <class Condition>
-  Result<void> remove_files(Condition is_to_go);
-  Result<void> finish_swaps();
-  Result<Offset> next_offset_of_swap(const std::string& name);
+  Result<void> finish_interrupted_work();
   Result<void> load_epochs();
   void check_log_start();
-  Result<void> load_abort_checksums();
+  Result<void> load_inventory();
   Result<void> load_segments();
   Result<void> load_segment(Offset base_offset, std::optional<Offset> next_base_offset);
   Result<std::shared_ptr<Segment>> open_segment(Offset base_offset);
   Result<bool> mark_lost_end(Segment& segment, Offset next_base_offset);
   Result<void> rebuild_indexes(const std::shared_ptr<Segment>& segment);
+  Result<void> check_clean_stop();
   Result<void> recover_unflushed_segments();
   Result<void> forget_what_was_lost_before(std::size_t index);
   Result<void> load_producers_before(Offset base_offset);
@@ -61,9 +57,9 @@ class LogLoader {
   LogState& log_;
   LogRecovery& recovery_;
   LogOpenParams params_;
-  GapSearch gap_search_{log_, params_};
   std::vector<std::string> names_;  // Of the directory, sorted.
   LeaderEpochs epochs_;
+  GapSearch gap_search_{log_, params_, epochs_};
   std::vector<EpochEntry> stored_epochs_;  // What the file had.
   ProducerState recovered_producers_;      // Of the batches below its end offset, while segments are recovered.
   bool epochs_are_damaged_ = false;

@@ -101,6 +101,11 @@ Task<Result<std::size_t>> LogRetention::delete_uploaded(std::size_t count) {
 }
 
 Task<Result<std::size_t>> LogRetention::remove_first(std::size_t count) {
+  if (count > 0 && state_.lists_all_segments()) {
+    const auto flush = co_await state_.flushes.turn();
+    const auto unlisted = co_await state_.write_inventory(Offset{0}, state_.segments[count]->base_offset());
+    if (!unlisted) co_return unlisted.error();
+  }
   for (std::size_t i = 0; i < count; ++i) {
     const auto dropped = state_.segments.remove(0);
     if (!state_.config.is_tiered) raise_log_start_offset(state_.local_start_offset());  // Tiering may just have ended.

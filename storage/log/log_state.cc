@@ -4,6 +4,7 @@
 #include <cerrno>
 #include <utility>
 
+#include "storage/log/epoch_check.h"
 #include "storage/log/errc.h"
 #include "storage/log/log_encryption.h"
 
@@ -19,7 +20,9 @@ LogState::LogState(Disk& log_disk, const Clock& log_clock, std::string log_direc
       epochs(disk, names),
       snapshots(disk, directory),
       trash(disk),
-      flushed(clock.wall_ms()) {}
+      flushed(clock.wall_ms()) {
+  snapshots.is_suspended = [this] { return has_gap_in_producers(); };
+}
 
 LogState::~LogState() = default;
 
@@ -52,8 +55,26 @@ Task<Result<void>> LogState::write_epochs() {
   co_return ok();
 }
 
-Task<Result<void>> LogState::write_abort_checksums() {
-  return abort_checksums.write(disk, directory, segments, segments.size() - (closed ? 0 : 1));
+Task<Result<void>> LogState::write_inventory(Offset begin, Offset end) {
+  SegmentInventory::Entries entries;
+  for (const auto& segment : segments) {
+    const bool is_active = segment == segments.active();
+    if ((is_active && !closed) || (begin <= segment->base_offset() && segment->base_offset() < end)) continue;
+    SegmentInventory::Entry entry{.abort_checksum = segment->transaction_index().checksum()};
+    if (lists_all_segments() && !is_active) entry.size_bytes = segment->size_bytes();
+    if (entry != SegmentInventory::Entry()) entries[segment->base_offset()] = entry;
+  }
+  // A size that is too large shows a gap also if its marker is lost.
+  for (const LogGap& gap : gaps)
+    if (const auto next = entries.lower_bound(gap.end); lists_all_segments() && next != entries.begin())
+      ++std::prev(next)->second.size_bytes;
+  if (fills_gaps && log_start_offset < segments.active()->base_offset())
+    entries[kEpochsInInventory] = checksum_of_epochs(epochs.epochs(), segments.active()->base_offset());
+  return inventory.write(disk, directory, std::move(entries));
+}
+
+bool LogState::has_gap_in_producers() const {
+  return !gaps.empty() && snapshots.offsets().lower_bound(gaps.back().end) == snapshots.offsets().end();
 }
 
 Task<Result<void>> LogState::sync_names() {

@@ -8,7 +8,6 @@
 #include <vector>
 
 #include "storage/disk/disk.h"
-#include "storage/log/abort_checksums.h"
 #include "storage/log/append_queue.h"
 #include "storage/log/directory_names.h"
 #include "storage/log/file_names.h"
@@ -18,6 +17,7 @@
 #include "storage/log/position_cache.h"
 #include "storage/log/producer_snapshots.h"
 #include "storage/log/producer_state.h"
+#include "storage/log/segment_inventory.h"
 #include "storage/log/segment_list.h"
 #include "storage/log/segment_trash.h"
 #include "wire/base/clock.h"
@@ -49,6 +49,9 @@ struct LogState {
   Offset end_offset_of(std::size_t index) const;
   // Returns the first gap that ends above `offset` and above the log start offset.
   std::optional<LogGap> gap_after(Offset offset) const;
+  // Returns whether `producers` may be wrong, because no snapshot follows the last gap.  No snapshot is taken
+  // meanwhile.
+  bool has_gap_in_producers() const;
 
   // Fails with closed or log_offline if the log must not be changed.
   Result<void> usable() const;
@@ -58,8 +61,11 @@ struct LogState {
 
   // Writes the file of the leader epochs, if they have changed.
   Task<Result<void>> write_epochs();
-  // Writes the checksums of the transaction indexes that no longer grow.  The caller has the turn of `flushes`.
-  Task<Result<void>> write_abort_checksums();
+  // Lists the segments that no longer grow, except those in [begin, end), which are about to change.  The caller has
+  // the turn of `flushes`.
+  Task<Result<void>> write_inventory(Offset begin = {}, Offset end = {});
+  // Returns whether offsets do not show a missing segment, and another replica could supply it.
+  bool lists_all_segments() const { return fills_gaps && (config.cleanup_compact || config.is_tiered); }
   // Syncs the file of the leader epochs, then the directory.
   Task<Result<void>> sync_names();
   // Moves the files of a segment to the trash and removes its producer snapshot.  Does not change `segments`.
@@ -73,6 +79,7 @@ struct LogState {
   std::optional<Uuid> topic_id;
   bool offline = false;
   bool closed = false;
+  bool fills_gaps = false;  // See LogGaps::enable().
   DirectoryNames names;
 
   SegmentList segments;  // Never empty once the log is open.
@@ -80,7 +87,7 @@ struct LogState {
   ProducerState producers;
   ProducerSnapshots snapshots;
   SegmentTrash trash;
-  AbortChecksums abort_checksums;
+  SegmentInventory inventory;
   std::vector<LogGap> gaps;  // In the order of their offsets.
   std::unique_ptr<LogEncryption> encryption;
   bool needs_space = false;  // A change has failed because the disk is full.

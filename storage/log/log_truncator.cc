@@ -6,7 +6,7 @@
 #include <memory>
 
 #include "storage/log/errc.h"
-#include "storage/log/producer_replay.h"
+#include "storage/log/log_rebuild.h"
 #include "storage/log/producer_state.h"
 
 namespace muir::storage {
@@ -62,7 +62,8 @@ Task<Result<std::int64_t>> LogTruncator::truncate_to(Offset offset) {
 }
 
 Task<Result<std::int64_t>> LogTruncator::truncate_in_turn(Offset offset) {
-  if (const auto gap = state_.gap_after(offset)) offset = std::min(offset, gap->begin);  // A log ends in no gap.
+  const auto gap = std::ranges::upper_bound(state_.gaps, offset, {}, &LogGap::end);
+  if (gap != state_.gaps.end()) offset = std::min(offset, gap->begin);  // A log ends in no gap.
   const std::int64_t removed = state_.log_end_offset - offset;
   if (removed <= 0) {
     state_.epochs.truncate_from_end(state_.log_end_offset);
@@ -106,6 +107,8 @@ Task<Result<std::int64_t>> LogTruncator::truncate_in_turn(Offset offset) {
   // A snapshot of what was cut must not come back beside what is appended next.
   const auto forgotten = co_await state_.sync_names();
   if (!forgotten) co_return forgotten.error();
+  const auto listed = co_await state_.write_inventory();
+  if (!listed) co_return listed.error();
   co_return removed;
 }
 
@@ -125,14 +128,7 @@ void LogTruncator::end_truncation() {
 // Works on a copy: a half-replayed state would let the last stable offset pass an open transaction.
 Task<Result<void>> LogTruncator::rebuild_producers() {
   ProducerState rebuilt = state_.producers;
-  ProducerReplay replay{state_.segments,
-                        rebuilt,
-                        state_.snapshots,
-                        state_.log_start_offset,
-                        state_.log_end_offset,
-                        state_.clock.wall_ms(),
-                        state_.config.producer_id_expiration_ms};
-  const auto done = co_await replay.run();
+  const auto done = co_await replay_producers(state_, rebuilt);
   if (!done) co_return done;
   state_.producers = std::move(rebuilt);
   state_.producers.high_watermark_moved(
@@ -237,7 +233,8 @@ Task<Result<void>> LogTruncator::truncate_fully_in_turn(Offset offset, Offset lo
   if (!removed) co_return removed;
   state_.producers.clear(offset);
   const auto forgotten = co_await state_.sync_names();
-  co_return forgotten;
+  if (!forgotten) co_return forgotten;
+  co_return co_await state_.write_inventory();
 }
 
 }  // namespace muir::storage

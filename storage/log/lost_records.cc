@@ -33,15 +33,17 @@ std::optional<Offset> last_base_offset(Disk& disk, const std::string& directory)
 
 bool reaches(Disk& disk, const std::string& directory, Offset end) {
   const auto base_offset = last_base_offset(disk, directory);
-  if (!base_offset) return false;
-  if (end <= *base_offset) return true;
+  if (!base_offset) return end <= Offset{0};
   const auto status = disk.status(directory + "/" + offset_file_name(*base_offset, kLogSuffix)).get();
   if (!status || !*status) return false;
+  if ((*status)->size_bytes == 0) return end <= *base_offset;
   const auto segment = Segment::existing({disk, directory, *base_offset}, LogConfig{}, **status, 0);
   const auto reaches_from = [&](std::uint32_t position) {
     const auto next = segment->read_next_offset_from(position).run_inline();
     if (!next) return next.error() == std::errc::permission_denied;  // Loading takes the directory offline.
-    return end <= *next;
+    if (*next <= end) return *next == end;
+    const auto is_contiguous = segment->is_contiguous().run_inline();  // Otherwise a base offset may be damaged.
+    return is_contiguous && *is_contiguous;
   };
   const std::uint32_t indexed =
       last_indexed_position(disk, directory + "/" + offset_file_name(*base_offset, kIndexSuffix));
@@ -65,6 +67,7 @@ OffsetCheckpoint ends_at_clean_stop(Disk& disk, const std::string& log_dir, cons
     }
   }
   std::erase_if(ends, [](const auto& entry) { return entry.second <= Offset{0}; });
+  for (const PartitionName& name : present) ends.try_emplace(name, 0);  // Their ends have to be readable.
   return ends;
 }
 

@@ -37,7 +37,7 @@ Task<Result<void>> ProducerReplay::run() {
         const auto taken = co_await take_if_there_is_room(snapshots, state);
         if (!taken) co_return taken.error();
       }
-      const auto replayed = co_await replay_segment(segment, state, end_offset);
+      const auto replayed = co_await replay_segment(segment, state, end_offset, fails_at_damage);
       if (!replayed) co_return replayed.error();
     }
   }
@@ -57,9 +57,10 @@ Task<Result<void>> ProducerReplay::remove_snapshots_of_another_log() {
   co_return ok();
 }
 
-Task<Result<void>> replay_segment(std::shared_ptr<Segment> segment, ProducerState& state, Offset end_offset) {
+Task<Result<void>> replay_segment(std::shared_ptr<Segment> segment, ProducerState& state, Offset end_offset,
+                                  bool fails_at_damage) {
   const auto first = co_await segment->locate(state.end_offset());
-  if (!first && is_damage(first.error())) co_return ok();  // Readers will be told.
+  if (!first && is_damage(first.error()) && !fails_at_damage) co_return ok();  // Readers will be told.
   if (!first) co_return first.error();
   if (!*first) co_return ok();
   const auto file = co_await segment->file();
@@ -67,15 +68,20 @@ Task<Result<void>> replay_segment(std::shared_ptr<Segment> segment, ProducerStat
   BatchScanner scanner(*file, (*first)->position, segment->size_bytes(), BatchScanner::kSequentialChunkBytes);
   for (;;) {
     const auto batch = co_await scanner.next();
-    if (!batch && is_damage(batch.error())) co_return ok();
+    if (!batch && is_damage(batch.error()) && !fails_at_damage) co_return ok();
     if (!batch) co_return batch.error();
+    const bool is_in_place =
+        *batch ? state.end_offset() <= (*batch)->header.last_offset() && (*batch)->header.last_offset() < end_offset
+               : scanner.position() == segment->size_bytes();
+    if (!is_in_place && fails_at_damage) co_return Errc::corrupt_segment;
     if (!*batch || (*batch)->header.base_offset >= end_offset) co_return ok();
     const BatchHeader header = (*batch)->header;
     state.set_end_offset(header.last_offset() + 1);
-    if (!header.has_producer_id()) continue;
+    if (!header.has_producer_id() && !fails_at_damage) continue;
     const auto intact = co_await scanner.check_crc();
-    if (!intact && is_damage(intact.error())) continue;
+    if (!intact && is_damage(intact.error()) && !fails_at_damage) continue;
     if (!intact) co_return intact;
+    if (!header.has_producer_id()) continue;
 
     std::optional<EndTxnMarker> marker;
     if (header.is_control()) {

@@ -15,6 +15,7 @@ struct ProducerReplay {
   Offset end_offset;
   std::int64_t now_ms;
   std::int64_t expiration_ms;
+  bool fails_at_damage = false;  // Otherwise damaged batches are left out.
 
   Task<Result<void>> run();
 
@@ -23,7 +24,8 @@ struct ProducerReplay {
 };
 
 // Applies the batches of `segment` from state.end_offset() on, as far as they begin below `end_offset`.
-Task<Result<void>> replay_segment(std::shared_ptr<Segment> segment, ProducerState& state, Offset end_offset);
+Task<Result<void>> replay_segment(std::shared_ptr<Segment> segment, ProducerState& state, Offset end_offset,
+                                  bool fails_at_damage = false);
 
 // Does the same with all segments between the end of `state` and `end_offset`.  The list must not change meanwhile.
 Task<Result<void>> replay_segments(const SegmentList& segments, ProducerState& state, Offset end_offset);

@@ -90,7 +90,7 @@ void ProducerSnapshots::add_existing(Offset offset, std::uint64_t size_bytes) {
 
 Task<Result<void>> ProducerSnapshots::take(const ProducerState& state) {
   const Offset offset = state.end_offset();
-  if (offset <= last_taken_) co_return ok();
+  if (offset <= last_taken_ || (is_suspended && is_suspended())) co_return ok();
   const auto file = co_await disk_->open(path(offset), OpenMode::replace);
   if (!file) co_return file.error();
   const OwnedBytes bytes = encode_producer_snapshot(state);
@@ -200,6 +200,7 @@ Task<Result<void>> ProducerSnapshots::remove(Offset offset) {
 }
 
 Task<Result<void>> ProducerSnapshots::remove_between(Offset end_offset, Offset base_offset) {
+  if (base_offset <= end_offset) co_return ok();
   const std::vector<Offset> between(offsets_.upper_bound(end_offset), offsets_.upper_bound(base_offset));
   for (const Offset offset : between) {
     const auto removed = co_await remove(offset);

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <functional>
 #include <map>
 #include <set>
 #include <string>
@@ -59,6 +60,8 @@ class ProducerSnapshots {
   bool take_removals() { return std::exchange(has_removed_, false); }
 
   void log_start_moved(Offset log_start_offset);
+
+  std::function<bool()> is_suspended;  // While it returns true, take() does nothing.  May be empty.
 
  private:
   struct Unsynced {

@@ -211,7 +211,11 @@ Task<Result<void>> Segment::append(std::span<const ByteView> parts, std::span<co
   }
   std::uint32_t position = size_bytes_;
   for (const BatchHeader& header : headers) {
-    const auto indexed = index_batch(header, position);
+    auto indexed = index_batch(header, position);
+    if (!indexed) {  // The last entry is damaged.  Readers manage without the entries.
+      offset_index_.table().reset();
+      indexed = index_batch(header, position);
+    }
     CHECK(indexed);  // The Log has checked that offsets increase.
     position += header.size_bytes;
   }

@@ -70,6 +70,9 @@ class NeighbourCheck {
   Io<bool> accept(ScannedBatch& batch) {
     const BatchHeader& header = batch.header;
     if (!is_in_order(header, end_offset_)) return false;
+    // After a crash the next segment may be an unused one.
+    const bool has_fixed_end = !rules_.may_cut || (rules_.fills_gaps && rules_.next_epoch);
+    if (has_fixed_end && rules_.next_base_offset && *rules_.next_base_offset <= header.last_offset()) return false;
     // A message of an old format has no epoch, and does not state its first offset if it is compressed.
     const bool continues = header.base_offset == end_offset_ && header.leader_epoch == epoch_;
     if (!continues && header.leader_epoch != kNoEpoch) return compare_with_next(batch);
@@ -102,7 +105,7 @@ class NeighbourCheck {
   bool is_misplaced(const BatchHeader& header, std::optional<Offset> next_base) const {
     if (next_base) return has_raised_base_offset(header, end_offset_, *next_base);
     const auto difference = static_cast<std::uint64_t>(header.base_offset.value ^ end_offset_.value);
-    return rules_.distrusts_last_gap && !has_gap_ && std::has_single_bit(difference);
+    return rules_.distrusts_last_gap && (rules_.fills_gaps || !has_gap_) && std::has_single_bit(difference);
   }
 
   const FilePtr file_;
@@ -166,12 +169,9 @@ Result<void> abort_transactions_in(const SyncedDamage& damage, Offset begin, Seg
   return ok();
 }
 
-// Returns whether recovery continues after the damage.  A replica that could end up with other transactions or
-// sequences than the others fetches the records again instead.
-bool pass_over(const SyncedDamage& damage, Offset begin, Segment& segment, ProducerState& producers,
-               const RecoveryRules& rules) {
+// Returns whether recovery continues after the damage.
+bool pass_over(const SyncedDamage& damage, Offset begin, Segment& segment, ProducerState& producers) {
   const bool has_header = damage.has_usable_header(producers);
-  if (!has_header && rules.has_other_copy) return false;
   const auto noted = has_header ? note_producer(segment, producers, *damage.header, std::nullopt)
                                 : abort_transactions_in(damage, begin, segment, producers);
   return noted && segment.index_after_damage(damage.next.header, damage.next.position);
@@ -197,11 +197,12 @@ Task<Result<std::uint32_t>> recover_segment(Segment& segment, LeaderEpochs& epoc
     auto damage = co_await find_end_of_damage(*file, *end, size_before, begin, rules.synced_end);
     if (!damage) co_return damage.error();
     if (!*damage) break;
+    if (rules.fills_gaps) co_return segment.damaged(valid_bytes, Errc::corrupt_segment);
     NeighbourCheck after_damage = neighbours;
     after_damage.continue_at((*damage)->next.header.base_offset);
     const auto fits = co_await after_damage.accept((*damage)->next);
     if (!fits) co_return fits.error();
-    if (!*fits || !pass_over(**damage, begin, segment, producers, rules)) break;
+    if (!*fits || !pass_over(**damage, begin, segment, producers)) break;
     start = (*damage)->next.position;
     neighbours.continue_at((*damage)->next.header.base_offset);
   }
@@ -213,15 +214,21 @@ Task<Result<std::uint32_t>> recover_segment(Segment& segment, LeaderEpochs& epoc
   co_return size_before - valid_bytes;
 }
 
-Task<Result<void>> note_epochs(Segment& segment, LeaderEpochs& epochs) {
+Task<Result<bool>> note_epochs(Segment& segment, LeaderEpochs& epochs, Offset& last_batch) {
   const auto file = co_await segment.file();
   if (!file) co_return file.error();
   BatchScanner scanner(*file, 0, segment.size_bytes(), BatchScanner::kLookupChunkBytes);
   for (;;) {
     const auto batch = co_await scanner.next();
     if (!batch && !is_damage(batch.error())) co_return batch.error();
-    if (!batch || !*batch) co_return ok();
-    note_epoch((*batch)->header, epochs);
+    if (!batch || !*batch) co_return batch&& scanner.position() == segment.size_bytes();
+    const BatchHeader& header = (*batch)->header;
+    // A single batch with a higher epoch than both of its neighbours is damaged.
+    if (header.leader_epoch < epochs.latest_epoch() &&
+        epochs.previous_epoch().value_or(Epoch{0}) <= header.leader_epoch)
+      epochs.truncate_from_end(last_batch);
+    note_epoch(header, epochs);
+    last_batch = header.base_offset;
   }
 }
 

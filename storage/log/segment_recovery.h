@@ -13,8 +13,8 @@ struct RecoveryRules {
   bool distrusts_last_gap = false;
   std::optional<Offset> next_base_offset;  // Both describe the start of the next segment, if they are known.
   std::optional<Epoch> next_epoch;
-  Offset synced_end{0};  // Damage below it is no torn write, so the intact batches after it stay (synced_damage.h).
-  bool has_other_copy = false;
+  Offset synced_end{0};     // Damage below it is no torn write, so the intact batches after it stay (synced_damage.h).
+  bool fills_gaps = false;  // Such damage fails the recovery instead, so that the caller can make a gap of it.
 };
 
 // Walks every batch of a segment that may be torn: checks structure and CRC, cuts the file where the first is wrong,
@@ -26,8 +26,9 @@ struct RecoveryRules {
 Task<Result<std::uint32_t>> recover_segment(Segment& segment, LeaderEpochs& epochs, ProducerState& producers,
                                             RecoveryRules rules, bool* has_damage = nullptr);
 
-// Notes the epochs of all batches that can be walked, without looking at anything else.
-Task<Result<void>> note_epochs(Segment& segment, LeaderEpochs& epochs);
+// Notes the epochs of all batches that can be walked, and returns whether that are all.  `last_batch` is the base
+// offset of the batch that was noted last.
+Task<Result<bool>> note_epochs(Segment& segment, LeaderEpochs& epochs, Offset& last_batch);
 
 // Returns whether the batches of a segment really go beyond `end`, and do not only have a damaged base offset.
 // Blocking: the disk must respond inline.

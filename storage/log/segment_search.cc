@@ -400,22 +400,26 @@ Task<Result<void>> Segment::cut_file(std::uint32_t size_bytes) {
   co_return ok();
 }
 
+Task<Result<void>> copy_bytes(FilePtr from, std::uint32_t begin, std::uint32_t end, FilePtr to) {
+  OwnedBytes chunk;
+  for (std::uint32_t at = begin; at < end; at += static_cast<std::uint32_t>(chunk.size())) {
+    chunk.resize(std::min<std::size_t>(kCopyChunkBytes, end - at));
+    const auto read = co_await from->read(at, chunk);
+    if (!read) co_return read.error();
+    if (*read != chunk.size()) co_return Errc::corrupt_segment;
+    const ByteView whole = chunk;
+    const auto written = co_await to->write(at - begin, {&whole, 1});
+    if (!written) co_return written.error();
+  }
+  co_return co_await to->sync_data();
+}
+
 Task<Result<void>> Segment::replace_by_prefix(FilePtr old, std::uint32_t size_bytes) {
   const std::string temporary = prefix_path(file_.path());
   const auto copy = co_await disk_.open(temporary, OpenMode::replace);
   if (!copy) co_return copy.error();
-  OwnedBytes chunk;
-  for (std::uint32_t at = 0; at < size_bytes; at += static_cast<std::uint32_t>(chunk.size())) {
-    chunk.resize(std::min<std::size_t>(kCopyChunkBytes, size_bytes - at));
-    const auto read = co_await old->read(at, chunk);
-    if (!read) co_return read.error();
-    if (*read != chunk.size()) co_return Errc::corrupt_segment;
-    const ByteView whole = chunk;
-    const auto written = co_await (*copy)->write(at, {&whole, 1});
-    if (!written) co_return written.error();
-  }
-  const auto synced = co_await (*copy)->sync_data();
-  if (!synced) co_return synced.error();
+  const auto copied = co_await copy_bytes(old, 0, size_bytes, *copy);
+  if (!copied) co_return copied;
   const auto renamed = co_await disk_.rename(temporary, file_.path());
   if (!renamed) co_return renamed.error();
   file_.adopt(*copy);

@@ -32,17 +32,17 @@ Result<std::optional<Offset>> find_gap(Disk& disk, const Log& log) {
 
 }  // namespace
 
-bool may_have_been_cleaned(Disk& disk, const std::string& directory) {
+bool may_have_been_cleaned(Disk& disk, const std::string& directory, bool if_unknown) {
   const auto name = parse_partition_directory(directory.substr(directory.find_last_of('/') + 1));
   const auto cleaned = read_offset_checkpoint(disk, parent_directory(directory), kCleanerCheckpoint).run_inline();
-  return !name || !cleaned || cleaned->contains({name->topic, name->partition});
+  return !name || !cleaned ? if_unknown : cleaned->contains({name->topic, name->partition});
 }
 
 Result<std::optional<Offset>> cut_at_unsynced_gap(Disk& disk, Log& log) {
   if (log.config().cleanup_compact || log.segment_count() < 2) return std::optional<Offset>();
   auto gap = find_gap(disk, log);
   if (!gap || !*gap) return gap;
-  if (may_have_been_cleaned(disk, log.directory())) return std::optional<Offset>();
+  if (may_have_been_cleaned(disk, log.directory(), true)) return std::optional<Offset>();
   if (**gap < log.log_start_offset()) {
     const auto emptied = log.truncator().truncate_fully_and_start_at(log.log_start_offset()).run_inline();
     if (!emptied) return emptied.error();

@@ -14,6 +14,6 @@ namespace muir::storage {
 Result<std::optional<Offset>> cut_at_unsynced_gap(Disk& disk, Log& log);
 
 // Returns false if the checkpoint of the cleaner shows that it has not compacted the log in `directory`.  Blocking.
-bool may_have_been_cleaned(Disk& disk, const std::string& directory);
+bool may_have_been_cleaned(Disk& disk, const std::string& directory, bool if_unknown);
 
 }  // namespace muir::storage

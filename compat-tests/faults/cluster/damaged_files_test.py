@@ -267,12 +267,16 @@ class DirectoryFiles(DamageTest):
         """Starts three nodes with both roles, and gives each of the four checkpoints some lines."""
         self.start(DIRECTORY_SETTINGS, [BOTH_ROLES] * 3, OneDirectoryCluster)
         self.fill([f"{kind}{leader}" for kind in ("orders", "compacted") for leader in (1, 2, 3)], (1, 2, 3))
-        for topic, leader in self.leaders.items():
-            must(leader, "DeleteRecords", timeout_ms=30000, topics=[{"name": topic, "partitions": [{"offset": 1}]}])
+        self.delete_first_records()
         self.log_start = 1
         del self.committed[0]
         self.write_round()
         self.wait_for_checkpoint("log-start", [f"{topic} 0 1\n" for topic in self.leaders if topic not in self.compacted])
+
+    def delete_first_records(self) -> None:
+        for topic, leader in self.leaders.items():
+            self.cluster.lead_by_preference(topic, leader)
+            must(leader, "DeleteRecords", timeout_ms=30000, topics=[{"name": topic, "partitions": [{"offset": 1}]}])
 
     def wait_for_voters(self) -> int:
         """Blocks until each node is a voter that has the committed metadata.  Returns the id of the leader."""
@@ -338,6 +342,8 @@ class DirectoryFiles(DamageTest):
                 node.stop()
         CHECKPOINT_DAMAGES[case.damage](max(damaged.data.glob(case.file)))
         outcome = self.restart(ended, damaged, case)
+        if case.file == "log-start-offset-checkpoint":  # Deleted records can return: see "Other files" in the manual.
+            self.delete_first_records()
         self.assert_whole()
         self.write_round()
         return outcome

@@ -129,22 +129,18 @@ class LostRecords(ClusterTest):
         self.assertEqual([self.state(victim, topic).leader for topic in ("eligible", "not-eligible")], [-1, -1])
 
         intact.start()
-        self.wait_until_readable("eligible")
-        self.assertEqual(self.state(victim, "not-eligible").leader, -1)
-        self.client(intact).must("ElectLeaders", election_type=UNCLEAN_ELECTION, timeout_ms=30000,
-                                 topic_partitions=[{"topic": "not-eligible", "partitions": [0]}])
         for topic in "eligible", "not-eligible":
             self.cluster.wait_until_whole(topic, 1, 2)
             self.wait_until_readable(topic)
             self.assertEqual(log_of(victim.data / f"{topic}-0"), log_of(intact.data / f"{topic}-0"), topic)
 
-    def test_a_leader_that_cannot_be_repaired_hands_over_and_copies_again(self) -> None:
+    def test_a_leader_fetches_again_what_cannot_be_repaired_in_place(self) -> None:
         victim, intact, _ = nodes = self.start(3, SMALL_SEGMENTS)
         self.create("t", nodes)
         self.write(victim, "t", VALUES)
         tear(segments_of(victim, "t")[1])
         self.wait_until_readable("t")
-        eventually("the replica is truncated", lambda: "Truncating a damaged replica" in victim.log.read_text())
+        eventually("the gap is filled", lambda: "Restored missing records" in victim.log.read_text())
         eventually("the replica is back", lambda: len(self.state(victim, "t").in_sync) == 3)
         self.assertEqual(log_of(victim.data / "t-0"), log_of(intact.data / "t-0"))
 

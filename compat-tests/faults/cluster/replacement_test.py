@@ -138,7 +138,8 @@ class Replacement(ClusterTest):
         twin.launch()
 
         self.assert_stops(twin, message)
-        wait_for_line(running, "Another process has registered with the node.id")
+        if not copies_disk:
+            wait_for_line(running, "Another process has registered with the node.id")
         self.assertIsNone(running.process.poll())
         self.assertNotIn("The voters of the metadata quorum have changed", running.log.read_text())
 
@@ -149,7 +150,7 @@ class Replacement(ClusterTest):
         self.assert_keeps_its_id("controller", False, "no longer registered as controller")
 
     def test_a_controller_keeps_its_id_against_a_copy_of_its_disk(self) -> None:
-        self.assert_keeps_its_id("controller", True, "no longer registered as controller")
+        self.assert_keeps_its_id("controller", True, "This disk is a copy of the controller")
 
     def test_a_replaced_controller_stops_when_it_wakes_up(self) -> None:
         old = self.start_with_standby("controller")

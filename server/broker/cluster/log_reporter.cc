@@ -89,12 +89,17 @@ Task<void> LogReporter::report_all() {
   if (!reports.empty()) co_await send(reports);
 }
 
-Task<void> LogReporter::send(std::span<const LogReport> reports) {
+Task<void> LogReporter::object(PartitionKey key, Epoch leader_epoch) {
+  const std::vector<LogReport> objections(1, LogReport{key, leader_epoch});
+  co_await send(objections, kObjectionsTag);
+}
+
+Task<void> LogReporter::send(std::span<const LogReport> reports, std::uint32_t tag) {
   const OwnedBytes encoded = encode_log_reports(reports);
   wire::AlterPartitionRequest request;
   request.broker_id = self_.value;
   request.broker_epoch = lifecycle_.epoch();
-  request.unknown_tagged_fields.add(kLogReportsTag, encoded);
+  request.unknown_tagged_fields.add(tag, encoded);
   wire::AlterPartitionResponse response;
   static_cast<void>(co_await controller_.send({request, response}));  // The next round repeats it.
 }

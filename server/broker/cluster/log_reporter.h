@@ -24,6 +24,8 @@ class LogReporter final : public MetadataSubscriber {
         pauses_(*replicas.shards().front()) {}
 
   Task<void> apply(MetadataImagePtr image, const MetadataChanges& changes) override;
+  // Asks the controller to remove the leader of this epoch, and to compare the logs.
+  Task<void> object(PartitionKey key, Epoch leader_epoch);
   void stop() { pauses_.stop(); }
 
  private:
@@ -31,7 +33,7 @@ class LogReporter final : public MetadataSubscriber {
   void note_topic(const MetadataImage& before, const TopicImage& topic);
   Task<void> keep_reporting();
   Task<void> report_all();
-  Task<void> send(std::span<const LogReport> reports);
+  Task<void> send(std::span<const LogReport> reports, std::uint32_t tag = kLogReportsTag);
 
   const NodeId self_;
   HostedReplicas& replicas_;

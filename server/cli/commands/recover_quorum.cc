@@ -35,7 +35,7 @@ std::string ids_of(const storage::VoterSet& voters) {
 int execute(MetadataLog& log, const storage::QuorumConfig& own) {
   storage::Voter self{own.local, own.local_endpoints, own.kraft_versions};
   auto done = make_only_voter(log, std::move(self), system_clock().wall_ms()).run_inline();
-  if (done) done = skip_producer_ids(log, system_clock().wall_ms()).run_inline();
+  if (done) done = append_recovery_records(log, system_clock().wall_ms()).run_inline();
   if (!done) return fail(fmt::format("Cannot write the metadata log: {}", done.error().message()));
   const auto closed = log.close().run_inline();
   if (!closed) return fail(fmt::format("Cannot close the metadata log: {}", closed.error().message()));

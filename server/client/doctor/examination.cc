@@ -1,6 +1,8 @@
 #include "server/client/doctor/examination.h"
 
 #include <algorithm>
+#include <charconv>
+#include <ctime>
 #include <set>
 
 #include <fmt/format.h>
@@ -15,7 +17,10 @@
 #include "server/client/doctor/rules.h"
 #include "server/client/links/link_client.h"
 #include "server/client/tiering/tiered_usage.h"
+#include "server/config/broker_clock.h"
 #include "server/config/tenant_resource.h"
+#include "wire/schema/describe_cluster_request.h"
+#include "wire/schema/describe_cluster_response.h"
 
 namespace muir::server::doctor {
 namespace {
@@ -30,6 +35,29 @@ using operations::OperationResult;
 constexpr std::int32_t kDiskPercentMax = 85;  // The rule full-disk names this number.
 constexpr const char* kSeverityNames[] = {"error", "warning", "advice"};
 constexpr const char* kKindNames[] = {"cluster", "broker", "topic", "client", "tenant", "link"};
+
+// Returns by how many seconds the clock of each broker differs from the median.  Other brokers than Muir's are absent.
+std::map<balancer::BrokerId, std::int64_t> read_clock_errors(ClusterConnection& cluster,
+                                                             const balancer::ClusterState& state) {
+  std::map<balancer::BrokerId, std::int64_t> errors;
+  std::vector<std::int64_t> all{0};
+  wire::DescribeClusterRequest request;
+  request.unknown_tagged_fields.add(kBrokerClockTag, {});
+  for (const auto& [id, address] : state.layout.brokers) {
+    const auto response = cluster.call<wire::DescribeClusterResponse>(address, request, 0);
+    if (!response) continue;
+    for (const auto& [tag, content] : response->unknown_tagged_fields.tags()) {
+      const std::string_view text = as_text(content);
+      std::int64_t time_ms = 0;
+      if (tag == kBrokerClockTag && std::from_chars(text.begin(), text.end(), time_ms).ec == std::errc())
+        all.push_back(errors[id] = time_ms / 1000 - std::time(nullptr));
+    }
+  }
+  std::ranges::sort(all);
+  const auto is_nearer = [](std::int64_t one, std::int64_t other) { return std::abs(one) < std::abs(other); };
+  for (auto& [id, error] : errors) error -= std::min(all[(all.size() - 1) / 2], all[all.size() / 2], is_nearer);
+  return errors;
+}
 
 // Collects the facts.  What may not be read is left out, with a warning.
 class Examination {
@@ -59,7 +87,8 @@ class Examination {
     add_facts(cluster);
     add_tenants(cluster);
     add_links(cluster);
-    for (const auto& [id, address] : state_.layout.brokers) add_broker(cluster, id);
+    auto clock_errors = read_clock_errors(cluster, state_);
+    for (const auto& [id, address] : state_.layout.brokers) add_broker(cluster, id, clock_errors[id]);
     for (const auto& [name, topic] : state_.layout.topics)
       if (auto added = add_topic(cluster, name, topic); !added) return added;
     add_tiers(cluster);
@@ -163,13 +192,14 @@ class Examination {
     return settings;
   }
 
-  void add_broker(ClusterConnection& cluster, balancer::BrokerId id) {
+  void add_broker(ClusterConnection& cluster, balancer::BrokerId id, std::int64_t clock_error_seconds) {
     Subject broker{Subject::Kind::broker, std::to_string(id)};
     broker.settings = read_settings(cluster, {ConfigResource::Type::broker, broker.name}).value_or(Settings());
     if (facts_.broker.values.empty()) facts_.broker = broker.settings;
     if (!broker.settings.values.empty()) facts_.retentions.insert(retention_of(broker.settings));
     const auto load = state_.load.brokers.find(id);
     broker.has_full_disk = load != state_.load.brokers.end() && load->second.room_bytes.value_or(0) < 0;
+    broker.clock_error_seconds = clock_error_seconds;
     subjects_.push_back(std::move(broker));
   }
 

@@ -49,7 +49,8 @@ struct Subject {
   std::string name;
   Settings settings;
   bool has_full_disk = false;
-  std::int64_t replication_factor = 0;  // The lowest of its partitions.
+  std::int64_t clock_error_seconds = 0;  // Against the median of the brokers and this machine.
+  std::int64_t replication_factor = 0;   // The lowest of its partitions.
   std::int64_t offline_partitions = 0;
   std::int64_t under_replicated_partitions = 0;
   std::int64_t single_rack_partitions = 0;  // They have several replicas, all in one rack.

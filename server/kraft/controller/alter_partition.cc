@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "server/kraft/controller/best_log.h"
 #include "server/kraft/controller/unclean_election.h"
 
 namespace muir::server {
@@ -132,6 +133,11 @@ Decision<wire::AlterPartitionResponse> decide_alter_partition(const DecideContex
     return decision;
   }
   auto records = RecordBatch::unlimited();
+  for (const auto& [tag, content] : request.unknown_tagged_fields.tags()) {
+    if (tag != kObjectionsTag || !request.topics.empty()) continue;
+    decision.reason = "a follower has committed records that the leader lacks";
+    remove_contested_leaders(context, sender, content, records);
+  }
   for (const auto& asked : request.topics) {
     auto& answered = decision.response.topics.emplace_back();
     answered.topic_id = asked.topic_id;

@@ -7,17 +7,22 @@
 namespace muir::server {
 namespace {
 
-// A later epoch alone proves nothing: its leader may have ended before it committed a record, and the next one may have
-// committed older records that this log lacks.  So the log must continue the other one, or be committed beyond the
-// point where they differ.
-bool is_better_log(const LogReport& log, const LogReport& other) {
-  if (!is_later(log, other)) return false;
-  if (log.epochs.empty() || other.epochs.empty()) return true;
-  const Epoch last_of_other = other.epochs.back().epoch;
-  const auto later = std::ranges::upper_bound(log.epochs, last_of_other, {}, &LogReport::EpochStart::epoch);
-  if (later == log.epochs.end() || later->offset >= other.end_offset) return true;
-  // If both claim to be committed there, the epoch may be damaged: no checksum covers it.
-  return log.committed_end > later->offset && other.committed_end <= later->offset;
+// A later epoch alone proves nothing if the logs have diverged: its leader may have ended before it committed a record,
+// and the next one may have committed older records.  The epoch may also be damaged, because no checksum covers it.
+bool outranks_later_log(const LogReport& log, const LogReport& later, bool is_of_last_leader) {
+  if (log.epochs.empty() || later.epochs.empty()) return false;
+  const auto fork = std::ranges::upper_bound(later.epochs, log.epochs.back().epoch, {}, &LogReport::EpochStart::epoch);
+  if (fork == later.epochs.end() || log.end_offset <= fork->offset) return false;
+  if (log.end_offset < std::max(log.committed_end, later.committed_end) && log.end_offset < later.end_offset)
+    return false;
+  if (fork->offset < std::max(log.committed_end, later.committed_end)) return later.committed_end < log.committed_end;
+  // A last leader that lacks records of its own epoch has an old disk.
+  return is_of_last_leader && later.epochs.back().epoch.value + 1 < later.leader_epoch.value;
+}
+
+bool is_better_log(const LogReport& log, const LogReport& best, bool is_best_of_last_leader) {
+  if (is_later(log, best)) return !outranks_later_log(best, log, is_best_of_last_leader);
+  return is_later(best, log) && outranks_later_log(log, best, false);
 }
 
 bool is_worth_waiting_for(const DecideContext& context, NodeId broker, Instant since) {
@@ -28,6 +33,29 @@ bool is_worth_waiting_for(const DecideContext& context, NodeId broker, Instant s
 }
 
 }  // namespace
+
+void remove_contested_leaders(const DecideContext& context, NodeId sender, ByteView objections, RecordBatch& records) {
+  for (const LogReport& objection : decode_log_reports(objections).value_or(std::vector<LogReport>())) {
+    const PartitionKey& key = objection.partition;
+    const PartitionRegistration* const partition = context.image().topics.find(key.topic_id, key.partition);
+    if (partition == nullptr || partition->leader_epoch != objection.leader_epoch ||
+        !contains(partition->replicas, sender))
+      continue;
+    if (!reports_logs(context.image().cluster, partition->leader)) continue;
+    if (context.is_unclean_election_enabled(context.image().topics.find(key.topic_id)->name)) continue;
+    if (context.request.reported_logs != nullptr && context.request.reported_logs->had_unclean_election(key)) continue;
+    wire::PartitionChangeRecord record;
+    record.topic_id = key.topic_id;
+    record.partition_id = key.partition.value;
+    record.leader = kNoNode.value;
+    record.isr = {partition->leader.value};
+    if (context.record_options().is_elr_enabled) {
+      record.last_known_elr = std::exchange(*record.isr, {});
+      record.eligible_leader_replicas.emplace();
+    }
+    records.add(record, partition_change_record_version(context.metadata_version()));
+  }
+}
 
 NodeId choose_best_log(const DecideContext& context, const PartitionKey& key, NodeId last_leader) {
   const MetadataImage& image = context.image();
@@ -48,12 +76,15 @@ NodeId choose_best_log(const DecideContext& context, const PartitionKey& key, No
     const bool is_running = context.heartbeats.has_valid_session(replica, context.request.now);
     if (report == nullptr || report->log.end_offset == kNoOffset || !is_running) {
       has_unseen_log = true;
-    } else if (is_better_log(report->log, *best_log)) {
+    } else if (is_better_log(report->log, *best_log, best == last_leader)) {
       best = replica;
       best_log = &report->log;
     }
   }
-  return has_unseen_log && best_log->end_offset < committed_end ? kNoNode : best;
+  // Without ELR the metadata does not tell a crash from a clean stop, after which there is no reason to wait.
+  const bool is_early = context.record_options().is_elr_enabled &&
+                        context.request.now - of_last_leader->since < context.settings.election_wait;
+  return has_unseen_log && (is_early || best_log->end_offset < committed_end) ? kNoNode : best;
 }
 
 }  // namespace muir::server

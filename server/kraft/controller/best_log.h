@@ -16,4 +16,7 @@ inline constexpr std::chrono::seconds kLogReportWaitMax{5};
 // (docs/operate/elections.md).  Pure.
 NodeId choose_best_log(const DecideContext& context, const PartitionKey& key, NodeId last_leader);
 
+// Removes the leaders to which `sender` objects, so that choose_best_log() decides.  Pure.
+void remove_contested_leaders(const DecideContext& context, NodeId sender, ByteView objections, RecordBatch& records);
+
 }  // namespace muir::server

@@ -19,6 +19,22 @@ constexpr std::chrono::milliseconds kReportCheckInterval{100};
 // The longest sleep of run_housekeeping().
 constexpr std::chrono::seconds kIdleSleep{1};
 
+void note_unclean_elections(const wire::ElectLeadersRequest& request, const MetadataImage& image, ReportedLogs& logs) {
+  if (request.election_type == 0) return;
+  const auto note = [&logs](const TopicImage* topic, PartitionId index) {
+    const PartitionRegistration* const partition = topic == nullptr ? nullptr : topic->partition(index);
+    if (partition != nullptr && !partition->has_leader()) logs.note_unclean_election({topic->id, index});
+  };
+  if (request.topic_partitions) {
+    for (const auto& named : *request.topic_partitions)
+      for (const std::int32_t index : named.partitions)
+        note(image.topics.find(StoredTopicView{named.topic}), PartitionId{index});
+    return;
+  }
+  for (const auto& [id, topic] : image.topics.by_id())
+    for (const auto& [index, partition] : topic->partitions) note(&*topic, index);
+}
+
 std::vector<ByteView> views_of(const std::vector<OwnedBytes>& frames) { return {frames.begin(), frames.end()}; }
 
 void log_refusal(const wire::BrokerRegistrationRequest& request, std::string_view reason, Instant now) {
@@ -84,6 +100,8 @@ Task<Result<Committed>> ControllerService::decide_at_home(DecisionToMake to_make
   surroundings.kraft_version = quorum_.appended_kraft_version();
   surroundings.can_upgrade_kraft_version = reported_voters.has_value();
   if (const auto* const change = to_make.request_if<wire::AlterPartitionRequest>()) take_log_reports(*change);
+  if (const auto* const election = to_make.request_if<wire::ElectLeadersRequest>())
+    note_unclean_elections(*election, controller_.image(), reported_logs_);
   Decision<> decision = to_make.make(controller_, surroundings);
   const auto* const registration = to_make.request_if<wire::BrokerRegistrationRequest>();
   if (registration != nullptr && decision.records.empty())

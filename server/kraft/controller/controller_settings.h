@@ -27,6 +27,7 @@ struct ControllerSettings {
   // has ended with the process before.  Kafka waits for it to expire, nine seconds after a kill -9.
   bool has_own_broker = false;
   std::chrono::milliseconds broker_session_timeout{9000};
+  std::chrono::milliseconds election_wait{0};  // muir.election.replica.wait.ms
   DelegationTokenConfig delegation_tokens;
   SupportedFeatures supported_features = default_supported_features();
   std::shared_ptr<const TopicPolicy> topic_policy{};  // Null if there are no rules.

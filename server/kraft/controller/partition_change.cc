@@ -68,8 +68,8 @@ void PartitionChange::complete_reassignment() {
   if (!removing_.empty() && (isr.empty() || replicas.empty())) return;
   if (!contains_all(isr, without(adding_, removing_))) return;  // A later reassignment may remove a new replica.
   // The replicas that leave may be the only other copies of committed records.
-  if (isr.size() < isr_.size() && std::ssize(isr) < std::min<std::int64_t>(cluster_.min_isr, std::ssize(replicas)))
-    return;
+  const bool loses_a_copy = isr.size() < isr_.size() || without(partition_.isr, removing_) != partition_.isr;
+  if (loses_a_copy && std::ssize(isr) < std::min<std::int64_t>(cluster_.min_isr, std::ssize(replicas))) return;
   // With fewer replicas than before, ending early could shrink the ISR needlessly.
   if (adding_.size() < removing_.size() && !contains_all(isr, replicas)) return;
   isr_ = std::move(isr);

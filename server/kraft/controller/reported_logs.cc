@@ -25,6 +25,10 @@ void ReportedLogs::add(const MetadataImage& image, NodeId broker, std::int64_t b
 }
 
 void ReportedLogs::remove_outdated(const MetadataImage& image) {
+  std::erase_if(unclean_, [&image](const PartitionKey& key) {
+    const PartitionRegistration* const partition = image.topics.find(key.topic_id, key.partition);
+    return partition == nullptr || partition->isr.size() == partition->replicas.size();
+  });
   std::erase_if(entries_, [&image](const auto& one) { return !is_current_report(image, one.first, one.second); });
 }
 

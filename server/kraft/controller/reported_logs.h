@@ -1,6 +1,7 @@
 #pragma once
 
 #include <map>
+#include <set>
 #include <vector>
 
 #include "server/kraft/controller/log_ends.h"
@@ -10,8 +11,9 @@
 
 namespace muir::server {
 
-// What brokers have reported about the logs of partitions without a leader.  A report counts only for the process and
-// the leader epoch that it was made in.  Soft state of the active controller.  Pure.  Owner: the ControllerService.
+// Stores the reports of brokers about the logs of partitions without a leader.  A report is valid only for the broker
+// epoch and the leader epoch in which it was made.  The active controller keeps them only in memory. Pure.  Owner: the
+// ControllerService.
 class ReportedLogs {
  public:
   struct Entry {
@@ -27,7 +29,12 @@ class ReportedLogs {
 
   const Entry* find(const MetadataImage& image, const ReplicaOnBroker& replica) const;
 
+  // Followers cannot object to an unclean election that an operator has requested.
+  void note_unclean_election(const PartitionKey& key) { unclean_.insert(key); }
+  bool had_unclean_election(const PartitionKey& key) const { return unclean_.contains(key); }
+
  private:
+  std::set<PartitionKey> unclean_;  // Until all replicas are in sync.
   std::map<ReplicaOnBroker, Entry> entries_;
 };
 

@@ -197,6 +197,9 @@ TEST_P(LostDisks, TheLongestLogLeadsAfterACrashOfAll) {
 
 TEST_P(LostDisks, AnUncommittedLaterEpochDoesNotReplaceTheLogOfTheLastLeader) {
   crash_all_of_this_release();
+  for (const std::int32_t id : {1, 2, 3}) report_log(id, 90);
+  crash({1});  // It has led a later epoch, without records.
+  start(1);
   report_log(2, 95, 90, 90);
   report_log(3, 100);
   EXPECT_EQ(report_log(1, 100), 1);
@@ -207,6 +210,27 @@ TEST_P(LostDisks, ACommittedLaterEpochReplacesAnOldDiskOfTheLastLeader) {
   report_log(2, 95, 95, 90);
   report_log(3, 100);
   EXPECT_EQ(report_log(1, 100), 2);
+}
+
+TEST_P(LostDisks, ALaterEpochReplacesTheOldDiskOfAFollower) {
+  crash_all_of_this_release();
+  report_log(2, 100, 90);
+  report_log(3, 95, 0, 90);
+  EXPECT_EQ(report_log(1, 0), 3);
+}
+
+TEST_P(LostDisks, TheCrashOfALeavingReplicaDoesNotCompleteAReassignment) {
+  fixture.create("t", {{1, 2, 3}});
+  configure("min.insync.replicas", "2");
+  crash({3});
+  wire::PartitionChangeRecord removal;
+  removal.topic_id = topic_id();
+  removal.partition_id = 0;
+  removal.removing_replicas = {1};
+  removal.adding_replicas = {2};
+  fixture.append({frame_of(removal)});
+  crash({1});
+  EXPECT_EQ(partition().replicas, broker_ids({1, 2, 3}));
 }
 
 TEST_P(LostDisks, ABrokerThatHangsDelaysTheElectionForALimitedTime) {

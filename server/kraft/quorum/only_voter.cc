@@ -42,7 +42,7 @@ Task<Result<void>> make_only_voter(MetadataLog& log, storage::Voter voter, std::
 }
 
 // The time is the distance, so that a later recovery from the same backup continues at other ids.
-Task<Result<void>> skip_producer_ids(MetadataLog& log, std::int64_t now_ms) {
+Task<Result<void>> append_recovery_records(MetadataLog& log, std::int64_t now_ms) {
   constexpr std::int64_t kDistanceMin = std::int64_t{1} << 40;
   const auto stored = co_await read_stored_metadata(log, true);
   if (!stored) co_return stored.error();
@@ -50,10 +50,20 @@ Task<Result<void>> skip_producer_ids(MetadataLog& log, std::int64_t now_ms) {
   wire::ProducerIdsRecord record;
   record.broker_id = kNoNode.value;
   record.next_producer_id = stored->image->next_producer_id + std::max(now_ms, kDistanceMin);
-  const auto frame = encode_record(record, 0);
-  if (!frame) co_return frame.error();
-  const ByteView view = *frame;
-  auto batch = build_batch(log.end_offset(), epoch_of_recovery(log), now_ms, {&view, 1});
+  std::vector<Result<OwnedBytes>> frames;
+  frames.push_back(encode_record(record, 0));
+  const RecordOptions options = stored->image->features.record_options();
+  for (const auto& [id, broker] : stored->image->cluster.brokers()) {
+    wire::RegisterBrokerRecord registration = broker->to_record(options);
+    registration.end_points.clear();
+    frames.push_back(encode_record(registration, register_broker_record_version(options.metadata_version)));
+  }
+  std::vector<ByteView> views;
+  for (const auto& frame : frames) {
+    if (!frame) co_return frame.error();
+    views.emplace_back(*frame);
+  }
+  auto batch = build_batch(log.end_offset(), epoch_of_recovery(log), now_ms, views);
   if (!batch) co_return batch.error();
   const auto appended = co_await log.append(*batch, epoch_of_recovery(log));
   if (!appended) co_return appended;

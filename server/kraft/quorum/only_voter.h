@@ -10,8 +10,9 @@ namespace muir::server {
 // `voter` becomes the only one; at kraft.version 0 the configuration keeps naming them.  Fails with what the disk says.
 Task<Result<void>> make_only_voter(MetadataLog& log, storage::Voter voter, std::int64_t now_ms);
 
-// Appends a record that skips the producer ids which lost records may have assigned.  A second producer with one of
-// them would have its batches taken for duplicates.  Called after make_only_voter().
-Task<Result<void>> skip_producer_ids(MetadataLog& log, std::int64_t now_ms);
+// Appends records that skip the producer ids which lost records may have assigned: a second producer with one of them
+// would have its batches taken for duplicates.  They also remove the addresses of the brokers until these register
+// again, because the log may be a copy of a cluster that still runs there.  Called after make_only_voter().
+Task<Result<void>> append_recovery_records(MetadataLog& log, std::int64_t now_ms);
 
 }  // namespace muir::server

@@ -3,6 +3,7 @@
 #include <memory>
 #include <utility>
 
+#include "server/kraft/quorum/quorum_messages.h"
 #include "server/metadata/metadata_version.h"
 #include "server/transport/node_client.h"
 #include "wire/schema/api_versions_request.h"
@@ -36,6 +37,23 @@ MetadataQuorum::VoterProbe make_voter_probe(NodeDialer dialer, std::chrono::mill
   return [shared = std::make_shared<NodeDialer>(std::move(dialer)), timeout](storage::Endpoint endpoint) {
     return probe(shared, std::move(endpoint), timeout);
   };
+}
+
+// A voter checks the epoch first, and tells its own.
+Task<bool> is_running_at(NodeDialer dialer, storage::Endpoint endpoint, storage::ReplicaKey voter,
+                         std::string cluster_id, std::chrono::milliseconds timeout) {
+  NodeClient client(dialer, NodeAddress{std::move(endpoint.host), endpoint.port});
+  storage::VoteRequest pre_vote{voter, Epoch{0}, {Offset{0}, Epoch{0}}, voter, true};
+  for (int attempt = 0; attempt < 3; ++attempt) {
+    const wire::VoteRequest request = to_message(pre_vote, cluster_id);
+    const auto received = co_await client.call<wire::VoteResponse>(request, timeout);
+    if (!received) break;
+    const storage::VoteResponse response = read_response(received->message);
+    if (response.error != storage::QuorumError::fenced_leader_epoch)
+      co_return response.error == storage::QuorumError::none;
+    pre_vote.epoch = response.leader.epoch;
+  }
+  co_return false;
 }
 
 }  // namespace muir::server

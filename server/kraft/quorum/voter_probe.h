@@ -11,4 +11,8 @@ namespace muir::server {
 // its API versions.  Each probe has a connection of its own.  `timeout` applies to the request.  On the dialer's shard.
 MetadataQuorum::VoterProbe make_voter_probe(NodeDialer dialer, std::chrono::milliseconds timeout);
 
+// Returns whether a process at `endpoint` accepts requests for this node id and directory id.  Changes nothing there.
+Task<bool> is_running_at(NodeDialer dialer, storage::Endpoint endpoint, storage::ReplicaKey voter,
+                         std::string cluster_id, std::chrono::milliseconds timeout);
+
 }  // namespace muir::server

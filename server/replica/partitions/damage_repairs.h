@@ -3,6 +3,7 @@
 #include <chrono>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 
 #include "server/replica/partitions/other_replicas.h"
@@ -23,12 +24,19 @@ class DamageRepairs {
       : others_(std::move(dialer), cluster, settings) {}
 
   // Repairs the segment in which the log of `partition` found damage last.  Returns whether to read again.  If the
-  // repair fails and an in-sync replica has the records, the partition is told to copy them again.  The last in-sync
+  // repair fails and another replica has the records, the damage becomes a gap.  The last in-sync
   // replica may hand over to an eligible leader instead.
   Task<bool> repair(std::shared_ptr<Partition> partition);
 
-  // Repairs what opening the log has found.  Waits for replicas that do not run, until close().
-  Task<void> restore(std::shared_ptr<Partition> partition);
+  // Does that in the background.
+  void begin_repair(Partition& partition);
+  // Fills the gaps of a log in the background, and waits for replicas that do not run.  Returns false if it does so
+  // already.
+  bool begin_restoring(Partition& partition);
+  // See PartitionRecopier::may_discard_from().
+  void begin_check_of_leader(Partition& partition, Offset from);
+  // See OtherReplicas.
+  Task<bool> agree_on_compaction(const Partition& partition);
 
   // Returns when no repair runs any more.
   Task<void> close();
@@ -36,7 +44,11 @@ class DamageRepairs {
  private:
   Task<Result<void>> repair_segment(Partition& partition, const std::string& file);
   Task<bool> is_intact_elsewhere(const Partition& partition, Offset offset);
-  Task<bool> repair_file(Partition& partition, std::string file);
+  Task<OwnedBytes> fetch_batches(const Partition& partition, NodeId replica, Offset offset);
+  Task<void> repair_in_background(std::shared_ptr<Partition> partition);
+  Task<void> check_leader(std::shared_ptr<Partition> partition, Offset from);
+  Task<void> restore(std::shared_ptr<Partition> partition);
+  Task<bool> try_recopy(Partition& partition, Offset from);
   Task<bool> shorten_gap(Partition& partition);
 
   OtherReplicas others_;
@@ -44,6 +56,9 @@ class DamageRepairs {
   LogRateLimiter gap_lines_;
   storage::AppendQueue turns_;
   std::map<std::string, Instant> paused_until_;  // By the path of the segment.
+  TaskGroup tasks_;
+  std::set<const Partition*> restoring_;
+  std::set<const Partition*> repairing_;
   std::uint64_t repaired_bytes_ = 0;
   bool is_closed_ = false;
 };

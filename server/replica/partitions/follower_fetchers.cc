@@ -13,16 +13,13 @@ NodeDialer FollowerFetchers::make_dialer(std::string_view purpose) const {
   return {shard_, &pool_, security_, std::move(settings)};
 }
 
-DamageRepairs& FollowerFetchers::repairs() {
+DamageRepairs* FollowerFetchers::repairs() {
+  if (is_closed_) return nullptr;
   if (!repairs_) repairs_ = std::make_unique<DamageRepairs>(make_dialer("repair"), cluster_, settings_);
-  return *repairs_;
+  return repairs_.get();
 }
 
 void FollowerFetchers::follow(const std::shared_ptr<Partition>& partition) {
-  if (!is_closed_ && partition->recopier().needs_restoring()) {
-    partition->recopier().begin_restoring();
-    fetching_.spawn("restore a log", repairs().restore(partition));
-  }
   const auto position = partition->follower().follow_position();
   if (!position || is_closed_) return;
   if (!dialer_) dialer_ = std::make_unique<NodeDialer>(make_dialer("fetcher"));
@@ -36,7 +33,7 @@ void FollowerFetchers::follow(const std::shared_ptr<Partition>& partition) {
 
 Task<bool> FollowerFetchers::repair(std::shared_ptr<Partition> partition) {
   if (is_closed_) co_return false;
-  co_return co_await repairs().repair(std::move(partition));
+  co_return co_await repairs()->repair(std::move(partition));
 }
 
 Task<void> FollowerFetchers::close() {

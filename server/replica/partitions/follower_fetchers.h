@@ -19,17 +19,18 @@ class FollowerFetchers {
                    std::shared_ptr<const NodeSecurity> security)
       : shard_(shard), pool_(pool), cluster_(cluster), settings_(settings), security_(std::move(security)) {}
 
-  // Copies the partition from its present leader, if it follows one.  Begins to restore what its log has lost.
+  // Copies the partition from its present leader, if it follows one.
   void follow(const std::shared_ptr<Partition>& partition);
 
   // As DamageRepairs::repair().
   Task<bool> repair(std::shared_ptr<Partition> partition);
 
+  // Returns null after close().
+  DamageRepairs* repairs();
   // Returns when nothing is copied any more.
   Task<void> close();
 
  private:
-  DamageRepairs& repairs();
   NodeDialer make_dialer(std::string_view purpose) const;
 
   Shard& shard_;

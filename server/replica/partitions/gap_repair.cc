@@ -13,6 +13,7 @@ Task<Result<bool>> GapRepair::run() {
   const Offset from = std::max(gap_.begin, log_->log_start_offset());
   const std::vector<NodeId> replicas = others_.of(partition_);
   Piece earliest{{}, gap_.end, gap_.end};
+  if (gap_.end <= from) co_return co_await store(std::move(earliest));
   std::optional<Offset> deleted_end;
   const std::vector<NodeId> isr = partition_.state().registration().isr;
   bool has_asked_leader = false;
@@ -29,9 +30,9 @@ Task<Result<bool>> GapRepair::run() {
     if (is_in_sync) deleted_end = std::min(deleted_end.value_or(*start), *start);
     if (std::min(*end, gap_.end) <= std::max(from, *start)) continue;
     Piece piece = co_await fetch_piece(replica, std::max(from, *start));
-    if (piece.batches.empty()) continue;
-    const bool is_compacted = log_->config().cleanup_compact && is_in_sync && *start <= from;
-    if (piece.begin <= from || is_compacted) co_return co_await store(std::move(piece));
+    if (piece.is_cut_short) awaited_.push_back(replica);
+    if (piece.batches.empty() && piece.end < gap_.end) continue;
+    if (piece.begin <= from) co_return co_await store(std::move(piece));
     if (piece.begin < earliest.begin) earliest = std::move(piece);
   }
   // The leader cannot send the records either.  It may need this replica to advance its high watermark.
@@ -48,25 +49,43 @@ Task<Result<bool>> GapRepair::run() {
 Task<GapRepair::Piece> GapRepair::fetch_piece(NodeId replica, Offset from) {
   Piece piece{{}, from, from};
   for (bool has_more = true; has_more && piece.end < gap_.end && piece.batches.size() < kSegmentBytes;) {
-    const OwnedBytes fetched = co_await others_.fetch(partition_, replica, piece.end);
-    if (fetched.empty() && piece.batches.empty()) awaited_.push_back(replica);
+    const auto fetched = co_await others_.fetch(partition_, replica, piece.end);
+    if (piece.end < fetched.start) {
+      if (!piece.batches.empty()) break;
+      piece.begin = piece.end = fetched.start;
+    }
     has_more = add_batches(fetched, piece);
   }
   co_return piece;
 }
 
-// Returns whether the piece may continue after these batches.  It ends at a gap of its source.
-bool GapRepair::add_batches(ByteView fetched, Piece& piece) const {
+// Two logs have the same batches up to one that has the same offset and leader epoch in both (KIP-101).  The epochs in
+// the gap may be lost too, but then an in-sync replica can still take what is committed.
+bool GapRepair::is_of_this_log(const wire::BatchView& batch, Offset committed_end) const {
+  const storage::LeaderEpochs& epochs = log_->leader_epochs();
+  const Epoch epoch = batch.leader_epoch();
+  if (epoch == epochs.epoch_for_offset(batch.last_offset()) || epoch == epochs.epoch_for_offset(gap_.end)) return true;
+  return batch.last_offset() < committed_end && contains(partition_.state().registration().isr, others_.self());
+}
+
+// Returns whether the piece may continue after these batches.
+bool GapRepair::add_batches(const OtherReplicas::Fetched& fetched, Piece& piece) const {
   const std::size_t size_before = piece.batches.size();
-  for (auto batch = wire::BatchView::parse(fetched); batch; batch = wire::BatchView::parse(fetched)) {
-    if (batch->last_offset() < piece.end || !log_->gaps().belongs_into(gap_, *batch)) return false;
-    if (piece.batches.empty()) piece.begin = piece.end = batch->base_offset();
-    if (batch->base_offset() != piece.end && !log_->config().cleanup_compact) return false;
-    if (batch->last_offset() - piece.begin > std::numeric_limits<std::int32_t>::max()) return false;
+  const bool is_compacted = log_->config().cleanup_compact;
+  ByteView rest = fetched.batches;
+  for (auto batch = wire::BatchView::parse(rest); batch; batch = wire::BatchView::parse(rest)) {
+    if (is_compacted && gap_.end <= batch->base_offset()) piece.end = gap_.end;
+    if (batch->last_offset() < piece.end || !log_->gaps().lies_in(gap_, *batch)) return false;
+    if (!is_of_this_log(*batch, fetched.high_watermark)) break;
+    if (piece.batches.empty() && !is_compacted) piece.begin = piece.end = batch->base_offset();
+    if (batch->base_offset() != piece.end && !is_compacted) return false;
+    if (!piece.batches.empty() && batch->last_offset() - piece.begin > std::numeric_limits<std::int32_t>::max())
+      return false;
     piece.batches.insert(piece.batches.end(), batch->bytes().begin(), batch->bytes().end());
     piece.end = batch->end_offset();
-    fetched = fetched.subspan(batch->size_bytes());
+    rest = rest.subspan(batch->size_bytes());
   }
+  piece.is_cut_short = piece.batches.empty() && piece.end < gap_.end;
   return piece.batches.size() > size_before;
 }
 

@@ -16,7 +16,7 @@ class GapRepair {
 
   // The log has a gap.  Both arguments outlive this object.
   GapRepair(Partition& partition, OtherReplicas& others)
-      : partition_(partition), others_(others), log_(partition.shared_log()), gap_(*log_->gaps().first()) {}
+      : partition_(partition), others_(others), log_(partition.shared_log()), gap_(log_->gaps().all().front()) {}
 
   // Returns whether the gap has become shorter.  Fails as the log.
   Task<Result<bool>> run();
@@ -25,15 +25,17 @@ class GapRepair {
   const std::vector<NodeId>& awaited() const { return awaited_; }
 
  private:
-  // Consecutive batches of one replica.
+  // All batches that one replica has for a range of offsets.
   struct Piece {
     OwnedBytes batches;
     Offset begin;
     Offset end;
+    bool is_cut_short = false;  // The replica may have more.
   };
 
   Task<Piece> fetch_piece(NodeId replica, Offset from);
-  bool add_batches(ByteView fetched, Piece& piece) const;
+  bool add_batches(const OtherReplicas::Fetched& fetched, Piece& piece) const;
+  bool is_of_this_log(const wire::BatchView& batch, Offset committed_end) const;
   Task<Result<bool>> store(Piece piece);
   Task<Result<bool>> raise_log_start(Offset offset);
 

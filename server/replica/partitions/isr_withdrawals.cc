@@ -1,5 +1,6 @@
 #include "server/replica/partitions/isr_withdrawals.h"
 
+#include "server/metadata/log_report.h"
 #include "server/replica/partitions/future_replica.h"
 #include "server/runtime/log.h"
 
@@ -31,9 +32,19 @@ Task<Result<bool>> awaits_other_replica(Partition& partition) {
   co_return !are_all_offline && registration.leader == kNoNode;
 }
 
+// Returns whether all nodes take part in the election of the best log (ADR 133).
+bool compares_logs(const ClusterImage& cluster) {
+  for (const auto& [id, controller] : cluster.controllers())
+    if (!controller->features.contains(kLogReportsFeature)) return false;
+  for (const auto& [id, broker] : cluster.brokers())
+    if (!broker->features.contains(kLogReportsFeature)) return false;
+  return cluster.controllers().size() > 0;
+}
+
 }  // namespace
 
 Task<Result<void>> IsrWithdrawals::withhold_incomplete(MetadataImagePtr image, NodeId self) {
+  if (compares_logs(image->cluster)) co_return ok();
   for (const storage::PartitionName& name : logs_.incomplete_logs()) {
     const TopicImage* const topic = image->topics.find(StoredTopicView(name.topic));
     const PartitionRegistration* const partition = topic == nullptr ? nullptr : topic->partition(name.partition);

@@ -294,6 +294,8 @@ Task<void> LeaderFetcher::take(const Fetched& fetched) {
               field("error", wire::name(data.error_code)));
     co_return delay(partition->id().key, kFirstDelay);
   } else if (has_diverged(data)) {
+    if (partition->follower().objects_to(Offset{diverging.end_offset}, Offset{data.high_watermark}, leader_epoch))
+      co_return delay(partition->id().key, settings_.backoff);
     const Offset before = partition->log().log_end_offset();
     taken = co_await remove_diverged_records(*partition, {Epoch{diverging.epoch}, Offset{diverging.end_offset}},
                                              Offset{data.log_start_offset}, leader_epoch);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <limits>
 
+#include "server/replica/partitions/damage_repairs.h"
 #include "server/replica/partitions/due_work.h"
 #include "server/replica/partitions/verify_log.h"
 #include "server/runtime/log.h"
@@ -27,6 +28,10 @@ struct Prepared {
 
 Task<Result<Prepared>> prepare_at_home(Partition& partition) {
   const auto log = partition.shared_log();
+  if (DamageRepairs* const repairs = partition.recopier().repairs()) {
+    const bool is_agreed = co_await repairs->agree_on_compaction(partition);
+    if (!is_agreed) co_return ReplicaErrc::policy_violation;
+  }
   const auto may_write = co_await log->appender().prepare_encryption();
   if (!may_write) co_return partition.failures().failed(*log, may_write.error());
   Prepared prepared{log->compactor().cleanable(), {}};
@@ -318,6 +323,13 @@ Task<Result<void>> LogCleaner::carry_out(storage::CleaningRound& round, const Ca
 
 void LogCleaner::give_up(const Candidate& candidate, const Error& error) {
   if (is_stopping_) return;
+  if (error == ReplicaErrc::policy_violation) {
+    log_warn("Not compacting a log, because its leader has not confirmed the log.cleanup.policy of this broker",
+             field("topic", candidate.name.topic), field("partition", candidate.name.partition.value));
+    uncleanable_[candidate.key] = {candidate.dir, candidate.dirt.cleanable_bytes, kDamagePauseMin};
+    uncleanable_[candidate.key].retry_at = shard_.clock().now() + kDamagePauseMin;
+    return publish_uncleanable();
+  }
   if (!is_lasting(error)) {
     log_info("Stopped cleaning log", field("topic", candidate.name.topic),
              field("partition", candidate.name.partition.value), field("why", error.message()));

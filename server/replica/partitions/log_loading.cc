@@ -203,9 +203,10 @@ Result<void> LogLoading::load(Dir& dir, const storage::FoundPartition& found) {
               field("error", topic_id.error().message()));
     const bool is_damaged = topic_id.error() == storage::Errc::malformed_file ||
                             topic_id.error() == storage::Errc::unsupported_file_version;
-    const bool has_other_copy =
-        plan_.topic_id_of && plan_.is_replicated({plan_.topic_id_of(found.name.topic), found.name.partition});
-    return is_damaged && has_other_copy ? make_stray(dir, found) : Result<void>(topic_id.error());
+    if (!is_damaged || !plan_.topic_id_of) return topic_id.error();
+    const PartitionKey named{plan_.topic_id_of(found.name.topic), found.name.partition};
+    return plan_.is_replicated(named) || !plan_.is_assigned_here(named) ? make_stray(dir, found)
+                                                                        : Result<void>(topic_id.error());
   }
   const PartitionKey key{topic_id->value_or(kZeroUuid), found.name.partition};
   if (!*topic_id && is_unfinished(found))

@@ -55,9 +55,11 @@ LogScrubber::LogScrubber(const BrokerConfig& config, HostedReplicas& replicas)
       replicas_(replicas),
       pauses_(*replicas.shards().front()) {}
 
+// The first round begins early, so that a broker that restarts every day scrubs too.
 void LogScrubber::start() {
   if (bytes_per_second_ > 0)
-    tasks_.spawn("scrub logs", pauses_.run(interval_, interval_, [this] { return scrub_all(); }));
+    tasks_.spawn("scrub logs", pauses_.run(std::min<std::chrono::milliseconds>(interval_, std::chrono::hours{1}),
+                                           interval_, [this] { return scrub_all(); }));
 }
 
 Task<void> LogScrubber::stop() {

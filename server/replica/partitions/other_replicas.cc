@@ -3,22 +3,28 @@
 #include <string>
 
 #include "server/replica/partitions/offset_request.h"
+#include "server/replica/partitions/special_timestamp.h"
 #include "server/runtime/log.h"
+#include "wire/schema/describe_configs_request.h"
+#include "wire/schema/describe_configs_response.h"
 
 namespace muir::server {
 
 std::vector<NodeId> OtherReplicas::of(const Partition& partition) const {
   std::vector<NodeId> others = partition.state().registration().replicas;
-  std::erase_if(others,
-                [this](NodeId id) { return id == settings_.self || !cluster_.address_of(id, settings_.listener); });
+  std::erase_if(others, [this, image = cluster_.image()](NodeId id) {
+    return id == settings_.self || image->cluster.broker(id) == nullptr;
+  });
   return others;
 }
 
-Task<OwnedBytes> OtherReplicas::fetch(const Partition& partition, NodeId replica, Offset offset) {
+Task<OtherReplicas::Fetched> OtherReplicas::fetch(const Partition& partition, NodeId replica, Offset offset) {
   const auto address = cluster_.address_of(replica, settings_.listener);
-  if (!address) co_return OwnedBytes{};
+  Fetched fetched;
+  if (!address) co_return fetched;
   wire::FetchRequest request;
   request.replica_state.replica_id = kDebuggingConsumer;
+  request.unknown_tagged_fields.add(kRepairFetchTag, {});
   request.max_bytes = settings_.partition_bytes_max;
   auto& topic = request.topics.emplace_back();
   topic.topic = partition.id().topic.name;
@@ -33,12 +39,53 @@ Task<OwnedBytes> OtherReplicas::fetch(const Partition& partition, NodeId replica
   if (received && received->message.responses.size() == 1 && received->message.responses[0].partitions.size() == 1) {
     const auto& data = received->message.responses[0].partitions[0];
     const ByteView records = data.records.bytes;
-    if (data.error_code == wire::ErrorCode::NONE) co_return OwnedBytes(records.begin(), records.end());
+    fetched = {data.error_code, OwnedBytes(records.begin(), records.end()), Offset{data.log_start_offset},
+               Offset{data.high_watermark}};
+    if (data.error_code == wire::ErrorCode::NONE) co_return fetched;
     error = wire::name(data.error_code);
   }
   log_warn("Failed to fetch records for a repair", field("partition", partition.id().to_string()),
            field("replica", replica.value), field("offset", offset.value), field("error", error));
-  co_return OwnedBytes{};
+  co_return fetched;
+}
+
+Task<bool> OtherReplicas::has_intact_records(const Partition& partition, NodeId replica, Offset offset) {
+  const auto start = co_await offset_at(partition, replica, kEarliestTimestamp);
+  offset = std::max(offset, start.value_or(offset));
+  for (const Offset end = partition.log().log_end_offset(); offset < end;) {
+    const Fetched fetched = co_await fetch(partition, replica, offset);
+    // A broker that may only replicate cannot check, and must not wait for ever.
+    if (fetched.error == wire::ErrorCode::TOPIC_AUTHORIZATION_FAILED) co_return true;
+    if (fetched.error != wire::ErrorCode::NONE || offset < fetched.start || partition.is_stopped()) co_return false;
+    const Offset requested = offset;
+    ByteView rest = fetched.batches;
+    for (auto batch = wire::BatchView::parse(rest); batch; batch = wire::BatchView::parse(rest)) {
+      if (!batch->crc_is_valid()) co_return false;
+      offset = batch->end_offset();
+      rest = rest.subspan(batch->size_bytes());
+    }
+    if (offset <= requested) break;  // That log ends here, or continues in an old format.
+  }
+  co_return true;
+}
+
+Task<bool> OtherReplicas::agree_on_compaction(const Partition& partition) {
+  const MetadataImagePtr image = cluster_.image();
+  const std::string& topic = partition.id().topic.name;
+  if (partition.state().is_leader() || image->configs.of({ConfigResourceType::TOPIC, topic}).contains("cleanup.policy"))
+    co_return true;
+  const auto address = cluster_.address_of(partition.state().leader(), settings_.listener);
+  if (!address) co_return false;
+  wire::DescribeConfigsRequest request;
+  auto& resource = request.resources.emplace_back();
+  resource.resource_type = static_cast<std::int8_t>(ConfigResourceType::TOPIC);
+  resource.resource_name = topic;
+  resource.configuration_keys.emplace().emplace_back("cleanup.policy");
+  const auto received = co_await clients_.of(*address).call<wire::DescribeConfigsResponse>(request, kFetchTimeout);
+  if (!received || received->message.results.size() != 1) co_return false;
+  const auto& result = received->message.results.front();
+  if (result.configs.size() != 1) co_return result.error_code == wire::ErrorCode::TOPIC_AUTHORIZATION_FAILED;
+  co_return result.configs.front().value.value_or("").find("compact") != std::string_view::npos;
 }
 
 Task<std::optional<Offset>> OtherReplicas::offset_at(const Partition& partition, NodeId replica,

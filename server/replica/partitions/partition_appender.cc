@@ -110,6 +110,7 @@ Result<void> PartitionAppender::admit(const QueuedAppend& queued) const {
   const storage::TransactionChecks& checks = queued.append.checks;
   if (const auto checked = core_.check(std::nullopt, true); !checked) return checked;
   if (core_.state.is_copy()) return ReplicaErrc::not_leader_or_follower;
+  if (core_.log->gaps().hide_producers()) return ReplicaErrc::kafka_storage_error;
   // Another leader may have ended the transaction.
   if (checks.guard && !core_.has_led_since(checks.verified_in)) return ReplicaErrc::not_leader_or_follower;
   if (queued.all_in_sync && core_.state.is_under_min_isr()) return ReplicaErrc::not_enough_replicas;

@@ -16,6 +16,7 @@
 
 namespace muir::server {
 
+class DamageRepairs;
 class FutureReplica;
 class Partition;
 class RemoteLogs;
@@ -33,7 +34,7 @@ struct PartitionHost {
   std::function<void(const Partition&)> moved;
   // Writes the recovery points of all logs, because one was truncated.  May be empty.
   std::function<Task<void>()> truncated;
-  // Copies a partition from the leader that it now follows, and restores what its log has lost.  May be empty.
+  // Copies a partition from the leader that it now follows.  May be empty.
   std::function<void(const std::shared_ptr<Partition>&)> follow;
   ReplicationQuotas* quotas = nullptr;  // Null: replication is not throttled.
   // Repairs the damage that the log found last from other replicas.  Returns whether to read again.  May be empty.
@@ -49,6 +50,10 @@ struct PartitionHost {
   std::function<bool(const PartitionKey&)> has_only_eligible_successors;
   // Copies the records of a log from an offset on, before a follower gives them up.  May be empty.
   std::function<Task<void>(const Partition&, storage::Log&, Offset)> keep_remains;
+  // Returns the repairs of the shard, or null after they have ended.  May be empty.
+  std::function<DamageRepairs*()> repairs;
+  // Tells the controller that the leader of this epoch lacks committed records.  May be empty.
+  std::function<void(const PartitionKey&, Epoch)> object_to_leader;
 };
 
 // The state that several parts of a Partition need: its log, its replication state, and the requests that wait.

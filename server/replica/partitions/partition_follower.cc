@@ -14,6 +14,10 @@
 namespace muir::server {
 namespace {
 
+bool is_in_isr(const PartitionCore& core) {
+  return std::ranges::count(core.state.registration().isr, core.host.replication.self) > 0;
+}
+
 // DeleteRecords can put the start of the leader's log into a batch.  A replica that ends there, and is empty
 // or has only deleted records, has to begin where that batch does: returns this offset.
 std::optional<Offset> start_of_split_batch(const storage::Log& log, ByteView records, Offset leader_log_start) {
@@ -22,6 +26,22 @@ std::optional<Offset> start_of_split_batch(const storage::Log& log, ByteView rec
   const auto first = wire::BatchView::parse(records);
   if (!first || start <= first->base_offset() || first->last_offset() < start) return std::nullopt;
   return first->base_offset();
+}
+
+// Returns whether the leader has compacted the records after the end of `log`, and that end is so old that tombstones
+// or markers among them can have expired.  The leader keeps them for an absent replica, but not for an old backup.
+bool may_miss_deletions(const storage::Log& log, ByteView records, std::int64_t now_ms) {
+  Offset end = log.log_end_offset();
+  auto batch = wire::BatchView::parse(records);
+  for (; batch && batch->end_offset() == end + batch->record_count(); batch = wire::BatchView::parse(records)) {
+    end = batch->end_offset();
+    records = records.subspan(batch->size_bytes());
+  }
+  if (!batch) return false;
+  std::int64_t written_ms = 0;
+  for (const auto& segment : log.compactor().cleanable().segments)
+    if (segment.size_bytes > 0) written_ms = std::min(segment.modified_ms, segment.largest_timestamp);
+  return now_ms - written_ms >= log.config().delete_retention_ms;
 }
 
 }  // namespace
@@ -40,21 +60,50 @@ std::optional<FollowPosition> PartitionFollower::follow_position() const {
 
 bool PartitionFollower::is_throttled() const {
   if (!core_.throttled.as_follower || core_.host.quotas == nullptr) return false;
-  return std::ranges::count(core_.state.registration().isr, core_.host.replication.self) == 0;
+  return !is_in_isr(core_);
 }
 
 bool PartitionFollower::must_wait_to_follow() const {
   return is_throttled() && core_.host.quotas->follower.is_exceeded(core_.host.shard.clock().now());
 }
 
+// Returns the offset from which a compacted log has to be copied again.
+Task<std::optional<Offset>> PartitionFollower::find_unreliable_part(ByteView records, Epoch leader_epoch,
+                                                                    Offset leader_high_watermark) {
+  const auto log = core_.log;
+  if (!has_all_deletions_) has_all_deletions_ = log->size_bytes() == 0 || is_in_isr(core_);
+  if (!has_all_deletions_ && may_miss_deletions(*log, records, core_.host.shard.clock().wall_ms())) {
+    log_warn("Copying a compacted log again, because it may lack expired tombstones",
+             field("partition", core_.id.to_string()));
+    co_return log->compactor().cleanable().segments.front().base_offset;
+  }
+  if (!may_hide_divergence(*log, leader_epoch, leader_high_watermark)) co_return std::nullopt;
+  co_return co_await end_of_committed_batches(*log);
+}
+
+bool PartitionFollower::objects_to(Offset leader_end, Offset leader_high_watermark, Epoch leader_epoch) {
+  constexpr std::chrono::seconds kObjectionTime{3};  // Other controllers than Muir's do not react.
+  if (!core_.host.object_to_leader || !follows_in(leader_epoch) || core_.state.is_copy()) return false;
+  if (core_.log->high_watermark() <= leader_end || leader_end < leader_high_watermark) return false;
+  const Instant now = core_.host.shard.clock().now();
+  if (!objection_) {
+    objection_.emplace(leader_epoch, now);
+    log_warn("Objecting to a leader that lacks committed records", field("partition", core_.id.to_string()),
+             field("from", leader_end.value), field("to", core_.log->high_watermark().value));
+  }
+  if (objection_->first != leader_epoch || objection_->second + kObjectionTime < now) return false;
+  core_.host.object_to_leader(core_.id.key, leader_epoch);
+  return true;
+}
+
 Task<Result<void>> PartitionFollower::append_fetched(ByteView records, Epoch leader_epoch, Offset leader_high_watermark,
                                                      Offset leader_log_start) {
   const auto self = core_.partition.shared_from_this();
   StorageWait waiting(core_.host.shard.clock().now());
-  if (may_hide_divergence(*core_.log, leader_epoch, leader_high_watermark)) {
-    const auto log = core_.log;
-    const Offset committed = co_await end_of_committed_batches(*log);
-    co_return co_await truncate_to(committed, leader_epoch);
+  if (core_.log->config().cleanup_compact) {
+    const auto unreliable = co_await find_unreliable_part(records, leader_epoch, leader_high_watermark);
+    if (unreliable && !self->recopier().may_discard_from(*unreliable)) co_return ok();
+    if (unreliable) co_return co_await truncate_to(*unreliable, leader_epoch);
   }
   // The leader has no epochs below its log start, so it cannot tell whether uncommitted records there have diverged.
   const storage::Log& own = *core_.log;
@@ -70,6 +119,7 @@ Task<Result<void>> PartitionFollower::append_fetched(ByteView records, Epoch lea
   const auto turn = co_await core_.changes.turn();
   if (!follows_in(leader_epoch)) co_return ReplicaErrc::not_leader_or_follower;
   agrees_in_ = leader_epoch;
+  objection_.reset();
   Result<void> outcome = ok();
   if (!records.empty()) {
     if (core_.throttled.as_follower && core_.host.quotas != nullptr)
@@ -109,8 +159,7 @@ Task<Result<void>> PartitionFollower::truncate_diverged(storage::EpochEnd leader
 Task<Result<void>> PartitionFollower::give_up_from(Offset offset, Epoch leader_epoch) {
   const auto self = core_.partition.shared_from_this();
   const auto log = core_.log;
-  const bool is_in_sync = std::ranges::count(core_.state.registration().isr, core_.host.replication.self) > 0;
-  const bool is_back_from_crash = log->recovery().bytes_walked > 0 && !is_in_sync && !agrees_in_;
+  const bool is_back_from_crash = log->recovery().bytes_walked > 0 && !is_in_isr(core_) && !agrees_in_;
   const bool may_be_committed = is_back_from_crash || offset < log->high_watermark();
   if (may_be_committed && core_.host.keep_remains && follows_in(leader_epoch) && !core_.state.is_copy())
     co_await core_.host.keep_remains(*self, *log, offset);
@@ -124,8 +173,13 @@ Task<Result<void>> PartitionFollower::truncate_to(Offset offset, Epoch leader_ep
   const auto turn = co_await core_.changes.turn();
   if (!follows_in(leader_epoch)) co_return ReplicaErrc::not_leader_or_follower;
   StorageWait waiting(core_.host.shard.clock().now());
-  const auto truncated = co_await core_.log->truncator().truncate_to(offset);
-  if (!truncated && storage::is_damage(truncated.error())) core_.partition.recopier().copy_again_from(offset);
+  auto truncated = co_await core_.log->truncator().truncate_to(offset);
+  if (!truncated && storage::is_damage(truncated.error())) {
+    const auto cut = co_await core_.log->gaps().cut_out_damage(offset);
+    if (cut) truncated = co_await core_.log->truncator().truncate_to(offset);
+  }
+  has_all_deletions_ = false;
+  self->recopier().restore_gaps();
   if (!truncated) co_return failures_.failed(truncated.error());
   core_.state.truncated(core_.log->log_end_offset());
   core_.moved();

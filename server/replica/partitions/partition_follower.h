@@ -39,6 +39,9 @@ class PartitionFollower {
   // log instead (hidden_divergence.h).
   Task<Result<void>> append_fetched(ByteView records, Epoch leader_epoch, Offset leader_high_watermark,
                                     Offset leader_log_start);
+  // Asks the controller to compare the logs if the leader lacks committed records from `leader_end` on, and has not
+  // committed others.  Returns whether to wait for that instead of truncating.
+  bool objects_to(Offset leader_end, Offset leader_high_watermark, Epoch leader_epoch);
   // Removes the records that the leader does not have.  `leader_end`: its response to the last fetch.
   Task<Result<void>> truncate_diverged(storage::EpochEnd leader_end, Epoch leader_epoch);
   // Does the same with everything from `offset` on.
@@ -59,11 +62,14 @@ class PartitionFollower {
   bool follows_in(Epoch leader_epoch) const;
   Task<void> rebuild(Epoch leader_epoch, Offset leader_log_start);
   Task<void> note_restart();
+  Task<std::optional<Offset>> find_unreliable_part(ByteView records, Epoch leader_epoch, Offset leader_high_watermark);
 
   PartitionCore& core_;
   PartitionFailures& failures_;
   std::optional<Epoch> rebuilds_in_;
-  std::optional<Epoch> agrees_in_;  // The leader of this epoch has accepted the end of the log.
+  std::optional<Epoch> agrees_in_;                      // The leader of this epoch has accepted the end of the log.
+  std::optional<std::pair<Epoch, Instant>> objection_;  // The first since then.
+  bool has_all_deletions_ = false;                      // The log was empty or up to date, and has lost nothing since.
 };
 
 }  // namespace muir::server

@@ -16,6 +16,8 @@ namespace muir::server {
 
 // The replica id of tools that inspect replicas, and of brokers that fetch for a repair.
 inline constexpr std::int32_t kDebuggingConsumer = -2;
+// With this empty tagged field, such a Fetch of a broker also gets the records that are not known to be committed.
+inline constexpr std::uint32_t kRepairFetchTag = 10'000;
 
 // How far a reader may see.
 enum class FetchIsolation {

@@ -79,7 +79,7 @@ bool lacks_remote_epoch(const storage::Log& log, std::optional<Epoch> epoch) {
 }
 
 // Returns false if the reader has to retry until a gap is filled, which may also contain the markers of earlier
-// transactions.  A replica that repairs its own log gets what follows the gap.
+// transactions.  A replica that repairs its own log gets what follows the gap, as if the log started there.
 bool pass_gaps(storage::Log& log, const FetchReader& reader, PartitionFetch& fetch) {
   const auto gap = log.gaps().first(fetch.fetch_offset);
   if (!gap || fetch.fetch_offset < log.log_start_offset()) return true;
@@ -122,6 +122,7 @@ Task<Result<PartitionRead>> PartitionReader::read(PartitionFetch fetch, FetchRea
   const auto self = core_.partition.shared_from_this();
   const auto checked = core_.check(fetch.current_leader_epoch, reader.leader_only);
   if (!checked) co_return checked.error();
+  const Offset requested = fetch.fetch_offset;
   if (!pass_gaps(*core_.log, reader, fetch)) co_return ReplicaErrc::kafka_storage_error;
   if (!fetch.only_locates) count_event(core_.id.key.topic_id, TopicEvent::fetches);
 
@@ -130,7 +131,7 @@ Task<Result<PartitionRead>> PartitionReader::read(PartitionFetch fetch, FetchRea
   answer.moves = core_.moves;
   answer.high_watermark = core_.state.high_watermark();
   answer.last_stable_offset = core_.log->last_stable_offset();
-  answer.log_start_offset = core_.log->log_start_offset();
+  answer.log_start_offset = requested < fetch.fetch_offset ? fetch.fetch_offset : core_.log->log_start_offset();
   const Offset end_offset = core_.log->log_end_offset();
   const Epoch leader_epoch = core_.state.leader_epoch();
   if (reader.near) answer.preferred_read_replica = core_.state.nearest_replica(*reader.near, fetch.fetch_offset);
@@ -149,11 +150,14 @@ Task<Result<PartitionRead>> PartitionReader::read(PartitionFetch fetch, FetchRea
     auto slice = co_await log->reader().read(fetch.fetch_offset, fetch.bytes_max, fetch.at_least_one_batch,
                                              upper_bound(reader.isolation));
     if (slice && reader.isolation == FetchIsolation::txn_committed) {
+      const std::uint64_t truncations = log->tiering().truncations();
       auto aborted = co_await aborted_transactions(log.get(), *slice, fetch.fetch_offset, fetch.bytes_max,
                                                    upper_bound(reader.isolation));
       // After a move to another directory the old indexes may be deleted, and the new ones describe other segments.
-      // Local retention removes indexes too.
-      if (log != core_.log || log->tiering().is_remote(fetch.fetch_offset)) co_return co_await read(fetch, reader);
+      // Local retention removes indexes too, and a repair rebuilds them.
+      if (log != core_.log || truncations != log->tiering().truncations() ||
+          log->tiering().is_remote(fetch.fetch_offset))
+        co_return co_await read(fetch, reader);
       if (!aborted) co_return failures_.failed(aborted.error());
       answer.aborted_transactions = std::move(*aborted);
     }
@@ -163,6 +167,8 @@ Task<Result<PartitionRead>> PartitionReader::read(PartitionFetch fetch, FetchRea
       if (core_.log->tiering().is_remote(fetch.fetch_offset)) co_return co_await read_remote(fetch, reader, answer);
       if (slice.error() == storage::Errc::offset_out_of_range) co_return ReplicaErrc::offset_out_of_range;
       const auto recovered = co_await failures_.recover_from_read(*log, slice.error(), reader.waits_for_repair);
+      // Clients retry this error, and give up at CORRUPT_MESSAGE.
+      if (!recovered && log->gaps().first()) co_return ReplicaErrc::kafka_storage_error;
       if (!recovered) co_return recovered.error();
       co_return co_await read(fetch, reader);
     }
@@ -254,6 +260,8 @@ Result<std::optional<storage::EpochEnd>> PartitionReader::find_divergence(const 
   if (end->end_offset == kNoOffset || end->epoch == kNoEpoch) return ReplicaErrc::offset_out_of_range;
   if (fetch.fetch_offset < core_.log->log_start_offset()) return ReplicaErrc::offset_out_of_range;
   const bool diverges = end->epoch < *fetch.last_fetched_epoch || end->end_offset < fetch.fetch_offset;
+  // The epochs in a gap may be unknown, and the reader may have its only copy.
+  if (diverges && core_.log->gaps().first(end->end_offset + -1)) return ReplicaErrc::kafka_storage_error;
   return diverges ? std::optional(*end) : std::nullopt;
 }
 

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "server/errors/replica_errc.h"
+#include "server/replica/partitions/damage_repairs.h"
 #include "server/runtime/log.h"
 
 namespace muir::server {
@@ -44,7 +45,29 @@ void PartitionRecopier::copy_again_from(Offset offset) {
   }
 }
 
+bool PartitionRecopier::is_planned() const { return recopy_ && core_.host.shard.clock().now() < recopy_->deadline; }
+
+void PartitionRecopier::restore_gaps() {
+  core_.log->gaps().enable(core_.state.registration().replicas.size() > 1);
+  if (core_.log->gaps().all().empty() || repairs() == nullptr) return;
+  const bool was_held = std::exchange(is_held_, true);
+  if (!repairs()->begin_restoring(core_.partition)) is_held_ = was_held;
+}
+
+bool PartitionRecopier::may_discard_from(Offset offset) {
+  if (!core_.host.repairs) return true;
+  if (repairs() == nullptr || (check_ && !check_->is_intact)) return false;
+  const auto last = std::exchange(check_, std::nullopt);
+  if (last && *last->is_intact && last->from <= offset && last->leader_epoch == core_.state.leader_epoch()) return true;
+  check_ = LeaderCheck{offset, core_.state.leader_epoch()};
+  repairs()->begin_check_of_leader(core_.partition, offset);
+  return false;
+}
+
+void PartitionRecopier::end_check(bool is_intact) { check_->is_intact = is_intact; }
+
 Recopy PartitionRecopier::check_recopy() {
+  if (check_ && !check_->is_intact) return Recopy::leaving_isr;
   if (!recopy_) return is_held_ && core_.log->gaps().first() ? Recopy::leaving_isr : Recopy::none;
   if (!are_others_enough() || recopy_->deadline <= core_.host.shard.clock().now()) {
     recopy_.reset();

@@ -34,15 +34,21 @@ class PartitionRecopier {
   // Returns the high watermark of the checkpoint if the log ended below it, until the replica leads or has caught up.
   Offset lost_end() const { return core_.lost_end; }
 
-  // Returns whether opening the log has found gaps or damage, and begin_restoring() was not called yet.
-  bool needs_restoring() const {
-    const storage::LogRecovery& found = core_.log->recovery();
-    return !has_begun_restoring_ &&
-           (core_.log->gaps().first() || !found.damaged_file.empty() || !found.shortened_files.empty());
-  }
-  // A follower with a gap does not fetch, and so stays out of the ISR, until allow_fetching().
-  void begin_restoring() { has_begun_restoring_ = is_held_ = true; }
+  bool is_planned() const;  // Returns whether copy_again_from() is in progress.
+  // Returns whether this replica could leave the ISR without becoming an eligible leader.
+  bool are_others_enough() const;
+
+  // Returns the repairs of the shard, or null.
+  DamageRepairs* repairs() const { return core_.host.repairs ? core_.host.repairs() : nullptr; }
+  // Begins to fill the gaps of the log, if it has some.  A follower does not fetch, and so stays out of the ISR, until
+  // they are filled or allow_fetching() is called.
+  void restore_gaps();
   void allow_fetching() { is_held_ = false; }
+
+  // Returns whether the leader has shown its records from `offset` on to be intact, so that a follower may remove its
+  // own.  Otherwise it begins that check, and the follower does not fetch until end_check().
+  bool may_discard_from(Offset offset);
+  void end_check(bool is_intact);
 
  private:
   struct PlannedRecopy {
@@ -50,14 +56,17 @@ class PartitionRecopier {
     std::int32_t partition_epoch = -1;  // In which the replica asked to leave the ISR.
     Instant deadline{};
   };
-
-  bool are_others_enough() const;
+  struct LeaderCheck {
+    Offset from;
+    Epoch leader_epoch;
+    std::optional<bool> is_intact;  // Nothing while it runs.
+  };
 
   PartitionCore& core_;
   PartitionFailures& failures_;
   PartitionFollower& follower_;
   std::optional<PlannedRecopy> recopy_;
-  bool has_begun_restoring_ = false;
+  std::optional<LeaderCheck> check_;
   bool is_held_ = false;
 };
 

@@ -55,12 +55,9 @@ TEST_F(PartitionRecopy, AFollowerOutsideTheIsrWaitsForANewPartitionEpoch) {
   EXPECT_EQ(partition->recopier().check_recopy(), Recopy::may_truncate);
 }
 
-TEST_F(PartitionRecopy, FollowsATruncationThatMeetsTheDamage) {
+TEST_F(PartitionRecopy, ATruncationThatMeetsTheDamageEndsTheLogBeforeIt) {
   follow_with(all);
-  EXPECT_FALSE(run(home(partition), partition->follower().truncate_to(Offset{2}, Epoch{1})));
-  EXPECT_EQ(partition->log().log_end_offset(), Offset{3});
-  follow_with({kSecond, kThird});
-  EXPECT_TRUE(truncate());
+  EXPECT_TRUE(run(home(partition), partition->follower().truncate_to(Offset{2}, Epoch{1})));
   EXPECT_EQ(partition->log().log_end_offset(), Offset{0});
 }
 

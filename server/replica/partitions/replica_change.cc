@@ -64,7 +64,8 @@ Task<void> host_replica(ShardReplicas& replicas, const PartitionHost& host, Repl
   } else {
     became = co_await partition->roles().become_follower(change.registration);
   }
-  if (became && (!leads || partition->recopier().needs_restoring()) && host.follow) followers.push_back(partition);
+  if (became) partition->recopier().restore_gaps();
+  if (became && !leads && host.follow) followers.push_back(partition);
   if (!became)
     log_error("Failed to change role of replica", field("partition", change.id.to_string()),
               field("error", became.error().message()));

@@ -352,27 +352,33 @@ Task<void> ReplicaManager::create_missing_logs() {
 }
 
 PartitionHost ReplicaManager::host_on(std::size_t shard) {
-  return {*replicas_.shards()[shard],
-          {config_->node_id, config_->replica_lag_time_max_ms},
-          liveness_,
-          events_.propose_isr ? events_.propose_isr : [](const auto&, const auto&) {},
-          [this](const auto& partition, const Error& error) { log_failed_at_home(partition, error); },
-          [&replicas = replicas_.on(shard)](const Partition& partition) { replicas.partition_moved(partition); },
-          [this] { return call(shard_, [this] { return checkpoints_.write_log_offsets(); }); },
-          [&fetchers = *fetchers_[shard]](const auto& partition) { fetchers.follow(partition); },
-          &quotas_,
-          [&fetchers = *fetchers_[shard]](auto partition) { return fetchers.repair(std::move(partition)); },
-          [this](const TopicIdPartition& id) {
-            Shard::current()->tasks().spawn("leave an ISR",
-                                            call(shard_, [this, id] { return withdrawals_.withdraw(id); }));
-          },
-          [this](NodeId broker, std::int64_t epoch) { return liveness_.can_encrypt(broker, epoch); },
-          remote_logs_,
-          [this] { return producer_id_floor(*liveness_.image()); },
-          [this](const PartitionKey& key) { return liveness_.has_only_eligible_successors(key); },
-          [this](const Partition& partition, storage::Log& log, Offset begin) {
-            return remains_->keep(partition, log, begin);
-          }};
+  return {
+      *replicas_.shards()[shard],
+      {config_->node_id, config_->replica_lag_time_max_ms},
+      liveness_,
+      events_.propose_isr ? events_.propose_isr : [](const auto&, const auto&) {},
+      [this](const auto& partition, const Error& error) { log_failed_at_home(partition, error); },
+      [&replicas = replicas_.on(shard)](const Partition& partition) { replicas.partition_moved(partition); },
+      [this] { return call(shard_, [this] { return checkpoints_.write_log_offsets(); }); },
+      [&fetchers = *fetchers_[shard]](const auto& partition) { fetchers.follow(partition); },
+      &quotas_,
+      [&fetchers = *fetchers_[shard]](auto partition) { return fetchers.repair(std::move(partition)); },
+      [this](const TopicIdPartition& id) {
+        Shard::current()->tasks().spawn("leave an ISR", call(shard_, [this, id] { return withdrawals_.withdraw(id); }));
+      },
+      [this](NodeId broker, std::int64_t epoch) { return liveness_.can_encrypt(broker, epoch); },
+      remote_logs_,
+      [this] { return producer_id_floor(*liveness_.image()); },
+      [this](const PartitionKey& key) { return liveness_.has_only_eligible_successors(key); },
+      [this](const Partition& partition, storage::Log& log, Offset begin) {
+        return remains_->keep(partition, log, begin);
+      },
+      [&fetchers = *fetchers_[shard]] { return fetchers.repairs(); },
+      [this](const PartitionKey& key, Epoch epoch) {
+        if (!events_.object_to_leader) return;
+        Shard::current()->tasks().spawn(
+            "object to a leader", call(shard_, [this, key, epoch] { return events_.object_to_leader(key, epoch); }));
+      }};
 }
 
 Task<void> ReplicaManager::set_broker_config(BrokerConfigPtr config) {

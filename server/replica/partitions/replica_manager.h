@@ -42,6 +42,8 @@ struct ReplicaManagerEvents {
   std::function<Task<bool>(PartitionKey, Uuid directory)> assign_to_dir;
   // On the manager's shard: a log directory has failed (BrokerHeartbeat tells); `is_last`: the broker must stop.
   std::function<void(const Uuid& directory, bool is_last)> dir_failed;
+  // On the manager's shard: see PartitionHost.
+  std::function<Task<void>(PartitionKey, Epoch)> object_to_leader;
 };
 
 // Makes this broker's replicas what the metadata says: opens and deletes logs, makes leaders and followers, changes

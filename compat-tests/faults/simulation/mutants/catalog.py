@@ -59,7 +59,7 @@ UNDONE_FIXES: dict[str, Mutant] = {
         "server/kraft/controller/best_log.cc": ["if ({+MUTANT || +}replicas.size() == 1 ||"]},
     "elects_the_last_leader": {"server/kraft/controller/best_log.cc": ["if ({+MUTANT || +}replicas.size() == 1 ||"]},
     "claims_lost_records": {"server/replica/partitions/log_manager.cc": ["{+if (!MUTANT) +}manager->find_incomplete_logs();"]},
-    "keeps_unrepaired_damage": {"server/replica/partitions/damage_repairs.cc": ["if (is_intact{+ && !MUTANT+}) partition.recopier()"]},
+    "keeps_unrepaired_damage": {"server/replica/partitions/damage_repairs.cc": ["if (!is_intact{+ || MUTANT+}) {"]},
     "changes_voters_too_early": {
         "server/kraft/quorum/voter_changes.cc": ["if (!quorum.has_committed_epoch(){+ && !MUTANT+})"],
         "server/kraft/quorum/metadata_quorum.cc": [
@@ -114,8 +114,7 @@ SIMULATION_MUTANTS = BROKEN_RULES | UNDONE_FIXES
 # The history checker of faults/exactly_once has to notice these in a real broker.
 TRANSACTION_MUTANTS: dict[str, Mutant] = {
     "forgets_producers_at_restart": {"storage/log/log_loader.cc": [
-        "{+if (MUTANT) { const auto replayed = replay.run().run_inline(); log_.producers.clear(log_.log_end_offset); return replayed; } +}"
-        "return replay.run().run_inline();"]},
+        "{+if (MUTANT) log_.producers.clear(log_.log_end_offset); +}if (!replayed || !log_.fills_gaps)"]},
     "reads_beyond_the_stable_offset": {"server/replica/partitions/partition_reader.cc": [
         "return {+MUTANT ? core_.state.high_watermark() : +}core_.log->last_stable_offset();"]},
     "skips_abort_markers": {"server/coordinator/host/marker_writer.cc": [

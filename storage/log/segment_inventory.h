@@ -1,0 +1,43 @@
+#pragma once
+
+#include <map>
+#include <string>
+#include <string_view>
+
+#include "storage/log/segment_list.h"
+
+namespace muir::storage {
+
+inline constexpr std::string_view kSegmentInventoryFile = "muir-segments";
+
+// Lists segments with their sizes and the checksums of their transaction indexes.  Without it a missing index looks
+// like a segment without aborted transactions, and a missing segment like a compacted or an uploaded one.  An entry
+// that is out of date only causes needless work. Format: docs/internals/formats/log-directory.md.  Owner: the LogState.
+class SegmentInventory {
+ public:
+  static constexpr std::int64_t kAnySize = -1;
+
+  struct Entry {
+    std::int64_t size_bytes = kAnySize;
+    std::int64_t abort_checksum = 0;
+
+    bool operator==(const Entry&) const = default;
+  };
+  using Entries = std::map<Offset, Entry>;  // By base offset.
+
+  // Ignores what it cannot parse.
+  static SegmentInventory parse(std::string_view text);
+
+  const Entries& entries() const { return stored_; }
+  bool has_other_aborts(Segment& segment) const;
+  bool has_other_size(const Segment& segment) const;
+
+  // Writes the file if the entries have changed.  Without space or descriptors it removes the file.  One call at a
+  // time.
+  Task<Result<void>> write(Disk& disk, const std::string& directory, Entries entries);
+
+ private:
+  Entries stored_;
+};
+
+}  // namespace muir::storage
