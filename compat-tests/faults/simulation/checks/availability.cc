@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "compat-tests/faults/simulation/clients/records.h"
+#include "compat-tests/faults/simulation/faults/fault.h"
 #include "compat-tests/faults/simulation/system/journal.h"
 #include "compat-tests/faults/simulation/system/network.h"
 
@@ -78,6 +79,22 @@ void AvailabilityProbe::probe(std::int32_t partition, NodeId broker) {
     if (probed_partition(cluster_, partition).leader == broker &&
         produce_once(connection, kProbedTopic, partition, "probe", 2s))
       waiting_since_[static_cast<std::size_t>(partition)] = now();
+}
+
+void AvailabilityProbe::check_during_cut(Random random) {
+  Fault fault(cluster_, random, "a lasting cut");
+  const Node& one = fault.pick_broker();
+  const Node& other = fault.pick_other_than(one);
+  fault.begin(fmt::format("between {} and {}", one.machine().name, other.machine().name));
+  fault.suspend_bounds();
+  fault.cut(one.machine(), other.machine());
+  const Settings& settings = cluster_.layout.common;
+  const Duration lag_max =
+      settings.contains("replica.lag.time.max.ms") ? 1ms * std::stoi(settings.at("replica.lag.time.max.ms")) : 30s;
+  const Time noticed = now() + cluster_.layout.session;
+  const auto has_resumed = [&] { return std::ranges::min(waiting_since_) > noticed; };
+  if (!wait_until(has_resumed, noticed + lag_max * 3 / 2 + kFailoverGrace))
+    violation("partition is unavailable", "while one link is cut");
 }
 
 void AvailabilityProbe::judge(std::int32_t partition) {

@@ -26,6 +26,9 @@ class AvailabilityProbe {
   // Creates its topic, and starts threads in the calling process.
   void start(Random random);
 
+  // Cuts the link between two nodes of a whole cluster.  Each partition has to acknowledge meanwhile.
+  void check_during_cut(Random random);
+
  private:
   static constexpr std::int32_t kPartitions = 2;
 

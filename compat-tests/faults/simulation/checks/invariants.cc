@@ -98,6 +98,7 @@ void Invariants::check_controller(Node& node, const server::MetadataQuorum& quor
   cluster_.active_controller = node.id();
   check_voters(quorum, is_new);
   if (!is_new) return;
+  cluster_.leader_changes.wake_all();
   note_in_timeline("the active controller is " + who());
   if (quorum.log_end_offset() <= cluster_.image->last_offset) violation("committed metadata is lost", who());
   const auto stored = std::ranges::count_if(network().machines(), [&](const Machine& machine) {
@@ -133,6 +134,7 @@ void Invariants::check_image(const server::MetadataImagePtr& image) {
   note_partition_changes(*cluster_.image, *image);
   check_fencing(cluster_, *image);
   cluster_.image = image;
+  cluster_.leader_changes.wake_all();
 }
 
 void Invariants::check_leader(const Incarnation& incarnation, const server::Partition& partition) {
@@ -183,7 +185,8 @@ void Invariants::check_replica(const Node& node, const server::Partition& partit
     violation("in-sync replica lacks records", fmt::format("{} ends at {}, and {} is committed", describe(partition),
                                                            end.value, committed.offset.value));
   const std::optional<Epoch> epoch = epoch_before(partition.log(), committed.offset);
-  if (epoch && committed.epoch_of_last_record && epoch != committed.epoch_of_last_record)
+  if (epoch && committed.epoch_of_last_record && epoch != committed.epoch_of_last_record &&
+      !cluster_.partitions_with_damaged_epochs.contains(partition.id().to_string()))
     violation("in-sync replica has other records",
               fmt::format("{}, before {}: epoch {} instead of {}, in a log from {} to {}", describe(partition),
                           committed.offset.value, epoch->value, committed.epoch_of_last_record->value,

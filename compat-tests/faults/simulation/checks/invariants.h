@@ -13,18 +13,6 @@ class Partition;
 
 namespace muir::simulation {
 
-// The highest high watermark that any leader of a partition has had.
-struct CommittedEnd {
-  Offset offset{0};
-  std::optional<Epoch> epoch_of_last_record;
-  std::int32_t partition_epoch = 0;  // That leader's, at that time.
-  bool was_compacted = false;
-  Offset log_start{0};  // The highest of any leader.  Replicas may differ below it.
-};
-
-using TopicPartition = std::pair<Uuid, PartitionId>;
-using CommittedEnds = std::map<TopicPartition, CommittedEnd>;
-
 // Looks into a node after each turn of one of its shards, and checks what must always hold.
 class Invariants {
  public:
@@ -52,7 +40,7 @@ class Invariants {
   std::map<Epoch, NodeId> controllers_;
   std::map<Offset, server::MetadataImagePtr> recent_images_;
   std::map<std::pair<TopicPartition, Epoch>, Leadership> leaderships_;
-  CommittedEnds committed_;
+  CommittedEnds& committed_ = cluster_.committed;
   std::map<CommittedEnds::key_type, Epoch> restarted_copies_;  // Earlier leaders still have the deleted records.
   Offset voters_offset_ = kNoOffset;  // Where the newest leader's log has the cluster's voters.
 };

@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "compat-tests/faults/simulation/clients/partition_requests.h"
 #include "compat-tests/faults/simulation/system/journal.h"
 #include "storage/log/batch_header.h"
 #include "storage/log/transaction_index.h"
@@ -47,19 +48,26 @@ class ReplicaComparison {
       const Offset base{std::stoll(name)};
       if (end) expect_next(*end, base);
       end = read_segment(base, as_bytes(file->contents.stored()));
+      if (!end) return;
     }
     if (end.value_or(Offset{0}) < committed_.offset)
       fail(fmt::format("ends before the committed {}", committed_.offset.value));
   }
 
  private:
-  Offset read_segment(Offset end, ByteView bytes) {
+  std::optional<Offset> read_segment(Offset end, ByteView bytes) {
     while (!bytes.empty()) {
       const auto batch = wire::BatchView::parse(bytes);
+      // Deleted records are not repaired.
+      if (cluster_.layout.has_free_faults && end < committed_.log_start &&
+          (!batch || !batch->crc_is_valid() || batch->base_offset() != end))
+        return std::nullopt;
       if (!batch || !batch->crc_is_valid()) fail(fmt::format("is damaged at offset {}", end.value));
       expect_next(end, batch->base_offset());
       end = batch->end_offset();
-      const std::pair identity(batch->leader_epoch(), committed_.was_compacted ? 0 : batch->crc());
+      const std::pair identity(
+          cluster_.partitions_with_damaged_epochs.contains(partition_) ? kNoEpoch : batch->leader_epoch(),
+          committed_.was_compacted ? 0 : batch->crc());
       // The cleaner copies a damaged leader epoch.  Only a reader corrects it.
       const bool awaits_reader =
           committed_.was_compacted && cluster_.flipped_epoch == std::pair(batch->base_offset(), batch->leader_epoch());
@@ -106,6 +114,25 @@ void compare_stored_logs(Cluster& cluster, const CommittedEnds& committed) {
     if (topic == nullptr || end.offset == Offset{0}) continue;
     ReplicaComparison comparison(cluster, fmt::format("{}-{}", topic->name.name, key.second.value), end);
     for (const NodeId replica : topic->partition(key.second)->replicas) comparison.add(cluster.node(replica).machine());
+  }
+}
+
+void read_all_replicas(Cluster& cluster, Random random) {
+  ClusterClient client(cluster.broker_addresses(), random);
+  const server::MetadataImagePtr image = cluster.image;
+  for (const auto& [id, topic] : image->topics.by_id()) {
+    for (const auto& [index, partition] : topic->partitions) {
+      const PartitionName name{topic->name.name, index.value};
+      for (const NodeId replica : partition->replicas) {
+        Connection& broker = client.connection_to(cluster.layout.host_of(replica.value), kClientPort);
+        client.insist(fmt::format("read {} on {}", name.to_string(), broker.address().host),
+                      [&, key = TopicPartition(id, index)] {
+                        const auto* const present = cluster.image->topics.find(key.first, key.second);
+                        return present == nullptr || !server::contains(present->replicas, replica) ||
+                               read_replica(broker, name, IsolationLevel::read_uncommitted);
+                      });
+      }
+    }
   }
 }
 

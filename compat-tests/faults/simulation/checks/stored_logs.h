@@ -8,4 +8,7 @@ namespace muir::simulation {
 // others.
 void compare_stored_logs(Cluster& cluster, const CommittedEnds& committed);
 
+// Reads each replica until it has repaired all damage, as `muir cluster verify` does.  Needs a healthy cluster.
+void read_all_replicas(Cluster& cluster, Random random);
+
 }  // namespace muir::simulation

@@ -26,6 +26,7 @@ class ClusterClient {
 
   // Returns the connection to a random bootstrap server.
   Connection& any_broker();
+  Connection& connection_to(std::string_view host, std::int32_t port);
 
   // These return what is cached, or else ask one broker.  They return null or nothing if that broker does not know.
   Connection* leader(const std::string& topic, std::int32_t partition);
@@ -54,7 +55,6 @@ class ClusterClient {
     std::map<std::int32_t, Connection*> leaders;
   };
 
-  Connection& connection_to(std::string_view host, std::int32_t port);
   void load_topic(const std::string& topic);
   Connection* find_coordinator(CoordinatorType type, const std::string& key);
 

@@ -100,4 +100,28 @@ LogRange read_whole_log(ClusterClient& client, const PartitionName& partition, I
   return range;
 }
 
+std::optional<LogRange> read_replica(Connection& broker, const PartitionName& partition, IsolationLevel isolation) {
+  wire::ListOffsetsRequest listing{.replica_id = -2};
+  listing.topics.push_back({.name = partition.topic});
+  listing.topics.front().partitions.push_back(
+      {.partition_index = partition.index, .timestamp = ListedOffset::kEarliestLocal});
+  const auto start = broker.call<wire::ListOffsetsResponse>(listing, 8);
+  if (!start) return std::nullopt;
+  for (LogRange range{.isolation = isolation, .end_offset = start->topics.at(0).partitions.at(0).offset};;) {
+    const std::int64_t offset = range.end_offset;
+    wire::FetchRequest request{.isolation_level = static_cast<std::int8_t>(isolation)};
+    request.topics.push_back({.topic = partition.topic});
+    request.topics.front().partitions.push_back(
+        {.partition = partition.index, .fetch_offset = offset, .partition_max_bytes = 256 << 10});
+    const auto response = broker.call<wire::FetchResponse>(request, 11);
+    if (!response || response->responses.empty()) return std::nullopt;
+    const auto& result = sole_result(response->responses.front().partitions, "Fetch");
+    if (!check_success(result.error_code, "Fetch", partition.to_string(), {wire::ErrorCode::OFFSET_OUT_OF_RANGE}))
+      return std::nullopt;
+    for (Record& record : decode_batches(result, range.end_offset, partition.to_string()))
+      range.records.push_back(std::move(record));
+    if (range.end_offset == offset) return range;
+  }
+}
+
 }  // namespace muir::simulation

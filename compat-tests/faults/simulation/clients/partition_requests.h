@@ -65,4 +65,7 @@ struct LogRange {
 LogRange read_whole_log(ClusterClient& client, const PartitionName& partition,
                         IsolationLevel isolation = IsolationLevel::read_uncommitted);
 
+// Reads one replica from its start to its high watermark or last stable offset.  Returns nothing after an error.
+std::optional<LogRange> read_replica(Connection& broker, const PartitionName& partition, IsolationLevel isolation);
+
 }  // namespace muir::simulation

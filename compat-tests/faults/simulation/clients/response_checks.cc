@@ -8,6 +8,7 @@ namespace muir::simulation {
 
 bool has_damaged_records = false;
 bool has_failed_controller = false;
+bool has_wrong_clock = false;
 
 bool is_caused_by_faults(wire::ErrorCode error) {
   using enum wire::ErrorCode;

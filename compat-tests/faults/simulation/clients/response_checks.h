@@ -13,6 +13,8 @@ namespace muir::simulation {
 extern bool has_damaged_records;
 // Set when a disk of a node with both roles fails or is full.  Its controller may then reject changes.
 extern bool has_failed_controller;
+// Set when the clock of a node jumps.
+extern bool has_wrong_clock;
 
 // Functions that return the error code of a request use these two if there is no response.
 inline constexpr wire::ErrorCode kRequestNotSent = wire::ErrorCode::BROKER_NOT_AVAILABLE;

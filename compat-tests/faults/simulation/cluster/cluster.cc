@@ -86,6 +86,7 @@ void Cluster::note_recoveries() {
     if (node.harms > 0 || shortcoming(node)) continue;
     note(fmt::format("{} has recovered", node.process().name()));
     node.is_recovered = true;
+    node.damaged_paths.clear();
     node.has_crashed = node.may_lack_records = node.has_hidden_damage;
   }
 }

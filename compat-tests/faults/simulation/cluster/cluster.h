@@ -13,6 +13,18 @@
 
 namespace muir::simulation {
 
+// The highest high watermark that any leader of a partition has had.
+struct CommittedEnd {
+  Offset offset{0};
+  std::optional<Epoch> epoch_of_last_record;
+  std::int32_t partition_epoch = 0;  // That leader's, at that time.
+  bool was_compacted = false;
+  Offset log_start{0};  // The highest of any leader.  Replicas may differ below it.
+};
+
+using TopicPartition = std::pair<Uuid, PartitionId>;
+using CommittedEnds = std::map<TopicPartition, CommittedEnd>;
+
 // The nodes of one cluster, and the newest state that any of them knows to be committed.
 class Cluster {
  public:
@@ -46,14 +58,18 @@ class Cluster {
   storage::VoterSet voters;  // As the newest leader knows them.
   bool are_voters_committed = false;
   NodeId active_controller = kNoNode;
+  CommittedEnds committed;
+  WaitQueue leader_changes;  // Woken for each new image and each new active controller.
 
   // The state of faults.
   int partial_failures = 0;  // Faults that leave a node half working, so that no bound is promised.
   Time last_partial_failure = -1h;
   Time last_fault = -1h;  // When one began or ended.
   bool is_changing_voters = false;
+  bool has_reverted_voter = false;  // It has lost metadata, so the voters must not change.
   bool is_healing = false;
   std::vector<InodePtr> damaged_files;
+  std::set<std::string> partitions_with_damaged_epochs;   // No checksum covers the epoch of a batch.
   std::optional<std::pair<Offset, Epoch>> flipped_epoch;  // With the base offset of its batch.
 
  private:

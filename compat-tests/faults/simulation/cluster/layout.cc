@@ -111,6 +111,7 @@ Settings Layout::settings_of(int node) const {
   } else {
     settings.erase("controller.quorum.auto.join.enable");
   }
+  if (has_free_faults) settings["broker.rack"] = fmt::format("rack-{}", node);
   settings["node.id"] = std::to_string(node);
   settings["process.roles"] = fmt::format("{}", fmt::join(roles, ","));
   settings["listeners"] = fmt::format("{}", fmt::join(listeners, ","));

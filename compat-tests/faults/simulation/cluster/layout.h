@@ -41,6 +41,7 @@ struct Layout {
   int controllers = 3;
   bool has_dynamic_quorum = false;
   bool has_proxy = false;
+  bool has_free_faults = false;  // Only the last intact copy of a record is protected (IntactCopies).
   bool syncs_every_record = false;
   std::vector<std::string> data_disks;  // The log directory on the disk NAME is /NAME.
   std::string metadata_disk;

@@ -60,6 +60,7 @@ void Node::format(bool is_new_cluster) {
   while (Process::start(*machine_, "format", run).wait_for_exit() != 0) {
     if (is_new_cluster) violation("format failed", machine_->name);
     sleep_for(kPauseAfterFailure);
+    write_settings(*machine_, settings());  // A power cut may have torn the file.
   }
 }
 
@@ -69,7 +70,8 @@ void Node::format_at_start() {
 }
 
 Settings Node::settings() const {
-  Settings all = layout_.settings_of(id_);
+  Settings all = wrong_settings;
+  all.merge(layout_.settings_of(id_));
   if (formats_at_start_ && is_controller()) {
     const int other = id_ == layout_.nodes ? id_ - 1 : layout_.nodes;
     all["controller.quorum.bootstrap.servers"] = fmt::format("{}:{}", layout_.host_of(other), kControllerPort);
@@ -109,6 +111,12 @@ void Node::judge_exit(int status) {
   if (status == Process::kKilled || status == Process::kTerminated || (status == 0 && incarnation().is_stopping))
     return;
   const std::string event = fmt::format("{} exits with status {}", process().name(), status);
+  if (may_have_damaged_metadata && incarnation().metadata_offset == kNoOffset && !incarnation().may_fail) {
+    note_in_timeline(event + ", and its metadata log is removed");
+    for (const char* const name : {"__cluster_metadata-0", "bootstrap.checkpoint"})
+      machine_->disks.at(layout_.metadata_disk)->find("")->entries.erase(name);
+    return;
+  }
   if (!incarnation().may_fail) violation("unexpected exit", event);
   note_in_timeline(event);
   is_recovered = false;

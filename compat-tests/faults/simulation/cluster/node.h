@@ -4,6 +4,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 
 #include "compat-tests/faults/simulation/cluster/layout.h"
@@ -76,6 +77,9 @@ class Node {
   bool may_lack_records = false;   // Records that it has acknowledged may be lost.
   bool has_hidden_damage = false;  // That loss stays possible after it is in sync.
   Time last_harm = -1h;
+  bool may_have_damaged_metadata = false;  // If a start fails for that, the supervisor removes the metadata log.
+  std::set<std::string> damaged_paths;
+  Settings wrong_settings;  // For the next start.
 
  private:
   void start();

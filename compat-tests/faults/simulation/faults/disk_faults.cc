@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include "compat-tests/faults/simulation/checks/intact_copies.h"
 #include "compat-tests/faults/simulation/clients/response_checks.h"
 #include "compat-tests/faults/simulation/faults/fault.h"
 #include "compat-tests/faults/simulation/faults/unclean_elections.h"
@@ -72,6 +73,7 @@ SegmentFiles files_of_segment(const Disk& disk, const std::string& path) {
 
 // Stops a broker, and damages a segment of one of its partitions.
 void damage_segment(Fault& fault, void (*damage)(Fault&, const SegmentFiles&)) {
+  if (fault.cluster.layout.has_free_faults) return file_losses().front().run(fault);
   Node& node = fault.pick_broker();
   if (!node.is_recovered || !fault.cluster.damaged_files.empty() || !fault.try_loss(node)) return;
   fault.begin(node.process().name() + " stops");
@@ -95,23 +97,15 @@ void damage_segment(Fault& fault, void (*damage)(Fault&, const SegmentFiles&)) {
   node.has_hidden_damage = has_damaged_records = true;
 }
 
-std::size_t start_of_batch_at(const InodePtr& file, std::size_t position) {
-  const ByteView bytes = as_bytes(file->contents.cached());
-  for (std::size_t start = 0;;) {
-    const auto batch = wire::BatchView::parse(bytes.subspan(start));
-    if (!batch || position < start + batch->size_bytes()) return start;
-    start += batch->size_bytes();
-  }
-}
-
 // Prefers the first bytes of a batch, which its CRC does not cover.
 void flip_bit(Fault& fault, const SegmentFiles& segment) {
   const InodePtr& file = segment.log;
   std::size_t position = fault.random.below(file->contents.cached().size());
   if (Random choice = fault.random.branch("header"); choice.percent(30))
-    position = std::min(position, start_of_batch_at(file, position) + choice.below(wire::kBatchFrameBytes));
+    position =
+        std::min(position, start_of_batch(file->contents.cached(), position) + choice.below(wire::kBatchFrameBytes));
   fault.begin(fmt::format("at byte {}", position));
-  const std::size_t start = start_of_batch_at(file, position);
+  const std::size_t start = start_of_batch(file->contents.cached(), position);
   file->contents.flip_bit(position, fault.random.between(0, 7));
   const auto batch = wire::BatchView::parse(as_bytes(file->contents.cached()).subspan(start));
   const std::size_t epoch_end = start + wire::kBatchMagicAt;
@@ -130,7 +124,7 @@ std::size_t last_indexed_position(const InodePtr& index) {
 void cut_end(Fault& fault, const SegmentFiles& segment) {
   const InodePtr& file = segment.log;
   std::size_t size = fault.random.below(file->contents.cached().size());
-  const std::size_t border = start_of_batch_at(file, size);
+  const std::size_t border = start_of_batch(file->contents.cached(), size);
   if (size == border || fault.random.branch("between batches").percent(30))
     size = segment.is_last ? border : std::min(border, last_indexed_position(segment.index));
   fault.begin(fmt::format("at byte {}", size));
@@ -171,7 +165,8 @@ void replace_data_disk(Fault& fault) {
   Node& node = fault.pick_broker();
   const std::string name = fault.random.pick(fault.cluster.layout.data_disks);
   if ((node.is_controller() && name == fault.cluster.layout.metadata_disk) || !node.is_running()) return;
-  if (fault.random.branch("outage").percent(50) && fault.cluster.is_undisturbed()) {
+  if (fault.random.branch("outage").percent(50) && fault.cluster.is_undisturbed() &&
+      !fault.cluster.layout.has_free_faults) {
     replace_disk_in_outage(fault, node, name);
     return;
   }
@@ -180,12 +175,22 @@ void replace_data_disk(Fault& fault) {
   fault.raise(node.holds);
   if (fault.random.percent(50)) node.stop(kNever);
   node.process().kill();
+  if (fault.cluster.layout.has_free_faults && IntactCopies(fault.cluster, node).has_last_copy(name)) return;
   node.replace_disk(name);
   node.format(false);
   fault.last();
 }
 
 }  // namespace
+
+std::size_t start_of_batch(std::string_view segment, std::size_t position) {
+  const ByteView bytes = as_bytes(segment);
+  for (std::size_t start = 0;;) {
+    const auto batch = wire::BatchView::parse(bytes.subspan(start));
+    if (!batch || position < start + batch->size_bytes()) return start;
+    start += batch->size_bytes();
+  }
+}
 
 std::vector<FaultKind> disk_faults() {
   return {{"slow disk", delay_disk<&DiskFaults::slow>},

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "compat-tests/faults/simulation/checks/intact_copies.h"
 #include "compat-tests/faults/simulation/system/journal.h"
 #include "compat-tests/faults/simulation/system/network.h"
 
@@ -69,15 +70,32 @@ void Fault::suspend_bounds() {
 
 bool Fault::try_crash(Node& node) {
   const auto lacks_records = [&node](const Node& other) { return &other != &node && other.may_lack_records; };
-  if (node.is_broker() && std::ranges::any_of(cluster.nodes, lacks_records)) return false;
+  if (!cluster.layout.has_free_faults && node.is_broker() && std::ranges::any_of(cluster.nodes, lacks_records))
+    return false;
   node.has_crashed = node.is_broker();
   harm(node);
   return true;
 }
 
+void Fault::cut_power(Node& node) {
+  std::optional<IntactCopies> copies;
+  if (cluster.layout.has_free_faults) copies.emplace(cluster, node).may_lose_tail = true;
+  node.cut_power();
+  if (copies) copies->restore_last_copies();
+}
+
+void Fault::end_process(Node& node) {
+  const std::string_view way = random.one_of({"stops", "stops", "is killed", "loses power"});
+  begin(fmt::format("{} {}", node.process().name(), way));
+  if (way == "stops") node.stop(now() + 10s);
+  if (way == "loses power") cut_power(node);
+  node.process().kill();
+}
+
 bool Fault::try_loss(Node& node) {
   const auto has_crashed = [&node](const Node& other) { return &other != &node && other.has_crashed; };
-  if (node.is_broker() && std::ranges::any_of(cluster.nodes, has_crashed)) return false;
+  if (!cluster.layout.has_free_faults && node.is_broker() && std::ranges::any_of(cluster.nodes, has_crashed))
+    return false;
   node.may_lack_records = node.is_broker();
   return try_crash(node);
 }

@@ -38,11 +38,14 @@ class Fault {
   void suspend_bounds();  // Other nodes may suffer too, because they cannot tell which node has failed.
   void at_end(std::function<void()> undo) { undos_.push_back(std::move(undo)); }
 
-  // Records are not synced, and the controller trusts no replica that has crashed.  So the manual promises that they
-  // survive any number of crashes, or one loss without another crash.  These return false if the fault would exceed
-  // that, and else harm the node.
+  // These harm the node, or return false if the fault may not happen.  Ordinary seeds have any number of crashes, or
+  // one loss without another crash.  Seeds with free faults have no such limit.
   bool try_crash(Node& node);
   bool try_loss(Node& node);
+  // With free faults, the disks have written back the last copies of committed records in time.
+  void cut_power(Node& node);
+  // Stops or kills the node, or cuts its power.  The caller holds it.
+  void end_process(Node& node);
 
   Cluster& cluster;
   Random random;
@@ -55,6 +58,12 @@ class Fault {
   bool has_begun_ = false;
 };
 
+// Makes each controller a voter with its present directory, for the rest of the simulation.
+void restore_voters(Fault& fault);
+
+// Returns where the batch begins that contains `position`.
+std::size_t start_of_batch(std::string_view segment, std::size_t position);
+
 struct FaultKind {
   std::string_view name;
   void (*run)(Fault&);
@@ -64,6 +73,7 @@ std::vector<FaultKind> process_faults();
 std::vector<FaultKind> network_faults();
 std::vector<FaultKind> disk_faults();
 std::vector<FaultKind> file_losses();
+std::vector<FaultKind> mistakes();
 std::vector<FaultKind> operations();
 std::vector<FaultKind> tiering_faults();
 std::vector<FaultKind> link_faults();

@@ -1,68 +1,259 @@
-// Losses of one broker that the other replicas have to make up for.
+// Damage, loss and old versions of files and disks, for the seeds with free faults.
 #include <algorithm>
 
 #include <fmt/format.h>
 
+#include "compat-tests/faults/simulation/checks/intact_copies.h"
 #include "compat-tests/faults/simulation/clients/response_checks.h"
 #include "compat-tests/faults/simulation/faults/fault.h"
+#include "storage/log/segment_inventory.h"
+#include "wire/record/batch.h"
 
 namespace muir::simulation {
 namespace {
 
-using FileChoice = bool (*)(const Fault&, const std::string& path);
+// Damages the files of one stopped node.
+class FileDamage {
+ public:
+  FileDamage(Fault& fault, Node& node, const Backup& old) : fault_(fault), node_(node), old_(old) {}
 
-bool is_derived_file(const Fault& /*fault*/, const std::string& path) {
-  return path.ends_with("index") || path.ends_with(".snapshot") || path.ends_with("/leader-epoch-checkpoint");
+  // Draws the kind of a file first, so that rare kinds are hit as often as the others.
+  void damage_some(const std::string& disk, bool of_metadata) {
+    disk_ = disk;
+    std::string directory;
+    for (int left = fault_.random.one_of({1, 2, 4, 12}); left > 0; --left) {
+      std::map<std::string, std::vector<std::string>> by_kind;
+      for (const auto& [path, file] : node_.machine().disks.at(disk)->files()) {
+        if ((path.starts_with(kMetadataDirectory) || path == "bootstrap.checkpoint") != of_metadata ||
+            !path.starts_with(directory) || path == "meta.properties")
+          continue;
+        by_kind[path.substr(path.find_last_of("./") + 1)].push_back(path);
+      }
+      if (by_kind.empty()) return;
+      const bool wants_records = fault_.random.percent(45) && by_kind.contains("log");
+      const std::string path = fault_.random.pick(wants_records ? by_kind["log"] : fault_.random.pick(by_kind).second);
+      directory = fault_.random.percent(60) ? directory_of(path) : "";
+      if (directory.empty() || fault_.random.percent(93)) {
+        damage(disk, path);
+      } else {
+        revert(disk, directory.substr(0, directory.size() - 1), fault_.random.percent(50));
+      }
+    }
+  }
+
+  void damage(const std::string& disk, const std::string& path) {
+    disk_ = disk;
+    FileContents& contents = find(path)->contents;
+    const std::string_view kind = fault_.random.one_of({"flip", "flip", "zeros", "cut", "loss", "old"});
+    const bool breaks_checksum = path.ends_with(".log") && (kind == "flip" || kind == "zeros");
+    if (!breaks_checksum && !leaves_a_trace(path)) return;
+    if (path.ends_with("/partition.metadata") && is_only_replica(path)) return;
+    node_.damaged_paths.insert(path);
+    if (kind == "loss" || kind == "old" || contents.cached().empty()) return revert(disk, path, kind != "old");
+    const std::size_t position = draw_position(contents.cached(), kind != "cut");
+    fault_.begin(fmt::format("{} in {}/{} at byte {} of {}", kind, disk, path, position, contents.cached().size()));
+    const std::size_t in_batch = position - start_of_batch(contents.cached(), position);
+    if (breaks_checksum && wire::kBatchMagicAt - sizeof(Epoch) <= in_batch && in_batch < wire::kBatchMagicAt)
+      fault_.cluster.partitions_with_damaged_epochs.insert(path.substr(0, path.find('/')));
+    if (kind == "flip") contents.flip_bit(position, fault_.random.between(0, 7));
+    if (kind == "cut") contents.resize(position);
+    if (kind == "zeros")
+      contents.write(position, std::string(std::min<std::size_t>(512, contents.cached().size() - position), '\0'));
+    contents.store(contents.unsynced_changes());
+  }
+
+  // Removes a file or a directory, or gives it its old version.
+  void revert(const std::string& disk, const std::string& path, bool removes) {
+    disk_ = disk;
+    Disk backup;
+    backup.restore(*old_.at(disk));
+    const InodePtr former = removes ? nullptr : backup.find(path);
+    // A segment does not name its topic, so one of a deleted topic would pass for this one's.
+    const std::string identity = directory_of(path) + "partition.metadata";
+    if (former && backup.find(identity) && find(identity) &&
+        backup.find(identity)->contents.cached() != find(identity)->contents.cached())
+      return;
+    fault_.begin(fmt::format("{}/{} is {}", disk, path, former ? "old" : "lost"));
+    auto& entries = find(directory_of(path))->entries;
+    const std::string name = path.substr(directory_of(path).size());
+    entries.erase(name);
+    if (former) entries[name] = former;
+  }
+
+ private:
+  static std::string directory_of(const std::string& path) { return path.substr(0, path.find('/') + 1); }
+  InodePtr find(const std::string& path) const { return node_.machine().disks.at(disk_)->find(path); }
+
+  // Prefers the borders of batches, and the fields there that no checksum covers.
+  std::size_t draw_position(std::string_view bytes, bool is_in_header) {
+    const std::size_t position = fault_.random.below(bytes.size());
+    if (fault_.random.percent(65)) return position;
+    return std::min(position,
+                    start_of_batch(bytes, position) + (is_in_header ? fault_.random.below(wire::kBatchFrameBytes) : 0));
+  }
+
+  // Returns false if the result could be a valid directory of Apache Kafka with other contents.
+  bool leaves_a_trace(const std::string& path) const {
+    const std::string directory = directory_of(path);
+    const std::string inventory = directory + std::string(storage::kSegmentInventoryFile);
+    if (path == inventory)
+      return std::ranges::none_of(node_.damaged_paths,
+                                  [&](const std::string& other) { return other.starts_with(directory); });
+    if (!path.ends_with(".txnindex") && !(path.ends_with(".log") && may_skip_offsets(path))) return true;
+    if (!find(inventory) || node_.damaged_paths.contains(inventory)) return false;
+    const auto listed = storage::SegmentInventory::parse(find(inventory)->contents.cached()).entries();
+    const auto entry = listed.find(Offset{std::stoll(path.substr(directory.size()))});
+    return entry != listed.end() && (path.ends_with(".txnindex") || entry->second.size_bytes >= 0);
+  }
+
+  bool is_only_replica(const std::string& path) const {
+    for (const auto& [id, topic] : fault_.cluster.image->topics.by_id())
+      for (const auto& [index, partition] : topic->partitions)
+        if (path.starts_with(fmt::format("{}-{}/", topic->name.name, index.value)))
+          return partition->replicas.size() - partition->adding_replicas.size() == 1;
+    return false;
+  }
+
+  // Returns whether this is a closed segment of a log that may be compacted or tiered.
+  bool may_skip_offsets(const std::string& path) const {
+    const auto& entries = find(directory_of(path))->entries;
+    const auto is_segment = [](const auto& entry) { return entry.first.ends_with(".log"); };
+    if (std::none_of(entries.upper_bound(path.substr(directory_of(path).size())), entries.end(), is_segment))
+      return false;
+    return fault_.cluster.layout.store || std::ranges::any_of(fault_.cluster.committed, [&](const auto& one) {
+             const server::TopicImage* const topic = fault_.cluster.image->topics.find(one.first.first);
+             return one.second.was_compacted && topic != nullptr && path.starts_with(topic->name.name + "-");
+           });
+  }
+
+  Fault& fault_;
+  Node& node_;
+  const Backup& old_;
+  std::string disk_;
+};
+
+using Loss = void (*)(Fault&, Node&, const Backup& old);
+
+void damage_partitions(Fault& fault, Node& node, const Backup& old) {
+  FileDamage(fault, node, old).damage_some(fault.random.pick(fault.cluster.layout.data_disks), false);
 }
 
-bool is_segment_or_metadata(const Fault& fault, const std::string& path) {
-  return path.ends_with("/partition.metadata") || (path.ends_with(".log") && !fault.cluster.layout.store);
-}
-
-void remove_some_files(Fault& fault, Node& node, FileChoice is_chosen) {
-  const auto disk = node.machine().disks.at(fault.random.pick(fault.cluster.layout.data_disks));
-  for (const auto& [path, file] : disk->files()) {
-    if (path.starts_with("__cluster_metadata") || !is_chosen(fault, path) || !fault.random.percent(20)) continue;
-    fault.begin(path);
-    disk->remove(path, false);
-    has_damaged_records = true;
+// Replaces one disk or all by old copies, or formats them again with their directory ids.
+void revert_disks(Fault& fault, Node& node, const Backup& old) {
+  const bool keeps_metadata = !may_lose_metadata(fault.cluster, node);
+  const bool empties = fault.random.percent(30);
+  const std::string only = fault.random.percent(50) ? fault.random.pick(old).first : "";
+  for (const auto& [name, root] : old) {
+    Disk& disk = *node.machine().disks.at(name);
+    const InodePtr identity = disk.find("meta.properties");
+    if ((!only.empty() && name != only) || !identity) continue;
+    fault.begin(fmt::format("{} of {} is {}", name, node.machine().name, empties ? "empty" : "old"));
+    Inode restored = empties ? Inode{.is_directory = true} : *root;
+    restored.entries["meta.properties"] = identity;
+    if (keeps_metadata && disk.find(kMetadataDirectory))
+      restored.entries[kMetadataDirectory] = disk.find(kMetadataDirectory);
+    disk.restore(restored);
   }
 }
 
-template <FileChoice kIsChosen>
-void lose_files(Fault& fault) {
-  Node& node = fault.pick_broker();
-  if (!node.is_recovered || !fault.cluster.damaged_files.empty() || !fault.try_loss(node)) return;
-  fault.begin(node.process().name());
-  fault.raise(node.holds);
-  if (fault.random.percent(50)) node.stop(kNever);
-  node.process().kill();
-  remove_some_files(fault, node, kIsChosen);
+// Takes a snapshot of the running node, or copies its files after a clean stop.
+Backup take_backup(Fault& fault, Node& node) {
+  if (fault.random.percent(70)) return back_up(fault.cluster, node);
+  fault.begin(node.process().name() + " stops for a backup");
+  fault.harm(node);
+  ++node.holds;
+  node.stop(now() + 10s);
+  --node.holds;
+  return back_up(fault.cluster, node);
 }
 
-// No replica is known to be complete afterwards, and the last leader may have lost its end.
-void cut_power_in_outage(Fault& fault) {
-  if (!fault.cluster.is_undisturbed()) return;
-  Node& node = fault.pick_broker();
-  // Without a controller the others would exit after initial.broker.registration.timeout.ms.
-  if (node.is_controller() && fault.cluster.voters.ids().size() == 1) return;
-  fault.begin(fmt::format("{} loses power, and the other brokers are killed", node.machine().name));
-  for (Node& one : fault.cluster.nodes)
-    if (one.is_broker() && fault.try_crash(one)) one.process().kill();
-  node.may_lack_records = true;
-  node.cut_power();
-  // It returns last, because the election waits for a stopped broker only if a log is known to be short.
-  fault.raise(node.holds);
-  wait_until([&] { return fault.cluster.is_healing; }, kNever);
-  sleep_for(30s);
+// Ends one broker or all.  Each of them may suffer the loss, and they return in any order.
+template <Loss kLoss, bool kEndsAll>
+void suffer(Fault& fault) {
+  std::map<NodeId, Backup> victims;
+  for (int left = kEndsAll ? fault.random.between(1, 4) : 1; left > 0; --left) {
+    Node& node = fault.pick_broker();
+    victims[node.id()] = take_backup(fault, node);
+  }
+  if (fault.random.percent(70)) fault.last();
+  std::vector<Node*> ended;
+  for (Node& node : fault.cluster.nodes)
+    if (kEndsAll ? node.is_broker() : victims.contains(node.id()))
+      ended.insert(ended.begin() + fault.random.between(0, static_cast<int>(ended.size())), &node);
+  const bool is_sudden = fault.random.percent(50);
+  for (Node* const node : ended) {
+    fault.harm(*node);
+    ++node->holds;
+    if (kEndsAll && is_sudden) node->process().kill();
+    fault.end_process(*node);
+  }
+  sleep_for(fault.random.between(0s, 1s));
+  for (const auto& [id, old] : victims) {
+    Node& node = fault.cluster.node(id);
+    fault.begin("the disks of " + node.machine().name);
+    for (const auto& [name, root] : back_up(fault.cluster, node)) node.machine().disks.at(name)->restore(*root);
+    IntactCopies copies(fault.cluster, node);
+    kLoss(fault, node, old);
+    copies.restore_last_copies();
+    has_damaged_records = true;
+  }
+  while (!ended.empty()) {
+    Node* const node = fault.random.pick(ended);
+    std::erase(ended, node);
+    if (fault.random.percent(30)) fault.last();
+    --node->holds;
+  }
+}
+
+// If the node does not start, the operator removes its metadata log (docs/operate/recovery.md).
+void damage_metadata(Fault& fault) {
+  Node& node = fault.pick_node();
+  const Backup old = back_up(fault.cluster, node);
+  fault.last();
+  fault.harm(node);
+  ++node.holds;
+  fault.end_process(node);
+  const bool may_lose = wait_until([&] { return may_lose_metadata(fault.cluster, node); }, now() + 3s);
+  --node.holds;
+  if (!may_lose) return;
+  FileDamage(fault, node, old).damage_some(fault.cluster.layout.metadata_disk, true);
+  node.may_have_damaged_metadata = true;
+}
+
+// The operator puts the file back later.
+void damage_identity(Fault& fault) {
+  Node& node = fault.pick_node();
+  const std::string name =
+      node.is_broker() ? fault.random.pick(fault.cluster.layout.data_disks) : fault.cluster.layout.metadata_disk;
+  const std::shared_ptr<Disk> disk = node.machine().disks.at(name);
+  if (!node.is_recovered || fault.cluster.is_changing_voters) return;
+  fault.cluster.has_reverted_voter = true;
+  const Backup intact = back_up(fault.cluster, node);
+  fault.harm(node);
+  fault.suspend_bounds();
+  // A broker exits if its controller has another cluster id.
+  for (Node& one : fault.cluster.nodes) {
+    if (&one != &node && !node.is_controller()) continue;
+    fault.raise(one.fatal_faults);
+    one.incarnation().may_fail = true;
+  }
+  node.process().kill();
+  FileDamage(fault, node, intact).damage(name, "meta.properties");
+  fault.last();
+  node.process().kill();
+  disk->restore(*disk->find(""));
+  disk->find("")->entries["meta.properties"] = intact.at(name)->entries.at("meta.properties");
 }
 
 }  // namespace
 
 std::vector<FaultKind> file_losses() {
-  return {{"lost derived files", lose_files<is_derived_file>},
-          {"lost segments", lose_files<is_segment_or_metadata>},
-          {"power cut in an outage", cut_power_in_outage}};
+  return {{"damaged files", suffer<damage_partitions, false>},
+          {"damaged files in an outage", suffer<damage_partitions, true>},
+          {"old disk", suffer<revert_disks, false>},
+          {"old disks in an outage", suffer<revert_disks, true>},
+          {"damaged metadata",
+           [](Fault& fault) { fault.random.percent(75) ? damage_metadata(fault) : damage_identity(fault); }}};
 }
 
 }  // namespace muir::simulation

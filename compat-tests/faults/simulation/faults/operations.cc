@@ -5,6 +5,7 @@
 #include <fmt/ranges.h>
 
 #include "compat-tests/faults/simulation/checks/availability.h"
+#include "compat-tests/faults/simulation/checks/intact_copies.h"
 #include "compat-tests/faults/simulation/faults/fault.h"
 #include "compat-tests/faults/simulation/faults/unclean_elections.h"
 #include "compat-tests/faults/simulation/system/journal.h"
@@ -93,13 +94,13 @@ void remove_voter(const Node& broker, const storage::ReplicaKey& voter) {
 // may arrive late, and a quorum of two does not survive the loss of a disk.
 bool begin_voter_change(Fault& fault) {
   const Layout& layout = fault.cluster.layout;
-  if (!layout.has_dynamic_quorum || layout.controllers < 3 || std::exchange(fault.cluster.is_changing_voters, true))
+  if (!layout.has_dynamic_quorum || layout.controllers < 3 || fault.cluster.has_reverted_voter ||
+      std::exchange(fault.cluster.is_changing_voters, true))
     return false;
   fault.suspend_bounds();
   return true;
 }
 
-// Makes each controller a voter with its present directory, for the rest of the simulation.
 void keep_restoring_voters(Cluster& cluster, Random random) {
   for (;; sleep_for(1s)) {
     for (Node& node : cluster.nodes) {
@@ -120,11 +121,6 @@ void keep_restoring_voters(Cluster& cluster, Random random) {
   }
 }
 
-void restore_voters(Fault& fault) {
-  this_process().start_thread(
-      [&cluster = fault.cluster, random = fault.random] { keep_restoring_voters(cluster, random); });
-}
-
 void remove_voters(Fault& fault) {
   if (!begin_voter_change(fault)) return;
   for (int left = fault.random.between(1, 2); left > 0; --left) {
@@ -143,6 +139,7 @@ std::int64_t broker_epoch(const Cluster& cluster, const Node& node) {
 // A broker hangs, an empty machine takes its name and id, and the former process wakes up.
 void replace_node(Fault& fault) {
   Node& node = fault.pick_broker();
+  if (fault.cluster.layout.has_free_faults && IntactCopies(fault.cluster, node).has_last_copy()) return;
   if (!node.is_recovered || (node.is_controller() && !begin_voter_change(fault)) || !fault.try_loss(node)) return;
   Process& former = node.process();
   const std::int64_t former_epoch = broker_epoch(fault.cluster, node);
@@ -165,6 +162,7 @@ void replace_node(Fault& fault) {
   fault.begin(former.name() + " wakes up");
   former.unpause();
   former.wait_for_exit();
+  if (fault.cluster.layout.has_free_faults) return;  // See keep_electing_after_new_disks().
   // A partition that was created while all other brokers were fenced had only the hanging one in its ISR.
   const auto was_never_served = [&](const Uuid& id, PartitionId index, const server::PartitionRegistration& partition) {
     return before->topics.find(id, index) == nullptr && partition.leader_epoch == Epoch{1} && partition.isr.empty() &&
@@ -174,6 +172,11 @@ void replace_node(Fault& fault) {
 }
 
 }  // namespace
+
+void restore_voters(Fault& fault) {
+  this_process().start_thread(
+      [&cluster = fault.cluster, random = fault.random] { keep_restoring_voters(cluster, random); });
+}
 
 std::vector<FaultKind> operations() {
   return {{"rolling restart", roll},

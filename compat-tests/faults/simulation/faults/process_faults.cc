@@ -1,6 +1,7 @@
 // Faults of processes and whole machines.
 #include <fmt/format.h>
 
+#include "compat-tests/faults/simulation/clients/response_checks.h"
 #include "compat-tests/faults/simulation/faults/fault.h"
 
 namespace muir::simulation {
@@ -12,7 +13,7 @@ bool crash(Fault& fault, Node& node, bool loses_power) {
   if (!node.is_running() || !(loses_records ? fault.try_loss(node) : fault.try_crash(node))) return false;
   fault.begin(node.process().name() + (loses_power ? " loses power" : " is killed"));
   if (loses_power) {
-    node.cut_power();
+    fault.cut_power(node);
   } else {
     node.process().kill();
   }
@@ -84,6 +85,7 @@ void jump_clock(Fault& fault) {
   const Duration jump = fault.random.between(-most, most);
   fault.begin(fmt::format("{} by {:.1f} s", machine.name, in_seconds(jump)));
   machine.clock_error += jump;
+  has_wrong_clock = true;
   fault.last();
   machine.clock_error -= jump;
 }

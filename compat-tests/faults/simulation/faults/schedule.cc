@@ -10,6 +10,7 @@ namespace muir::simulation {
 namespace {
 
 constexpr Duration kHealingMax = 120s;
+constexpr Duration kFillingTime = 5s;  // The logs get some segments before the first loss.
 
 std::vector<FaultKind> draw_kinds(Random& random) {
   const std::vector<FaultKind> families[] = {process_faults(), network_faults(), disk_faults(), operations()};
@@ -45,6 +46,22 @@ Schedule Schedule::draw_dense(Random random, const std::vector<FaultKind>& speci
     const FaultKind kind = random.pick(kinds);
     schedule.entries.push_back({static_cast<int>(schedule.entries.size()) + 1, after, kind, Random(random.next())});
   }
+  return schedule;
+}
+
+Schedule Schedule::draw_free(Random random, const std::vector<FaultKind>& special) {
+  Schedule schedule = draw(random.branch("ordinary"), special);
+  std::vector<FaultKind> kinds;
+  for (int left = random.between(1, 4); left > 0; --left) {
+    const auto family = random.percent(75) ? file_losses() : mistakes();
+    kinds.push_back(random.pick(family));
+  }
+  for (Entry& entry : schedule.entries) {
+    if (random.percent(50)) entry.kind = random.pick(kinds);
+    entry.after += kFillingTime;
+  }
+  schedule.length += kFillingTime;
+  schedule.has_short_faults = random.percent(50);
   return schedule;
 }
 

@@ -22,6 +22,9 @@ struct Schedule {
   // The same with about three times as many faults, which are shorter.
   static Schedule draw_dense(Random random, const std::vector<FaultKind>& special);
 
+  // The same with losses of files and mistakes of the operator in place of every second fault.
+  static Schedule draw_free(Random random, const std::vector<FaultKind>& special);
+
   // Returns when all faults have ended.
   void run(Cluster& cluster) const;
 

@@ -23,4 +23,20 @@ bool request_unclean_elections(Fault& fault, const PartitionFilter& is_wanted) {
   return true;
 }
 
+void keep_electing_after_new_disks(Cluster& cluster, Random random) {
+  constexpr int kQuietSeconds = 15;  // Longer than a session, and than the pauses before new connections.
+  Fault fault(cluster, random, "the operator");
+  const auto is_back = [&cluster](Node& node) {
+    return node.is_running() && (!node.is_broker() || cluster.image->cluster.is_active(node.id()));
+  };
+  const auto has_no_candidate = [](const Uuid& /*id*/, PartitionId /*index*/,
+                                   const server::PartitionRegistration& partition) {
+    return partition.isr.empty() && partition.elr.empty() && partition.last_known_elr.empty();
+  };
+  for (int seconds = 0;; sleep_for(1s)) {
+    seconds = std::ranges::all_of(cluster.nodes, is_back) ? seconds + 1 : 0;
+    if (seconds > kQuietSeconds) request_unclean_elections(fault, has_no_candidate);
+  }
+}
+
 }  // namespace muir::simulation

@@ -12,4 +12,8 @@ using PartitionFilter = std::function<bool(const Uuid& topic_id, PartitionId, co
 // Returns false if there are none.
 bool request_unclean_elections(Fault& fault, const PartitionFilter& is_wanted);
 
+// Requests an election for each partition whose last leader has got a new disk, when all brokers run
+// (docs/operate/elections.md).
+void keep_electing_after_new_disks(Cluster& cluster, Random random);
+
 }  // namespace muir::simulation

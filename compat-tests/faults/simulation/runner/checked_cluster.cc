@@ -25,12 +25,18 @@ void CheckedCluster::start_probes() {
       this_process().start_thread([this, &one] { keep_checking_readiness(*this, one); });
 }
 
+void CheckedCluster::check_repairs() {
+  read_all_replicas(*this, random_.branch("repairs"));
+  wait_until_whole();
+  if (random_.branch("cuts").percent(10)) probe_.check_during_cut(random_.branch("cut"));
+}
+
 void CheckedCluster::finish() {
   wait_until_whole();
-  const CommittedEnds committed = invariants_.committed();
+  const CommittedEnds before_stop = invariants_.committed();
   stop();
   for (Node& one : nodes) one.cut_power();
-  compare_stored_logs(*this, committed);
+  compare_stored_logs(*this, before_stop);
 }
 
 }  // namespace muir::simulation

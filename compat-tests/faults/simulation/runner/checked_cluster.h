@@ -13,6 +13,8 @@ class CheckedCluster : public Cluster {
   void start_checked();
   // Starts the clients that check time bounds, as threads of the calling process.
   void start_probes();
+  // After free faults: has all damage repaired, and sometimes checks the time bounds during a cut.
+  void check_repairs();
   // Stops the healed cluster, and compares the files of its replicas.
   void finish();
 

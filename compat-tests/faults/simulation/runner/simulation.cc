@@ -8,6 +8,7 @@
 #include "compat-tests/faults/simulation/checks/stored_objects.h"
 #include "compat-tests/faults/simulation/cluster/tiered_store.h"
 #include "compat-tests/faults/simulation/faults/schedule.h"
+#include "compat-tests/faults/simulation/faults/unclean_elections.h"
 #include "compat-tests/faults/simulation/runner/link_operator.h"
 #include "compat-tests/faults/simulation/system/heap.h"
 #include "compat-tests/faults/simulation/system/journal.h"
@@ -21,7 +22,7 @@ namespace {
 constexpr Duration kSimulationMax = 30min;
 constexpr Duration kLinkedFaultsLength = 25s;
 constexpr std::uint64_t kFirstDenseSeed = 10'000'000'000;
-constexpr std::uint64_t kFirstLossSeed = 2 * kFirstDenseSeed;
+constexpr std::uint64_t kFirstFreeSeed = 2 * kFirstDenseSeed;
 constexpr int kFaultsOfOneClusterMax = 1000;  // The numbers of those at the destination of a link are higher.
 
 struct WorkloadKind {
@@ -46,8 +47,15 @@ constexpr WorkloadKind kLinkedWorkloadKinds[] = {
     {"compaction", log_cleanup, 15}, {"groups", consumer_groups, 40},         {"shares", share_groups, 20},
     {"streams", streams_groups, 10}};
 
+constexpr WorkloadKind kFreeWorkloadKinds[] = {{"keyed", keyed_transactions, 40}, {"single", single_replicas, 15}};
+
+bool has_free_faults(const Scenario& scenario) {
+  return scenario.seed / kFirstDenseSeed == kFirstFreeSeed / kFirstDenseSeed;
+}
 bool has_tiering(const Scenario& scenario) { return is_tiered(scenario.seed % kFirstDenseSeed); }
-bool has_link(const Scenario& scenario) { return is_linked(scenario.seed % kFirstDenseSeed); }
+bool has_link(const Scenario& scenario) {
+  return !has_free_faults(scenario) && is_linked(scenario.seed % kFirstDenseSeed);
+}
 
 Schedule with_chosen_faults(Schedule schedule, const Scenario& scenario) {
   if (has_link(scenario)) schedule.length = kLinkedFaultsLength;
@@ -61,9 +69,8 @@ Schedule with_chosen_faults(Schedule schedule, const Scenario& scenario) {
 // A switch seldom succeeds while both clusters have faults, so some sources have none.
 Schedule schedule_of(const Scenario& scenario) {
   const Random random = Random(scenario.seed).branch("faults");
-  if (scenario.seed / kFirstDenseSeed == kFirstLossSeed / kFirstDenseSeed)
-    return with_chosen_faults(Schedule::draw(random, file_losses()), scenario);
-  const auto draw = scenario.seed < kFirstDenseSeed ? Schedule::draw : Schedule::draw_dense;
+  auto draw = scenario.seed < kFirstDenseSeed ? Schedule::draw : Schedule::draw_dense;
+  if (has_free_faults(scenario)) draw = Schedule::draw_free;
   Schedule schedule = draw(random, has_tiering(scenario) ? tiering_faults() : std::vector<FaultKind>());
   if (has_link(scenario) && random.branch("healthy source").percent(40)) schedule.entries.clear();
   return with_chosen_faults(std::move(schedule), scenario);
@@ -86,6 +93,7 @@ class Simulation {
         destination_schedule_(destination_schedule_of(scenario)),
         context_{cluster_.bootstrap_of_applications(), cluster_.broker_addresses(kSaslPort),
                  cluster_.broker_addresses()} {
+    if (has_free_faults(scenario)) prepare_free_faults();
     if (has_tiering(scenario)) cluster_.layout.store = std::make_shared<Disk>();
     if (has_link(scenario)) link_.emplace(cluster_, context_, random_.branch("link"));
   }
@@ -99,6 +107,8 @@ class Simulation {
     if (link_) link_->begin(destination_schedule_);
     schedule_.run(cluster_);
     if (link_) link_->await_promotion();
+    if (cluster_.layout.has_free_faults)
+      this_process().start_thread([this] { keep_electing_after_new_disks(cluster_, random_.branch("elections")); });
     context_.is_stopping = true;
     for (const auto& socket : network().sockets_of(probing_->machine()))
       if (socket->is_silenced()) socket->abort(ECONNRESET);
@@ -107,6 +117,7 @@ class Simulation {
     note_in_timeline("the cluster is whole");
     is_healed_ = true;
     for (Process* const application : applications_) application->wait_for_exit();
+    if (cluster_.layout.has_free_faults) cluster_.check_repairs();
     probing_->kill();
     if (cluster_.layout.store) check_deletion_of_objects(cluster_, random_.branch("deletion"));
     if (random_.branch("idle").percent(3)) check_resource_levels(link_ ? link_->destination : cluster_);
@@ -115,6 +126,15 @@ class Simulation {
   }
 
  private:
+  void prepare_free_faults() {
+    cluster_.layout.has_free_faults = true;
+    Settings& settings = cluster_.layout.common;
+    settings["muir.election.replica.wait.ms"] = settings["initial.broker.registration.timeout.ms"] = "600000";
+    settings["replica.selector.class"] = "org.apache.kafka.common.replica.RackAwareReplicaSelector";
+    if (random_.branch("scrubbing").percent(25)) settings["muir.log.scrub.interval.ms"] = "10000";
+    context_.racks = cluster_.broker_addresses();
+  }
+
   void choose_workloads() {
     const bool has_store = cluster_.layout.store != nullptr;
     if (has_store) {
@@ -122,7 +142,12 @@ class Simulation {
         cluster_.layout.common[key] = value;
       context_.tiered_topic = draw_tiered_topic_settings(random_.branch("tiered topic"));
     }
-    for (const WorkloadKind& kind : kWorkloadKinds) {
+    std::vector<WorkloadKind> kinds(std::begin(kWorkloadKinds), std::end(kWorkloadKinds));
+    if (cluster_.layout.has_free_faults) {
+      std::erase_if(kinds, [](const WorkloadKind& kind) { return kind.create == feature_upgrade; });
+      kinds.insert(kinds.end(), std::begin(kFreeWorkloadKinds), std::end(kFreeWorkloadKinds));
+    }
+    for (const WorkloadKind& kind : kinds) {
       Random random = random_.branch(kind.name);
       if (!random.percent(has_store ? kind.percent_of_tiered_seeds : kind.percent_of_seeds)) continue;
       if (std::ranges::any_of(workloads_, [&](const auto& one) { return one.first == kind.excluded_by; })) continue;

@@ -133,6 +133,21 @@ Outcome Disk::sync_all() {
   return store(dirty, last_change_);
 }
 
+InodePtr copy_of(const Inode& inode) {
+  const auto copy = std::make_shared<Inode>();
+  copy->is_directory = inode.is_directory;
+  copy->modified = inode.modified;
+  copy->contents.write(0, inode.contents.cached());
+  copy->contents.store(copy->contents.unsynced_changes());
+  for (const auto& [name, entry] : inode.entries) copy->entries[name] = copy_of(*entry);
+  return copy;
+}
+
+void Disk::restore(const Inode& root) {
+  root_ = copy_of(root);
+  uncommitted_.clear();
+}
+
 void Disk::lose_power() {
   Random& random = scheduler().random;
   const std::uint64_t last_kept = uncommitted_.empty() ? 0 : random.pick(uncommitted_).change;

@@ -30,6 +30,9 @@ struct Inode {
 
 using InodePtr = std::shared_ptr<Inode>;
 
+// Returns a copy of a file or a directory as a program sees it.  All of the copy is on stable storage.
+InodePtr copy_of(const Inode& inode);
+
 // The faults that a disk has now.  They are counts, because faults overlap.
 struct DiskFaults {
   int slow = 0;
@@ -64,6 +67,8 @@ class Disk {
   Outcome sync_all();
 
   void lose_power();
+  // Replaces all files by copies of those in the directory `root`.  No process uses the disk.
+  void restore(const Inode& root);
   // Returns all files by their paths.
   std::map<std::string, InodePtr> files() const;
 

@@ -15,12 +15,13 @@ namespace {
 // Idempotent producers, one plain producer and two consumers of one topic.  Each record is in the log once, in order.
 class IdempotentProducersWorkload final : public Workload {
  public:
-  IdempotentProducersWorkload(const WorkloadContext& context, Random random)
+  IdempotentProducersWorkload(const WorkloadContext& context, Random random, const char* topic, std::int16_t replicas)
       : context_(context),
+        replicas_(replicas),
         random_(random),
         client_(new_client()),
         plain_producer_(new_client()),
-        topic_(new_topic_history(kTopic, random_.between(1, 4))) {
+        topic_(new_topic_history(topic, random_.between(1, 4))) {
     int fetch_version_min = 4;
     for (int number = random_.between(3, 4); number > 0; --number) {
       const auto codec = static_cast<wire::CompressionType>(random_.percent(50) ? 0 : random_.between(1, 4));
@@ -28,8 +29,10 @@ class IdempotentProducersWorkload final : public Workload {
       producers_.emplace_back(new_client(), topic_, fmt::format("producer-{}", number), codec);
     }
     for (const bool uses_sessions : {false, true})
-      readers_.emplace_back(new_client(), topic_,
-                            LiveReader::Options{.uses_sessions = uses_sessions, .version_min = fetch_version_min});
+      readers_.emplace_back(
+          new_client(), topic_,
+          LiveReader::Options{
+              .uses_sessions = uses_sessions, .version_min = fetch_version_min, .racks = context.racks});
     for (PartitionHistory& history : topic_) {
       listed_.emplace_back(history).is_from_copy = [&link = context.link](std::int32_t epoch) {
         return link && link->is_committed() && epoch < server::LinkChange::kReleaseEpochs;
@@ -44,7 +47,11 @@ class IdempotentProducersWorkload final : public Workload {
     if (random_.percent(15)) settings["flush.messages"] = "1";
     if (random_.percent(15)) settings["compression.type"] = random_.one_of({"uncompressed", "snappy", "lz4"});
     if (random_.percent(15)) settings["message.timestamp.type"] = "LogAppendTime";
-    client_.create_topic(kTopic, static_cast<std::int32_t>(topic_.size()), context_.with_tiering(settings));
+    const std::string& name = topic_.front().name().topic;
+    const auto partitions = static_cast<std::int32_t>(topic_.size());
+    if (replicas_ > 0)
+      client_.insist("create " + name, [&] { return client_.try_create_topic(name, partitions, settings, replicas_); });
+    client_.create_topic(name, partitions, context_.with_tiering(settings));
     for (IdempotentProducer& producer : producers_) {
       producer.client().insist("get a producer id", [&] { return producer.initialize(); });
       add_producer_id(producer.id());
@@ -77,8 +84,6 @@ class IdempotentProducersWorkload final : public Workload {
   }
 
  private:
-  static constexpr const char* kTopic = "idempotent";
-
   ClusterClient new_client() { return {context_.bootstrap, Random(random_.next())}; }
 
   bool produce_plain_records() {
@@ -100,6 +105,7 @@ class IdempotentProducersWorkload final : public Workload {
   }
 
   const WorkloadContext& context_;
+  const std::int16_t replicas_;  // -1 is the default.
   Random random_;
   ClusterClient client_;
   ClusterClient plain_producer_;
@@ -113,7 +119,11 @@ class IdempotentProducersWorkload final : public Workload {
 }  // namespace
 
 WorkloadPtr idempotent_producers(const WorkloadContext& context, Random random) {
-  return std::make_unique<IdempotentProducersWorkload>(context, random);
+  return std::make_unique<IdempotentProducersWorkload>(context, random, "idempotent", -1);
+}
+
+WorkloadPtr single_replicas(const WorkloadContext& context, Random random) {
+  return std::make_unique<IdempotentProducersWorkload>(context, random, "single", 1);
 }
 
 }  // namespace muir::simulation

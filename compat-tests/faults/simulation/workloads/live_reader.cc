@@ -22,7 +22,10 @@ bool LiveReader::poll() {
   const PartitionName& partition = random.pick(topic_).name();
   std::int64_t& position = positions_[partition.index];
   if (random.percent(5)) position = random.between(0, static_cast<int>(position));
-  return fetch_from_leader_of(partition);
+  if (!options_.racks.empty()) rack_ = fmt::format("rack-{}", random.below(options_.racks.size()) + 1);
+  const bool has_succeeded = fetch_from_leader_of(partition);
+  rack_.clear();
+  return preferred_replica_ < 0 ? has_succeeded : fetch_from_leader_of(partition);
 }
 
 void LiveReader::catch_up() {
@@ -46,8 +49,13 @@ bool LiveReader::fetch_from_leader_of(const PartitionName& partition) {
   for (std::int32_t index = 0; index < std::ssize(topic_); ++index) {
     if (index == partition.index || client_.leader(partition.topic, index) == leader) wanted[index] = positions_[index];
   }
-  Session& session = sessions_[leader->address().to_string()];
-  const auto response = leader->call<wire::FetchResponse>(request_for(wanted, session, topic_id), version_);
+  Connection* broker = leader;
+  if (const std::int32_t replica = std::exchange(preferred_replica_, -1); replica > 0) {
+    const server::NodeAddress& address = options_.racks.at(static_cast<std::size_t>(replica - 1));
+    broker = &client_.connection_to(address.host, address.port);
+  }
+  Session& session = sessions_[broker->address().to_string()];
+  const auto response = broker->call<wire::FetchResponse>(request_for(wanted, session, topic_id), version_);
   if (response && response->session_id != 0 && response->error_code == wire::ErrorCode::NONE) {
     session = {response->session_id, session.epoch + 1, wanted};
   } else {
@@ -64,6 +72,7 @@ wire::FetchRequest LiveReader::request_for(const Positions& wanted, const Sessio
                              .isolation_level = static_cast<std::int8_t>(options_.isolation),
                              .session_id = session.id,
                              .session_epoch = options_.uses_sessions ? session.epoch : -1};
+  if (version_ >= 11) request.rack_id = rack_;
   wire::FetchRequest::FetchTopic changed{.topic = topic_.front().name().topic, .topic_id = topic_id};
   for (const auto& [index, offset] : wanted) {
     if (session.positions.contains(index) && session.positions.at(index) == offset) continue;
@@ -100,6 +109,7 @@ bool LiveReader::consume(const wire::FetchResponse::PartitionData& fetched) {
   const std::string name = history.name().to_string();
   if (fetched.error_code == wire::ErrorCode::OFFSET_OUT_OF_RANGE) out_of_range_.push_back(history.name());
   if (!check_success(fetched.error_code, "Fetch", name, {wire::ErrorCode::OFFSET_OUT_OF_RANGE})) return false;
+  preferred_replica_ = std::max(preferred_replica_, fetched.preferred_read_replica);
   std::int64_t& position = positions_[fetched.partition_index];
   LogRange range{.isolation = options_.isolation, .start_offset = position};
   range.records = decode_batches(fetched, position, name);

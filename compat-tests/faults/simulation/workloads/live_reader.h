@@ -19,6 +19,7 @@ class LiveReader {
     bool uses_sessions = false;
     int version_min = 4;                                                    // Applies to Fetch.
     std::function<void(const PartitionHistory&, const Record&)> on_record;  // Optional.
+    std::vector<server::NodeAddress> racks;                                 // As in WorkloadContext.
   };
 
   // `topic` outlives the reader.
@@ -53,6 +54,8 @@ class LiveReader {
   std::int32_t partition_bytes_max_;
   std::int32_t wait_ms_;
   Positions positions_;
+  std::string rack_;
+  std::int32_t preferred_replica_ = -1;  // The broker that the last response has named (KIP-392).
   std::vector<PartitionName> out_of_range_;
   std::map<std::string, Session> sessions_;  // By the address of the broker.
 };

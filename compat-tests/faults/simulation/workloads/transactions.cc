@@ -81,7 +81,10 @@ class TransactionsWorkload final : public Workload {
     const auto on_record = [this](const PartitionHistory& partition, const Record& record) {
       history_.add_committed_read(partition, record);
     };
-    return {.isolation = IsolationLevel::read_committed, .uses_sessions = random_.percent(50), .on_record = on_record};
+    return {.isolation = IsolationLevel::read_committed,
+            .uses_sessions = random_.percent(50),
+            .on_record = on_record,
+            .racks = context_.racks};
   }
 
   void restart_writers() {

@@ -27,6 +27,8 @@ struct WorkloadContext {
   Settings tiered_topic;                            // Empty without tiered storage.
   std::optional<Link> link;                         // `bootstrap` then has its proxies, and `brokers` its source.
 
+  std::vector<server::NodeAddress> racks;  // The broker of "rack-1" and so on.  Empty without racks.
+
   // Returns the settings of a topic that is tiered if the cluster is.
   Settings with_tiering(Settings own) const {
     own.insert(tiered_topic.begin(), tiered_topic.end());
@@ -55,6 +57,8 @@ class Workload {
 using WorkloadPtr = std::unique_ptr<Workload>;
 
 WorkloadPtr idempotent_producers(const WorkloadContext& context, Random random);
+WorkloadPtr single_replicas(const WorkloadContext& context, Random random);
+WorkloadPtr keyed_transactions(const WorkloadContext& context, Random random);
 WorkloadPtr transactions(const WorkloadContext& context, Random random);
 WorkloadPtr log_cleanup(const WorkloadContext& context, Random random);
 WorkloadPtr tiered_topics(const WorkloadContext& context, Random random);
