@@ -132,6 +132,13 @@ TEST_F(LostFiles, ASegmentThatOverlapsTheNextOnesIsCutBack) {
   }
 }
 
+TEST_F(LostFiles, ADamagedEpochIsCorrectedAlsoAfterARebuild) {
+  lose(6, kIndexSuffix);
+  flip(path_of(6, kLogSuffix), wire::kBatchMagicAt - 2);
+  open(true);
+  expect_intact();
+}
+
 TEST_F(LostFiles, ATruncationIntoAGapEndsTheLogBeforeIt) {
   lose(6);
   open(true);

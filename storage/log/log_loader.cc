@@ -313,6 +313,7 @@ Result<RecoveryRules> LogLoader::rules_after_crash(std::size_t index) {
   RecoveryRules rules{.may_cut = params_.may_cut, .fills_gaps = params_.finds_gaps};
   if (params_.keeps_synced_records) rules.synced_end = params_.recovery_point;
   if (index + 1 == log_.segments.size()) {
+    rules.distrusts_any_last_gap = params_.finds_gaps && !log_.config.cleanup_compact;
     rules.distrusts_last_gap = params_.finds_gaps || (params_.has_other_copy && !log_.config.cleanup_compact);
     return rules;
   }

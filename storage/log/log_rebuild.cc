@@ -71,6 +71,7 @@ Task<Result<void>> LogRebuild::rebuild(std::size_t index) {
   Result<void> done = ok();
   if (!recovered) done = co_await split_at_damage(index, producers_.end_offset());
   if (!done) co_return done;
+  segment->forget_verified();  // Only readers check the leader epochs.
   if (segment == log_.segments.active()) co_return co_await segment->open_for_append();
   for (LogGap& gap : log_.gaps)
     if (gap.end == end_offset_of(index)) gap.begin = producers_.end_offset();

@@ -105,6 +105,7 @@ class NeighbourCheck {
   bool is_misplaced(const BatchHeader& header, std::optional<Offset> next_base) const {
     if (next_base) return has_raised_base_offset(header, end_offset_, *next_base);
     const auto difference = static_cast<std::uint64_t>(header.base_offset.value ^ end_offset_.value);
+    if (rules_.distrusts_any_last_gap && !has_gap_) return difference != 0;
     return rules_.distrusts_last_gap && (rules_.fills_gaps || !has_gap_) && std::has_single_bit(difference);
   }
 

@@ -11,6 +11,7 @@ struct RecoveryRules {
   bool may_cut = false;
   // The last batch counts as damaged if one flipped bit of its base offset explains the only gap in the segment.
   bool distrusts_last_gap = false;
+  bool distrusts_any_last_gap = false;     // The same for any number of bits.
   std::optional<Offset> next_base_offset;  // Both describe the start of the next segment, if they are known.
   std::optional<Epoch> next_epoch;
   Offset synced_end{0};     // Damage below it is no torn write, so the intact batches after it stay (synced_damage.h).

@@ -89,6 +89,8 @@ Task<Result<std::uint32_t>> walk_batches(storage::FilePtr file, std::uint32_t si
     if (!checked && !storage::is_damage(checked.error())) co_return checked.error();
     const storage::BatchHeader& header = (*batch)->header;
     if (!checked || header.base_offset != end.offset || header.leader_epoch < end.epoch) co_return intact_bytes;
+    // Each epoch begins with a control batch.  A damaged one would make this log win elections.
+    if (Epoch{0} < end.epoch && end.epoch < header.leader_epoch && !header.is_control()) co_return intact_bytes;
     end = {header.last_offset() + 1, header.leader_epoch};
     intact_bytes = (*batch)->end_position();
   }

@@ -75,8 +75,8 @@ bool GapRepair::add_batches(const OtherReplicas::Fetched& fetched, Piece& piece)
   ByteView rest = fetched.batches;
   for (auto batch = wire::BatchView::parse(rest); batch; batch = wire::BatchView::parse(rest)) {
     if (is_compacted && gap_.end <= batch->base_offset()) piece.end = gap_.end;
-    if (batch->last_offset() < piece.end || !log_->gaps().lies_in(gap_, *batch)) return false;
-    if (!is_of_this_log(*batch, fetched.high_watermark)) break;
+    if (batch->last_offset() < piece.end || gap_.end <= batch->base_offset()) return false;
+    if (!log_->gaps().lies_in(gap_, *batch) || !is_of_this_log(*batch, fetched.high_watermark)) break;
     if (piece.batches.empty() && !is_compacted) piece.begin = piece.end = batch->base_offset();
     if (batch->base_offset() != piece.end && !is_compacted) return false;
     if (!piece.batches.empty() && batch->last_offset() - piece.begin > std::numeric_limits<std::int32_t>::max())

@@ -88,7 +88,7 @@ Result<void> LogLoading::run() {
   for (std::thread& thread : threads) thread.join();
 
   for (Dir& dir : dirs_) {
-    if (!dir.failure) lower_recovery_points(dir);
+    if (!dir.failure) correct_recovery_points(dir);
     dir.managed->may_be_clean = !dir.failure;
     if (!dir.failure) continue;
     give_up(dir);
@@ -103,8 +103,9 @@ Result<void> LogLoading::run() {
 
 // A log that ends below its recovery point, as after a truncation into a batch, gets other records there, which are not
 // synced: a crash should find the checkpoint lowered.  If the disk is full, the syncs of its rolls protect the log.
-void LogLoading::lower_recovery_points(Dir& dir) {
-  if (!dir.has_lower_recovery_points) return;
+void LogLoading::correct_recovery_points(Dir& dir) {
+  if (dir.changed_recovery_points.empty()) return;
+  for (const auto& [name, offset] : dir.changed_recovery_points) dir.checkpoints.recovery_points[name] = offset;
   const auto written =
       dir.managed->open->write_checkpoint(storage::kRecoveryPointCheckpoint, dir.checkpoints.recovery_points)
           .run_inline();
@@ -241,11 +242,14 @@ Result<void> LogLoading::open(Dir& dir, const storage::FoundPartition& found, co
     const auto closed = close_gap(manager_.disk_, *opened.log);
     if (!closed) return closed;
   }
+  // After a crash, a gap above the recovery point would end the log.
+  const bool has_gap = opened.log->gaps().first().has_value();
+  if (const auto flushed = has_gap ? opened.log->flusher().flush().run_inline() : ok(); !flushed) return flushed;
   const std::lock_guard guard(mutex_);
+  if (has_gap) dir.changed_recovery_points[{found.name.topic, found.name.partition}] = opened.log->recovery_point();
   const auto point = dir.checkpoints.recovery_points.find({found.name.topic, found.name.partition});
   if (point != dir.checkpoints.recovery_points.end() && opened.log->recovery_point() < point->second) {
-    point->second = opened.log->recovery_point();
-    dir.has_lower_recovery_points = true;
+    dir.changed_recovery_points[point->first] = opened.log->recovery_point();
   }
   tell_recovery(dir, *opened.log);
   ++dir.managed->partitions;
@@ -291,6 +295,19 @@ Result<void> LogLoading::resolve(const PartitionKey& key, OpenedLog second) {
 // The log that a future one was copied from is gone, with its directory: the copy is the best there is.  Where a
 // directory is merely offline the original may come back, and has more.
 Result<void> LogLoading::promote_abandoned() {
+  // A future log beside its original is from a backup that was taken during the move.
+  for (auto next = manager_.futures_.begin(); next != manager_.futures_.end();) {
+    const auto future = next++;
+    const auto original = manager_.loaded_.find(future->first);
+    const std::string path = future->second.log->directory();
+    if (original == manager_.loaded_.end() ||
+        LogManager::dir_of(original->second.log->directory()) != LogManager::dir_of(path))
+      continue;
+    manager_.futures_.erase(future);
+    const Dir dir{manager_.find(LogManager::dir_of(path))};
+    --dir.managed->partitions;
+    if (const auto kept = make_stray(dir, {path, parsed_name_of(path)}); !kept) return kept;
+  }
   if (manager_.has_offline_dirs()) return ok();
   std::vector<PartitionKey> abandoned;
   for (const auto& [key, future] : manager_.futures_)

@@ -30,8 +30,8 @@ class LogLoading {
     std::uint64_t bytes_recovered = 0;
     Instant began{};
     Instant told_at{};
-    bool knows_recovery_points = false;      // Their checkpoint is readable.  It may have no entries.
-    bool has_lower_recovery_points = false;  // Than the checkpoint says.
+    bool knows_recovery_points = false;                 // Their checkpoint is readable.  It may have no entries.
+    storage::OffsetCheckpoint changed_recovery_points;  // Than the checkpoint says.
     Error failure;
   };
 
@@ -43,7 +43,7 @@ class LogLoading {
   Result<void> open(Dir& dir, const storage::FoundPartition& found, const PartitionKey& key);
   bool is_unfinished(const storage::FoundPartition& found) const;
   Result<void> make_stray(const Dir& dir, const storage::FoundPartition& found);
-  void lower_recovery_points(Dir& dir);
+  void correct_recovery_points(Dir& dir);
   void give_up(Dir& dir);
   bool is_in_assigned_dir(const PartitionKey& key, const storage::Log& log) const;
   Result<void> resolve(const PartitionKey& key, OpenedLog second);

@@ -96,6 +96,7 @@ class FileDamage {
   bool leaves_a_trace(const std::string& path) const {
     const std::string directory = directory_of(path);
     const std::string inventory = directory + std::string(storage::kSegmentInventoryFile);
+    if (path.ends_with(".swap")) return false;  // It is not listed yet.
     if (path == inventory)
       return std::ranges::none_of(node_.damaged_paths,
                                   [&](const std::string& other) { return other.starts_with(directory); });
@@ -150,6 +151,7 @@ void revert_disks(Fault& fault, Node& node, const Backup& old) {
     fault.begin(fmt::format("{} of {} is {}", name, node.machine().name, empties ? "empty" : "old"));
     Inode restored = empties ? Inode{.is_directory = true} : *root;
     restored.entries["meta.properties"] = identity;
+    if (keeps_metadata) restored.entries.erase(kMetadataDirectory);
     if (keeps_metadata && disk.find(kMetadataDirectory))
       restored.entries[kMetadataDirectory] = disk.find(kMetadataDirectory);
     disk.restore(restored);
