@@ -3,6 +3,7 @@
 #include <chrono>
 
 #include "server/kraft/controller/decide_context.h"
+#include "server/kraft/controller/record_batch.h"
 #include "server/metadata/partition_key.h"
 
 namespace muir::server {

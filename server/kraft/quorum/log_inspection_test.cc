@@ -77,14 +77,10 @@ class DamagedMetadataLog : public testing::TestWithParam<Stop> {
 
 TEST_P(DamagedMetadataLog, IsRefusedForAnyByteOfABatchThatMatters) {
   stop();
-  constexpr std::size_t kEpochBegin = 12, kEpochEnd = 16;
   for (const std::string& path : segments()) {
     const std::size_t size = disk().content(path).size();
     for (const std::size_t batch : {size - 3 * batch_bytes_, size - batch_bytes_}) {
       for (std::size_t byte = 0; byte < batch_bytes_; ++byte) {
-        // No checksum covers the epoch.  A wrong one shows only by the batch that follows.
-        const bool is_last = path == segments().back() && batch == size - batch_bytes_;
-        if (is_last && kEpochBegin <= byte && byte < kEpochEnd) continue;
         SCOPED_TRACE(testing::Message() << path << " at " << batch + byte);
         disk().flip_bit(path, batch + byte, 0);
         ASSERT_NO_FATAL_FAILURE(expect_refusal("has no intact batch at position"));

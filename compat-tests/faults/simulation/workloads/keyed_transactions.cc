@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <set>
 
 #include "compat-tests/faults/simulation/clients/response_checks.h"
