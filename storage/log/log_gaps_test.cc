@@ -139,6 +139,22 @@ TEST_F(LostFiles, ADamagedEpochIsCorrectedAlsoAfterARebuild) {
   expect_intact();
 }
 
+TEST_F(LostFiles, ADamagedOffsetDoesNotConfirmAnotherOne) {
+  flip(path_of(18, kLogSuffix), 5);
+  flip(path_of(18, kLogSuffix), testing::make_batch({.records = 2}).size() + 4);
+  open();
+  EXPECT_EQ(log->gaps().first(), (LogGap{Offset{18}, Offset{21}}));
+}
+
+TEST_F(LostFiles, ACopiedLastBatchAfterAGapOfCompactionSurvivesACrash) {
+  config.cleanup_compact = true;
+  open(true);
+  ASSERT_TRUE(replicate(testing::make_batch({.records = 1, .base_offset = 26, .leader_epoch = 0})));
+  log.reset();
+  open();
+  EXPECT_EQ(log->log_end_offset(), Offset{27});
+}
+
 TEST_F(LostFiles, ATruncationIntoAGapEndsTheLogBeforeIt) {
   lose(6);
   open(true);
@@ -270,7 +286,7 @@ TEST_F(LostFiles, AnOldMarkOfACleanStopDoesNotVouchForLaterRecords) {
 TEST_F(LostFiles, ADamagedOffsetOfTheLastBatchDoesNotPassForCompaction) {
   config.cleanup_compact = true;
   flip(path_of(18, kLogSuffix),
-       2 * testing::make_batch({.records = 2}).size() + testing::make_marker(7, 0, true, 0).size() + 6);
+       2 * testing::make_batch({.records = 2}).size() + testing::make_marker(7, 0, true, 0).size() + 5);
   open();
   EXPECT_EQ(log->log_end_offset(), Offset{23});
 }

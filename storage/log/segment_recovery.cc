@@ -103,10 +103,14 @@ class NeighbourCheck {
   }
 
   bool is_misplaced(const BatchHeader& header, std::optional<Offset> next_base) const {
-    if (next_base) return has_raised_base_offset(header, end_offset_, *next_base);
+    constexpr std::uint64_t kRareGapMin = 4096;  // Compaction often leaves smaller gaps that look like one flipped bit.
     const auto difference = static_cast<std::uint64_t>(header.base_offset.value ^ end_offset_.value);
-    if (rules_.distrusts_any_last_gap && !has_gap_) return difference != 0;
-    return rules_.distrusts_last_gap && (rules_.fills_gaps || !has_gap_) && std::has_single_bit(difference);
+    const bool looks_flipped = rules_.distrusts_last_gap && std::has_single_bit(difference);
+    const bool is_unconfirmed =
+        !next_base || (rules_.distrusts_any_last_gap && !has_gap_ && *next_base != header.last_offset() + 1);
+    if (rules_.fills_gaps && looks_flipped && kRareGapMin <= difference && is_unconfirmed) return true;
+    if (next_base) return has_raised_base_offset(header, end_offset_, *next_base);
+    return !has_gap_ && (rules_.fills_gaps ? rules_.distrusts_any_last_gap && difference != 0 : looks_flipped);
   }
 
   const FilePtr file_;
