@@ -11,9 +11,9 @@ using enum Fate;
 // A subscription to the metrics of clients (KIP-714).  Columns: name, type, default, rule, importance, scope, fate,
 // note, sample, internal.
 constexpr ConfigKey kClientMetricsKeys[] = {
-    {"interval.ms", INT, "300000", any_value(), MEDIUM, cluster_wide, waiting},
-    {"match", LIST, "", distinct_list(), MEDIUM, cluster_wide, waiting},
-    {"metrics", LIST, "", distinct_list(), MEDIUM, cluster_wide, waiting},
+    {"interval.ms", INT, "300000", any_value(), MEDIUM, cluster_wide, honoured},
+    {"match", LIST, "", distinct_list(), MEDIUM, cluster_wide, honoured},
+    {"metrics", LIST, "", distinct_list(), MEDIUM, cluster_wide, honoured},
 };
 
 }  // namespace

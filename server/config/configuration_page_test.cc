@@ -9,7 +9,7 @@ namespace muir::server {
 namespace {
 
 constexpr const char* kPage = "docs/reference/configuration.md";
-constexpr const char* kMark = "<!-- generated below: MUIR_WRITE_DOCS=1 build/asan/server_config_test -->\n";
+constexpr const char* kMark = "<!-- generated below: MUIR_WRITE_DOCS=1 build/server_config_test -->\n";
 
 // The page is written by hand down to the mark and by the tables below it.
 TEST(ConfigurationPage, SaysWhatTheTablesSay) {

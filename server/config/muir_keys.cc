@@ -129,9 +129,7 @@ constexpr ConfigKey kMuirKeys[] = {
      "A port that serves only `/metrics`, without TLS and authentication, as the JMX exporter does: "
      "`http://[HOST]:PORT`. Without a host it is on all interfaces. The metrics name all topics and groups."},
     {"muir.properties.encoding", STRING, "ISO-8859-1", one_of_ignoring_case("ISO-8859-1,UTF-8"), MEDIUM, read_only,
-     honoured,
-     "How letters in this file that are not ASCII are read. Kafka reads ISO-8859-1; the first release of Muir read "
-     "UTF-8."},
+     honoured, "How letters in this file that are not ASCII are read. Kafka reads ISO-8859-1."},
     {"muir.proxy.protocol.listeners", LIST, "", any_value(), MEDIUM, read_only, honoured,
      "The listeners on which every connection must begin with a header of the PROXY protocol, version 1 or 2, before "
      "TLS. The address in the header is the client's for ACLs, limits, quotas and logs."},

@@ -8,7 +8,7 @@ using enum Importance;
 using enum Scope;
 using enum Fate;
 
-constexpr std::string_view kNoTicket = "the broker opens its keytab and needs no ticket";
+constexpr std::string_view kNoTicket = "the broker gets a ticket with its keytab when it needs one";
 constexpr std::string_view kNoHandler =
     "classes other than Kafka's OAuthBearerValidatorCallbackHandler and Strimzi's OAuth handlers are not loaded; "
     "remove the key";

@@ -24,7 +24,7 @@ std::string render() {
   const ApiTable apis(all_apis());
   std::string page =
       "# APIs\n\n"
-      "<!-- generated: MUIR_WRITE_DOCS=1 build/asan/server_handlers_test -->\n\n"
+      "<!-- generated: MUIR_WRITE_DOCS=1 build/server_handlers_test -->\n\n"
       "Muir serves every API of Apache Kafka, at the versions that Kafka serves by default. Three rows need a "
       "remark:\n\n"
       "- Brokers serve the keys 71 and 72 only with `muir.client.telemetry.enable`. Kafka also serves them only if\n"
@@ -53,7 +53,7 @@ TEST(Coverage, ThePageMatchesTheApiTable) {
   std::ifstream file{std::string(kPage)};
   std::stringstream text;
   text << file.rdbuf();
-  EXPECT_EQ(text.str(), expected) << "regenerate it with MUIR_WRITE_DOCS=1 build/asan/server_handlers_test";
+  EXPECT_EQ(text.str(), expected) << "regenerate it with MUIR_WRITE_DOCS=1 build/server_handlers_test";
 }
 
 TEST(ApiTable, ServesOnlyVersionsOfTheSchema) {
