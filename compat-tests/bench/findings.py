@@ -143,9 +143,8 @@ class Findings:
                 "figures": [{**dataclasses.asdict(figure), "verdict": figure.verdict} for figure in self.figures], "raw": self.raw}
 
     def table(self) -> str:
-        rows = (f"| {one.what} | {one.measured} | {one.detail} | {': '.join(filter(None, (one.target, one.verdict.lower())))} |"
-                for one in self.figures)
-        return "\n".join(("| | measured | | target |", "|---|---|---|---|", *rows, "", f"Measured on {hardware(self.machine)}."))
+        rows = (f"| {one.what} | {one.measured} | {one.detail} |" for one in self.figures)
+        return "\n".join(("| | measured | |", "|---|---|---|", *rows, "", f"Measured on {hardware(self.machine)}."))
 
     def finish(self) -> int:
         """Prints all figures again.  Returns the exit status, which is 1 if a part failed.  A missed target is no failure."""

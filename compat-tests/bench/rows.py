@@ -1,4 +1,4 @@
-"""The loads that are compared, and what is promised of each (docs/internals/benchmarks.md)."""
+"""The loads that are compared, and what is promised of each."""
 
 import dataclasses
 
