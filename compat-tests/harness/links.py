@@ -1,4 +1,4 @@
-"""A source, a destination and proxies, for tests of links: docs/internals/testing-links.md.
+"""A source, a destination and proxies, for tests of links.
 
     with Linked(proxies=1) as linked:
         linked.source.create_topic("orders", 3)

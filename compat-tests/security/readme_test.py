@@ -91,7 +91,6 @@ ELSEWHERE = [
     (QUOTAS, "client.quota.callback.class", "static_quota_test.py", "starts a broker with such settings"),
     (OAUTH_CLIENT, "security.protocol", "client_test.py", "gives such files to a command"),
     (STRIMZI_OAUTH, "principal.builder.class", "verdicts_test.py", "starts a broker with such settings"),
-    (STRIMZI_OAUTH, "./dev script", None, "it runs the tests of that page"),
 ]
 
 

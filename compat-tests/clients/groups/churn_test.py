@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""churn_test.py ROW [GROUP...]: members of every type of group join, leave, crash and pause (docs/internals/testing.md).
+"""churn_test.py ROW [GROUP...]: members of every type of group join, leave, crash and pause.
 
 The rows are short, one-node and three-nodes.  GROUP leaves out the other groups of the row.  SEED repeats the random choices.
 A run that fails keeps its history, logs and data.

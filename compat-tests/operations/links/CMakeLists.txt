@@ -1,4 +1,4 @@
-# Links between clusters: docs/internals/testing-links.md.  Each NAME_test.py is the test compat/links/NAME.
+# Links between clusters: docs/features/links.md.  Each NAME_test.py is the test compat/links/NAME.
 file(GLOB scripts CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} *_test.py)
 list(TRANSFORM scripts REPLACE "_test\\.py$" "")
 foreach(name ${scripts})

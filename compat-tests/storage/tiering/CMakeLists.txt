@@ -1,4 +1,4 @@
-# Tiered storage: docs/internals/testing-tiered.md.  These are the short forms; run-long has the others.
+# Tiered storage: docs/features/tiered-storage.md.  These are the short forms; run-long has the others.
 set(HERE ${CMAKE_CURRENT_SOURCE_DIR})
 
 muir_compat_test(tiering/responses 300 ${Python3_EXECUTABLE} ${HERE}/responses_test.py)

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Tiered partitions whose leaders and replicas change.  The rules are those of docs/internals/testing-tiered.md."""
+"""Tiered partitions whose leaders and replicas change.  The rules are those of ADR 129."""
 
 import itertools
 import unittest

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""One node whose S3 fails or hangs.  The rules are those of docs/internals/testing-tiered.md."""
+"""One node whose S3 fails or hangs.  The rules are those of ADR 129."""
 
 import unittest
 
