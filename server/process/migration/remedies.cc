@@ -57,7 +57,7 @@ constexpr std::pair<std::string_view, std::string_view> kRemedies[] = {
      "Consumers read from the leader. To read from a replica in their rack, use Kafka's RackAwareReplicaSelector."},
     {"topology.description", "Use Kafka's in-memory plug-in, or do without descriptions of topologies."},
     {"zookeeper.connect",
-     "Copy the running cluster with `muir link` (docs/start/from-zookeeper.md). Or migrate it to KRaft with Kafka 3.9, "
+     "Copy the running cluster with `muir link` (docs/start/move-by-link.md). Or migrate it to KRaft with Kafka 3.9, "
      "and run this check again."},
     {"process.roles", "Name the file that the Java node was started with."},
 };
