@@ -25,6 +25,12 @@ bool may_have_lost_records(const QuorumState& quorum, OffsetAndEpoch candidate_e
   return quorum.log().end_offset() == Offset{0} && !is_new_quorum && quorum.voters().voters().size() % 2 == 1;
 }
 
+// Former voters that copy the log of a recovered quorum find themselves in its old voters until they have all of it.
+bool lacks_recovery(const VoteRequest& request) {
+  const std::int32_t beyond_skipped = request.epoch.value - request.log_end.epoch.value - kEpochsSkippedByRecovery;
+  return 0 <= beyond_skipped && beyond_skipped < kEpochsSkippedByRecovery / 10;
+}
+
 }  // namespace
 
 Actions QuorumState::receive(const VoteRequest& request, Instant now) {
@@ -66,7 +72,7 @@ Actions QuorumState::receive(const VoteRequest& request, Instant now) {
 // real vote goes to the first who asks in an epoch without a leader.
 bool QuorumState::can_grant(const VoteRequest& request) const {
   const bool up_to_date = log_.end() <= request.log_end && !may_have_lost_records(*this, request.log_end);
-  if (is_leader()) return false;
+  if (is_leader() || lacks_recovery(request)) return false;
   if (const auto* follower = std::get_if<FollowerState>(&state_))
     return request.pre_vote && up_to_date && !follower->has_fetched;
   if (request.pre_vote) return up_to_date;
