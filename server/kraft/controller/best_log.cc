@@ -32,6 +32,14 @@ bool is_worth_waiting_for(const DecideContext& context, NodeId broker, Instant s
   return context.request.now - since < (is_loading ? kLoadingBrokerWaitMax : kLogReportWaitMax);
 }
 
+// Returns when the last of the replicas began to report.
+Instant time_of_newest_report(const DecideContext& context, const PartitionKey& key, const Replicas& replicas) {
+  Instant newest{};
+  for (const NodeId replica : replicas)
+    if (const auto* const report = context.report_of(replica, key)) newest = std::max(newest, report->since);
+  return newest;
+}
+
 }  // namespace
 
 void remove_contested_leaders(const DecideContext& context, NodeId sender, ByteView objections, RecordBatch& records) {
@@ -68,12 +76,19 @@ NodeId choose_best_log(const DecideContext& context, const PartitionKey& key, No
   const LogReport* best_log = &of_last_leader->log;
   Offset committed_end = best_log->committed_end;
   bool has_unseen_log = false;
+  const Instant newest = time_of_newest_report(context, key, replicas);
   for (const NodeId replica : replicas) {
     if (!reports_logs(image.cluster, replica)) continue;
     const auto* const report = context.report_of(replica, key);
     if (report == nullptr && is_worth_waiting_for(context, replica, of_last_leader->since)) return kNoNode;
     if (report != nullptr) committed_end = std::max(committed_end, report->log.committed_end);
     const bool is_running = context.heartbeats.has_valid_session(replica, context.request.now);
+    // A process that has not repeated its report may have ended, and its disk may have changed since.
+    constexpr std::chrono::seconds kRepeatTime{1};
+    if (report != nullptr && report->seen + kRepeatTime < newest) {
+      if (is_worth_waiting_for(context, replica, newest)) return kNoNode;
+      has_unseen_log = true;
+    }
     if (report == nullptr || report->log.end_offset == kNoOffset || !is_running) {
       has_unseen_log = true;
     } else if (is_better_log(report->log, *best_log, best == last_leader)) {

@@ -19,20 +19,21 @@ constexpr std::chrono::milliseconds kReportCheckInterval{100};
 // The longest sleep of run_housekeeping().
 constexpr std::chrono::seconds kIdleSleep{1};
 
-void note_unclean_elections(const wire::ElectLeadersRequest& request, const MetadataImage& image, ReportedLogs& logs) {
-  if (request.election_type == 0) return;
-  const auto note = [&logs](const TopicImage* topic, PartitionId index) {
-    const PartitionRegistration* const partition = topic == nullptr ? nullptr : topic->partition(index);
-    if (partition != nullptr && !partition->has_leader()) logs.note_unclean_election({topic->id, index});
-  };
-  if (request.topic_partitions) {
-    for (const auto& named : *request.topic_partitions)
-      for (const std::int32_t index : named.partitions)
-        note(image.topics.find(StoredTopicView{named.topic}), PartitionId{index});
-    return;
-  }
+// Notes the partitions that an ElectLeaders request has given a leader.
+void note_unclean_elections(const std::vector<PartitionKey>& leaderless, const MetadataImage& image,
+                            ReportedLogs& logs) {
+  for (const PartitionKey& key : leaderless)
+    if (image.topics.find(key.topic_id, key.partition)->has_leader()) logs.note_unclean_election(key);
+}
+
+std::vector<PartitionKey> partitions_without_leader(const wire::ElectLeadersRequest* request,
+                                                    const MetadataImage& image) {
+  std::vector<PartitionKey> keys;
+  if (request == nullptr || request->election_type == 0) return keys;
   for (const auto& [id, topic] : image.topics.by_id())
-    for (const auto& [index, partition] : topic->partitions) note(&*topic, index);
+    for (const auto& [index, partition] : topic->partitions)
+      if (!partition->has_leader()) keys.push_back({id, index});
+  return keys;
 }
 
 std::vector<ByteView> views_of(const std::vector<OwnedBytes>& frames) { return {frames.begin(), frames.end()}; }
@@ -100,8 +101,8 @@ Task<Result<Committed>> ControllerService::decide_at_home(DecisionToMake to_make
   surroundings.kraft_version = quorum_.appended_kraft_version();
   surroundings.can_upgrade_kraft_version = reported_voters.has_value();
   if (const auto* const change = to_make.request_if<wire::AlterPartitionRequest>()) take_log_reports(*change);
-  if (const auto* const election = to_make.request_if<wire::ElectLeadersRequest>())
-    note_unclean_elections(*election, controller_.image(), reported_logs_);
+  const auto leaderless =
+      partitions_without_leader(to_make.request_if<wire::ElectLeadersRequest>(), controller_.image());
   Decision<> decision = to_make.make(controller_, surroundings);
   const auto* const registration = to_make.request_if<wire::BrokerRegistrationRequest>();
   if (registration != nullptr && decision.records.empty())
@@ -115,6 +116,7 @@ Task<Result<Committed>> ControllerService::decide_at_home(DecisionToMake to_make
     const auto appended = append(std::move(decision.records), decision.is_atomic, decision.reason);
     if (!appended) co_return appended.error();
     result.end = applied_end_;
+    note_unclean_elections(leaderless, controller_.image(), reported_logs_);
   }
   // A decision without records is a read, but it may have read uncommitted state.
   const Instant decided_at = shard_.clock().now();

@@ -19,7 +19,7 @@ void ReportedLogs::add(const MetadataImage& image, NodeId broker, std::int64_t b
   for (LogReport& report : reports) {
     const ReplicaOnBroker replica{broker, report.partition.topic_id, report.partition.partition};
     const Entry* const known = find(image, replica);
-    Entry entry{std::move(report), broker_epoch, known == nullptr ? now : known->since};
+    Entry entry{std::move(report), broker_epoch, known == nullptr ? now : known->since, now};
     if (is_current_report(image, replica, entry)) entries_.insert_or_assign(replica, std::move(entry));
   }
 }

@@ -12,7 +12,7 @@
 namespace muir::server {
 
 // Stores the reports of brokers about the logs of partitions without a leader.  A report is valid only for the broker
-// epoch and the leader epoch in which it was made.  The active controller keeps them only in memory. Pure.  Owner: the
+// epoch and the leader epoch in which it was made.  The active controller keeps them only in memory.  Pure.  Owner: the
 // ControllerService.
 class ReportedLogs {
  public:
@@ -20,6 +20,7 @@ class ReportedLogs {
     LogReport log;
     std::int64_t broker_epoch = -1;
     Instant since{};  // When it was first reported.
+    Instant seen{};   // When it was last reported.
   };
 
   // Ignores reports that do not count in `image`, so there is at most one for each replica.

@@ -260,6 +260,15 @@ TEST_P(LostDisks, TheReportOfAFormerProcessDoesNotCount) {
   EXPECT_EQ(report_log(3, 0), 1);
 }
 
+TEST_P(LostDisks, AnOldReportHasToBeRepeated) {
+  crash_all_of_this_release();
+  report_log(3, 50);
+  fixture.now += std::chrono::seconds{2};
+  report_log(1, 100);
+  EXPECT_EQ(report_log(2, 100), -1);
+  EXPECT_EQ(report_log(3, 50), 1);
+}
+
 INSTANTIATE_TEST_SUITE_P(WithAndWithoutElr, LostDisks, testing::Bool());
 
 TEST_P(LostDisks, TheLastLeaderIsNotElectedWithANewDisk) {
