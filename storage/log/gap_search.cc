@@ -73,6 +73,7 @@ Result<bool> GapSearch::keep_lost_start(Offset first_epoch_start) {
 
 Result<void> GapSearch::find_gaps() {
   if (log_.config.cleanup_compact) may_be_compacted_ = true;
+  if (const auto checked = check_first_snapshot(); !checked) return checked;
   for (std::size_t i = 0; i + 1 < log_.segments.size(); ++i) {
     const auto added = add_gap_after(*log_.segments[i], log_.segments[i + 1]->base_offset());
     if (!added) return added;
@@ -84,6 +85,18 @@ Result<void> GapSearch::find_gaps() {
     if (!removed) return removed;
   }
   return ok();
+}
+
+// A damaged file is removed, so that it does not count as the state of the producers.
+Result<void> GapSearch::check_first_snapshot() {
+  const Offset start = log_.local_start_offset();
+  if (!log_.config.is_tiered || start <= log_.log_start_offset) return ok();
+  LogRebuild rebuild(log_, params_.recovery_point);
+  const auto has_snapshot = rebuild.has_snapshot_before(0).run_inline();
+  if (!has_snapshot) return has_snapshot.error();
+  if (*has_snapshot && !markers_.contains(start)) return ok();
+  const auto removed = log_.snapshots.remove(start).run_inline();
+  return removed ? rebuild.add_gap({start, start}).run_inline() : removed;
 }
 
 // Compaction leaves gaps too, so a compacted log needs a trace of the missing segment.

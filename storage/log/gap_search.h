@@ -37,6 +37,7 @@ class GapSearch {
 
  private:
   Result<void> add_gap_after(Segment& segment, Offset next_base_offset);
+  Result<void> check_first_snapshot();
   Result<void> rebuild_segments();
 
   LogState& log_;

@@ -26,8 +26,9 @@ Task<Result<void>> end_repair(LogState& log, Result<void> done) {
 }
 
 // Rebuilds the segment of `offset` and, if a gap has ended, what was derived without its batches.
-Task<Result<void>> rebuild_after_change(LogState& log, std::optional<Offset> offset, std::optional<LogGap> ended) {
-  const bool had_wrong_producers = log.has_gap_in_producers();
+Task<Result<void>> rebuild_after_change(LogState& log, std::optional<Offset> offset, std::optional<LogGap> ended,
+                                        bool had_wrong_producers = false) {
+  had_wrong_producers |= log.has_gap_in_producers();
   LogRebuild rebuild(log, log.log_end_offset);
   if (ended) std::erase(log.gaps, *ended);
   if (!offset) {
@@ -128,6 +129,21 @@ Task<Result<void>> LogGaps::fill(LogGap gap, OwnedBytes batches, Offset next) {
   const auto ended = next == gap.end ? std::optional(gap) : std::nullopt;
   if (!ended) std::ranges::replace(state_.gaps, gap, LogGap{next, gap.end});
   if (done) done = co_await rebuild_after_change(state_, base_offset, ended);
+  const std::string damaged = state_.path(offset_file_name(gap.end, kDamagedSuffix));
+  if (done && ended && base_offset == gap.begin) done = co_await state_.disk.remove(damaged);
+  co_return co_await end_repair(state_, done);
+}
+
+Task<Result<void>> LogGaps::restore_first_producers(Offset offset, OwnedBytes snapshot) {
+  const auto change = co_await state_.changes.turn();
+  const auto flush = co_await state_.flushes.turn();
+  if (const auto usable = state_.usable(); !usable) co_return usable;
+  if (!lack_first_producers() || offset != state_.local_start_offset()) co_return Errc::segments_changed;
+  const bool had_wrong_producers = state_.has_gap_in_producers();
+  auto done = co_await state_.snapshots.store(offset, std::move(snapshot));
+  if (!done) co_return state_.failed(done.error());
+  begin_repair(state_);
+  done = co_await rebuild_after_change(state_, offset, state_.gaps.front(), had_wrong_producers);
   co_return co_await end_repair(state_, done);
 }
 

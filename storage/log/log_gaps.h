@@ -11,6 +11,8 @@ namespace muir::storage {
 
 // An empty file "<end of the gap>.gap" remembers a gap until it is filled and the indexes after it are rebuilt.
 inline constexpr std::string_view kGapSuffix = ".gap";
+// "<end of the gap>.damaged" has the bytes that were cut out, until the gap is filled or the next segment is deleted.
+inline constexpr std::string_view kDamagedSuffix = ".damaged";
 
 // Fills the gaps of a log with batches of another replica.  Until then reads in a gap fail with
 // corrupt_segment, and the log is neither compacted nor uploaded.
@@ -26,6 +28,7 @@ class LogGaps {
   const std::vector<LogGap>& all() const { return state_.gaps; }
   // Returns whether the sequences and transactions of producers are unknown because of a gap.
   bool hide_producers() const { return state_.has_gap_in_producers(); }
+  bool lack_first_producers() const { return state_.lacks_first_producers(); }
   // Returns the first gap that ends above `offset`.
   std::optional<LogGap> first(Offset offset = kNoOffset) const {
     return state_.gaps.empty() ? std::nullopt : state_.gap_after(offset);
@@ -39,6 +42,10 @@ class LogGaps {
   // Stores batches that lie in `gap` as a new segment, durably.  The gap then begins at `next`, the offset after
   // them.  Fails with segments_changed if `gap` is no longer the first, or as an append.
   Task<Result<void>> fill(LogGap gap, OwnedBytes batches, Offset next);
+
+  // Stores the snapshot that lack_first_producers() misses.  Fails with segments_changed unless the first segment
+  // begins at `offset`.
+  Task<Result<void>> restore_first_producers(Offset offset, OwnedBytes snapshot);
 
   // Lets readers skip `gap`, because no replica has records there.
   Task<Result<void>> dismiss(LogGap gap);

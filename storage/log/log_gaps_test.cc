@@ -155,6 +155,83 @@ TEST_F(LostFiles, ACopiedLastBatchAfterAGapOfCompactionSurvivesACrash) {
   EXPECT_EQ(log->log_end_offset(), Offset{27});
 }
 
+TEST_F(LostFiles, AFlippedBitIsFoundOnTopOfAGapOfCompaction) {
+  config.cleanup_compact = true;
+  open(true);
+  ASSERT_TRUE(replicate(testing::make_batch({.records = 1, .base_offset = 40, .leader_epoch = 0})));
+  log.reset();
+  flip(path_of(18, kLogSuffix), intact.back().size() + 5);
+  open();
+  EXPECT_EQ(log->log_end_offset(), Offset{24});
+}
+
+TEST_F(LostFiles, AGapDoesNotFailTheStartOnAFullDisk) {
+  lose(6);
+  disk.fill_between(disk.operations(), disk.operations() + 10'000);
+  ASSERT_NO_FATAL_FAILURE(open(true));
+  EXPECT_EQ(log->gaps().first(), (LogGap{Offset{6}, Offset{12}}));
+}
+
+TEST_F(LostFiles, DamagedBytesStayUntilTheNextSegmentIsDeleted) {
+  flip(path_of(6, kLogSuffix), wire::kBatchHeaderBytes);
+  OwnedBytes damaged = disk.content(path_of(6, kLogSuffix));
+  damaged.resize(testing::make_batch({.records = 2}).size());
+  lose(6, kIndexSuffix);
+  config.retention_bytes = static_cast<std::int64_t>(intact.back().size());
+  open(true);
+  ASSERT_TRUE(log->gaps().dismiss({Offset{6}, Offset{8}}).run_inline());
+  EXPECT_EQ(disk.content(path_of(8, kDamagedSuffix)), damaged);
+  ASSERT_TRUE(log->retention().delete_old_segments(true).run_inline());
+  EXPECT_FALSE(disk.exists(path_of(8, kDamagedSuffix)));
+}
+
+TEST_F(LostFiles, AnOldSegmentLosesTheBatchesThatALaterLeaderHasReplaced) {
+  open(true);
+  for (const int base_offset : {24, 28}) {
+    ASSERT_TRUE(log->appender().roll().run_inline());
+    ASSERT_TRUE(replicate(testing::make_batch({.records = 4, .base_offset = base_offset, .leader_epoch = 1})));
+  }
+  close();
+  disk.put(path_of(24, kLogSuffix), testing::make_batch({.records = 2, .base_offset = 24, .leader_epoch = 0}));
+  disk.put(path_of(24, kTimeIndexSuffix), {});
+  open(true);
+  EXPECT_EQ(log->gaps().first(), (LogGap{Offset{24}, Offset{28}}));
+}
+
+// Only the last segment is local.  It aborts a transaction that has begun in the store.
+struct LostFilesOfTieredLog : LostFiles {
+  void SetUp() override {
+    config.is_tiered = config.uploads_segments = true;
+    LostFiles::SetUp();
+    config.local_retention_bytes = static_cast<std::int64_t>(intact.back().size());
+    open(true);
+    log->tiering().set_uploaded_end(Offset{18});
+    ASSERT_EQ(*log->retention().delete_old_segments().run_inline(), 3u);
+    close();
+  }
+};
+
+TEST_F(LostFilesOfTieredLog, TheFirstSnapshotIsRestoredFromALaterOne) {
+  const OwnedBytes snapshot =
+      rewind_producer_snapshot(disk.content(path_of(24, kSnapshotSuffix)), intact_aborted, Offset{18});
+  flip(path_of(18, kSnapshotSuffix), 20);
+  lose(24, kSnapshotSuffix);
+  open();
+  ASSERT_TRUE(log->gaps().lack_first_producers());
+  ASSERT_TRUE(log->gaps().restore_first_producers(Offset{18}, snapshot).run_inline());
+  EXPECT_FALSE(log->gaps().first());
+  EXPECT_EQ(*log->reader().aborted_transactions(Offset{18}, Offset{24}).run_inline(),
+            std::vector{intact_aborted.back()});
+  EXPECT_EQ(log->last_stable_offset(), Offset{23});
+}
+
+TEST_F(LostFilesOfTieredLog, TheChecksumShowsAWrongEpochOfUploadedRecords) {
+  const ByteView epochs = as_bytes(std::string_view("0\n2\n0 0\n1 9\n"));
+  disk.put("/data/t-0/leader-epoch-checkpoint", OwnedBytes(epochs.begin(), epochs.end()));
+  open(true);
+  EXPECT_EQ(log->leader_epochs().entries(), (std::vector<EpochEntry>{{Epoch{0}, Offset{18}}}));
+}
+
 TEST_F(LostFiles, ATruncationIntoAGapEndsTheLogBeforeIt) {
   lose(6);
   open(true);

@@ -132,7 +132,7 @@ Result<void> LogLoader::load_inventory() {
   if (listed->second == checksum_of_epochs(epochs_, end)) {
     gap_search_.checked_epochs_end = end;
   } else if (log_.config.is_tiered) {
-    epochs_are_damaged_ = true;  // Those of the remote part return from its metadata.
+    epochs_are_damaged_ = true;  // The remote metadata has the epochs of the uploaded records.
   }
   return ok();
 }
@@ -208,6 +208,8 @@ Result<void> LogLoader::load_segments() {
       const auto status = log_.disk.status(log_.path(name)).get();
       if (!status) return status.error();
       if (*status) log_.snapshots.add_existing(*offset, (*status)->size_bytes);
+      if (*status && !params_.clean_shutdown && params_.recovery_point <= *offset)
+        log_.snapshots.mark_unsynced(*offset);
     }
     if (name == offset_file_name(*offset, kLogSuffix)) base_offsets.push_back(*offset);
     const bool is_index =

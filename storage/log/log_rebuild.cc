@@ -10,6 +10,20 @@
 #include "storage/log/synced_damage.h"
 
 namespace muir::storage {
+namespace {
+
+// If no replica has these records, a person may still find some in the copy.
+Task<Result<void>> keep_damaged_bytes(LogState& log, FilePtr from, std::uint32_t begin, std::uint32_t end,
+                                      Offset gap_end) {
+  const std::string path = log.path(offset_file_name(gap_end, kDamagedSuffix));
+  const auto to = co_await log.disk.open(path, OpenMode::replace);
+  Result<void> copied = to ? ok() : to.error();
+  if (copied) copied = co_await copy_bytes(from, begin, end, *to);
+  if (copied || !is_out_of_space(copied.error())) co_return copied;
+  co_return co_await log.disk.remove(path);
+}
+
+}  // namespace
 
 Offset LogRebuild::end_offset_of(std::size_t index) const {
   return index + 1 < log_.segments.size() ? log_.end_offset_of(index) : end_offset_;
@@ -23,7 +37,7 @@ Task<Result<void>> LogRebuild::load_producers(ProducerState& producers, std::siz
 
 Task<Result<bool>> LogRebuild::has_snapshot_before(std::size_t index) const {
   const Offset base_offset = log_.segments[index]->base_offset();
-  if (index == 0 || base_offset <= log_.log_start_offset) co_return true;
+  if ((index == 0 && !log_.config.is_tiered) || base_offset <= log_.log_start_offset) co_return true;
   ProducerState producers;
   const auto loaded = co_await load_producers(producers, index);
   if (!loaded) co_return loaded.error();
@@ -35,12 +49,12 @@ Task<Result<Offset>> LogRebuild::around(Offset offset) {
   std::size_t first = log_.segments.floor(std::max(offset, log_.segments.first()->base_offset()));
   const Offset wanted_end = end_offset_of(first);
   auto has_snapshot = co_await has_snapshot_before(first);
-  while (has_snapshot && !*has_snapshot) has_snapshot = co_await has_snapshot_before(--first);
+  while (has_snapshot && !*has_snapshot && first > 0) has_snapshot = co_await has_snapshot_before(--first);
   if (!has_snapshot) co_return has_snapshot.error();
   auto done = co_await load_producers(producers_, first);
   if (done) done = co_await rebuild(first);
   std::map<Offset, OwnedBytes, std::greater<>> snapshots;
-  bool has_passed_gap = false;
+  bool has_passed_gap = !*has_snapshot;
   std::size_t next = first + 1;
   for (; done && next < log_.segments.size(); ++next) {
     const Offset base_offset = log_.segments[next]->base_offset();
@@ -94,10 +108,10 @@ Task<Result<void>> LogRebuild::split_at_damage(std::size_t index, Offset begin) 
   if (*damage) gap.end = (*damage)->next.header.base_offset;
   Result<void> done = ok();
   if (gap.begin < gap.end) done = co_await add_gap(gap);
-  if (done && gap.begin < gap.end && (*damage || is_last)) {
-    const std::uint32_t intact = *damage ? (*damage)->next.position : segment->size_bytes();
+  const std::uint32_t intact = *damage ? (*damage)->next.position : segment->size_bytes();
+  if (done && gap.begin < gap.end) done = co_await keep_damaged_bytes(log_, *file, position, intact, gap.end);
+  if (done && gap.begin < gap.end && (*damage || is_last))
     done = co_await copy_to_new_segment(*segment, intact, gap.end);
-  }
   if (done) done = co_await segment->end_rebuild(position);
   co_return done;
 }
@@ -107,7 +121,7 @@ Task<Result<void>> LogRebuild::add_gap(LogGap gap) {
   log_.gaps.insert(std::ranges::upper_bound(log_.gaps, gap.end, {}, &LogGap::end), gap);
   const std::string marker = log_.path(offset_file_name(gap.end, kGapSuffix));
   const auto marked = co_await log_.disk.open(marker, OpenMode::create);
-  if (!marked) co_return marked.error();
+  if (!marked) co_return is_out_of_space(marked.error()) ? ok() : marked.error();
   co_return co_await log_.disk.sync_directory(log_.directory);
 }
 

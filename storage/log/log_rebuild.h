@@ -22,7 +22,7 @@ class LogRebuild {
   // Cuts a segment at its damage, which begins at the offset `begin`.  Its indexes and those of the new one are missing
   // afterwards.
   Task<Result<void>> split_at_damage(std::size_t index, Offset begin);
-  // Notes a gap durably.
+  // Notes a gap, durably unless the disk is full.
   Task<Result<void>> add_gap(LogGap gap);
 
  private:

@@ -103,6 +103,12 @@ Task<Result<std::size_t>> LogRetention::delete_uploaded(std::size_t count) {
 Task<Result<std::size_t>> LogRetention::remove_first(std::size_t count) {
   if (count > 0 && state_.lists_all_segments()) {
     const auto flush = co_await state_.flushes.turn();
+    // Only its snapshot has the producers before the first segment of a tiered log.
+    if (state_.config.is_tiered && state_.snapshots.has_unsynced()) {
+      auto synced = co_await state_.snapshots.sync();
+      if (synced) synced = co_await state_.disk.sync_directory(state_.directory);
+      if (!synced) co_return synced.error();
+    }
     const auto unlisted = co_await state_.write_inventory(Offset{0}, state_.segments[count]->base_offset());
     if (!unlisted) co_return unlisted.error();
   }

@@ -7,6 +7,7 @@
 #include "storage/log/epoch_check.h"
 #include "storage/log/errc.h"
 #include "storage/log/log_encryption.h"
+#include "storage/log/log_gaps.h"
 
 namespace muir::storage {
 
@@ -77,6 +78,11 @@ bool LogState::has_gap_in_producers() const {
   return !gaps.empty() && snapshots.offsets().lower_bound(gaps.back().end) == snapshots.offsets().end();
 }
 
+bool LogState::lacks_first_producers() const {
+  return !gaps.empty() && gaps.front().begin == gaps.front().end && gaps.front().end <= local_start_offset() &&
+         log_start_offset < gaps.front().end;
+}
+
 Task<Result<void>> LogState::sync_names() {
   const auto synced = co_await epochs.sync();
   if (!synced) co_return synced;
@@ -108,7 +114,9 @@ Task<Result<void>> LogState::discard(std::shared_ptr<Segment> segment) {
       if (!freed) co_return freed;
     }
   }
-  const auto removed = co_await snapshots.remove(segment->base_offset());
+  const std::string damaged = path(offset_file_name(segment->base_offset(), kDamagedSuffix));
+  auto removed = co_await snapshots.remove(segment->base_offset());
+  if (removed) removed = co_await disk.remove(damaged);
   co_return removed;
 }
 

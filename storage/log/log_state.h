@@ -52,6 +52,8 @@ struct LogState {
   // Returns whether `producers` may be wrong, because no snapshot follows the last gap.  No snapshot is taken
   // meanwhile.
   bool has_gap_in_producers() const;
+  // Returns whether a tiered log has lost the snapshot before its first segment.  An empty gap there says so.
+  bool lacks_first_producers() const;
 
   // Fails with closed or log_offline if the log must not be changed.
   Result<void> usable() const;

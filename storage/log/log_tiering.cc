@@ -41,7 +41,7 @@ bool LogTiering::has_waited_for_upload(std::size_t index) const {
 
 std::optional<std::size_t> LogTiering::next_upload() const {
   if (!state_.config.uploads_segments || state_.is_truncating || !state_.usable()) return std::nullopt;
-  if (state_.gap_after(state_.uploaded_end)) return std::nullopt;
+  if (state_.gap_after(state_.uploaded_end) || state_.lacks_first_producers()) return std::nullopt;
   const std::size_t index = state_.segments.floor(std::max(state_.uploaded_end, local_start_offset()));
   const bool is_closed = index + 1 < state_.segments.size();
   if (!is_closed || state_.end_offset_of(index) > state_.last_stable_offset()) return std::nullopt;

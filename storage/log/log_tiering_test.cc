@@ -35,6 +35,18 @@ TEST(LogTiering, DeletesOnlyUploadedSegmentsAndKeepsTheLogStart) {
   EXPECT_EQ(bench.log->log_start_offset(), Offset{2});
 }
 
+TEST(LogTiering, SyncsTheSnapshotOfAKilledProcessBeforeItDeletesTheRecords) {
+  for (std::uint64_t seed = 0; seed < 20; ++seed) {
+    TieredBench bench(seed);
+    bench.log.reset();
+    bench.open();
+    bench.retain_with_uploads_to(2);
+    bench.crash();
+    EXPECT_TRUE(
+        decode_producer_snapshot(bench.disk.content("/data/t-0/" + offset_file_name(Offset{2}, kSnapshotSuffix))));
+  }
+}
+
 TEST(LogTiering, ClosesTheActiveSegmentForItsUpload) {
   TieredBench bench;
   bench.retain_with_uploads_to(3);

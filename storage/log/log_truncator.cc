@@ -197,6 +197,7 @@ Task<Result<void>> LogTruncator::move_empty_log_to(Offset offset) {
   if (!state_.config.is_tiered) state_.log_start_offset = offset;  // Tiering has ended meanwhile.
   done = co_await rebuild_producers();
   if (done) done = co_await state_.disk.sync_directory(state_.directory);
+  if (done) done = co_await state_.write_inventory();
   co_return done;
 }
 

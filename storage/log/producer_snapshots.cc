@@ -78,6 +78,26 @@ Result<std::vector<ProducerEntry>> decode_producer_snapshot(ByteView bytes) {
   return entries;
 }
 
+OwnedBytes rewind_producer_snapshot(ByteView snapshot, const std::vector<AbortedTxn>& aborted, Offset offset) {
+  std::map<ProducerId, ProducerEntry> entries;
+  if (const auto later = decode_producer_snapshot(snapshot)) {
+    for (const ProducerEntry& entry : *later) {
+      if (entry.last_data_offset() < offset) entries[entry.producer_id] = entry;
+      if (entry.current_txn_first_offset.value_or(offset) < offset)
+        entries[entry.producer_id].current_txn_first_offset = entry.current_txn_first_offset;
+    }
+  }
+  for (const AbortedTxn& txn : aborted)
+    if (txn.first_offset < offset && offset <= txn.last_offset)
+      entries[txn.producer_id].current_txn_first_offset = txn.first_offset;
+  ProducerState state;
+  for (auto& [id, entry] : entries) {
+    entry.producer_id = id;
+    state.load(entry, entry.last_timestamp, 1);  // None expires.
+  }
+  return encode_producer_snapshot(state);
+}
+
 std::string ProducerSnapshots::path(Offset offset) const {
   return directory_ + "/" + offset_file_name(offset, kSnapshotSuffix);
 }

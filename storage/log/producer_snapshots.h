@@ -18,8 +18,12 @@ OwnedBytes encode_producer_snapshot(const ProducerState& state);
 // Fails with corrupt_snapshot.
 Result<std::vector<ProducerEntry>> decode_producer_snapshot(ByteView bytes);
 
+// Returns a snapshot at an earlier `offset`, from which a replay finds the same aborted transactions and producers.
+// `aborted` has those whose markers lie in between.  A damaged snapshot counts as empty.
+OwnedBytes rewind_producer_snapshot(ByteView snapshot, const std::vector<AbortedTxn>& aborted, Offset offset);
+
 // The snapshot files in a partition's directory: each holds the producer state of the batches below the offset in its
-// name.  They save replaying the log; a lost or damaged one costs time only.
+// name.  They save replaying the log; a lost or damaged one costs only time, except the first of a tiered log.
 class ProducerSnapshots {
  public:
   ProducerSnapshots(Disk& disk, std::string directory) : disk_(&disk), directory_(std::move(directory)) {}
@@ -33,6 +37,8 @@ class ProducerSnapshots {
   // Writes an encoded one durably.
   Task<Result<void>> store(Offset offset, OwnedBytes bytes);
   Task<Result<void>> sync();
+  // Includes a file in the next sync().  A process that was killed may have written it.
+  void mark_unsynced(Offset offset) { unsynced_.push_back({offset, nullptr}); }
   // Gives descriptors back; sync() opens the files again.  An error of writing back may then be missed (ADR 071): the
   // CRC of a snapshot tells, and the one before it does.
   void release_files() {

@@ -159,8 +159,6 @@ class Segment {
   Task<Result<void>> end_rebuild(std::uint32_t valid_bytes, bool may_cut = true);
 
   Io<FilePtr> file() { return file_.get(); }
-  // Uses a file that gets the name of this segment later.
-  void adopt_file(FilePtr file) { file_.adopt(std::move(file)); }
   const std::string& file_path() const { return file_.path(); }
   // Closes what is open and has no unsynced writes; it is opened again when it is needed.
   void release_files();

@@ -55,6 +55,14 @@ Result<void> note_producer(Segment& segment, ProducerState& producers, const Bat
   return ok();
 }
 
+// Returns whether a gap of offsets is so near to a high power of two that compaction hardly ever leaves it.
+bool is_like_flipped_bit(std::int64_t gap) {
+  constexpr std::uint64_t kRareGapMin = 4096;
+  const auto size = static_cast<std::uint64_t>(gap);
+  const std::uint64_t tolerance = size / 1024;
+  return kRareGapMin <= size && size - tolerance <= std::bit_floor(size + tolerance);
+}
+
 // Compares the base offset and the leader epoch of each batch of a segment with those of its neighbours.
 class NeighbourCheck {
  public:
@@ -102,15 +110,17 @@ class NeighbourCheck {
     co_return true;
   }
 
+  // Returns whether the gap before a batch comes from a damaged base offset, and not from compaction.
   bool is_misplaced(const BatchHeader& header, std::optional<Offset> next_base) const {
-    constexpr std::uint64_t kRareGapMin = 4096;  // Compaction often leaves smaller gaps that look like one flipped bit.
-    const auto difference = static_cast<std::uint64_t>(header.base_offset.value ^ end_offset_.value);
-    const bool looks_flipped = rules_.distrusts_last_gap && std::has_single_bit(difference);
-    const bool is_unconfirmed =
-        !next_base || (rules_.distrusts_any_last_gap && !has_gap_ && *next_base != header.last_offset() + 1);
-    if (rules_.fills_gaps && looks_flipped && kRareGapMin <= difference && is_unconfirmed) return true;
-    if (next_base) return has_raised_base_offset(header, end_offset_, *next_base);
-    return !has_gap_ && (rules_.fills_gaps ? rules_.distrusts_any_last_gap && difference != 0 : looks_flipped);
+    const std::int64_t gap = header.base_offset - end_offset_;
+    const Offset end = header.last_offset() + 1;
+    if (next_base && has_raised_base_offset(header, end_offset_, *next_base)) return true;
+    if (gap == 0 || end == next_base || !rules_.distrusts_last_gap) return false;
+    if (!rules_.fills_gaps)
+      return !next_base && !has_gap_ &&
+             std::has_single_bit(static_cast<std::uint64_t>(header.base_offset.value ^ end_offset_.value));
+    if (rules_.distrusts_any_last_gap && !has_gap_) return !next_base || is_like_flipped_bit(gap);
+    return !next_base && end != rules_.synced_end && (is_like_flipped_bit(gap) || end + -gap == rules_.synced_end);
   }
 
   const FilePtr file_;

@@ -10,6 +10,18 @@ namespace {
 
 constexpr std::string_view kLeaderHasChanged = "the leader has changed";
 
+// Returns a snapshot at `offset`, which may lie within the segment because replicas roll at different times.  Blocks.
+storage::StoreResult<OwnedBytes> producers_in(storage::SegmentStore& store, const storage::SegmentAddress& address,
+                                              Offset offset) {
+  const auto state = store.end_state(address);
+  if (!state) return state.error();
+  if (address.segment.is_txn_index_empty)
+    return storage::rewind_producer_snapshot(state->producer_snapshot, {}, offset);
+  const auto aborted = store.aborted(address);
+  if (!aborted) return aborted.error();
+  return storage::rewind_producer_snapshot(state->producer_snapshot, **aborted, offset);
+}
+
 }  // namespace
 
 FollowerRebuilder::FollowerRebuilder(TieringContext& context, RemoteMetadata& metadata, const NodeDialer& dialer)
@@ -82,6 +94,23 @@ Task<FollowerRebuilder::Outcome<Offset>> FollowerRebuilder::attempt(const Replic
   const auto installed = co_await context_.broker.replicas.on_partition(key_of(view.partition), install);
   if (!installed) co_return installed.error().message();
   co_return segment->end_offset();
+}
+
+Task<Result<OwnedBytes>> FollowerRebuilder::first_producers(ReplicaView view) {
+  const bool is_read = co_await metadata_.catch_up(key_of(view.partition), context_.now());
+  const storage::RemoteSegments* const segments = metadata_.segments_of(key_of(view.partition));
+  if (!is_read || segments == nullptr) co_return ReplicaErrc::replica_not_available;
+  storage::complete_epochs(*segments, view.history);
+  const auto piece = storage::piece_at(*segments, view.history, view.history.local_start + -1);
+  if (!piece) co_return storage::encode_producer_snapshot({});
+  const TransferOwner owner = context_.broker.owner_of(view.partition.topic);
+  const storage::SegmentAddress address{view.partition, *piece->segment, owner.tenant};
+  storage::StoreResult<OwnedBytes> snapshot;
+  const auto call_store = [&] { snapshot = producers_in(*context_.broker.store, address, view.history.local_start); };
+  co_await context_.transfer(pool_, owner, call_store);
+  if (snapshot) co_return std::move(*snapshot);
+  context_.warn("Failed to read the producers of a remote segment", view.partition, snapshot.error().message);
+  co_return ReplicaErrc::kafka_storage_error;
 }
 
 Task<void> FollowerRebuilder::rebuild(ReplicaView view, Offset leader_log_start) {

@@ -13,6 +13,9 @@ class FollowerRebuilder {
   // Makes one attempt.  After a failure it logs the cause and pauses.
   Task<void> rebuild(ReplicaView view, Offset leader_log_start);
 
+  // See RemoteLogs.
+  Task<Result<OwnedBytes>> first_producers(ReplicaView view);
+
   // Fails the requests to other brokers, also later ones.
   void close() { leaders_.close(); }
 

@@ -25,6 +25,7 @@ bool may_have_remote_segments(const MetadataImage& image, const TopicImage& topi
 Task<bool> add_local_aborts(Partition& partition, StoredRecords& stored) {
   const auto log = partition.shared_log();
   const Offset from = *stored.later_markers;
+  if (log->gaps().lack_first_producers()) co_return false;
   const auto local = co_await log->reader().aborted_transactions(from, stored.aborted_bound);
   if (!local || log != partition.shared_log() || from < log->tiering().local_start_offset()) co_return false;
   stored.aborted.insert(stored.aborted.end(), local->begin(), local->end());
@@ -172,6 +173,12 @@ Task<RemoteFetches::FoundOffset> Tiering::offset_for(Partition& partition, std::
   ReplicaView view = ReplicaView::of(partition);
   const auto find_there = [&] { return fetches_.find(std::move(view), timestamp, time); };
   co_return co_await call(context_.shard, find_there);
+}
+
+Task<Result<OwnedBytes>> Tiering::first_producers(Partition& partition) {
+  ReplicaView view = ReplicaView::of(partition);
+  const auto read_there = [&] { return rebuilder_.first_producers(std::move(view)); };
+  co_return co_await call(context_.shard, read_there);
 }
 
 Task<void> Tiering::rebuild_follower(Partition& partition, Offset leader_log_start) {

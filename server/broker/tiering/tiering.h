@@ -34,6 +34,7 @@ class Tiering final : public RemoteLogs, public MetadataSubscriber {
                                 bool reads_committed) override;
   Task<RemoteFetches::FoundOffset> offset_for(Partition& partition, std::int64_t timestamp, LookupTime time) override;
   Task<void> rebuild_follower(Partition& partition, Offset leader_log_start) override;
+  Task<Result<OwnedBytes>> first_producers(Partition& partition) override;
 
  private:
   using ReplicaPtr = std::shared_ptr<TieredReplica>;

@@ -1,5 +1,7 @@
 #include "server/replica/partitions/damage_repairs.h"
 
+#include <algorithm>
+
 #include <fmt/ranges.h>
 
 #include "server/replica/partitions/gap_repair.h"
@@ -153,8 +155,9 @@ Task<bool> DamageRepairs::is_intact_elsewhere(const Partition& partition, Offset
   const std::vector<NodeId> replicas = others_.of(partition);
   for (const NodeId replica : replicas) {
     if (!others_.is_running(replica)) continue;
-    const OwnedBytes records = co_await fetch_batches(partition, replica, offset);
-    const auto batch = wire::BatchView::parse(records);
+    const auto fetched = co_await others_.fetch(partition, replica, offset);
+    if (std::max(offset, partition.log().log_start_offset()) < fetched.start) continue;  // It has a gap there.
+    const auto batch = wire::BatchView::parse(fetched.batches);
     if (batch ? batch->crc_is_valid() : batch.error() == wire::RecordErrc::old_format) co_return true;
   }
   co_return false;

@@ -4,12 +4,16 @@
 #include <limits>
 #include <utility>
 
+#include "server/replica/partitions/remote_logs.h"
 #include "server/replica/partitions/special_timestamp.h"
 #include "server/runtime/log.h"
 
 namespace muir::server {
 
 Task<Result<bool>> GapRepair::run() {
+  if (RemoteLogs* const remote = partition_.recopier().remote_logs();
+      remote != nullptr && log_->gaps().lack_first_producers())
+    co_return co_await restore_first_producers(*remote);
   const Offset from = std::max(gap_.begin, log_->log_start_offset());
   const std::vector<NodeId> replicas = others_.of(partition_);
   Piece earliest{{}, gap_.end, gap_.end};
@@ -87,6 +91,18 @@ bool GapRepair::add_batches(const OtherReplicas::Fetched& fetched, Piece& piece)
   }
   piece.is_cut_short = piece.batches.empty() && piece.end < gap_.end;
   return piece.batches.size() > size_before;
+}
+
+Task<Result<bool>> GapRepair::restore_first_producers(RemoteLogs& remote) {
+  const Offset start = log_->tiering().local_start_offset();
+  auto snapshot = co_await remote.first_producers(partition_);
+  if (!snapshot) co_return snapshot.error();
+  const auto restored = co_await log_->gaps().restore_first_producers(start, std::move(*snapshot));
+  if (!restored) co_return partition_.failures().failed(*log_, restored.error());
+  partition_.wake_idle_readers();
+  log_warn("Restored a producer snapshot from the remote store", field("partition", partition_.id().to_string()),
+           field("offset", start.value));
+  co_return true;
 }
 
 Task<Result<bool>> GapRepair::store(Piece piece) {

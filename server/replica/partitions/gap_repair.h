@@ -36,6 +36,7 @@ class GapRepair {
   Task<Piece> fetch_piece(NodeId replica, Offset from);
   bool add_batches(const OtherReplicas::Fetched& fetched, Piece& piece) const;
   bool is_of_this_log(const wire::BatchView& batch, Offset committed_end) const;
+  Task<Result<bool>> restore_first_producers(RemoteLogs& remote);
   Task<Result<bool>> store(Piece piece);
   Task<Result<bool>> raise_log_start(Offset offset);
 

@@ -38,6 +38,9 @@ class RemoteLogs {
   // Returns after one attempt, and logs a failure.
   virtual Task<void> rebuild_follower(Partition& partition, Offset leader_log_start) = 0;
 
+  // Returns a snapshot of the producers before the first local segment.  It is empty if the store lacks those records.
+  virtual Task<Result<OwnedBytes>> first_producers(Partition& partition) = 0;
+
  protected:
   ~RemoteLogs() = default;
 };
