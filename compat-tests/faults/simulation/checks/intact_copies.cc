@@ -81,6 +81,13 @@ std::set<BatchName> intact_batches_on(const Backup& disks, const ExaminedPartiti
       continue;
     batches.merge(intact_batches_in(*found->second, partition.start, recovery_point_in(*disk, partition),
                                     partition.committed.was_compacted));
+    // After the deletion of all records only the name of the first segment tells the next offset.
+    const auto& files = found->second->entries;
+    const auto first = std::ranges::find_if(files, [](const auto& file) { return file.first.ends_with(".log"); });
+    const Offset end = partition.committed.offset;
+    const bool starts_at_end = first != files.end() && end.value <= std::stoll(first->first);
+    if (Offset{0} < end && (starts_at_end || (!batches.empty() && end <= batches.rbegin()->first + 1)))
+      batches.emplace(end + -1, kNoEpoch);
   }
   return batches;
 }

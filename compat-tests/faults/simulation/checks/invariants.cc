@@ -28,6 +28,8 @@ std::string describe(const server::Partition& partition) {
 }
 
 std::optional<Epoch> epoch_before(const storage::Log& log, Offset end) {
+  // The epoch of a missing record is compared when the gap is filled.
+  if (const auto gap = log.gaps().first(end + -1); gap && gap->begin < end) return std::nullopt;
   return end > log.log_start_offset() ? log.leader_epochs().epoch_for_offset(Offset{end.value - 1}) : std::nullopt;
 }
 

@@ -12,6 +12,12 @@
 namespace muir::simulation {
 namespace {
 
+bool is_in_leader_epoch(std::string_view segment, std::size_t position) {
+  for (std::size_t at = wire::kBatchMagicAt - sizeof(Epoch); at < wire::kBatchMagicAt && at <= position; ++at)
+    if (wire::BatchView::parse(as_bytes(segment.substr(position - at)))) return true;
+  return false;
+}
+
 // Damages the files of one stopped node.
 class FileDamage {
  public:
@@ -52,8 +58,7 @@ class FileDamage {
     if (kind == "loss" || kind == "old" || contents.cached().empty()) return revert(disk, path, kind != "old");
     const std::size_t position = draw_position(contents.cached(), kind != "cut");
     fault_.begin(fmt::format("{} in {}/{} at byte {} of {}", kind, disk, path, position, contents.cached().size()));
-    const std::size_t in_batch = position - start_of_batch(contents.cached(), position);
-    if (breaks_checksum && wire::kBatchMagicAt - sizeof(Epoch) <= in_batch && in_batch < wire::kBatchMagicAt)
+    if (breaks_checksum && is_in_leader_epoch(contents.cached(), position))
       fault_.cluster.partitions_with_damaged_epochs.insert(path.substr(0, path.find('/')));
     if (kind == "flip") contents.flip_bit(position, fault_.random.between(0, 7));
     if (kind == "cut") contents.resize(position);

@@ -63,6 +63,8 @@ void start_clone(Fault& fault) {
   Node& node = fault.pick_node();
   if (node.is_controller() && (!node.is_recovered || cluster.partial_failures > 0 || cluster.is_changing_voters))
     return;
+  // A start would wait for the store.
+  if (node.is_controller() && cluster.layout.store && cluster.layout.store->faults.hanging_writes > 0) return;
   Machine& machine = network().add_machine(fmt::format("clone-{}", network().machines().size()));
   for (const auto& [name, root] : back_up(cluster, node))
     (machine.disks[name] = std::make_shared<Disk>())->restore(*root);
