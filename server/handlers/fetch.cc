@@ -301,7 +301,7 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
   };
   const auto cancellation = std::make_shared<FetchCancellation>();
   ctx.session().waiting_fetch = cancellation;
-  const FetchAdmission admission = Admission(ctx, from_follower);
+  const FetchAdmission admission = Admission(ctx, from_follower || (is_for_repair(request) && ctx.may_act_as_node()));
   Fetcher& fetcher = ctx.services().get<BrokerServices>().fetcher;
   ctx.session().affinity.note(fetcher.shard_for(query.session));
   const auto outcome = co_await fetcher.fetch(std::move(query), admission, topic_name_of, cancellation);

@@ -123,9 +123,12 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
   Response response;
   std::vector<Lookup> lookups;
   const auto counts = count_partitions(request);
+  const bool is_for_repair =
+      std::ranges::count(request.unknown_tagged_fields.tags(), kRepairFetchTag, &wire::UnknownTags::Tag::tag) > 0 &&
+      ctx.may_act_as_node();
   for (const auto& request_topic : request.topics) {
     const StoredTopicView name(request_topic.name);
-    const bool may_describe = ctx.may_topic(auth::Operation::DESCRIBE, name);
+    const bool may_describe = is_for_repair || ctx.may_topic(auth::Operation::DESCRIBE, name);
     const TopicImage* topic = may_describe ? ctx.image().topics.find(name) : nullptr;
     auto& response_topic = response.topics.emplace_back();
     response_topic.name = request_topic.name;

@@ -82,6 +82,7 @@ struct LogBench {
     params.clean_shutdown = clean;
     params.recovery_point = recovery_point;
     params.log_start_offset = log_start_offset;
+    params.high_watermark = high_watermark;
     params.key_slot = key_slot;
     params.has_other_copy = has_other_copy;
     params.finds_gaps = is_of_broker && has_other_copy;
@@ -144,6 +145,7 @@ struct LogBench {
   LogConfig config;
   Offset recovery_point{0};
   Offset log_start_offset{0};
+  Offset high_watermark{0};
   Epoch leader_epoch{0};
   bool has_other_copy = false;
   bool is_of_broker = false;          // It is opened as LogLoading does it.

@@ -31,7 +31,11 @@ struct EpochCheck {
     if (!previous || !next) return previous ? next.error() : previous.error();
     if (*previous && (*previous)->base_offset == (*batch)->base_offset) previous->reset();
     if (*previous && *next) return (*previous)->leader_epoch <= epoch && epoch <= (*next)->leader_epoch;
-    return (*previous && (*previous)->leader_epoch == epoch) || (*next && (*next)->leader_epoch == epoch);
+    // The last batch may begin an epoch that an old file lacks.  Most flipped bits would raise it further.
+    constexpr std::int64_t kEpochStepMax = 63;
+    const std::int64_t step = *previous ? std::int64_t{epoch.value} - (*previous)->leader_epoch.value : -1;
+    return step == 0 || (0 < step && step <= kEpochStepMax && epochs.latest_epoch() < epoch) ||
+           (*next && (*next)->leader_epoch == epoch);
   }
 
   const LeaderEpochs& epochs;

@@ -41,6 +41,7 @@ struct LogOpenParams {
   bool has_other_copy = false;        // Records that are missing here can be fetched from another replica.
   bool finds_gaps = false;            // The owner fills gaps from other replicas: see LogGaps.
   bool keeps_synced_records = false;  // Damage below the recovery point does not end the log.
+  Offset high_watermark{0};  // From the checkpoint.  With `finds_gaps`, damage below it does not end the log either.
 };
 
 // What opening a log has done to it, for whoever tells the operator.

@@ -98,6 +98,12 @@ bool LogGaps::lies_in(const LogGap& gap, const wire::BatchView& batch) const {
          batch.crc_is_valid();
 }
 
+std::optional<Offset> LogGaps::damaged_transaction_index() const {
+  for (const auto& segment : state_.segments)
+    if (segment->transaction_index().is_damaged()) return segment->base_offset();
+  return std::nullopt;
+}
+
 Task<Result<void>> LogGaps::fill(LogGap gap, OwnedBytes batches, Offset next) {
   const auto first_batch = wire::BatchView::parse(batches);
   if (!first_batch) co_return Errc::corrupt_batch;

@@ -36,7 +36,9 @@ class LogGaps {
 
   // Returns whether `batch` is intact and lies in `gap`.
   bool lies_in(const LogGap& gap, const wire::BatchView& batch) const;
-  // Makes gaps of the damaged batches in the segment of `offset`.  Fails as an append.
+  // Returns the base offset of a segment in whose transaction index a read has found damage.
+  std::optional<Offset> damaged_transaction_index() const;
+  // Rebuilds the indexes of the segment of `offset`, and makes gaps of its damaged batches.  Fails as an append.
   Task<Result<void>> cut_out_damage(Offset offset);
 
   // Stores batches that lie in `gap` as a new segment, durably.  The gap then begins at `next`, the offset after

@@ -165,6 +165,51 @@ TEST_F(LostFiles, AFlippedBitIsFoundOnTopOfAGapOfCompaction) {
   EXPECT_EQ(log->log_end_offset(), Offset{24});
 }
 
+TEST_F(LostFiles, CommittedRecordsAfterDamageStayAlsoAboveTheRecoveryPoint) {
+  recovery_point = Offset{0};
+  high_watermark = Offset{24};
+  flip(path_of(6, kLogSuffix), intact[1].size() - 1);
+  flip(path_of(18, kLogSuffix), wire::kBatchHeaderBytes);
+  open();
+  EXPECT_EQ(log->gaps().all(), (std::vector<LogGap>{{Offset{11}, Offset{12}}, {Offset{18}, Offset{20}}}));
+  EXPECT_EQ(log->log_end_offset(), Offset{24});
+}
+
+TEST_F(LostFiles, AnyFlippedBitOfATransactionIndexIsNoticedWhileTheLogIsOpen) {
+  open(true);
+  for (std::size_t position = 0; position < AbortedTxn::kBytes; ++position) {
+    flip(path_of(12, kTxnIndexSuffix), position);
+    ASSERT_FALSE(log->reader().aborted_transactions(Offset{0}, Offset{24}).run_inline());
+    ASSERT_EQ(log->gaps().damaged_transaction_index(), Offset{12});
+    ASSERT_TRUE(log->gaps().cut_out_damage(Offset{12}).run_inline());
+    expect_intact();
+  }
+}
+
+TEST_F(LostFiles, EpochsOfSingleBatchesSurviveOldFiles) {
+  const OwnedBytes old_epochs = disk.content("/data/t-0/leader-epoch-checkpoint");
+  open(true);
+  for (const int epoch : {1, 2, 3})
+    ASSERT_TRUE(replicate(testing::make_batch({.records = 1, .base_offset = 23 + epoch, .leader_epoch = epoch})));
+  const std::vector<EpochEntry> epochs = log->leader_epochs().entries();
+  close();
+  recovery_point = Offset{24};
+  open(true);
+  EXPECT_EQ(log->leader_epochs().entries(), epochs);
+  close();
+  disk.put("/data/t-0/leader-epoch-checkpoint", old_epochs);
+  open(true);
+  EXPECT_EQ(log->leader_epochs().entries(), epochs);
+}
+
+TEST_F(LostFiles, ADamagedFirstEpochIsCorrectedWithoutTheFile) {
+  ASSERT_TRUE(disk.remove("/data/t-0/leader-epoch-checkpoint").get());
+  flip(path_of(0, kLogSuffix), wire::kBatchMagicAt - 2);
+  recovery_point = Offset{0};
+  open();
+  expect_intact();
+}
+
 TEST_F(LostFiles, AGapDoesNotFailTheStartOnAFullDisk) {
   lose(6);
   disk.fill_between(disk.operations(), disk.operations() + 10'000);

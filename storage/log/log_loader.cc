@@ -311,9 +311,14 @@ Result<std::uint32_t> LogLoader::recover(const std::shared_ptr<Segment>& segment
   return cut;
 }
 
+// Returns the offset up to which batches stay after damage.  The other replicas have had what is committed.
+Offset LogLoader::kept_end() const {
+  return std::max(params_.recovery_point, params_.finds_gaps ? params_.high_watermark : kNoOffset);
+}
+
 Result<RecoveryRules> LogLoader::rules_after_crash(std::size_t index) {
   RecoveryRules rules{.may_cut = params_.may_cut, .fills_gaps = params_.finds_gaps};
-  if (params_.keeps_synced_records) rules.synced_end = params_.recovery_point;
+  if (params_.keeps_synced_records) rules.synced_end = kept_end();
   if (index + 1 == log_.segments.size()) {
     rules.distrusts_any_last_gap = params_.finds_gaps && !log_.config.cleanup_compact;
     rules.distrusts_last_gap = params_.finds_gaps || (params_.has_other_copy && !log_.config.cleanup_compact);
@@ -380,7 +385,7 @@ Result<void> LogLoader::recover_unflushed_segments() {
     const auto cut_bytes = recover(log_.segments[i], *rules);
     if (!cut_bytes && params_.finds_gaps && is_damage(cut_bytes.error())) {
       const auto split =
-          LogRebuild(log_, params_.recovery_point).split_at_damage(i, recovered_producers_.end_offset()).run_inline();
+          LogRebuild(log_, kept_end()).split_at_damage(i, recovered_producers_.end_offset()).run_inline();
       if (!split) return split;
       recovery_.damaged_file = log_.segments[i]->file_path();
       continue;
@@ -388,7 +393,10 @@ Result<void> LogLoader::recover_unflushed_segments() {
     if (!cut_bytes) return cut_bytes.error();
     // What follows a hole is not the log any more.
     const bool reaches_next = params_.finds_gaps && recovered_producers_.end_offset() == rules->next_base_offset;
-    if (*cut_bytes > 0 && !reaches_next) return remove_segments_from(i + 1);
+    if (*cut_bytes > 0 && !reaches_next) {
+      if (!rules->next_base_offset || kept_end() < *rules->next_base_offset) return remove_segments_from(i + 1);
+      gap_search_.suspect_end(*rules->next_base_offset);
+    }
     const auto forgotten = forget_what_was_lost_before(i + 1);
     if (!forgotten) return forgotten;
     remaining.finish_one();

@@ -78,6 +78,8 @@ Task<Result<ClosedSegment>> LogTiering::open(std::size_t index) {
   if (!offsets) co_return offsets.error();
   const auto times = co_await open_index(base_offset, kTimeIndexSuffix, segment->time_index_bytes());
   if (!times) co_return times.error();
+  const auto is_intact = co_await segment->transaction_index().collect(base_offset, prefix->end_offset + 1);
+  if (!is_intact) co_return is_intact.error();
   const std::uint64_t aborted_bytes = segment->transaction_index().size() * AbortedTxn::kBytes;
   const auto aborted = co_await open_index(base_offset, kTxnIndexSuffix, aborted_bytes);
   if (!aborted) co_return aborted.error();

@@ -239,9 +239,12 @@ Task<Result<bool>> note_epochs(Segment& segment, LeaderEpochs& epochs, Offset& l
     if (!batch || !*batch) co_return batch&& scanner.position() == segment.size_bytes();
     const BatchHeader& header = (*batch)->header;
     // A single batch with a higher epoch than both of its neighbours is damaged.
-    if (header.leader_epoch < epochs.latest_epoch() &&
-        epochs.previous_epoch().value_or(Epoch{0}) <= header.leader_epoch)
+    if (header.leader_epoch < epochs.latest_epoch() && epochs.entries().back().start_offset == last_batch &&
+        epochs.previous_epoch().value_or(Epoch{0}) <= header.leader_epoch) {
       epochs.truncate_from_end(last_batch);
+      if (!epochs.latest_epoch()) epochs.assign(header.leader_epoch, last_batch);
+      segment.forget_verified();  // A reader corrects the batch.
+    }
     note_epoch(header, epochs);
     last_batch = header.base_offset;
   }

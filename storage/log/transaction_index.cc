@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <bit>
 
 #include "wire/record/crc32c.h"
 
@@ -14,6 +15,15 @@ std::uint32_t checksum_of(const AbortedTxn& txn) {
   std::array<std::byte, AbortedTxn::kBytes> bytes{};
   txn.encode(bytes.data());
   return wire::crc32c(bytes);
+}
+
+// Any flipped bit changes it.
+std::uint8_t parity_of(const AbortedTxn& txn) {
+  std::array<std::byte, AbortedTxn::kBytes> bytes{};
+  txn.encode(bytes.data());
+  std::uint8_t parity = 0;
+  for (const std::byte one : bytes) parity = std::rotl(parity, 1) ^ std::to_integer<std::uint8_t>(one);
+  return parity;
 }
 
 }  // namespace
@@ -40,6 +50,7 @@ Task<Result<void>> TransactionIndex::check_entries() {
       if (txn.last_offset < base_offset_ || !in_order) co_return Errc::corrupt_index;
       last_ = txn;
       checksum_ += checksum_of(txn);
+      parities_.push_back(parity_of(txn));
     }
     slot += entries->size();
   }
@@ -50,6 +61,8 @@ void TransactionIndex::reset() {
   unwritten_.clear();
   count_ = written_ = 0;
   checksum_ = 0;
+  parities_.clear();
+  is_damaged_ = false;
   last_.reset();
   file_is_longer_ = true;
 }
@@ -59,6 +72,7 @@ Result<void> TransactionIndex::append(const AbortedTxn& txn) {
   unwritten_.push_back(txn);
   last_ = txn;
   ++count_;
+  parities_.push_back(parity_of(txn));
   checksum_ += checksum_of(txn);
   return ok();
 }
@@ -66,6 +80,16 @@ Result<void> TransactionIndex::append(const AbortedTxn& txn) {
 // Some entries from `slot` on, at least one; nothing where the index has been cut meanwhile.
 Task<Result<std::vector<AbortedTxn>>> TransactionIndex::read_entries(std::size_t slot) {
   if (slot >= written_) co_return unwritten_from(slot);
+  auto entries = co_await read_from_file(slot);
+  bool is_wrong = entries.error() == Errc::corrupt_index || entries.error() == std::errc::no_such_file_or_directory;
+  for (std::size_t i = 0; entries && i < entries->size() && slot + i < parities_.size(); ++i)
+    is_wrong |= parity_of((*entries)[i]) != parities_[slot + i];
+  is_damaged_ |= is_wrong;
+  if (is_wrong && entries) co_return Errc::corrupt_index;
+  co_return entries;
+}
+
+Task<Result<std::vector<AbortedTxn>>> TransactionIndex::read_from_file(std::size_t slot) {
   const auto file = co_await file_.get();
   if (!file) co_return file.error();
   OwnedBytes bytes(std::min(kEntriesPerRead, written_ - std::min(slot, written_)) * AbortedTxn::kBytes);
@@ -142,6 +166,7 @@ Task<Result<void>> TransactionIndex::truncate_to(Offset offset) {
   written_ = std::min(written_, *kept);
   unwritten_.resize(*kept - written_);
   count_ = *kept;
+  parities_.resize(count_);
   co_return ok();
 }
 

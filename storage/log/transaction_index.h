@@ -50,6 +50,7 @@ class TransactionIndex {
 
   std::size_t size() const { return count_; }
   std::uint32_t checksum() const { return checksum_; }  // The sum of the CRC-32C of all entries.
+  bool is_damaged() const { return is_damaged_; }       // The file has changed since it was loaded or written.
   std::optional<AbortedTxn> last() const { return last_; }
   bool reaches(Offset from) const { return last_ && last_->last_offset >= from; }  // Else collect() finds nothing.
   bool must_write_out() const { return unwritten_.size() >= kUnwrittenMax; }
@@ -57,6 +58,7 @@ class TransactionIndex {
 
  private:
   Task<Result<std::vector<AbortedTxn>>> read_entries(std::size_t slot);
+  Task<Result<std::vector<AbortedTxn>>> read_from_file(std::size_t slot);
   Task<Result<std::size_t>> first_reaching(Offset from);
   std::vector<AbortedTxn> unwritten_from(std::size_t slot) const;
   Task<Result<void>> check_entries();
@@ -70,6 +72,8 @@ class TransactionIndex {
   std::vector<AbortedTxn> unwritten_;  // Invariant: count_ == written_ + unwritten_.size().
   std::optional<AbortedTxn> last_;
   std::uint32_t checksum_ = 0;
+  std::vector<std::uint8_t> parities_;  // One for each entry.
+  bool is_damaged_ = false;
   bool file_is_longer_ = false;  // Bytes behind the written entries are to be cut off, if there is a file.
   bool name_is_new_ = false;     // The directory is to be synced.
   bool dirty_ = false;           // Written out and not synced.

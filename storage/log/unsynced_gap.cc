@@ -1,5 +1,7 @@
 #include "storage/log/unsynced_gap.h"
 
+#include <algorithm>
+
 #include "storage/log/offset_checkpoint.h"
 #include "storage/log/segment_batches.h"
 
@@ -18,11 +20,11 @@ Result<Offset> end_offset_of(Disk& disk, const CleanableLog& log, const Cleanabl
 }
 
 // A gap that begins below the recovery point was there when the log was synced.
-Result<std::optional<Offset>> find_gap(Disk& disk, const Log& log) {
+Result<std::optional<Offset>> find_gap(Disk& disk, const Log& log, Offset kept_end) {
   const CleanableLog files = log.compactor().cleanable();
   for (std::size_t i = log.recovery().has_lost_start ? 1 : 0; i + 1 < files.segments.size(); ++i) {
     const Offset next = files.segments[i + 1].base_offset;
-    if (next <= log.recovery_point() || next <= log.log_start_offset()) continue;
+    if (next <= std::max({log.recovery_point(), log.log_start_offset(), kept_end})) continue;
     const auto end = end_offset_of(disk, files, files.segments[i]);
     if (!end) return end.error();
     if (*end < next && *end >= log.recovery_point()) return std::optional(*end);
@@ -38,9 +40,9 @@ bool may_have_been_cleaned(Disk& disk, const std::string& directory, bool if_unk
   return !name || !cleaned ? if_unknown : cleaned->contains({name->topic, name->partition});
 }
 
-Result<std::optional<Offset>> cut_at_unsynced_gap(Disk& disk, Log& log) {
+Result<std::optional<Offset>> cut_at_unsynced_gap(Disk& disk, Log& log, Offset kept_end) {
   if (log.config().cleanup_compact || log.segment_count() < 2) return std::optional<Offset>();
-  auto gap = find_gap(disk, log);
+  auto gap = find_gap(disk, log, kept_end);
   if (!gap || !*gap) return gap;
   if (may_have_been_cleaned(disk, log.directory(), true)) return std::optional<Offset>();
   if (**gap < log.log_start_offset()) {

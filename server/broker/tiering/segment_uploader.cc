@@ -14,6 +14,7 @@ Task<Result<std::optional<storage::ClosedSegment>>> open_for_upload(Partition& p
   if (!partition.state().is_leader() || partition.state().leader_epoch() != leader_epoch)
     co_return std::optional<storage::ClosedSegment>();
   const auto log = partition.shared_log();
+  co_await partition.recopier().rebuild_transaction_index();  // The last attempt may have found damage.
   co_return co_await log->tiering().open_next_upload();
 }
 

@@ -27,6 +27,7 @@ Task<bool> add_local_aborts(Partition& partition, StoredRecords& stored) {
   const Offset from = *stored.later_markers;
   if (log->gaps().lack_first_producers()) co_return false;
   const auto local = co_await log->reader().aborted_transactions(from, stored.aborted_bound);
+  if (!local) co_await partition.recopier().rebuild_transaction_index();
   if (!local || log != partition.shared_log() || from < log->tiering().local_start_offset()) co_return false;
   stored.aborted.insert(stored.aborted.end(), local->begin(), local->end());
   co_return true;

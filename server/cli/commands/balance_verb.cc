@@ -94,16 +94,22 @@ json::array describe_limits(const ClusterState& state) {
   return warnings;
 }
 
-// A terminal gets a line that changes; a file gets a line for each batch.  `plan` is empty until it is made.
+// A terminal gets a line that changes; a file gets a line for each batch, and every 15 s.  `plan` is empty until it is
+// made.
 balancer::Executor::Hooks hooks_for(ClusterConnection& cluster, const Plan& plan) {
   const auto pause = [](std::chrono::milliseconds time) { return std::this_thread::sleep_for(time), true; };
-  const auto report = [&cluster, &plan](const balancer::BalanceProgress& done, std::size_t running_moves) {
+  const auto report = [&cluster, &plan, printed_at = std::chrono::steady_clock::now()](
+                          const balancer::BalanceProgress& done, std::size_t running_moves) mutable {
     if (plan.empty())
       return cluster.report_progress(fmt::format("Waiting for {} moves of an earlier run", running_moves));
     const std::string text = fmt::format("Completed {} of {} moves, {} of {}", done.moves, plan.size(),
                                          bytes_text(done.copied_bytes), bytes_text(copied_bytes_of(plan)));
     cluster.report_progress(text);
-    if (running_moves == 0 && ::isatty(STDERR_FILENO) == 0) fmt::print(stderr, "muir: {}\n", text);
+    const auto now = std::chrono::steady_clock::now();
+    if (::isatty(STDERR_FILENO) != 0 || (running_moves > 0 && now - printed_at < std::chrono::seconds{15})) return;
+    printed_at = now;
+    fmt::print(stderr, "muir: {}{}\n", text,
+               running_moves == 0 ? "" : ". If this does not advance, run muir cluster health");
   };
   return {pause, report};
 }

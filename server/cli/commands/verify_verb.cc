@@ -38,6 +38,8 @@ operations::JsonResult verify_replicas(operations::ClusterConnection& cluster, c
 }
 
 void show_verification(const boost::json::value& result, Report& report) {
+  if (result.at("partitions") == 0)
+    return report.add_sentence("Nothing was compared: there is no topic that this user may describe.");
   const std::size_t problems = result.at("problems").as_array().size();
   if (problems > 0)
     report.add_table(result.at("problems"), {{"TOPIC", "topic"}, {"PARTITION", "partition"}, {"PROBLEM", "problem"}});

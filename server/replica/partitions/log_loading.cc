@@ -25,8 +25,8 @@ storage::PartitionDirectory parsed_name_of(const std::string& directory) {
   return storage::parse_partition_directory(directory.substr(directory.find_last_of('/') + 1)).value();
 }
 
-Result<void> close_gap(storage::Disk& disk, storage::Log& log) {
-  const auto end = storage::cut_at_unsynced_gap(disk, log);
+Result<void> close_gap(storage::Disk& disk, storage::Log& log, Offset kept_end) {
+  const auto end = storage::cut_at_unsynced_gap(disk, log, kept_end);
   if (!end) {
     log_error("Failed to check log for gaps", field("dir", log.directory()), field("error", end.error().message()));
     return end.error();
@@ -222,6 +222,7 @@ Result<void> LogLoading::open(Dir& dir, const storage::FoundPartition& found, co
                         plan_.is_replicated && plan_.is_replicated(key);
   const bool is_future = found.name.state == storage::PartitionDirectory::State::future;
   const bool has_other_copy = is_future || (plan_.is_replicated && plan_.is_replicated(key));
+  const Offset high_watermark = offset_of(dir.checkpoints.high_watermarks, found.name);
   auto log = manager_.open_log({.directory = found.path,
                                 .config = plan_.config_of(found.name.topic),
                                 .topic_id = key.topic_id,
@@ -230,16 +231,17 @@ Result<void> LogLoading::open(Dir& dir, const storage::FoundPartition& found, co
                                 .log_start_offset = offset_of(dir.checkpoints.log_start_offsets, found.name),
                                 .has_other_copy = has_other_copy,
                                 .finds_gaps = has_other_copy && !is_future,
-                                .keeps_synced_records = !is_future},
+                                .keeps_synced_records = !is_future,
+                                .high_watermark = high_watermark},
                                found.name.topic);
   if (!log) {
     log_error("Failed to open log", field("dir", found.path), field("error", log.error().message()));
     return log.error();
   }
-  OpenedLog opened{std::move(*log), offset_of(dir.checkpoints.high_watermarks, found.name)};
+  OpenedLog opened{std::move(*log), high_watermark};
   // After the loss of the checkpoint, old gaps would count as unsynced too.
   if (!dir.was_clean && has_other_copy && dir.knows_recovery_points) {
-    const auto closed = close_gap(manager_.disk_, *opened.log);
+    const auto closed = close_gap(manager_.disk_, *opened.log, is_future ? kNoOffset : high_watermark);
     if (!closed) return closed;
   }
   // After a crash, a gap above the recovery point would end the log.

@@ -20,9 +20,8 @@ void LogManager::note_loaded_logs() {
   for (const auto* logs : {&loaded_, &futures_}) {
     for (const auto& [key, opened] : *logs) {
       const storage::Log& log = *opened.log;
-      note_offsets(
-          dir_of(log.directory()), partition_of(log.directory()),
-          {log.recovery_point(), log.log_start_offset(), std::min(opened.high_watermark, log.log_end_offset())});
+      note_offsets(dir_of(log.directory()), partition_of(log.directory()),
+                   {log.recovery_point(), log.log_start_offset(), opened.high_watermark});
     }
   }
   for (Managed& managed : dirs_) {

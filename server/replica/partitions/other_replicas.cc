@@ -54,7 +54,7 @@ Task<bool> OtherReplicas::has_intact_records(const Partition& partition, NodeId 
   offset = std::max(offset, start.value_or(offset));
   for (const Offset end = partition.log().log_end_offset(); offset < end;) {
     const Fetched fetched = co_await fetch(partition, replica, offset);
-    // A broker that may only replicate cannot check, and must not wait for ever.
+    // At a leader of Apache Kafka, a broker that may only replicate cannot check.  It must not wait for ever.
     if (fetched.error == wire::ErrorCode::TOPIC_AUTHORIZATION_FAILED) co_return true;
     if (fetched.error != wire::ErrorCode::NONE || offset < fetched.start || partition.is_stopped()) co_return false;
     const Offset requested = offset;
@@ -92,7 +92,8 @@ Task<std::optional<Offset>> OtherReplicas::offset_at(const Partition& partition,
                                                      std::int64_t timestamp) {
   const auto address = cluster_.address_of(replica, settings_.listener);
   if (!address || !is_running(replica)) co_return std::nullopt;
-  const auto request = offset_request(partition.id(), kDebuggingConsumer, kNoEpoch, timestamp);
+  auto request = offset_request(partition.id(), kDebuggingConsumer, kNoEpoch, timestamp);
+  request.unknown_tagged_fields.add(kRepairFetchTag, {});
   const auto received = co_await clients_.of(*address).call<wire::ListOffsetsResponse>(request, kFetchTimeout);
   co_return received ? listed_offset(received->message) : std::nullopt;
 }

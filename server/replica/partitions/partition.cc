@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "server/replica/partitions/future_replica.h"
+#include "server/runtime/log.h"
 
 namespace muir::server {
 
@@ -12,6 +13,11 @@ Partition::Partition(TopicIdPartition id, PartitionHost host, std::unique_ptr<st
   high_watermark =
       std::max(high_watermark, core_.log->tiering().local_start_offset());  // Remote records are committed.
   if (high_watermark > core_.log->log_end_offset()) core_.lost_end = high_watermark;
+  if (core_.has_lost_known_offsets()) {
+    log_warn("A log lacks committed records: if no other replica leads, the election waits for all of them",
+             field("partition", core_.id.to_string()), field("from", core_.log->log_end_offset().value),
+             field("to", high_watermark.value));
+  }
   core_.state.log_opened(core_.log->log_start_offset(), core_.log->log_end_offset(), high_watermark);
   core_.log->set_high_watermark(core_.state.high_watermark());
 }

@@ -69,6 +69,8 @@ struct PartitionCore {
   Result<void> check(std::optional<Epoch> current_leader_epoch, bool leader_only) const;
   // Returns whether this replica has been the leader without interruption since `leader_epoch`.
   bool has_led_since(Epoch leader_epoch) const { return state.is_leader() && became_leader_in <= leader_epoch; }
+  // A `lost_end` of 1 only says that the directory was missing.
+  bool has_lost_known_offsets() const { return Offset{1} < lost_end && log->log_end_offset() < lost_end; }
 
   // Records a change.  `next_move_watches` are notified at once, waiting requests and `watches` at the end of the turn.
   void moved();

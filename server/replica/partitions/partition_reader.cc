@@ -158,6 +158,7 @@ Task<Result<PartitionRead>> PartitionReader::read(PartitionFetch fetch, FetchRea
       if (log != core_.log || truncations != log->tiering().truncations() ||
           log->tiering().is_remote(fetch.fetch_offset))
         co_return co_await read(fetch, reader);
+      if (!aborted) co_await core_.partition.recopier().rebuild_transaction_index();
       if (!aborted) co_return failures_.failed(aborted.error());
       answer.aborted_transactions = std::move(*aborted);
     }

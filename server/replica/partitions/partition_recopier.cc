@@ -54,6 +54,16 @@ void PartitionRecopier::restore_gaps() {
   if (!repairs()->begin_restoring(core_.partition)) is_held_ = was_held;
 }
 
+Task<void> PartitionRecopier::rebuild_transaction_index() {
+  const auto log = core_.log;
+  const auto segment = log->gaps().damaged_transaction_index();
+  if (!segment) co_return;
+  log_warn("Rebuilding a damaged transaction index", field("dir", log->directory()), field("segment", segment->value));
+  const auto rebuilt = co_await log->gaps().cut_out_damage(*segment);
+  if (!rebuilt) failures_.failed(*log, rebuilt.error());
+  restore_gaps();
+}
+
 bool PartitionRecopier::may_discard_from(Offset offset) {
   if (!core_.host.repairs) return true;
   if (repairs() == nullptr || (check_ && !check_->is_intact)) return false;

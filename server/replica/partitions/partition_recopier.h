@@ -45,6 +45,8 @@ class PartitionRecopier {
   // they are filled or allow_fetching() is called.
   void restore_gaps();
   void allow_fetching() { is_held_ = false; }
+  // Rebuilds a transaction index in which a read has found damage.  The reader has to retry.
+  Task<void> rebuild_transaction_index();
 
   // Returns whether the leader has shown its records from `offset` on to be intact, so that a follower may remove its
   // own.  Otherwise it begins that check, and the follower does not fetch until end_check().

@@ -1,6 +1,7 @@
 #include "server/replica/partitions/partition_roles.h"
 
 #include "server/replica/partitions/partition.h"
+#include "server/runtime/log.h"
 #include "server/runtime/metrics/shard_metrics.h"
 
 namespace muir::server {
@@ -22,7 +23,11 @@ Task<Result<void>> PartitionRoles::become_leader(storage::PartitionRegistration 
   const bool ends_truncation = core_.awaits_epoch && core_.state.leader_epoch() < registration.leader_epoch;
   if (!core_.state.is_leader() || ends_truncation) core_.became_leader_in = registration.leader_epoch;
   if (ends_truncation) core_.awaits_epoch = false;
-  core_.lost_end = Offset{0};
+  if (core_.has_lost_known_offsets()) {
+    log_error("Leading a partition without records that were committed", field("partition", core_.id.to_string()),
+              field("from", core_.log->log_end_offset().value), field("to", core_.lost_end.value));
+  }
+  if (std::exchange(core_.lost_end, Offset{0}) != Offset{0}) core_.moved();  // For the checkpoint.
   const bool has_proposed = core_.state.isr().in_flight() && core_.state.leader_epoch() == registration.leader_epoch;
   const std::size_t in_sync = core_.state.isr().committed().size();
   const auto effects =

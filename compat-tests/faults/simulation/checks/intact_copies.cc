@@ -35,8 +35,8 @@ std::string_view text_in(const Inode& directory, const char* name) {
   return directory.entries.contains(name) ? directory.entries.at(name)->contents.cached() : std::string_view();
 }
 
-Offset recovery_point_in(const Inode& disk, const ExaminedPartition& partition) {
-  const auto lines = storage::parse_checkpoint(text_in(disk, "recovery-point-offset-checkpoint"));
+Offset checkpoint_in(const Inode& disk, const char* file, const ExaminedPartition& partition) {
+  const auto lines = storage::parse_checkpoint(text_in(disk, file));
   Offset found{0};
   for (const std::string_view line : lines ? *lines : std::vector<std::string_view>()) {
     const auto fields = storage::split_fields(line);
@@ -79,8 +79,9 @@ std::set<BatchName> intact_batches_on(const Backup& disks, const ExaminedPartiti
     if (found == disk->entries.end()) continue;
     if (text_in(*found->second, "partition.metadata") != "version: 0\ntopic_id: " + partition.key.first.to_string())
       continue;
-    batches.merge(intact_batches_in(*found->second, partition.start, recovery_point_in(*disk, partition),
-                                    partition.committed.was_compacted));
+    const Offset kept_end = std::max(checkpoint_in(*disk, "recovery-point-offset-checkpoint", partition),
+                                     checkpoint_in(*disk, "replication-offset-checkpoint", partition));
+    batches.merge(intact_batches_in(*found->second, partition.start, kept_end, partition.committed.was_compacted));
     // After the deletion of all records only the name of the first segment tells the next offset.
     const auto& files = found->second->entries;
     const auto first = std::ranges::find_if(files, [](const auto& file) { return file.first.ends_with(".log"); });
