@@ -6,6 +6,7 @@
 #include "server/handlers/steps/topic_lookup.h"
 #include "server/metadata/internal_topics.h"
 #include "server/metadata/metadata_cache.h"
+#include "server/metadata/system_topics.h"
 #include "server/request/serve.h"
 #include "server/request/services.h"
 #include "wire/schema/delete_records_request.h"
@@ -41,6 +42,7 @@ Task<void> delete_one(Result<std::shared_ptr<Partition>> partition, Deletion& de
 ErrorCode admit(RequestContext& ctx, StoredTopicView name, const std::optional<PartitionKey>& key) {
   if (!ctx.may_topic(auth::Operation::DELETE, name)) return ErrorCode::TOPIC_AUTHORIZATION_FAILED;
   if (!key) return ErrorCode::UNKNOWN_TOPIC_OR_PARTITION;
+  if (find_guarded_topic(name.name) != nullptr) return ErrorCode::POLICY_VIOLATION;
   return is_internal_topic(name) ? ErrorCode::INVALID_TOPIC_EXCEPTION : ErrorCode::NONE;
 }
 

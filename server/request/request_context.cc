@@ -1,9 +1,8 @@
 #include "server/request/request_context.h"
 
-#include "server/metadata/internal_topics.h"
-#include "server/metadata/link_resources.h"
 #include "server/metadata/metadata_cache.h"
 #include "server/metadata/metadata_image.h"
+#include "server/metadata/system_topics.h"
 #include "server/request/services.h"
 #include "server/request/verdicts.h"
 #include "server/runtime/log.h"
@@ -50,11 +49,10 @@ std::optional<auth::Decision> decide_remotely(const RequestContext& ctx, const a
 
 }  // namespace
 
-// The topic of the tenants has their credentials and decides who is confined to which names.  ACLs for all topics must
-// not open it, nor the topic of a link, whose records become groups and transactions.
 bool is_for_brokers_only(Operation operation, const auth::Resource& resource) {
-  return resource.type == auth::ResourceType::TOPIC &&
-         (resource.name == kTenantsTopic.name || is_link_topic(resource.name)) && !only_describes(operation);
+  const SystemTopic* const system =
+      resource.type == auth::ResourceType::TOPIC ? find_system_topic(resource.name) : nullptr;
+  return system != nullptr && system->is_for_brokers_only && !only_describes(operation);
 }
 
 bool RequestContext::may(auth::Operation operation, const auth::Resource& resource) const {

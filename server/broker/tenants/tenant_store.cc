@@ -6,13 +6,15 @@
 #include "auth/sasl/digest.h"
 #include "server/broker/tenants/access_decision.h"
 #include "server/metadata/internal_topics.h"
+#include "server/metadata/state_records.h"
 #include "server/replica/partitions/same_payer.h"
+#include "server/replica/partitions/special_timestamp.h"
 #include "server/runtime/log.h"
 #include "server/runtime/pool.h"
+#include "server/runtime/yield_to_loop.h"
 #include "server/tenancy/tenant/state_budget.h"
 #include "wire/codec/base64.h"
 #include "wire/record/batch_builder.h"
-#include "wire/record/compression.h"
 
 namespace muir::server {
 namespace {
@@ -100,7 +102,8 @@ TenantStore::TenantStore(Dependencies dependencies, const NodeDialer& dialer)
       listeners_(tenant_listeners(dependencies.config)),
       shard_(dialer.shard()),
       topic_(dependencies.config.node_id, dependencies.config.inter_broker_listener_name, dependencies.metadata,
-             dependencies.replicas, dialer) {}
+             dependencies.replicas, dialer),
+      turn_key_(fmt::format("{}{}", TurnRecords::kKeyPrefix, dependencies.config.node_id.value)) {}
 
 void TenantStore::stop() {
   pauses_.stop();
@@ -142,33 +145,31 @@ Task<BasicResult<void, std::string>> TenantStore::read_once() {
   if (!read) co_return read.error();
   if (read->is_out_of_range) {
     restart();
+    const auto start = co_await topic_.list_offset(kEarliestTimestamp);
+    if (start) read_end_ = *start;
     co_return std::string("the topic has lost records");
   }
-  if (const auto applied = apply(read->batches); !applied) co_return applied.error().message();
+  const auto applied = co_await apply(read->batches);
+  if (!applied) co_return applied.error().message();
   // The state in the middle of the topic is outdated, or has only some settings of a tenant.
   if (read_end_ >= read->high_watermark || read->batches.empty()) co_await publish();
   co_return BasicResult<void, std::string>();
 }
 
-Result<> TenantStore::apply(ByteView batches) {
-  for (bool is_first = true; !batches.empty(); is_first = false) {
-    const auto batch = wire::BatchView::parse(batches);
-    if (!batch) return is_first ? Result<>(batch.error()) : ok();
-    wire::Decompressor decompressor;
-    const auto records = decompressor.read_all(batch->compression(), batch->records(), kDecompressedBytesMax);
-    if (!records) return records.error();
-    for (wire::RecordReader reader(*batch, *records); reader.has_next() && !batch->is_control();) {
-      wire::RecordView record;
-      if (const auto read = reader.next(record); !read) return read;
-      const auto value = record.value ? std::optional(as_text(*record.value)) : std::nullopt;
-      const std::string_view key = as_text(record.key.value_or(ByteView()));
-      if (!changing_.empty()) enter_payer_of(key);
-      table_.apply(key, value);
-    }
-    read_end_ = batch->end_offset();
-    batches = batches.subspan(batch->size_bytes());
+Task<Result<>> TenantStore::apply(ByteView batches) {
+  TurnBudget budget;
+  StateRecords records(batches, kDecompressedBytesMax);
+  while (const wire::RecordView* const record = records.next()) {
+    const auto value = record->value ? std::optional(as_text(*record->value)) : std::nullopt;
+    const std::string_view key = as_text(record->key.value_or(ByteView()));
+    if (!changing_.empty()) enter_payer_of(key);
+    if (key.starts_with(TurnRecords::kKeyPrefix)) turns_.apply(key, value.has_value(), shard_.clock().now());
+    table_.apply(key, value);
+    // Once the table is loaded, decisions use it together with the set that publish() takes from it.
+    if (!is_loaded_ && budget.is_spent(2)) co_await budget.next();
   }
-  return ok();
+  read_end_ = std::max(read_end_, records.end_offset());
+  co_return records.error() ? records.error() : ok();
 }
 
 // The request that waits for a record also pays for applying and publishing it.
@@ -213,7 +214,11 @@ Task<Result<>> TenantStore::append(OwnedBytes batch, Instant deadline) {
     end = co_await topic_.append(batch);
   }
   payer.enter();
-  while (published_end_ < *end) {
+  co_return co_await await_published(*end, deadline);
+}
+
+Task<Result<>> TenantStore::await_published(Offset end, Instant deadline) {
+  while (published_end_ < end) {
     const bool has_time = co_await pause_before(deadline);
     if (!has_time) co_return ReplicaErrc::request_timed_out;
   }
@@ -233,6 +238,27 @@ Task<Result<>> TenantStore::write(TenantRecords records) {
 // The high watermark of a new leader can be too low for a moment, so only a record of our own shows the real end.
 Task<Result<>> TenantStore::catch_up() { return write({{TenantKey{"", "barrier", ""}.to_string(), ""}}); }
 
+Task<Result<>> TenantStore::read_to_end() {
+  const Instant deadline = shard_.clock().now() + kPatience;
+  for (bool is_running = true; is_running && shard_.clock().now() < deadline;) {
+    const auto end = co_await topic_.list_offset(kLatestTimestamp);
+    if (end) co_return co_await await_published(*end, deadline);
+    is_running = co_await pauses_.sleep(kRetryPause);
+  }
+  co_return ReplicaErrc::request_timed_out;
+}
+
+Task<Result<>> TenantStore::take_turn_of_brokers(Instant deadline) {
+  if (deadline <= shard_.clock().now()) co_return ReplicaErrc::request_timed_out;
+  TenantRecords request(1, TenantRecord{turn_key_, ""});
+  const auto written = co_await write(std::move(request));
+  while (written && !turns_.is_turn_of(turn_key_, shard_.clock().now())) {
+    const bool has_time = co_await pause_before(deadline);
+    if (!has_time) co_return ReplicaErrc::request_timed_out;
+  }
+  co_return written;
+}
+
 Task<Result<>> TenantStore::take_turn(const std::string& tenant) {
   const Instant deadline = shard_.clock().now() + kPatience;
   const CpuAccountPtr payer(CpuAccount::current());
@@ -241,9 +267,7 @@ Task<Result<>> TenantStore::take_turn(const std::string& tenant) {
     CpuAccount::enter(payer);
     if (!is_running || shard_.clock().now() >= deadline) co_return ReplicaErrc::request_timed_out;
   }
-  const auto caught_up = co_await catch_up();
-  if (!caught_up) changing_.erase(tenant);
-  co_return caught_up;
+  co_return ok();
 }
 
 Task<ConfigResult<>> TenantStore::change(TenantChange change) {
@@ -254,12 +278,18 @@ Task<ConfigResult<>> TenantStore::change(TenantChange change) {
   const auto has_turn = co_await take_turn(change.name);
   if (!has_turn) co_return unavailable;
   const Turn turn(*this, change.name);
-  auto records = decide_tenant_change(change, table_, *dependencies_.metadata.published(), dependencies_.config,
-                                      wire::to_base64(auth::random_bytes(kSecretBytes)));
-  if (!records) co_return records.error();
-  if (records->empty()) co_return ConfigResult<>();
+  const Instant deadline = shard_.clock().now() + kPatience;
+  const auto local_turn = co_await operator_changes_.turn();
+  const auto is_first = co_await take_turn_of_brokers(deadline);
+  if (!is_first) co_return unavailable;
+  const auto decided = decide_tenant_change(change, table_, *dependencies_.metadata.published(), dependencies_.config,
+                                            wire::to_base64(auth::random_bytes(kSecretBytes)));
+  TenantRecords records = decided ? *decided : TenantRecords();
+  records.push_back({turn_key_, std::nullopt});
   const bool is_new = table_.find(change.name) == nullptr;
-  const auto written = co_await write(std::move(*records));
+  const auto written = co_await write(std::move(records));
+  if (!decided) co_return decided.error();
+  if (decided->empty()) co_return ConfigResult<>();
   if (!written) co_return unavailable;
   log_info(is_new ? "Created tenant" : "Changed tenant", field("tenant", change.name));
   co_return ConfigResult<>();
@@ -270,6 +300,8 @@ Task<Result<KeptTexts>> TenantStore::change_access(std::string tenant, DecisionT
   const auto has_turn = co_await take_turn(tenant);
   if (!has_turn) co_return has_turn.error();
   const Turn turn(*this, tenant);
+  const auto caught_up = co_await catch_up();
+  if (!caught_up) co_return caught_up.error();
   const TenantTable::Entry* entry = table_.find(tenant);
   if (entry == nullptr || entry->is_deleted()) co_return ReplicaErrc::policy_violation;
   MetadataImage access = entry->access;

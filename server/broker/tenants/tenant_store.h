@@ -8,19 +8,20 @@
 #include "server/broker/tenants/tenant_change.h"
 #include "server/broker/tenants/tenant_table.h"
 #include "server/broker/tenants/tenant_topic.h"
+#include "server/broker/tenants/turn_records.h"
 #include "server/kraft/controller/controller_service.h"
 #include "server/replica/partitions/periodic.h"
 #include "server/runtime/service_groups.h"
 #include "server/tenancy/tenant/tenant_cache.h"
+#include "storage/log/append_queue.h"
 
 namespace muir::server {
 
 class Pool;
 
 // The tenants of a broker.  It follows the topic __muir_tenants, gives each new state to all shards, and writes changes
-// to the topic (ADR 110).  Every broker may write: a change first catches up with the topic, and of two changes of one
-// key at the same time the later one counts.
-// Owner: the broker.  All functions run on the first shard.
+// to the topic (ADR 110).  Every broker may write: a change first catches up with the topic.  For changes of the
+// operator the brokers take turns. Owner: the broker.  All functions run on the first shard.
 class TenantStore {
  public:
   static constexpr ServiceSlot kServiceSlot = ServiceSlot::tenants;
@@ -56,6 +57,8 @@ class TenantStore {
 
   // Returns when the table has every change that was complete before the call.  Fails as write().
   Task<Result<>> catch_up();
+  // The same without an append.  A leader that does not know yet that it was replaced can hide changes.
+  Task<Result<>> read_to_end();
 
   // Makes a change of the operator.  Fails with a message for the operator.
   Task<ConfigResult<>> change(TenantChange change);
@@ -68,11 +71,13 @@ class TenantStore {
   class Turn;
 
   Task<BasicResult<void, std::string>> read_once();
-  Result<> apply(ByteView batches);
+  Task<Result<>> apply(ByteView batches);
   void enter_payer_of(std::string_view key_text) const;
   Task<void> publish();
   void restart();
   Task<Result<>> take_turn(const std::string& tenant);
+  Task<Result<>> take_turn_of_brokers(Instant deadline);
+  Task<Result<>> await_published(Offset end, Instant deadline);
   Task<Result<>> append(OwnedBytes batch, Instant deadline);
   Task<bool> pause_before(Instant deadline);
 
@@ -81,6 +86,9 @@ class TenantStore {
   Shard& shard_;
   TenantTopic topic_;
   TenantTable table_;
+  TurnRecords turns_;
+  const std::string turn_key_;
+  storage::AppendQueue operator_changes_;
   Periodic pauses_{shard_};
   Uuid topic_id_;
   Offset read_end_{0};       // The table has all records below it.

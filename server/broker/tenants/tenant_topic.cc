@@ -24,6 +24,7 @@ TenantTopic::TenantTopic(NodeId self, std::string listener, const MetadataPublis
       listener_(std::move(listener)),
       metadata_(metadata),
       consumer_(replicas, dialer, {.timeout = kRequestTimeout}),
+      lookups_(replicas, dialer, {.timeout = kRequestTimeout}),
       producer_(replicas, dialer,
                 {.origin = storage::AppendOrigin::coordinator,
                  .commit_timeout = kCommitTimeout,
@@ -51,6 +52,13 @@ Task<BasicResult<Read, std::string>> TenantTopic::read(Offset from, bool waits) 
   co_return co_await consumer_.read(source, from, wait);
 }
 
+Task<BasicResult<Offset, std::string>> TenantTopic::list_offset(std::int64_t timestamp) {
+  const TopicImage* const topic = metadata_.published()->topics.find(kTenantsTopic.view());
+  if (topic == nullptr) co_return std::string(kNoLeader);
+  const InternalConsumer::Source source{*metadata_.published(), self_, listener_, *topic, PartitionId{0}};
+  co_return co_await lookups_.list_offset(source, timestamp);
+}
+
 Task<BasicResult<Offset, std::string>> TenantTopic::append(OwnedBytes batch) {
   const TopicImage* const topic = metadata_.published()->topics.find(kTenantsTopic.view());
   if (topic == nullptr) co_return std::string(kNoLeader);
@@ -62,6 +70,7 @@ Task<BasicResult<Offset, std::string>> TenantTopic::append(OwnedBytes batch) {
 
 void TenantTopic::close() {
   consumer_.close();
+  lookups_.close();
   producer_.close();
 }
 

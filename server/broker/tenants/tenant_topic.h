@@ -28,6 +28,9 @@ class TenantTopic {
   // Returns committed batches.  With `waits`, it waits a moment if there are none.
   Task<BasicResult<Read, std::string>> read(Offset from, bool waits);
 
+  // Returns the offset for a special timestamp of ListOffsets.
+  Task<BasicResult<Offset, std::string>> list_offset(std::int64_t timestamp);
+
   // Returns the offset after the batch, when that is committed.
   Task<BasicResult<Offset, std::string>> append(OwnedBytes batch);
 
@@ -40,7 +43,8 @@ class TenantTopic {
   const NodeId self_;
   const std::string listener_;
   const MetadataPublisher& metadata_;
-  InternalConsumer consumer_;  // Separate connections, because a waiting Fetch would hold up a Produce.
+  InternalConsumer consumer_;  // Separate connections, because a waiting Fetch would hold up other requests.
+  InternalConsumer lookups_;
   InternalProducer producer_;
 };
 

@@ -10,6 +10,7 @@
 #include "server/broker/tenants/upload_admission.h"
 #include "server/kraft/channel/controller_channel.h"
 #include "server/kraft/channel/node_services.h"
+#include "server/kraft/channel/system_topic_creation.h"
 #include "server/metadata/internal_topics.h"
 #include "server/replica/encryption/shared_keys.h"
 #include "server/runtime/log.h"
@@ -32,17 +33,6 @@ constexpr int kRoundsLeftToLeader = 15;
 bool has_timed_out(const ConfigResult<>& changed) {
   return !changed && changed.error().message.starts_with("Timed out");
 }
-
-// The records are few and small.  Small segments let the cleaner remove old figures and secrets soon.
-constexpr std::pair<std::string_view, std::string_view> kTopicConfigs[] = {
-    {"cleanup.policy", "compact"},
-    {"compression.type", "uncompressed"},
-    {"delete.retention.ms", "86400000"},
-    {"max.message.bytes", "2097152"},
-    {"segment.bytes", "16777216"},
-    {"segment.ms", "3600000"},
-    {"unclean.leader.election.enable", "false"},
-};
 
 bool is_in_effect(const TenantChange& change, const TenantTable& table) {
   const TenantTable::Entry* const entry = table.find(change.name);
@@ -107,21 +97,11 @@ Task<void> TenantUpkeep::run() {
 }
 
 Task<void> TenantUpkeep::create_topic() {
-  wire::CreateTopicsRequest request;
-  auto& topic = request.topics.emplace_back();
-  topic.name = kTenantsTopic.name;
-  topic.num_partitions = 1;
-  topic.replication_factor = services_.config.offsets_topic_replication_factor;
-  for (const auto& [key, value] : kTopicConfigs) topic.configs.push_back({.name = key, .value = value});
-  wire::CreateTopicsResponse response;
-  const auto reply = co_await services_.get<NodeServices>().controller.send({request, response});
-  if (!reply || response.topics.empty()) co_return;
-  const auto& result = response.topics.front();
-  if (result.error_code == wire::ErrorCode::NONE || result.error_code == wire::ErrorCode::TOPIC_ALREADY_EXISTS)
-    co_return;
-  if (!std::exchange(has_warned_, true))
-    log_warn("Cannot create the topic of the tenants yet", field("topic", kTenantsTopic.name),
-             field("error", name(result.error_code)), field("why", result.error_message.value_or("")));
+  const NewSystemTopic topic{.name = kTenantsTopic.name, .replicas = services_.config.offsets_topic_replication_factor};
+  const ApiError error = co_await create_system_topic(services_.get<NodeServices>().controller, topic);
+  if (error.failed() && error.code != wire::ErrorCode::REQUEST_TIMED_OUT && !std::exchange(has_warned_, true))
+    log_warn("Cannot create the topic of the tenants yet", field("topic", topic.name), field("error", name(error.code)),
+             field("why", *error.message));
 }
 
 // Brokers that start together with the same file must not each give a new tenant a secret, so they take turns.

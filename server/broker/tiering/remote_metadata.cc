@@ -3,13 +3,11 @@
 #include <algorithm>
 #include <utility>
 
+#include "server/kraft/channel/system_topic_creation.h"
+#include "server/metadata/state_records.h"
 #include "server/replica/partitions/special_timestamp.h"
 #include "storage/tiering/remote_records.h"
 #include "wire/record/batch_builder.h"
-#include "wire/record/compression.h"
-#include "wire/record/record.h"
-#include "wire/schema/create_topics_request.h"
-#include "wire/schema/create_topics_response.h"
 
 namespace muir::server {
 namespace {
@@ -63,25 +61,14 @@ void RemoteMetadata::warn(std::string_view event, PartitionId metadata_partition
 
 Task<bool> RemoteMetadata::ensure_topic() {
   if (topic() != nullptr) co_return true;
-  const std::string min_isr = std::to_string(context_.settings.topic_min_isr);
-  const std::string retention_ms = std::to_string(context_.settings.topic_retention_ms);
-  wire::CreateTopicsRequest request;
-  auto& wanted = request.topics.emplace_back();
-  wanted.name = storage::kRemoteLogMetadataTopic;
-  wanted.num_partitions = static_cast<std::int32_t>(context_.settings.topic_partitions);
-  wanted.replication_factor = static_cast<std::int16_t>(context_.settings.topic_replicas);
-  wanted.configs.push_back({.name = "cleanup.policy", .value = "delete"});
-  wanted.configs.push_back({.name = "min.insync.replicas", .value = min_isr});
-  wanted.configs.push_back({.name = "remote.storage.enable", .value = "false"});
-  wanted.configs.push_back({.name = "retention.ms", .value = retention_ms});
-  wire::CreateTopicsResponse response;
-  const auto reply = co_await context_.broker.controller.send({request, response});
-  if (!reply || response.topics.empty()) co_return false;
-  const auto& result = response.topics.front();
-  if (result.error_code != wire::ErrorCode::NONE && result.error_code != wire::ErrorCode::TOPIC_ALREADY_EXISTS) {
-    warn("Cannot create the topic of the remote log metadata yet", PartitionId{0},
-         result.error_message.value_or(name(result.error_code)));
-  }
+  NewSystemTopic wanted{std::string(storage::kRemoteLogMetadataTopic),
+                        static_cast<std::int32_t>(context_.settings.topic_partitions),
+                        static_cast<std::int16_t>(context_.settings.topic_replicas)};
+  wanted.settings["min.insync.replicas"] = std::to_string(context_.settings.topic_min_isr);
+  wanted.settings["retention.ms"] = std::to_string(context_.settings.topic_retention_ms);
+  const ApiError error = co_await create_system_topic(context_.broker.controller, wanted);
+  if (error.failed() && error.code != wire::ErrorCode::REQUEST_TIMED_OUT)
+    warn("Cannot create the topic of the remote log metadata yet", PartitionId{0}, *error.message);
   co_return topic() != nullptr;
 }
 
@@ -171,22 +158,14 @@ Task<RemoteMetadata::Outcome> RemoteMetadata::read_new_records(Table& table, Off
 }
 
 Task<Result<void>> RemoteMetadata::apply(Table& table, ByteView batches) {
-  wire::Decompressor decompressor;
   TurnBudget budget;
-  for (auto batch = wire::BatchView::parse(batches); batch; batch = wire::BatchView::parse(batches)) {
-    if (!batch->crc_is_valid()) co_return storage::Errc::corrupt_batch;
-    const auto records = decompressor.read_all(batch->compression(), batch->records(), kRemoteBatchBytesMax);
-    if (!records) co_return records.error();
-    for (wire::RecordReader reader(*batch, *records); reader.has_next() && !batch->is_control();) {
-      wire::RecordView record;
-      if (const auto read = reader.next(record); !read) co_return read;
-      apply_record(table, record.value.value_or(ByteView()));
-      if (budget.is_spent(2)) co_await budget.next();
-    }
-    table.next_offset = batch->end_offset();
-    batches = batches.subspan(batch->size_bytes());
+  StateRecords records(batches, kRemoteBatchBytesMax);
+  while (const wire::RecordView* const record = records.next()) {
+    apply_record(table, record->value.value_or(ByteView()));
+    if (budget.is_spent(2)) co_await budget.next();
   }
-  co_return ok();
+  table.next_offset = std::max(table.next_offset, records.end_offset());
+  co_return records.error() ? records.error() : ok();
 }
 
 void RemoteMetadata::apply_record(Table& table, ByteView value) {

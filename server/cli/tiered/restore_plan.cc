@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "server/metadata/system_topics.h"
 #include "server/metadata/topic_rules.h"
 #include "storage/log/producer_snapshots.h"
 #include "storage/objects/segment_manifest.h"
@@ -17,15 +18,12 @@ constexpr std::int32_t kRestoredPartitionsMax = 100'000;
 constexpr std::int32_t kRestoredEpochMax = INT32_MAX / 2;
 // Snapshots lack the producers that have expired or wrote elsewhere.  No cluster hands out this many ids.
 constexpr std::int64_t kProducerIdMargin = std::int64_t{1} << 40;
-constexpr std::string_view kNeverTieredTopics[] = {"__cluster_metadata",  "__consumer_offsets",
-                                                   "__transaction_state", "__share_group_state",
-                                                   "__muir_tenants",      storage::kRemoteLogMetadataTopic};
 
 std::string restore_problem(const ListedSegment& listed) {
   const storage::RemotePartition& partition = listed.name.partition;
   if (!listed.problem.empty()) return listed.problem;
   if (!listed.segment) return "the manifest has no valid record of its segment";
-  if (topic_name_problem(partition.topic) || std::ranges::count(kNeverTieredTopics, partition.topic) > 0 ||
+  if (topic_name_problem(partition.topic) || find_system_topic(partition.topic) != nullptr ||
       partition.topic_id <= kMetadataTopicId) {
     return "a tiered topic cannot have this name or id";
   }

@@ -103,7 +103,7 @@ Task<AccessResult> change_tenant_access(AccessCall& access) {
 
 Task<AccessResult> serve_access_at_home(AccessCall& access) {
   using enum wire::ApiKey;
-  const auto caught_up = co_await access.store.catch_up();
+  const auto caught_up = co_await access.store.read_to_end();
   if (!caught_up) co_return ApiError(ErrorCode::REQUEST_TIMED_OUT, "Timed out while reading the tenants");
   const TenantTable::Entry* const entry = access.store.table().find(access.tenant);
   if (entry == nullptr || entry->is_deleted()) {

@@ -43,10 +43,10 @@ ConfigMap find_tenants(std::string_view wanted, const TenantTable& table, const 
 
 Task<Description> describe_at_home(Services& services, std::string name) {
   TenantStore& store = services.get<TenantStore>();
-  // A health check must not wait for a write.
+  // A health check must not wait for the leader of the topic.
   const bool is_check = name == kTenantsWithProblems || name == kUnlimitedTenants;
   // Without a leader of their topic, the last known tenants are better than none.
-  if (store.is_loaded() && !is_check) static_cast<void>(co_await store.catch_up());
+  if (store.is_loaded() && !is_check) static_cast<void>(co_await store.read_to_end());
   if (!store.is_loaded()) co_return Description{{ErrorCode::REQUEST_TIMED_OUT, "The tenants are not loaded yet"}, {}};
   Description description;
   if (is_check) {

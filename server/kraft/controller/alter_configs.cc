@@ -10,6 +10,7 @@
 #include "server/kraft/controller/alter_config_resource.h"
 #include "server/kraft/controller/link_control.h"
 #include "server/kraft/controller/link_rules.h"
+#include "server/kraft/controller/system_topic_rules.h"
 
 namespace muir::server {
 namespace {
@@ -100,6 +101,7 @@ Decision<Response> decide(const DecideContext& context, const Request& request, 
     if (!error.failed()) {
       auto outcome = change(context, item);
       error = outcome.error.failed() ? outcome.error : problem_with_linked_configs(context.image(), outcome.change);
+      if (!error.failed()) error = problem_with_system_configs(context.image(), outcome.change);
       if (!error.failed()) changes.push_back(std::move(outcome.change));
     }
     auto& result = decision.response.responses.emplace_back();

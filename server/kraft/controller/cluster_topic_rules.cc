@@ -2,14 +2,12 @@
 
 #include <utility>
 
-#include "server/metadata/internal_topics.h"
-#include "server/metadata/link_resources.h"
+#include "server/metadata/system_topics.h"
 
 namespace muir::server {
 
 const TopicPolicy* topic_policy_for(const DecideContext& context, std::string_view topic) {
-  const bool is_internal = is_internal_topic(StoredTopicView(topic)) || topic == kTenantsTopic.name;
-  return is_internal || is_link_topic(topic) ? nullptr : context.settings.topic_policy.get();
+  return find_system_topic(topic) != nullptr ? nullptr : context.settings.topic_policy.get();
 }
 
 InheritedValues inherited_values(const DecideContext& context) {

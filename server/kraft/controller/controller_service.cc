@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "server/errors/quorum_errc.h"
+#include "server/kraft/controller/system_topic_rules.h"
 #include "server/runtime/log.h"
 #include "server/runtime/log_rate_limiter.h"
 #include "server/runtime/metrics/shard_metrics.h"
@@ -18,6 +19,7 @@ constexpr int kReportChecks = 10;
 constexpr std::chrono::milliseconds kReportCheckInterval{100};
 // The longest sleep of run_housekeeping().
 constexpr std::chrono::seconds kIdleSleep{1};
+constexpr std::chrono::seconds kSystemReplicasInterval{10};
 
 // Notes the partitions that an ElectLeaders request has given a leader.
 void note_unclean_elections(const std::vector<PartitionKey>& leaderless, const MetadataImage& image,
@@ -66,6 +68,14 @@ ControllerService::ControllerService(Shard& shard, MetadataQuorum& quorum, Contr
   add(settings_.unclean_interval, [](Self& self, Context) {
     self.is_unclean_election_due_ = true;
     return Housekeeping();
+  });
+  add(kSystemReplicasInterval, [](Self& self, Context context) {
+    const auto request = plan_system_replicas(self.controller_.image());
+    if (request.topics.empty()) return Housekeeping();
+    auto decision = self.controller_.alter_partition_reassignments(context, request);
+    if (!decision.records.empty())
+      log_info("Adding replicas to a system topic", field("topic", request.topics.front().name));
+    return Housekeeping{.records = std::move(decision.records), .is_atomic = decision.is_atomic};
   });
   add(settings_.token_sweep_interval,
       [](Self& self, Context context) { return self.controller_.sweep_expired_tokens(context); });

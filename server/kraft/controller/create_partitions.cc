@@ -12,6 +12,7 @@
 #include "server/kraft/controller/cluster_topic_rules.h"
 #include "server/kraft/controller/link_rules.h"
 #include "server/kraft/controller/record_batch.h"
+#include "server/kraft/controller/system_topic_rules.h"
 
 namespace muir::server {
 namespace {
@@ -76,10 +77,7 @@ NewPartitions partitions_for(const DecideContext& context, const GrowingTopic& t
                              fmt::format("The topic {} currently has {} partition(s); {} would not be an increase.",
                                          topic.name, current, topic.count));
   }
-  if (topic.name == "__remote_log_metadata") {
-    return refuse_partitions(ErrorCode::INVALID_PARTITIONS,
-                             "With more partitions of this topic, brokers would not find their remote segments.");
-  }
+  if (auto problem = problem_with_system_growth(existing); problem.failed()) return {{}, std::move(problem)};
   const auto additional = topic.count - current;
   if (topic.assignments && static_cast<std::int64_t>(topic.assignments->size()) != additional) {
     return refuse_partitions(

@@ -10,6 +10,7 @@
 #include <fmt/format.h>
 
 #include "server/kraft/controller/link_rules.h"
+#include "server/kraft/controller/system_topic_rules.h"
 #include "server/metadata/link_resources.h"
 
 namespace muir::server {
@@ -107,6 +108,7 @@ class Deletion {
     for (const auto& [id, name] : doomed_) {
       const TopicImage& topic = *context_.image().topics.find(id);
       auto error = problem_with_linked_deletion(context_.image(), topic);
+      if (!error.failed()) error = problem_with_system_deletion(context_.image(), topic);
       if (!error.failed()) error = context_.charge_mutation(topic.partitions.size());
       if (error.failed()) {
         refused.emplace(id, std::move(error));

@@ -10,9 +10,9 @@
 #include "server/kraft/controller/link_edit.h"
 #include "server/kraft/controller/link_rules.h"
 #include "server/kraft/quorum/metadata_batch.h"
-#include "server/metadata/internal_topics.h"
 #include "server/metadata/links/link_configs.h"
 #include "server/metadata/links/link_json.h"
+#include "server/metadata/system_topics.h"
 #include "server/metadata/topic_rules.h"
 #include "wire/schema/producer_ids_record.h"
 
@@ -36,9 +36,8 @@ LinkResult<> check_copy(const LinkRecord& link, const CopyChange& copy) {
   if (!has_copies_in(link.phase) || link.phase == LinkPhase::promoting) return LinkError{"The link does not copy."};
   if (topic_name_problem(copy.topic) || topic_name_problem(copy.source_topic))
     return copy_error(copy, "Its name is invalid or too long.");
-  const bool is_own = is_internal_topic(StoredTopicView{copy.topic}) || is_link_topic(copy.topic) ||
-                      copy.topic == kTenantsTopic.name || copy.topic == "__remote_log_metadata";
-  if (is_own || !copy.topic.starts_with(link.prefix)) return copy_error(copy, "The link may not use this name.");
+  if (find_system_topic(copy.topic) != nullptr || !copy.topic.starts_with(link.prefix))
+    return copy_error(copy, "The link may not use this name.");
   if (std::ssize(copy.leader_epochs) > kPartitionsPerRequestMax) return copy_error(copy, "It has too many partitions.");
   if (std::ranges::any_of(copy.leader_epochs, [](std::int32_t epoch) { return epoch > LinkChange::kEpochMax; }))
     return copy_error(copy, "A leader epoch is too large.");

@@ -28,10 +28,9 @@ ApiError problem_with_linked_deletion(const MetadataImage& image, const TopicIma
 ApiError problem_with_linked_configs(const MetadataImage& image, const ConfigChange& change) {
   if (change.resource.type != ConfigResourceType::TOPIC) return {};
   const TopicImage* const topic = image.topics.find(StoredTopicView{change.resource.name});
-  const auto is_protected = [&change](const auto& value) {
-    return is_link_topic(change.resource.name) ? value.first == "cleanup.policy" : !is_kept_in_copies(value.first);
-  };
-  if (topic == nullptr || std::ranges::none_of(change.values, is_protected)) return {};
+  const auto is_protected = [](const auto& value) { return !is_kept_in_copies(value.first); };
+  if (topic == nullptr || is_link_topic(topic->name.name) || std::ranges::none_of(change.values, is_protected))
+    return {};
   return problem_with_linked_topic(image, *topic);
 }
 

@@ -1,8 +1,6 @@
 #include "server/replica/partitions/log_config_of.h"
 
-#include "server/metadata/internal_topics.h"
-#include "server/metadata/link_resources.h"
-#include "storage/tiering/remote_records.h"
+#include "server/metadata/system_topics.h"
 
 namespace muir::server {
 namespace {
@@ -42,10 +40,7 @@ void set_tiering(const TopicConfig& topic, const BrokerConfig& broker, storage::
 
 }  // namespace
 
-bool can_be_tiered(StoredTopicView topic) {
-  return !is_internal_topic(topic) && topic.name != kTenantsTopic.name && !is_link_topic(topic.name) &&
-         topic.name != storage::kRemoteLogMetadataTopic;
-}
+bool can_be_tiered(StoredTopicView topic) { return find_system_topic(topic.name) == nullptr; }
 
 storage::LogConfig log_config_of(const TopicConfig& topic, const BrokerConfig& broker) {
   storage::LogConfig log;

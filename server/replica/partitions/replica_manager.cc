@@ -5,13 +5,13 @@
 
 #include "server/metadata/changed_partitions.h"
 #include "server/metadata/links/link_record.h"
+#include "server/metadata/system_topics.h"
 #include "server/replica/partitions/follower_fetchers.h"
 #include "server/replica/partitions/log_cleaner.h"
 #include "server/replica/partitions/log_config_of.h"
 #include "server/replica/partitions/remains_keeper.h"
 #include "server/replica/partitions/storage_wait.h"
 #include "server/runtime/log.h"
-#include "storage/tiering/remote_records.h"
 
 namespace muir::server {
 namespace {
@@ -122,12 +122,18 @@ ReplicaManager::~ReplicaManager() = default;
 
 TopicConfig ReplicaManager::topic_config(const MetadataImage& image, StoredTopicView topic) const {
   const ConfigMap& own = image.configs.of({ConfigResourceType::TOPIC, std::string(topic.name)});
-  if (own.empty()) return defaults_of(config_);
+  const SystemTopic* const system = find_guarded_topic(topic.name);
+  if (own.empty() && system == nullptr) return defaults_of(config_);
   TopicConfig config = TopicConfig::resolve(own, *config_);
   config.remote_storage_enable &= can_be_tiered(topic);
-  if (topic.name == storage::kRemoteLogMetadataTopic) {
+  if (system == nullptr) return config;
+  // A controller of Apache Kafka accepts any policy.
+  config.cleanup_compact = system->is_compacted;
+  config.cleanup_delete = !system->is_compacted;
+  if (system->owner == SystemTopic::Owner::tiering) {
     // Replicas delete their segments because of these records, so no default and no power cut may remove them.
     if (!own.contains("retention.bytes")) config.retention_bytes = -1;
+    if (!own.contains("retention.ms")) config.retention_ms = std::chrono::milliseconds{-1};
     if (!own.contains("flush.messages")) config.flush_messages = 1;
   }
   return config;

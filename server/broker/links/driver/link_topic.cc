@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "server/kraft/channel/controller_channel.h"
+#include "server/kraft/channel/system_topic_creation.h"
 
 namespace muir::server {
 namespace {
@@ -25,30 +26,15 @@ NodeId driver_of(const MetadataImage& image, const std::string& link) {
 
 // The topic is as safe as that of committed offsets, whose records it carries.
 Task<LinkResult<>> create_link_topic(LinkContext& context, std::string link, bool is_dry) {
-  const std::string topic = link_topic_name(link);
-  const auto replicas = static_cast<std::int16_t>(context.config().offsets_topic_replication_factor);
-  const std::string min_isr = replicas > 2 ? "2" : "1";
-  wire::CreateTopicsRequest request;
-  request.timeout_ms = kTopicTimeoutMs;
-  request.validate_only = is_dry;
-  auto& wanted = request.topics.emplace_back();
-  wanted.name = topic;
-  wanted.num_partitions = 1;
-  wanted.replication_factor = replicas;
-  wanted.configs.push_back({.name = "cleanup.policy", .value = "compact"});
-  wanted.configs.push_back({.name = "compression.type", .value = "producer"});
-  wanted.configs.push_back({.name = "max.message.bytes", .value = "16777216"});
-  wanted.configs.push_back({.name = "min.insync.replicas", .value = min_isr});
-  wanted.configs.push_back({.name = "segment.bytes", .value = "67108864"});
-  wanted.configs.push_back({.name = "unclean.leader.election.enable", .value = "false"});
-  wire::CreateTopicsResponse response;
-  const auto reply = co_await context.controller().send({request, response});
-  if (!reply || response.topics.empty()) co_return LinkError{"The controller has not responded."};
-  const auto& result = response.topics.front();
-  if (result.error_code == wire::ErrorCode::NONE || result.error_code == wire::ErrorCode::TOPIC_ALREADY_EXISTS)
-    co_return LinkResult<>();
-  co_return LinkError{fmt::format("Cannot create {} with offsets.topic.replication.factor={}: {}", topic, replicas,
-                                  result.error_message.value_or(name(result.error_code))),
+  NewSystemTopic topic{.name = link_topic_name(link),
+                       .replicas = context.config().offsets_topic_replication_factor,
+                       .validates_only = is_dry};
+  topic.settings["min.insync.replicas"] = topic.replicas > 2 ? "2" : "1";
+  const ApiError error = co_await create_system_topic(context.controller(), topic);
+  if (!error.failed()) co_return LinkResult<>();
+  if (error.code == wire::ErrorCode::REQUEST_TIMED_OUT) co_return LinkError{*error.message};
+  co_return LinkError{fmt::format("Cannot create {} with offsets.topic.replication.factor={}: {}", topic.name,
+                                  topic.replicas, *error.message),
                       true};
 }
 

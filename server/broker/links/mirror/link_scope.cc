@@ -71,7 +71,7 @@ Task<LinkResult<>> prepare_scope(LinkContext& context, SourceCluster& source, Li
   const auto settings = LinkSettings::read(link.settings);
   if (!settings) co_return settings.error();
   if (!settings->tenant.empty() && context.tenants() != nullptr) {
-    const auto caught_up = co_await context.tenants()->catch_up();
+    const auto caught_up = co_await context.tenants()->read_to_end();
     if (!caught_up) co_return LinkError{"Timed out while reading the tenants."};
   }
   const auto tenant = find_link_tenant(context, *settings);

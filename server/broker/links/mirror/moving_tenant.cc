@@ -10,6 +10,7 @@
 #include "server/config/client_keys.h"
 #include "server/config/config_text.h"
 #include "server/metadata/internal_topics.h"
+#include "server/metadata/state_records.h"
 #include "wire/record/batch.h"
 #include "wire/record/compression.h"
 #include "wire/record/record.h"
@@ -102,25 +103,11 @@ LinkResult<> MovedRecords::apply_record(std::string_view key_text, std::optional
 }
 
 LinkResult<> MovedRecords::apply(ByteView batches) {
-  constexpr std::int64_t kOffsetMax = std::int64_t{1} << 62;
-  std::size_t read_bytes = 0;
-  for (bool is_first = true; !batches.empty() && read_bytes < kBytesMax; is_first = false) {
-    const auto batch = wire::BatchView::parse(batches);
-    if (!batch && !is_first) break;
-    if (!batch || !batch->crc_is_valid() || batch->base_offset().value < 0 || batch->base_offset().value > kOffsetMax)
-      return unreadable_tenants();
-    wire::Decompressor decompressor;
-    const auto records = decompressor.read_all(batch->compression(), batch->records(), kBytesMax);
-    if (!records) return unreadable_tenants();
-    read_bytes += records->size();
-    for (wire::RecordReader reader(*batch, *records); reader.has_next() && !batch->is_control();) {
-      wire::RecordView record;
-      if (!reader.next(record)) return unreadable_tenants();
-      if (auto applied = apply_record(as_text(record.key.value_or(ByteView())), record.value); !applied) return applied;
-    }
-    end_ = std::max(end_, batch->end_offset().value);
-    batches = batches.subspan(batch->size_bytes());
-  }
+  StateRecords records(batches, kBytesMax);
+  while (const wire::RecordView* const record = records.next())
+    if (auto applied = apply_record(as_text(record->key.value_or(ByteView())), record->value); !applied) return applied;
+  end_ = std::max(end_, records.end_offset().value);
+  if (records.error()) return unreadable_tenants();
   return {};
 }
 

@@ -7,7 +7,7 @@
 
 #include "server/broker/links/context/link_context.h"
 #include "server/broker/tenants/tenant_store.h"
-#include "server/metadata/internal_topics.h"
+#include "server/metadata/system_topics.h"
 #include "server/tenancy/tenant/topic_id_cipher.h"
 
 namespace muir::server {
@@ -15,8 +15,7 @@ namespace muir::server {
 bool is_never_copied(std::string_view topic) {
   // The brokers of other vendors write some of these all the time, which would stop every switch.
   constexpr std::string_view kBeginnings[] = {"__muir_",
-                                              "__cluster_metadata",
-                                              "__remote_log_metadata",
+
                                               "__amazon_msk_canary",
                                               "__CruiseControlMetrics",
                                               "strimzi.cruisecontrol.metrics",
@@ -25,7 +24,7 @@ bool is_never_copied(std::string_view topic) {
                                               "_confluent-tier-state",
                                               "_confluent_balancer_",
                                               "_redpanda.audit_log"};
-  return is_internal_topic(StoredTopicView(topic)) ||
+  return find_system_topic(topic) != nullptr ||
          std::ranges::any_of(kBeginnings, [topic](std::string_view one) { return topic.starts_with(one); });
 }
 

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "server/broker/services/broker_services.h"
+#include "server/metadata/state_records.h"
 #include "server/replica/partitions/hosted_replicas.h"
 #include "server/runtime/yield_to_loop.h"
 #include "wire/record/batch.h"
@@ -94,23 +95,14 @@ Task<LinkResult<>> StateStore::load() {
 // Stops at the first batch that is incomplete or corrupt.
 Task<LinkResult<>> StateStore::replay(ByteView batches) {
   TurnBudget budget;
-  wire::Decompressor decompressor;
-  for (auto batch = wire::BatchView::parse(batches); batch && batch->crc_is_valid() && batch->compression_is_known();
-       batch = wire::BatchView::parse(batches)) {
-    const auto records =
-        decompressor.read_all(batch->compression(), batch->records(), 32 * StateTable::kAtomicBytesMax);
-    if (!records) break;
-    for (wire::RecordReader reader(*batch, *records); reader.has_next();) {
-      wire::RecordView record;
-      const bool is_known = reader.next(record) && record.key &&
-                            (documents_.replay(*record.key, record.value) || table_.replay(*record.key, record.value));
-      if (!is_known)
-        co_return failure(fmt::format("the record at offset {} has an unknown format", record.offset.value));
-      if (budget.is_spent(2)) co_await budget.next();
-    }
-    loaded_end_ = batch->end_offset();
-    batches = batches.subspan(batch->size_bytes());
+  StateRecords records(batches, 32 * StateTable::kAtomicBytesMax);
+  while (const wire::RecordView* const record = records.next()) {
+    if (!record->key ||
+        (!documents_.replay(*record->key, record->value) && !table_.replay(*record->key, record->value)))
+      co_return failure(fmt::format("the record at offset {} has an unknown format", record->offset.value));
+    if (budget.is_spent(2)) co_await budget.next();
   }
+  loaded_end_ = std::max(loaded_end_, records.end_offset());
   co_return LinkResult<>();
 }
 

@@ -1,0 +1,25 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+
+#include "server/errors/api_error.h"
+#include "server/kraft/channel/controller_channel.h"
+
+namespace muir::server {
+
+// What the table of system_topics.h leaves to the settings of a broker.
+struct NewSystemTopic {
+  std::string name;
+  std::int32_t partitions = 1;
+  std::int16_t replicas = 1;
+  std::map<std::string, std::string> settings = {};
+  bool validates_only = false;
+};
+
+// Succeeds also if the topic exists.  An error has a message, and is REQUEST_TIMED_OUT if the controller has not
+// responded.
+Task<ApiError> create_system_topic(ControllerChannel& controller, const NewSystemTopic& topic);
+
+}  // namespace muir::server
