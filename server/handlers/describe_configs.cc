@@ -21,6 +21,7 @@
 #include "server/request/services.h"
 #include "server/runtime/loggers.h"
 #include "server/runtime/metrics/traffic_history.h"
+#include "server/runtime/troubles.h"
 #include "wire/base/process_singleton.h"
 #include "wire/schema/describe_configs_request.h"
 #include "wire/schema/describe_configs_response.h"
@@ -201,6 +202,26 @@ void describe_traffic(RequestContext& ctx, const RequestResource& resource, Desc
   }
 }
 
+bool requests_troubles(RequestContext& ctx, const RequestResource& resource) {
+  const auto& keys = resource.configuration_keys;
+  return keys && keys->size() == 1 && keys->front() == kTroublesKey &&
+         type_of(resource) == ConfigResourceType::BROKER && ctx.session().tenant == nullptr;
+}
+
+void describe_troubles(RequestContext& ctx, Described& result) {
+  for (Trouble& trouble : troubles().list()) {
+    auto& entry = result.configs.emplace_back();
+    entry.name = kTroublesKey;
+    entry.value = trouble.kind->name;
+    entry.synonyms = {{"subject", ctx.keep(std::move(trouble.subject))},
+                      {"seconds", ctx.keep(std::to_string(trouble.age.count()))},
+                      {"message", ctx.keep(std::move(trouble.message))},
+                      {"effect", trouble.kind->effect},
+                      {"remedy", trouble.kind->remedy},
+                      {"blocks_stop", trouble.kind->blocks_stop ? "true" : "false"}};
+  }
+}
+
 bool names_known_type(const RequestResource& resource) {
   switch (type_of(resource)) {
     case ConfigResourceType::TOPIC:
@@ -285,6 +306,10 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
     if (!has_room) {
       result.error_code = ErrorCode::INVALID_REQUEST;
       result.error_message = kResponseIsFull;
+      continue;
+    }
+    if (request.resources.size() == 1 && requests_troubles(ctx, resource)) {
+      describe_troubles(ctx, result);
       continue;
     }
     if (requests_traffic(resource)) {

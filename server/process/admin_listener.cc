@@ -24,6 +24,7 @@
 #include "server/process/version.h"
 #include "server/proxy/proxy_services.h"
 #include "server/runtime/log.h"
+#include "server/runtime/troubles.h"
 
 namespace muir::server {
 namespace {
@@ -270,6 +271,10 @@ HttpResponse AdminListener::scrape(const HttpRequest& request) {
               "1: starting, 2: loading the logs, 3: running, 6: handing over leadership, 7: shutting down.",
               static_cast<int>(state_.load()));
   }
+  const std::vector<Trouble> current = troubles().list();
+  auto& by_kind = out.gauge("muir_troubles", "Subjects for which a background job fails or makes no progress.");
+  for (const TroubleKind& kind : trouble_kinds())
+    by_kind.add({{"kind", kind.name}}, std::ranges::count(current, &kind, &Trouble::kind));
   collector_.write(out, settings_.has_tls ? credentials_.get()->tls.get() : nullptr);
   if (services_.has<ClientTelemetry>()) services_.get<ClientTelemetry>().write(out, services_.clock.now());
   return {.content_type = kMetricsContentType, .body = out.text()};

@@ -186,7 +186,7 @@ def remove_key(cluster: Cluster, prometheus: Prometheus, key: pathlib.Path) -> N
         create(client, "acme_aes_orders", [1], {})
         eventually("it takes records", lambda: produce(client.connection, "acme_aes_orders", 0, workload.batch(b"x")).error == 0)
     key.write_text("not a key")
-    prometheus.expect("EncryptionKeySourceFailing")
+    prometheus.expect("EncryptionKeySourceFailing", "Trouble")
     key.unlink()
     prometheus.expect("EncryptionKeyUnavailable")
 

@@ -71,6 +71,14 @@ groups:
         annotations:
           summary: Less than a tenth of {{ $labels.dir }} on {{ $labels.instance }} is free.
           description: A full disk refuses records. Shorten the retention, move partitions, or add space.
+      - alert: Trouble
+        expr: muir_troubles > 0
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: The node {{ $labels.instance }} has the trouble {{ $labels.kind }}.
+          description: A background job fails or makes no progress. `muir cluster health` shows the cause and the remedy.
       - alert: EncryptionKeyUnavailable
         expr: muir_encryption_key_unavailable > 0
         for: 30s

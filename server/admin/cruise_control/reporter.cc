@@ -2,6 +2,7 @@
 
 #include "server/admin/cruise_control/metrics_topic.h"
 #include "server/runtime/log.h"
+#include "server/runtime/troubles.h"
 
 namespace muir::server::cruise_control {
 
@@ -16,6 +17,7 @@ void report_load(const CruiseControlConfig& config, PluginClient& client, const 
     topic.prepare();
     LoadSample now = sample_load(sources, before);
     const auto written = topic.write(metrics_between(before, now), services.config.node_id, now.wall_ms);
+    troubles().set(Job::cruise_control, config.topic, written ? "" : written.error().message);
     if (!written && !client.is_stopping()) {
       log_warn("Failed to report metrics to Cruise Control", field("topic", config.topic),
                field("reason", written.error().message));

@@ -11,6 +11,7 @@
 #include "server/replica/partitions/special_timestamp.h"
 #include "server/runtime/log.h"
 #include "server/runtime/pool.h"
+#include "server/runtime/troubles.h"
 #include "server/runtime/yield_to_loop.h"
 #include "server/tenancy/tenant/state_budget.h"
 #include "wire/codec/base64.h"
@@ -119,6 +120,7 @@ Task<void> TenantStore::run() {
     const auto read = co_await read_once();
     CpuAccount::leave();
     const Instant now = shard_.clock().now();
+    troubles().set(Job::tenants, kTenantsTopic.name, read ? "" : read.error());
     if (read) {
       last_read_ = now;
       if (std::exchange(has_warned, false)) log_info("Reading the tenants again");

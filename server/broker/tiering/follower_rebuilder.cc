@@ -109,7 +109,8 @@ Task<Result<OwnedBytes>> FollowerRebuilder::first_producers(ReplicaView view) {
   const auto call_store = [&] { snapshot = producers_in(*context_.broker.store, address, view.history.local_start); };
   co_await context_.transfer(pool_, owner, call_store);
   if (snapshot) co_return std::move(*snapshot);
-  context_.warn("Failed to read the producers of a remote segment", view.partition, snapshot.error().message);
+  context_.warn(Job::tiered_read, "Failed to read the producers of a remote segment", view.partition,
+                snapshot.error().message);
   co_return ReplicaErrc::kafka_storage_error;
 }
 
@@ -118,13 +119,14 @@ Task<void> FollowerRebuilder::rebuild(ReplicaView view, Offset leader_log_start)
   context_.count(view.partition.topic, &TieringCounts::rebuild_requests);
   const auto start = co_await attempt(view, leader_log_start);
   if (start) {
+    troubles().clear(Job::tiered_read, subject_of(view.partition));
     log_info("Started a replica after the records in the remote store", field("topic", view.partition.topic),
              field("partition", view.partition.partition.value), field("from", view.history.log_end.value),
              field("to", start->value));
     co_return;
   }
   context_.count(view.partition.topic, &TieringCounts::rebuild_errors);
-  context_.warn("Failed to start a replica from the remote store", view.partition, start.error());
+  context_.warn(Job::tiered_read, "Failed to start a replica from the remote store", view.partition, start.error());
   co_await context_.pauses.sleep(context_.settings.retry_backoff);
 }
 

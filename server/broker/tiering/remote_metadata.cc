@@ -18,6 +18,11 @@ constexpr std::size_t kRemoteBatchBytesMax = 16 << 20;  // After decompression.
 
 std::int64_t steady_ms_of(Instant time) { return time.time_since_epoch() / std::chrono::milliseconds{1}; }
 
+void clear_metadata_trouble(PartitionId partition) {
+  troubles().clear(Job::tiered_metadata,
+                   subject_of({std::string(storage::kRemoteLogMetadataTopic), kZeroUuid, partition}));
+}
+
 Result<OwnedBytes> batch_of(const storage::RemotePartition& partition,
                             const std::vector<storage::RemoteSegment>& segments) {
   wire::BatchBuilder builder({});
@@ -56,7 +61,8 @@ std::optional<InternalConsumer::Source> RemoteMetadata::source_of(const Partitio
 }
 
 void RemoteMetadata::warn(std::string_view event, PartitionId metadata_partition, std::string_view error) {
-  context_.warn(event, {std::string(storage::kRemoteLogMetadataTopic), kZeroUuid, metadata_partition}, error);
+  context_.warn(Job::tiered_metadata, event,
+                {std::string(storage::kRemoteLogMetadataTopic), kZeroUuid, metadata_partition}, error);
 }
 
 Task<bool> RemoteMetadata::ensure_topic() {
@@ -69,6 +75,7 @@ Task<bool> RemoteMetadata::ensure_topic() {
   const ApiError error = co_await create_system_topic(context_.broker.controller, wanted);
   if (error.failed() && error.code != wire::ErrorCode::REQUEST_TIMED_OUT)
     warn("Cannot create the topic of the remote log metadata yet", PartitionId{0}, *error.message);
+  if (!error.failed()) clear_metadata_trouble(PartitionId{0});
   co_return topic() != nullptr;
 }
 
@@ -116,6 +123,7 @@ Task<bool> RemoteMetadata::read_up_to(PartitionKey place, Instant since, Offset 
     co_return false;
   }
   table.is_loaded = true;
+  clear_metadata_trouble(place.partition);
   table.last_success_began = began;
   co_return true;
 }

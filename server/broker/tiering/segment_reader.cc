@@ -26,7 +26,7 @@ SegmentReader::SegmentReader(TieringContext& context, RemoteMetadata& metadata)
 
 Error SegmentReader::failed(const storage::RemotePartition& partition, const storage::StoreError& error) {
   context_.count(partition.topic, &TieringCounts::fetch_errors);
-  context_.warn("Failed to read a remote segment", partition, error.message);
+  context_.warn(Job::tiered_read, "Failed to read a remote segment", partition, error.message);
   if (error.kind == storage::StoreError::Kind::damaged) return storage::Errc::corrupt_batch;
   return ReplicaErrc::kafka_storage_error;
 }
@@ -70,11 +70,13 @@ Task<Result<StoredRecords>> SegmentReader::read(ReplicaView view, RemoteQuery qu
     range.at_least_one_batch = query.at_least_one_batch;
     storage::StoreResult<storage::RemoteBatches> batches;
     const auto call_store = [&] {
+      const Troubles::Attempt attempt(Job::tiered_read, subject_of(view.partition));
       batches = context_.broker.store->read(located->address, range, query.reads_committed);
     };
     co_await context_.transfer(pool_, owner, call_store);
     if (!batches && batches.error().kind == storage::StoreError::Kind::busy) break;
     if (!batches) co_return failed(view.partition, batches.error());
+    troubles().clear(Job::tiered_read, subject_of(view.partition));
     from = range.upper_bound;
     if (batches->is_past_last_batch) continue;
     found.records = std::move(batches->records);

@@ -149,11 +149,15 @@ Task<bool> SegmentRemover::remove_objects(storage::RemotePartition partition, st
   const storage::SegmentAddress address{std::move(partition), std::move(segment), owner.tenant};
   context_.count(address.partition.topic, &TieringCounts::delete_requests);
   storage::StoreResult<> removed;
-  const auto call_store = [&] { removed = context_.broker.store->remove(address); };
+  const auto call_store = [&] {
+    const Troubles::Attempt attempt(Job::tiered_deletion, subject_of(address.partition));
+    removed = context_.broker.store->remove(address);
+  };
   co_await context_.transfer(pool_, owner, call_store);
+  if (removed) troubles().clear(Job::tiered_deletion, subject_of(address.partition));
   if (removed) co_return true;
   context_.count(address.partition.topic, &TieringCounts::delete_errors);
-  context_.warn("Failed to delete a remote segment", address.partition, removed.error().message);
+  context_.warn(Job::tiered_deletion, "Failed to delete a remote segment", address.partition, removed.error().message);
   co_return false;
 }
 

@@ -77,6 +77,7 @@ Task<void> SegmentUploader::run(std::shared_ptr<TieredReplica> replica) {
     turns_.finish(owner.budget.get());
     start_next();
   }
+  if (!replica->is_leader) troubles().clear(Job::tiered_upload, subject_of(replica->partition));
   replica->is_uploading = false;
 }
 
@@ -92,7 +93,8 @@ Task<bool> SegmentUploader::upload_next(TieredReplica& replica, TransferOwner ow
   auto closed = co_await context_.broker.replicas.on_partition(key, open);
   if (!closed) {
     context_.count(replica.partition.topic, &TieringCounts::copy_errors);
-    context_.warn("Failed to open a segment for its upload", replica.partition, closed.error().message());
+    context_.warn(Job::tiered_upload, "Failed to open a segment for its upload", replica.partition,
+                  closed.error().message());
   }
   // Another update of the log may have overtaken this one.
   if (!closed || !*closed || (*closed)->prefix.end_offset <= view->uploaded_end) co_return false;
@@ -100,7 +102,6 @@ Task<bool> SegmentUploader::upload_next(TieredReplica& replica, TransferOwner ow
   address.segment.broker = context_.settings.self;
   address.segment.event_timestamp_ms = context_.wall_ms();
   storage::SegmentUpload content = content_of(std::move(**closed), view->cipher.get());
-  content.admit = [this, &replica](std::size_t bytes) { return admit(replica, bytes); };
   co_return co_await upload(replica, std::move(owner), std::move(address), std::move(content));
 }
 
@@ -123,19 +124,31 @@ Task<bool> SegmentUploader::upload(TieredReplica& replica, TransferOwner owner, 
   replica.running_upload = address.segment.id;
   const std::vector<storage::RemoteSegment> started(1, address.segment);
   const bool is_started = co_await metadata_.write(address.partition, started, storage::RemoteState::copy_started);
+  if (!is_started && replica.is_leader)
+    troubles().report(Job::tiered_upload, subject_of(address.partition), "failed to write to __remote_log_metadata");
   if (!is_started) co_return false;
   context_.count(topic, &TieringCounts::copy_requests);
   storage::StoreResult<std::optional<OwnedBytes>> uploaded;
-  const auto copy = [&] { uploaded = context_.broker.store->upload(address, content); };
+  const auto copy = [&] {
+    std::optional<Troubles::Attempt> attempt(std::in_place, Job::tiered_upload, subject_of(address.partition));
+    content.admit = [&](std::size_t bytes) {
+      attempt.reset();  // To wait for the quota is no trouble.
+      const bool is_admitted = admit(replica, bytes);
+      attempt.emplace(Job::tiered_upload, subject_of(address.partition));
+      return is_admitted;
+    };
+    uploaded = context_.broker.store->upload(address, content);
+  };
   co_await context_.transfer(pool_, std::move(owner), copy);
   content = {};
   if (uploaded) {
+    troubles().clear(Job::tiered_upload, subject_of(address.partition));
     address.segment.custom_metadata = std::move(*uploaded);
     co_return co_await finish(std::move(address));
   }
   if (replica.is_leader) {
     context_.count(topic, &TieringCounts::copy_errors);
-    context_.warn("Failed to upload a segment", address.partition, uploaded.error().message);
+    context_.warn(Job::tiered_upload, "Failed to upload a segment", address.partition, uploaded.error().message);
   }
   co_await remover_.discard_upload(address);
   if (uploaded.error().offset >= 0)

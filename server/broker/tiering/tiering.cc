@@ -80,8 +80,10 @@ void Tiering::follow_topic(const MetadataImage& image, const Uuid& topic_id) {
   if (!topics_.contains(topic_id) && (topic == nullptr || !may_have_remote_segments(image, *topic))) return;
   if (topic == nullptr) {
     sweeper_.note_deletion(topic_id);
-    for (const auto& [index, replica] : topics_.at(topic_id))
+    for (const auto& [index, replica] : topics_.at(topic_id)) {
       if (replica->is_leader.exchange(false)) sweeper_.note_last_leader(replica->partition);
+      troubles().clear(Job::tiered_upload, subject_of(replica->partition));
+    }
     topics_.erase(topic_id);
     return;
   }
@@ -96,6 +98,7 @@ void Tiering::follow_topic(const MetadataImage& image, const Uuid& topic_id) {
       replica =
           std::make_shared<TieredReplica>(storage::RemotePartition{std::string(topic->name.name), topic_id, index});
     replica->is_leader = registration.leader == context_.settings.self;
+    if (!replica->is_leader) troubles().clear(Job::tiered_upload, subject_of(replica->partition));
     if (!is_hosted) replicas.erase(index);
   }
 }
@@ -138,6 +141,7 @@ Task<void> Tiering::tend(ReplicaPtr replica, Instant began) {
   auto view = co_await replica->update(context_, metadata_, true);
   replica->is_updating = false;
   if (!is_read || !view || !view->is_leader || context_.is_stopping) co_return;
+  if (!view->next_upload_bytes) troubles().clear(Job::tiered_upload, subject_of(replica->partition));
   if (view->next_upload_bytes && !replica->is_uploading) context_.tasks.spawn("upload", uploader_.run(replica));
   if (!replica->is_expiring) co_await remover_.expire(replica, std::move(*view));
 }

@@ -14,6 +14,7 @@
 #include "server/replica/partitions/periodic.h"
 #include "server/runtime/log_rate_limiter.h"
 #include "server/runtime/pool.h"
+#include "server/runtime/troubles.h"
 #include "storage/objects/segment_store.h"
 
 namespace muir::server {
@@ -50,8 +51,8 @@ struct TieringContext {
   const MetadataImage& image() const;  // The partitions have applied it.  Valid until the caller suspends.
 
   void count(const std::string& topic, std::uint64_t TieringCounts::* counter, std::uint64_t amount = 1);
-  // Logs a failure, unless there are too many.
-  void warn(std::string_view event, const storage::RemotePartition& partition, std::string_view error);
+  // Reports a trouble, and logs it unless there are too many.
+  void warn(Job job, std::string_view event, const storage::RemotePartition& partition, std::string_view error);
 
   // Runs a call of the store on `pool`, in the queue and at the cost of `owner`.
   Task<void> transfer(Pool& pool, TransferOwner owner, std::function<void()> work) const;
@@ -65,6 +66,10 @@ struct TieringContext {
   LogRateLimiter warnings;
   std::atomic<bool> is_stopping{false};
 };
+
+inline std::string subject_of(const storage::RemotePartition& partition) {
+  return partition.topic + "-" + std::to_string(partition.partition.value);
+}
 
 inline PartitionKey key_of(const storage::RemotePartition& partition) {
   return {partition.topic_id, partition.partition};

@@ -4,6 +4,7 @@
 
 #include "server/cli/commands/upkeep_verbs.h"
 #include "server/cli/commands/verbs.h"
+#include "server/client/doctor/bundle.h"
 #include "server/client/doctor/examination.h"
 #include "server/config/config_text.h"
 
@@ -16,6 +17,7 @@ constexpr std::size_t kNamesShownMax = 8;
 
 struct DoctorOptions {
   std::string client_config;
+  std::string bundle;
   bool is_offline = false;
 };
 
@@ -53,7 +55,11 @@ void show_findings(const json::value& result, Report& report) {
 operations::JsonResult run_doctor(operations::ClusterConnection& cluster, const DoctorOptions& options) {
   if (options.is_offline && options.client_config.empty())
     return operations::invalid_argument("--offline needs --client-config.");
-  return doctor::examine(options.is_offline ? nullptr : &cluster, options.client_config);
+  if (options.is_offline && !options.bundle.empty()) return operations::invalid_argument("--bundle needs a cluster.");
+  auto result = doctor::examine(options.is_offline ? nullptr : &cluster, options.client_config);
+  if (!result || options.bundle.empty()) return result;
+  const auto written = doctor::write_bundle(cluster, *result, options.bundle);
+  return written ? result : written.error();
 }
 
 }  // namespace
@@ -66,6 +72,8 @@ void add_doctor_verb(Verbs& verbs, const Command& program) {
                           [options](operations::ClusterConnection& cluster) { return run_doctor(cluster, *options); },
                           show_findings});
   command.add("--client-config", options->client_config, "Properties file of a producer or a consumer to examine")
+      .not_empty();
+  command.add("--bundle", options->bundle, "Also write a new file for a bug report, without secrets or records")
       .not_empty();
   command.add_flag("--offline", options->is_offline, "Examine only that file, and connect to no cluster");
 }

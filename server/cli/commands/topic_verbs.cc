@@ -1,6 +1,7 @@
 #include "server/cli/commands/topic_verbs.h"
 
 #include <memory>
+#include <set>
 
 #include <fmt/format.h>
 
@@ -141,6 +142,17 @@ void show_health(const json::value& result, Report& report) {
   }
   if (const json::value& tenants = result.at("tenant_problems"); !tenants.as_array().empty())
     report.add_table(tenants, {{"TENANT", "tenant"}, {"PROBLEM", "problem"}});
+  const json::array& troubles = result.at("troubles").as_array();
+  if (troubles.empty()) return;
+  report.add_table(troubles, {{"TROUBLE", "kind"},
+                              {"BROKER", "broker_id"},
+                              {"SUBJECT", "subject"},
+                              {"SECONDS", "seconds"},
+                              {"MESSAGE", "message"}});
+  std::set<std::string> explained;
+  for (const json::value& trouble : troubles)
+    if (explained.insert(cell_text(trouble.at("kind"))).second)
+      report.add_fields(trouble, {{"Trouble", "kind"}, {"Effect", "effect"}, {"Remedy", "remedy"}});
 }
 
 void show_log_dirs(const json::value& result, Report& report) {

@@ -7,6 +7,7 @@
 #include "server/cli/commands/upkeep_verbs.h"
 #include "server/cli/commands/verbs.h"
 #include "server/client/admin/settled_cluster.h"
+#include "server/config/config_text.h"
 
 namespace muir::server {
 namespace {
@@ -14,6 +15,7 @@ namespace {
 struct WaitOptions {
   std::int32_t seconds_max = 600;
   bool elects_leaders = false;
+  std::string ignored;
 };
 
 // A terminal gets a line that changes; a file gets a line for each reason.
@@ -25,7 +27,8 @@ operations::JsonResult wait_for(operations::ClusterConnection& cluster, const Wa
   if (options.seconds_max < 1) return operations::invalid_argument("--max-seconds must be at least 1.");
   return operations::wait_until_settled(cluster, {.wait_max = std::chrono::seconds(options.seconds_max),
                                                   .elects_leaders = options.elects_leaders,
-                                                  .on_obstacle = print_obstacle});
+                                                  .on_obstacle = print_obstacle,
+                                                  .ignored_troubles = split_list(options.ignored)});
 }
 
 void show_wait(const boost::json::value& result, Report& report) {
@@ -43,6 +46,7 @@ void add_wait_verb(Verbs& verbs, const Command& cluster) {
       verbs.add(cluster, {"wait", "Wait until all replicas and controllers are in sync; exit with 4 if time runs out",
                           "muir cluster wait --elect-leaders", run, show_wait});
   command.add("--max-seconds", options->seconds_max, "How long to wait").show_default();
+  command.add("--ignore", options->ignored, "Kinds of troubles not to wait for, separated by commas");
   command.add_flag("--elect-leaders", options->elects_leaders, "Then give each partition to its preferred leader");
 }
 

@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "server/client/admin/broker_troubles.h"
 #include "server/client/admin/json_values.h"
 #include "server/client/admin/liveness.h"
 #include "server/client/admin/metadata_quorum.h"
@@ -177,9 +178,10 @@ JsonResult check_cluster_health(ClusterConnection& cluster) {
   json::array tenants;
   for (const auto& [name, problem] : problems ? *problems : ConfigMap())
     tenants.push_back(json::object{{"tenant", json_text(name)}, {"problem", json_text(problem)}});
-  const auto& [has_controller, controllers, silent_brokers, errors] = liveness;
+  auto [has_controller, controllers, silent_brokers, errors] = liveness;
+  json::array troubles = read_troubles(cluster, *layout, silent_brokers, errors);
   const bool is_healthy = offline.empty() && under_replicated.empty() && missing.empty() &&
-                          has_controller.value_or(true) && controllers.empty() && tenants.empty();
+                          has_controller.value_or(true) && controllers.empty() && tenants.empty() && troubles.empty();
   json::array warnings;
   if (!problems) add_warnings(warnings, {problems.error()});
   add_warnings(warnings, errors);
@@ -193,6 +195,7 @@ JsonResult check_cluster_health(ClusterConnection& cluster) {
                       {"offline_partitions", std::move(offline)},
                       {"under_replicated_partitions", std::move(under_replicated)},
                       {"tenant_problems", std::move(tenants)},
+                      {"troubles", std::move(troubles)},
                       {"warnings", std::move(warnings)}};
 }
 

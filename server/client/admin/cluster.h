@@ -22,9 +22,9 @@ JsonResult describe_log_dirs(ClusterConnection& cluster);
 // {"is_healthy", "broker_count", "topic_count", "partition_count",
 //  "missing_brokers": [ID], "has_active_controller", "missing_controllers": [ID],
 //  "offline_partitions": [PARTITION], "under_replicated_partitions": [PARTITION],
-//  "tenant_problems": [{"tenant", "problem"}], "warnings"}
+//  "tenant_problems": [{"tenant", "problem"}], "troubles": [see broker_troubles.h], "warnings"}
 // PARTITION is {"topic", "partition", "leader", "replicas": [ID], "isr": [ID]}.  A missing broker has replicas and is
-// not running, or it does not respond (liveness.h).  The cluster is healthy if the five lists are empty, unless it has
+// not running, or it does not respond (liveness.h).  The cluster is healthy if the six lists are empty, unless it has
 // no active controller.  Only topics that may be described count.
 JsonResult check_cluster_health(ClusterConnection& cluster);
 

@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "server/client/admin/broker_troubles.h"
 #include "server/client/admin/json_values.h"
 #include "server/client/admin/metadata_quorum.h"
 #include "server/client/connection/cluster_layout.h"
@@ -84,11 +85,24 @@ class VoterWatch {
   std::int64_t since_ms_ = 0;
 };
 
-Obstacle find_obstacle(ClusterConnection& cluster, VoterWatch& voters, bool elects_leaders) {
+std::string blocking_trouble(const json::array& troubles, const std::vector<std::string>& ignored) {
+  for (const json::value& trouble : troubles) {
+    const auto text = [&trouble](const char* key) { return std::string_view(trouble.at(key).as_string()); };
+    if (!trouble.at("blocks_stop").as_bool() || std::ranges::count(ignored, text("kind")) > 0) continue;
+    return fmt::format("broker {} has the trouble {} ({}), which muir cluster health explains",
+                       trouble.at("broker_id").as_int64(), text("kind"), text("subject"));
+  }
+  return {};
+}
+
+Obstacle find_obstacle(ClusterConnection& cluster, VoterWatch& voters, const SettleOptions& options,
+                       std::vector<OperationError>& errors) {
   if (auto found = voters.voters_behind(cluster); !found || !found->empty()) return found;
   const auto layout = read_layout(cluster, std::nullopt);
   if (!layout) return layout.error();
-  if (auto found = replicas_behind(*layout); !found->empty() || !elects_leaders) return found;
+  if (auto found = replicas_behind(*layout); !found->empty()) return found;
+  std::string trouble = blocking_trouble(read_troubles(cluster, *layout, {}, errors), options.ignored_troubles);
+  if (!trouble.empty() || !options.elects_leaders) return trouble;
   return elect_preferred_leaders(cluster, *layout);
 }
 
@@ -102,15 +116,19 @@ JsonResult wait_until_settled(ClusterConnection& cluster, const SettleOptions& o
   const auto began = std::chrono::steady_clock::now();
   VoterWatch voters;
   for (std::string reported;; std::this_thread::sleep_for(kPollInterval)) {
-    const Obstacle obstacle = find_obstacle(cluster, voters, options.elects_leaders);
+    std::vector<OperationError> errors;
+    const Obstacle obstacle = find_obstacle(cluster, voters, options, errors);
     const auto waited = std::chrono::duration_cast<std::chrono::milliseconds>(std::chrono::steady_clock::now() - began);
     const bool is_late = waited >= options.wait_max;
     if (!obstacle && (is_late || is_permanent(obstacle.error()))) return obstacle.error();
     const std::string text = obstacle ? *obstacle : obstacle.error().to_string();
     if (text.empty() || is_late) {
+      json::array warnings;
+      add_warnings(warnings, errors);
       return json::object{{"is_healthy", text.empty()},
                           {"obstacle", text.empty() ? json::value() : json_text(text)},
-                          {"waited_ms", waited.count()}};
+                          {"waited_ms", waited.count()},
+                          {"warnings", std::move(warnings)}};
     }
     cluster.report_progress("Waiting: " + text);
     if (std::exchange(reported, text) != text && options.on_obstacle) options.on_obstacle(text);

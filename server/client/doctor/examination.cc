@@ -7,6 +7,7 @@
 
 #include <fmt/format.h>
 
+#include "server/client/admin/broker_troubles.h"
 #include "server/client/admin/cluster.h"
 #include "server/client/admin/configs.h"
 #include "server/client/admin/json_values.h"
@@ -84,6 +85,7 @@ class Examination {
       state_.layout.brokers.erase(id);
       state_.missing_brokers.insert(id);
     }
+    troubles_ = operations::read_troubles(cluster, state_.layout, {}, errors_);
     add_facts(cluster);
     add_tenants(cluster);
     add_links(cluster);
@@ -97,7 +99,17 @@ class Examination {
 
   json::value result() const {
     json::array findings;
-    bool is_healthy = true;
+    bool is_healthy = troubles_.empty();
+    for (const json::value& trouble : troubles_) {
+      findings.push_back(
+          json::object{{"rule", trouble.at("kind")},
+                       {"severity", "error"},
+                       {"kind", "broker"},
+                       {"subjects", json::array(1, json_text(std::to_string(trouble.at("broker_id").as_int64())))},
+                       {"evidence", operations::trouble_text(trouble)},
+                       {"reason", trouble.at("effect")},
+                       {"cure", trouble.at("remedy")}});
+    }
     for (const Finding& finding : apply_rules(subjects_, facts_)) {
       const Rule& rule = *finding.rule;
       is_healthy = is_healthy && rule.severity == Severity::advice;
@@ -247,6 +259,7 @@ class Examination {
   balancer::ClusterState state_;
   ClusterFacts facts_;
   json::array tiered_topics_;
+  json::array troubles_;
   std::vector<Subject> subjects_;
   std::vector<OperationError> errors_;
 };

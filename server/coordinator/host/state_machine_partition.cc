@@ -10,6 +10,7 @@
 #include "server/replica/partitions/same_payer.h"
 #include "server/runtime/log.h"
 #include "server/runtime/log_rate_limiter.h"
+#include "server/runtime/troubles.h"
 #include "wire/record/batch_builder.h"
 #include "wire/record/compression.h"
 #include "wire/record/legacy_records.h"
@@ -106,6 +107,7 @@ Task<void> StateMachinePartition::load(std::shared_ptr<StateMachinePartition> pr
   const auto replayed = co_await replay_log(*machine_, loaded_end_);
   if (state_ != State::loading) co_return;  // Unloaded meanwhile.
   const std::string name = partition_->id().to_string();
+  troubles().set(Job::coordinator, name, replayed ? "" : replayed.error().message());
   if (!replayed) {
     state_ = State::failed;
     log_error("Failed to load coordinator", field("partition", name), field("error", replayed.error().message()));
@@ -497,6 +499,7 @@ Task<void> StateMachinePartition::run_timers() {
 
 Task<void> StateMachinePartition::unload() {
   if (state_ == State::unloaded) co_return;
+  troubles().clear(Job::coordinator, partition_->id().to_string());
   state_ = State::unloaded;
   cancel();
   committed_.reset();

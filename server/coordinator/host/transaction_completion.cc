@@ -5,6 +5,7 @@
 #include "server/coordinator/host/transaction_coordinator.h"
 #include "server/runtime/log.h"
 #include "server/runtime/log_rate_limiter.h"
+#include "server/runtime/troubles.h"
 
 // How the coordinator completes a prepared transaction.
 namespace muir::server {
@@ -29,6 +30,14 @@ void log_failed_marker(const PreparedTransaction& prepared, const TopicPartition
   log_warn("Failed to write a transaction marker, will retry", field("transactional_id", prepared.transactional_id),
            field("topic", partition.topic), field("partition", partition.index), field("error", name(error)),
            field("not_logged_before", left_out));
+}
+
+void report_unmarked(const PreparedTransaction& prepared, const PartitionSet& unmarked) {
+  constexpr std::size_t kIdBytesMax = 200;
+  const std::string id = prepared.transactional_id.substr(0, kIdBytesMax);
+  if (unmarked.empty()) return troubles().clear(Job::transaction_markers, id);
+  troubles().report(Job::transaction_markers, id,
+                    fmt::format("{}-{} has no marker", unmarked.begin()->topic, unmarked.begin()->index));
 }
 
 bool exists_in(const MetadataImage& image, const TopicPartition& partition) {
@@ -86,6 +95,7 @@ Task<void> TransactionCoordinator::complete(HostedPtr hosted, PreparedTransactio
     if (!is_decided) is_decided = co_await await_decision(*hosted);
     if (!machine_of(*hosted).is_current(prepared)) unmarked.clear();  // A reversed link has replaced it.
     if (is_decided && !unmarked.empty()) co_await write_markers(*hosted, prepared, unmarked);
+    if (pause == kCompletionPauseMax) report_unmarked(prepared, unmarked);
     without_leader.set(!unmarked.empty() && lacks_a_leader(*dependencies_.metadata.image(), unmarked));
     if (is_decided && unmarked.empty()) {
       const ProducerGrant recorded = co_await with_fresh_id(record);

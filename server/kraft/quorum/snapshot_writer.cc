@@ -1,6 +1,7 @@
 #include "server/kraft/quorum/snapshot_writer.h"
 
 #include "server/runtime/log.h"
+#include "server/runtime/troubles.h"
 
 namespace muir::server {
 namespace {
@@ -18,6 +19,7 @@ Task<void> SnapshotWriter::write(const MetadataImage& image, storage::OffsetAndE
     co_return;
   }
   const auto written = co_await quorum_.write_snapshot(end, timestamp_ms, image.to_records());
+  troubles().set(Job::metadata_snapshot, "", written ? "" : written.error().message());
   if (written) {
     log_info("Wrote a snapshot of the metadata", field("end_offset", end.offset.value),
              field("epoch", end.epoch.value));

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "server/runtime/log.h"
+#include "server/runtime/troubles.h"
 #include "server/tenancy/tenant/tenant_settings.h"
 #include "storage/log/meta_properties.h"
 
@@ -30,6 +31,11 @@ TenantDirectories find_tenant_directories(const KeySources& sources) {
     }
   }
   return found;
+}
+
+void set_key_trouble(const std::string& tenant, Job job, std::string_view error) {
+  for (const Job one : {Job::encryption_key, Job::key_source, Job::key_rotation})
+    troubles().set(one, tenant, one == job ? error : "");
 }
 
 }  // namespace
@@ -147,6 +153,7 @@ void KeyRing::read(Lock& lock, Entry& entry, OnFailure on_failure, const std::st
   if (stop.stop_requested() || slot != entry.slot.lock()) return schedule(entry, kAtOnce);
   if (!is_needed) {
     statuses_->set(entry.tenant, {});
+    set_key_trouble(entry.tenant, Job::encryption_key, "");
     entries_.erase(entries_.find(entry.tenant));
     return;
   }
@@ -182,6 +189,8 @@ KeyStatus KeyRing::report(Entry& entry, const storage::KeySlot* slot, const Load
 
   const std::string failure = error && loaded.source_failure.empty() ? error.message() : loaded.source_failure;
   const std::string& problem = failure.empty() ? loaded.rotation_failure : failure;
+  const Job job = status.problem == KeyStatus::Problem::source_fails ? Job::key_source : Job::key_rotation;
+  set_key_trouble(entry.tenant, error ? Job::encryption_key : job, slot == nullptr ? "" : problem);
   if (std::exchange(entry.problem, problem) == problem || problem.empty()) return status;
   log_error(failure.empty() ? "Failed to rotate encryption key" : "Failed to get encryption key",
             field("tenant", entry.tenant), field("error", problem),

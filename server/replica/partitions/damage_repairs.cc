@@ -6,6 +6,7 @@
 
 #include "server/replica/partitions/gap_repair.h"
 #include "server/runtime/log.h"
+#include "server/runtime/troubles.h"
 #include "storage/log/segment_repair.h"
 
 namespace muir::server {
@@ -64,6 +65,7 @@ Task<void> DamageRepairs::restore(std::shared_ptr<Partition> partition) {
     failures = is_shorter ? 0 : failures + 1;
     co_await pauses_.sleep(is_shorter ? std::chrono::seconds{0} : kRestorePause);
   }
+  troubles().clear(Job::log_gap, partition->id().to_string());
   restoring_.erase(partition.get());
 }
 
@@ -85,9 +87,10 @@ Task<bool> DamageRepairs::shorten_gap(Partition& partition) {
   GapRepair repair(partition, others_);
   const auto is_shorter = co_await repair.run();
   if (is_shorter && *is_shorter) co_return true;
+  const std::string error =
+      is_shorter ? fmt::format("waiting for the brokers {}", ids_of(repair.awaited())) : is_shorter.error().message();
+  troubles().report(Job::log_gap, partition.id().to_string(), error);
   if (std::uint64_t left_out = 0; gap_lines_.admits(Shard::current()->clock().now(), &left_out)) {
-    const std::string error =
-        is_shorter ? fmt::format("waiting for the brokers {}", ids_of(repair.awaited())) : is_shorter.error().message();
     log_error("Failed to restore the records that are missing in a log: trying again",
               field("partition", partition.id().to_string()), field("from", gap.begin.value),
               field("to", gap.end.value), field("error", error), field("left_out", left_out));
@@ -109,6 +112,7 @@ Task<bool> DamageRepairs::repair(std::shared_ptr<Partition> partition) {
   const auto repaired = co_await repair_segment(*partition, file);
   const std::uint64_t bytes = repaired_bytes_ - repaired_before;
   if (bytes > 0) log_warn("Repaired damaged records from another replica", field("file", file), field("bytes", bytes));
+  troubles().set(Job::damaged_records, file, repaired ? "" : repaired.error().message());
   if (!repaired) {
     log_error("Failed to repair damaged records from other replicas", field("file", file),
               field("error", partition->failures().failed(repaired.error()).message()));

@@ -7,6 +7,7 @@
 #include "server/runtime/log.h"
 #include "server/runtime/log_rate_limiter.h"
 #include "server/runtime/metrics/shard_metrics.h"
+#include "server/runtime/troubles.h"
 #include "server/transport/silence.h"
 
 namespace muir::server {
@@ -318,10 +319,11 @@ Task<void> LeaderFetcher::take(const Fetched& fetched) {
     session_.reset();
   if (taken) {
     delayed_.erase(key);
-    failed_.erase(key);
+    if (failed_.erase(key) > 0) troubles().clear(Job::replication, partition->id().to_string());
   }
   if (taken || taken.error() == ReplicaErrc::not_leader_or_follower) co_return;
   failed_.insert(key);
+  troubles().report(Job::replication, partition->id().to_string(), taken.error().message());
   log_error("Failed to copy records of the leader", field("partition", partition->id().to_string()),
             field("error", taken.error().message()));
   delay(key, settings_.backoff);

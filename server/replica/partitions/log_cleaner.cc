@@ -8,6 +8,7 @@
 #include "server/replica/partitions/verify_log.h"
 #include "server/runtime/log.h"
 #include "server/runtime/metrics/shard_metrics.h"
+#include "server/runtime/troubles.h"
 #include "server/runtime/yield_to_loop.h"
 #include "storage/log/log_encryption.h"
 #include "storage/log/segment_batches.h"
@@ -84,6 +85,10 @@ bool is_lasting(const Error& error) {
   return error == storage::Errc::invalid_record || error == storage::Errc::corrupt_batch ||
          error == storage::Errc::corrupt_segment || error == storage::Errc::unsupported_message_format ||
          error == storage::Errc::cleaner_map_full;
+}
+
+std::string subject_of_cleaning(const storage::PartitionName& name) {
+  return fmt::format("{}-{}", name.topic, name.partition.value);
 }
 
 }  // namespace
@@ -218,6 +223,7 @@ Task<std::optional<LogCleaner::Candidate>> LogCleaner::choose() {
     if (candidate.truncated_to) checkpoints_.truncate(candidate.dir, candidate.name, *candidate.truncated_to);
     const auto failed = uncleanable_.find(candidate.key);
     const bool is_paused = failed != uncleanable_.end() && shard_.clock().now() < failed->second.retry_at;
+    if (is_paused) troubles().report(Job::compaction, subject_of_cleaning(candidate.name), "");
     if (is_paused || in_progress_.contains(candidate.key)) {
       examine_again(candidate);
       continue;
@@ -276,6 +282,7 @@ Task<bool> LogCleaner::clean(Candidate candidate) {
     co_return false;
   }
   if (uncleanable_.erase(candidate.key) > 0) publish_uncleanable();
+  troubles().clear(Job::compaction, subject_of_cleaning(candidate.name));
   checkpoints_.set(candidate.dir, candidate.name, candidate.key.topic_id, round.end_offset());
   co_await write_checkpoints();
   const auto took = std::chrono::duration_cast<std::chrono::milliseconds>(shard_.clock().now() - began);
@@ -326,6 +333,8 @@ void LogCleaner::give_up(const Candidate& candidate, const Error& error) {
   if (error == ReplicaErrc::policy_violation) {
     log_warn("Not compacting a log, because its leader has not confirmed the log.cleanup.policy of this broker",
              field("topic", candidate.name.topic), field("partition", candidate.name.partition.value));
+    troubles().report(Job::compaction, subject_of_cleaning(candidate.name),
+                      "the leader has not confirmed log.cleanup.policy");
     uncleanable_[candidate.key] = {candidate.dir, candidate.dirt.cleanable_bytes, kDamagePauseMin};
     uncleanable_[candidate.key].retry_at = shard_.clock().now() + kDamagePauseMin;
     return publish_uncleanable();
@@ -341,6 +350,7 @@ void LogCleaner::give_up(const Candidate& candidate, const Error& error) {
             std::clamp(2 * failed.pause, kDamagePauseMin, kDamagePauseMax)};
   if (is_damaged) failed.retry_at = shard_.clock().now() + failed.pause;
   publish_uncleanable();
+  troubles().report(Job::compaction, subject_of_cleaning(candidate.name), error.message());
   log_error(is_damaged ? "Failed to clean log, which is not cleaned again until its damage is repaired"
                        : "Failed to clean log, which is not cleaned again until the next start",
             field("topic", candidate.name.topic), field("partition", candidate.name.partition.value),

@@ -10,6 +10,7 @@
 #include "server/replica/partitions/topic_id_partition.h"
 #include "server/runtime/log.h"
 #include "server/runtime/log_rate_limiter.h"
+#include "server/runtime/troubles.h"
 #include "storage/encryption/errc.h"
 #include "storage/log/errc.h"
 
@@ -44,6 +45,7 @@ Error PartitionFailures::failed(const Error& error) {
   std::uint64_t left_out = 0;
   thread_local LogRateLimiter limiter;  // One for all partitions of the shard: a full disk is full for all.
   if (error == storage::Errc::disk_full && limiter.admits(core_.host.shard.clock().now(), &left_out)) {
+    troubles().report(Job::full_disk, storage::parent_directory(core_.log->directory()), error.message());
     log_error("No space left in the log directory: records are rejected until there is space",
               field("partition", core_.id.to_string()), field("dir", core_.log->directory()),
               field("left_out", left_out));

@@ -15,6 +15,7 @@
 #include "server/runtime/log.h"
 #include "server/runtime/pool.h"
 #include "server/runtime/shard.h"
+#include "server/runtime/troubles.h"
 #include "server/tenancy/tenant/tenant_security.h"
 
 namespace muir::server {
@@ -100,6 +101,7 @@ Task<void> refresh_issuer_keys(Services& services, const Session& session, std::
   Task<Fetched> fetching = uses_tenant_issuer(session) ? fetch_for_tenant(oauth.jwks_url)
                                                        : fetch_for_listener(services.pool, oauth.jwks_url);
   auto fetched = co_await fetching;
+  troubles().set(Job::issuer_keys, oauth.jwks_url.substr(0, oauth.jwks_url.find('?')), fetched ? "" : fetched.error());
   std::shared_ptr<const auth::JsonWebKeys> keys;
   if (fetched) {
     keys = std::make_shared<const auth::JsonWebKeys>(std::move(*fetched));

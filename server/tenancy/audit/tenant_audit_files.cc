@@ -8,6 +8,7 @@
 #include <pthread.h>
 
 #include "server/runtime/log.h"
+#include "server/runtime/troubles.h"
 #include "server/tenancy/tenant/tenant.h"
 
 namespace muir::server {
@@ -94,7 +95,9 @@ void TenantAuditFiles::write_queued() {
   for (auto& [name, queue] : batch) {
     if (queue.dropped > 0)
       queue.lines += with_time(fmt::format("WARN Dropped audit log lines: too many at once count={}", queue.dropped));
+    const Troubles::Attempt attempt(Job::audit_log, name);
     const auto written = append_rotating(directory_ / name, queue.lines, limits_);
+    troubles().set(Job::audit_log, name, written ? "" : written.error().message());
     std::uint64_t left_out = 0;
     if (written || !failures_limiter_.admits(clock_.now(), &left_out)) continue;
     log_error("Failed to write the audit log of a tenant: its lines are lost",

@@ -10,6 +10,7 @@
 #include "server/runtime/http/http_text.h"
 #include "server/runtime/http/url_fetch.h"
 #include "server/runtime/log.h"
+#include "server/runtime/troubles.h"
 #include "server/transport/tokens/msk_login.h"
 #include "wire/base/clock.h"
 #include "wire/base/process_singleton.h"
@@ -105,6 +106,7 @@ void TokenSource::renew_until_stopped(const std::stop_token& stop) {
     const TokenResult token = get_token(settings_, stop);
     if (stop.stop_requested()) return;
     publish(token);
+    troubles().set(Job::oauth_token, "", token.error());
     pause(token ? time_until_renewal(*token, settings_) : backoff, stop);
     backoff = token ? renewal.retry_backoff : std::min(2 * backoff, renewal.retry_backoff_max);
   }

@@ -39,6 +39,15 @@ export async function overviewScreen(view) {
     { title: "In sync", value: (row) => format.list(row.isr) },
   ], []);
   const problems = Object.assign(card("Offline and under-replicated partitions", partitions), { hidden: true });
+  const troubleRows = table([
+    { title: "Trouble", value: (row) => row.kind },
+    numberColumn("Broker", "broker_id"),
+    { title: "Subject", value: (row) => row.subject },
+    numberColumn("Seconds", "seconds"),
+    { title: "Message", value: (row) => row.message },
+    { title: "Remedy", value: (row) => row.remedy },
+  ], []);
+  const troubles = Object.assign(card("Troubles", troubleRows), { hidden: true });
   view.repeat(HEALTH_INTERVAL_MS, async () => {
     const health = await get(view, ["cluster", "health"]).catch((error) => {
       replace(summary);  // An old "Healthy" would mislead.
@@ -48,9 +57,11 @@ export async function overviewScreen(view) {
     replace(summary, healthTiles(health));
     view.warn("health", health);
     partitions.update([...new Map(rows.map((row) => [`${row.topic} ${row.partition}`, row])).values()]);
+    troubleRows.update(health.troubles);
+    troubles.hidden = health.troubles.length === 0;
     problems.hidden = rows.length === 0;
   });
-  return [heading("Overview", !session.tenant && muted("Traffic of all brokers, and latency of the slowest")), summary, clusterCharts(view), problems];
+  return [heading("Overview", !session.tenant && muted("Traffic of all brokers, and latency of the slowest")), summary, troubles, clusterCharts(view), problems];
 }
 
 export async function brokersScreen(view, id) {

@@ -8,6 +8,7 @@
 #include "server/broker/links/import/state_import.h"
 #include "server/broker/links/source/link_settings.h"
 #include "server/runtime/log.h"
+#include "server/runtime/troubles.h"
 
 namespace muir::server {
 namespace {
@@ -28,6 +29,7 @@ std::chrono::milliseconds refresh_interval_of(const LinkRecord& link) {
 Task<void> LinkDriver::run() {
   TaskGroup measuring;
   measuring.spawn("measure a link", measure());
+  measuring.spawn("report the troubles of a link", report_troubles());
   for (auto pause = kWorkPauseMin; !driven_.wakeups.is_stopped();) {
     co_await interruptions_.close();
     const LinkRecord link = driven_.record();
@@ -141,6 +143,18 @@ Task<void> LinkDriver::watch_source(const LinkRecord& link) {
   if (!late || *late <= late_records_) co_return;
   late_records_ = *late;
   log_error("The source of a link has got records after the switch", field("link", link.name), field("records", *late));
+}
+
+Task<void> LinkDriver::report_troubles() {
+  constexpr std::chrono::seconds kReportInterval{3};
+  const std::string name = driven_.record().name;
+  while (!driven_.wakeups.is_stopped()) {
+    const LinkRecord link = driven_.record();
+    const std::vector<std::string> problems = status(false).problems;
+    troubles().set(Job::link, name, problems.empty() || link.phase == LinkPhase::paused ? "" : problems.front());
+    co_await driven_.pause(link, kReportInterval);
+  }
+  troubles().clear(Job::link, name);
 }
 
 Task<void> LinkDriver::measure() {

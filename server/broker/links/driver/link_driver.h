@@ -35,6 +35,7 @@ class LinkDriver {
   Task<LinkResult<>> copy(const LinkRecord& link);
   Task<void> watch_source(const LinkRecord& link);
   Task<void> measure();
+  Task<void> report_troubles();
   Task<void> note_first_read(const LinkRecord& link);
   Task<void> end_adoption(const LinkRecord& link, const ClusterSurvey& survey);
   Task<void> interrupt_state();

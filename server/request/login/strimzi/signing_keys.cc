@@ -6,6 +6,7 @@
 #include <pthread.h>
 
 #include "server/runtime/log.h"
+#include "server/runtime/troubles.h"
 
 namespace muir::server {
 namespace {
@@ -39,6 +40,7 @@ void SigningKeys::refresh_soon() {
 // Runs on the only thread that changes these members.
 void SigningKeys::log_result(const TokenResult<auth::JsonWebKeys>& fetched) const {
   const LogField handler = field("handler", settings_.name);
+  troubles().set(Job::issuer_keys, settings_.name, fetched ? "" : fetched.error().reason);
   if (!fetched)
     return log_warn("The keys of a token issuer cannot be fetched", handler, field("why", fetched.error().reason));
   if (keys_ != nullptr && last_failure_.empty() && keys_->size() == fetched->size()) return;

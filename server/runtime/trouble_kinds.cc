@@ -1,0 +1,63 @@
+#include "server/runtime/trouble_kinds.h"
+
+namespace muir::server {
+
+std::span<const TroubleKind> trouble_kinds() {
+  using std::chrono::seconds;
+  static constexpr TroubleKind kKinds[] = {
+      {Job::audit_log, "audit-log", "Lines of the audit log of a tenant are lost.",
+       "Make room in the folder of the audit files, or correct its permissions.", seconds{0}, seconds{300}},
+      {Job::compaction, "compaction", "A log is not compacted, and grows.",
+       "Remove the cause that the message names. If the trouble stays, restart the broker.", seconds{10}, seconds{120}},
+      {Job::coordinator, "coordinator",
+       "The groups or transactions of a partition of an internal topic are not loaded.",
+       "Give the partition another leader, and check the disk of this broker.", seconds{10}, seconds{0}},
+      {Job::cruise_control, "cruise-control", "Cruise Control gets no metrics from this broker.",
+       "Check its topic, and the cruise.control.metrics settings.", seconds{10}, seconds{300}},
+      {Job::damaged_records, "damaged-records",
+       "No running replica has damaged records intact, so consumers cannot read them.",
+       "Start all brokers with a replica of the partition. Otherwise restore the file from a backup.", seconds{0},
+       seconds{3600}},
+      {Job::encryption_key, "encryption-key", "The partitions of a tenant are unavailable on this broker.",
+       "Give the key source the right key of the tenant.", seconds{0}, seconds{0}},
+      {Job::full_disk, "full-disk", "A log directory rejects records.",
+       "Free some space, shorten a retention, or move replicas.", seconds{0}, seconds{60}},
+      {Job::issuer_keys, "issuer-keys", "Tokens with a new signing key are rejected.",
+       "Check that this node reaches the JWKS endpoint of the issuer.", seconds{10}, seconds{900}},
+      {Job::key_rotation, "key-rotation", "This broker still needs an earlier key of a tenant.",
+       "Keep the earlier key, and remove the cause that the message names.", seconds{10}, seconds{0}},
+      {Job::key_source, "key-source",
+       "The key of a tenant is only in memory. After a restart its partitions are unavailable.",
+       "Repair the key source, for example renew its token, before you restart a broker.", seconds{0}, seconds{0},
+       true},
+      {Job::link, "link", "A link does not copy everything, or cannot be switched.",
+       "Run muir link status for the link.", seconds{10}, seconds{0}},
+      {Job::log_gap, "log-gap", "A replica lacks records that it has not yet got from the others.",
+       "Start the brokers that the message names.", seconds{3}, seconds{0}, true},
+      {Job::metadata_snapshot, "metadata-snapshot", "The metadata log grows, and a start takes longer.",
+       "Check the space and the disk of metadata.log.dir.", seconds{0}, seconds{0}},
+      {Job::oauth_token, "oauth-token", "This node cannot open new connections to others after its token has expired.",
+       "Check the token endpoint and the credentials of the node.", seconds{10}, seconds{300}, true},
+      {Job::replication, "replication", "A follower does not store the records of its leader.",
+       "Remove the cause that the message names.", seconds{10}, seconds{60}},
+      {Job::tenants, "tenants",
+       "This broker does not learn changes of tenants. After a restart it rejects their clients.",
+       "Give __muir_tenants a leader. Its creation needs offsets.topic.replication.factor brokers.", seconds{5},
+       seconds{0}, true},
+      {Job::tiered_deletion, "tiered-deletion", "Expired segments stay in the tiered store.",
+       "Check the store, and the permission to delete objects.", seconds{3}, seconds{120}},
+      {Job::tiered_metadata, "tiered-metadata", "No segment is uploaded or expired, and remote reads may fail.",
+       "Give __remote_log_metadata leaders and enough in-sync replicas, and let the brokers use it.", seconds{10},
+       seconds{120}},
+      {Job::tiered_read, "tiered-read", "Consumers and new replicas do not get records from the tiered store.",
+       "Check the store and its credentials. muir tiered check lists missing objects.", seconds{3}, seconds{120}},
+      {Job::tiered_upload, "tiered-upload",
+       "Segments are not uploaded, so the disks fill up. A broker may fail to start without its store.",
+       "Check the store and its credentials.", seconds{3}, seconds{0}, true},
+      {Job::transaction_markers, "transaction-markers", "Transactions do not end, so read_committed consumers wait.",
+       "Give the partition that the message names a leader and enough in-sync replicas.", seconds{10}, seconds{60}},
+  };
+  return kKinds;
+}
+
+}  // namespace muir::server
