@@ -210,6 +210,24 @@ TEST_F(LostFiles, ADamagedFirstEpochIsCorrectedWithoutTheFile) {
   expect_intact();
 }
 
+TEST_F(LostFiles, ADamagedOffsetIndexHidesNoAbortedTransaction) {
+  config.index_interval_bytes = 0;
+  lose(6, kIndexSuffix);
+  open(true);
+  close();
+  const std::string index = path_of(6, kIndexSuffix);
+  for (std::size_t position = 0; position < disk.content(index).size(); ++position) {
+    const OwnedBytes before = disk.content(index);
+    flip(index, position);
+    open(true);
+    const auto slice = log->reader().read(Offset{6}, 1 << 20, true, Offset{24}).get();
+    ASSERT_TRUE(slice);
+    EXPECT_EQ(log->reader().aborted_transactions_in(*slice, Offset{6}).get()->size(), 2u) << position;
+    close();
+    disk.put(index, before);
+  }
+}
+
 TEST_F(LostFiles, AGapDoesNotFailTheStartOnAFullDisk) {
   lose(6);
   disk.fill_between(disk.operations(), disk.operations() + 10'000);

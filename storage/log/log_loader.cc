@@ -129,7 +129,8 @@ Result<void> LogLoader::load_inventory() {
   const auto listed = log_.inventory.entries().find(kEpochsInInventory);
   if (listed == log_.inventory.entries().end() || epochs_are_damaged_) return ok();
   const Offset end{listed->second.size_bytes};
-  if (listed->second == checksum_of_epochs(epochs_, end)) {
+  epochs_are_in_doubt_ = listed->second != checksum_of_epochs(epochs_, end);
+  if (!epochs_are_in_doubt_) {
     gap_search_.checked_epochs_end = end;
   } else if (log_.config.is_tiered) {
     epochs_are_damaged_ = true;  // The remote metadata has the epochs of the uploaded records.
@@ -177,7 +178,7 @@ Result<void> LogLoader::rebuild_epochs() {
 Result<void> LogLoader::restore_first_epochs() {
   const auto first = epochs_.earliest();
   if (!first || first->start_offset <= params_.log_start_offset) return ok();
-  if (params_.clean_shutdown && !log_.config.is_tiered) return ok();
+  if (params_.clean_shutdown && !log_.config.is_tiered && !params_.finds_gaps) return ok();
   LeaderEpochs all;
   Offset last_batch;
   for (const auto& segment : log_.segments) {
@@ -317,7 +318,8 @@ Offset LogLoader::kept_end() const {
 }
 
 Result<RecoveryRules> LogLoader::rules_after_crash(std::size_t index) {
-  RecoveryRules rules{.may_cut = params_.may_cut, .fills_gaps = params_.finds_gaps};
+  RecoveryRules rules{
+      .may_cut = params_.may_cut, .fills_gaps = params_.finds_gaps, .trusts_epochs = !epochs_are_in_doubt_};
   if (params_.keeps_synced_records) rules.synced_end = kept_end();
   if (index + 1 == log_.segments.size()) {
     rules.distrusts_any_last_gap = params_.finds_gaps && !log_.config.cleanup_compact;

@@ -64,6 +64,7 @@ class LogLoader {
   std::vector<EpochEntry> stored_epochs_;  // What the file had.
   ProducerState recovered_producers_;      // Of the batches below its end offset, while segments are recovered.
   bool epochs_are_damaged_ = false;
+  bool epochs_are_in_doubt_ = false;  // The inventory has another checksum of them.
   std::vector<std::shared_ptr<Segment>> rebuilt_;
   bool has_removed_segments_ = false;
   bool is_new_ = false;  // The directory was not there.

@@ -72,7 +72,7 @@ class NeighbourCheck {
         epochs_(epochs),
         rules_(rules),
         end_offset_(segment.base_offset()),
-        epoch_(epochs.epoch_for_offset(segment.base_offset() + -1)) {}
+        epoch_(rules.trusts_epochs ? epochs.epoch_for_offset(segment.base_offset() + -1) : std::nullopt) {}
 
   // Returns false if the offsets of the batch are wrong.  Corrects its leader epoch, in `batch` and in the file.
   Io<bool> accept(ScannedBatch& batch) {

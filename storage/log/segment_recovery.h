@@ -16,6 +16,7 @@ struct RecoveryRules {
   std::optional<Epoch> next_epoch;
   Offset synced_end{0};     // Damage below it is no torn write, so the intact batches after it stay (synced_damage.h).
   bool fills_gaps = false;  // Such damage fails the recovery instead, so that the caller can make a gap of it.
+  bool trusts_epochs = true;  // The stored epoch before the segment counts as that of the previous batch.
 };
 
 // Walks every batch of a segment that may be torn: checks structure and CRC, cuts the file where the first is wrong,

@@ -6,6 +6,7 @@
 #include "storage/log/log_encryption.h"
 #include "storage/log/record_search.h"
 #include "storage/log/segment.h"
+#include "storage/log/unprotected_fields.h"
 
 namespace muir::storage {
 namespace {
@@ -295,8 +296,14 @@ Task<Result<void>> Segment::check_max_timestamp() {
     if (!intact) co_return is_damage(intact.error()) ? Result<void>{ok()} : intact;
   }
   if (*batch && (*batch)->header.max_timestamp == max_timestamp_.timestamp &&
-      (*batch)->header.base_offset <= max_timestamp_.offset)
-    co_return ok();
+      (*batch)->header.base_offset <= max_timestamp_.offset) {
+    // The last batches show whether the index has lost its last entries.
+    const std::int64_t indexed = max_timestamp_.timestamp;
+    const auto last = co_await locate(offset_index_.last_offset());
+    const std::uint32_t start = last && *last ? (*last)->position : (*batch)->position;
+    const auto scanned = co_await scan_max_timestamp(start);
+    if (!scanned || max_timestamp_.timestamp == indexed) co_return scanned;
+  }
   max_timestamp_ = {kNoTimestamp, base_offset_};
   const auto loaded = co_await scan_max_timestamp(0);
   co_return loaded;
@@ -314,7 +321,14 @@ Task<Result<std::optional<Offset>>> Segment::indexed_offset_from(std::uint64_t p
     if (!entry) co_return entry.error();
     if (!*entry) co_return std::optional<Offset>{};
   }
-  co_return std::optional((*entry)->offset);
+  // A damaged entry would hide aborted transactions from a reader.
+  const auto file = co_await file_.get();
+  if (!file) co_return file.error();
+  const auto header = co_await read_header_at(*file, std::min((*entry)->position, size_bytes_), size_bytes_);
+  if (!header) co_return header.error();
+  const bool is_confirmed =
+      *header && base_offset_ <= (*header)->base_offset && (*header)->last_offset() <= (*entry)->offset;
+  co_return is_confirmed ? std::optional((*entry)->offset) : std::nullopt;
 }
 
 Task<Result<std::uint32_t>> Segment::truncate_to(Offset offset, std::int64_t now_ms) {
