@@ -25,13 +25,12 @@ class ReturningNodes(ClusterTest):
         first, second, third = self.start({"muir.election.replica.wait.ms": str(wait_ms)}, THREE_BROKERS).nodes
         create(first, "orders", [1, 2, 3], {"min.insync.replicas": "2"})
         append(first, "orders")
-        file = third.data / "replication-offset-checkpoint"
-        eventually("broker 3 knows it as committed", lambda: file.exists() and "orders 0 1" in file.read_text())
+        self.wait_for_checkpoints(1)
         third.stop()
         crash([first, second])
         for node in first, second:
             (node.data / "orders-0" / FIRST_SEGMENT).write_bytes(b"")
-            (node.data / file.name).unlink(missing_ok=True)
+            (node.data / "replication-offset-checkpoint").unlink()
         start_all([first, second])
 
     def assert_the_record_returns(self) -> None:
@@ -48,6 +47,48 @@ class ReturningNodes(ClusterTest):
         self.leave_the_only_copy_on_a_stopped_broker(500)
         eventually("an empty log leads", lambda: leader_of(self.cluster.node(1), "orders") in (1, 2))
         self.assert_the_record_returns()
+
+    def wait_for_checkpoints(self, end: int) -> None:
+        files = [node.data / "replication-offset-checkpoint" for node in self.cluster.nodes]
+        eventually("all know it as committed", lambda: all(one.exists() and f"orders 0 {end}\n" in one.read_text() for one in files))
+
+    def test_a_restart_does_not_end_the_wait_for_committed_records(self) -> None:
+        first, second, third = self.start({"muir.election.replica.wait.ms": "0"}, THREE_BROKERS).nodes
+        create(first, "orders", [1, 2, 3], {"min.insync.replicas": "2"})
+        append(first, "orders")
+        self.wait_for_checkpoints(1)
+        third.stop()
+        crash([first, second])
+        for node in first, second:
+            (node.data / "orders-0" / FIRST_SEGMENT).write_bytes(b"")
+        start_all([first, second])
+        for node in first, second:
+            node.stop()
+        self.wait_for_checkpoints(1)
+        start_all([first, second])
+        self.assert_the_record_returns()
+        self.assertNotIn("Objecting", third.log.read_text())
+
+    def test_unsynced_logs_with_different_damage_are_put_together_without_the_right_to_read(self) -> None:
+        acls = {"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+                "allow.everyone.if.no.acl.found": "true"}
+        first, *_ = nodes = self.start(acls, THREE_BROKERS).nodes
+        create(first, "orders", [1, 2, 3], {"min.insync.replicas": "2"})
+        for _ in range(5):
+            append(first, "orders")
+        self.wait_for_checkpoints(5)
+        denial = muir("acl", "add", "-b", first.address, "--principal", "User:other", "--operation", "Read", "--resource", "topic:orders")
+        self.assertEqual(denial.returncode, 0, denial.stdout)
+        crash(nodes)
+        intact = (first.data / "orders-0" / FIRST_SEGMENT).read_bytes()
+        for node in nodes:
+            damaged = bytearray(intact)
+            damaged[node.node_id * len(intact) // 5 - 2] ^= 1
+            (node.data / "orders-0" / FIRST_SEGMENT).write_bytes(damaged)
+        start_all(nodes)
+        for node in nodes:
+            wait_for_line(node, "Restored missing records")
+            self.assertEqual(b"".join(one.read_bytes() for one in sorted(node.data.glob("orders-0/*.log"))), intact)
 
     def test_an_old_disk_brings_no_deleted_key_back(self) -> None:
         first, second, _ = self.start(FAST_CLEANER, THREE_BROKERS).nodes

@@ -32,6 +32,16 @@ bool is_worth_waiting_for(const DecideContext& context, NodeId broker, Instant s
   return context.request.now - since < (is_loading ? kLoadingBrokerWaitMax : kLogReportWaitMax);
 }
 
+// Returns false if fewer replicas than a commit needs have the records in which the last leader differs from `later`.
+bool may_have_committed(const DecideContext& context, const PartitionKey& key, const LogReport& later) {
+  const TopicImage& topic = *context.image().topics.find(key.topic_id);
+  const auto may_have_them = [&](NodeId replica) {
+    const auto* const report = context.report_of(replica, key);
+    return report == nullptr || report->log.end_offset == kNoOffset || outranks_later_log(report->log, later, true);
+  };
+  return context.min_isr(topic) <= std::ranges::count_if(topic.partition(key.partition)->replicas, may_have_them);
+}
+
 // Returns when the last of the replicas began to report.
 Instant time_of_newest_report(const DecideContext& context, const PartitionKey& key, const Replicas& replicas) {
   Instant newest{};
@@ -91,7 +101,8 @@ NodeId choose_best_log(const DecideContext& context, const PartitionKey& key, No
     }
     if (report == nullptr || report->log.end_offset == kNoOffset || !is_running) {
       has_unseen_log = true;
-    } else if (is_better_log(report->log, *best_log, best == last_leader)) {
+    } else if (is_better_log(report->log, *best_log,
+                             best == last_leader && may_have_committed(context, key, report->log))) {
       best = replica;
       best_log = &report->log;
     }

@@ -205,6 +205,16 @@ TEST_P(LostDisks, AnUncommittedLaterEpochDoesNotReplaceTheLogOfTheLastLeader) {
   EXPECT_EQ(report_log(1, 100), 1);
 }
 
+TEST_P(LostDisks, ALaterEpochReplacesRecordsThatOnlyTheLastLeaderHas) {
+  crash_all_of_this_release();
+  for (const std::int32_t id : {1, 2, 3}) report_log(id, 90);
+  crash({1});
+  start(1);
+  report_log(2, 95, 90, 90);
+  report_log(3, 90);
+  EXPECT_EQ(report_log(1, 100), 2);
+}
+
 TEST_P(LostDisks, ACommittedLaterEpochReplacesAnOldDiskOfTheLastLeader) {
   crash_all_of_this_release();
   report_log(2, 95, 95, 90);

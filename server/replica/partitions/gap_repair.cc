@@ -33,25 +33,36 @@ Task<Result<bool>> GapRepair::run() {
     const bool is_in_sync = contains(isr, replica);
     if (is_in_sync) deleted_end = std::min(deleted_end.value_or(*start), *start);
     if (std::min(*end, gap_.end) <= std::max(from, *start)) continue;
-    Piece piece = co_await fetch_piece(replica, std::max(from, *start));
+    Piece piece = co_await best_piece_of(replica, std::max(from, *start), *end);
     if (piece.is_cut_short) awaited_.push_back(replica);
     if (piece.batches.empty() && piece.end < gap_.end) continue;
-    if (piece.begin <= from) co_return co_await store(std::move(piece));
-    if (piece.begin < earliest.begin) earliest = std::move(piece);
+    if (piece.begin <= from && piece.origin_min != BatchOrigin::possible) co_return co_await store(std::move(piece));
+    if (piece.begin < earliest.begin || (piece.begin == earliest.begin && earliest.last_epoch < piece.last_epoch))
+      earliest = std::move(piece);
   }
   // The leader cannot send the records either.  It may need this replica to advance its high watermark.
   if (has_asked_leader) partition_.recopier().allow_fetching();
-  if (from < deleted_end && without(isr, awaited_) == isr)
+  if (from < deleted_end && from < earliest.begin && without(isr, awaited_) == isr)
     co_return co_await raise_log_start(std::min(*deleted_end, earliest.begin));
   if (!awaited_.empty()) co_return false;
+  if (earliest.begin <= from) co_return co_await store(std::move(earliest));
   log_warn("No replica has records in a gap of a log: readers skip it", field("partition", partition_.id().to_string()),
            field("from", from.value), field("to", earliest.begin.value));
   if (from == log_->log_start_offset()) co_return co_await raise_log_start(earliest.begin);
   co_return co_await store(std::move(earliest));
 }
 
-Task<GapRepair::Piece> GapRepair::fetch_piece(NodeId replica, Offset from) {
-  Piece piece{{}, from, from};
+Task<GapRepair::Piece> GapRepair::best_piece_of(NodeId replica, Offset from, Offset end) {
+  Piece piece = co_await fetch_piece(replica, from, BatchOrigin::certain);
+  if (!piece.is_cut_short) co_return piece;
+  bool has_same_history = false;
+  if (gap_.end < end) has_same_history = co_await agrees_after_gap(replica);
+  const BatchOrigin origin_min = has_same_history ? BatchOrigin::foreign : BatchOrigin::possible;
+  co_return co_await fetch_piece(replica, from, origin_min);
+}
+
+Task<GapRepair::Piece> GapRepair::fetch_piece(NodeId replica, Offset from, BatchOrigin origin_min) {
+  Piece piece{.begin = from, .end = from, .origin_min = origin_min};
   for (bool has_more = true; has_more && piece.end < gap_.end && piece.batches.size() < kSegmentBytes;) {
     const auto fetched = co_await others_.fetch(partition_, replica, piece.end);
     if (piece.end < fetched.start) {
@@ -63,30 +74,34 @@ Task<GapRepair::Piece> GapRepair::fetch_piece(NodeId replica, Offset from) {
   co_return piece;
 }
 
-// Two logs have the same batches up to one that has the same offset and leader epoch in both (KIP-101).  The epochs in
-// the gap may be lost too, but then an in-sync replica can still take what is committed.
-bool GapRepair::is_of_this_log(const wire::BatchView& batch, Offset committed_end) const {
-  const storage::LeaderEpochs& epochs = log_->leader_epochs();
-  const Epoch epoch = batch.leader_epoch();
-  if (epoch == epochs.epoch_for_offset(batch.last_offset()) || epoch == epochs.epoch_for_offset(gap_.end)) return true;
-  return batch.last_offset() < committed_end && contains(partition_.state().registration().isr, others_.self());
+Task<bool> GapRepair::agrees_after_gap(NodeId replica) {
+  const auto fetched = co_await others_.fetch(partition_, replica, gap_.end);
+  const auto batch = wire::BatchView::parse(fetched.batches);
+  co_return batch && batch->last_offset() < log_->log_end_offset() &&
+      batch->leader_epoch() == log_->leader_epochs().epoch_for_offset(batch->last_offset());
 }
 
 // Returns whether the piece may continue after these batches.
 bool GapRepair::add_batches(const OtherReplicas::Fetched& fetched, Piece& piece) const {
   const std::size_t size_before = piece.batches.size();
   const bool is_compacted = log_->config().cleanup_compact;
+  const bool is_in_sync = contains(partition_.state().registration().isr, others_.self());
+  const OriginEvidence evidence{log_->leader_epochs(), gap_.end, fetched.high_watermark, is_in_sync};
   ByteView rest = fetched.batches;
   for (auto batch = wire::BatchView::parse(rest); batch; batch = wire::BatchView::parse(rest)) {
     if (is_compacted && gap_.end <= batch->base_offset()) piece.end = gap_.end;
     if (batch->last_offset() < piece.end || gap_.end <= batch->base_offset()) return false;
-    if (!log_->gaps().lies_in(gap_, *batch) || !is_of_this_log(*batch, fetched.high_watermark)) break;
+    const bool is_rejected = evidence.origin_of(batch->last_offset(), batch->leader_epoch()) < piece.origin_min;
+    if (is_rejected && is_in_sync && piece.origin_min == BatchOrigin::possible)
+      return false;  // That replica has diverged.
+    if (is_rejected || !log_->gaps().lies_in(gap_, *batch)) break;
     if (piece.batches.empty() && !is_compacted) piece.begin = piece.end = batch->base_offset();
     if (batch->base_offset() != piece.end && !is_compacted) return false;
     if (!piece.batches.empty() && batch->last_offset() - piece.begin > std::numeric_limits<std::int32_t>::max())
       return false;
     piece.batches.insert(piece.batches.end(), batch->bytes().begin(), batch->bytes().end());
     piece.end = batch->end_offset();
+    piece.last_epoch = batch->leader_epoch();
     rest = rest.subspan(batch->size_bytes());
   }
   piece.is_cut_short = piece.batches.empty() && piece.end < gap_.end;

@@ -3,6 +3,7 @@
 #include <memory>
 #include <vector>
 
+#include "server/replica/partitions/batch_origin.h"
 #include "server/replica/partitions/other_replicas.h"
 
 namespace muir::server {
@@ -30,12 +31,15 @@ class GapRepair {
     OwnedBytes batches;
     Offset begin;
     Offset end;
-    bool is_cut_short = false;  // The replica may have more.
+    bool is_cut_short = false;                      // The replica may have more.
+    BatchOrigin origin_min = BatchOrigin::certain;  // It ends before a batch that is less sure.
+    Epoch last_epoch = kNoEpoch;
   };
 
-  Task<Piece> fetch_piece(NodeId replica, Offset from);
+  Task<Piece> best_piece_of(NodeId replica, Offset from, Offset end);
+  Task<Piece> fetch_piece(NodeId replica, Offset from, BatchOrigin origin_min);
+  Task<bool> agrees_after_gap(NodeId replica);
   bool add_batches(const OtherReplicas::Fetched& fetched, Piece& piece) const;
-  bool is_of_this_log(const wire::BatchView& batch, Offset committed_end) const;
   Task<Result<bool>> restore_first_producers(RemoteLogs& remote);
   Task<Result<bool>> store(Piece piece);
   Task<Result<bool>> raise_log_start(Offset offset);

@@ -27,7 +27,7 @@ std::string describe(const server::Partition& partition) {
                      partition.state().leader_epoch().value);
 }
 
-std::optional<Epoch> epoch_before(const storage::Log& log, Offset end) {
+std::optional<Epoch> epoch_before(storage::Log& log, Offset end) {
   // The epoch of a missing record is compared when the gap is filled.
   if (const auto gap = log.gaps().first(end + -1); gap && gap->begin < end) return std::nullopt;
   return end > log.log_start_offset() ? log.leader_epochs().epoch_for_offset(Offset{end.value - 1}) : std::nullopt;
@@ -171,7 +171,7 @@ void Invariants::check_leader(const Incarnation& incarnation, const server::Part
   // An empty copy moves to the log start of its source without its followers.
   if (state.is_copy() && high_watermark == partition.log().log_start_offset()) return;
   committed.offset = high_watermark;
-  committed.epoch_of_last_record = epoch_before(partition.log(), high_watermark);
+  committed.epoch_of_last_record = epoch_before(*partition.shared_log(), high_watermark);
   committed.partition_epoch = state.partition_epoch();
 }
 
@@ -186,7 +186,7 @@ void Invariants::check_replica(const Node& node, const server::Partition& partit
   if (end < committed.offset)
     violation("in-sync replica lacks records", fmt::format("{} ends at {}, and {} is committed", describe(partition),
                                                            end.value, committed.offset.value));
-  const std::optional<Epoch> epoch = epoch_before(partition.log(), committed.offset);
+  const std::optional<Epoch> epoch = epoch_before(*partition.shared_log(), committed.offset);
   if (epoch && committed.epoch_of_last_record && epoch != committed.epoch_of_last_record &&
       !cluster_.partitions_with_damaged_epochs.contains(partition.id().to_string()))
     violation("in-sync replica has other records",

@@ -159,7 +159,9 @@ class CompactionAndRetentionWorkload final : public Workload {
   // A crash may undo DeleteRecords, so only a request to the healed cluster has to last.
   void verify_trimmed() {
     trimmed_.client.insist("produce to the trimmed topic", [&] { return trimmed_.produce(""); });
-    const std::int64_t start_offset = trimmed_.history().verify(trimmed_.client).start_offset;
+    // If the log start is lost, an old disk can bring back a part of the deleted records.
+    const std::int64_t start_offset =
+        trimmed_.history().verify(trimmed_.client, has_damaged_records ? deleted_offset_max_ : 0).start_offset;
     if (start_offset > deleted_offset_max_)
       violation("lost record", fmt::format("trimmed-0 starts at {}, but was deleted only up to {}", start_offset,
                                            deleted_offset_max_));

@@ -86,8 +86,9 @@ LogRange PartitionHistory::read_final_log(ClusterClient& client) {
   return log;
 }
 
-LogRange PartitionHistory::verify(ClusterClient& client) {
+LogRange PartitionHistory::verify(ClusterClient& client, std::int64_t deleted_end) {
   LogRange log = read_final_log(client);
+  log.start_offset = std::max(log.start_offset, deleted_end);
   for (const auto& [offset, identity] : identities_) {
     if (offset >= log.start_offset) check_kept(writes_.at(identity), log);
   }

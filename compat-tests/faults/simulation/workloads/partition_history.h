@@ -39,7 +39,8 @@ class PartitionHistory {
   // Reads the healed partition with read_uncommitted.  It has to reach the known end.
   LogRange read_final_log(ClusterClient& client);
   // The same for a partition without compaction.  From its start on, it has to have all that was acknowledged or read.
-  LogRange verify(ClusterClient& client);
+  // Records below `deleted_end` may be missing.
+  LogRange verify(ClusterClient& client, std::int64_t deleted_end = 0);
   // Checks that each read with the isolation level of `log` has returned exactly its records.
   void check_reads(const LogRange& log) const;
   // Checks that `log` has the record of `write`, whose offset is known.
