@@ -1,4 +1,4 @@
-"""slowest_tests.py RESULTS.xml...: the 20 tests that took longest, and the end of the output of each that failed.
+"""slowest_tests.py RESULTS.xml...: the 20 tests that took longest, the skipped ones, and the end of the output of each that failed.
 
 Fails if there is no test at all, as when a name is misspelt.
 """
@@ -21,6 +21,8 @@ def main() -> int:
     for case, run in sorted(cases, key=lambda entry: -float(entry[0].get("time")))[:SHOWN_MAX]:
         print(f"{float(case.get('time')):8.1f} s  {case.get('name')} ({run})")
     for case, run in cases:
+        if case.find("skipped") is not None:
+            print(f"== skipped: {case.get('name')} ({run})")
         if case.get("status") == "fail":
             print(f"== failed: {case.get('name')} ({run})")
             for line in case.findtext("system-out", "").splitlines()[-LINES_OF_A_FAILURE:]:
