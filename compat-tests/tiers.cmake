@@ -16,7 +16,7 @@ set(TESTS_deep
     cli/failing-partitions "cluster/(damaged_files|dedicated|disk_faults|mixed|recovery|roles|stale_replicas|tools)"
     "(exactly-once/)?mutants/.*"
     "exactly-once/(one-node|three-nodes|version-1)" "groups/(churn|tools)" "isolation/generated/.*"
-    proxy/old-cluster tenants/state/greedy tenant-connections)
+    proxy/old-cluster tenants/state/greedy tenant-connections tools/troubles)
 
 # These judge how long clients wait while nodes fail, so no other test runs beside them.
 set(TESTS_schedule cluster "cluster/(dedicated|mixed)" "exactly-once/(one-node|three-nodes|version-1)" migration/roll-over)

@@ -112,6 +112,31 @@ class Rules(TieredCase):
         topic.reassign([3])
         topic.verify(0, 80)
 
+    def test_a_lost_first_snapshot_returns_from_the_store(self) -> None:
+        topic = self.topic().create(replicas=[[2, 3]])
+        transaction = Transaction(topic, "writer").send()
+        topic.fill(1)
+        transaction.end(False)
+        topic.wait_for(EARLIEST_LOCAL, 20)
+        self.third.stop()
+        self.second.stop()
+        for pattern in "*.snapshot", "*.txnindex":
+            for file in (self.second.data / "events-0").glob(pattern):
+                file.unlink()
+        self.second.start()
+        self.assertEqual(list(topic.read(is_committed=True)), list(range(5, 25)))
+
+    def test_a_transaction_index_is_rebuilt_while_the_broker_runs(self) -> None:
+        topic = self.topic().create(KEEPS_LOCAL, [[2, 3]])
+        Transaction(topic, "writer").send().end(False)
+        topic.fill(2)
+        index = self.second.data / f"events-0/{0:020}.txnindex"
+        intact = index.read_bytes()
+        for damaged in intact[:2] + b"\x01" + intact[3:], b"":
+            index.write_bytes(damaged)
+            self.assertEqual(list(topic.read(is_committed=True)), list(range(6, 46)))
+            self.assertEqual(index.read_bytes(), intact)
+
     def test_rule_8_a_broker_waits_for_the_metadata_and_does_not_give_up(self) -> None:
         topic = self.topic().create(replicas=[[2]])
         topic.fill_store(3)

@@ -38,7 +38,7 @@ Task<void> OrphanSweeper::find_orphans(PartitionId metadata_partition, Instant b
     const auto [entry, is_new] = orphans_.try_emplace(key_of(partition), Orphan{partition, began + delay});
     entry->second.due = std::min(entry->second.due, began + delay);
     if (is_new && !was_seen) {
-      context_.warn("Found remote segments of an unknown topic", partition,
+      context_.warn(std::nullopt, "Found remote segments of an unknown topic", partition,
                     "they will be deleted after muir.tiered.orphan.delay.ms");
     }
   }

@@ -22,9 +22,9 @@ void TieringContext::count(const std::string& topic, std::uint64_t TieringCounts
   figures.counts[topic].*counter += amount;
 }
 
-void TieringContext::warn(Job job, std::string_view event, const storage::RemotePartition& partition,
+void TieringContext::warn(std::optional<Job> job, std::string_view event, const storage::RemotePartition& partition,
                           std::string_view error) {
-  troubles().report(job, subject_of(partition), error);
+  if (job) troubles().report(*job, subject_of(partition), error);
   std::uint64_t left_out = 0;
   if (is_stopping || !warnings.admits(now(), &left_out)) return;
   log_warn(event, field("topic", partition.topic), field("partition", partition.partition.value), field("error", error),

@@ -51,8 +51,9 @@ struct TieringContext {
   const MetadataImage& image() const;  // The partitions have applied it.  Valid until the caller suspends.
 
   void count(const std::string& topic, std::uint64_t TieringCounts::* counter, std::uint64_t amount = 1);
-  // Reports a trouble, and logs it unless there are too many.
-  void warn(Job job, std::string_view event, const storage::RemotePartition& partition, std::string_view error);
+  // Logs a failure, unless there are too many, and reports it as a trouble of `job`.
+  void warn(std::optional<Job> job, std::string_view event, const storage::RemotePartition& partition,
+            std::string_view error);
 
   // Runs a call of the store on `pool`, in the queue and at the cost of `owner`.
   Task<void> transfer(Pool& pool, TransferOwner owner, std::function<void()> work) const;
