@@ -52,6 +52,11 @@ void GapSearch::note_inventory(const std::vector<std::string>& names) {
       missing_.insert(offset);
 }
 
+std::optional<Offset> GapSearch::missing_after(Offset base_offset) const {
+  const auto found = missing_.upper_bound(base_offset);
+  return found == missing_.end() ? std::nullopt : std::optional(*found);
+}
+
 // Retention raises the start of the first epoch at once, and the checkpoint later.
 Result<bool> GapSearch::keep_lost_start(Offset first_epoch_start) {
   Offset start = log_.config.is_tiered ? log_.segments.first()->base_offset() : first_epoch_start;

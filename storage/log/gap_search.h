@@ -26,6 +26,9 @@ class GapSearch {
   void rebuild_later(Offset base_offset) { to_rebuild_.insert(base_offset); }
   void check_snapshot_later(Offset base_offset) { first_recovered_ = base_offset; }
 
+  // Returns the base offset of the first missing segment after this one.
+  std::optional<Offset> missing_after(Offset base_offset) const;
+
   // Adds an empty segment where the log should begin, if its first ones are missing, so that the log start offset does
   // not rise.  `first_epoch_start` is of the file of leader epochs.  Returns whether it did.
   Result<bool> keep_lost_start(Offset first_epoch_start);

@@ -228,6 +228,26 @@ TEST_F(LostFiles, ADamagedOffsetIndexHidesNoAbortedTransaction) {
   }
 }
 
+TEST_F(LostFiles, ALeaderCorrectsTheEpochOfItsOnlyBatch) {
+  open(true);
+  ASSERT_TRUE(log->truncator().truncate_to(Offset{2}).run_inline());
+  const OwnedBytes batch = *read(Offset{0});
+  close();
+  ASSERT_TRUE(disk.remove("/data/t-0/leader-epoch-checkpoint").get());
+  flip(path_of(0, kLogSuffix), wire::kBatchMagicAt - 2);
+  open();
+  ASSERT_TRUE(log->appender().assign_epoch_start_offset(Epoch{3}, Offset{2}).run_inline());
+  EXPECT_EQ(*read(Offset{0}), batch);
+}
+
+TEST_F(LostFiles, TheIndexOfALostSegmentShowsARaisedOffsetBeforeIt) {
+  config.cleanup_compact = true;
+  lose(18);
+  flip(path_of(12, kLogSuffix), intact[2].size() - testing::make_batch({}).size() + 6);
+  open();
+  EXPECT_EQ(log->log_end_offset(), Offset{17});
+}
+
 TEST_F(LostFiles, AGapDoesNotFailTheStartOnAFullDisk) {
   lose(6);
   disk.fill_between(disk.operations(), disk.operations() + 10'000);

@@ -114,7 +114,8 @@ class NeighbourCheck {
   bool is_misplaced(const BatchHeader& header, std::optional<Offset> next_base) const {
     const std::int64_t gap = header.base_offset - end_offset_;
     const Offset end = header.last_offset() + 1;
-    if (next_base && has_raised_base_offset(header, end_offset_, *next_base)) return true;
+    const auto bound = next_base ? next_base : rules_.lost_base_offset;
+    if (bound && has_raised_base_offset(header, end_offset_, *bound)) return true;
     if (gap == 0 || end == next_base || !rules_.distrusts_last_gap) return false;
     if (!rules_.fills_gaps)
       return !next_base && !has_gap_ &&

@@ -14,6 +14,7 @@ struct RecoveryRules {
   bool distrusts_any_last_gap = false;     // The same for any number of bits.
   std::optional<Offset> next_base_offset;  // Both describe the start of the next segment, if they are known.
   std::optional<Epoch> next_epoch;
+  std::optional<Offset> lost_base_offset;  // Of a next segment that has left only traces.
   Offset synced_end{0};     // Damage below it is no torn write, so the intact batches after it stay (synced_damage.h).
   bool fills_gaps = false;  // Such damage fails the recovery instead, so that the caller can make a gap of it.
   bool trusts_epochs = true;  // The stored epoch before the segment counts as that of the previous batch.

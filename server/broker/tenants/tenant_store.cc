@@ -6,7 +6,6 @@
 #include "auth/sasl/digest.h"
 #include "server/broker/tenants/access_decision.h"
 #include "server/metadata/internal_topics.h"
-#include "server/metadata/state_records.h"
 #include "server/replica/partitions/same_payer.h"
 #include "server/replica/partitions/special_timestamp.h"
 #include "server/runtime/log.h"
@@ -14,6 +13,7 @@
 #include "server/runtime/troubles.h"
 #include "server/runtime/yield_to_loop.h"
 #include "server/tenancy/tenant/state_budget.h"
+#include "storage/log/state_records.h"
 #include "wire/codec/base64.h"
 #include "wire/record/batch_builder.h"
 
@@ -160,7 +160,7 @@ Task<BasicResult<void, std::string>> TenantStore::read_once() {
 
 Task<Result<>> TenantStore::apply(ByteView batches) {
   TurnBudget budget;
-  StateRecords records(batches, kDecompressedBytesMax);
+  storage::StateRecords records(batches, kDecompressedBytesMax);
   while (const wire::RecordView* const record = records.next()) {
     const auto value = record->value ? std::optional(as_text(*record->value)) : std::nullopt;
     const std::string_view key = as_text(record->key.value_or(ByteView()));

@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "server/kraft/channel/system_topic_creation.h"
-#include "server/metadata/state_records.h"
 #include "server/replica/partitions/special_timestamp.h"
+#include "storage/log/state_records.h"
 #include "storage/tiering/remote_records.h"
 #include "wire/record/batch_builder.h"
 
@@ -167,7 +167,7 @@ Task<RemoteMetadata::Outcome> RemoteMetadata::read_new_records(Table& table, Off
 
 Task<Result<void>> RemoteMetadata::apply(Table& table, ByteView batches) {
   TurnBudget budget;
-  StateRecords records(batches, kRemoteBatchBytesMax);
+  storage::StateRecords records(batches, kRemoteBatchBytesMax);
   while (const wire::RecordView* const record = records.next()) {
     apply_record(table, record->value.value_or(ByteView()));
     if (budget.is_spent(2)) co_await budget.next();

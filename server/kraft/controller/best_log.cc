@@ -15,7 +15,8 @@ bool outranks_later_log(const LogReport& log, const LogReport& later, bool is_of
   if (fork == later.epochs.end() || log.end_offset <= fork->offset) return false;
   if (log.end_offset < std::max(log.committed_end, later.committed_end) && log.end_offset < later.end_offset)
     return false;
-  if (fork->offset < std::max(log.committed_end, later.committed_end)) return later.committed_end < log.committed_end;
+  if (fork->offset < std::max(log.committed_end, later.committed_end))
+    return std::min(later.committed_end, later.end_offset) < log.committed_end;
   // A last leader that lacks records of its own epoch has an old disk.
   return is_of_last_leader && later.epochs.back().epoch.value + 1 < later.leader_epoch.value;
 }

@@ -8,7 +8,6 @@
 #include "server/config/config_text.h"
 #include "server/metadata/links/link_configs.h"
 #include "server/metadata/system_topics.h"
-#include "server/tenancy/tenant/owned_topics.h"
 
 namespace muir::server {
 namespace {
@@ -97,7 +96,9 @@ wire::AlterPartitionReassignmentsRequest plan_system_replicas(const MetadataImag
   for (const auto& [id, broker] : image.cluster.brokers())
     if (broker->is_active() && broker->has_uncordoned_dirs()) brokers.push_back(id);
   if (brokers.size() < 2) return request;
-  for (const TopicImage* const topic : topics_with_prefix(image, "__")) {
+  const auto& ids = image.topics.ids_by_name();
+  for (auto at = ids.lower_bound(StoredTopicView("__")); at != ids.end() && at->first.name.starts_with("__"); ++at) {
+    const TopicImage* const topic = image.topics.find(at->second);
     const SystemTopic* const system = find_guarded_topic(topic->name.name);
     if (system == nullptr) continue;
     std::optional<std::size_t> wanted;

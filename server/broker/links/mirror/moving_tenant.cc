@@ -10,7 +10,7 @@
 #include "server/config/client_keys.h"
 #include "server/config/config_text.h"
 #include "server/metadata/internal_topics.h"
-#include "server/metadata/state_records.h"
+#include "storage/log/state_records.h"
 #include "wire/record/batch.h"
 #include "wire/record/compression.h"
 #include "wire/record/record.h"
@@ -103,7 +103,7 @@ LinkResult<> MovedRecords::apply_record(std::string_view key_text, std::optional
 }
 
 LinkResult<> MovedRecords::apply(ByteView batches) {
-  StateRecords records(batches, kBytesMax);
+  storage::StateRecords records(batches, kBytesMax);
   while (const wire::RecordView* const record = records.next())
     if (auto applied = apply_record(as_text(record->key.value_or(ByteView())), record->value); !applied) return applied;
   end_ = std::max(end_, records.end_offset().value);

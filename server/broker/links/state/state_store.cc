@@ -6,9 +6,9 @@
 #include <fmt/format.h>
 
 #include "server/broker/services/broker_services.h"
-#include "server/metadata/state_records.h"
 #include "server/replica/partitions/hosted_replicas.h"
 #include "server/runtime/yield_to_loop.h"
+#include "storage/log/state_records.h"
 #include "wire/record/batch.h"
 #include "wire/record/batch_builder.h"
 
@@ -95,7 +95,7 @@ Task<LinkResult<>> StateStore::load() {
 // Stops at the first batch that is incomplete or corrupt.
 Task<LinkResult<>> StateStore::replay(ByteView batches) {
   TurnBudget budget;
-  StateRecords records(batches, 32 * StateTable::kAtomicBytesMax);
+  storage::StateRecords records(batches, 32 * StateTable::kAtomicBytesMax);
   while (const wire::RecordView* const record = records.next()) {
     if (!record->key ||
         (!documents_.replay(*record->key, record->value) && !table_.replay(*record->key, record->value)))

@@ -1,8 +1,8 @@
-#include "server/metadata/state_records.h"
+#include "storage/log/state_records.h"
 
 #include "storage/log/errc.h"
 
-namespace muir::server {
+namespace muir::storage {
 
 const wire::RecordView* StateRecords::next() {
   while (!reader_ || !reader_->has_next()) {
@@ -21,7 +21,7 @@ Result<bool> StateRecords::begin_batch() {
   const auto batch = wire::BatchView::parse(rest_);
   if (!batch) return end_offset_ == kNoOffset ? Result<bool>(batch.error()) : false;
   const bool is_in_range = Offset{0} <= batch->base_offset() && batch->base_offset() <= kOffsetMax;
-  if (!is_in_range || !batch->crc_is_valid() || !batch->compression_is_known()) return storage::Errc::corrupt_batch;
+  if (!is_in_range || !batch->crc_is_valid() || !batch->compression_is_known()) return Errc::corrupt_batch;
   const auto records = decompressor_.read_all(batch->compression(), batch->records(), bytes_max_);
   if (!records) return records.error();
   if (!batch->is_control()) reader_.emplace(*batch, *records);
@@ -31,4 +31,4 @@ Result<bool> StateRecords::begin_batch() {
   return true;
 }
 
-}  // namespace muir::server
+}  // namespace muir::storage

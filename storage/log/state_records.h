@@ -7,7 +7,7 @@
 #include "wire/record/compression.h"
 #include "wire/record/record.h"
 
-namespace muir::server {
+namespace muir::storage {
 
 // Reads the records of a system topic from fetched batches, of which the last may be incomplete.  It checks CRCs and
 // limits, and skips control batches.
@@ -38,4 +38,4 @@ class StateRecords {
   Error error_;
 };
 
-}  // namespace muir::server
+}  // namespace muir::storage
