@@ -9,7 +9,7 @@ import random
 import socket
 
 TRIES_MAX = 1000
-RESERVATIONS_MAX = 200  # Each is an open file.  The oldest ones end.
+RESERVATIONS_MAX = 500  # Each is an open file.  The oldest ones end.
 reservations = collections.deque()
 
 
@@ -26,13 +26,12 @@ def reserve(port):
         reservations.popleft().close()
 
 
-def is_reserved(port):
-    with socket.socket(socket.AF_UNIX) as name:
-        try:
-            name.bind(f"\0muir-test-port-{port}")
-        except OSError:
-            return True
-    return False
+def try_reserve(port):
+    try:
+        reserve(port)
+    except OSError:
+        return False
+    return True
 
 
 def lowest_outgoing_port():

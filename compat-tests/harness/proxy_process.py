@@ -6,7 +6,7 @@ import socket
 import subprocess
 
 from harness.broker_process import START_SECONDS_MAX, STOP_SECONDS_MAX, die_with_parent, muir_program
-from harness.free_ports import TRIES_MAX, free_ports, is_reserved
+from harness.free_ports import TRIES_MAX, free_ports, try_reserve
 from harness.polling import last_result
 
 Settings = dict[str, str | int]
@@ -43,7 +43,7 @@ def free_port_range(count: int) -> int:
     """Returns the first of `count` consecutive free ports."""
     for _ in range(TRIES_MAX):
         first: int = free_ports(1)[0]
-        if all(is_free(port) and not is_reserved(port) for port in range(first + 1, first + count)):
+        if all(is_free(port) and try_reserve(port) for port in range(first + 1, first + count)):
             return first
     raise RuntimeError(f"no {count} consecutive free ports after {TRIES_MAX} tries")
 

@@ -14,7 +14,7 @@ from harness.links import Linked
 from harness.polling import eventually
 from harness.schema_client import Client, errors_in
 from harness.tenants.hosting import Host
-from storage.tiering.tiered_case import TieredCase
+from harness.tiered_case import TieredCase
 
 TENANTS = "__muir_tenants"
 SET, DELETE, APPEND = 0, 1, 2

@@ -4,14 +4,14 @@
 import contextlib
 import json
 import re
+import subprocess
 import unittest
 import urllib.request
 from collections.abc import Callable
 from typing import Any
 
-from faults.cluster.replica_steps import muir
 from harness import tiering
-from harness.broker_process import Broker
+from harness.broker_process import Broker, muir_program
 from harness.cluster.cluster import BOTH_ROLES, Cluster
 from harness.exposition import scrape
 from harness.links import Linked
@@ -19,14 +19,17 @@ from harness.paths import ROOT
 from harness.polling import eventually
 from harness.s3_mock import METHODS, S3Mock
 from harness.tenants.hosting import Host
-from storage.tiering.tiered_case import KEEPS_LOCAL, TieredCase
+from harness.tiered_case import KEEPS_LOCAL, TieredCase
 
 LOCAL = KEEPS_LOCAL | {"remote.storage.enable": "false"}
 
 
+def muir(*arguments: object) -> subprocess.CompletedProcess[str]:
+    return subprocess.run([muir_program(), *map(str, arguments)], capture_output=True, text=True, check=False, timeout=120)
+
+
 def result_of(broker: Broker, *command: str) -> Any:
-    output = muir(*command, "-b", broker.address, "-o", "json").stdout
-    return json.JSONDecoder().raw_decode(output, output.index("{"))[0]
+    return json.loads(muir(*command, "-b", broker.address, "-o", "json").stdout)
 
 
 def wait_for_troubles(broker: Broker, kinds: set[str], provoke: Callable[[], object] = lambda: None) -> dict[str, Any]:
@@ -139,7 +142,7 @@ class Troubles(TieredCase):
         muir("doctor", "-b", broker.address, "--bundle", file)
         self.assertEqual(json.loads(file.read_text())["settings"]["1"]["log.dirs"], str(broker.data))
         self.assertNotIn("s3cr3t", file.read_text())
-        self.assertIn("File exists", muir("doctor", "-b", broker.address, "--bundle", file).stdout)
+        self.assertIn("File exists", muir("doctor", "-b", broker.address, "--bundle", file).stderr)
 
     def test_the_manual_has_every_kind(self) -> None:
         samples = scrape(int(self.start_broker().settings["muir.admin.listener"])).samples

@@ -11,7 +11,7 @@ from harness.broker_process import Broker
 from harness.polling import eventually
 from harness.tiering import EARLIEST, EARLIEST_LOCAL, LATEST, METADATA_TOPIC, Topic, Transaction, objects_in, value_at
 from storage.tiering import metadata_records
-from storage.tiering.tiered_case import TieredCase
+from harness.tiered_case import TieredCase
 
 KAFKA = "kafka-4.3"
 

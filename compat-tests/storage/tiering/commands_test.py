@@ -12,7 +12,7 @@ from harness.disk.marked_records import muir
 from harness.polling import eventually
 from harness.s3_mock import METHODS, S3Mock
 from harness.tiering import LATEST_TIERED, SEGMENT_BYTES, Transaction
-from storage.tiering.tiered_case import KEEPS_LOCAL, TieredCase
+from harness.tiered_case import KEEPS_LOCAL, TieredCase
 
 
 class Commands(TieredCase):

@@ -10,7 +10,7 @@ from harness.tiering import (BROKER_RESOURCE, EARLIEST, EARLIEST_LOCAL, LATEST_T
                              alter_configs)
 from storage.tiering import metadata_records
 from storage.tiering.metadata_records import segments_of
-from storage.tiering.tiered_case import KEEPS_LOCAL, UNCLEAN, TieredCase, let_tasks_run, local_segments, metric
+from harness.tiered_case import KEEPS_LOCAL, UNCLEAN, TieredCase, let_tasks_run, local_segments, metric
 
 
 class Rules(TieredCase):

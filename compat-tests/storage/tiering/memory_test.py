@@ -17,7 +17,7 @@ from harness.record_batch import record_batch
 from harness.s3_mock import S3Mock
 from harness.tiering import EARLIEST_LOCAL, LATEST, LATEST_TIERED, METADATA_TOPIC, Topic, headers_of, value_at
 from storage.tiering import metadata_records
-from storage.tiering.tiered_case import KEEPS_LOCAL, TieredCase, let_tasks_run, metric
+from harness.tiered_case import KEEPS_LOCAL, TieredCase, let_tasks_run, metric
 
 MIB = 1 << 20
 READERS, SEGMENTS = 100, 100_000

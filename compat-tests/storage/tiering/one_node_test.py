@@ -12,7 +12,7 @@ from harness.polling import eventually, last_result
 from harness.record_reader import batches_of
 from harness.tiering import (BROKER_RESOURCE, CONTROL, EARLIEST, EARLIEST_LOCAL, LATEST_TIERED, METADATA_TOPIC, SEGMENT_BYTES, Topic,
                              Transaction, alter_configs, headers_of, objects_in, value_at)
-from storage.tiering.tiered_case import KEEPS_LOCAL, METRICS, TieredCase, let_tasks_run, metric
+from harness.tiered_case import KEEPS_LOCAL, METRICS, TieredCase, let_tasks_run, metric
 
 HOUR_MS = 3600_000
 # The names that Apache Kafka 4.4 has with the rules of operations/monitoring/record_kafka.py.

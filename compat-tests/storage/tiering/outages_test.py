@@ -7,7 +7,7 @@ from harness.polling import eventually
 from harness.s3_mock import METHODS, S3Mock
 from harness.tiering import EARLIEST, EARLIEST_LOCAL, LATEST_TIERED, SEGMENT_BYTES, Transaction
 from storage.tiering.metadata_records import COPY_FINISHED, DELETE_FINISHED, DELETE_STARTED, segments_of
-from storage.tiering.tiered_case import TieredCase, let_tasks_run, local_segments, metric
+from harness.tiered_case import TieredCase, let_tasks_run, local_segments, metric
 
 SHORT_DEADLINE = {"rsm.config.storage.s3.api.call.timeout": "500"}
 

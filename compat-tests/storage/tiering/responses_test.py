@@ -19,7 +19,7 @@ from harness.free_ports import free_ports
 from harness.schema_client import Client
 from harness.schema_messages import Fields
 from harness.tiering import EARLIEST, EARLIEST_LOCAL, EARLIEST_PENDING_UPLOAD, LATEST, LATEST_TIERED, Topic, Transaction, headers_of
-from storage.tiering.tiered_case import KEEPS_LOCAL
+from harness.tiered_case import KEEPS_LOCAL
 
 RECORDING = pathlib.Path(__file__).with_name("kafka-responses.txt")
 FOLLOWER, DEBUGGING_REPLICA = 2, -2

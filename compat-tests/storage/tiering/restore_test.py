@@ -13,7 +13,7 @@ from harness.disk.marked_records import TENANT, TOPIC, create_tenant, key_settin
 from harness.polling import eventually
 from harness.s3_mock import S3Mock
 from harness.tiering import EARLIEST_LOCAL, LATEST, LATEST_TIERED, Topic, Transaction, objects_in, value_at
-from storage.tiering.tiered_case import KEEPS_LOCAL, UNCLEAN, TieredCase, let_tasks_run
+from harness.tiered_case import KEEPS_LOCAL, UNCLEAN, TieredCase, let_tasks_run
 
 QUICK = {"broker.heartbeat.interval.ms": "100", "replica.fetch.backoff.ms": "50"}
 

@@ -9,7 +9,7 @@ from harness.cluster.cluster import Cluster
 from harness.s3_mock import S3Mock
 from harness.tiering import AIVEN, BROKER_RESOURCE, TOPIC_RESOURCE
 from storage.tiering.store_case import STORAGE, StoreCase
-from storage.tiering.tiered_case import TieredCase
+from harness.tiered_case import TieredCase
 
 URL = "muir.tiered.url"
 

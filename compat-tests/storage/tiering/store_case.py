@@ -14,7 +14,7 @@ from harness.polling import eventually
 from harness.record_batch import record_batch
 from harness.s3_mock import PART_BYTES_MIN
 from harness.tiering import EARLIEST_LOCAL, Topic
-from storage.tiering.tiered_case import TieredCase
+from harness.tiered_case import TieredCase
 
 STORAGE = "rsm.config.storage."
 SECRET_MARK = "-secret"  # Each secret of the tests has it.
