@@ -73,7 +73,7 @@ muir_library(server/transport DEPENDS wire/base wire/codec wire/schema auth/acl 
 muir_library(server/client/connection DEPENDS wire/base wire/codec wire/schema auth/tls server/runtime server/config
              server/transport/tokens server/transport)
 muir_library(server/client/admin DEPENDS wire/base wire/codec wire/schema auth/acl auth/sasl server/runtime/metrics
-             server/config server/client/connection LINK Boost::json)
+             server/runtime server/config server/client/connection LINK Boost::json)
 muir_library(server/client/balancer DEPENDS wire/schema server/runtime server/config server/client/connection
              server/client/admin)
 muir_library(server/client/links DEPENDS server/metadata/links server/client/connection)
@@ -110,7 +110,7 @@ muir_library(server/replica/encryption DEPENDS wire/base wire/codec wire/record 
              PRIVATE_LINK OpenSSL::Crypto)
 muir_library(server/replica/partitions DEPENDS wire/base wire/codec wire/schema wire/record storage/disk
              storage/encryption storage/log storage/replication server/runtime/metrics server/runtime server/config
-             server/metadata server/transport server/errors server/tenancy/quota storage/tiering server/metadata/links)
+             server/metadata server/transport server/errors server/tenancy/quota server/metadata/links)
 muir_library(server/replica/fetching DEPENDS wire/base server/runtime/metrics server/runtime server/metadata
              server/errors server/tenancy/tenant server/replica/partitions)
 muir_library(server/request DEPENDS wire/base wire/codec wire/schema wire/record storage/disk auth/acl auth/sasl
@@ -170,13 +170,13 @@ muir_library(server/broker/links/context DEPENDS wire/base server/runtime server
 muir_library(server/broker/links/source DEPENDS wire/base wire/codec wire/schema server/config server/metadata
              server/metadata/links server/transport server/transport/tokens server/tenancy/tenant server/broker/tenants
              server/broker/links/context PRIVATE_LINK RE2)
-muir_library(server/broker/links/mirror DEPENDS wire/base wire/codec wire/schema wire/record auth/acl server/runtime
+muir_library(server/broker/links/mirror DEPENDS wire/base wire/codec wire/schema wire/record storage/log auth/acl server/runtime
              server/config server/metadata server/metadata/links server/tenancy/tenant server/kraft/channel
              server/broker/tenants server/broker/links/context server/broker/links/source)
 muir_library(server/broker/links/copying DEPENDS wire/base wire/schema wire/record storage/log server/runtime
              server/metadata server/metadata/links server/tenancy/tenant server/replica/partitions server/request
              server/coordinator/host server/broker/services server/broker/links/context server/broker/links/source)
-muir_library(server/broker/links/state DEPENDS wire/base wire/codec wire/schema wire/record server/runtime
+muir_library(server/broker/links/state DEPENDS wire/base wire/codec wire/schema wire/record storage/log server/runtime
              server/metadata server/metadata/links server/tenancy/tenant server/replica/partitions
              server/coordinator/machine server/coordinator/group server/coordinator/consumer_group
              server/coordinator/share_state server/coordinator/transaction server/broker/services

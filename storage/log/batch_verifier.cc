@@ -24,12 +24,15 @@ Task<Result<std::optional<Epoch>>> lost_epoch_of(FilePtr file, BatchRange range,
   SurroundingEpochs around{epochs.epoch_for_offset(header.base_offset + -1),
                            epochs.epoch_for_offset(header.last_offset()),
                            *next ? (*next)->leader_epoch : epochs.epoch_for_offset(header.last_offset() + 1)};
-  if (!around.contradict(header.leader_epoch)) co_return none;
+  // A follower would diverge from the stored epochs at such a batch again and again, also if it is in order.
+  const bool is_next_stored = !*next || !differs_from_stored_epoch(**next, &epochs);
+  if (!is_next_stored && !around.contradict(header.leader_epoch)) co_return none;
   const auto previous = co_await header_before(file, batch.position);
   if (!previous) co_return previous.error();
   if (header.base_offset < (*previous ? (*previous)->last_offset() + 1 : range.segment_base_offset)) co_return none;
   if (*previous) around.previous = (*previous)->leader_epoch;
-  co_return around.contradict(header.leader_epoch) ? around.stored : none;
+  const bool is_alone = is_next_stored && (!*previous || !differs_from_stored_epoch(**previous, &epochs));
+  co_return is_alone || around.contradict(header.leader_epoch) ? around.stored : none;
 }
 
 }  // namespace

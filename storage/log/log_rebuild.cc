@@ -19,6 +19,7 @@ Task<Result<void>> keep_damaged_bytes(LogState& log, FilePtr from, std::uint32_t
   const auto to = co_await log.disk.open(path, OpenMode::replace);
   Result<void> copied = to ? ok() : to.error();
   if (copied) copied = co_await copy_bytes(from, begin, end, *to);
+  if (is_damage(copied.error())) co_return ok();  // The file has become shorter.
   if (copied || !is_out_of_space(copied.error())) co_return copied;
   co_return co_await log.disk.remove(path);
 }

@@ -139,6 +139,7 @@ Task<Result<void>> ProducerSnapshots::sync() {
     FilePtr file = unsynced.file;
     if (!file) {
       const auto opened = co_await disk_->open(path(unsynced.offset), OpenMode::read_write);
+      if (!opened && !offsets_.contains(unsynced.offset)) continue;  // Retention has removed it meanwhile.
       if (!opened) co_return opened.error();
       file = *opened;
     }

@@ -283,6 +283,7 @@ Task<void> LeaderFetcher::take(const Fetched& fetched) {
   const Epoch leader_epoch = fetched.leader_epoch;
   const auto& diverging = data.diverging_epoch;
   const auto rejected_position = is_append(data) ? std::nullopt : partition->follower().follow_position();
+  const Offset before = partition->log().log_end_offset();
   Result<void> taken = ok();
   if (data.error_code == ErrorCode::OFFSET_OUT_OF_RANGE) {
     taken = co_await find_range(*partition, leader_epoch);
@@ -297,7 +298,6 @@ Task<void> LeaderFetcher::take(const Fetched& fetched) {
   } else if (has_diverged(data)) {
     if (partition->follower().objects_to(Offset{diverging.end_offset}, Offset{data.high_watermark}, leader_epoch))
       co_return delay(partition->id().key, settings_.backoff);
-    const Offset before = partition->log().log_end_offset();
     taken = co_await remove_diverged_records(*partition, {Epoch{diverging.epoch}, Offset{diverging.end_offset}},
                                              Offset{data.log_start_offset}, leader_epoch);
     log_info("Truncated a replica to its leader's log", field("partition", partition->id().to_string()),
@@ -310,8 +310,10 @@ Task<void> LeaderFetcher::take(const Fetched& fetched) {
   moved_.insert(key);
   lags_.erase(key);
   if (const auto lag = data.high_watermark - partition->state().log_end_offset().value; lag > 0) lags_[key] = lag;
-  // The leader would reject the same position again at once.
+  // The leader would reject the same position, or send the same useless batch, again at once.
   if (taken && rejected_position && rejected_position == partition->follower().follow_position())
+    co_return delay(key, kFirstDelay);
+  if (taken && !data.records.bytes.empty() && partition->log().log_end_offset() == before)
     co_return delay(key, kFirstDelay);
   // The session has told the high watermark together with the divergence, and would not repeat it.
   const Offset committed{data.high_watermark};
