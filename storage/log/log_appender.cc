@@ -111,9 +111,10 @@ Task<Result<void>> LogAppender::assign_epoch_start_offset(Epoch epoch, Offset st
   const auto turn = co_await state_.changes.turn();
   const auto may = state_.usable();
   if (!may) co_return may;
-  // If the only epoch comes from a damaged batch, followers would reject that one until a reader has corrected it.
-  if (const auto first = state_.epochs.epochs().earliest(); first && epoch < first->epoch && state_.fills_gaps) {
-    state_.epochs.assign(Epoch{0}, first->start_offset);
+  // A later epoch comes from a damaged batch, which followers reject until a reader has corrected it.
+  if (epoch < state_.epochs.epochs().latest_epoch() && state_.fills_gaps) {
+    const EpochEntry first = *state_.epochs.epochs().earliest();
+    if (epoch < first.epoch) state_.epochs.assign(Epoch{0}, first.start_offset);
     for (const auto& segment : state_.segments) segment->forget_verified();
   }
   state_.epochs.assign(epoch, start_offset);

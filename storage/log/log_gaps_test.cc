@@ -248,6 +248,17 @@ TEST_F(LostFiles, TheIndexOfALostSegmentShowsARaisedOffsetBeforeIt) {
   EXPECT_EQ(log->log_end_offset(), Offset{17});
 }
 
+TEST_F(LostFiles, ADamagedEpochDoesNotSpreadToTheNextBatch) {
+  open(true);
+  ASSERT_TRUE(log->truncator().truncate_to(Offset{3}).run_inline());
+  const OwnedBytes batches = *read(Offset{0});
+  close();
+  ASSERT_TRUE(disk.remove("/data/t-0/leader-epoch-checkpoint").get());
+  flip(path_of(0, kLogSuffix), wire::kBatchMagicAt - 2);
+  open();
+  EXPECT_EQ(*read(Offset{0}), batches);
+}
+
 TEST_F(LostFiles, AGapDoesNotFailTheStartOnAFullDisk) {
   lose(6);
   disk.fill_between(disk.operations(), disk.operations() + 10'000);

@@ -318,8 +318,9 @@ Offset LogLoader::kept_end() const {
 }
 
 Result<RecoveryRules> LogLoader::rules_after_crash(std::size_t index) {
-  RecoveryRules rules{
-      .may_cut = params_.may_cut, .fills_gaps = params_.finds_gaps, .trusts_epochs = !epochs_are_in_doubt_};
+  RecoveryRules rules{.may_cut = params_.may_cut,
+                      .fills_gaps = params_.finds_gaps,
+                      .trusts_epochs = !epochs_are_in_doubt_ && !epochs_are_damaged_};
   if (params_.keeps_synced_records) rules.synced_end = kept_end();
   if (index + 1 == log_.segments.size()) {
     rules.lost_base_offset = gap_search_.missing_after(log_.segments[index]->base_offset());

@@ -99,7 +99,8 @@ class NeighbourCheck {
     if (is_misplaced(header, *next ? (*next)->base_offset : rules_.next_base_offset)) co_return false;
     const SurroundingEpochs around{epoch_, epochs_.epoch_for_offset(header.last_offset()),
                                    *next ? (*next)->leader_epoch : rules_.next_epoch};
-    if (rules_.may_cut && around.contradict(header.leader_epoch)) {
+    if (rules_.may_cut && (rules_.trusts_epochs || around.next == around.stored) &&
+        around.contradict(header.leader_epoch)) {
       header.leader_epoch = *around.stored;
       const auto written = co_await overwrite_leader_epoch(file_, batch.position, header.leader_epoch);
       if (!written) co_return written.error();
@@ -239,12 +240,12 @@ Task<Result<bool>> note_epochs(Segment& segment, LeaderEpochs& epochs, Offset& l
     if (!batch && !is_damage(batch.error())) co_return batch.error();
     if (!batch || !*batch) co_return batch&& scanner.position() == segment.size_bytes();
     const BatchHeader& header = (*batch)->header;
+    if (header.leader_epoch < epochs.latest_epoch()) segment.forget_verified();  // A reader corrects the damaged one.
     // A single batch with a higher epoch than both of its neighbours is damaged.
     if (header.leader_epoch < epochs.latest_epoch() && epochs.entries().back().start_offset == last_batch &&
         epochs.previous_epoch().value_or(Epoch{0}) <= header.leader_epoch) {
       epochs.truncate_from_end(last_batch);
       if (!epochs.latest_epoch()) epochs.assign(header.leader_epoch, last_batch);
-      segment.forget_verified();  // A reader corrects the batch.
     }
     note_epoch(header, epochs);
     last_batch = header.base_offset;

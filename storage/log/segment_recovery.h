@@ -17,7 +17,7 @@ struct RecoveryRules {
   std::optional<Offset> lost_base_offset;  // Of a next segment that has left only traces.
   Offset synced_end{0};     // Damage below it is no torn write, so the intact batches after it stay (synced_damage.h).
   bool fills_gaps = false;  // Such damage fails the recovery instead, so that the caller can make a gap of it.
-  bool trusts_epochs = true;  // The stored epoch before the segment counts as that of the previous batch.
+  bool trusts_epochs = true;  // Otherwise the epoch of a batch is corrected only if other batches agree.
 };
 
 // Walks every batch of a segment that may be torn: checks structure and CRC, cuts the file where the first is wrong,
