@@ -114,7 +114,7 @@ Task<Result<void>> LogAppender::assign_epoch_start_offset(Epoch epoch, Offset st
   // A later epoch comes from a damaged batch, which followers reject until a reader has corrected it.
   if (epoch < state_.epochs.epochs().latest_epoch() && state_.fills_gaps) {
     const EpochEntry first = *state_.epochs.epochs().earliest();
-    if (epoch < first.epoch) state_.epochs.assign(Epoch{0}, first.start_offset);
+    if (epoch < first.epoch) state_.epochs.assign(Epoch{std::max(epoch.value - 1, 0)}, first.start_offset);
     for (const auto& segment : state_.segments) segment->forget_verified();
   }
   state_.epochs.assign(epoch, start_offset);

@@ -140,7 +140,7 @@ TEST_F(LostFiles, ADamagedEpochIsCorrectedAlsoAfterARebuild) {
 }
 
 TEST_F(LostFiles, ADamagedOffsetDoesNotConfirmAnotherOne) {
-  flip(path_of(18, kLogSuffix), 5);
+  flip(path_of(18, kLogSuffix), 6);
   flip(path_of(18, kLogSuffix), testing::make_batch({.records = 2}).size() + 4);
   open();
   EXPECT_EQ(log->gaps().first(), (LogGap{Offset{18}, Offset{21}}));
@@ -236,7 +236,7 @@ TEST_F(LostFiles, ALeaderCorrectsTheEpochOfItsOnlyBatch) {
   ASSERT_TRUE(disk.remove("/data/t-0/leader-epoch-checkpoint").get());
   flip(path_of(0, kLogSuffix), wire::kBatchMagicAt - 2);
   open();
-  ASSERT_TRUE(log->appender().assign_epoch_start_offset(Epoch{3}, Offset{2}).run_inline());
+  ASSERT_TRUE(log->appender().assign_epoch_start_offset(Epoch{1}, Offset{2}).run_inline());
   EXPECT_EQ(*read(Offset{0}), batch);
 }
 

@@ -121,6 +121,8 @@ class NeighbourCheck {
     if (!rules_.fills_gaps)
       return !next_base && !has_gap_ &&
              std::has_single_bit(static_cast<std::uint64_t>(header.base_offset.value ^ end_offset_.value));
+    if (next_base && end < *next_base && is_like_flipped_bit(*next_base - end))
+      next_base.reset();  // It confirms nothing.
     if (rules_.distrusts_any_last_gap && !has_gap_) return !next_base || is_like_flipped_bit(gap);
     return !next_base && end != rules_.synced_end && (is_like_flipped_bit(gap) || end + -gap == rules_.synced_end);
   }

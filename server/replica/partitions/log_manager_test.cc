@@ -4,6 +4,8 @@
 
 #include <gtest/gtest.h>
 
+#include "server/metadata/record_codec.h"
+#include "server/replica/partitions/clean_stop.h"
 #include "server/replica/partitions/partitions_testing.h"
 #include "storage/log/clean_shutdown_file.h"
 
@@ -257,6 +259,13 @@ TEST_F(LogManagerGaps, AGapStaysIfTheCheckpointIsLost) {
 
 TEST_F(LogManagerGaps, AGapBelowTheRecoveryPointStays) { EXPECT_EQ(end_with_recovery_point(4), 6); }
 
+TEST_F(LogManagerGaps, AGapBelowTheHighWatermarkStaysAndRaisesTheRecoveryPoint) {
+  leave_checkpoint(storage::kReplicationCheckpoint, 4);
+  EXPECT_EQ(end_with_recovery_point(1), 6);
+  const auto points = storage::read_offset_checkpoint(disk, "/a", storage::kRecoveryPointCheckpoint).run_inline();
+  EXPECT_EQ(points->begin()->second, Offset{6});
+}
+
 TEST_F(LogManagerGaps, AGapInALogThatWasCompactedStays) {
   leave_checkpoint(storage::kCleanerCheckpoint, 4);
   EXPECT_EQ(end_with_recovery_point(1), 6);
@@ -298,6 +307,26 @@ TEST_F(LogManagerLosses, TheOnlyReplicaGivesNoOffsetTwice) { EXPECT_EQ(end_after
 TEST_F(LogManagerLosses, AMissingLogMakesTheStopUnclean) {
   ASSERT_TRUE(storage::remove_partition_directory(disk, "/a/t-0").run_inline());
   EXPECT_FALSE((*start_manager())->broker_epoch_of_clean_stop());
+}
+
+TEST_F(LogManagerLosses, TheMetadataConfirmsACleanStopOnlyIfEachAssignedLogIsPresent) {
+  MetadataImage stored;
+  const auto apply = [&stored](const auto& record) {
+    MetadataChanges changes;
+    ASSERT_TRUE(stored.apply(*encode_record(record, 0), changes));
+  };
+  const auto assign = [&](std::int32_t index) {
+    apply(wire::PartitionRecord{
+        .partition_id = index, .topic_id = id_of(0).key.topic_id, .replicas = {1, 2}, .isr = {1}, .leader = 1});
+  };
+  for (const std::int32_t id : {1, 2}) apply(wire::RegisterBrokerRecord{.broker_id = id, .broker_epoch = 76 + id});
+  apply(wire::TopicRecord{.name = "t", .topic_id = id_of(0).key.topic_id});
+  assign(0);
+  logs = *start_manager();
+  EXPECT_EQ(confirmed_clean_stop(*logs, stored, NodeId{1}), 77);
+  EXPECT_FALSE(confirmed_clean_stop(*logs, stored, NodeId{2}));
+  assign(1);
+  EXPECT_FALSE(confirmed_clean_stop(*logs, stored, NodeId{1}));
 }
 
 TEST_F(LogManagerLosses, ALogMayBeMovedToAnotherDirectory) {
@@ -402,6 +431,14 @@ TEST_F(LogManagerTest, AFutureLogWaitsBesideItsCurrentOne) {
   const auto future = logs->take_future(id_of(0).key);
   ASSERT_TRUE(future);
   EXPECT_EQ(future->log->log_end_offset(), Offset{1});
+}
+
+TEST_F(LogManagerTest, AFutureLogInTheDirectoryOfItsCurrentOneIsNotUsed) {
+  leave("/a/t-0", 2);
+  leave("/a/t-0.0123456789abcdef0123456789abcdef-future", 1);
+  boot();
+  EXPECT_EQ(logs->take(id_of(0).key)->log->log_end_offset(), Offset{2});
+  EXPECT_FALSE(logs->take_future(id_of(0).key));
 }
 
 TEST_F(LogManagerTest, AFutureLogWithoutACurrentOneTakesItsPlaceUnlessADirectoryIsOffline) {
