@@ -53,6 +53,13 @@ bool QuorumState::follow(const LeaderHint& hint, Actions& actions, Instant now) 
         hint.epoch.value, config_.local.id.value)});
     return false;
   }
+  // An observer takes part in no election, so it would keep a wrong stored leader for as long as this epoch lasts.
+  if (!can_be_true && !is_voter() && !high_watermark_ && hint.leader_id != config_.local.id && saved_.epoch == epoch_ &&
+      saved_.leader_id == leader_id()) {
+    actions.emplace_back(
+        Halt{fmt::format("quorum-state names another leader of epoch {} than the controllers do", epoch_.value)});
+    return false;
+  }
   if (!can_be_true) {
     actions.push_back(ReportViolation{fmt::format("leader {} of epoch {} contradicts leader {} of epoch {}",
                                                   hint.leader_id.value_or(kNoNode).value, hint.epoch.value,

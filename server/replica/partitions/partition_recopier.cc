@@ -60,7 +60,9 @@ Task<void> PartitionRecopier::rebuild_transaction_index() {
   if (!segment) co_return;
   log_warn("Rebuilding a damaged transaction index", field("dir", log->directory()), field("segment", segment->value));
   const auto rebuilt = co_await log->gaps().cut_out_damage(*segment);
-  if (!rebuilt) failures_.failed(*log, rebuilt.error());
+  if (!rebuilt)
+    log_error("Failed to rebuild a transaction index", field("dir", log->directory()),
+              field("error", failures_.failed(*log, rebuilt.error()).message()));
   restore_gaps();
 }
 
