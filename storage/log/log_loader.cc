@@ -398,7 +398,8 @@ Result<void> LogLoader::recover_unflushed_segments() {
     // What follows a hole is not the log any more.
     const bool reaches_next = params_.finds_gaps && recovered_producers_.end_offset() == rules->next_base_offset;
     if (*cut_bytes > 0 && !reaches_next) {
-      if (!rules->next_base_offset || kept_end() < *rules->next_base_offset) return remove_segments_from(i + 1);
+      const bool has_later_batches = rules->next_epoch || i + 2 < log_.segments.size();
+      if (!has_later_batches || kept_end() < *rules->next_base_offset) return remove_segments_from(i + 1);
       gap_search_.suspect_end(*rules->next_base_offset);
     }
     const auto forgotten = forget_what_was_lost_before(i + 1);

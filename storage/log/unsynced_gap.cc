@@ -24,7 +24,8 @@ Result<std::optional<Offset>> find_gap(Disk& disk, const Log& log, Offset kept_e
   const CleanableLog files = log.compactor().cleanable();
   for (std::size_t i = log.recovery().has_lost_start ? 1 : 0; i + 1 < files.segments.size(); ++i) {
     const Offset next = files.segments[i + 1].base_offset;
-    if (next <= std::max({log.recovery_point(), log.log_start_offset(), kept_end})) continue;
+    if (next <= std::max(log.recovery_point(), log.log_start_offset())) continue;
+    if (next <= kept_end && next < log.log_end_offset()) continue;  // Followers could not pass a gap at the end.
     const auto end = end_offset_of(disk, files, files.segments[i]);
     if (!end) return end.error();
     if (*end < next && *end >= log.recovery_point()) return std::optional(*end);

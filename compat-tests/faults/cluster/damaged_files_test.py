@@ -68,8 +68,9 @@ PARTITION_CASES = {f"{pattern.strip('*.-')}{place}-{damage}": (pattern, place, d
 METADATA = "__cluster_metadata-0"
 CHECKPOINTS = [f"{name}-offset-checkpoint" for name in ("recovery-point", "replication", "log-start", "cleaner")]
 # A node may refuse to start without these: docs/internals/formats/log-directory.md.
-ESSENTIAL_FILES = ["meta.properties", *(f"{METADATA}/{name}" for name in ("*.log", "*.checkpoint", "quorum-state", "partition.metadata"))]
-DIRECTORY_FILES = [*CHECKPOINTS, ".kafka_cleanshutdown", "bootstrap.checkpoint", *ESSENTIAL_FILES, *(
+ESSENTIAL_FILES = ["bootstrap.checkpoint", "meta.properties",
+                   *(f"{METADATA}/{name}" for name in ("*.log", "*.checkpoint", "quorum-state", "partition.metadata"))]
+DIRECTORY_FILES = [*CHECKPOINTS, ".kafka_cleanshutdown", *ESSENTIAL_FILES, *(
     f"{METADATA}/{name}" for name in ("*.index", "*.timeindex", "*.snapshot", "leader-epoch-checkpoint", "muir-synced-end"))]
 # A second case for one of these needs a new cluster, because it would find the damage of the first.
 RARELY_WRITTEN = ["cleaner-offset-checkpoint", "bootstrap.checkpoint", f"{METADATA}/*.index", f"{METADATA}/*.timeindex"]
@@ -295,6 +296,10 @@ class DirectoryFiles(DamageTest):
         eventually("another controller leads", lambda: active_controller(other.address) not in (-1, node.node_id))
         if case.file.startswith(METADATA):
             Operator(self.cluster).follow("The metadata log is damaged", 1, node)
+            return
+        if case.file == "bootstrap.checkpoint":
+            (node.data / case.file).unlink()
+            node.start()
             return
         shutil.rmtree(node.data)  # "A node comes back without its disks"
         node.format_for(self.cluster.cluster_id, ["--no-initial-controllers"])

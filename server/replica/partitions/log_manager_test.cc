@@ -243,6 +243,7 @@ TEST_F(LogManagerGaps, AReplicaEndsAtTheGap) { EXPECT_EQ(end_with_recovery_point
 
 TEST_F(LogManagerGaps, AReplicaEndsAtAGapBeforeAnEmptySegment) {
   disk.put("/a/t-0/00000000000000000004.log", {});
+  leave_checkpoint(storage::kReplicationCheckpoint, 6);
   EXPECT_EQ(end_with_recovery_point(2), 3);
 }
 

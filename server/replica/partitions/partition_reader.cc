@@ -74,7 +74,7 @@ Task<Result<std::vector<AbortedTransaction>>> aborted_transactions(storage::Log*
 // After a crash a tiered log can begin before its first epoch, until the list of its remote segments is read.
 bool lacks_remote_epoch(const storage::Log& log, std::optional<Epoch> epoch) {
   const auto first = log.leader_epochs().earliest();
-  if (!epoch || !first || first->epoch <= *epoch) return false;
+  if (!epoch || !first || first->epoch <= *epoch || Offset{0} < log.tiering().uploaded_end()) return false;
   return log.log_start_offset() < first->start_offset && first->start_offset <= log.tiering().local_start_offset();
 }
 
