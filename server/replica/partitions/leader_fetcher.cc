@@ -315,9 +315,11 @@ Task<void> LeaderFetcher::take(const Fetched& fetched) {
     co_return delay(key, kFirstDelay);
   if (taken && !data.records.bytes.empty() && partition->log().log_end_offset() == before)
     co_return delay(key, kFirstDelay);
-  // The session has told the high watermark together with the divergence, and would not repeat it.
+  // The session has told the high watermark and the log start together with the divergence, and would not repeat them.
   const Offset committed{data.high_watermark};
   if (taken && partition->log().high_watermark() < committed && committed <= partition->log().log_end_offset())
+    session_.reset();
+  if (taken && has_diverged(data) && partition->log().log_start_offset().value < data.log_start_offset)
     session_.reset();
   if (taken) {
     delayed_.erase(key);
