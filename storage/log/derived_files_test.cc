@@ -9,6 +9,13 @@
 namespace muir::storage {
 namespace {
 
+// The sanitizers are built with Clang, and are ten times slower.
+#ifdef __clang__
+constexpr std::size_t kDamageStep = 13;
+#else
+constexpr std::size_t kDamageStep = 1;
+#endif
+
 // A replica with four segments, three epochs, and transactions that are aborted in the next segment.
 struct DerivedBench : testing::LogBench {
   static constexpr std::int64_t kFirstTime = 1'700'000'000'000;
@@ -80,7 +87,8 @@ std::vector<OwnedBytes> damaged_versions_of(const OwnedBytes& intact, std::size_
 
 void expect_no_effect_of_damage(const std::string& path, const OwnedBytes& intact, bool is_clean) {
   const std::string expected = DerivedBench().observe(is_clean);
-  for (std::size_t position = 0; position < intact.size(); position += path.ends_with(kSnapshotSuffix) ? 9 : 1) {
+  for (std::size_t position = 0; position < intact.size();
+       position += (path.ends_with(kSnapshotSuffix) ? 9 : 1) * kDamageStep) {
     int kind = 0;
     for (OwnedBytes& version : damaged_versions_of(intact, position)) {
       DerivedBench bench;

@@ -304,10 +304,6 @@ class DirectoryFiles(DamageTest):
         shutil.rmtree(node.data)  # "A node comes back without its disks"
         node.format_for(self.cluster.cluster_id, ["--no-initial-controllers"])
         node.start()
-        if (case.end, case.scope) == ("kill", "all"):  # The exception in "After a loss".
-            for topic in *self.leaders, "__transaction_state":
-                if leader_of(node, topic) == -1:
-                    elect_unclean(node, topic)
 
     def restart(self, ended: Sequence[Node], damaged: Node, case: DirectoryCase) -> str:
         for node in ended:
@@ -347,6 +343,10 @@ class DirectoryFiles(DamageTest):
                 node.stop()
         CHECKPOINT_DAMAGES[case.damage](max(damaged.data.glob(case.file)))
         outcome = self.restart(ended, damaged, case)
+        if (case.end, case.scope, case.file) == ("kill", "all", "meta.properties"):  # The exception in "After a loss".
+            for topic in *self.leaders, "__transaction_state":
+                if leader_of(damaged, topic) == -1:
+                    elect_unclean(damaged, topic)
         if case.file == "log-start-offset-checkpoint":  # Deleted records can return: see "Other files" in the manual.
             self.delete_first_records()
         self.assert_whole()
