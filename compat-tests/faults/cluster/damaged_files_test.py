@@ -18,7 +18,7 @@ import unittest
 from collections.abc import Sequence
 
 from faults.cluster.recovery_page import Operator
-from faults.cluster.replica_steps import (THREE_BROKERS, ClusterTest, append, consume, crash, create, elect_unclean, leader_of, muir, must,
+from faults.cluster.replica_steps import (THREE_BROKERS, ClusterTest, append, consume, crash, create, muir, must,
                                           wait_for_line)
 from harness.cluster.cluster import BOTH_ROLES, Cluster, Node, start_all
 from harness.cluster.cluster_state import active_controller
@@ -344,9 +344,8 @@ class DirectoryFiles(DamageTest):
         CHECKPOINT_DAMAGES[case.damage](max(damaged.data.glob(case.file)))
         outcome = self.restart(ended, damaged, case)
         if (case.end, case.scope, case.file) == ("kill", "all", "meta.properties"):  # The exception in "After a loss".
-            for topic in *self.leaders, "__transaction_state":
-                if leader_of(damaged, topic) == -1:
-                    elect_unclean(damaged, topic)
+            with contextlib.closing(Client(damaged.address)) as client:
+                client.must("ElectLeaders", election_type=1, topic_partitions=None)
         if case.file == "log-start-offset-checkpoint":  # Deleted records can return: see "Other files" in the manual.
             self.delete_first_records()
         self.assert_whole()
