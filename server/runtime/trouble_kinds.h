@@ -32,7 +32,7 @@ enum class Job : std::uint8_t {
   transaction_markers,
 };
 
-// What the failure of a job means to the operator.
+// Describes the effect of a failing job, and its remedy.
 struct TroubleKind {
   Job job;
   std::string_view name;

@@ -21,7 +21,7 @@ inline constexpr std::string_view kTroublesKey = "@troubles";
 // A job that fails or makes no progress.
 struct Trouble {
   const TroubleKind* kind = nullptr;
-  std::string subject;  // What it affects, such as a partition or a tenant.
+  std::string subject;  // The name of the affected partition, tenant or file.
   std::string message;  // The last error.
   std::chrono::seconds age{};
 };

@@ -108,11 +108,12 @@ Task<Result<void>> LogRebuild::split_at_damage(std::size_t index, Offset begin) 
   if (!damage) co_return damage.error();
   if (*damage) gap.end = (*damage)->next.header.base_offset;
   Result<void> done = ok();
-  if (gap.begin < gap.end) done = co_await add_gap(gap);
-  const std::uint32_t intact = *damage ? (*damage)->next.position : segment->size_bytes();
-  if (done && gap.begin < gap.end) done = co_await keep_damaged_bytes(log_, *file, position, intact, gap.end);
-  if (done && gap.begin < gap.end && (*damage || is_last))
-    done = co_await copy_to_new_segment(*segment, intact, gap.end);
+  if (gap.begin < gap.end) {
+    const std::uint32_t intact = *damage ? (*damage)->next.position : segment->size_bytes();
+    done = co_await add_gap(gap);
+    if (done) done = co_await keep_damaged_bytes(log_, *file, position, intact, gap.end);
+    if (done && (*damage || is_last)) done = co_await copy_to_new_segment(*segment, intact, gap.end);
+  }
   if (done) done = co_await segment->end_rebuild(position);
   co_return done;
 }

@@ -14,7 +14,7 @@ struct RecoveryRules {
   bool distrusts_any_last_gap = false;     // The same for any number of bits.
   std::optional<Offset> next_base_offset;  // Both describe the start of the next segment, if they are known.
   std::optional<Epoch> next_epoch;
-  std::optional<Offset> lost_base_offset;  // Of a next segment that has left only traces.
+  std::optional<Offset> lost_base_offset;  // The base offset of the next segment, if its log file is missing.
   Offset synced_end{0};     // Damage below it is no torn write, so the intact batches after it stay (synced_damage.h).
   bool fills_gaps = false;  // Such damage fails the recovery instead, so that the caller can make a gap of it.
   bool trusts_epochs = true;  // Otherwise the epoch of a batch is corrected only if other batches agree.

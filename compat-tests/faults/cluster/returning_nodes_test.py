@@ -21,7 +21,7 @@ def keyed(key: bytes, value: bytes | None) -> bytes:
 
 
 class ReturningNodes(ClusterTest):
-    def leave_the_only_copy_on_a_stopped_broker(self, wait_ms: int) -> None:
+    def leave_the_only_copy_on_a_stopped_broker(self, wait_ms: int, loses_checkpoints: bool = True) -> None:
         first, second, third = self.start({"muir.election.replica.wait.ms": str(wait_ms)}, THREE_BROKERS).nodes
         create(first, "orders", [1, 2, 3], {"min.insync.replicas": "2"})
         append(first, "orders")
@@ -30,7 +30,8 @@ class ReturningNodes(ClusterTest):
         crash([first, second])
         for node in first, second:
             (node.data / "orders-0" / FIRST_SEGMENT).write_bytes(b"")
-            (node.data / "replication-offset-checkpoint").unlink()
+            if loses_checkpoints:
+                (node.data / "replication-offset-checkpoint").unlink()
         start_all([first, second])
 
     def assert_the_record_returns(self) -> None:
@@ -53,15 +54,8 @@ class ReturningNodes(ClusterTest):
         eventually("all know it as committed", lambda: all(one.exists() and f"orders 0 {end}\n" in one.read_text() for one in files))
 
     def test_a_restart_does_not_end_the_wait_for_committed_records(self) -> None:
-        first, second, third = self.start({"muir.election.replica.wait.ms": "0"}, THREE_BROKERS).nodes
-        create(first, "orders", [1, 2, 3], {"min.insync.replicas": "2"})
-        append(first, "orders")
-        self.wait_for_checkpoints(1)
-        third.stop()
-        crash([first, second])
-        for node in first, second:
-            (node.data / "orders-0" / FIRST_SEGMENT).write_bytes(b"")
-        start_all([first, second])
+        self.leave_the_only_copy_on_a_stopped_broker(0, loses_checkpoints=False)
+        first, second, third = self.cluster.nodes
         for node in first, second:
             node.stop()
         self.wait_for_checkpoints(1)

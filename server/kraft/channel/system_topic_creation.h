@@ -9,7 +9,7 @@
 
 namespace muir::server {
 
-// What the table of system_topics.h leaves to the settings of a broker.
+// Describes a system topic to create.  Its other settings come from the table of system_topics.h.
 struct NewSystemTopic {
   std::string name;
   std::int32_t partitions = 1;

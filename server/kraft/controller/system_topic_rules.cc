@@ -28,17 +28,13 @@ bool depends_on(const SystemTopic& system, const MetadataImage& image, const Top
          has_setting(image, topic.name.name, "remote.storage.enable", "true");
 }
 
-bool is_being_reassigned(const PartitionRegistration& partition) {
-  return !partition.adding_replicas.empty() || !partition.removing_replicas.empty();
-}
-
 // Returns 0 if no topic depends on it.
 std::size_t replicas_wanted_for(const SystemTopic& system, const MetadataImage& image) {
   std::size_t wanted = 0;
   for (const auto& [id, topic] : image.topics.by_id()) {
     const PartitionRegistration* const first = topic->partition(PartitionId{0});
     if (first == nullptr || first->replicas.size() <= wanted || !depends_on(system, image, *topic)) continue;
-    wanted = std::max<std::size_t>(wanted, is_being_reassigned(*first) ? 1 : first->replicas.size());
+    wanted = std::max<std::size_t>(wanted, first->is_reassigning() ? 1 : first->replicas.size());
     if (kSystemReplicasMax <= wanted) return kSystemReplicasMax;
   }
   return wanted;
@@ -103,8 +99,7 @@ wire::AlterPartitionReassignmentsRequest plan_system_replicas(const MetadataImag
     if (system == nullptr) continue;
     std::optional<std::size_t> wanted;
     for (const auto& [index, partition] : topic->partitions) {
-      if (kSystemReplicasMax <= partition->replicas.size() || is_being_reassigned(*partition) ||
-          !partition->has_leader())
+      if (kSystemReplicasMax <= partition->replicas.size() || partition->is_reassigning() || !partition->has_leader())
         continue;
       if (!wanted) wanted = replicas_wanted_for(*system, image);
       std::ranges::rotate(brokers, brokers.begin() + 1);

@@ -9,7 +9,7 @@ namespace muir::server {
 // How sure it is that a batch of another replica belongs into a gap, and is not one that a later leader has replaced.
 enum class BatchOrigin : std::uint8_t { foreign, possible, certain };
 
-// What a replica knows when it judges that.  The epochs that begin in the gap may be lost with its records.  Pure.
+// Determines the origin of a batch.  `epochs` may lack the epochs that begin in the gap.  Pure.
 struct OriginEvidence {
   // Two logs have the same batches up to one that has the same offset and leader epoch in both (KIP-101).
   BatchOrigin origin_of(Offset last_offset, Epoch epoch) const {
