@@ -130,7 +130,7 @@ Result<void> GapSearch::add_gap_after(Segment& segment, Offset next_base_offset)
 }
 
 Result<void> GapSearch::rebuild_segments() {
-  LogRebuild rebuild(log_, params_.recovery_point);
+  LogRebuild rebuild(log_, std::max(params_.recovery_point, params_.high_watermark));
   if (first_recovered_ && log_.segments.floor(*first_recovered_) != SegmentList::kNone) {
     const auto has_snapshot = rebuild.has_snapshot_before(log_.segments.floor(*first_recovered_)).run_inline();
     if (!has_snapshot) return has_snapshot.error();

@@ -55,6 +55,14 @@ struct LostFiles : ::testing::Test, testing::LogBench {
     for (std::size_t i = 0; i < intact.size(); ++i) EXPECT_EQ(*read(Offset{6 * static_cast<int>(i)}), intact[i]);
     EXPECT_EQ(aborted(), intact_aborted);
   }
+  void expect_only_a_damaged_batch_to_go() {
+    recovery_point = Offset{0};
+    high_watermark = Offset{24};
+    flip(path_of(18, kLogSuffix), 8);  // The length.
+    open(true);
+    EXPECT_EQ(log->gaps().first(), (LogGap{Offset{18}, Offset{20}}));
+    EXPECT_EQ(log->log_end_offset(), Offset{24});
+  }
 
   std::vector<OwnedBytes> intact;
   std::vector<AbortedTxn> intact_aborted;
@@ -172,6 +180,27 @@ TEST_F(LostFiles, CommittedRecordsAfterDamageStayAlsoAboveTheRecoveryPoint) {
   flip(path_of(18, kLogSuffix), wire::kBatchHeaderBytes);
   open();
   EXPECT_EQ(log->gaps().all(), (std::vector<LogGap>{{Offset{11}, Offset{12}}, {Offset{18}, Offset{20}}}));
+  EXPECT_EQ(log->log_end_offset(), Offset{24});
+}
+
+TEST_F(LostFiles, CommittedRecordsStayWhenAnIndexIsRebuiltWithoutARecoveryPoint) {
+  lose(18, kIndexSuffix);
+  expect_only_a_damaged_batch_to_go();
+}
+
+TEST_F(LostFiles, CommittedRecordsStayWhenTheEpochsAreRebuiltWithoutARecoveryPoint) {
+  ASSERT_TRUE(disk.remove("/data/t-0/leader-epoch-checkpoint").get());
+  expect_only_a_damaged_batch_to_go();
+}
+
+TEST_F(LostFiles, ASmallRaiseOverTheStoredEndDoesNotPassForCompaction) {
+  config.cleanup_compact = true;
+  open(true);
+  ASSERT_TRUE(replicate(testing::make_batch({.records = 1, .base_offset = 24, .leader_epoch = 0})));
+  log.reset();
+  high_watermark = Offset{30};
+  flip(path_of(18, kLogSuffix), intact.back().size() + 6);
+  open();
   EXPECT_EQ(log->log_end_offset(), Offset{24});
 }
 

@@ -166,7 +166,7 @@ Result<void> LogLoader::rebuild_epochs() {
     const auto is_whole = note_epochs(*log_.segments[i], epochs_, last_batch).run_inline();
     if (!is_whole) return is_whole.error();
     if (*is_whole || !params_.finds_gaps) continue;
-    const auto rebuilt = LogRebuild(log_, params_.recovery_point).around(log_.segments[i]->base_offset()).run_inline();
+    const auto rebuilt = LogRebuild(log_, kept_end()).around(log_.segments[i]->base_offset()).run_inline();
     if (!rebuilt) return rebuilt.error();
   }
   mended(kLeaderEpochFile);

@@ -124,7 +124,8 @@ class NeighbourCheck {
     if (next_base && end < *next_base && is_like_flipped_bit(*next_base - end))
       next_base.reset();  // It confirms nothing.
     if (rules_.distrusts_any_last_gap && !has_gap_) return !next_base || is_like_flipped_bit(gap);
-    return !next_base && end != rules_.synced_end && (is_like_flipped_bit(gap) || end + -gap == rules_.synced_end);
+    const bool skips_stored_end = end_offset_ < rules_.synced_end && rules_.synced_end < end;
+    return !next_base && end != rules_.synced_end && (skips_stored_end || is_like_flipped_bit(gap));
   }
 
   const FilePtr file_;
