@@ -64,7 +64,8 @@ class Cluster {
   // The state of faults.
   int partial_failures = 0;  // Faults that leave a node half working, so that no bound is promised.
   Time last_partial_failure = -1h;
-  Time last_fault = -1h;  // When one began or ended.
+  Time last_fault = -1h;       // When one began or ended.
+  int replaced_processes = 0;  // When such a leader wakes up, it commits what its followers had fetched.
   bool is_changing_voters = false;
   bool has_reverted_voter = false;  // It has lost metadata, so the voters must not change.
   bool is_healing = false;

@@ -79,7 +79,7 @@ bool Fault::try_crash(Node& node) {
 
 void Fault::cut_power(Node& node) {
   std::optional<IntactCopies> copies;
-  if (cluster.layout.has_free_faults) copies.emplace(cluster, node).may_lose_tail = true;
+  if (cluster.layout.has_free_faults) copies.emplace(cluster, node).may_lose_tail = cluster.replaced_processes == 0;
   node.cut_power();
   if (copies) copies->restore_last_copies();
 }

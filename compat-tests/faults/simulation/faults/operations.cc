@@ -147,6 +147,7 @@ void replace_node(Fault& fault) {
   fault.begin(former.name() + " hangs");
   fault.suspend_bounds();  // The address of the name changes.
   former.pause();
+  fault.raise(fault.cluster.replaced_processes);
   ++node.holds;
   node.replace_machine();
   if (fault.random.branch("format").percent(50) && node.cluster_id() == kClusterId) {

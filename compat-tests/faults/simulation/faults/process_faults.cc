@@ -74,7 +74,7 @@ void restart(Fault& fault) {
   const bool is_clean = was_clean && process.wait_for_exit() == 0 && !node.incarnation().may_fail && node.holds == 1;
   if (fault.random.percent(50) && is_clean) {
     fault.begin("it loses power after its stop");
-    node.cut_power();
+    fault.cut_power(node);
   }
   fault.last();
 }
