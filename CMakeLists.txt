@@ -287,6 +287,10 @@ muir_library(server/cli DEPENDS wire/base server/config server/process server/cl
 if(MUIR_UNIT_TESTS)
   # The longest tests begin first.
   set_tests_properties(storage/log server/kraft/quorum PROPERTIES COST 100 TIMEOUT 600)
+  # `./dev test` runs the unit tests of the core.  CI compiles the others only with the sanitizers.
+  set_property(TEST wire/codec wire/generator wire/record storage/log storage/replication storage/raft auth/acl auth/sasl
+               server/config server/kraft/controller server/replica/partitions server/coordinator/group
+               server/coordinator/transaction server/handlers APPEND PROPERTY LABELS first)
 endif()
 muir_runs_rarely(server/config server/config/container server/config/documentation server/client/admin
                  server/client/balancer server/client/doctor server/broker/telemetry server/handlers/telemetry

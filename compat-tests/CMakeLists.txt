@@ -29,7 +29,12 @@ add_test(NAME compat/bench-ratios COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_
 add_test(NAME compat/bench-findings COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/bench/findings_test.py)
 set_tests_properties(compat/bench-ratios compat/bench-findings PROPERTIES TIMEOUT 60 LABELS compat)
 
+add_test(NAME compat/runners COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/tidy/runners_test.py)
+
 get_directory_property(tests_without_broker TESTS)
+set(quick_tests ${tests_without_broker})
+list(REMOVE_ITEM quick_tests lint/cpp compat/external-project)
+set_property(TEST ${quick_tests} APPEND PROPERTY LABELS first)
 set_tests_properties(${tests_without_broker} PROPERTIES ENVIRONMENT "${TEST_ENVIRONMENT}")
 
 # What follows runs the broker, build/muir unless the environment names another in MUIR.  With BROKER_KIND=kafka in the
@@ -150,6 +155,7 @@ foreach(name ${scripts})
   set_tests_properties(compat/cluster/${name} PROPERTIES SKIP_RETURN_CODE 77)
 endforeach()
 muir_compat_test(cluster/security 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/faults/cluster/secure_cluster_test.py)
+muir_compat_test(simulation/system 300 ${CMAKE_COMMAND} -E env $<TARGET_FILE:simulated_system_test>)
 muir_compat_test(simulation 1800 ${CMAKE_COMMAND} -E env $<TARGET_FILE:cluster_simulation> 0 200)
 muir_compat_test(simulation/tiered 900 ${CMAKE_COMMAND} -E env $<TARGET_FILE:cluster_simulation> 1000000 30)
 muir_compat_test(simulation/losses 900 ${CMAKE_COMMAND} -E env $<TARGET_FILE:cluster_simulation> 20000000000 40)
@@ -161,7 +167,7 @@ muir_compat_test(bit-flips 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}
 muir_compat_test(bad-input 120 ${BROKER} run -- ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/protocol/input/bad_input_test.py)
 muir_compat_test(protected-keys 180 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/protocol/input/protected_keys_test.py)
 muir_compat_test(handler-files 60 ${BROKER} run -- ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/tidy/handler_files_test.py)
-set_tests_properties(compat/handler-files PROPERTIES LABELS "compat;tidy")
+set_property(TEST compat/handler-files APPEND PROPERTY LABELS tidy)
 muir_compat_test(many-partitions 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/storage/partitions/many_partitions_test.py)
 muir_compat_test(released-settings 120 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/protocol/input/released_settings_test.py)
 muir_compat_test(start-up 240 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/protocol/input/start_up_test.py)

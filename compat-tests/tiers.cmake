@@ -1,22 +1,19 @@
 # When each test of compat-tests runs, and what may run beside it.  Each list has regular expressions for whole names
-# after "compat/".  A test that is in no list runs in `./dev test`, beside others.
+# after "compat/".  A test that is in no list runs in `./dev test deep`, and so in CI, beside others.
 #
 # Most tests wait more than they compute, so run-tests gives ctest two slots for each processor, and a test takes one.
 
-# Only `./dev test deep` runs these: long faults, deliberate bugs, and most comparisons with a running Apache Kafka.
-set(TESTS_deep
-    links/proxies
-    links/cancellation
-    links/truncation
-    links/kafka_clients
-    "tiering/(both-ways|restore|memory)"
-    "settings/.*-kafka" opa opa-matrix plugins/static-quota
-    adoption attacks bench-.* compaction "directory-swap.*" "ecosystem.*" offsets-compaction old-formats testcontainers
-    quotas refusals suites/.* transactions-on-disk "migrate-check/.*" "migration/(levels|other-levels|quorums|roll-over)"
-    cli/failing-partitions "cluster/(damaged_files|dedicated|disk_faults|mixed|recovery|roles|stale_replicas|tools)"
-    "(exactly-once/)?mutants/.*"
-    "exactly-once/(one-node|three-nodes|version-1)" "groups/(churn|tools)" "isolation/generated/.*"
-    proxy/old-cluster tenants/state/greedy tenant-connections tools/troubles)
+# `./dev test` runs these, the rules of the tree, and the unit tests that the root CMakeLists.txt names.  None needs root.
+set(TESTS_first
+    librdkafka kcat "java-.*" transactions/java share-delivery streams-groups golden drift config-keys every-version
+    negotiation bad-input tls logins produce-consume released-directories "cluster/(followers|health)" proxy/forwarding
+    tenants/one_broker isolation/attempts/broker tiering/one-node links/clients console-api)
+
+# Only `./dev test rare` runs these, before a release: deliberate bugs, the programs of others, benchmarks, and long
+# variants of tests that CI runs.  It also runs the unit tests that CI runs only under the sanitizers.
+set(TESTS_rare
+    "(exactly-once/)?mutants/.*" suites/.* "ecosystem.*" testcontainers bench-.* adoption directory-swap/turns
+    "migration/(levels|roll-over)" "cluster/(dedicated|roles)" "exactly-once/(one-node|version-1)")
 
 # These judge how long clients wait while nodes fail, so no other test runs beside them.
 set(TESTS_schedule cluster "cluster/(dedicated|mixed)" "exactly-once/(one-node|three-nodes|version-1)" migration/roll-over)
@@ -47,12 +44,15 @@ endfunction()
 
 # muir_assign_tier(name): sets the labels and the processors of the test compat/NAME.
 function(muir_assign_tier name)
-  foreach(list deep schedule undisturbed one_processor two_processors)
+  foreach(list first rare schedule undisturbed one_processor two_processors)
     muir_is_listed(is_${list} ${name} ${list})
     if(is_${list})
       set_property(TEST compat/${name} APPEND PROPERTY LABELS ${list})
     endif()
   endforeach()
+  if(NOT is_first AND NOT is_rare)
+    set_property(TEST compat/${name} APPEND PROPERTY LABELS deep)
+  endif()
   if(is_schedule OR is_undisturbed)
     set_tests_properties(compat/${name} PROPERTIES RUN_SERIAL ON)
   elseif(is_two_processors)

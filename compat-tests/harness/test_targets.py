@@ -1,4 +1,4 @@
-"""Prints the build targets that the selected tests need: `test_targets.py PRESET REGEX`.
+"""Prints the build targets that the selected tests need: `test_targets.py PRESET CTEST_OPTION...`.
 
 A unit test and a fuzzer are programs of their own.  A test with the label "compat" may start build/muir, and names
 further programs among its arguments, some as NAME=PROGRAM.
@@ -12,7 +12,7 @@ from typing import Any
 
 
 def targets_of(test: dict[str, Any], build: pathlib.Path) -> set[str]:
-    labels = next((entry["value"] for entry in test["properties"] if entry["name"] == "LABELS"), [])
+    labels = next((entry["value"] for entry in test.get("properties", []) if entry["name"] == "LABELS"), [])
     command = test.get("command", [])
     if "unit" in labels and command and pathlib.Path(command[0]).name.startswith("python"):
         return set()
@@ -26,8 +26,8 @@ def targets_of(test: dict[str, Any], build: pathlib.Path) -> set[str]:
     return {"muir"} | {argument.name for argument in arguments if build in argument.parents}
 
 
-def main(preset: str, regex: str) -> None:
-    shown = subprocess.run(["ctest", "--preset", preset, "-R", regex, "--show-only=json-v1"], check=True,
+def main(preset: str, *selection: str) -> None:
+    shown = subprocess.run(["ctest", "--preset", preset, *selection, "--show-only=json-v1"], check=True,
                            stdout=subprocess.PIPE).stdout
     build = pathlib.Path("build" if preset == "release" else f"build/{preset}").resolve()
     needed = set().union(*(targets_of(test, build) for test in json.loads(shown)["tests"]))

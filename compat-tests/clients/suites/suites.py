@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """suites.py [--quick] [--write-baseline] [NAME[=TEST,TEST...]]...: tests that nobody here wrote, each suite against a fresh broker.
 
-Without a name all suites run; --quick takes those that are part of `./dev test`.  A test that fails without being
+Without a name all suites run; --quick takes those that are part of `./dev test rare`.  A test that fails without being
 pending is run again alone before it is judged, since some are sensitive to load.  With BROKER_KIND=kafka the broker is
 Apache Kafka: nothing is pending then, and --write-baseline notes what passed.
 """

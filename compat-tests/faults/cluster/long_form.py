@@ -1,4 +1,4 @@
-"""Marks the test cases that take too long for `./dev test`.  `./dev suites cluster` runs them too."""
+"""Marks the test cases that take too long for CI.  `./dev suites cluster` runs them too."""
 
 import os
 import unittest

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Another project builds and installs the last commit of this tree by ExternalProject_Add with a git URL.
 
-In `./dev test` it builds one library and installs the settings; `./dev package --test` sets MUIR_WHOLE and has the program.
+In CI it builds one library and installs the settings; `./dev package --test` sets MUIR_WHOLE and has the program.
 """
 
 import os

@@ -72,6 +72,7 @@ target_link_libraries(mutant_muir PRIVATE server_cli)
 add_custom_target(mutants)
 add_dependencies(mutants mutant_simulation mutant_muir)
 
+muir_compat_test(mutant-sources 60 ${SCRIPT} write mutant-sources)  # Each bug still fits its source.
 foreach(name ${MUTANT_simulation})
   muir_compat_test(mutants/${name} 3600 ${SCRIPT} run $<TARGET_FILE:mutant_simulation> ${name})
 endforeach()
