@@ -74,8 +74,8 @@ muir_library(server/client/connection DEPENDS wire/base wire/codec wire/schema a
              server/transport/tokens server/transport)
 muir_library(server/client/admin DEPENDS wire/base wire/codec wire/schema auth/acl auth/sasl server/runtime/metrics
              server/runtime server/config server/client/connection LINK Boost::json)
-muir_library(server/client/balancer DEPENDS wire/schema server/runtime server/config server/client/connection
-             server/client/admin)
+muir_library(server/client/balancer DEPENDS wire/base wire/schema server/runtime server/config
+             server/client/connection server/client/admin)
 muir_library(server/client/links DEPENDS server/metadata/links server/client/connection)
 muir_library(server/client/doctor DEPENDS wire/base server/config server/client/connection server/client/admin
              server/client/balancer server/client/tiering server/client/links wire/schema

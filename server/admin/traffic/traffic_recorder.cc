@@ -10,6 +10,7 @@
 #include "server/runtime/metrics/shard_metrics.h"
 #include "server/runtime/metrics/traffic_history.h"
 #include "wire/base/process_singleton.h"
+#include "wire/base/stoppable_sleep.h"
 #include "wire/schema/api_key.h"
 
 namespace muir::server {
@@ -77,38 +78,26 @@ void add_to_history(const TrafficCounts& before, const TrafficCounts& now, std::
   process_singleton<TrafficHistory>().add(point, std::move(topics));
 }
 
+std::chrono::milliseconds rest_of_interval(const Clock& clock) {
+  constexpr std::int64_t kExtraMs = 20;  // Makes sure that the wall clock has reached the next interval.
+  return std::chrono::milliseconds(kIntervalMs - clock.wall_ms() % kIntervalMs + kExtraMs);
+}
+
 }  // namespace
 
 void TrafficRecorder::start() {
   process_singleton<TrafficHistory>().begin();
   try {
-    thread_ = std::thread([this] { record(); });
+    thread_ = std::jthread([this](const std::stop_token& stop) { record(stop); });
   } catch (const std::system_error& error) {
     log_warn("Failed to start the thread that records traffic for the console", field("why", error.what()));
   }
 }
 
-void TrafficRecorder::stop() {
-  {
-    const std::lock_guard lock(mutex_);
-    is_stopped_ = true;
-  }
-  stopped_.notify_all();
-  if (thread_.joinable()) thread_.join();
-}
-
-bool TrafficRecorder::wait_for_interval() {
-  // The extra time makes sure that the wall clock has reached the next interval.
-  constexpr std::int64_t kExtraMs = 20;
-  const std::chrono::milliseconds rest(kIntervalMs - sources_.services.clock.wall_ms() % kIntervalMs + kExtraMs);
-  std::unique_lock lock(mutex_);
-  return !stopped_.wait_for(lock, rest, [this] { return is_stopped_; });
-}
-
-void TrafficRecorder::record() {
+void TrafficRecorder::record(const std::stop_token& stop) {
   ::pthread_setname_np(::pthread_self(), "traffic");
   TrafficCounts before{.time = sources_.services.clock.now()};
-  while (wait_for_interval()) {
+  while (sleep_unless_stopped(rest_of_interval(sources_.services.clock), stop)) {
     TrafficCounts now = read_counts(sources_);
     add_to_history(before, now, sources_.services.clock.wall_ms() / kIntervalMs * kIntervalMs);
     before = std::move(now);

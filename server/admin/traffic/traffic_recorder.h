@@ -1,7 +1,5 @@
 #pragma once
 
-#include <condition_variable>
-#include <mutex>
 #include <thread>
 
 #include "server/admin/metrics/metric_sources.h"
@@ -13,22 +11,16 @@ namespace muir::server {
 class TrafficRecorder {
  public:
   explicit TrafficRecorder(MetricSources sources) : sources_(std::move(sources)) {}
-  ~TrafficRecorder() { stop(); }
 
   // The shards must run and count from start() until stop() has returned.
   void start();
-  void stop();
+  void stop() { thread_ = {}; }
 
  private:
-  void record();
-  // Blocks until the end of the current interval.  Returns false after stop().
-  bool wait_for_interval();
+  void record(const std::stop_token& stop);
 
   const MetricSources sources_;
-  std::mutex mutex_;
-  std::condition_variable stopped_;
-  bool is_stopped_ = false;
-  std::thread thread_;
+  std::jthread thread_;
 };
 
 }  // namespace muir::server

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "wire/base/read_file.h"
+#include "wire/base/stoppable_sleep.h"
 
 namespace muir::server {
 namespace {
@@ -108,16 +109,6 @@ operations::OperationResult<std::string> read_password(const std::string& file) 
   return password_in(read_line());
 }
 
-ProgressLine::~ProgressLine() {
-  if (!thread_.joinable()) return;
-  {
-    const std::scoped_lock lock(mutex_);
-    is_done_ = true;
-  }
-  done_.notify_one();
-  thread_.join();
-}
-
 void ProgressLine::set(std::string_view text) {
   const std::scoped_lock lock(mutex_);
   text_ = text;
@@ -129,7 +120,7 @@ void ProgressLine::set(std::string_view text) {
     print_notice("muir", text);
   }
   if (!thread_.joinable() && takes_escape_sequences(STDERR_FILENO))
-    thread_ = std::thread([this] { draw_until_done(); });
+    thread_ = std::jthread([this](const std::stop_token& stop) { draw_until_done(stop); });
 }
 
 void ProgressLine::print_above(std::string_view text) {
@@ -138,11 +129,11 @@ void ProgressLine::print_above(std::string_view text) {
   print_notice("muir", text);
 }
 
-void ProgressLine::draw_until_done() {
+void ProgressLine::draw_until_done(const std::stop_token& stop) {
   const auto start = std::chrono::steady_clock::now();
   bool is_drawn = false;
-  std::unique_lock lock(mutex_);
-  while (!done_.wait_for(lock, kProgressInterval, [this] { return is_done_; })) {
+  while (sleep_unless_stopped(kProgressInterval, stop)) {
+    const std::scoped_lock lock(mutex_);
     const auto elapsed = std::chrono::duration_cast<std::chrono::seconds>(std::chrono::steady_clock::now() - start);
     // Wrapping is off while the line is written, because only one row is erased.
     std::fputs(fmt::format("\r\x1b[K\x1b[?7l{} ({} s)\x1b[?7h", escape_controls(text_), elapsed.count()).c_str(),

@@ -1,7 +1,6 @@
 #pragma once
 
 #include <chrono>
-#include <condition_variable>
 #include <map>
 #include <mutex>
 #include <string>
@@ -25,23 +24,16 @@ operations::OperationResult<std::string> read_password(const std::string& file);
 // Without a terminal, only a text that ends with "; retrying" and lasts for a second is printed, once.
 class ProgressLine {
  public:
-  ProgressLine() = default;
-  ProgressLine(const ProgressLine&) = delete;
-  ProgressLine& operator=(const ProgressLine&) = delete;
-  ~ProgressLine();
-
   void set(std::string_view text);          // The first call starts the time.
   void print_above(std::string_view text);  // Prints a line that stays, also without a terminal.
 
  private:
-  void draw_until_done();
+  void draw_until_done(const std::stop_token& stop);
 
-  std::mutex mutex_;  // Guards the text and `is_done_`.
-  std::condition_variable done_;
+  std::mutex mutex_;  // Guards the text and the output.
   std::string text_;
   std::map<std::string, std::chrono::steady_clock::time_point> retries_;  // When each text is to be printed.
-  bool is_done_ = false;
-  std::thread thread_;
+  std::jthread thread_;                                                   // Last, because it uses the other members.
 };
 
 }  // namespace muir::server

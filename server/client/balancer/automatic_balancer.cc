@@ -1,7 +1,5 @@
 #include "server/client/balancer/automatic_balancer.h"
 
-#include <condition_variable>
-#include <mutex>
 #include <thread>
 
 #include <fmt/ranges.h>
@@ -14,6 +12,7 @@
 #include "server/config/key_table.h"
 #include "server/config/key_values.h"
 #include "server/runtime/log.h"
+#include "wire/base/stoppable_sleep.h"
 
 namespace muir::server::balancer {
 namespace {
@@ -58,21 +57,14 @@ class AutomaticBalancer::Worker {
         thread_([this] { run(); }) {}
 
   ~Worker() {
-    {
-      const std::lock_guard lock(mutex_);
-      is_stopping_ = true;
-    }
-    stop_requested_.notify_all();
+    stop_.request_stop();
     dialer_.interrupt();
     thread_.join();
   }
 
  private:
   // Returns false if the thread is to end.
-  bool pause(std::chrono::milliseconds time) {
-    std::unique_lock lock(mutex_);
-    return !stop_requested_.wait_for(lock, time, [this] { return is_stopping_; });
-  }
+  bool pause(std::chrono::milliseconds time) { return sleep_unless_stopped(time, stop_.get_token()); }
 
   void run() {
     while (pause(interval_)) {
@@ -120,10 +112,8 @@ class AutomaticBalancer::Worker {
   const std::chrono::milliseconds interval_;
   const std::string address_;
   const Dialer dialer_;
-  std::mutex mutex_;
-  std::condition_variable stop_requested_;
-  bool is_stopping_ = false;  // Guarded by mutex_.
-  std::thread thread_;        // Last, because it uses the other members.
+  std::stop_source stop_;
+  std::thread thread_;  // Last, because it uses the other members.
 };
 
 std::unique_ptr<AutomaticBalancer> AutomaticBalancer::start(const BrokerConfig& config, std::string address,

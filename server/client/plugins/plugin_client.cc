@@ -4,6 +4,8 @@
 
 #include <fmt/format.h>
 
+#include "wire/base/stoppable_sleep.h"
+
 namespace muir::server {
 
 ConfigResult<std::unique_ptr<PluginClient>> PluginClient::open(const PluginClientConfig& config) {
@@ -30,18 +32,11 @@ ConfigResult<> PluginClient::start(std::function<void()> work) {
 
 void PluginClient::stop() {
   if (!thread_.joinable()) return;
-  {
-    const std::lock_guard lock(mutex_);
-    is_stopping_ = true;
-    stop_requested_.notify_all();
-  }
+  stop_.request_stop();
   dialer_.interrupt();
   thread_.join();
 }
 
-bool PluginClient::pause(Instant::duration time) {
-  std::unique_lock lock(mutex_);
-  return !stop_requested_.wait_for(lock, time, [this] { return is_stopping_; });
-}
+bool PluginClient::pause(Instant::duration time) { return sleep_unless_stopped(time, stop_.get_token()); }
 
 }  // namespace muir::server

@@ -1,10 +1,9 @@
 #pragma once
 
 #include <chrono>
-#include <condition_variable>
 #include <functional>
 #include <memory>
-#include <mutex>
+#include <stop_token>
 #include <string>
 #include <thread>
 
@@ -34,7 +33,7 @@ class PluginClient {
 
   // Blocks for this time.  Returns false if `work` has to return.
   bool pause(Instant::duration time);
-  bool is_stopping() { return !pause({}); }
+  bool is_stopping() const { return stop_.stop_requested(); }
 
   const std::string& bootstrap_servers() const { return bootstrap_servers_; }
   const Dialer& dialer() const { return dialer_; }
@@ -43,9 +42,7 @@ class PluginClient {
   const std::string bootstrap_servers_;
   Pool pool_{0};  // With a pool, even one without threads, the dialer's look-ups of host names can be interrupted.
   const Dialer dialer_;
-  std::mutex mutex_;
-  std::condition_variable stop_requested_;
-  bool is_stopping_ = false;  // Guarded by mutex_.
+  std::stop_source stop_;
   std::thread thread_;
 };
 

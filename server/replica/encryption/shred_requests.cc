@@ -11,6 +11,7 @@
 #include "server/runtime/log.h"
 #include "storage/disk/posix_disk.h"
 #include "storage/log/log_directory.h"
+#include "wire/base/stoppable_sleep.h"
 
 namespace muir::server {
 namespace {
@@ -31,10 +32,7 @@ std::optional<std::string> read_tenant(const std::string& path) {
 
 void serve_until_stopped(const std::stop_token& stop, KeyRing& keys, const std::vector<std::string>& log_dirs) {
   std::map<std::string, fs::file_time_type> refused;  // By path.  Each request is tried once.
-  std::mutex mutex;
-  std::unique_lock lock(mutex);
-  std::condition_variable_any sleep;
-  while (!sleep.wait_for(lock, stop, kPollInterval, [&stop] { return stop.stop_requested(); })) {
+  while (sleep_unless_stopped(kPollInterval, stop)) {
     for (const std::string& dir : log_dirs) {
       const std::string path = request_in(dir);
       std::error_code error;
