@@ -82,8 +82,8 @@ muir_library(server/client/doctor DEPENDS wire/base server/config server/client/
              server/client/records)
 muir_library(server/client/plugins DEPENDS wire/base wire/schema server/runtime server/config server/client/connection)
 muir_library(server/client/records DEPENDS wire/base wire/codec wire/schema wire/record server/client/connection)
-muir_library(server/client/tiering DEPENDS wire/base wire/schema storage/tiering server/config server/client/connection
-             server/client/admin server/client/records)
+muir_library(server/client/tiering DEPENDS wire/base storage/tiering server/config server/client/connection
+             server/client/admin server/client/pages)
 muir_library(server/errors DEPENDS wire/base wire/codec wire/record storage/log server/runtime server/transport)
 muir_library(server/client/schemas DEPENDS wire/base wire/codec wire/schema wire/record server/runtime/http server/config
              server/client/connection PRIVATE_LINK Boost::url)

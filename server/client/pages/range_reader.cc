@@ -18,7 +18,7 @@ constexpr std::int8_t kOnlyCommitted = 1;
 constexpr std::size_t kFetchBytesMax = 2 << 20, kFetchPartitionsMax = 128;
 constexpr std::size_t kShareBytesMin = 16 << 10, kShareBytesMax = 1 << 20;  // For one partition in one response.
 constexpr std::int32_t kFetchWaitMs = 500;
-constexpr std::chrono::seconds kLeaderResponseMax{10}, kLeaderMoveMax{5};
+constexpr std::chrono::seconds kLeaderMoveMax{5};
 constexpr std::chrono::milliseconds kIdlePause{20};
 
 bool is_leader_moving(ErrorCode code) {
@@ -76,7 +76,7 @@ void RangeReader::follow_leaders() {
 
 ClientResult<ResponseFrame> RangeReader::exchange(const std::string& leader, MessagePair messages) {
   const auto broker = cluster_.broker(leader);
-  auto frame = broker ? (*broker)->exchange(messages, kLeaderResponseMax, messages.versions().max) : broker.error();
+  auto frame = broker ? (*broker)->exchange(messages, response_timeout_, messages.versions().max) : broker.error();
   if (!frame) unreachable_.emplace(leader, frame.error());
   return frame;
 }

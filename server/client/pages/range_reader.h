@@ -36,10 +36,12 @@ class RangeReader {
   using Visitor = std::function<Next(std::int32_t partition, const wire::RecordView& record)>;
 
   static constexpr std::size_t kBatchBytesMax = 32 << 20;  // After decompression.
+  static constexpr std::chrono::seconds kLeaderResponseMax{10};
 
   // `cluster` outlives the reader.
-  RangeReader(operations::ClusterConnection& cluster, std::string topic)
-      : cluster_(cluster), topic_(std::move(topic)) {}
+  RangeReader(operations::ClusterConnection& cluster, std::string topic,
+              std::chrono::milliseconds response_timeout = kLeaderResponseMax)
+      : cluster_(cluster), topic_(std::move(topic)), response_timeout_(response_timeout) {}
 
   // Finds the leaders.  Call it first.  Fails if the topic does not exist.
   operations::OperationResult<> look_up();
@@ -66,6 +68,7 @@ class RangeReader {
 
   operations::ClusterConnection& cluster_;
   std::string topic_;
+  std::chrono::milliseconds response_timeout_;
   Uuid topic_id_;
   std::map<std::int32_t, std::string> leaders_;     // The address is empty without a leader.
   std::map<std::string, ClientError> unreachable_;  // By address.

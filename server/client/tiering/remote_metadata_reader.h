@@ -1,11 +1,11 @@
 #pragma once
 
 #include <functional>
-#include <map>
+#include <optional>
 
 #include "server/client/connection/cluster_connection.h"
-#include "server/client/connection/cluster_layout.h"
 #include "server/client/connection/retry_timer.h"
+#include "server/client/pages/range_reader.h"
 #include "storage/tiering/remote_records.h"
 
 namespace muir::server::operations {
@@ -24,13 +24,10 @@ class RemoteMetadataReader {
   OperationResult<> read(std::int32_t partition, const RetryTimer& timer, const Visit& visit);
 
  private:
-  OperationResult<std::int64_t> offset_at(std::int32_t partition, std::int64_t timestamp);
-  OperationResult<> fetch(std::int32_t partition, const Visit& visit);
-
   ClusterConnection& cluster_;
   const std::string topic_{storage::kRemoteLogMetadataTopic};
-  ClusterLayout layout_;
-  std::map<std::int32_t, std::int64_t> positions_;
+  std::optional<RangeReader> reader_;
+  ByPartition positions_;
 };
 
 }  // namespace muir::server::operations
