@@ -119,7 +119,7 @@ muir_library(server/request DEPENDS wire/base wire/codec wire/schema wire/record
 muir_library(server/request/login/strimzi DEPENDS wire/base auth/sasl auth/claims auth/tls server/runtime
              server/runtime/http server/config)
 muir_library(server/request/authorizers DEPENDS wire/base wire/schema auth/acl auth/sasl auth/tls server/runtime
-             server/runtime/http server/config server/request)
+             server/runtime/http server/config server/request wire/codec)
 muir_library(server/request/login DEPENDS wire/base wire/codec wire/schema auth/acl auth/sasl server/runtime/metrics
              server/runtime server/runtime/http server/config server/metadata server/tenancy/tenant server/tenancy/audit
              server/tenancy/quota server/request server/request/login/strimzi)

@@ -8,6 +8,7 @@
 
 #include "auth/claims/claim_values.h"
 #include "auth/sasl/jwt.h"
+#include "wire/codec/json_members.h"
 
 namespace muir::auth {
 namespace {
@@ -15,19 +16,15 @@ namespace {
 namespace json = boost::json;
 using Texts = std::vector<std::string>;
 
-const json::value* member_of(const json::value& claims, std::string_view name) {
-  return claims.get_object().if_contains(name);
-}
-
 std::optional<std::string> member_text(const json::value& claims, std::string_view name) {
-  const json::value* const value = member_of(claims, name);
+  const json::value* const value = json_members::find(claims, name);
   return value == nullptr ? std::nullopt : std::optional(claim_text(*value));
 }
 
 // Returns 0 unless the claim is a time.
 std::int64_t member_time_ms(const json::value& claims, std::string_view name) {
   constexpr long double kSecondsMax = 9e15;  // In milliseconds it fits 64 bits.
-  const json::value* const value = member_of(claims, name);
+  const json::value* const value = json_members::find(claims, name);
   const long double seconds = value == nullptr ? 0 : claim_number(*value).value_or(0);
   return std::abs(seconds) < kSecondsMax ? static_cast<std::int64_t>(seconds) * 1000 : 0;
 }
@@ -102,7 +99,7 @@ std::optional<Texts> groups_of(const json::value& claims, const json::value* use
 }
 
 bool is_active(const json::value& response) {
-  const json::value* const active = member_of(response, "active");
+  const json::value* const active = json_members::find(response, "active");
   return active != nullptr && active->is_bool() && active->get_bool();
 }
 
@@ -115,7 +112,7 @@ ClaimVerdict judge(const json::value& claims, const json::value* user_info, std:
   if (now_ms > token.expires_at_ms) return std::string("the token has expired");
   if (rules.issuer && member_text(claims, "iss") != rules.issuer)
     return std::string("the token's iss is not oauth.valid.issuer.uri");
-  const Texts audiences = texts_of(member_of(claims, "aud"), ' ').value_or(Texts());
+  const Texts audiences = texts_of(json_members::find(claims, "aud"), ' ').value_or(Texts());
   if (rules.audience && std::ranges::count(audiences, *rules.audience) == 0)
     return std::string("the token's aud does not contain oauth.client.id");
   if (rules.custom_check && !satisfies(claims, *rules.custom_check))
@@ -134,7 +131,7 @@ ClaimVerdict judge(const json::value& claims, const json::value* user_info, std:
 }  // namespace
 
 ClaimVerdict judge_jwt_claims(const json::value& claims, const ClaimRules& rules, std::int64_t now_ms) {
-  const auto type = member_text(claims, member_of(claims, "typ") != nullptr ? "typ" : "token_type");
+  const auto type = member_text(claims, json_members::find(claims, "typ") != nullptr ? "typ" : "token_type");
   if (rules.needs_bearer_type && type != "Bearer")
     return std::string("the token's typ is not Bearer: see oauth.check.access.token.type");
   return judge(claims, nullptr, split_claim(member_text(claims, "scope").value_or(""), ' '), rules, now_ms);
@@ -149,7 +146,7 @@ ClaimVerdict judge_introspection(const json::value& response, const json::value*
   if (!is_active(response)) return std::string("the token is not active");
   if (rules.token_type && member_text(response, "token_type") != rules.token_type)
     return std::string("the token's token_type is not oauth.valid.token.type");
-  return judge(response, user_info, texts_of(member_of(response, "scope"), ' '), rules, now_ms);
+  return judge(response, user_info, texts_of(json_members::find(response, "scope"), ' '), rules, now_ms);
 }
 
 }  // namespace muir::auth

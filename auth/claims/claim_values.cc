@@ -3,20 +3,15 @@
 #include <charconv>
 #include <cstdint>
 
-#include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
 #include <fmt/format.h>
+
+#include "wire/codec/json_members.h"
 
 namespace muir::auth {
 namespace {
 
 namespace json = boost::json;
-
-// Returns null for invalid JSON.
-json::value parse_or_null(std::string_view text) {
-  boost::system::error_code error;
-  return json::parse(text, error);
-}
 
 // Consumes the escapes of the form \uXXXX at the beginning of `text`, which may be surrogate pairs.
 json::value take_unicode_escapes(std::string_view& text) {
@@ -25,13 +20,13 @@ json::value take_unicode_escapes(std::string_view& text) {
   while (size < text.size() && text.substr(size).starts_with("\\u")) size += kEscapeBytes;
   const std::string_view escapes = text.substr(0, size);
   text.remove_prefix(escapes.size());
-  return parse_or_null(fmt::format("\"{}\"", escapes));
+  return json_members::parse_or_null(fmt::format("\"{}\"", escapes));
 }
 
 }  // namespace
 
 std::optional<json::value> parse_claims(std::string_view text) {
-  json::value value = parse_or_null(text);
+  json::value value = json_members::parse_or_null(text);
   if (!value.is_object()) return std::nullopt;
   return value;
 }
@@ -55,7 +50,7 @@ std::optional<long double> claim_number(const json::value& value) {
   std::int64_t integer = 0;
   const auto read = std::from_chars(text.begin(), text.end(), integer);
   if (read.ec == std::errc() && read.ptr == text.end()) return static_cast<long double>(integer);
-  return claim_number(parse_or_null(text));
+  return claim_number(json_members::parse_or_null(text));
 }
 
 bool are_equal_claims(const json::value& left, const json::value& right) {

@@ -16,6 +16,7 @@
 #include <openssl/rsa.h>
 
 #include "wire/codec/base64.h"
+#include "wire/codec/json_members.h"
 
 namespace muir::auth {
 namespace {
@@ -71,12 +72,6 @@ const unsigned char* raw(ByteView bytes) { return reinterpret_cast<const unsigne
 
 Number number(ByteView bytes) { return Number(BN_bin2bn(raw(bytes), static_cast<int>(bytes.size()), nullptr)); }
 
-std::string_view key_member(const json::object& object, std::string_view name) {
-  const json::value* value = object.if_contains(name);
-  const json::string* text = value == nullptr ? nullptr : value->if_string();
-  return text == nullptr ? std::string_view() : std::string_view(*text);
-}
-
 std::shared_ptr<EVP_PKEY> public_key(const char* type, OSSL_PARAM_BLD* builder) {
   const Params params(OSSL_PARAM_BLD_to_param(builder));
   const Context context(EVP_PKEY_CTX_new_from_name(nullptr, type, nullptr));
@@ -96,8 +91,8 @@ OrReason<Key> known(Key key) {
 }
 
 OrReason<Key> rsa_key(const json::object& jwk) {
-  const OwnedBytes n_bytes = wire::from_base64url(key_member(jwk, "n")),
-                   e_bytes = wire::from_base64url(key_member(jwk, "e"));
+  const OwnedBytes n_bytes = wire::from_base64url(json_members::text(jwk, "n")),
+                   e_bytes = wire::from_base64url(json_members::text(jwk, "e"));
   if (n_bytes.empty() || e_bytes.empty()) return std::string("it has no `n` or no `e`");
   if (n_bytes.size() > kModulusBytesMax || e_bytes.size() > sizeof(std::uint64_t))
     return std::string("its `n` or `e` is too long");
@@ -124,13 +119,13 @@ bool append_coordinate(std::string_view text, std::size_t size, OwnedBytes& poin
 }
 
 OrReason<Key> ec_key(const json::object& jwk) {
-  const std::string_view name = key_member(jwk, "crv");
+  const std::string_view name = json_members::text(jwk, "crv");
   const auto curve = std::ranges::find(kAlgorithms, name, &Algorithm::curve_name);
   if (curve == kAlgorithms.end() || curve->kind != SignatureKind::ecdsa)
     return fmt::format("its curve is `crv`={}, not one of P-256, P-384 and P-521", name);
   OwnedBytes point{std::byte{POINT_CONVERSION_UNCOMPRESSED}};
-  if (!append_coordinate(key_member(jwk, "x"), curve->coordinate_bytes, point) ||
-      !append_coordinate(key_member(jwk, "y"), curve->coordinate_bytes, point))
+  if (!append_coordinate(json_members::text(jwk, "x"), curve->coordinate_bytes, point) ||
+      !append_coordinate(json_members::text(jwk, "y"), curve->coordinate_bytes, point))
     return std::string("its `x` or `y` is not a coordinate of its curve");
   const Builder builder(OSSL_PARAM_BLD_new());
   if (!builder) return std::string("out of memory");
@@ -141,10 +136,10 @@ OrReason<Key> ec_key(const json::object& jwk) {
 
 // An octet key pair (RFC 8037).
 OrReason<Key> okp_key(const json::object& jwk) {
-  const std::string_view curve = key_member(jwk, "crv");
+  const std::string_view curve = json_members::text(jwk, "crv");
   const int type = curve == "Ed25519" ? EVP_PKEY_ED25519 : curve == "Ed448" ? EVP_PKEY_ED448 : EVP_PKEY_NONE;
   if (type == EVP_PKEY_NONE) return fmt::format("its curve is `crv`={}, neither Ed25519 nor Ed448", curve);
-  const OwnedBytes x = wire::from_base64url(key_member(jwk, "x"));
+  const OwnedBytes x = wire::from_base64url(json_members::text(jwk, "x"));
   return known({EVP_PKEY_new_raw_public_key(type, nullptr, raw(x), x.size()), EVP_PKEY_free});
 }
 
@@ -152,20 +147,17 @@ OrReason<Key> okp_key(const json::object& jwk) {
 std::string reason_of_use(const json::object& jwk, JsonWebKeys::Use use) {
   if (use == JsonWebKeys::Use::ignored) return {};
   if (use == JsonWebKeys::Use::required && !jwk.contains("use")) return "it has no `use`";
-  if (jwk.contains("use") && key_member(jwk, "use") != "sig")
-    return fmt::format("it is not for signatures: `use`={}", key_member(jwk, "use"));
-  const json::value* operations = jwk.if_contains("key_ops");
-  if (operations == nullptr) return {};
-  const json::array* list = operations->if_array();
-  const bool verifies = list != nullptr && std::ranges::any_of(*list, [](const json::value& each) {
-                          return each.is_string() && each.get_string() == "verify";
-                        });
+  if (jwk.contains("use") && json_members::text(jwk, "use") != "sig")
+    return fmt::format("it is not for signatures: `use`={}", json_members::text(jwk, "use"));
+  if (!jwk.contains("key_ops")) return {};
+  const auto is_verify = [](const json::value& each) { return each.is_string() && each.get_string() == "verify"; };
+  const bool verifies = std::ranges::any_of(json_members::list(jwk, "key_ops"), is_verify);
   return verifies ? std::string() : std::string("it is not for signatures: `key_ops` has no `verify`");
 }
 
 OrReason<Key> parse_key(const json::object& jwk, JsonWebKeys::Use use) {
   if (std::string reason = reason_of_use(jwk, use); !reason.empty()) return reason;
-  const std::string_view type = key_member(jwk, "kty");
+  const std::string_view type = json_members::text(jwk, "kty");
   if (type == "RSA") return rsa_key(jwk);
   if (type == "EC") return ec_key(jwk);
   if (type == "OKP") return okp_key(jwk);
@@ -233,18 +225,17 @@ BasicResult<JsonWebKeys, std::string> JsonWebKeys::parse(std::string_view text, 
   boost::system::error_code error;
   const json::value root = json::parse(text, error);
   if (error) return std::string("it is not JSON");
-  const json::object* set = root.if_object();
-  const json::value* list = set == nullptr ? nullptr : set->if_contains("keys");
+  const json::value* list = json_members::find(root, "keys");
   const json::array* keys = list == nullptr ? nullptr : list->if_array();
   if (keys == nullptr) return std::string("it has no array `keys`");
   if (keys->size() > kKeysMax) return fmt::format("it has {} keys, more than {}", keys->size(), kKeysMax);
   JsonWebKeys parsed;
   for (const json::value& value : *keys) {
     const json::object* jwk = value.if_object();
-    std::string id(jwk == nullptr ? std::string_view() : key_member(*jwk, "kid"));
+    std::string id(jwk == nullptr ? std::string_view() : json_members::text(*jwk, "kid"));
     auto key = jwk == nullptr ? OrReason<Key>(std::string("it is not a JSON object")) : parse_key(*jwk, use);
     if (key)
-      parsed.keys_.emplace_back(std::move(*key), std::move(id), parse_jws_algorithm(key_member(*jwk, "alg")));
+      parsed.keys_.emplace_back(std::move(*key), std::move(id), parse_jws_algorithm(json_members::text(*jwk, "alg")));
     else
       parsed.ignored_.push_back({std::move(id), key.error()});
   }

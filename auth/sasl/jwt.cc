@@ -9,6 +9,7 @@
 #include <boost/json/value.hpp>
 
 #include "wire/codec/base64.h"
+#include "wire/codec/json_members.h"
 
 namespace muir::auth {
 namespace {
@@ -47,12 +48,6 @@ std::optional<json::object> header_of(std::string_view part) {
   return part.size() > kJwtHeaderBytesMax ? std::nullopt : object_of(part);
 }
 
-std::string_view text_of(const json::object& object, std::string_view name) {
-  const json::value* value = object.if_contains(name);
-  const json::string* text = value == nullptr ? nullptr : value->if_string();
-  return text == nullptr ? std::string_view() : std::string_view(*text);
-}
-
 // Seconds since 1970, perhaps with a fraction, in milliseconds.
 std::optional<std::int64_t> time_of(const json::object& claims, std::string_view name) {
   const json::value* value = claims.if_contains(name);
@@ -67,14 +62,14 @@ std::optional<std::int64_t> time_of(const json::object& claims, std::string_view
 std::optional<JwsAlgorithm> algorithm_of(const Jws& jws, const json::object& header) {
   // An extension that one must understand (RFC 7515, section 4.1.11), and we know none.
   if (header.contains("crit") || jws.signature.size() > kSignatureTextMax) return std::nullopt;
-  return parse_jws_algorithm(text_of(header, "alg"));
+  return parse_jws_algorithm(json_members::text(header, "alg"));
 }
 
 bool is_signed(const Jws& jws, const json::object& header, const JsonWebKeys& keys) {
   const auto algorithm = algorithm_of(jws, header);
   if (!algorithm) return false;
   const OwnedBytes signature = wire::from_base64url(jws.signature);
-  for (const JsonWebKey* key : keys.candidates(text_of(header, "kid"), *algorithm))
+  for (const JsonWebKey* key : keys.candidates(json_members::text(header, "kid"), *algorithm))
     if (key->verifies(*algorithm, as_bytes(jws.signed_text), signature)) return true;
   return false;
 }
@@ -117,12 +112,13 @@ OrReason<JwtClaims> check_claims(const json::object& claims, const JwtRules& rul
   if (now_ms - skew_ms >= *expires) return std::string("the token has expired");
   if (claims.contains("nbf") && (!begins || now_ms + skew_ms < *begins))
     return std::string("the token is not valid yet");
-  if (rules.issuer && text_of(claims, "iss") != *rules.issuer) return std::string("the token is from another issuer");
+  if (rules.issuer && json_members::text(claims, "iss") != *rules.issuer)
+    return std::string("the token is from another issuer");
   if (!is_for_us(claims, rules)) return std::string("the token is for another audience");
   if (rules.expected_claim && !has_claim(claims, rules.expected_claim->first, rules.expected_claim->second))
     return std::string("the token lacks the expected claim");
   if (!has_valid_scope(claims, rules)) return std::string("the token's scope cannot be read");
-  const std::string_view subject = trim_claim(text_of(claims, rules.subject_claim));
+  const std::string_view subject = trim_claim(json_members::text(claims, rules.subject_claim));
   if (subject.empty()) return std::string("the token has no subject");
   return JwtClaims{*expires, std::string(subject)};
 }
@@ -159,7 +155,7 @@ std::string_view trim_claim(std::string_view text) {
 
 std::string jwt_key_id(std::string_view token) {
   const auto header = header_of(token.substr(0, token.find('.')));
-  return header ? std::string(text_of(*header, "kid")) : std::string();
+  return header ? std::string(json_members::text(*header, "kid")) : std::string();
 }
 
 }  // namespace muir::auth

@@ -6,7 +6,7 @@
 #include <fmt/format.h>
 
 #include "server/client/schemas/avro_payload.h"
-#include "server/client/schemas/json_members.h"
+#include "wire/codec/json_members.h"
 
 namespace muir::server {
 namespace {
@@ -18,7 +18,7 @@ constexpr std::string_view kAvroKinds[] = {"null",   "boolean", "int",  "long", 
 void read_logical_type(const boost::json::value& schema, AvroType& type) {
   const std::string_view name = json_members::text(schema, "logicalType");
   type.is_date = name == "date";
-  if (name == "decimal") type.scale = json_members::integer(schema, "scale");
+  if (name == "decimal") type.scale = json_members::integer(schema, "scale").value_or(0);
   if (name == "timestamp-millis") type.ticks_per_second = 1'000;
   if (name == "timestamp-micros") type.ticks_per_second = 1'000'000;
   if (name == "timestamp-nanos") type.ticks_per_second = 1'000'000'000;
@@ -74,7 +74,7 @@ AvroSchema::Parsed AvroSchema::parse_named(const boost::json::value& schema, Avr
   const std::string name = avro_full_name(json_members::text(schema, "name"), space);
   if (name.size() > kSchemaNameBytesMax) return client_error("the name of a type is too long");
   named_[name] = &type;
-  type.size = static_cast<std::size_t>(json_members::integer(schema, "size"));
+  type.size = static_cast<std::size_t>(json_members::integer(schema, "size").value_or(0));
   if (type.kind != AvroType::Kind::record) {
     for (const auto& symbol : json_members::list(schema, "symbols")) {
       if (!symbol.is_string()) return client_error(fmt::format("a symbol of {} is not a string", name));

@@ -5,13 +5,12 @@
 #include <set>
 #include <utility>
 
-#include <boost/json/parse.hpp>
 #include <boost/url/encode.hpp>
 #include <boost/url/rfc/unreserved_chars.hpp>
 #include <fmt/format.h>
 
-#include "server/client/schemas/json_members.h"
 #include "server/runtime/http/url_fetch.h"
+#include "wire/codec/json_members.h"
 
 namespace muir::server {
 namespace {
@@ -39,7 +38,8 @@ class SchemaDownload {
   ClientResult<boost::json::value> get(const std::string& path) {
     const auto response = call_url(url_ + path, call_);
     // One large schema must not stop the requests for the others.
-    if (!response && response.error().starts_with("the document is larger")) return client_error(response.error());
+    if (!response && response.error().starts_with("the document is larger"))
+      return client_error(response.error());
     is_outage_ = !response || response->status > 500 || response->status == 429;
     if (!response) return client_error("the request to the registry failed: " + response.error());
     if (response->status == 404)
@@ -52,8 +52,7 @@ class SchemaDownload {
       return client_error(fmt::format("the registry responded with status {}", response->status));
     bytes_ += response->body.size();
     if (bytes_ > call_.response_bytes_max) return client_error("it is too large with its references");
-    boost::system::error_code error;
-    boost::json::value body = boost::json::parse(response->body, error);
+    boost::json::value body = json_members::parse_or_null(response->body);
     if (json_members::text(body, "schema").empty())
       return client_error("the response has no schema: check the URL of the registry");
     return body;
@@ -70,8 +69,8 @@ class SchemaDownload {
       if (type_ == "JSON") break;
       const std::string subject =
           boost::urls::encode(json_members::text(reference, "subject"), boost::urls::unreserved_chars);
-      auto added = add(
-          fmt::format("/subjects/{}/versions/{}?deleted=true", subject, json_members::integer(reference, "version")));
+      auto added = add(fmt::format("/subjects/{}/versions/{}?deleted=true", subject,
+                                   json_members::integer(reference, "version").value_or(0)));
       if (!added) return added;
     }
     texts_.emplace_back(json_members::text(*body, "schema"));

@@ -1,11 +1,10 @@
 #include "server/kraft/quorum/quorum_state_file.h"
 
-#include <limits>
-
 #include <boost/json.hpp>
 
 #include "server/errors/quorum_errc.h"
 #include "storage/disk/atomic_file.h"
+#include "wire/codec/json_members.h"
 
 namespace muir::server {
 namespace {
@@ -15,18 +14,9 @@ namespace json = boost::json;
 constexpr std::string_view kQuorumStateFileName = "/quorum-state";
 constexpr std::int32_t kNone = -1;  // No leader, no vote.
 
-template <class Int>
-std::optional<Int> integer_member(const json::object& object, std::string_view key) {
-  const json::value* value = object.if_contains(key);
-  if (value == nullptr || !value->is_int64()) return std::nullopt;
-  const std::int64_t number = value->get_int64();
-  if (number < std::numeric_limits<Int>::min() || std::numeric_limits<Int>::max() < number) return std::nullopt;
-  return static_cast<Int>(number);
-}
-
 // Absent in version 0, and then not known.
-Result<Uuid> voted_directory(const json::object& object, std::int16_t version) {
-  const json::value* value = object.if_contains("votedDirectoryId");
+Result<Uuid> voted_directory(const json::value& object, std::int16_t version) {
+  const json::value* value = json_members::find(object, "votedDirectoryId");
   if (value == nullptr && version == 0) return Uuid{};
   if (value == nullptr || !value->is_string()) return QuorumErrc::malformed_quorum_state;
   const auto id = Uuid::parse(value->get_string());
@@ -38,19 +28,14 @@ Result<Uuid> voted_directory(const json::object& object, std::int16_t version) {
 
 Result<storage::ElectionState> parse_quorum_state(std::string_view text) {
   // Kafka reads the first line only.
-  text = text.substr(0, text.find('\n'));
-  boost::system::error_code error;
-  const json::value root = json::parse(text, error);
-  if (error.failed() || !root.is_object()) return QuorumErrc::malformed_quorum_state;
-  const json::object& object = root.get_object();
-
-  const auto version = integer_member<std::int16_t>(object, "data_version");
+  const json::value object = json_members::parse_or_null(text.substr(0, text.find('\n')));
+  const auto version = json_members::integer<std::int16_t>(object, "data_version");
   if (!version) return QuorumErrc::malformed_quorum_state;
   if (*version < 0 || 1 < *version) return QuorumErrc::unsupported_quorum_state;
 
-  const auto leader = integer_member<std::int32_t>(object, "leaderId");
-  const auto epoch = integer_member<std::int32_t>(object, "leaderEpoch");
-  const auto voted = integer_member<std::int32_t>(object, "votedId");
+  const auto leader = json_members::integer<std::int32_t>(object, "leaderId");
+  const auto epoch = json_members::integer<std::int32_t>(object, "leaderEpoch");
+  const auto voted = json_members::integer<std::int32_t>(object, "votedId");
   const auto directory = voted_directory(object, *version);
   if (!leader || !epoch || !voted || !directory) return QuorumErrc::malformed_quorum_state;
   if (*epoch < 0 || *leader < kNone || *voted < kNone) return QuorumErrc::malformed_quorum_state;

@@ -1,7 +1,8 @@
 #include "server/request/authorizers/forwarded_token.h"
 
-#include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
+
+#include "wire/codec/json_members.h"
 
 namespace muir::server {
 
@@ -18,15 +19,13 @@ std::string encode_forwarded_token(const auth::AccessToken& token, std::string_v
 std::shared_ptr<const auth::AccessToken> decode_forwarded_token(std::string_view text) {
   constexpr std::size_t kBytesMax = 2 << 20;
   if (text.size() > kBytesMax) return nullptr;
-  boost::system::error_code error;
-  const boost::json::value fields = boost::json::parse(text, error);
-  if (error || !fields.is_object()) return nullptr;
-  const boost::json::value* const value = fields.get_object().if_contains("t");
-  const boost::json::value* const expiry = fields.get_object().if_contains("e");
-  if (value == nullptr || !value->is_string() || expiry == nullptr || !expiry->is_int64()) return nullptr;
+  const boost::json::value fields = json_members::parse_or_null(text);
+  const boost::json::value* const value = json_members::find(fields, "t");
+  const auto expiry = json_members::integer(fields, "e");
+  if (value == nullptr || !value->is_string() || !expiry) return nullptr;
   auto token = std::make_shared<auth::AccessToken>();
   token->text = std::string_view(value->get_string());
-  token->expires_at_ms = expiry->get_int64();
+  token->expires_at_ms = *expiry;
   return token;
 }
 

@@ -2,9 +2,8 @@
 
 #include <algorithm>
 
-#include <boost/json/parse.hpp>
-
 #include "server/config/config_text.h"
+#include "wire/codec/json_members.h"
 
 namespace muir::server {
 namespace {
@@ -49,15 +48,12 @@ std::optional<std::int32_t> granted_operations(const boost::json::value* scopes)
 
 std::optional<KeycloakGrants> KeycloakGrants::parse(std::string_view body, std::string_view cluster) {
   constexpr std::size_t kQuotedBytesMax = 200;
-  boost::system::error_code error;
-  const boost::json::value document = boost::json::parse(body, error);
-  if (error || !document.is_array()) return std::nullopt;
+  const boost::json::value document = json_members::parse_or_null(body);
+  if (!document.is_array()) return std::nullopt;
   KeycloakGrants grants;
   for (const boost::json::value& permission : document.get_array()) {
-    const boost::json::value* const given =
-        permission.is_object() ? permission.get_object().if_contains("rsname") : nullptr;
-    const std::string_view name = given != nullptr && given->is_string() ? std::string_view(given->get_string()) : "";
-    if (name.empty() || !grants.add(name, granted_operations(permission.get_object().if_contains("scopes")), cluster)) {
+    const std::string_view name = json_members::text(permission, "rsname");
+    if (name.empty() || !grants.add(name, granted_operations(json_members::find(permission, "scopes")), cluster)) {
       grants.invalid_name_ = name.substr(0, kQuotedBytesMax);
       break;
     }

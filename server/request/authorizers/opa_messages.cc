@@ -6,6 +6,7 @@
 
 #include "server/config/config_text.h"
 #include "server/request/request_context.h"
+#include "wire/codec/json_members.h"
 #include "wire/schema/registry.h"
 
 namespace muir::server {
@@ -47,7 +48,7 @@ std::optional<bool> opa_result(std::string_view body) {
   boost::system::error_code error;
   const json::value document = json::parse(body, error);
   if (error) return std::nullopt;
-  const json::value* const result = document.is_object() ? document.get_object().if_contains("result") : nullptr;
+  const json::value* const result = json_members::find(document, "result");
   if (result == nullptr) return false;
   // The plug-in also converts these two types.
   if (result->is_string()) return trim(result->get_string()) == "true";

@@ -6,12 +6,12 @@
 #include <cmath>
 #include <utility>
 
-#include <boost/json/parse.hpp>
 #include <boost/json/value.hpp>
 #include <fmt/format.h>
 
 #include "server/config/config_text.h"
 #include "wire/codec/base64.h"
+#include "wire/codec/json_members.h"
 
 namespace muir::server {
 namespace {
@@ -21,23 +21,11 @@ namespace json = boost::json;
 constexpr double kLifetimeSecondsMax = 365.0 * 24 * 3600;
 constexpr std::size_t kErrorCodeBytesMax = 64;
 
-// Returns an empty object for any text that is no JSON object.
-json::object object_in(std::string_view text) {
-  boost::system::error_code error;
-  json::value value = json::parse(text, error);
-  return !error && value.is_object() ? std::move(value.get_object()) : json::object();
-}
-
-std::string_view text_field(const json::object& object, std::string_view name) {
-  const json::value* value = object.if_contains(name);
-  return value != nullptr && value->is_string() ? std::string_view(value->get_string()) : std::string_view();
-}
-
 // Some issuers send numbers as text.
-std::optional<double> number_field(const json::object& object, std::string_view name) {
-  const json::value* value = object.if_contains(name);
+std::optional<double> number_field(const json::value& object, std::string_view name) {
+  const json::value* value = json_members::find(object, name);
   if (value != nullptr && value->is_number()) return value->to_number<double>();
-  const std::string_view text = text_field(object, name);
+  const std::string_view text = json_members::text(object, name);
   std::int64_t number = 0;
   if (std::from_chars(text.data(), text.data() + text.size(), number).ec != std::errc{}) return std::nullopt;
   return static_cast<double>(number);
@@ -53,7 +41,7 @@ std::optional<std::chrono::seconds> lifetime_of_jwt(std::string_view token, std:
   const auto last = token.rfind('.');
   if (first == last) return std::nullopt;
   const OwnedBytes claims = wire::from_base64url(token.substr(first + 1, last - first - 1));
-  const auto expiry = number_field(object_in(as_text(claims)), "exp");
+  const auto expiry = number_field(json_members::parse_or_null(as_text(claims)), "exp");
   if (!expiry) return std::nullopt;
   return as_lifetime(*expiry - (static_cast<double>(now_ms) / 1000));
 }
@@ -75,15 +63,15 @@ TokenResult parse_bearer_token(std::string_view text, std::int64_t now_ms) {
 }
 
 TokenResult parse_token_response(unsigned status, std::string_view body, std::int64_t now_ms) {
-  const json::object response = object_in(body);
+  const json::value response = json_members::parse_or_null(body);
   if (status != 200 && status != 201) {
     // Only the code is shown: a description can repeat the secret.
-    const std::string_view code = text_field(response, "error").substr(0, kErrorCodeBytesMax);
+    const std::string_view code = json_members::text(response, "error").substr(0, kErrorCodeBytesMax);
     const bool is_shown = !code.empty() && std::ranges::all_of(code, is_token_character);
     return fmt::format("the issuer responded with status {}{}", status, is_shown ? fmt::format(" ({})", code) : "");
   }
-  std::string_view text = text_field(response, "access_token");
-  if (text.empty()) text = text_field(response, "id_token");
+  std::string_view text = json_members::text(response, "access_token");
+  if (text.empty()) text = json_members::text(response, "id_token");
   if (text.empty()) return std::string("the response of the issuer has no access_token");
   auto token = parse_bearer_token(text, now_ms);
   const auto expires_in = number_field(response, "expires_in");
