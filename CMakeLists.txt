@@ -22,6 +22,7 @@ enable_testing()
 muir_library(wire/base)
 muir_library(wire/codec DEPENDS wire/base LINK Boost::json)
 muir_messages(wire/schema DEPENDS wire/base wire/codec)
+muir_library(wire/http DEPENDS wire/base)
 muir_library(wire/record DEPENDS wire/base LINK ZLIB::ZLIB PkgConfig::LZ4 PkgConfig::SNAPPY PkgConfig::ZSTD)
 
 muir_library(storage/disk DEPENDS wire/base)
@@ -34,7 +35,7 @@ muir_library(storage/replication DEPENDS wire/base)
 muir_library(storage/raft DEPENDS wire/base)
 muir_library(storage/tiering DEPENDS wire/base wire/codec wire/schema wire/record storage/log)
 muir_library(storage/stores DEPENDS wire/base)
-muir_library(storage/stores/cloud DEPENDS wire/base wire/codec storage/stores PRIVATE_LINK OpenSSL::Crypto
+muir_library(storage/stores/cloud DEPENDS wire/base wire/codec wire/http storage/stores PRIVATE_LINK OpenSSL::Crypto
              PkgConfig::PUGIXML)
 muir_library(storage/objects DEPENDS wire/base wire/codec wire/record storage/disk storage/encryption storage/log
              storage/stores storage/tiering PRIVATE_LINK OpenSSL::Crypto)
@@ -49,7 +50,7 @@ muir_library(auth/tls DEPENDS wire/base wire/codec auth/acl auth/principal LINK 
 # Floor 2
 muir_library(server/runtime/metrics DEPENDS wire/base wire/codec)
 muir_library(server/runtime DEPENDS wire/base server/runtime/metrics LINK spdlog::spdlog OpenSSL::SSL)
-muir_library(server/runtime/http DEPENDS wire/base wire/codec server/runtime PRIVATE_LINK Boost::url)
+muir_library(server/runtime/http DEPENDS wire/base wire/codec wire/http PRIVATE_LINK Boost::url OpenSSL::SSL)
 
 # Floor 3
 muir_library(server/config/documentation)
@@ -119,7 +120,7 @@ muir_library(server/request DEPENDS wire/base wire/codec wire/schema wire/record
 muir_library(server/request/login/strimzi DEPENDS wire/base auth/sasl auth/claims auth/tls server/runtime
              server/runtime/http server/config)
 muir_library(server/request/authorizers DEPENDS wire/base wire/schema auth/acl auth/sasl auth/tls server/runtime
-             server/runtime/http server/config server/request wire/codec)
+             server/runtime/http server/config server/request wire/codec wire/http)
 muir_library(server/request/login DEPENDS wire/base wire/codec wire/schema auth/acl auth/sasl server/runtime/metrics
              server/runtime server/runtime/http server/config server/metadata server/tenancy/tenant server/tenancy/audit
              server/tenancy/quota server/request server/request/login/strimzi)
@@ -297,14 +298,13 @@ muir_runs_rarely(server/config server/config/container server/config/documentati
                  server/admin/traffic
                  server/client/plugins server/admin/cruise_control server/process/plugins auth/claims
                  server/request/login/strimzi server/transport/tokens)
-muir_runs_rarely(server/broker/tiering storage/stores/cloud server/config/tiering)
+muir_runs_rarely(server/broker/tiering storage/stores/cloud server/config/tiering wire/http)
 muir_runs_rarely(server/broker/links/import)
 muir_runs_rarely(server/broker/links/driver server/proxy/links server/broker/links)
 muir_runs_rarely(server/client/tiering server/cli/tiered server/client/links server/cli/links)
 muir_runs_rarely(server/broker/links/source server/broker/links/mirror)
 # Beast, Asio and CLI11 need much memory.
-muir_compiled_alone(server/admin/http/http_parsing.cc server/cli/command_line/command_line.cc
-                    server/runtime/http/http_connection.cc server/runtime/http/http_exchange.cc)
+muir_compiled_alone(server/admin/http/http_parsing.cc server/cli/command_line/command_line.cc)
 # These define macros for the headers that they include.
 muir_compiled_alone(server/coordinator/group/topics_hash.cc server/net/idle_connection_test.cc
                     wire/base/frame_pool_test.cc wire/record/xxhash32.cc)

@@ -30,7 +30,7 @@ pkg_check_modules(ZSTD REQUIRED IMPORTED_TARGET libzstd)
 pkg_check_modules(RE2 REQUIRED IMPORTED_TARGET re2)
 add_library(RE2 ALIAS PkgConfig::RE2)
 pkg_check_modules(PUGIXML REQUIRED IMPORTED_TARGET pugixml)
-find_path(CURL_HEADERS curl/curl.h REQUIRED)  # The library is loaded when a store needs it.
+find_path(CURL_HEADERS curl/curl.h REQUIRED)  # The library is loaded at its first use.
 pkg_check_modules(SASL2 REQUIRED IMPORTED_TARGET libsasl2)
 # CMake 3.25 reads -isystem from its cache in another way than from pkg-config, which would compile auth/sasl twice.
 unset(__pkg_config_checked_KERBEROS CACHE)

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "storage/stores/cancellation.h"
 #include "wire/base/clock.h"
+#include "wire/base/stoppable_sleep.h"
 
 namespace muir::storage {
 namespace {
@@ -16,7 +16,8 @@ class RateLimitedStore final : public ObjectStore {
   StoreResult<std::uint64_t> put(const std::string& name, const Source& source) override {
     return store_->put(name, [&]() -> StoreResult<ByteView> {
       auto piece = source();
-      if (!piece || piece->empty() || cancellation_.sleep_until(reserve(piece->size()))) return piece;
+      if (!piece || piece->empty() || sleep_unless_stopped(reserve(piece->size()), cancellation_.get_token()))
+        return piece;
       return StoreError{StoreError::Kind::unavailable, "the store is closed"};
     });
   }
@@ -31,23 +32,23 @@ class RateLimitedStore final : public ObjectStore {
     return store_->list(prefix, visit);
   }
   void cancel() override {
-    cancellation_.cancel();
+    cancellation_.request_stop();
     store_->cancel();
   }
   bool is_local() const override { return store_->is_local(); }
 
  private:
-  // Returns when the bytes may be sent.
-  Instant reserve(std::uint64_t bytes) {
+  // Returns the time until the bytes may be sent.
+  Instant::duration reserve(std::uint64_t bytes) {
     const std::lock_guard lock(mutex_);
     reserved_until_ = std::max(reserved_until_, system_clock().now() - std::chrono::seconds(1)) +
                       std::chrono::microseconds(bytes * 1'000'000 / bytes_per_second_);
-    return reserved_until_;
+    return reserved_until_ - system_clock().now();
   }
 
   const std::shared_ptr<ObjectStore> store_;
   const std::uint64_t bytes_per_second_;
-  StoreCancellation cancellation_;
+  std::stop_source cancellation_;
   std::mutex mutex_;
   Instant reserved_until_;
 };

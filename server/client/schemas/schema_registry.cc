@@ -38,10 +38,10 @@ class SchemaDownload {
   ClientResult<boost::json::value> get(const std::string& path) {
     const auto response = call_url(url_ + path, call_);
     // One large schema must not stop the requests for the others.
-    if (!response && response.error().starts_with("the document is larger"))
-      return client_error(response.error());
+    if (!response && response.error().kind == HttpCallError::Kind::too_large)
+      return client_error(response.error().message);
     is_outage_ = !response || response->status > 500 || response->status == 429;
-    if (!response) return client_error("the request to the registry failed: " + response.error());
+    if (!response) return client_error("the request to the registry failed: " + response.error().message);
     if (response->status == 404)
       return client_error(paths_.size() == 1 ? "the registry does not have it"
                                              : "the registry lacks one of its references");

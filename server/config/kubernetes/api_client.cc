@@ -57,12 +57,13 @@ BasicResult<HttpCall, std::string> authenticated_call() {
   return HttpCall{.deadline = Time::now() + std::chrono::milliseconds(*timeout_ms),
                   .response_bytes_max = kResponseBytesMax,
                   .headers = fmt::format("Authorization: Bearer {}\r\n", *token),
-                  .ca_file = variable_or("KUBERNETES_CERTS_CA_FILE", account_file("ca.crt"))};
+                  .ca_file = variable_or("KUBERNETES_CERTS_CA_FILE", account_file("ca.crt")),
+                  .bypasses_proxy = true};
 }
 
 // The network of a new pod may begin to work later than its process.  Attempts begin only in the first half of the
 // time, so that the error is that of a complete attempt.
-BasicResult<HttpCallResponse, std::string> call_with_retries(const std::string& url, const HttpCall& call) {
+HttpCallResult call_with_retries(const std::string& url, const HttpCall& call) {
   const auto last_attempt = call.deadline - (call.deadline - Time::now()) / 2;
   for (auto pause = kFirstRetryPause;; pause *= 2) {
     auto response = call_url(url, call);
@@ -72,7 +73,7 @@ BasicResult<HttpCallResponse, std::string> call_with_retries(const std::string& 
   }
 }
 
-std::string explain_status(unsigned status) {
+std::string explain_status(int status) {
   if (status == 401) return "the API server rejects the token of the service account (status 401)";
   if (status == 403) return "the service account needs a Role with the verb `get` for it (status 403)";
   if (status == 404) return "it does not exist (status 404)";
@@ -95,7 +96,7 @@ DataResult request_resource(ResourceKind kind, const std::string& path) {
   const std::string_view plural = kind == ResourceKind::secret ? "secrets" : "configmaps";
   const auto response =
       call_with_retries(fmt::format("{}/api/v1/namespaces/{}/{}/{}", server, *space, plural, name), *call);
-  if (!response) return response.error();
+  if (!response) return response.error().message;
   if (response->status != 200) return explain_status(response->status);
   return parse_resource(kind, response->body);
 }

@@ -57,28 +57,29 @@ TransitResult<storage::TenantKeyPtr> TransitClient::decrypt(const std::string& t
 }
 
 TransitResult<TransitResponse> TransitClient::call(std::string_view operation, const std::string& tenant,
-                                                   std::string body, const std::stop_token& stop) {
+                                                   const std::string& body, const std::stop_token& stop) {
   const std::string url = fmt::format("{}/{}/{}{}", settings_.url, operation, settings_.key_prefix, tenant);
   TransitResult<TransitResponse> response = transit_failure("the server does not respond to other requests");
-  if (++calls_ <= kCallsToSilentServerMax || !is_silent_) response = post(url, std::move(body), stop);
+  if (++calls_ <= kCallsToSilentServerMax || !is_silent_) response = post(url, body, stop);
   --calls_;
   if (response) return response;
   return TransitError{response.error().kind, fmt::format("{}: {}", url, response.error().message)};
 }
 
-TransitResult<TransitResponse> TransitClient::post(const std::string& url, std::string body,
+TransitResult<TransitResponse> TransitClient::post(const std::string& url, const std::string& body,
                                                    const std::stop_token& stop) {
   const auto token = read_token(settings_);
   if (!token) return token.error();
   const HttpCall request{.deadline = std::chrono::steady_clock::now() + settings_.timeout,
                          .response_bytes_max = kResponseBytesMax,
                          .headers = fmt::format("X-Vault-Token: {}\r\nX-Vault-Request: true\r\n", *token),
-                         .json_body = std::move(body),
-                         .ca_file = settings_.ca_file,
-                         .stop = stop};
+                         .content_type = kJsonContent,
+                         .body = as_bytes(body),
+                         .stop = stop,
+                         .ca_file = settings_.ca_file};
   const auto response = call_url(url, request);
   is_silent_ = !response && std::chrono::steady_clock::now() >= request.deadline;
-  if (!response) return transit_failure(response.error());
+  if (!response) return transit_failure(response.error().message);
   return parse_transit_response(response->status, response->body);
 }
 

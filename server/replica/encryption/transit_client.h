@@ -31,9 +31,9 @@ class TransitClient {
                                                const std::stop_token& stop);
 
  private:
-  TransitResult<TransitResponse> call(std::string_view operation, const std::string& tenant, std::string body,
+  TransitResult<TransitResponse> call(std::string_view operation, const std::string& tenant, const std::string& body,
                                       const std::stop_token& stop);
-  TransitResult<TransitResponse> post(const std::string& url, std::string body, const std::stop_token& stop);
+  TransitResult<TransitResponse> post(const std::string& url, const std::string& body, const std::stop_token& stop);
 
   const TransitSettings settings_;
   std::atomic<int> calls_{0};

@@ -7,7 +7,7 @@
 #include <string>
 
 #include "server/config/config_error.h"
-#include "server/runtime/http/http_call.h"
+#include "wire/http/http_call.h"
 
 namespace muir::server {
 

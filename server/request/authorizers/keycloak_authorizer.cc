@@ -16,8 +16,8 @@ namespace muir::server {
 namespace {
 
 constexpr std::size_t kGrantsResponseBytesMax = 4 << 20;
-constexpr unsigned kTokenIsRejected = 401;
-constexpr unsigned kNothingIsGranted = 403;
+constexpr int kTokenIsRejected = 401;
+constexpr int kNothingIsGranted = 403;
 
 // The grants decide every action, so there is nothing more to load.
 struct KeycloakVerdicts final : Verdicts {
@@ -92,7 +92,7 @@ class KeycloakAuthorizer final : public RemoteAuthorizer {
  private:
   struct Fetched {
     GrantsCache::Versioned known{};
-    std::optional<unsigned> error_status{};
+    std::optional<int> error_status{};
   };
 
   bool refreshes() const { return settings_.refresh_period.count() > 0; }
@@ -118,7 +118,7 @@ class KeycloakAuthorizer final : public RemoteAuthorizer {
   Fetched fetch_once(const std::string& user, const GrantsCache::TokenPtr& token) {
     const auto response = post(token->text);
     if (!response) {
-      log_failure(response.error());
+      log_failure(response.error().message);
       return {};
     }
     if (response->status == kNothingIsGranted) return {cache_.put(user, token, {})};
@@ -136,17 +136,19 @@ class KeycloakAuthorizer final : public RemoteAuthorizer {
     return {cache_.put(user, token, std::move(*grants))};
   }
 
-  BasicResult<HttpCallResponse, std::string> post(const std::string& token) const {
+  HttpCallResult post(const std::string& token) const {
     if (!std::ranges::all_of(token, [](char c) { return c > ' ' && c <= '~'; }))
-      return std::string("the client's token has characters that an HTTP header cannot have");
+      return HttpCallError{"the client's token has characters that an HTTP header cannot have"};
     HttpCall call = settings_.call;
     call.deadline = std::chrono::steady_clock::now() + call.connect_timeout + call.read_timeout;
     call.response_bytes_max = kGrantsResponseBytesMax;
     call.stop = calls_.stop_token();
     call.headers += fmt::format("Authorization: Bearer {}\r\n", token);
-    call.form_body = form_encoded({{"audience", settings_.client_id},
-                                   {"grant_type", "urn:ietf:params:oauth:grant-type:uma-ticket"},
-                                   {"response_mode", "permissions"}});
+    const std::string form = form_encoded({{"audience", settings_.client_id},
+                                           {"grant_type", "urn:ietf:params:oauth:grant-type:uma-ticket"},
+                                           {"response_mode", "permissions"}});
+    call.content_type = kFormContent;
+    call.body = as_bytes(form);
     return call_url(settings_.token_endpoint, call);
   }
 

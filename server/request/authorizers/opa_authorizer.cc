@@ -62,7 +62,7 @@ class OpaAuthorizer final : public RemoteAuthorizer {
     TimedVerdict result;
     const auto job = [&] {
       result = cached(client, action);  // Another request may have asked meanwhile.
-      if (result.verdict == Verdict::not_loaded) result = post(client, action, std::move(query));
+      if (result.verdict == Verdict::not_loaded) result = post(client, action, query);
     };
     const bool has_run = co_await calls_.run(client, job);
     if (has_run) co_return result;
@@ -73,13 +73,14 @@ class OpaAuthorizer final : public RemoteAuthorizer {
   }
 
  private:
-  TimedVerdict post(const std::string& client, const std::string& action, std::string query) {
+  TimedVerdict post(const std::string& client, const std::string& action, const std::string& query) {
     const auto response = call_url(settings_.url, {.deadline = std::chrono::steady_clock::now() + kOpaCallTimeMax,
                                                    .response_bytes_max = kOpaResponseBytesMax,
-                                                   .json_body = std::move(query),
+                                                   .content_type = kJsonContent,
+                                                   .body = as_bytes(query),
                                                    .stop = calls_.stop_token(),
                                                    .trusted_pem = settings_.trusted_pem});
-    if (!response) return on_error(response.error());
+    if (!response) return on_error(response.error().message);
     last_response_ = now();
     const std::optional<bool> is_allowed = opa_result(response->body);
     if (!is_allowed) return on_error(fmt::format("the response with status {} is not JSON", response->status));

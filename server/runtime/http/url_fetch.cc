@@ -3,12 +3,13 @@
 #include <string_view>
 #include <utility>
 
+#include <boost/url/grammar/ci_string.hpp>
 #include <boost/url/parse.hpp>
 #include <boost/url/url.hpp>
 #include <fmt/format.h>
 
-#include "server/runtime/http/http_exchange.h"
 #include "wire/base/read_file.h"
+#include "wire/http/http_client.h"
 
 namespace muir::server {
 namespace {
@@ -26,15 +27,16 @@ OrReason<OwnedBytes> read_file(const std::string& path, std::size_t bytes_max, s
   return OwnedBytes(bytes.begin(), bytes.end());
 }
 
-bool is_redirect(unsigned status) {
+bool is_redirect(int status) {
   return status == 301 || status == 302 || status == 303 || status == 307 || status == 308;
 }
 
 // Replaces `url` by the location that a redirect names.
 OrReason<void> follow(const HttpCallResponse& redirect, urls::url& url) {
-  const auto reference = urls::parse_uri_reference(redirect.location);
+  const std::string location = redirect.headers.contains("location") ? redirect.headers.at("location") : "";
+  const auto reference = urls::parse_uri_reference(location);
   urls::url next;
-  if (redirect.location.empty() || !reference || !urls::resolve(url, *reference, next))
+  if (location.empty() || !reference || !urls::resolve(url, *reference, next))
     return fmt::format("the server responded with status {} and no valid location", redirect.status);
   const bool is_allowed = next.scheme_id() == urls::scheme::https ||
                           (next.scheme_id() == urls::scheme::http && url.scheme_id() == urls::scheme::http);
@@ -48,8 +50,8 @@ OrReason<void> follow(const HttpCallResponse& redirect, urls::url& url) {
 OrReason<OwnedBytes> fetch_http(urls::url url, std::size_t bytes_max, std::chrono::steady_clock::time_point deadline,
                                 int redirects_max) {
   for (int redirects = 0; redirects <= redirects_max; ++redirects) {
-    const auto response = http_exchange(url, {.deadline = deadline, .response_bytes_max = bytes_max});
-    if (!response) return response.error();
+    const auto response = call_url(std::string(url.buffer()), {.deadline = deadline, .response_bytes_max = bytes_max});
+    if (!response) return response.error().message;
     if (response->status == 200) {
       const ByteView body = as_bytes(response->body);
       return OwnedBytes(body.begin(), body.end());
@@ -79,10 +81,28 @@ OrReason<OwnedBytes> fetch_url(const std::string& url, std::size_t bytes_max, st
   }
 }
 
-OrReason<HttpCallResponse> call_url(const std::string& url, const HttpCall& call) {
+HttpCallResult call_url(const std::string& url, HttpCall call) {
+  using enum HttpCallError::Kind;
   const auto parsed = urls::parse_uri(url);
-  if (!parsed) return std::string("the URL is not valid");
-  return http_exchange(urls::url(*parsed), call);
+  const bool is_https = parsed && parsed->scheme_id() == urls::scheme::https;
+  if (!parsed || parsed->encoded_host().empty() || (!is_https && parsed->scheme_id() != urls::scheme::http))
+    return HttpCallError{"the URL is not valid", misconfigured};
+  std::string host = parsed->host();
+  for (char& letter : host) letter = urls::grammar::to_lower(letter);
+  if (!is_https || !may_use_http_proxy(host)) call.bypasses_proxy = true;
+  // This leaves out a user and a password in the URL, which libcurl would send.
+  const std::string origin = (is_https ? "https://" : "http://") + std::string(parsed->encoded_host_and_port());
+  std::string target(parsed->encoded_path());
+  if (parsed->has_query()) target += "?" + std::string(parsed->encoded_query());
+  auto response = send_http(origin, target, call);
+  if (!response || !response->is_too_large) return response;
+  return HttpCallError{fmt::format("the document is larger than {} bytes", call.response_bytes_max), too_large};
+}
+
+bool may_use_http_proxy(const std::string& host) {
+  const std::string name = host.substr(0, host.find_last_not_of('.') + 1);
+  return !is_loopback_url_host(name) && name.find_first_of(".:") != std::string::npos && !name.ends_with(".svc") &&
+         !name.ends_with(".cluster.local");
 }
 
 }  // namespace muir::server

@@ -4,9 +4,9 @@
 #include <cstddef>
 #include <string>
 
-#include "server/runtime/http/http_call.h"
 #include "wire/base/bytes.h"
 #include "wire/base/result.h"
+#include "wire/http/http_call.h"
 
 namespace muir::server {
 
@@ -23,6 +23,10 @@ BasicResult<OwnedBytes, std::string> fetch_url(const std::string& url, std::size
 
 // Sends one request to an http: or https: URL, and returns the response with any status.  It follows no redirect, so
 // the headers reach no other server.  Blocks and fails as fetch_url().
-BasicResult<HttpCallResponse, std::string> call_url(const std::string& url, const HttpCall& call);
+HttpCallResult call_url(const std::string& url, HttpCall call);
+
+// Returns whether these functions may use the environment's proxy for `host`, which is in lower case.  They do not for
+// the loopback interface, names without a dot, and services of Kubernetes.  They never do for http: URLs (ADR 130).
+bool may_use_http_proxy(const std::string& host);
 
 }  // namespace muir::server

@@ -1,24 +1,36 @@
 #include "server/runtime/http/url_fetch.h"
 
 #include <atomic>
+#include <csignal>
+#include <cstdlib>
 #include <filesystem>
 #include <fstream>
 #include <functional>
+#include <future>
+#include <mutex>
 #include <string>
 #include <thread>
 #include <utility>
 #include <vector>
 
 #include <arpa/inet.h>
+#include <fmt/format.h>
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <openssl/ssl.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <unistd.h>
+
+#include "wire/base/read_file.h"
+#include "wire/http/http_client.h"
 
 namespace muir::server {
 namespace {
 
 using std::chrono::milliseconds;
+using testing::HasSubstr;
+using testing::Not;
 
 constexpr std::size_t kBytesMax = 10'000;
 constexpr milliseconds kTimeLimit{1000};
@@ -39,7 +51,8 @@ class Server {
   // `request` contains the first received bytes.  The connection is closed on return.
   using Behaviour = std::function<void(int connection, const std::string& request)>;
 
-  explicit Server(Behaviour behaviour) : listener_(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)) {
+  explicit Server(Behaviour behaviour, int receive_flags = 0)
+      : listener_(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)) {
     sockaddr_in address{};
     address.sin_family = AF_INET;
     address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
@@ -49,26 +62,39 @@ class Server {
     EXPECT_EQ(::listen(listener_, 1), 0);
     EXPECT_EQ(::getsockname(listener_, generic, &size), 0);
     port_ = ntohs(address.sin_port);
-    thread_ = std::thread([this, behaviour = std::move(behaviour)] {
+    thread_ = std::thread([this, receive_flags, behaviour = std::move(behaviour)] {
       for (int connection = 0; (connection = ::accept4(listener_, nullptr, nullptr, SOCK_CLOEXEC)) >= 0;) {
         ++connections_;
+        set_current(connection);
         char request[4096];
-        const auto count = ::recv(connection, request, sizeof request, 0);
+        const auto count = ::recv(connection, request, sizeof request, receive_flags);
         if (count > 0) behaviour(connection, std::string(request, static_cast<std::size_t>(count)));
+        set_current(-1);
         ::close(connection);
       }
     });
   }
   ~Server() {
     ::shutdown(listener_, SHUT_RDWR);
+    {
+      const std::lock_guard lock(mutex_);
+      ::shutdown(current_, SHUT_RDWR);  // The client keeps it open.
+    }
     thread_.join();
     ::close(listener_);
   }
 
-  std::string host() const { return "127.0.0.1:" + std::to_string(port_); }
+  std::string host(const std::string& name = "127.0.0.1") const { return name + ":" + std::to_string(port_); }
   int connections() const { return connections_; }
 
  private:
+  void set_current(int connection) {
+    const std::lock_guard lock(mutex_);
+    current_ = connection;
+  }
+
+  std::mutex mutex_;
+  int current_ = -1;
   const int listener_;
   int port_ = 0;
   std::atomic<int> connections_ = 0;
@@ -139,9 +165,9 @@ TEST(UrlFetch, FollowsRedirects) {
   });
   for (const std::string status : {"301", "302", "303", "307", "308"}) {
     const std::string location = "http://" + target.host() + "/keys?a=b";
-    EXPECT_EQ(
-        outcome_of_response("HTTP/1.1 " + status + " x\r\nLocation: " + location + "\r\nContent-Length: 0\r\n\r\n"),
-        "{}")
+    EXPECT_EQ(outcome_of_response(
+                  fmt::format("HTTP/1.1 {} x\r\nLocation: {}\r\nContent-Length: 0\r\n\r\n", status, location)),
+              "{}")
         << status;
   }
   // Relative to the URL of the request.
@@ -176,11 +202,15 @@ TEST(UrlFetch, LimitsTheSize) {
   EXPECT_EQ(outcome_of_response("HTTP/1.1 200 OK\r\n\r\n" + fits), fits);
   EXPECT_EQ(outcome_of_response("HTTP/1.1 200 OK\r\n\r\n" + large), too_large);
   EXPECT_EQ(outcome_of_response("HTTP/1.1 200 OK\r\nContent-Length: 4000000000\r\n\r\nx"), too_large);
-  EXPECT_EQ(outcome_of_response("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\nffffffff\r\nx"), too_large);
+  EXPECT_EQ(outcome_of_response("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\nffffffff\r\n" + large),
+            too_large);
   EXPECT_TRUE(outcome_of_response("HTTP/1.1 200 OK\r\nX: " + std::string(1'000'000, 'x')).starts_with("failed: "));
 }
 
 TEST(UrlFetch, RefusesATruncatedBody) {
+  EXPECT_EQ(outcome_of_response("HTTP/1.1 200 OK\r\nA: b\r\n"), "failed: the document was cut off");
+  EXPECT_EQ(outcome_of_response("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\nffffffff\r\nx"),
+            "failed: the document was cut off");
   EXPECT_EQ(outcome_of_response("HTTP/1.1 200 OK\r\nContent-Length: 10\r\n\r\n{}"), "failed: the document was cut off");
   EXPECT_EQ(outcome_of_response("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n2\r\n{}\r\n"),
             "failed: the document was cut off");
@@ -216,7 +246,8 @@ TEST(UrlFetch, NamesTheStatusAndTheStepThatFailed) {
   EXPECT_TRUE(outcome_of_response("HTTP/1.1 204 No Content\r\n\r\n")
                   .starts_with("failed: the server responded with status 204"));
   EXPECT_TRUE(outcome_of_response("nonsense").starts_with("failed: the response cannot be read: "));
-  EXPECT_EQ(outcome("http://127.0.0.1:1/"), "failed: cannot connect to 127.0.0.1:1: Connection refused");
+  const std::string closed = Server({}).host();
+  EXPECT_EQ(outcome("http://" + closed), "failed: cannot connect to " + closed + ": Connection refused");
   const Server plain([](int c, const std::string&) { send(c, "HTTP/1.1 400 Bad Request\r\n\r\n"); });
   EXPECT_TRUE(outcome("https://" + plain.host() + "/").starts_with("failed: the TLS handshake failed: "));
 }
@@ -244,6 +275,186 @@ TEST(UrlFetch, ReadsFiles) {
   std::ofstream(path) << std::string(kBytesMax + 1, 'x');
   EXPECT_EQ(outcome("file://" + path), "failed: the file is larger than 10000 bytes");
   std::filesystem::remove_all(folder);
+}
+
+constexpr std::string_view kEmptyObject = "HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\n{}";
+constexpr const char* kAuthority = "auth/tls/testdata/ca.pem";
+
+void respond(int connection, const std::string&) { send(connection, kEmptyObject); }
+void hang(int connection, const std::string&) { wait_for_close(connection); }
+
+// Responds to one request with a certificate for localhost.  The body ends with the connection, without an alert.
+void respond_with_tls(int connection, const std::string&) {
+  const std::unique_ptr<SSL_CTX, decltype(&SSL_CTX_free)> context(SSL_CTX_new(TLS_server_method()), SSL_CTX_free);
+  ASSERT_EQ(SSL_CTX_use_certificate_chain_file(context.get(), "auth/tls/testdata/chain.pem"), 1);
+  ASSERT_EQ(SSL_CTX_use_PrivateKey_file(context.get(), "auth/tls/testdata/key.pem", SSL_FILETYPE_PEM), 1);
+  const std::unique_ptr<SSL, decltype(&SSL_free)> tls(SSL_new(context.get()), SSL_free);
+  SSL_set_fd(tls.get(), connection);
+  char request[4096] = {};
+  if (SSL_accept(tls.get()) != 1) return;
+  // The path /keep leaves the connection open for a second request.
+  for (int count = 0; SSL_read(tls.get(), request, sizeof request - 1) > 0; ++count) {
+    const bool keeps = count == 0 && std::string_view(request).starts_with("GET /keep ");
+    const std::string_view response = keeps ? kEmptyObject : "HTTP/1.0 200 OK\r\n\r\n{}";
+    SSL_write(tls.get(), response.data(), static_cast<int>(response.size()));
+    if (!keeps) return;
+  }
+}
+
+struct UrlCall : testing::Test {
+  UrlCall() {
+    std::signal(SIGPIPE, SIG_IGN);  // For the TLS server.
+    clear_environment();
+  }
+  ~UrlCall() override { clear_environment(); }
+
+  static void clear_environment() {
+    for (const char* name : {"http_proxy", "https_proxy", "HTTPS_PROXY", "all_proxy", "ALL_PROXY", "no_proxy",
+                             "NO_PROXY", "SSL_CERT_FILE"})
+      ::unsetenv(name);
+  }
+
+  // The deadline is later than that of the test, so only the other limits end a call.
+  static std::string call(const std::string& url, HttpCall call = {}) {
+    call.deadline = std::chrono::steady_clock::now() + std::chrono::hours(1);
+    call.response_bytes_max = kBytesMax;
+    const auto response = call_url(url, call);
+    return response ? response->body : "failed: " + response.error().message;
+  }
+};
+
+TEST_F(UrlCall, PostsABodyAndIgnoresCredentialsInTheUrl) {
+  const Server server([](int c, const std::string& request) { send(c, "HTTP/1.0 200 OK\r\n\r\n" + request); });
+  EXPECT_EQ(call("http://user:secret@" + server.host() + "/a/../b#c",
+                 {.headers = "Accept: a/b\r\n", .content_type = kJsonContent, .body = as_bytes("[]")}),
+            "POST /a/../b HTTP/1.1\r\nHost: " + server.host() +
+                "\r\nUser-Agent: muir\r\nAccept: a/b\r\n"
+                "Content-Type: application/json\r\nContent-Length: 2\r\n\r\n[]");
+  EXPECT_EQ(call("ftp://" + server.host()), "failed: the URL is not valid");
+  EXPECT_EQ(call("http:///" + server.host()), "failed: the URL is not valid");
+}
+
+TEST_F(UrlCall, HasACodeForALargeBody) {
+  const Server server(respond);
+  const HttpCall small{.deadline = std::chrono::steady_clock::now() + 60 * kTimeLimit, .response_bytes_max = 1};
+  EXPECT_EQ(call_url("http://" + server.host(), small).error().kind, HttpCallError::Kind::too_large);
+}
+
+TEST_F(UrlCall, ReusesAConnectionUntilTheServerClosesIt) {
+  const Server server([](int c, const std::string&) {
+    char request[4096];
+    for (int i = 0; i < 3; ++i) {
+      send(c, kEmptyObject);
+      if (::recv(c, request, sizeof request, 0) <= 0) return;
+    }
+  });
+  for (int i = 0; i < 6; ++i) EXPECT_EQ(call("http://" + server.host()), "{}");
+  EXPECT_EQ(server.connections(), 2);
+}
+
+TEST_F(UrlCall, LimitsTheIdleConnections) {
+  std::promise<void> closed;
+  const Server oldest([&](int c, const std::string&) {
+    send(c, kEmptyObject);
+    wait_for_close(c);
+    closed.set_value();
+  });
+  EXPECT_EQ(call("http://" + oldest.host()), "{}");
+  const Server other(respond);
+  for (std::size_t i = 0; i < kIdleHttpConnectionsMax; ++i)
+    EXPECT_EQ(call("http://" + other.host("a" + std::to_string(i) + ".localhost")), "{}");
+  EXPECT_EQ(closed.get_future().wait_for(60 * kTimeLimit), std::future_status::ready);
+}
+
+TEST_F(UrlCall, EndsWhenTheServerIsSilent) {
+  const Server server(hang);
+  const HttpCall impatient{.ca_file = kAuthority, .read_timeout = milliseconds(50)};
+  EXPECT_EQ(call("http://" + server.host(), impatient), "failed: the response cannot be read: no response in time");
+  EXPECT_EQ(call("https://" + server.host(), impatient), "failed: the TLS handshake failed: no response in time");
+}
+
+TEST_F(UrlCall, EndsAtAStopRequest) {
+  std::stop_source stop;
+  const Server server([&](int c, const std::string&) {
+    stop.request_stop();
+    wait_for_close(c);
+  });
+  EXPECT_THAT(call("http://" + server.host(), {.stop = stop.get_token()}), HasSubstr("no response in time"));
+}
+
+TEST_F(UrlCall, ChecksTheCertificate) {
+  const Server server(respond_with_tls, MSG_PEEK);
+  const std::string named = "https://" + server.host("localhost"), numeric = "https://" + server.host();
+  const std::string chain = *read_named_file("auth/tls/testdata/chain.pem");
+  EXPECT_EQ(call(named, {.ca_file = kAuthority}), "{}");
+  EXPECT_EQ(call(named, {.trusted_pem = *read_named_file(kAuthority)}), "{}");
+  EXPECT_EQ(call(named, {.trusted_pem = chain.substr(0, chain.rfind("-----BEGIN"))}), "{}");
+  EXPECT_EQ(call(numeric, {.ca_file = kAuthority, .checks_host_name = false}), "{}");
+  EXPECT_THAT(call(numeric, {.ca_file = kAuthority}), HasSubstr("is not trusted"));
+  EXPECT_THAT(call(named, {.checks_host_name = false}), HasSubstr("is not trusted"));
+  ::setenv("SSL_CERT_FILE", kAuthority, 1);
+  EXPECT_EQ(call(named), "{}");
+  EXPECT_THAT(call(named, {.trusted_pem = "nonsense"}), HasSubstr("the trusted certificates cannot be read"));
+  EXPECT_THAT(call(named, {.ca_file = "missing.pem"}), HasSubstr("missing.pem"));
+}
+
+// The server accepts no second connection while the first is open, so a call that needs one times out.
+TEST_F(UrlCall, ReusesAConnectionOnlyWithTheSameChecks) {
+  const Server server(respond_with_tls, MSG_PEEK);
+  const std::string url = "https://" + server.host() + "/keep";
+  const HttpCall lenient{.trusted_pem = *read_named_file(kAuthority), .checks_host_name = false};
+  for (int i = 0; i < 2; ++i) EXPECT_EQ(call(url, lenient), "{}");
+  EXPECT_EQ(server.connections(), 1);
+  for (HttpCall other : {HttpCall{.trusted_pem = lenient.trusted_pem},
+                         HttpCall{.trusted_pem = lenient.trusted_pem + "\n", .checks_host_name = false}}) {
+    EXPECT_EQ(call(url, lenient), "{}");
+    other.read_timeout = milliseconds(50);
+    EXPECT_THAT(call(url, other), HasSubstr("the TLS handshake failed"));
+  }
+}
+
+// libcurl resolves the names below localhost itself.
+TEST_F(UrlCall, TunnelsThroughAProxyWithoutShowingItTheHeaders) {
+  const Server target(hang);
+  const std::string host = target.host("vault.localhost");
+  const Server proxy([&](int c, const std::string& request) {
+    EXPECT_TRUE(request.starts_with("CONNECT " + host + " ")) << request;
+    EXPECT_THAT(request, HasSubstr("Proxy-Authorization: Basic YTpi\r\n"));
+    EXPECT_THAT(request, Not(HasSubstr("secret")));
+    send(c, "HTTP/1.1 200 OK\r\n\r\n");
+    respond_with_tls(c, "");
+  });
+  ::setenv("https_proxy", ("http://a:b@" + proxy.host()).c_str(), 1);
+  EXPECT_EQ(call("https://" + host, {.headers = "Token: secret\r\n", .ca_file = kAuthority, .checks_host_name = false}),
+            "{}");
+  EXPECT_THAT(call("https://" + host, {.ca_file = kAuthority}), HasSubstr("is not trusted"));
+  EXPECT_EQ(target.connections(), 0);
+}
+
+TEST_F(UrlCall, BypassesTheProxy) {
+  const Server proxy(respond), plain(respond), secure(respond_with_tls, MSG_PEEK);
+  for (const char* name : {"http_proxy", "https_proxy"}) ::setenv(name, proxy.host().c_str(), 1);
+  const std::string url = "https://" + secure.host("vault.localhost");
+  EXPECT_EQ(call("http://" + plain.host("opa.localhost")), "{}");
+  EXPECT_EQ(call("https://" + secure.host("LOCALHOST"), {.ca_file = kAuthority}), "{}");
+  EXPECT_EQ(call(url, {.checks_certificate = false, .bypasses_proxy = true}), "{}");
+  ::setenv("no_proxy", "vault.localhost", 1);
+  EXPECT_EQ(call(url, {.checks_certificate = false}), "{}");
+  EXPECT_EQ(proxy.connections(), 0);
+  for (const char* host : {"127.0.0.2", "[::1]", "keycloak", "a.b.svc", "a.b.svc.cluster.local."})
+    EXPECT_FALSE(may_use_http_proxy(host)) << host;
+  for (const char* host : {"a.svc.example", "127.example", "192.0.2.1", "[2001:db8::1]"})
+    EXPECT_TRUE(may_use_http_proxy(host)) << host;
+}
+
+TEST_F(UrlCall, ReportsAFailingProxyWithoutItsPassword) {
+  const Server silent(hang), denying([](int c, const std::string&) { send(c, "HTTP/1.1 403 Forbidden\r\n\r\n"); });
+  for (const std::string& proxy : {"http://a:secret@" + silent.host(), "http://a:secret@" + denying.host(),
+                                   "other://a:secret@" + denying.host(), std::string("http://a:secret@[")}) {
+    ::setenv("https_proxy", proxy.c_str(), 1);
+    EXPECT_THAT(call("https://" + silent.host("vault.localhost"), {.connect_timeout = milliseconds(100)}),
+                testing::AllOf(HasSubstr("or its proxy: "), Not(HasSubstr("secret"))));
+  }
 }
 
 }  // namespace

@@ -103,7 +103,7 @@ ConfigResult<TokenSettings> read_msk_login_handler(const ConfigMap& options) {
 TokenResult request_msk_token(const ConfigMap& options, const std::stop_token& stop) {
   const auto transport = storage::CloudTransport::open({});
   if (!transport) return transport.error().message;
-  const std::stop_callback cancel(stop, [&transport] { (*transport)->cancellation().cancel(); });
+  const std::stop_callback cancel(stop, [&transport] { (*transport)->cancellation().request_stop(); });
   const ClientKeys from{options};
   const std::string region = storage::default_aws_region();
   std::string sts_region = from.optional("awsStsRegion").value_or(region);

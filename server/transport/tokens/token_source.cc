@@ -39,19 +39,21 @@ TokenResult request_token(const TokenEndpoint& endpoint, const std::stop_token& 
   HttpCall call{.deadline = std::chrono::steady_clock::now() + endpoint.connect_timeout + endpoint.read_timeout,
                 .response_bytes_max = kTokenResponseBytesMax,
                 .headers = endpoint.headers,
+                .content_type = kFormContent,
                 .stop = stop,
-                .form_body = endpoint.form,
                 .trusted_pem = endpoint.trusted_pem,
                 .checks_host_name = endpoint.checks_host_name,
                 .connect_timeout = endpoint.connect_timeout,
                 .read_timeout = endpoint.read_timeout};
+  std::string form = endpoint.form;
   if (!endpoint.assertion_file.empty()) {
     const auto assertion = read_token_file(endpoint.assertion_file);
     if (!assertion) return assertion.error();
-    call.form_body += "&client_assertion=" + form_escaped(assertion->text);
+    form += "&client_assertion=" + form_escaped(assertion->text);
   }
+  call.body = as_bytes(form);
   const auto response = call_url(endpoint.url, call);
-  if (!response) return response.error();
+  if (!response) return response.error().message;
   return parse_token_response(response->status, response->body, system_clock().wall_ms());
 }
 

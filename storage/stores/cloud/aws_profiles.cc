@@ -5,8 +5,8 @@
 #include <unistd.h>
 
 #include "storage/stores/cloud/credential_service.h"
-#include "storage/stores/cloud/response_receiver.h"
 #include "wire/base/read_file.h"
+#include "wire/http/response_receiver.h"
 
 namespace muir::storage {
 namespace {

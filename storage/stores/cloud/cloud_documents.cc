@@ -66,7 +66,7 @@ std::optional<CloudCredentials> aws_credentials_of(const CloudFields& fields, co
 
 bool is_short_word(std::string_view text) { return text.size() <= kErrorCodeBytesMax && is_word_with(text, "._-"); }
 
-std::string error_code_of(const CloudResponse& response) {
+std::string error_code_of(const HttpCallResponse& response) {
   for (const std::string& code :
        {field_of(response.headers, "x-ms-error-code"), xml_text_at(response.body, "Error/Code").value_or(""),
         xml_text_at(response.body, "ErrorResponse/Error/Code").value_or(""),
@@ -174,7 +174,7 @@ std::optional<CloudCredentials> parse_azure_token(std::string_view json, std::in
   return CloudCredentials{"", "", std::move(token), (is_absolute ? 0 : now_ms) + std::int64_t{*seconds} * 1000};
 }
 
-StoreError error_of_response(const CloudResponse& response) {
+StoreError error_of_response(const HttpCallResponse& response) {
   const std::string code = error_code_of(response);
   std::string message = fmt::format("HTTP status {}{}{}", response.status, code.empty() ? "" : " ", code);
   if (response.is_success() && code.empty()) message += " with an unexpected body";

@@ -37,6 +37,6 @@ std::optional<CloudCredentials> parse_aws_credentials(std::string_view json);
 std::optional<CloudCredentials> parse_azure_token(std::string_view json, std::int64_t now_ms);
 
 // Describes a failure by its status and its error code.  The rest of a response may repeat credentials.
-StoreError error_of_response(const CloudResponse& response);
+StoreError error_of_response(const HttpCallResponse& response);
 
 }  // namespace muir::storage

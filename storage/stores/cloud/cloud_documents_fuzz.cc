@@ -4,7 +4,7 @@
 
 #include "storage/stores/cloud/aws_profiles.h"
 #include "storage/stores/cloud/cloud_documents.h"
-#include "storage/stores/cloud/response_receiver.h"
+#include "wire/http/response_receiver.h"
 
 namespace muir::storage {
 namespace {
@@ -33,7 +33,8 @@ void parse_as_everything(const std::string& document) {
 
 void receive_as_response(const std::string& text) {
   OwnedBytes into(text.size() % 16);
-  ResponseReceiver receiver({.into = into, .response_bytes_max = 16});
+  const HttpCall call{.response_bytes_max = 16, .into = into};
+  ResponseReceiver receiver(call);
   receiver.add_header("HTTP/1.1 206");
   receiver.add_header(text);
   if (receiver.add_body(text)) receiver.add_body(text);

@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <cctype>
 
-#include <arpa/inet.h>
 #include <fmt/format.h>
 
 #include "wire/base/java_integer.h"
+#include "wire/http/http_client.h"
 
 namespace muir::storage {
 
@@ -62,12 +62,7 @@ std::string CloudUrl::host() const {
   return authority.substr(0, authority.starts_with('[') ? authority.find(']') + 1 : authority.find(':'));
 }
 
-bool CloudUrl::is_loopback() const {
-  const std::string name = host();
-  in_addr address{};
-  return name == "localhost" || name == "[::1]" ||
-         (name.starts_with("127.") && ::inet_pton(AF_INET, name.c_str(), &address) == 1);
-}
+bool CloudUrl::is_loopback() const { return is_loopback_url_host(host()); }
 
 std::string CloudUrl::to_string() const { return (is_https ? "https://" : "http://") + authority + path; }
 

@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "wire/base/bytes.h"
+#include "wire/http/http_call.h"
 
 namespace muir::storage {
 
@@ -48,16 +49,6 @@ struct CloudRequest {
 
   MutableByteView into;                      // Receives the body of a successful response, unless it is empty.
   std::size_t response_bytes_max = 8 << 20;  // The limit of a successful response without `into`.
-};
-
-struct CloudResponse {
-  int status = 0;
-  CloudFields headers;  // The names are in lower case.
-  std::string body;
-  std::size_t filled_bytes = 0;  // The part of CloudRequest::into that has the body.
-  bool is_too_large = false;
-
-  bool is_success() const { return status >= 200 && status < 300; }
 };
 
 }  // namespace muir::storage

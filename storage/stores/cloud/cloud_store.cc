@@ -6,6 +6,7 @@
 
 #include "storage/stores/cloud/signatures.h"
 #include "storage/stores/object_name.h"
+#include "wire/base/stoppable_sleep.h"
 #include "wire/base/uuid.h"
 
 namespace muir::storage {
@@ -36,7 +37,7 @@ CloudRequest CloudStore::request_for(std::string method, const std::string& name
   return request;
 }
 
-StoreResult<CloudResponse> CloudStore::attempt(CloudRequest request, const char* element, Instant deadline) {
+StoreResult<HttpCallResponse> CloudStore::attempt(CloudRequest request, const char* element, Instant deadline) {
   const auto credentials = credentials_.get();
   if (!credentials) return credentials.error();
   authenticate(request, *credentials);
@@ -51,15 +52,16 @@ StoreResult<CloudResponse> CloudStore::attempt(CloudRequest request, const char*
   return error;
 }
 
-StoreResult<CloudResponse> CloudStore::call(const CloudRequest& request, const char* element) {
+StoreResult<HttpCallResponse> CloudStore::call(const CloudRequest& request, const char* element) {
   const Instant deadline = system_clock().now() + settings_.call_timeout;
   for (int count = 1;; ++count) {
     auto response = attempt(request, element, deadline);
     if (response) return response;
     const StoreError& error = response.error();
-    const Instant next = system_clock().now() + pause_after(count);
-    if (error.kind != StoreError::Kind::unavailable || count == kAttemptsMax || next >= deadline ||
-        !transport_->cancellation().sleep_until(next))
+    const auto pause = pause_after(count);
+    if (error.kind != StoreError::Kind::unavailable || count == kAttemptsMax ||
+        system_clock().now() + pause >= deadline ||
+        !sleep_unless_stopped(pause, transport_->cancellation().get_token()))
       return error_about(request, error.kind, error.message);
   }
 }

@@ -30,7 +30,7 @@ class CloudStore : public ObjectStore {
   StoreResult<OwnedBytes> get(const std::string& name, std::size_t bytes_max) override;
   StoreResult<> remove(const std::string& name) override;
   StoreResult<> list(const std::string& prefix, const std::function<void(const ObjectInfo&)>& visit) override;
-  void cancel() override { transport_->cancellation().cancel(); }
+  void cancel() override { transport_->cancellation().request_stop(); }
   bool is_local() const override { return false; }
 
  protected:
@@ -40,7 +40,7 @@ class CloudStore : public ObjectStore {
   CloudRequest request_for(std::string method, const std::string& name, CloudFields query = {},
                            ByteView body = {}) const;
   // Returns a successful response.  If `element` is given, the response must have an XML element with that path.
-  StoreResult<CloudResponse> call(const CloudRequest& request, const char* element = nullptr);
+  StoreResult<HttpCallResponse> call(const CloudRequest& request, const char* element = nullptr);
   StoreResult<> execute(const CloudRequest& request, const char* element = nullptr);
 
  private:
@@ -52,7 +52,7 @@ class CloudStore : public ObjectStore {
   virtual StoreResult<> remove_parts(const std::string& name) = 0;
   virtual StoreResult<std::optional<ListingPage>> list_page(const std::string& prefix, const std::string& token) = 0;
 
-  StoreResult<CloudResponse> attempt(CloudRequest request, const char* element, Instant deadline);
+  StoreResult<HttpCallResponse> attempt(CloudRequest request, const char* element, Instant deadline);
 
   const CloudSettings settings_;
   const std::unique_ptr<CloudTransport> transport_;

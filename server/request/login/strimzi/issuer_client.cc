@@ -1,7 +1,6 @@
 #include "server/request/login/strimzi/issuer_client.h"
 
 #include <algorithm>
-#include <condition_variable>
 #include <utility>
 
 #include <fmt/format.h>
@@ -12,6 +11,7 @@
 #include "server/runtime/http/http_text.h"
 #include "server/runtime/http/url_fetch.h"
 #include "wire/base/read_file.h"
+#include "wire/base/stoppable_sleep.h"
 
 namespace muir::server {
 namespace {
@@ -23,15 +23,9 @@ TokenFailure failure_at(std::string_view url, std::string_view why, bool is_retr
   return {fmt::format("{}: {}", url.substr(0, url.find('?')), why), is_retriable};
 }
 
-bool is_rejection(unsigned status) { return status == 400 || status == 401 || status == 403; }
+bool is_rejection(int status) { return status == 400 || status == 401 || status == 403; }
 
 std::string bearer_header(std::string_view token) { return fmt::format("Authorization: Bearer {}\r\n", token); }
-
-void pause_unless_stopped(std::chrono::milliseconds time, const std::stop_token& stop) {
-  std::mutex mutex;
-  std::unique_lock lock(mutex);
-  std::condition_variable_any().wait_for(lock, stop, time, [] { return false; });
-}
 
 }  // namespace
 
@@ -82,12 +76,13 @@ TokenResult<std::string> IssuerClient::send(const Request& request, const std::s
   call.read_timeout = http.read_timeout;
   call.response_bytes_max = kIssuerResponseBytesMax;
   call.headers = *authorization + (http.sends_accept_header ? "Accept: application/json\r\n" : "");
-  call.form_body = request.form;
+  call.content_type = kFormContent;
+  call.body = as_bytes(request.form);
   call.trusted_pem = *trusted;
   call.checks_host_name = http.checks_host_name;
   call.stop = stop;
   auto response = call_url(request.url, call);
-  if (!response) return failure_at(request.url, response.error());
+  if (!response) return failure_at(request.url, response.error().message);
   if (response->status == 200 || response->status == 201) return std::move(response->body);
   const std::string why = fmt::format("the server responded with status {}{}", response->status,
                                       response->status / 100 == 3 ? ", and redirects are not followed" : "");
@@ -101,7 +96,7 @@ TokenResult<boost::json::value> IssuerClient::send_with_retries(const Request& r
     TokenFailure failure = body ? failure_at(request.url, "the response is not a JSON object") : body.error();
     // A wrong secret must not cost several requests and pauses.
     if (retries == settings_.http.retries || !failure.is_retriable || stop.stop_requested()) return failure;
-    pause_unless_stopped(settings_.http.retry_pause, stop);
+    sleep_unless_stopped(settings_.http.retry_pause, stop);
   }
 }
 
