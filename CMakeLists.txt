@@ -108,7 +108,7 @@ muir_library(server/kraft/channel DEPENDS wire/base wire/codec wire/schema auth/
 muir_library(server/replica/encryption DEPENDS wire/base wire/codec wire/record storage/disk storage/encryption
              storage/log storage/stores server/runtime server/runtime/http server/config server/tenancy/tenant
              PRIVATE_LINK OpenSSL::Crypto)
-muir_library(server/replica/partitions DEPENDS wire/base wire/codec wire/schema wire/record storage/disk
+muir_library(server/replica/partitions DEPENDS wire/base wire/schema wire/record storage/disk
              storage/encryption storage/log storage/replication server/runtime/metrics server/runtime server/config
              server/metadata server/transport server/errors server/tenancy/quota server/metadata/links)
 muir_library(server/replica/fetching DEPENDS wire/base server/runtime/metrics server/runtime server/metadata
@@ -150,29 +150,32 @@ muir_library(server/net DEPENDS wire/base wire/codec wire/schema storage/disk au
 muir_library(server/broker/cluster DEPENDS wire/base wire/codec wire/schema server/runtime/metrics server/runtime
              server/config server/metadata server/errors server/kraft/quorum server/kraft/channel
              server/replica/partitions server/request)
+muir_library(server/broker/client DEPENDS wire/base wire/schema wire/record storage/log storage/replication
+             server/runtime server/metadata server/transport server/errors server/replica/partitions)
 muir_library(server/broker/share DEPENDS wire/base wire/codec wire/schema wire/record storage/disk storage/log
              server/runtime/metrics server/runtime server/config server/metadata server/errors server/tenancy/tenant
              server/kraft/channel server/replica/partitions server/replica/fetching server/coordinator/group
-             server/coordinator/share_state server/coordinator/share_group server/coordinator/host)
+             server/coordinator/share_state server/coordinator/share_group server/coordinator/host
+             server/broker/client)
 muir_library(server/broker/services DEPENDS server/runtime server/replica/partitions server/replica/fetching
              server/coordinator/host server/broker/cluster server/broker/share)
 muir_library(server/broker/telemetry DEPENDS wire/base wire/codec wire/record server/runtime/metrics server/runtime
              server/config server/tenancy/tenant PRIVATE_LINK RE2)
 muir_library(server/broker/tenants DEPENDS wire/base wire/codec wire/schema wire/record storage/log auth/sasl
-             server/runtime server/config server/metadata server/transport server/tenancy/tenant server/tenancy/audit
+             server/runtime server/config server/metadata server/tenancy/tenant server/tenancy/audit
              server/kraft/controller server/kraft/channel server/replica/encryption server/replica/partitions
              server/request server/coordinator/transaction server/coordinator/host server/broker/share
-             server/broker/services server/broker/tiering server/metadata/links)
+             server/broker/services server/broker/tiering server/metadata/links server/broker/client)
 muir_library(server/broker/tiering DEPENDS wire/base wire/record wire/schema storage/encryption storage/log
              storage/objects storage/tiering server/runtime server/config server/metadata server/kraft/channel
-             server/replica/partitions)
+             server/replica/partitions server/broker/client)
 muir_library(server/broker/links/context DEPENDS wire/base server/runtime server/config server/metadata server/metadata/links)
 muir_library(server/broker/links/source DEPENDS wire/base wire/codec wire/schema server/config server/metadata
              server/metadata/links server/transport server/transport/tokens server/tenancy/tenant server/broker/tenants
-             server/broker/links/context PRIVATE_LINK RE2)
-muir_library(server/broker/links/mirror DEPENDS wire/base wire/codec wire/schema wire/record storage/log auth/acl server/runtime
+             server/broker/links/context server/broker/client PRIVATE_LINK RE2)
+muir_library(server/broker/links/mirror DEPENDS wire/base wire/codec wire/schema auth/acl server/runtime
              server/config server/metadata server/metadata/links server/tenancy/tenant server/kraft/channel
-             server/broker/tenants server/broker/links/context server/broker/links/source)
+             server/broker/tenants server/broker/links/context server/broker/links/source server/broker/client)
 muir_library(server/broker/links/copying DEPENDS wire/base wire/schema wire/record storage/log server/runtime
              server/metadata server/metadata/links server/tenancy/tenant server/replica/partitions server/request
              server/coordinator/host server/broker/services server/broker/links/context server/broker/links/source)
@@ -180,7 +183,7 @@ muir_library(server/broker/links/state DEPENDS wire/base wire/codec wire/schema 
              server/metadata server/metadata/links server/tenancy/tenant server/replica/partitions
              server/coordinator/machine server/coordinator/group server/coordinator/consumer_group
              server/coordinator/share_state server/coordinator/transaction server/broker/services
-             server/broker/links/context server/broker/links/source)
+             server/broker/links/context server/broker/links/source server/broker/client)
 muir_library(server/broker/links/driver DEPENDS wire/base server/runtime server/metadata server/metadata/links
              server/kraft/channel server/coordinator/host server/broker/links/context server/broker/links/source
              server/broker/links/mirror server/broker/links/state server/broker/links/import)
@@ -301,7 +304,7 @@ muir_runs_rarely(server/broker/tiering storage/stores/cloud server/config/tierin
 muir_runs_rarely(server/broker/links/import)
 muir_runs_rarely(server/broker/links/driver server/proxy/links server/broker/links)
 muir_runs_rarely(server/client/tiering server/cli/tiered server/client/links server/cli/links)
-muir_runs_rarely(server/broker/links/source server/broker/links/mirror)
+muir_runs_rarely(server/broker/client server/broker/links/source server/broker/links/mirror)
 # Beast, Asio and CLI11 need much memory.
 muir_compiled_alone(server/admin/http/http_parsing.cc server/cli/command_line/command_line.cc
                     server/runtime/http/http_connection.cc server/runtime/http/http_exchange.cc)

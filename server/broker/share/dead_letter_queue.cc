@@ -21,14 +21,9 @@ constexpr std::uint64_t kOriginalsBytesMax = 1 << 20;
 
 Instant shard_time() { return Shard::current()->clock().now(); }
 
-DeadLetterResult<> result_of_produce(const InternalProducer::Produced& produced) {
-  using Cause = InternalProducer::Failure::Cause;
-  if (produced) return {};
-  if (produced.error().cause == Cause::unreachable) return DeadLetterFailure{produced.error().message, true};
-  if (produced.error().cause == Cause::empty_response)
-    return DeadLetterFailure{"the response to Produce has no partition"};
-  const ErrorCode error = produced.error().code();
+bool is_transient_produce_error(ErrorCode error) {
   switch (error) {
+    case ErrorCode::NETWORK_EXCEPTION:
     case ErrorCode::NOT_LEADER_OR_FOLLOWER:
     case ErrorCode::LEADER_NOT_AVAILABLE:
     case ErrorCode::UNKNOWN_TOPIC_OR_PARTITION:
@@ -37,25 +32,19 @@ DeadLetterResult<> result_of_produce(const InternalProducer::Produced& produced)
     case ErrorCode::NOT_ENOUGH_REPLICAS_AFTER_APPEND:
     case ErrorCode::REQUEST_TIMED_OUT:
     case ErrorCode::KAFKA_STORAGE_ERROR:
-      return DeadLetterFailure{std::string(name(error)), true};
+      return true;
     default:
-      return DeadLetterFailure{std::string(name(error))};
+      return false;
   }
 }
 
 // Returns the batches from `offset` on as a consumer gets them, or nothing if they cannot be read.
 Task<OwnedBytes> read_originals(Partition& source, Offset offset) {
-  const PartitionFetch fetch{std::max(offset, source.log().log_start_offset()), kOriginalsBytesMax, true};
-  const FetchReader reader;
-  const auto read = co_await source.reader().read(fetch, reader);
-  if (!read || read->records.size_bytes == 0) co_return OwnedBytes{};
-  OwnedBytes bytes(read->records.size_bytes);
-  const auto size = co_await read->records.file->read(read->records.position, bytes);
-  bytes.resize(size ? *size : 0);
-  co_return bytes;
+  auto read = co_await read_own_log(source, std::max(offset, source.log().log_start_offset()), kOriginalsBytesMax);
+  co_return read ? std::move(read->batches) : OwnedBytes();
 }
 
-Task<void> close_here(InternalProducer& producer) {
+Task<void> close_here(InternalClient& producer) {
   producer.close();
   co_return;
 }
@@ -72,10 +61,14 @@ void log_loss(std::string_view group_id, const Partition& source, OffsetRange of
 }  // namespace
 
 DeadLetterQueue::DeadLetterQueue(Dependencies dependencies) : dependencies_(std::move(dependencies)) {
-  const InternalProducer::Settings settings{.commit_timeout = kProduceTimeout, .response_timeout = kResponseTimeout};
+  const auto config = dependencies_.cluster.broker_config();
+  const InternalClient::Settings settings{.self = config->node_id,
+                                          .listener = config->inter_broker_listener_name,
+                                          .image = [this] { return dependencies_.cluster.image(); },
+                                          .timeout = kResponseTimeout};
   for (Shard* const shard : dependencies_.replicas.shards())
     producers_.push_back(
-        std::make_unique<InternalProducer>(dependencies_.replicas, dependencies_.make_dialer(*shard), settings));
+        std::make_unique<InternalClient>(dependencies_.replicas, dependencies_.make_dialer(*shard), settings));
 }
 
 Task<std::optional<Offset>> DeadLetterQueue::write(std::string group_id, std::shared_ptr<Partition> source,
@@ -138,12 +131,15 @@ DeadLetterResult<TenantSet::TenantPtr> DeadLetterQueue::tenant_of(std::string_vi
 
 Task<DeadLetterResult<>> DeadLetterQueue::produce(const DeadLetterTopic& topic, PartitionId partition,
                                                   MutableByteView batch) {
-  const auto config = dependencies_.cluster.broker_config();
-  const InternalProducer::Destination destination{*topic.image, config->node_id, config->inter_broker_listener_name,
-                                                  *topic.existing, partition};
-  InternalProducer& producer = *producers_[Shard::current()->id().value];
-  const auto produced = co_await producer.produce(destination, batch);
-  co_return result_of_produce(produced);
+  const NamedPartition destination{topic.existing->name.name, partition};
+  InternalClient& producer = *producers_[Shard::current()->id().value];
+  if (producer.leader_of(destination).topic_id != topic.existing->id)
+    co_return DeadLetterFailure{"the topic was deleted", true};
+  const auto end = co_await producer.produce(destination, batch, kProduceTimeout);
+  if (end) co_return DeadLetterResult<>();
+  const CallError& error = end.error();
+  co_return DeadLetterFailure{error.has_response() ? std::string(name(error.code)) : error.message,
+                              is_transient_produce_error(error.code)};
 }
 
 Task<void> DeadLetterQueue::stop() {

@@ -7,10 +7,10 @@
 #include <string>
 #include <vector>
 
+#include "server/broker/client/internal_client.h"
 #include "server/broker/share/dead_letter_batch.h"
 #include "server/broker/share/dead_letter_topic.h"
 #include "server/replica/partitions/hosted_replicas.h"
-#include "server/replica/partitions/internal_producer.h"
 #include "server/tenancy/tenant/tenant_cache.h"
 #include "wire/codec/error_code.h"
 
@@ -52,8 +52,8 @@ class DeadLetterQueue {
   Task<DeadLetterResult<>> produce(const DeadLetterTopic& topic, PartitionId partition, MutableByteView batch);
 
   const Dependencies dependencies_;
-  const TenantCache* tenants_ = nullptr;                      // Null if the broker has no tenants.
-  std::vector<std::unique_ptr<InternalProducer>> producers_;  // By shard, used there.
+  const TenantCache* tenants_ = nullptr;                    // Null if the broker has no tenants.
+  std::vector<std::unique_ptr<InternalClient>> producers_;  // By shard, used there.
   std::atomic<bool> is_stopped_{false};
 };
 

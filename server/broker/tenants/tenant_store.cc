@@ -11,9 +11,7 @@
 #include "server/runtime/log.h"
 #include "server/runtime/pool.h"
 #include "server/runtime/troubles.h"
-#include "server/runtime/yield_to_loop.h"
 #include "server/tenancy/tenant/state_budget.h"
-#include "storage/log/state_records.h"
 #include "wire/codec/base64.h"
 #include "wire/record/batch_builder.h"
 
@@ -25,11 +23,14 @@ constexpr std::chrono::milliseconds kRetryPause{50};
 constexpr std::chrono::milliseconds kPollPause{2};
 constexpr std::chrono::seconds kQuietFailures{5};  // Reads fail for a moment whenever the leader changes.
 constexpr std::size_t kBatchBytes = 512 << 10;
-constexpr std::size_t kDecompressedBytesMax = 16 << 20;
 constexpr std::size_t kSecretBytes = 32;
+constexpr std::chrono::milliseconds kFetchWait{250};
+constexpr std::chrono::seconds kCommitTimeout{3};
+constexpr std::chrono::seconds kRequestTimeout{5};
+constexpr std::int16_t kLastVersionWithNames = 12;
 
-// After so long without a read, compaction may have removed tombstones that this broker has not seen.
-constexpr std::chrono::hours kAbsenceMax{12};
+// Once the table is loaded, decisions use it together with the set that publish() takes from it.
+constexpr TopicReplay::Settings kTenantReplay{.absence_max = std::chrono::hours{12}, .yields_when_loaded = false};
 
 Task<void> show(TenantCache& cache, std::shared_ptr<const TenantSet> set) {
   cache.publish(std::move(set));
@@ -102,76 +103,58 @@ TenantStore::TenantStore(Dependencies dependencies, const NodeDialer& dialer)
     : dependencies_(dependencies),
       listeners_(tenant_listeners(dependencies.config)),
       shard_(dialer.shard()),
-      topic_(dependencies.config.node_id, dependencies.config.inter_broker_listener_name, dependencies.metadata,
-             dependencies.replicas, dialer),
+      client_(dependencies.replicas, dialer,
+              {.self = dependencies.config.node_id,
+               .listener = dependencies.config.inter_broker_listener_name,
+               .image = [this] { return dependencies_.metadata.published(); },
+               .timeout = kRequestTimeout,
+               .origin = storage::AppendOrigin::coordinator,
+               .produce_version_max = kLastVersionWithNames,
+               .produces_to_fenced_leader = true}),
+      replay_(shard_.clock(), *this, {kTenantsTopic.name}, kTenantReplay),
       turn_key_(fmt::format("{}{}", TurnRecords::kKeyPrefix, dependencies.config.node_id.value)) {}
 
 void TenantStore::stop() {
   pauses_.stop();
-  topic_.close();
+  client_.close();
 }
 
 // --- following the topic
 
 Task<void> TenantStore::run() {
-  last_read_ = shard_.clock().now();
+  Instant last_read = shard_.clock().now();
   bool has_warned = false;
   for (bool is_running = true; is_running;) {
-    const auto read = co_await read_once();
+    const auto wait = is_loaded_ ? kFetchWait : std::chrono::milliseconds{0};
+    const auto read = co_await replay_.catch_up(client_, kNoOffset, wait);
+    if (read) co_await publish();
     CpuAccount::leave();
     const Instant now = shard_.clock().now();
-    troubles().set(Job::tenants, kTenantsTopic.name, read ? "" : read.error());
+    troubles().set(Job::tenants, kTenantsTopic.name, read.error().message);
     if (read) {
-      last_read_ = now;
+      last_read = now;
       if (std::exchange(has_warned, false)) log_info("Reading the tenants again");
-    } else if (now - last_read_ > kQuietFailures && !std::exchange(has_warned, true)) {
+    } else if (now - last_read > kQuietFailures && !std::exchange(has_warned, true)) {
       log_warn(is_loaded_ ? "Failed to read changes of the tenants"
                           : "Failed to load the tenants: their clients are refused",
-               field("topic", kTenantsTopic.name), field("why", read.error()));
+               field("topic", kTenantsTopic.name), field("why", read.error().message));
     }
     is_running = co_await pauses_.sleep(read ? std::chrono::milliseconds(0) : kRetryPause);
   }
 }
 
-// Reads the topic again from its beginning.  The shards keep the old tenants until that is done.
-void TenantStore::restart() {
+// The shards keep the old tenants until the topic has been read again.
+void TenantStore::reset() {
   table_.clear();
-  topic_id_ = topic_.id();
-  read_end_ = published_end_ = Offset{0};
+  published_end_ = Offset{0};
   is_loaded_ = false;
 }
 
-Task<BasicResult<void, std::string>> TenantStore::read_once() {
-  if (topic_.id() != topic_id_ || (is_loaded_ && shard_.clock().now() - last_read_ > kAbsenceMax)) restart();
-  const auto read = co_await topic_.read(read_end_, is_loaded_);
-  if (!read) co_return read.error();
-  if (read->is_out_of_range) {
-    restart();
-    const auto start = co_await topic_.list_offset(kEarliestTimestamp);
-    if (start) read_end_ = *start;
-    co_return std::string("the topic has lost records");
-  }
-  const auto applied = co_await apply(read->batches);
-  if (!applied) co_return applied.error().message();
-  // The state in the middle of the topic is outdated, or has only some settings of a tenant.
-  if (read_end_ >= read->high_watermark || read->batches.empty()) co_await publish();
-  co_return BasicResult<void, std::string>();
-}
-
-Task<Result<>> TenantStore::apply(ByteView batches) {
-  TurnBudget budget;
-  storage::StateRecords records(batches, kDecompressedBytesMax);
-  while (const wire::RecordView* const record = records.next()) {
-    const auto value = record->value ? std::optional(as_text(*record->value)) : std::nullopt;
-    const std::string_view key = as_text(record->key.value_or(ByteView()));
-    if (!changing_.empty()) enter_payer_of(key);
-    if (key.starts_with(TurnRecords::kKeyPrefix)) turns_.apply(key, value.has_value(), shard_.clock().now());
-    table_.apply(key, value);
-    // Once the table is loaded, decisions use it together with the set that publish() takes from it.
-    if (!is_loaded_ && budget.is_spent(2)) co_await budget.next();
-  }
-  read_end_ = std::max(read_end_, records.end_offset());
-  co_return records.error() ? records.error() : ok();
+CallResult<> TenantStore::apply(std::string_view key, std::optional<ByteView> value) {
+  if (!changing_.empty()) enter_payer_of(key);
+  if (key.starts_with(TurnRecords::kKeyPrefix)) turns_.apply(key, value.has_value(), shard_.clock().now());
+  table_.apply(key, value ? std::optional(as_text(*value)) : std::nullopt);
+  return {};
 }
 
 // The request that waits for a record also pays for applying and publishing it.
@@ -191,7 +174,7 @@ Task<void> TenantStore::publish() {
     }
     if (!is_loaded_) log_info("Loaded the tenants", field("tenants", set->all().size()));
   }
-  published_end_ = read_end_;
+  published_end_ = replay_.end();
   is_loaded_ = true;
 }
 
@@ -206,17 +189,17 @@ Task<bool> TenantStore::pause_before(Instant deadline) {
 // A batch may be appended twice, which changes nothing.
 Task<Result<>> TenantStore::append(OwnedBytes batch, Instant deadline) {
   const SamePayer payer;
-  auto end = co_await topic_.append(batch);
-  while (!end) {
+  for (;;) {
+    OwnedBytes attempt = batch;  // An append on this broker changes its bytes.
+    const auto end = co_await client_.produce(replay_.partition(), attempt, kCommitTimeout);
+    payer.enter();
+    if (end) co_return co_await await_published(*end, deadline);
     const bool is_running = co_await pauses_.sleep(kRetryPause);
     if (!is_running || shard_.clock().now() >= deadline) {
-      log_debug("Failed to write a change of the tenants", field("why", end.error()));
+      log_debug("Failed to write a change of the tenants", field("why", end.error().message));
       co_return ReplicaErrc::request_timed_out;
     }
-    end = co_await topic_.append(batch);
   }
-  payer.enter();
-  co_return co_await await_published(*end, deadline);
 }
 
 Task<Result<>> TenantStore::await_published(Offset end, Instant deadline) {
@@ -243,7 +226,7 @@ Task<Result<>> TenantStore::catch_up() { return write({{TenantKey{"", "barrier",
 Task<Result<>> TenantStore::read_to_end() {
   const Instant deadline = shard_.clock().now() + kPatience;
   for (bool is_running = true; is_running && shard_.clock().now() < deadline;) {
-    const auto end = co_await topic_.list_offset(kLatestTimestamp);
+    const auto end = co_await client_.list_offset(replay_.partition(), kLatestTimestamp);
     if (end) co_return co_await await_published(*end, deadline);
     is_running = co_await pauses_.sleep(kRetryPause);
   }
@@ -272,27 +255,23 @@ Task<Result<>> TenantStore::take_turn(const std::string& tenant) {
   co_return ok();
 }
 
-Task<ConfigResult<>> TenantStore::change(TenantChange change) {
-  const ConfigError unavailable = invalid_request(
-      fmt::format("Timed out while writing to the topic {}. It needs offsets.topic.replication.factor brokers when it "
-                  "is created, and then a leader",
-                  kTenantsTopic.name));
+Task<Result<ConfigResult<>>> TenantStore::change(TenantChange change) {
   const auto has_turn = co_await take_turn(change.name);
-  if (!has_turn) co_return unavailable;
+  if (!has_turn) co_return has_turn.error();
   const Turn turn(*this, change.name);
   const Instant deadline = shard_.clock().now() + kPatience;
   const auto local_turn = co_await operator_changes_.turn();
   const auto is_first = co_await take_turn_of_brokers(deadline);
-  if (!is_first) co_return unavailable;
+  if (!is_first) co_return is_first.error();
   const auto decided = decide_tenant_change(change, table_, *dependencies_.metadata.published(), dependencies_.config,
                                             wire::to_base64(auth::random_bytes(kSecretBytes)));
   TenantRecords records = decided ? *decided : TenantRecords();
   records.push_back({turn_key_, std::nullopt});
   const bool is_new = table_.find(change.name) == nullptr;
   const auto written = co_await write(std::move(records));
-  if (!decided) co_return decided.error();
+  if (!decided) co_return ConfigResult<>(decided.error());
   if (decided->empty()) co_return ConfigResult<>();
-  if (!written) co_return unavailable;
+  if (!written) co_return written.error();
   log_info(is_new ? "Created tenant" : "Changed tenant", field("tenant", change.name));
   co_return ConfigResult<>();
 }

@@ -5,11 +5,13 @@
 #include <map>
 #include <string>
 
+#include "server/broker/client/internal_client.h"
+#include "server/broker/client/topic_replay.h"
 #include "server/broker/tenants/tenant_change.h"
 #include "server/broker/tenants/tenant_table.h"
-#include "server/broker/tenants/tenant_topic.h"
 #include "server/broker/tenants/turn_records.h"
 #include "server/kraft/controller/controller_service.h"
+#include "server/metadata/metadata_publisher.h"
 #include "server/replica/partitions/periodic.h"
 #include "server/runtime/service_groups.h"
 #include "server/tenancy/tenant/tenant_cache.h"
@@ -22,7 +24,7 @@ class Pool;
 // The tenants of a broker.  It follows the topic __muir_tenants, gives each new state to all shards, and writes changes
 // to the topic (ADR 110).  Every broker may write: a change first catches up with the topic.  For changes of the
 // operator the brokers take turns. Owner: the broker.  All functions run on the first shard.
-class TenantStore {
+class TenantStore final : private ReplayTable {
  public:
   static constexpr ServiceSlot kServiceSlot = ServiceSlot::tenants;
 
@@ -46,7 +48,7 @@ class TenantStore {
   void stop();
 
   bool is_loaded() const { return is_loaded_; }
-  bool is_led_here() const { return topic_.is_led_here(); }
+  bool is_led_here() const { return client_.leader_of(replay_.partition()).node == dependencies_.config.node_id; }
   const TenantTable& table() const { return table_; }
   TenantNames take_active() { return table_.take_active(); }
   std::vector<TenantSet::TenantPtr> take_deleted() { return table_.take_deleted(); }
@@ -60,8 +62,8 @@ class TenantStore {
   // The same without an append.  A leader that does not know yet that it was replaced can hide changes.
   Task<Result<>> read_to_end();
 
-  // Makes a change of the operator.  Fails with a message for the operator.
-  Task<ConfigResult<>> change(TenantChange change);
+  // Makes a change of the operator.  Fails as write(); the inner result says whether the change is valid.
+  Task<Result<ConfigResult<>>> change(TenantChange change);
 
   // Decides a tenant's request about its ACLs, SCRAM users or quotas as the controller would, and stores the result.
   // Returns the texts that the response views.  Fails as write(), or with policy_violation beyond the limits above.
@@ -70,11 +72,10 @@ class TenantStore {
  private:
   class Turn;
 
-  Task<BasicResult<void, std::string>> read_once();
-  Task<Result<>> apply(ByteView batches);
+  CallResult<> apply(std::string_view key, std::optional<ByteView> value) override;
+  void reset() override;
   void enter_payer_of(std::string_view key_text) const;
   Task<void> publish();
-  void restart();
   Task<Result<>> take_turn(const std::string& tenant);
   Task<Result<>> take_turn_of_brokers(Instant deadline);
   Task<Result<>> await_published(Offset end, Instant deadline);
@@ -84,16 +85,14 @@ class TenantStore {
   const Dependencies dependencies_;
   const std::vector<std::string> listeners_;  // Those that have tenants.
   Shard& shard_;
-  TenantTopic topic_;
+  InternalClient client_;
+  TopicReplay replay_;
   TenantTable table_;
   TurnRecords turns_;
   const std::string turn_key_;
   storage::AppendQueue operator_changes_;
   Periodic pauses_{shard_};
-  Uuid topic_id_;
-  Offset read_end_{0};       // The table has all records below it.
   Offset published_end_{0};  // The shards have all records below it.
-  Instant last_read_{};
   bool is_loaded_ = false;
   // The tenants for which a change is in progress, and the accounts that pay for it.
   std::map<std::string, CpuAccountPtr, std::less<>> changing_;

@@ -29,11 +29,6 @@ constexpr milliseconds kLastReportMax{1'000};
 constexpr milliseconds kCountingDelay{25};  // The shards add their counts to those of a tenant with less delay.
 constexpr int kRoundsLeftToLeader = 15;
 
-// Returns whether TenantStore::change() has failed because its topic could not be written.
-bool has_timed_out(const ConfigResult<>& changed) {
-  return !changed && changed.error().message.starts_with("Timed out");
-}
-
 bool is_in_effect(const TenantChange& change, const TenantTable& table) {
   const TenantTable::Entry* const entry = table.find(change.name);
   const auto is_set = [entry](const auto& setting) {
@@ -114,17 +109,17 @@ Task<void> TenantUpkeep::apply_configured() {
   for (const TenantChange& change : configured_) {
     if (is_in_effect(change, store_.table())) continue;
     auto changed = co_await store_.change(change);
-    while (has_timed_out(changed)) {
+    while (!changed) {
       log_warn("Failed to store a tenant of the configuration file: trying again", field("tenant", change.name));
       const bool is_running = co_await pauses_.sleep(kRoundInterval);
       if (!is_running) co_return;
       co_await do_round();
-      changed = {};
+      changed = ConfigResult<>();
       if (!is_in_effect(change, store_.table())) changed = co_await store_.change(change);
     }
-    if (!changed)
+    if (!*changed)
       log_error("Failed to apply a tenant of the configuration file", field("tenant", change.name),
-                field("why", changed.error().message));
+                field("why", changed->error().message));
   }
 }
 

@@ -27,15 +27,14 @@ storage::StoreResult<OwnedBytes> producers_in(storage::SegmentStore& store, cons
 FollowerRebuilder::FollowerRebuilder(TieringContext& context, RemoteMetadata& metadata, const NodeDialer& dialer)
     : context_(context),
       metadata_(metadata),
-      leaders_(context.broker.replicas, dialer, {.timeout = std::chrono::seconds{15}, .checks_leader_epoch = true}),
+      leaders_(context.make_client(dialer)),
       pool_(context.settings.follower_threads) {}
 
-std::optional<InternalConsumer::Source> FollowerRebuilder::leader_of(const ReplicaView& view) const {
+std::optional<NamedPartition> FollowerRebuilder::leader_of(const ReplicaView& view) const {
   const MetadataImage& image = context_.image();
   const auto* const registration = image.topics.find(view.partition.topic_id, view.partition.partition);
   if (registration == nullptr || registration->leader_epoch != view.leader_epoch) return std::nullopt;
-  return InternalConsumer::Source{image, context_.settings.self, context_.settings.listener,
-                                  *image.topics.find(view.partition.topic_id), view.partition.partition};
+  return NamedPartition{view.partition.topic, view.partition.partition};
 }
 
 // A leader that does not know -6, or does not know the offset yet, is asked for its local start instead.
@@ -47,7 +46,9 @@ Task<FollowerRebuilder::Outcome<Offset>> FollowerRebuilder::first_offset_to_copy
   }
   const auto leader = leader_of(view);
   if (!leader) co_return std::string(kLeaderHasChanged);
-  co_return co_await leaders_.list_offset(*leader, kEarliestLocalTimestamp);
+  const auto start = co_await leaders_.list_offset(*leader, kEarliestLocalTimestamp);
+  if (!start) co_return start.error().message;
+  co_return *start;
 }
 
 // A segment belongs to the leader's log if the leader has its last offset in the same epoch.
@@ -64,8 +65,8 @@ Task<FollowerRebuilder::Outcome<storage::RemoteSegment>> FollowerRebuilder::segm
     const auto leader = leader_of(view);
     if (!leader) co_return std::string(kLeaderHasChanged);
     const Epoch epoch = segment.epochs.back().epoch;
-    const auto end = co_await leaders_.epoch_end(*leader, epoch);
-    if (!end) co_return end.error();
+    const auto end = co_await leaders_.end_of_epoch(*leader, epoch, context_.settings.self);
+    if (!end) co_return end.error().message;
     if (end->epoch == epoch && segment.last_offset < end->end_offset) co_return segment;
   }
   co_return fmt::format("no remote segment of the leader's log has offset {}", offset.value - 1);

@@ -21,16 +21,17 @@ class FollowerRebuilder {
 
  private:
   template <class T>
-  using Outcome = InternalConsumer::Outcome<T>;
+  using Outcome = BasicResult<T, std::string>;
 
-  std::optional<InternalConsumer::Source> leader_of(const ReplicaView& view) const;
+  // Returns nothing if the leader has changed since the view was taken.
+  std::optional<NamedPartition> leader_of(const ReplicaView& view) const;
   Task<Outcome<Offset>> first_offset_to_copy(const ReplicaView& view);
   Task<Outcome<storage::RemoteSegment>> segment_before(const ReplicaView& view, Offset offset);
   Task<Outcome<Offset>> attempt(const ReplicaView& view, Offset leader_log_start);
 
   TieringContext& context_;
   RemoteMetadata& metadata_;
-  InternalConsumer leaders_;
+  InternalClient leaders_;
   Pool pool_;
 };
 

@@ -6,9 +6,8 @@
 #include <string>
 #include <vector>
 
+#include "server/broker/client/topic_replay.h"
 #include "server/broker/tiering/tiering_context.h"
-#include "server/replica/partitions/internal_consumer.h"
-#include "server/replica/partitions/internal_producer.h"
 #include "storage/tiering/remote_segments.h"
 
 namespace muir::server {
@@ -25,7 +24,8 @@ class RemoteMetadata {
 
   // Reads all records about `key` that were committed before `since`.  Callers share a read.  Returns its success.
   Task<bool> catch_up(PartitionKey key, Instant since);
-  Task<bool> catch_up(PartitionId metadata_partition, Instant since);
+  // The same for a partition of the metadata topic.
+  Task<bool> catch_up(PartitionId place, Instant since, Offset end_min = kNoOffset);
 
   // Returns null until the first catch_up() has succeeded.  The result is valid until the caller suspends.
   const storage::RemoteSegments* segments_of(const PartitionKey& key) const;
@@ -46,41 +46,36 @@ class RemoteMetadata {
   std::vector<storage::RemotePartition> without_topic(PartitionId metadata_partition) const;
 
   // Fails the requests to other brokers, also later ones.
-  void close();
+  void close() { client_.close(); }
 
  private:
-  using Outcome = InternalConsumer::Outcome<void>;
-
   struct Entry {
     std::string topic;
     storage::RemoteSegments segments;
   };
 
   // The content of one partition of the metadata topic.
-  struct Table {
-    PartitionKey source;
+  struct Table final : ReplayTable {
+    Table(RemoteMetadata& metadata, PartitionId place);
+    CallResult<> apply(std::string_view key, std::optional<ByteView> value) override;
+    void reset() override { entries.clear(); }
+
+    RemoteMetadata& owner;
+    TopicReplay replay;
     std::map<PartitionKey, Entry> entries;
-    Offset next_offset = kNoOffset;
-    bool is_loaded = false;
     storage::AppendQueue reads;
     std::optional<Instant> last_success_began;
     std::optional<Instant> last_failure_ended;
   };
 
   const TopicImage* topic() const;
-  std::optional<PartitionKey> place_of(const PartitionKey& key) const;
-  std::optional<InternalConsumer::Source> source_of(const PartitionKey& place) const;
-  Task<bool> read_up_to(PartitionKey place, Instant since, Offset end_min);
-  Task<InternalConsumer::Outcome<Offset>> list_offset(PartitionKey place, std::int64_t timestamp);
-  Task<Outcome> read_new_records(Table& table, Offset end_min);
-  Task<Result<void>> apply(Table& table, ByteView batches);
-  void apply_record(Table& table, ByteView value);
+  std::optional<PartitionId> place_of(const PartitionKey& key) const;
+  const Table* loaded_table(PartitionId place) const;
   void warn(std::string_view event, PartitionId metadata_partition, std::string_view error);
 
   TieringContext& context_;
-  InternalConsumer consumer_;
-  InternalProducer producer_;
-  std::map<PartitionKey, Table> tables_;  // The key has the id of the topic, which may be created again.
+  InternalClient client_;
+  std::map<PartitionId, Table> tables_;
   const storage::RemoteSegments no_segments_;
 };
 

@@ -17,6 +17,15 @@ const MetadataImage& TieringContext::image() const {
   return broker.publisher.published() ? *broker.publisher.published() : kEmpty;
 }
 
+InternalClient TieringContext::make_client(const NodeDialer& dialer) const {
+  const InternalClient::Settings client{.self = settings.self,
+                                        .listener = settings.listener,
+                                        .image = [this] { return broker.publisher.published(); },
+                                        .timeout = std::chrono::seconds{15},
+                                        .checks_leader_epoch = true};
+  return {broker.replicas, dialer, client};
+}
+
 void TieringContext::count(const std::string& topic, std::uint64_t TieringCounts::* counter, std::uint64_t amount) {
   figures.total.*counter += amount;
   figures.counts[topic].*counter += amount;

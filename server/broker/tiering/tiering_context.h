@@ -6,6 +6,7 @@
 #include <string>
 #include <string_view>
 
+#include "server/broker/client/internal_client.h"
 #include "server/broker/tiering/tiering_figures.h"
 #include "server/broker/tiering/tiering_settings.h"
 #include "server/kraft/channel/controller_channel.h"
@@ -49,6 +50,7 @@ struct TieringContext {
   Instant now() const { return shard.clock().now(); }
   std::int64_t wall_ms() const { return shard.clock().wall_ms(); }
   const MetadataImage& image() const;  // The partitions have applied it.  Valid until the caller suspends.
+  InternalClient make_client(const NodeDialer& dialer) const;
 
   void count(const std::string& topic, std::uint64_t TieringCounts::* counter, std::uint64_t amount = 1);
   // Logs a failure, unless there are too many, and reports it as a trouble of `job`.

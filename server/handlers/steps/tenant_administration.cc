@@ -9,6 +9,7 @@
 #include "server/handlers/steps/tenant_access.h"
 #include "server/handlers/steps/tenant_delegation.h"
 #include "server/kraft/channel/node_services.h"
+#include "server/metadata/internal_topics.h"
 #include "wire/codec/base64.h"
 #include "wire/schema/describe_configs_request.h"
 #include "wire/schema/describe_configs_response.h"
@@ -93,7 +94,12 @@ Task<ConfigResult<>> alter(RequestContext& ctx, const wire::IncrementalAlterConf
   if (!change) co_return change.error();
   TenantStore& store = ctx.services().get<TenantStore>();
   const auto make = [&store, &change] { return store.change(std::move(*change)); };
-  co_return co_await call(*ctx.services().shards.front(), make);
+  const auto changed = co_await call(*ctx.services().shards.front(), make);
+  if (changed) co_return *changed;
+  co_return invalid_request(
+      fmt::format("Timed out while writing to the topic {}. It needs offsets.topic.replication.factor brokers when it "
+                  "is created, and then a leader",
+                  kTenantsTopic.name));
 }
 
 std::optional<TenantDelegation> delegation_in(const TenantResource& resource) {

@@ -10,21 +10,22 @@
 #include "server/config/client_keys.h"
 #include "server/config/config_text.h"
 #include "server/metadata/internal_topics.h"
-#include "storage/log/state_records.h"
-#include "wire/record/batch.h"
-#include "wire/record/compression.h"
-#include "wire/record/record.h"
-#include "wire/schema/fetch_request.h"
-#include "wire/schema/fetch_response.h"
 
 namespace muir::server {
 namespace {
 
 constexpr const char* kAddressSettings[] = {"advertised.host", "listeners", "server.names"};
-constexpr std::chrono::hours kTombstonePatience{1};  // After a longer pause, compaction may have removed some.
-constexpr std::chrono::seconds kTenantReadTimeout{30};
+constexpr TopicReplay::Settings kMoveReplay{.absence_max = std::chrono::hours{1}, .timeout = std::chrono::seconds{30}};
+constexpr std::chrono::milliseconds kMoveFetchWait{200};
 
-LinkError unreadable_tenants() { return {"The source has a record about tenants that this version cannot read."}; }
+CallError invalid_tenant_record(std::string why) { return {wire::ErrorCode::INVALID_RECORD, std::move(why)}; }
+
+LinkError unread_tenants(const CallError& error) {
+  if (error.code == wire::ErrorCode::TOPIC_AUTHORIZATION_FAILED)
+    return {"To move a tenant, the link needs ClusterAction on the source cluster.", true};
+  if (error.code == wire::ErrorCode::INVALID_RECORD) return {error.message};
+  return to_link_error(error, {fmt::format("Failed to read the tenants of the source: {}.", error.message)});
+}
 
 // Leaves out the listeners that this cluster lacks.
 ConfigMap first_settings_here(ConfigMap settings, const BrokerConfig& broker) {
@@ -79,7 +80,7 @@ Task<LinkResult<>> write_moved_access(MirrorPass& pass, const MirrorEdits& edits
 
 }  // namespace
 
-LinkResult<> MovedRecords::apply_record(std::string_view key_text, std::optional<ByteView> value) {
+CallResult<> MovedRecords::apply(std::string_view key_text, std::optional<ByteView> value) {
   constexpr std::size_t kEntryBytes = 100;
   const auto key = TenantKey::parse(key_text);
   if (!key || key->tenant != tenant_) return {};
@@ -87,7 +88,8 @@ LinkResult<> MovedRecords::apply_record(std::string_view key_text, std::optional
   if (!is_access && key->kind != TenantKey::kSetting) return {};
   if (is_access && value) {
     const auto record = access_record(tenant_, *value);
-    if (!record || record->key != key_text || !record->value) return unreadable_tenants();
+    if (!record || record->key != key_text || !record->value)
+      return invalid_tenant_record("The source has a record about tenants that this version cannot read.");
   }
   ConfigMap& map = is_access ? access_ : settings_;
   if (const auto old = map.find(key->id); old != map.end()) {
@@ -96,60 +98,28 @@ LinkResult<> MovedRecords::apply_record(std::string_view key_text, std::optional
   }
   if (!value) return {};
   const std::size_t more = kEntryBytes + key->id.size() + value->size();
-  if (bytes_ + more > kBytesMax) return LinkError{fmt::format("The tenant has more than {} bytes.", kBytesMax)};
+  if (bytes_ + more > kBytesMax)
+    return invalid_tenant_record(fmt::format("The tenant has more than {} bytes.", kBytesMax));
   bytes_ += more;
   map.emplace(key->id, as_text(*value));
   return {};
 }
 
-LinkResult<> MovedRecords::apply(ByteView batches) {
-  storage::StateRecords records(batches, kBytesMax);
-  while (const wire::RecordView* const record = records.next())
-    if (auto applied = apply_record(as_text(record->key.value_or(ByteView())), record->value); !applied) return applied;
-  end_ = std::max(end_, records.end_offset().value);
-  if (records.error()) return unreadable_tenants();
-  return {};
-}
-
-Task<LinkResult<>> MovingTenant::fetch(SourceCluster& source) {
-  const SourcePartition* const partition = source.layout().partition(kTenantsTopic.name, 0);
-  if (partition == nullptr) co_return LinkError{"The tenants of the source have no leader."};
-  wire::FetchRequest request{.max_wait_ms = 200, .min_bytes = 1};
-  request.topics.emplace_back().topic_id = topic_id_;
-  request.topics.back().partitions.push_back({.fetch_offset = records_.end(), .partition_max_bytes = 256 << 10});
-  const auto received = co_await source.call<wire::FetchResponse>(partition->leader, request);
-  if (!received) co_return received.error();
-  const auto& topics = received->message.responses;
-  if (topics.empty() || topics.front().partitions.empty()) co_return unreadable_tenants();
-  const auto& data = topics.front().partitions.front();
-  if (data.error_code == wire::ErrorCode::TOPIC_AUTHORIZATION_FAILED)
-    co_return LinkError{"To move a tenant, the link needs ClusterAction on the source cluster.", true};
-  if (data.error_code != wire::ErrorCode::NONE)
-    co_return LinkError{fmt::format("Failed to read the tenants of the source: {}.", wire::name(data.error_code))};
-  co_return records_.apply(data.records.bytes);
-}
+MovingTenant::MovingTenant(std::string name)
+    : records_(std::move(name)), replay_(Shard::current()->clock(), records_, {kTenantsTopic.name}, kMoveReplay) {}
 
 Task<LinkResult<>> MovingTenant::read(SourceCluster& source) {
-  const SourceTopic* const topic = source.layout().topic(kTenantsTopic.name);
-  if (topic == nullptr)
+  if (source.layout().topic(kTenantsTopic.name) == nullptr)
     co_return LinkError{"The source shows no tenants. The link must log in to a Muir as its operator.", true};
-  const Uuid id = topic->id;
   const std::vector<std::string> names(1, kTenantsTopic.name);
   const auto ends = co_await source.ends(names);
   if (!ends) co_return ends.error();
-  const std::int64_t end = ends->begin()->second.offset;
-  const Clock& clock = source.dialer().shard().clock();
-  if (id != topic_id_ || end < records_.end() || clock.now() > last_read_ + kTombstonePatience) {
-    records_ = MovedRecords(records_.tenant());
-    topic_id_ = id;
-    last_read_ = clock.now();
+  const Offset end{ends->begin()->second.offset};
+  if (end < replay_.end()) replay_.restart();
+  if (replay_.end() < end || !replay_.has_loaded(source.leader_of(replay_.partition()).topic_id)) {
+    const auto caught_up = co_await replay_.catch_up(source, end, kMoveFetchWait);
+    if (!caught_up) co_return unread_tenants(caught_up.error());
   }
-  for (const Instant deadline = clock.now() + kTenantReadTimeout; records_.end() < end;) {
-    if (clock.now() > deadline) co_return LinkError{"Timed out while reading the tenants of the source."};
-    const auto fetched = co_await fetch(source);
-    if (!fetched) co_return fetched;
-  }
-  last_read_ = clock.now();
   const ClientKeys settings{records_.settings()};
   if (settings.optional("secret") && settings.text("state", "") != "deleted") co_return LinkResult<>();
   co_return LinkError{fmt::format("The source has no tenant {}, or is deleting it.", records_.tenant()), true};

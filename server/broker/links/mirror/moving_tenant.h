@@ -2,30 +2,28 @@
 
 #include <string>
 
+#include "server/broker/client/topic_replay.h"
 #include "server/broker/links/mirror/mirror_pass.h"
 
 namespace muir::server {
 
 // The records of one tenant in the topic __muir_tenants of the source.  Pure.  Secret.
-class MovedRecords {
+class MovedRecords final : public ReplayTable {
  public:
   static constexpr std::size_t kBytesMax = 16 << 20;
 
   explicit MovedRecords(std::string tenant) : tenant_(std::move(tenant)) {}
 
-  // Applies the whole batches of a Fetch response.
-  LinkResult<> apply(ByteView batches);
+  // Fails with INVALID_RECORD and a sentence for the operator.
+  CallResult<> apply(std::string_view key_text, std::optional<ByteView> value) override;
+  void reset() override { *this = MovedRecords(tenant_); }
 
   const std::string& tenant() const { return tenant_; }
-  std::int64_t end() const { return end_; }
   const ConfigMap& settings() const { return settings_; }
   const ConfigMap& access() const { return access_; }  // As TenantTable::Entry::access_records.
 
  private:
-  LinkResult<> apply_record(std::string_view key_text, std::optional<ByteView> value);
-
   std::string tenant_;
-  std::int64_t end_ = 0;
   ConfigMap settings_;
   ConfigMap access_;
   std::size_t bytes_ = 0;
@@ -35,7 +33,9 @@ class MovedRecords {
 // quotas.  Owner: a mirror, or the creation of a link.
 class MovingTenant {
  public:
-  explicit MovingTenant(std::string name) : records_(std::move(name)) {}
+  explicit MovingTenant(std::string name);
+  MovingTenant(const MovingTenant&) = delete;
+  MovingTenant& operator=(const MovingTenant&) = delete;
 
   // Reads up to the present end.  Fails if the source has no such tenant, or is deleting it.
   Task<LinkResult<>> read(SourceCluster& source);
@@ -50,11 +50,8 @@ class MovingTenant {
   void report_addresses(MirrorPass& pass) const;
 
  private:
-  Task<LinkResult<>> fetch(SourceCluster& source);
-
   MovedRecords records_;
-  Uuid topic_id_;
-  Instant last_read_{};
+  TopicReplay replay_;
 };
 
 }  // namespace muir::server

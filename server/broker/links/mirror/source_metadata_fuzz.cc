@@ -6,7 +6,6 @@
 #include "server/config/key_table.h"
 #include "server/config/topic_config.h"
 #include "wire/codec/reader.h"
-#include "wire/record/batch_builder.h"
 
 namespace muir::server {
 namespace {
@@ -23,11 +22,9 @@ void read_as_layout(ByteView bytes) {
 
 void read_as_tenant(ByteView bytes) {
   const std::string key = "acme/access/" + std::string(as_text(bytes.first(bytes.size() / 2)));
-  wire::BatchBuilder builder({});
-  CHECK(builder.append({.timestamp = 1, .key = as_bytes(key), .value = bytes.subspan(bytes.size() / 2)}));
   MovedRecords records("acme");
-  if (records.apply(*builder.build())) CHECK(records.end() == 1);
-  if (records.apply(bytes)) CHECK(records.end() >= 0);
+  if (!records.apply(key, bytes.subspan(bytes.size() / 2))) CHECK(records.access().empty());
+  CHECK(records.apply(key, std::nullopt) && records.access().empty());
 }
 
 void read_as_filter(std::string_view text) {

@@ -14,8 +14,6 @@
 #include "wire/schema/list_offsets_request.h"
 #include "wire/schema/list_offsets_response.h"
 #include "wire/schema/metadata_request.h"
-#include "wire/schema/offset_for_leader_epoch_request.h"
-#include "wire/schema/offset_for_leader_epoch_response.h"
 #include "wire/schema/registry.h"
 
 namespace muir::server {
@@ -104,6 +102,11 @@ Task<void> raise_to_new_producer(SourceCluster& source, NodeId broker, std::int6
 }
 
 }  // namespace
+
+LinkError to_link_error(const CallError& error, LinkError rejection) {
+  if (error.has_response()) return rejection;
+  return {error.message, error.code == ErrorCode::UNSUPPORTED_VERSION};
+}
 
 std::string printable_source_text(std::string_view text) {
   constexpr std::size_t kTextBytesMax = 500;
@@ -209,6 +212,20 @@ Task<LinkResult<ResponseFrame>> SourceCluster::exchange(NodeId node, MessagePair
   co_return error;
 }
 
+ClusterClient::Leader SourceCluster::leader_of(const NamedPartition& partition) const {
+  const SourceTopic* const topic = layout_.topic(partition.topic);
+  const SourcePartition* const known = layout_.partition(partition.topic, partition.index.value);
+  return known == nullptr ? Leader() : Leader{topic->id, known->leader, Epoch{known->leader_epoch}};
+}
+
+Task<CallResult<ResponseFrame>> SourceCluster::send(NodeId leader, MessagePair messages, milliseconds /*wait*/) {
+  if (leader == kNoNode) co_return no_leader();
+  auto frame = co_await exchange(leader, messages, std::nullopt, kTimeout);
+  if (frame) co_return std::move(*frame);
+  const LinkError& error = frame.error();
+  co_return CallError{error.is_final ? ErrorCode::UNSUPPORTED_VERSION : ErrorCode::NETWORK_EXCEPTION, error.message};
+}
+
 Task<LinkResult<>> SourceCluster::read_layout(NodeId node, const std::vector<std::string>* topics, SourceLayout& into) {
   const auto self = shared_from_this();
   const wire::MetadataRequest request = metadata_request(topics);
@@ -279,27 +296,17 @@ Task<LinkResult<SourceEnds>> SourceCluster::ends(std::vector<std::string> topics
 Task<LinkResult<SourceEnd>> SourceCluster::epoch_end(std::string topic, std::int32_t partition, std::int32_t epoch) {
   const auto self = shared_from_this();
   const std::vector<std::string> names(1, topic);
-  LinkError error = partition_failure(topic, partition, ErrorCode::LEADER_NOT_AVAILABLE);
-  for (int attempt = 0; attempt < 2; ++attempt) {
-    if (attempt > 0) {
-      const auto refreshed = co_await refresh(names);
-      if (!refreshed) co_return refreshed.error();
-    }
-    const SourcePartition* const known = layout_.partition(topic, partition);
-    if (known == nullptr || known->leader == kNoNode) continue;
-    wire::OffsetForLeaderEpochRequest request;
-    request.topics.emplace_back().topic = topic;
-    request.topics.back().partitions.push_back(
-        {.partition = partition, .current_leader_epoch = known->leader_epoch, .leader_epoch = epoch});
-    const auto received = co_await call<wire::OffsetForLeaderEpochResponse>(known->leader, request);
-    if (!received) error = received.error();
-    if (!received || received->message.topics.empty() || received->message.topics[0].partitions.empty()) continue;
-    const auto& end = received->message.topics[0].partitions[0];
-    if (end.error_code == ErrorCode::NONE) co_return SourceEnd{end.end_offset, end.leader_epoch};
-    error = partition_failure(topic, partition, end.error_code);
-    error.is_final = end.error_code == ErrorCode::CLUSTER_AUTHORIZATION_FAILED;
+  const NamedPartition wanted{topic, PartitionId{partition}};
+  auto end = co_await end_of_epoch(wanted, Epoch{epoch}, NodeId{kDebuggingReplica});
+  if (!end) {
+    const auto refreshed = co_await refresh(names);
+    if (!refreshed) co_return refreshed.error();
+    end = co_await end_of_epoch(wanted, Epoch{epoch}, NodeId{kDebuggingReplica});
   }
-  co_return error;
+  if (end) co_return SourceEnd{end->end_offset.value, end->epoch.value};
+  LinkError rejection = partition_failure(topic, partition, end.error().code);
+  rejection.is_final = end.error().code == ErrorCode::CLUSTER_AUTHORIZATION_FAILED;
+  co_return to_link_error(end.error(), std::move(rejection));
 }
 
 Task<std::int64_t> SourceCluster::newest_producer_id() {

@@ -9,11 +9,11 @@
 #include <utility>
 #include <vector>
 
+#include "server/broker/client/cluster_client.h"
 #include "server/broker/links/source/link_settings.h"
 #include "server/broker/links/source/source_layout.h"
 #include "server/metadata/links/link_call.h"
 #include "server/metadata/links/link_record.h"
-#include "server/transport/node_client.h"
 
 namespace muir::server {
 
@@ -28,7 +28,7 @@ using SourceEnds = std::map<std::pair<std::string, std::int32_t>, SourceEnd>;
 // The client with which a link reaches its source, which is Kafka 2.1 or later.  It has the source's names and ids.
 // Concurrent calls to a node use separate connections, up to kConnectionsPerNode.  The source is not trusted.
 // Used on one shard.  A call keeps the object alive.
-class SourceCluster : public std::enable_shared_from_this<SourceCluster> {
+class SourceCluster final : public ClusterClient, public std::enable_shared_from_this<SourceCluster> {
  public:
   static constexpr std::chrono::milliseconds kTimeout{15'000};
   static constexpr std::size_t kConnectionsPerNode = 4;
@@ -55,6 +55,7 @@ class SourceCluster : public std::enable_shared_from_this<SourceCluster> {
   const std::string& cluster_id() const { return layout_.cluster_id; }
   const LinkSettings& settings() const { return settings_; }
   NodeDialer& dialer() { return dialer_; }
+  Leader leader_of(const NamedPartition& partition) const override;
 
   // Sends a request once, in the highest common version up to `version_max`.  The error is final only if the node lacks
   // the API.  With kNoNode it tries the nodes in turn, so the request must be repeatable.  `request` outlives the call.
@@ -98,6 +99,7 @@ class SourceCluster : public std::enable_shared_from_this<SourceCluster> {
     int calls = 0;
   };
 
+  Task<CallResult<ResponseFrame>> send(NodeId leader, MessagePair messages, std::chrono::milliseconds wait) override;
   Task<LinkResult<ResponseFrame>> exchange_at(NodeAddress address, MessagePair messages,
                                               std::optional<std::int16_t> version_max,
                                               std::chrono::milliseconds timeout);
@@ -115,6 +117,9 @@ class SourceCluster : public std::enable_shared_from_this<SourceCluster> {
   Instant turn_end_;
   bool is_closed_ = false;
 };
+
+// Returns the error for a call without a response, or else `rejection`.
+LinkError to_link_error(const CallError& error, LinkError rejection);
 
 // Returns text of the source in a form that is safe in a message: short, and of printable ASCII.
 std::string printable_source_text(std::string_view text);

@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "server/broker/client/internal_client.h"
 #include "server/broker/services/broker_services.h"
 #include "server/replica/partitions/hosted_replicas.h"
 #include "server/runtime/yield_to_loop.h"
@@ -28,23 +29,14 @@ Task<Result<>> await_commit(Partition& partition, Offset end, Epoch epoch) {
 }
 
 // Returns no bytes at the end of the log.
-Task<Result<OwnedBytes>> read_stored(Partition& partition, Epoch epoch, Offset from) {
+Task<Result<ClusterClient::Fetched>> read_stored(Partition& partition, Epoch epoch, Offset from) {
   if (!leads_in(partition, epoch)) co_return make_error_code(ReplicaErrc::not_leader_or_follower);
   const Offset end = partition.log().log_end_offset();
   if (partition.state().high_watermark() < end) {
     const auto committed = co_await await_commit(partition, end, epoch);
     if (!committed) co_return committed.error();
   }
-  const PartitionFetch fetch{.fetch_offset = std::max(from, partition.log().log_start_offset()),
-                             .bytes_max = kStoreReadBytes,
-                             .at_least_one_batch = true};
-  const auto found = co_await partition.reader().read(fetch, FetchReader());
-  if (!found) co_return found.error();
-  OwnedBytes batches(found->records.size_bytes);
-  if (batches.empty()) co_return std::move(batches);
-  const auto size = co_await found->records.file->read(found->records.position, batches);
-  if (!size) co_return size.error();
-  co_return std::move(batches);
+  co_return co_await read_own_log(partition, std::max(from, partition.log().log_start_offset()), kStoreReadBytes);
 }
 
 Task<Result<>> append_stored(Partition& partition, Epoch epoch, const std::vector<CoordinatorRecord>& records) {
@@ -81,11 +73,11 @@ LinkError StateStore::failure(std::string_view reason) const {
 Task<LinkResult<>> StateStore::load() {
   const auto read = [this](Partition& partition) { return read_stored(partition, epoch_, loaded_end_); };
   while (!is_stopped_) {
-    const auto batches = co_await context_.broker().replicas.on_partition(key_, read);
-    if (!batches) co_return failure(batches.error().message());
-    if (batches->empty()) co_return LinkResult<>();
+    const auto stored = co_await context_.broker().replicas.on_partition(key_, read);
+    if (!stored) co_return failure(stored.error().message());
+    if (stored->batches.empty()) co_return LinkResult<>();
     const Offset before = loaded_end_;
-    const auto replayed = co_await replay(*batches);
+    const auto replayed = co_await replay(stored->batches);
     if (!replayed) co_return replayed;
     if (loaded_end_ <= before) co_return failure(fmt::format("the batch at offset {} is corrupt", before.value));
   }

@@ -7,10 +7,9 @@
 
 #include "server/broker/links/state/record_renaming.h"
 #include "server/broker/links/state/state_requests.h"
+#include "server/replica/partitions/special_timestamp.h"
 #include "server/runtime/log.h"
 #include "server/runtime/pool.h"
-#include "wire/schema/list_offsets_request.h"
-#include "wire/schema/list_offsets_response.h"
 
 namespace muir::server {
 namespace {
@@ -102,7 +101,7 @@ Task<void> StateTopicReader::take_response(LeaderFetch& fetch) {
     for (const auto& data : topic.partitions) {
       const auto requested = fetch.offsets.find(data.partition_index);
       if (topic.topic != name_ || requested == fetch.offsets.end()) continue;
-      const auto taken = co_await take_partition(fetch.leader, data);
+      const auto taken = co_await take_partition(data);
       if (!taken) failures_[data.partition_index] = taken.error();
       const StateCursor& cursor = cursors_[data.partition_index];
       has_advanced_ |= cursor.is_done() || cursor.fetch_offset() != requested->second;
@@ -111,10 +110,10 @@ Task<void> StateTopicReader::take_response(LeaderFetch& fetch) {
   }
 }
 
-Task<LinkResult<>> StateTopicReader::take_partition(NodeId leader, const wire::FetchResponse::PartitionData& data) {
+Task<LinkResult<>> StateTopicReader::take_partition(const wire::FetchResponse::PartitionData& data) {
   const std::int32_t index = data.partition_index;
   is_denied_ |= denies_reading(data.error_code);
-  if (data.error_code == wire::ErrorCode::OFFSET_OUT_OF_RANGE) co_return co_await restart_at_log_start(leader, index);
+  if (data.error_code == wire::ErrorCode::OFFSET_OUT_OF_RANGE) co_return co_await restart_at_log_start(index);
   if (data.error_code != wire::ErrorCode::NONE) co_return failure(index, wire::name(data.error_code));
   StateCursor& cursor = cursors_[index];
   cursor.set_high_watermark(data.high_watermark);
@@ -155,18 +154,13 @@ Task<LinkResult<>> StateTopicReader::take_batches(StateCursor& cursor, std::vect
   co_return done;
 }
 
-Task<LinkResult<>> StateTopicReader::restart_at_log_start(NodeId leader, std::int32_t partition) {
-  constexpr std::int64_t kEarliest = -2;
+Task<LinkResult<>> StateTopicReader::restart_at_log_start(std::int32_t partition) {
   ++restarts_;
-  wire::ListOffsetsRequest request{.replica_id = kNoNode.value};
-  request.topics.emplace_back().name = name_;
-  request.topics.back().partitions.push_back({.partition_index = partition, .timestamp = kEarliest});
-  const auto received = co_await session_.source->call<wire::ListOffsetsResponse>(leader, request);
-  if (!received) co_return received.error();
-  const auto& topics = received->message.topics;
-  if (topics.empty() || topics[0].partitions.empty() || topics[0].partitions[0].offset < 0)
-    co_return failure(partition, "the leader does not tell its start");
-  cursors_[partition].restart(topics[0].partitions[0].offset);
+  const NamedPartition wanted{name_, PartitionId{partition}};
+  const auto start = co_await session_.source->list_offset(wanted, kEarliestTimestamp);
+  if (!start || *start < Offset{0})
+    co_return to_link_error(start.error(), failure(partition, "the leader does not tell its start"));
+  cursors_[partition].restart(start->value);
   co_return LinkResult<>();
 }
 

@@ -35,9 +35,9 @@ class StateTopicReader {
   std::vector<LeaderFetch> next_fetches();
   Task<LinkResult<>> send(LeaderFetch& fetch);
   Task<void> take_response(LeaderFetch& fetch);
-  Task<LinkResult<>> take_partition(NodeId leader, const wire::FetchResponse::PartitionData& data);
+  Task<LinkResult<>> take_partition(const wire::FetchResponse::PartitionData& data);
   Task<LinkResult<>> take_batches(StateCursor& cursor, std::vector<StateBatch>& batches);
-  Task<LinkResult<>> restart_at_log_start(NodeId leader, std::int32_t partition);
+  Task<LinkResult<>> restart_at_log_start(std::int32_t partition);
   Task<LinkResult<>> undo_aliases(StateBatch& batch);
   LinkError failure(std::int32_t partition, std::string_view reason) const;
 
