@@ -74,7 +74,7 @@ muir_library(server/client/connection DEPENDS wire/base wire/codec wire/schema a
              server/transport/tokens server/transport)
 muir_library(server/client/admin DEPENDS wire/base wire/codec wire/schema auth/acl auth/sasl server/runtime/metrics
              server/runtime server/config server/client/connection LINK Boost::json)
-muir_library(server/client/balancer DEPENDS wire/schema server/runtime server/config server/client/connection
+muir_library(server/client/balancer DEPENDS wire/base wire/schema server/runtime server/config server/client/connection
              server/client/admin)
 muir_library(server/client/links DEPENDS server/metadata/links server/client/connection)
 muir_library(server/client/doctor DEPENDS wire/base server/config server/client/connection server/client/admin
@@ -202,7 +202,7 @@ muir_library(server/proxy DEPENDS wire/base wire/codec wire/schema server/runtim
              server/transport server/errors server/tenancy/tenant server/tenancy/quota server/request
              server/request/login server/net server/proxy/access server/transport/tokens server/runtime/metrics
              wire/record auth/sasl server/metadata/links)
-muir_library(server/proxy/links DEPENDS wire/schema server/runtime server/metadata/links server/proxy)
+muir_library(server/proxy/links DEPENDS wire/base wire/schema server/runtime server/metadata/links server/proxy)
 
 # Floor 9
 muir_library(server/admin/http DEPENDS wire/base wire/codec wire/record auth/sasl auth/tls server/runtime server/config

@@ -1,9 +1,9 @@
 #include "server/proxy/switch_gate.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "server/proxy/upstream_connection.h"
+#include "wire/base/backoff.h"
 
 namespace muir::server {
 
@@ -78,12 +78,11 @@ Task<void> SwitchGate::settle(std::shared_ptr<UpstreamConnection> connection, bo
   const Instant deadline = clock.now() + UpstreamConnection::kShortRequestMax;
   const auto is_settled = [&] { return !connection->has_unproved_write() && !(is_abandoned && connection->is_busy()); };
   begin_write();
-  std::chrono::milliseconds pause{1};
+  Backoff backoff(std::chrono::milliseconds{1}, kPauseMax);
   while (!is_settled() && connection->is_open() && clock.now() < deadline) {
     // A request in flight gives the proof too.  It may be a step of a login, which no other request may interrupt.
     if (connection->is_busy()) {
-      co_await sleep_until(clock.now() + pause);
-      pause = std::min(2 * pause, kPauseMax);
+      co_await sleep_until(clock.now() + backoff.next());
     } else {
       co_await connection->ping();
     }

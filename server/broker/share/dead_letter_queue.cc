@@ -5,6 +5,7 @@
 
 #include "server/runtime/log.h"
 #include "server/runtime/log_rate_limiter.h"
+#include "wire/base/backoff.h"
 
 namespace muir::server {
 namespace {
@@ -75,7 +76,7 @@ Task<std::optional<Offset>> DeadLetterQueue::write(std::string group_id, std::sh
                                                    std::vector<DeadLetters> letters) {
   const Instant deadline = shard_time() + kRetryTime;
   const auto is_responsible = [&] { return !is_stopped_ && !source->is_stopped() && source->state().is_leader(); };
-  for (milliseconds pause = kPauseMin; is_responsible(); pause = std::min(pause * 2, kPauseMax)) {
+  for (Backoff backoff(kPauseMin, kPauseMax); is_responsible();) {
     const auto end = co_await write_once(group_id, *source, letters);
     if (end) co_return *end;
     if (!is_responsible()) break;
@@ -83,7 +84,7 @@ Task<std::optional<Offset>> DeadLetterQueue::write(std::string group_id, std::sh
       log_loss(group_id, *source, {letters.front().offsets.first, letters.back().offsets.end}, end.error().why);
       co_return letters.back().offsets.end;
     }
-    co_await sleep_until(shard_time() + pause);
+    co_await sleep_until(shard_time() + backoff.next());
   }
   co_return std::nullopt;
 }

@@ -17,6 +17,7 @@
 #include "server/runtime/pool.h"
 #include "server/tenancy/audit/audit_log.h"
 #include "server/tenancy/tenant/owned_topics.h"
+#include "wire/base/backoff.h"
 
 namespace muir::server {
 namespace {
@@ -72,9 +73,9 @@ Task<void> TenantUpkeep::stop() {
 }
 
 Task<void> TenantUpkeep::run() {
-  for (milliseconds pause = kPollInterval; !store_.is_loaded(); pause = std::min(2 * pause, 5 * kRoundInterval)) {
+  for (Backoff backoff(kPollInterval, 5 * kRoundInterval); !store_.is_loaded();) {
     if (image()->topics.find(kTenantsTopic.view()) == nullptr) co_await create_topic();
-    const bool is_running = co_await pauses_.sleep(pause);
+    const bool is_running = co_await pauses_.sleep(backoff.next());
     if (!is_running) co_return;
   }
   // The totals of usage continue from the last report before the restart.

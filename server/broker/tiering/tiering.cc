@@ -1,10 +1,10 @@
 #include "server/broker/tiering/tiering.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "server/config/config_text.h"
 #include "server/replica/partitions/log_config_of.h"
+#include "wire/base/backoff.h"
 
 namespace muir::server {
 namespace {
@@ -132,8 +132,9 @@ Task<void> Tiering::tend(ReplicaPtr replica, Instant began) {
   replica->is_updating = true;
   const PartitionKey key = key_of(replica->partition);
   bool is_read = co_await metadata_.catch_up(key, began);
-  for (auto pause = context_.settings.retry_backoff; !is_read && 2 * pause < context_.settings.task_interval;
-       pause *= 2) {
+  const auto interval = context_.settings.task_interval;
+  for (Backoff backoff(context_.settings.retry_backoff, interval); !is_read && backoff.length() < interval / 2;) {
+    const auto pause = backoff.next();
     const bool is_running = co_await context_.pauses.sleep(pause);
     if (is_running) is_read = co_await metadata_.catch_up(key, context_.now() - pause / 2);
   }

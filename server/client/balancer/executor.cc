@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "wire/base/backoff.h"
 #include "wire/schema/alter_partition_reassignments_request.h"
 #include "wire/schema/alter_partition_reassignments_response.h"
 #include "wire/schema/elect_leaders_request.h"
@@ -194,7 +195,7 @@ OperationResult<> Executor::throttle(const Plan& batch, const ClusterLayout& lay
 // Failed requests are repeated until the timeout, because a long move has to survive the election of a controller.
 OperationResult<> Executor::wait_for_reassignments(const std::set<PartitionKey>& partitions) {
   auto last_response = std::chrono::steady_clock::now();
-  for (milliseconds time = kFirstPause;; time = std::min(time * 2, kPauseMax)) {
+  for (Backoff backoff(kFirstPause, kPauseMax);;) {
     const auto running = look_at(cluster_, partitions);
     const auto now = std::chrono::steady_clock::now();
     if (!running && now - last_response >= cluster_.timeout()) return running.error();
@@ -204,7 +205,7 @@ OperationResult<> Executor::wait_for_reassignments(const std::set<PartitionKey>&
       if (!running->stuck.empty()) return cancel_stuck(cluster_, *running);
       hooks_.on_progress(progress_, running->count);
     }
-    if (auto paused = pause(time); !paused) return paused;
+    if (auto paused = pause(backoff.next()); !paused) return paused;
   }
 }
 
@@ -235,7 +236,7 @@ OperationResult<> Executor::elect_leaders(const Plan& batch) {
 // controller's.  Removes the moves of deleted topics, and those that another client has cancelled or replaced.
 OperationResult<> Executor::keep_those_that_reach(Plan& batch, bool with_leader) {
   const auto deadline = std::chrono::steady_clock::now() + cluster_.timeout();
-  for (milliseconds time = kFirstPause; !batch.empty(); time = std::min(time * 2, kPauseMax)) {
+  for (Backoff backoff(kFirstPause, kPauseMax); !batch.empty();) {
     const auto layout = read_layout_of(cluster_, topics_of(batch));
     if (!layout) return layout.error();
     std::erase_if(batch, [&layout](const Move& move) { return layout->find(move.partition) == nullptr; });
@@ -245,7 +246,7 @@ OperationResult<> Executor::keep_those_that_reach(Plan& batch, bool with_leader)
     };
     if (std::chrono::steady_clock::now() >= deadline) std::erase_if(batch, is_pending);
     if (std::ranges::none_of(batch, is_pending)) break;
-    if (auto paused = pause(time); !paused) return paused;
+    if (auto paused = pause(backoff.next()); !paused) return paused;
   }
   return {};
 }

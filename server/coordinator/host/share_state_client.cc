@@ -1,6 +1,5 @@
 #include "server/coordinator/host/share_state_client.h"
 
-#include <algorithm>
 #include <optional>
 #include <string>
 #include <utility>
@@ -10,6 +9,7 @@
 #include "server/coordinator/host/share_calls.h"
 #include "server/coordinator/host/share_coordinator.h"
 #include "server/metadata/listener_view.h"
+#include "wire/base/backoff.h"
 
 namespace muir::server {
 namespace {
@@ -55,11 +55,10 @@ class ShareStateClient::OnShard {
     // A coordinator of Kafka responds to an empty group id without a result.
     const bool is_valid = !command.key.group_id.empty();
     command.result.error = is_valid ? ErrorCode::COORDINATOR_NOT_AVAILABLE : ErrorCode::INVALID_GROUP_ID;
-    for (milliseconds pause = kPauseMin; is_valid && shard_.clock().now() < deadline;
-         pause = std::min(pause * 2, kPauseMax)) {
+    for (Backoff backoff(kPauseMin, kPauseMax); is_valid && shard_.clock().now() < deadline;) {
       co_await attempt(command);
       if (!is_retriable(command, *dependencies_.metadata.image())) break;
-      const bool continues = co_await pauses_.sleep(pause);
+      const bool continues = co_await pauses_.sleep(backoff.next());
       if (!continues) break;
     }
   }

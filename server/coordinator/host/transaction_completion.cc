@@ -6,6 +6,7 @@
 #include "server/runtime/log.h"
 #include "server/runtime/log_rate_limiter.h"
 #include "server/runtime/troubles.h"
+#include "wire/base/backoff.h"
 
 // How the coordinator completes a prepared transaction.
 namespace muir::server {
@@ -91,18 +92,18 @@ Task<void> TransactionCoordinator::complete(HostedPtr hosted, PreparedTransactio
   const CoordinatorFlag completing(metrics, CoordinatorLevel::completions, true);
   CoordinatorFlag without_leader(metrics, CoordinatorLevel::markers_without_leader, false);
   CoordinatorFlag unstored(metrics, CoordinatorLevel::unstored_completions, false);
-  for (auto pause = kCompletionPauseMin; hosted->is_active(); pause = std::min(2 * pause, kCompletionPauseMax)) {
+  for (Backoff backoff(kCompletionPauseMin, kCompletionPauseMax); hosted->is_active();) {
     if (!is_decided) is_decided = co_await await_decision(*hosted);
     if (!machine_of(*hosted).is_current(prepared)) unmarked.clear();  // A reversed link has replaced it.
     if (is_decided && !unmarked.empty()) co_await write_markers(*hosted, prepared, unmarked);
-    if (pause == kCompletionPauseMax) report_unmarked(prepared, unmarked);
+    if (backoff.length() == kCompletionPauseMax) report_unmarked(prepared, unmarked);
     without_leader.set(!unmarked.empty() && lacks_a_leader(*dependencies_.metadata.image(), unmarked));
     if (is_decided && unmarked.empty()) {
       const ProducerGrant recorded = co_await with_fresh_id(record);
       if (recorded.error == ErrorCode::NONE) co_return;
       unstored.set(true);
     }
-    const bool is_running = co_await here().pauses.sleep(pause);
+    const bool is_running = co_await here().pauses.sleep(backoff.next());
     if (!is_running) co_return;
   }
 }

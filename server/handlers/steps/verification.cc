@@ -9,6 +9,7 @@
 #include "server/metadata/internal_topics.h"
 #include "server/request/services.h"
 #include "server/runtime/metrics/shard_metrics.h"
+#include "wire/base/backoff.h"
 
 namespace muir::server {
 namespace {
@@ -79,8 +80,7 @@ Task<void> verify_writes(RequestContext& ctx, TransactionalProducer who, bool kn
   Services& services = ctx.services();
   const bool adds_partitions = who.version == TransactionVersion::v2;
   const Instant deadline = services.clock.now() + services.config.add_partitions_to_txn_retry_backoff_max_ms;
-  const auto pause_max = services.config.add_partitions_to_txn_retry_backoff_ms;
-  for (auto pause = kFirstPause;; pause = std::min(2 * pause, pause_max)) {
+  for (Backoff backoff(kFirstPause, services.config.add_partitions_to_txn_retry_backoff_ms);;) {
     const Instant began = services.clock.now();
     co_await verify_once(services.get<BrokerServices>(), who, writes);
     record(Measure::verification, services.clock.now() - began);
@@ -90,7 +90,7 @@ Task<void> verify_writes(RequestContext& ctx, TransactionalProducer who, bool kn
     // The previous transaction of the producer still waits for its markers.
     std::erase_if(writes, [](const auto* write) { return write->error != ErrorCode::CONCURRENT_TRANSACTIONS; });
     if (writes.empty() || !adds_partitions || services.clock.now() >= deadline) co_return;
-    co_await sleep_until(services.clock.now() + pause);
+    co_await sleep_until(services.clock.now() + backoff.next());
   }
 }
 

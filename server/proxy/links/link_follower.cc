@@ -164,7 +164,6 @@ Task<ProxyPoll> LinkFollower::make_poll() {
 }
 
 void LinkFollower::note_failure(ProxySide side, const std::string& why) {
-  pause_ = std::clamp(2 * pause_, kPauseMin, kPauseMax);
   const bool is_expected = side == ProxySide::upstream && !decisions_.order();  // Most sources have no links.
   if (clock_.now() < next_warning_[index_of(side)]) return;
   next_warning_[index_of(side)] = is_expected ? Instant::max() : clock_.now() + kWarningInterval;
@@ -199,7 +198,7 @@ Task<milliseconds> LinkFollower::poll() {
   if (!order) {
     decisions_.fail(order.error().is_final);
     note_failure(side, order.error().message);
-    co_return pause_;
+    co_return backoff_.next();
   }
   may_be_registered_[index_of(side)] = true;
   const Heard heard = decisions_.hear(*order);
@@ -207,9 +206,9 @@ Task<milliseconds> LinkFollower::poll() {
     channel->change_broker();
     note_failure(side, heard == Heard::outdated ? "the broker has an older state of the link than the proxy"
                                                 : "by its generation, the link belongs to the other side");
-    co_return pause_;
+    co_return backoff_.next();
   }
-  pause_ = milliseconds(0);
+  backoff_.reset();
   heard_at_ = clock_.now();
   if (heard == Heard::new_phase) co_await apply();
   publish_status();

@@ -9,6 +9,7 @@
 
 #include "server/proxy/links/side_channel.h"
 #include "server/proxy/links/switch_decisions.h"
+#include "wire/base/backoff.h"
 
 namespace muir::server {
 
@@ -76,7 +77,7 @@ class LinkFollower {
   std::shared_ptr<SideChannel> probing_;
   std::array<bool, 2> may_be_registered_{};  // By side.
   std::array<Instant, 2> next_warning_{};    // By side.
-  std::chrono::milliseconds pause_{0};
+  Backoff backoff_{kPauseMin, kPauseMax};
   Instant heard_at_;
   std::optional<Instant> held_since_;
   std::chrono::milliseconds last_hold_{0};

@@ -9,6 +9,7 @@
 #include "server/broker/links/source/link_settings.h"
 #include "server/runtime/log.h"
 #include "server/runtime/troubles.h"
+#include "wire/base/backoff.h"
 
 namespace muir::server {
 namespace {
@@ -30,19 +31,20 @@ Task<void> LinkDriver::run() {
   TaskGroup measuring;
   measuring.spawn("measure a link", measure());
   measuring.spawn("report the troubles of a link", report_troubles());
-  for (auto pause = kWorkPauseMin; !driven_.wakeups.is_stopped();) {
+  for (Backoff backoff(kWorkPauseMin, kWorkPauseMax); !driven_.wakeups.is_stopped();) {
     co_await interruptions_.close();
     const LinkRecord link = driven_.record();
     const auto done = co_await work(link);
     if (done || !driven_.is_in(link)) {
       problem_.clear();
-      pause = kWorkPauseMin;
+      backoff.reset();
       continue;
     }
     if (std::exchange(problem_, done.error().message) != done.error().message)
       log_warn("A link cannot go on yet", field("link", link.name), field("error", problem_));
+    const auto pause =
+        std::min(backoff.next(), link.phase == LinkPhase::promoting ? kPromotionPauseMax : kWorkPauseMax);
     co_await driven_.pause(link, pause);
-    pause = std::min(2 * pause, link.phase == LinkPhase::promoting ? kPromotionPauseMax : kWorkPauseMax);
   }
   co_await measuring.close();
   co_await interruptions_.close();

@@ -8,6 +8,7 @@
 #include "server/broker/links/driver/link_driver.h"
 #include "server/broker/links/driver/link_topic.h"
 #include "server/runtime/log.h"
+#include "wire/base/backoff.h"
 
 namespace muir::server {
 namespace {
@@ -69,14 +70,14 @@ bool LinkSupervisor::has_topic_work(const LinkRecord& link) const {
 }
 
 Task<void> LinkSupervisor::do_topic_work(std::string link) {
-  for (auto pause = kSupervisorPause; !wakeups_.is_stopped(); pause = std::min(2 * pause, kTopicPauseMax)) {
+  for (Backoff backoff(kSupervisorPause, kTopicPauseMax); !wakeups_.is_stopped();) {
     const LinkRecord record = find_link(*context_.image(), link);
     if (!has_topic_work(record)) break;
     auto work = is_defined(record) ? create_link_topic(context_, link, false) : delete_link_topic(context_, link);
     const auto done = co_await std::move(work);
     if (!done)
       log_warn("Failed to change the topic of a link", field("link", link), field("error", done.error().message));
-    co_await sleep(pause);
+    co_await sleep(backoff.next());
   }
   with_topic_work_.erase(link);
 }

@@ -12,6 +12,7 @@
 #include "server/broker/links/context/copy_freeze.h"
 #include "server/broker/links/import/state_import.h"
 #include "server/runtime/log.h"
+#include "wire/base/backoff.h"
 
 namespace muir::server {
 namespace {
@@ -203,11 +204,11 @@ Task<LinkResult<>> LinkSwitch::commit() {
 }
 
 Task<LinkResult<>> LinkSwitch::repeat(Task<LinkResult<>> (LinkSwitch::*step)()) {
-  for (auto pause = kSwitchRetryPause; driven_.is_in(link_); pause = std::min(2 * pause, kSwitchRetryPauseMax)) {
+  for (Backoff backoff(kSwitchRetryPause, kSwitchRetryPauseMax); driven_.is_in(link_);) {
     const auto done = co_await (this->*step)();
     if (done || done.error().is_final || driven_.now() >= deadline_) co_return done;
     driven_.obstacle = done.error().message;
-    co_await driven_.pause(link_, pause);
+    co_await driven_.pause(link_, backoff.next());
   }
   co_return interrupted();
 }
