@@ -8,6 +8,7 @@
 #include <re2/re2.h>
 
 #include "server/runtime/http/url_fetch.h"
+#include "wire/base/backoff.h"
 #include "wire/base/java_integer.h"
 #include "wire/base/read_file.h"
 
@@ -64,11 +65,11 @@ BasicResult<HttpCall, std::string> authenticated_call() {
 // time, so that the error is that of a complete attempt.
 BasicResult<HttpCallResponse, std::string> call_with_retries(const std::string& url, const HttpCall& call) {
   const auto last_attempt = call.deadline - (call.deadline - Time::now()) / 2;
-  for (auto pause = kFirstRetryPause;; pause *= 2) {
+  for (Backoff backoff(kFirstRetryPause, std::chrono::milliseconds::max());;) {
     auto response = call_url(url, call);
     const bool is_transient = !response || response->status == 429 || response->status >= 500;
-    if (!is_transient || Time::now() + pause > last_attempt) return response;
-    std::this_thread::sleep_for(pause);
+    if (!is_transient || Time::now() + backoff.length() > last_attempt) return response;
+    std::this_thread::sleep_for(backoff.next());
   }
 }
 

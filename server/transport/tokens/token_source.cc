@@ -12,6 +12,7 @@
 #include "server/runtime/log.h"
 #include "server/runtime/troubles.h"
 #include "server/transport/tokens/msk_login.h"
+#include "wire/base/backoff.h"
 #include "wire/base/clock.h"
 #include "wire/base/process_singleton.h"
 #include "wire/base/read_file.h"
@@ -101,14 +102,14 @@ void TokenSource::note_rejection() {
 
 void TokenSource::renew_until_stopped(const std::stop_token& stop) {
   const TokenRenewal& renewal = settings_.renewal;
-  auto backoff = renewal.retry_backoff;
+  Backoff backoff(renewal.retry_backoff, renewal.retry_backoff_max);
   while (!stop.stop_requested()) {
     const TokenResult token = get_token(settings_, stop);
     if (stop.stop_requested()) return;
     publish(token);
     troubles().set(Job::oauth_token, "", token.error());
-    pause(token ? time_until_renewal(*token, settings_) : backoff, stop);
-    backoff = token ? renewal.retry_backoff : std::min(2 * backoff, renewal.retry_backoff_max);
+    pause(token ? time_until_renewal(*token, settings_) : backoff.next(), stop);
+    if (token) backoff.reset();
   }
 }
 

@@ -7,6 +7,7 @@
 
 #include "server/runtime/log.h"
 #include "server/runtime/troubles.h"
+#include "wire/base/backoff.h"
 
 namespace muir::server {
 namespace {
@@ -51,13 +52,13 @@ void SigningKeys::log_result(const TokenResult<auth::JsonWebKeys>& fetched) cons
 void SigningKeys::run(const std::stop_token& stop) {
   ::pthread_setname_np(::pthread_self(), "oauth-keys");
   const auto pause_min = std::max<std::chrono::milliseconds>(settings_.keys.pause_min, kKeyPauseMin);
-  std::chrono::seconds backoff{};
-  for (;;) {
+  for (Backoff backoff(kKeyBackoffMin, kKeyBackoffMax);;) {
     auto fetched = client_.fetch_keys(stop);
     if (stop.stop_requested()) return;
     log_result(fetched);
     const Instant now = std::chrono::steady_clock::now();
-    backoff = fetched ? std::chrono::seconds() : std::clamp(2 * backoff, kKeyBackoffMin, kKeyBackoffMax);
+    if (fetched) backoff.reset();
+    const auto pause = fetched ? std::chrono::milliseconds() : backoff.next();
     std::unique_lock lock(mutex_);
     last_failure_ = fetched.error().reason;
     if (fetched) {
@@ -65,7 +66,7 @@ void SigningKeys::run(const std::stop_token& stop) {
       expires_at_ = now + settings_.keys.expiry;
       changed_.wait_until(lock, stop, now + settings_.keys.refresh, [this] { return is_wanted_; });
     }
-    const std::chrono::milliseconds retry_pause = std::min(backoff, settings_.keys.refresh);
+    const auto retry_pause = std::min<std::chrono::milliseconds>(pause, settings_.keys.refresh);
     changed_.wait_until(lock, stop, now + std::max(pause_min, retry_pause), [] { return false; });
     is_wanted_ = false;
   }
