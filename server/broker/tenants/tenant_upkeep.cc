@@ -17,6 +17,7 @@
 #include "server/runtime/pool.h"
 #include "server/tenancy/audit/audit_log.h"
 #include "server/tenancy/tenant/owned_topics.h"
+#include "wire/base/backoff.h"
 
 namespace muir::server {
 namespace {
@@ -28,11 +29,6 @@ constexpr milliseconds kPollInterval{5};
 constexpr milliseconds kLastReportMax{1'000};
 constexpr milliseconds kCountingDelay{25};  // The shards add their counts to those of a tenant with less delay.
 constexpr int kRoundsLeftToLeader = 15;
-
-// Returns whether TenantStore::change() has failed because its topic could not be written.
-bool has_timed_out(const ConfigResult<>& changed) {
-  return !changed && changed.error().message.starts_with("Timed out");
-}
 
 bool is_in_effect(const TenantChange& change, const TenantTable& table) {
   const TenantTable::Entry* const entry = table.find(change.name);
@@ -77,9 +73,9 @@ Task<void> TenantUpkeep::stop() {
 }
 
 Task<void> TenantUpkeep::run() {
-  for (milliseconds pause = kPollInterval; !store_.is_loaded(); pause = std::min(2 * pause, 5 * kRoundInterval)) {
+  for (Backoff backoff(kPollInterval, 5 * kRoundInterval); !store_.is_loaded();) {
     if (image()->topics.find(kTenantsTopic.view()) == nullptr) co_await create_topic();
-    const bool is_running = co_await pauses_.sleep(pause);
+    const bool is_running = co_await pauses_.sleep(backoff.next());
     if (!is_running) co_return;
   }
   // The totals of usage continue from the last report before the restart.
@@ -114,17 +110,17 @@ Task<void> TenantUpkeep::apply_configured() {
   for (const TenantChange& change : configured_) {
     if (is_in_effect(change, store_.table())) continue;
     auto changed = co_await store_.change(change);
-    while (has_timed_out(changed)) {
+    while (!changed) {
       log_warn("Failed to store a tenant of the configuration file: trying again", field("tenant", change.name));
       const bool is_running = co_await pauses_.sleep(kRoundInterval);
       if (!is_running) co_return;
       co_await do_round();
-      changed = {};
+      changed = ConfigResult<>();
       if (!is_in_effect(change, store_.table())) changed = co_await store_.change(change);
     }
-    if (!changed)
+    if (!*changed)
       log_error("Failed to apply a tenant of the configuration file", field("tenant", change.name),
-                field("why", changed.error().message));
+                field("why", changed->error().message));
   }
 }
 
