@@ -61,7 +61,7 @@ muir_library(server/config/tiering DEPENDS wire/base wire/codec storage/stores s
              server/config)
 
 # Floor 4
-muir_library(server/metadata DEPENDS wire/base wire/codec wire/schema storage/raft auth/acl auth/sasl
+muir_library(server/metadata DEPENDS wire/base wire/codec wire/schema storage/log storage/raft auth/acl auth/sasl
              server/runtime/metrics server/runtime server/config)
 muir_library(server/metadata/links DEPENDS wire/base wire/schema auth/acl server/config server/metadata)
 muir_library(server/transport/tokens DEPENDS wire/base wire/codec auth/tls server/runtime server/runtime/http

@@ -1,5 +1,6 @@
 #include "server/broker/services/broker_services.h"
 #include "server/coordinator/host/transaction_coordinator.h"
+#include "server/handlers/steps/link_requests.h"
 #include "server/handlers/steps/topic_lookup.h"
 #include "server/handlers/steps/verification.h"
 #include "server/metadata/links/link_record.h"
@@ -32,18 +33,6 @@ Task<void> for_each_partition(RequestContext& ctx, Results& results, F visit) {
   }
 }
 
-// The copy of a link accepts no marker.  The client retries during a switch, and if this broker may have missed one.
-ErrorCode admit_copy(RequestContext& ctx, StoredTopicView name) {
-  const MetadataImage& image = ctx.image();
-  const TopicImage* const topic = image.topics.find(name);
-  const auto copy = topic != nullptr ? find_copy(image, topic->id) : std::nullopt;
-  if (!copy) return ErrorCode::NONE;
-  const std::chrono::milliseconds age{ctx.services().clock.wall_ms() - image.last_timestamp_ms};
-  const bool stays = age < ctx.services().config.broker_session_timeout_ms / 2 &&
-                     find_link(image, copy->link).phase < LinkPhase::holding;
-  return stays ? ErrorCode::POLICY_VIOLATION : ErrorCode::COORDINATOR_LOAD_IN_PROGRESS;
-}
-
 // A broker has checked the client's permissions already, and may add partitions of __consumer_offsets.
 ErrorCode admit_topic(RequestContext& ctx, StoredTopicView topic) {
   if (ctx.api_version >= kFirstOfBrokers) return ErrorCode::NONE;
@@ -51,20 +40,27 @@ ErrorCode admit_topic(RequestContext& ctx, StoredTopicView topic) {
   if (!may) return ErrorCode::TOPIC_AUTHORIZATION_FAILED;
   // Each partition gets a marker, even if Produce is rejected.
   const Tenant* const tenant = ctx.session().tenant;
-  return tenant != nullptr && tenant->is_storage_full() ? ErrorCode::POLICY_VIOLATION : admit_copy(ctx, topic);
+  return tenant != nullptr && tenant->is_storage_full() ? ErrorCode::POLICY_VIOLATION : ErrorCode::NONE;
 }
 
 // Gives every partition its result: `refusal` if that is set, else its own error or OPERATION_NOT_ATTEMPTED.  Returns
 // the partitions if all of them are admitted.
 Task<std::optional<PartitionSet>> admit(RequestContext& ctx, const Topics& topics, ErrorCode refusal,
                                         Results& results) {
+  const Instant began = ctx.services().clock.now();
   PartitionSet partitions;
   bool is_refused = refusal != ErrorCode::NONE;
   for (const auto& topic : topics) {
     if (ctx.budget.is_spent(1)) co_await ctx.budget.next();
     const StoredTopicView name(topic.name);
-    const ErrorCode of_topic = refusal != ErrorCode::NONE ? refusal : admit_topic(ctx, name);
+    ErrorCode of_topic = refusal != ErrorCode::NONE ? refusal : admit_topic(ctx, name);
     const TopicImage* const image = ctx.image().topics.find(name);
+    if (of_topic == ErrorCode::NONE && ctx.api_version < kFirstOfBrokers && image != nullptr &&
+        find_copy(ctx.image(), image->id)) {
+      // A copy accepts no marker.  The client retries during a switch, and if this broker may have missed one.
+      const bool stays = co_await stays_read_only(ctx, image->id, began);
+      of_topic = stays ? ErrorCode::POLICY_VIOLATION : ErrorCode::COORDINATOR_LOAD_IN_PROGRESS;
+    }
     results.push_back({.name = topic.name});
     for (const std::int32_t index : topic.partitions) {
       if (ctx.budget.is_spent(1)) co_await ctx.budget.next();

@@ -9,12 +9,12 @@
 #include "server/errors/to_wire.h"
 #include "server/handlers/steps/current_leader.h"
 #include "server/handlers/steps/fan_out.h"
+#include "server/handlers/steps/link_requests.h"
 #include "server/handlers/steps/tenant_appends.h"
 #include "server/handlers/steps/topic_lookup.h"
 #include "server/handlers/steps/verification.h"
 #include "server/metadata/internal_topics.h"
 #include "server/metadata/link_resources.h"
-#include "server/metadata/links/link_record.h"
 #include "server/metadata/metadata_cache.h"
 #include "server/request/api_table.h"
 #include "server/request/client_names.h"
@@ -356,16 +356,14 @@ Task<void> append_all(RequestContext& ctx, Produce& produce, std::vector<Write*>
   return fan_out(replicas, std::move(writes), submit, [](const auto&, Write& write) { return await_append(write); });
 }
 
-// Returns whether a partition is a copy whose promotion has not begun.  A promotion waits for each leader to learn of
-// it, unless that broker is fenced.  So only a leader with recent metadata can be sure.
-bool stays_read_only(RequestContext& ctx, const PartitionKey& key) {
-  const MetadataImage& image = *ctx.services().metadata.image();
-  const BrokerConfig& config = ctx.services().config;
-  const PartitionRegistration* const partition = image.topics.find(key.topic_id, key.partition);
-  if (partition == nullptr || partition->leader != config.node_id) return false;
-  const auto copy = find_copy(image, key.topic_id);
-  const std::chrono::milliseconds age{ctx.services().clock.wall_ms() - image.last_timestamp_ms};
-  return copy && age < config.broker_session_timeout_ms / 2 && find_link(image, copy->link).phase < LinkPhase::holding;
+// A copy fails an append as a follower does.  Its leader returns a final error, unless a switch may be in progress.
+Task<void> reject_if_read_only(RequestContext& ctx, Write& write, Instant began) {
+  const bool stays = co_await stays_read_only(ctx, write.key.topic_id, began);
+  const auto* const partition = ctx.services().metadata.image()->topics.find(write.key.topic_id, write.key.partition);
+  if (!stays || partition == nullptr || partition->leader != ctx.services().config.node_id) co_return;
+  write.error = ErrorCode::POLICY_VIOLATION;
+  write.queued.result.rejection.client_message =
+      "This topic is a read-only copy from another cluster. Write to the source, or switch the link.";
 }
 
 void describe(RequestContext& ctx, const Write& write, Response& response, Response::PartitionProduceResponse& result) {
@@ -387,23 +385,23 @@ void describe(RequestContext& ctx, const Write& write, Response& response, Respo
     error.batch_index = record.batch_index;
     error.batch_index_error_message = ctx.keep(record.message);
   }
-  if (write.error == ErrorCode::NOT_LEADER_OR_FOLLOWER && stays_read_only(ctx, write.key)) {
-    result.error_code = ErrorCode::POLICY_VIOLATION;
-    result.error_message =
-        "This topic is a read-only copy from another cluster. Write to the source, or switch the link.";
-  } else if (ctx.api_version >= 10 && write.error == ErrorCode::NOT_LEADER_OR_FOLLOWER) {
+  if (ctx.api_version >= 10 && write.error == ErrorCode::NOT_LEADER_OR_FOLLOWER)
     tell_current_leader(ctx, write.key.topic_id, write.index, result, response);
-  }
 }
 
-Task<Response> respond(RequestContext& ctx, const Produce& produce) {
+Task<Response> respond(RequestContext& ctx, Produce& produce) {
   Response response;
-  for (const TopicWrites& topic : produce.topics) {
+  std::optional<Instant> began;
+  for (TopicWrites& topic : produce.topics) {
     auto& response_topic = response.responses.emplace_back();
     response_topic.name = topic.name;
     response_topic.topic_id = topic.topic_id;
-    for (const Write& write : topic.writes) {
+    for (Write& write : topic.writes) {
       if (ctx.budget.is_spent(1)) co_await ctx.budget.next();
+      if (write.error == ErrorCode::NOT_LEADER_OR_FOLLOWER) {
+        if (!began) began = ctx.services().clock.now();
+        co_await reject_if_read_only(ctx, write, *began);
+      }
       describe(ctx, write, response, response_topic.partition_responses.emplace_back());
     }
   }

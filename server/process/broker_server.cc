@@ -91,7 +91,7 @@ ConfigResult<> BrokerServer::open_tiering(const Services& services) {
   if (!settings) return settings.error();
   TieringDependencies dependencies{hosted_, shared_.publisher, services.get<NodeServices>().controller, segment_store_};
   dependencies.shared_keys = shared_keys_;
-  dependencies.broker_epoch = [this] { return lifecycle_.epoch(); };
+  dependencies.pass_barrier = [this] { return lease_.pass_barrier(); };
   dependencies.write_log_starts = [this] { return replicas_.write_log_offsets(); };
   dependencies.owner_of = std::bind_front(transfer_owner_of, std::cref(services));
   dependencies.may_upload = std::bind_front(admit_upload, std::cref(services));
@@ -127,6 +127,7 @@ BrokerServer::BrokerServer(SharedServer& shared, ControllerChannel& controller, 
       groups_(hosted_, shared.config->node_id, GroupCoordinator::Settings::from(*shared.config), group_cluster_),
       producer_ids_(
           shared.config->node_id, [this] { return lifecycle_.epoch(); }, controller),
+      lease_(*shared.shards.front(), shared.publisher.published(), [this] { return producer_ids_.allocate_block(); }),
       transactions_(*shared.config, transaction_dependencies()),
       topic_creation_(*shared.config, controller),
       share_coordinator_(*shared.config, hosted_, shared.metadata),
@@ -139,6 +140,10 @@ BrokerServer::BrokerServer(SharedServer& shared, ControllerChannel& controller, 
     shared.give_up("Shutting down because the controller could not be notified of a failed log directory in time");
   };
   lifecycle_.on_replaced = [&shared](const std::string& why) { shared.give_up(why); };
+  services_.lease = &lease_;
+  groups_.use_lease(lease_);
+  transactions_.use_lease(lease_);
+  share_coordinator_.use_lease(lease_);
   shares_.coordinator = &share_coordinator_;
   shares_.state = &share_state_;
   shares_.groups = &share_groups_;
@@ -295,6 +300,7 @@ Task<void> BrokerServer::hand_over() {
 }
 
 Task<void> BrokerServer::stop_coordinators() {
+  lease_.stop();
   links_->stop();
   if (tiering_) tiering_->stop();
   co_await share_delivery_->stop();
@@ -307,6 +313,7 @@ Task<void> BrokerServer::stop_coordinators() {
 
 Task<void> BrokerServer::stop() {
   if (tiering_) tiering_->stop();
+  lease_.stop();
   log_reporter_.stop();
   co_await scrubber_.stop();
   co_await links_->close();

@@ -20,6 +20,7 @@
 #include "server/coordinator/host/share_state_client.h"
 #include "server/coordinator/host/transaction_coordinator.h"
 #include "server/kraft/channel/controller_channel.h"
+#include "server/metadata/metadata_lease.h"
 #include "server/process/shared_server.h"
 #include "server/replica/fetching/fetcher.h"
 #include "server/replica/partitions/log_manager.h"
@@ -112,6 +113,7 @@ class BrokerServer {
   GroupCluster group_cluster_;
   GroupCoordinator groups_;
   ProducerIds producer_ids_;
+  MetadataLease lease_;
   TransactionCoordinator transactions_;
   AutoTopicCreation topic_creation_;
   ShareCoordinator share_coordinator_;

@@ -37,13 +37,18 @@ Task<Result<void>> ProducerIds::refill() {
     co_return co_await result;
   }
   is_refilling_ = true;
-  const auto result = co_await ask_controller();
+  const auto block = co_await allocate_block();
+  if (block) {
+    next_ = std::max(block->first, floor_);
+    end_ = block->second;
+  }
+  const Result<void> result = block ? Result<void>() : Result<void>(block.error());
   is_refilling_ = false;
   for (Completion<Result<void>>* waiting : std::exchange(waiting_, {})) waiting->complete(result);
   co_return result;
 }
 
-Task<Result<void>> ProducerIds::ask_controller() {
+Task<Result<std::pair<std::int64_t, std::int64_t>>> ProducerIds::allocate_block() {
   wire::AllocateProducerIdsRequest request;
   request.broker_id = node_id_.value;
   request.broker_epoch = broker_epoch_();
@@ -51,9 +56,7 @@ Task<Result<void>> ProducerIds::ask_controller() {
   const auto reply = co_await controller_.send({request, response});
   const bool was_refused = !reply || response.error_code != wire::ErrorCode::NONE;
   if (was_refused) co_return HandlerErrc::no_producer_ids;
-  next_ = std::max(response.producer_id_start, floor_);
-  end_ = response.producer_id_start + response.producer_id_len;
-  co_return ok();
+  co_return std::pair(response.producer_id_start, response.producer_id_start + response.producer_id_len);
 }
 
 }  // namespace muir::server

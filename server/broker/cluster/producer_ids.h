@@ -34,9 +34,11 @@ class ProducerIds {
   // that a link has copied contain such ids.
   void skip_to(std::int64_t floor);
 
+  // Returns the start and end of a new block, and does not assign its ids.  Fails with no_producer_ids.
+  Task<Result<std::pair<std::int64_t, std::int64_t>>> allocate_block();
+
  private:
   Task<Result<void>> refill();
-  Task<Result<void>> ask_controller();
 
   const NodeId node_id_;
   const std::function<std::int64_t()> broker_epoch_;

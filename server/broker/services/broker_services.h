@@ -37,6 +37,7 @@ struct BrokerServices {
   std::shared_ptr<KeyStatuses> key_statuses{};  // Any thread may use it.
   Tiering* tiering = nullptr;                   // Null without tiered storage.  Owner: the first shard.
   Links* links = nullptr;                       // Owner: the first shard.
+  MetadataLease* lease = nullptr;               // Any shard may use it.
 };
 
 }  // namespace muir::server

@@ -37,7 +37,7 @@ Task<Result<void>> confirm_expiry(Partition& partition, const ReplicaView& plann
 }  // namespace
 
 SegmentRemover::SegmentRemover(TieringContext& context, RemoteMetadata& metadata)
-    : context_(context), metadata_(metadata), barrier_(context), pool_(context.settings.expiration_threads) {}
+    : context_(context), metadata_(metadata), pool_(context.settings.expiration_threads) {}
 
 std::vector<Uuid> SegmentRemover::all_due(const storage::RemoteSegments& segments, const Uuid& running_upload) const {
   const std::int64_t settled_ms = metadata_.settled_ms();
@@ -86,7 +86,7 @@ Task<void> SegmentRemover::expire(std::shared_ptr<TieredReplica> replica, Replic
 }
 
 Task<void> SegmentRemover::carry_out(TieredReplica& replica, const ReplicaView& view, storage::ExpiryPlan plan) {
-  const bool is_current = co_await barrier_.pass();
+  const bool is_current = co_await context_.broker.pass_barrier();
   if (!is_current) co_return;
   const auto confirm = [&](Partition& partition) { return confirm_expiry(partition, view, plan.log_start); };
   const auto confirmed = co_await context_.broker.replicas.on_partition(key_of(view.partition), confirm);
@@ -106,7 +106,7 @@ Task<void> SegmentRemover::remove_deleted(storage::RemotePartition partition) {
   if (segments == nullptr) co_return;
   std::vector<Uuid> ids = all_due(*segments, kZeroUuid);
   if (ids.empty()) co_return;
-  const bool is_current = co_await barrier_.pass();
+  const bool is_current = co_await context_.broker.pass_barrier();
   if (!is_current || context_.image().topics.find(partition.topic_id) != nullptr) co_return;
   TieringLevels unreported;
   co_await remove(std::move(partition), std::move(ids), unreported);

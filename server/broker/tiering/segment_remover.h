@@ -4,7 +4,6 @@
 #include <span>
 #include <vector>
 
-#include "server/broker/tiering/metadata_barrier.h"
 #include "server/broker/tiering/tiered_replica.h"
 #include "storage/tiering/remote_expiry.h"
 
@@ -38,7 +37,6 @@ class SegmentRemover {
 
   TieringContext& context_;
   RemoteMetadata& metadata_;
-  MetadataBarrier barrier_;
   Pool pool_;
 };
 

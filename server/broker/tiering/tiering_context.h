@@ -33,8 +33,8 @@ struct TieringDependencies {
   const MetadataPublisher& publisher;
   ControllerChannel& controller;
   std::shared_ptr<storage::SegmentStore> store;
-  SharedKeys* shared_keys = nullptr;  // Null without encryption at rest.
-  std::function<std::int64_t()> broker_epoch;
+  SharedKeys* shared_keys = nullptr;         // Null without encryption at rest.
+  std::function<Task<bool>()> pass_barrier;  // See MetadataLease.
   std::function<Task<void>()> write_log_starts;
   std::function<TransferOwner(const std::string& topic)> owner_of;
   // Called once for each attempt.  False postpones the upload to the next round.

@@ -37,6 +37,7 @@ class CoordinatorHost : public MetadataSubscriber {
       : partitions_(replicas, node_id, std::move(settings), std::move(make_machine)) {}
 
   void serve_tenants(const TenantCache& tenants) { partitions_.serve_tenants(tenants); }
+  void use_lease(MetadataLease& lease) { partitions_.use_lease(lease); }
 
   PartitionId partition_of(const MetadataImage& image, std::string_view key) const {
     return partitions_.partition_of(image, key);

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "server/metadata/links/link_configs.h"
+#include "server/metadata/metadata_lease.h"
 #include "server/replica/partitions/partitions_testing.h"
 
 namespace muir::server {
@@ -242,6 +243,27 @@ struct LinkedCoordinatorTest : CoordinatorHostTest {
     for (const auto& partition : partitions) lead(partition, both, both, 2);
     publish(NodeId{1}, 2);
     pass(kLongSilence);
+    coordinator.use_lease(lease);
+  }
+  ~LinkedCoordinatorTest() override {
+    lease.stop();
+    pass_in_steps(2 * kLongSilence);
+  }
+
+  void pass_in_steps(std::chrono::milliseconds time) {
+    constexpr std::chrono::milliseconds kStep{10};
+    for (; time.count() > 0; time -= kStep) pass(kStep);
+  }
+
+  // The fake controller.  Each block has one id.
+  Task<Result<std::pair<std::int64_t, std::int64_t>>> allocate() {
+    ++allocations;
+    if (controller_delay.count() > 0) co_await sleep_until(clock.now() + controller_delay);
+    if (!has_controller) co_return ReplicaErrc::not_leader_or_follower;
+    auto next = std::make_shared<MetadataImage>(*image);
+    next->next_producer_id = allocations + 1;
+    if (gets_metadata) image = std::move(next);
+    co_return std::pair(allocations, allocations + 1);
   }
 
   void publish_link(LinkPhase phase, const std::string& prefix = "") {
@@ -271,11 +293,63 @@ struct LinkedCoordinatorTest : CoordinatorHostTest {
   }
 
   static constexpr std::chrono::seconds kLongSilence{6};
+  bool has_controller = false;
+  bool gets_metadata = true;
+  std::chrono::milliseconds controller_delay{0};
+  std::int64_t allocations = 0;
+  MetadataLease lease{a, image, [this] { return allocate(); }};
 };
+
+TEST_F(LinkedCoordinatorTest, ServesWithoutItsFollowersAfterOneRecordOfTheController) {
+  has_controller = true;
+  publish_link(LinkPhase::copying);
+  const std::vector commands{count("x"), count("y"), count("x")};
+  pass_in_steps(std::chrono::milliseconds(200));
+
+  for (const auto& command : commands) EXPECT_TRUE(*command && (*command)->error == ErrorCode::NONE);
+  EXPECT_TRUE(serves_at_once("x"));
+  EXPECT_EQ(allocations, 1);
+}
+
+TEST_F(LinkedCoordinatorTest, TrustsNeitherATimestampNorARecordThatItHasNotApplied) {
+  has_controller = true;
+  gets_metadata = false;
+  publish_link(LinkPhase::copying);
+  const auto counted = count("x");
+  pass_in_steps(kLongSilence);
+
+  ASSERT_TRUE(*counted);
+  EXPECT_EQ((*counted)->error, ErrorCode::NOT_COORDINATOR);
+}
+
+TEST_F(LinkedCoordinatorTest, ASlowControllerExtendsNeitherTheWaitNorTheLease) {
+  has_controller = true;
+  controller_delay = kLongSilence;
+  const Instant began = clock.now();
+  const auto is_confirmed = start(a, lease.confirm(began, began + std::chrono::seconds(1)));
+  pass_in_steps(std::chrono::seconds(2));
+  EXPECT_EQ(*is_confirmed, false);
+
+  pass_in_steps(kLongSilence);
+  EXPECT_TRUE(lease.covers(began));
+  EXPECT_FALSE(lease.covers(began + std::chrono::seconds(1)));
+}
+
+TEST_F(LinkedCoordinatorTest, LimitsTheRateOfFailingRenewals) {
+  publish_link(LinkPhase::copying);
+  for (int i = 0; i < 100; ++i) count("x");
+  pass_in_steps(std::chrono::seconds(1));
+
+  EXPECT_GT(allocations, 1);
+  EXPECT_LE(allocations, 10);
+}
 
 TEST_F(LinkedCoordinatorTest, RefusesAllCommandsIfItMayHaveMissedTheSwitch) {
   publish_link(LinkPhase::copying);
+  has_controller = true;
+  EXPECT_TRUE(run(a, lease.pass_barrier()));
   EXPECT_TRUE(serves_at_once("x"));
+  has_controller = false;
   pass(kLongSilence);
 
   const std::string name = "x";

@@ -64,7 +64,7 @@ std::optional<CoordinatorPartitions::Home> CoordinatorPartitions::find_home(cons
   const TopicImage* topic = image.topics.find(settings_.topic.view());
   const PartitionRegistration* registration = topic ? topic->partition(partition) : nullptr;
   if (!registration || registration->leader != node_id_) return std::nullopt;
-  return Home{{topic->id, partition}, registration->leader_epoch, image.last_timestamp_ms};
+  return Home{{topic->id, partition}, registration->leader_epoch};
 }
 
 std::shared_ptr<StateMachinePartition> CoordinatorPartitions::find_hosted(const PartitionKey& key) const {
@@ -74,18 +74,12 @@ std::shared_ptr<StateMachinePartition> CoordinatorPartitions::find_hosted(const 
 }
 
 // A link is promoted without the brokers that are fenced.  Such a broker would tell a consumer that it has no offsets.
-bool CoordinatorPartitions::may_have_missed_import(const Home& home, std::string_view key) const {
-  const Prefixes& linked = linked_[replicas_.shard_index(home.key)];
-  if (linked.empty()) return false;
-  const std::chrono::milliseconds age{Shard::current()->clock().wall_ms() - home.known_at_ms};
-  return std::chrono::abs(age) > kRecentContact &&
-         std::ranges::any_of(linked, [key](const std::string& prefix) { return key.starts_with(prefix); });
-}
-
 Task<HostedPtr> CoordinatorPartitions::find_serving(Home home, std::string_view key) const {
   HostedPtr hosted = find_hosted(home.key);
-  if (!hosted || !hosted->is_active() || !may_have_missed_import(home, key)) co_return hosted;
-  const wire::ErrorCode error = co_await hosted->confirm_leadership(kRecentContact);
+  const bool is_linked = std::ranges::any_of(linked_[replicas_.shard_index(home.key)],
+                                             [key](const std::string& prefix) { return key.starts_with(prefix); });
+  if (!hosted || !hosted->is_active() || !is_linked) co_return hosted;
+  const wire::ErrorCode error = co_await hosted->confirm_leadership(kRecentContact, lease_);
   if (error != wire::ErrorCode::NONE) hosted.reset();
   co_return hosted;
 }

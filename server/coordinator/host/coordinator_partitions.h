@@ -45,6 +45,7 @@ class CoordinatorPartitions {
 
   // Counts and limits the state of these tenants, which live until stop().  Called before the first follow().
   void serve_tenants(const TenantCache& tenants) { tenants_ = &tenants; }
+  void use_lease(MetadataLease& lease) { lease_ = &lease; }  // It lives as long.  See find_serving().
 
   // Returns the partition whose coordinator is responsible for `key`, a group id or a transactional id.
   PartitionId partition_of(const MetadataImage& image, std::string_view key) const;
@@ -60,7 +61,7 @@ class CoordinatorPartitions {
   std::shared_ptr<StateMachinePartition> find_hosted(const PartitionKey& key) const;
 
   // Like find_hosted(), for a command about `key`.  Also returns null if a link may have imported the key at another
-  // coordinator.  To rule that out, it may wait for the followers as long as a commit does.
+  // coordinator.  To rule that out, it may wait for the followers or the controller as long as a commit does.
   Task<std::shared_ptr<StateMachinePartition>> find_serving(Home home, std::string_view key) const;
 
   // Loads and unloads partitions so that they match `image`.  Waits for neither.
@@ -86,7 +87,6 @@ class CoordinatorPartitions {
   using Led = std::map<PartitionKey, Epoch>;
   using Prefixes = std::vector<std::string>;
 
-  bool may_have_missed_import(const Home& home, std::string_view key) const;
   Task<void> follow_links(const MetadataImage& image);
   Task<void> follow_leaders(const TopicImage* topic);
   Task<void> follow_on(std::size_t shard, const Led& led);
@@ -98,13 +98,14 @@ class CoordinatorPartitions {
 
   HostedReplicas& replicas_;
   const NodeId node_id_;
+  bool is_stopped_ = false;  // Used on the first shard.
   const Settings settings_;
   const MakeMachine make_machine_;
   const TenantCache* tenants_ = nullptr;
+  MetadataLease* lease_ = nullptr;
   std::vector<Hosted> hosted_;        // One per shard, used only on that shard.
   std::vector<TaskGroup> unloading_;  // The same.
   std::vector<Prefixes> linked_;      // The same.  The prefixes of the links that are not promoted.
-  bool is_stopped_ = false;           // Used on the first shard.
 };
 
 }  // namespace muir::server

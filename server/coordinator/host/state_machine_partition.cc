@@ -7,6 +7,7 @@
 #include "server/coordinator/host/state_ledger.h"
 #include "server/errors/to_wire.h"
 #include "server/metadata/internal_topics.h"
+#include "server/metadata/metadata_lease.h"
 #include "server/replica/partitions/same_payer.h"
 #include "server/runtime/log.h"
 #include "server/runtime/log_rate_limiter.h"
@@ -367,14 +368,22 @@ Task<ErrorCode> StateMachinePartition::await_commit() {
 }
 
 // A successor comes from the ISR, and no longer fetches from this broker.  Few commands wait here, so they poll.
-Task<ErrorCode> StateMachinePartition::confirm_leadership(std::chrono::milliseconds age_max) {
-  const Instant began = shard_.clock().now();
-  partition_->wake_idle_readers();
+Task<ErrorCode> StateMachinePartition::confirm_leadership(std::chrono::milliseconds age_max, MetadataLease* lease) {
+  constexpr std::chrono::milliseconds kFollowersOnlyTime{50};  // A renewal of the lease costs a metadata record.
+  const Instant began = shard_.clock().now(), since = began - age_max;
+  const auto is_confirmed = [this, lease, since] {
+    return partition_->state().has_isr_fetched_since(since) || (lease != nullptr && lease->covers(since));
+  };
+  if (!is_confirmed()) partition_->wake_idle_readers();
   while (is_active() && partition_->state().is_leader()) {
-    if (partition_->state().has_isr_fetched_since(began - age_max)) co_return ErrorCode::NONE;
+    if (is_confirmed()) co_return ErrorCode::NONE;
     const Instant now = shard_.clock().now();
     if (now - began >= writes_.commit_timeout) co_return ErrorCode::COORDINATOR_NOT_AVAILABLE;
-    co_await sleep_until(now + kConfirmationInterval);
+    if (lease != nullptr && now - began >= kFollowersOnlyTime) {
+      co_await lease->confirm(since, now + kConfirmationInterval);
+    } else {
+      co_await sleep_until(now + kConfirmationInterval);
+    }
   }
   co_return ErrorCode::NOT_COORDINATOR;
 }

@@ -19,6 +19,7 @@
 
 namespace muir::server {
 
+class MetadataLease;
 class StateLedger;
 class TenantCache;
 struct CoordinatorMetrics;
@@ -84,8 +85,9 @@ class StateMachinePartition final : public std::enable_shared_from_this<StateMac
   // Writes the marker of a transaction, tells the machine, and waits until it is committed.  Fails as execute().
   Task<wire::ErrorCode> end_transaction(TransactionMarker marker);
 
-  // Waits until each in-sync follower has fetched, at most `age_max` before this call.  Fails as a commit does.
-  Task<wire::ErrorCode> confirm_leadership(std::chrono::milliseconds age_max = {});
+  // Waits until each in-sync follower has fetched, at most `age_max` before this call, or until `lease` covers that
+  // time.  Fails as a commit does.
+  Task<wire::ErrorCode> confirm_leadership(std::chrono::milliseconds age_max = {}, MetadataLease* lease = nullptr);
 
   // Fails all waiting requests, and returns when no task of this object runs any more.  That may wait for replicas.
   Task<void> unload();

@@ -9,6 +9,7 @@
 #include "server/broker/services/broker_services.h"
 #include "server/errors/to_wire.h"
 #include "server/kraft/channel/node_services.h"
+#include "server/metadata/metadata_lease.h"
 #include "server/request/large_request.h"
 #include "server/request/services.h"
 #include "server/request/verdicts.h"
@@ -80,6 +81,21 @@ Task<LinkResponse> serve_link_request(RequestContext& ctx, const LinkRequest& re
   }
   if (ctx.session().is_controller_listener) co_return co_await serve_link_as_controller(ctx, request);
   co_return co_await serve_link_as_broker(ctx, request);
+}
+
+// A promotion waits for each leader to learn of it, unless that broker is fenced.  So only recent metadata is proof.
+Task<bool> stays_read_only(RequestContext& ctx, Uuid topic_id, Instant began) {
+  constexpr std::chrono::seconds kLeaseWaitMax{1};
+  const Services& services = ctx.services();
+  const auto is_read_only = [&services, topic_id] {
+    const MetadataImage& image = *services.metadata.image();
+    const auto copy = find_copy(image, topic_id);
+    return copy && find_link(image, copy->link).phase < LinkPhase::holding;
+  };
+  if (!is_read_only()) co_return false;
+  const Instant since = began - services.config.broker_session_timeout_ms / 2;
+  const bool is_current = co_await services.get<BrokerServices>().lease->confirm(since, began + kLeaseWaitMax);
+  co_return is_current&& is_read_only();
 }
 
 }  // namespace muir::server

@@ -13,4 +13,8 @@ bool is_about_a_link(RequestContext& ctx, const wire::IncrementalAlterConfigsReq
 Task<wire::IncrementalAlterConfigsResponse> serve_link_request(RequestContext& ctx,
                                                                const wire::IncrementalAlterConfigsRequest& request);
 
+// Returns whether a topic is certainly a copy whose switch has not begun.  Waits for the controller until a second
+// after `began`, which is the same for all topics of a request.
+Task<bool> stays_read_only(RequestContext& ctx, Uuid topic_id, Instant began);
+
 }  // namespace muir::server
