@@ -83,6 +83,7 @@ struct Produce : Pooled {
   Translation names;             // Referenced by `request` and the response.
   boost::container::small_vector<TopicWrites, 1> topics;
   Instant deadline{};
+  bool may_delegate = true;
   TaskGroup delegated;  // One call for each other shard that appends and acknowledges by itself.
 };
 
@@ -162,7 +163,6 @@ Task<void> admit_all(RequestContext& ctx, Produce& produce) {
       write.error = of_whole != ErrorCode::NONE ? of_whole : admit(ctx, topic, partition);
       if (write.error != ErrorCode::NONE) continue;
       write.key = {topic->id, PartitionId{partition.index}};
-      if (ctx.session().tenant != nullptr) write.usage = ctx.session().tenant->usage().get();
       // No other request uses the frame, so the offsets are assigned in place.
       write.queued.append.records = {const_cast<std::byte*>(partition.records.bytes.data()),
                                      partition.records.bytes.size()};
@@ -187,12 +187,14 @@ Task<void> reject_if_new_producer(Result<std::shared_ptr<Partition>> partition, 
   write.queued.result.rejection.client_message = std::string(kNoRoomForProducers);
 }
 
-// Returns whether the request is of a tenant whose budget of state it could exceed.
-bool may_exceed_state(RequestContext& ctx, const Produce& produce) {
-  if (ctx.session().tenant == nullptr) return false;
-  std::size_t count = 0;
-  for (const TopicWrites& topic : produce.topics) count += topic.writes.size();
-  return !has_room_for_producers(*ctx.session().tenant, count);
+// Applies the tenant's budget of state to the admitted writes.
+Task<void> admit_tenant(RequestContext& ctx, const Tenant& tenant, Produce& produce) {
+  std::vector<Write*> writes = without_error(produce);
+  for (Write* write : writes) write->usage = tenant.usage().get();
+  produce.may_delegate =
+      writes.size() <= kUncountedWritesMax && has_room_for_producers(tenant, kUncountedWritesOfConnectionMax);
+  if (produce.may_delegate || has_room_for_producers(tenant, writes.size())) co_return;
+  co_await fan_out(ctx.services().get<BrokerServices>().replicas, std::move(writes), reject_if_new_producer);
 }
 
 void count_appends(RequestContext& ctx, const Produce& produce) {
@@ -328,13 +330,6 @@ void note_shards(ShardAffinity& affinity, const HostedReplicas& replicas, const 
   affinity.note_several();
 }
 
-bool may_delegate(RequestContext& ctx, const std::vector<Write*>& writes) {
-  if (std::ranges::any_of(writes, &Write::ends_piece)) return false;
-  const Tenant* const tenant = ctx.session().tenant;
-  return tenant == nullptr ||
-         (writes.size() <= kUncountedWritesMax && has_room_for_producers(*tenant, kUncountedWritesOfConnectionMax));
-}
-
 // Queues the records in their partitions.  Usually the next request of the connection begins before they are written,
 // so that one write serves both.  It does not if the result decides about the next request: it may open a transaction,
 // exceed a quota, or close the connection (acks=0).
@@ -346,7 +341,8 @@ Task<void> append_all(RequestContext& ctx, Produce& produce, std::vector<Write*>
   bool waits = is_in_transaction || ctx.throttle != nullptr || acks == kNoResponse;
   if (replicas.shards().size() > 1) {
     note_shards(ctx.session().affinity, replicas, writes);
-    if (!waits && may_delegate(ctx, writes)) delegate_to_other_shards(replicas, produce, writes);
+    if (!waits && produce.may_delegate && std::ranges::none_of(writes, &Write::ends_piece))
+      delegate_to_other_shards(replicas, produce, writes);
     // With acks=1, waiting for the append saves a second call.
     const auto is_elsewhere = [&](const Write* write) { return &replicas.home_of(write->key) != Shard::current(); };
     waits = waits || (acks == kLeaderOnly && std::ranges::any_of(writes, is_elsewhere));
@@ -471,8 +467,8 @@ Task<Result<PendingResponse>> begin_produce(RequestContext& ctx, ByteView body) 
     refuse_all(*produce, error);
     co_return finish(ctx, std::move(produce));
   }
-  if (const auto why = ctx.session().tenant == nullptr ? "" : ctx.session().tenant->refusal_of_records();
-      !why.empty()) {
+  const Tenant* const tenant = ctx.session().tenant;
+  if (const auto why = tenant == nullptr ? "" : tenant->refusal_of_records(); !why.empty()) {
     refuse_all(*produce, {ErrorCode::POLICY_VIOLATION, std::string(why)});
     co_return finish(ctx, std::move(produce));
   }
@@ -482,8 +478,7 @@ Task<Result<PendingResponse>> begin_produce(RequestContext& ctx, ByteView body) 
     co_return finish(ctx, std::move(produce));
   }
   co_await admit_all(ctx, *produce);
-  if (may_exceed_state(ctx, *produce))
-    co_await fan_out(ctx.services().get<BrokerServices>().replicas, without_error(*produce), reject_if_new_producer);
+  if (tenant != nullptr) co_await admit_tenant(ctx, *ctx.session().tenant, *produce);
   if (is_in_transaction) {
     co_await verify_transaction(ctx, *produce);
     CpuAccount::enter(payer_of(ctx.session().throttle));  // The wait for the coordinator loses the account.
