@@ -234,6 +234,16 @@ def clients_recover_after_a_failover() -> None:
             member.epoch, member.owned = 0, set()
             settled(member)
 
+        def error_of_unknown_group() -> str:
+            return str(ask(destination, "none", GROUP, "ConsumerGroupHeartbeat", 0, group_id="none", member_id="one",
+                           member_epoch=3).error_code)
+
+        linked.link("delete", "--yes")
+        assert error_of_unknown_group() == "UNKNOWN_MEMBER_ID"
+        destination.nodes[0].stop()
+        destination.nodes[0].start()
+        assert error_of_unknown_group() == "GROUP_ID_NOT_FOUND"
+
 
 def tenants_with_equal_producer_ids_stay_apart() -> None:
     linked = Linked(tenant="acme", destination_nodes=2, destination_settings={"offsets.topic.num.partitions": "1"})

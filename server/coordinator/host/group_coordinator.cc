@@ -91,6 +91,7 @@ ProducerId GroupCoordinator::stored_producer_id(std::string_view transactional_i
 wire::ErrorCode GroupCoordinator::heartbeat_error(wire::ErrorCode error, std::string_view group_id,
                                                   std::int32_t member_epoch, bool is_of_tenant) const {
   if (error != wire::ErrorCode::GROUP_ID_NOT_FOUND || member_epoch <= 0) return error;
+  if (rejoin_until_.load() < Shard::current()->clock().now()) return error;
   const MetadataImagePtr image = newest_image();
   const bool has_had_link =
       is_of_tenant ? producer_id_salt(*image, tenant_prefix_in(group_id)) != 0 : producer_id_floor(*image) > 0;
@@ -105,6 +106,11 @@ Task<void> GroupCoordinator::apply(MetadataImagePtr image, const MetadataChanges
     const std::lock_guard lock(image_mutex_);
     image_.swap(previous);
     image_offset_ = image->last_offset.value;
+  }
+  if (concerns_links(changes)) {
+    constexpr std::chrono::hours kRejoinTime{1};
+    const Instant end = std::min<Instant>(rejoin_until_.load(), Shard::current()->clock().now() + kRejoinTime);
+    rejoin_until_ = std::ranges::any_of(all_links(*image), is_defined) ? Instant::max() : end;
   }
   if (!changes.deleted_topics.empty()) {
     const auto note = [&changes](StateMachinePartition& partition) { return note_deleted_topics(partition, changes); };

@@ -40,7 +40,8 @@ class GroupCoordinator final : public CoordinatorHost<GroupMachine> {
   // ids, so theirs are combined with a secret of the tenant.
   ProducerId stored_producer_id(std::string_view transactional_id, ProducerId id) const;
 
-  // Returns the error for a heartbeat.  A member whose group a link may have missed is told to join again.
+  // Returns the error for a heartbeat.  A member whose group a link may have missed is told to join again, until an
+  // hour after the last link is deleted, or until a restart after that deletion.
   wire::ErrorCode heartbeat_error(wire::ErrorCode error, std::string_view group_id, std::int32_t member_epoch,
                                   bool is_of_tenant) const;
 
@@ -59,6 +60,7 @@ class GroupCoordinator final : public CoordinatorHost<GroupMachine> {
   mutable std::mutex image_mutex_;
   MetadataImagePtr image_ = std::make_shared<const MetadataImage>();  // Of the last call of apply().
   std::atomic<std::int64_t> image_offset_{kNoOffset.value};           // Its last_offset.
+  std::atomic<Instant> rejoin_until_{Instant::min()};                 // See heartbeat_error().
 };
 
 }  // namespace muir::server

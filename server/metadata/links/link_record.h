@@ -59,6 +59,9 @@ BOOST_DESCRIBE_STRUCT(LinkRecord, (),
                       (name, phase, version, phase_version, generation, settings, source_cluster_id, prefix,
                        source_prefix, proxies, notes))
 
+// Returns false for a record that remains only for proxies.
+inline bool is_defined(const LinkRecord& link) { return !link.settings.empty(); }
+
 // The mark of a topic that a link writes.  Clients can only read such a topic.
 struct TopicCopy {
   Uuid topic_id;

@@ -63,7 +63,4 @@ LinkChange cancellation_of(const LinkRecord& link, std::string_view reason);
 
 inline bool is_cancellable_in(LinkPhase phase) { return phase == LinkPhase::watching || phase == LinkPhase::holding; }
 
-// Returns false for a record that remains only for proxies.
-inline bool is_defined(const LinkRecord& link) { return !link.settings.empty(); }
-
 }  // namespace muir::server
