@@ -98,9 +98,9 @@ Task<Response> handle(RequestContext& ctx, const wire::DescribeClusterRequest& r
   Response response;
   response.cluster_id = ctx.services().cluster_id;
   response.endpoint_type = expected;
-  for (const auto& [tag, content] : request.unknown_tagged_fields.tags())
-    if (tag == kBrokerClockTag)
-      response.unknown_tagged_fields.add(tag, as_bytes(ctx.keep(std::to_string(Shard::current()->clock().wall_ms()))));
+  if (request.unknown_tagged_fields.find(kBrokerClockTag))
+    response.unknown_tagged_fields.add(kBrokerClockTag,
+                                       as_bytes(ctx.keep(std::to_string(Shard::current()->clock().wall_ms()))));
   if (request.include_cluster_authorized_operations) {
     co_await load_all_verdicts(ctx, auth::ResourceType::CLUSTER, auth::kClusterName);
     response.cluster_authorized_operations =

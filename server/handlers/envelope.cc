@@ -40,9 +40,8 @@ std::optional<Identity> read_principal(std::optional<ByteView> bytes) {
   if (!reader.ok() || !wire::DefaultPrincipalData::kVersions.contains(version)) return std::nullopt;
   if (!decode(reader, version, data)) return std::nullopt;
   Identity identity{{std::string(data.type), std::string(data.name)}, nullptr};
-  for (const auto& [tag, content] : data.unknown_tagged_fields.tags()) {
-    if (tag != RemoteController::kTokenTag) continue;
-    identity.token = decode_forwarded_token(as_text(content));
+  if (const auto content = data.unknown_tagged_fields.find(RemoteController::kTokenTag)) {
+    identity.token = decode_forwarded_token(as_text(*content));
     if (identity.token == nullptr) return std::nullopt;
   }
   return identity;

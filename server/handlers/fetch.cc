@@ -49,9 +49,7 @@ std::shared_ptr<const std::vector<NodeId>> brokers_near(RequestContext& ctx, std
 }
 
 bool is_for_repair(const Request& request) {
-  for (const auto& [tag, content] : request.unknown_tagged_fields.tags())
-    if (tag == kRepairFetchTag) return request.replica_state.replica_id == kDebuggingConsumer;
-  return false;
+  return request.replica_state.replica_id == kDebuggingConsumer && request.unknown_tagged_fields.find(kRepairFetchTag);
 }
 
 FetchReader reader_of(RequestContext& ctx, const Request& request) {

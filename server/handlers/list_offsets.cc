@@ -124,8 +124,7 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
   std::vector<Lookup> lookups;
   const auto counts = count_partitions(request);
   const bool is_for_repair =
-      std::ranges::count(request.unknown_tagged_fields.tags(), kRepairFetchTag, &wire::UnknownTags::Tag::tag) > 0 &&
-      ctx.may_cluster(auth::Operation::CLUSTER_ACTION);
+      request.unknown_tagged_fields.find(kRepairFetchTag) && ctx.may_cluster(auth::Operation::CLUSTER_ACTION);
   for (const auto& request_topic : request.topics) {
     const StoredTopicView name(request_topic.name);
     const bool may_describe = is_for_repair || ctx.may_topic(auth::Operation::DESCRIBE, name);

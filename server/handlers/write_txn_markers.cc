@@ -22,10 +22,7 @@ using Place = std::tuple<std::int64_t, std::string_view, std::int32_t>;
 using Results = std::map<Place, const MarkerWrite*>;
 
 std::string_view tenant_prefix_of(const Request::WritableTxnMarker& marker) {
-  for (const auto& field : marker.unknown_tagged_fields.tags()) {
-    if (field.tag == kMarkerTenantTag) return as_text(field.content);
-  }
-  return {};
+  return as_text(marker.unknown_tagged_fields.find(kMarkerTenantTag).value_or(ByteView()));
 }
 
 TransactionMarker marker_of(const Request::WritableTxnMarker& marker) {

@@ -14,7 +14,7 @@ OwnedBytes owned(ByteView bytes) { return {bytes.begin(), bytes.end()}; }
 }  // namespace
 
 bool is_superseded(const wire::UserScramCredentialRecord& record) {
-  return std::ranges::count(record.unknown_tagged_fields.tags(), kSupersededTag, &wire::UnknownTags::Tag::tag) > 0;
+  return record.unknown_tagged_fields.find(kSupersededTag).has_value();
 }
 
 bool ScramImage::erase(const ScramKey& key) {

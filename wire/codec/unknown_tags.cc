@@ -12,6 +12,12 @@ UnknownTags& UnknownTags::operator=(const UnknownTags& other) {
   return *this;
 }
 
+std::optional<ByteView> UnknownTags::find(std::uint32_t tag) const {
+  for (const Tag& one : tags())
+    if (one.tag == tag) return one.content;
+  return std::nullopt;
+}
+
 void UnknownTags::add(std::uint32_t tag, ByteView content) {
   if (!tags_) tags_ = std::make_unique<std::vector<Tag>>();
   tags_->push_back({tag, content});

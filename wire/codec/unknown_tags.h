@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <span>
 #include <vector>
 
@@ -28,6 +29,7 @@ class UnknownTags {
 
   bool empty() const { return !tags_; }
   std::span<const Tag> tags() const { return tags_ ? std::span<const Tag>(*tags_) : std::span<const Tag>(); }
+  std::optional<ByteView> find(std::uint32_t tag) const;
 
   // `tag` must be greater than those added before.
   void add(std::uint32_t tag, ByteView content);

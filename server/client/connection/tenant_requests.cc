@@ -49,10 +49,9 @@ ClientResult<ResponseFrame> exchange_about_tenant(BrokerClient& broker, std::str
   for (const auto& result : response.responses) {
     if (result.error_code != wire::ErrorCode::NONE)
       return tenant_error(broker, result.error_code, result.error_message);
-    for (const auto& [tag, content] : result.unknown_tagged_fields.tags()) {
-      wire::Reader reader(content);
-      if (tag == kTenantRequestTag && messages.decode_response(reader, version)) return frame;
-    }
+    const auto content = result.unknown_tagged_fields.find(kTenantRequestTag);
+    if (!content) continue;
+    if (wire::Reader reader(*content); messages.decode_response(reader, version)) return frame;
   }
   return without_tenants(broker);
 }

@@ -47,12 +47,10 @@ std::map<balancer::BrokerId, std::int64_t> read_clock_errors(ClusterConnection& 
   for (const auto& [id, address] : state.layout.brokers) {
     const auto response = cluster.call<wire::DescribeClusterResponse>(address, request, 0);
     if (!response) continue;
-    for (const auto& [tag, content] : response->unknown_tagged_fields.tags()) {
-      const std::string_view text = as_text(content);
-      std::int64_t time_ms = 0;
-      if (tag == kBrokerClockTag && std::from_chars(text.begin(), text.end(), time_ms).ec == std::errc())
-        all.push_back(errors[id] = time_ms / 1000 - std::time(nullptr));
-    }
+    const std::string_view text = as_text(response->unknown_tagged_fields.find(kBrokerClockTag).value_or(ByteView()));
+    std::int64_t time_ms = 0;
+    if (std::from_chars(text.begin(), text.end(), time_ms).ec == std::errc())
+      all.push_back(errors[id] = time_ms / 1000 - std::time(nullptr));
   }
   std::ranges::sort(all);
   const auto is_nearer = [](std::int64_t one, std::int64_t other) { return std::abs(one) < std::abs(other); };

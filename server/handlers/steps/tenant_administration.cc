@@ -105,9 +105,7 @@ std::optional<TenantDelegation> delegation_in(const TenantResource& resource) {
 
 std::optional<ByteView> carried_request_in(const TenantResource& resource) {
   if (resource.configs.size() != 1 || resource.configs.front().name != kTenantRequestKey) return std::nullopt;
-  for (const auto& [tag, content] : resource.unknown_tagged_fields.tags())
-    if (tag == kTenantRequestTag) return content;
-  return std::nullopt;
+  return resource.unknown_tagged_fields.find(kTenantRequestTag);
 }
 
 Task<ApiError> act_on_tenant(RequestContext& ctx, const wire::IncrementalAlterConfigsRequest& request,

@@ -133,10 +133,9 @@ Decision<wire::AlterPartitionResponse> decide_alter_partition(const DecideContex
     return decision;
   }
   auto records = RecordBatch::unlimited();
-  for (const auto& [tag, content] : request.unknown_tagged_fields.tags()) {
-    if (tag != kObjectionsTag || !request.topics.empty()) continue;
+  if (const auto content = request.unknown_tagged_fields.find(kObjectionsTag); content && request.topics.empty()) {
     decision.reason = "a follower has committed records that the leader lacks";
-    remove_contested_leaders(context, sender, content, records);
+    remove_contested_leaders(context, sender, *content, records);
   }
   for (const auto& asked : request.topics) {
     auto& answered = decision.response.topics.emplace_back();

@@ -151,13 +151,12 @@ Task<Result<void>> ControllerService::commit_for(const wire::BrokerHeartbeatRequ
 }
 
 void ControllerService::take_log_reports(const wire::AlterPartitionRequest& request) {
-  for (const auto& [tag, content] : request.unknown_tagged_fields.tags()) {
-    auto reports = tag == kLogReportsTag ? decode_log_reports(content) : std::nullopt;
-    if (!reports) continue;
-    reported_logs_.add(controller_.image(), NodeId{request.broker_id}, request.broker_epoch, std::move(*reports),
-                       shard_.clock().now());
-    is_unclean_election_due_ = true;
-  }
+  const auto content = request.unknown_tagged_fields.find(kLogReportsTag);
+  auto reports = content ? decode_log_reports(*content) : std::nullopt;
+  if (!reports) return;
+  reported_logs_.add(controller_.image(), NodeId{request.broker_id}, request.broker_epoch, std::move(*reports),
+                     shard_.clock().now());
+  is_unclean_election_due_ = true;
 }
 
 Task<LogEnds> ControllerService::log_ends_for(const wire::ElectLeadersRequest* request) {

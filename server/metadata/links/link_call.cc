@@ -30,17 +30,15 @@ LinkError body_too_large(std::size_t bytes_max) {
 }
 
 LinkReply read_link_body(const wire::UnknownTags& fields, std::size_t bytes_max) {
-  for (const auto& [tag, content] : fields.tags()) {
-    if (tag != kLinkBodyTag) continue;
-    if (content.size() > bytes_max) return body_too_large(bytes_max);
-    boost::json::parse_options options;
-    options.allow_invalid_utf8 = true;  // Clients choose the names of groups.
-    Error error;
-    boost::json::value body = boost::json::parse(as_text(content), error, {}, options);
-    if (error) return LinkError{"A message of the link is not valid JSON.", true};
-    return body;
-  }
-  return LinkError{"A message of the link has no body.", true};
+  const auto content = fields.find(kLinkBodyTag);
+  if (!content) return LinkError{"A message of the link has no body.", true};
+  if (content->size() > bytes_max) return body_too_large(bytes_max);
+  boost::json::parse_options options;
+  options.allow_invalid_utf8 = true;  // Clients choose the names of groups.
+  Error error;
+  boost::json::value body = boost::json::parse(as_text(*content), error, {}, options);
+  if (error) return LinkError{"A message of the link is not valid JSON.", true};
+  return body;
 }
 
 }  // namespace
