@@ -15,6 +15,7 @@
 #include "server/handlers/steps/effective_config.h"
 #include "server/handlers/steps/tenant_administration.h"
 #include "server/metadata/metadata_cache.h"
+#include "server/metadata/private_calls.h"
 #include "server/metadata/topic_rules.h"
 #include "server/request/response_list.h"
 #include "server/request/serve.h"
@@ -172,10 +173,13 @@ Entries describe(RequestContext& ctx, const RequestResource& resource, Descripti
   }
 }
 
-bool requests_traffic(const RequestResource& resource) {
+PrivateCall::Kind private_call_in(const RequestResource& resource) {
+  using enum PrivateCall::Carrier;
   const auto& keys = resource.configuration_keys;
-  return keys && keys->size() == 1 && keys->front() == kTrafficKey &&
-         (type_of(resource) == ConfigResourceType::TOPIC || type_of(resource) == ConfigResourceType::BROKER);
+  const bool is_topic = type_of(resource) == ConfigResourceType::TOPIC;
+  if (!keys || keys->size() != 1 || (!is_topic && type_of(resource) != ConfigResourceType::BROKER))
+    return PrivateCall::Kind::unknown;
+  return find_private_call(is_topic ? describe_topic : describe_broker, keys->front()).kind;
 }
 
 // Adds the entries that kTrafficKey describes.  The traffic of a whole broker is hidden from tenants.
@@ -200,12 +204,6 @@ void describe_traffic(RequestContext& ctx, const RequestResource& resource, Desc
       add(fmt::format("[{},{:.1f},{}]", point.time_ms, fmt::join(point.rates, ","),
                       fmt::join(point.latencies_us, ",")));
   }
-}
-
-bool requests_troubles(RequestContext& ctx, const RequestResource& resource) {
-  const auto& keys = resource.configuration_keys;
-  return keys && keys->size() == 1 && keys->front() == kTroublesKey &&
-         type_of(resource) == ConfigResourceType::BROKER && ctx.session().tenant == nullptr;
 }
 
 void describe_troubles(RequestContext& ctx, Described& result) {
@@ -308,11 +306,12 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
       result.error_message = kResponseIsFull;
       continue;
     }
-    if (request.resources.size() == 1 && requests_troubles(ctx, resource)) {
+    const PrivateCall::Kind kind = private_call_in(resource);
+    if (kind == PrivateCall::Kind::troubles && request.resources.size() == 1 && ctx.session().tenant == nullptr) {
       describe_troubles(ctx, result);
       continue;
     }
-    if (requests_traffic(resource)) {
+    if (kind == PrivateCall::Kind::traffic) {
       describe_traffic(ctx, resource, result);
       continue;
     }

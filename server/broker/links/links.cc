@@ -102,11 +102,12 @@ Task<LinkResult<>> Links::catch_up(std::int64_t metadata_end, Instant deadline) 
 Task<LinkReply> Links::serve(LinkCall call) {
   const auto ready = co_await catch_up(call.metadata_end, shard().clock().now() + kLinkCatchUpTimeout);
   if (!ready) co_return ready.error();
-  if (call.verb == "salt") co_return read_salt(*image(), call);
-  if (call.verb == "survey") co_return co_await copiers_->survey(std::move(call));
-  if (call.verb.starts_with("import.")) co_return co_await imports_->serve(std::move(call));
-  if (call.verb.starts_with("driver.") || link_operation(call.verb) != auth::Operation::CLUSTER_ACTION)
-    co_return co_await drivers_->serve(std::move(call));
+  using Kind = PrivateCall::Kind;
+  const Kind kind = find_link_call(call.verb).kind;
+  if (kind == Kind::salt) co_return read_salt(*image(), call);
+  if (kind == Kind::survey) co_return co_await copiers_->survey(std::move(call));
+  if (kind == Kind::import_step) co_return co_await imports_->serve(std::move(call));
+  if (kind != Kind::unknown && kind != Kind::change) co_return co_await drivers_->serve(std::move(call));
   co_return LinkError{"A broker does not serve this request about a link.", true};
 }
 

@@ -30,7 +30,7 @@ class Links final : public LinkContext, public MetadataSubscriber {
   void stop();         // Ends all waits.  May be repeated.
   Task<void> close();  // Stops, and waits for the tasks.
 
-  // The caller is authorized for link_operation() of the verb.
+  // The caller is authorized for the verb.
   Task<LinkReply> serve(LinkCall call);
 
   // Returns the links that this broker drives, without their topics.

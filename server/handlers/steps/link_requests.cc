@@ -46,16 +46,12 @@ Task<LinkResponse> serve_link_as_controller(RequestContext& ctx, const LinkReque
   co_return response;
 }
 
-bool is_operators_command(std::string_view verb) {
-  return link_operation(verb) == auth::Operation::ALTER && verb != "poll" && verb != "salt";
-}
-
 Task<LinkResponse> serve_link_as_broker(RequestContext& ctx, const LinkRequest& request) {
   LinkResult<LinkCall> wanted;
   const auto parse = [&] { wanted = read_link_request(request); };
   co_await run_in_background_if_large(ctx, parse);
   if (!wanted) co_return link_response(ctx, request, wanted.error());
-  if (is_operators_command(wanted->verb)) {
+  if (find_link_call(wanted->verb).is_logged) {
     log_info("Received a command for a link", field("link", wanted->link), field("command", wanted->verb),
              field("user", ctx.session().principal.name), field("host", ctx.session().client_host));
   }
@@ -73,7 +69,7 @@ bool is_about_a_link(RequestContext& ctx, const LinkRequest& request) {
 }
 
 Task<LinkResponse> serve_link_request(RequestContext& ctx, const LinkRequest& request) {
-  const auth::Operation operation = link_operation(*link_verb_of(request));
+  const auth::Operation operation = find_link_call(*link_verb_of(request)).operation;
   co_await load_cluster_verdict(ctx, operation);
   if (!ctx.may_cluster(operation)) {
     co_return link_refusal(ctx, request, wire::ErrorCode::CLUSTER_AUTHORIZATION_FAILED,

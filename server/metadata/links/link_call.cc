@@ -1,6 +1,5 @@
 #include "server/metadata/links/link_call.h"
 
-#include <algorithm>
 #include <utility>
 
 #include <boost/json/parse.hpp>
@@ -19,11 +18,6 @@ constexpr std::uint32_t kLinkBodyTag = 7676;
 constexpr std::size_t kLinkNameBytesMax = 100;
 constexpr std::size_t kLinkMessageBytesMax = 8'000;
 constexpr std::size_t kReadingBodyBytesMax = 4 << 10;  // The parsed JSON can take many times as much memory.
-
-constexpr std::string_view kReadingVerbs[] = {"status", "list", "report"};
-constexpr std::string_view kAlteringVerbs[] = {"create",    "check",  "alter",    "pause",   "resume",
-                                               "switch",    "cancel", "failover", "reverse", "delete",
-                                               "hand-over", "poll",   "salt"};
 
 LinkError body_too_large(std::size_t bytes_max) {
   return {fmt::format("A message of the link is larger than {} bytes.", bytes_max), true};
@@ -49,11 +43,6 @@ LinkResult<> check_link_name(std::string_view name) {
                    true};
 }
 
-auth::Operation link_operation(std::string_view verb) {
-  if (std::ranges::count(kReadingVerbs, verb) > 0) return auth::Operation::DESCRIBE_CONFIGS;
-  return std::ranges::count(kAlteringVerbs, verb) > 0 ? auth::Operation::ALTER : auth::Operation::CLUSTER_ACTION;
-}
-
 wire::IncrementalAlterConfigsRequest make_link_request(const LinkCall& call, KeptTexts& texts) {
   wire::IncrementalAlterConfigsRequest request;
   auto& resource = request.resources.emplace_back();
@@ -77,10 +66,11 @@ LinkResult<LinkCall> read_link_request(const wire::IncrementalAlterConfigsReques
   const auto verb = link_verb_of(request);
   if (!verb) return LinkError{"The request is not about a link.", true};
   const auto& resource = request.resources.front();
-  if (*verb != "list" && *verb != "salt") {
+  const PrivateCall known = find_link_call(*verb);
+  if (known.kind != PrivateCall::Kind::list && known.kind != PrivateCall::Kind::salt) {
     if (auto named = check_link_name(resource.resource_name); !named) return named.error();
   }
-  const bool only_reads = link_operation(*verb) == auth::Operation::DESCRIBE_CONFIGS;
+  const bool only_reads = known.operation == auth::Operation::DESCRIBE_CONFIGS;
   auto body = read_link_body(resource.unknown_tagged_fields, only_reads ? kReadingBodyBytesMax : kLinkBodyBytesMax);
   if (!body) return body.error();
   const auto end = parse_java_integer<std::int64_t>(resource.configs.front().value.value_or(""));

@@ -7,14 +7,14 @@
 
 #include <boost/json/value.hpp>
 
-#include "auth/acl/authorizer.h"
 #include "server/metadata/links/link_error.h"
+#include "server/metadata/private_calls.h"
 #include "wire/base/kept_texts.h"
 #include "wire/schema/incremental_alter_configs_request.h"
 #include "wire/schema/incremental_alter_configs_response.h"
 
 // Tools, proxies and brokers talk about links by IncrementalAlterConfigs 1, with a resource type that Kafka does not
-// have.  A tagged field carries JSON (docs/internals/formats/links.md).
+// have.  A tagged field carries JSON (docs/internals/formats/private-calls.md).
 namespace muir::server {
 
 inline constexpr std::int8_t kLinkResourceType = 76;
@@ -31,8 +31,9 @@ using LinkReply = LinkResult<boost::json::value>;
 
 LinkResult<> check_link_name(std::string_view name);
 
-// Returns the permission on the cluster that a verb needs.  It is CLUSTER_ACTION for internal and unknown verbs.
-auth::Operation link_operation(std::string_view verb);
+inline PrivateCall find_link_call(std::string_view verb) {
+  return find_private_call(PrivateCall::Carrier::alter_link, verb);
+}
 
 // The request views `texts`.
 wire::IncrementalAlterConfigsRequest make_link_request(const LinkCall& call, KeptTexts& texts);

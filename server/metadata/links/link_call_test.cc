@@ -34,6 +34,16 @@ TEST(LinkCall, LimitsNamesAndBodies) {
   EXPECT_FALSE(returned(boost::json::value(std::string(kLinkBodyBytesMax, 'a'))));
 }
 
+TEST(LinkCall, EachVerbNeedsItsPermission) {
+  for (const char* verb : {"list", "status", "report"})
+    EXPECT_EQ(find_link_call(verb).operation, auth::Operation::DESCRIBE_CONFIGS) << verb;
+  for (const char* verb : {"create", "check", "alter", "pause", "resume", "switch", "cancel", "failover", "reverse",
+                           "delete", "hand-over", "poll", "salt"})
+    EXPECT_EQ(find_link_call(verb).operation, auth::Operation::ALTER) << verb;
+  for (const char* verb : {"survey", "import.write", "driver.poll", "change", "", "lists", "@traffic"})
+    EXPECT_EQ(find_link_call(verb).operation, auth::Operation::CLUSTER_ACTION) << verb;
+}
+
 TEST(LinkCall, KeepsWhetherAnErrorIsFinal) {
   EXPECT_TRUE(returned(LinkError{"No.", true}).error().is_final);
   EXPECT_FALSE(returned(LinkError{"Later."}).error().is_final);

@@ -53,17 +53,16 @@ ApiErrorView check_dead_letters(const MessagePart& group) {
   return {};
 }
 
-// Returns the permission that a broker requires for this request about one of its tenants.
-auth::Operation operation_on_tenant(const MessagePart& resource) {
+// Returns the permission that a broker requires for a private call.
+auth::Operation operation_of_call(PrivateCall::Carrier carrier, const MessagePart& resource) {
   const PartList configs = resource.list("configs");
-  const bool delegates = configs.size() > 0 && configs[0].text("name") == kDelegationKeys.front();
-  return delegates ? auth::Operation::CLUSTER_ACTION : auth::Operation::ALTER;
+  return find_private_call(carrier, configs.size() > 0 ? configs[0].text("name").value_or("") : "").operation;
 }
 
 // The broker sees the proxy's principal, which may have the permission for the calls between brokers.
 bool is_internal_link_call(const MessagePart& resource) {
-  const PartList configs = resource.list("configs");
-  return configs.size() != 1 || link_operation(configs[0].text("name").value_or("")) == auth::Operation::CLUSTER_ACTION;
+  return resource.list("configs").size() != 1 ||
+         operation_of_call(PrivateCall::Carrier::alter_link, resource) == auth::Operation::CLUSTER_ACTION;
 }
 
 // Checks the requests that describe or alter configurations.  The row's operation applies to each type of resource.
@@ -96,7 +95,8 @@ class ConfigsCheck final : public ApiCheck {
     }
     const bool alters_tenant =
         rule_.api != ApiKey::DESCRIBE_CONFIGS && element.number("resource_type") == kTenantResourceType;
-    return check(alters_tenant ? operation_on_tenant(element) : rule_.topic, auth::kCluster);
+    return check(alters_tenant ? operation_of_call(PrivateCall::Carrier::alter_tenant, element) : rule_.topic,
+                 auth::kCluster);
   }
 
   void correct(AnyMessage& response) override {

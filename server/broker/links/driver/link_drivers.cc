@@ -57,17 +57,18 @@ std::vector<LinkStatus> LinkDrivers::statuses() const {
 
 Task<LinkReply> LinkDrivers::serve(LinkCall call) {
   if (!is_started_ || wakeups_.is_stopped()) co_return LinkError{"The broker is starting or stopping."};
-  if (call.verb.starts_with("driver.")) co_return serve_as_driver(call);
-  if (call.verb == "poll") co_return co_await polls_.serve(std::move(call));
-  if (call.verb == "list") co_return co_await list();
-  if (call.verb == "create" || call.verb == "check" || call.verb == "reverse")
-    co_return co_await set_up(std::move(call));
-  if (call.verb == "hand-over") co_return co_await hand_over_link(context_, std::move(call));
-  if (call.verb == "delete") co_return co_await delete_link(context_, std::move(call));
+  using Kind = PrivateCall::Kind;
+  const Kind kind = find_link_call(call.verb).kind;
+  if (kind == Kind::driver) co_return serve_as_driver(call);
+  if (kind == Kind::poll) co_return co_await polls_.serve(std::move(call));
+  if (kind == Kind::list) co_return co_await list();
+  if (kind == Kind::setup) co_return co_await set_up(std::move(call));
+  if (kind == Kind::hand_over) co_return co_await hand_over_link(context_, std::move(call));
+  if (kind == Kind::deletion) co_return co_await delete_link(context_, std::move(call));
   const LinkRecord link = find_link(*context_.image(), call.link);
   if (!is_defined(link)) co_return unknown_link(link);
-  if (call.verb == "report") co_return co_await ask_driver(call.link, "driver.report");
-  if (call.verb != "status") co_return co_await command(std::move(call));
+  if (kind == Kind::report) co_return co_await ask_driver(call.link, "driver.report");
+  if (kind == Kind::command) co_return co_await command(std::move(call));
   LinkStatus status = recorded_status(link);
   co_await complete_status(status, true);
   co_return to_link_json(status);
