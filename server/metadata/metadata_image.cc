@@ -1,5 +1,6 @@
 #include "server/metadata/metadata_image.h"
 
+#include "server/config/config_text.h"
 #include "server/metadata/errc.h"
 #include "server/metadata/record_codec.h"
 #include "wire/codec/valid_text.h"
@@ -127,6 +128,21 @@ bool MetadataImage::is_same_cluster(const MetadataImage& other) const {
   return features == other.features && cluster == other.cluster && topics == other.topics && configs == other.configs &&
          client_quotas == other.client_quotas && next_producer_id == other.next_producer_id && acls == other.acls &&
          scram == other.scram && delegation_tokens == other.delegation_tokens;
+}
+
+std::vector<const TopicImage*> topics_with_prefix(const MetadataImage& image, std::string_view prefix) {
+  std::vector<const TopicImage*> topics;
+  const auto& ids = image.topics.ids_by_name();
+  for (auto at = ids.lower_bound(StoredTopicView(prefix)); at != ids.end() && at->first.name.starts_with(prefix); ++at)
+    topics.push_back(image.topics.find(at->second));
+  return topics;
+}
+
+bool has_topic_setting(const MetadataImage& image, const std::string& topic, std::string_view key,
+                       std::string_view value) {
+  const DynamicConfigs& configs = image.configs.of({ConfigResourceType::TOPIC, topic});
+  const auto found = configs.find(key);
+  return found != configs.end() && to_lower(trim(found->second)) == value;
 }
 
 }  // namespace muir::server

@@ -61,4 +61,11 @@ struct MetadataImage {
 
 using MetadataImagePtr = std::shared_ptr<const MetadataImage>;
 
+// The results point into the image, and are ordered by name.
+std::vector<const TopicImage*> topics_with_prefix(const MetadataImage& image, std::string_view prefix);
+
+// Returns whether the topic overrides `key` with `value`, which is in lower case.
+bool has_topic_setting(const MetadataImage& image, const std::string& topic, std::string_view key,
+                       std::string_view value = "true");
+
 }  // namespace muir::server

@@ -29,8 +29,7 @@ std::vector<std::string> tiered_topics(const MetadataImage& image) {
   std::vector<std::string> topics;
   for (const auto& [resource, configs] : image.configs.all()) {
     if (resource.type != ConfigResourceType::TOPIC) continue;
-    const auto enabled = configs->find("remote.storage.enable");
-    if (enabled != configs->end() && to_lower(trim(enabled->second)) == "true") topics.push_back(resource.name);
+    if (has_topic_setting(image, resource.name, "remote.storage.enable")) topics.push_back(resource.name);
   }
   return topics;
 }

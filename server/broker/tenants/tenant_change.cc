@@ -111,9 +111,7 @@ void add_differences(const std::string& name, const ConfigMap& before, const Con
 
 bool has_tiered_topic(const MetadataImage& cluster, const std::string& prefix) {
   return std::ranges::any_of(topics_with_prefix(cluster, prefix), [&](const TopicImage* topic) {
-    const DynamicConfigs& settings = cluster.configs.of({ConfigResourceType::TOPIC, topic->name.name});
-    const auto found = settings.find("remote.storage.enable");
-    return found != settings.end() && to_lower(trim(found->second)) == "true";
+    return has_topic_setting(cluster, topic->name.name, "remote.storage.enable");
   });
 }
 

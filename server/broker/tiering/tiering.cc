@@ -3,22 +3,15 @@
 #include <algorithm>
 #include <utility>
 
-#include "server/config/config_text.h"
 #include "server/replica/partitions/log_config_of.h"
 
 namespace muir::server {
 namespace {
 
-bool is_switched_on(const MetadataImage& image, const std::string& topic, std::string_view key) {
-  const auto& configs = image.configs.of({ConfigResourceType::TOPIC, topic});
-  const auto value = configs.find(key);
-  return value != configs.end() && to_lower(trim(value->second)) == "true";
-}
-
 bool may_have_remote_segments(const MetadataImage& image, const TopicImage& topic) {
   const std::string name(topic.name.name);
-  return can_be_tiered(topic.name.view()) && (is_switched_on(image, name, "remote.storage.enable") ||
-                                              is_switched_on(image, name, "remote.log.delete.on.disable"));
+  return can_be_tiered(topic.name.view()) && (has_topic_setting(image, name, "remote.storage.enable") ||
+                                              has_topic_setting(image, name, "remote.log.delete.on.disable"));
 }
 
 // Adds the transactions that were aborted in the local log.  Returns false if some of it was deleted meanwhile.

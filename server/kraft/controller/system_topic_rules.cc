@@ -5,7 +5,6 @@
 
 #include <fmt/format.h>
 
-#include "server/config/config_text.h"
 #include "server/metadata/links/link_configs.h"
 #include "server/metadata/system_topics.h"
 
@@ -14,18 +13,12 @@ namespace {
 
 constexpr std::size_t kSystemReplicasMax = 3;
 
-bool has_setting(const MetadataImage& image, const std::string& topic, std::string_view key, std::string_view value) {
-  const DynamicConfigs& configs = image.configs.of({ConfigResourceType::TOPIC, topic});
-  const auto found = configs.find(key);
-  return found != configs.end() && to_lower(trim(found->second)) == value;
-}
-
 // The controller does not know the tenants, so any topic may belong to one.
 bool depends_on(const SystemTopic& system, const MetadataImage& image, const TopicImage& topic) {
   if (find_system_topic(topic.name.name) != nullptr) return false;
   if (system.owner == SystemTopic::Owner::link) return find_copy(image, topic.id).has_value();
   return system.owner == SystemTopic::Owner::tenants ||
-         has_setting(image, topic.name.name, "remote.storage.enable", "true");
+         has_topic_setting(image, topic.name.name, "remote.storage.enable");
 }
 
 // Returns 0 if no topic depends on it.
@@ -79,7 +72,7 @@ ApiError problem_with_system_configs(const MetadataImage& image, const ConfigCha
     const auto setting = std::ranges::find(system->settings, key, &SystemSetting::key);
     if (setting == system->settings.end() || setting->use == SystemSetting::Use::initial) continue;
     if (!value && setting->use == SystemSetting::Use::allowed) continue;
-    if (value && (*value == setting->value || has_setting(image, change.resource.name, key, *value))) continue;
+    if (value && (*value == setting->value || has_topic_setting(image, change.resource.name, key, *value))) continue;
     return {wire::ErrorCode::POLICY_VIOLATION,
             fmt::format("This topic has {}, and needs {}={}.", system->content, key, setting->value)};
   }
@@ -92,9 +85,7 @@ wire::AlterPartitionReassignmentsRequest plan_system_replicas(const MetadataImag
   for (const auto& [id, broker] : image.cluster.brokers())
     if (broker->is_active() && broker->has_uncordoned_dirs()) brokers.push_back(id);
   if (brokers.size() < 2) return request;
-  const auto& ids = image.topics.ids_by_name();
-  for (auto at = ids.lower_bound(StoredTopicView("__")); at != ids.end() && at->first.name.starts_with("__"); ++at) {
-    const TopicImage* const topic = image.topics.find(at->second);
+  for (const TopicImage* const topic : topics_with_prefix(image, "__")) {
     const SystemTopic* const system = find_guarded_topic(topic->name.name);
     if (system == nullptr) continue;
     std::optional<std::size_t> wanted;

@@ -16,14 +16,6 @@ void visit_configured(const MetadataImage& cluster, ConfigResourceType type, con
 
 }  // namespace
 
-std::vector<const TopicImage*> topics_with_prefix(const MetadataImage& cluster, std::string_view prefix) {
-  std::vector<const TopicImage*> topics;
-  const auto& ids = cluster.topics.ids_by_name();
-  for (auto at = ids.lower_bound(StoredTopicView(prefix)); at != ids.end() && at->first.name.starts_with(prefix); ++at)
-    topics.push_back(cluster.topics.find(at->second));
-  return topics;
-}
-
 TopicCounts count_topics(const MetadataImage& cluster, std::string_view prefix) {
   TopicCounts counts;
   for (const TopicImage* const topic : topics_with_prefix(cluster, prefix)) {

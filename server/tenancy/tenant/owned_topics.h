@@ -15,7 +15,6 @@ struct TopicCounts {
   std::int64_t partitions = 0;
 };
 
-std::vector<const TopicImage*> topics_with_prefix(const MetadataImage& cluster, std::string_view prefix);
 TopicCounts count_topics(const MetadataImage& cluster, std::string_view prefix);
 
 // Returns the bytes that the settings of the topics and groups with this prefix count for.
