@@ -17,6 +17,7 @@ namespace muir::server {
 
 class KeyStatuses;
 class Links;
+class MetadataLease;
 class Tiering;
 
 // The parts of a broker that its handlers call.  They outlive every connection; each says on which shard it may be

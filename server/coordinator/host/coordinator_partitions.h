@@ -37,7 +37,6 @@ class CoordinatorPartitions {
   struct Home {
     PartitionKey key;
     Epoch leader_epoch;
-    std::int64_t known_at_ms = 0;  // The time of the last metadata record.
   };
 
   // `replicas` outlives this.
