@@ -47,7 +47,8 @@ void RecordChecks::check(const Described& record) {
       rules_.timestamp_type == wire::TimestampType::create_time && record.timestamp != kNoTimestamp;
   if (rules_.keys_required && !record.has_key) {
     add(fmt::format("Compacted topic cannot accept message without key in topic partition {}-{}", rules_.topic,
-                    rules_.partition.value));
+                    rules_.partition.value),
+        /*lacks_key=*/true);
   } else if (looks_at_timestamp) {
     if (timestamp_is_out_of_range(record.timestamp)) {
       has_bad_timestamp_ = true;
@@ -89,9 +90,9 @@ std::string RecordChecks::out_of_range_text(const Described& record) const {
                      wrapping_add(rules_.now_ms, rules_.timestamp_after_max_ms));
 }
 
-void RecordChecks::add(std::string message) {
+void RecordChecks::add(std::string message, bool lacks_key) {
   ++error_count_;
-  if (errors_.size() < kRecordErrorsMax) errors_.push_back({index_, std::move(message)});
+  if (errors_.size() < kRecordErrorsMax) errors_.push_back({index_, std::move(message), lacks_key});
 }
 
 std::optional<RecordRejection> RecordChecks::verdict() const {

@@ -50,7 +50,7 @@ class RecordChecks {
   struct Described;  // A record, and how Kafka would print it.
   void check(const Described& record);
   bool timestamp_is_out_of_range(std::int64_t timestamp) const;
-  void add(std::string message);
+  void add(std::string message, bool lacks_key = false);
   std::string out_of_range_text(const Described& record) const;
 
   const RecordRules& rules_;

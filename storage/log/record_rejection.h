@@ -15,6 +15,7 @@ namespace muir::storage {
 struct RecordError {
   std::int32_t batch_index = 0;  // Of the record in its batch, from 0.
   std::string message;
+  bool lacks_key = false;
 
   bool operator==(const RecordError&) const = default;
 };

@@ -245,7 +245,7 @@ TEST(RecordValidator, CompactedTopicsTellTheProducerOfEachMissingKey) {
     const RecordRejection& refused = validated.error();
     const std::string text = "Compacted topic cannot accept message without key in topic partition t-0";
     EXPECT_EQ(refused.error, Errc::invalid_record);
-    EXPECT_EQ(refused.record_errors, (std::vector<RecordError>{{0, text}, {2, text}}));
+    EXPECT_EQ(refused.record_errors, (std::vector<RecordError>{{0, text, true}, {2, text, true}}));
     EXPECT_EQ(
         *refused.client_message,
         "One or more records have been rejected due to 2 record errors in total, and only showing the first three "

@@ -90,7 +90,7 @@ OrSentence<std::vector<InitialScramUser>> initial_users(const std::vector<std::s
   std::vector<InitialScramUser> users;
   for (const std::string& argument : arguments) {
     auto user = parse_scram_argument(argument);
-    if (!user) return user.error();
+    if (!user) return user.error().message;
     users.push_back(std::move(*user));
   }
   if (!users.empty() && level < kScramLevel)

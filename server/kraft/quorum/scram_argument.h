@@ -4,8 +4,8 @@
 #include <string_view>
 
 #include "auth/sasl/scram_credential.h"
-#include "server/kraft/quorum/feature_levels.h"
 #include "wire/base/bytes.h"
+#include "wire/base/result.h"
 
 namespace muir::server {
 
@@ -18,8 +18,13 @@ struct InitialScramUser {
   OwnedBytes record() const;  // The frame of its UserScramCredentialRecord.
 };
 
+struct ScramArgumentError {
+  std::string message;
+  bool is_safe_to_log = false;  // Other messages may quote a part of the password.
+};
+
 // SCRAM-SHA-256=[name=alice,password=secret], with salt, iterations and saltedpassword as kafka-storage takes them.
 // Hashes the password, which takes some milliseconds.
-OrSentence<InitialScramUser> parse_scram_argument(std::string_view argument);
+BasicResult<InitialScramUser, ScramArgumentError> parse_scram_argument(std::string_view argument);
 
 }  // namespace muir::server

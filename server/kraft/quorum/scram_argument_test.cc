@@ -11,7 +11,7 @@ TEST(ScramArgument, MakesACredentialOfAPassword) {
   const auto user = parse_scram_argument(
       " SCRAM-SHA-256=[name=alice,password=\"pencil\",salt=W22ZaJ0SNY7soEsUEjb6gQ==,iterations=4096] ");
 
-  ASSERT_TRUE(user) << user.error();
+  ASSERT_TRUE(user) << user.error().message;
   EXPECT_EQ(user->name, "alice");
   EXPECT_EQ(user->mechanism, auth::ScramMechanism::sha_256);
   // As Kafka's tool makes them of the same salt (RFC 7677's example has the same password).
@@ -56,7 +56,7 @@ TEST(ScramArgument, RefusesInKafkasWords) {
   for (const auto& [argument, sentence] : cases) {
     const auto user = parse_scram_argument(argument);
     ASSERT_FALSE(user) << argument;
-    EXPECT_EQ(user.error(), sentence);
+    EXPECT_EQ(user.error().message, sentence);
   }
 }
 

@@ -107,7 +107,8 @@ LinkReply read_link_response(const wire::IncrementalAlterConfigsResponse& respon
   }
   const std::string_view message = result.error_message.value_or("").substr(0, kLinkMessageBytesMax);
   return LinkError{std::string(message.empty() ? wire::name(code) : message),
-                   code == ErrorCode::INVALID_CONFIG || code == ErrorCode::CLUSTER_AUTHORIZATION_FAILED};
+                   code == ErrorCode::INVALID_CONFIG || code == ErrorCode::CLUSTER_AUTHORIZATION_FAILED,
+                   code == ErrorCode::INVALID_CONFIG};
 }
 
 }  // namespace muir::server

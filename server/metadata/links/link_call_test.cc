@@ -50,6 +50,15 @@ TEST(LinkCall, KeepsWhetherAnErrorIsFinal) {
   EXPECT_EQ(returned(LinkError{"Later."}).error().message, "Later.");
 }
 
+TEST(LinkCall, DistinguishesAnInvalidCallByItsCodeAlone) {
+  using enum wire::ErrorCode;
+  for (const auto code : {INVALID_CONFIG, CLUSTER_AUTHORIZATION_FAILED, INVALID_REQUEST, REQUEST_TIMED_OUT, NONE}) {
+    wire::IncrementalAlterConfigsResponse response;
+    response.responses.emplace_back().error_code = code;
+    EXPECT_EQ(read_link_response(response).error().is_invalid_call, code == INVALID_CONFIG);
+  }
+}
+
 TEST(LinkCall, ExplainsTheResponseOfANodeWithoutLinks) {
   wire::IncrementalAlterConfigsResponse response;
   response.responses.emplace_back().error_code = wire::ErrorCode::INVALID_REQUEST;

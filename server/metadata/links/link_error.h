@@ -8,8 +8,9 @@ namespace muir::server {
 
 // The reason why an operation on a link has failed.
 struct LinkError {
-  std::string message;    // One or more sentences for the operator.
-  bool is_final = false;  // A repetition would fail too.
+  std::string message;           // One or more sentences for the operator.
+  bool is_final = false;         // A repetition would fail too.
+  bool is_invalid_call = false;  // The response has INVALID_CONFIG: the node knows links, and has authorized the call.
 };
 
 template <class T = void>

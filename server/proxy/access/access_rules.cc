@@ -48,10 +48,8 @@ std::string with_salt(std::string_view key, std::string_view user, std::string_v
   return text.insert(list + 1, fmt::format("salt={},", wire::to_base64(ByteView(salt).first(kSaltBytes))));
 }
 
-// Some messages of the parser quote the text that it cannot read, which may be a part of the password.
-ConfigError scram_error(const std::string& message) {
-  if (message.starts_with("You must supply") || message.starts_with("The 'iterations' value"))
-    return invalid_config(message);
+ConfigError scram_error(const ScramArgumentError& error) {
+  if (error.is_safe_to_log) return invalid_config(error.message);
   return invalid_config(
       "expected SCRAM-SHA-256=[name=NAME,password=PASSWORD] or the same with SCRAM-SHA-512, and optionally salt, "
       "saltedpassword and iterations; the password must not be empty or contain a comma");

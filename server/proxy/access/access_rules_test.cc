@@ -103,6 +103,11 @@ TEST(AccessRules, AnErrorNeverContainsThePassword) {
     EXPECT_THAT(error_of("scram.a", value), AllOf(StartsWith("scram.a: "), Not(HasSubstr("hunter2")))) << value;
 }
 
+TEST(AccessRules, AnErrorNamesAMissingPartOrALimitOfAUser) {
+  EXPECT_THAT(error_of("scram.a", "SCRAM-SHA-256=[password=x]"), HasSubstr("You must supply 'name'"));
+  EXPECT_THAT(error_of("scram.a", "SCRAM-SHA-256=[name=a,password=x,iterations=1]"), HasSubstr(">= 4096"));
+}
+
 TEST(AccessRules, SaltsStayTheSameUnlessTheSecretChanges) {
   ConfigMap keys{{"scram.a", "SCRAM-SHA-512=[name=alice,password=x]"},
                  {"scram.b", "SCRAM-SHA-512=[name=bob,password=x]"},

@@ -22,11 +22,6 @@ std::string printable_line(std::string text) {
   return text;
 }
 
-// Other final errors, such as a revoked permission, leave the proxy registered.
-bool is_lost_registration(const LinkError& error) {
-  return error.is_final && error.message.find("muir.proxy.id") != std::string::npos;
-}
-
 Task<void> visit_gate(ProxyServices& proxy, const std::string& listener,
                       const std::function<void(SwitchGate&)>& visit) {
   visit(proxy.of_this_shard().gates[listener]);
@@ -188,7 +183,8 @@ Task<milliseconds> LinkFollower::poll() {
   const LinkReply reply = co_await channel->send(link_call, milliseconds(request.wait_ms));
   if (channel != kept) co_return kPauseMin;
   const auto order = reply ? from_link_json<ProxyOrder>(*reply) : LinkResult<ProxyOrder>(reply.error());
-  if (!order && request.version >= 0 && is_lost_registration(order.error())) {
+  // After a successful poll, a broker finds another one invalid only if the registration was replaced.
+  if (!order && request.version >= 0 && order.error().is_invalid_call) {
     id_ = route_->settings.link->proxy_id + "-" + incarnation_;
     log_warn("Lost the registration: give each proxy its own muir.proxy.id", field("link", link_),
              field("why", order.error().message), field("new_id", id_));

@@ -11,11 +11,8 @@ namespace {
 
 using storage::Errc;
 
-// The log has one error for all invalid records.  Their messages are part of the protocol, and tell them apart.
-bool lacks_key(const storage::RecordError& error) { return error.message.starts_with("Compacted topic"); }
-
 void count_invalid(const AppendResult& result) {
-  const auto without_key = std::ranges::count_if(result.rejection.record_errors, lacks_key);
+  const auto without_key = std::ranges::count_if(result.rejection.record_errors, &storage::RecordError::lacks_key);
   count_event(Event::records_without_key, static_cast<std::uint64_t>(without_key));
   if (result.error == Errc::invalid_record && without_key == 0) count_event(Event::batches_with_invalid_offsets);
   if (result.error == Errc::corrupt_batch) count_event(Event::batches_with_invalid_crc);

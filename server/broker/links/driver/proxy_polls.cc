@@ -33,7 +33,7 @@ LinkResult<std::optional<LinkChange>> decide_proxy_registration(const LinkRecord
     return change;
   }
   if (is_own) return std::nullopt;
-  if (!is_free && poll.version >= 0)
+  if (!is_free && poll.version >= 0)  // Older proxies search this message for the name of the setting.
     return LinkError{"Another proxy with the same muir.proxy.id has replaced this registration.", true};
   change.proxies[poll.id] = poll.incarnation;
   return change;
