@@ -44,13 +44,13 @@ ReplicationEffects PartitionState::become_leader(const PartitionRegistration& re
     // Known at once, even before the first append: a follower with records of a later epoch than any of ours must learn
     // where to truncate.
     leader_epoch_start_ = log_end_;
-    if (!is_copy()) effects.epoch_start = ReplicationEffects::EpochStart{registration.leader_epoch, log_end_};
+    if (has_own_epochs()) effects.epoch_start = ReplicationEffects::EpochStart{registration.leader_epoch, log_end_};
     // Another broker may have led in between, and the followers may have truncated their logs for it.
     const bool skips_epoch = leader_epoch_.value + 1 < registration.leader_epoch.value;
     for (auto& [broker, replica] : followers_)
       replica.begin_epoch(now, log_end_, new_leader || was_copy || skips_epoch, contains(registration.isr, broker));
     leader_epoch_ = registration.leader_epoch;
-  } else if (was_copy && !is_copy()) {
+  } else if (was_copy && has_own_epochs()) {
     leader_epoch_start_ = log_end_;
     effects.epoch_start = ReplicationEffects::EpochStart{leader_epoch_, log_end_};
   }

@@ -104,7 +104,11 @@ class PartitionState {
 
   bool is_leader() const { return role_ == ReplicaRole::leader; }
   ReplicaRole role() const { return role_; }
+  // A link writes the log.  The leader and the followers of such a copy lack the next three properties.
   bool is_copy() const { return registration_.is_copy; }
+  bool accepts_writes() const { return !is_copy(); }           // Records, markers and DeleteRecords.
+  bool has_own_epochs() const { return !is_copy(); }           // The log has the epochs of its leaders.
+  bool keeps_committed_records() const { return !is_copy(); }  // A copy is truncated when its source is.
   NodeId leader() const { return registration_.leader; }
   Epoch leader_epoch() const { return leader_epoch_; }
   std::int32_t partition_epoch() const { return partition_epoch_; }

@@ -100,7 +100,9 @@ class Story {
             command.nodes("replicas"),
             command.nodes("isr"),
             command.nodes("adding"),
-            {}};
+            {},
+            {},
+            command.named.contains("copy")};
   }
 
   void fetch(const Command& command) {
@@ -162,6 +164,9 @@ class Story {
     else if (verb == "nearest")
       told_ +=
           fmt::format("nearest {}", state_->nearest_replica(command.nodes("near"), command.offset("offset")).value);
+    else if (verb == "properties")
+      told_ += fmt::format("writes={} own_epochs={} keeps_committed={}", yes_no(state_->accepts_writes()),
+                           yes_no(state_->has_own_epochs()), yes_no(state_->keeps_committed_records()));
     else if (verb == "isr")
       told_ += "isr " + join(state_->isr().committed());
     else if (verb == "low_watermark")

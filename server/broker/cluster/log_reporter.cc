@@ -22,7 +22,7 @@ Task<Result<LogReport>> report_of(Partition& partition) {
   epochs.truncate_from_end(log.log_end_offset());
   const std::span all(epochs.entries());
   for (const auto& entry : all.last(std::min(all.size(), LogReport::kEpochsMax)))
-    if (entry.epoch < report.leader_epoch || partition.state().is_copy())  // A later one is damaged.
+    if (entry.epoch < report.leader_epoch || !partition.state().has_own_epochs())  // A later one is damaged.
       report.epochs.push_back({entry.epoch, entry.start_offset});
   co_return report;
 }

@@ -109,7 +109,7 @@ Task<void> PartitionAppender::append_in_turn(std::span<QueuedAppend* const> appe
 Result<void> PartitionAppender::admit(const QueuedAppend& queued) const {
   const storage::TransactionChecks& checks = queued.append.checks;
   if (const auto checked = core_.check(std::nullopt, true); !checked) return checked;
-  if (core_.state.is_copy()) return ReplicaErrc::not_leader_or_follower;
+  if (!core_.state.accepts_writes()) return ReplicaErrc::not_leader_or_follower;
   if (core_.log->gaps().hide_producers()) return ReplicaErrc::kafka_storage_error;
   // Another leader may have ended the transaction.
   if (checks.guard && !core_.has_led_since(checks.verified_in)) return ReplicaErrc::not_leader_or_follower;
@@ -132,7 +132,7 @@ void PartitionAppender::set_result(QueuedAppend& queued) const {
 
 Result<storage::TransactionChecks> PartitionAppender::begin_verification(const storage::UnverifiedBatch& batch) {
   if (const auto checked = core_.check(std::nullopt, true); !checked) return checked.error();
-  if (core_.state.is_copy()) return ReplicaErrc::not_leader_or_follower;
+  if (!core_.state.accepts_writes()) return ReplicaErrc::not_leader_or_follower;
   const auto guard = core_.log->appender().begin_verification(batch);
   if (!guard) return guard.error();
   core_.partition.log_moved();  // The guard has to expire, also if nothing is appended.

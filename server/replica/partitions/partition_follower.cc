@@ -83,7 +83,7 @@ Task<std::optional<Offset>> PartitionFollower::find_unreliable_part(ByteView rec
 
 bool PartitionFollower::objects_to(Offset leader_end, Offset leader_high_watermark, Epoch leader_epoch) {
   constexpr std::chrono::seconds kObjectionTime{3};  // Other controllers than Muir's do not react.
-  if (!core_.host.object_to_leader || !follows_in(leader_epoch) || core_.state.is_copy()) return false;
+  if (!core_.host.object_to_leader || !follows_in(leader_epoch) || !core_.state.keeps_committed_records()) return false;
   if (core_.log->high_watermark() <= leader_end || leader_end < leader_high_watermark) return false;
   const Instant now = core_.host.shard.clock().now();
   if (!objection_) {
@@ -161,7 +161,7 @@ Task<Result<void>> PartitionFollower::give_up_from(Offset offset, Epoch leader_e
   const auto log = core_.log;
   const bool is_back_from_crash = log->recovery().bytes_walked > 0 && !is_in_isr(core_) && !agrees_in_;
   const bool may_be_committed = is_back_from_crash || offset < log->high_watermark();
-  if (may_be_committed && core_.host.keep_remains && follows_in(leader_epoch) && !core_.state.is_copy())
+  if (may_be_committed && core_.host.keep_remains && follows_in(leader_epoch) && core_.state.keeps_committed_records())
     co_await core_.host.keep_remains(*self, *log, offset);
   co_return co_await truncate_to(offset, leader_epoch);
 }

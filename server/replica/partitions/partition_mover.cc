@@ -30,7 +30,7 @@ Task<Result<std::shared_ptr<storage::Log>>> PartitionMover::promote_future(Futur
   if (!promoted) co_return promoted.error();
   std::shared_ptr<storage::Log> log = std::move(*promoted);
   // Opening a log drops an epoch without records, also if they were deleted.  A leader needs its own to accept fetches.
-  if (core_.state.is_leader() && !core_.state.is_copy()) {
+  if (core_.state.is_leader() && core_.state.has_own_epochs()) {
     const auto assigned =
         co_await log->appender().assign_epoch_start_offset(core_.state.leader_epoch(), log->log_end_offset());
     if (!assigned) co_return assigned.error();

@@ -112,7 +112,7 @@ Result<storage::EpochEnd> PartitionReader::epoch_end_offset(std::optional<Epoch>
   if (!checked) return checked.error();
   // A copy responds as if the epoch of its leader began at its end.
   const std::optional<Epoch> latest = core_.log->leader_epochs().latest_epoch();
-  if (core_.state.is_copy() && latest.value_or(kNoEpoch) < epoch && epoch <= core_.state.leader_epoch())
+  if (!core_.state.has_own_epochs() && latest.value_or(kNoEpoch) < epoch && epoch <= core_.state.leader_epoch())
     return storage::EpochEnd{latest.value_or(epoch), core_.log->log_end_offset()};
   const auto end = core_.log->leader_epochs().end_offset_for(epoch, core_.log->log_end_offset());
   return storage::EpochEnd{end.epoch, end.end_offset};
@@ -295,7 +295,7 @@ Task<Result<std::optional<storage::TimestampedOffset>>> PartitionReader::offset_
     case kLatestTimestamp:
       if (is_lagging) co_return ReplicaErrc::offset_not_available;
       // The next records of a copy have lower epochs than its leader, and clients order positions by epoch.
-      if (core_.state.is_copy())
+      if (!core_.state.has_own_epochs())
         co_return Found{{kNoTimestamp, last_fetchable,
                          core_.log->leader_epochs().epoch_for_offset(last_fetchable).value_or(kNoEpoch)}};
       co_return Found{{kNoTimestamp, last_fetchable, core_.state.leader_epoch()}};
