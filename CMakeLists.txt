@@ -63,7 +63,7 @@ muir_library(server/config/tiering DEPENDS wire/base wire/codec storage/stores s
 # Floor 4
 muir_library(server/metadata DEPENDS wire/base wire/codec wire/schema storage/log storage/raft auth/acl auth/sasl
              server/runtime/metrics server/runtime server/config)
-muir_library(server/metadata/links DEPENDS wire/base wire/schema auth/acl server/config server/metadata)
+muir_library(server/metadata/links DEPENDS wire/base wire/schema server/config server/metadata)
 muir_library(server/transport/tokens DEPENDS wire/base wire/codec auth/tls server/runtime server/runtime/http
              server/config storage/stores/cloud)
 muir_library(server/transport DEPENDS wire/base wire/codec wire/schema auth/acl auth/sasl auth/tls
@@ -163,7 +163,7 @@ muir_library(server/broker/tenants DEPENDS wire/base wire/codec wire/schema wire
              server/kraft/controller server/kraft/channel server/replica/encryption server/replica/partitions
              server/request server/coordinator/transaction server/coordinator/host server/broker/share
              server/broker/services server/broker/tiering server/metadata/links)
-muir_library(server/broker/tiering DEPENDS wire/base wire/record wire/schema storage/encryption storage/log
+muir_library(server/broker/tiering DEPENDS wire/base wire/record storage/encryption storage/log
              storage/objects storage/tiering server/runtime server/config server/metadata server/kraft/channel
              server/replica/partitions)
 muir_library(server/broker/links/context DEPENDS wire/base server/runtime server/config server/metadata server/metadata/links)
