@@ -62,9 +62,9 @@ muir_library(server/config/tiering DEPENDS wire/base wire/codec storage/stores s
              server/config)
 
 # Floor 4
-muir_library(server/metadata DEPENDS wire/base wire/codec wire/schema storage/raft auth/acl auth/sasl
+muir_library(server/metadata DEPENDS wire/base wire/codec wire/schema storage/log storage/raft auth/acl auth/sasl
              server/runtime/metrics server/runtime server/config)
-muir_library(server/metadata/links DEPENDS wire/base wire/schema auth/acl server/config server/metadata)
+muir_library(server/metadata/links DEPENDS wire/base wire/schema server/config server/metadata)
 muir_library(server/transport/tokens DEPENDS wire/base wire/codec auth/tls server/runtime server/runtime/http
              server/config storage/stores/cloud)
 muir_library(server/transport DEPENDS wire/base wire/codec wire/schema auth/acl auth/sasl auth/tls

@@ -9,12 +9,12 @@
 #include "server/errors/to_wire.h"
 #include "server/handlers/steps/current_leader.h"
 #include "server/handlers/steps/fan_out.h"
+#include "server/handlers/steps/link_requests.h"
 #include "server/handlers/steps/tenant_appends.h"
 #include "server/handlers/steps/topic_lookup.h"
 #include "server/handlers/steps/verification.h"
 #include "server/metadata/internal_topics.h"
 #include "server/metadata/link_resources.h"
-#include "server/metadata/links/link_record.h"
 #include "server/metadata/metadata_cache.h"
 #include "server/request/api_table.h"
 #include "server/request/client_names.h"
@@ -83,6 +83,7 @@ struct Produce : Pooled {
   Translation names;             // Referenced by `request` and the response.
   boost::container::small_vector<TopicWrites, 1> topics;
   Instant deadline{};
+  bool may_delegate = true;
   TaskGroup delegated;  // One call for each other shard that appends and acknowledges by itself.
 };
 
@@ -162,7 +163,6 @@ Task<void> admit_all(RequestContext& ctx, Produce& produce) {
       write.error = of_whole != ErrorCode::NONE ? of_whole : admit(ctx, topic, partition);
       if (write.error != ErrorCode::NONE) continue;
       write.key = {topic->id, PartitionId{partition.index}};
-      if (ctx.session().tenant != nullptr) write.usage = ctx.session().tenant->usage().get();
       // No other request uses the frame, so the offsets are assigned in place.
       write.queued.append.records = {const_cast<std::byte*>(partition.records.bytes.data()),
                                      partition.records.bytes.size()};
@@ -187,12 +187,14 @@ Task<void> reject_if_new_producer(Result<std::shared_ptr<Partition>> partition, 
   write.queued.result.rejection.client_message = std::string(kNoRoomForProducers);
 }
 
-// Returns whether the request is of a tenant whose budget of state it could exceed.
-bool may_exceed_state(RequestContext& ctx, const Produce& produce) {
-  if (ctx.session().tenant == nullptr) return false;
-  std::size_t count = 0;
-  for (const TopicWrites& topic : produce.topics) count += topic.writes.size();
-  return !has_room_for_producers(*ctx.session().tenant, count);
+// Applies the tenant's budget of state to the admitted writes.
+Task<void> admit_tenant(RequestContext& ctx, const Tenant& tenant, Produce& produce) {
+  std::vector<Write*> writes = without_error(produce);
+  for (Write* write : writes) write->usage = tenant.usage().get();
+  produce.may_delegate =
+      writes.size() <= kUncountedWritesMax && has_room_for_producers(tenant, kUncountedWritesOfConnectionMax);
+  if (produce.may_delegate || has_room_for_producers(tenant, writes.size())) co_return;
+  co_await fan_out(ctx.services().get<BrokerServices>().replicas, std::move(writes), reject_if_new_producer);
 }
 
 void count_appends(RequestContext& ctx, const Produce& produce) {
@@ -328,13 +330,6 @@ void note_shards(ShardAffinity& affinity, const HostedReplicas& replicas, const 
   affinity.note_several();
 }
 
-bool may_delegate(RequestContext& ctx, const std::vector<Write*>& writes) {
-  if (std::ranges::any_of(writes, &Write::ends_piece)) return false;
-  const Tenant* const tenant = ctx.session().tenant;
-  return tenant == nullptr ||
-         (writes.size() <= kUncountedWritesMax && has_room_for_producers(*tenant, kUncountedWritesOfConnectionMax));
-}
-
 // Queues the records in their partitions.  Usually the next request of the connection begins before they are written,
 // so that one write serves both.  It does not if the result decides about the next request: it may open a transaction,
 // exceed a quota, or close the connection (acks=0).
@@ -346,7 +341,8 @@ Task<void> append_all(RequestContext& ctx, Produce& produce, std::vector<Write*>
   bool waits = is_in_transaction || ctx.throttle != nullptr || acks == kNoResponse;
   if (replicas.shards().size() > 1) {
     note_shards(ctx.session().affinity, replicas, writes);
-    if (!waits && may_delegate(ctx, writes)) delegate_to_other_shards(replicas, produce, writes);
+    if (!waits && produce.may_delegate && std::ranges::none_of(writes, &Write::ends_piece))
+      delegate_to_other_shards(replicas, produce, writes);
     // With acks=1, waiting for the append saves a second call.
     const auto is_elsewhere = [&](const Write* write) { return &replicas.home_of(write->key) != Shard::current(); };
     waits = waits || (acks == kLeaderOnly && std::ranges::any_of(writes, is_elsewhere));
@@ -356,16 +352,14 @@ Task<void> append_all(RequestContext& ctx, Produce& produce, std::vector<Write*>
   return fan_out(replicas, std::move(writes), submit, [](const auto&, Write& write) { return await_append(write); });
 }
 
-// Returns whether a partition is a copy whose promotion has not begun.  A promotion waits for each leader to learn of
-// it, unless that broker is fenced.  So only a leader with recent metadata can be sure.
-bool stays_read_only(RequestContext& ctx, const PartitionKey& key) {
-  const MetadataImage& image = *ctx.services().metadata.image();
-  const BrokerConfig& config = ctx.services().config;
-  const PartitionRegistration* const partition = image.topics.find(key.topic_id, key.partition);
-  if (partition == nullptr || partition->leader != config.node_id) return false;
-  const auto copy = find_copy(image, key.topic_id);
-  const std::chrono::milliseconds age{ctx.services().clock.wall_ms() - image.last_timestamp_ms};
-  return copy && age < config.broker_session_timeout_ms / 2 && find_link(image, copy->link).phase < LinkPhase::holding;
+// A copy fails an append as a follower does.  Its leader returns a final error, unless a switch may be in progress.
+Task<void> reject_if_read_only(RequestContext& ctx, Write& write, Instant began) {
+  const bool stays = co_await stays_read_only(ctx, write.key.topic_id, began);
+  const auto* const partition = ctx.services().metadata.image()->topics.find(write.key.topic_id, write.key.partition);
+  if (!stays || partition == nullptr || partition->leader != ctx.services().config.node_id) co_return;
+  write.error = ErrorCode::POLICY_VIOLATION;
+  write.queued.result.rejection.client_message =
+      "This topic is a read-only copy from another cluster. Write to the source, or switch the link.";
 }
 
 void describe(RequestContext& ctx, const Write& write, Response& response, Response::PartitionProduceResponse& result) {
@@ -387,23 +381,23 @@ void describe(RequestContext& ctx, const Write& write, Response& response, Respo
     error.batch_index = record.batch_index;
     error.batch_index_error_message = ctx.keep(record.message);
   }
-  if (write.error == ErrorCode::NOT_LEADER_OR_FOLLOWER && stays_read_only(ctx, write.key)) {
-    result.error_code = ErrorCode::POLICY_VIOLATION;
-    result.error_message =
-        "This topic is a read-only copy from another cluster. Write to the source, or switch the link.";
-  } else if (ctx.api_version >= 10 && write.error == ErrorCode::NOT_LEADER_OR_FOLLOWER) {
+  if (ctx.api_version >= 10 && write.error == ErrorCode::NOT_LEADER_OR_FOLLOWER)
     tell_current_leader(ctx, write.key.topic_id, write.index, result, response);
-  }
 }
 
-Task<Response> respond(RequestContext& ctx, const Produce& produce) {
+Task<Response> respond(RequestContext& ctx, Produce& produce) {
   Response response;
-  for (const TopicWrites& topic : produce.topics) {
+  std::optional<Instant> began;
+  for (TopicWrites& topic : produce.topics) {
     auto& response_topic = response.responses.emplace_back();
     response_topic.name = topic.name;
     response_topic.topic_id = topic.topic_id;
-    for (const Write& write : topic.writes) {
+    for (Write& write : topic.writes) {
       if (ctx.budget.is_spent(1)) co_await ctx.budget.next();
+      if (write.error == ErrorCode::NOT_LEADER_OR_FOLLOWER) {
+        if (!began) began = ctx.services().clock.now();
+        co_await reject_if_read_only(ctx, write, *began);
+      }
       describe(ctx, write, response, response_topic.partition_responses.emplace_back());
     }
   }
@@ -473,8 +467,8 @@ Task<Result<PendingResponse>> begin_produce(RequestContext& ctx, ByteView body) 
     refuse_all(*produce, error);
     co_return finish(ctx, std::move(produce));
   }
-  if (const auto why = ctx.session().tenant == nullptr ? "" : ctx.session().tenant->refusal_of_records();
-      !why.empty()) {
+  const Tenant* const tenant = ctx.session().tenant;
+  if (const auto why = tenant == nullptr ? "" : tenant->refusal_of_records(); !why.empty()) {
     refuse_all(*produce, {ErrorCode::POLICY_VIOLATION, std::string(why)});
     co_return finish(ctx, std::move(produce));
   }
@@ -484,8 +478,7 @@ Task<Result<PendingResponse>> begin_produce(RequestContext& ctx, ByteView body) 
     co_return finish(ctx, std::move(produce));
   }
   co_await admit_all(ctx, *produce);
-  if (may_exceed_state(ctx, *produce))
-    co_await fan_out(ctx.services().get<BrokerServices>().replicas, without_error(*produce), reject_if_new_producer);
+  if (tenant != nullptr) co_await admit_tenant(ctx, *ctx.session().tenant, *produce);
   if (is_in_transaction) {
     co_await verify_transaction(ctx, *produce);
     CpuAccount::enter(payer_of(ctx.session().throttle));  // The wait for the coordinator loses the account.

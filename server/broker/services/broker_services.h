@@ -17,6 +17,7 @@ namespace muir::server {
 
 class KeyStatuses;
 class Links;
+class MetadataLease;
 class Tiering;
 
 // The parts of a broker that its handlers call.  They outlive every connection; each says on which shard it may be
@@ -37,6 +38,7 @@ struct BrokerServices {
   std::shared_ptr<KeyStatuses> key_statuses{};  // Any thread may use it.
   Tiering* tiering = nullptr;                   // Null without tiered storage.  Owner: the first shard.
   Links* links = nullptr;                       // Owner: the first shard.
+  MetadataLease* lease = nullptr;               // Any shard may use it.
 };
 
 }  // namespace muir::server

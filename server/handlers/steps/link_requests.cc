@@ -9,6 +9,7 @@
 #include "server/broker/services/broker_services.h"
 #include "server/errors/to_wire.h"
 #include "server/kraft/channel/node_services.h"
+#include "server/metadata/metadata_lease.h"
 #include "server/request/large_request.h"
 #include "server/request/services.h"
 #include "server/request/verdicts.h"
@@ -45,16 +46,12 @@ Task<LinkResponse> serve_link_as_controller(RequestContext& ctx, const LinkReque
   co_return response;
 }
 
-bool is_operators_command(std::string_view verb) {
-  return link_operation(verb) == auth::Operation::ALTER && verb != "poll" && verb != "salt";
-}
-
 Task<LinkResponse> serve_link_as_broker(RequestContext& ctx, const LinkRequest& request) {
   LinkResult<LinkCall> wanted;
   const auto parse = [&] { wanted = read_link_request(request); };
   co_await run_in_background_if_large(ctx, parse);
   if (!wanted) co_return link_response(ctx, request, wanted.error());
-  if (is_operators_command(wanted->verb)) {
+  if (find_link_call(wanted->verb).is_logged) {
     log_info("Received a command for a link", field("link", wanted->link), field("command", wanted->verb),
              field("user", ctx.session().principal.name), field("host", ctx.session().client_host));
   }
@@ -72,7 +69,7 @@ bool is_about_a_link(RequestContext& ctx, const LinkRequest& request) {
 }
 
 Task<LinkResponse> serve_link_request(RequestContext& ctx, const LinkRequest& request) {
-  const auth::Operation operation = link_operation(*link_verb_of(request));
+  const auth::Operation operation = find_link_call(*link_verb_of(request)).operation;
   co_await load_cluster_verdict(ctx, operation);
   if (!ctx.may_cluster(operation)) {
     co_return link_refusal(ctx, request, wire::ErrorCode::CLUSTER_AUTHORIZATION_FAILED,
@@ -80,6 +77,21 @@ Task<LinkResponse> serve_link_request(RequestContext& ctx, const LinkRequest& re
   }
   if (ctx.session().is_controller_listener) co_return co_await serve_link_as_controller(ctx, request);
   co_return co_await serve_link_as_broker(ctx, request);
+}
+
+// A promotion waits for each leader to learn of it, unless that broker is fenced.  So only recent metadata is proof.
+Task<bool> stays_read_only(RequestContext& ctx, Uuid topic_id, Instant began) {
+  constexpr std::chrono::seconds kLeaseWaitMax{1};
+  const Services& services = ctx.services();
+  const auto is_read_only = [&services, topic_id] {
+    const MetadataImage& image = *services.metadata.image();
+    const auto copy = find_copy(image, topic_id);
+    return copy && find_link(image, copy->link).phase < LinkPhase::holding;
+  };
+  if (!is_read_only()) co_return false;
+  const Instant since = began - services.config.broker_session_timeout_ms / 2;
+  const bool is_current = co_await services.get<BrokerServices>().lease->confirm(since, began + kLeaseWaitMax);
+  co_return is_current&& is_read_only();
 }
 
 }  // namespace muir::server

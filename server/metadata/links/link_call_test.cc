@@ -34,10 +34,29 @@ TEST(LinkCall, LimitsNamesAndBodies) {
   EXPECT_FALSE(returned(boost::json::value(std::string(kLinkBodyBytesMax, 'a'))));
 }
 
+TEST(LinkCall, EachVerbNeedsItsPermission) {
+  for (const char* verb : {"list", "status", "report"})
+    EXPECT_EQ(find_link_call(verb).operation, auth::Operation::DESCRIBE_CONFIGS) << verb;
+  for (const char* verb : {"create", "check", "alter", "pause", "resume", "switch", "cancel", "failover", "reverse",
+                           "delete", "hand-over", "poll", "salt"})
+    EXPECT_EQ(find_link_call(verb).operation, auth::Operation::ALTER) << verb;
+  for (const char* verb : {"survey", "import.write", "driver.poll", "change", "", "lists", "@traffic"})
+    EXPECT_EQ(find_link_call(verb).operation, auth::Operation::CLUSTER_ACTION) << verb;
+}
+
 TEST(LinkCall, KeepsWhetherAnErrorIsFinal) {
   EXPECT_TRUE(returned(LinkError{"No.", true}).error().is_final);
   EXPECT_FALSE(returned(LinkError{"Later."}).error().is_final);
   EXPECT_EQ(returned(LinkError{"Later."}).error().message, "Later.");
+}
+
+TEST(LinkCall, DistinguishesAnInvalidCallByItsCodeAlone) {
+  using enum wire::ErrorCode;
+  for (const auto code : {INVALID_CONFIG, CLUSTER_AUTHORIZATION_FAILED, INVALID_REQUEST, REQUEST_TIMED_OUT, NONE}) {
+    wire::IncrementalAlterConfigsResponse response;
+    response.responses.emplace_back().error_code = code;
+    EXPECT_EQ(read_link_response(response).error().is_invalid_call, code == INVALID_CONFIG);
+  }
 }
 
 TEST(LinkCall, ExplainsTheResponseOfANodeWithoutLinks) {
