@@ -76,14 +76,18 @@ Task<Result<void>> MetadataQuorum::write_snapshot(storage::OffsetAndEpoch id, st
                                                   std::vector<OwnedBytes> records) {
   const auto valid = co_await check_snapshot_id(id);
   if (!valid) co_return valid.error();
-  bytes_since_snapshot_ = 0;  // One at a time, however long this one takes.
-  last_snapshot_at_ = clock_.now();
+  const auto covered_bytes = std::exchange(bytes_since_snapshot_, 0);  // One at a time, however long this one takes.
+  const auto previous_at = std::exchange(last_snapshot_at_, clock_.now());
 
   Snapshot snapshot{last_contained_timestamp_ms, std::nullopt, std::nullopt, std::move(records)};
   snapshot.kraft_version = quorum_.voters().kraft_version_before(id.offset);
   if (*snapshot.kraft_version > 0) snapshot.voters = quorum_.voters().voters_before(id.offset);
   const auto written = co_await log_->write_snapshot(id, std::move(snapshot));
-  if (!written) co_return written.error();
+  if (!written) {  // It stays due.
+    bytes_since_snapshot_ += covered_bytes;
+    last_snapshot_at_ = previous_at;
+    co_return written.error();
+  }
   quorum_.snapshot_written(id);
 
   const auto trimmed = co_await log_->trim();
