@@ -143,6 +143,7 @@ Task<Result<void>> StateMachinePartition::replay_log(StateMachine& machine, Offs
   if (is_loading()) next = std::max(next, appended_end_);
   for (;;) {
     if (state_ == State::unloaded || next >= end) co_return ok();
+    const Troubles::Attempt attempt(Job::coordinator, partition_->id().to_string());
     const auto bytes = co_await read_log(next, end);
     if (!bytes && is_loading()) {
       appended_end_ = next;

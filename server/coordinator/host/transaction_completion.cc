@@ -91,11 +91,13 @@ Task<void> TransactionCoordinator::complete(HostedPtr hosted, PreparedTransactio
   const CoordinatorFlag completing(metrics, CoordinatorLevel::completions, true);
   CoordinatorFlag without_leader(metrics, CoordinatorLevel::markers_without_leader, false);
   CoordinatorFlag unstored(metrics, CoordinatorLevel::unstored_completions, false);
+  const Clock& clock = Shard::current()->clock();
+  const Instant late_at = clock.now() + kCompletionPauseMax;
   for (auto pause = kCompletionPauseMin; hosted->is_active(); pause = std::min(2 * pause, kCompletionPauseMax)) {
     if (!is_decided) is_decided = co_await await_decision(*hosted);
     if (!machine_of(*hosted).is_current(prepared)) unmarked.clear();  // A reversed link has replaced it.
     if (is_decided && !unmarked.empty()) co_await write_markers(*hosted, prepared, unmarked);
-    if (pause == kCompletionPauseMax) report_unmarked(prepared, unmarked);
+    if (late_at <= clock.now()) report_unmarked(prepared, unmarked);
     without_leader.set(!unmarked.empty() && lacks_a_leader(*dependencies_.metadata.image(), unmarked));
     if (is_decided && unmarked.empty()) {
       const ProducerGrant recorded = co_await with_fresh_id(record);

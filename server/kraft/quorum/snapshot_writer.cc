@@ -18,6 +18,7 @@ Task<void> SnapshotWriter::write(const MetadataImage& image, storage::OffsetAndE
     next_attempt_ = clock_.now() + kCommitPause;
     co_return;
   }
+  const Troubles::Attempt attempt(Job::metadata_snapshot, "");
   const auto written = co_await quorum_.write_snapshot(end, timestamp_ms, image.to_records());
   troubles().set(Job::metadata_snapshot, "", written ? "" : written.error().message());
   if (written) {

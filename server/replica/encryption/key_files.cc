@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "server/runtime/troubles.h"
 #include "storage/disk/atomic_file.h"
 #include "storage/log/meta_properties.h"
 
@@ -61,6 +62,7 @@ Result<void> KeyFiles::save_in(const std::string& log_dir, const WrappedKeys& ke
 KeyFiles::Saved KeyFiles::save(const WrappedKeys& keys, const WrappedKeys& loaded) {
   if (keys.empty()) return {true, ""};
   if (keys.size() > kKeysMax) return {false, fmt::format("a tenant cannot have more than {} keys", kKeysMax)};
+  const Troubles::Attempt attempt(Job::key_rotation, tenant_);
   Saved saved;
   for (const std::string& log_dir : log_dirs_) {
     if (const auto done = save_in(log_dir, keys, loaded))

@@ -1,9 +1,12 @@
 #include "server/replica/encryption/key_loader.h"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 #include <fmt/format.h>
+
+#include "server/runtime/troubles.h"
 
 namespace muir::server {
 
@@ -114,8 +117,10 @@ WrappedKeys KeyLoader::wrapped_keys() const {
 }
 
 LoadedKey KeyLoader::load(const storage::TenantKeyPtr& held, const std::stop_token& stop, const WrappedKeys& shared) {
+  std::optional<Troubles::Attempt> attempt(std::in_place, held ? Job::key_source : Job::encryption_key, tenant_);
   const KeyReading local = read_tenant_keys(sources_.settings, tenant_, stop);
   WrappedKeys loaded = wrapped_keys();
+  attempt.reset();
   loaded.merge(without_replaced_ciphertexts(shared));
   const bool uses_transit = sources_.transit && !keys_wrapped_by(loaded, WrappedTenantKey::kByTransit).empty();
   if (!local && !uses_transit) return {.source_failure = local.error().message};

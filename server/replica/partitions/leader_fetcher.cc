@@ -253,6 +253,8 @@ Task<void> LeaderFetcher::take(const Response& response) {
       (is_append(data) ? appends : others).push_back({followed->second.partition, &data, sent->leader_epoch});
     }
   }
+  if (appends.empty() && others.empty()) co_return;
+  const Troubles::Attempt attempt(Job::replication, "leader " + std::to_string(leader_.value));
   std::span<const Fetched> left = appends;
   TaskGroup appending;
   while (!left.empty() && !is_closed_ && appending.size() < kAppendsAtOnce) appending.spawn("append", take_each(left));

@@ -306,6 +306,7 @@ Task<bool> LogCleaner::clean(Candidate candidate) {
 Task<Result<void>> LogCleaner::carry_out(storage::CleaningRound& round, const Candidate& candidate) {
   for (;;) {
     if (is_stopping_) co_return storage::Errc::closed;
+    std::optional<Troubles::Attempt> attempt(std::in_place, Job::compaction, subject_of_cleaning(candidate.name));
     const std::uint64_t before = round.bytes_moved();
     Result<Progress> progress = Progress::finished;
     const auto advance = [&] { progress = round.advance(throttle_.slice_bytes()); };
@@ -319,6 +320,7 @@ Task<Result<void>> LogCleaner::carry_out(storage::CleaningRound& round, const Ca
       if (!swapped) co_return swapped.error();
       round.swapped();
     }
+    attempt.reset();
     count_event(Event::cleaner_bytes, round.bytes_moved() - before);
     const auto wait = throttle_.observe(round.bytes_moved() - before, shard_.clock().now());
     if (wait > std::chrono::milliseconds{0}) {
@@ -339,6 +341,7 @@ void LogCleaner::give_up(const Candidate& candidate, const Error& error) {
     uncleanable_[candidate.key].retry_at = shard_.clock().now() + kDamagePauseMin;
     return publish_uncleanable();
   }
+  troubles().report(Job::compaction, subject_of_cleaning(candidate.name), error.message());
   if (!is_lasting(error)) {
     log_info("Stopped cleaning log", field("topic", candidate.name.topic),
              field("partition", candidate.name.partition.value), field("why", error.message()));
@@ -350,7 +353,6 @@ void LogCleaner::give_up(const Candidate& candidate, const Error& error) {
             std::clamp(2 * failed.pause, kDamagePauseMin, kDamagePauseMax)};
   if (is_damaged) failed.retry_at = shard_.clock().now() + failed.pause;
   publish_uncleanable();
-  troubles().report(Job::compaction, subject_of_cleaning(candidate.name), error.message());
   log_error(is_damaged ? "Failed to clean log, which is not cleaned again until its damage is repaired"
                        : "Failed to clean log, which is not cleaned again until the next start",
             field("topic", candidate.name.topic), field("partition", candidate.name.partition.value),
