@@ -31,18 +31,19 @@ json::object trouble_json(std::int32_t broker_id,
 
 json::array read_troubles(ClusterConnection& cluster, const ClusterLayout& layout, const std::set<std::int32_t>& silent,
                           std::vector<OperationError>& errors) {
+  auto brokers = layout.brokers;
+  for (const std::int32_t id : silent) brokers.erase(id);
+  auto failures = cluster.connect_all(brokers);
   json::array all;
-  for (const auto& [id, address] : layout.brokers) {
-    if (silent.contains(id)) continue;
+  for (const auto& [id, address] : brokers) {
+    if (failures.contains(id)) continue;
     const std::string name = std::to_string(id);
     cluster.report_progress("Reading the troubles of broker " + name);
     wire::DescribeConfigsRequest request;
     request.resources.push_back(
         {static_cast<std::int8_t>(ConfigResource::Type::broker), name, std::vector{kTroublesKey}});
     const auto response = cluster.call<wire::DescribeConfigsResponse>(address, request);
-    if (!response)
-      errors.push_back(
-          unreachable(fmt::format("The troubles of broker {} are unknown: {}", id, response.error().message)));
+    if (!response) failures[id] = response.error().message;
     if (!response || response->results.empty()) continue;
     const auto& result = response->results.front();
     if (result.error_code != wire::ErrorCode::NONE)
@@ -50,6 +51,8 @@ json::array read_troubles(ClusterConnection& cluster, const ClusterLayout& layou
     for (const auto& entry : result.configs)
       if (entry.name == kTroublesKey) all.push_back(trouble_json(id, entry));
   }
+  for (const auto& [id, reason] : failures)
+    errors.push_back(unreachable(fmt::format("The troubles of broker {} are unknown: {}", id, reason)));
   return all;
 }
 

@@ -43,11 +43,9 @@ Liveness check_liveness(ClusterConnection& cluster, const ClusterLayout& layout)
     liveness.has_active_controller = false;
     why.message = "No active controller responds, so the leaders and ISRs may be outdated: " + why.message;
   }
-  for (const auto& [id, address] : layout.brokers) {
-    const auto reached = cluster.version_of(address, wire::ApiKey::METADATA);
-    if (reached) continue;
+  for (const auto& [id, reason] : cluster.connect_all(layout.brokers)) {
     liveness.silent_brokers.insert(id);
-    liveness.errors.push_back(unreachable(fmt::format("Broker {} does not respond: {}", id, reached.error().message)));
+    liveness.errors.push_back(unreachable(fmt::format("Broker {} does not respond: {}", id, reason)));
   }
   return liveness;
 }

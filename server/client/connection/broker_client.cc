@@ -49,9 +49,14 @@ ClientResult<BrokerClient> BrokerClient::connect_by_detour(const std::string& ad
 
 ClientResult<BrokerClient> BrokerClient::connect(const std::string& address, const Dialer& dialer) {
   if (dialer.detour() != nullptr) return connect_by_detour(address, dialer);
-  auto connection = dialer.connect(address);
-  if (!connection) return describe(connection.error(), dialer);
-  return BrokerClient(address, dialer, std::move(*connection));
+  return dialer.wait_for(open(address, dialer));
+}
+
+Task<ClientResult<BrokerClient>> BrokerClient::open(std::string address, const Dialer& dialer) {
+  auto opening = dialer.open(address);
+  auto connection = co_await opening;
+  if (!connection) co_return describe(connection.error(), dialer);
+  co_return BrokerClient(std::move(address), dialer, std::move(*connection));
 }
 
 ClientResult<BrokerClient> BrokerClient::connect_to_any(const std::string& bootstrap_servers, const Dialer& dialer) {

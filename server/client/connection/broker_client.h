@@ -23,7 +23,10 @@ class BrokerClient {
   // Connects, requests the broker's API versions, and logs in.  `address` is host:port.
   static ClientResult<BrokerClient> connect(const std::string& address, const Dialer& dialer = {});
 
-  // Does the same with the first broker of `bootstrap_servers` that can be reached: host:port,..., the format of
+  // Does the same inside of Dialer::wait_for().  The dialer has no detour, and outlives the task.
+  static Task<ClientResult<BrokerClient>> open(std::string address, const Dialer& dialer);
+
+  // Connects to the first broker of `bootstrap_servers` that can be reached: host:port,..., the format of
   // Kafka's clients.
   static ClientResult<BrokerClient> connect_to_any(const std::string& bootstrap_servers, const Dialer& dialer);
 

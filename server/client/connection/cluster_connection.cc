@@ -8,6 +8,7 @@
 
 #include "server/client/connection/broker_client.h"
 #include "server/client/connection/tenant_requests.h"
+#include "wire/base/task_group.h"
 
 namespace muir::server::operations {
 namespace {
@@ -47,6 +48,25 @@ struct ClusterConnection::State {
     if (!connected) return connected.error();
     return &clients.emplace(address, std::move(*connected)).first->second;
   }
+
+  Task<void> open(std::int32_t id, std::string address, ByBroker& failures) {
+    if (const auto known = clients.find(address); known != clients.end() && known->second.is_open()) co_return;
+    clients.erase(address);
+    auto opening = BrokerClient::open(address, dialer);
+    auto opened = co_await opening;
+    if (opened)
+      clients.emplace(address, std::move(*opened));
+    else
+      failures[id] = opened.error().message;
+  }
+
+  Task<ByBroker> open_all(const ByBroker& addresses) {
+    ByBroker failures;
+    TaskGroup opening;
+    for (const auto& [id, address] : addresses) opening.spawn("connect", open(id, address, failures));
+    co_await opening.close();
+    co_return failures;
+  }
 };
 
 ClusterConnection::ClusterConnection(std::string bootstrap_servers, const Dialer& dialer, Settings settings)
@@ -61,6 +81,15 @@ ClientResult<BrokerClient*> ClusterConnection::broker(std::string_view address) 
 void ClusterConnection::disconnect(std::string_view address) { state_->clients.erase(std::string(address)); }
 
 void ClusterConnection::disconnect_all() { state_->clients.clear(); }
+
+ClusterConnection::ByBroker ClusterConnection::connect_all(const ByBroker& addresses) {
+  report_progress("Connecting to the brokers");
+  if (state_->dialer.detour() == nullptr) return state_->dialer.wait_for(state_->open_all(addresses));
+  ByBroker failures;
+  for (const auto& [id, address] : addresses)  // A detour has one deadline for all.
+    if (const auto client = broker(address); !client) failures[id] = client.error().message;
+  return failures;
+}
 
 OperationResult<std::int16_t> ClusterConnection::version_of(std::string_view address, wire::ApiKey key) {
   const auto client = state_->client(address);

@@ -3,6 +3,7 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -67,6 +68,11 @@ class ClusterConnection {
   ClientResult<BrokerClient*> broker(std::string_view address);
   void disconnect(std::string_view address);
   void disconnect_all();
+
+  // Opens the missing connections to `addresses` at the same time, so that hanging brokers cost one time-out together.
+  // Returns the reason of each failure.
+  using ByBroker = std::map<std::int32_t, std::string>;
+  ByBroker connect_all(const ByBroker& addresses);
 
   // Returns the highest common version of an API, or -1.
   OperationResult<std::int16_t> version_of(std::string_view address, wire::ApiKey key);

@@ -29,7 +29,7 @@ Dialer::Loop::~Loop() {
 }
 
 void Dialer::Loop::run() {
-  attempt.cancel();
+  for (ConnectAttempt& attempt : attempts) attempt.cancel();
   for (const auto& known : connections)
     if (const auto connection = known.lock()) connection->close();
 }
@@ -43,15 +43,23 @@ Dialer::Dialer(std::shared_ptr<const NodeSecurity> security, Pool& pool, NodeDia
     : security_(std::move(security)), loop_(std::make_shared<Loop>(security_, &pool, std::move(settings))) {}
 
 NodeResult<std::shared_ptr<NodeConnection>> Dialer::connect(const std::string& address) const {
+  return wait_for(open(address));
+}
+
+Task<NodeResult<std::shared_ptr<NodeConnection>>> Dialer::open(std::string address) const {
   auto parsed = parse_address(address);
-  if (!parsed) return node_error(NodeErrc::unreachable, "an address must be HOST:PORT, not " + address);
-  if (loop_->is_interrupted) return node_error(NodeErrc::unreachable, "cannot connect to " + address + ": interrupted");
-  auto connection = wait_for(loop_->dialer.connect(std::move(*parsed), loop_->attempt));
-  if (!connection) return connection;
-  if (loop_->attempt.is_cancelled()) (*connection)->close();
+  if (!parsed) co_return node_error(NodeErrc::unreachable, "an address must be HOST:PORT, not " + address);
+  if (loop_->is_interrupted)
+    co_return node_error(NodeErrc::unreachable, "cannot connect to " + address + ": interrupted");
+  const auto attempt = loop_->attempts.emplace(loop_->attempts.end());
+  auto connecting = loop_->dialer.connect(std::move(*parsed), *attempt);
+  auto connection = co_await connecting;
+  loop_->attempts.erase(attempt);
+  if (!connection) co_return connection;
+  if (loop_->is_interrupted) (*connection)->close();
   std::erase_if(loop_->connections, [](const auto& known) { return known.expired(); });
   loop_->connections.push_back(*connection);
-  return connection;
+  co_return connection;
 }
 
 void Dialer::interrupt() const {

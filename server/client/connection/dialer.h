@@ -2,6 +2,7 @@
 
 #include <atomic>
 #include <chrono>
+#include <list>
 #include <memory>
 #include <string>
 #include <vector>
@@ -31,6 +32,8 @@ class Dialer {
 
   // Connects to `address`, host:port or [host]:port, and logs in.
   NodeResult<std::shared_ptr<NodeConnection>> connect(const std::string& address) const;
+  // Does the same inside of wait_for().  Several of these tasks may run at once.
+  Task<NodeResult<std::shared_ptr<NodeConnection>>> open(std::string address) const;
 
   // Closes all connections and fails every later attempt to connect, so that blocked calls return.  May be called from
   // any thread.
@@ -51,7 +54,7 @@ class Dialer {
 
     Shard shard;
     NodeDialer dialer;
-    ConnectAttempt attempt;
+    std::list<ConnectAttempt> attempts;
     std::vector<std::weak_ptr<NodeConnection>> connections;
     std::atomic<bool> is_interrupted{false};
   };
