@@ -208,8 +208,11 @@ bool requests_troubles(RequestContext& ctx, const RequestResource& resource) {
          type_of(resource) == ConfigResourceType::BROKER && ctx.session().tenant == nullptr;
 }
 
+// A result with an error gets no names and no messages.  The kinds are enough for `muir cluster wait`.
 void describe_troubles(RequestContext& ctx, Described& result) {
   for (Trouble& trouble : troubles().list()) {
+    if (result.error_code != ErrorCode::NONE)
+      trouble = {trouble.kind, "", "details need DESCRIBE_CONFIGS", trouble.age};
     auto& entry = result.configs.emplace_back();
     entry.name = kTroublesKey;
     entry.value = trouble.kind->name;
@@ -299,8 +302,10 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
     Described& result = (refusal == ErrorCode::NONE ? response.results : refused).emplace_back();
     result.resource_type = resource.resource_type;
     result.resource_name = resource.resource_name;
+    const bool wants_troubles = request.resources.size() == 1 && requests_troubles(ctx, resource);
     if (refusal != ErrorCode::NONE) {
       refuse(ctx, result, refusal, *ApiError::with_default_message(refusal).message);
+      if (wants_troubles && ctx.may_see(auth::Operation::DESCRIBE, auth::kCluster)) describe_troubles(ctx, result);
       continue;
     }
     if (!has_room) {
@@ -308,7 +313,7 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
       result.error_message = kResponseIsFull;
       continue;
     }
-    if (request.resources.size() == 1 && requests_troubles(ctx, resource)) {
+    if (wants_troubles) {
       describe_troubles(ctx, result);
       continue;
     }

@@ -89,9 +89,19 @@ std::string blocking_trouble(const json::array& troubles, const std::vector<std:
   for (const json::value& trouble : troubles) {
     const auto text = [&trouble](const char* key) { return std::string_view(trouble.at(key).as_string()); };
     if (!trouble.at("blocks_stop").as_bool() || std::ranges::count(ignored, text("kind")) > 0) continue;
-    return fmt::format("broker {} has the trouble {} ({}), which muir cluster health explains",
-                       trouble.at("broker_id").as_int64(), text("kind"), text("subject"));
+    const std::string subject = text("subject").empty() ? "" : fmt::format(" ({})", text("subject"));
+    return fmt::format("broker {} has the trouble {}{}, which muir cluster health explains",
+                       trouble.at("broker_id").as_int64(), text("kind"), subject);
   }
+  return {};
+}
+
+// A denial hides no trouble: a broker that has a list sends the kinds to every principal that may describe the quorum.
+std::string unknown_troubles(const std::vector<OperationError>& errors, const std::vector<std::string>& ignored) {
+  if (std::ranges::count(ignored, std::string_view("unknown")) > 0) return {};
+  for (const OperationError& error : errors)
+    if (error.code != ErrorCode::CLUSTER_AUTHORIZATION_FAILED)
+      return error.to_string() + "; --ignore unknown skips this check";
   return {};
 }
 
@@ -102,6 +112,7 @@ Obstacle find_obstacle(ClusterConnection& cluster, VoterWatch& voters, const Set
   if (!layout) return layout.error();
   if (auto found = replicas_behind(*layout); !found->empty()) return found;
   std::string trouble = blocking_trouble(read_troubles(cluster, *layout, {}, errors), options.ignored_troubles);
+  if (trouble.empty()) trouble = unknown_troubles(errors, options.ignored_troubles);
   if (!trouble.empty() || !options.elects_leaders) return trouble;
   return elect_preferred_leaders(cluster, *layout);
 }

@@ -14,7 +14,7 @@ struct SettleOptions {
   std::chrono::seconds wait_max{600};
   bool elects_leaders = false;                        // Also gives each partition to its preferred leader.
   std::function<void(std::string_view)> on_obstacle;  // Called when the reason for waiting changes.  May be empty.
-  std::vector<std::string> ignored_troubles = {};     // Their kinds.
+  std::vector<std::string> ignored_troubles = {};     // Their kinds; "unknown" for those that cannot be read.
 };
 
 // Blocks until one node may stop: every replica is in sync, no trouble blocks a stop, and every voter has had the whole
