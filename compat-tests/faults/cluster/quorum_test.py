@@ -16,11 +16,11 @@ from typing import Any
 from faults.cluster.long_form import long_form
 from faults.cluster.slow_link import SlowLink
 from faults.cluster.static_cluster import StaticCluster
-from faults.node.injection import Injection
 from harness.cluster.cluster import Cluster, Node
 from harness.cluster.cluster_state import active_controller
 from harness.free_ports import free_ports
 from harness.freezing import freeze
+from harness.injection import Injection
 from harness.polling import eventually
 from harness.schema_client import Client
 from harness.schema_messages import Fields

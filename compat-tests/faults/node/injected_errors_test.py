@@ -20,8 +20,8 @@ import tempfile
 import time
 import typing
 
-from faults.node.injection import Injection
 from harness.broker_process import wait_for_end
+from harness.injection import Injection
 from harness.kafka_messages import create_topic
 from harness.loaded_broker import PROGRESS_SECONDS_MAX, LoadedBroker
 from harness.raw_connection import RawConnection

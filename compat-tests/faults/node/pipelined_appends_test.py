@@ -11,8 +11,8 @@ import tempfile
 import time
 import unittest
 
-from faults.node.injection import Injection
 from harness.broker_process import Broker
+from harness.injection import Injection
 from harness.kafka_messages import PRODUCE_VERSION, create_topic, produce, produce_request, produced
 from harness.loaded_broker import NOT_READY
 from harness.polling import last_result

@@ -1,0 +1,337 @@
+"""For each background job, a way to make it fail or hang.  troubles_test.py runs them."""
+
+import contextlib
+import json
+import os
+import pathlib
+import signal
+import subprocess
+import threading
+import time
+import typing
+from collections.abc import Callable, Iterator, Sequence
+from typing import Any
+
+from harness import tiering
+from harness.broker_process import Broker, muir_program
+from harness.cluster.cluster import BOTH_ROLES, Cluster
+from harness.freezing import freeze
+from harness.injection import Injection
+from harness.links import Linked
+from harness.polling import eventually
+from harness.record_batch import record_batch
+from harness.s3_mock import METHODS, S3Mock
+from harness.schema_client import Client, errors_in
+from harness.security.authorization_server import AuthorizationServer, Request, Response
+from harness.security.logins import OAUTH_LOGIN_HANDLER, OAUTH_MODULE, OAUTH_VALIDATOR
+from harness.tenants.hosting import Host
+from harness.tiered_case import KEEPS_LOCAL, TieredCase
+
+LOCAL = KEEPS_LOCAL | {"remote.storage.enable": "false"}
+FAILS, HANGS = "fails", "hangs"
+SECONDS_MAX = 180
+FIRST_SEGMENT = f"{0:020}.log"
+REPORTER = "cruise.control.metrics.reporter."
+CRUISE_CONTROL = {"metric.reporters": "com.linkedin.kafka.cruisecontrol.metricsreporter.CruiseControlMetricsReporter",
+                  f"{REPORTER}metrics.reporting.interval.ms": "1000", "cruise.control.metrics.topic": "load"}
+# A broker that hangs keeps its partitions, and idle brokers need little CPU.
+PATIENT = {**tiering.quick_settings(interval_ms=1000), "muir.shards": "1", "broker.session.timeout.ms": "600000",
+           "replica.lag.time.max.ms": "600000", "broker.heartbeat.interval.ms": "500", "muir.tenants.usage.interval.ms": "5000"}
+
+
+def muir(*arguments: object) -> subprocess.CompletedProcess[str]:
+    return subprocess.run([muir_program(), *map(str, arguments)], capture_output=True, text=True, check=False, timeout=SECONDS_MAX)
+
+
+def result_of(broker: Broker, *command: str) -> Any:
+    return json.loads(muir(*command, "-b", broker.address, "-o", "json").stdout)
+
+
+def troubles_of(client: Client, node_id: int = 1) -> dict[str, dict[str, str]]:
+    """Returns one trouble of each kind.  Unlike `muir cluster health`, it does not wait for other brokers."""
+    resource = {"resource_type": tiering.BROKER_RESOURCE, "resource_name": str(node_id), "configuration_keys": ["@troubles"]}
+    entries = client.call("DescribeConfigs", resources=[resource]).results[0].configs
+    return {entry.value: {one.name: one.value for one in entry.synonyms} for entry in entries}
+
+
+def wait_for_troubles(broker: Broker, kinds: set[str], provoke: Callable[[], object] = lambda: None) -> dict[str, dict[str, str]]:
+    found: dict[str, dict[str, str]] = {}
+
+    def are_listed() -> bool:
+        nonlocal found
+        provoke()
+        found = troubles_of(client, broker.node_id)
+        return set(found) == kinds
+
+    with contextlib.closing(Client(broker.address)) as client:
+        eventually(lambda: f"the troubles are {kinds}, not {found}", are_listed, SECONDS_MAX, 1)
+    return found
+
+
+@contextlib.contextmanager
+def frozen(broker: Broker) -> Iterator[None]:
+    freeze(broker.process.pid)
+    yield
+    os.kill(broker.process.pid, signal.SIGCONT)
+
+
+@contextlib.contextmanager
+def stopped(broker: Broker) -> Iterator[None]:
+    broker.stop()
+    yield
+    broker.start()
+
+
+class TroubleCase(TieredCase):
+    def nodes(self, count: int, settings: dict[str, str] | None = None, has_tenants: bool = False) -> Sequence[Broker]:
+        """Starts brokers.  The first one is the controller."""
+        settings = PATIENT | (settings or {})
+        cluster = Cluster(self.folder, settings, ["muir"] * count, roles=[BOTH_ROLES, *["broker"] * (count - 1)])
+        self.hosts = [Host(node, **settings) for node in cluster.nodes if has_tenants]
+        for node in cluster.nodes:
+            self.adopt(node)
+        cluster.start()
+        self.topic("").admin.until(lambda response: len(response.brokers) == count, "Metadata", topics=[])
+        return cluster.nodes
+
+    def broker_with_key(self, settings: dict[str, str] | None = None, has_tenants: bool = False) -> tuple[Broker, pathlib.Path]:
+        key = self.folder / "acme.key"
+        key.write_text("5a" * 32)
+        source = {"muir.encryption.key.dir": str(self.folder), "muir.encryption.key.refresh.ms": "500"}
+        return self.nodes(1, source | (settings or {}), has_tenants)[0], key
+
+
+class Scenario(typing.NamedTuple):
+    play: Callable[["Play"], None]
+    kinds: set[str]
+    modes: Sequence[str] = (FAILS, HANGS)
+
+
+class Play(TroubleCase):
+    """One scenario in one mode.  The scenario calls appear() during its fault, and has removed the fault when it returns."""
+
+    def __init__(self, scenario: Scenario, mode: str) -> None:
+        super().__init__("check")
+        self.scenario, self.mode, self.hangs = scenario, mode, mode == HANGS
+        self.watched: tuple[Broker, Callable[[], object]] | None = None
+
+    def id(self) -> str:
+        return f"{self.scenario.play.__name__}_{self.mode}"
+
+    def check(self) -> None:
+        self.scenario.play(self)
+        assert self.watched, "the scenario has seen no trouble"
+        broker, provoke = self.watched
+        wait_for_troubles(broker, set(), provoke)
+        eventually("no broker has a trouble", lambda: not result_of(broker, "cluster", "health")["troubles"], SECONDS_MAX, 1)
+
+    def appear(self, broker: Broker, provoke: Callable[[], object] = lambda: None) -> dict[str, dict[str, str]]:
+        self.watched = broker, provoke
+        found = wait_for_troubles(broker, self.scenario.kinds, provoke)
+        self.assertTrue(all(one["message"] for one in found.values()), found)
+        return found
+
+    def absent(self, broker: Broker) -> contextlib.AbstractContextManager[None]:
+        return frozen(broker) if self.hangs else stopped(broker)
+
+    def bad_disk(self, broker: Broker, calls: str, error: str, path: pathlib.Path, *more: str) -> Injection:
+        """These system calls on `path` hang, or fail with `error`."""
+        fault = "delay_enter=1000s" if self.hangs else f"error={error}"
+        return Injection(broker.process.pid, [f"{calls}:{fault}", *more], [path], self.folder / "strace.txt")
+
+
+def audit_file(play: Play) -> None:
+    folder = play.folder / "audit"
+    (broker,) = play.nodes(1, {"muir.tenants.audit.dir": str(folder)}, has_tenants=True)
+    play.hosts[0].create("zenith", "listeners=ONE", "super.users=User:admin")
+
+    def be_denied() -> None:
+        with contextlib.closing(play.hosts[0].client("ONE")) as tenant:
+            tenant.call("Metadata", 9, topics=[{"name": "orders"}])
+
+    def has_file() -> bool:
+        be_denied()
+        return any(folder.glob("*.log"))
+
+    eventually("the tenant has an audit file", has_file, pause=1)
+    with play.bad_disk(broker, "openat", "EACCES", next(folder.glob("*.log"))):
+        play.appear(broker, be_denied)
+
+
+def cleaned_segment(play: Play) -> None:
+    (broker,) = play.nodes(1, {"log.cleaner.backoff.ms": "1000", "log.cleaner.dedupe.buffer.size": "2000000"})
+    topic = play.topic().create(LOCAL)
+    topic.fill(3)
+    with play.bad_disk(broker, "openat", "ENOSPC", broker.data / f"events-0/{FIRST_SEGMENT}.cleaned"):
+        topic.configure({"cleanup.policy": "compact"})
+        play.assertEqual(play.appear(broker)["compaction"]["subject"], "events-0")
+
+
+def coordinator_log(play: Play) -> None:
+    _, second = play.nodes(2)
+    tiering.Transaction(play.topic().create(LOCAL), "writer")
+    state = play.topic("__transaction_state")
+    state.reassign([1, 2])
+    with play.bad_disk(second, "pread64", "ENOMEM", second.data / f"{state.name}-0/{FIRST_SEGMENT}", "preadv2:error=EAGAIN"):
+        state.reassign([2, 1])
+        play.appear(second)
+
+
+def snapshot_directory(play: Play) -> None:
+    _, second = play.nodes(2, {"metadata.log.max.record.bytes.between.snapshots": "25000", "metadata.max.idle.interval.ms": "0"})
+    topic = play.topic().create(LOCAL)
+    with play.bad_disk(second, "fsync", "ENOSPC", second.directory / "metadata/__cluster_metadata-0"):
+        topic.configure({"leader.replication.throttled.replicas": ",".join(f"0:{node}" for node in range(4000))})
+        play.appear(second)
+
+
+def follower_disk(play: Play, call: str) -> None:
+    _, second = play.nodes(2)
+    topic = play.topic().create(LOCAL | {"flush.messages": "1"}, [[1, 2]])
+    topic.fill(0.25)
+    with play.bad_disk(second, call, "ENOSPC", second.data / f"events-0/{FIRST_SEGMENT}"):
+        data = [{"index": 0, "records": record_batch([b"record"], int(time.time() * 1000))}]
+        topic.call(0, "Produce", 9, acks=1, topic_data=[{"name": topic.name, "partition_data": data}])
+        play.appear(second)
+
+
+def follower_write(play: Play) -> None:
+    follower_disk(play, "pwritev")
+
+
+def follower_sync(play: Play) -> None:
+    follower_disk(play, "fdatasync")
+
+
+def first_key_read(play: Play) -> None:
+    broker, key = play.broker_with_key()
+    with play.bad_disk(broker, "openat", "EACCES", key):
+        play.topic().admin.must("CreateTopics", topics=[{"name": "acme_aes_orders", "num_partitions": 1, "replication_factor": 1}])
+        play.appear(broker)
+
+
+def later_key_read(play: Play) -> None:
+    broker, key = play.broker_with_key()
+    play.topic("acme_aes_orders").create(LOCAL).fill(1)
+    with play.bad_disk(broker, "openat", "EACCES", key):
+        play.appear(broker)
+
+
+def wrapped_keys_file(play: Play) -> None:
+    broker, key = play.broker_with_key()
+    play.topic("acme_aes_orders").create(LOCAL).fill(1)
+    with play.bad_disk(broker, "openat", "EACCES", broker.data / "muir-keys.acme.tmp"):
+        with key.open("a") as file:
+            file.write("\n" + "6b" * 32)
+        play.appear(broker)
+
+
+def oauth_endpoint(play: Play, path: str) -> None:
+    """The reporter for Cruise Control gets a token, and authenticates with it at its own broker."""
+    server = play.enterContext(contextlib.closing(AuthorizationServer(play.folder)))
+    server.add_client("reporter", "secret", server.jwt())
+    serve, repaired = server.routes[path], threading.Event()
+    play.addCleanup(repaired.set)
+
+    def serve_badly(request: Request) -> Response:
+        return serve(request) if repaired.wait(None if play.hangs else 0) else (503, {})
+
+    server.routes[path] = serve_badly
+    broker = Broker(play.folder / "node", "muir", listeners={"OAUTH": "SASL_PLAINTEXT"})
+    broker.format()
+    client = {"bootstrap.servers": broker.addresses["OAUTH"], "security.protocol": "SASL_PLAINTEXT", "sasl.mechanism": "OAUTHBEARER",
+              "sasl.jaas.config": f'{OAUTH_MODULE} required clientId="reporter" clientSecret="secret";',
+              "sasl.login.callback.handler.class": OAUTH_LOGIN_HANDLER, "sasl.oauthbearer.token.endpoint.url": f"{server.url}/token"}
+    listener = {"jaas.config": f"{OAUTH_MODULE} required;", "server.callback.handler.class": OAUTH_VALIDATOR,
+                "oauthbearer.jwks.endpoint.url": f"{server.url}/jwks", "oauthbearer.expected.audience": server.issuer.AUDIENCE,
+                "oauthbearer.expected.issuer": server.issuer.URL}
+    broker.settings = {**PATIENT, **CRUISE_CONTROL, "sasl.enabled.mechanisms": "OAUTHBEARER",
+                       **{REPORTER + key: value for key, value in client.items()},
+                       **{f"listener.name.oauth.oauthbearer.sasl.{key}": value for key, value in listener.items()}}
+    play.adopt(broker)
+    broker.start()
+    play.topic("load").create(LOCAL | {"segment.bytes": "10000000"})
+    play.appear(broker)
+    repaired.set()
+
+
+def token_endpoint(play: Play) -> None:
+    oauth_endpoint(play, "/token")
+
+
+def jwks_endpoint(play: Play) -> None:
+    oauth_endpoint(play, "/jwks")
+
+
+def tiered_store(play: Play) -> None:
+    s3 = play.enterContext(S3Mock())
+    broker = play.start_broker(PATIENT | {"rsm.config.storage.s3.api.call.timeout": "600000"}, s3.settings())
+    topic = play.topic().create()
+    topic.fill_store(4)
+    (s3.hanging if play.hangs else s3.failing).update(METHODS)
+    topic.fill(1)
+    topic.configure({"retention.bytes": str(4 * tiering.SEGMENT_BYTES)})
+    upload = play.appear(broker, lambda: topic.fetch(40))["tiered-upload"]
+    play.assertEqual(upload["subject"], "events-0")
+    play.assertRegex(upload["message"], "no progress|[Tt]ime" if play.hangs else r"\b5\d\d\b")
+    s3.recover()
+
+
+def leader_of_system_topics(play: Play) -> None:
+    first, second = play.nodes(2, tiering.file_store(play.root), has_tenants=True)
+    play.topic().create().fill_store(2)
+    transaction = tiering.Transaction(play.topic("far").create(LOCAL, [[2]]), "writer").send()
+    play.topic("__transaction_state").reassign([1])
+    play.topic("__muir_tenants").reassign([2])
+    for partition in range(3):
+        play.topic(tiering.METADATA_TOPIC).reassign([2], partition)
+    with play.absent(second):
+        play.topic().admin.until(lambda response: not errors_in(response), "EndTxn", 3, committed=True, **transaction.identity)
+        play.appear(first)
+
+
+def intact_replica(play: Play) -> None:
+    first, second, third = play.nodes(3)
+    lost, damaged = (play.topic(name).create(LOCAL, [[2, 3]]) for name in ("lost", "damaged"))
+    lost.fill(4)
+    damaged.fill(4)
+    third.stop()
+    second.stop()  # It is the last one in the ISRs, so it leads again.
+    third.start()
+    (second.data / f"lost-0/{20:020}.log").unlink()
+    with (second.data / f"damaged-0/{20:020}.log").open("r+b") as file:
+        file.seek(200)
+        file.write(b"damage")
+    with play.absent(third):
+        second.start()
+        play.assertIn("[3]", play.appear(second, lambda: damaged.fetch(20))["log-gap"]["message"])
+        listed = {(one["broker_id"], one["kind"]) for one in result_of(first, "cluster", "health")["troubles"]}
+        play.assertEqual(listed, {(2, kind) for kind in play.scenario.kinds})
+
+
+def link_source(play: Play) -> None:
+    linked = play.enterContext(Linked())
+    linked.create()
+    driver = linked.driver()
+    with play.absent(linked.source.nodes[0]):
+        play.appear(driver)
+
+
+SCENARIOS = [
+    Scenario(follower_write, {"replication", "full-disk"}, [FAILS]),
+    Scenario(leader_of_system_topics, {"tenants", "tiered-metadata", "transaction-markers"}),
+    Scenario(intact_replica, {"log-gap", "damaged-records"}),
+    Scenario(token_endpoint, {"oauth-token", "cruise-control"}),
+    Scenario(jwks_endpoint, {"issuer-keys", "cruise-control"}),
+    Scenario(link_source, {"link"}),
+    Scenario(tiered_store, {"tiered-upload", "tiered-read", "tiered-deletion"}),
+    Scenario(follower_sync, {"replication"}, [HANGS]),
+    Scenario(audit_file, {"audit-log"}),
+    Scenario(cleaned_segment, {"compaction"}),
+    Scenario(coordinator_log, {"coordinator"}),
+    Scenario(snapshot_directory, {"metadata-snapshot"}),
+    Scenario(first_key_read, {"encryption-key"}),
+    Scenario(later_key_read, {"key-source"}),
+    Scenario(wrapped_keys_file, {"key-rotation"}),
+]
+CANNOT_HANG = {"full-disk": "It is the error of a write that has returned.  hanging_disk_test.py has writes that hang."}
