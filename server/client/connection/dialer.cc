@@ -54,7 +54,7 @@ Task<NodeResult<std::shared_ptr<NodeConnection>>> Dialer::open(std::string addre
   const auto attempt = loop_->attempts.emplace(loop_->attempts.end());
   auto connecting = loop_->dialer.connect(std::move(*parsed), *attempt);
   auto connection = co_await connecting;
-  loop_->attempts.erase(attempt);
+  if (!loop_->is_interrupted) loop_->attempts.erase(attempt);  // Loop::run() resumes this task while it iterates.
   if (!connection) co_return connection;
   if (loop_->is_interrupted) (*connection)->close();
   std::erase_if(loop_->connections, [](const auto& known) { return known.expired(); });
