@@ -206,8 +206,11 @@ void describe_traffic(RequestContext& ctx, const RequestResource& resource, Desc
   }
 }
 
+// A result with an error gets no names and no messages.  The kinds are enough for `muir cluster wait`.
 void describe_troubles(RequestContext& ctx, Described& result) {
   for (Trouble& trouble : troubles().list()) {
+    if (result.error_code != ErrorCode::NONE)
+      trouble = {trouble.kind, "", "details need DESCRIBE_CONFIGS", trouble.age};
     auto& entry = result.configs.emplace_back();
     entry.name = kTroublesKey;
     entry.value = trouble.kind->name;
@@ -297,8 +300,11 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
     Described& result = (refusal == ErrorCode::NONE ? response.results : refused).emplace_back();
     result.resource_type = resource.resource_type;
     result.resource_name = resource.resource_name;
+    const PrivateCall::Kind kind = private_call_in(resource);
+    const bool wants_troubles = kind == PrivateCall::Kind::troubles && request.resources.size() == 1 && ctx.session().tenant == nullptr;
     if (refusal != ErrorCode::NONE) {
       refuse(ctx, result, refusal, *ApiError::with_default_message(refusal).message);
+      if (wants_troubles && ctx.may_see(auth::Operation::DESCRIBE, auth::kCluster)) describe_troubles(ctx, result);
       continue;
     }
     if (!has_room) {
@@ -306,8 +312,7 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
       result.error_message = kResponseIsFull;
       continue;
     }
-    const PrivateCall::Kind kind = private_call_in(resource);
-    if (kind == PrivateCall::Kind::troubles && request.resources.size() == 1 && ctx.session().tenant == nullptr) {
+    if (wants_troubles) {
       describe_troubles(ctx, result);
       continue;
     }
