@@ -7,6 +7,8 @@
 #include <arpa/inet.h>
 #include <fmt/format.h>
 
+#include "wire/base/java_integer.h"
+
 namespace muir::auth {
 namespace {
 
@@ -57,14 +59,6 @@ bool is_mapped_ipv4(const std::array<unsigned char, 16>& address) {
          address[10] == 0xff && address[11] == 0xff;
 }
 
-// Java's Integer.parseInt: a sign is allowed.
-std::optional<int> parse_int(std::string_view text) {
-  if (text.starts_with('+')) text.remove_prefix(text.size() > 1 && text[1] == '-' ? 0 : 1);
-  int value = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-  return error == std::errc{} && end == text.data() + text.size() ? std::optional(value) : std::nullopt;
-}
-
 }  // namespace
 
 BasicResult<Network, std::string> Network::parse(std::string_view text) {
@@ -89,7 +83,7 @@ BasicResult<Network, std::string> Network::parse_ipv4(std::string_view text) {
 
 BasicResult<Network, std::string> Network::parse_ipv6(std::string_view text) {
   const auto slash = text.find('/');
-  const auto prefix = slash == text.npos ? std::nullopt : parse_int(text.substr(slash + 1));
+  const auto prefix = slash == text.npos ? std::nullopt : parse_java_integer<int>(text.substr(slash + 1));
   if (!prefix) return fmt::format("Could not parse [{}] - invalid prefix length", text);
   if (*prefix < 0 || *prefix > kIpv6PrefixMax)
     return fmt::format("Could not parse [{}] - prefix length must be between 0 and {}", text, kIpv6PrefixMax);

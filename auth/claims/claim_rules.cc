@@ -8,6 +8,7 @@
 
 #include "auth/claims/claim_values.h"
 #include "auth/sasl/jwt.h"
+#include "wire/base/text.h"
 #include "wire/codec/json_members.h"
 
 namespace muir::auth {
@@ -34,7 +35,7 @@ Texts split_claim(std::string_view text, char delimiter) {
   text = text.substr(0, text.find_last_not_of(delimiter) + 1);
   for (std::size_t begin = 0; begin < text.size();) {
     const std::size_t end = std::min(text.find(delimiter, begin), text.size());
-    parts.emplace_back(trim_claim(text.substr(begin, end - begin)));
+    parts.emplace_back(trim(text.substr(begin, end - begin)));
     begin = end + 1;
   }
   return parts;
@@ -65,7 +66,7 @@ std::optional<std::string> name_by(const ClaimRules::UserClaim& claim, const jso
   if (claim.query) {
     const auto found = select_claim(claims, *claim.query);
     if (!found) return std::nullopt;
-    if (!found->is_null()) name = trim_claim(claim_text(*found));
+    if (!found->is_null()) name = trim(claim_text(*found));
   } else if (claim.is_set()) {
     name = member_text(claims, claim.name).value_or("");
   }
@@ -92,7 +93,7 @@ std::optional<Texts> groups_of(const json::value& claims, const json::value* use
   if (found->is_null()) return user_info == nullptr ? Texts() : groups_of(*user_info, nullptr, rules);
   auto groups = texts_of(&*found, ',');
   if (!groups) return std::nullopt;
-  for (std::string& group : *groups) group = std::string(trim_claim(group));
+  for (std::string& group : *groups) group = std::string(trim(group));
   std::erase(*groups, "");
   remove_duplicates(*groups);
   return groups;

@@ -1,11 +1,11 @@
 #include "auth/claims/claim_values.h"
 
-#include <charconv>
 #include <cstdint>
 
 #include <boost/json/serialize.hpp>
 #include <fmt/format.h>
 
+#include "wire/base/java_integer.h"
 #include "wire/codec/json_members.h"
 
 namespace muir::auth {
@@ -47,9 +47,7 @@ std::optional<long double> claim_number(const json::value& value) {
   if (!value.is_string()) return std::nullopt;
   const json::string& text = value.get_string();
   if (text.find_first_not_of("0123456789+-.eE") != json::string::npos) return std::nullopt;
-  std::int64_t integer = 0;
-  const auto read = std::from_chars(text.begin(), text.end(), integer);
-  if (read.ec == std::errc() && read.ptr == text.end()) return static_cast<long double>(integer);
+  if (const auto integer = parse_number<std::int64_t>(text)) return static_cast<long double>(*integer);
   return claim_number(json_members::parse_or_null(text));
 }
 

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "wire/base/text.h"
+
 namespace muir::auth {
 namespace {
 
@@ -9,16 +11,6 @@ constexpr std::string_view kLineEnds = "\r\n";
 
 bool is_blank(char c) { return static_cast<unsigned char>(c) <= ' '; }
 bool is_octal(char c) { return c >= '0' && c <= '7'; }
-
-// One of the first 256 code points.
-void append_utf8(std::string& out, unsigned code_point) {
-  if (code_point < 0x80) {
-    out += static_cast<char>(code_point);
-  } else {
-    out += static_cast<char>(0xc0 | code_point >> 6);
-    out += static_cast<char>(0x80 | (code_point & 0x3f));
-  }
-}
 
 char unescape(char letter) {
   constexpr std::string_view kLetters = "abfnrtv", kMeanings = "\a\b\f\n\r\t\v";

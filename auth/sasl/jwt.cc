@@ -8,6 +8,7 @@
 #include <boost/json/parse.hpp>
 #include <boost/json/value.hpp>
 
+#include "wire/base/text.h"
 #include "wire/codec/base64.h"
 #include "wire/codec/json_members.h"
 
@@ -94,13 +95,13 @@ bool is_for_us(const json::object& claims, const JwtRules& rules) {
 bool has_valid_scope(const json::object& claims, const JwtRules& rules) {
   const json::value* scope = claims.if_contains(rules.scope_claim);
   if (scope == nullptr) return true;
-  if (scope->is_string()) return !trim_claim(scope->get_string()).empty();
+  if (scope->is_string()) return !trim(scope->get_string()).empty();
   const json::array* several = scope->if_array();
   if (several == nullptr) return true;
   std::unordered_set<std::string_view> seen;
   return std::ranges::all_of(*several, [&](const json::value& value) {
     const json::string* text = value.if_string();
-    return text != nullptr && !trim_claim(*text).empty() && seen.insert(trim_claim(*text)).second;
+    return text != nullptr && !trim(*text).empty() && seen.insert(trim(*text)).second;
   });
 }
 
@@ -118,7 +119,7 @@ OrReason<JwtClaims> check_claims(const json::object& claims, const JwtRules& rul
   if (rules.expected_claim && !has_claim(claims, rules.expected_claim->first, rules.expected_claim->second))
     return std::string("the token lacks the expected claim");
   if (!has_valid_scope(claims, rules)) return std::string("the token's scope cannot be read");
-  const std::string_view subject = trim_claim(json_members::text(claims, rules.subject_claim));
+  const std::string_view subject = trim(json_members::text(claims, rules.subject_claim));
   if (subject.empty()) return std::string("the token has no subject");
   return JwtClaims{*expires, std::string(subject)};
 }
@@ -144,13 +145,6 @@ std::optional<OwnedBytes> signed_payload(std::string_view token, const JsonWebKe
   if (!algorithm || !key.fits(*algorithm)) return std::nullopt;
   if (!key.verifies(*algorithm, as_bytes(jws->signed_text), wire::from_base64url(jws->signature))) return std::nullopt;
   return wire::from_base64url(jws->claims);
-}
-
-std::string_view trim_claim(std::string_view text) {
-  const auto is_blank = [](char c) { return static_cast<unsigned char>(c) <= ' '; };
-  while (!text.empty() && is_blank(text.front())) text.remove_prefix(1);
-  while (!text.empty() && is_blank(text.back())) text.remove_suffix(1);
-  return text;
 }
 
 std::string jwt_key_id(std::string_view token) {

@@ -42,9 +42,6 @@ BasicResult<JwtClaims, std::string> verify_jwt(std::string_view token, const Jso
 // Returns the payload of a token that `key` has signed, and checks no claim.
 std::optional<OwnedBytes> signed_payload(std::string_view token, const JsonWebKey& key);
 
-// As Java's String.trim().
-std::string_view trim_claim(std::string_view text);
-
 // The key id of a token's header, unverified: to see whether the issuer has got new keys.  Empty if there is none.
 std::string jwt_key_id(std::string_view token);
 

@@ -1,7 +1,6 @@
 #include "auth/sasl/kerberos_short_namer.h"
 
 #include <algorithm>
-#include <charconv>
 #include <utility>
 
 #include <fmt/format.h>
@@ -9,6 +8,7 @@
 
 #include "auth/principal/letter_case.h"
 #include "auth/principal/replacement.h"
+#include "wire/base/java_integer.h"
 
 namespace muir::auth {
 namespace {
@@ -30,13 +30,6 @@ Pattern compile(const std::optional<std::string>& text) {
   return std::make_shared<const re2::RE2>(*text, options);
 }
 
-std::optional<std::size_t> to_index(std::string_view digits) {
-  std::size_t index = 0;
-  const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), index);
-  if (error != std::errc() || end != digits.data() + digits.size()) return std::nullopt;
-  return index;
-}
-
 // `format` with $n replaced by the n-th of `parts`; none if there is no such part, or a $ has no number.
 std::optional<std::string> fill(std::string_view format, const std::vector<std::string>& parts) {
   std::string filled;
@@ -46,7 +39,7 @@ std::optional<std::string> fill(std::string_view format, const std::vector<std::
     format.remove_prefix(dollar);
     if (format.empty()) break;
     const auto end = std::min(format.find_first_not_of("0123456789", 1), format.size());
-    const auto index = to_index(format.substr(1, end - 1));
+    const auto index = parse_number<std::size_t>(format.substr(1, end - 1));
     if (!index || *index >= parts.size()) return std::nullopt;
     filled += parts[*index];
     format.remove_prefix(end);
@@ -105,7 +98,7 @@ BasicResult<KerberosShortNamer::Rule, std::string> KerberosShortNamer::parse_rul
   re2::StringPiece match, from, to, all, letters;
   if (!re2::RE2::FullMatch(text, kRule, &components, &rule.format, &match, &from, &to, &all, &letters))
     return fmt::format("Invalid rule: {}", text);
-  const auto count = to_index(components);
+  const auto count = parse_number<std::size_t>(components);
   if (!count || !fill(rule.format, std::vector<std::string>(std::min(*count, kComponentsMax) + 1)))
     return fmt::format("Invalid rule: {}: its format refers to a part that such a principal does not have", text);
   rule.components = *count;

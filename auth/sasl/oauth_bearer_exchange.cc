@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "auth/sasl/scram_message.h"
+#include "wire/base/text.h"
 
 namespace muir::auth {
 namespace {
@@ -17,14 +18,10 @@ bool is_token_char(char c) {
   return is_key_char(c) || (c >= '0' && c <= '9') || std::string_view("-_~+/.").find(c) != std::string_view::npos;
 }
 
-bool matches_lower_case(std::string_view a, std::string_view lower) {
-  return std::ranges::equal(a, lower, {}, [](char c) { return is_key_char(c) ? static_cast<char>(c | 0x20) : c; });
-}
-
 // "Bearer token".
 std::optional<std::string_view> token_of(std::string_view auth) {
   const auto blank = auth.find(' ');
-  if (blank == std::string_view::npos || !matches_lower_case(auth.substr(0, blank), "bearer")) return std::nullopt;
+  if (blank == std::string_view::npos || !equals_ignoring_case(auth.substr(0, blank), "bearer")) return std::nullopt;
   const auto begin = auth.find_first_not_of(' ', blank);
   if (begin == std::string_view::npos) return std::nullopt;
   const std::string_view token = auth.substr(begin);

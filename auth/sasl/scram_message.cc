@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "wire/base/text.h"
 #include "wire/codec/base64.h"
 
 namespace muir::auth {
@@ -42,11 +43,6 @@ bool is_extension(std::string_view attribute) {
   if (equals == std::string_view::npos || equals == 0 || equals + 1 == attribute.size()) return false;
   return std::ranges::all_of(attribute.substr(0, equals), is_letter) &&
          std::ranges::all_of(attribute.substr(equals + 1), is_value_char);
-}
-
-bool equals_ignoring_case(std::string_view a, std::string_view b) {
-  const auto lower = [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c + ('a' - 'A')) : c; };
-  return std::ranges::equal(a, b, {}, lower, lower);
 }
 
 // The rest of a client-first message: the nonce and what Kafka calls extensions.

@@ -1,7 +1,6 @@
 #include "server/config/broker_config.h"
 
 #include <algorithm>
-#include <charconv>
 
 #include <fmt/format.h>
 
@@ -24,6 +23,7 @@
 #include "server/config/static_quota_config.h"
 #include "server/config/tiered_url.h"
 #include "server/config/topic_policy.h"
+#include "wire/base/java_integer.h"
 
 namespace muir::server {
 namespace {
@@ -42,9 +42,7 @@ void adopt_released_batch_limit(ConfigMap& given, std::vector<std::string>& warn
   const auto at = given.find("max.decompressed.message.bytes");
   if (at == given.end()) return;
   const std::string_view text = trim(at->second);
-  std::int64_t bytes = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), bytes);
-  if (error != std::errc{} || end != text.data() + text.size() || bytes <= kRecordBytesMax) return;
+  if (parse_number<std::int64_t>(text).value_or(0) <= kRecordBytesMax) return;
   given.emplace("muir.decompressed.batch.max.bytes", std::string(text));
   at->second = std::to_string(kRecordBytesMax);
   warnings.push_back(
@@ -194,5 +192,7 @@ std::optional<std::string> BrokerConfig::value(std::string_view name) const {
   if (!parsed) return std::nullopt;
   return to_text(*parsed);
 }
+
+std::int64_t BrokerConfig::number(std::string_view key) const { return std::stoll(value(key).value()); }
 
 }  // namespace muir::server

@@ -27,7 +27,7 @@ inline constexpr std::string_view kRackAwareSelector = "org.apache.kafka.common.
 // with `_` for `.`; its unit is in that name or in its type.  A dynamic change makes a new BrokerConfig; owners swap
 // pointers.
 //
-// The fields are what the server reads today; every other key is at hand as text (`value`) and described all the same.
+// Most of the product includes this file, so a component reads a new key by number() or value() instead of a field.
 struct BrokerConfig {
   // The file's keys and overrides -> configuration.  Fails, naming key, value and what is allowed, on a bad value, on
   // keys that contradict each other, and (Kind::unprotected) on a key that asks for protection this version cannot
@@ -224,6 +224,7 @@ struct BrokerConfig {
   // The effective value of any broker key of the table as Kafka prints it; null when it is null or the key is unknown.
   // Passwords come in the clear: never log what this returns.
   std::optional<std::string> value(std::string_view key) const;
+  std::int64_t number(std::string_view key) const;                         // For an integer key with a default.
   const ConfigMap& given() const { return given_; }                        // The file and its overrides.
   const ConfigMap& cluster_defaults() const { return cluster_defaults_; }  // Dynamic, for every broker.
   const ConfigMap& this_broker() const { return this_broker_; }            // Dynamic, for this one.

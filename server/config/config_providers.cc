@@ -41,14 +41,9 @@ struct Provider {
 };
 using Providers = std::map<std::string, Provider, std::less<>>;
 
-std::string given_text(const ConfigMap& given, const std::string& key) {
-  const auto at = given.find(key);
-  return at == given.end() ? std::string() : std::string(trim(at->second));
-}
-
 ConfigResult<Provider> read_provider(const ConfigMap& given, const std::string& name) {
   const std::string prefix = fmt::format("{}.{}.", kProviders, name);
-  const std::string class_name = given_text(given, prefix + "class");
+  const std::string class_name = setting_or(given, prefix + "class");
   const auto known = std::ranges::find(kClasses, class_name, [](const auto& entry) { return entry.first; });
   if (known == std::ranges::end(kClasses))
     return ConfigError{ConfigError::Kind::unprotected,
@@ -56,9 +51,9 @@ ConfigResult<Provider> read_provider(const ConfigMap& given, const std::string& 
                                    "FileConfigProvider, DirectoryConfigProvider or EnvVarConfigProvider, or Strimzi's "
                                    "providers for Kubernetes",
                                    prefix, class_name)};
-  Provider provider{known->second, split_list(given_text(given, prefix + "param.allowed.paths")), nullptr};
+  Provider provider{known->second, split_list(setting_or(given, prefix + "param.allowed.paths")), nullptr};
   if (const auto at = given.find(prefix + "param.separator"); at != given.end()) provider.separator = at->second;
-  const std::string pattern = given_text(given, prefix + "param.allowlist.pattern");
+  const std::string pattern = setting_or(given, prefix + "param.allowlist.pattern");
   if (!pattern.empty()) {
     provider.allowed_names = std::make_shared<re2::RE2>(pattern, re2::RE2::Quiet);
     if (!provider.allowed_names->ok())

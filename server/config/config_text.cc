@@ -31,12 +31,9 @@ Digits shortest_digits(double value) {
 
 }  // namespace
 
-std::string_view trim(std::string_view text) {
-  const auto visible = [](char c) { return static_cast<unsigned char>(c) > ' '; };
-  const auto first = std::ranges::find_if(text, visible);
-  auto last = text.end();
-  while (last != first && !visible(last[-1])) --last;
-  return {first, last};
+std::string setting_or(const ConfigMap& settings, std::string_view key, std::string_view otherwise) {
+  const auto found = settings.find(key);
+  return std::string(found == settings.end() ? otherwise : trim(found->second));
 }
 
 std::string to_lower(std::string_view text) {
@@ -53,19 +50,24 @@ std::string to_upper(std::string_view text) {
   return out;
 }
 
-std::vector<std::string> split_list(std::string_view text) {
-  std::string_view rest = trim(text);
+std::vector<std::string> split_at_commas(std::string_view text) {
   std::vector<std::string> parts;
-  if (rest.empty()) return parts;
   for (;;) {
-    const auto comma = rest.find(',');
-    std::string_view part = rest.substr(0, comma);
-    while (comma != std::string_view::npos && !part.empty() && is_space(part.back())) part.remove_suffix(1);
-    parts.emplace_back(part);
+    const auto comma = text.find(',');
+    parts.emplace_back(text.substr(0, comma));
     if (comma == std::string_view::npos) return parts;
-    rest.remove_prefix(comma + 1);
-    while (!rest.empty() && is_space(rest.front())) rest.remove_prefix(1);
+    text.remove_prefix(comma + 1);
   }
+}
+
+std::vector<std::string> split_list(std::string_view text) {
+  if (trim(text).empty()) return {};
+  std::vector<std::string> parts = split_at_commas(trim(text));
+  for (std::string& part : parts) {
+    while (!part.empty() && is_space(part.back())) part.pop_back();
+    part.erase(part.begin(), std::ranges::find_if_not(part, is_space));
+  }
+  return parts;
 }
 
 std::string join(const std::vector<std::string>& parts, std::string_view separator) {

@@ -10,6 +10,7 @@
 
 #include "server/config/config_text.h"
 #include "server/config/map_entries.h"
+#include "wire/base/java_integer.h"
 
 namespace muir::server {
 namespace {
@@ -19,18 +20,11 @@ struct Address {
   std::uint16_t port = 0;
 };
 
-std::optional<std::uint16_t> parse_port(std::string_view text) {
-  std::uint16_t port = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), port);
-  if (error != std::errc{} || end != text.data() + text.size()) return std::nullopt;
-  return port;
-}
-
 std::optional<Address> parse_host_port(const std::string& text) {
   static const re2::RE2 kHostPort(R"((?:[0-9a-zA-Z\-%._]*://)?\[?([0-9a-zA-Z\-%._:]*)\]?:([0-9]+))");
   std::string host, port_text;
   if (!re2::RE2::FullMatch(text, kHostPort, &host, &port_text)) return std::nullopt;
-  const auto port = parse_port(port_text);
+  const auto port = parse_number<std::uint16_t>(port_text);
   if (!port) return std::nullopt;
   return Address{host, *port};
 }
@@ -57,7 +51,7 @@ ConfigResult<Endpoint> parse_endpoint(const std::string& entry, const ProtocolMa
   std::string name, host, port_text;
   if (!re2::RE2::FullMatch(entry, kEndpoint, &name, &host, &port_text))
     return invalid_config(fmt::format("Unable to parse {} to a broker endpoint", entry));
-  const auto port = parse_port(port_text);
+  const auto port = parse_number<std::uint16_t>(port_text);
   if (!port) return invalid_config(fmt::format("Unable to parse {} to a broker endpoint: a port is 0 to 65535", entry));
   const std::string listener = to_upper(name);
   const auto protocol = protocols.find(listener);

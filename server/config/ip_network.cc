@@ -1,9 +1,10 @@
 #include "server/config/ip_network.h"
 
-#include <charconv>
 #include <string>
 
 #include <arpa/inet.h>
+
+#include "wire/base/java_integer.h"
 
 namespace muir::server {
 namespace {
@@ -31,10 +32,9 @@ std::optional<IpNetwork> IpNetwork::parse(std::string_view text) {
   if (!address) return std::nullopt;
   if (slash == std::string_view::npos) return IpNetwork(*address, kIpv6Bits);
   const unsigned bits_max = is_ipv6_notation(text) ? kIpv6Bits : kIpv4Bits;
-  unsigned bits = 0;
-  const auto [end, error] = std::from_chars(text.data() + slash + 1, text.data() + text.size(), bits);
-  if (error != std::errc{} || end != text.data() + text.size() || bits > bits_max) return std::nullopt;
-  return IpNetwork(*address, kIpv6Bits - bits_max + bits);
+  const auto bits = parse_number<unsigned>(text.substr(slash + 1));
+  if (!bits || *bits > bits_max) return std::nullopt;
+  return IpNetwork(*address, kIpv6Bits - bits_max + *bits);
 }
 
 bool IpNetwork::contains(const in6_addr& address) const {

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "server/config/config_error.h"
+#include "wire/base/java_properties.h"
 
 namespace muir::server {
 
@@ -20,13 +21,6 @@ enum class TextEncoding : std::uint8_t {
 // and \<any> are escapes; a key given twice has its last value.  Keys and values are UTF-8, whatever the file is.
 // Fails on a malformed \uXXXX, naming the line, and on a file in UTF-16, from which Java reads no key that Kafka knows.
 ConfigResult<ConfigMap> parse_properties(std::string_view text, TextEncoding encoding = TextEncoding::iso_8859_1);
-
-// One key of a `.properties` file, with the line in which it begins.
-struct PropertyLine {
-  int number = 0;  // From 1.
-  std::string key;
-  std::string value;
-};
 
 // Like parse_properties(), but returns the keys in the order of the file, and a repeated key each time.
 ConfigResult<std::vector<PropertyLine>> parse_property_lines(std::string_view text, TextEncoding encoding);

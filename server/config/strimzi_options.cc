@@ -1,7 +1,6 @@
 #include "server/config/strimzi_options.h"
 
 #include <algorithm>
-#include <charconv>
 #include <cstdlib>
 #include <utility>
 
@@ -10,6 +9,7 @@
 
 #include "server/config/config_text.h"
 #include "server/config/login_config_file.h"
+#include "wire/base/java_integer.h"
 
 namespace muir::server {
 namespace {
@@ -88,11 +88,9 @@ bool StrimziOptions::flag(std::string_view name, bool fallback) {
 std::int32_t StrimziOptions::number(std::string_view name, std::int32_t fallback) {
   const auto value = text(name);
   if (!value) return fallback;
-  std::int32_t parsed = fallback;
-  const char* const end = value->data() + value->size();
-  const auto read = std::from_chars(value->data(), end, parsed);
-  if (read.ec != std::errc() || read.ptr != end) reject(name, "must be an integer of 32 bits");
-  return parsed;
+  const auto parsed = parse_number<std::int32_t>(*value);
+  if (!parsed) reject(name, "must be an integer of 32 bits");
+  return parsed.value_or(fallback);
 }
 
 std::optional<std::string> StrimziOptions::url(std::string_view name) {

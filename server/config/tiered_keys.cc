@@ -76,26 +76,21 @@ constexpr ConfigKey kStorageManagerKeys[] = {
     {"upload.rate.limit.bytes.per.second", INT, "1000000000", between(1048576, 1000000000), LOW},
 };
 
-std::string given_or(const ConfigMap& given, std::string_view name, std::string_view otherwise) {
-  const auto at = given.find(name);
-  return std::string(at == given.end() ? otherwise : trim(at->second));
-}
-
 }  // namespace
 
 std::span<const ConfigKey> storage_manager_keys() { return kStorageManagerKeys; }
 
 std::string storage_manager_prefix(const ConfigMap& given) {
-  return given_or(given, "remote.log.storage.manager.impl.prefix", "rsm.config.");
+  return setting_or(given, "remote.log.storage.manager.impl.prefix", "rsm.config.");
 }
 
 Fate fate_in_tiered_storage(const ConfigMap& given, std::string_view name) {
-  if (to_lower(given_or(given, "remote.log.storage.system.enable", "")) != "true") return waiting;
+  if (to_lower(setting_or(given, "remote.log.storage.system.enable", "")) != "true") return waiting;
   if (const std::string prefix = storage_manager_prefix(given); name.starts_with(prefix)) {
     const auto* const key = std::ranges::find(kStorageManagerKeys, name.substr(prefix.size()), &ConfigKey::name);
     return key == std::end(kStorageManagerKeys) ? honoured : key->fate;  // Opening the store rejects unknown keys.
   }
-  const std::string prefix = given_or(given, "remote.log.metadata.manager.impl.prefix", "rlmm.config.");
+  const std::string prefix = setting_or(given, "remote.log.metadata.manager.impl.prefix", "rlmm.config.");
   if (!name.starts_with(prefix)) return waiting;
   for (const char* const key : {"num.partitions", "replication.factor", "retention.ms", "min.isr"})
     if (name == prefix + "remote.log.metadata.topic." + key) return honoured;

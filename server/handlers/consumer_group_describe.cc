@@ -117,16 +117,7 @@ Task<Described> describe(RequestContext& ctx, std::string_view id, bool with_ope
 Task<Response> handle(RequestContext& ctx, const wire::ConsumerGroupDescribeRequest& request) {
   Response response;
   const bool is_enabled = consumer::is_enabled(ctx.services().config, ctx.image());
-  std::vector<std::string_view> authorized;
-  for (const std::string_view id : request.group_ids) {
-    if (ctx.budget.is_spent(1)) co_await ctx.budget.next();
-    if (is_enabled && ctx.may_access_group(StoredGroupView(id))) {
-      authorized.push_back(id);
-    } else {
-      response.groups.push_back(
-          refuse(id, is_enabled ? ErrorCode::GROUP_AUTHORIZATION_FAILED : ErrorCode::UNSUPPORTED_VERSION));
-    }
-  }
+  const auto authorized = co_await authorize_groups(ctx, request.group_ids, is_enabled, response.groups);
   constexpr std::size_t kDescriptionMicroseconds = 4;
   const auto describe_one = [&](std::string_view id) {
     return describe(ctx, id, request.include_authorized_operations);

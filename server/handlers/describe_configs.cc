@@ -301,7 +301,8 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
     result.resource_type = resource.resource_type;
     result.resource_name = resource.resource_name;
     const PrivateCall::Kind kind = private_call_in(resource);
-    const bool wants_troubles = kind == PrivateCall::Kind::troubles && request.resources.size() == 1 && ctx.session().tenant == nullptr;
+    const bool wants_troubles =
+        kind == PrivateCall::Kind::troubles && request.resources.size() == 1 && ctx.session().tenant == nullptr;
     if (refusal != ErrorCode::NONE) {
       refuse(ctx, result, refusal, *ApiError::with_default_message(refusal).message);
       if (wants_troubles && ctx.may_see(auth::Operation::DESCRIBE, auth::kCluster)) describe_troubles(ctx, result);

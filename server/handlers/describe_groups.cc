@@ -42,12 +42,7 @@ void fill_missing(RequestContext& ctx, StoredGroupView id, bool has_other_type, 
       ctx.keep("Group " + std::string(id.id) + (has_other_type ? " is not a classic group." : " not found."));
 }
 
-Described refuse(std::string_view group_id, ErrorCode error) {
-  Described group;
-  group.group_id = group_id;
-  group.error_code = error;
-  return group;
-}
+Described refuse(std::string_view group_id, ErrorCode error) { return {.error_code = error, .group_id = group_id}; }
 
 Task<Described> describe(RequestContext& ctx, StoredGroupView id, bool with_operations) {
   Described group;
@@ -78,15 +73,7 @@ Task<Described> describe(RequestContext& ctx, StoredGroupView id, bool with_oper
 // DescribeGroups (API key 15): returns the state, members and assignments of classic groups.  Versions 0-6.
 Task<wire::DescribeGroupsResponse> handle(RequestContext& ctx, const wire::DescribeGroupsRequest& request) {
   wire::DescribeGroupsResponse response;
-  std::vector<std::string_view> authorized;
-  for (const std::string_view group_id : request.groups) {
-    if (ctx.budget.is_spent(1)) co_await ctx.budget.next();
-    if (ctx.may_access_group(StoredGroupView(group_id))) {
-      authorized.push_back(group_id);
-    } else {
-      response.groups.push_back(refuse(group_id, ErrorCode::GROUP_AUTHORIZATION_FAILED));
-    }
-  }
+  const auto authorized = co_await authorize_groups(ctx, request.groups, true, response.groups);
   constexpr std::size_t kDescriptionMicroseconds = 4;
   const auto describe_one = [&](std::string_view id) {
     return describe(ctx, StoredGroupView(id), request.include_authorized_operations);

@@ -1,4 +1,3 @@
-#include <charconv>
 
 #include "server/broker/cluster/auto_topic_creation.h"
 #include "server/broker/services/broker_services.h"
@@ -9,6 +8,7 @@
 #include "server/metadata/listener_view.h"
 #include "server/request/serve.h"
 #include "server/request/services.h"
+#include "wire/base/java_integer.h"
 #include "wire/schema/find_coordinator_request.h"
 #include "wire/schema/find_coordinator_response.h"
 
@@ -77,11 +77,9 @@ std::optional<SharePartitionKey> parse_share_key(std::string_view text) {
   const std::size_t first = text.substr(0, second).rfind(':');
   if (first == std::string_view::npos || text.find_first_not_of(" \t\r\n") == first) return std::nullopt;
   const auto topic_id = Uuid::parse(text.substr(first + 1, second - first - 1));
-  std::int32_t partition = 0;
-  const char* const end = text.data() + text.size();
-  const auto number = std::from_chars(text.data() + second + 1, end, partition);
-  if (!topic_id || number.ec != std::errc() || number.ptr != end) return std::nullopt;
-  return SharePartitionKey{std::string(text.substr(0, first)), *topic_id, partition};
+  const auto partition = parse_number<std::int32_t>(text.substr(second + 1));
+  if (!topic_id || !partition) return std::nullopt;
+  return SharePartitionKey{std::string(text.substr(0, first)), *topic_id, *partition};
 }
 
 Task<Found> find_share_coordinator(RequestContext& ctx, std::string_view text) {

@@ -1,12 +1,9 @@
-#include "server/errors/to_wire.h"
 #include "server/handlers/steps/broker_settings.h"
-#include "server/handlers/steps/forward.h"
+#include "server/handlers/steps/forward_settings.h"
 #include "server/handlers/steps/link_requests.h"
 #include "server/handlers/steps/logger_levels.h"
 #include "server/handlers/steps/tenant_administration.h"
-#include "server/handlers/steps/tls_settings_check.h"
 #include "server/kraft/controller/alter_configs_screening.h"
-#include "server/request/large_request.h"
 #include "server/request/serve.h"
 #include "wire/schema/incremental_alter_configs_request.h"
 #include "wire/schema/incremental_alter_configs_response.h"
@@ -16,18 +13,6 @@ namespace {
 
 using Request = wire::IncrementalAlterConfigsRequest;
 using Response = wire::IncrementalAlterConfigsResponse;
-
-// Returns the error for every resource, if the controller did not handle the request.
-Response refuse(const Request& request, const Error& error) {
-  Response response;
-  for (const auto& resource : request.resources) {
-    auto& result = response.responses.emplace_back();
-    result.resource_type = resource.resource_type;
-    result.resource_name = resource.resource_name;
-    result.error_code = to_wire(error);
-  }
-  return response;
-}
 
 // Returns the function that changes logger levels.  It requires ALTER_CONFIGS for the cluster on a broker's listener,
 // and CLUSTER_ACTION on a controller's.
@@ -75,21 +60,7 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
                                  check_broker_settings(ctx, false, wanted), change);
     screened = co_await screen(ctx, screening);
   }
-  if (wanted) {
-    const auto problem = co_await check_tls(ctx, std::move(*wanted));
-    if (problem) refuse_own(screened, request, ctx.services().config.node_id, *problem);
-  }
-  Response decided;
-  if (!screened.remaining.resources.empty()) {
-    auto committed = co_await forward(ctx, screened.remaining);
-    if (!committed) co_return refuse(request, committed.error());
-    decided = std::move(*committed);
-  }
-  const auto texts = std::make_shared<KeptTexts>();
-  ctx.keep_alive(texts);
-  Response response;
-  co_await run_in_background_if_large(ctx, [&] { response = reassemble(request, screened.answers, decided, *texts); });
-  co_return response;
+  co_return co_await forward_screened(ctx, request, screened, wanted);
 }
 
 Api api() { return make_api<handle>(Listeners::all); }

@@ -7,6 +7,7 @@
 #include "server/request/services.h"
 #include "server/request/verdicts.h"
 #include "server/tenancy/tenant/tenant.h"
+#include "wire/base/text.h"
 #include "wire/schema/list_groups_request.h"
 #include "wire/schema/list_groups_response.h"
 
@@ -16,14 +17,10 @@ namespace {
 using wire::ErrorCode;
 using Response = wire::ListGroupsResponse;
 
-bool equal_ignoring_case(std::string_view a, std::string_view b) {
-  return std::ranges::equal(a, b, [](unsigned char x, unsigned char y) { return std::tolower(x) == std::tolower(y); });
-}
-
 // Returns whether the filter accepts the value.  An empty filter accepts every value, and unknown names accept none.
 bool passes(const std::vector<std::string_view>& filter, std::string_view value) {
   return filter.empty() ||
-         std::ranges::any_of(filter, [&](std::string_view one) { return equal_ignoring_case(trim(one), value); });
+         std::ranges::any_of(filter, [&](std::string_view one) { return equals_ignoring_case(trim(one), value); });
 }
 
 // Kafka's filter spells one state of streams groups differently than its response.

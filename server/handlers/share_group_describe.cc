@@ -17,11 +17,7 @@ using Response = wire::ShareGroupDescribeResponse;
 using Described = Response::DescribedGroup;
 
 Described refuse(std::string_view group_id, ErrorCode error, std::optional<std::string_view> message = std::nullopt) {
-  Described group;
-  group.group_id = group_id;
-  group.error_code = error;
-  group.error_message = message;
-  return group;
+  return {.error_code = error, .error_message = message, .group_id = group_id};
 }
 
 // Returns false if the client may not describe one of the member's assigned topics.
@@ -79,17 +75,8 @@ Task<Described> describe(RequestContext& ctx, std::string_view group_id, bool wi
 // ShareGroupDescribe (API key 77): returns the epochs, members and assignments of share groups (KIP-932).  Version 1.
 Task<Response> handle(RequestContext& ctx, const wire::ShareGroupDescribeRequest& request) {
   Response response;
-  std::vector<std::string_view> authorized;
-  for (const std::string_view group_id : request.group_ids) {
-    if (ctx.budget.is_spent(1)) co_await ctx.budget.next();
-    if (!has_share_groups(ctx.image())) {
-      response.groups.push_back(refuse(group_id, ErrorCode::UNSUPPORTED_VERSION));
-    } else if (!ctx.may_access_group(StoredGroupView(group_id))) {
-      response.groups.push_back(refuse(group_id, ErrorCode::GROUP_AUTHORIZATION_FAILED));
-    } else {
-      authorized.push_back(group_id);
-    }
-  }
+  const auto authorized =
+      co_await authorize_groups(ctx, request.group_ids, has_share_groups(ctx.image()), response.groups);
   constexpr std::size_t kDescriptionMicroseconds = 4;
   const auto describe_one = [&](std::string_view id) {
     return describe(ctx, id, request.include_authorized_operations);

@@ -19,10 +19,7 @@ using Request = wire::StreamsGroupDescribeRequest;
 using Response = wire::StreamsGroupDescribeResponse;
 
 DescribedGroup refuse(std::string_view group_id, ErrorCode error) {
-  DescribedGroup group;
-  group.group_id = group_id;
-  group.error_code = error;
-  return group;
+  return {.error_code = error, .group_id = group_id};
 }
 
 Task<void> load_topology_verdicts(RequestContext& ctx, const Response::Topology& topology) {
@@ -77,17 +74,7 @@ Task<DescribedGroup> describe(RequestContext& ctx, const Request& request, std::
 Task<Response> handle(RequestContext& ctx, const Request& request) {
   const bool is_enabled = streams::is_protocol_enabled(ctx.services().config, ctx.image());
   Response response;
-  std::vector<std::string_view> authorized;
-  for (const std::string_view group_id : request.group_ids) {
-    if (ctx.budget.is_spent(1)) co_await ctx.budget.next();
-    if (!is_enabled) {
-      response.groups.push_back(refuse(group_id, ErrorCode::UNSUPPORTED_VERSION));
-    } else if (!ctx.may_access_group(StoredGroupView(group_id))) {
-      response.groups.push_back(refuse(group_id, ErrorCode::GROUP_AUTHORIZATION_FAILED));
-    } else {
-      authorized.push_back(group_id);
-    }
-  }
+  const auto authorized = co_await authorize_groups(ctx, request.group_ids, is_enabled, response.groups);
   constexpr std::size_t kDescriptionMicroseconds = 50;
   const auto describe_one = [&](std::string_view id) { return describe(ctx, request, id); };
   const auto leave_out = [](std::string_view id) { return refuse(id, ErrorCode::INVALID_REQUEST); };

@@ -1,19 +1,17 @@
 #include "server/proxy/node_ids.h"
 
-#include <charconv>
 #include <string>
 
 #include <fmt/format.h>
 
 #include "server/config/config_text.h"
+#include "wire/base/java_integer.h"
 
 namespace muir::server {
 
 std::optional<std::int32_t> parse_plain_number(std::string_view text) {
   if (text.starts_with('-') || (text.size() > 1 && text.starts_with('0'))) return std::nullopt;
-  std::int32_t number = 0;
-  const auto [end, error] = std::from_chars(text.begin(), text.end(), number);
-  return error == std::errc() && end == text.end() ? std::optional(number) : std::nullopt;
+  return parse_number<std::int32_t>(text);
 }
 
 ConfigResult<NodeIds> NodeIds::parse(std::string_view text) {

@@ -71,4 +71,20 @@ Task<void> describe_each(RequestContext& ctx, const std::vector<std::string_view
   }
 }
 
+// Returns the groups that the client may describe, and appends an error for each of the others to `results`.
+template <class Entry>
+Task<std::vector<std::string_view>> authorize_groups(RequestContext& ctx, const std::vector<std::string_view>& ids,
+                                                     bool is_enabled, std::vector<Entry>& results) {
+  const auto error = is_enabled ? wire::ErrorCode::GROUP_AUTHORIZATION_FAILED : wire::ErrorCode::UNSUPPORTED_VERSION;
+  std::vector<std::string_view> authorized;
+  for (const std::string_view id : ids) {
+    if (ctx.budget.is_spent(1)) co_await ctx.budget.next();
+    if (is_enabled && ctx.may_access_group(StoredGroupView(id)))
+      authorized.push_back(id);
+    else
+      results.push_back({.error_code = error, .group_id = id});
+  }
+  co_return authorized;
+}
+
 }  // namespace muir::server

@@ -45,7 +45,6 @@ class FileHandle {
     if (open_ && !open_->file->has_unsynced_writes()) release();
   }
   bool is_open() const { return open_ != nullptr; }
-  bool is_pinned() const { return open_ && open_->file.use_count() > 1; }  // By a slice, or a call under way.
   const std::string& path() const { return path_; }
 
  private:

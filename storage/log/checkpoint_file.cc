@@ -1,8 +1,7 @@
 #include "storage/log/checkpoint_file.h"
 
-#include <charconv>
-
 #include "storage/disk/atomic_file.h"
+#include "wire/base/java_integer.h"
 
 namespace muir::storage {
 namespace {
@@ -21,28 +20,17 @@ std::optional<std::string_view> take_line(std::string_view& rest) {
 
 }  // namespace
 
-template <class Int>
-std::optional<Int> parse_decimal(std::string_view text) {
-  if (text.size() > 1 && text.front() == '+' && text[1] != '-') text.remove_prefix(1);
-  Int value;
-  const auto [end, failure] = std::from_chars(text.data(), text.data() + text.size(), value);
-  if (failure != std::errc{} || end != text.data() + text.size()) return std::nullopt;
-  return value;
-}
-template std::optional<std::int32_t> parse_decimal(std::string_view);
-template std::optional<std::int64_t> parse_decimal(std::string_view);
-
 Result<std::vector<std::string_view>> parse_checkpoint(std::string_view text) {
   std::vector<std::string_view> lines;
   const auto version_line = take_line(text);
   if (!version_line) return lines;
-  const auto version = parse_decimal<std::int32_t>(*version_line);
+  const auto version = parse_java_integer<std::int32_t>(*version_line);
   if (!version) return Errc::malformed_file;
   if (*version != 0) return Errc::unsupported_file_version;
 
   const auto count_line = take_line(text);
   if (!count_line) return lines;
-  const auto count = parse_decimal<std::int32_t>(*count_line);
+  const auto count = parse_java_integer<std::int32_t>(*count_line);
   if (!count || *count < 0) return Errc::malformed_file;
   while (const auto line = take_line(text)) lines.push_back(*line);
   if (lines.size() != static_cast<std::size_t>(*count)) return Errc::malformed_file;

@@ -23,10 +23,6 @@ std::string format_checkpoint(const std::vector<std::string>& lines);
 // `line` cut at white space.
 std::vector<std::string_view> split_fields(std::string_view line);
 
-// The whole of `text` as a decimal integer, as Java's parseInt and parseLong take it.
-template <class Int>
-std::optional<Int> parse_decimal(std::string_view text);
-
 // Reads and writes such a file; a missing one has no entries.
 Task<Result<std::string>> read_text(Disk& disk, std::string path, std::uint64_t size_max = kCheckpointBytesMax);
 Task<Result<void>> write_text(Disk& disk, std::string path, std::string text,

@@ -6,6 +6,7 @@
 
 #include "storage/log/checkpoint_file.h"
 #include "wire/base/bytes.h"
+#include "wire/base/java_integer.h"
 #include "wire/base/uuid.h"
 
 namespace muir::storage {
@@ -32,7 +33,7 @@ std::optional<Offset> offset_of_file(std::string_view name) {
   const std::string_view digits = name.substr(0, name.find('.'));
   if (digits.size() != kOffsetDigits || digits.find_first_not_of("0123456789") != std::string_view::npos)
     return std::nullopt;
-  const auto value = parse_decimal<std::int64_t>(digits);
+  const auto value = parse_java_integer<std::int64_t>(digits);
   if (!value) return std::nullopt;
   return Offset{*value};
 }
@@ -53,7 +54,7 @@ std::optional<PartitionDirectory> parse_partition_directory(std::string_view nam
   }
   const auto dash = name.rfind('-');
   if (dash == std::string_view::npos || dash == 0) return std::nullopt;
-  const auto partition = parse_decimal<std::int32_t>(name.substr(dash + 1));
+  const auto partition = parse_java_integer<std::int32_t>(name.substr(dash + 1));
   if (!partition || *partition < 0) return std::nullopt;
   directory.topic = name.substr(0, dash);
   directory.partition = PartitionId{*partition};

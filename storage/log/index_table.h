@@ -25,7 +25,6 @@ class IndexTable {
   std::size_t size() const { return count_; }
   std::optional<Entry> last() const { return last_; }
   std::size_t entries_max() const { return bytes_max_ / Entry::kBytes; }
-  void set_bytes_max(std::size_t bytes_max) { bytes_max_ = bytes_max; }
   std::uint64_t size_bytes() const { return count_ * Entry::kBytes; }
   bool is_resident() const { return resident_; }
   bool is_dirty() const { return dirty_; }  // Written out, or to be, and not synced.

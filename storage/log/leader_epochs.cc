@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "storage/log/checkpoint_file.h"
+#include "wire/base/java_integer.h"
 
 namespace muir::storage {
 
@@ -13,8 +14,8 @@ Result<LeaderEpochs> LeaderEpochs::parse(std::string_view text) {
   for (const std::string_view line : *lines) {
     const auto fields = split_fields(line);
     if (fields.size() != 2) return Errc::malformed_file;
-    const auto epoch = parse_decimal<std::int32_t>(fields[0]);
-    const auto start_offset = parse_decimal<std::int64_t>(fields[1]);
+    const auto epoch = parse_java_integer<std::int32_t>(fields[0]);
+    const auto start_offset = parse_java_integer<std::int64_t>(fields[1]);
     if (!epoch || !start_offset || *epoch < 0 || *start_offset < 0) return Errc::malformed_file;
     epochs.assign(Epoch{*epoch}, Offset{*start_offset});
   }

@@ -1,6 +1,7 @@
 #include "storage/log/offset_checkpoint.h"
 
 #include "storage/log/checkpoint_file.h"
+#include "wire/base/java_integer.h"
 
 namespace muir::storage {
 
@@ -11,8 +12,8 @@ Result<OffsetCheckpoint> parse_offset_checkpoint(std::string_view text) {
   for (const std::string_view line : *lines) {
     const auto fields = split_fields(line);
     if (fields.size() != 3) return Errc::malformed_file;
-    const auto partition = parse_decimal<std::int32_t>(fields[1]);
-    const auto offset = parse_decimal<std::int64_t>(fields[2]);
+    const auto partition = parse_java_integer<std::int32_t>(fields[1]);
+    const auto offset = parse_java_integer<std::int64_t>(fields[2]);
     if (!partition || !offset) return Errc::malformed_file;
     checkpoint[{std::string(fields[0]), PartitionId{*partition}}] = Offset{*offset};
   }

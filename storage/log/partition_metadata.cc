@@ -2,6 +2,7 @@
 
 #include "storage/disk/atomic_file.h"
 #include "storage/log/checkpoint_file.h"
+#include "wire/base/java_integer.h"
 
 namespace muir::storage {
 namespace {
@@ -18,7 +19,7 @@ Result<Uuid> parse_partition_metadata(std::string_view text) {
   // "key: value" twice; white space of any kind between.
   const auto fields = split_fields(text.substr(0, text.find('\n')));
   if (fields.size() != 2 || fields[0] != kVersionKey) return Errc::malformed_file;
-  const auto version = parse_decimal<std::int32_t>(fields[1]);
+  const auto version = parse_java_integer<std::int32_t>(fields[1]);
   if (!version) return Errc::malformed_file;
   if (*version != 0) return Errc::unsupported_file_version;
 

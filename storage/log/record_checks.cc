@@ -4,17 +4,12 @@
 
 #include <fmt/format.h>
 
+#include "wire/base/java_integer.h"
+
 namespace muir::storage {
 namespace {
 
 constexpr std::size_t kErrorsInMessage = 3;
-
-std::int64_t wrapping_add(std::int64_t a, std::int64_t b) {
-  return static_cast<std::int64_t>(static_cast<std::uint64_t>(a) + static_cast<std::uint64_t>(b));
-}
-std::int64_t wrapping_subtract(std::int64_t a, std::int64_t b) {
-  return static_cast<std::int64_t>(static_cast<std::uint64_t>(a) - static_cast<std::uint64_t>(b));
-}
 
 }  // namespace
 

@@ -5,6 +5,7 @@
 
 #include "storage/disk/descriptor_reserve.h"
 #include "storage/log/checkpoint_file.h"
+#include "wire/base/java_integer.h"
 #include "wire/record/crc32c.h"
 
 namespace muir::storage {
@@ -25,7 +26,7 @@ SegmentInventory SegmentInventory::parse(std::string_view text) {
   for (const std::string_view line : *lines) {
     const auto fields = split_fields(line);
     if (fields.size() != 4) continue;
-    const auto number = [&fields](std::size_t i) { return parse_decimal<std::int64_t>(fields[i]).value_or(0); };
+    const auto number = [&fields](std::size_t i) { return parse_java_integer<std::int64_t>(fields[i]).value_or(0); };
     const Entry entry{number(1), number(2)};
     if (line == inventory_line(Offset{number(0)}, entry)) inventory.stored_[Offset{number(0)}] = entry;
   }

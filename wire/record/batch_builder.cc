@@ -5,6 +5,7 @@
 #include <limits>
 
 #include "wire/base/check.h"
+#include "wire/base/java_integer.h"
 #include "wire/record/crc32c.h"
 #include "wire/record/varint.h"
 
@@ -32,10 +33,6 @@ std::byte* write_bytes(std::byte* at, ByteView bytes) {
 std::byte* write_sized(std::byte* at, const NullableBytes& bytes) {
   at = write_varint(at, bytes ? static_cast<std::int32_t>(bytes->size()) : -1);
   return bytes ? write_bytes(at, *bytes) : at;
-}
-
-std::int64_t wrapping_subtract(std::int64_t a, std::int64_t b) {
-  return static_cast<std::int64_t>(static_cast<std::uint64_t>(a) - static_cast<std::uint64_t>(b));
 }
 
 }  // namespace

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "wire/base/check.h"
+#include "wire/base/java_integer.h"
 #include "wire/record/varint.h"
 
 namespace muir::wire {
@@ -14,10 +15,6 @@ using detail::read_varint;
 // three words in memory where this is one register.
 using Fault = RecordErrc;
 constexpr Fault kNoFault{};
-
-std::int64_t wrapping_add(std::int64_t a, std::int64_t b) {
-  return static_cast<std::int64_t>(static_cast<std::uint64_t>(a) + static_cast<std::uint64_t>(b));
-}
 
 // The bytes of a record that have not been read: two pointers, so that a walk keeps them in registers.
 struct Cursor {

@@ -3,16 +3,10 @@
 #include <algorithm>
 
 #include "wire/base/check.h"
+#include "wire/base/java_integer.h"
 #include "wire/record/varint.h"
 
 namespace muir::wire {
-namespace {
-
-std::int64_t add_with_wraparound(std::int64_t a, std::int64_t b) {
-  return static_cast<std::int64_t>(static_cast<std::uint64_t>(a) + static_cast<std::uint64_t>(b));
-}
-
-}  // namespace
 
 void RecordScanner::begin(const BatchView& batch, DecompressionLimits limits) {
   window_.resize(kWindowBytes);
@@ -73,8 +67,8 @@ bool RecordScanner::read_fields(RecordSummary& record) {
   if (!read(body_size) || body_size < 0) return false;
   if (body_size > record_bytes_max_) return failure_ = RecordErrc::record_too_large, false;
   if (next_byte() < 0 || !read(timestamp_delta) || !read(offset_delta)) return false;
-  record.timestamp = log_append_time_.value_or(add_with_wraparound(base_timestamp_, timestamp_delta));
-  record.offset = Offset{add_with_wraparound(base_offset_, offset_delta)};
+  record.timestamp = log_append_time_.value_or(wrapping_add(base_timestamp_, timestamp_delta));
+  record.offset = Offset{wrapping_add(base_offset_, offset_delta)};
   const bool key = read(record.key_size) && skip(record.key_size);
   return key && read(record.value_size) && skip(record.value_size) && skip_headers();
 }

@@ -1,21 +1,17 @@
 #include "server/admin/console/api_arguments.h"
 
-#include <charconv>
 #include <utility>
 
 #include <fmt/format.h>
+
+#include "wire/base/java_integer.h"
 
 namespace muir::server::console {
 namespace {
 
 std::optional<std::int64_t> integer_of(const json::value& value) {
   if (value.is_int64()) return value.get_int64();
-  if (!value.is_string()) return std::nullopt;
-  const json::string& digits = value.get_string();
-  std::int64_t number = 0;
-  const auto read = std::from_chars(digits.begin(), digits.end(), number);
-  if (read.ec != std::errc() || read.ptr != digits.end()) return std::nullopt;
-  return number;
+  return value.is_string() ? parse_number<std::int64_t>(value.get_string()) : std::nullopt;
 }
 
 bool is_text(const json::value& value) {

@@ -16,13 +16,8 @@ namespace {
 
 constexpr std::string_view kListenerKey = "muir.admin.listener";
 
-std::string value_of(const ConfigMap& settings, std::string_view key) {
-  const auto found = settings.find(key);
-  return found == settings.end() ? "" : std::string(trim(found->second));
-}
-
 bool is_enabled_in(const ConfigMap& settings, std::string_view key) {
-  return ::strcasecmp(value_of(settings, key).c_str(), "true") == 0;
+  return ::strcasecmp(setting_or(settings, key).c_str(), "true") == 0;
 }
 
 bool remove_prefix(std::string_view& text, std::string_view prefix) {
@@ -60,7 +55,7 @@ ConfigResult<> read_principals(const ConfigMap& settings, AdminSettings& admin) 
   for (const auto& [key, role] : {std::pair("muir.admin.principals", AdminRole::admin),
                                   std::pair("muir.admin.viewer.principals", AdminRole::viewer),
                                   std::pair("muir.admin.metrics.principals", AdminRole::metrics)}) {
-    for (const std::string& principal : principals_in(value_of(settings, key))) {
+    for (const std::string& principal : principals_in(setting_or(settings, key))) {
       if (!admin.has_tls)
         return invalid_config(
             fmt::format("{} names client certificates, so {} must begin with https://", key, kListenerKey));
@@ -81,13 +76,13 @@ bool AdminSettings::is_on_loopback() const {
 }
 
 ConfigResult<std::optional<AdminSettings>> AdminSettings::from(const ConfigMap& settings) {
-  const std::string address = value_of(settings, kListenerKey);
+  const std::string address = setting_or(settings, kListenerKey);
   if (address.empty()) return std::optional<AdminSettings>();
   AdminSettings admin;
   if (!parse_address(address, admin))
     return invalid_value(kListenerKey, address, "Expected [http://|https://][HOST:]PORT, for example 127.0.0.1:9404");
-  admin.users_file = value_of(settings, "muir.admin.users.file");
-  admin.login_config = value_of(settings, "muir.admin.console.login.config");
+  admin.users_file = setting_or(settings, "muir.admin.users.file");
+  admin.login_config = setting_or(settings, "muir.admin.console.login.config");
   if (auto read = read_principals(settings, admin); !read) return read.error();
   admin.admits_tenants = is_enabled_in(settings, "muir.admin.tenants.enable");
   if (admin.admits_tenants && !admin.authenticates())

@@ -10,6 +10,7 @@
 
 #include "server/config/config_text.h"
 #include "wire/base/read_file.h"
+#include "wire/base/text.h"
 #include "wire/codec/base64.h"
 #include "wire/codec/utf8.h"
 
@@ -24,8 +25,7 @@ std::string digest_of(std::string_view password) {
 }
 
 bool starts_with_ignoring_case(std::string_view text, std::string_view prefix) {
-  const auto lower = [](unsigned char letter) { return std::tolower(letter); };
-  return std::ranges::equal(text.substr(0, prefix.size()), prefix, {}, lower, lower);
+  return equals_ignoring_case(text.substr(0, prefix.size()), prefix);
 }
 
 // Returns whether a Host header is one that no other site can have.  A site can make its own name resolve to loopback.

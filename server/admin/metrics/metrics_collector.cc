@@ -21,6 +21,7 @@
 #include "server/net/server.h"
 #include "server/proxy/proxy_services.h"
 #include "server/replica/fetching/fetcher.h"
+#include "server/runtime/cpu_account.h"
 #include "server/tenancy/quota/client_quota_manager.h"
 
 namespace muir::server {
@@ -44,12 +45,6 @@ Task<void> forget_deleted_topics(const MetadataImage& image, const MetadataChang
   if (changes.is_snapshot || topics.size() > image.topics.size()) std::erase_if(topics, is_deleted);
   std::erase_if(shard_metrics()->uncleanable, is_deleted);
   co_return;
-}
-
-std::chrono::nanoseconds thread_cpu_time() {
-  timespec time{};
-  ::clock_gettime(CLOCK_THREAD_CPUTIME_ID, &time);
-  return std::chrono::seconds(time.tv_sec) + std::chrono::nanoseconds(time.tv_nsec);
 }
 
 void count_software(const Session& session, ShardSample& sample) {
@@ -133,7 +128,7 @@ Task<void> MetricsCollector::sample_shard(std::size_t index, ShardSample& sample
   const Services& services = sources_.services;
   sample.name = shards_[index]->name();
   sample.metrics = metrics_[index];
-  sample.cpu_time = thread_cpu_time();
+  sample.cpu_time = CpuAccount::thread_time();
   if (index >= services.shards.size() && shards_[index] != sources_.net.listener_shard()) co_return;
   sample.request_bytes = sources_.net.request_bytes(index);
   sources_.net.visit_sessions(index, [&sample](const Session& session) { count_software(session, sample); });

@@ -19,11 +19,6 @@ constexpr const char* kReporterEnableKey = "prometheus.metrics.reporter.listener
 constexpr std::uint16_t kOperatorPort = 8443;
 constexpr std::uint16_t kProbePort = 8080;
 
-std::string setting_or(const ConfigMap& settings, std::string_view key, std::string_view otherwise) {
-  const auto found = settings.find(key);
-  return std::string(found == settings.end() ? otherwise : trim(found->second));
-}
-
 ConfigResult<StatusPort> metrics_port_at(const std::string& url, const std::string& key) {
   StatusPort port{StatusPort::Content::metrics, key};
   if (!re2::RE2::FullMatch(url, R"(http://\[?([-\w.:%]*)\]?:(\d+))", &port.host, &port.port))

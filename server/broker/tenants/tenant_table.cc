@@ -7,6 +7,7 @@
 #include "server/runtime/log.h"
 #include "server/tenancy/tenant/tenant_security.h"
 #include "server/tenancy/tenant/translation_state.h"
+#include "wire/base/java_integer.h"
 
 namespace muir::server {
 namespace {
@@ -107,7 +108,7 @@ ConfigResult<TenantSettings> settings_of_entry(const std::string& name, Entry& e
 }
 
 bool apply_usage(Entry& entry, std::string_view id, Value value) {
-  const auto node_id = parse_node_id(id);
+  const auto node_id = parse_java_integer<std::int32_t>(id);
   if (!node_id) return false;
   if (value) {
     entry.usage[*node_id] = UsageFigures::parse(*value);
@@ -182,8 +183,8 @@ void TenantTable::note_all_changed() {
 
 // Two brokers may number a new node at the same time.  Its lowest number counts.
 void TenantTable::apply_node(std::string_view number_text, Value node_id_text) {
-  const auto number = parse_node_id(number_text);
-  const auto node_id = parse_node_id(node_id_text.value_or(""));
+  const auto number = parse_java_integer<std::int32_t>(number_text);
+  const auto node_id = parse_java_integer<std::int32_t>(node_id_text.value_or(""));
   if (!number) return;
   if (node_id) {
     node_ids_[*number] = *node_id;

@@ -45,7 +45,7 @@ TenantUpkeep::TenantUpkeep(Services& services, std::vector<TenantChange> configu
     : services_(services),
       store_(services.get<TenantStore>()),
       configured_(std::move(configured)),
-      usage_interval_(std::stoll(*services.config.value("muir.tenants.usage.interval.ms"))),
+      usage_interval_(services.config.number("muir.tenants.usage.interval.ms")),
       usage_(services.config.node_id, *services.get<BrokerServices>().key_statuses),
       pauses_(*services.shards.front()) {}
 

@@ -6,20 +6,12 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "wire/base/text.h"
+
 namespace muir::server {
 namespace {
 
 using Words = std::vector<std::string>;
-
-// Puts a backslash before each character of `special`.
-std::string escaped(std::string_view text, std::string_view special) {
-  std::string result;
-  for (const char c : text) {
-    if (special.find(c) != std::string_view::npos) result += '\\';
-    result += c;
-  }
-  return result;
-}
 
 // Quotes a word for bash and zsh.
 std::string shell_quoted(std::string_view text) {
@@ -28,7 +20,7 @@ std::string shell_quoted(std::string_view text) {
   return result + "'";
 }
 
-std::string fish_quoted(std::string_view text) { return "'" + escaped(text, "\\'") + "'"; }
+std::string fish_quoted(std::string_view text) { return "'" + with_backslash_before("\\'", text) + "'"; }
 
 std::string spaced(const Words& words) { return fmt::to_string(fmt::join(words, " ")); }
 
@@ -105,14 +97,15 @@ std::string zsh_name(const CommandTree& command) {
 // Returns the specifications of an option for _arguments.
 std::string zsh_option(const OptionDescription& option) {
   const std::string action = option.choices.empty() ? "_files" : "(" + spaced(option.choices) + ")";
-  const std::string value = option.value_name.empty() ? "" : ":" + escaped(option.value_name, ":") + ":" + action;
+  const std::string value =
+      option.value_name.empty() ? "" : ":" + with_backslash_before(":", option.value_name) + ":" + action;
   const std::string_view repeats = option.is_list ? "*" : "";
   if (option.is_argument()) return " \\\n    " + shell_quoted(fmt::format("{}{}", repeats, value));
   std::string specifications;
   for (const std::string& name : option.names) {
     const std::string_view joint = value.empty() ? "" : name.starts_with("--") ? "=" : "+";
     specifications += " \\\n    " + shell_quoted(fmt::format("{}{}{}[{}]{}", repeats, name, joint,
-                                                             escaped(option.help, "\\[]:"), value));
+                                                             with_backslash_before("\\[]:", option.help), value));
   }
   return specifications;
 }

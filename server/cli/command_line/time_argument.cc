@@ -1,16 +1,15 @@
 #include "server/cli/command_line/time_argument.h"
 
-#include <charconv>
 #include <chrono>
 #include <ctime>
+
+#include "wire/base/java_integer.h"
 
 namespace muir::server {
 
 std::optional<std::int64_t> parse_time(const std::string& text) {
   namespace chrono = std::chrono;
-  std::int64_t number = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  if (error == std::errc() && end == text.data() + text.size() && number >= 0) return number;
+  if (const auto number = parse_non_negative<std::int64_t>(text)) return *number;
   std::tm time{};
   const char* rest = ::strptime(text.c_str(), "%Y-%m-%dT%H:%M:%S", &time);
   if (rest == nullptr) return std::nullopt;

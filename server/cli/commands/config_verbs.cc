@@ -1,6 +1,5 @@
 #include "server/cli/commands/config_verbs.h"
 
-#include <charconv>
 #include <memory>
 
 #include <fmt/format.h>
@@ -8,6 +7,7 @@
 #include "server/client/admin/configs.h"
 #include "server/client/admin/quotas.h"
 #include "server/config/config_text.h"
+#include "wire/base/java_integer.h"
 
 namespace muir::server {
 namespace {
@@ -104,11 +104,9 @@ JsonResult set_quotas(ClusterConnection& cluster, const QuotaOptions& options) {
   if (!values) return values.error();
   operations::QuotaChanges changes;
   for (const auto& [key, text] : *values) {
-    double value = 0;
-    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-    if (error != std::errc() || end != text.data() + text.size())
-      return invalid_argument(fmt::format("{} needs a number, not '{}'.", key, text));
-    changes[key] = value;
+    const auto value = parse_number<double>(text);
+    if (!value) return invalid_argument(fmt::format("{} needs a number, not '{}'.", key, text));
+    changes[key] = *value;
   }
   return alter_quotas(cluster, options.entity(), changes);
 }

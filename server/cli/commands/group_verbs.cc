@@ -1,6 +1,5 @@
 #include "server/cli/commands/group_verbs.h"
 
-#include <charconv>
 #include <chrono>
 #include <memory>
 
@@ -9,6 +8,7 @@
 #include "server/cli/command_line/time_argument.h"
 #include "server/client/admin/groups.h"
 #include "server/config/config_text.h"
+#include "wire/base/java_integer.h"
 
 namespace muir::server {
 namespace {
@@ -32,13 +32,6 @@ struct GroupOptions {
   bool is_confirmed = false;
 };
 
-template <class Number>
-std::optional<Number> parse_number(std::string_view text) {
-  Number number = 0;
-  const auto [end, error] = std::from_chars(text.begin(), text.end(), number);
-  return error == std::errc() && end == text.end() && number >= 0 ? std::optional(number) : std::nullopt;
-}
-
 // Parses NAME or NAME:PARTITION,...
 OperationResult<> add_topic(const std::string& text, OffsetReset& reset) {
   const std::size_t colon = text.find(':');
@@ -47,7 +40,7 @@ OperationResult<> add_topic(const std::string& text, OffsetReset& reset) {
   if (colon == std::string::npos) return {};
   auto malformed = invalid_argument(fmt::format("--topic needs NAME or NAME:PARTITION,..., not '{}'.", text));
   for (const std::string& word : split_list(text.substr(colon + 1))) {
-    const auto partition = parse_number<std::int32_t>(word);
+    const auto partition = parse_non_negative<std::int32_t>(word);
     if (!partition) return malformed;
     topic->second.insert(*partition);
   }
@@ -61,7 +54,7 @@ JsonResult reset(ClusterConnection& cluster, const GroupOptions& options) {
     if (const auto added = add_topic(topic, reset); !added) return added.error();
   if (reset.topics.empty() && !options.has_all_topics) return invalid_argument("Give --topic or --all-topics.");
   if (!options.offset.empty()) {
-    const auto offset = parse_number<std::int64_t>(options.offset);
+    const auto offset = parse_non_negative<std::int64_t>(options.offset);
     if (!offset) return invalid_argument(fmt::format("--to-offset needs a number from 0, not '{}'.", options.offset));
     reset.target = OffsetReset::Target::offset;
     reset.value = *offset;

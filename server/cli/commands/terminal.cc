@@ -12,6 +12,7 @@
 
 #include "wire/base/read_file.h"
 #include "wire/base/stoppable_sleep.h"
+#include "wire/base/text.h"
 
 namespace muir::server {
 namespace {
@@ -20,12 +21,7 @@ constexpr std::chrono::milliseconds kProgressInterval{500};
 constexpr std::size_t kPasswordBytesMax = 4096;
 constexpr std::string_view kByteOrderMark = "\xEF\xBB\xBF";
 
-std::string_view environment(const char* name) {
-  const char* const value = std::getenv(name);
-  return value == nullptr ? "" : value;
-}
-
-bool takes_escape_sequences(int fd) { return ::isatty(fd) == 1 && environment("TERM") != "dumb"; }
+bool takes_escape_sequences(int fd) { return ::isatty(fd) == 1 && environment_variable("TERM") != "dumb"; }
 
 operations::OperationResult<std::string> password_in(std::string_view text) {
   if (is_utf_16(text)) return operations::invalid_argument("The password is in UTF-16. Save it as UTF-8.");
@@ -96,7 +92,7 @@ operations::OperationResult<std::string> ask_for_password(const termios& setting
 
 }  // namespace
 
-bool output_has_colors() { return takes_escape_sequences(STDOUT_FILENO) && environment("NO_COLOR").empty(); }
+bool output_has_colors() { return takes_escape_sequences(STDOUT_FILENO) && environment_variable("NO_COLOR").empty(); }
 
 operations::OperationResult<std::string> read_password(const std::string& file) {
   if (!file.empty()) {

@@ -1,10 +1,9 @@
 // The files that consist of batches: segments, and snapshots of the metadata log.
 
-#include <charconv>
-
 #include "server/cli/dump/dumped_batch.h"
 #include "server/cli/dump/log_dump.h"
 #include "storage/log/file_names.h"
+#include "wire/base/java_integer.h"
 
 namespace muir::server {
 namespace {
@@ -89,12 +88,6 @@ class BatchPrinter {
   bool has_gaps_ = false;
 };
 
-std::optional<std::int64_t> number_in(std::string_view text) {
-  std::int64_t number = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  return error == std::errc{} && end == text.data() + text.size() ? std::optional(number) : std::nullopt;
-}
-
 }  // namespace
 
 DumpResult<std::int64_t> FileDump::base_offset() const {
@@ -113,8 +106,8 @@ DumpResult<> dump_segment(const FileDump& dump) {
 DumpResult<> dump_metadata_snapshot(const FileDump& dump) {
   const std::string name = dump.path.stem();
   const auto hyphen = name.find('-');
-  const auto offset = number_in(name.substr(0, hyphen));
-  const auto epoch = hyphen == std::string::npos ? std::nullopt : number_in(name.substr(hyphen + 1));
+  const auto offset = parse_number<std::int64_t>(name.substr(0, hyphen));
+  const auto epoch = hyphen == std::string::npos ? std::nullopt : parse_number<std::int64_t>(name.substr(hyphen + 1));
   if (name == "bootstrap")
     print_dump_line("KRaft bootstrap snapshot");
   else if (offset && epoch)

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <cctype>
-#include <charconv>
 
 #include <fmt/format.h>
 
@@ -13,7 +12,9 @@
 #include "server/config/properties.h"
 #include "server/config/repeated_keys.h"
 #include "server/config/settings_file.h"
+#include "wire/base/java_integer.h"
 #include "wire/base/read_file.h"
+#include "wire/base/text.h"
 
 namespace muir::server {
 namespace {
@@ -70,15 +71,6 @@ bool looks_like_key(const std::string& key) {
   const auto is_usual = [](unsigned char c) { return std::isalpha(c) != 0 || c == '.' || c == '_' || c == '-'; };
   return key.size() <= kKeyBytesMax && std::ranges::all_of(key, is_usual) &&
          (key.find_first_of("._") != std::string::npos || is_public_client_key(key));
-}
-
-std::string with_backslash_before(std::string_view letters, std::string_view text) {
-  std::string escaped;
-  for (const char letter : text) {
-    if (letters.find(letter) != std::string_view::npos) escaped += '\\';
-    escaped += letter;
-  }
-  return escaped;
 }
 
 }  // namespace
@@ -156,11 +148,8 @@ std::optional<std::string> ClientProperties::take(const std::string& key) {
 ClientResult<std::optional<std::chrono::milliseconds>> ClientProperties::take_duration(const std::string& key) {
   const auto text = take(key);
   if (!text) return std::optional<std::chrono::milliseconds>();
-  std::int32_t value = 0;
-  const char* const end = text->data() + text->size();
-  const auto read = std::from_chars(text->data(), end, value);
-  if (read.ptr != end || read.ec != std::errc() || value < 0)
-    return client_error(fmt::format("{} must be a number of milliseconds, not '{}'", key, *text));
+  const std::int32_t value = parse_number<std::int32_t>(*text).value_or(-1);
+  if (value < 0) return client_error(fmt::format("{} must be a number of milliseconds, not '{}'", key, *text));
   // For librdkafka, 0 means no limit.
   return std::optional(std::chrono::milliseconds(value == 0 ? std::numeric_limits<std::int32_t>::max() : value));
 }

@@ -12,6 +12,7 @@
 #include "server/config/properties_writer.h"
 #include "wire/base/owned_fd.h"
 #include "wire/base/read_file.h"
+#include "wire/base/text.h"
 
 namespace muir::server {
 namespace {
@@ -22,11 +23,6 @@ constexpr const char* kProfileExtension = ".properties";
 constexpr const char* kDefaultFile = "default";
 constexpr std::size_t kProfileNameBytesMax = 100;
 
-std::string variable(const char* name) {
-  const char* const value = std::getenv(name);
-  return value == nullptr ? "" : value;
-}
-
 bool is_profile_name(const std::string& name) {
   const auto is_allowed = [](unsigned char c) { return std::isalnum(c) != 0 || c == '-' || c == '_' || c == '.'; };
   return !name.empty() && name.size() <= kProfileNameBytesMax && name[0] != '.' &&
@@ -36,13 +32,13 @@ bool is_profile_name(const std::string& name) {
 }  // namespace
 
 Profiles::Profiles() {
-  if (const fs::path base = variable("XDG_CONFIG_HOME"); base.is_absolute())
+  if (const fs::path base = environment_variable("XDG_CONFIG_HOME"); base.is_absolute())
     directory_ = base / "muir/profiles";
-  else if (const fs::path home = variable("HOME"); !home.empty())
+  else if (const fs::path home = environment_variable("HOME"); !home.empty())
     directory_ = home / ".config/muir/profiles";
 }
 
-std::string Profiles::named_by_environment() { return variable("MUIR_PROFILE"); }
+std::string Profiles::named_by_environment() { return environment_variable("MUIR_PROFILE"); }
 
 std::vector<std::string> Profiles::names() const {
   std::vector<std::string> found;

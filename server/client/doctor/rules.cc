@@ -1,7 +1,6 @@
 #include "server/client/doctor/rules.h"
 
 #include <algorithm>
-#include <charconv>
 #include <initializer_list>
 #include <limits>
 
@@ -9,6 +8,7 @@
 #include <fmt/ranges.h>
 
 #include "server/config/config_text.h"
+#include "wire/base/java_integer.h"
 
 namespace muir::server::doctor {
 namespace {
@@ -373,10 +373,7 @@ std::string Settings::text(std::string_view key) const {
 }
 
 std::optional<std::int64_t> Settings::number(std::string_view key) const {
-  const std::string digits = text(key);
-  std::int64_t value = 0;
-  const auto [end, failure] = std::from_chars(digits.data(), digits.data() + digits.size(), value);
-  return failure == std::errc{} && end == digits.data() + digits.size() ? std::optional(value) : std::nullopt;
+  return parse_number<std::int64_t>(text(key));
 }
 
 std::span<const Rule> rules_for(Subject::Kind kind) {

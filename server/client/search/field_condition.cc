@@ -1,7 +1,6 @@
 #include "server/client/search/field_condition.h"
 
 #include <algorithm>
-#include <charconv>
 #include <compare>
 #include <cstring>
 
@@ -61,10 +60,7 @@ std::optional<std::string_view> string_content(std::string_view token, std::stri
 std::optional<long double> number_in(std::string_view text) {
   if (const auto integer = parse_java_integer<std::int64_t>(text)) return static_cast<long double>(*integer);
   if (const auto integer = parse_java_integer<std::uint64_t>(text)) return static_cast<long double>(*integer);
-  double real = 0;
-  const auto read = std::from_chars(text.begin(), text.end(), real);
-  if (read.ec != std::errc() || read.ptr != text.end()) return std::nullopt;
-  return real;
+  return parse_number<double>(text);
 }
 
 }  // namespace

@@ -30,7 +30,7 @@ ConsumerSettings ConsumerSettings::from(const BrokerConfig& config) {
       .group_max_size = std::stoul(*config.value("group.consumer.max.size")),
       .allows_upgrade = policy == "upgrade" || policy == "bidirectional",
       .allows_downgrade = policy == "downgrade" || policy == "bidirectional",
-      .regex_refresh_interval = Milliseconds(std::stol(*config.value("group.consumer.regex.refresh.interval.ms"))),
+      .regex_refresh_interval = Milliseconds(config.number("group.consumer.regex.refresh.interval.ms")),
   };
 }
 

@@ -93,7 +93,6 @@ class ClassicGroup {
   bool elect_joined_leader();
   void set_pending(const std::string& member_id) { pending_join_.insert(member_id); }
   bool is_pending(std::string_view member_id) const { return pending_join_.contains(member_id); }
-  std::size_t pending_count() const { return pending_join_.size(); }
 
   // --- waiting requests
   bool all_have_joined() const { return members_.size() == awaiting_join_ && pending_join_.empty(); }

@@ -1,4 +1,5 @@
 #include "server/coordinator/group/group_machine.h"
+#include "wire/base/java_integer.h"
 #include "wire/codec/java_string.h"
 
 // OffsetCommit, OffsetDelete, DeleteGroups, and the expiry of committed offsets.
@@ -26,15 +27,6 @@ bool fit_into_one_batch(const std::vector<CoordinatorRecord>& tombstones) {
   std::size_t bytes = 0;
   for (const CoordinatorRecord& record : tombstones) bytes += kFramingBytes + record.key.size();
   return bytes <= kBatchBytesMax;
-}
-
-// Adds like a Java long, which wraps on overflow.  Clients and records can contain any number.
-std::int64_t add(std::int64_t a, std::int64_t b) {
-  return static_cast<std::int64_t>(static_cast<std::uint64_t>(a) + static_cast<std::uint64_t>(b));
-}
-
-std::int64_t subtract(std::int64_t a, std::int64_t b) {
-  return static_cast<std::int64_t>(static_cast<std::uint64_t>(a) - static_cast<std::uint64_t>(b));
 }
 
 }  // namespace
@@ -96,7 +88,7 @@ PartitionCodes GroupMachine::commit_offsets(const CommitCommand& command, Moment
       value.leader_epoch = partition.leader_epoch;
       value.metadata = partition.metadata;
       value.commit_timestamp = now.wall_ms;
-      if (command.retention_ms) value.expire_timestamp = add(now.wall_ms, *command.retention_ms);
+      if (command.retention_ms) value.expire_timestamp = wrapping_add(now.wall_ms, *command.retention_ms);
       value.topic_id = topic.id;
       effects.records.push_back(offset_commit_record(command.group_id, topic.name, partition.index, value));
       effects.count(CoordinatorEvent::offset_commits);
@@ -202,7 +194,7 @@ bool GroupMachine::remove_expired_offsets(std::string_view group_id, std::option
   for (const auto& [topic, partitions] : *topics) {
     const bool is_subscribed = is_subscribed_to(group_id, topic);
     for (const auto& [partition, offset] : partitions) {
-      const std::int64_t age_ms = subtract(now.wall_ms, since_ms.value_or(offset.commit_timestamp_ms));
+      const std::int64_t age_ms = wrapping_subtract(now.wall_ms, since_ms.value_or(offset.commit_timestamp_ms));
       const bool is_expired = offset.expire_timestamp_ms ? now.wall_ms >= *offset.expire_timestamp_ms
                                                          : age_ms >= settings_.offsets_retention.count();
       if (is_subscribed || !is_expired || offsets_.is_pending(group_id, topic, partition)) {

@@ -3,6 +3,7 @@
 #include <map>
 
 #include "server/coordinator/host/share_state_messages.h"
+#include "server/coordinator/host/transaction_calls.h"
 #include "server/replica/partitions/special_timestamp.h"
 #include "server/runtime/log.h"
 #include "server/runtime/log_rate_limiter.h"
@@ -24,14 +25,6 @@ namespace {
 
 using Commands = std::map<std::pair<Uuid, std::int32_t>, ShareStateCommand*>;  // Of one request.
 
-void log_failed_share_call(std::string_view request, const NodeClient& client, std::string_view why) {
-  thread_local LogRateLimiter limiter;
-  std::uint64_t left_out = 0;
-  if (!limiter.admits(Shard::current()->clock().now(), &left_out)) return;
-  log_warn("Request to another broker failed", field("request", request), field("broker", client.address().to_string()),
-           field("error", why), field("not_logged_before", left_out));
-}
-
 template <class Request, class Response>
 Task<bool> send(NodeClient& client, const Commands& commands, std::chrono::milliseconds timeout) {
   Request request;
@@ -45,7 +38,7 @@ Task<bool> send(NodeClient& client, const Commands& commands, std::chrono::milli
   }
   const auto response = co_await client.call<Response>(request, timeout);
   if (!response) {
-    log_failed_share_call(Request::kName, client, response.error().message);
+    log_failed_call(Request::kName, client, response.error().message);
     co_return false;
   }
   for (const auto& topic : response->message.results) {
@@ -112,7 +105,7 @@ Task<bool> EndOffsetCall::exchange(NodeClient& client, const std::vector<EndOffs
   }
   const auto response = co_await client.call<wire::ListOffsetsResponse>(request, timeout);
   if (!response) {
-    log_failed_share_call(wire::ListOffsetsRequest::kName, client, response.error().message);
+    log_failed_call(wire::ListOffsetsRequest::kName, client, response.error().message);
     co_return false;
   }
   for (const auto& topic : response->message.topics) {

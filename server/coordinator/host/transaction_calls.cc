@@ -44,14 +44,6 @@ auto await_results(const std::vector<Call*>& calls) {
   return by_key;
 }
 
-void log_failure(std::string_view request, const NodeClient& client, std::string_view why) {
-  thread_local LogRateLimiter limiter;
-  std::uint64_t left_out = 0;
-  if (!limiter.admits(Shard::current()->clock().now(), &left_out)) return;
-  log_warn("Request to another broker failed", field("request", request), field("broker", client.address().to_string()),
-           field("error", why), field("not_logged_before", left_out));
-}
-
 wire::WriteTxnMarkersRequest request_for(const std::vector<MarkerCall*>& calls) {
   wire::WriteTxnMarkersRequest request;
   for (const MarkerCall* const call : calls) {
@@ -92,7 +84,7 @@ Task<bool> MarkerCall::exchange(NodeClient& client, const std::vector<MarkerCall
   const auto request = request_for(calls);
   const auto response = co_await client.call<wire::WriteTxnMarkersResponse>(request, timeout);
   if (!response) {
-    log_failure(request.kName, client, response.error().message);
+    log_failed_call(request.kName, client, response.error().message);
     co_return false;
   }
   const auto by_key = await_results(calls);
@@ -114,11 +106,11 @@ Task<bool> VerificationCall::exchange(NodeClient& client, const std::vector<Veri
   const auto request = request_for(calls);
   const auto response = co_await client.call<wire::AddPartitionsToTxnResponse>(request, timeout);
   if (!response) {
-    log_failure(request.kName, client, response.error().message);
+    log_failed_call(request.kName, client, response.error().message);
     co_return false;
   }
   if (ErrorCode error = response->message.error_code; error != ErrorCode::NONE) {
-    log_failure(request.kName, client, name(error));
+    log_failed_call(request.kName, client, name(error));
     // This broker lacks the permission, not the client.
     if (error == ErrorCode::CLUSTER_AUTHORIZATION_FAILED) error = ErrorCode::INVALID_TXN_STATE;
     for (VerificationCall* const call : calls) set_all(call->errors, error);
@@ -134,6 +126,14 @@ Task<bool> VerificationCall::exchange(NodeClient& client, const std::vector<Veri
     }
   }
   co_return true;
+}
+
+void log_failed_call(std::string_view request, const NodeClient& client, std::string_view why) {
+  thread_local LogRateLimiter limiter;
+  std::uint64_t left_out = 0;
+  if (!limiter.admits(Shard::current()->clock().now(), &left_out)) return;
+  log_warn("Request to another broker failed", field("request", request), field("broker", client.address().to_string()),
+           field("error", why), field("not_logged_before", left_out));
 }
 
 }  // namespace muir::server

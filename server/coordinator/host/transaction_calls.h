@@ -35,4 +35,7 @@ struct VerificationCall {
                              std::chrono::milliseconds timeout);
 };
 
+// Warns at a limited rate.
+void log_failed_call(std::string_view request, const NodeClient& client, std::string_view why);
+
 }  // namespace muir::server

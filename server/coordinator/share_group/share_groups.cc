@@ -16,10 +16,6 @@ using wire::ErrorCode;
 
 constexpr std::chrono::milliseconds kRemovalRetryInterval{500};
 
-std::int64_t number_of(const GroupCluster& cluster, std::string_view key) {
-  return std::stoll(cluster.broker_config()->value(key).value());
-}
-
 GroupTimers::Key session_of(std::string_view group_id, std::string_view member_id) {
   return {GroupTimers::Kind::heartbeat, std::string(group_id), std::string(member_id)};
 }
@@ -74,9 +70,10 @@ SharedPartitions write_targets(ShareGroupWriter& writer, const ShareGroup& group
 ShareGroups::ShareGroups(GroupMachine& machine, const GroupCluster& cluster)
     : machine_(machine),
       cluster_(cluster),
-      members_max_(static_cast<std::size_t>(number_of(cluster, "group.share.max.size"))),
+      members_max_(static_cast<std::size_t>(cluster.broker_config()->number("group.share.max.size"))),
       new_group_(),
-      changes_(std::chrono::milliseconds(number_of(cluster, "group.share.initialize.retry.interval.ms"))) {}
+      changes_(std::chrono::milliseconds(cluster.broker_config()->number("group.share.initialize.retry.interval.ms"))) {
+}
 
 const ShareGroup* ShareGroups::find(std::string_view group_id) const {
   const auto found = groups_.find(group_id);

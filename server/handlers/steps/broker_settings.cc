@@ -18,16 +18,6 @@ namespace {
 
 using wire::ErrorCode;
 
-std::vector<std::string> split(std::string_view text) {
-  std::vector<std::string> parts;
-  while (true) {
-    const auto comma = text.find(',');
-    parts.emplace_back(text.substr(0, comma));
-    if (comma == std::string_view::npos) return parts;
-    text.remove_prefix(comma + 1);
-  }
-}
-
 // Returns the entries of a list before it is edited: the configured ones, else the default.
 std::vector<std::string> entries_of(const ConfigKey& key, const ConfigMap& settings) {
   const auto at = settings.find(key.name);
@@ -35,12 +25,12 @@ std::vector<std::string> entries_of(const ConfigKey& key, const ConfigMap& setti
   const std::string_view text = at != settings.end() ? std::string_view(at->second)
                                 : has_default        ? key.default_text
                                                      : std::string_view{};
-  return text.empty() ? std::vector<std::string>{} : split(text);
+  return text.empty() ? std::vector<std::string>{} : split_at_commas(text);
 }
 
 std::string edited(std::vector<std::string> entries, const ConfigOperations::One& what) {
   const std::vector<std::string> before = entries;
-  for (const std::string& value : split(what.value.value_or(""))) {
+  for (const std::string& value : split_at_commas(what.value.value_or(""))) {
     if (what.operation == ConfigOperation::SUBTRACT) {
       const auto at = std::ranges::find(entries, value);
       if (at != entries.end()) entries.erase(at);

@@ -1,12 +1,11 @@
 #include "server/handlers/steps/logger_levels.h"
 
-#include <charconv>
-
 #include <fmt/format.h>
 
 #include "server/kraft/controller/alter_config_resource.h"
 #include "server/runtime/log.h"
 #include "server/runtime/loggers.h"
+#include "wire/base/java_integer.h"
 
 namespace muir::server {
 namespace {
@@ -18,13 +17,10 @@ using Change = wire::IncrementalAlterConfigsRequest::AlterableConfig;
 ApiError invalid(std::string message) { return {ErrorCode::INVALID_REQUEST, std::move(message)}; }
 
 ApiError problem_with_node(std::string_view name, NodeId this_node) {
-  std::int32_t id = 0;
-  const auto* end = name.data() + name.size();
-  const auto parsed = std::from_chars(name.data(), end, id);
-  if (parsed.ec != std::errc() || parsed.ptr != end)
-    return invalid(fmt::format("Node id must be an integer, but it is: {}", name));
-  if (id == this_node.value) return {};
-  return invalid(fmt::format("Unexpected node id. Expected {}, but received {}", this_node.value, id));
+  const auto id = parse_number<std::int32_t>(name);
+  if (!id) return invalid(fmt::format("Node id must be an integer, but it is: {}", name));
+  if (*id == this_node.value) return {};
+  return invalid(fmt::format("Unexpected node id. Expected {}, but received {}", this_node.value, *id));
 }
 
 ApiError problem_with_level(const Change& change) {

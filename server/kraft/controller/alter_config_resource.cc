@@ -1,11 +1,12 @@
 #include "server/kraft/controller/alter_config_resource.h"
 
-#include <charconv>
 #include <limits>
 
 #include <fmt/format.h>
 
+#include "server/config/config_text.h"
 #include "server/kraft/controller/cluster_topic_rules.h"
+#include "wire/base/java_integer.h"
 
 namespace muir::server {
 namespace {
@@ -19,22 +20,6 @@ std::string_view name_of(ConfigOperation operation) {
   return operation == ConfigOperation::APPEND ? "APPEND" : "SUBTRACT";
 }
 
-std::vector<std::string> split(std::string_view text) {
-  std::vector<std::string> parts;
-  for (;;) {
-    const auto comma = text.find(',');
-    parts.emplace_back(text.substr(0, comma));
-    if (comma == std::string_view::npos) return parts;
-    text.remove_prefix(comma + 1);
-  }
-}
-
-std::string join(const std::vector<std::string>& parts) {
-  std::string text;
-  for (const auto& part : parts) text += (&part == &parts.front() ? "" : ",") + part;
-  return text;
-}
-
 std::optional<std::string> stored(const DynamicConfigs& configs, std::string_view key) {
   const auto at = configs.find(key);
   return at == configs.end() ? std::nullopt : std::optional(at->second);
@@ -43,10 +28,10 @@ std::optional<std::string> stored(const DynamicConfigs& configs, std::string_vie
 // `text` as a list with the operation done to it.
 std::string edited(const std::optional<std::string>& text, const ConfigOperations::One& what) {
   std::vector<std::string> parts;
-  for (auto& part : split(text.value_or(""))) {
+  for (auto& part : split_at_commas(text.value_or(""))) {
     if (!part.empty()) parts.push_back(std::move(part));
   }
-  for (const auto& value : split(what.value.value_or(""))) {
+  for (const auto& value : split_at_commas(what.value.value_or(""))) {
     const auto at = std::find(parts.begin(), parts.end(), value);
     if (what.operation == ConfigOperation::SUBTRACT) {
       if (at != parts.end()) parts.erase(at);
@@ -54,11 +39,11 @@ std::string edited(const std::optional<std::string>& text, const ConfigOperation
       parts.push_back(value);
     }
   }
-  return join(parts);
+  return join(parts, ",");
 }
 
 std::vector<std::string> trimmed_parts(std::string_view text) {
-  auto parts = split(text);
+  auto parts = split_at_commas(text);
   for (auto& part : parts) {
     const auto first = part.find_first_not_of(" \t");
     const auto last = part.find_last_not_of(" \t");
@@ -102,12 +87,9 @@ ApiError problem_with_broker_key(const DecideContext& context, const ConfigResou
 
 ApiError problem_with_broker_name(const std::string& name) {
   if (name.empty()) return {};
-  const auto digits = std::string_view(name).substr(name.front() == '+' ? 1 : 0);
-  std::int32_t id = 0;
-  const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), id);
-  if (error != std::errc() || end != digits.data() + digits.size())
-    return {ErrorCode::INVALID_REQUEST, "Unable to parse broker name as a base 10 number."};
-  if (id < 0) return {ErrorCode::INVALID_REQUEST, "Invalid negative broker ID."};
+  const auto id = parse_java_integer<std::int32_t>(name);
+  if (!id) return {ErrorCode::INVALID_REQUEST, "Unable to parse broker name as a base 10 number."};
+  if (*id < 0) return {ErrorCode::INVALID_REQUEST, "Invalid negative broker ID."};
   return {};
 }
 

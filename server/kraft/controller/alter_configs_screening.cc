@@ -1,6 +1,5 @@
 #include "server/kraft/controller/alter_configs_screening.h"
 
-#include <charconv>
 #include <map>
 #include <set>
 #include <string>
@@ -8,6 +7,8 @@
 #include <utility>
 
 #include <fmt/format.h>
+
+#include "wire/base/java_integer.h"
 
 namespace muir::server {
 namespace {
@@ -39,11 +40,8 @@ std::optional<ApiError> problem_with_keys(const Resource& resource) {
 // A broker changes its own settings, or the defaults of all.
 std::optional<ApiError> problem_with_node(const ConfigResource& resource, NodeId this_node) {
   if (resource.name.empty()) return std::nullopt;
-  std::int32_t id = 0;
-  const auto* end = resource.name.data() + resource.name.size();
-  const auto parsed = std::from_chars(resource.name.data(), end, id);
-  if (parsed.ec != std::errc() || parsed.ptr != end)
-    return invalid(fmt::format("Node id must be an integer, but it is: {}", resource.name));
+  const auto id = parse_number<std::int32_t>(resource.name);
+  if (!id) return invalid(fmt::format("Node id must be an integer, but it is: {}", resource.name));
   if (id == this_node.value) return std::nullopt;
   return invalid(fmt::format("Unexpected broker id, expected {}, but received {}", this_node.value, resource.name));
 }

@@ -21,7 +21,7 @@ ControllerSettings ControllerSettings::from(const BrokerConfig& config, const st
   settings.default_replication_factor = static_cast<std::int16_t>(config.default_replication_factor);
   settings.delete_topic_enable = config.delete_topic_enable;
   settings.broker_session_timeout = config.broker_session_timeout_ms;
-  settings.election_wait = std::chrono::milliseconds(std::stoi(*config.value("muir.election.replica.wait.ms")));
+  settings.election_wait = std::chrono::milliseconds(config.number("muir.election.replica.wait.ms"));
   settings.has_own_broker = config.is_broker;
   settings.delegation_tokens = delegation_token_config(config);
   // BrokerConfig::load() has checked the rules.

@@ -1,12 +1,12 @@
 #include "server/kraft/quorum/snapshot_file.h"
 
 #include <algorithm>
-#include <charconv>
 #include <utility>
 
 #include <fmt/format.h>
 
 #include "server/errors/quorum_errc.h"
+#include "wire/base/java_integer.h"
 #include "wire/record/batch.h"
 
 namespace muir::server {
@@ -17,14 +17,6 @@ constexpr std::string_view kPartialSuffix = ".checkpoint.part";
 constexpr std::string_view kDeletedSuffix = ".checkpoint.deleted";
 constexpr std::size_t kOffsetDigits = 20;
 constexpr std::size_t kEpochDigits = 10;
-
-template <class Int>
-std::optional<Int> digits(std::string_view text) {
-  Int value{};
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-  if (error != std::errc{} || end != text.data() + text.size() || value < 0) return std::nullopt;
-  return value;
-}
 
 std::string base_name(storage::OffsetAndEpoch id) {
   return fmt::format("{:020}-{:010}", id.offset.value, id.epoch.value);
@@ -41,8 +33,8 @@ std::optional<SnapshotName> parse_snapshot_name(std::string_view name) {
   else if (!name.ends_with(kSuffix))
     return std::nullopt;
   if (name.size() < kOffsetDigits + 1 + kEpochDigits || name[kOffsetDigits] != '-') return std::nullopt;
-  const auto offset = digits<std::int64_t>(name.substr(0, kOffsetDigits));
-  const auto epoch = digits<std::int32_t>(name.substr(kOffsetDigits + 1, kEpochDigits));
+  const auto offset = parse_non_negative<std::int64_t>(name.substr(0, kOffsetDigits));
+  const auto epoch = parse_non_negative<std::int32_t>(name.substr(kOffsetDigits + 1, kEpochDigits));
   if (!offset || !epoch) return std::nullopt;
   // A partial one has something random between its id and its suffix.
   if (found.state == SnapshotName::State::complete && name.size() != kOffsetDigits + 1 + kEpochDigits + kSuffix.size())

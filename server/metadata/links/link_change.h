@@ -74,4 +74,9 @@ struct LinkChangeOutcome {
 };
 BOOST_DESCRIBE_STRUCT(LinkChangeOutcome, (), (is_made, metadata_end))
 
+// Returns a change that is made only while the link stays in its present phase.
+inline LinkChange change_in_phase(const LinkRecord& link) {
+  return {.link = link.name, .if_phase_version = link.phase_version};
+}
+
 }  // namespace muir::server

@@ -28,11 +28,6 @@ constexpr const char* kInterBrokerMechanism = "sasl.mechanism.inter.broker.proto
 constexpr const char* kStandIn = "SCRAM-SHA-512";
 constexpr const char* kCorrectIt = "Correct the settings as the message says.";
 
-std::string text_of(const ConfigMap& keys, std::string_view key, std::string_view otherwise = "") {
-  const auto at = keys.find(key);
-  return std::string(at == keys.end() ? otherwise : trim(at->second));
-}
-
 // Returns the keys that define one provider.
 ConfigMap keys_of_provider(const ConfigMap& keys, const std::string& name) {
   ConfigMap own;
@@ -47,7 +42,7 @@ ConfigMap check_providers(const ConfigMap& keys, Findings& findings) {
   ConfigMap usable;
   std::vector<std::string> names;
   std::vector<Finding> refused;
-  for (const std::string& name : split_list(text_of(keys, kProviders))) {
+  for (const std::string& name : split_list(setting_or(keys, kProviders))) {
     const ConfigMap own = keys_of_provider(keys, name);
     ConfigMap probe = own;
     probe[kProviders] = name;
@@ -185,7 +180,7 @@ void remove_refused_mechanisms(const BrokerConfig& config, const Endpoint& liste
   }
   if (refused.empty()) return;
   const bool is_inter_broker = listener.listener_name == config.inter_broker_listener_name &&
-                               std::ranges::count(refused, text_of(keys, kInterBrokerMechanism, "GSSAPI")) > 0;
+                               std::ranges::count(refused, setting_or(keys, kInterBrokerMechanism, "GSSAPI")) > 0;
   if (usable.empty()) {
     usable.emplace_back(kStandIn);
     keys.erase(own.name(to_lower(kStandIn) + ".sasl.jaas.config"));
@@ -271,7 +266,7 @@ std::optional<UsableSettings> check_settings(const ConfigurationSource& source, 
   if (!config) return std::nullopt;
   report_warnings(*config, subject_of(source), findings);
   check_effects(*config, *keys, "", findings);
-  return UsableSettings{std::move(*config), text_of(*keys, kInterBrokerMechanism, "GSSAPI")};
+  return UsableSettings{std::move(*config), setting_or(*keys, kInterBrokerMechanism, "GSSAPI")};
 }
 
 }  // namespace muir::server::migration

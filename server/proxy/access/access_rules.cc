@@ -1,7 +1,5 @@
 #include "server/proxy/access/access_rules.h"
 
-#include <charconv>
-
 #include <fmt/format.h>
 
 #include "auth/acl/network.h"
@@ -9,6 +7,7 @@
 #include "server/kraft/quorum/scram_argument.h"
 #include "server/proxy/access/acl_rule.h"
 #include "server/proxy/access/rule_words.h"
+#include "wire/base/java_integer.h"
 #include "wire/codec/base64.h"
 
 namespace muir::server {
@@ -76,9 +75,8 @@ ConfigResult<double> parse_limit(std::string_view key, std::string_view text, bo
         key));
   }
   constexpr double kLimitMax = 1e18;
-  double limit = 0;
-  const auto [end, error] = std::from_chars(text.begin(), text.end(), limit);
-  if (error != std::errc() || end != text.end() || !(limit > 0 && limit <= kLimitMax))
+  const double limit = parse_number<double>(text).value_or(0);
+  if (!(limit > 0 && limit <= kLimitMax))
     return invalid_config(fmt::format("{} must be a number above 0 and at most 1e18, not `{}`", key, text));
   return limit;
 }

@@ -50,8 +50,8 @@ Task<Result<std::uint64_t>> scrub_step(Partition& partition, ScrubRange& range) 
 }  // namespace
 
 LogScrubber::LogScrubber(const BrokerConfig& config, HostedReplicas& replicas)
-    : bytes_per_second_(std::stoll(*config.value("muir.log.scrub.bytes.per.second"))),
-      interval_(std::stoll(*config.value("muir.log.scrub.interval.ms"))),
+    : bytes_per_second_(config.number("muir.log.scrub.bytes.per.second")),
+      interval_(config.number("muir.log.scrub.interval.ms")),
       replicas_(replicas),
       pauses_(*replicas.shards().front()) {}
 

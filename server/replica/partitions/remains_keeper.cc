@@ -32,8 +32,8 @@ Result<Offset> store_remains(storage::Disk& disk, const std::string& path, const
 }  // namespace
 
 RemainsKeeper::RemainsKeeper(const BrokerConfig& config, LogManager& logs, Pool& pool)
-    : bytes_max_(std::stoll(*config.value("muir.log.remains.max.bytes"))),
-      age_max_ms_(std::stoll(*config.value("muir.log.remains.retention.ms"))),
+    : bytes_max_(config.number("muir.log.remains.max.bytes")),
+      age_max_ms_(config.number("muir.log.remains.retention.ms")),
       logs_(logs),
       pool_(pool) {}
 

@@ -7,6 +7,7 @@
 
 #include "server/tenancy/tenant/name_pattern.h"
 #include "wire/base/ids.h"
+#include "wire/base/java_integer.h"
 
 namespace muir::server {
 namespace {
@@ -39,7 +40,7 @@ std::string with_node_numbers(const TranslationState& state, std::string_view te
     const std::string_view digits = text.substr(begin, text.find_first_not_of(kDigits, begin) - begin);
     result.append(text.substr(0, begin));
     text.remove_prefix(begin + digits.size());
-    const auto id = parse_node_id(digits);
+    const auto id = parse_java_integer<std::int32_t>(digits);
     std::optional<std::int32_t> number;
     if (id && ends_with_word_for_node(result)) {
       number = number_of(state, *id).value_or(kNoNode.value);  // A controller has no number.

@@ -5,6 +5,7 @@
 #include "server/tenancy/tenant/member_metadata.h"
 #include "server/tenancy/tenant/name_pattern.h"
 #include "server/tenancy/tenant/translation_state.h"
+#include "wire/base/java_integer.h"
 #include "wire/schema/describe_topic_partitions_request.h"
 
 namespace muir::server {
@@ -117,7 +118,7 @@ class RequestTranslation final : public wire::EntityVisitor {
 
   void config_resource(const wire::Selector& type, std::string_view& name) {
     // Java also reads the digits of other scripts.  With the prefix, no such text is the id of a node.
-    const auto number = names_a_node(type) ? parse_node_id(name) : std::nullopt;
+    const auto number = names_a_node(type) ? parse_java_integer<std::int32_t>(name) : std::nullopt;
     if (!number) return add_prefix_if(!name.empty(), name);
     name = state_.keep(std::to_string(node_id(*number)));
   }

@@ -5,6 +5,7 @@
 #include "server/tenancy/tenant/name_pattern.h"
 #include "server/tenancy/tenant/translation_state.h"
 #include "wire/base/ids.h"
+#include "wire/base/java_integer.h"
 
 namespace muir::server {
 namespace {
@@ -96,7 +97,7 @@ class ResponseTranslation final : public wire::EntityVisitor {
 
   void config_resource(const Entity& entity, std::string_view& name) {
     if (name.empty()) return;
-    const auto id = names_a_node(entity.selector) ? parse_node_id(name) : std::nullopt;
+    const auto id = names_a_node(entity.selector) ? parse_java_integer<std::int32_t>(name) : std::nullopt;
     if (!id) return remove_prefix(entity, name);
     if (*id < 0) return;
     const auto number = number_of(state_, *id);

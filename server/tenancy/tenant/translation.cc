@@ -1,7 +1,6 @@
 #include "server/tenancy/tenant/translation.h"
 
 #include <algorithm>
-#include <charconv>
 
 #include "server/tenancy/tenant/produce_translation.h"
 #include "server/tenancy/tenant/translation_state.h"
@@ -84,13 +83,6 @@ void Translation::to_client(const wire::MessageTable& table, void* response) {
   const bool is_produce = api_ == wire::ApiKey::PRODUCE;
   if (is_produce && try_to_client(*session_, version_, *static_cast<wire::ProduceResponse*>(response))) return;
   translate_response(state(), table, version_, response);
-}
-
-std::optional<std::int32_t> parse_node_id(std::string_view text) {
-  if (text.starts_with('+')) text.remove_prefix(1);  // Java accepts the sign.
-  std::int32_t id = 0;
-  const auto [end, error] = std::from_chars(text.begin(), text.end(), id);
-  return error == std::errc() && end == text.end() ? std::optional(id) : std::nullopt;
 }
 
 std::optional<std::int32_t> number_of(const TranslationState& state, std::int32_t node_id) {

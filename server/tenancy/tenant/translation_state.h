@@ -47,9 +47,6 @@ inline bool names_a_node(const wire::Selector& config_type) {
 // The one configuration key whose value is the name of a topic (KIP-1191).
 inline constexpr std::string_view kDeadLetterTopicKey = "errors.deadletterqueue.topic.name";
 
-// Returns the value of a text that consists of a node id, or nothing.
-std::optional<std::int32_t> parse_node_id(std::string_view text);
-
 // Returns the number by which the client knows a node, or by which it has named one that does not exist.
 std::optional<std::int32_t> number_of(const TranslationState& state, std::int32_t node_id);
 

@@ -10,6 +10,7 @@
 #include "server/tenancy/tenant/translation.h"
 #include "server/tenancy/tenant/translation_state.h"
 #include "wire/base/check.h"
+#include "wire/base/java_integer.h"
 
 namespace muir::server {
 namespace {
@@ -32,8 +33,8 @@ class Values final : public wire::EntityVisitor {
   }
 
   void text(const Entity& entity, std::string_view& value) override {
-    const bool is_node =
-        entity.kind == EntityKind::config_resource_name && names_a_node(entity.selector) && parse_node_id(value);
+    const bool is_node = entity.kind == EntityKind::config_resource_name && names_a_node(entity.selector) &&
+                         parse_java_integer<std::int32_t>(value);
     const bool is_topic = entity.kind == EntityKind::config_value && entity.selector.text == kDeadLetterTopicKey;
     all_.push_back({is_node    ? EntityKind::node_id
                     : is_topic ? EntityKind::topic_name
@@ -72,7 +73,7 @@ bool is_confined(const Tenant& tenant, const Value& stored) {
   if (stored.kind == EntityKind::topic_regex || stored.kind == EntityKind::transactional_id_regex)
     return stored.text.empty() || stored.text.starts_with(tenant.prefix() + "(?:");
   if (stored.kind != EntityKind::node_id) return true;
-  const std::int32_t id = *parse_node_id(stored.text);
+  const std::int32_t id = *parse_java_integer<std::int32_t>(stored.text);
   return id < 0 || tenant.nodes().number_of(id) ||
          id >= TranslationState::stand_in_for(TranslationState::kRememberedMax);
 }
@@ -80,7 +81,8 @@ bool is_confined(const Tenant& tenant, const Value& stored) {
 bool is_visible(const Tenant& tenant, const std::set<std::string>& stored_texts, const Value& shown) {
   if (is_name(shown.kind)) return stored_texts.contains(tenant.prefix() + shown.text) || is_without_owner(shown);
   if (shown.kind == EntityKind::cluster_id) return shown.text.empty() || shown.text == tenant.cluster_id();
-  if (shown.kind == EntityKind::node_id) return *parse_node_id(shown.text) <= tenant.nodes().last_number();
+  if (shown.kind == EntityKind::node_id)
+    return *parse_java_integer<std::int32_t>(shown.text) <= tenant.nodes().last_number();
   return shown.kind != EntityKind::rack;
 }
 

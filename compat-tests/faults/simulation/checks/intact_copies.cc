@@ -7,6 +7,7 @@
 
 #include "compat-tests/faults/simulation/system/journal.h"
 #include "storage/log/checkpoint_file.h"
+#include "wire/base/java_integer.h"
 #include "wire/record/batch.h"
 
 namespace muir::simulation {
@@ -40,8 +41,8 @@ Offset checkpoint_in(const Inode& disk, const char* file, const ExaminedPartitio
   Offset found{0};
   for (const std::string_view line : lines ? *lines : std::vector<std::string_view>()) {
     const auto fields = storage::split_fields(line);
-    if (fields.size() != 3 || !storage::parse_decimal<std::int32_t>(fields[1])) return Offset{0};
-    const auto offset = storage::parse_decimal<std::int64_t>(fields[2]);
+    if (fields.size() != 3 || !parse_java_integer<std::int32_t>(fields[1])) return Offset{0};
+    const auto offset = parse_java_integer<std::int64_t>(fields[2]);
     if (!offset) return Offset{0};
     if (fmt::format("{}-{}", fields[0], fields[1]) == partition.directory()) found = Offset{*offset};
   }

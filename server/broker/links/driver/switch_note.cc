@@ -24,13 +24,6 @@ SwitchNote switch_note_of(const LinkRecord& link) {
   return note ? *note : SwitchNote();
 }
 
-LinkChange change_in_phase(const LinkRecord& link) {
-  LinkChange change;
-  change.link = link.name;
-  change.if_phase_version = link.phase_version;
-  return change;
-}
-
 LinkChange phase_change(const LinkRecord& link, LinkPhase phase, const SwitchNote& note) {
   LinkChange change = change_in_phase(link);
   change.phase = phase;

@@ -52,9 +52,6 @@ LinkResult<T> from_link_text(std::string_view text) {
 
 SwitchNote switch_note_of(const LinkRecord& link);
 
-// Returns a change that fails if `link` has left its phase.
-LinkChange change_in_phase(const LinkRecord& link);
-
 // The same, for the change that begins another phase.
 LinkChange phase_change(const LinkRecord& link, LinkPhase phase, const SwitchNote& note);
 

@@ -31,13 +31,6 @@ std::vector<StoredTopic> missing_internal_topics(const CoordinatorTopics& topics
   return missing;
 }
 
-LinkChange guarded_change_of(const LinkRecord& link) {
-  LinkChange change;
-  change.link = link.name;
-  change.if_phase_version = link.phase_version;
-  return change;
-}
-
 // Adds the ids that the receivers have left as they are to `used`, unless that is null.
 Task<LinkResult<>> send_import(ImportCalls& calls, UsedIds* used = nullptr) {
   const auto outcomes = co_await calls.send();
@@ -109,7 +102,7 @@ void add_abort_markers(const ImportPlan& plan, const TransactionMetadata& open, 
 // Each step begins with this, so that it finds the topics in the image.
 Task<LinkResult<>> StateImport::prepare() {
   if (!link_.prefix.empty() && producer_id_salt(*context_.image(), link_.prefix) == 0) {
-    LinkChange change = guarded_change_of(link_);
+    LinkChange change = change_in_phase(link_);
     change.producer_id_salt =
         static_cast<std::int64_t>(load_big_endian<std::uint64_t>(Uuid::random().bytes.data()) >> 2) | 1;
     const auto changed = co_await context_.change(std::move(change));
@@ -166,7 +159,7 @@ Task<LinkResult<>> StateImport::raise_coordinator_epochs(const CopySurvey& surve
     epoch = std::max(epoch, planned.coordinator_epoch + 1);
   }
   if (epochs.empty()) co_return LinkResult<>();
-  LinkChange change = guarded_change_of(link_);
+  LinkChange change = change_in_phase(link_);
   for (const auto& [partition, epoch] : epochs) change.epochs.push_back({topic->id, partition, epoch});
   co_return co_await context_.change(std::move(change));
 }
