@@ -1,9 +1,11 @@
 #include "storage/log/gap_search.h"
 
 #include <algorithm>
+#include <bit>
 #include <utility>
 
 #include "storage/log/log_rebuild.h"
+#include "storage/log/unprotected_fields.h"
 #include "storage/log/unsynced_gap.h"
 
 namespace muir::storage {
@@ -24,6 +26,23 @@ Result<bool> cut_abandoned_batches(Segment& segment, Offset end, const LeaderEpo
   const auto first = segment.locate(fork).run_inline();
   if (!first || !*first || (*first)->header.leader_epoch != epoch) return false;
   const auto cut = segment.end_rebuild((*first)->position).run_inline();
+  if (!cut) return cut.error();
+  return true;
+}
+
+// Returns whether it has removed a last batch whose offset differs in one bit from the end of the batch before it.
+Result<bool> cut_misplaced_last_batch(Segment& segment) {
+  if (segment.size_bytes() == 0) return false;
+  const auto file = segment.file().get();
+  if (!file) return file.error();
+  const auto last = header_before(*file, segment.size_bytes()).run_inline();
+  if (!last || !*last || (*last)->leader_epoch == kNoEpoch) return false;
+  const std::uint32_t position = segment.size_bytes() - (*last)->size_bytes;
+  const auto previous = header_before(*file, position).run_inline();
+  if (!previous) return false;
+  const Offset expected = *previous ? (*previous)->last_offset() + 1 : segment.base_offset();
+  if (!std::has_single_bit(static_cast<std::uint64_t>((*last)->base_offset.value ^ expected.value))) return false;
+  const auto cut = segment.end_rebuild(position).run_inline();
   if (!cut) return cut.error();
   return true;
 }
@@ -84,12 +103,29 @@ Result<void> GapSearch::find_gaps() {
     if (!added) return added;
   }
   if (const auto rebuilt = rebuild_segments(); !rebuilt) return rebuilt;
+  if (const auto checked = check_batches_before_gaps(); !checked) return checked;
   for (const LogGap& gap : log_.gaps) markers_.erase(gap.end);
   for (const Offset end : markers_) {
     const auto removed = log_.disk.remove(log_.path(offset_file_name(end, kGapSuffix))).get();
     if (!removed) return removed;
   }
   return ok();
+}
+
+// No later batch confirms the offset of these batches.
+Result<void> GapSearch::check_batches_before_gaps() {
+  if (log_.gaps.empty() || may_have_been_cleaned(log_.disk, log_.directory, false) || log_.config.cleanup_compact)
+    return ok();
+  to_rebuild_.clear();
+  first_recovered_.reset();
+  for (const LogGap& gap : log_.gaps) {
+    const std::size_t index = log_.segments.floor(gap.end + -1);
+    if (index == SegmentList::kNone) continue;
+    const auto is_cut = cut_misplaced_last_batch(*log_.segments[index]);
+    if (!is_cut) return is_cut.error();
+    if (*is_cut) to_rebuild_.insert(log_.segments[index]->base_offset());
+  }
+  return rebuild_segments();
 }
 
 // A damaged file is removed, so that it does not count as the state of the producers.

@@ -42,6 +42,7 @@ class GapSearch {
   Result<void> add_gap_after(Segment& segment, Offset next_base_offset);
   Result<void> check_first_snapshot();
   Result<void> rebuild_segments();
+  Result<void> check_batches_before_gaps();
 
   LogState& log_;
   const LogOpenParams& params_;

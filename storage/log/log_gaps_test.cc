@@ -193,6 +193,21 @@ TEST_F(LostFiles, CommittedRecordsStayWhenTheEpochsAreRebuiltWithoutARecoveryPoi
   expect_only_a_damaged_batch_to_go();
 }
 
+TEST_F(LostFiles, ARaisedOffsetBeforeALostEndBelongsToTheGap) {
+  const std::size_t first_batch = testing::make_batch({.records = 2}).size();
+  for (const bool is_clean : {true, false}) {
+    ASSERT_TRUE((*disk.open(path_of(6, kLogSuffix), OpenMode::read_write).get())->truncate(first_batch + 20).get());
+    flip(path_of(6, kLogSuffix), 7);
+    open(is_clean);
+    EXPECT_EQ(log->gaps().first(), (LogGap{Offset{6}, Offset{12}}));
+    fill(1);
+    expect_intact();
+    close();
+    recovery_point = Offset{0};
+    high_watermark = Offset{24};
+  }
+}
+
 TEST_F(LostFiles, ASmallRaiseOverTheStoredEndDoesNotPassForCompaction) {
   config.cleanup_compact = true;
   open(true);

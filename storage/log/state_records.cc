@@ -20,7 +20,8 @@ Result<bool> StateRecords::begin_batch() {
   if (rest_.empty() || bytes_max_ <= read_bytes_) return false;
   const auto batch = wire::BatchView::parse(rest_);
   if (!batch) return end_offset_ == kNoOffset ? Result<bool>(batch.error()) : false;
-  const bool is_in_range = Offset{0} <= batch->base_offset() && batch->base_offset() <= kOffsetMax;
+  const bool is_in_range = Offset{0} <= batch->base_offset() && batch->base_offset() <= kOffsetMax &&
+                           batch->base_offset() < batch->end_offset();
   if (!is_in_range || !batch->crc_is_valid() || !batch->compression_is_known()) return Errc::corrupt_batch;
   const auto records = decompressor_.read_all(batch->compression(), batch->records(), bytes_max_);
   if (!records) return records.error();

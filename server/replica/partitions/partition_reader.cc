@@ -104,6 +104,15 @@ storage::TimestampedOffset tiered_offset(const storage::Log& log, std::int64_t t
   return tiering.has_remote_part() ? storage::TimestampedOffset() : log.reader().earliest_offset();
 }
 
+// Returns whether a follower has a batch of the current epoch before that epoch began.  No checksum covers the field.
+bool has_impossible_epoch(const storage::Log& log, const PartitionFetch& fetch) {
+  const storage::LeaderEpochs& epochs = log.leader_epochs();
+  const bool has_batch = kNoOffset < fetch.follower_log_start && fetch.follower_log_start < fetch.fetch_offset;
+  return has_batch && !log.config().is_tiered && epochs.previous_epoch() &&
+         fetch.fetch_offset <= epochs.entries().back().start_offset &&
+         fetch.last_fetched_epoch == fetch.current_leader_epoch && fetch.last_fetched_epoch == epochs.latest_epoch();
+}
+
 }  // namespace
 
 Result<storage::EpochEnd> PartitionReader::epoch_end_offset(std::optional<Epoch> current_leader_epoch, Epoch epoch,
@@ -256,11 +265,13 @@ Result<void> PartitionReader::record_follower(const PartitionFetch& fetch, const
 
 Result<std::optional<storage::EpochEnd>> PartitionReader::find_divergence(const PartitionFetch& fetch) const {
   if (!fetch.last_fetched_epoch) return std::optional<storage::EpochEnd>{};
-  const auto end = epoch_end_offset(fetch.current_leader_epoch, *fetch.last_fetched_epoch, false);
+  const Epoch last_epoch = *fetch.last_fetched_epoch;
+  const Epoch possible_epoch = has_impossible_epoch(*core_.log, fetch) ? Epoch{last_epoch.value - 1} : last_epoch;
+  const auto end = epoch_end_offset(fetch.current_leader_epoch, possible_epoch, false);
   if (!end) return end.error();
   if (end->end_offset == kNoOffset || end->epoch == kNoEpoch) return ReplicaErrc::offset_out_of_range;
   if (fetch.fetch_offset < core_.log->log_start_offset()) return ReplicaErrc::offset_out_of_range;
-  const bool diverges = end->epoch < *fetch.last_fetched_epoch || end->end_offset < fetch.fetch_offset;
+  const bool diverges = end->epoch < last_epoch || end->end_offset < fetch.fetch_offset;
   // The epochs in a gap may be unknown, and the reader may have its only copy.
   if (diverges && core_.log->gaps().first(end->end_offset + -1)) return ReplicaErrc::kafka_storage_error;
   return diverges ? std::optional(*end) : std::nullopt;

@@ -284,6 +284,16 @@ TEST_F(PartitionTest, AnUnknownOrRebornFollowerIsTurnedAway) {
   EXPECT_EQ(read(partition, 0, follower(2, 101)).error(), ReplicaErrc::not_leader_or_follower);
 }
 
+TEST_F(PartitionTest, AFollowerWithTheCurrentEpochBeforeItsStartHasDiverged) {
+  const auto partition = open(0);
+  lead(partition, kAlone, kAlone, 1);
+  append(partition, 2);
+  lead(partition, kAlone, kAlone, 3);
+  const auto found = read(partition, 2, {}, Epoch{3}, Epoch{3});
+  ASSERT_TRUE(found && found->diverging_epoch);
+  EXPECT_EQ(found->diverging_epoch->epoch, Epoch{1});
+}
+
 TEST_F(PartitionTest, ADivergedReaderIsToldWhereItsEpochEnded) {
   const auto partition = open(0);
   lead(partition, kAlone, kAlone, 1);

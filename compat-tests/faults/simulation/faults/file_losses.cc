@@ -75,8 +75,8 @@ class FileDamage {
     const InodePtr former = removes ? nullptr : backup.find(path);
     // A segment does not name its topic, so one of a deleted topic would pass for this one's.
     const std::string identity = directory_of(path) + "partition.metadata";
-    if (former && backup.find(identity) && find(identity) &&
-        backup.find(identity)->contents.cached() != find(identity)->contents.cached())
+    if (former && find(identity) &&
+        (!backup.find(identity) || backup.find(identity)->contents.cached() != find(identity)->contents.cached()))
       return;
     fault_.begin(fmt::format("{}/{} is {}", disk, path, former ? "old" : "lost"));
     auto& entries = find(directory_of(path))->entries;
