@@ -12,7 +12,7 @@ set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 set(MUIR_SANITIZE "" CACHE STRING "Sanitizers to build with: address,undefined or thread")
 option(MUIR_FUZZ "Build the *_fuzz.cc files as libFuzzer programs (clang only)" OFF)
 set(MUIR_TESTS OFF CACHE STRING "Tests to build: OFF, unit (those beside the code), clients (compat-tests), or ON for all")
-set(MUIR_BATCH_SIZE 12 CACHE STRING "How many sources of a folder are compiled at once, at least; 1 compiles each alone")
+set(MUIR_BATCH_SIZE 24 CACHE STRING "How many sources of a folder are compiled at once, at least; 1 compiles each alone")
 
 include(cmake/muir.cmake)
 enable_testing()
@@ -167,7 +167,7 @@ muir_library(server/broker/tenants DEPENDS wire/base wire/codec wire/schema wire
              server/kraft/controller server/kraft/channel server/replica/encryption server/replica/partitions
              server/request server/coordinator/transaction server/coordinator/host server/broker/share
              server/broker/services server/broker/tiering server/metadata/links server/broker/client)
-muir_library(server/broker/tiering DEPENDS wire/base wire/record wire/schema storage/encryption storage/log
+muir_library(server/broker/tiering DEPENDS wire/base wire/record storage/encryption storage/log
              storage/objects storage/tiering server/runtime server/config server/metadata server/kraft/channel
              server/replica/partitions server/broker/client)
 muir_library(server/broker/links/context DEPENDS wire/base server/runtime server/config server/metadata server/metadata/links)
@@ -306,7 +306,9 @@ muir_runs_rarely(server/config server/config/container server/config/documentati
                  server/client/plugins server/admin/cruise_control server/process/plugins auth/claims
                  server/request/login/strimzi server/transport/tokens)
 muir_runs_rarely(server/broker/tiering storage/stores/cloud server/config/tiering wire/http)
-muir_runs_rarely(server/broker/links/import)
+muir_runs_rarely(server/broker/links/import server/broker/links/state server/broker/tenants
+                 server/metadata/links server/client/connection server/client/pages server/request/login wire/http
+                 server/coordinator/streams_group)
 muir_runs_rarely(server/broker/links/driver server/proxy/links server/broker/links)
 muir_runs_rarely(server/client/tiering server/cli/tiered server/client/links server/cli/links)
 muir_runs_rarely(server/broker/client server/broker/links/source server/broker/links/mirror)

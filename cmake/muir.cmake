@@ -62,6 +62,7 @@ add_compile_definitions(SPDLOG_FMT_EXTERNAL BOOST_ASIO_NO_DEPRECATED)
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   # gcc 12 sees through what it inlines of its own library and warns of paths that are not there.
   add_compile_options(-Wno-maybe-uninitialized -Wno-array-bounds -Wno-stringop-overflow -Wno-stringop-overread -Wno-restrict)
+  add_compile_options(--param=ggc-min-heapsize=524288)  # The compiler collects its garbage only above 1 GiB.
 else()
   add_compile_options(-Wno-deprecated-declarations)  # Of gcc's own library: stable_sort uses what C++20 deprecates.
 endif()
