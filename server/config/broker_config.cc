@@ -42,7 +42,8 @@ void adopt_released_batch_limit(ConfigMap& given, std::vector<std::string>& warn
   const auto at = given.find("max.decompressed.message.bytes");
   if (at == given.end()) return;
   const std::string_view text = trim(at->second);
-  if (parse_number<std::int64_t>(text).value_or(0) <= kRecordBytesMax) return;
+  const std::int64_t bytes = parse_number<std::int64_t>(text).value_or(0);
+  if (bytes <= kRecordBytesMax) return;
   given.emplace("muir.decompressed.batch.max.bytes", std::string(text));
   at->second = std::to_string(kRecordBytesMax);
   warnings.push_back(

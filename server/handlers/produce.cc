@@ -16,6 +16,7 @@
 #include "server/metadata/internal_topics.h"
 #include "server/metadata/link_resources.h"
 #include "server/metadata/metadata_cache.h"
+#include "server/metadata/system_topics.h"
 #include "server/request/api_table.h"
 #include "server/request/client_names.h"
 #include "server/request/large_request.h"
@@ -117,8 +118,11 @@ ErrorCode admit_append(const RequestContext& ctx, const Request& request, Stored
   if (!acks_are_valid) return ErrorCode::INVALID_REQUIRED_ACKS;
   if (is_link_topic(name.name)) return ErrorCode::INVALID_TOPIC_EXCEPTION;
   // Only Kafka's own admin tools may write to internal topics.
-  if (is_internal_topic(name) && ctx.client_id != "__admin_client") return ErrorCode::INVALID_TOPIC_EXCEPTION;
-  return ErrorCode::NONE;
+  if (ctx.client_id == "__admin_client") return ErrorCode::NONE;
+  // This stops a mistake such as a mirror.  ACLs stop an attacker.
+  const SystemTopic* const system = find_guarded_topic(name.name);
+  const bool is_reserved = system != nullptr && system->is_for_brokers_only && !ctx.client_id.starts_with("broker-");
+  return is_reserved || is_internal_topic(name) ? ErrorCode::INVALID_TOPIC_EXCEPTION : ErrorCode::NONE;
 }
 
 // Checks the first batch of every partition.  Kafka does this before anything else, and fails the whole request if one

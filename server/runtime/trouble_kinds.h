@@ -20,6 +20,7 @@ enum class Job : std::uint8_t {
   key_rotation,
   key_source,
   link,
+  log_dir,
   log_gap,
   metadata_snapshot,
   oauth_token,

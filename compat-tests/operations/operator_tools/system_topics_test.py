@@ -9,10 +9,11 @@ from collections.abc import Iterator
 from typing import Any
 
 from harness import tiering
-from harness.cluster.cluster import Cluster
+from harness.cluster.cluster import BOTH_ROLES, Cluster
 from harness.links import Linked
 from harness.polling import eventually
 from harness.schema_client import Client, errors_in
+from harness.tenants.belongings import produce
 from harness.tenants.hosting import Host
 from harness.tiered_case import TieredCase
 
@@ -56,6 +57,7 @@ class SystemTopics(TieredCase):
         host.broker.start()
         host.create("acme", "listeners=ONE")
         self.assert_guarded(host.broker.address, TENANTS, {"delete.retention.ms": "1", "max.message.bytes": "100"})
+        self.assertEqual(errors_in(self.topic(TENANTS).admin.call("Produce", 12, **produce(TENANTS))), {"INVALID_TOPIC_EXCEPTION"})
         end = self.topic(TENANTS).offset(tiering.LATEST)
         for _ in range(10):
             self.assertIn("acme", host.tenant("list"))
@@ -68,6 +70,19 @@ class SystemTopics(TieredCase):
         self.assert_guarded(broker.address, tiering.METADATA_TOPIC, {"retention.ms": "1", "retention.bytes": "1"})
         topic.delete()
         self.topic(tiering.METADATA_TOPIC).delete()
+
+    def test_no_default_lets_a_stale_replica_of_the_remote_metadata_lead(self) -> None:
+        settings = tiering.quick_settings() | tiering.file_store(self.root) | {"unclean.leader.election.enable": "true"}
+        cluster = Cluster(self.folder, settings | {"min.insync.replicas": "1"}, roles=[BOTH_ROLES, "broker", "broker"])
+        _, stale, last = self.brokers = self.enterContext(cluster).nodes
+        self.topic().create().fill_store(1)
+        metadata, ordinary = self.topic(tiering.METADATA_TOPIC), self.topic("ordinary").create(replicas=[[3, 2]])
+        metadata.reassign([3, 2])
+        stale.stop()
+        last.stop()
+        stale.start()
+        eventually("the stale replica leads the other topic", lambda: ordinary.state().leader_id == 2, 90)
+        self.assertEqual(metadata.state().leader_id, -1)
 
     def test_the_topic_of_a_link(self) -> None:
         linked = self.enterContext(Linked())

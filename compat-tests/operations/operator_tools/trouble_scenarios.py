@@ -203,6 +203,18 @@ def follower_sync(play: Play) -> None:
     follower_disk(play, "fdatasync")
 
 
+def data_directory(play: Play) -> None:
+    broker = play.start_broker(PATIENT | {"log.dirs": f"{play.folder}/one,{play.folder}/two", "metadata.log.dir": f"{play.folder}/metadata"})
+    topic = play.topic().create(LOCAL)
+    topic.fill(0.25)
+    with play.bad_disk(broker, "pwritev", "EIO", next(play.folder.glob(f"*/events-0/{FIRST_SEGMENT}"))):
+        data = [{"index": 0, "records": record_batch([b"record"], int(time.time() * 1000))}]
+        topic.admin.call("Produce", 9, acks=1, topic_data=[{"name": topic.name, "partition_data": data}])
+        play.appear(broker)
+    broker.stop()
+    broker.start()
+
+
 def first_key_read(play: Play) -> None:
     broker, key = play.broker_with_key()
     with play.bad_disk(broker, "openat", "EACCES", key):
@@ -326,6 +338,7 @@ SCENARIOS = [
     Scenario(link_source, {"link"}),
     Scenario(tiered_store, {"tiered-upload", "tiered-read", "tiered-deletion"}),
     Scenario(follower_sync, {"replication"}, [HANGS]),
+    Scenario(data_directory, {"log-dir"}, [FAILS]),
     Scenario(audit_file, {"audit-log"}),
     Scenario(cleaned_segment, {"compaction"}),
     Scenario(coordinator_log, {"coordinator"}),
@@ -334,4 +347,5 @@ SCENARIOS = [
     Scenario(later_key_read, {"key-source"}),
     Scenario(wrapped_keys_file, {"key-rotation"}),
 ]
-CANNOT_HANG = {"full-disk": "It is the error of a write that has returned.  hanging_disk_test.py has writes that hang."}
+# These are the errors of calls that have returned.  hanging_disk_test.py has calls that hang.
+CANNOT_HANG = ["full-disk", "log-dir"]

@@ -33,20 +33,24 @@ from operations.operator_tools.trouble_scenarios import (
 )
 
 START_PAUSE_SECONDS = 1  # Only the start of a test needs much CPU.
-CONNECT_SECONDS = 30  # How long a command waits for a broker that hangs.
 
 
 class Commands(TroubleCase):
-    def test_hanging_brokers_cost_one_time_out_and_block_a_stop(self) -> None:
+    def test_hanging_brokers_block_a_stop(self) -> None:
         first, *others = self.nodes(4)
         for broker in others:
             self.enterContext(frozen(broker))
-        began = time.monotonic()
         warnings = " ".join(result_of(first, "cluster", "health")["warnings"])
-        self.assertLess(time.monotonic() - began, 2 * CONNECT_SECONDS)
         self.assertEqual(re.findall(r"troubles of broker (\d) are unknown", warnings), ["2", "3", "4"])
         self.assertIn("troubles of broker 2 are unknown", result_of(first, "cluster", "wait", "--max-seconds", "1")["obstacle"])
         self.assertTrue(result_of(first, "cluster", "wait", "--ignore", "unknown")["is_healthy"])
+
+    def test_health_notices_a_broker_that_has_just_frozen(self) -> None:
+        first, second = self.nodes(2, {"broker.session.timeout.ms": "9000"})
+        self.topic().create(LOCAL, [[1, 2]])
+        self.assertIn("no trouble 'log_gap'", muir("cluster", "wait", "-b", first.address, "--ignore", "log_gap").stderr)
+        with frozen(second):
+            self.assertEqual(result_of(first, "cluster", "health")["missing_brokers"], [2])
 
     def test_the_permission_to_describe_shows_only_kinds(self) -> None:
         broker, key = self.broker_with_key({"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",

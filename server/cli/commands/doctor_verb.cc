@@ -56,6 +56,7 @@ operations::JsonResult run_doctor(operations::ClusterConnection& cluster, const 
   if (options.is_offline && options.client_config.empty())
     return operations::invalid_argument("--offline needs --client-config.");
   if (options.is_offline && !options.bundle.empty()) return operations::invalid_argument("--bundle needs a cluster.");
+  if (options.bundle == "-") return operations::invalid_argument("--bundle needs the name of a new file.");
   auto result = doctor::examine(options.is_offline ? nullptr : &cluster, options.client_config);
   if (!result || options.bundle.empty()) return result;
   const auto written = doctor::write_bundle(cluster, *result, options.bundle);

@@ -213,7 +213,7 @@ void add_cluster_verbs(Verbs& verbs, const Command& cluster) {
   verbs.add(cluster, {"describe", "Show the brokers, the metadata quorum and the features", "muir cluster describe",
                       operations::describe_cluster, show_cluster});
   verbs.add(cluster,
-            {"health", "Show missing brokers, and partitions and tenants with problems; exit with 4 if there are any",
+            {"health", "Show missing brokers, troubles, and partitions with problems; exit with 4 if there are any",
              "muir cluster health", operations::check_cluster_health, show_health});
   verbs.add(cluster, {"log-dirs", "Show the log directories with their sizes; JSON also lists each replica",
                       "muir cluster log-dirs --output json", operations::describe_log_dirs, show_log_dirs});

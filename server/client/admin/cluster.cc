@@ -157,17 +157,22 @@ JsonResult describe_log_dirs(ClusterConnection& cluster) {
 }
 
 JsonResult check_cluster_health(ClusterConnection& cluster) {
-  const auto layout = read_layout(cluster, std::nullopt);
+  auto layout = read_layout(cluster, std::nullopt);
+  if (!layout) return layout.error();
+  auto [has_controller, controllers, silent_brokers, errors] = check_liveness(cluster, *layout);
+  std::set<std::int32_t> missing = silent_brokers;
+  const std::size_t errors_before = errors.size();
+  json::array troubles = read_troubles(cluster, *layout, silent_brokers, errors);
+  // A broker that hangs has been fenced during its time-out.
+  if (errors.size() > errors_before) layout = read_layout(cluster, std::nullopt);
   if (!layout) return layout.error();
   json::array offline;
   json::array under_replicated;
-  const Liveness liveness = check_liveness(cluster, *layout);
-  std::set<std::int32_t> missing = liveness.silent_brokers;
   std::int64_t partition_count = 0;
   for (const auto& [name, topic] : layout->topics) {
     for (const auto& [index, partition] : topic.partitions) {
       ++partition_count;
-      if (partition.is_offline() || liveness.silent_brokers.contains(partition.leader))
+      if (partition.is_offline() || silent_brokers.contains(partition.leader))
         offline.push_back(partition_of(name, index, partition));
       if (partition.is_under_replicated()) under_replicated.push_back(partition_of(name, index, partition));
       for (const std::int32_t replica : partition.replicas)
@@ -178,8 +183,6 @@ JsonResult check_cluster_health(ClusterConnection& cluster) {
   json::array tenants;
   for (const auto& [name, problem] : problems ? *problems : ConfigMap())
     tenants.push_back(json::object{{"tenant", json_text(name)}, {"problem", json_text(problem)}});
-  auto [has_controller, controllers, silent_brokers, errors] = liveness;
-  json::array troubles = read_troubles(cluster, *layout, silent_brokers, errors);
   const bool is_healthy = offline.empty() && under_replicated.empty() && missing.empty() &&
                           has_controller.value_or(true) && controllers.empty() && tenants.empty() && troubles.empty();
   json::array warnings;

@@ -11,6 +11,7 @@
 #include "server/client/admin/json_values.h"
 #include "server/client/admin/metadata_quorum.h"
 #include "server/client/connection/cluster_layout.h"
+#include "server/runtime/trouble_kinds.h"
 #include "wire/schema/elect_leaders_request.h"
 #include "wire/schema/elect_leaders_response.h"
 
@@ -124,6 +125,9 @@ bool is_permanent(const OperationError& error) {
 }  // namespace
 
 JsonResult wait_until_settled(ClusterConnection& cluster, const SettleOptions& options) {
+  for (const std::string_view kind : options.ignored_troubles)
+    if (kind != "unknown" && std::ranges::count(trouble_kinds(), kind, &TroubleKind::name) == 0)
+      return invalid_argument(fmt::format("There is no trouble '{}'. muir cluster health shows the kinds.", kind));
   const auto began = std::chrono::steady_clock::now();
   VoterWatch voters;
   for (std::string reported;; std::this_thread::sleep_for(kPollInterval)) {

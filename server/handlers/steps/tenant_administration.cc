@@ -98,7 +98,7 @@ Task<ConfigResult<>> alter(RequestContext& ctx, const wire::IncrementalAlterConf
   if (changed) co_return *changed;
   co_return invalid_request(
       fmt::format("Timed out while writing to the topic {}. It needs offsets.topic.replication.factor brokers when it "
-                  "is created, and then a leader",
+                  "is created, and then a leader and enough in-sync replicas",
                   kTenantsTopic.name));
 }
 

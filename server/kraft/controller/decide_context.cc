@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "server/kraft/controller/best_log.h"
+#include "server/metadata/system_topics.h"
 
 namespace muir::server {
 
@@ -57,7 +58,8 @@ const DecideContext::ElectionSettings& DecideContext::election_settings(StoredTo
   ElectionSettings found{std::string(topic.name)};
   const auto text = topic_config(topic, "min.insync.replicas");
   std::from_chars(text.data(), text.data() + text.size(), found.min_insync_replicas);
-  found.is_unclean_election_enabled = topic_config(topic, "unclean.leader.election.enable") == "true";
+  found.is_unclean_election_enabled =
+      topic_config(topic, "unclean.leader.election.enable") == "true" && find_guarded_topic(topic.name) == nullptr;
   return last_election_settings.emplace(std::move(found));
 }
 

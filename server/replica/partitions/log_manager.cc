@@ -5,6 +5,7 @@
 #include <set>
 
 #include "server/runtime/log.h"
+#include "server/runtime/troubles.h"
 #include "storage/disk/file_system_sync.h"
 #include "storage/log/file_names.h"
 #include "storage/log/log_directory.h"
@@ -42,6 +43,7 @@ Result<std::unique_ptr<LogManager>> LogManager::start(storage::Disk& disk, LogMa
     if (!opened && opened.error() == ReplicaErrc::log_dir_locked) return opened.error();
     if (!opened)
       log_error("Took log directory offline", field("dir", dir.path), field("error", opened.error().message()));
+    troubles().set(Job::log_dir, dir.path, opened ? "" : opened.error().message());
     manager->dirs_.push_back({dir, opened ? std::move(*opened) : nullptr, 0, false});
   }
   if (manager->online_dirs().empty()) return ReplicaErrc::log_dirs_all_failed;
@@ -168,6 +170,7 @@ Task<void> LogManager::remove_deleted(Pool& pool) {
 }
 
 Result<void> LogManager::dir_failed(const std::string& dir) {
+  troubles().report(Job::log_dir, dir, "a read or write has failed, as the log of the broker explains");
   if (Managed* const managed = find(dir); managed != nullptr) managed->open.reset();
   if (online_dirs().empty()) return ReplicaErrc::log_dirs_all_failed;
   return ok();

@@ -134,6 +134,7 @@ TopicConfig ReplicaManager::topic_config(const MetadataImage& image, StoredTopic
     // Replicas delete their segments because of these records, so no default and no power cut may remove them.
     if (!own.contains("retention.bytes")) config.retention_bytes = -1;
     if (!own.contains("retention.ms")) config.retention_ms = std::chrono::milliseconds{-1};
+    config.max_message_bytes = std::max(config.max_message_bytes, 1 << 20);
     if (!own.contains("flush.messages")) config.flush_messages = 1;
   }
   return config;
