@@ -55,7 +55,7 @@ FOLLOWED: dict[str, tuple[str, ...]] = {
 AS_IT_STANDS = "runs it as it stands"
 ELSEWHERE = [
     (README, "./dev run\n", "first_screen_test.py", AS_IT_STANDS),
-    (README, "./dev test quick", None, "it would run this test"),
+    (README, "./dev test ", None, "it would run this test"),
     (INSTALL, "./dev run\n", "first_screen_test.py", "runs the same block of the README"),
     (INSTALL, "./dev package", "systemd_test.py", "installs the package, and checks the service under systemd"),
     (INSTALL, "cmake --install", "package_test.py", "installs below /opt/muir, and runs the command of the unit"),

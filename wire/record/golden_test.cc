@@ -1,5 +1,5 @@
 // Batches that Apache Kafka's own MemoryRecordsBuilder wrote, one small and one large for each codec, against our
-// reader and our builder.  docs/internals/formats/record-batch.md lists their records.
+// reader and our builder.
 
 #include <fstream>
 #include <iterator>
