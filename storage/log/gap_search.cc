@@ -112,7 +112,8 @@ Result<void> GapSearch::find_gaps() {
   return ok();
 }
 
-// No later batch confirms the offset of these batches.
+// No later batch confirms the offset of these batches.  An undamaged segment stays, because another replica may have
+// compacted it.
 Result<void> GapSearch::check_batches_before_gaps() {
   if (log_.gaps.empty() || may_have_been_cleaned(log_.disk, log_.directory, false) || log_.config.cleanup_compact)
     return ok();
@@ -120,7 +121,7 @@ Result<void> GapSearch::check_batches_before_gaps() {
   first_recovered_.reset();
   for (const LogGap& gap : log_.gaps) {
     const std::size_t index = log_.segments.floor(gap.end + -1);
-    if (index == SegmentList::kNone) continue;
+    if (index == SegmentList::kNone || !suspected_ends_.contains(gap.end)) continue;
     const auto is_cut = cut_misplaced_last_batch(*log_.segments[index]);
     if (!is_cut) return is_cut.error();
     if (*is_cut) to_rebuild_.insert(log_.segments[index]->base_offset());

@@ -21,7 +21,10 @@ class GapSearch {
   // Notes the segments of the inventory that are not among `names`.
   void note_inventory(const std::vector<std::string>& names);
   // Notes that the segment before `next_base_offset` may have lost its end.
-  void suspect_end(Offset next_base_offset) { markers_.insert(next_base_offset); }
+  void suspect_end(Offset next_base_offset) {
+    markers_.insert(next_base_offset);
+    suspected_ends_.insert(next_base_offset);
+  }
   // These make find_gaps() rebuild a segment: in any case, or if no snapshot has the producers before it.
   void rebuild_later(Offset base_offset) { to_rebuild_.insert(base_offset); }
   void check_snapshot_later(Offset base_offset) { first_recovered_ = base_offset; }
@@ -47,9 +50,10 @@ class GapSearch {
   LogState& log_;
   const LogOpenParams& params_;
   const LeaderEpochs& epochs_;
-  std::set<Offset> missing_;  // Offsets that lie in a missing segment.
-  std::set<Offset> deleted_;  // The base offsets of the segments whose deletion a crash has interrupted.
-  std::set<Offset> markers_;  // Of the files with kGapSuffix.
+  std::set<Offset> missing_;         // Offsets that lie in a missing segment.
+  std::set<Offset> deleted_;         // The base offsets of the segments whose deletion a crash has interrupted.
+  std::set<Offset> markers_;         // Of the files with kGapSuffix.
+  std::set<Offset> suspected_ends_;  // Unlike a marker, each is evidence of damage.
   std::set<Offset> to_rebuild_;
   std::optional<Offset> first_recovered_;
   std::optional<bool> may_be_compacted_;
